@@ -8,7 +8,7 @@ import (
 )
 
 // On the feed, an auction's volume is published in one Cross Trade message, the auction's print.
-// The single fills do not count as volume. So from IsolationBehaviour on, cancelling or correcting
+// The single fills do not count as volume. So from cluster version 14 on, cancelling or correcting
 // such a fill also publishes a Broken Trade for the print. A new print with a new match number then
 // gives the remaining volume.
 
@@ -19,7 +19,8 @@ const mostPrints = 1 << 17
 type crossPrint struct {
 	// The match numbers of the auction's fills lie between these two values, excluding both.
 	after, before uint64
-	// match is the match number of the current Cross Trade, which changes with each reprint.
+	// p.match is the match number of the current Cross Trade. It changes whenever a corrected Cross
+	// Trade is published.
 	match         uint64
 	price, volume int64
 	instrument    uint16
@@ -62,7 +63,7 @@ func (m *Market) reprint(instrument uint16, match uint64, lots int64) {
 	publish(feedCross)
 }
 
-// codePrices writes or reads the snapshot section for the state that IsolationBehaviour adds about
+// codePrices writes or reads the snapshot section for the state that cluster version 14 adds about
 // prices, auctions and outages.
 func (m *Market) codePrices(c *state.Codec) {
 	ve := &m.venue

@@ -34,8 +34,8 @@ type recordKind struct {
 	typ   reflect.Type
 }
 
-// recordKinds lists the kinds of records. The index of a kind is stored in the log, so it must
-// never change.
+// recordKinds lists the types that implement Record. The index of a type is stored in the log, so
+// it must never change.
 var recordKinds = [...]recordKind{
 	1:  {RecordBehaviour, reflect.TypeFor[Listing]()},
 	2:  {secondDayBehaviour, reflect.TypeFor[Schedule]()},
@@ -58,7 +58,7 @@ var recordKinds = [...]recordKind{
 	19: {IsolationBehaviour, reflect.TypeFor[CoverRule]()},
 }
 
-// recordFields lists the struct fields of each kind of record, indexed like recordKinds.
+// recordFields lists the struct fields of each Record type, indexed like recordKinds.
 var recordFields = func() (all [len(recordKinds)][]reflect.StructField) {
 	for kind := 1; kind < len(all); kind++ {
 		all[kind] = slices.DeleteFunc(reflect.VisibleFields(recordKinds[kind].typ),
@@ -98,16 +98,16 @@ func setField(v reflect.Value, b []byte) bool {
 	return bytes.Equal(fieldBytes(v), b)
 }
 
-// MaxRecordLen is the maximum size of a record's encoded fields, in bytes.
+// MaxRecordLen is the maximum size of a Record's encoded fields, in bytes.
 const MaxRecordLen = 4096
 
 // ErrBehaviour means that the cluster version in effect is too old for a request.
 var ErrBehaviour = errors.New("book: the cluster version in effect is too old")
 
-// AppendRecord appends the RecordPart commands that carry a record into the log. The caller must
-// propose them in this order. The argument request is an id that the caller chooses, and the event
-// that answers the record has that id in InSeq. AppendRecord returns an error if the cluster
-// version is too old for the record, or if the record is too long.
+// AppendRecord appends the RecordPart commands that carry a Record, such as a change of reference
+// data, into the log. The caller must propose them in this order. The argument request is an id
+// that the caller chooses, and the answering event has that id in InSeq. AppendRecord returns an
+// error if the cluster version is too old for the Record, or if the Record is too long.
 func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Command, error) {
 	v := reflect.Indirect(reflect.ValueOf(r))
 	c := state.Codec{}
@@ -131,7 +131,8 @@ func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Comman
 	return dst, nil
 }
 
-// unfinishedRecord collects the parts of a record until the last part arrives.
+// unfinishedRecord collects the RecordPart commands that carry one Record, until the last part
+// arrives.
 type unfinishedRecord struct {
 	recordHead
 	fields []byte
@@ -144,9 +145,9 @@ func (u *unfinishedRecord) code(c *state.Codec) {
 	}
 }
 
-// take adds the RecordPart c to the record. The result last is false if more parts must follow.
-// Otherwise take returns the record's encoded fields, or MalformedRecord if the parts do not fit
-// together.
+// take adds the RecordPart command c to the parts collected so far. Its second result is false if
+// more parts must follow. Otherwise take returns the Record's encoded fields, or MalformedRecord if
+// the parts do not fit together.
 func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reason) {
 	head, offset := c.recordPart()
 	if offset == 0 {
@@ -164,8 +165,8 @@ func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reaso
 	return fields, true, why
 }
 
-// recordPart applies a RecordPart command. After the last part, it checks, applies and answers the
-// record.
+// recordPart applies a RecordPart command, which carries a part of a change that is too large for
+// one command. After the last part, it checks, applies and answers that change.
 func (m *Market) recordPart() {
 	if !m.rules.hasRecords() {
 		return
@@ -195,7 +196,8 @@ func (m *Market) recordPart() {
 	copy(e.ClientID[:], subject)
 }
 
-// A RecordReader assembles records from the commands of a log, and needs no Market for that.
+// A RecordReader assembles each Record from its RecordPart commands in a log, and needs no Market
+// for that.
 type RecordReader struct{ parts unfinishedRecord }
 
 // Read takes the next RecordPart command. The result last is true if the command ends a record. In
@@ -208,8 +210,8 @@ func (r *RecordReader) Read(c *Command) (record Record, last bool) {
 	return record, last
 }
 
-// decodeRecord decodes a record, or returns the reason why it cannot. subject is the value of the
-// record's first field, if that field is a string.
+// decodeRecord decodes a Record, or returns the reason why it cannot. The result subject is the
+// value of the Record's first field, if that field is a string.
 func decodeRecord(kind byte, fields []byte, rules rulesVersion) (r Record, subject string, why Reason) {
 	if kind == 0 || int(kind) >= len(recordKinds) || recordKinds[kind].since > rules {
 		return nil, "", UnknownRecord

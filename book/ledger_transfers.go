@@ -15,12 +15,13 @@ const KeptTransfers = 1 << 16
 // maximum is ClientIDLen.
 const maxTransferID = 128
 
-// Transfer is the Record for a deposit, a withdrawal, or a transfer between two participants. A
-// participant becomes pre-funded when it first receives an amount (ledger_funds.go). A removed
-// participant keeps its balances, and they can still be withdrawn.
+// Transfer is the Record for a deposit, a withdrawal, or a transfer between two participants. When
+// a participant first receives an amount, it becomes pre-funded: the market keeps its balances
+// (ledger_funds.go). A removed participant keeps its balances, and they can still be withdrawn.
 type Transfer struct {
-	// ID makes the record safe to repeat. If a transfer with this id is already booked, the record
-	// succeeds without a change if its terms are the same, and is refused otherwise.
+	// ID makes the transfer safe to repeat. If a transfer with this id is already booked and has
+	// the same terms, the repetition succeeds and changes nothing. If the terms differ, it is
+	// refused.
 	ID          string `record:"id"`
 	Participant string `record:"participant"`
 	Currency    string `record:"currency"`
@@ -65,8 +66,8 @@ func (rules rulesVersion) isTransferID(id string) bool {
 	return isName(id) || rules.keepsTransferIDs() && id != "" && isWord(id, maxTransferID)
 }
 
-// holder describes a participant that a transfer names. number is 0 if the name is unknown, and
-// retired is true if the participant was removed.
+// holder describes a participant that a transfer names. The field number is 0 if the name is
+// unknown. The field retired is true if the participant was removed.
 type holder struct {
 	number             uint16
 	retired, hasOrders bool

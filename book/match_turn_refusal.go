@@ -6,14 +6,16 @@ import (
 	"exchange/internal/planted"
 )
 
-// This file answers requests that cannot wait for their turn in a busy instrument (match_turn.go).
-// There are three causes: the firm has too many waiting requests, the session's sequence numbers
-// are reset, or a sweep such as a mass cancel applies to the waiting order.
+// While an instrument is busy with large work, requests for it wait in a queue (match_turn.go).
+// This file answers the requests that cannot wait. There are three causes: the firm has too many
+// waiting requests, the session's sequence numbers are reset, or a mass cancel or a similar action
+// applies to the waiting order.
 
-// refuseToWait handles a request whose participant already has too many waiting requests. It
-// returns true if the request needs nothing more, and false if the caller must execute it, usually
-// as a reject. If other requests about the same order are waiting, refuseToWait answers them first
-// and then tries the request again. So the answer reflects the order's true state.
+// refuseToWait handles a request for a busy instrument whose participant already has too many
+// queued requests. It returns true if the request needs nothing more. It returns false if the
+// caller must execute the request, usually as a reject. If other requests about the same order are
+// queued, refuseToWait answers them first and then tries the request again. So the answer reflects
+// the order's true state.
 func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
 	chain := r.chain
 	if before := m.requestBefore(); before != nil {
@@ -33,16 +35,16 @@ func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
 	return false
 }
 
-// refuseChain answers all waiting requests about one order at once, with refuseWaiting.
+// refuseChain answers at once all requests about one order that are queued for a busy instrument.
 func (m *Market) refuseChain(chain uint64, why Reason) {
 	for _, r := range slices.Clone(m.waiting.byChain[chain]) {
 		m.refuseWaiting(r, why)
 	}
 }
 
-// refuseWaiting answers a waiting request at once. It rejects a new order or a replacement with the
-// given reason, unless that request has an empty or duplicate client order id. It executes any
-// other request unchanged, such as a reduction.
+// refuseWaiting answers at once a request that is queued for a busy instrument. It rejects a new
+// order or a replacement with the given reason, unless that request has an empty or duplicate
+// client order id. It executes any other request unchanged, such as a reduction.
 func (m *Market) refuseWaiting(r *waitingRequest, why Reason) {
 	if r.givesID() {
 		r.Reason = why
@@ -50,8 +52,8 @@ func (m *Market) refuseWaiting(r *waitingRequest, why Reason) {
 	m.execute(r, false)
 }
 
-// refuseSession answers all waiting requests of a session at once. No such request may be executed
-// after the session's sequence numbers are reset.
+// refuseSession answers at once all requests of a session that are queued for busy instruments. No
+// such request may be executed after the session's sequence numbers are reset.
 func (m *Market) refuseSession(session uint16) {
 	var requests []*waitingRequest
 	for r := m.waiting.ofFirm[m.sessions.All[session].Participant].first; r != nil; r = r.links[ofFirm].behind {
@@ -64,9 +66,9 @@ func (m *Market) refuseSession(session uint16) {
 	}
 }
 
-// acceptSwept accepts the waiting orders that a sweep selects, without matching them, so that the
-// sweep can cancel them. Sweeps for a change of phase or for the end of the day do not need this,
-// because such a waiting order is rejected when its turn comes.
+// acceptSwept prepares the bulk cancel s. It accepts the selected orders that are still queued for
+// a busy instrument, without matching them, so that s can cancel them. A change of phase or the end
+// of the day does not need this, because a queued order is then rejected when it leaves the queue.
 func (m *Market) acceptSwept(s *sweep) {
 	firms := m.waiting.ofFirm
 	if s.whose > ofAll || planted.Bug("a waiting order outlives its mass cancel") {
@@ -94,8 +96,8 @@ func (m *Market) acceptSwept(s *sweep) {
 	}
 }
 
-// selectsWaiting reports whether a sweep selects the order of a waiting Enter. It is also true for
-// a waiting Replace that would move its order into the account whose orders the sweep cancels.
+// selectsWaiting reports whether the bulk cancel s selects the order of a queued Enter. It is also
+// true for a queued Replace that would move its order into the account whose orders s cancels.
 func (m *Market) selectsWaiting(s *sweep, r *waitingRequest) bool {
 	var o order
 	o.Kind, o.Name = r.kind(), *r.ClientID.raw()

@@ -30,8 +30,8 @@ type trueOrder struct {
 	price, stop, qty, cum     int64
 	value                     int64
 	open, trails              bool
-	// ends is the reason with which the order must be cancelled, unless something else ends it
-	// first.
+	// The field ends is the reason with which the order must be cancelled, unless something else
+	// ends the order first.
 	ends Reason
 }
 
@@ -50,7 +50,8 @@ func (n *naiveReference) end(why Reason, of func(*trueOrder) bool) {
 	}
 }
 
-// change applies a record to the model, and returns the answer that the market must give.
+// change applies a change of reference data to the model, and returns the answer that the market
+// must give.
 func (n *naiveReference) change(r Record) Reason {
 	fault := func(op Op, exists bool) Reason {
 		if exists && op == OpAdd {

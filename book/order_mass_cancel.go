@@ -2,9 +2,9 @@ package book
 
 import "exchange/book/internal/clientid"
 
-// massCancel executes a MassCancel command. It checks the request, and starts a sweep that cancels
-// the selected orders in batches (order_sweep.go). When the sweep is done, the session gets an
-// answer with the count of cancelled orders.
+// massCancel executes a MassCancel command. It checks the request, and starts to cancel the
+// selected orders in batches (order_sweep.go). After the last batch, the session gets an answer
+// with the count of cancelled orders. A command without a session goes to exchangeCancels instead.
 func (m *Market) massCancel() {
 	c := m.cmd
 	if c.Session == 0 {
@@ -72,9 +72,9 @@ func (m *Market) exchangeCancels() {
 	m.sweep(s)
 }
 
-// keepReport stores the answer to a mass cancel, from answersBehaviour on, so that a resent request
-// can get the same answer. The answer is stored among the outcomes of orders, as an outcome whose
-// Number is 0.
+// keepReport stores the answer to a mass cancel, from cluster version 6 on, so that a resent
+// request can get the same answer. The answer is stored like the final state of an order, in an
+// Outcome whose Number is 0.
 func (m *Market) keepReport(e *Event) {
 	if m.rules.repeatsMassCancelReport() {
 		m.ids.KeepReport(e.Session, e.ClientID.raw(), e.massCancelOutcome())
@@ -84,7 +84,7 @@ func (m *Market) keepReport(e *Event) {
 // reportAgain handles a resent mass cancel, and reports whether its client order id belongs to an
 // earlier mass cancel. If the earlier mass cancel has finished, reportAgain repeats its answer. If
 // it is still in progress, reportAgain sends nothing, because the answer follows when it finishes.
-// Before answersBehaviour, the result is always false.
+// Before cluster version 6, the result is always false.
 func (m *Market) reportAgain() bool {
 	c := m.cmd
 	for i := range m.sweeps.asked {

@@ -16,16 +16,18 @@ func (m *Market) orderShareUsed(session uint16) bool {
 	return m.rules.sharesOpenOrders() && resting >= left && m.sessions.OpenOrders(session) >= left
 }
 
-// The time to compute an auction price grows with the number of price levels that cross. So once a
-// side has mostLevels levels, only a participant with fewer than fewOrders open orders in the
-// instrument may add a level.
+// The time to compute an auction price grows with the number of price levels that cross. So from
+// cluster version 14 on, the levels are rationed. Once a side has mostLevels levels, only a
+// participant with fewer than fewOrders open orders in the instrument may add a level. All-or-none
+// orders are exempt.
 const (
 	mostLevels = 1 << 17
 	fewOrders  = 1 << 12
 )
 
-// levelsUsed reports whether an order may not rest, because it needs a new price level or price
-// node and its participant has used up its share of those.
+// levelsUsed reports whether an order may not rest, because its participant has used up its share
+// of a resource that the order needs. That resource is a new price level, or a new node in the tree
+// that indexes the levels.
 func (m *Market) levelsUsed(o *order) bool {
 	return m.orders.Of(o.Instrument)[o.Side&1].Levels >= mostLevels && m.addsLevel(o) ||
 		m.orders.NodesLeft() < m.fewNodes && m.addsNode(o)
@@ -37,17 +39,17 @@ func (m *Market) levelsUsed(o *order) bool {
 // fewer open orders than the table has free nodes. So a single participant always leaves a seventh
 // of the table free.
 
-// nodesUsed reports whether a session's participant has used up its share of the price nodes.
-// Before cluster version 15, the result is always false.
+// nodesUsed reports whether a session's participant has used up its share of the tree nodes that
+// index price levels. Before cluster version 15, the result is always false.
 func (m *Market) nodesUsed(session uint16) bool {
 	left := m.orders.NodesLeft()
 	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.sharesPriceNodes() &&
 		!planted.Bug("price nodes have no shares")
 }
 
-// addsNode reports whether an order may need a new price node although its participant has used up
-// its share. An existing node counts only if it has a displayed price, so that the answer does not
-// reveal hidden orders.
+// addsNode reports whether an order may need a new node in the index of price levels, although its
+// participant has used up its share of nodes. An existing node counts only if it has a displayed
+// price, so that the answer does not reveal hidden orders.
 func (m *Market) addsNode(o *order) bool {
 	return m.nodesUsed(o.Session) &&
 		(restingLadder(o) != o.Side || !m.orders.ShowsNear(o.Instrument, o.Side, o.Price))

@@ -16,9 +16,10 @@ import (
 //  2. A fill at a higher price must fit into what is left of both limits (headroom). The order
 //     trades as much as fits, and its remainder is cancelled.
 
-// valuedAt returns the price at which the limits value an order, in ticks. The result is never
-// below the argument price, which is the order's limit price, or else its stop price, or else
-// likelyPrice. The argument waits is true for a stop that has not been triggered.
+// valuedAt returns the price, in ticks, at which an order counts against the value limits. The
+// result is never below the argument price. That argument is the order's limit price, or else its
+// stop price, or else the result of likelyPrice. The argument waits is true for a stop that has not
+// been triggered.
 func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 	reference, side := m.ref.referencePrice(p.Instrument), Side(p.Side)
 	switch {
@@ -38,10 +39,10 @@ func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 	return price
 }
 
-// keepValuation is for an order that will wait for a trigger or an auction. If the entry check
-// valued the order above its own price, keepValuation stores the higher price, so that the order
-// counts towards the open value at that price. The order must not be in a ladder, because its value
-// may change.
+// keepValuation is for an order that will wait for a trigger or an auction. The check on entry may
+// have valued the order above its own price. keepValuation then stores the higher price, so that
+// the order counts towards its participant's open value at that price. The order must not be linked
+// into a price level, because its value may change.
 func (m *Market) keepValuation(slot uint32, waits bool) {
 	o, valued := m.order(slot), int64(0)
 	a := m.accountOf(o.Session)
@@ -76,8 +77,9 @@ func (m *Market) hasValueLimits(o *order) bool {
 		!planted.Bug("orders count at their own prices")
 }
 
-// headroomOf returns an order's headroom. The argument placed is true if the order is in a ladder,
-// so that its participant's open value already includes it.
+// headroomOf returns how much extra value the value limits allow for an order's fills. The argument
+// placed is true if the order is linked into a price level, so that its participant's open value
+// already includes it.
 func (m *Market) headroomOf(o *order, placed bool) headroom {
 	h, u := headroom{order: math.MaxInt64, day: math.MaxInt64}, m.ref.units(o.Instrument)
 	if rests(o.typ(), o.tif()) {
@@ -99,7 +101,7 @@ func (m *Market) headroomOf(o *order, placed bool) headroom {
 	return h
 }
 
-// lots returns how many of qty lots the headroom allows at a price.
+// lots returns how many of qty lots may trade at a price without exceeding the value limits.
 func (h headroom) lots(price int64, qty uint32) uint32 {
 	if price <= h.bound {
 		return qty
@@ -107,8 +109,9 @@ func (h headroom) lots(price int64, qty uint32) uint32 {
 	return uint32(min(int64(qty), max(min(h.order, h.day), 0)/(price-h.bound)))
 }
 
-// reason returns the reject reason if an extra value does not fit into the headroom. The argument
-// excess is how much more the fills are worth than at the price h.bound, in ticks times lots.
+// reason returns the reject reason if an extra value exceeds what the value limits allow. The
+// argument excess is how much more the fills are worth than at the price h.bound, in ticks times
+// lots.
 func (h headroom) reason(m *Market, o *order, excess int64) Reason {
 	switch {
 	case excess > h.order:
@@ -134,7 +137,7 @@ func (m *Market) fillsReason(o *order, placed bool, lots uint32, sum int64) Reas
 
 // newLimitReason checks the value limits again for an order whose limit price may have changed
 // since its entry: a triggered stop, or a market-to-limit order after an auction. The order must
-// not be in a ladder.
+// not be linked into a price level.
 func (m *Market) newLimitReason(o *order) Reason {
 	if !rests(o.typ(), o.tif()) {
 		return NoReason
@@ -149,10 +152,9 @@ func (m *Market) newLimitReason(o *order) Reason {
 	return m.newOpenValueReason(o)
 }
 
-// newOpenValueReason checks max_open_value for an order whose limit price the exchange may have
-// raised above the price at which the order was valued on entry. That can happen to a
-// market-to-limit order and to a trailing stop-limit order to sell. The order must not be in a
-// ladder.
+// newOpenValueReason checks max_open_value again for a market-to-limit order, or a trailing
+// stop-limit order to sell. The exchange sets the limit price of such an order, and that price may
+// be higher than the order's valuation on entry. The order must not be linked into a price level.
 func (m *Market) newOpenValueReason(o *order) Reason {
 	a := m.accountOf(o.Session)
 	repriced := o.typ() == MarketToLimit || o.typ() == TrailingStopLimit && o.side() == Sell

@@ -32,8 +32,8 @@ func payment(id string, withdraw bool) Transfer {
 	return Transfer{ID: id, Participant: "ANN", Currency: "USD", Amount: "5", Withdraw: withdraw, MarketCurrency: "USD"}
 }
 
-// do applies records, and checks that the market answers each with the wanted Reason. The test then
-// continues with a market that is restored from a snapshot.
+// do applies changes of reference data or funds, and checks that the market answers each with the
+// wanted Reason. The test then continues with a market that is restored from a snapshot.
 func (o *backOffice) do(want Reason, records ...Record) {
 	o.t.Helper()
 	for _, r := range records {

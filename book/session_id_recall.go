@@ -15,17 +15,18 @@ import (
 //  3. For each id that is found, the leader proposes a Recall command just before the request.
 //  4. The market keeps the recalled ids for that one request, and then drops them (endRecall).
 
-// IDRecord is the data that is stored on disk for a client order id. It has one of these contents:
+// IDRecord is the data that is stored on disk for a client order id. The ids are stored in a series
+// of tables. A record has one of these contents:
 //
-//   - All zero, if the id was used but leads to no order.
-//   - The outcome of an ended order, or the answer to a mass cancel.
-//   - The key of the order's id in the next table, if the order was still open when this table was
-//     sealed.
+//   - All zero, if the id was used but refers to no order.
+//   - The final state of an ended order, or the answer to a mass cancel.
+//   - The key of the order's id in the next table, if the order was still open when this table
+//     stopped taking ids.
 type IDRecord [8]uint64
 
-// FindID searches the stored tables for a client order id, and returns the record to recall. It
-// returns false if no table has the id. The parameter tables is the count of tables, and the
-// function find searches one table. Table 0 is the oldest.
+// FindID searches the tables on disk for a client order id, and returns its data for a Recall
+// command. It returns false if no table has the id. The parameter tables is the count of tables,
+// and the function find searches one table. Table 0 is the oldest.
 func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bool)) (r IDRecord, found bool) {
 	for i, oldest := tables-1, 0; i >= oldest; i-- { // newest first, because a newer table has newer data
 		record, has := find(i, key)
@@ -37,9 +38,9 @@ func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bo
 		if !forwarded {
 			break
 		}
-		// The order was still open when this table was sealed, and the record gives the key of its
-		// id in a later table. Search the later tables for that key. If none has it, the order's id
-		// is still in memory.
+		// The order was still open when this table stopped taking ids, so the data gives the key of
+		// its id in a later table. Search the later tables for that key. If none has it, the
+		// order's id is still in memory.
 		key = publicKey(next)
 		oldest, i = i+1, tables
 	}
@@ -49,7 +50,8 @@ func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bo
 func (r *IDRecord) outcome() *clientid.Outcome { return (*clientid.Outcome)(unsafe.Pointer(r)) }
 func recordOf(o clientid.Outcome) IDRecord     { return IDRecord(state.Words(&o)) }
 
-// recall applies a Recall command.
+// recall applies a Recall command, which brings a client order id back from disk for the next
+// request.
 func (m *Market) recall() {
 	r := m.cmd.recalled()
 	if day := m.past.Oldest(); m.cmd.Code != recallPast || !m.rules.keepsPastOutcomes() {
@@ -69,8 +71,7 @@ func (m *Market) endRecall() {
 }
 
 // PastIDToRecall returns the client order id that the market may also look up among the ids of
-// earlier days, or nil if there is none. A command with such an id needs no other id to be
-// recalled.
+// earlier days, or nil if there is none. A command with such an id needs no other id from disk.
 func (c *Command) PastIDToRecall() (id *ClientID) {
 	switch {
 	case c.Kind == Status && c.Code != StatusOfAll:
@@ -107,7 +108,7 @@ func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	return ids
 }
 
-// MaxRecalledLen is the maximum encoded size of a command together with its Recall commands. It
-// does not count the fields that were added to Command later (command_added_fields.go). A Recall is
-// shorter than MaxCommandLen, because it has no OrigID.
+// MaxRecalledLen is the maximum encoded size of a command together with the Recall commands that
+// bring its client order ids back from disk. It does not count the fields in
+// command_added_fields.go. A Recall is shorter than MaxCommandLen, because it has no OrigID.
 const MaxRecalledLen = MaxCommandLen + clientid.RecallsAtOnce*(MaxCommandLen-ClientIDLen)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// numberedCommand parses a story line for an OUCH session.
+// numberedCommand parses a line of a golden test into a command of an OUCH session.
 func (s *story) numberedCommand(c Command, words []string) Command {
 	c.Protocol, c.InSeq = OUCH, 0
 	verb, rest := words[1], words[2:]
@@ -100,8 +100,8 @@ func (s *story) numberedCommand(c Command, words []string) Command {
 	return c
 }
 
-// idName formats a client order id for a story. An OUCH id is shown as its channel, its UserRefNum
-// and its extra data, and any other id as text.
+// idName formats a client order id for a golden test. An OUCH id is shown as its channel, its
+// UserRefNum and its extra data. Any other id is shown as text.
 func idName(id *ClientID) string {
 	if id[0] != NumberedID {
 		return id.Text()
@@ -260,10 +260,9 @@ func playNumbered(t *testing.T, seed uint64) {
 	}
 }
 
-// sayWhatWasPrevented counts the events that describe a trade that self-trade prevention has
-// stopped for an OUCH order, and returns an error if such an event is inconsistent. If both orders
-// are OUCH orders, both events must describe the same trade, and the resting order's event must
-// come first.
+// sayWhatWasPrevented counts the events that report a prevented self-trade to an OUCH order. It
+// returns an error if such an event is inconsistent. If both orders are OUCH orders, both events
+// must describe the same trade, and the resting order's event must come first.
 func sayWhatWasPrevented(events []Event) (count int, err error) {
 	for i := range events {
 		e := &events[i]
@@ -446,8 +445,8 @@ func TestTheIDOfANumberIsItsOwn(t *testing.T) {
 	}
 }
 
-// An OUCH session must not store its Proof before ouchProofBehaviour. Older programs do not store
-// it, and all replicas must have the same state.
+// Before cluster version 9, an OUCH session must not store its Proof (the evidence of a checked
+// password). Older programs do not store it, and all replicas must have the same state.
 func TestProofOfAnOUCHSession(t *testing.T) {
 	m := openNumbered()
 	logon := Command{Kind: Logon, Protocol: OUCH, Session: 1, ClientID: name("proof")}

@@ -1,14 +1,14 @@
 package book
 
-// The matching code does not mention any protocol. Where protocols need different behaviour, it
-// checks a property of the session or the request, which is called a trait. Only this file says
-// which protocol has which trait.
+// Where protocols need different behaviour in matching, the code checks a property of the session
+// or the request, which is called a trait. Only this file says which protocol has which trait.
 
 // traitSet is a set of traits, with one bit for each.
 type traitSet uint8
 
 const (
-	// reportsRested means that the owner gets a report for each Rested event of its orders.
+	// reportsRested means that the session gets a report when its order comes to rest in the book
+	// (the event Rested).
 	reportsRested traitSet = 1 << iota
 	// reportsRefreshed means that the owner gets a report whenever an iceberg displays its next
 	// part.
@@ -24,8 +24,8 @@ const (
 	// reusesRefusedID means that the client may send a rejected order again with the same client
 	// order id.
 	reusesRefusedID
-	// ordersByFunds means that a market order may give an amount of money instead of a quantity.
-	// Such an order does not trade with all-or-none orders.
+	// ordersByFunds means that a market order or a stop order may give an amount of money instead
+	// of a quantity. Such an order does not trade with all-or-none orders.
 	ordersByFunds
 )
 

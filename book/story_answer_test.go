@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// event formats an event for a story, and omits the fields that are zero.
+// event formats an event for a golden test, and omits the fields that are zero.
 func (s *story) event(e *Event) string {
 	if line := s.venueEvent(e); line != "" {
 		return line

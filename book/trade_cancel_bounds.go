@@ -15,19 +15,20 @@ import (
 //  2. A correction must not make a buyer pay more than its limit price, its budget or its funds.
 //  3. A correction may lower the price by at most slackPercent from that of the original trade,
 //     unless the seller's limit price allows more. The same bound applies to raising the price for
-//     a buyer without a limit price.
-//  4. If buying power is required, the change must not move money for a participant whose balances
-//     it would bypass, for example because that participant is no longer pre-funded.
+//     a buyer with neither a limit price nor a budget.
+//  4. If buying power is required, the change must not move money that would not be booked to a
+//     participant's balances. An example is a participant that is no longer pre-funded.
 //     ledger.coverReason lists the exceptions.
 //  5. No balance may change for a removed participant whose name now belongs to another person,
 //     because nobody could access that balance.
 
 // slackPercent is how far, in percent, a correction may move the price from that of the original
-// trade, unless the order's limit price allows more.
+// trade. The order's limit price or budget may allow more.
 const slackPercent = 10
 
-// boundsReason returns the reject reason if the trade cancel or correction breaks one of the rules
-// at the top of this file. The caller has already validated its price and quantity.
+// boundsReason returns the reject reason if the trade cancel or correction would move money in a
+// way that no order could. The top of this file lists the rules. The caller has already validated
+// the price and quantity.
 func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 	u, s := m.ref.units(t.Instrument), m.settlementOf(t)
 	var price, lots int64

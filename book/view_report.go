@@ -8,8 +8,8 @@ import (
 // Some fields of Event have a different meaning in each kind of event, and a view is a method that
 // gives such a field its proper name. This file has the views for reports about orders.
 
-// Ended returns the reason why an order was cancelled or rejected, from a status report (the event
-// Told) or a CancelRejected. It returns NoReason if the order is open or filled.
+// Ended returns the reason why an order was cancelled or rejected. The event must be a status
+// report (of kind Told) or a CancelRejected. It returns NoReason if the order is open or filled.
 func (e *Event) Ended() Reason { return Reason(e.Seconds) }
 
 func (e *Event) setEnded(why Reason) { e.Seconds = uint16(why) }
@@ -53,13 +53,14 @@ func (e *Event) setReason(why Reason, limit int64) {
 	}
 }
 
-// StatusCount is part of each answer to a Status of all orders. Total is the count of all those
+// StatusCount is part of each answer to a mass status request. Total is the count of all those
 // answers, and Following is how many of them come after this one.
 type StatusCount struct{ Total, Following int64 }
 
 func (e *Event) setStatusCount(n StatusCount) { e.LastQty, e.Shown = n.Total, n.Following }
 
-// StatusCount returns the counts from a Told event with the Code StatusOfAll.
+// StatusCount returns the counts from an answer to a mass status request. That is an event of kind
+// Told with the Code StatusOfAll.
 func (e *Event) StatusCount() StatusCount { return StatusCount{e.LastQty, e.Shown} }
 
 // Source returns the session and the outbound sequence number of a report. For a drop copy, it
@@ -78,18 +79,19 @@ func (e *Event) setCopyOf(report *Event) {
 	e.Seconds, e.InSeq, e.Flags = report.Session, report.OutSeq, DropCopy|report.Flags&Amended
 }
 
-// setOriginal stores in a CarriedOver event the Kind, Index, Time and OutSeq of the original report
-// o. Call it after Market.send, because send overwrites some of the same fields.
+// setOriginal fills an event of kind CarriedOver, which repeats an earlier report o. It stores that
+// report's Kind, Index, Time and OutSeq. Call it after Market.send, which overwrites some of the
+// same fields.
 func (e *Event) setOriginal(o *Event) {
 	e.Epoch, e.NextIn, e.OldRef = uint32(o.Kind), o.Index, uint64(o.Time)
-	if o.Flags&DropCopy == 0 { // a drop copy needs InSeq for its Source
+	if o.Flags&DropCopy == 0 { // a drop copy keeps the original report's sequence number in InSeq
 		e.InSeq = o.OutSeq
 	}
 }
 
-// Original returns the report that a CarriedOver event repeats. The result has the report's
-// original Kind, Index, Time and OutSeq, but lacks the fields that only the feed needs. For any
-// other kind of event, Original returns an unchanged copy.
+// Original returns the earlier report that an event of kind CarriedOver repeats. The result has the
+// report's original Kind, Index, Time and OutSeq, but lacks the fields that only the feed needs.
+// For any other kind of event, Original returns an unchanged copy.
 func (e *Event) Original() Event {
 	o := *e
 	if e.Kind == CarriedOver {

@@ -9,9 +9,9 @@ import (
 // A follower gets no messages. It finds the leader's WRITEs by reading its own log:
 //
 //  1. It scans for complete entries. Each entry carries the leader's commit offset.
-//  2. A commit offset may also come alone, in the log's header or in a peer's record. Such an
-//     offset counts only if this log has the same chain (the checksum of all payloads) at that
-//     offset.
+//  2. A commit offset may also come alone, in the log's header or in the status that a peer
+//     publishes. Such an offset counts only if this log has the same chain (the checksum of all
+//     payloads) at that offset.
 //  3. The follower moves its first undecided offset (FUO) up to the commit offset. Next then
 //     returns the entries before it.
 
@@ -31,18 +31,19 @@ func (n *Node) follow() {
 			return
 		}
 		n.promised = m
-		n.scan = n.fuo // the entries after the FUO have an older proposal number, and may be overwritten
+		n.scan = n.fuo // the uncommitted entries have an older proposal number, and may be overwritten
 	}
 	n.examine(n.promised)
 	n.seeAdmission()
 }
 
-// examine scans the complete entries, and raises the commit offset and the FUO.
+// examine scans the complete entries. It raises the commit offset, and n.fuo, the end of the
+// committed entries in this log.
 //
 // The scan stops at an uncommitted entry whose proposal number is below the given one. The current
 // leader has not adopted that entry and may overwrite it. If the scan had already passed the entry,
 // it would miss that change. The commit offset in an entry can be trusted at once, because the
-// entry's chain proves that this log has the same earlier entries as the writer's log.
+// entry's running checksum proves that this log has the same earlier entries as the writer's log.
 func (n *Node) examine(lowest uint64) {
 	if h := n.byID[n.holder]; planted.Bug("commit offset learnt elsewhere") && h != nil {
 		n.commit = max(n.commit, h.published.fuo)
@@ -68,7 +69,7 @@ func (n *Node) examine(lowest uint64) {
 }
 
 // verifyCommit handles a commit offset that came without an entry. It accepts the offset only if
-// this log has complete entries up to it that end with the given chain.
+// this log has complete entries up to it, and their running checksum equals the parameter chain.
 //
 // The check is needed because the offset may arrive before its entries. A network card may reorder
 // separate WRITEs, and the offset may come from a peer that has written no entry here. Another
@@ -89,17 +90,17 @@ func (n *Node) verifyCommit(offset uint64, chain uint32) {
 		}
 	}
 	// The entries that an earlier call checked may have been overwritten since. So after a failure,
-	// check once more from the FUO.
+	// check once more from the end of the committed entries.
 	if from := n.ahead.Offset; !n.walkToCommit(offset, chain) && from > n.fuo.Offset {
 		n.ahead = n.fuo
 		n.walkToCommit(offset, chain)
 	}
 }
 
-// walkToCommit walks through the entries from n.ahead towards the offset, and accepts the offset as
-// committed if it arrives there with the given chain. It returns false if an entry is missing or
-// the log does not match. It returns true if it has accepted the offset, and also if it has stopped
-// after entriesPerPoll entries and must continue in a later call.
+// walkToCommit walks through the entries from n.ahead towards the offset. It accepts the offset as
+// committed if the running checksum there equals the parameter chain. It returns false if an entry
+// is missing or the log does not match. It returns true if it has accepted the offset. It also
+// returns true if it has stopped after entriesPerPoll entries and must continue in a later call.
 func (n *Node) walkToCommit(offset uint64, chain uint32) bool {
 	for range entriesPerPoll {
 		if n.ahead.Offset >= offset {
@@ -127,10 +128,10 @@ func (n *Node) walkToCommit(offset uint64, chain uint32) bool {
 	return true
 }
 
-// verifyPeerCommit checks this log against the FUO that a peer has published. This node may already
-// have the entries without knowing that they are committed. No other replica then has to write them
-// again. That matters because a replica that has installed a snapshot does not have the entries
-// before that snapshot.
+// verifyPeerCommit checks this log against the commit offset that a peer has published. This node
+// may already have the entries without knowing that they are committed. No other replica then has
+// to write them again. That matters because a replica that has installed a snapshot does not have
+// the entries before that snapshot.
 func (n *Node) verifyPeerCommit(p *peer) {
 	if !n.empty && p.published.flags&flagEmpty == 0 {
 		n.verifyCommit(p.published.fuo, uint32(p.published.chain))
@@ -138,12 +139,12 @@ func (n *Node) verifyPeerCommit(p *peer) {
 	}
 }
 
-// settle scans the whole log and publishes the FUO. Call it only while no other replica may write
-// the log.
+// settle scans the whole log and publishes the FUO (first undecided offset). Call it only while no
+// other replica may write the log.
 //
-// The next candidate READs only one window after the published FUO, so a committed entry beyond
-// that would be lost. But every entry carries a commit offset that is at most one window before its
-// end. So after settle, no complete entry ends more than one window after the FUO.
+// The next candidate READs only Config.WindowBytes after the published FUO, so a committed entry
+// beyond that would be lost. But every entry carries a commit offset that is at most WindowBytes
+// before its end. So after settle, no complete entry ends more than WindowBytes after the FUO.
 func (n *Node) settle() {
 	for !n.empty {
 		scan, fuo, ahead := n.scan.Offset, n.fuo.Offset, n.ahead.Offset
@@ -155,8 +156,8 @@ func (n *Node) settle() {
 	n.publishFUO()
 }
 
-// advanceFUO moves a follower's FUO towards the commit offset, as far as its log has complete
-// entries.
+// advanceFUO moves a follower's first undecided offset towards the commit offset, as far as its log
+// has complete entries. One call passes at most entriesPerPoll entries.
 func (n *Node) advanceFUO() {
 	for range entriesPerPoll {
 		if n.fuo.Offset >= n.commit {
@@ -174,8 +175,9 @@ func (n *Node) advanceFUO() {
 	}
 }
 
-// next returns the position after the entry at the FUO, or false if that entry is incomplete. An
-// entry before n.scan has already been found complete, so its checksums are not verified again.
+// next returns the position after the entry at n.fuo, the first undecided offset. It returns false
+// if that entry is incomplete. An entry before n.scan has already been found complete, so its
+// checksums are not verified again.
 func (n *Node) next() (after Position, ok bool) {
 	if n.fuo.Offset < n.scan.Offset {
 		after, _, _, ok = n.log.parseTrusted(n.fuo)
@@ -185,8 +187,8 @@ func (n *Node) next() (after Position, ok bool) {
 	return h.after(), ok
 }
 
-// commitTo moves the FUO of a leader or candidate up to the offset. Invariant: the FUO never falls,
-// and is always at the boundary of an entry in this log.
+// commitTo moves n.fuo, the first undecided offset of a leader or candidate, up to the offset.
+// Invariant: n.fuo never falls, and is always at the boundary of an entry in this log.
 func (n *Node) commitTo(offset uint64) {
 	if offset == n.lead.end.Offset && !n.lead.changing { // fast path: every entry is committed
 		n.fuo = n.lead.end

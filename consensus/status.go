@@ -26,9 +26,9 @@ const (
 	MajorityFound
 	Stopped         // an invariant is violated: see Err
 	HandOverGivenUp // the handover to Peer has failed, and this node is still the leader
-	LayoutRefused   // Peer was started with another LogBytes or WindowBytes, or other voters
-	LeaderStalled   // a majority of the voters suspects Peer: see Config.SuspectAfter
-	FalseAlarm      // Peer was suspected, but continued before it counted as failed
+	LayoutRefused   // Peer's log layout, voters or program are incompatible: see Reason
+	LeaderStalled   // a majority of the voters suspects that the leader Peer has stalled
+	FalseAlarm      // the leader Peer seemed stalled, but continued before it counted as failed
 )
 
 func (k EventKind) String() string {
@@ -88,14 +88,15 @@ type PeerStatus struct {
 	Alive bool
 	Score int // the heartbeat score, from 0 to 15
 	Voter bool
-	// State is the follower's progress towards being confirmed, as its leader sees it. It is
-	// "unknown", "asked", "granted", "reading", "known", "confirmed", "needs a state", or
-	// "learning" for a voter that is confirmed but does not count yet.
+	// State says how far the leader has got in bringing this follower into replication. It is
+	// "unknown", "asked", "granted", "reading", "known", "confirmed" (the leader replicates to it)
+	// or "needs a state". It is "learning" for a confirmed voter that does not count towards the
+	// majority yet.
 	State string
-	// Lag is the number of log bytes that the peer lacks. For a confirmed follower, these are the
-	// proposed bytes whose WRITE has not completed. For another peer, they are the bytes that this
-	// node knows to be committed and the peer does not. Unread is the number of committed bytes
-	// that the peer's application has not applied.
+	// Lag is the number of log bytes that the peer lacks. For a follower that this leader
+	// replicates to, these are the proposed bytes whose WRITE has not completed. For another peer,
+	// they are the bytes that this node knows to be committed and the peer does not. Unread is the
+	// number of committed bytes that the peer's application has not applied.
 	Lag, Unread uint64
 	Version     uint64 // the peer's Voters.Version
 	// Heard is true once this node has read the peer's heartbeat counter. Until then, Alive is only
@@ -140,9 +141,9 @@ type Status struct {
 	Confirmed []rdmaio.NodeID
 	Successor rdmaio.NodeID // the member that this leader is handing over to, or 0
 	Peers     []PeerStatus
-	// FUO is the end of the committed entries, and Applied the end of the applied entries. End is
-	// the offset after the last entry that a leader has proposed, and the FUO's offset on other
-	// nodes.
+	// FUO (first undecided offset) is the end of the committed entries. Applied is the end of the
+	// applied entries. On a leader, End is the offset after the last proposed entry. On other
+	// nodes, it equals FUO.Offset.
 	FUO, Applied Position
 	End          uint64
 	Counters     Counters
@@ -153,7 +154,8 @@ type Status struct {
 	// SuspectAfter is how long the leader may make no progress before this node wants to replace
 	// it. It is Config.SuspectAfter, adapted to delays and false alarms, and at most Patience.
 	SuspectAfter time.Duration
-	// FalseAlarms counts how often a suspected leader continued within Patience.
+	// FalseAlarms counts how often a leader seemed stalled, but continued within the timeout
+	// Patience.
 	FalseAlarms uint64
 }
 

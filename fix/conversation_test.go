@@ -11,8 +11,8 @@ import (
 	"exchange/book"
 )
 
-// machine is the replicated state in these tests. events returns all events of a session in order.
-// sent returns only those with a sequence number, for resends.
+// machine is the replicated state in these tests. The method events returns all events of a session
+// in order. The method sent returns only those with a sequence number, for resends.
 type machine interface {
 	apply(c *book.Command, now int64)
 	events(session uint16) []book.Event

@@ -122,8 +122,9 @@ func TestNoFieldIsTakenAndDropped(t *testing.T) {
 	}
 }
 
-// A replace request overwrites the carried fields that it contains. The order's other carried
-// fields stay. A repeating group is replaced as a whole.
+// Carried fields are those that an order's reports echo, such as Account. A replace request
+// overwrites the carried fields that it contains, and leaves the others. A repeating group is
+// replaced as a whole.
 func TestReplaceKeepsWhatItDoesNotSay(t *testing.T) {
 	tr := openFloor(t, FIX44)
 	tr.enter("11=x|1=ACC1|58=first|55=ABC|54=2|40=2|44=10.50|38=10|453=2|448=A|447=D|452=1|448=B|452=3|60=<now>")
@@ -142,8 +143,8 @@ func TestReplaceKeepsWhatItDoesNotSay(t *testing.T) {
 	}
 }
 
-// A long carried field is split over several commands. An order whose carried fields exceed
-// book.MaxFields is rejected.
+// A long field that reports must echo, such as Text, is split over several commands. An order is
+// rejected if all such fields together exceed book.MaxFields.
 func TestLongFields(t *testing.T) {
 	for _, n := range []int{1, 39, 74, 75, 76, 77, 78, 79, 80, 155, 300, book.MaxFields - 4, book.MaxFields - 3, 5000} {
 		tr := openFloor(t, FIX44)
@@ -193,8 +194,8 @@ type euroFloor struct{ *floor }
 
 func (euroFloor) Currency() string { return "EUR" }
 
-// An order that was rejected for an invalid self-trade mode still has that mode in its details. The
-// encoder must cope with any such value.
+// An order that was rejected for an invalid self-trade mode still has that mode in its
+// book.Details. The encoder must cope with any such value.
 func TestReportOfAnUnknownSelfTradeMode(t *testing.T) {
 	for mode, want := range map[book.SelfTrade]string{book.CancelBoth: "2964=3\x01", book.DecrementAndCancel: "", 5: "", 255: ""} {
 		e, ctx := encoderOn(nil), sampleContext()

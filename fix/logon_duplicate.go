@@ -21,11 +21,14 @@ import (
 // acceptor repeats its Logon command (see acrossGateways).
 
 const (
-	// challengeTimeout is how long the old connection may take to answer the TestRequest, in ns.
+	// challengeTimeout is how long an old connection at this replica may take to answer the
+	// TestRequest that checks whether it is alive, in ns.
 	challengeTimeout = nanosPerSecond
-	// contestTimeout is how long the new connection waits for the outcome of a contest, in ns.
+	// contestTimeout is how long a new connection waits for the session's old connection to end, in
+	// ns. If the old connection is at another replica, a longer LogonTimeout applies instead.
 	contestTimeout = 2 * nanosPerSecond
-	// repeatAfter is how long the acceptor waits before Tick repeats a Logon command, in ns.
+	// repeatAfter is how long the acceptor waits before Tick repeats a Logon command, in ns. It
+	// repeats the command while the session still has a connection at another replica.
 	repeatAfter  = nanosPerSecond / 20
 	sessionInUse = book.RivalAnswered
 	sessionTaken = "the session is in use: another connection has logged on meanwhile"
@@ -38,9 +41,9 @@ type Rival struct {
 	// or 0 if it is not logged on.
 	Alive bool
 	Epoch uint32
-	// AskedAt is the time at which the Directory called Challenge. It may be later than the time
-	// that the new acceptor passed, and the timeout of the contest then starts later too. It may be
-	// left at 0.
+	// AskedAt is the time at which the Directory called Challenge, or 0 if it is not known. If it
+	// is later than the arrival of the new connection's Logon, the new connection's timeout starts
+	// at AskedAt.
 	AskedAt int64
 }
 
@@ -62,8 +65,8 @@ type contested struct {
 	// The field until is the time at which the new connection gives up. It is 0 before the old
 	// connection has been challenged.
 	until int64
-	// refused is set once the Logout for the new connection is submitted. mark is a value in that
-	// command by which the acceptor recognizes the event.
+	// c.refused is set once the Logout for the new connection is submitted. c.mark is a value in
+	// that command, by which the acceptor recognizes the resulting event.
 	refused bool
 	mark    uint16
 	// elsewhere is set if the book has answered that the old connection is at another replica. The
@@ -75,7 +78,8 @@ type contested struct {
 func (a *Acceptor) Contests() bool { return a.state == stateContesting }
 
 // contest keeps the Logon and starts the wait for the session's old connection. It is called when
-// Claim has failed.
+// Directory.Claim has failed. If the Directory does not implement Contest, it closes this
+// connection instead.
 func (a *Acceptor) contest(now int64, m *Message) {
 	if _, can := a.dir.(Contest); !can {
 		a.close("the session already has a connection")

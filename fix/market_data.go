@@ -154,7 +154,7 @@ type subscription struct {
 }
 
 // marketState is the part of the market that a subscription covers, at one moment.
-// subscription.sent is the state that the last message had. Its field known is false until the
+// subscription.sent holds the state as of the last message. The field known is false until the
 // first message is sent.
 type marketState struct {
 	known      bool
@@ -166,8 +166,8 @@ type marketState struct {
 	// The field earlier is the last trade before a change of the tick or lot size, in the units of
 	// Decimals. It is set only for a snapshot that has no newer trade.
 	earlier struct{ price, qty int64 }
-	// trades has the trades since the previous message, and cursor is the position after them. lost
-	// is set if the next trade is no longer stored.
+	// The field trades has the trades since the previous message, and the field cursor is the
+	// position after them. The field lost is set if the next trade is no longer stored.
 	trades []MarketTrade
 	cursor uint64
 	lost   bool
@@ -342,7 +342,8 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 
 // followMarket submits a command for each subscription whose data has changed. A subscription has
 // at most one message in progress, so a slow client skips states of the book and gets the newest
-// one. Trades are never skipped: if a trade is no longer stored, the request is ended.
+// one. With a TradeView, trades are never skipped: if a trade is no longer stored, the request is
+// ended.
 func (a *Acceptor) followMarket() {
 	a.followRevisions()
 	for _, s := range a.market.subscriptions {

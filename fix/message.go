@@ -21,13 +21,13 @@ type field struct {
 type Message struct {
 	frame  []byte
 	fields []field
-	// The array first is indexed by tag. An entry is 1 + the index in m.fields of the first field
-	// with that tag, or 0 if there is no such field.
+	// m.first is indexed by tag. An element is 1 + the index in m.fields of the first field with
+	// that tag, or 0 if there is no such field.
 	first   [indexedTags]uint16
-	highest int // m.first has no entry above this tag, so clear can stop there
+	highest int // m.first is zero above this tag, so Message.clear can stop there
 	seconds secondsRead
-	// ignore and echo are the session's IgnoreTags and EchoTags (listed_tags.go). A field with one
-	// of these tags is removed from m.fields. If its tag is in m.echo, it is moved to m.echoed.
+	// m.ignore and m.echo are the session's IgnoreTags and EchoTags (listed_tags.go). A field with
+	// one of these tags is removed from m.fields. If its tag is in m.echo, it is moved to m.echoed.
 	ignore, echo []int
 	echoed       []field
 }
@@ -52,8 +52,8 @@ const (
 // with its SOH, has 4 bytes.
 const maxFields = MaxFrame / 4
 
-// parse fills the table from a frame, and checks BodyLength and CheckSum. If the frame is garbled,
-// the table is empty afterwards.
+// parse fills m.fields from a frame, and checks BodyLength and CheckSum. If the frame is garbled,
+// m.fields is empty afterwards.
 func (m *Message) parse(frame []byte) garbledFrame {
 	why := m.split(frame)
 	if why == notGarbled {
@@ -65,7 +65,7 @@ func (m *Message) parse(frame []byte) garbledFrame {
 	return why
 }
 
-// split fills the table with the readable fields of a frame. If it cannot read all fields, it
+// split fills m.fields with the readable fields of a frame. If it cannot read all fields, it
 // returns the reason.
 func (m *Message) split(frame []byte) garbledFrame {
 	m.clear()
@@ -120,7 +120,7 @@ func (m *Message) split(frame []byte) garbledFrame {
 	return notGarbled
 }
 
-// endOfData is called when the last field in the table is a length field. It returns the offset at
+// endOfData is called when the last element of m.fields is a length field. It returns the offset at
 // which the following data field ends, or 0 if no data field of that length follows.
 func (m *Message) endOfData() int {
 	last := m.fields[len(m.fields)-1]

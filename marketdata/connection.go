@@ -48,7 +48,7 @@ type connection struct {
 	sending sync.Mutex
 	direct  directWriter
 	buf     []byte // the write goroutine's buffer
-	rest    []byte // bytes from the fast path that the socket did not accept
+	rest    []byte // bytes from sendDirect that the socket did not accept
 
 	once sync.Once
 	done chan struct{}
@@ -242,11 +242,11 @@ func (c *connection) send(most int) (sent int, err error) {
 	return len(out), last
 }
 
-// maxDirectBytes is the number of bytes after which the fast path adds no further message to its
+// maxDirectBytes is the number of bytes after which sendDirect adds no further message to its
 // write. It is about the size of one batch of the feed when a hundred orders are in progress.
 const maxDirectBytes = 4 << 10
 
-// sendDirect sends a few new messages on the thread of the store's writer, and never blocks. It
+// sendDirect sends a few new messages from the thread that publishes them, and never blocks. It
 // reports whether it sent all published messages. If not, the write goroutine must send the rest.
 func (c *connection) sendDirect() bool {
 	if !c.direct.possible() || !c.sending.TryLock() {
@@ -292,8 +292,9 @@ func (c *connection) fill(out []byte, most int) (_ []byte, last error) {
 		}
 		return c.core.Tick(out, now)
 	}
-	// Request a wake-up before reading the store, so that no later message is missed. Also read the
-	// ended flag before the store, so that all messages are sent before End of Session.
+	// Request a wake-up before reading the store, so that no later message is missed. Also check
+	// whether the session has ended before reading the store, so that all messages are sent before
+	// End of Session.
 	c.armed.Store(true)
 	c.server.follower.Arm()
 	ended := c.ended || c.server.ended.Load()

@@ -9,8 +9,9 @@ import (
 
 // The book stores a client id with each order. For an OUCH order, the id begins with the UserRefNum
 // and the channel. Its remaining bytes carry fields of the request, so that every report can repeat
-// them and a Mass Cancel can filter by them. Only this file packs and unpacks these fields. A zero
-// byte means that there is no value, and in a Replace it keeps the order's old value.
+// them and a Mass Cancel can filter by them. This file packs and unpacks these fields, and package
+// book also uses Side, Display and GroupID. A zero byte means that there is no value, and in a
+// Replace it keeps the order's old value.
 //
 //	offset  bytes  field
 //	8       1      Side

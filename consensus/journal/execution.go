@@ -1,8 +1,8 @@
 package journal
 
-// Execution says how far a process got in executing the entries that it appended. It is kept in the
-// ring's shared memory, so it survives the process and costs no system call. The zero value means
-// that the progress is unknown.
+// Execution says how far a process got in executing the entries that it appended. It is kept in
+// shared memory, next to the journal's ring buffer. So it survives the process and costs no system
+// call. The zero value means that the progress is unknown.
 type Execution struct {
 	Index uint64 // index of the last entry whose execution began
 	Ended bool

@@ -7,17 +7,17 @@ import (
 	"exchange/consensus"
 )
 
-// offsets is a sparse index of a segment's records, so that a Reader need not begin at the first
-// record. Readers add to it while they read in order. Searching the file for a record would be
-// unsafe, because a payload may contain bytes that look like a record.
+// offsets is a sparse index of the entries in a segment file, so that a Reader need not begin at
+// the first entry. Readers add to it while they read in order. Searching the file for an entry
+// would be unsafe, because a payload may contain bytes that look like an entry's header.
 type offsets struct {
 	mu  sync.Mutex
 	all []offset // sorted by file offset
 }
 
 type offset struct {
-	after consensus.Position // position before the record
-	at    int64              // file offset at which the record starts
+	after consensus.Position // log position before the entry
+	at    int64              // file offset at which the entry starts
 }
 
 const offsetEvery = 256 << 10 // least distance between two offsets, in bytes
@@ -31,8 +31,8 @@ func (o *offsets) note(next offset) {
 	}
 }
 
-// before returns the last known offset from which a reader can reach the record after the index. It
-// returns false if there is none.
+// before returns the last known offset from which a reader can reach the entry that follows the
+// given index. It returns false if there is none.
 func (o *offsets) before(index uint64) (found offset, ok bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -31,12 +31,12 @@ type Record struct {
 //	                when it was written
 const recordBytes = 48
 
-// These are the kinds of records. A mark is a record without an entry. It has no payload, and
-// repeats the index, offset and chain of the entry before it.
+// These are the kinds of records in a segment file. A mark is a record without a log entry. It has
+// no payload, and repeats the index, offset and running checksum of the entry before it.
 const (
 	kindEntry  = 0
-	kindMark   = 1 // a mark which says that all records before it are synced
-	kindClosed = 2 // a mark which also says that the journal was closed here
+	kindMark   = 1 // no entry; says that all records before it are synced
+	kindClosed = 2 // like kindMark, and also says that the journal was closed here
 
 	lengthBits = 30
 	maxPayload = 1<<lengthBits - 1
@@ -99,7 +99,7 @@ func parseHeader(b []byte) (s stored, length int, ok bool) {
 	return s, length, true
 }
 
-// chained reports whether the payload matches the record's chain checksum.
+// chained reports whether the payload matches After.Chain, the running checksum of all payloads.
 func (s *stored) chained() bool {
 	return crc32.Update(s.before, castagnoli, s.Payload) == s.After.Chain || planted.Bug("chain not checked")
 }

@@ -17,7 +17,7 @@ import (
 // The voters' configurations choose the durability policy together, so that no single host can
 // lower it:
 //
-//   - A new leader keeps the policy that the log names. Its own configuration can only raise it.
+//   - A new leader keeps the policy recorded in the log. Its own configuration can only raise it.
 //   - The leader asks the voters for their configurations, and changes the policy to the one that
 //     more than half of them have.
 //   - A voter that does not answer counts as a vote for the log's policy. So does a voter with
@@ -25,7 +25,7 @@ import (
 //     policy, if some voter was started without Config.Join.
 //   - The policy rises only when more than half of the voters run with a journal.
 //
-// Embedded replicas send no requests, so there each leader uses its own policy.
+// Replicas from Embed send no requests, so there each leader uses its own policy.
 
 const askVotersEvery = time.Second
 
@@ -34,12 +34,13 @@ const askVotersEvery = time.Second
 type durabilityAnswer struct {
 	Cluster string `json:"cluster"`
 	ID      int    `json:"id"`
-	InForce string `json:"policy,omitempty"` // the policy in effect, or empty if the member has no state
+	InForce string `json:"policy,omitempty"` // the policy in effect; empty until the member has loaded the state
 
 	Configured string `json:"configured,omitempty"`
 	Follows    bool   `json:"follows,omitempty"`
 	Joined     bool   `json:"joined,omitempty"` // true if the member has Config.Join
-	// Logged and LoweredFrom are the fields logged and loweredFrom of the member's policyState.
+	// Logged is the durability policy recorded in the member's log. LoweredFrom is the policy that
+	// was in effect before it was lowered, if that happened recently (see policyState).
 	Logged      string        `json:"logged,omitempty"`
 	LoweredFrom string        `json:"lowered_from,omitempty"`
 	LoweredAgo  time.Duration `json:"lowered_ago,omitempty"`
@@ -100,9 +101,9 @@ func (r *Replica) askDurability(client *http.Client, m Member) (a durabilityAnsw
 	return a
 }
 
-// agreedPolicy returns the policy that a leader should put into effect. It does not raise the
-// policy unless most voters have a journal. A host that has joined gets its journal only at its
-// next start, and until then a stronger policy would make every entry wait.
+// agreedPolicy returns the durability policy that a leader should put into effect. It does not
+// raise the policy unless most voters have a journal. A host that has joined gets its journal only
+// at its next start, and until then a stronger policy would make every entry wait.
 func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
 	journals := 0
 	for _, v := range voters {
@@ -117,9 +118,10 @@ func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
 	return asked
 }
 
-// askedPolicy returns the policy that the voters ask for, by the rules at the top of this file. The
-// parameter logged is the policy that the log names. It is the result unless more than half of the
-// counted voters want a stronger policy, or more than half want a weaker one.
+// askedPolicy returns the durability policy that the voters ask for, by the rules at the top of
+// this file. The parameter logged is the policy recorded in the log. That policy is the result,
+// unless more than half of the counted voters want a stronger policy, or more than half want a
+// weaker one.
 func askedPolicy(voters []durabilityAnswer, logged policy) policy {
 	// Voters that follow the cluster's policy do not count in a vote for a stronger policy,
 	// provided that some voter was started without Config.Join. Only such a voter has a
@@ -150,9 +152,9 @@ func askedPolicy(voters []durabilityAnswer, logged policy) policy {
 	return min(logged, all[len(all)/2])
 }
 
-// ClusterDurability returns the Durability for a host that joins: the policy that the log names, or
-// a stronger one that the voters agree on. It returns false if no voter that answers has a state.
-// Any goroutine except the loop may call it.
+// ClusterDurability returns the Durability for a host that joins: the policy recorded in the log,
+// or a stronger one that the voters agree on. It returns false if no voter that answers has loaded
+// the replicated state. Any goroutine except the loop may call it.
 func (r *Replica) ClusterDurability() (string, bool) {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -210,8 +212,9 @@ func (r *Replica) stated() policy {
 	return policyNamed(r.cfg.Durability)
 }
 
-// firstPolicy returns the policy that a new leader names in its first entry. The leader does not
-// raise policyNone by itself, because most voters have no journal then, and every entry would wait.
+// firstPolicy returns the durability policy that a new leader records in its first entry. The
+// leader does not raise policyNone by itself, because most voters have no journal then, and every
+// entry would wait.
 func (r *Replica) firstPolicy() policy {
 	switch logged := r.gate.logged; {
 	case r.embedded || planted.Bug("the leader's own policy is in force"):
@@ -223,9 +226,9 @@ func (r *Replica) firstPolicy() policy {
 	}
 }
 
-// aimAt chooses the policy that the leader names in its next entries. That is the policy that the
-// voters agree on, or the leader's configured policy if that is stronger. If the voters agree on
-// policyNone, the leader's configuration does not count.
+// aimAt chooses the durability policy that the leader records in its next entries. That is the
+// policy that the voters agree on, or the leader's configured policy if that is stronger. If the
+// voters agree on policyNone, the leader's configuration does not count.
 func (r *Replica) aimAt(agreed policy) {
 	g, l := &r.gate, &r.lead
 	if agreed != policyNone {
@@ -245,12 +248,12 @@ func (r *Replica) aimAt(agreed policy) {
 // gate.own (see durability_policy.go).
 type policyChange struct {
 	due       bool   // an entry is needed, even if the application has no payload
-	lowers    bool   // the policy gets weaker, so an entryLead must announce it first
-	announced uint64 // the index of that entryLead, or 0 if it is not proposed yet
+	lowers    bool   // the policy gets weaker, so an entry of kind entryLead must announce it first
+	announced uint64 // the index of the announcing entry, or 0 if it is not proposed yet
 }
 
-// lowering reports whether the leader's entries name a weaker policy that must not take effect yet,
-// because the entry that announces it is not released.
+// lowering reports whether the leader's entries record a weaker durability policy that must not
+// take effect yet. It must wait until the entry that announces it meets the policy in effect.
 func (r *Replica) lowering() bool {
 	c := &r.lead.change
 	return c.lowers && (c.announced == 0 || c.announced > r.gate.released)

@@ -11,7 +11,7 @@ import (
 
 // withTimeout is an http.RoundTripper that bounds the time for each request and its whole answer. A
 // member at a far site gets extra time, but only after the connection is made. So a request to a
-// host that is down ends after the normal timeout, which is the field limit.
+// host that is down ends after the normal timeout, withTimeout.limit.
 type withTimeout struct {
 	http.RoundTripper
 	limit     time.Duration

@@ -25,9 +25,10 @@ import (
 //   - Which cluster answers at each member's address.
 //   - Which clusters count this replica as their member. Such a cluster "claims" the replica.
 //
-// A replica without a secret number (identity.go) adopts the number of a cluster that claims it.
+// Each cluster has a secret number that identifies it (identity.go). A replica without such a
+// number adopts the number of a cluster that claims it.
 
-// maxClaims bounds how many claiming clusters a replica remembers.
+// maxClaims limits how many clusters a replica remembers that count it as their member.
 const maxClaims = 8
 
 // sighting records which cluster has answered at a member's address.
@@ -42,8 +43,8 @@ type listCall struct {
 	has     Membership // the caller's list, without its members
 	at      string     // the caller's HTTP address (Member.State)
 	number  uint64     // the secret number of the caller's cluster
-	forThis bool       // the request names this cluster and this member id; false from earlier releases
-	history bool       // the caller has a history (see hasHistory)
+	forThis bool       // the request names this cluster and this member id; earlier releases name neither
+	history bool       // the caller has data that a cluster could continue from
 	votes   bool
 }
 
@@ -58,10 +59,10 @@ func (r *Replica) parseCall(q url.Values) listCall {
 	return c
 }
 
-// Admits reports whether a request for Answer may come from a host that is not in the list of
-// members. Such a host may only ask for the list of members, and its request must carry the
-// cluster's secret number. That proves that the sender is or was a member. The sender may have been
-// added while this replica was away, or may not know of its own removal.
+// Admits reports whether a request for Replica.Answer may come from a host that is not in the list
+// of members. Such a host may only ask for the list of members. Its request must carry the secret
+// number that only the cluster's members know, which proves that the sender is or was a member. The
+// sender may have been added while this replica was away, or may not know of its own removal.
 //
 // A replica that has no cluster yet admits nobody, but remembers the request. Any goroutine may
 // call Admits.
@@ -81,11 +82,12 @@ func (r *Replica) Admits(request string) bool {
 	return own != 0 && subtle.ConstantTimeCompare(fmt.Append(nil, own), fmt.Append(nil, c.number)) == 1
 }
 
-// checkRequest refuses a request that is meant for another cluster. It lets messages about epochs
-// pass with any cluster id, because they name their cluster themselves, and package epoch has to
-// see them.
+// checkRequest refuses a request that is meant for another cluster. It accepts messages about
+// epochs with any cluster id. Those messages name their cluster themselves, and package epoch has
+// to see them.
 func (r *Replica) checkRequest(q url.Values) error {
-	// A request for the list passes with any cluster name, because its answer names the cluster.
+	// A request for the list of members is accepted with any cluster name, because its answer names
+	// the cluster.
 	if name := q.Get(nameKey); name != "" && name != r.cfg.Cluster && !q.Has(queryList) {
 		return fmt.Errorf("%w answers at this address: it has the name %q", ErrOtherCluster, r.cfg.Cluster)
 	}
@@ -99,8 +101,8 @@ func (r *Replica) checkRequest(q url.Values) error {
 	return err
 }
 
-// noteCall records what a call shows about the caller's cluster. If the caller may have a newer
-// list of members, noteCall makes compareMembers ask the caller for it.
+// noteCall records what a request for the list of members shows about the caller's cluster. If the
+// caller may have a newer list, noteCall makes compareMembers ask the caller for it.
 func (r *Replica) noteCall(c listCall) {
 	own := r.identity.number.Load()
 	if own != 0 && c.number != 0 && c.number != own {
@@ -145,12 +147,12 @@ func (r *Replica) claimedBy(id string) (claims, majority bool) {
 	return time.Since(i.claims[id]) < rememberFor, votes >= seats.Majority()
 }
 
-// mayBelongTo reports whether a replica without a history may join the cluster with this secret
-// number. It may if that cluster claims the replica.
+// mayBelongTo reports whether a replica without data of any cluster may join the cluster with this
+// secret number. It may if that cluster has recently counted the replica as its member.
 //
-// Answers from most voters' addresses are not enough in general, because another cluster may have
-// got the addresses in an old configuration file. They are enough only if a member that has
-// answered would never call this replica (see noteCalling).
+// It is usually not enough that this cluster answers at most voters' addresses, because an old
+// configuration file may have addresses that another cluster uses by now. That is enough only if a
+// member that has answered would never contact this replica (see noteCalling).
 func (r *Replica) mayBelongTo(number uint64) bool {
 	claims, majority := r.claimedBy(idOf(number))
 	if claims || !majority {
@@ -166,10 +168,10 @@ func (r *Replica) mayBelongTo(number uint64) bool {
 	return planted.Bug("most addresses prove a cluster")
 }
 
-// noteCalling records whether a member would call this replica, that is, ask it for its list, if
-// both were in one cluster. An earlier release may never call. A member whose list lacks this
-// replica may not call either: configuration files may differ in their non-voters, and a non-voter
-// may be started before it is added.
+// noteCalling records whether a member would ask this replica for its list of members, if both were
+// in one cluster. An earlier release may never ask. Nor may a member whose own list lacks this
+// replica: configuration files may differ in their non-voters, and a non-voter may be started
+// before it is added.
 func (r *Replica) noteCalling(member int, a *listAnswer) {
 	calls := a.Numbers
 	if calls && a.List != nil {
@@ -218,8 +220,9 @@ func (r *Replica) noteProgram(of int, earlier bool) {
 	r.identity.earlier[of] = earlier
 }
 
-// isOwnCluster reports whether an answer comes from this replica's cluster. An answer without a
-// secret number passes if this replica has none either, or if an earlier release has sent it.
+// isOwnCluster reports whether an answer comes from this replica's cluster, by comparing the secret
+// numbers that identify clusters. An answer without a secret number is accepted if this replica has
+// none either, or if an earlier release has sent it.
 //
 // As a side effect, a replica without a cluster may adopt the answer's secret number, if that
 // cluster counts the replica as its member.
@@ -251,7 +254,8 @@ func (r *Replica) isOwnCluster(from int, address string, a *listAnswer) bool {
 }
 
 // connectedTo reports whether the transport is connected to a member. Such a member normally does
-// not ask this replica for its list, so the connection has to serve as its claim.
+// not ask this replica for its list of members. So the connection is the only proof that its
+// cluster counts this replica as a member.
 func (r *Replica) connectedTo(id int) bool { return id != 0 && r.running.Load() && r.inStep().Has(id) }
 
 // sameAddress reports whether two addresses are equal. An empty or wildcard host matches any host.
@@ -268,9 +272,10 @@ func sameAddress(a, b string) bool {
 	return a == b || port != "" && port == otherPort && (host == otherHost || host == "" || otherHost == "")
 }
 
-// leaveEndedCluster handles a replica without a journal whose voters have begun a new cluster, and
-// count the replica as a member of it. If the replica has no state, it has nothing to lose, and
-// drops its secret number so that it can join them. A non-voter that has a state stops.
+// leaveEndedCluster handles a replica without a journal when its voters have begun a new cluster
+// that counts it as a member. If the replica has not loaded the replicated state, it has nothing to
+// lose. It then forgets its old cluster, so that it can join the new one. A non-voter that has
+// loaded the state stops.
 func (r *Replica) leaveEndedCluster(from int, id string) {
 	own := r.identity.number.Load()
 	if r.storage != nil || own == 0 || id == "" || id == idOf(own) {
@@ -300,7 +305,8 @@ func (s *storage) listensTo(from Member, i *epoch.Info) bool {
 	return false
 }
 
-// foreign returns the value of Status.Foreign.
+// foreign returns the value of Status.Foreign: the warnings about members' addresses at which
+// another cluster answers.
 func (r *Replica) foreign() []string {
 	if all := r.identity.foreign.Load(); all != nil {
 		return *all
@@ -308,7 +314,8 @@ func (r *Replica) foreign() []string {
 	return nil
 }
 
-// showForeign updates Status.Foreign, and reports its new sentences through Config.Connection.
+// showForeign updates the warnings about other clusters in Status.Foreign. It also passes new
+// warnings to the callback Config.Connection.
 func (r *Replica) showForeign() {
 	i, own, inStep := &r.identity, r.ClusterID(), r.inStep()
 	var all []string

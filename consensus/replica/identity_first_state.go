@@ -13,7 +13,8 @@ import (
 // replica's configuration. So a replica may replay the entries on its own first state only if that
 // equals the cluster's first state. Three things ensure that:
 //
-//   - The founders of a Machine compare their first states.
+//   - The replicas that found a cluster compare their first states, if the application is a
+//     Machine.
 //   - A journal begins with a snapshot of the first state, which later members fetch.
 //   - The epoch file keeps a checksum of the first state, which is used when that snapshot is gone.
 
@@ -35,7 +36,7 @@ func sumOf(state io.WriterTo) (uint64, error) {
 	return uint64(sum) | 1, err
 }
 
-// ownFirstState returns the application's first state. It must be called before any entry is
+// ownFirstState returns the application's initial state. It must be called before any entry is
 // applied.
 func (r *Replica) ownFirstState() (*bytes.Buffer, error) {
 	own, err := r.app.State("")
@@ -49,11 +50,12 @@ func (r *Replica) ownFirstState() (*bytes.Buffer, error) {
 	return b, err
 }
 
-// errOtherFirstState says that the configuration gives another first state than the cluster had.
+// errOtherFirstState means that this replica's configuration gives an initial state that differs
+// from the one with which the cluster began.
 var errOtherFirstState = errors.New("this replica's first state is not the one that the cluster began with")
 
-// firstStateLike returns the application's first state, or errOtherFirstState if that state does
-// not have the given checksum. A checksum of 0 is not known, and matches every state.
+// firstStateLike returns the application's initial state, or errOtherFirstState if that state does
+// not have the given checksum. A checksum of 0 means unknown, and matches every state.
 func (r *Replica) firstStateLike(sum uint64) (*bytes.Buffer, error) {
 	own, err := r.ownFirstState()
 	if err != nil {
@@ -66,8 +68,8 @@ func (r *Replica) firstStateLike(sum uint64) (*bytes.Buffer, error) {
 	return own, nil
 }
 
-// noteFirstState stores the checksum of the first state, if the journal has a readable snapshot of
-// that state.
+// noteFirstState stores the checksum of the state before the first entry, if the journal has a
+// readable snapshot of that state.
 func (s *storage) noteFirstState() error {
 	for _, snapshot := range s.journal.Snapshots() {
 		if snapshot.At.Index > 0 {
@@ -75,7 +77,7 @@ func (s *storage) noteFirstState() error {
 		}
 		state, err := snapshot.Open()
 		if err != nil {
-			return nil // the start has reported the damaged snapshot already
+			return nil // the damaged snapshot was already reported when the replica started
 		}
 		sum, err := sumOf(stream{state})
 		state.Close()
@@ -102,9 +104,10 @@ func (s *storage) firstStateSum() uint64 {
 	return s.file.FirstState
 }
 
-// sharesFirstState returns nil if this replica may replay a member's entries on its own first
-// state. That is so if the two checksums are equal, if the member knows no checksum, or if this
-// replica's application already has a valid state. It then stores the member's checksum.
+// sharesFirstState returns nil if this replica may replay a member's entries on its own initial
+// state. That is so if the checksums of the two initial states are equal, or if the member knows no
+// checksum. It is also so if this replica's application already has a valid state. The member's
+// checksum is then stored.
 func (s *storage) sharesFirstState(life context.Context, m Member) error {
 	var theirs Standing
 	err := s.r.cfg.askJSON(life, m, queryStanding, &theirs)
@@ -117,8 +120,9 @@ func (s *storage) sharesFirstState(life context.Context, m Member) error {
 	return s.keepFirstState(theirs.FirstState)
 }
 
-// compareFirstStates keeps a Machine from founding a cluster with a member that has another first
-// state. If two members differ, at least the one that starts later notices it.
+// compareFirstStates keeps this replica from founding a cluster with a member that has a different
+// initial state. It applies only if the application is a Machine. If two members differ, at least
+// the one that starts later notices it.
 func (r *Replica) compareFirstStates() error {
 	if r.firstState == 0 || r.start.used || r.hasHistory() || !r.votes() {
 		return nil

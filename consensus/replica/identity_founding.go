@@ -16,22 +16,26 @@ import (
 // Its configuration file may be out of date and name too few members, so it cannot rely on asking
 // them. But members keep sending requests to each member that they are not connected to
 // (members_http.go). So the replica listens for such requests before it founds a cluster. It founds
-// none while it hears from a member that has a history (see hasHistory).
+// none while it hears from a member that has data from which a cluster could continue (see
+// hasHistory).
 
 const (
-	// listenTime is how long a replica with an empty directory listens for requests. A single voter
-	// has nobody to ask, so it listens for loneListenTime. That outlasts a request that was sent
-	// while its host was still down, and the pause before the next request.
+	// A replica with an empty directory listens for other members' requests before it founds a
+	// cluster (Replica.listen). listenTime is the usual time for that if all members are on one
+	// host. A single voter there has nobody to ask, so it uses loneListenTime. That outlasts a
+	// request that was sent while its host was still down, and the pause before the next request.
 	listenTime     = 2 * compareEvery
 	loneListenTime = askTimeout + 2*compareEvery + 100*time.Millisecond
-	// farListenTime is long enough for a request with TLS from a far site.
+	// farListenTime applies if any member has an address other than loopback. It is long enough for
+	// a request with TLS from a far site.
 	farListenTime = probeTimeout + 2*compareEvery
 	// rememberFor is how long a replica relies on what another member's request or answer has
 	// shown.
 	rememberFor = 2 * time.Second
 )
 
-// listen starts the time in which the replica listens for other members. The ports must be open.
+// listen starts the time in which the replica waits for requests from an existing cluster, before
+// it may found a new one. The ports must be open.
 func (r *Replica) listen() {
 	wait := listenTime
 	switch {
@@ -56,9 +60,9 @@ func (c *Config) isOnOneHost() bool {
 	})
 }
 
-// strangersRanHere reports whether Dir has the incarnation file of a replica that is not in
-// Members. With the transport shm all members share Dir. So without such a file, there is no
-// unknown member that could send a request.
+// strangersRanHere reports whether Config.Dir has the incarnation file of a replica that is not in
+// Config.Members. With the transport "shm", all members share that directory. So without such a
+// file, there is no unknown member that could send a request.
 func (c *Config) strangersRanHere() bool {
 	all, _ := os.ReadDir(c.Dir)
 	return slices.ContainsFunc(all, func(file os.DirEntry) bool {
@@ -69,8 +73,8 @@ func (c *Config) strangersRanHere() bool {
 	})
 }
 
-// noteHistory records that the member at an address has a history, which keeps this replica from
-// founding a cluster.
+// noteHistory records that the member at an address has data from which a cluster could continue.
+// That keeps this replica from founding a cluster for the duration rememberFor.
 func (r *Replica) noteHistory(at string) {
 	i := &r.identity
 	i.mu.Lock()
@@ -102,8 +106,8 @@ func (r *Replica) mayFound() (may bool, why string) {
 	return !listens.IsZero() && !time.Now().Before(listens), ""
 }
 
-// founding returns the secret number for a cluster that this replica founds, or 0 if it may not
-// found one. The caller holds s.mu.
+// founding returns the secret number that will identify a cluster that this replica founds. It
+// returns 0 if the replica may not found a cluster. The caller holds s.mu.
 func (s *storage) founding() uint64 {
 	r, i := s.r, &s.r.identity
 	if s.member.Begun().Number > 0 {
@@ -119,8 +123,9 @@ func (s *storage) founding() uint64 {
 }
 
 // explain takes the reason why this replica waits, and returns the text for the operator. If the
-// replica may not found a cluster, that reason replaces the given one. The sentences of
-// Status.Foreign are appended. If the replica has a journal, the caller holds storage.mu.
+// replica has a journal and may not found a cluster, that reason replaces the given one. The
+// warnings about other clusters (Status.Foreign) are appended. If the replica has a journal, the
+// caller holds storage.mu.
 func (r *Replica) explain(why string) string {
 	if s := r.storage; s != nil && s.member.Begun().Number == 0 {
 		if _, held := r.mayFound(); held != "" {

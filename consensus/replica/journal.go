@@ -39,31 +39,32 @@ type storage struct {
 	// error that prevents reading, or nil.
 	view   *journal.View
 	unread error
-	// opened is set once the fields journal and member are set. agrees is set while the
-	// epoch.Member may exchange messages with the other members.
+	// s.opened is set once s.journal and s.member are set. s.agrees is set while s.member may
+	// exchange messages about epochs with the other members.
 	opened, agrees atomic.Bool
 	journal        *journal.Journal
 
-	mu     sync.Mutex // guards member and file
+	mu     sync.Mutex // guards s.member and s.file
 	member *epoch.Member
 	file   epochFile
 
 	event  chan struct{} // tells the goroutine of Run that the epoch.Member may have work for it
 	queues map[int]chan epoch.Message
-	// counts is set while this journal belongs to the running epoch. Only then do its synced
+	// s.counts is set while this journal belongs to the running epoch. Only then do its synced
 	// entries count towards the durability policy.
 	counts atomic.Bool
 	runs   atomic.Uint64 // the number of the epoch that the replica runs in; 0 if none
 	// founder is set if this process has promised to take part in a cluster's first epoch.
 	founder atomic.Bool
-	// gap is set while the application has a state that a replay of the journal would not give,
+	// s.gap is set while the application has a state that a replay of the journal would not give,
 	// because the state came from another replica. The journal then takes no entries, until it
 	// restarts at the next snapshot (snapshot_begin.go).
 	gap    atomic.Bool
 	due    atomic.Bool // set if a snapshot is needed at once
 	saving atomic.Bool // set while a snapshot may be in progress
-	// uncopied is set while there is a gap and the state is not yet copied for the snapshot. The
-	// replica opens no stream meanwhile, because its clients would have to wait during the copy.
+	// s.uncopied is set from the arrival of another replica's state until that state is copied for
+	// a snapshot. The replica does not begin to forward clients' commands meanwhile, because the
+	// clients would have to wait during the copy.
 	uncopied atomic.Bool
 	// rebuilding is set while a second state is being built from the journal (state_rebuild.go).
 	// rebuildFailed is set if that has failed since the last snapshot.
@@ -72,16 +73,18 @@ type storage struct {
 	named                     namedPolicy
 	// members is the list of members at the end of the journal, or nil if that list is not known.
 	members atomic.Pointer[Membership]
-	// lent is the position of a state that was sent to another member (see lend), or nil.
+	// s.lent is the position of a state that was sent to another member, or nil. The journal keeps
+	// the entries after it (see storage.lend).
 	lent   atomic.Pointer[memberSeen]
-	marked string // the text that the method mark wrote last (journal_stored_mark.go)
-	// history is the Origin.History of the epoch that the replica last ran in. Only the goroutine
-	// of Run uses it.
+	marked string // the text last written to the file "stored" (journal_stored_mark.go)
+	// s.history is the Origin.History of the epoch that the replica last ran in. That value changes
+	// when the cluster continues from a state that may lack acknowledged entries, such as a backup.
+	// Only the goroutine of Run uses it.
 	history uint64
 
 	// The following fields belong to the goroutine that appends to the journal. That is the loop,
 	// or the goroutine that fetches a state.
-	at   consensus.Position // the position after the last appended record
+	at   consensus.Position // the position after the last appended entry
 	lost bool               // set if the journal has no snapshot to start from
 
 	poison poisonWatch
@@ -160,8 +163,8 @@ func (s *storage) checkOwner() (err error) {
 	if f.Cluster != "" && (f.Cluster != cfg.Cluster || f.ID != cfg.ID) {
 		return fmt.Errorf("it belongs to replica %d of cluster %q; choose another directory", f.ID, f.Cluster)
 	}
-	// After a change of members, the journals name the voters, and the configuration is not
-	// checked.
+	// Once the list of members has been changed at run time, the journals name the voters, and the
+	// configuration is not checked.
 	if !s.r.known.changed.Load() {
 		if err := cfg.checkVoters(&f.Record); err != nil {
 			return err
@@ -278,8 +281,8 @@ func (s *storage) open() (err error) {
 }
 
 // findBeginning restarts the journal at a snapshot that lies after the journal's end, if there is
-// such a snapshot. This happens if the process died in beginAnew after it had saved the snapshot,
-// or if the power failed before the entries up to a snapshot were synced.
+// such a snapshot. There is one if the process died in beginAnew after it had saved the snapshot.
+// There is also one if the power failed before the entries up to a snapshot were synced.
 func (s *storage) findBeginning() error {
 	for _, snapshot := range s.journal.Snapshots() {
 		if snapshot.At.Index <= s.at.Index || snapshot.Verify() != nil {
@@ -323,7 +326,8 @@ func (s *storage) errLoading() error {
 }
 
 // Append adds an entry to the journal before the entry is applied. It returns false if the journal
-// has no room. While there is a gap, it skips the entry and returns true.
+// has no room. After the replica has fetched another replica's state, Append skips entries and
+// returns true, until the journal restarts at a snapshot.
 func (s *storage) Append(r journal.Record) bool { return s.gap.Load() || s.appendRecord(r) }
 
 func (s *storage) appendRecord(r journal.Record) bool {
@@ -337,8 +341,9 @@ func (s *storage) appendRecord(r journal.Record) bool {
 }
 
 // Stored returns the index up to which this replica could restore the cluster's state from its
-// disk. It returns 0 if the journal does not count or does not lead to the state, because such a
-// journal may belong to another history. The loop calls it.
+// disk. It returns 0 if the journal does not belong to the running epoch, or if a replay would not
+// give the application's state. Such a journal may have entries that the cluster has given up. The
+// loop calls it.
 func (s *storage) Stored() uint64 {
 	if !s.counts.Load() || !s.r.haveState || s.gap.Load() {
 		return 0
@@ -346,9 +351,10 @@ func (s *storage) Stored() uint64 {
 	return s.journal.Stored()
 }
 
-// Answerable reports whether entries may be released before they are synced. They may only if a
-// restart would either find them in this journal, or know that they are missing. That is so while
-// the journal counts in the running epoch, and while it has a recorded gap.
+// Answerable reports whether answers may be sent before their entries are synced. They may only if
+// a restart would either find the entries in this journal, or know that they are missing. The first
+// is true while the journal belongs to the running epoch. The second is true while the journal is
+// recorded as lacking entries (s.gap).
 func (s *storage) Answerable() bool { return s.counts.Load() || s.gap.Load() }
 
 // Err returns the error that has stopped the journal, or nil.

@@ -9,7 +9,7 @@ import (
 	"exchange/consensus"
 )
 
-// sliceWriter is a writer that takes paceSlice for each write.
+// sliceWriter is a writer that sleeps for the duration paceSlice in each write.
 type sliceWriter struct{ bytes.Buffer }
 
 func (w *sliceWriter) Write(b []byte) (int, error) {
@@ -21,7 +21,7 @@ func TestAStateIsWrittenWithPausesUntilItIsUrgent(t *testing.T) {
 	state := bytes.Repeat([]byte("0123456"), pacePiece)
 	for _, c := range []struct {
 		about                string
-		urgentAfter, endsAt  int // after how many pauses the snapshot is urgent, and the replica ends
+		urgentAfter, endsAt  int // after how many pauses the snapshot gets urgent, and the replica stops
 		wantPauses, wantSize int
 		wantErr              error
 	}{
@@ -46,8 +46,8 @@ func TestAStateIsWrittenWithPausesUntilItIsUrgent(t *testing.T) {
 	}
 }
 
-// Under load, the journal grows faster than a large state is written. The pauses then get shorter,
-// but still leave the processor to the loop for half of the time.
+// Under load, the journal grows faster than a large snapshot is written. The writer's pauses then
+// get shorter, but still leave the processor to the replica's loop for half of the time.
 func TestALateStateIsWrittenWithShorterPauses(t *testing.T) {
 	const pieces = 5
 	pauses := 0

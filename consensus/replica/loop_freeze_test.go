@@ -2,7 +2,8 @@ package replica
 
 import "testing"
 
-// On a frozen leader, Needed becomes true when a client's command is waiting, and not earlier.
+// A leader applies no entries after Freeze, so that its state can be read. Needed must become true
+// when a client's command is waiting, and not earlier.
 func TestFrozenLeaderNeedsItsState(t *testing.T) {
 	w := newWorld(t)
 	w.execute("one", "1")

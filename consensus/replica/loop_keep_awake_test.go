@@ -16,7 +16,7 @@ func TestKeepAwake(t *testing.T) {
 	}
 	orders(keepAwakeAfter-2, 20_000)
 	// The last order of the previous call also counts. So there were keepAwakeAfter-1 orders in
-	// quick succession, which is one too few.
+	// quick succession, which is one too few to keep the processors awake.
 	if w.keeps {
 		t.Error("a few orders keep them awake")
 	}

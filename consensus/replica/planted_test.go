@@ -19,7 +19,8 @@ func init() {
 	planted.Plant(os.Getenv(plantedFor))
 }
 
-// Each bug is planted in turn, and the test that guards against it must fail.
+// The test switches on deliberate bugs (package planted), one at a time. For each bug, the test
+// that guards against it must fail.
 func TestPlantedBugsAreFound(t *testing.T) {
 	if os.Getenv(plantedFor) != "" {
 		t.Skip("this process has a bug")
@@ -58,7 +59,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
-// Each of these recovery bugs is planted in turn, and the simulation of operators must find it.
+// The test switches on deliberate bugs in recovery, one at a time. The simulation of outages and
+// operators' actions must find each bug.
 func TestPlantedRecoveryFaultsAreFound(t *testing.T) {
 	defer planted.Plant("")
 	for _, bug := range []string{

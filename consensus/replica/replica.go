@@ -36,17 +36,18 @@ import (
 type Replica struct {
 	cfg      Config
 	app      Application
-	paced    Paced  // nil if the application is not Paced
-	prompt   Prompt // nil if the application is not Prompt
+	paced    Paced  // the application, if it implements the interface Paced; otherwise nil
+	prompt   Prompt // the application, if it implements the interface Prompt; otherwise nil
 	start    incarnation
-	shown    atomic.Pointer[incarnation] // a copy of start for other goroutines
+	shown    atomic.Pointer[incarnation] // a copy of r.start for other goroutines
 	provider rdmaio.Provider
 	opened   time.Time
 	known    knownMembers
 	identity identity
 	rivals   rivals
-	// firstState is the checksum of a Machine's state before its first entry. The founders of a
-	// cluster compare it. It is 0 for other applications, which skip that comparison.
+	// firstState is the checksum of the state before the first entry, if the application is a
+	// Machine. The replicas that found a cluster compare it. It is 0 for other applications, which
+	// skip that comparison.
 	firstState uint64
 	reserved   net.Listener // holds the transport's port until the transport is opened
 
@@ -65,10 +66,10 @@ type Replica struct {
 	gate           gate
 	streams        Streams
 	members        loopMembers
-	// shownPolicy is the policy that was last passed to Config.InForce. It starts as the configured
-	// policy.
+	// shownPolicy is the durability policy that was last passed to the callback Config.InForce. It
+	// starts as the configured policy.
 	shownPolicy policy
-	// intact is set if the application's state is exactly the result of the entries up to
+	// r.intact is set if the application's state is exactly the result of the entries up to
 	// r.applied. That can be so even while haveState is false, and the replica then needs only the
 	// missing entries.
 	intact bool
@@ -76,19 +77,19 @@ type Replica struct {
 	// been a voter since the start of the epoch.
 	base      consensus.Position
 	turns     thread.Turns
-	times     TurnTimes // how long the loop's turns have taken
-	now       int64     // the time at which the current turn began
+	times     TurnTimes // how long the loop's iterations have taken
+	now       int64     // the time at which the loop's current iteration began
 	published int64
-	// choresWait is set while turns end right after their answers, and postpone their other work
-	// (loop_prompt.go). choresSince is when the first of these turns began.
+	// choresWait is set while the loop's iterations end right after answering clients, and postpone
+	// their other work (loop_prompt.go). choresSince is when the first of these iterations began.
 	choresWait  bool
 	choresSince int64
 	nextSoon    bool // the result of the last call of Prompt.Answer
-	// clusterIDProposedIn is the lead.since of the leadership in which this replica proposed the
+	// clusterIDProposedIn is the start time of the leadership in which this replica proposed the
 	// cluster id. It prevents a second proposal in the same leadership.
 	clusterIDProposedIn int64
-	// crowdedUntil is the end of the period in which clients reconnect to a new leader. Until then
-	// a follower sleeps longer, to leave the processors to the leader and its clients.
+	// crowdedUntil is the time until which clients are expected to reconnect to a new leader. Until
+	// then a follower sleeps longer, to leave the processors to the leader and its clients.
 	crowdedUntil int64
 	// electionUntil is the end of the period in which a candidate may be waiting for this replica.
 	// Until then the loop sleeps only briefly.
@@ -96,20 +97,20 @@ type Replica struct {
 
 	// Other goroutines use most of the following fields too.
 	park      thread.Parker
-	slow      bool          // set while Hold keeps entries from the application
+	slow      bool          // set while Replica.Hold simulates a slow application
 	overslept time.Duration // by how much the loop's sleeps overrun, as a moving average
 	requests  chan request
 	// frozen is set while another goroutine reads the application's state. The loop applies no
 	// entries meanwhile (loop_freeze.go).
 	frozen atomic.Bool
-	needed atomic.Bool // set if the loop needs the frozen state back: see Needed
+	needed atomic.Bool // set if the loop waits for the reader of its frozen state to finish
 	// frozenLeads is set if this replica has been the leader at any time since the last Freeze.
 	frozenLeads atomic.Bool
-	// copyAgain is the earliest time, by Now, at which a leader may again copy its state for
-	// another replica.
+	// copyAgain is the earliest time at which a leader may again copy its state for another
+	// replica. It is on the clock of the function Now.
 	copyAgain atomic.Int64
-	// firstEntryAt is the time, by Now, at which the state first contained an entry. It is 0 until
-	// then.
+	// firstEntryAt is the time at which the state first contained an entry, on the clock of the
+	// function Now. It is 0 until then.
 	firstEntryAt atomic.Int64
 	fetching     atomic.Bool
 	fetches      atomic.Uint64 // how often the replica has begun to fetch a state
@@ -132,8 +133,8 @@ type Replica struct {
 	// until that directory is locked.
 	releaseNames func()
 	foundsAgain  bool          // set if Config.Found lets a restarted replica begin a new cluster
-	askVotersNow chan struct{} // wakes followVoters
-	// adopted is the epoch that a replica without a journal has learned from the voters
+	askVotersNow chan struct{} // wakes the goroutine that runs followVoters
+	// r.adopted is the epoch that a replica without a journal has learned from the voters
 	// (epoch_without_journal.go).
 	adopted atomic.Pointer[epoch.Epoch]
 
@@ -204,8 +205,8 @@ func (r *Replica) canRun() error {
 	return CanRun(r.cfg.Provider.Name)
 }
 
-// begin joins the cluster. It finds out whether this replica starts as a voter or has to catch up,
-// counts this start, opens the transport and creates the consensus node.
+// begin joins the cluster. It finds out whether this replica starts as a voter or has to catch up.
+// It then takes the next incarnation number, opens the transport and creates the consensus node.
 func (r *Replica) begin() (err error) {
 	r.beginLife()
 	if err := r.awaitSeats(); err != nil {
@@ -235,10 +236,10 @@ func (r *Replica) begin() (err error) {
 }
 
 // prepareStartWithoutJournal prepares the start of a replica without a journal. It asks the other
-// members whether a cluster exists, and then counts this start.
+// members whether a cluster exists, and then takes the next incarnation number.
 func (r *Replica) prepareStartWithoutJournal() (err error) {
 	joins, seen := uint64(0), uint64(0)
-	// The answers may bring a newer list of members. If that list lacks this replica, the loop
+	// The answers may bring a newer list of members. If that list lacks this replica, this for loop
 	// waits until the replica is added, and asks again.
 	for asked := false; !asked || r.unlisted(r.Members()) != nil; asked = true {
 		if err = r.awaitListed(); err != nil {
@@ -299,8 +300,8 @@ func Embed(cfg Config, app Application, provider rdmaio.Provider,
 	if err := cfg.completeDurability(); err != nil {
 		return nil, err
 	}
-	// The streams' rings shrink with the log. That saves memory in a simulation with many replicas,
-	// and makes the rings wrap around as a small log does.
+	// The ring buffers that forward commands to the leader shrink with the log. That saves memory
+	// in a simulation with many replicas, and makes the buffers wrap around as a small log does.
 	cfg.ringBytes = cmp.Or(cfg.ringBytes, min(cfg.LogBytes/16, defaultRingBytes))
 	r := newReplica(cfg, app)
 	r.beginLife()
@@ -360,7 +361,7 @@ func (r *Replica) join() (err error) {
 	on := listed.consensus(r.start)
 	on.Start, on.Version = r.base, list.Version
 	if r.gate.journal == nil {
-		on.DiskCopies = 0 // an embedded replica has no journal, whatever its Durability is
+		on.DiskCopies = 0 // a replica from Embed has no journal, whatever its Durability is
 	}
 	if err := r.tellProvider(list); err != nil {
 		return err
@@ -390,8 +391,9 @@ func (r *Replica) Run() error {
 	go r.followVoters()
 	if r.storage == nil {
 		r.rivals.mu.Lock()
-		// Without a journal the replica has no entries to set aside and begins no history, so it
-		// need not ask the other members about takeovers.
+		// When another site takes over the cluster, a replica without a journal has no entries to
+		// give up. Nor does it take over itself. So it need not ask the other members about
+		// takeovers.
 		r.rivals.asked = true
 		r.rivals.mu.Unlock()
 		go r.stopIfOutlived()
@@ -532,7 +534,7 @@ func (q request) run() {
 func (q request) refuse() { q.ran <- false }
 
 // Do runs f on the loop, where it may use the application's state, and waits until f has returned.
-// If the loop is not running, Do returns false and does not call f. An embedded replica calls f
+// If the loop is not running, Do returns false and does not call f. A replica from Embed calls f
 // directly.
 func (r *Replica) Do(f func()) bool {
 	if r.embedded {
@@ -572,9 +574,9 @@ func (r *Replica) HandOver(to ...int) {
 	}
 }
 
-// Incarnation returns the number of this start of the replica. It is 0 until the start is counted,
-// and rises with each start. learner is true if the replica had to catch up before it could vote.
-// Any goroutine may call it.
+// Incarnation returns a number that rises with each start of the replica. It is 0 early in the
+// start, until the number is assigned. The result learner is true if the replica had to catch up
+// before it could vote. Any goroutine may call it.
 func (r *Replica) Incarnation() (number uint64, learner bool) {
 	if start := r.shown.Load(); start != nil {
 		return start.number, start.learner
@@ -588,11 +590,11 @@ func (r *Replica) Stopping() bool { return r.stopping.Load() }
 // Progress describes how far the loop has applied the log, and since when the replica leads.
 type Progress struct {
 	Applied   consensus.Position // the position after the last applied entry
-	AppliedAt int64              // when Applied last changed, by Now; 0 if it never did
+	AppliedAt int64              // when Applied last changed, on the clock of Now; 0 if it never did
 	HaveState bool               // false while the replica waits for another replica's state
 	// Since is when this replica became the leader. First is when it could begin to answer clients,
-	// because its first entry was applied and released. Each is 0 until that happens, and on a
-	// replica that is not the leader.
+	// because its first entry was applied and met the durability policy. Each is 0 until that
+	// happens, and on a replica that is not the leader.
 	Since, First int64
 }
 

@@ -11,8 +11,8 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// followLogons updates the credentials of all sessions, API keys and operators from a market that
-// has just been installed. Only the loop calls it.
+// followLogons updates the credentials of all sessions, API keys and operators after the replica
+// has loaded a whole market state. Only the replica's loop calls it.
 func (r *Replica) followLogons() {
 	for n := 1; n <= r.market.NumSessions(); n++ {
 		r.entry.Directory().FollowLogon(r.market, uint16(n))
@@ -74,9 +74,9 @@ func (r *Replica) readmit(file *config.Config) {
 }
 
 // operatorLogins has the operators who may log in at the admin port. These are the operators in
-// this replica's newest state, plus each operator in its configuration file whose name has never
-// been in the state. So a replica without a state admits all operators of its file. If all
-// passwords are lost, adding a new operator to the file restores access.
+// this replica's newest replicated state. An operator in the configuration file counts too, if that
+// name has never been in the state. So a replica that has not loaded the state admits all operators
+// of its file. If all passwords are lost, adding a new operator to the file restores access.
 type operatorLogins struct {
 	*gateway.Operators
 

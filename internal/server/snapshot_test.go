@@ -75,14 +75,15 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	}
 }
 
-// Staged.Replay takes the number of bytes of entries that will follow, and Staged.Apply does not.
-// Both must release the same entries, and hold back the same entries.
+// Staged.Replay is given the number of bytes of entries that will follow, and Staged.Apply is not.
+// Both must publish the output of the same entries, and hold back the output of the newest entries
+// alike.
 func TestAReplayHoldsTheLastEntries(t *testing.T) {
 	all, decide := openSources(t, 1)
 	s := all[0]
 	at := holding(s)
 	at.applied = uint64(len(s.entries)) + 1
-	decide(1) // the snapshot includes this entry's unreleased output
+	decide(1) // the snapshot includes this entry's output, which may not be sent yet
 	knows, plain := restored(t, bareReplica(s.r.cfg), snapshotOf(t, s.r)), restored(t, bareReplica(s.r.cfg), snapshotOf(t, s.r))
 	s.entries = nil
 	decide(300)

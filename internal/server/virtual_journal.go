@@ -5,11 +5,12 @@ import (
 	"exchange/internal/state"
 )
 
-// A Virtual has no disk. A simulation that stops all replicas therefore keeps the journal itself.
-// It later replays that journal, and begins a new log from the resulting state.
+// A Virtual (a replica in a simulation) has no disk. A simulation that stops all replicas therefore
+// keeps the journal itself. It later replays that journal, and begins a new log from the resulting
+// state.
 
-// journaled is a Replica that calls the function executes with each entry's payload, before it
-// applies the entry.
+// journaled is a Replica that passes each entry's index and payload to the callback
+// journaled.executes, before it applies the entry.
 type journaled struct {
 	*Replica
 	executes func(index uint64, payload []byte)
@@ -20,9 +21,9 @@ func (j journaled) Apply(payload []byte) {
 	j.Replica.Apply(payload)
 }
 
-// SetAside loads a journal whose last entry has a poisoned command, as a starting replica does. It
-// then executes that entry with the command set aside, and returns the amended entry. It must be
-// called before the first Turn.
+// SetAside loads a journal, as a starting replica does. The journal's last entry has a command that
+// crashes replicas, which p describes. SetAside rewrites that entry so that the command is skipped,
+// applies the rewritten entry, and returns it. It must be called before the first call of Turn.
 func (v *Virtual) SetAside(journal [][]byte, p replica.Poison) (amended []byte, err error) {
 	defer state.PanicAsError(&err)
 	s, last := v.r.Stage().(*staged), journal[len(journal)-1]

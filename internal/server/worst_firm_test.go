@@ -45,7 +45,8 @@ var burstKinds = []struct {
 
 func same(fields string) func(int) string { return func(int) string { return fields } }
 
-// firmsPlan has the bursts, and the replica at which all clients are connected.
+// firmsPlan is one scenario: the bursts of requests, and the replica at which all clients are
+// connected.
 type firmsPlan struct {
 	gateway int
 	bursts  []burst
@@ -59,19 +60,19 @@ func (p firmsPlan) String() string {
 	return text
 }
 
-// delay is the work that is applied before an order's answer, in pieces of large work and in
-// commands. A piece has at most 32,768 steps of matching, and each command adds 1,024 steps to the
-// budget.
+// delay is the work that is applied before an order's answer. Large work, such as matching a huge
+// order, is done in parts of at most 32,768 steps, which the field pieces counts. The field
+// commands counts commands, each of which allows 1,024 further steps.
 type delay struct{ pieces, commands int }
 
-// delayBounds has the longest allowed delay, by the instrument of OTHER's order. The first value
-// applies at a follower, and the second at the leader.
+// delayBounds has the longest allowed delay for an order of the firm OTHER, by instrument. The
+// first value applies at a follower, and the second at the leader.
 var delayBounds = map[string][2]delay{
 	"DEF": {{24, 1400}, {6, 4 * 64}},
 	"ABC": {{256, 256 * 64}, {256, 256 * 64}},
 }
 
-// contest runs one plan in a virtual cluster.
+// contest runs one scenario in a simulated cluster.
 type contest struct {
 	*virtualCluster
 	plan    firmsPlan
@@ -122,8 +123,8 @@ func (s *contest) count(c *book.Command, _ []book.Event) {
 	}
 }
 
-// turn runs one step of the cluster. OTHER then sends its next order if its last order has been
-// answered.
+// turn runs one step of the cluster. The firm OTHER then sends its next order if its last order has
+// been answered.
 func (s *contest) turn() {
 	s.step()
 	other := s.clients["X"]
@@ -141,8 +142,8 @@ func (s *contest) turn() {
 }
 
 // ask sends an order that will end as cancelled. The order in DEF rests until its cancel, so it
-// needs an order slot and a price node. The order in ABC is IOC, because a separate cancel would
-// take it out of the instrument's queue.
+// needs room in the book's tables. The order in ABC is IOC, because a separate cancel would remove
+// it from the requests that wait for that instrument, and so end the delay early.
 func (s *contest) ask(other *fixPeer) {
 	if s.symbol == "ABC" {
 		other.send("D", fmt.Sprintf("11=x%d|55=ABC|54=1|38=1|40=2|44=1|59=3|60=%s", s.sent, other.now()))
@@ -152,7 +153,7 @@ func (s *contest) ask(other *fixPeer) {
 	other.send("F", fmt.Sprintf("11=y%d|41=x%[1]d|55=DEF|54=1|60=%s", s.sent, other.now()))
 }
 
-// judge compares the delay of OTHER's current order with its bound.
+// judge compares the delay of the firm OTHER's current order with its bound.
 func (s *contest) judge(answers []byte) {
 	if _, text, refused := bytes.Cut(answers, []byte("\x01150=8\x01")); refused || bytes.Contains(answers, []byte("share")) {
 		s.fault = fmt.Sprintf("an order in %s is refused: %q", s.symbol, text)
@@ -202,8 +203,9 @@ func (s *contest) play() {
 	}
 }
 
-// searchWorstFirm tries the given number of plans. It begins with the given plans, and then mutates
-// the plans that have delayed OTHER the most. It returns an error if a plan exceeds a bound.
+// searchWorstFirm tries the given number of scenarios. It begins with the given scenarios, and then
+// mutates those that have delayed the firm OTHER the most. It returns an error if a delay exceeds
+// its bound.
 func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 	r := rand.New(rand.NewPCG(1, 78))
 	randomBurst := func() burst {
@@ -239,11 +241,11 @@ func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 	return nil
 }
 
-// knownWorstFirms lists plans that have found bugs.
+// knownWorstFirms lists scenarios that have found bugs.
 var knownWorstFirms = []firmsPlan{
 	{1, []burst{{0, 100}, {2, 1}, {8, 1500}, {9, 1500}}}, // mass cancels while a large order is matched
 	{2, []burst{{0, 100}, {2, 1}, {9, 1500}}},
-	{1, []burst{{5, 8000}}},           // stops that use up the price nodes
+	{1, []burst{{5, 8000}}},           // stops that use up the nodes of the price index
 	{1, []burst{{0, 200}, {10, 1}}},   // icebergs that slow down a legitimate large order
 	{1, []burst{{0, 5}, {4, 40_000}}}, // stops that can never fill
 	{2, []burst{{0, 200}, {3, 4000}}},

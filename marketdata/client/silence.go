@@ -6,9 +6,10 @@ import (
 	"exchange/marketdata/moldudp64"
 )
 
-// silence holds the timers with which a Mold handles lines that bring no new messages. There are
-// three possible causes: the market is quiet, the lines' replicas are down or cut off from the
-// cluster, or the feed has begun a new session. These rules apply:
+// silence holds the timers with which a Mold client handles lines that bring no new messages. A
+// line is one replica's stream of MoldUDP64 packets. There are three possible causes: the market is
+// quiet, the lines' replicas are down or cut off from the cluster, or the feed has begun a new
+// session. These rules apply:
 //
 //  1. If the lines bring no new message for 1 s (askAfter), the client asks a request server for
 //     the next message. It repeats this every second, each time with the next server. While the
@@ -21,14 +22,15 @@ import (
 //     the new session. So if Run may choose any session, it chooses an ended session only if no
 //     other session appears within endedSessionWait.
 type silence struct {
-	// s.news is when a line last brought a new message. s.answered is when an answer to a request
-	// last brought a new message. s.asked is when askInSilence last sent a request.
+	// s.news is when a replica's live stream last brought a new message. s.answered is when the
+	// answer to a retransmission request last did. s.asked is when askInSilence last sent a
+	// request.
 	news, answered, asked time.Time
-	// own is when a line last brought a packet of this session. It is zero until the session is
-	// known to exist.
+	// s.own is when a live stream last brought a packet of this session. It is zero until the
+	// session is known to exist.
 	own time.Time
-	// end is the latest End of Session packet that arrived before a session was chosen. endsSince
-	// is when the first such packet arrived.
+	// s.end is the latest End of Session packet that arrived before a session was chosen.
+	// s.endsSince is when the first such packet arrived.
 	end       []byte
 	endsSince time.Time
 }
@@ -49,8 +51,8 @@ func (s *silence) begin(met bool) {
 }
 
 // notePacket records the arrival of a packet of this session. The parameter line is true if the
-// packet came on a line, and false if it answered a request. The parameter news is true if the
-// packet led to the delivery of new messages.
+// packet came on a live stream, and false if it answered a retransmission request. The parameter
+// news is true if the packet led to the delivery of new messages.
 func (s *silence) notePacket(line, news bool) {
 	now := time.Now()
 	if line {
@@ -91,9 +93,10 @@ func (r *merge) takeHeldEnd() {
 	}
 }
 
-// askInSilence requests the next message if no line has brought a new message for the time
-// askAfter. That message may not exist yet, in which case the server does not answer. It does
-// nothing if a gap is known, because the method ask requests those messages.
+// askInSilence requests the next message if no live stream has brought a new message for the
+// duration askAfter. That message may not exist yet, in which case the server does not answer. If
+// messages are known to be missing, askInSilence does nothing, because the method merge.ask
+// requests them.
 func (r *merge) askInSilence() {
 	s, next := &r.silence, r.receiver.NextNumber()
 	if r.ended || len(r.servers) == 0 || next == 0 || r.receiver.Behind() > 0 {

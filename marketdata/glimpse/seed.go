@@ -13,15 +13,16 @@ import (
 // books. So the Keeper starts both, and uses whichever finishes first.
 
 const (
-	// seedAgain is the pause between two attempts to get a seed or to start a replay.
+	// seedAgain is the pause between two attempts to get another replica's books, or to start a
+	// replay of the feed's archive.
 	seedAgain = 200 * time.Millisecond
 	// replayAgain is the minimum time between the starts of two replays of the archive. A replay is
 	// repeated if a part of the archive could not be read.
 	replayAgain = time.Minute
 )
 
-// seeding is a call of KeeperConfig.Seed that runs in the background. Its results are valid after
-// done is closed.
+// seeding is a request for another replica's books (KeeperConfig.Seed) that runs in the background.
+// Its results are valid after the channel done is closed.
 type seeding struct {
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -31,8 +32,8 @@ type seeding struct {
 }
 
 // seed gets new books after the old books were lost, and reports whether it succeeded. It sets
-// k.books either to empty books, on which the archive will be replayed, or to another replica's
-// books. It blocks while a request to another replica is in progress and no replay is possible.
+// k.books either to another replica's books, or to empty books for a replay of the feed's archive.
+// It blocks while a request to another replica is in progress and no replay is possible.
 func (k *Keeper) seed() bool {
 	k.beginSeeding()
 	for !k.beginReplay() {

@@ -21,7 +21,7 @@ import (
 //  4. After the last part, market.join adds the client to the product's subscribers before the
 //     mutex is released. So no event is lost or repeated.
 //
-// Some entries for the channels full and matches go live in step 1. See client.beginsAtOnce.
+// Some entries for the channels "full" and "matches" go live in step 1. See client.beginsAtOnce.
 
 // refusal is the error that a client gets for a refused request.
 type refusal struct{ message, reason string }
@@ -50,7 +50,7 @@ func (w *market) request(c *client, q *ws.Request) (bad *refusal) {
 	return nil
 }
 
-// subscription is a channel with a product. For the channel status, product is nil.
+// subscription is a channel with a product. For the channel "status", product is nil.
 type subscription struct {
 	channel ws.Channel
 	product *ws.Product
@@ -69,12 +69,12 @@ func (c *client) subscribed() (all []subscription) {
 // All channels of an entry go live at the same moment, so that no channel overtakes events that
 // still have to be replayed.
 type entry struct {
-	product  *ws.Product // nil for the channel status
+	product  *ws.Product // nil for the channel "status"
 	channels ws.Set
 	resume   bool // true if the client resumes; the field after has its last sequence number
 	after    uint64
 	cursor   *ws.Cursor // position in the replay of the missed events, or nil
-	rewind   *rewind    // if not nil, cursor reads this rewind's market and not the shared market
+	rewind   *rewind    // if not nil, a private replay of old feed messages that cursor reads
 }
 
 // withEvents is the set of channels that send single events. resumable is the set of channels that
@@ -131,20 +131,20 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 	return nil
 }
 
-// beginsAtOnce reports whether an entry must go live together with the answer to its subscription.
-// That is necessary if the entry has the channel full or matches, but no snapshot or replay that
-// marks where the events begin. A client that gets the answer and then requests the book over REST
-// must receive every event after that book. But an entry never overtakes an earlier pending entry
-// for the same product.
+// beginsAtOnce reports whether a pending subscription must go live together with the answer to its
+// request. That is necessary for the channels "full" and "matches", unless a snapshot or replay
+// marks where their events begin. A client that gets the answer and then requests the book over
+// REST must receive every event after that book. But a subscription never overtakes an earlier
+// pending one for the same product.
 func (c *client) beginsAtOnce(e *entry) bool {
 	return !e.resume && e.channels&withEvents != 0 && !e.channels.Has(ws.Level2) && !e.channels.Has(ws.Level2Batch) &&
 		!slices.ContainsFunc(c.entering, func(earlier entry) bool { return earlier.product == e.product })
 }
 
-// wanted returns one entry for each product, with the channels that the request starts. It leaves
-// out channels that the client already has, with two exceptions. Subscribing again to level2 or
-// level2_batch gives a new snapshot, and a resume restarts the resumable channels at its sequence
-// number.
+// wanted returns one pending subscription for each product, with the channels that the request
+// starts. It leaves out channels that the client already has, with two exceptions. Subscribing
+// again to "level2" or "level2_batch" gives a new snapshot. A request to resume restarts the
+// resumable channels at its sequence number.
 func (w *market) wanted(c *client, q *ws.Request) (entries []entry, bad *refusal) {
 	var unknown []string
 	count := c.subscriptions.Count()
@@ -189,9 +189,10 @@ func (w *market) wanted(c *client, q *ws.Request) (entries []entry, bad *refusal
 	return entries, nil
 }
 
-// prepare checks that an entry can resume after its sequence number, and creates its cursor or
-// rewind if it needs one. It returns true if the entry must wait, because this replica has not yet
-// reached that sequence number. Channels that only show the latest value need no preparation.
+// prepare checks that a pending subscription can resume after its sequence number. If missed events
+// must be replayed, it sets e.cursor or e.rewind. It returns true if the subscription must wait,
+// because this replica has not yet reached that sequence number. Channels that only show the latest
+// value need no preparation.
 func (w *market) prepare(c *client, e *entry) (waits bool, bad *refusal) {
 	var err error
 	switch {
@@ -219,8 +220,9 @@ func (w *market) prepare(c *client, e *entry) (waits bool, bad *refusal) {
 	return false, nil
 }
 
-// more queues the next part of the snapshot or replay for the client's first entry. After the last
-// part, the client becomes a live subscriber. The client's writer calls it.
+// more queues the next part of the snapshot or replay for the client's first pending subscription.
+// After the last part, the client becomes a live subscriber. The goroutine that writes to the
+// client calls it.
 func (w *market) more(c *client) {
 	w.advanceRewind(c)
 	w.mu.Lock()
@@ -244,8 +246,8 @@ func (w *market) more(c *client) {
 	}
 }
 
-// enter returns the next part of an entry's snapshot or replay. done is true if the live frames can
-// follow this part.
+// enter returns the next part of a pending subscription's snapshot or replay. The result done is
+// true if the live frames can follow this part.
 func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error) {
 	m, p, rest := w.market, e.product, e.channels
 	if e.resume && e.cursor == nil && e.rewind == nil && p != nil { // new events may have come since the request
@@ -285,12 +287,12 @@ func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error
 		frames = m.AppendAuction(frames, p)
 	}
 	if rest.Has(ws.Status) {
-		frames = m.Status() // an entry for status has no other channel
+		frames = m.Status() // the channel "status" is never combined with another channel here
 	}
 	return frames, err == nil, err
 }
 
-// join makes the client a live subscriber of the entry's channels.
+// join makes the client a live subscriber of the channels of a pending subscription.
 func (w *market) join(c *client, e *entry) {
 	if e.product == nil {
 		w.status[c] = struct{}{}
@@ -314,7 +316,8 @@ func (w *market) join(c *client, e *entry) {
 	c.streams[e.product] |= e.channels & ws.Streams
 }
 
-// move moves a client from one group of q.streams to another. The empty set means no group.
+// move moves a client between two groups of q.streams, which groups the product's subscribers by
+// their set of channels. The empty set means no group.
 func (q *product) move(c *client, from, to ws.Set) {
 	if from == to {
 		return
@@ -341,7 +344,7 @@ func without(all []*client, c *client) []*client {
 	return all[:last]
 }
 
-// leave ends a subscription, whether it is live, pending or waiting.
+// leave ends a subscription, whether it is live or has not gone live yet.
 func (w *market) leave(c *client, s subscription) {
 	if !c.subscriptions.Remove(s.channel, s.product) {
 		return
@@ -349,7 +352,7 @@ func (w *market) leave(c *client, s subscription) {
 	if s.channel == ws.Status {
 		delete(w.status, c)
 	}
-	gone := func(e *entry) (empty, had bool) { // removes the channel from an entry that is not live yet
+	gone := func(e *entry) (empty, had bool) { // removes the channel from a pending subscription
 		if e.product != s.product || !e.channels.Has(s.channel) {
 			return false, false
 		}
@@ -398,8 +401,9 @@ func (w *market) leave(c *client, s subscription) {
 	}
 }
 
-// admitWaiting starts the waiting entries whose sequence number has been reached. If an entry has
-// waited too long or cannot resume, it ends those subscriptions, and sends the client an error.
+// admitWaiting starts the pending subscriptions that were waiting for this replica to reach their
+// sequence number. If a subscription has waited too long or cannot resume, admitWaiting ends it,
+// and sends the client an error.
 func (w *market) admitWaiting(now time.Time) {
 	all := w.waiting
 	w.waiting = nil

@@ -17,8 +17,8 @@ import (
 // A Market turns the feed into frames in these steps:
 //
 //  1. Apply collects feed messages until their command is complete.
-//  2. Settle applies the command's messages to the order books. translate then turns the changes
-//     into events, which also makes the frames of the channels full and matches.
+//  2. Settle applies the command's messages to the order books. Market.translate then turns the
+//     changes into events, and makes the frames of the channels "full" and "matches".
 //  3. publish makes the level2 update, the ticker and the auction message of each changed product.
 //  4. The server collects the frames with Take or TakeMixed.
 //
@@ -65,8 +65,8 @@ type Config struct {
 	// Earlier has the trades and candles of earlier sessions. It is nil if there are none.
 	Earlier *EarlierFigures
 	// Cancels has the details of this session's trade cancels that the feed lacks. If it is nil,
-	// the market can cancel only a product's last TradesKept trades, and no single fill of an
-	// auction.
+	// the market can cancel only a product's newest trades (as many as TradesKept). It then cannot
+	// cancel a single fill of an auction.
 	Cancels *TradeCancels
 }
 
@@ -97,8 +97,8 @@ type Names struct {
 type Market struct {
 	cfg     Config
 	builder *depth.Builder
-	// The slice products is indexed by locate code, and the slice all is in the order of listing.
-	// Both include removed products.
+	// m.products is indexed by locate code, and m.all is in the order of listing. Both include
+	// removed products.
 	products []*Product
 	all      []*Product
 	byID     map[string]*Product
@@ -109,8 +109,8 @@ type Market struct {
 	// time is the market's time, in nanoseconds since the Unix epoch. See Market.Time.
 	time int64
 
-	// messages are the collected messages of the current command, which have no effect until the
-	// command is complete. tracking and readTime are their tracking number and time.
+	// m.messages has the collected messages of the current command, which have no effect until the
+	// command is complete. m.tracking and m.readTime are their ITCH tracking number and their time.
 	messages [][]byte
 	tracking uint16
 	readTime int64
@@ -125,7 +125,7 @@ type Market struct {
 
 	dirty       []*Product
 	statusDirty bool
-	status      []byte // cached frame of the channel status, or nil if it must be rebuilt
+	status      []byte // cached frame of the channel "status", or nil if it must be rebuilt
 }
 
 // NewMarket returns an empty market, which expects feed number 1 as its first message.
@@ -146,7 +146,7 @@ func (m *Market) Done() uint64 { return m.number - uint64(len(m.messages)) }
 func (m *Market) Session() string { return m.cfg.Session }
 
 // Time returns the market's time, in nanoseconds since the Unix epoch. That is the time of the last
-// complete command, or a later time that was given to Pass.
+// complete command, or a later time that was given to Market.Pass.
 func (m *Market) Time() int64 { return m.time }
 
 // SetDay sets the date of the next message and of those that follow. midnight is the start of the
@@ -179,8 +179,9 @@ var ErrShort = errors.New("message shorter than its header")
 
 // Apply takes the next feed message, whose bytes must not change afterwards. The messages of a
 // command take effect together, when the first message of the next command arrives or when Settle
-// is called. If a message is invalid or contradicts the books, Apply or Settle returns an error,
-// and the market must not be used afterwards.
+// is called. A command with more than CommandMessages messages takes effect in parts. If a message
+// is invalid or contradicts the books, Apply or Settle returns an error, and the market must not be
+// used afterwards.
 func (m *Market) Apply(message []byte) error {
 	if len(message) < header {
 		return fmt.Errorf("message %d: %w", m.number, ErrShort)
@@ -399,10 +400,10 @@ func (m *Market) Take(each func(p *Product, c Channel, frames []byte)) {
 }
 
 // TakeMixed calls the given function for every product that has changed since the last Take or
-// TakeMixed. That function's argument mixed returns the product's new frames for any set of the
-// channels in Streams. The frames are ordered by command, and within a command by channel. So a
-// client that has received a frame also has all frames of earlier commands. The caller may keep the
-// bytes, which the market never changes.
+// TakeMixed. That function receives a second function, which returns the product's new frames for
+// any subset of the channels in Streams. The frames are ordered by command, and within a command by
+// channel. So a client that has received a frame also has all frames of earlier commands. The
+// caller may keep the bytes, which the market never changes.
 func (m *Market) TakeMixed(each func(p *Product, mixed func(Set) []byte)) {
 	for _, p := range m.dirty {
 		p.dirty = false
@@ -418,7 +419,8 @@ func (m *Market) TakeMixed(each func(p *Product, mixed func(Set) []byte)) {
 	m.dirty = m.dirty[:0]
 }
 
-// frameCut holds, for each stream, the offset in Product.frames at which a command's frames end.
+// frameCut holds, for each channel in Streams, the offset in Product.frames at which a command's
+// frames end.
 type frameCut [streams]int
 
 // cut records where the current command's frames end, if it has made any.
@@ -432,7 +434,7 @@ func (p *Product) cut() {
 	}
 }
 
-// mixed interleaves the frames of the streams in set, command by command.
+// mixed interleaves the frames of the given channels, command by command.
 func (p *Product) mixed(set Set) (out []byte) {
 	size, several := 0, 0
 	for c := range streams {
@@ -458,7 +460,7 @@ func (p *Product) mixed(set Set) (out []byte) {
 	return out
 }
 
-// maxPreallocation limits the capacity, in bytes, that is allocated in advance for a stream's next
+// maxPreallocation limits the capacity, in bytes, that is allocated in advance for a channel's next
 // frames.
 const maxPreallocation = 64 << 10
 

@@ -331,9 +331,9 @@ func setup(t *testing.T, f *Fabric) {
 	}
 }
 
-// order repeatedly writes a rising counter to two distant words, with two requests. The owner reads
-// the words in the opposite order. The word that was written first must never have a lower value
-// than the other word.
+// order repeatedly writes a rising counter to two distant words, with two requests. The memory's
+// owner reads the words in the opposite order. The word that is written first must never have a
+// lower value than the word that is written second.
 func order(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	w, o := hosts[1], hosts[2]
@@ -401,8 +401,8 @@ func readOrder(t *testing.T, f *Fabric) {
 	})
 }
 
-// drain discards all waiting completions, which must be successful. If the fabric is not
-// concurrent, drain also advances it.
+// drain discards all waiting completions, which must be successful. Unless Fabric.Concurrent is
+// set, drain also lets the transport under test make progress.
 func (h *host) drain() {
 	var c [32]rdmaio.Completion
 	for k := h.cq.Poll(c[:]); k > 0; k = h.cq.Poll(c[:]) {
@@ -417,8 +417,9 @@ func (h *host) drain() {
 	}
 }
 
-// alongside calls the first function repeatedly while the second function runs. If the fabric is
-// concurrent, the first function runs in its own goroutine. Otherwise it runs after every Advance.
+// alongside calls the first function repeatedly while the second function runs. If
+// Fabric.Concurrent is set, the first function runs in its own goroutine. Otherwise it runs after
+// every call of Fabric.Advance.
 func (f *Fabric) alongside(watch, act func()) {
 	if !f.Concurrent {
 		f.watch = watch

@@ -30,7 +30,7 @@ func copyWords(dst, src unsafe.Pointer, n, edge uintptr) {
 // toBoundary returns the number of bytes from p to the next 8-byte boundary, or 0 if p is aligned.
 func toBoundary(p unsafe.Pointer) uintptr { return -uintptr(p) & 7 }
 
-// load fills dst from mem, starting at offset. Write protection does not affect it.
+// load fills dst from mem, starting at offset. It works even if mem is write-protected.
 func load(mem []byte, offset uint64, dst []byte) {
 	src := unsafe.Pointer(&mem[offset])
 	copyWords(unsafe.Pointer(unsafe.SliceData(dst)), src, uintptr(len(dst)), toBoundary(src))

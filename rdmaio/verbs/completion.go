@@ -16,8 +16,8 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// completionQueue wraps a completion queue of the card. Completions from the card wait in ring
-// until Poll returns them.
+// completionQueue wraps a completion queue of the card. Completions from the card wait in the field
+// ring until Poll returns them.
 //
 // Invariant: reserved + ring.Len() <= room. Every posted work request has a reserved slot, so
 // neither the card's queue nor the ring can overflow.
@@ -27,12 +27,12 @@ type completionQueue struct {
 	depth int // the depth that was passed to CreateCQ
 	room  int
 
-	reserved int // staged or posted work requests that may still produce a completion
+	reserved int // work requests, buffered or posted, that may still produce a completion
 	owed     int // completions that Poll has yet to return, including those not yet produced
 	ring     contract.Completions
 
-	// lanes lists the pairs' buffers that hold requests which are not posted yet. The first c.count
-	// entries are in use.
+	// c.lanes lists the queue pairs' buffers that hold requests which are not posted yet. The first
+	// c.count elements are in use.
 	lanes *[maxPairs]*C.struct_x_lane
 	dirty [maxPairs]*queuePair // the pairs that own those buffers, in the same order
 	count int
@@ -41,8 +41,9 @@ type completionQueue struct {
 
 const (
 	maxPairs = (rdmaio.MaxNodes + 1) * rdmaio.MaxPDs
-	// extraRoom is added to the depth of the card's queue. It is for the markers that
-	// queuePair.abort posts, and for unsignaled requests, which produce a completion if they fail.
+	// extraRoom is added to the depth of the card's queue. It leaves room for the requests that
+	// queuePair.abort posts to see when a queue pair is drained. It also covers unsignaled
+	// requests, which produce a completion if they fail.
 	extraRoom = 4*slotRing + maxPairs
 )
 
@@ -73,13 +74,14 @@ func (c *completionQueue) free() {
 	}
 }
 
-// full reports whether the queue lacks room for one more request with the given number of pieces.
+// full reports whether the queue lacks room for one more request. The parameter pieces is the
+// number of work requests into which that request is split for the card.
 func (c *completionQueue) full(pieces int, signaled bool) bool {
 	return signaled && c.owed >= c.depth || c.reserved+c.ring.Len()+pieces > c.room
 }
 
 // Poll moves completions into dst and returns their count. With Config.Batch, it first posts the
-// staged requests.
+// requests that PostSend has buffered.
 func (c *completionQueue) Poll(dst []rdmaio.Completion) int {
 	if c.owner.closing.Load() {
 		return c.take(dst)
@@ -97,7 +99,8 @@ func (c *completionQueue) take(dst []rdmaio.Completion) int {
 	return k
 }
 
-// round posts the staged requests of all pairs, polls the card once, and processes the completions.
+// round posts the buffered requests of all queue pairs, polls the card once, and processes the
+// completions.
 func (c *completionQueue) round() {
 	count := c.count
 	c.count = 0
@@ -105,8 +108,8 @@ func (c *completionQueue) round() {
 		q.staged, q.inDirty = 0, false
 	}
 	n := int(C.x_round(&c.lanes[0], C.int(count), c.c, &c.done[0], C.X_DONE))
-	// Handle refused posts before the completions. After an error completion, queuePair.failed must
-	// know how many pieces the card has really accepted.
+	// Handle refused posts before the completions. After an error completion, the method
+	// queuePair.failed must know how many work requests the card has really accepted.
 	for _, q := range c.dirty[:count] {
 		if q.lane.refused != 0 {
 			q.restageRefused()

@@ -117,8 +117,8 @@ func byEachPath(t *testing.T, test func(*testing.T, *play)) {
 	t.Run("slow path", func(t *testing.T) { test(t, newPlay(t, func(c *Config) { c.AlwaysCycle = true })) })
 }
 
-// TestBetweenProcesses checks the main rules of the contract between two processes, which share no
-// memory and may run on different kernels.
+// TestBetweenProcesses checks the main rules of the rdmaio interface between two processes, which
+// share no memory and may run on different kernels.
 func TestBetweenProcesses(t *testing.T) {
 	byEachPath(t, func(t *testing.T, p *play) {
 		q := p.enter(1)
@@ -328,8 +328,9 @@ func TestStoppedPeerStaysUp(t *testing.T) {
 	}
 }
 
-// TestBrokenExchange breaks the TCP connection between two processes, and checks that their pairs
-// keep working. If a gate is closed meanwhile, the peer must be notified when it has reconnected.
+// TestBrokenExchange breaks the TCP connection between two processes, and checks that their queue
+// pairs keep working. If the peer's write permission is revoked meanwhile, the peer must be
+// notified when it has reconnected.
 func TestBrokenExchange(t *testing.T) {
 	p := newPlay(t, func(c *Config) { c.AlwaysCycle = true })
 	q := p.enter(1)
@@ -463,8 +464,8 @@ func TestNoDescriptorIsLeft(t *testing.T) {
 	}
 }
 
-// twoEnds returns two connected ends in this process. The writer may read and write the owner's
-// region in domain 0.
+// twoEnds returns two connected transports in this process. The first may read and write the
+// second's region in protection domain 0.
 func twoEnds(t testing.TB, choose func(*Config)) (writer, owner *end) {
 	t.Helper()
 	addresses := freeAddresses(t, 2)

@@ -103,10 +103,10 @@ func Hash(h uint64, id *ID) uint64 {
 	return h
 }
 
-// salt makes the hash chains unpredictable. Without it, a client could choose ids that all fall
-// into one chain, and each of its orders would be slower than the one before. Each process has a
-// different salt. This is safe, because the chains are not part of the replicated state, and the
-// result of a search does not depend on them.
+// salt makes the hash table's collision chains unpredictable. Without it, a client could choose ids
+// that all fall into one chain, and each of its orders would be slower than the one before. Each
+// process has a different salt. This is safe, because the chains are not part of the replicated
+// state, and the result of a search does not depend on them.
 var salt = [...]uint64{rand.Uint64(), rand.Uint64(), rand.Uint64(), rand.Uint64()}
 
 // ChainHash returns the salted hash of a session's id, for the index of open orders. For an OUCH

@@ -8,12 +8,17 @@ import (
 
 const tooMany = "ids: raise limits.client_ids"
 
-// Code writes or reads the snapshot section of the present table.
+// Code writes or reads the snapshot section of the table that takes new client order ids.
 func (s *Store) Code(c *state.Codec) { s.present.code(c) }
 
-// code writes or reads a table in four parts: the blocks of the families, the ids from format 1,
-// the leads, and the outcomes. Each part keeps the order in which its elements were added. Formats
-// before 4 have no leads and no outcomes.
+// code writes or reads a table of client order ids in four parts:
+//
+//  1. the blocks, each of which holds up to 64 similar ids;
+//  2. the ids from snapshot format 1;
+//  3. the links from ids to orders (type lead);
+//  4. the final states of ended orders (type Outcome).
+//
+// Each part keeps the order in which its elements were added. Formats before 4 lack parts 3 and 4.
 func (t *Table) code(c *state.Codec) {
 	if c.Format >= 2 {
 		t.codeBlocks(c)
@@ -82,10 +87,11 @@ func readOldBlock(c *state.Codec) (b block) {
 	return b
 }
 
-// word encodes the lead of the id with a table number, for snapshots and hashes. The upper 32 bits
-// have l.order, but without a slot, because slots are not part of the replicated state. The next 26
-// bits have the distance to the table number of the family's previous id, or 0 if there is none.
-// The lowest 6 bits have the member.
+// word encodes the link from an id to its order, for snapshots and hashes. The parameter number is
+// the id's position in the table. The upper 32 bits have l.order, but without the order's slot in
+// memory, which is not part of the replicated state. The next 26 bits have the distance to the
+// previous id in the same block of similar ids, or 0 if there is none. The lowest 6 bits have the
+// id's index in that block.
 func (l lead) word(number uint32) uint64 {
 	if l.order&(ended|located) == located {
 		l.order = located
@@ -97,8 +103,8 @@ func (l lead) word(number uint32) uint64 {
 	return uint64(l.order)<<32 | uint64(ago)<<6 | uint64(l.member>>memberShift)
 }
 
-// setWord decodes a result of word into l. It returns false if w is not valid for that table
-// number.
+// setWord decodes a result of lead.word into l. It returns false if w is not valid for an id at the
+// given position in the table.
 func (l *lead) setWord(w uint64, number uint32) bool {
 	ago := uint32(w) >> 6
 	if ago >= number {
@@ -111,13 +117,15 @@ func (l *lead) setWord(w uint64, number uint32) bool {
 	return true
 }
 
-// CodeOlder writes or reads the snapshot section for the ids outside the present table. The section
-// has these parts:
-//  1. the marks of the forgotten tables;
-//  2. the mark of the sealed table, or 0 if there is none;
-//  3. the progress in carrying open orders over, including the caller's own data, which the
-//     function in the parameter pass writes or reads;
-//  4. the recalled ids;
+// CodeOlder writes or reads the snapshot section for the ids outside the table that takes new ids.
+// The sealed table is the older table that waits to be written to disk. The section has these
+// parts:
+//
+//  1. the identifiers of the tables that are only on disk;
+//  2. the identifier of the sealed table, or 0 if there is none;
+//  3. the progress in moving open orders' ids to the new table, including the caller's own data,
+//     which the callback writes or reads;
+//  4. the ids that were brought back from disk for the next request;
 //  5. the sealed table.
 func (s *Store) CodeOlder(c *state.Codec, pass func(*state.Codec)) {
 	s.codeMarks(c, pass)
@@ -149,12 +157,13 @@ func (s *Store) codeMarks(c *state.Codec, pass func(*state.Codec)) {
 	}
 }
 
-// inSealed is a flag in an order's table number, in snapshots and in the hash. It means that the
-// order has not been carried over yet, so the table number refers to the sealed table.
+// inSealed is a flag that snapshots and the hash add to the position of an order's id in its table.
+// It means that the id is still in the older table, which waits to be written to disk.
 const inSealed = 1 << 30
 
-// StoredNumber returns an open order's table number for snapshots and hashes. The result has the
-// flag inSealed if the order has not been carried over yet. order is the order id.
+// StoredNumber returns the position of an open order's id in its table, for snapshots and hashes.
+// The result has the flag inSealed if the id has not been moved to the newest table yet. The
+// parameter order is the order id.
 func (s *Store) StoredNumber(order uint64, e *Entry) uint32 {
 	if s.InSealed(order, e) {
 		return e.Number | inSealed
@@ -187,8 +196,8 @@ func (s *Store) Relinker(c *state.Codec) func(order uint64, session uint16, e *E
 	}
 }
 
-// leadToOldOrder gives a table number to an open order from a snapshot before format 4. Those
-// formats have no leads, so this function creates one. *given counts the table numbers that were
+// leadToOldOrder links an id to an open order from a snapshot before format 4, which has no such
+// links. It also gives the id a position in the table. *given counts the positions that were
 // assigned in this way. There are enough of them, because the table has at least as many ids as
 // orders. Format 1 stored an open order's id only in the order, so that id is first added to the
 // table.
@@ -224,10 +233,9 @@ func (s *Store) SnapshotBytes() (n int) {
 
 // Hash adds the store to the rolling hash h. It gives up and returns false if stop returns true.
 //
-// The data is hashed in a fixed sequence: the present table, a part of the caller's state, and the
-// older ids. The function in the parameter between writes the caller's part. The parameter pass is
-// the same as in CodeOlder. Each of the two functions is nil under cluster versions that do not
-// have its data.
+// The data is hashed in a fixed sequence: the table that takes new ids, a part of the caller's
+// state, and the older ids. The first callback writes the caller's part. The second callback is the
+// same as in CodeOlder. Each callback is nil under cluster versions that do not have its data.
 func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() bool) (_ uint64, ok bool) {
 	h, families, ok := s.present.hash(h, stop)
 	if between != nil {
@@ -244,9 +252,9 @@ func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() boo
 	return state.HashWords(h, families, uint64(s.present.count), uint64(s.present.numbered)), ok
 }
 
-// hash adds the table's leads and outcomes to the rolling hash h. For the families, it returns the
-// sum of their hashes separately. A sum does not depend on the order of the families, which is
-// different in snapshots from older releases.
+// hash adds the table's links from ids to orders, and the final states of ended orders, to the
+// rolling hash h. The result families is the sum of the hashes of the blocks of ids. A sum does not
+// depend on the order of the blocks, which is different in snapshots from older releases.
 func (t *Table) hash(h uint64, stop func() bool) (hash, families uint64, ok bool) {
 	for i, l := range t.leads[1 : t.count+1] {
 		if i%(8*state.ReadAtOnce) == 0 && stop() {

@@ -20,11 +20,12 @@ const MaxNumbers = math.MaxUint16
 type Entry struct {
 	Name, Base, Quote string
 	EntryNumbers
-	// Complete is true once a change record has set the entry's fields. HaltedWithMarket is true if
-	// the instrument is halted only because the whole market is, and so resumes with the market.
+	// Complete is true once an InstrumentChange has set the entry's fields. HaltedWithMarket is
+	// true if the instrument is halted only because the whole market is, and so resumes with the
+	// market.
 	Complete, HaltedWithMarket bool
-	// Before has the statistics of the instrument's earlier revisions for this day. They are in
-	// units of price and quantity, not in ticks and lots.
+	// Before has the statistics that the instrument collected today, before its tick or lot size
+	// changed. They are in units of price and quantity, not in ticks and lots.
 	Before Statistics
 	// MinValue is the lowest value that an order may have. It exists from cluster version 14 on,
 	// and has its own snapshot section.
@@ -42,8 +43,8 @@ type EntryNumbers struct {
 	// pending.
 	PendingTick, PendingLot int64
 	Revision                uint32
-	// Locate is the instrument number of the first revision. Next is the instrument number of the
-	// next revision, or 0 if this is the newest revision.
+	// An instrument gets a new number (a revision) whenever its tick or lot size changes. Locate is
+	// its first number. Next is the number that replaced this one, or 0 if this is the newest.
 	Locate, Next uint16
 }
 
@@ -52,7 +53,7 @@ type EntryNumbers struct {
 type index struct {
 	names, symbols, participants map[string]uint16
 	listed, pending              int
-	// Revised is true if any instrument has more than one revision.
+	// Revised is true if any instrument has got a new number because its tick or lot size changed.
 	Revised bool
 }
 
@@ -104,7 +105,8 @@ func (d *Data) BySymbol(symbol string) (uint16, bool) {
 	return 0, false
 }
 
-// Current returns the number of the newest revision of the instrument with the given number.
+// Current returns the newest number of the instrument with the given number. An instrument gets a
+// new number whenever its tick or lot size changes.
 func (d *Data) Current(number uint16) uint16 {
 	for int(number) < len(d.Entries) && d.Entries[number].Next != 0 {
 		number = d.Entries[number].Next
@@ -113,8 +115,8 @@ func (d *Data) Current(number uint16) uint16 {
 }
 
 // Succeeds reports whether two instrument numbers refer to the same instrument. This is true if
-// both are revisions of one instrument. It is also true if the second number's instrument was
-// removed, and the first number has the same name.
+// they differ only because its tick or lot size has changed. It is also true if the second number's
+// instrument was removed, and the first number has the same name.
 func (d *Data) Succeeds(number, old uint16) bool {
 	number, old = d.Current(number), d.Current(old)
 	return number == old || int(max(number, old)) < len(d.Entries) && d.Instruments[old].Retired &&
@@ -157,9 +159,9 @@ func (d *Data) Revise(old uint16, tick, lot int64) uint16 {
 	return number
 }
 
-// Inherit copies the day's statistics from an old revision of an instrument to the next revision.
-// It returns the old revision's last price in the ticks of the new revision. It returns 0 if there
-// is no last price, or if that price is not a multiple of the new tick size.
+// Inherit copies the day's statistics from an instrument's old number to its new number, after a
+// change of the tick or lot size. It returns the last price under the old number, in the new ticks.
+// It returns 0 if there is no last price, or if that price is not a multiple of the new tick size.
 func (d *Data) Inherit(old, number uint16) (last int64) {
 	l, before := &d.Instruments[number], d.InUnits(old)
 	d.Entries[number].Before = before
@@ -194,8 +196,8 @@ func (d *Data) ReuseParticipant(number uint16, name *clientid.ID) {
 	d.participants[string(clientid.Bytes(name))] = number
 }
 
-// CodeEntries writes or reads the fields of instruments and participants that cluster version 12
-// added. It must be called after Code.
+// CodeEntries writes or reads the snapshot's fields of instruments and participants that cluster
+// version 12 added. It must be called after Data.Code.
 func (d *Data) CodeEntries(c *state.Codec) {
 	for i := 1; i < len(d.Instruments); i++ {
 		e := &d.Entries[i]
@@ -238,8 +240,9 @@ func (d *Data) HashEntries(h uint64, stop func() bool) (_ uint64, ok bool) {
 	return h, true
 }
 
-// MinValuesSection returns the snapshot section with each instrument's MinValue. The section is
-// marked Large, because HashEntries already hashes these values.
+// MinValuesSection returns the snapshot section with each instrument's MinValue. The flag
+// Section.Large leaves the section out of the state hash, because HashEntries already hashes these
+// values.
 func (d *Data) MinValuesSection() state.Section {
 	empty := !slices.ContainsFunc(d.Entries, func(e Entry) bool { return e.MinValue != 0 })
 	return state.Section{Name: "min values", Empty: empty, Large: true, Code: func(c *state.Codec) {

@@ -24,8 +24,8 @@ func insertSorted(list []uint16, number uint16) []uint16 {
 func (t *Table) Of(participant uint16) []uint16 { return t.firms[participant].sessions }
 
 // MayBecome reports whether this session's number can be reused for a session with the given
-// protocol. Allocated channels stay with the session number, and only OUCH sessions may have
-// channels.
+// protocol. The memory for OUCH channels stays with the session number, and only an OUCH session
+// may have it.
 func (s *State) MayBecome(protocol uint8) bool { return s.channels == nil || protocol == OUCH }
 
 // Reuse is like Add, but gives the new session an old session number. The old session must have no

@@ -25,12 +25,12 @@ type State struct {
 	Epoch                  uint32
 	NextIn, NextOut        uint64
 	OpenOrders             int
-	// Details is the number under which package book stores the optional fields that the session
-	// last sent for an order. Said counts how many new sets of such fields the session has caused
-	// package book to store today.
+	// Details is the number under which package book stores the optional order fields, such as
+	// Account, that the session last sent. Said counts how many new sets of such fields were stored
+	// for this session today.
 	Details, Said uint32
-	// Numbers counts the UserRefNums of replaced OUCH orders that the market was asked to remember
-	// for this session since the last RenewShares.
+	// Numbers counts the old UserRefNums of replaced OUCH orders that were charged to this
+	// session's quota since the last RenewShares.
 	Numbers uint32
 	// requestBase is the value that NextIn would have without the requests since the last
 	// RenewShares. The difference between the two counts those requests, so an order updates no
@@ -39,8 +39,8 @@ type State struct {
 	channels    *[maxChannels]Channel // nil if the session has used only channel 0
 	// Logons counts the session's Logon commands.
 	Logons uint32
-	// Proof comes from the ClientID of an accepted Logon. With it, a new leader recognizes a
-	// password that has already been checked.
+	// Proof is evidence of a checked password. It comes from the ClientID of an accepted Logon
+	// command. With it, a new leader need not check the same password again.
 	Proof clientid.ID
 }
 
@@ -54,7 +54,7 @@ func (s *State) IsOUCH() bool { return s.Protocol == OUCH }
 func (s *State) IsWeb() bool { return s.Protocol == Web }
 
 // Requests returns how many requests the session has made since the last RenewShares. These count
-// against its share of client order ids. The result has no meaning for an OUCH session.
+// against its quota of client order ids. The result has no meaning for an OUCH session.
 func (s *State) Requests() uint64 { return s.NextIn - s.requestBase }
 
 // NoRequest excludes the last inbound message from the count of Requests.
@@ -105,8 +105,8 @@ func (t *Table) addToFirm(number uint16) uint16 {
 	return number
 }
 
-// HasDropCopies reports whether any session may get drop copies. It stays true after Copy has
-// stopped the last such session.
+// HasDropCopies reports whether any session may get drop copies. It stays true after Table.Copy has
+// stopped the copies for the last such session.
 func (t *Table) HasDropCopies() bool { return t.drops }
 
 // DropCopies returns the sessions that get copies of the reports for the given session.
@@ -129,8 +129,9 @@ func (t *Table) OpenOrdersOf(participant uint16) (open int) {
 	return open
 }
 
-// RenewShares resets each session's count of used client order ids, so that it has its whole share
-// again. If details is true, RenewShares also resets each session's count of added details (Said).
+// RenewShares resets each session's count of used client order ids, so that it has its whole quota
+// again. If details is true, it also resets State.Said, the count of stored sets of optional order
+// fields.
 func (t *Table) RenewShares(details bool) {
 	for i := range t.All {
 		s := &t.All[i]
@@ -142,7 +143,7 @@ func (t *Table) RenewShares(details bool) {
 }
 
 // Use is how much a participant's sessions have used of three shared tables: the client order ids,
-// the details of orders, and the UserRefNums of replaced OUCH orders.
+// the optional fields of orders, and the UserRefNums of replaced OUCH orders.
 type Use struct{ IDs, Details, Numbers uint64 }
 
 // Used returns the total Use of the participant that a session belongs to.
@@ -186,8 +187,8 @@ func (t *Table) Code(c *state.Codec, participants int) {
 	}
 }
 
-// Hash adds the sessions to the rolling hash h. If shares is true, it includes each session's
-// Requests and Said, which older cluster versions do not hash.
+// Hash adds the sessions to the rolling hash h. If shares is true, it includes each session's use
+// of its quotas (State.Requests and State.Said). Older cluster versions do not hash these.
 func (t *Table) Hash(h uint64, shares bool) uint64 {
 	for i := 1; i < len(t.All); i++ {
 		s := &t.All[i]

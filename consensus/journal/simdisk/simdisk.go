@@ -47,8 +47,8 @@ type Disk struct {
 	made    int // number of silent faults so far
 }
 
-// change is an operation on file names that SyncDir has not yet made durable. It gives the file the
-// name, or removes the name if the file is nil. In a rename, the field from has the old name.
+// change is an operation on file names that SyncDir has not yet made durable. It binds c.name to
+// c.file, or removes c.name if c.file is nil. In a rename, c.from is the old name.
 type change struct {
 	name string
 	file *file

@@ -135,7 +135,8 @@ func (c *cluster) status(id int) (s replica.Status, err error) {
 	return s, json.NewDecoder(resp.Body).Decode(&s)
 }
 
-// leader waits until all three replicas have a state and vote, and returns the leader's id.
+// leader waits until all three replicas have loaded the replicated state and vote. It returns the
+// leader's id.
 func (c *cluster) leader() int {
 	c.t.Helper()
 	var last [4]replica.Status
@@ -180,8 +181,8 @@ func TestCounterSurvivesItsLeaders(t *testing.T) {
 	}
 }
 
-// A replica that has lost its directory rejoins under its old id, however many starts it had
-// counted before. It does not vote until it has the state.
+// A replica that has lost its directory rejoins under its old id, however often it had been started
+// before. It does not vote until it has fetched the replicated state.
 func TestReplicaWithoutItsDirectory(t *testing.T) {
 	c := start(t, "counter")
 	c.want(3, "42", "42")
@@ -202,7 +203,7 @@ func TestReplicaWithoutItsDirectory(t *testing.T) {
 }
 
 // A new cluster begins only when all members answer, because a missing member may be the only one
-// that has a state.
+// that has the state of an existing cluster.
 func TestNewClusterWaitsForAll(t *testing.T) {
 	c := begin(t, "counter")
 	c.start(1)

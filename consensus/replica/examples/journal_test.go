@@ -142,7 +142,7 @@ func TestTwoAreKilled(t *testing.T) {
 }
 
 // A replica that has lost its journal fetches the state from the others. Its new journal then
-// counts again, so the other two replicas may be killed.
+// protects committed entries again, so the other two replicas may be killed.
 func TestOneJournalIsLost(t *testing.T) {
 	c := durable(t, "kv", replica.DurabilityDisk)
 	c.want(1, "SET color blue", "OK")
@@ -168,7 +168,7 @@ func TestOneJournalIsLost(t *testing.T) {
 	c.leader()
 }
 
-// counts waits until the replica's journal counts for the cluster.
+// counts waits until the replica's journal has synced all entries whose answers may have been sent.
 func (c *cluster) counts(id int) {
 	c.t.Helper()
 	var last replica.Status
@@ -181,8 +181,8 @@ func (c *cluster) counts(id int) {
 	c.t.Fatalf("the journal of replica %d does not count: %+v", id, last)
 }
 
-// With durability memory, a lost journal may be the only one that had an entry. So the replicas
-// wait until an operator names the replica to continue from.
+// With the durability policy "memory", a lost journal may be the only one that had an entry. So the
+// replicas wait until an operator names the replica to continue from.
 func TestOperatorChoosesWhereToContinue(t *testing.T) {
 	c := durable(t, "counter", replica.DurabilityMemory)
 	c.want(1, "42", "42")

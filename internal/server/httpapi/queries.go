@@ -30,7 +30,8 @@ type queries struct {
 	one   sync.Mutex // held while the market is read
 	full  web.Shared[*replicaapi.Status]
 	books web.Shared[*booksText]
-	// states and pieces are semaphores that limit the transfers to other replicas.
+	// q.states and q.pieces are semaphores. They limit the concurrent transfers of the whole state,
+	// and of smaller parts.
 	states, pieces chan struct{}
 	stateAgain     time.Time // earliest time for the next copy of the state; guarded by queries.one
 	// logs is a semaphore that limits the readers of the log.
@@ -38,12 +39,12 @@ type queries struct {
 }
 
 const (
-	// queryRest is the pause after a query, as a multiple of the query's duration. So a kind of
-	// query uses at most a tenth of the time.
+	// queryRest is the pause after a query for the hash or the books, as a multiple of the query's
+	// duration. web.Shared limits the pause to 2 s, and skips it after a short or failed query.
 	queryRest = 9
-	// stateRest is the pause after a copy of the state, as a multiple of the copy's duration. It is
-	// large because a copy cannot be interrupted. A copy that takes at most shortCopy needs no
-	// pause.
+	// stateRest is the time from one copy of the state for a client to the next, as a multiple of
+	// the copy's duration. That time is at most a minute. The factor is large because a copy cannot
+	// be interrupted. A copy that takes at most shortCopy needs no pause.
 	stateRest = 200
 	shortCopy = 10 * time.Millisecond
 	// queryTimeout is how long a query keeps trying while orders interrupt it. queryPause is the
@@ -73,10 +74,10 @@ func newQueries(r *Replica) *queries {
 	return q
 }
 
-// read calls f to read the market while the loop applies no entries. Just before each call of f,
-// the function first runs on the loop, and so sees the same state as f. f must call its argument
-// stop often. If stop returns true, f must give up and return false. read then tries again after a
-// pause, and returns an error once queryTimeout has passed.
+// read calls f to read the market while the replica's loop applies no entries. Just before each
+// call of f, the loop runs the callback in the parameter first, which so sees the same state as f.
+// f must call its argument stop often. If stop returns true, f must give up and return false. The
+// method then tries again after a pause, and returns an error once queryTimeout has passed.
 func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bool) (err error) {
 	q.one.Lock()
 	defer q.one.Unlock()
@@ -94,8 +95,8 @@ func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bo
 	}
 }
 
-// tryRead makes one attempt for queries.read. The result whole is true if f has finished. The
-// result lasting is true if another attempt would fail too.
+// tryRead makes one attempt for queries.read. The first result is true if f has finished. The
+// second result is true if the attempt has failed and another attempt would fail too.
 func (q *queries) tryRead(first func(), f func(m *book.Market, stop func() bool) bool) (whole, lasting bool,
 	err error) {
 	var market *book.Market
@@ -224,8 +225,8 @@ func leave(places chan struct{}) {
 	}
 }
 
-// pacedWriter is a writer that fails if the receiver reads too slowly. If bulk is set, it also
-// limits the rate of sending.
+// pacedWriter is a writer that fails if the receiver reads too slowly. If the field bulk is set, it
+// also limits the rate of sending.
 type pacedWriter struct {
 	w     io.Writer
 	began time.Time

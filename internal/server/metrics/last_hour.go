@@ -70,8 +70,9 @@ func (h *LastHour) read(s *replicaapi.Status, times *OrderTimes) {
 }
 
 // add completes a sample when the time of day has entered the next slot. So the slots of all
-// replicas cover the same times. The argument is the zero value if the counters are unknown. add
-// stores no sample for a slot in which the counters were unknown or went back.
+// replicas cover the same times. The argument is the zero value if the counters are unknown. A
+// sample never includes a time in which the counters were unknown. No sample is stored if the
+// counters went back.
 func (h *LastHour) add(now totals) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -13,9 +13,10 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// The Monitor reads the other replicas' clocks, and passes the readings to the Clock. Normally they
-// come with the answers to the comparison of states. A replica that has just started has no state
-// to compare, so it requests the voters' status instead (readFirstClocks).
+// The Monitor reads the other replicas' clocks, and passes the readings to the Clock, which keeps
+// the time that the replicas agree on. Normally the readings come with the answers when replicas
+// compare their state hashes. A replica that has just started has no hash to compare, so it
+// requests the voters' status instead (readFirstClocks).
 
 const (
 	// A slow answer gives an inexact reading of a clock. exactRoundTrip is the longest round trip
@@ -48,9 +49,9 @@ func TimeOf(last int64, behaviour int, now int64) MarketTime {
 }
 
 // noteClock stores a reading of another replica's two clocks. The parameter wall is that host's
-// time of day. The parameter kept is the time of that replica's Clock, or 0 if it has sent none.
-// The reading is assumed to be from the middle of the round trip, so its error is at most half of
-// the round trip. A reading that took longer than roughRoundTrip is dropped.
+// time of day. The parameter kept is the time that its Clock shows, or 0 if it has sent none. The
+// reading is assumed to be from the middle of the round trip, so its error is at most half of the
+// round trip. A reading that took longer than roughRoundTrip is dropped.
 func (s *Monitor) noteClock(id int, wall, kept int64, asked time.Time) {
 	took := time.Since(asked)
 	middle := replica.Now() - int64(took/2)
@@ -151,7 +152,8 @@ func (s *Monitor) followClocks() {
 	}
 }
 
-// TimeWasSet drops the readings of the other clocks, and calls Clock.TimeWasSet.
+// TimeWasSet is called when an operator has set the market's time. It drops the readings of the
+// other clocks, which may be out of date, and calls Clock.TimeWasSet.
 func (s *Monitor) TimeWasSet(ahead int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -233,7 +235,7 @@ func (s *Monitor) ClocksReached(at int64) bool {
 // HostTime returns the time of this host's own clock, without regard to the other replicas' clocks.
 func HostTime(c *config.Config) time.Time { return time.Now().Add(clockError(c)) }
 
-// clockError returns how far a drill has set this host's clock ahead.
+// clockError returns how far a failure test has set this host's clock ahead.
 func clockError(c *config.Config) time.Duration {
 	if c.ClockError == nil {
 		return 0

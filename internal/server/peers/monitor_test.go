@@ -123,8 +123,8 @@ func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
 	}
 }
 
-// After a takeover, the old site has other commands at the same indexes until it learns of the
-// takeover. Its state hashes must not be compared.
+// When another site has taken over the cluster, the old site has other commands at the same indexes
+// until it learns of that. The two sites' state hashes must not be compared.
 func TestStateOfAnotherHistoryIsNotCompared(t *testing.T) {
 	for history, want := range map[int64][]int{0: nil, 7: {2}} {
 		other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

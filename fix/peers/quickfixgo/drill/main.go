@@ -61,7 +61,8 @@ func main() {
 	}
 }
 
-// waitTimeout is how long the drill waits for a leader, or for any other step.
+// waitTimeout is how long the drill waits for a leader, for a handover, or for the expected answer
+// from HAProxy.
 const waitTimeout = 60 * time.Second
 
 func run() (err error) {
@@ -160,8 +161,8 @@ func run() (err error) {
 
 // waitLeader polls cluster.json until the cluster has a leader and every replica has caught up. It
 // ignores a leader whose process id is the last argument. The drill must wait like this before the
-// next kill. A cluster that keeps its state only in memory loses its majority permanently if a
-// second replica dies before the first has recovered.
+// next kill. Otherwise a second replica could die before the first has recovered, and a cluster
+// without journals would lose its majority permanently.
 func waitLeader(file string, not int) (*description, error) {
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		var d description
