@@ -189,6 +189,10 @@ func (rules rulesVersion) takesTurns() bool { return rules >= TurnsBehaviour }
 // the book at a limit price that the exchange has set.
 func (rules rulesVersion) limitsOpenValueAtNewPrice() bool { return rules >= TurnsBehaviour }
 
+// marksFormerNumberCancels reports whether an OUCH Cancel or Modify that named an order by a former
+// UserRefNum is ignored if it is resent after the order's next Replace.
+func (rules rulesVersion) marksFormerNumberCancels() bool { return rules >= TurnsBehaviour }
+
 // reducesAllOrNoneInTurn reports whether a request to reduce an open all-or-none order is queued
 // while the instrument has unfinished matching.
 func (rules rulesVersion) reducesAllOrNoneInTurn() bool { return rules >= TurnsBehaviour }

@@ -201,9 +201,9 @@ func (m *Market) answerAccountQuery() {
 // there is none. The request may use a UserRefNum that the order had before a Replace.
 //
 // There is one exception, which makes resending safe. Suppose that a partial Cancel or a Modify has
-// already named the order by its current UserRefNum. A later request with a former UserRefNum is
-// then ignored, unless its Qty is 0. That request may be a resend from before the Replace, and
-// would reduce the replacement to the old order's quantity.
+// already named the order by its current UserRefNum, or has come before the order's latest Replace.
+// A later request with a former UserRefNum is then ignored, unless its Qty is 0. That request may
+// be a resend from before the Replace, and would reduce the replacement to the old quantity.
 func (m *Market) orderToReduce() uint32 {
 	c := m.cmd
 	slot := m.open(&c.OrigID)
@@ -214,6 +214,8 @@ func (m *Market) orderToReduce() uint32 {
 		name[marksAt] |= trimmed
 	} else if name[marksAt]&trimmed != 0 {
 		return 0
+	} else if m.rules.marksFormerNumberCancels() {
+		name[marksAt] |= trimmedAsFormer
 	}
 	return slot
 }

@@ -37,6 +37,9 @@ const (
 	// trimmed is set once a partial Cancel or a Modify has named the order by its current
 	// UserRefNum. See orderToReduce.
 	trimmed = 1 << 2
+	// trimmedAsFormer is set once such a request has named the order by a former UserRefNum. The
+	// order's next Replace then sets trimmed.
+	trimmedAsFormer = 1 << 3
 )
 
 // SetOptions stores the options in the last 7 bytes of an OUCH Enter's client order id.
@@ -87,6 +90,9 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		m.end(slot, UserRequest, &c.ClientID)
 		m.out[len(m.out)-1].LastPrice = c.Price
 		return NoReason
+	}
+	if o.Name[marksAt]&(trimmed|trimmedAsFormer) != 0 && m.rules.marksFormerNumberCancels() {
+		c.ClientID[marksAt] |= trimmed
 	}
 	again := m.takeOutForReplace(slot)
 	again.minimum = 0

@@ -1,5 +1,7 @@
 package ouch
 
+import "bytes"
+
 // UserRefNums start again each day, but an account's stream of messages may continue for many days.
 // A client that lost its connection resends its unanswered requests before it learns that a new day
 // has begun. The state machine would execute them again, as new requests.
@@ -8,6 +10,10 @@ package ouch
 // that the client gets after its login. So the acceptor records the UserRefNums in those messages,
 // and ignores requests that repeat them. It also does this for a login within the same day, because
 // the next day may begin while the resent requests are in transit.
+//
+// A client that resends nothing begins the new day with the same UserRefNum as the old one. So the
+// acceptor also compares the request that has the lowest recorded UserRefNum with its old answer.
+// If they differ, the request is new, and so are the requests that follow it.
 
 // resendWithin is for how many nanoseconds after a login the acceptor ignores repeated UserRefNums,
 // if the client missed only messages of the current day. Later, the same UserRefNum may belong to a
@@ -25,7 +31,13 @@ type repeats struct {
 	// dayStart is the sequence number of the current day's first message, if the login asked for
 	// messages of an earlier day. Otherwise it is 0.
 	dayStart uint64
-	answered [channels]struct{ first, last uint32 } // range of UserRefNums; last is 0 if it is empty
+	answered [channels]answeredRange
+}
+
+// answeredRange is the range of UserRefNums that the old messages answer in one channel.
+type answeredRange struct {
+	first, last uint32  // last is 0 if the range is empty
+	lowest      *Report // the answer with the lowest UserRefNum
 }
 
 // begin sets up the check at a login. Its last three parameters are sequence numbers: the one that
@@ -45,34 +57,62 @@ func (p *repeats) begin(now int64, wanted, dayStart, next uint64) {
 // is one of the messages that the client had missed before its login. The argument number is the
 // report's sequence number.
 func (p *repeats) note(number uint64, r *Report) {
-	if number >= p.end || !r.Type.answersNumber() {
+	if number < p.end {
+		p.noteOld(r)
+	}
+}
+
+// noteOld is the rest of note. The two are apart so that the compiler inlines the test in note.
+func (p *repeats) noteOld(r *Report) {
+	if !r.Type.answersNumber() {
 		return
 	}
 	a := &p.answered[r.Tags.UserRefIdx()]
 	if a.last == 0 || r.UserRefNum < a.first {
 		a.first = r.UserRefNum
+		a.lowest = new(*r)
 	}
 	a.last = max(a.last, r.UserRefNum)
 }
 
-// has reports whether r repeats a request that has been answered. It also updates the range of
-// answered UserRefNums for the request's channel (UserRefIdx).
+// has reports whether r repeats a request that has been answered.
+func (p *repeats) has(now int64, r *Request) bool { return p.end != 0 && p.check(now, r) }
+
+// check does the work of has, and updates the channel's range of UserRefNums.
 //
 // A client resends in the original order, and before it sends anything new. So a UserRefNum outside
 // the range ends the check for the channel. A Replace is the exception, because a Replace may have
 // been processed without any answer.
-func (p *repeats) has(now int64, r *Request) bool {
-	if p.end == 0 || !r.Type.Numbered() || p.dayStart == 0 && now-p.loginAt > resendWithin {
+func (p *repeats) check(now int64, r *Request) bool {
+	if !r.Type.Numbered() || p.dayStart == 0 && now-p.loginAt > resendWithin {
 		return false
 	}
 	a := &p.answered[r.Tags.UserRefIdx()]
 	repeated := a.last != 0 && a.first <= r.UserRefNum && r.UserRefNum <= a.last
+	if repeated && r.UserRefNum == a.lowest.UserRefNum {
+		repeated = a.lowest.mayAnswer(r)
+	}
 	if repeated && r.UserRefNum < a.last {
 		a.first = r.UserRefNum + 1
 	} else if repeated || r.Type != ReplaceOrder {
 		a.last = 0
 	}
 	return repeated
+}
+
+// mayAnswer reports whether r can be the answer to the request q, which has the same UserRefNum. It
+// must never return false for the true answer, or the request would be executed twice.
+func (r *Report) mayAnswer(q *Request) bool {
+	switch r.Type {
+	case Accepted:
+		return q.Type == EnterOrder && q.ClOrdID == r.ClOrdID && q.Side == r.Side && q.Quantity == r.Quantity &&
+			(q.Price == r.Price || r.Price == MarketPrice) && bytes.Equal(Trim(q.Symbol[:]), Trim(r.Symbol[:]))
+	case Rejected:
+		return q.Type != EnterOrder || bytes.Equal(Trim(q.ClOrdID[:]), Trim(r.ClOrdID[:]))
+	case Replaced:
+		return q.Type == ReplaceOrder
+	}
+	return q.Type != EnterOrder && q.Type != ReplaceOrder
 }
 
 // answersNumber reports whether a report of this type answers a request that has its own
