@@ -195,6 +195,9 @@ func answerBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 
 // marketDataRejectText returns the Text (58) for the MDReqRejReason of a MarketDataRequestReject.
 func marketDataRejectText(ev *book.Event) string {
+	if subscribed(ev) != 0 && ev.Flags&afterGapFill != 0 {
+		return "the subscription has ended: a GapFill has replaced messages with trades; subscribe again"
+	}
 	if subscribed(ev) != 0 { // only the reject for a slow subscriber (endSlowRequest) has an instrument
 		return "the subscription has ended: trades were lost because it was read too slowly; subscribe again"
 	}

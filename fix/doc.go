@@ -60,7 +60,8 @@
 //	trade capture   trade_capture.go answers AD; trade_capture_reports.go encodes AQ and AE
 //	reference data  security_list.go, security_definition.go, security_updates.go
 //	market data     market_data.go (requests), market_messages.go (W, X, f and h),
-//	                market_phases.go (phases and auctions), trading_session.go
+//	                market_phases.go (phases and auctions), trading_session.go,
+//	                market_resend.go (recovery after a GapFill)
 //	the client      initiator.go, initiator_inbound.go (received messages), client_messages.go
 //	                (orders and reports), sent.go (messages kept for a resend),
 //	                initiator_state.go (saving and restoring)

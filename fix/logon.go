@@ -255,6 +255,7 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	}
 	a.gap.clear()
 	a.captures = captures{awaited: ev.FIXLogon().TradeRequests}
+	a.market.noteReset()
 	t := &a.timers
 	t.heartbeat = int64(seen.heartbeat) * nanosPerSecond
 	t.lastIn, t.testing = now, false

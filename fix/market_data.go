@@ -15,7 +15,8 @@ import (
 //  3. On each Tick, followMarket compares the market with what each subscription sent last. If they
 //     differ, it submits a command for the next message.
 //
-// A resend never repeats market data, because the data would be out of date.
+// A resend never repeats market data, because the data would be out of date. A subscription
+// recovers from a resend as market_resend.go describes.
 
 // MarketView gives an acceptor the current state of the market, for market data and status
 // requests. The acceptor calls its methods from Deliver and Tick. They may block while they wait
@@ -151,6 +152,7 @@ type subscription struct {
 	// revised is set if the instrument's tick or lot size has changed since the last message.
 	revised bool
 	sent    marketState
+	trail   marketTrail
 }
 
 // marketState is the part of the market that a subscription covers, at one moment.
@@ -351,11 +353,11 @@ func (a *Acceptor) followMarket() {
 			continue
 		}
 		now := a.marketStateOf(s)
-		if now.lost {
+		if now.lost || s.trail.missedTrades {
 			a.endSlowRequest(s)
 			return // endSlowRequest has changed the slice that this loop reads
 		}
-		if s.revised || now.differs(&s.sent) {
+		if s.revised || s.trail.missed || now.differs(&s.sent) {
 			a.askUpdate(s)
 		}
 	}
@@ -404,6 +406,9 @@ func (a *Acceptor) endSlowRequest(s *subscription) {
 	const insufficientBandwidth = '2'
 	c := a.sessionMessage(codeMarketDataReject, 0)
 	c.Reason = insufficientBandwidth
+	if s.trail.missedTrades {
+		c.Flags |= afterGapFill
+	}
 	setSubscribed(c, s.instrument)
 	setText(c, []byte(s.id))
 	a.unsubscribe(s.id, ofPrices)
@@ -498,6 +503,10 @@ func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 			continue
 		}
 		state := a.marketStateOf(s)
+		if s.trail.missed {
+			ev = s.startOver(ev, &state)
+		}
+		s.trail.add(ev.OutSeq, len(state.trades) > 0)
 		lacksLastTrade := ev.Code == codeMarketSnapshot && s.kinds&trades != 0 && state.qty == 0
 		if view, ok := a.cfg.Market.(RevisionView); ok && lacksLastTrade {
 			state.earlier.price, state.earlier.qty = view.EarlierTrade(s.instrument)

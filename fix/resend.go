@@ -69,6 +69,7 @@ func (a *Acceptor) startResend(in *inbound) {
 		return
 	}
 	a.resend = newResend(begin, end)
+	a.market.noteResend(begin, end)
 }
 
 // WantsResend reports whether a resend is waiting or in progress. The caller must finish the resend
