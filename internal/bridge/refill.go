@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -12,13 +14,16 @@ import (
 // A stream whose messages were purged or have expired no longer shows where it ended. An operator
 // may fill it again with --from-day, which repeats events under new sequence numbers. A supervisor
 // that restarts the bridge with its usual flags must not do that. NATS does not tell a purge from
-// an expiry, so each bridge notes its --from-day in the stream's metadata, and only another value
-// counts as an operator's request.
+// an expiry, so each bridge adds its --from-day to a list in the stream's metadata. Only a value
+// that is not in the list counts as an operator's request, because the bridges of one stream may
+// have different flags.
 
 const (
 	fromDayKey = "exchange.from_day"
 	// noFromDay is noted for a bridge without the flag.
 	noFromDay = "(none)"
+	// mostNotes bounds the list, which drops its oldest value then.
+	mostNotes = 64
 )
 
 func (s *stream) fromDayNote() string { return cmp.Or(s.FromDay, noFromDay) }
@@ -31,9 +36,9 @@ func (s *stream) checkRefillIsAsked(info *jetstream.StreamInfo) error {
 	switch {
 	case s.emptied: // this bridge has decided already, and may have noted its own flag since
 		return nil
-	case noted == s.FromDay:
-		advice = "start the bridge once with another --from-day than before: the day of that message or an earlier " +
-			"one, as a date or a feed session"
+	case slices.Contains(strings.Fields(noted), s.FromDay):
+		advice = "start the bridge once with another --from-day than before (" + noted + "): the day of that " +
+			"message or an earlier one, as a date or a feed session"
 	case noted == "" && maxAge > 0 && time.Since(info.State.LastTime) >= maxAge:
 		advice = "remove the stream's max_age, start the bridge, and set max_age again"
 	default:
@@ -44,7 +49,7 @@ func (s *stream) checkRefillIsAsked(info *jetstream.StreamInfo) error {
 		"keys, %s", s.Stream, info.State.LastSeq, s.FromDay, advice)
 }
 
-// noteFromDay writes this bridge's --from-day into the stream's metadata. The bridge also works
+// noteFromDay adds this bridge's --from-day to the stream's metadata. The bridge also works
 // without the permission to do that.
 func (s *stream) noteFromDay(ctx context.Context) {
 	call, cancel := context.WithTimeout(ctx, natsTimeout)
@@ -52,13 +57,15 @@ func (s *stream) noteFromDay(ctx context.Context) {
 	js, err := s.api.Stream(call, s.Stream)
 	if err == nil {
 		c := js.CachedInfo().Config
-		if c.Metadata[fromDayKey] == s.fromDayNote() {
+		notes := strings.Fields(c.Metadata[fromDayKey])
+		if slices.Contains(notes, s.fromDayNote()) {
 			return
 		}
 		if c.Metadata == nil {
 			c.Metadata = map[string]string{}
 		}
-		c.Metadata[fromDayKey] = s.fromDayNote()
+		notes = append(notes, s.fromDayNote())
+		c.Metadata[fromDayKey] = strings.Join(notes[max(0, len(notes)-mostNotes):], " ")
 		_, err = s.api.UpdateStream(call, c)
 	}
 	if err != nil && ctx.Err() == nil && s.FromDay != "" {

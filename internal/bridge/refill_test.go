@@ -50,3 +50,23 @@ func TestTheManualsStreamsHaveAllKinds(t *testing.T) {
 		t.Errorf("the streams have %v, want %v", got, want)
 	}
 }
+
+func TestARestartRepeatsNothingAfterABridgeWithOtherFlags(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	for _, from := range []string{"all", "today", ""} {
+		s.options.FromDay = from
+		s.trade(1)
+		b := s.start()
+		s.equal("all")
+		b.stop()
+	}
+	must(t, s.stream().Purge(t.Context()))
+	for _, from := range []string{"all", "today"} {
+		s.options.FromDay = from
+		s.start().fails("another --from-day than before (all today (none))")
+	}
+	if n := s.stream().CachedInfo().State.Msgs; n != 0 {
+		t.Errorf("%d messages are repeated", n)
+	}
+}
