@@ -51,6 +51,10 @@ type tradingDay struct {
 	// paidWith caches the currency that each Side pays with, for Market.product.
 	paidWith [2]string
 	fees     feeSchedule
+	// valueLimited is not 0 if max_value or the fees limit the value of an order. It is a number, so
+	// that hasValueLimits needs only one branch. Market.noteValueLimits computes it, and snapshots
+	// do not store it.
+	valueLimited int64
 }
 
 // callState holds an instrument's phase and the state of its auction. Snapshots store its bytes
@@ -188,6 +192,7 @@ func (v *tradingDay) code(c *state.Codec, participants int) {
 		return
 	}
 	v.limited = v.InstrumentLimits != InstrumentLimits{}
+	v.valueLimited = v.MaxValue // The fees follow in the section "terms".
 	for participant := state.Count[uint16](c, 0); participant != 0; participant = state.Count[uint16](c, 0) {
 		if participant > participants {
 			c.Fail("a position of participant %d", participant)

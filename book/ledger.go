@@ -22,9 +22,9 @@ type ledger struct {
 	lasting        lastingIDs
 	rows           newestRows
 	coverRequired  bool
-	// The field charges is true once any instrument has had fees. checksAll is true once buying
-	// power has been required, or any instrument has had a MinValue. Neither is ever reset. They
-	// let a market that never used these features skip the checks.
+	// charges is true once any instrument has had fees. checksAll is true once buying power has
+	// been required, or any instrument has had a MinValue or fees that limit an order's value.
+	// Neither is ever reset. They let a market that never used these features skip the checks.
 	charges, checksAll bool
 	// atOnce describes the latest buy that canPayAtOnce has checked, such as a fill-or-kill market
 	// order. It matters only during that order's command, so snapshots leave it out.

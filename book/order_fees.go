@@ -48,6 +48,8 @@ func (r InstrumentFees) apply(m *Market) Reason {
 	}
 	if v, fees := m.venue.of[number], (feeSchedule{r.FeeRates, payee}); v.fees != fees {
 		v.fees = fees
+		m.noteValueLimits(number)
+		m.ledger.checksAll = m.ledger.checksAll || m.feesLimitValue(number)
 		m.changed(OfInstrument, number, m.ref.Entries[number].Name)
 	}
 	return NoReason
@@ -166,6 +168,9 @@ func (m *Market) termsSection() state.Section {
 			state.Value(c, &s.payee)
 			if !s.valid() || int(s.payee) > m.NumParticipants() {
 				c.Fail("the fees of instrument %d", number)
+			}
+			if c.Reading {
+				m.noteValueLimits(uint16(number))
 			}
 		}
 	}}

@@ -176,3 +176,32 @@ func TestTheNewestRowsSayWhereTheyEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestNoOrderTradesBeyondTheLargestFee(t *testing.T) {
+	const coin = "behaviour 15; add instrument XYZ tick=1 decimals=-3 fee_decimals=8; " +
+		"participant HOUSE; fees XYZ 0 10000 HOUSE; rates OTHER 0 0; "
+	rejected, cancelled := fmt.Sprint(Rejected, ": ", AboveMaxValue), fmt.Sprint(Cancelled, ": ", AboveMaxValue)
+	for _, test := range []struct {
+		lines, want string
+		fees        int64
+	}{
+		{"sell 2000@1000000 XYZ; x buy 1000@1000000 XYZ", "1000@1000000", 1e18},
+		{"sell 2000@1000000 XYZ; x buy 1001@1000000 XYZ", rejected, 0},
+		{"rates FIRM -10000 0; x sell 1001@1000000 XYZ", rejected, 0},
+		{"buy 2000@1000000 XYZ hidden; x sell 2000@1 XYZ", "999@1000000, " + cancelled, 999e15},
+		{"rules XYZ max_value=10000000; x buy 2@1 XYZ", rejected, 0},
+		{"no-fees XYZ; sell 2000@1000000 XYZ; x buy 2000@1000000 XYZ", "2000@1000000", 0},
+	} {
+		c := &cell{story: venueStoryFor(t, 64, 3)}
+		c.playLines(coin + test.lines)
+		var fees int64
+		for _, e := range c.events {
+			if e.Kind == Filled {
+				fees += e.Fee
+			}
+		}
+		if got := c.fills(); got != test.want || fees != test.fees {
+			t.Errorf("%s: %s with fees of %d, want %s with %d", test.lines, got, fees, test.want, test.fees)
+		}
+	}
+}

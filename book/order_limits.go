@@ -97,6 +97,7 @@ func (r InstrumentRules) apply(m *Market) Reason {
 	}
 	v.calendar, v.InstrumentLimits = r.Calendar, r.InstrumentLimits
 	v.limited = r.InstrumentLimits != InstrumentLimits{}
+	m.noteValueLimits(number)
 	if v.static == 0 && m.ref.Entries[number].ReferencePrice == 0 {
 		v.static = m.ref.LastPrice(number)
 	}
@@ -342,8 +343,8 @@ func (m *Market) limitReason(p *proposal) Reason {
 	switch {
 	case v.MaxQty != 0 && p.total*l.Lot > v.MaxQty:
 		return m.venue.breach(AboveMaxQty, v.MaxQty)
-	case v.MaxValue != 0 && m.ref.decimals(p.Instrument).money(whole*l.Tick*l.Lot) > v.MaxValue:
-		return m.venue.breach(AboveMaxValue, v.MaxValue)
+	case v.valueLimited != 0 && m.exceedsMaxValue(p, whole):
+		return m.venue.breach(AboveMaxValue, m.maxValueOf(p.Session, p.Instrument))
 	}
 	if why := m.fundsReason(p); why != NoReason {
 		return why

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"math"
 
 	"exchange/book/internal/risk"
@@ -15,6 +16,50 @@ import (
 //     day's value includes all open orders, so a resting order can always trade at its limit price.
 //  2. A fill at a higher price must fit into what is left of both limits (headroom). The order
 //     trades as much as fits, and its remainder is cancelled.
+
+// maxOrderFees bounds the fees or rebates of one order, in the units of Decimals.Fee. It is more
+// than 10 % below maxFee, so that a correction of the price does not reach that cap either.
+const maxOrderFees = 1e18
+
+// feesLimitValue reports whether an instrument has fees in a unit so fine that the fee of a valid
+// order may exceed maxFee. Only cluster version 15 lists instruments with such decimals.
+func (m *Market) feesLimitValue(instrument uint16) bool {
+	d := m.ref.decimals(instrument)
+	return m.venue.of[instrument].fees.payee != 0 && d.Fee() > max(d.Value(), MoneyDecimals)
+}
+
+// noteValueLimits must be called after each change of an instrument's max_value or fees.
+func (m *Market) noteValueLimits(instrument uint16) {
+	v := m.venue.of[instrument]
+	v.valueLimited = v.MaxValue
+	if m.feesLimitValue(instrument) {
+		v.valueLimited = 1
+	}
+}
+
+// maxValueOf returns the largest value of a session's order in the units of MoneyDecimals, or 0 if
+// there is no limit. That is the instrument's max_value, or a lower value at which the
+// participant's fees or rebates reach maxOrderFees.
+func (m *Market) maxValueOf(session, instrument uint16) int64 {
+	v := m.venue.of[instrument]
+	if !m.feesLimitValue(instrument) {
+		return v.MaxValue
+	}
+	r := m.accountOf(session).rates(&v.fees)
+	rate := int64(max(r.Maker, -r.Maker, r.Taker, -r.Taker))
+	if rate == 0 {
+		return v.MaxValue
+	}
+	byFees := risk.Shift(maxOrderFees/rate, FeeRateDecimals+MoneyDecimals-m.ref.decimals(instrument).Fee())
+	// A value that is too large to count is math.MaxInt64, and must exceed the limit.
+	return min(byFees, cmp.Or(v.MaxValue, byFees), math.MaxInt64-1)
+}
+
+// exceedsMaxValue reports whether an order's value, in ticks times lots, is above maxValueOf.
+func (m *Market) exceedsMaxValue(p *proposal, value int64) bool {
+	limit, l := m.maxValueOf(p.Session, p.Instrument), &m.ref.Instruments[p.Instrument]
+	return limit != 0 && m.ref.decimals(p.Instrument).money(value*l.Tick*l.Lot) > limit
+}
 
 // valuedAt returns the price, in ticks, at which an order counts against the value limits. The
 // result is never below the argument price. That argument is the order's limit price, or else its
@@ -73,8 +118,8 @@ type headroom struct{ bound, order, day int64 }
 // hasValueLimits reports whether each fill of an order must be checked against max_value or
 // max_day_value.
 func (m *Market) hasValueLimits(o *order) bool {
-	return m.venue.of[o.Instrument].MaxValue|m.accountOf(o.Session).MaxDayValue != 0 && m.rules.limitsEachFill() &&
-		!planted.Bug("orders count at their own prices")
+	return m.venue.of[o.Instrument].valueLimited|m.accountOf(o.Session).MaxDayValue != 0 &&
+		m.rules.limitsEachFill() && !planted.Bug("orders count at their own prices")
 }
 
 // headroomOf returns how much extra value the value limits allow for an order's fills. The argument
@@ -88,7 +133,7 @@ func (m *Market) headroomOf(o *order, placed bool) headroom {
 	left := func(money int64) int64 {
 		return risk.Shift(money, u.decimals.Value()-MoneyDecimals)/u.tick/u.lot - h.bound*int64(o.Open)
 	}
-	if limit := m.venue.of[o.Instrument].MaxValue; limit != 0 {
+	if limit := m.maxValueOf(o.Session, o.Instrument); limit != 0 {
 		h.order = left(limit) - o.Notional
 	}
 	if a := m.accountOf(o.Session); a.MaxDayValue != 0 {
@@ -115,7 +160,7 @@ func (h headroom) lots(price int64, qty uint32) uint32 {
 func (h headroom) reason(m *Market, o *order, excess int64) Reason {
 	switch {
 	case excess > h.order:
-		return m.venue.breach(AboveMaxValue, m.venue.of[o.Instrument].MaxValue)
+		return m.venue.breach(AboveMaxValue, m.maxValueOf(o.Session, o.Instrument))
 	case excess > h.day:
 		return m.venue.breach(AboveMaxDayValue, m.accountOf(o.Session).MaxDayValue)
 	}

@@ -200,6 +200,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	m.finishStep(v)
 	v.callState, v.InstrumentLimits, v.calendar, v.limited = callState{}, InstrumentLimits{}, "", false
 	m.ref.Relist(old)
+	m.noteValueLimits(old)
 	m.ref.startTrading(m.reference.halted, old)
 	return old
 }
@@ -225,6 +226,7 @@ func (m *Market) addBook() {
 func (m *Market) removeInstrument(number uint16) {
 	m.ref.Retire(number)
 	m.venue.of[number].fees = feeSchedule{}
+	m.noteValueLimits(number)
 	m.tradingState(number, StateHalted).Reason = InstrumentRemoved
 	m.changed(OfInstrument, number, m.ref.Entries[number].Name)
 	if m.orders.hasOrders(number) {

@@ -42,7 +42,9 @@ func (s *story) record(words []string) Record {
 	var r Record
 	switch name := words[2]; words[1] {
 	case "instrument":
-		r = InstrumentChange{InstrumentSpec{name, text("symbol", ""), MakeDecimals(int(number("decimals", "4")), int(number("quantity_decimals", "0"))), number("tick", "100"),
+		decimals := MakeDecimals(int(number("decimals", "4")), int(number("quantity_decimals", "0")))
+		decimals = decimals.WithFee(int(number("fee_decimals", "0")))
+		r = InstrumentChange{InstrumentSpec{name, text("symbol", ""), decimals, number("tick", "100"),
 			number("lot", "1"), number("reference", "0"), text("base", ""), text("quote", ""),
 			number("min_value", "0")}, op}
 	case "participant":

@@ -52,7 +52,7 @@ import (
 // further records about money.
 //
 //	OP instrument NAME [tick=N] [lot=N] [symbol=S] [decimals=N] [quantity_decimals=N]
-//	                   [reference=N] [base=C] [quote=C] [min_value=N]
+//	                   [fee_decimals=N] [reference=N] [base=C] [quote=C] [min_value=N]
 //	OP participant NAME [group=G]
 //	OP session NAME [of=FIRM] [ouch] [drop] [mayreset] [reset=RULE] [settings=TEXT]
 //	OP operator NAME [settings=TEXT]
