@@ -8,7 +8,7 @@ import (
 	"exchange/internal/config"
 )
 
-func TestABackstopIsAsLargeAsItsInstrumentAllows(t *testing.T) {
+func TestABackstopIsTooLargeToAffordUnlessItsInstrumentLimitsIt(t *testing.T) {
 	const ranked = "[demo]\nranking = 'USD'\n"
 	for _, c := range []struct {
 		demo, instrument string
@@ -17,8 +17,11 @@ func TestABackstopIsAsLargeAsItsInstrumentAllows(t *testing.T) {
 		{"", "lot = 1", 0},
 		{ranked, "lot = 1", 999_999},
 		{ranked, "lot = 100", 999_900},
-		{ranked, "lot = '0.0001'", 999_999},
-		{ranked, "lot = '0.05'", 5 * 999_999},
+		{ranked, "lot = '0.0001'", 4_294_967_295},
+		{ranked, "lot = '0.00000001'\nreference_price = '60000'", 4_294_967_295},
+		{ranked, "lot = '0.05'", 99_999_900},
+		{ranked, "lot = 1\nreference_price = '0.50'", 40_000_000},
+		{ranked + "[[firms]]\nname = 'T'\ncount = 10\nfunds = {USD = 50_000_000}\n", "lot = 1", 20_000_000},
 		{ranked, "lot = 10\nmax_qty = 5005", 5000},
 		{ranked, "lot = 1\nmax_value = 1_202_600", 10_000},
 	} {
