@@ -25,6 +25,7 @@ import (
 type backstopKeeper struct {
 	client   *rest.Client
 	symbol   string
+	listedID string // the product id that follows from the market file
 	decimals book.Decimals
 	product  string   // empty until the first move has looked it up
 	standing [2]int64 // the prices of the backstops in the book, by side; 0: none
@@ -88,11 +89,18 @@ func (k *backstopKeeper) readOpen(ctx context.Context) (open [2][]rest.Order, er
 	return open, nil
 }
 
+// findProduct prefers the id that follows from the file, because REST names no symbol for a plain
+// instrument, and ABC and ABC-EUR have the same base currency. The search is for a symbol that REST
+// has escaped.
 func (k *backstopKeeper) findProduct(ctx context.Context) error {
 	if k.product != "" {
 		return nil
 	}
 	symbols, err := productsOf(ctx, k.client)
+	if _, listed := symbols[k.listedID]; listed {
+		k.product = k.listedID
+		return nil
+	}
 	for id, symbol := range symbols {
 		if symbol == k.symbol || id == k.symbol {
 			k.product = id

@@ -149,7 +149,8 @@ func (r *round) play(index int, opened chan<- error) {
 		opened <- fmt.Errorf("the key for its backstops: %w", err)
 		return
 	}
-	keeper := &backstopKeeper{client: r.playerClient(), symbol: spec.Symbol, decimals: spec.Decimals()}
+	keeper := &backstopKeeper{client: r.playerClient(), symbol: spec.Symbol, listedID: spec.ProductID(),
+		decimals: spec.Decimals()}
 	defer keeper.client.HTTP.CloseIdleConnections()
 	isOpen := false
 	// A flow whose orders are refused would otherwise leave a market empty without a word.

@@ -61,7 +61,7 @@ func (f *File) check() error {
 				symbol, other)
 		}
 		used[symbol] = table
-		return instrumentOf(terms), nil
+		return instrumentOf(terms, f.reference.Web.Quote), nil
 	}
 	err := cmp.Or(
 		each("firms", f.Firms, (*Firm).check),
@@ -102,16 +102,17 @@ func each[T any](list string, tables []T, check func(*T) error) error {
 // instrument is a listed instrument, and the price in units at which made-up orders begin.
 type instrument struct {
 	play.Instrument
-	price int64
+	price     int64
+	productID string
 }
 
 type finder func(table, symbol string) (instrument, error)
 
-func instrumentOf(t listing.Terms) instrument {
+func instrumentOf(t listing.Terms, currency string) instrument {
 	usual, _ := fixedpoint.Parse([]byte("100"), t.Decimals.Price())
 	price := cmp.Or(t.ReferencePrice, min(max(usual, 100*t.Tick), 1_000_000*t.Tick))
 	in := play.Instrument{Symbol: t.Name, FeedSymbol: t.OnFeed(), Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot}
-	return instrument{in, max(price/t.Tick, 1) * t.Tick}
+	return instrument{in, max(price/t.Tick, 1) * t.Tick, t.ProductID(currency)}
 }
 
 // firmName is also a CompID and the name of a handout's file.

@@ -71,3 +71,6 @@ func (flow *Flow) HasBackstops() bool { return flow.backstop != 0 }
 
 // Decimals returns the decimals of the flow's instrument.
 func (flow *Flow) Decimals() book.Decimals { return flow.instrument.Decimals }
+
+// ProductID returns the id of the flow's instrument on REST.
+func (flow *Flow) ProductID() string { return flow.instrument.productID }
