@@ -51,9 +51,9 @@ type tradingDay struct {
 	// paidWith caches the currency that each Side pays with, for Market.product.
 	paidWith [2]string
 	fees     feeSchedule
-	// valueLimited is not 0 if max_value or the fees limit the value of an order. It is a number, so
-	// that hasValueLimits needs only one branch. Market.noteValueLimits computes it, and snapshots
-	// do not store it.
+	// valueLimited is not 0 if max_value or the fees limit the value of an order. It is a number,
+	// so that hasValueLimits needs only one branch. Market.noteValueLimits computes it, and
+	// snapshots do not store it.
 	valueLimited int64
 }
 

@@ -149,7 +149,8 @@ func (m *Mold) Run(ctx context.Context, handler Handler) error {
 		config.From = 0
 	}
 	var err error
-	if config.Session, err = sessionNamed(m.Session); err != nil {
+	config.Session, err = sessionNamed(m.Session)
+	if err != nil {
 		return err
 	}
 	r := &merge{mold: m, config: config, start: time.Now(), handler: handler, done: make(chan struct{})}

@@ -71,7 +71,13 @@ func (s *site) begin(name string) {
 	line, err := moldudp64.NewPublisher(s.store, moldudp64.PublisherConfig{Session: day, From: 1, Heartbeat: 20 * time.Millisecond,
 		Destinations: []netip.AddrPort{netip.MustParseAddrPort(s.line)}})
 	must(err)
-	s.stop = func() { line.Close(); requests.Close(); snapshots.Close(); server.Close(); keeper.Close() }
+	s.stop = func() {
+		line.Close()
+		requests.Close()
+		snapshots.Close()
+		server.Close()
+		keeper.Close()
+	}
 	s.t.Cleanup(s.stop)
 }
 
@@ -108,7 +114,12 @@ func TestAReplicaThatIsCutOffIsLeft(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Soup{Addresses: []string{cutOff.soup, deadTCP, other.soup}}
 	ended := make(chan error, 1)
-	go func() { ended <- s.Run(ctx, func(n uint64, _ []byte) error { at.Store(n); return nil }) }()
+	go func() {
+		ended <- s.Run(ctx, func(n uint64, _ []byte) error {
+			at.Store(n)
+			return nil
+		})
+	}()
 	other.until("the stream goes on at the other replica", func() bool { return at.Load() > 150 })
 	cancel()
 	<-ended
@@ -190,7 +201,10 @@ func TestANewSessionEndsRun(t *testing.T) {
 	var at atomic.Uint64
 	ended := make(chan error, 2)
 	run := func(session string) {
-		ended <- (&Soup{Addresses: []string{deadTCP, s.soup}, Session: session}).Run(context.Background(), func(n uint64, _ []byte) error { at.Store(n); return nil })
+		ended <- (&Soup{Addresses: []string{deadTCP, s.soup}, Session: session}).Run(context.Background(), func(n uint64, _ []byte) error {
+			at.Store(n)
+			return nil
+		})
 	}
 	go run("")
 	s.until("the stream begins", func() bool { return at.Load() > 10 })
@@ -229,8 +243,14 @@ func TestAMarketGoesOnInTheNextSession(t *testing.T) {
 				}
 				var begun, got atomic.Int32
 				var books atomic.Pointer[depth.Builder]
-				m.Begun = func(b *depth.Builder, _ uint64) { books.Store(b); begun.Add(1) }
-				m.Handle = func(uint64, []byte, *depth.Change) error { got.Add(1); return nil }
+				m.Begun = func(b *depth.Builder, _ uint64) {
+					books.Store(b)
+					begun.Add(1)
+				}
+				m.Handle = func(uint64, []byte, *depth.Change) error {
+					got.Add(1)
+					return nil
+				}
 				ctx, cancel := context.WithCancel(context.Background())
 				ended := make(chan error, 1)
 				go func() { ended <- m.Run(ctx) }()
@@ -261,7 +281,12 @@ func TestALineWhoseReplicaIsGone(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &Mold{Lines: []string{gone.line}, RequestServers: []string{gone.requests, other.requests}}
 	ended := make(chan error, 1)
-	go func() { ended <- m.Run(ctx, func(n uint64, _ []byte) error { at.Store(n); return nil }) }()
+	go func() {
+		ended <- m.Run(ctx, func(n uint64, _ []byte) error {
+			at.Store(n)
+			return nil
+		})
+	}()
 	gone.until("the line is heard", func() bool { return at.Load() > 100 })
 	gone.stop()
 	other.until("the stream goes on", func() bool { return at.Load() > 200 && at.Load() > gone.orders.number+1000 })
@@ -288,7 +313,10 @@ func TestFromNowOnAtAReplicaThatComesBack(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- s.Run(ctx, func(n uint64, _ []byte) error { first.CompareAndSwap(0, n); return nil })
+		ended <- s.Run(ctx, func(n uint64, _ []byte) error {
+			first.CompareAndSwap(0, n)
+			return nil
+		})
 	}()
 	<-connected
 	if err := back.store.Replace(other.store.Clone()); err != nil {
@@ -296,7 +324,8 @@ func TestFromNowOnAtAReplicaThatComesBack(t *testing.T) {
 	}
 	other.until("a message comes", func() bool { return first.Load() > 0 })
 	cancel()
-	if <-ended; first.Load() <= 1000 {
+	<-ended
+	if first.Load() <= 1000 {
 		t.Errorf("the first message is %d, of before the login", first.Load())
 	}
 }

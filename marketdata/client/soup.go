@@ -217,7 +217,8 @@ func (r *stream) follow(ctx context.Context, address string) (accepted bool, err
 		if accepted && r.behind(ctx, address) {
 			return accepted, errBehind
 		}
-		if r.out, err = r.core.Tick(r.out[:0], r.now()); err != nil {
+		r.out, err = r.core.Tick(r.out[:0], r.now())
+		if err != nil {
 			return accepted, err
 		}
 		if len(r.out) > 0 {
@@ -253,7 +254,8 @@ func (r *stream) take(address string) (accepted bool, err error) {
 	for {
 		e, n, err := r.core.Receive(r.in[used:], r.now())
 		if n > 0 && r.soup.Capture != nil {
-			if _, r.failed = r.soup.Capture.Write(r.in[used : used+n]); r.failed != nil {
+			_, r.failed = r.soup.Capture.Write(r.in[used : used+n])
+			if r.failed != nil {
 				return accepted, r.failed
 			}
 		}
@@ -274,7 +276,8 @@ func (r *stream) take(address string) (accepted bool, err error) {
 			return accepted, rejected(e.Reason)
 		case soupbin.SequencedData:
 			r.silent = time.Now()
-			if r.failed = r.handler(e.Number, e.Message); r.failed != nil {
+			r.failed = r.handler(e.Number, e.Message)
+			if r.failed != nil {
 				return accepted, r.failed
 			}
 		case soupbin.SessionEnded:

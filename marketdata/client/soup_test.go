@@ -105,7 +105,8 @@ func inOrder(from, last uint64, done func()) Handler {
 		if number != next || !bytes.Equal(message, messageOf(number)) {
 			return fmt.Errorf("message %d %x came where %d is next", number, message, next)
 		}
-		if next++; number == last {
+		next++
+		if number == last {
 			done()
 		}
 		return nil
@@ -177,7 +178,8 @@ func TestTheSessionsEndEndsRun(t *testing.T) {
 		if last == 0 && number != 40 {
 			return fmt.Errorf("began with %d", number)
 		}
-		if last = number; number == 100 {
+		last = number
+		if number == 100 {
 			r.server.EndSession()
 		}
 		return nil
