@@ -12,16 +12,16 @@ import (
 // check returns an error if the market's data structures violate one of these invariants:
 //
 //   - In continuous trading, no book is crossed or locked.
-//   - The levels of a ladder are sorted from best to worst, and none is empty. Each level's
-//     quantities and counts equal the sums of its orders. Displayed orders come before hidden
-//     orders.
+//   - The levels of a ladder (a list of price levels, such as one side of a book) are sorted from
+//     best to worst, and none is empty. Each level's quantities and counts equal the sums of its
+//     orders. Displayed orders come before hidden orders.
 //   - The ladder finds each level by its price.
 //   - Every order in a ladder has open quantity, and can be found by its client order id. No other
 //     slot is in use.
 //   - An iceberg displays some quantity, but no more than its display size. The lists of trailing
 //     stops and the expiry heap hold exactly the orders that belong there.
-//   - No stop is still waiting after the last price has reached it, except where a halt, a backlog
-//     or a trade cancel explains that. The list of triggered stops is empty.
+//   - No stop is still waiting after the last price has reached it, except where a halt, unfinished
+//     matching or a trade cancel explains that. The list of triggered stops is empty.
 //   - The market's and each session's counts of open orders are correct.
 //
 // Package levels checks its own free lists and indexes.
@@ -141,7 +141,7 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		name := ClientID(o.Name)
 		known := m.ids.Look(o.Session, name.raw()).State
 		if known == clientid.NotOrder && m.ids.InSealed(o.ID, &o.Entry) {
-			known = clientid.WasOrder // for an id in the sealed table, Look reports only that the id exists
+			known = clientid.WasOrder // in a table that is closed to new ids, Look reports only that the id exists
 		}
 		price, whole := levels.PriceIn(ladder, o.Price, t.Stop), o.conditions()&AllOrNone != 0
 		switch {
@@ -161,7 +161,8 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		} else if lastHidden != 0 {
 			return 0, fmt.Errorf("order %d is seen and stands behind a hidden one", o.ID)
 		}
-		// Skip this check with a small budget, because a queued order keeps its old reference.
+		// Order references must rise within a level. Skip this check if the work budget is small.
+		// Matching is then often postponed, and a postponed order keeps its old reference.
 		if o.Ref <= *ref && ladder < levels.Stopped && m.work.saved >= savedSteps {
 			return 0, fmt.Errorf("order %d with reference %d stands behind %d", o.ID, o.Ref, *ref)
 		}

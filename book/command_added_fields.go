@@ -39,13 +39,13 @@ func (d *Details) added() []uint64 {
 
 // eventHalves is an Event that is split into two arrays. The compiler uses a loop to clear or copy
 // a whole Event, but no loop for each half, which saves 40 % of the instructions. The generated
-// code moves two words at a time, so front has an even number of words.
+// code moves two words at a time, so the field front has an even number of words.
 type eventHalves struct {
 	front [fixedEventWords / 2]uint64
 	back  [eventWords - fixedEventWords/2]uint64
 }
 
-// clear does the same as *e = Event{}, with fewer instructions.
+// clear does the same as *e = Event{}, but with fewer instructions.
 func (e *Event) clear() {
 	h := (*eventHalves)(unsafe.Pointer(e))
 	clear(h.front[:])
@@ -117,8 +117,8 @@ func decodeAdded(src []byte, at int, words []uint64) (end int, err error) {
 	return end, nil
 }
 
-// hashAdded adds the words that are not 0 to the hash h. owner is 0 for the words of a command, 1
-// for the words of its first event, and so on.
+// hashAdded mixes the words that are not 0 into the hash h. The argument owner is 0 for the words
+// of a command, 1 for the words of the command's first event, and so on.
 func hashAdded(h uint64, owner int, words []uint64) uint64 {
 	for i, w := range words {
 		if w != 0 {
@@ -130,8 +130,10 @@ func hashAdded(h uint64, owner int, words []uint64) uint64 {
 
 // Restrict adapts a command to the cluster version in effect, before the leader proposes it. It
 // clears the fields that only later versions have, because a replica with an older program could
-// not decode them. If an Enter or Replace used such a field, other than Credentials, Restrict marks
-// it to be rejected with UnsupportedOrder. It does the same to any request that this version would
+// not decode them.
+//
+// Restrict marks two kinds of request to be rejected with UnsupportedOrder: an Enter or Replace
+// that used such a field (other than Credentials), and any request that the version in effect would
 // misread.
 func (m *Market) Restrict(c *Command) {
 	if !m.rules.checksCredentialsInLog() {

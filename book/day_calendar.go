@@ -9,14 +9,7 @@ import (
 	"exchange/internal/localtime"
 )
 
-// A calendar changes the phases of its instruments in these steps:
-//
-//  1. A CalendarChange record stores the calendar in the market.
-//  2. The leader regularly calls AppendPhaseCommands, which compares each instrument's phase with
-//     its calendar, and proposes the resulting commands.
-//  3. Each replica applies those commands (day_phase.go).
-//
-// A point of a calendar is a time at which the calendar changes the phase.
+//  1. A CalendarChange stores the calendar in the market.
 
 // Calendar has the times at which the phases of a trading day begin. The market only stores it, and
 // the leader turns it into commands (AppendPhaseCommands). The replicas cannot each do that,
@@ -46,7 +39,7 @@ const (
 	MaxCalendars = 256
 	secondsOfDay = 24 * 60 * 60
 	// daysBack is how many days PhaseAt goes back to find a trading day. It is enough even if a
-	// calendar trades on only one weekday, and has as many holidays as fit into a Record.
+	// calendar trades on only one weekday, and lists as many holidays as fit into a CalendarChange.
 	daysBack = 8 * MaxRecordLen / len(time.DateOnly)
 )
 
@@ -94,7 +87,8 @@ func (k *Calendar) PhaseAt(now int64, zone *time.Location) (phase TradingPhase, 
 }
 
 // momentsOf returns the start times of one day's phases, latest first, in ns since the Unix epoch.
-// The day is date, or in a repeating calendar the short day with the index shortDay.
+// The argument date selects the day. If Calendar.Every is set, the argument shortDay selects it
+// instead, as a count of such intervals since the Unix epoch.
 //
 // If the change to summer time skips a start time, that phase begins an hour later. If it would
 // then not begin before the next phase, it begins early enough to have its usual length.
@@ -205,7 +199,8 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 		switch {
 		case has && points[at].phase != PhaseClosed && points[at].closed == v.point && v.phase == PhaseClosingCall &&
 			v.next == PhaseClosed && m.rules.finishesExtendedClose():
-			// The calendar has opened again, but the last closing call phase is still extended.
+			// The calendar has opened again, but the previous day's closing call phase is still in
+			// an extension.
 			dst = append(dst, FinishClose(number))
 		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
 			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))
@@ -222,7 +217,8 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 	return dst
 }
 
-// daysAhead is how many days nextPoint looks ahead.
+// daysAhead is how many days nextPoint looks ahead. If Calendar.Every is set, each such interval
+// counts as one day.
 const daysAhead = 31
 
 // nextPoint returns the calendar's first change of phase after the given time: the new phase, and
@@ -237,7 +233,7 @@ func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPha
 				continue
 			}
 			phase, at = k.PhaseAt(moment, zone)
-			if at == moment { // false on a day without trading
+			if at == moment { // the two times differ on a day without trading
 				return phase, at
 			}
 		}

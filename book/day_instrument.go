@@ -8,21 +8,23 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// venue holds the state that exists from VenueBehaviour on: phases (day_phase.go), calendars
-// (day_calendar.go), auctions (auction_call.go, auction_uncross.go), price bands
-// (match_price_band.go), limits (order_limits.go) and the day's trades (trade_cancel.go).
+// venue holds the state that exists from the cluster version VenueBehaviour on: phases
+// (day_phase.go), calendars (day_calendar.go), auctions (auction_call.go, auction_uncross.go),
+// price bands (match_price_band.go), limits (order_limits.go) and the day's trades
+// (trade_cancel.go).
 type venue struct {
 	// The slice "of" is indexed by instrument number. An instrument gets a new number (a revision)
 	// when its tick or lot size changes, and all its numbers share one tradingDay.
 	of        []*tradingDay
 	calendars []Calendar // sorted by name
-	// working lists the instruments that have an unfinished auction step. The next Tick continues
-	// with the first of them.
+	// The field working lists the instruments whose auction work takes several commands and is not
+	// finished yet. Later Tick commands continue that work, beginning with the first instrument.
 	working []uint16
 	swept   sweptSessions
 	trades  trades.Store
 	prints  []crossPrint // the Cross Trades of the day's auctions, oldest first
-	// breached is the value of the limit that the current order has exceeded, for its reject.
+	// The field breached is the value of the limit that an order exceeded last. The order's reject
+	// or cancel reports that value.
 	breached int64
 	// curves has reusable buffers for computing an auction price, indexed by Side.
 	curves [2][]auction.Level
@@ -37,18 +39,18 @@ type tradingDay struct {
 	positions  risk.Positions
 	backlog    backlog
 	fixedTerms fixedTerms
-	// deferred is a change of phase that waits until the instrument has finished its auction step
-	// or its backlog of matching.
+	// The field deferred is a change of phase that must wait until the instrument has finished its
+	// auction, or the matching that earlier commands have left unfinished.
 	deferred phaseChange
-	// frozenFrom is used while an auction waits for cancels and expiries (the step purging). It is
-	// the next order id at the time when the wait began. Otherwise it is 0.
+	// frozenFrom is 0 unless an auction is waiting until pending cancels and expiries have removed
+	// their orders from the book. It is then the next order id at the time when that wait began.
 	frozenFrom uint64
-	// limited is true if any field of InstrumentLimits is set. postOnly, auctionOnly and allOrNone
-	// count the instrument's open orders of those kinds. Snapshots do not store these four fields,
-	// because they can be recomputed.
+	// The field limited is true if any field of InstrumentLimits is set. postOnly, auctionOnly and
+	// allOrNone count the instrument's open orders of those kinds. Snapshots do not store these
+	// four fields, because they can be recomputed.
 	limited                          bool
 	postOnly, auctionOnly, allOrNone int
-	// paidWith caches the currency that each Side pays with, for Market.product.
+	// paidWith caches the currency with which each Side pays. The method Market.product fills it.
 	paidWith [2]string
 	fees     feeSchedule
 	// valueLimited is not 0 if max_value or the fees limit the value of an order. It is a number,
@@ -60,40 +62,46 @@ type tradingDay struct {
 // callState holds an instrument's phase and the state of its auction. Snapshots store its bytes
 // unchanged, so its layout is fixed.
 type callState struct {
-	// point is the scheduled time of the calendar's last change of phase that was applied or
-	// skipped. endsAt is the earliest end of a call phase with a timer, or 0 if there is no timer.
-	// indicatedAt is the time at which the indicative price was last computed.
+	// The field point is normally the scheduled time of the calendar's last change of phase that
+	// was applied or overridden by an operator. The constant fromSetTime describes the exception.
+	//
+	// endsAt is the earliest end of a call phase with a timer, or 0 if there is no timer.
+	// indicatedAt is the time at which the indicative price was last computed, or 0 if it has yet
+	// to be published.
 	point, endsAt, indicatedAt int64
-	// static is the centre of the static price band. valuation is the price at which market orders
-	// that wait for the auction count against the participants' limits. Both are in the
-	// instrument's price units, not in ticks, and are 0 if there is no such price.
+	// The field static is the centre of the static price band. The field valuation is the price at
+	// which waiting market orders count against the participants' limits before an auction. Both
+	// are in the instrument's price units, not in ticks, and are 0 if there is no such price.
 	static, valuation int64
-	// indicated is the indicative result that the feed last published. fixed is the result of the
-	// auction that is being executed, and left is the quantity in lots that it must still fill.
+	// The field indicated is the indicative result that the feed last published. The field fixed is
+	// the result of the auction that is being executed. The field left is the quantity in lots that
+	// this auction must still fill.
 	indicated, fixed auction.Result
 	left             int64
-	// phase is the current phase. next is the phase that begins when the current call phase ends.
+	// The field phase is the current phase. The field next is the phase that begins when the
+	// current call phase ends.
 	phase, next TradingPhase
 	step        step
 	extended    extensions
-	// changed is 1 if the indicative price must be computed again, for example because orders have
-	// changed.
+	// The field changed is 1 if the indicative price must be computed again, for example because
+	// orders have changed.
 	changed uint8
-	// spent is indexed by Side. It is 1 if the auction has filled the whole displayed part of that
-	// side's first order, an iceberg whose next part is not yet on the feed.
+	// The field spent is indexed by Side. It is 1 if that side's first order is an iceberg, the
+	// auction has filled its whole displayed part, and the feed does not show its next part yet.
 	spent [2]uint8
-	// origin says whether the calendar, an operator or SetTime has set the field point.
+	// The field origin says whether the calendar, an operator or SetTime has set the field point.
 	origin pointOrigin
 }
 
-// pointOrigin says who set callState.point. Before TurnsBehaviour, it is always fromCalendar.
+// pointOrigin says who set callState.point. Before the cluster version TurnsBehaviour, it is always
+// fromCalendar.
 type pointOrigin uint8
 
 const (
 	fromCalendar pointOrigin = iota
 	fromOperator
-	// fromSetTime means that SetTime moved the time back while an operator's phase was in effect.
-	// point is then the market's new time.
+	// fromSetTime means that SetTime moved the time back while a phase that an operator had set was
+	// in effect. callState.point is then the market's new time.
 	fromSetTime
 )
 
@@ -103,8 +111,8 @@ func (s *callState) hasPassed(point int64) bool {
 	return point == s.point || s.origin == fromSetTime && point < s.point
 }
 
-// beginVenue starts to keep trades when the cluster version is raised to VenueBehaviour. Earlier
-// trades cannot be cancelled, and do not count in the positions.
+// beginVenue makes the market start to store its trades, when the cluster version is raised to
+// VenueBehaviour. Earlier trades cannot be cancelled, and do not count in the positions.
 func (m *Market) beginVenue() {
 	m.capture.after = m.counters.match
 	m.venue.trades.NewDay(m.counters.match)
@@ -128,7 +136,7 @@ func (m *Market) renewVenue() {
 	m.venue.trades.NewDay(m.counters.match)
 	for number := 1; number < len(m.venue.of); number++ {
 		v := m.venue.of[number]
-		v.static = m.ref.LastPrice(uint16(number)) // revisions of an instrument share v, so the newest wins
+		v.static = m.ref.LastPrice(uint16(number)) // all numbers of an instrument share v, so the newest wins
 		if v.phase.IsCall() {                      // the new feed session needs the indicative price
 			v.changed, v.indicatedAt, v.indicated = 1, 0, auction.Result{}
 		}
@@ -139,8 +147,9 @@ func (m *Market) renewVenue() {
 	m.ledger.newDay()
 }
 
-// shareRevisions makes all revisions of each instrument share one tradingDay, after a snapshot has
-// been read.
+// shareRevisions runs after a snapshot has been read. An instrument gets a new number (a revision)
+// with each change of its tick or lot size, and shareRevisions makes all these numbers share one
+// tradingDay.
 func (ve *venue) shareRevisions(ref *catalog) {
 	for number := 1; number < len(ve.of); number++ {
 		if next := ref.Entries[number].Next; next != 0 {
@@ -149,7 +158,7 @@ func (ve *venue) shareRevisions(ref *catalog) {
 	}
 }
 
-// codeVenue writes or reads the snapshot section of the venue. The trades themselves have a
+// codeVenue writes or reads the snapshot section of Market.venue. The trades themselves have a
 // separate section.
 func (m *Market) codeVenue(c *state.Codec) {
 	t := &m.venue

@@ -2,8 +2,8 @@ package book
 
 import "iter"
 
-// Accounts gives read access to a market's fee rates, its setting for required buying power, and
-// its ledger rows.
+// Accounts gives read access to a market's fee rates and ledger rows, and to the setting that makes
+// buying power mandatory.
 type Accounts struct{ m *Market }
 
 // AccountsOf returns the Accounts of a market. The result is not a copy, so it always shows the
@@ -18,8 +18,8 @@ func (a Accounts) Rows() iter.Seq[*LedgerRow] { return a.m.ledger.rows.of(a.m.co
 // Participant 0 means all participants. If transfers is true, it yields only deposits, withdrawals
 // and transfers. A row is valid until the next command, and must not be changed.
 //
-// The second result is a command index. The rows of all later commands are complete, and older rows
-// need a replay of the log. If that index is 0, no rows are missing.
+// The second result is a command index. The rows of all later commands are complete. Older rows can
+// only be obtained by a replay of the log. If that index is 0, no rows are missing.
 func (a Accounts) NewestRows(participant uint16, transfers bool) (rows iter.Seq[*LedgerRow], after uint64) {
 	return a.m.ledger.rows.newest(participant, transfers)
 }
@@ -27,14 +27,16 @@ func (a Accounts) NewestRows(participant uint16, transfers bool) (rows iter.Seq[
 // InUse reports whether any participant has ever been pre-funded.
 func (a Accounts) InUse() bool { return a.m.ledger.inUse() }
 
-// Fees returns an instrument's fee rates and their payee. MarketCurrency is empty in the result.
+// Fees returns an instrument's fee rates, and the participant that receives the fees.
+// MarketCurrency is empty in the result.
 func (a Accounts) Fees(instrument uint16) InstrumentFees {
 	s := &a.m.venue.of[instrument].fees
 	return InstrumentFees{Name: a.m.ref.Entries[instrument].Name, FeeRates: s.FeeRates,
 		FeesTo: a.m.Participant(s.payee)}
 }
 
-// Terms returns a participant's own fee rates, and whether it is exempt from required buying power.
+// Terms returns a participant's own fee rates, and whether the participant may trade without buying
+// power when the market requires it of all others.
 func (a Accounts) Terms(participant uint16) AccountTerms {
 	return a.m.ledger.accounts[participant].terms
 }
@@ -50,7 +52,8 @@ func (a Accounts) Rates(participant, instrument uint16) FeeRates {
 	return a.m.ledger.accounts[participant].rates(&a.m.venue.of[instrument].fees)
 }
 
-// CoverRequired reports whether a CoverRule requires buying power of all participants.
+// CoverRequired reports whether buying power is mandatory. The market then rejects the orders of
+// participants that are neither pre-funded nor exempt. A CoverRule changes this setting.
 func (a Accounts) CoverRequired() bool { return a.m.ledger.coverRequired }
 
 // TradesWithoutCover reports whether a participant is not pre-funded, and still has open orders or
@@ -61,7 +64,7 @@ func (a Accounts) TradesWithoutCover(participant uint16) bool {
 }
 
 // Unbacked returns the currencies in which the sum of all balances exceeds the deposits minus the
-// withdrawals. In each returned Supply, Unfunded is that excess with a negative sign.
+// withdrawals. In each returned Supply, the field Unfunded is that excess with a negative sign.
 func (a Accounts) Unbacked() (all []Supply) {
 	for _, s := range a.m.ledger.supplies {
 		if s.Unfunded.IsNegative() {

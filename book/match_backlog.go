@@ -9,10 +9,11 @@ import (
 	"exchange/book/internal/state"
 )
 
-// An order may cause more work than its command's budget covers (match_budget.go). The work that
-// remains is the instrument's backlog, and the instrument is busy. Later Tick commands each do one
-// piece of the backlog, while other instruments go on trading. The backlog is done in this order,
-// which gives the same trades as if one command had done all the work:
+// An order may cause more work than one command is allowed to do (its budget, see match_budget.go).
+// The work that remains is the instrument's backlog, and the instrument is called busy. Later Tick
+// commands each do one batch (a piece) of the backlog, while other instruments go on trading. The
+// backlog is done in this order, which gives the same trades as if one command had done all the
+// work:
 //
 //  1. The prices of the last trades move the trailing stops. Each stop whose price is reached moves
 //     to the queue Elected.
@@ -27,31 +28,36 @@ import (
 // wait for the backlog, and the instrument accepts no new order during that time.
 //
 // A third queue, Arrived, holds the orders that had to give way to other requests
-// (match_shares.go), and the orders that a mass cancel or another sweep is about to end. Before
-// TurnsBehaviour, new orders are accepted at once, and wait in that queue for step 5.
+// (match_shares.go). It also holds the orders that a mass cancel or a similar command is about to
+// end. Before the cluster version TurnsBehaviour, new orders are accepted at once, and wait in that
+// queue for step 5.
 
 // paused is a special value of Reason that is never reported. It means that the order's matching
 // continues in a later command.
 const paused Reason = math.MaxUint8
 
-// moveSteps is the cost in budget steps of checking and moving one trailing stop after a trade.
+// moveSteps is how much of a command's work budget it costs to check and move one trailing stop
+// after a trade.
 const moveSteps = 16
 
-// matching holds the state that the backlogs of all instruments share.
+// matching holds the state for the matching work that commands have left unfinished, as far as all
+// instruments share that state.
 type matching struct {
-	// busy lists the instruments that have a backlog. The first instrument gets the next piece of
-	// work.
+	// The field busy lists the instruments that have unfinished matching work, in the order in
+	// which Tick commands continue that work.
 	busy []uint16
-	// due is the instrument to whose empty backlog the current command has added work, or 0.
-	// followUp starts that work.
+	// The field due is the instrument for which the current command has caused further matching
+	// work, if that instrument had none before. Otherwise it is 0. Market.followUp starts that
+	// work.
 	due uint16
-	// arrivals holds the values that each queued order needs later, by order id. Zero values are
-	// not stored.
+	// The field arrivals holds the values that each queued order needs when its matching begins, by
+	// order id. Zero values are not stored.
 	arrivals map[uint64]arrival
-	costly   []costlyFirm // oldest first
+	costly   []costlyFirm // firms whose all-or-none orders are skipped for a while, oldest first
 
-	// retrying is true while the market tries a waiting all-or-none order. Another order has caused
-	// that work, so the owner of the all-or-none order is not charged for it.
+	// The field retrying is true while the market tries to fill a waiting all-or-none order.
+	// Another order has caused that work, so the work does not count against the owner of the
+	// all-or-none order.
 	retrying bool
 
 	// These buffers are reused to avoid allocations.
@@ -64,8 +70,8 @@ type matching struct {
 
 // arrival holds the values that a queued order needs when its matching begins.
 type arrival struct {
-	// stop is the stop price of an untriggered stop. The order's hold on funds is computed at this
-	// price while the order is queued.
+	// The field stop is the stop price of an untriggered stop order. While the order is queued, its
+	// reserved funds are computed at this price.
 	stop        int64
 	minimum     uint32
 	untriggered bool
@@ -74,46 +80,51 @@ type arrival struct {
 // backlog is an instrument's unfinished matching work, apart from the orders in its queues.
 type backlog struct {
 	busy bool
-	// owner is the participant whose command made the instrument busy, or 0.
+	// The field owner is the participant whose command first left matching work unfinished, or 0.
 	owner uint16
 	retry [2]bool // whether the all-or-none orders must be tried again, indexed by Side
-	// traded holds the trade prices that must still be applied to the stops, and prices is their
-	// count. One order's trade prices only rise or only fall. So three prices have the same effect
-	// as all of them: the first price, the first price that differs from the previous last price,
-	// and the final price.
+	// The field traded holds the trade prices that must still be applied to the stops, and the
+	// field prices is their count. One order's trade prices only rise or only fall. So three prices
+	// have the same effect as all of them: the first price, the first price that differs from the
+	// previous last price, and the final price.
 	prices uint8
 	traded [3]tradedPrice
-	// begun is true if the paused order has passed its dry run and begun to match. The field reach
-	// then holds the price range that was fixed for the order.
+	// The field begun is true if the order whose matching is paused has passed its trial match, and
+	// has begun to trade. The field reach then holds the price range that was fixed for that order.
 	begun bool
 	reach reach
 
-	// line holds the requests that wait until the instrument's earlier work is done.
+	// The field line is the queue of requests that wait until the instrument's earlier matching
+	// work is done.
 	line line
-	// rounds tracks the last incoming order that traded with other firms' icebergs.
+	// The field rounds tracks how far the last incoming order has got through other firms'
+	// icebergs.
 	rounds rounds
-	// charges holds the work charged to each participant, sorted by participant (match_shares.go).
-	// A participant with too much charged work must let waiting requests go first, and its orders
-	// move to the queue Arrived. wayUntil is the command index at which that first happened, or 0.
-	// Waiting requests up to that index are executed before those orders.
+	// The field charges holds how much matching work each participant has caused, sorted by
+	// participant (match_shares.go). A participant that has caused too much must let waiting
+	// requests go first, and its orders move to the queue Arrived.
+	//
+	// wayUntil is the command index at which that first happened, or 0. Waiting requests up to that
+	// index are executed before those orders.
 	charges  []charge
 	wayUntil uint64
 }
 
-// tradedPrice is a trade price in the instrument's units, not in ticks. trails is true if the price
-// must still be applied to the trailing stops.
+// tradedPrice is a trade price in the instrument's units, not in ticks. The field trails is true if
+// the price must still be applied to the trailing stops.
 type tradedPrice struct {
 	price  int64
 	trails bool
 }
 
-// busy reports whether an instrument has a backlog from an earlier command.
+// busy reports whether an earlier command has left matching work unfinished in an instrument.
 func (m *Market) busy(instrument uint16) bool {
 	return len(m.matching.busy) != 0 && m.venue.of[instrument].backlog.busy
 }
 
-// backlogOf returns an instrument's backlog to a caller that adds work to it. If the instrument is
-// not busy yet, backlogOf marks it so that followUp starts the work.
+// backlogOf returns an instrument's unfinished matching work, for a caller that adds to it. If the
+// instrument had no such work, backlogOf also marks the instrument, so that followUp starts the
+// work.
 func (m *Market) backlogOf(instrument uint16) *backlog {
 	b := &m.venue.of[instrument].backlog
 	if !b.busy {
@@ -124,8 +135,9 @@ func (m *Market) backlogOf(instrument uint16) *backlog {
 
 func (t *matching) arrivalOf(o *order) arrival { return t.arrivals[o.ID] }
 
-// heldAt returns the price at which an open order without a limit price is valued. That is the
-// price of its level, or the stored stop price if the order is queued.
+// heldAt returns the price for reserving the funds of an open order without a limit price, such as
+// a stop order. That is the price of the order's level, or the stored stop price if the order is
+// queued for matching.
 func (t *matching) heldAt(orders *openOrders, o *order) int64 {
 	if orders.queued(o) {
 		return t.arrivalOf(o).stop
@@ -133,7 +145,8 @@ func (t *matching) heldAt(orders *openOrders, o *order) int64 {
 	return orders.Level(o.Level).Price
 }
 
-// enqueue appends an order to one of its instrument's queues. The order must not be in any ladder.
+// enqueue appends an order to one of its instrument's queues of orders that wait to be matched. The
+// order must not be in the book or in another queue.
 func (m *Market) enqueue(slot uint32, queue uint8, minimum uint32, untriggered bool) {
 	a := arrival{minimum: minimum, untriggered: untriggered}
 	if untriggered {
@@ -152,7 +165,8 @@ func (m *Market) countQueuedStop(o *order, more int) {
 	}
 }
 
-// forgetArrival deletes the stored arrival of an order that leaves its ladder or queue.
+// forgetArrival deletes the values that enqueue has stored for an order. It is called when the
+// order leaves its place.
 func (m *Market) forgetArrival(o *order) {
 	if m.matching.arrivalOf(o).untriggered {
 		m.countQueuedStop(o, -1)
@@ -170,10 +184,11 @@ func (t *matching) keep(id uint64, a arrival) {
 	t.arrivals[id] = a
 }
 
-// pause queues an incoming order so that a later command continues to match it, and returns paused.
-// r is the order's price range, or nil if the order has not begun to match. pause returns BookFull
-// if no more orders may be open. That can happen only to an order that needed no room in the book
-// when it was accepted.
+// pause queues an incoming order so that a later command continues to match it, and returns the
+// constant paused. r is the order's price range, or nil if the order has not begun to match.
+//
+// If the limit on open orders is reached, pause returns BookFull instead. That can happen only to
+// an order that needed no room in the book when it was accepted.
 func (m *Market) pause(slot, minimum uint32, r *reach) Reason {
 	if m.Resting() >= m.maxOpenOrders {
 		return BookFull
@@ -188,9 +203,9 @@ func (m *Market) pause(slot, minimum uint32, r *reach) Reason {
 	return paused
 }
 
-// notePrice adds a trade price to the backlog, so that the price later moves and triggers the
-// waiting stops. It does nothing if no stop is waiting. The argument moved is true if the price
-// differs from the previous last price.
+// notePrice stores a trade price in the instrument's unfinished work, so that the price later moves
+// and triggers the waiting stops. It does nothing if no stop is waiting. The argument moved is true
+// if the price differs from the previous last price.
 func (m *Market) notePrice(instrument uint16, price int64, moved bool) {
 	if l := m.orders.Of(instrument); l[levels.Stopped].Best|l[levels.Stopped+1].Best == 0 {
 		return
@@ -229,10 +244,12 @@ func (m *Market) beginBacklog() {
 	}
 }
 
-// continueBacklog does one piece of the backlog of the next busy instrument. All busy instruments
-// with the same owner then move to the back of the list, so a firm gains no extra pieces by keeping
-// many instruments busy. Steps that the piece does not use are saved for later commands. If
-// mayTrade is false, continueBacklog skips the instruments in continuous trading.
+// continueBacklog does one batch of the unfinished matching work of the next instrument in
+// matching.busy. If mayTrade is false, it skips the instruments in continuous trading.
+//
+// All instruments whose work the same firm has caused then move to the back of that list. So a firm
+// gains no extra batches by causing work in many instruments. The part of the work budget that the
+// batch does not use is saved for later commands.
 func (m *Market) continueBacklog(mayTrade bool) {
 	t, at := &m.matching, m.nextBusy(mayTrade)
 	if at < 0 {
@@ -261,14 +278,16 @@ func (m *Market) continueBacklog(mayTrade bool) {
 	}
 }
 
-// nextBusy returns the position in matching.busy of the instrument that gets the next piece of
-// work. It returns -1 if there is no such instrument.
+// nextBusy returns the position in matching.busy of the instrument whose unfinished matching is
+// continued next. If mayTrade is false, it skips the instruments in continuous trading. It returns
+// -1 if it finds no instrument.
 func (m *Market) nextBusy(mayTrade bool) int {
 	return slices.IndexFunc(m.matching.busy, func(n uint16) bool { return mayTrade || !m.tradesContinuously(m.ref.Current(n)) })
 }
 
-// endBacklog removes an instrument from the busy list, and makes a change of phase that has waited
-// for the backlog. It is called when a command other than a Tick has finished the backlog.
+// endBacklog is called when a command other than a Tick has finished an instrument's remaining
+// matching work. It removes the instrument from matching.busy, and makes any change of phase that
+// has waited for that work.
 func (m *Market) endBacklog(number uint16) {
 	v := m.venue.of[number]
 	m.matching.busy = slices.DeleteFunc(m.matching.busy, func(n uint16) bool { return m.venue.of[n] == v })
@@ -277,8 +296,8 @@ func (m *Market) endBacklog(number uint16) {
 	}
 }
 
-// workOff works on an instrument's backlog until the budget runs out. It reports whether the
-// backlog is finished.
+// workOff does an instrument's unfinished matching work, as far as the command's work budget and a
+// running auction allow. It reports whether all that work is finished.
 func (m *Market) workOff(number uint16) (done bool) {
 	v, ladders := m.venue.of[number], m.orders.Of(number)
 	for b, goesOn := &v.backlog, true; goesOn && !v.frozen(); {
@@ -305,9 +324,9 @@ func (m *Market) workOff(number uint16) (done bool) {
 	return false
 }
 
-// followPrice applies the backlog's oldest trade price to the stops. It moves the trailing stops,
+// followPrice applies the oldest trade price in b.traded to the stops. It moves the trailing stops,
 // and queues one stop that the price has reached. If no such stop is left, it drops the price. It
-// returns false if the budget does not cover the work.
+// returns false if the command's work budget is too small for that.
 func (m *Market) followPrice(number uint16, b *backlog) bool {
 	p, tick := &b.traded[0], m.ref.Instruments[number].Tick
 	t := &m.trails[number]
@@ -352,7 +371,7 @@ func (m *Market) retrySide(number uint16, side Side) bool {
 		m.venue.of[number].backlog.retry[side] = false
 	}
 	if why != paused && m.work.left == 0 {
-		m.work.first = false // the search has used up this piece's budget, so no other work may follow
+		m.work.first = false // the search has used up the work budget, so no other work may follow
 	}
 	return why != paused
 }
@@ -432,9 +451,10 @@ func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	return NoReason
 }
 
-// codeMatching writes or reads the snapshot section for the work budget. It has the budget itself,
-// the firms whose all-or-none orders are skipped, the backlogs, the deferred changes of phase, and
-// the thresholds of the trailing stops.
+// codeMatching writes or reads the snapshot section for matching that takes several commands. The
+// section has the remaining work budget, the firms whose all-or-none orders are skipped, each
+// instrument's unfinished work, the deferred changes of phase, and the thresholds of the trailing
+// stops.
 func (m *Market) codeMatching(c *state.Codec) {
 	t := &m.matching
 	if left := state.Count[uint32](c, m.work.left); c.Reading {

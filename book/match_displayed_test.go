@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// hiddenMarket is a market with a FIX session and a web session of FIRM, and one session of OTHER.
+// hiddenMarket is a market with two participants. FIRM has a FIX session and a REST session, and
+// OTHER has one session.
 type hiddenMarket struct {
 	m   *Market
 	ids int
@@ -36,9 +37,9 @@ func (h *hiddenMarket) propose(r Record) {
 	}
 }
 
-// newHiddenMarket returns a random market. It takes two random generators: public decides
-// everything that FIRM can know, and secret decides the rest. The orders that FIRM will meet are
-// all on one side, at prices near 100 ticks.
+// newHiddenMarket returns a random market. The generator named public decides everything that the
+// participant FIRM can know, and the generator named secret decides the rest. The orders that FIRM
+// can trade with are all on one side, at prices near 100 ticks.
 func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 	h := &hiddenMarket{m: NewMarket(Limits{Orders: 32, ClientIDs: 64, PriceNodes: 128, Instruments: 1, Participants: 2, Sessions: 3})}
 	for _, c := range []Command{{Kind: RaiseBehaviour, Code: knownBehaviour},
@@ -77,7 +78,8 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 	return h
 }
 
-// probeOf returns a random request that none of the exceptions in docs/security.md applies to.
+// probeOf returns a random request that must not reveal any hidden order. It avoids the cases that
+// docs/security.md lists as exceptions.
 func probeOf(r *rand.Rand, side Side) Command {
 	c := Command{Kind: Enter, Session: hiddenFIX, Side: side, Qty: oneOf[int64](r, 1, 10, 30), Price: 88 + r.Int64N(25),
 		TIF: oneOf(r, Day, ImmediateOrCancel), SelfTrade: oneOf(r, SelfTradeAllowed, CancelNewest, CancelNewest, CancelOldest, DecrementAndCancel)}

@@ -80,9 +80,10 @@ func (ve *venue) reachOf(ref *catalog, o *order) reach {
 	return r
 }
 
-// stopAt is called when an incoming order meets a resting order whose price is outside the collar
-// or the price band. If the price is inside the collar, stopAt begins a volatility call phase. It
-// returns the reason to cancel the incoming order's remainder, or NoReason.
+// stopAt ends the matching of an incoming order at a price outside the collar or the price band.
+// The argument met is the slot of the resting order that would have traded next. If the price is
+// inside the collar, stopAt begins a volatility call phase. It returns the reason to cancel the
+// incoming order's remainder, or NoReason.
 //
 // The answer must not reveal a hidden order. So if the resting order is hidden and the incoming
 // order cannot rest, stopAt first looks at the best displayed price. If the incoming order does not
@@ -128,8 +129,8 @@ func (x extensions) count() int { return bits.OnesCount8(uint8(x)) }
 
 // extend extends a call phase if the auction result r requires it, and reports whether the phase
 // goes on. The phase is extended once for a price outside the price band, and once for market
-// orders that would stay unfilled. If the price is then outside the wide price band, the call phase
-// lasts until an operator ends it.
+// orders that would stay unfilled. If the price is then outside the wide price band (WideCorridor),
+// the call phase lasts until an operator ends it.
 func (m *Market) extend(number uint16, r auction.Result) bool {
 	v := m.venue.of[number]
 	endsAt := m.counters.time + cmp.Or(v.ExtensionSeconds*second, v.callLength())
@@ -152,7 +153,8 @@ func (m *Market) extend(number uint16, r auction.Result) bool {
 	return true
 }
 
-// needsOperator reports whether an auction's price is outside the wide price band.
+// needsOperator reports whether an auction's price is outside the wide price band (WideCorridor),
+// so that an operator must approve the auction.
 func (ve *venue) needsOperator(ref *catalog, number uint16, r auction.Result) bool {
 	return r.Price != 0 && !risk.Around(ref.referencePrice(number), ve.of[number].WideCorridor, 0).Has(r.Price)
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // An instrument is busy while a large order is matched over several commands (match_backlog.go).
-// From TurnsBehaviour on, a request for a busy instrument waits for its turn:
+// From the cluster version TurnsBehaviour on, a request for a busy instrument waits for its turn:
 //
 //  1. waitsForTurn consumes the request's sequence number, counts the request against the order
 //     rate, and stores it in the instrument's line, a queue of waiting requests (match_waiting.go).
@@ -18,25 +18,25 @@ import (
 // Cancels, mass cancels and reductions of open orders do not wait. If they apply to an order that
 // is itself waiting, they take effect before that order can trade:
 //
-//   - A cancel or a sweep (such as a mass cancel) accepts the order at once without matching it,
+//   - A cancel, a mass cancel or a similar command accepts the order at once without matching it,
 //     and then cancels it.
-//   - A reduction waits after the order. It is executed between the order's acceptance and its
-//     matching.
+//   - A reduction waits too. It is executed between the order's acceptance and its matching.
 //
 // The reduction of an open all-or-none order does wait, because it can make that order trade.
 
-// turn describes the waiting request that the market is executing now.
+// turn describes the request that the market is executing now, if that request had to wait for
+// earlier matching work.
 type turn struct {
-	// request is nil unless a waiting request is being executed.
+	// The field request is nil unless such a waiting request is being executed.
 	request *waitingRequest
-	// If unmatched is true, the request's order is accepted but not matched, and stays in the queue
-	// Arrived. The field slot is then set to that order's slot.
+	// If the field unmatched is true, the request's order is accepted but not matched, and stays in
+	// the queue levels.Arrived. The field slot is then set to that order's slot.
 	unmatched bool
 	slot      uint32
 }
 
-// queues reports whether the command's order must go into the queue Arrived instead of being
-// matched now.
+// queues reports whether the command's order must wait in the queue levels.Arrived, instead of
+// being matched now.
 func (m *Market) queues(instrument uint16) bool {
 	if m.turn.request != nil {
 		return m.turn.unmatched
@@ -44,7 +44,7 @@ func (m *Market) queues(instrument uint16) bool {
 	return m.busy(instrument)
 }
 
-// queue puts the command's order into the queue Arrived.
+// queue puts the command's order into the queue levels.Arrived, where it waits to be matched.
 func (m *Market) queue(slot uint32, minimum uint32, untriggered bool) {
 	m.enqueue(slot, levels.Arrived, minimum, untriggered)
 	if m.turn.request != nil {
@@ -56,9 +56,9 @@ func mayWaitInLine(kind CommandKind) bool {
 	return kind == Enter || kind == Replace || kind == Reduce || kind == Cancel || kind == Status
 }
 
-// waitsForTurn stores the command as a waiting request if it has to wait for a busy instrument. It
-// returns true if the command was stored or has been answered, and false if the caller must execute
-// it. It may replace m.cmd with a changed copy.
+// waitsForTurn stores the command as a waiting request if its instrument must first finish earlier
+// matching work. It returns true if the command was stored or has been answered, and false if the
+// caller must execute it. It may replace m.cmd with a changed copy.
 func (m *Market) waitsForTurn() bool {
 	c := m.cmd
 	if !m.rules.takesTurns() || !mayWaitInLine(c.Kind) || planted.Bug("a new order passes the backlog") {
@@ -135,10 +135,12 @@ func (m *Market) consumeNumber() {
 	}
 }
 
-// findPlace reports whether the command has to wait. If so, it sets r.instrument and r.chain. A
-// request that refers to the client order id of a waiting request always waits after that request,
-// even if it is certain to be rejected. The book does not know that id yet, so an immediate answer
-// would wrongly say that the order is unknown.
+// findPlace reports whether the command has to wait for earlier matching work. If so, it sets
+// r.instrument, and r.chain, which groups the waiting requests about one order.
+//
+// A request that refers to the client order id of a waiting request always waits after that
+// request, even if it is certain to be rejected. The book does not know that id yet, so an
+// immediate answer would wrongly say that the order is unknown.
 func (m *Market) findPlace(r *waitingRequest) bool {
 	c := m.cmd
 	before := m.requestBefore()
@@ -169,10 +171,12 @@ func (m *Market) requestBefore() *waitingRequest {
 	return m.waiting.named(c.Session, &c.ClientID)
 }
 
-// orderWaits reports whether an Enter has to wait, and sets r.instrument and r.chain. The order
-// does not wait if its answer is already certain, as for a duplicate client order id. Such an
-// answer could not be delayed anyway, because an id that was recalled from disk is known only
-// during this command.
+// orderWaits reports whether an Enter has to wait for earlier matching work. If so, r.instrument
+// and r.chain are set.
+//
+// The order does not wait if its answer is already certain, as for a duplicate client order id.
+// Such an answer could not be delayed anyway. An old id may have been read from disk, and the
+// market then knows it only during this command.
 func (m *Market) orderWaits(r *waitingRequest) bool {
 	c := m.cmd
 	if c.Reason != NoReason || !m.ref.Has(c.Instrument) || !m.hasLine(c.Instrument) {
@@ -182,9 +186,10 @@ func (m *Market) orderWaits(r *waitingRequest) bool {
 	return m.hasNewID() && !m.repeatsEarlierDay()
 }
 
-// hasLine reports whether new requests for an instrument have to wait, because it is busy. It
-// returns false during an auction, and once the end of a call phase is due. New orders are then
-// rejected instead, because they could otherwise delay the auction for ever.
+// hasLine reports whether new requests for an instrument have to wait, because the instrument has
+// unfinished matching work. It returns false during an auction, and once the end of a call phase is
+// due. New orders are then rejected instead, because they could otherwise delay the auction for
+// ever.
 func (m *Market) hasLine(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.busy(instrument) && !v.frozen() && !v.deferred.due
@@ -207,9 +212,10 @@ func (m *Market) repeatsEarlierDay() bool {
 	return m.cmd.Flags&PossResend != 0 && m.repeatsPastOrder()
 }
 
-// requestWaits reports whether a request about an open order has to wait, and sets r.instrument and
-// r.chain. The requests about one order are executed in the sequence of their arrival, except that
-// a cancel never waits.
+// requestWaits reports whether a request about an open order has to wait for earlier matching work.
+// If so, it sets r.instrument, and r.chain unless the request is a Status. The requests about one
+// order are executed in the sequence of their arrival, except that a cancel of the whole order
+// never waits here.
 func (m *Market) requestWaits(r *waitingRequest) bool {
 	c := m.cmd
 	if c.cancelsWhole() || c.Kind == Status && c.Code == StatusOfAll || c.Kind != Status && !m.hasNewID() ||
@@ -302,9 +308,9 @@ func (m *Market) cancelAtOnce(named *waitingRequest) {
 	m.dispatch()
 }
 
-// shortenLine executes waiting requests, if the instrument has no other work left. It may use only
-// the steps that the current command has added to the work budget. So the number of waiting
-// requests falls, however fast new requests arrive.
+// shortenLine executes an instrument's waiting requests, if the instrument has no other matching
+// work left. It may use only the part of the work budget that the current command has added. So the
+// number of waiting requests falls, however fast new requests arrive.
 func (m *Market) shortenLine(number uint16) {
 	b := &m.venue.of[number].backlog
 	if b.prices > 0 || b.retry != [2]bool{} || m.orders.firstQueued(number) != 0 {
@@ -391,8 +397,9 @@ func (m *Market) execute(r *waitingRequest, unmatched bool) (slot uint32) {
 	return slot
 }
 
-// endRequest passes the current command's reports to keepReports, and counts its order details
-// against the session's share. It must run before another command replaces m.cmd.
+// endRequest passes the current command's reports to keepReports, which stores them for delivery.
+// It also counts the command's optional order fields against the session's share of the
+// DetailsTable. It must run before another command replaces m.cmd.
 func (m *Market) endRequest() {
 	m.keepReports()
 	m.chargeDetails()

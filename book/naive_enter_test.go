@@ -248,7 +248,8 @@ func (n *naive) restAndShow(o *naiveOrder) {
 	}
 }
 
-// affords reports whether the total value of a Budget order's fills would meet its budget.
+// affords reports whether the fills of an order of the type Budget would meet its limit on their
+// total value.
 func (n *naive) affords(o *naiveOrder) bool {
 	sum := n.tried(o).notional
 	met := o.Side == Buy && sum <= o.Price || o.Side == Sell && sum >= o.Price
@@ -262,8 +263,8 @@ func (n *naive) rest(o *naiveOrder) {
 	n.orders = append(n.orders, o)
 }
 
-// retry tries once to fill each all-or-none order of a side. With a work budget, it only adds that
-// work to the backlog.
+// retry tries once to fill each all-or-none order of a side. If the work of one command is limited
+// (n.work.on), retry only notes that this must be done later.
 func (n *naive) retry(instrument uint16, side Side) {
 	if !n.continuous(instrument) {
 		return

@@ -9,7 +9,7 @@ import (
 // naive is a second, simple market, written from the rules alone with slices and linear searches.
 // The tests compare its events with those of Market.Apply. It assumes that the sessions 1 to n
 // start connected with epoch 1, and that each Logon has the expected sequence number. Of the
-// bounds, it models only those on orders and client order ids.
+// market's capacity limits, it models only those on orders and client order ids.
 type naive struct {
 	orders  []*naiveOrder // every open order
 	elected []*naiveOrder // triggered stops that have not entered the book yet
@@ -25,13 +25,13 @@ type naive struct {
 	lastQty map[uint16]int64
 	closed  bool
 	phase   byte
-	dry     bool // true in a copy that is used for a dry run
+	dry     bool // true in a copy that is used for a trial match
 	epoch   []uint32
 	away    []bool // whether the session is disconnected, indexed by session
 	chained bool   // true while a triggered stop is being matched
 	firms   []ClientID
 	day     map[uint16][]*naiveTrade
-	flow    *happened // counts the cases that have occurred; nil in a dry run
+	flow    *happened // counts the cases that have occurred; nil in a trial match
 
 	// naive_venue_test.go and naive_risk_test.go use the next fields.
 	listings    [4]naiveListing // by instrument
@@ -47,8 +47,8 @@ type naive struct {
 
 	maxOrders, maxIDs int
 	shared            bool              // true if each session has only a share of the day's ids
-	fromVersion15     bool              // true from TurnsBehaviour on
-	newest            bool              // true if the oracle has raised the cluster version to 13 or higher
+	fromVersion15     bool              // true from the cluster version TurnsBehaviour on
+	newest            bool              // true if the test has raised the cluster version to 13 or higher
 	reports           map[naiveID]Event // the answers to mass cancels of the day
 	requests          []int             // today's count of requests, indexed by session
 	pieces            naivePieces
@@ -73,20 +73,22 @@ type naiveOrder struct {
 	lastPrice int64
 	shown     int64 // the displayed quantity of an iceberg
 	waits     bool  // true for an untriggered stop
-	held      int   // atMarket, forClose or a queue; 0 if the order is not held outside the book
+	held      int   // where the order waits outside the book (atMarket, forClose or a queue), or 0
 	over      bool
 	why       Reason // why the order was cancelled or rejected; NoReason if it was filled
 	amended   bool
-	// prevented is the quantity that self-trade prevention has taken off the order.
+	// The field prevented is the quantity that self-trade prevention has taken off the order.
 	prevented int64
 	// toldStop and toldPrice are the prices in the last report to the order's owner.
 	toldStop, toldPrice int64
 	place               uint64 // the order's time priority; a lower value comes first
-	// minimum and reach are kept for a queued order until its matching continues.
+	// The fields minimum and reach hold a queued order's minimum quantity and allowed price range,
+	// until its matching continues.
 	minimum int64
 	reach   *naiveReach
 	// A trailing stop follows the trades whose match numbers are above the field since. The field
-	// floor is its initial stop price. If fromLast is true, it started from the last price instead.
+	// floor is its initial stop price. If fromLast is true, the stop started from the last price
+	// instead.
 	floor    int64
 	fromLast bool
 	since    uint64

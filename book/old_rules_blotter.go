@@ -1,12 +1,13 @@
 package book
 
 // Only cluster version 13, and the upgrade from it, reach this file. That version has blotters (the
-// lists of orders and fills for REST), but does not record what they have dropped (keepsHorizons).
+// lists of orders and fills for REST), but does not record which entries they have dropped. The
+// method keepsHorizons reports whether a version records that.
 
-// presumedHorizon estimates which orders and fills a blotter has dropped, for rules that do not
-// record that. A blotter can have dropped entries only if all blotters together are nearly full,
-// and this blotter is among the fullest. Each dropped entry ended before all the entries that the
-// blotter still has.
+// presumedHorizon estimates which orders and fills a blotter (a REST session's list of orders and
+// fills) has dropped, for a cluster version that does not record that. A blotter can have dropped
+// entries only if all blotters together are nearly full, and this blotter is among the fullest.
+// Each dropped entry ended before all the entries that the blotter still has.
 func (all *blotters) presumedHorizon(b *blotter) (h WebHorizon) {
 	const near = 2 * droppedAtOnce
 	ended := func(b *blotter) int { return b.ended.Len() }

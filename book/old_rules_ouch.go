@@ -5,8 +5,8 @@ import "exchange/book/internal/session"
 // Only cluster versions 1 to 10 reach this file. Their OUCH Replace does not follow the
 // specification (followsOUCHSpec). session_ouch_replace.go has the Replace of later versions.
 
-// replaceAsBefore executes an OUCH Replace under the versions before secondDayBehaviour. Later
-// versions use replaceChain.
+// replaceAsBefore executes an OUCH Replace under the cluster versions before secondDayBehaviour.
+// Later versions use replaceChain.
 func (m *Market) replaceAsBefore(s *session.State, slot uint32) Reason {
 	c := m.cmd
 	if why := m.replacementReason(slot); why != NoReason {

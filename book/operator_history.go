@@ -7,9 +7,10 @@ import (
 	"exchange/internal/planted"
 )
 
-// A restore, a forced recovery and a takeover each begin a new history. The abandoned history may
-// have continued from the same state, and clients may have seen its ids. So the first command of a
-// new history is a mark, a Tick with the Code NewHistory. The mark does the following:
+// A restore, a forced recovery and a takeover each begin a new history: the cluster continues from
+// some state, and abandons whatever had followed that state before. Clients may have seen the ids
+// of the abandoned history. So the first command of a new history is a mark, a Tick with the Code
+// NewHistory. The mark does the following:
 //
 //  1. It raises the order ids, order references and match numbers above all that the abandoned
 //     history can have used.
@@ -24,17 +25,18 @@ import (
 //
 // Before cluster version 15, only a takeover does step 1, and no mark does step 2.
 
-// idsSince is a fixed time, in ns since the Unix epoch. The ids of a new history are at least the
-// number of microseconds since that time. Using the clock gives different ids to two histories that
-// begin from the same state. Counting from 2026 and not from 1970 keeps all ids small enough for a
-// JSON number.
+// idsSince is a fixed time, in ns since the Unix epoch. After a restore, a forced recovery or a
+// takeover, the ids are raised to at least the number of microseconds since that time. So two
+// clusters that continue from the same state get different ids. Counting from 2026 and not from
+// 1970 keeps all ids small enough for a JSON number.
 var idsSince = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
 
-// leastSkipped is the minimum number of ids that a new history skips, even if the clock is wrong.
+// leastSkipped is the minimum number of ids that skipIDs skips, even if the clock is wrong.
+// resetAndHalt also uses it as a bound on the FIX sequence numbers that a client may have reached.
 const leastSkipped = 1 << 36
 
-// AsTakeOver takes the command that marks a new history (NewHistory), and returns it as the mark of
-// a takeover. Before cluster version 14, the market treats both marks alike.
+// AsTakeOver takes a Tick with the Code NewHistory, and changes it to announce a takeover, rather
+// than a restore or a forced recovery. Before cluster version 14, the change has no effect.
 func AsTakeOver(mark Command) Command {
 	mark.Flags |= ResetNumbers
 	return mark
@@ -43,8 +45,8 @@ func AsTakeOver(mark Command) Command {
 // LastOrderID returns the highest order id that was used or skipped.
 func LastOrderID(m *Market) uint64 { return m.counters.order }
 
-// beginHistory executes the command that marks a new history. Its InSeq is the time at which the
-// history began.
+// beginHistory executes the first command after a restore, a forced recovery or a takeover. The
+// command's InSeq is the time of that event.
 func (m *Market) beginHistory() {
 	m.delivery.offerAll(m.rules, m.counters.index, m.NumSessions())
 	takesOver := m.cmd.Flags&ResetNumbers != 0 && m.rules.hasTakeovers()
@@ -59,7 +61,7 @@ func (m *Market) beginHistory() {
 	}
 }
 
-// noteHistory adds the beginning of a new history to the audit log.
+// noteHistory adds a restore, a forced recovery or a takeover to the audit log.
 func (m *Market) noteHistory(takesOver bool) {
 	a := Action{Code: OperateNote, Done: true, Operator: MakeClientID("exchange"), Verb: "new-history",
 		Subject: "by restore or recover --continue-from"}
@@ -87,8 +89,9 @@ func (m *Market) resetAndHalt() {
 		if s.NextIn <= 1 {
 			period.oldFirst = 2 // The client may have logged on at the lost site, although this site saw no Logon.
 		}
-		// The client may have sent many more messages to the lost site. So a Logon with a much
-		// higher sequence number may also come from a client that has missed the reset.
+		// The client may have sent many more messages to the site that was lost in the takeover. So
+		// a Logon with a much higher sequence number may also come from a client that has missed
+		// the reset.
 		period.expectOld(leastSkipped)
 		flags := s.Flags
 		m.closeSession(number, NumbersWereReset, true)
@@ -100,9 +103,9 @@ func (m *Market) resetAndHalt() {
 }
 
 // skipIDs raises the order ids, order references and match numbers to the given minimum or above.
-// The minimum comes from the clock. If another new history began shortly before, the counters may
-// already be above it. So each counter also advances by an amount that depends on the minimum, and
-// two histories from the same state still get different ids.
+// The minimum comes from the clock. After a recent restore or takeover, the counters may already be
+// above it. So each counter also advances by an amount that depends on the minimum, and two
+// clusters that continue from the same state still get different ids.
 func (n *counters) skipIDs(least uint64) {
 	accepted := n.order - n.skipped
 	for _, id := range [...]*uint64{&n.order, &n.ref, &n.match} {

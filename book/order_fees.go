@@ -5,10 +5,12 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// This file connects orders, trades and change records with the ledger's fees (ledger_fees.go).
+// This file connects the ledger's fees (ledger_fees.go) with orders, trades, and the Records that
+// change fee rates.
 
-// InstrumentFees is the Record that replaces an instrument's fee rates and their payee. An open
-// order never pays more than the highest rate that applied when it was entered.
+// InstrumentFees is the Record that replaces an instrument's fee rates, and names the participant
+// that receives the fees. An open order never pays more than the highest rate that applied when it
+// was entered, or when a replacement last changed its price or raised its quantity.
 type InstrumentFees struct {
 	Name string `record:"name"`
 	FeeRates
@@ -98,9 +100,9 @@ func (m *Market) feeBoundOf(session, instrument uint16) int32 {
 	return m.accountOf(session).feeBound(&m.venue.of[instrument].fees)
 }
 
-// feeBoundAfter returns an order's fee bound after a replacement. An order with a new price or a
-// higher quantity is checked like a new order, so it gets the current rates. Any other order keeps
-// its bound.
+// feeBoundAfter returns the highest fee rate that an order can be charged after a replacement. An
+// order with a new price or a higher quantity is checked like a new order, so it gets the current
+// rates. Any other order keeps its FeeBound.
 func (m *Market) feeBoundAfter(o *order, price, total int64) int32 {
 	if price == o.Price && total <= int64(o.Qty) {
 		return o.FeeBound
@@ -154,8 +156,8 @@ func (f *TradeFees) possible(m *Market) bool {
 		min(f.BuyFee, f.SellFee) >= -maxFee
 }
 
-// termsSection returns the snapshot section with the fee rates and the setting for required buying
-// power. The state hash includes this section.
+// termsSection returns the snapshot section with the fee rates, and with the setting that makes
+// buying power mandatory. The state hash includes this section.
 func (m *Market) termsSection() state.Section {
 	return state.Section{Name: "terms", Empty: !m.ledger.hasTerms(m.NumParticipants()), Code: func(c *state.Codec) {
 		m.ledger.codeTerms(c, m.NumParticipants())

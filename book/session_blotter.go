@@ -14,18 +14,21 @@ import (
 // The market updates it from the session's reports (blotters.note).
 
 const (
-	// KeptWebOrders and KeptWebFills limit the ended orders and the fills in all blotters together.
-	// Above a limit, the blotter with the most entries loses its oldest ones.
+	// KeptWebOrders and KeptWebFills limit the ended orders and the fills that the market keeps for
+	// all REST sessions together. Above a limit, the session with the most entries loses its oldest
+	// ones.
 	KeptWebOrders = 1 << 17
 	KeptWebFills  = 1 << 17
-	// droppedAtOnce is how many entries a blotter loses at a time, so that the market seldom has to
-	// search for the fullest blotter.
+	// droppedAtOnce is the most ended orders or fills that a session loses at a time. They are
+	// dropped in batches, so that the market seldom has to search for the session with the most
+	// entries.
 	droppedAtOnce = 32
 )
 
-// WebOrder is an order in a blotter. Its prices, quantities and values are in the units of the
-// instrument's Decimals, so a new tick or lot size does not change them. Its times are in ns since
-// the Unix epoch, and are 0 if they do not apply or have not happened yet.
+// WebOrder is an order as the market keeps it for the queries of a REST session. Its prices,
+// quantities and values are in the units of the instrument's Decimals, so a new tick or lot size
+// does not change them. Its times are in ns since the Unix epoch, and are 0 if they do not apply or
+// have not happened yet.
 //
 // Snapshots store the bytes of the fields before Fee unchanged, so the layout is fixed.
 type WebOrder struct {
@@ -48,8 +51,8 @@ type WebOrder struct {
 	Fee int64
 }
 
-// WebFill is a fill in a blotter, in the same units as a WebOrder. If its trade is cancelled, the
-// fill is removed from the blotter.
+// WebFill is a fill as the market keeps it for the queries of a REST session. It has the same units
+// as a WebOrder. If its trade is cancelled, the market drops the fill.
 type WebFill struct {
 	Match, OrderID   uint64
 	Time, Price, Qty int64
@@ -74,15 +77,15 @@ type blotter struct {
 
 func (b *blotter) len() int { return b.open.Len() + b.ended.Len() + b.fills.Len() }
 
-// blotters holds the blotters of all web sessions.
+// blotters holds each REST session's list of orders and fills, which is called its blotter.
 type blotters struct {
 	of                 []*blotter     // indexed by session number; nil if the session has no blotter
 	open, ended, fills int            // the counts in all blotters together
 	watcher            BlotterWatcher // may be nil
 }
 
-// noBlotter is the empty blotter that read returns for a session that has none. It must never be
-// changed.
+// noBlotter is the empty list of orders and fills that blotters.read returns for a session that has
+// none. It must never be changed.
 var noBlotter blotter
 
 func (all *blotters) read(session uint16) *blotter {
@@ -103,7 +106,8 @@ func (all *blotters) write(session uint16) *blotter {
 	return all.of[session]
 }
 
-// clear removes a session's blotter, before the session number is used for another session.
+// clear drops a session's orders and fills, so that the next user of the session or of its number
+// cannot see them.
 func (all *blotters) clear(session uint16) {
 	b := all.write(session)
 	all.open, all.ended, all.fills = all.open-b.open.Len(), all.ended-b.ended.Len(), all.fills-b.fills.Len()
@@ -145,11 +149,12 @@ func from[T any](l *sorted.List[T], above bool, key uint64) iter.Seq2[uint64, *T
 	return l.Below(key)
 }
 
-// changesBlotter reports whether a report of the given kind changes a blotter.
+// changesBlotter reports whether a report of the given kind changes a REST session's list of orders
+// and fills.
 func changesBlotter(k EventKind) bool { return isDropCopied(k) && k != Rejected }
 
-// note updates a web session's blotter with the report e. c is the command that caused the report,
-// and u has the units of the report's instrument.
+// note updates a REST session's list of orders and fills with the report e. c is the command that
+// caused the report, and u has the units of the report's instrument.
 func (all *blotters) note(e *Event, c *Command, u units) {
 	b := all.write(e.Session)
 	if e.Kind == Accepted {
@@ -203,8 +208,8 @@ func (all *blotters) notifyFill(session uint16, f WebFill, o *WebOrder) {
 	all.watcher.Filled(session, &f, o == nil || o.Ended != 0)
 }
 
-// end moves an order from the open to the ended orders of b. Above KeptWebOrders, it then drops the
-// oldest ended orders of the fullest blotter.
+// end moves an order from the open to the ended orders of b. If all sessions together then have
+// more than KeptWebOrders ended orders, the session with the most loses its oldest ones.
 func (all *blotters) end(b *blotter, o WebOrder) {
 	b.open.Delete(o.ID)
 	b.ended.Insert(o.ID, &o)
@@ -224,8 +229,8 @@ func (all *blotters) end(b *blotter, o WebOrder) {
 	}
 }
 
-// addFill adds a fill to b. Above KeptWebFills, it then drops the oldest fills of the fullest
-// blotter.
+// addFill adds a fill to b. If all sessions together then have more than KeptWebFills fills, the
+// session with the most loses its oldest ones.
 func (all *blotters) addFill(b *blotter, f *WebFill) {
 	b.fills.Insert(f.key(), f)
 	all.fills++

@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// A blotter's horizon must cover all entries that the blotter has dropped, including those dropped
-// before the cluster version was raised. A snapshot must preserve the horizon.
+// The market keeps only the newest orders and fills of a REST session, and a WebHorizon says up to
+// where it has dropped older ones. The horizon must cover all dropped entries, including those
+// dropped before the cluster version was raised. A snapshot must preserve the horizon.
 func TestTheHorizonCoversWhatWasDropped(t *testing.T) {
 	s := newWebStory(t)
 	var events []Event

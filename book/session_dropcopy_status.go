@@ -8,8 +8,8 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// From secondDayBehaviour on, a Status from a drop-copy session covers the orders of all sessions
-// of its participant.
+// From the cluster version secondDayBehaviour on, a Status from a drop-copy session covers the
+// orders of all sessions of its participant.
 
 // asksForParticipant reports whether a Status from the session covers all orders of its
 // participant.
@@ -43,7 +43,8 @@ func (m *Market) participantsOrder() (slot uint32, outcome *clientid.Outcome) {
 				slot = open
 			}
 		case ended == nil || m.sessions.All[session].IsOUCH():
-			// Skip ended OUCH orders, because most of them leave no outcome.
+			// Skip ended OUCH orders, because for most of them the market does not record how they
+			// ended.
 		case fits(levels.KindOf(ended.Kind), ended.ID) && (outcome == nil || ended.ID > outcome.ID):
 			kept := *ended
 			outcome = &kept

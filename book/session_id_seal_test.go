@@ -18,9 +18,10 @@ type forgetful struct {
 	r            *rand.Rand
 	limits       Limits
 	market, twin *Market
-	// both applies a command to the twin, and to any other model that the test runs.
+	// The function both applies a command to the twin market, and to any other model that the test
+	// runs.
 	both   func(*Command) []Event
-	stored map[uint64]map[IDKey]IDRecord // the tables on disk, by their marks
+	stored map[uint64]map[IDKey]IDRecord // the tables of ids on disk, by IDTable.Mark
 	saw    map[string]int
 }
 
@@ -114,9 +115,9 @@ func mustHaveSeen(t *testing.T, saw map[string]int, all ...string) {
 	}
 }
 
-// TestForgottenIDsGetTheSameAnswers runs the random commands of the oracle test against a market
-// that forgets its ids. A fifth of the requests use a random client order id from earlier in the
-// day.
+// TestForgottenIDsGetTheSameAnswers runs random commands against a market that moves its client
+// order ids to disk, and against one that keeps them in memory. A fifth of the requests use a
+// random client order id from earlier in the day.
 func TestForgottenIDsGetTheSameAnswers(t *testing.T) {
 	commands, first := oracleSettings(t)
 	saw := map[string]int{}
@@ -208,8 +209,8 @@ func TestADayHasMoreIDsThanTheLimit(t *testing.T) {
 	}
 }
 
-// While open orders are carried over to a new id table, new ids must not take the room that those
-// orders need.
+// When a new table of client order ids begins, the ids of the open orders are copied into it.
+// Meanwhile, new ids must not take the room that those orders need.
 func TestCarriedOrdersHaveRoom(t *testing.T) {
 	l := Limits{Orders: 40, ClientIDs: 64, PriceNodes: 1000, Instruments: 1, Participants: 4, Sessions: 8, EndAtOnce: 1}
 	m, _ := openMarket(t, l, 1, 8)

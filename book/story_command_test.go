@@ -2,7 +2,7 @@ package book
 
 import "strings"
 
-// command parses one story line into a Command.
+// command parses one line of a test script (a story) into a Command.
 func (s *story) command(words []string) Command {
 	if len(words) == 0 {
 		s.t.Fatal("an empty command")
@@ -64,7 +64,7 @@ func (s *story) command(words []string) Command {
 }
 
 func (s *story) instrument(symbol string) uint16 {
-	n, _ := s.m.InstrumentBySymbol(symbol) // n is 0 for an unknown symbol, which a story may use on purpose
+	n, _ := s.m.InstrumentBySymbol(symbol) // n is 0 for an unknown symbol, which a test script may use on purpose
 	return n
 }
 

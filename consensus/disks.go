@@ -17,10 +17,10 @@ import (
 //
 // At most one such WRITE is in flight to each member, and the next one carries the latest value.
 //
-// A late WRITE does no harm, because what it says stays true. A disk holds only committed entries,
-// and each index has one committed entry under all leaders. So an index that a deposed leader found
-// durable is durable, and it needs no proposal number. A node ignores a durable index that is lower
-// than the one it knows.
+// A late WRITE does no harm, because its index stays correct. A disk holds only committed entries,
+// and each index has the same committed entry under all leaders. So an index stays durable even if
+// a deposed leader has computed it, and the WRITE needs no proposal number. A node ignores a
+// durable index that is lower than the one it knows.
 //
 // A member that restarts may have lost its disk. So its stored index is erased when the transport
 // reports the restart. No WRITE of the previous incarnation arrives after that (see Identity in
@@ -45,7 +45,7 @@ func (n *Node) SetStored(index uint64) {
 
 // SetDiskCopies replaces Config.DiskCopies, for an application that sets this count through its
 // log. The parameter until is the last index to which the count is known to apply. Later entries
-// may need more copies, so this node's own computation of the durable index stops there.
+// may need more copies, so this node does not by itself count them as durable.
 func (n *Node) SetDiskCopies(copies int, until uint64) {
 	n.cfg.DiskCopies, n.copiesUntil = copies, until
 }
@@ -67,8 +67,8 @@ func (n *Node) exchangeDiskIndexes() {
 	if d := load(n.background, wordDurable); d > n.durable || planted.Bug("durable index falls") {
 		n.durable = d
 	}
-	// Every node also computes the index itself. The leader knows all disks, and a follower's own
-	// disk may be enough.
+	// Every node also computes the durable index itself. The leader knows the progress of all
+	// disks. A follower knows only its own, which is enough if DiskCopies is 1.
 	n.durable = max(n.durable, min(n.storedBy(n.cfg.DiskCopies), n.copiesUntil))
 	if n.role != Leader {
 		if h := n.byID[n.holder]; h != nil && h.toldStored != n.stored && n.writeDisk(h, storedAt(n.cfg.Local), n.stored) {
@@ -95,7 +95,8 @@ func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
 }
 
 // storedBy returns the highest index that is on the disks of at least the given number of voters.
-// If one copy is enough, the disk of a voter on probation does not count (see OnProbation).
+// If that number is 1, a new voter's disk does not count until its promotion is durable (see
+// OnProbation).
 func (n *Node) storedBy(copies int) uint64 {
 	if planted.Bug("one disk too few") {
 		copies--
@@ -118,7 +119,8 @@ func (n *Node) storedBy(copies int) uint64 {
 	return all[copies-1]
 }
 
-// repeatDisks makes this node write the stored, durable and released indexes to its peers again.
+// repeatDisks makes this node write the indexes n.stored, n.durable and n.released to its peers
+// again, even if they have not changed.
 func (n *Node) repeatDisks() {
 	for _, p := range n.peers {
 		p.resendIndexes()

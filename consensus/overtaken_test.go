@@ -2,9 +2,10 @@ package consensus
 
 import "testing"
 
-// A candidate is paused between writing its proposal number to a follower and reading that
-// follower's tail. Meanwhile another leader writes an entry there under a higher number. When the
-// candidate finds that entry, it must step down, and must not report a violated invariant.
+// A candidate is paused between writing its proposal number to a follower and reading the end of
+// that follower's log. Meanwhile another leader writes an entry there under a higher proposal
+// number. When the candidate finds that entry, it must step down, and must not report a violated
+// invariant.
 func TestACandidateThatWasOvertakenStepsDown(t *testing.T) {
 	r := newRig(t, 3, calm, func(c *Config) { c.LogBytes = 1 << 16 })
 	r.until("1 leads", 1000, func() bool { return r.nodes[1].Leading() && len(r.nodes[1].Status().Confirmed) == 2 })

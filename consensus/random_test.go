@@ -20,7 +20,7 @@ type world struct {
 	inc   []uint64
 	alive []bool
 	until []int64 // time until which each replica is paused
-	// truth has the payload for each index, as any replica applied it.
+	// The map truth has the payload for each index, as any replica applied it.
 	truth  map[uint64]string
 	chain  map[uint64]uint32
 	got    []uint64 // last index that each replica has applied
@@ -151,8 +151,8 @@ func runSeed(t *testing.T, seed uint64, n int, overtaking float64, trace bool) i
 	return w.live()
 }
 
-// live injects random faults, then repairs everything, and checks that all replicas recover. It
-// returns the number of handovers that were begun.
+// live runs the scenario: it injects random faults, then repairs everything, and checks that all
+// replicas recover. It returns the number of handovers that were begun.
 func (w *world) live() int {
 	t, seed, n, trace := w.t, w.seed, w.n, w.trace
 	say := func(f string, a ...any) {

@@ -14,9 +14,9 @@ func (n *Node) Reconfirm() (round uint64) {
 	return n.round
 }
 
-// Reconfirmed reports whether a majority has accepted a WRITE of this leader since the round began.
-// If the leader is also CaughtUp, Decided then includes everything that any leader had committed
-// before the round.
+// Reconfirmed reports whether a majority has accepted a WRITE of this leader since Reconfirm
+// returned the given round. If the method CaughtUp also returns true, the method Decided then
+// covers everything that any leader had committed before that call of Reconfirm.
 //
 // Reconfirmed posts the WRITEs itself, so call it after each Poll until it returns true or the node
 // no longer leads. Rounds that wait at the same time share their WRITEs.

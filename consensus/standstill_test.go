@@ -78,9 +78,9 @@ func (r *rig) crash(id int) {
 
 var calm = sim.Config{Seed: 1, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000, LateWrites: true}
 
-// A follower is paused while many windows of entries are committed into its memory. When it wakes
-// up, a request for permission is already waiting. The new leader must still find all those
-// entries.
+// A follower is paused while the leader commits many entries into its memory. When it wakes up, a
+// candidate's request for write permission is already waiting. The new leader must still find all
+// those entries.
 func TestDecidedEntriesSurviveAStandstill(t *testing.T) {
 	if decided, found := standstill(t); found < decided {
 		t.Errorf("%d entries were decided and applied by the dead leader; who leads now would put the next one at %d", decided, found+1)
@@ -90,7 +90,7 @@ func TestDecidedEntriesSurviveAStandstill(t *testing.T) {
 // standstill runs the scenario of TestDecidedEntriesSurviveAStandstill. It returns the number of
 // committed entries, and the index at which the next leader found the end of the log.
 func standstill(t *testing.T) (decided, found uint64) {
-	// CommitPush is so long that only entries carry the commit offset.
+	// CommitPush is so long that followers learn of a commit only from later entries.
 	r := newRig(t, 3, calm, func(c *Config) { c.LogBytes, c.CommitPush = 4<<20, 1<<40 })
 	r.until("lead", 1000, func() bool { return r.nodes[1].Leading() && len(r.nodes[1].Status().Confirmed) == 2 })
 	r.asleep[2] = true // pause replica 2, so that it does not try to lead while it is cut off
@@ -106,8 +106,9 @@ func standstill(t *testing.T) (decided, found uint64) {
 	}
 	r.asleep[3] = true
 	r.ev = testing.Verbose()
-	// A follower gets two or three Polls between its grant and the READ of its record, and scans
-	// entriesPerPoll entries in each. The test needs many more entries than that.
+	// A follower runs two or three Polls between granting permission to a candidate and the
+	// candidate's READ of its log position. It scans entriesPerPoll entries in each Poll. The test
+	// needs many more entries than that.
 	const entries = 10 * entriesPerPoll
 	for k, turns := 0, 0; k < entries; turns++ {
 		if turns > 200000 {

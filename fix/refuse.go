@@ -41,8 +41,8 @@ func cutExtra(extras []byte) (tag int, value, rest []byte) {
 	return int(n), extras[equals+1 : end], extras[end+1:]
 }
 
-// appendExtras writes those fields of extras whose tags are in the range from..to. It keeps their
-// order.
+// appendExtras encodes those fields of extras, a list of tag=value SOH fields, whose tags are in
+// the range from..to. It keeps their order.
 func appendExtras(e *encoder, extras []byte, from, to int) {
 	for len(extras) > 0 {
 		tag, value, rest := cutExtra(extras)
@@ -53,8 +53,9 @@ func appendExtras(e *encoder, extras []byte, from, to int) {
 	}
 }
 
-// appendExtraOf appends the field of extras that has the tag, if there is one. It writes the SOH
-// before the field and not after it, so b must end with an unterminated field.
+// appendExtraOf looks up a tag in extras, a list of tag=value SOH fields, and appends that field to
+// b if it is there. It writes the SOH before the field and not after it, so b must end with an
+// unterminated field.
 func appendExtraOf(b, extras []byte, tag int) []byte {
 	if value := extra(extras, tag); value != nil {
 		return append(append(appendUint(append(b, soh), uint64(tag)), '='), value...)
@@ -133,7 +134,8 @@ func referTo(c *book.Command, id []byte) {
 	}
 }
 
-// business returns the BusinessRejectReason if this FIX version defines it, and "other" if not.
+// business returns the given BusinessRejectReason if this FIX version defines it, and the reason
+// "other" if not.
 func (v *Version) business(reason uint8) uint8 {
 	return uint8(v.reason(tagBusinessRejectReason, uint64(reason), businessOther))
 }
@@ -156,8 +158,8 @@ func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 		extras = appendExtra(extras, tagRefMsgType, msgType)
 	}
 	for _, route := range routes {
-		// There is little room, so copy only the OnBehalfOf and DeliverTo fields, which a hub needs
-		// to route the reject.
+		// The command's text has little room. So copy only the OnBehalfOf and DeliverTo fields,
+		// which a FIX hub needs to route the reject.
 		forHub := route.to >= tagOnBehalfOfCompID && route.to != tagSenderLocationID && route.to != tagTargetLocationID
 		if forHub {
 			extras = appendRoute(extras, route.to, in.m.get(route.from))
@@ -167,8 +169,8 @@ func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 	return c
 }
 
-// appendRoute appends a routing field to the extras. It skips a value that is empty or contains a
-// NUL, because a NUL would end the command's text.
+// appendRoute appends a routing field to extras, the tag=value SOH fields in a reject command's
+// text. It skips a value that is empty or contains a NUL, because a NUL would end that text.
 func appendRoute(extras []byte, tag int, value []byte) []byte {
 	if len(value) == 0 || bytes.IndexByte(value, 0) >= 0 {
 		return extras
@@ -176,7 +178,8 @@ func appendRoute(extras []byte, tag int, value []byte) []byte {
 	return appendExtra(extras, tag, value)
 }
 
-// appendExtra appends a field to the extras, unless the result would be longer than book.MaxText.
+// appendExtra appends a field to extras, the tag=value SOH fields in a reject command's text. It
+// skips the field if the result would be longer than book.MaxText.
 func appendExtra(extras []byte, tag int, value []byte) []byte {
 	before := len(extras)
 	extras = append(appendUint(extras, uint64(tag)), '=')

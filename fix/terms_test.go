@@ -205,8 +205,8 @@ func TestIDsOfOUCHAreReadable(t *testing.T) {
 	}
 }
 
-// The event of a rejected OUCH order has its reject code in the field where other events have their
-// index into the table of order details. Its drop copy must not show the details of another order,
+// Most events have an index into the table of order details. The event of a rejected OUCH order has
+// its reject code in that field instead. Its drop copy must not show the details of another order,
 // and must not contain binary OUCH data.
 func TestDropCopyOfWhatOUCHRefused(t *testing.T) {
 	tr := openFloor(t, FIX44)

@@ -30,7 +30,7 @@ func (h *hall) readTrades(day, from uint64) ([]book.Event, bool) {
 	return h.logged[at:end], true
 }
 
-// record applies a change record that is given as a line like `cancel {"Match":1}`.
+// record applies a book.Record that is given as a line like `cancel {"Match":1}`.
 func (tr *trading) record(line string) {
 	recordTypes := map[string]book.Record{"cancel": &book.TradeCancel{}, "rules": &book.InstrumentRules{},
 		"limits": &book.ParticipantRules{},
@@ -42,9 +42,12 @@ func (tr *trading) record(line string) {
 	tr.applyRecord(recordTypes[kind])
 }
 
-// clearing returns a market with three participants. HOUSE has the sessions A and B and the drop
-// copy C. OTHER has the session D. CLEAR has E, F and G: E may see no other participant's trades, F
-// those of OTHER, and G all trades.
+// clearing returns a market with three participants:
+//
+//   - HOUSE has the sessions A and B, and the drop copy C.
+//   - OTHER has the session D.
+//   - CLEAR has the sessions E, F and G. E may see no other participant's trades, F may see the
+//     trades of OTHER, and G may see all trades.
 func clearing(t *testing.T) *trading {
 	tr := startTrading(t, func(string, *SessionConfig) {})
 	tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)
@@ -104,9 +107,9 @@ func TestASessionCapturesOnlyWhatItIsEntitledTo(t *testing.T) {
 	}
 }
 
-// The connection breaks in the middle of the answer, as it does when its replica dies. The test
-// tries this after each number of commands. The next connection must get the remaining reports
-// exactly once.
+// The connection breaks in the middle of the answer to a TradeCaptureReportRequest, as it does when
+// its replica dies. The test breaks it after the first command, after the second, and so on. The
+// next connection must get the remaining reports exactly once.
 func TestACaptureGoesOnAtTheNextConnection(t *testing.T) {
 	for decided := range 14 {
 		tr := clearing(t)

@@ -7,16 +7,17 @@ import "bytes"
 type fault struct {
 	found  bool
 	reason uint8
-	// tag is the RefTagID (371), or 0 if the fault does not refer to a tag.
+	// The field tag is the RefTagID (371). It is 0 if the fault refers to no tag, or to the invalid
+	// tag 0.
 	tag int32
 }
 
 func faultOf(reason uint8, tag int32) fault { return fault{found: true, reason: reason, tag: tag} }
 
-// validate checks a message against the version's dictionary. It returns the fault of an undefined
-// MsgType, or else of the first invalid field, or else of the first missing required tag. If the
-// exchange does not support the MsgType, the fields of the body only need to be defined and to have
-// values.
+// validate checks a message against the version's dictionary, and returns the first fault that it
+// finds. It checks the MsgType, then each field in turn, and then that the required tags are
+// present. If the exchange does not support the MsgType, the fields of the body only need to be
+// defined and to have values.
 func (v *Version) validate(m *Message) fault {
 	rule := v.message(m.msgType())
 	if rule == nil && !v.known[string(m.msgType())] {

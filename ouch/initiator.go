@@ -67,19 +67,21 @@ type InitiatorConfig struct {
 	// close its connections.
 	Silence int64
 	// OnReport, if not nil, is called with each report and its sequence number, once and in order.
-	// Orders already includes the report's effect. The report is valid only during the call.
+	// The method Initiator.Orders already shows the report's effect. The report is valid only
+	// during the call.
 	OnReport func(number uint64, r *Report)
 	// OnText, if not nil, is called with the text of each debug packet.
 	OnText func(text string)
 	// OnSessionEnd, if not nil, is called when the exchange's session has ended and sequence
-	// numbers start at 1 again. unanswered has the old session's unanswered requests, which the
+	// numbers start at 1 again. Its argument has the old session's unanswered requests, which the
 	// initiator does not resend. The first messages of the next session may still answer them.
 	OnSessionEnd func(unanswered []Request)
 }
 
-// Initiator is the client's end of an account. It lasts across any number of connections, one at a
-// time. It assigns UserRefNums, keeps the unanswered requests, and resends them after each login.
-// The tag UserRefIdx selects a request's channel. An Initiator is not safe for concurrent use.
+// Initiator is the client's end of an OUCH account. It lasts across any number of connections, one
+// at a time. It assigns UserRefNums, keeps the unanswered requests, and resends them after each
+// login. An account has several channels, each with its own series of UserRefNums, and the tag
+// UserRefIdx selects a request's channel. An Initiator is not safe for concurrent use.
 //
 // No request takes effect twice. The exchange ignores a UserRefNum that was already used. A Cancel
 // or a Modify has no UserRefNum of its own, but it gives the new total quantity, so repeating it is
@@ -91,9 +93,9 @@ type InitiatorConfig struct {
 type Initiator struct {
 	cfg  InitiatorConfig
 	soup soupbin.Client
-	// refused is set after the exchange has refused to continue a session. It saves the position in
-	// that session until the next login shows whether the session has ended. At all other times it
-	// is nil.
+	// The field refused is set after the exchange has refused to continue a session. It saves the
+	// position in that session until the next login shows whether the session has ended. At all
+	// other times it is nil.
 	refused       *soupbin.Client
 	pending       pending
 	channelStates [channels]channelState
@@ -139,16 +141,16 @@ func (i *Initiator) wantActiveSession(number uint64) {
 	i.soup.Silence = i.cfg.Silence
 }
 
-// Connected starts a new connection. It discards the old connection's input and output, and puts a
-// login into Bytes.
+// Connected starts a new connection. It discards the old connection's input and output, and adds a
+// login to the output (see Bytes).
 func (i *Initiator) Connected(now int64) {
 	i.in, i.out = i.in[:0], i.out[:0]
 	i.ready = false
 	i.out = i.soup.Login(i.out, i.cfg.Username, i.cfg.Password, now)
 }
 
-// Ready reports whether Send puts requests into Bytes at once. Otherwise they wait until a login is
-// complete.
+// Ready reports whether Send adds requests to the output (see Bytes) at once. Otherwise they wait
+// until a login is complete.
 func (i *Initiator) Ready() bool { return i.ready && i.soup.LoggedIn() }
 
 // NextMessage returns the sequence number of the next report. It returns 0 if the client asked for
@@ -191,11 +193,12 @@ func (i *Initiator) AnyOrder() (*ClientOrder, int) {
 	return nil, 0
 }
 
-// Send puts a request into Bytes, and keeps it until it is answered. If Ready is false, the request
-// waits for the next login. The exception is a request about an order that has ended or is unknown:
-// Send writes it only if Ready is true, and does not keep it. If the request's type is Numbered,
-// Send sets r.UserRefNum to the channel's next UserRefNum. It returns r.UserRefNum, or 0 for an
-// AccountQuery.
+// Send adds a request to the output (see Bytes), and keeps the request until it is answered. If
+// Ready is false, the request waits for the next login. The exception is a request about an order
+// that has ended or is unknown: Send writes it only if Ready is true, and does not keep it.
+//
+// If r.Type.Numbered() is true, Send sets r.UserRefNum to the channel's next UserRefNum. It returns
+// r.UserRefNum, or 0 for an AccountQuery.
 //
 // If InitiatorConfig.Number is 0 and a channel is not in UserRefIdxs, the caller must first send an
 // AccountQuery in that channel and wait for the answer.
@@ -286,9 +289,9 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 		case i.ask(now):
 		case e.Number == 1 && i.wrote && len(i.pending.requests) > 0:
 			// The exchange treats a login for message 1 as a client that has just started. If a new
-			// day has begun since the requests were sent, it would execute them again. So the
-			// initiator reads all existing answers before it resends. It sends a query, whose
-			// answer comes after them.
+			// day has begun since the requests were sent, the exchange would execute them again. So
+			// the initiator must read all existing answers before it resends. It sends an Account
+			// Query, whose answer arrives after those answers.
 			i.append(now, query(0))
 		default:
 			i.resend(now)
@@ -392,19 +395,20 @@ func (i *Initiator) follow(now int64, number uint64, r *Report) {
 	}
 }
 
-// Tick adds a heartbeat to Bytes when one is due. It returns soupbin.ErrDead if the exchange has
-// been silent for too long. The caller must then close the connection.
+// Tick adds a heartbeat to the output (see Bytes) when one is due. It returns soupbin.ErrDead if
+// the exchange has been silent for too long. The caller must then close the connection.
 func (i *Initiator) Tick(now int64) (err error) {
 	i.out, err = i.soup.Tick(i.out, now)
 	return err
 }
 
-// Logout adds a Logout Request to Bytes, which asks the exchange to close the connection.
+// Logout adds a Logout Request to the output (see Bytes). That request asks the exchange to close
+// the connection.
 func (i *Initiator) Logout(now int64) { i.out = i.soup.Logout(i.out, now) }
 
 // Bytes returns the bytes to send to the exchange. The slice is valid until the next call of any
 // method. The caller calls Sent with the number of bytes that it has sent.
 func (i *Initiator) Bytes() []byte { return i.out }
 
-// Sent removes the first n bytes from Bytes, after the caller has sent them.
+// Sent removes the first n bytes from the output (see Bytes), after the caller has sent them.
 func (i *Initiator) Sent(n int) { i.out = i.out[:copy(i.out, i.out[n:])] }

@@ -9,8 +9,9 @@ import (
 	"exchange/book"
 )
 
-// Two clients trade at random in several channels. Meanwhile connections are cut at arbitrary
-// bytes, leaders fail with uncommitted commands, and new connections replace old ones. At the end:
+// Two clients trade at random, each with several values of UserRefIdx. Meanwhile connections are
+// cut at arbitrary bytes, leaders fail with uncommitted commands, and new connections replace old
+// ones. At the end:
 //
 //   - Each request was answered once, or needs no answer because its order has ended.
 //   - Each client's stream has no gap, and equals the stream that a fresh login receives.

@@ -19,7 +19,8 @@ import (
 // folder as a journal. The folder's note, a JSON file that describes it, is written last, so a
 // folder without a note is incomplete. In this package, only Remove deletes these folders.
 
-// AsideDir is the subdirectory of a journal that holds the set-aside folders.
+// AsideDir is the subdirectory of a journal that holds the set-aside folders. Each of them keeps a
+// copy of data that was dropped from the journal.
 const AsideDir = "set-aside"
 
 const (
@@ -27,7 +28,8 @@ const (
 	noteFormat = 1
 )
 
-// Aside describes a folder that was set aside.
+// Aside describes a folder in AsideDir, which keeps a copy of entries or snapshots that were
+// dropped from the journal.
 type Aside struct {
 	Format int       `json:"format"`
 	Folder string    `json:"folder"`
@@ -115,7 +117,8 @@ func (j *Journal) setSnapshotAside(name string, why error) (Aside, error) {
 	return a, j.remove(func(n string) bool { return n == name })
 }
 
-// keep links or copies the files into the set-aside folder, and then writes its note.
+// keep links or copies the files into a.Folder, and then writes the JSON file that describes the
+// folder.
 func (f *files) keep(a *Aside, names []string) error {
 	unlock, err := f.disk.Lock(a.Folder) // Lock also creates the folder
 	if err != nil {
@@ -132,7 +135,8 @@ func (f *files) keep(a *Aside, names []string) error {
 	return WriteAside(f.disk, a)
 }
 
-// WriteAside completes a set-aside folder by writing its note. It sets a.Format and a.Time.
+// WriteAside completes a set-aside folder by writing its note, the JSON file that describes the
+// folder. It sets a.Format and a.Time.
 func WriteAside(disk Disk, a *Aside) error {
 	a.Format, a.Time = noteFormat, time.Now().UTC()
 	note, err := json.MarshalIndent(a, "", "  ")
@@ -173,8 +177,8 @@ func duplicate(disk Disk, from, to string) (size int64, err error) {
 	return size, errors.Join(err, copied.Close())
 }
 
-// ReadAside reads the note of a folder that was set aside. The error wraps fs.ErrNotExist if the
-// folder has none.
+// ReadAside reads the JSON file that describes a set-aside folder. The error wraps fs.ErrNotExist
+// if the folder has no such file.
 func ReadAside(disk Disk, folder string) (a Aside, err error) {
 	note, err := ReadFile(disk, filepath.Join(folder, noteName))
 	if err != nil {
@@ -183,12 +187,13 @@ func ReadAside(disk Disk, folder string) (a Aside, err error) {
 	if err := json.Unmarshal(note, &a); err != nil {
 		return a, fmt.Errorf("%s: %w", filepath.Join(folder, noteName), err)
 	}
-	a.Folder = folder // the folder may have been moved since the note was written
+	a.Folder = folder // the folder may have been moved since the file was written
 	return a, nil
 }
 
 // ListAside returns the set-aside folders of the journal in dir, the oldest first. It always reads
-// the operating system's disk. If a folder's note cannot be read, Why has the error.
+// the operating system's disk. If a folder's description cannot be read, the field Why has the
+// error.
 func ListAside(dir string) (all []Aside, err error) {
 	folders, err := os.ReadDir(filepath.Join(dir, AsideDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -8,7 +8,7 @@ import (
 )
 
 // prepared is the file for the next segment. It is created in the background, because filling it
-// with zeros takes longer than a group of records may wait.
+// with zeros would delay the writing of records too long.
 type prepared struct {
 	size int64
 	done chan struct{}
@@ -78,8 +78,10 @@ func (j *Journal) roll(record int64) error {
 
 // begin creates a segment with the header h, and makes it the newest. The parameter after is the
 // previous segment, or nil if the journal begins anew. The parameter record is the size of a record
-// that must fit, in bytes. The file gets its final name only when its header is synced, and is used
-// only when that name is synced too.
+// that must fit, in bytes.
+//
+// The file gets its final name only after its header is synced. It is used only after that name is
+// synced too.
 func (j *Journal) begin(h header, after *segment, record int64) error {
 	h.previous, h.continues = 0, place{}
 	if after != nil {

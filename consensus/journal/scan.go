@@ -12,8 +12,8 @@ import (
 //
 //  1. It reads the records in order. Where a record is invalid, it searches for the next valid
 //     record, and notes the bytes in between as a gap.
-//  2. If it is known up to which index the segment must have records, missing records at the end
-//     are a gap too.
+//  2. If the caller knows the last index that the segment must have, records that are missing at
+//     the end are a gap too.
 //  3. Otherwise the segment is the newest one, and the power may have failed. A gap then ends the
 //     journal, unless a later record proves that the missing records had been synced.
 
@@ -21,7 +21,7 @@ import (
 type scan struct {
 	end    consensus.Position // position after the last valid record
 	at     int64              // file offset at which that record ends
-	closed bool               // the last valid record is a closing mark
+	closed bool               // the last valid record says that the journal was closed there
 	synced uint64             // the records prove that everything up to this index was synced
 	gaps   []gap
 }
@@ -34,22 +34,23 @@ type gap struct {
 	err      error              // what is wrong there
 }
 
-// toEnd, as the end of a gap, means that the gap reaches the end of the file.
+// toEnd is the highest file offset. As the end of a range of bytes, it stands for the end of the
+// file.
 const toEnd = 1<<63 - 1
 
-// missing reports whether entries are missing in the gap. If not, the damage is only in a mark or
-// in the bytes after the last record.
+// missing reports whether entries were lost in the damaged bytes. If not, the damage is only in a
+// record without an entry (a mark), or in the bytes after the last record.
 func (g *gap) missing() bool { return g.last > g.after.Index }
 
 // extent says how much of a segment is valid.
 type extent struct {
-	until         uint64 // index up to which the segment must have all records; noLimit if that is unknown
+	until         uint64 // last index that the segment must have; noLimit if that is unknown
 	moreMayFollow bool   // other data may follow those records, and is no damage
 }
 
 const noLimit = 1<<64 - 1
 
-// scan reads the whole segment, and returns its end and its gaps.
+// scan reads the whole segment, and returns its end and its damaged ranges of bytes.
 func (s *segment) scan(disk Disk, e extent) (scan, error) {
 	f, err := disk.Open(s.name)
 	if err != nil {
@@ -72,9 +73,9 @@ func (s *segment) scan(disk Disk, e extent) (scan, error) {
 	return found, err
 }
 
-// cutTornEnd classifies the gaps in the newest segment. If nothing proves that a gap's missing
-// records were synced, they were being written when the power failed, and the journal ends before
-// them. Every other gap is damage.
+// cutTornEnd separates real damage in the newest segment from an interrupted write. If nothing
+// proves that some missing records were synced, they were being written when the power failed, and
+// the journal ends before them. All earlier damaged ranges stay in s.gaps as real damage.
 func (s *scan) cutTornEnd() {
 	if planted.Bug("torn end not cut off") {
 		return
@@ -95,8 +96,8 @@ func (s *scan) cutTornEnd() {
 	}
 }
 
-// checkTrailingZeros checks that the file has only zeros after the last record, and adds a gap
-// otherwise.
+// checkTrailingZeros checks that the file has only zeros after the last record. Otherwise it adds
+// the rest of the file to s.gaps as damage.
 func (s *scan) checkTrailingZeros(f File) error {
 	c := newCursor(f)
 	for at := s.at; ; {
@@ -127,9 +128,10 @@ func (s *scan) ended(e extent) End {
 	return EndLost
 }
 
-// scanAll reads a segment's entries up to the given index, and the marks that follow them. It
-// continues after gaps. It does not report the bytes after the last valid record as a gap. If the
-// callback is not nil, scanAll calls it with every entry, and stops when it returns false.
+// scanAll reads a segment's entries up to the given index, and any records without an entry (marks)
+// that follow them. It continues after damaged bytes, and lists them in the result. It does not
+// count the bytes after the last valid record as damage. If the callback is not nil, scanAll calls
+// it with every entry, and stops when it returns false.
 func scanAll(f File, s *segment, until uint64, each func(Record) bool) (scan, error) {
 	found := scan{end: s.start, at: segmentPage, synced: s.start.Index}
 	c := newCursor(f)

@@ -18,8 +18,9 @@ import (
 
 const (
 	memoryPattern = "exchange-journal-*"
-	// ringHome is the offset in a ring's first page of two strings: the path of the journal's
-	// directory, and the mount namespace in which that path is valid. Each ends with a zero byte.
+	// ringHome is the offset of two strings in the first page of a journal's shared memory (its
+	// ring). They are the path of the journal's directory, and the mount namespace in which that
+	// path is valid. Each ends with a zero byte.
 	ringHome = 1024
 )
 
@@ -34,8 +35,8 @@ func mountNamespace() string {
 	return name
 }
 
-// noteHome writes the directory's path into the ring. If the path is too long, it writes nothing,
-// and Sweep never removes that ring.
+// noteHome writes the path of a journal's directory into the journal's shared memory, the argument
+// ring. If the path is too long, it writes nothing, and Sweep never removes that memory.
 func noteHome(ring []byte, dir string) {
 	at := ring[ringHome:ringPage]
 	clear(at)
@@ -54,15 +55,16 @@ func Sweep() {
 			continue
 		}
 		// A new directory may have the inode number of a removed one, and its replica may be about
-		// to use this ring. The exclusive lock keeps that replica from opening the ring meanwhile.
+		// to use this file. The exclusive lock keeps that replica from opening the file meanwhile.
 		if unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil && isOrphaned(f) {
-			_ = os.Remove(name) // this fails if the ring belongs to another user
+			_ = os.Remove(name) // this fails if the file belongs to another user
 		}
 		f.Close()
 	}
 }
 
-// isOrphaned reports whether the ring's directory is known to be gone.
+// isOrphaned reports whether f is the shared memory of a journal whose directory is known to be
+// gone.
 func isOrphaned(f *os.File) bool {
 	name, home := f.Name(), homeOf(f)
 	if home == "" || ownsRing(home, name) {
@@ -77,8 +79,8 @@ func isOrphaned(f *os.File) bool {
 	return err == nil || errors.Is(err, fs.ErrNotExist)
 }
 
-// homeOf returns the path of the directory that a ring belongs to. It returns "" if the ring has no
-// path, or if the path is from another mount namespace.
+// homeOf returns the path of the journal directory that the shared memory f belongs to. It returns
+// "" if f contains no path, or if the path is from another mount namespace.
 func homeOf(f *os.File) string {
 	page := make([]byte, ringPage-ringHome)
 	if _, err := f.ReadAt(page, ringHome); err != nil {
@@ -91,7 +93,8 @@ func homeOf(f *os.File) string {
 	return string(parts[0])
 }
 
-// ownsRing reports whether the ring with the given name belongs to the directory.
+// ownsRing reports whether the shared memory file with the given name belongs to the journal in
+// dir.
 func ownsRing(dir, name string) bool {
 	var about unix.Stat_t
 	return unix.Stat(dir, &about) == nil && memoryName(&about) == name

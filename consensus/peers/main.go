@@ -181,5 +181,5 @@ func (p *program) do(words []string) (any, error) {
 
 const (
 	members  = 3
-	patience = 20 * time.Second // timeout for an election and for a commit
+	patience = 20 * time.Second // timeout for each wait on a cluster, such as for an election
 )

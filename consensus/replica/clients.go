@@ -12,13 +12,8 @@ import (
 	"exchange/consensus"
 )
 
-// Without streams, only the leader serves clients. A connection takes these steps:
-//
-//  1. Serve accepts the connection, unless the limit is reached (clients_limit.go).
-//  2. The leader passes the connection to the application's serve function.
-//  3. A follower either closes the connection, or forwards it to /v1/client at the leader, where
-//     Handler serves it.
-//  4. When the leadership ends, Dismiss closes all connections, and the clients reconnect.
+// This file applies if the members do not pass their clients' commands to the leader through
+// Streams. Then only the leader serves clients. A connection takes these steps:
 
 // ErrNotLeader means that this replica is not the leader, so the command was not executed.
 var ErrNotLeader = consensus.ErrNotLeader
@@ -128,14 +123,15 @@ func (s *Service) ServeClients(l net.Listener, follower AtFollower, serve func(n
 	return s.clients.Serve(l, follower, serve)
 }
 
-// Handler returns the HTTP handler for this member's State address. It answers the requests of
-// other replicas (Replica.Handler), and calls serve for each client that a follower forwards.
+// Handler returns the HTTP handler for this member's address Member.State. It answers the requests
+// of other replicas (Replica.Handler), and calls serve for each client that a follower forwards.
 func (s *Service) Handler(serve func(net.Conn)) http.Handler { return s.clients.Handler(serve) }
 
 // acceptPause is the wait after a connection could not be accepted.
 const acceptPause = 10 * time.Millisecond
 
-// Serve does for an Application what Service.ServeClients does for a Machine.
+// Serve accepts client connections until the listener is closed, as Service.ServeClients describes.
+// It is meant for an Application that does not use a Service.
 func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn)) error {
 	pass := func(conn net.Conn) {
 		for !c.serve(conn, serve) && follower == Forward {
@@ -172,11 +168,12 @@ func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn
 }
 
 // Intercept makes Serve call f for each accepted connection, at the leader and at followers. f may
-// answer the client itself. It may also call pass, which serves or forwards the connection until it
-// ends. Call Intercept before Serve.
+// answer the client itself. It may also call its argument pass, which handles the connection as
+// Serve would without Intercept. Call Intercept before Serve.
 func (c *Clients) Intercept(f func(conn net.Conn, pass func(net.Conn))) { c.intercept = f }
 
-// Handler does for an Application what Service.Handler does for a Machine.
+// Handler returns the HTTP handler for requests of other replicas and for forwarded clients, as
+// Service.Handler describes. It is meant for an Application that does not use a Service.
 func (c *Clients) Handler(serve func(net.Conn)) http.Handler {
 	inner, open := c.replica.Handler(), new(openMembers)
 	forwarded := c.replica.guard(c.forwardedClients(serve), func() bool {

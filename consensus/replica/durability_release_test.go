@@ -41,7 +41,8 @@ func (j *testJournal) Stored() uint64   { return j.stored }
 func (j *testJournal) Answerable() bool { return true }
 func (j *testJournal) Err() error       { return j.failure }
 
-// gated is a world whose replicas have journals. disks lists the replicas whose disks work.
+// gated is a simulated cluster whose replicas have journals. The field disks lists the replicas
+// whose disks work.
 type gated struct {
 	*world
 	journals [4]*testJournal
@@ -181,7 +182,7 @@ func TestFollowersMakeNoRoomInAnElection(t *testing.T) {
 	}
 }
 
-// Each policy needs certain disks to work before a command is answered.
+// Each durability policy needs certain disks to work before a command is answered.
 func TestAnswersWaitForDisks(t *testing.T) {
 	for _, c := range []struct {
 		policy   string
@@ -221,8 +222,8 @@ func TestAnswersWaitForDisks(t *testing.T) {
 	}
 }
 
-// With the policy memory, the disks may lag by a limited number of entries and a limited time.
-// Beyond either limit nothing is released, and the status gives the reason.
+// With DurabilityMemory, the disks may lag by a limited number of entries and a limited time.
+// Beyond either limit no command is answered, and the status gives the reason.
 func TestTheJournalMayBeBehind(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		"entries": {Durability: DurabilityMemory, MaxBehindEntries: 10, MaxBehind: time.Hour},
@@ -260,8 +261,8 @@ func TestTheJournalMayBeBehind(t *testing.T) {
 	}
 }
 
-// With the policy disk, nothing is released without a majority of disks, and the status says which
-// disk lags.
+// With DurabilityDisk, no command is answered until a majority of the disks has it, and the status
+// says which disk lags.
 func TestTheStatusSaysWhichDiskIsBehind(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityDisk})
 	w.begin()
@@ -359,8 +360,8 @@ func TestADiskFails(t *testing.T) {
 	}
 }
 
-// A new leader accepts commands only when its own first entry is released. By then, everything in
-// its state is released too.
+// A new leader accepts commands only when its own first entry meets the durability policy. By then,
+// all entries in its state meet that policy too.
 func TestANewLeaderWaitsForDisks(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityDisk})
 	w.begin()
@@ -409,8 +410,8 @@ func (a *releases) Released(index uint64) {
 	a.Service.Released(index)
 }
 
-// Under every policy, Released is called with rising indexes. An entry that need not wait is
-// released before it is applied.
+// Under every durability policy, the application's method Released is called with rising indexes.
+// If an entry need not wait for disks, that call comes before the entry is applied.
 func TestReleasedIsCalledInOrder(t *testing.T) {
 	for _, policy := range []string{DurabilityMemory, DurabilityOneDisk, DurabilityDisk} {
 		w := newGated(t, Config{Durability: policy, MaxBehindEntries: 7})
@@ -438,7 +439,7 @@ func TestReleasedIsCalledInOrder(t *testing.T) {
 	}
 }
 
-// newRules is an application whose rules change with each command.
+// newRules is an application whose cluster version changes with each command.
 type newRules struct{ *Service }
 
 func (a newRules) BehaviourVersion() uint32 {

@@ -30,8 +30,9 @@ import (
 //   - With journals, the members agree on the secret number together with the first epoch
 //     (epoch.Origin.Founded).
 //   - Without journals, a leader proposes the secret number in a log entry (identity_entry.go).
-//   - A replica without a secret number adopts that of a cluster which counts it as a member. While
-//     it hears from such a cluster, it founds no new one (identity_founding.go).
+//   - A replica without a secret number adopts the number of a cluster that lists the replica as a
+//     member. While the replica hears from such a cluster, it founds no new one
+//     (identity_founding.go).
 //
 // Requests between members and the transport's connections carry the cluster id. A replica refuses
 // any other id.
@@ -40,8 +41,8 @@ import (
 var ErrOtherCluster = errors.New("another cluster")
 
 // ClusterHeader is the HTTP header with the id of the cluster that a request is meant for. Requests
-// between replicas have that id in the query parameter clusterKey. They also have the cluster's
-// name in nameKey, because a tool may know only the name.
+// between replicas have that id in the query parameter clusterKey instead. They also have the
+// cluster's name in the query parameter nameKey, because a tool may know only the name.
 const (
 	ClusterHeader = "Cluster-Id"
 	clusterKey    = "cluster_id"
@@ -63,18 +64,19 @@ type identity struct {
 	mu      sync.Mutex
 	answers map[int]sighting     // the last answer from each member's address, by member id
 	claims  map[string]time.Time // by cluster id: when that cluster last showed that it lists this replica
-	// the end of the time in which a new replica only listens (see Replica.listen)
+	// Until the time in the field listens, a new replica founds no cluster, and only waits to hear
+	// from existing members (see Replica.listen).
 	listens        time.Time
-	history        time.Time    // when a member with a history (see hasHistory) was last heard from
+	history        time.Time    // when a member with data of an existing cluster was last heard from
 	historyAddress string       // that member's address
 	earlier        map[int]bool // by member id, true if the member runs an earlier release
 
-	makesNoCall map[int]bool // by member id, true if the member never asks this replica for its list
+	makesNoCall map[int]bool // by member id, true if the member may never ask for this replica's list
 }
 
 // drawNumber returns a random secret number for a new cluster. Earlier releases used the time in ns
-// instead, and let a cluster with a higher number replace their own. A number of 60 bits is below
-// all of theirs, so it never replaces their cluster.
+// instead, and let a cluster with a higher number replace their own. A random number of 60 bits is
+// lower than any such time, so the new cluster never replaces a cluster of an earlier release.
 func drawNumber() uint64 {
 	var b [8]byte
 	rand.Read(b[:])
@@ -187,7 +189,7 @@ func (r *Replica) loadIdentity() {
 		f, _ := readEpochFile(cfg.Disk(), cfg.Journal) // lockStorage reports any error later
 		i.number.Store(f.Record.Begun.Founded)
 		i.journal.Store(f.Record.Log > 0)
-	case !r.start.used: // the last cluster of this directory has ended, so its number does not count
+	case !r.start.used: // the directory's last cluster has ended, so ignore its secret number
 	case i.stored == 0 && cfg.LeftJournal != "":
 		f, _ := readEpochFile(cfg.Disk(), cfg.LeftJournal)
 		i.number.Store(f.Record.Begun.Founded)
@@ -197,10 +199,10 @@ func (r *Replica) loadIdentity() {
 	i.id.Store(new(idOf(i.number.Load())))
 }
 
-// keepIdentity writes the secret number into Config.Dir, unless it is there already. If the replica
-// has no secret number, the file is removed. But a replica that is configured with a journal keeps
-// the old file until it gets a new number, because an operator's commands and a restore still need
-// the old number.
+// keepIdentity writes the cluster's secret number into a file in Config.Dir, unless it is there
+// already. If the replica has no secret number, the file is removed. But a replica that is
+// configured with a journal keeps the old file until it gets a new number, because an operator's
+// commands and a restore still need the old number.
 func (r *Replica) keepIdentity() {
 	i := &r.identity
 	i.storing.Lock()
@@ -239,8 +241,9 @@ func (r *Replica) changeNumber(old, number uint64) {
 	}
 	r.identity.id.Store(new(idOf(number)))
 	if list := r.Members(); list.Founded != 0 && list.Founded != number {
-		// A founder may have taken the old cluster's list from a member that started later. It then
-		// goes back to the list that it has founded the cluster with.
+		// While this replica was founding a cluster, it may have adopted the old cluster's list of
+		// members from a member that started later. It then goes back to the list with which it
+		// founded the new cluster.
 		k.list.Store(cmp.Or(k.founding, &Membership{Members: r.cfg.Members}))
 	}
 	if number != 0 {

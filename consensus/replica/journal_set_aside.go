@@ -23,8 +23,8 @@ func (s *storage) setAside(after consensus.Position, why string) error {
 	return s.setAsideFor(epoch.Fork{}, after, why)
 }
 
-// setAsideFor is like setAside, but also marks the folder with the takeover t, which has given the
-// entries up. t is the zero value if there is no such takeover.
+// setAsideFor is like setAside, but also records in the folder that the takeover t has abandoned
+// the entries. t is the zero value if no takeover is the cause.
 func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string) error {
 	if s.at.Index == 0 || planted.Bug("cut without setting aside") {
 		return nil
@@ -39,11 +39,13 @@ func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string
 	return err
 }
 
-// cut drops the journal's entries after a position, and sets them aside first.
+// cut drops the journal's entries after a position. It first saves a copy of them in a separate
+// folder.
 func (s *storage) cut(at consensus.Position) error {
 	var t epoch.Fork
-	// The cut belongs to a takeover only in the two cases below. Any other cut at the takeover's
-	// base drops entries of the new history, which are not lost.
+	// A takeover is the cause of the cut only in the two cases below. Any other cut at the
+	// takeover's starting position drops entries that were written after the takeover, and those
+	// are not lost.
 	if r := s.record(); r.Yields != nil && r.Yields.Base == at {
 		t = *r.Yields
 	} else if r.Ends != nil && r.Begun.TakeOver.Base == at {
@@ -52,8 +54,8 @@ func (s *storage) cut(at consensus.Position) error {
 	return s.cutFor(t, at)
 }
 
-// cutFor is like cut, but the caller names the takeover t that has given the entries up. t is the
-// zero value if there is no such takeover.
+// cutFor is like the method cut, but the caller names the takeover t that has abandoned the
+// entries. t is the zero value if no takeover is the cause.
 func (s *storage) cutFor(t epoch.Fork, at consensus.Position) error {
 	if at == s.at {
 		return nil
@@ -77,9 +79,9 @@ func whyCut(at consensus.Position) string {
 	return fmt.Sprintf("the cluster continued after entry %d without these entries", at.Index)
 }
 
-// setAllAside sets the whole journal aside, before it is replaced with the state of another
-// replica. The entries up to the given index are still part of the cluster's history, so the Keeper
-// gets them.
+// setAllAside saves the whole journal in a separate folder, before the journal is replaced with the
+// state of another replica. The entries up to the given index are still part of the cluster's
+// history, so Config.Keeper gets them for long-term storage.
 func (s *storage) setAllAside(until uint64) error {
 	err := s.setAside(s.journal.First(), "this replica took the whole state of another one, "+
 		"because its journal does not lead to the cluster's state")
@@ -92,7 +94,8 @@ func (s *storage) setAllAside(until uint64) error {
 	return err
 }
 
-// asideList answers queryAsideFolders.
+// asideList answers the request queryAsideFolders. It returns a JSON list of the folders in which
+// this replica has saved dropped entries.
 func (r *Replica) asideList() (io.WriterTo, error) {
 	var all []journal.Aside
 	var err error
@@ -109,7 +112,8 @@ func (r *Replica) asideList() (io.WriterTo, error) {
 // folders.
 const maxAsideList = 4 << 20
 
-// SetAsideBy asks a member for the folders with the entries that it has set aside.
+// SetAsideBy asks a member for the list of folders in which it has saved the entries that it
+// dropped from its journal.
 func SetAsideBy(ctx context.Context, cfg *Config, id int) (all []journal.Aside, err error) {
 	m, is := CurrentMembers(ctx, cfg).Member(id)
 	if !is {

@@ -15,7 +15,7 @@ import (
 // Each change of members is a log entry with the whole new list. Before the first such entry, the
 // members are those of Config.Members. A replica has four lists, which may differ:
 //
-//   - The node's list is that of the last committed change. Its voters form the majorities
+//   - The consensus node has the list of the last committed change. Its voters form the majorities
 //     (members_loop.go).
 //   - The list of the applied state goes into snapshots and state transfers.
 //   - The list at the end of the journal says whose journals a restart needs (package epoch).
@@ -46,8 +46,9 @@ type Membership struct {
 	// Succession describes that takeover. It is nil if an earlier release has made the list.
 	Succession *Succession `json:"succession,omitempty"`
 
-	// Rivals is set only by FindCluster. These members follow a takeover that this list's history
-	// ignores, so no command may be sent to them.
+	// Rivals is set only by FindCluster, if a takeover has split the cluster into two groups. It
+	// has the members of the group that took over, which the group with this list ignores. No
+	// command may be sent to them.
 	Rivals consensus.Seats `json:"-"`
 }
 
@@ -93,9 +94,9 @@ func (m Membership) same(as Membership) bool {
 	return m.Version == as.Version && slices.Equal(m.Members, as.Members)
 }
 
-// newer reports whether this list replaces another one. It compares the takeover, the history, the
-// epoch and the version, in that order. But if either list names no cluster, the version counts
-// before the history and the epoch. A list of another cluster is never newer.
+// newer reports whether this list replaces another one. It compares the fields TookOver, History,
+// Epoch and Version, in that order. But if Founded is 0 in either list, Version counts before
+// History and Epoch. A list of another cluster is never newer.
 func (m Membership) newer(than Membership) bool {
 	if m.Founded != than.Founded && m.Founded != 0 && than.Founded != 0 {
 		return m.Founded > than.Founded && planted.Bug("a list of another cluster is taken")
@@ -105,15 +106,16 @@ func (m Membership) newer(than Membership) bool {
 	}
 	byEpoch := cmp.Or(cmp.Compare(m.History, than.History), cmp.Compare(m.Epoch, than.Epoch))
 	byVersion := cmp.Compare(m.Version, than.Version)
-	// a member without a journal knows no epochs, so the version counts first
+	// A member without a journal knows no epochs, so the version counts first.
 	if m.Founded == 0 || than.Founded == 0 {
 		return cmp.Or(byVersion, cmp.Compare(m.Founded, than.Founded), byEpoch) > 0
 	}
 	return cmp.Or(byEpoch, byVersion) > 0
 }
 
-// in returns the list as it applies in an epoch: with the voters of the epoch's takeover, and
-// marked with the epoch.
+// in returns the list m as it applies in the epoch e. If m is older than e's last takeover, the
+// result has the voters of that takeover. The result's fields Founded, History and Epoch identify
+// e.
 func (m Membership) in(e epoch.Epoch) Membership {
 	m = m.after(e)
 	if e.Number > 0 {
@@ -170,7 +172,8 @@ func ApplicationPayload(entry []byte) ([]byte, bool) {
 	return entry[1:], true
 }
 
-// pass updates the list for an entry: if the entry is a change of members, its list replaces m.
+// pass updates m for the next log entry. If the entry is a change of members, the entry's list
+// replaces m. Other entries change nothing.
 func (m *Membership) pass(index uint64, entry []byte) (err error) {
 	if entry[0]&kindMask == entryMembers {
 		*m, err = DecodeMembers(string(entry[1:]))
@@ -179,15 +182,16 @@ func (m *Membership) pass(index uint64, entry []byte) (err error) {
 	return err
 }
 
-// Skipper is implemented by an Application, Staged or Rebuilt that counts entries.
+// Skipper is implemented by an application's state that must count all log entries, including those
+// without a payload for it. That state may be an Application, a Staged or a Rebuilt.
 type Skipper interface {
 	// Skip is called instead of Apply for an entry that has a change of members or the cluster's
 	// secret number.
 	Skip()
 }
 
-// applyTo applies an entry to a state outside the loop. If the entry is a change of members, it
-// updates m.
+// applyTo applies an entry to a copy of the state that the replica's main loop does not use. If the
+// entry is a change of members, applyTo updates m instead.
 func (m *Membership) applyTo(state interface{ Apply([]byte) error }, index uint64, entry []byte) error {
 	if payload, ok := ApplicationPayload(entry); ok {
 		return state.Apply(payload)

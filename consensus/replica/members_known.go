@@ -24,26 +24,28 @@ var ErrRemoved = errors.New("this replica has left the cluster")
 // compareEvery is how often a member asks for the lists of the members that it is not connected to.
 const compareEvery = 200 * time.Millisecond
 
-// knownMembers holds the known list, and what is needed to store it and to compare it.
+// knownMembers holds the newest list of members that the replica has seen. It also has what is
+// needed to store that list, and to compare it with the lists of other members.
 type knownMembers struct {
-	mu      sync.Mutex // held to replace list
+	mu      sync.Mutex // held while the field list is replaced
 	list    atomic.Pointer[Membership]
-	changed atomic.Bool            // set once the list has differed from the configuration; it is stored from then on
+	changed atomic.Bool            // true if the list must be stored, as after a change of members
 	hint    atomic.Pointer[string] // the HTTP address of a member that may have a newer list
-	inStep  atomic.Uint32          // the connected members whose list has the version that the node uses, as Seats
+	inStep  atomic.Uint32          // as Seats: the connected members that use this node's list version
 	keep    chan struct{}          // wakes the goroutine that stores the list and the secret number
-	compare chan struct{}          // wakes compareMembers for a new hint
+	compare chan struct{}          // wakes compareMembers when the field hint has a new address
 	turn    chan struct{}          // a lock that lets only one ChangeMembers run at a time
 
-	// founding is the list that this replica has founded a cluster with. It is set until that
-	// cluster has its secret number.
+	// The field founding is the list with which this replica has founded a cluster. It is set until
+	// that cluster has the secret number that identifies it.
 	founding *Membership
 
 	end     context.CancelFunc
 	running sync.WaitGroup
 }
 
-// foundWith sets the known list for a new cluster, which has no secret number yet.
+// foundWith sets the list of members for a new cluster, which does not yet have the secret number
+// that identifies it.
 func (k *knownMembers) foundWith(list Membership) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -55,8 +57,8 @@ func (k *knownMembers) foundWith(list Membership) {
 func (r *Replica) Members() Membership { return *r.known.list.Load() }
 
 // Hear adopts another member's list if it is newer than this replica's. It is meant for embedded
-// replicas, whose owner carries the lists between them. Other replicas compare their lists by
-// themselves.
+// replicas, where the embedding program passes the lists between them. Other replicas compare their
+// lists by themselves, over HTTP.
 func (r *Replica) Hear(list Membership) { r.hear(list) }
 
 func (r *Replica) hear(list Membership) {
@@ -77,7 +79,8 @@ func (r *Replica) hear(list Membership) {
 	k.list.Store(&list)
 	r.keepSoon()
 	r.park.Wake()
-	yields := r.storage != nil && list.TookOver > was.TookOver // the replica must set entries aside before it ends
+	// Before it stops, the replica must save the entries that a takeover has abandoned.
+	yields := r.storage != nil && list.TookOver > was.TookOver
 	err := r.unlisted(list)
 	if err != nil && r.shown.Load().used && r.unlisted(was) == nil && !r.running.Load() && !yields {
 		r.Fail(err) // it was removed while it was away; a running replica ends in connectMembers
@@ -94,8 +97,8 @@ func (r *Replica) keepSoon() {
 }
 
 // unlisted returns nil if the list has this process as a member, and otherwise an error that says
-// why not. The addresses of a founder are not compared, because it may listen under another name of
-// its address.
+// why not. The addresses of a founding member are not compared, because it may listen under another
+// name for the same address.
 func (r *Replica) unlisted(list Membership) error {
 	own, _ := r.cfg.member(r.cfg.ID)
 	switch listed, is := list.Member(r.cfg.ID); {
@@ -113,8 +116,9 @@ func (r *Replica) unlisted(list Membership) error {
 	return nil
 }
 
-// awaitListed waits until the known list has this replica as a member. Before that, the replica's
-// connections would replace those of the process that really has its id.
+// awaitListed waits until the newest list of members that this replica knows includes the replica
+// itself. If it connected earlier, its connections would replace those of the process that really
+// has its id.
 func (r *Replica) awaitListed() error {
 	for said := (time.Time{}); !r.stopping.Load(); time.Sleep(fetchPause) {
 		why := r.unlisted(r.Members())
@@ -152,8 +156,8 @@ func (c *Config) storedMembers() (list Membership, stored bool, err error) {
 	return list, stored, err
 }
 
-// loadMembers reads the known list from the directories. A host that has only Config.Join asks the
-// cluster for the list.
+// loadMembers reads the stored list of members from the replica's directories. A replica with
+// Config.Join asks the cluster instead, if it has no stored list or no configured members.
 func (r *Replica) loadMembers() error {
 	if err := r.cfg.checkDirectories(); err != nil {
 		return err
@@ -179,8 +183,9 @@ func (r *Replica) loadMembers() error {
 	return nil
 }
 
-// watchMembers starts two goroutines, which run until the replica closes. One stores the known list
-// when it changes, and the other compares it with the lists of other members.
+// watchMembers starts two goroutines, which run until the replica closes. The first stores the
+// replica's list of members when it changes. The second compares that list with the lists of other
+// members.
 func (r *Replica) watchMembers() {
 	k := &r.known
 	ctx, end := context.WithCancel(context.Background())
@@ -215,7 +220,7 @@ func (r *Replica) keepMembers(list *Membership) {
 	if s := r.storage; s == nil {
 		f := epochFile{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Members: list}
 		err = f.writeTo(r.cfg.Disk(), r.cfg.path("members"))
-	} else if s.opened.Load() { // if the journal is not open yet, serve stores the list later
+	} else if s.opened.Load() { // if the journal is not open yet, the method serve stores the list later
 		s.with(func(m *epoch.Member) { err = s.storeMembers(m, list) })
 	}
 	if err != nil {

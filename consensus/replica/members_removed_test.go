@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// The list that removes a replica may arrive after the start has last checked the list, and before
-// it creates the node. The error must still be ErrRemoved.
+// A starting replica checks that it is a member, and then creates its consensus node. A list that
+// removes the replica may arrive between these two steps. The error must still be ErrRemoved.
 func TestARemovalJustBeforeTheNodeStartsIsNamed(t *testing.T) {
 	r := newReplica(Config{ID: 2, Members: []Member{{ID: 1}, {ID: 2}}}, nil)
 	r.start.learner = true
@@ -16,8 +16,8 @@ func TestARemovalJustBeforeTheNodeStartsIsNamed(t *testing.T) {
 	}
 }
 
-// A running voter may learn from one list that others have taken over, and have removed it. It must
-// not stop before it has set the lost entries aside.
+// A running voter may learn from one list that other members have taken over, and have removed it.
+// It must not stop before it has saved the entries that the takeover abandoned.
 func TestARemovedVoterDoesNotStopBeforeItYields(t *testing.T) {
 	for tookOver, want := range map[uint64]error{0: ErrRemoved, 7: nil} {
 		r := newReplica(Config{ID: 1, Members: []Member{{ID: 1}, {ID: 4, NonVoter: true}}}, nil)

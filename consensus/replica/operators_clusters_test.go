@@ -23,13 +23,14 @@ import (
 //  6. A replica leaves its cluster only if that cluster has removed it. A removed replica takes no
 //     part in it.
 //  7. After each step all members run, have all orders, and show the list that is in effect.
-//  8. The policy in effect is lowered only to one that most voters have in their own
+//  8. The durability policy in effect is lowered only to one that most voters have in their own
 //     configurations.
 //  9. A member gets a client's order committed, or closes its stream. The leader then ends that
 //     stream.
 
 const (
-	// leaderless is Config.Leaderless. It is shorter than the default, which makes a seed cheaper.
+	// leaderless is the value for Config.Leaderless. It is shorter than the default, which makes
+	// each simulated run cheaper.
 	leaderless = time.Second
 	// slack is how long after a timeout a replica may still act on it.
 	slack = time.Second
@@ -157,8 +158,8 @@ func (c *cluster) checkEnd(p *process, why error) {
 	}
 }
 
-// checkPolicy checks that the policy in effect is lowered only when the voters' configurations ask
-// for that.
+// checkPolicy checks that the durability policy in effect is lowered only when the voters'
+// configurations ask for that.
 func (c *cluster) checkPolicy(leader *process) {
 	var files [policyDisk + 1]int
 	voters, weaker := leader.replica.members.voting.voters(), 0
@@ -224,7 +225,7 @@ func (c *cluster) serves(h *host, leader *process) bool {
 }
 
 // await advances the clock until there is a leader and the condition is true. Meanwhile it restarts
-// any of the hosts whose replica has ended, or still waits to be added.
+// each of the given hosts whose replica has ended or is still waiting to become a member.
 func (c *cluster) await(what string, hosts []*host, so func(leader *process) bool) {
 	done := func() bool {
 		leader := c.leader()
@@ -279,8 +280,9 @@ func (c *cluster) mend() {
 	}
 }
 
-// checkStreamsEnded checks that the leader has ended each stream that its member closed some time
-// ago. The exchange relies on that to cancel the orders of the stream's clients.
+// checkStreamsEnded checks that the leader has ended each stream that a member closed some time
+// ago. A stream carries a member's client commands to the leader. The exchange relies on its end to
+// cancel the orders of those clients.
 func (c *cluster) checkStreamsEnded() {
 	leader := c.leader()
 	for id := 1; leader != nil && id <= mostMembers; id++ {

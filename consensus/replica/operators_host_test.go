@@ -38,9 +38,9 @@ type site struct {
 	mu      sync.Mutex      // guards the following fields
 	folders map[string]bool // the set-aside folders that any replica has begun to write
 
-	// These hooks let the checks watch the site. The site calls released() for each sequence number
-	// that a replica releases, ended() when a replica has ended by itself, and observe() after each
-	// step of the clock.
+	// These hooks let the checks watch the site. The site calls released() for each order that a
+	// replica may acknowledge, with its sequence number. It calls ended() when a replica has ended
+	// by itself, and observe() after each step of the clock.
 	released func(p *process, number int, order string)
 	ended    func(p *process, why error)
 	observe  func()
@@ -65,14 +65,14 @@ type host struct {
 	members []Member
 	join    string
 	policy  string
-	follows bool // true if the file has no policy of its own, and follows the cluster's
+	follows bool // true if the file sets no durability policy, and follows the cluster's
 	limit   int  // the most orders that its state may hold, or 0 for no limit
 	found   bool
 
-	// earlier is true if the host's requests and answers are those of an earlier release.
+	// The field earlier is true if the host's requests and answers are those of an earlier release.
 	earlier bool
-	// stray is true if the operator has done something that may put the host into a cluster of its
-	// own.
+	// The field stray is true if the operator has done something that may put the host into a
+	// cluster of its own.
 	stray bool
 	// fenced is true if no client reaches the host, because another site has taken over.
 	fenced bool
@@ -91,7 +91,7 @@ type process struct {
 	ledger  *ledger
 	done    chan error
 	dead    atomic.Bool
-	session atomic.Uint64 // the history that it serves, which clients see as their session
+	session atomic.Uint64 // the id of the history that it serves, which clients see as their session id
 	// fuse counts down the disk operations until the power fails. If it is below 1, the power does
 	// not fail.
 	fuse atomic.Int64
@@ -100,8 +100,8 @@ type process struct {
 	fabric *fabric
 	worked time.Time // when its journal last had work
 
-	// asked holds the last epoch.Ask that each member answered over HTTP. Only the goroutine that
-	// sends to a member uses that member's element.
+	// The array asked holds the last epoch.Ask that each member answered over HTTP. Only the
+	// goroutine that sends to a member uses that member's element.
 	asked [rdmaio.MaxNodes + 1]question
 }
 
@@ -215,7 +215,7 @@ func (s *site) start(h *host) {
 		s.note("replica %d does not start: %v", h.id, h.ended)
 		return
 	}
-	// the list has moved the member to another address
+	// Fail if the list of members has moved this member to another address.
 	if own, _ := p.replica.cfg.member(h.id); own.State != h.address {
 		p.replica.close()
 		h.ended = StartError{fmt.Errorf("host %s cannot listen on %s", h.address, own.State)}
@@ -225,7 +225,7 @@ func (s *site) start(h *host) {
 	go func() { p.done <- p.replica.Run() }()
 }
 
-// connect connects a replica to the fabric of its epoch.
+// connect connects a replica to the simulated transport of its epoch.
 func (s *site) connect(p *process, r *Replica) error {
 	if p.dead.Load() {
 		return ErrStopping
@@ -366,13 +366,13 @@ func (s *site) reap(h *host) {
 	}
 }
 
-// turn runs one turn of a replica's loop, or ends the loop if the replica stops or leaves its
+// turn runs one iteration of a replica's loop, or ends the loop if the replica stops or leaves its
 // epoch.
 func (s *site) turn(p *process, now int64) (worked bool) {
 	s.mu.Lock()
 	turns, r := p.turns, p.replica
 	if turns != nil && (r.stopping.Load() || r.leaving.Load() || p.dead.Load()) {
-		r.provider.Close() // only this goroutine may use the fabric
+		r.provider.Close() // only this goroutine may use the simulated transport
 		p.turns = nil
 		if p.dead.Load() {
 			r.Stop()

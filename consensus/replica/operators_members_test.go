@@ -47,8 +47,9 @@ func TestOperatorsChangeMembers(t *testing.T) {
 	}
 }
 
-// changing runs a script on three founders and two spare hosts. A spare host's configuration lists
-// the founders and itself. After the script, all members must come back.
+// changing runs a script on three founding members and two spare hosts. A spare host's
+// configuration lists the founding members and itself. After the script, all members must come
+// back.
 func changing(t *testing.T, seed uint64, policy string, script func(*operator)) *operator {
 	return operateBy(t, seed, 3, policy, func(o *operator) {
 		for id := 4; id <= 5; id++ {
@@ -93,8 +94,8 @@ func (o *operator) bringBack() {
 	}
 }
 
-// pursue takes the steps of a change while orders arrive. It returns false if the change is not
-// complete within atMost.
+// pursue drives a change of members step by step, while orders arrive. It returns false if the
+// change is not complete within atMost.
 func (o *operator) pursue(kind ChangeKind, m Member, atMost time.Duration) bool {
 	if own := o.hosts[m.ID-1].member(); m.State == "" {
 		m.State, m.Replication, m.Details = own.State, own.Replication, own.Details
@@ -131,7 +132,7 @@ func (o *operator) grow(id int) {
 	o.complete(PromoteMember, id)
 }
 
-// changeWithFaults begins a change, and lets something fail during it or after it.
+// changeWithFaults begins a change of members, and injects a fault during or after that change.
 func (o *operator) changeWithFaults(policy string) {
 	if o.leader() == nil {
 		o.bringBack()
@@ -161,7 +162,7 @@ func (o *operator) changeWithFaults(policy string) {
 	}
 	o.trade(time.Duration(o.random.IntN(100)) * time.Millisecond)
 	how := pick(o.random, stopped, killed, power)
-	// Under the policy memory, a further fault could lose orders while a journal lacks its last
+	// Under DurabilityMemory, a further fault could lose orders while a journal lacks its last
 	// entries.
 	for _, h := range o.hosts {
 		if p := h.process.Load(); policy == DurabilityMemory && p != nil && p.replica.storage.record().Broken {
@@ -189,7 +190,8 @@ func (o *operator) changeWithFaults(policy string) {
 	}
 }
 
-// memberCases has each sequence under the name of the planted bug that it finds.
+// memberCases has test scripts for changes of members. The key is the name of the deliberate bug
+// (see package planted) that the script must find.
 var memberCases = map[string]struct {
 	policy string
 	script func(*operator)

@@ -9,8 +9,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// The test plants each of these bugs, and a step of the simulation with two clusters has to find
-// it.
+// The test switches on each of these deliberate bugs in turn. The named step of the simulation with
+// two clusters has to find it.
 func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 	defer planted.Plant("")
 	for _, fault := range []struct{ bug, step, says string }{
@@ -41,7 +41,8 @@ func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 	}
 }
 
-// These planted bugs need a sequence that the random steps seldom reach.
+// These deliberate bugs have their own scripts, because the simulation's random steps seldom reach
+// the sequence that exposes them.
 func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {
 	defer planted.Plant("")
 	for _, fault := range []struct {

@@ -68,7 +68,7 @@ func TestReturningReplicaFetchesWhatItLacks(t *testing.T) {
 	away := leader%3 + 1
 	c.stop(away)
 	c.mu.Lock()
-	c.taken[away] = nil // forget a transfer from its first start, if it joined late
+	c.taken[away] = nil // forget any state transfer from the replica's first start
 	c.mu.Unlock()
 	c.execute(300)
 	c.start(away)
@@ -151,7 +151,7 @@ func TestRestoredBackup(t *testing.T) {
 }
 
 // A replica's snapshots are all lost or damaged, but it still has its entries. It copies a snapshot
-// from another member, so that its journal stays usable. With the policy memory, the cluster cannot
+// from another member, so that its journal stays usable. With DurabilityMemory, the cluster cannot
 // continue without that journal.
 func TestAJournalWithoutSnapshots(t *testing.T) {
 	c := newTrio(t, func(cfg *Config) { cfg.SnapshotEntries, cfg.Durability = 100, DurabilityMemory })
@@ -172,7 +172,7 @@ func TestAJournalWithoutSnapshots(t *testing.T) {
 		}
 		return true
 	}
-	// each start begins a new segment, so that old ones can be removed
+	// Each start begins a new segment, so that old segments can be removed.
 	for begun := uint64(0); begun == 0; restart() {
 		for c.execute(100); !saved(); {
 			c.execute(10)
@@ -276,8 +276,8 @@ func TestAllJournalsAreGone(t *testing.T) {
 }
 
 // Two replicas that have lost everything begin a new cluster with Config.Found, while the third is
-// away. When the third returns, it keeps its journal and reports the conflict. It does not disturb
-// the new cluster, whether that has fewer entries by then or more.
+// away. When the third returns, it keeps its journal and reports the conflict. It must not disturb
+// the new cluster, whichever of the two has more entries by then.
 func TestAClusterBeganAnewMeanwhile(t *testing.T) {
 	for restarts := range 3 { // each restart gives the old cluster one more epoch
 		t.Run(fmt.Sprint(restarts), func(t *testing.T) { beginAnewMeanwhile(t, restarts) })

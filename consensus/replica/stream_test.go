@@ -16,7 +16,8 @@ import (
 	"exchange/testnet"
 )
 
-// relays runs replicas of a relay on simulated memory, in virtual time. One step is 2 µs.
+// relays is a simulated cluster that runs the test application relay, in virtual time. One step is
+// 2 µs.
 type relays struct {
 	t      *testing.T
 	net    *sim.Network
@@ -52,7 +53,8 @@ func newRelays(t *testing.T, members int, fabric sim.Config, change func(*relay)
 	return w
 }
 
-// openRelays returns three replicas whose streams are open. Replica 1 leads.
+// openRelays returns three replicas, each with an open stream for sending records to the leader.
+// Replica 1 leads.
 func openRelays(t *testing.T, change func(*relay)) *relays {
 	w := newRelays(t, 3, sim.Config{Seed: 7}, change)
 	w.start(1, 2, 3)
@@ -220,8 +222,9 @@ func TestStreamsOutlastHandovers(t *testing.T) {
 	}
 }
 
-// The test kills the leader at each step of a few round trips. So records may be only in its rings,
-// only in its log, or committed without any other replica knowing it.
+// The test kills the leader at each step of a few round trips. So the records that members have
+// sent may be only in the leader's receive buffers, only in its log, or committed without any other
+// replica knowing it.
 func TestStreamsOutlastTheLeader(t *testing.T) {
 	for moment := range 20 {
 		w := openRelays(t, nil)
@@ -269,8 +272,8 @@ func TestTheLeaderEndsTheStreamOfADeadMemberAtOnce(t *testing.T) {
 	w.wantOpen(1, 2)
 }
 
-// When a silent member has lost its stream, the leader takes none of that stream's records, not
-// even those that the member writes when it returns.
+// The leader ends the stream of a member that stays silent. It then takes none of that stream's
+// records, not even those that the member writes when it returns.
 func TestASilentMemberLosesItsStream(t *testing.T) {
 	w := openRelays(t, nil)
 	w.paused[3] = true
@@ -325,7 +328,8 @@ func TestAMemberWithAStuckDiskClosesItsStream(t *testing.T) {
 	w.wantOpen(1, 2)
 }
 
-// A non-voter sends records like any other member, and keeps its stream when a voter dies.
+// A non-voter sends records to the leader like any other member, and its stream stays open when a
+// voter dies.
 func TestStreamOfAMemberWithoutAVote(t *testing.T) {
 	w := newRelays(t, 4, sim.Config{Seed: 7}, nil)
 	w.cfg.Members[3].NonVoter = true
@@ -400,8 +404,8 @@ func TestStreamNumbersRise(t *testing.T) {
 	}
 }
 
-// Until streams are in effect, replicas use no memory or connections for them, because an earlier
-// version of the program would not understand those.
+// Until the application switches streams on, replicas use no memory or connections for them,
+// because an earlier version of the program would not understand those.
 func TestNoMemoryForStreamsBeforeTheyAreInForce(t *testing.T) {
 	w := newRelays(t, 3, sim.Config{Seed: 7}, func(a *relay) { a.off = true })
 	w.start(1, 2, 3)

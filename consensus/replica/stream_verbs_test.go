@@ -11,10 +11,10 @@ import (
 	"exchange/testnet"
 )
 
-// Three replicas take turns in one thread, with real memory and a clock that counts turns. So
-// nothing times out on the slow emulated machines that run Soft-RoCE. In a build with the tag
-// verbs, set REPLICA_CARD to the address of an RDMA card. Without it, the test uses the transport
-// tcp.
+// Three replicas run one after another in one thread, with real memory and a clock that counts loop
+// iterations. So nothing times out on the slow emulated machines that run Soft-RoCE. In a build
+// with the tag "verbs", set REPLICA_CARD to the address of an RDMA card. Without that variable, the
+// test uses the transport "tcp".
 func TestStreamsInOneThread(t *testing.T) {
 	cfg := Config{Cluster: "test", Provider: Provider{Name: "tcp", Unreachable: time.Minute}, LogBytes: 1 << 20}
 	cfg.StreamSilence, cfg.Leaderless, cfg.MaxLogPin, cfg.SuspectAfter = time.Hour, time.Hour, time.Hour, SuspectNever

@@ -11,8 +11,9 @@ import (
 	"exchange/internal/state"
 )
 
-// An older program could write SetBounds to the log after the first orders. A replay of such a log
-// must fail if the tables are too small for those orders.
+// An older program could write the command SetBounds, which sets the market's capacity, to the log
+// after the first orders. A replay of such a log must fail if the tables are too small for those
+// orders.
 func TestReplayOfOrdersBeforeTheBounds(t *testing.T) {
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 100, 1000

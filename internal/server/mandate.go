@@ -14,16 +14,16 @@ import (
 type mandate struct {
 	operated
 	login leader.Login
-	// begun is true once the request has passed the login check. The login is not checked again, so
-	// a request that changes or removes its own operator can still write its result to the audit
-	// log. Only the loop uses begun.
+	// The field begun is true once the request has passed the login check. The login is not checked
+	// again, so a request that changes or removes its own operator can still write its result to
+	// the audit log. Only the replica's main loop uses this field.
 	begun bool
 }
 
 // serve executes an operation. A change of members does not go through the leader's queue, so the
 // login cannot be checked there. If a logged-in operator requests such a change, serve checks the
-// login first. It also blocks all changes of reference data, and so of operators, until the
-// operation has ended.
+// login first. It also blocks all changes of reference data until the operation has ended, because
+// operators are part of that data.
 func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
 	if o.ChangesMembers() && m.login.Name != "" {
 		defer m.r.leader.BlockEditors()()
@@ -64,8 +64,8 @@ func (m *mandate) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	})
 }
 
-// Edit checks the login only after it has obtained the editor, because nobody else can change
-// operators from then on.
+// Edit obtains the exclusive right to change reference data, and only then checks the login. From
+// that moment nobody else can change or remove the operator.
 func (m *mandate) Edit() (admin.Editor, error) {
 	editor, err := m.operated.Edit()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// change makes the leader propose the records.
+// change makes the leader propose the given changes of reference data.
 func (c *virtualCluster) change(records ...book.Record) {
 	c.t.Helper()
 	for _, record := range records {
@@ -74,7 +74,7 @@ func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
 			"participant/add": "name=NEW", "key/add": "participant=FIRM", "member/remove": "id=3"} {
 			request, _ := url.ParseQuery(query + "&operator=ann")
 			if editing && strings.Contains(route, "/") {
-				continue // this request would wait for the open editor
+				continue // this request would block, because the test holds the leader's Editor
 			}
 			if _, err := as("ann", "first").serve(admin.At("/v1/"+route), request); !errors.Is(err, leader.ErrRevoked) {
 				t.Errorf("%s, %s: %v", when, route, err)

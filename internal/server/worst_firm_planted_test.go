@@ -8,7 +8,9 @@ import (
 	"exchange/internal/planted"
 )
 
-// The search must find each planted bug by itself, without starting from knownWorstFirms.
+// The test searches for the order flow with which one firm harms the others most. That search must
+// find each of these deliberate bugs by itself, without starting from the known cases in
+// knownWorstFirms.
 func TestPlantedFaultsOfTheWorstFirmAreFound(t *testing.T) {
 	plant := func(bug string) {
 		planted.Plant(bug)

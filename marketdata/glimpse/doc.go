@@ -1,5 +1,6 @@
 // Package glimpse sends a snapshot of the order books over SoupBinTCP to subscribers that join
-// late. The snapshot ends with the feed number at which the subscriber continues.
+// late. The snapshot ends with the feed number (the sequence number in the market data feed) at
+// which the subscriber continues.
 //
 //	snapshot_builder.go    Keeper: builds the order books from the feed store, in its own goroutine
 //	seed.go                gets the books again when the store has dropped messages that they need

@@ -20,9 +20,11 @@ func checkPackets(session Session, maxPacket int) error {
 }
 
 // fill appends one packet with the reader's next messages to dst. The parameter limit is the
-// maximum number of messages, and maxBytes is the maximum size. The first message is included even
-// if it exceeds that size. If the returned count is 0, there was no message, and the caller must
-// discard the packet. The error comes from the reader, and may accompany a valid packet.
+// maximum number of messages, and maxBytes is the maximum size of the packet. The first message is
+// included even if it exceeds that size.
+//
+// If the returned count is 0, there was no message, and the caller must discard the packet. The
+// error comes from the reader, and may accompany a valid packet.
 func fill(dst []byte, session Session, reader *feed.Reader, maxBytes int, limit uint16) (packet []byte, count uint16,
 	err error) {
 	start := len(dst)

@@ -18,7 +18,8 @@ import (
 // RequestConfig holds the settings of a request server. A zero field selects its default.
 type RequestConfig struct {
 	Session Session
-	// MaxPacket is the maximum size of an answer in bytes (default DefaultMaxPacket).
+	// MaxPacket is the maximum size of an answer in bytes (default DefaultMaxPacket). An answer
+	// exceeds it only if its first message alone does not fit.
 	MaxPacket int
 	// PerSecond limits the answers per second to one source address (default 10,000). Burst is how
 	// many answers the address may get at once (default PerSecond). Requests beyond these limits
@@ -33,8 +34,9 @@ type RequestConfig struct {
 const (
 	defaultPerSecond  = 10_000
 	defaultMaxSources = 4096
-	// archivedAnswers is the cost of an answer from the archive, counted in normal answers for the
-	// rate limit. Other requests have to wait while the disk is read.
+	// archivedAnswers is how many normal answers an answer from the archive on disk counts for in
+	// the rate limit, but at most RequestConfig.Burst. It costs more because other requests have to
+	// wait while the disk is read.
 	archivedAnswers = 10
 )
 

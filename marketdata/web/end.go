@@ -10,8 +10,8 @@ import (
 const (
 	sessionOver   = "the session of the feed is over"
 	subscribeAnew = "subscribe again for the next one, without from_sequence"
-	// resumePrivate is added to the advice for subscribers of the private channel. That channel's
-	// sequence numbers continue across feed sessions.
+	// resumePrivate is added to the error text for subscribers of the private WebSocket channel
+	// "user". That channel's sequence numbers continue across feed sessions.
 	resumePrivate = "; but resume the channel user with from_sequence, or you miss messages"
 	// endTimeout is how long the end of a session waits for clients' snapshots and replays to
 	// finish.
@@ -31,8 +31,8 @@ func (w *market) endSession() {
 	w.close(ws.ErrTooOld.Error(), "the session ended before all of it was sent: "+subscribeAnew)
 }
 
-// readToEnd applies the session's last messages and queues their frames, including those of the
-// batched channels. Afterwards the market refuses all requests.
+// readToEnd applies the feed session's last messages, and queues the resulting WebSocket frames,
+// including those of the channels that send in batches. Afterwards w refuses all requests.
 func (w *market) readToEnd() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

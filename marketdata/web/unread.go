@@ -25,8 +25,9 @@ const (
 	// largeAnswer is the size in bytes from which an answer counts towards the limits. Smaller
 	// answers mostly fit into the socket's buffer.
 	largeAnswer = 64 << 10
-	// unreadAtMost is the limit in bytes for all unread answers. One address may use 1/unreadShare
-	// of it.
+	// unreadAtMost is the limit in bytes for all large answers that clients have not read yet. One
+	// address may use 1/unreadShare of it. A single answer may exceed either limit (see
+	// unread.add).
 	unreadAtMost = 128 << 20
 	unreadShare  = 4
 	// slowestReader is the lowest rate, in bytes per second, at which a client may read a large
@@ -37,8 +38,8 @@ const (
 func newUnread(most int64) *unread { return &unread{most: most, of: map[netip.Addr]int64{}} }
 
 // add reserves memory for an answer to the given address. It returns an error if that would exceed
-// the limit for the address or the total limit. A limit applies only if other unread answers
-// already count towards it, so a single answer may exceed it.
+// the limit for the address or the total limit. A limit is not enforced while no other answer
+// counts towards it, so a single answer may be larger.
 func (u *unread) add(to netip.Addr, size int64) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -66,8 +67,8 @@ func (u *unread) remove(to netip.Addr, size int64) {
 	}
 }
 
-// bound counts a large answer towards the limits until it is written or its connection ends. If a
-// limit would be exceeded, it replaces the answer with status 503.
+// bound counts a large answer towards the limits on unread answers, until the answer is written or
+// its connection ends. If a limit would be exceeded, bound replaces the answer with status 503.
 func (u *unread) bound(c *fasthttp.RequestCtx) {
 	if c.Response.IsBodyStream() || c.Hijacked() {
 		return

@@ -24,16 +24,17 @@ var Granularities = []int64{60, 300, 900, 3600, 21600, 86400}
 // Trade is one execution, or a whole auction.
 type Trade struct {
 	ID       uint64
-	Sequence uint64 // sequence number of its match event; 0 in a Figures, and for earlier sessions
-	Price    uint32 // in the feed's units, like Size
+	Sequence uint64 // of its match event; 0 in the type Figures, and for earlier sessions
+	Price    uint32 // Price and Size are in the feed's units
 	Size     uint64
 	Maker    byte  // side of the resting order: 'B' or 'S'
 	Time     int64 // nanoseconds since the Unix epoch
 	// Auction is true if the trade is a whole auction. ID is then the match number of the Cross
 	// Trade, and Maker is 'B'.
 	Auction bool
-	// first is 0 unless the trade is a correction. It is then the id of the original trade. The
-	// correction sets the last price only if no remaining trade is newer than that original trade.
+	// The field first is 0 unless the trade is a correction. It is then the id of the original
+	// trade. The correction sets the last price only if no remaining trade is newer than that
+	// original trade.
 	first uint64
 }
 

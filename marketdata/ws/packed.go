@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// packedHistory is the compact, immutable form of a history. It has one list of candles for each
-// granularity, and then the list of trades. Each list is ordered newest first. A nil packedHistory
-// has no trades.
+// packedHistory is the compact, immutable form of the type history: an instrument's recent trades
+// and its candles. It has one list of candles for each granularity, and then the list of trades.
+// Each list is ordered newest first. A nil packedHistory has no trades.
 type packedHistory [granularities + 1]rows
 
 const packedTrades = granularities
@@ -76,7 +76,8 @@ func (b rows) each(yield func(row) bool) (whole bool) {
 	return true
 }
 
-// pack encodes the kept trades and candles of all layers of the history.
+// pack encodes all trades and candles that h still has, from the current feed session and from
+// earlier ones.
 func (h *history) pack() *packedHistory {
 	p := new(packedHistory)
 	for i := range granularities {
@@ -94,7 +95,8 @@ func (h *history) pack() *packedHistory {
 	return p
 }
 
-// unpack decodes p into a history in which all trades and candles belong to the current session.
+// unpack decodes p. The result treats all trades and candles as if they were from the current feed
+// session.
 func (p *packedHistory) unpack() *history {
 	h := new(history)
 	for i := range h.candles {

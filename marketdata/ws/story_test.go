@@ -12,8 +12,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// Each story in testdata has orders, and the messages that clients get for them. A story may use
-// these commands:
+// Each story in testdata is a test script with orders, and the messages that clients get for them.
+// A story may use these commands:
 //
 //	open [full] [matches] [level2] [ticker] [auction]
 //	    opens a market with ABC-USD and LOTS-USD, and shows these channels from then on

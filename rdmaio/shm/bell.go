@@ -13,23 +13,25 @@ import (
 
 var _ rdmaio.Ringer = (*queuePair)(nil)
 
-// cleared is the zero word with which Ring clears a bell.
+// cleared is the zero word with which Ring resets the futex word on which a peer sleeps.
 var cleared [8]byte
 
-// Ring wakes the peer if the peer sleeps on the bell at the offset. If the bell is not set, Ring
-// makes no system call.
+// Ring wakes the peer if the peer sleeps on the bell at the offset. A bell is a futex word in the
+// peer's region, which the peer sets before it sleeps. If the bell is not set, Ring makes no system
+// call.
 func (q *queuePair) Ring(offset uint64) {
 	if q.state != rdmaio.StateReady || offset%8 != 0 || !q.target.fits(offset, 8) {
 		return
 	}
 	// After this barrier, either the peer sees the WRITEs before it sleeps, or the load below sees
-	// that the bell is set.
+	// that the peer has set the futex word.
 	q.owner.flushWrites()
 	bell := unsafe.Pointer(&q.target.mem[offset])
 	if atomic.LoadUint64((*uint64)(bell)) == 0 {
 		return
 	}
-	// This store fails outside the window, but the futex call still wakes the peer.
+	// This store fails if that part of the region is not writable at present (see Config.Window).
+	// The futex call still wakes the peer.
 	_ = q.target.store(offset, cleared[:])
 	_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(bell), futexWake, 1, 0, 0, 0)
 }

@@ -81,7 +81,7 @@ func play(role []string) error {
 	return fmt.Errorf("unknown role %q", role)
 }
 
-// end is a Provider with one region and one pair.
+// end is one end of a connection: a Provider with one region and one queue pair.
 type end struct {
 	*Provider
 	mem  []byte
@@ -181,7 +181,8 @@ func (e *end) serve() error {
 	}
 }
 
-// child is a process that runs this test binary in one of the roles of the function play.
+// child is a process that runs this test binary in one of the roles that the function play
+// implements.
 type child struct {
 	t     testing.TB
 	cmd   *exec.Cmd
@@ -321,8 +322,8 @@ func (e *end) setAccess(t testing.TB, a rdmaio.Access) {
 	}
 }
 
-// untilWritten waits until the writer has changed one word of the region. step is that word's
-// index.
+// untilWritten waits until the writer process has changed one word of the region. The argument step
+// is that word's index.
 func (e *end) untilWritten(writer *child, step int) {
 	t := writer.t
 	t.Helper()

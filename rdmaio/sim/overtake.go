@@ -11,9 +11,9 @@ import "exchange/rdmaio"
 //   - A READ sees the WRITEs that were posted before it.
 //   - A request completes only when all earlier requests have taken effect.
 
-// overtake picks a WRITE that was posted after the request which is due next, and makes that WRITE
-// visible first. If the WRITE is torn, only a part becomes visible. overtake reports whether it
-// found a suitable WRITE.
+// overtake picks a WRITE that is not the next in its queue, and makes it visible before the earlier
+// requests. If that WRITE is torn, only a part becomes visible. overtake reports whether it found a
+// suitable WRITE.
 func (n *Network) overtake(q *QueuePair) bool {
 	var able [8]uint64
 	found := 0

@@ -58,13 +58,13 @@ type Config struct {
 	// one cgo call. A pair's requests are posted earlier if its buffer is full: see StagedRequests.
 	// Use Batch only if the owner loop polls after every round of posts.
 	Batch bool
-	// AlwaysCycle makes every revocation use the slow path (see the package comment), even if the
-	// fast path would work.
+	// AlwaysCycle makes every revocation reset the peer's queue pair, even if changing its access
+	// flags would be enough. The package comment calls this the slow path.
 	AlwaysCycle bool
 	// Notice, if not nil, receives the reason why a running peer cannot be reached or served. It is
-	// not called again while the reason stays the same. With this process's own id, it reports
-	// which card Open chose, and failures of that card or its port. Background goroutines and the
-	// owner loop call it.
+	// not called again while the reason stays the same. It is also called with this process's own
+	// id, to report which card Open chose, and failures of that card or its port. Both background
+	// goroutines and the goroutine that uses the Provider call it.
 	Notice func(peer rdmaio.NodeID, what string)
 }
 
@@ -74,18 +74,18 @@ const (
 	// SendQueueDepth is the number of requests that a pair's send queue holds. An unsignaled
 	// request stays in the queue until a later signaled request completes.
 	SendQueueDepth = 256
-	// StagedRequests is the number of requests that a pair can always stage for the next Poll, with
-	// Config.Batch. More fit if they begin and end at 8-byte boundaries.
+	// StagedRequests is the number of requests that a pair can always buffer until the next Poll,
+	// with Config.Batch. More fit if they begin and end at 8-byte boundaries.
 	StagedRequests = 32
 	// MaxLocalAllocs is the maximum number of successful AllocLocal calls.
 	MaxLocalAllocs = contract.MaxLocalAllocs
 	// MaxRegion is the maximum size of a region, in bytes.
 	MaxRegion = 64 << 30
 
-	// maxPieces is the most pieces into which splitAtWords divides a request. A piece that exceeds
-	// the card's maximum message size is split further.
+	// maxPieces is the most work requests into which splitAtWords divides one request. A part that
+	// exceeds the card's maximum message size is split further.
 	maxPieces  = 3
-	sendSlots  = SendQueueDepth * maxPieces // in the card's send queue, not counting the drain marker
+	sendSlots  = SendQueueDepth * maxPieces // in the card's send queue, without the extra WRITE of x_mark
 	slotRing   = 1024                       // a power of two that is greater than sendSlots
 	stageSlots = StagedRequests * maxPieces
 
@@ -96,7 +96,7 @@ const (
 	maxPause    = 200 * time.Millisecond
 	dialTimeout = 2 * time.Second
 	maxSilence  = 4 * time.Second      // how long sent TCP data may stay unacknowledged
-	askPause    = 5 * time.Millisecond // the pause before asking again after kindNotYet
+	askPause    = 5 * time.Millisecond // the pause before a new request after the answer kindNotYet
 )
 
 func checkConfig(cfg *Config) error {

@@ -18,7 +18,8 @@ func describePort(t *testing.T, device, port int, p fakePort) {
 	t.Cleanup(func() { setFakePort(device, port, fakePort{}) })
 }
 
-// openTwo opens processes 1 and 2, and collects the notices of process 1.
+// openTwo opens processes 1 and 2, and collects the messages that process 1 passes to
+// Config.Notice.
 func openTwo(t *testing.T, first, second Config) (writer, owner *end, log *notices) {
 	t.Helper()
 	at := freeAddresses(t, 2)
@@ -145,8 +146,8 @@ func TestPortThatGoesDown(t *testing.T) {
 	e.sendEvent(eventPortActive, 1)
 	await(t, "the port is active", func() bool { return log.count(active) == 1 && e.Problem(1) == nil })
 
-	// Events of the other port must change nothing, and an active port must not clear the failure
-	// of the device.
+	// Events of another port must change nothing. After the device has failed, an event that the
+	// port is active must not clear that failure.
 	e.sendEvent(eventPortDown, 2)
 	e.sendEvent(eventPortActive, 2)
 	e.sendEvent(eventFatal, 0)

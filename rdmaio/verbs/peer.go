@@ -11,26 +11,29 @@ import (
 	"exchange/rdmaio"
 )
 
-// A pair connects to the peer's gate in these steps:
+// A gate is the queue pair on the card through which one peer accesses a process's region. A pair
+// connects to the peer's gate in these steps:
 //
-//  1. The owner loop stores a kindConnect message in peer.asks, and wakes the caller goroutine.
-//  2. The caller sends the message over TCP. In the other process, admit connects the gate and
+//  1. The owner loop (the goroutine that uses the Provider) stores a kindConnect message in
+//     peer.asks. It wakes the goroutine that has the outgoing TCP connection to this peer.
+//  2. That goroutine sends the message. In the other process, peer.admit connects the gate and
 //     answers with kindAdmitted, or with kindNotYet if the gate is not ready.
 //  3. handleMessage stores the answer. The owner loop takes it in takeNews, and connects its
 //     outgoing queue pair.
 
-// peer is the state of one other process, which the owner loop shares with the goroutines of the
-// TCP connections. mu guards the fields below it.
+// peer is the state of one other process. The goroutine that uses the Provider (the owner loop)
+// shares it with the goroutines of the TCP connections. mu guards the fields below it.
 type peer struct {
 	owner   *Provider
 	id      rdmaio.NodeID
-	address atomic.Pointer[string] // the configured address; read it with listed
-	hangUp  func()                 // stops the peer's caller goroutine; only the owner loop uses it
-	wake    chan struct{}          // wakes the caller goroutine when it has a message to send
-	// fault is the card's last error with this peer, until a request to the peer succeeds.
+	address atomic.Pointer[string] // the configured address; read it with the method listed
+	hangUp  func()                 // stops the goroutine that dials the peer; used only by the owner loop
+	wake    chan struct{}          // wakes the goroutine that dials the peer, to send a message
+	// The field fault is the card's last error with this peer, until a request to the peer
+	// succeeds.
 	fault atomic.Pointer[error]
-	// reported is the status of the failure that each pair has logged last. Only the owner loop
-	// uses it.
+	// The field reported has, for each pair, the completion status of the failure that was logged
+	// last. Only the goroutine that uses the Provider accesses it.
 	reported [rdmaio.MaxPDs]uint32
 
 	mu             sync.Mutex
@@ -38,13 +41,14 @@ type peer struct {
 	dead           bool   // that incarnation is known to be dead
 	gates          [rdmaio.MaxPDs]*gate
 	asks           [rdmaio.MaxPDs]ask
-	peerGeneration [rdmaio.MaxPDs]uint32 // the newest generation that the peer has reported for each gate
+	peerGeneration [rdmaio.MaxPDs]uint32 // how often the peer has closed each gate, as last reported
 	inbound        *inbound              // the peer's newest TCP connection to this process
 	problem        error
 }
 
-// ask is one pair's request to connect to the peer's gate. The owner loop sets the question, and
-// the caller goroutine sends it and stores the answer.
+// ask is one pair's request to connect to the peer's gate, the queue pair through which this
+// process accesses the peer's region. The goroutine that uses the Provider sets the field question.
+// The goroutine of the TCP connection sends that message, and stores the answer.
 type ask struct {
 	active   bool
 	answered bool
@@ -118,15 +122,16 @@ func (r *peer) markDead(incarnation uint64) {
 	}
 }
 
-// closeGates closes all gates of the peer, and marks the peer as dead. It runs before the death is
-// reported, so the process cannot write any more even if it is in fact still alive.
+// closeGates closes all queue pairs through which the peer accesses this process's memory (its
+// gates), and marks the peer as dead. It runs before the death is reported. So unless closing
+// fails, the peer cannot write any more, even if it is in fact still alive.
 func (r *peer) closeGates() {
 	for _, g := range r.gates {
 		if g == nil {
 			continue
 		}
 		g.open = false
-		// If the gate cannot be closed, its permissions stay until ModifyAccess or the next
+		// If this queue pair cannot be closed, its permissions stay until ModifyAccess or the next
 		// connection closes it.
 		if err := g.close(); err != nil {
 			g.orphaned = true
@@ -141,9 +146,10 @@ func (r *peer) closeGates() {
 	}
 }
 
-// admit handles the peer's request to connect to a gate, and returns the answer. If the request is
-// older than an attempt that was already admitted, it gets no answer, and ok is false. admit
-// returns an error if the peer's incarnation is dead or is not the newest.
+// admit handles the peer's request to connect to a gate, the queue pair through which it accesses
+// this process's region. It returns the answer. If the request is older than an attempt that was
+// already admitted, it gets no answer, and ok is false. admit returns an error if the peer's
+// incarnation is dead or is not the newest.
 func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, err error) {
 	var refused error
 	defer func() { // This runs after the unlock, because connectFailed takes the lock.
@@ -171,7 +177,9 @@ func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, e
 	return answer, true, nil
 }
 
-// generations returns a kindGate message with the current generation of each gate.
+// generations returns a kindGate message for each queue pair through which the peer accesses this
+// process's memory. The message has the queue pair's generation, a counter that rises each time it
+// is closed.
 func (r *peer) generations() (notices []message) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -204,7 +212,7 @@ func (r *peer) due(now time.Time) (questions []message, wait time.Duration) {
 	return questions, wait
 }
 
-// askAgain marks all requests for gates as unsent. It is called for a new TCP connection, because
+// askAgain marks all kindConnect messages as unsent. It is called for a new TCP connection, because
 // answers on the old connection are lost.
 func (r *peer) askAgain() {
 	r.mu.Lock()
@@ -214,8 +222,9 @@ func (r *peer) askAgain() {
 	}
 }
 
-// handleMessage processes a message that the caller goroutine has received from the peer: a gate's
-// generation, or the answer to a request for a gate.
+// handleMessage processes a message that has arrived on the outgoing TCP connection to the peer.
+// The message either answers a kindConnect, or says how often the peer has closed one of its queue
+// pairs for this process (kindGate).
 func (r *peer) handleMessage(incarnation uint64, m *message) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -7,8 +7,9 @@ import "exchange/book/internal/state"
 // when the session first uses one of them, and are never freed.
 const maxChannels = 256
 
-// Channel is the state of one OUCH channel. Next is the lowest UserRefNum that the client may still
-// use. If Disabled is true, new orders and replacements in the channel are rejected.
+// Channel is the state of one OUCH channel, which is a separate series of UserRefNums within a
+// session. Next is the lowest UserRefNum that the client may still use. If Disabled is true, new
+// orders and replacements in the channel are rejected.
 type Channel struct {
 	Next     uint64
 	Disabled bool
@@ -18,8 +19,9 @@ type Channel struct {
 // state.
 var initialChannel = Channel{Next: 1}
 
-// Channel returns the session's channel with an index. It returns nil for index 0, and if the
-// session has no channels allocated.
+// Channel returns the session's OUCH channel with the given index (UserRefIdx). It returns nil for
+// index 0, whose state is in the session's own fields. It also returns nil if the session has no
+// channels allocated.
 func (s *State) Channel(index uint8) *Channel {
 	if index == 0 || s.channels == nil {
 		return nil

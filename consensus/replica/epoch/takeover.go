@@ -7,53 +7,46 @@ import (
 	"exchange/internal/planted"
 )
 
-// When a majority of the voters is lost, an operator may name other members as the voters:
-//
-//  1. Each surviving member gets the operator's request (TakeOver), and leaves its epoch.
-//  2. All survivors promise. The base is the end of the longest journal.
-//  3. A majority of the new voters accepts, and a new history begins.
-//
-// No old voter has to take part, so the old voters may still be running. Therefore epochs are
-// compared by their last takeover first. A member that learns of a later takeover leaves its epoch,
-// even if that epoch is live, and gives up its entries after the takeover's base
-// (consensus/model/takeover.pml).
+//  2. All survivors promise. The next epoch's log will begin at the end of the longest journal,
+//     which is called its base.
 
 // TakeOver describes how an operator last replaced the voters. The zero value means that there has
 // been no takeover.
 type TakeOver struct {
-	// At is the Origin.History of the history that the takeover began. Base is the base of that
-	// history's first epoch.
+	// At is the time that identifies the takeover. It equals Origin.History in the epochs that
+	// follow from the takeover. Base is the log position at which the first of those epochs began.
 	At   uint64             `json:"at"`
 	Base consensus.Position `json:"base"`
-	// Voters are the new voters, which apply until the next change of members. List is the
-	// List.Version of that set of voters.
+	// Voters are the new voters, which apply until the next change of members. The field List is
+	// the version of the list of members that has these voters (List.Version).
 	Voters consensus.Seats `json:"voters"`
 	List   uint64          `json:"list"`
 	// Earlier lists the previous takeovers, newest first, for members that have missed them.
 	Earlier [keptTakeOvers - 1]Fork `json:"earlier,omitzero"`
 }
 
-// Claim says in which cases a member's takeover ends the history before it.
+// Claim matters when a takeover has split a cluster into two rival groups. It says in which cases
+// the group that took over makes the old group stop.
 type Claim uint8
 
 const (
-	// Ordered means that the cluster which took over has run without an outage since the operator's
-	// command. The takeover then ends the earlier history, even if that history is running. Earlier
-	// versions of the program always send Ordered.
+	// Ordered means that the group which took over has run without an outage since the operator's
+	// command. The old group must then stop, even if it is running. Earlier versions of the program
+	// always send Ordered.
 	Ordered Claim = iota
-	// Lapsed means that the cluster which took over has had an outage since. The takeover then ends
-	// the earlier history only if that history is not running.
+	// Lapsed means that the group which took over has had an outage since the operator's command.
+	// The takeover then prevails only if the old group is not running.
 	Lapsed
-	// GivenUp means that the earlier history has removed the takeover's voters. The takeover then
-	// ends nothing.
+	// GivenUp means that the old group has removed the takeover's voters from its members. The
+	// takeover then does not stop the old group.
 	GivenUp
 )
 
 // keptTakeOvers is how many takeovers an epoch remembers. Every message carries all of them.
 const keptTakeOvers = 8
 
-// Fork is the point at which a takeover branched off from the previous history. The zero value
-// means that there is no such takeover.
+// Fork is the point at which a takeover branched off from the previous log. At and Base are as in
+// TakeOver. The zero value means that there is no such takeover.
 type Fork struct {
 	At   uint64             `json:"at,omitempty"`
 	Base consensus.Position `json:"base,omitzero"`
@@ -66,9 +59,10 @@ func (t TakeOver) forks() (all [keptTakeOvers]Fork) {
 	return all
 }
 
-// forkFrom returns the point at which the history of t branches off from the history of an earlier
-// takeover. The result's Base is the lowest base among the takeovers that only one of the two
-// histories has. The result's At is the time of the oldest takeover that only t's history has.
+// forkFrom returns the point at which two logs diverge: the log that followed the takeover t, and
+// the log that followed an earlier takeover. The result's Base is the lowest Base among the
+// takeovers that only one of the two logs has seen. The result's At is the time of the oldest
+// takeover that only t's log has seen.
 func (t TakeOver) forkFrom(earlier TakeOver) Fork {
 	theirs, own := t.forks(), earlier.forks()
 	// Both lists are complete from this time on. Older takeovers cannot be compared.
@@ -90,9 +84,11 @@ func (t TakeOver) forkFrom(earlier TakeOver) Fork {
 }
 
 // TakeOver passes an operator's request to the member: the given voters are to continue from the
-// longest journal among the survivors. The host must have called SetPeers. The request ends when an
-// epoch begins, when the cluster turns out to be live, when a majority of the old voters answers,
-// or after two minutes.
+// longest journal among the survivors. The caller must have called SetPeers.
+//
+// The request ends when an epoch begins, or when the cluster turns out to have a leader and a
+// majority. Until the next epoch's starting point is chosen, it also ends after two minutes, or if
+// the takeover proves unnecessary or unsafe, as when a majority of the old voters answers.
 func (m *Member) TakeOver(voters, survivors consensus.Seats) {
 	m.Continue()
 	m.request.voters, m.request.survivors = voters, survivors|voters
@@ -100,8 +96,8 @@ func (m *Member) TakeOver(voters, survivors consensus.Seats) {
 	m.request.earlier = map[int]bool{}
 	for id, p := range m.peers {
 		m.request.earlier[id] = true
-		// The operator did not know that this member is in a live cluster, so it counts as not
-		// seen.
+		// If the peer sees a leader and a majority, the operator cannot have known that. So the
+		// peer does not count as one that the operator has seen.
 		m.request.seen[id] = m.request.seen[id] && !p.Lives
 	}
 }
@@ -118,9 +114,9 @@ func (m *Member) requestWaits() bool {
 	return false
 }
 
-// Withdraw cancels the request that TakeOver made. Only a member that has the request completes a
-// takeover. So if the takeover has not begun when all its requests have ended, it never begins,
-// whatever the members have accepted.
+// Withdraw cancels the request that TakeOver made. Only a member that still has such a request can
+// complete a takeover. So a takeover that has not begun when its last request ends never begins,
+// even if members have already accepted it.
 func (m *Member) Withdraw() {
 	if m.takesOver() {
 		m.request, m.ballot, m.chosen = nil, 0, nil
@@ -140,8 +136,8 @@ func (m *Member) oldVotersAnswer() bool {
 		!planted.Bug("a takeover beside a majority")
 }
 
-// longest returns the Info of the member with the longest journal. It prefers journals that count,
-// but falls back to an old copy.
+// longest returns the Info of the member with the longest journal. It prefers journals that are
+// part of the cluster's current history (Info.Counts), but falls back to an old copy.
 func longest(members map[int]Message) (furthest Info) {
 	for _, m := range members {
 		i := m.Info
@@ -159,8 +155,9 @@ func (m *Member) enoughForTakeOver(promises map[int]Message) bool {
 	return m.request.survivors&^idsOf(promises) == 0 && longest(promises).Last.Index > 0
 }
 
-// chooseTakeOver returns the next epoch for a takeover, in place of choose. It ignores accepted
-// values. If the epoch of such a value has begun somewhere, this takeover is later and wins.
+// chooseTakeOver returns the next epoch for a takeover, in place of the method choose. It ignores
+// the values that members have accepted in earlier ballots. If an epoch with such a value has begun
+// somewhere, this takeover is later and wins.
 func (m *Member) chooseTakeOver(promises map[int]Message) *Epoch {
 	next, from := m.record.Begun, longest(promises)
 	next.Number++
@@ -192,8 +189,8 @@ func (m *Member) meetTakeOver(in *Message) bool {
 	return true
 }
 
-// SetNewestList tells the member the newest list of members that the host has seen. That list may
-// be the first sign of a takeover that this member has missed.
+// SetNewestList tells the member the newest list of members that its replica has seen. That list
+// may be the first sign of a takeover that this member has missed.
 func (m *Member) SetNewestList(l List) { m.newest = l }
 
 // missedTakeOver reports whether a takeover has ended this member's epoch, and the member does not
@@ -207,8 +204,8 @@ func (m *Member) ignoresTakeOver() bool {
 	return planted.Bug("a living cluster ignores a takeover") && m.lives
 }
 
-// Yielded tells the member that the host has removed the old voters' entries after the base in
-// Record.Yields from the journal.
+// Yielded tells the member that the caller has removed from the journal the entries that a takeover
+// has abandoned. These are the entries after Record.Yields.Base.
 func (m *Member) Yielded() {
 	if m.record.Yields != nil {
 		m.record.Yields = nil
@@ -216,8 +213,9 @@ func (m *Member) Yielded() {
 	}
 }
 
-// yieldTo records in Yields which entries the journal loses because of the later takeover t. If the
-// journal must still yield to another takeover, the lower base is kept.
+// yieldTo records in r.Yields the position after which the journal must drop its entries, because
+// of the later takeover t. If r.Yields already has a lower position from another takeover, that
+// position is kept.
 func (r *Record) yieldTo(t TakeOver) {
 	if fork := t.forkFrom(r.Begun.TakeOver); r.Yields == nil || fork.Base.Index < r.Yields.Base.Index {
 		r.Yields = &fork

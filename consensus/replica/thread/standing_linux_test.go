@@ -6,8 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// When its real-time priority ends, a thread gets back its previous policy and nice value. That
-// also holds if they were changed after Begin, and if the thread has no privileges.
+// When its real-time priority ends, a thread gets back its previous scheduling policy and nice
+// value. That also holds if they were changed after Turns.Begin, and if the thread has no
+// privileges.
 func TestStandingReturns(t *testing.T) {
 	for _, before := range []struct {
 		name         string
@@ -36,8 +37,8 @@ func TestStandingReturns(t *testing.T) {
 			}
 			set(before.policy, before.nice)
 			if before.policy == schedIdle {
-				// With SCHED_IDLE the call does not set the nice value, so the thread keeps that of
-				// the test's process.
+				// With SCHED_IDLE, the system call does not set the nice value. So the thread keeps
+				// the nice value of the test's process.
 				before.nice = l.attr(t).Nice
 			}
 			if before.unprivileged {
@@ -60,8 +61,8 @@ func TestStandingReturns(t *testing.T) {
 	}
 }
 
-// becomeNobody drops all privileges of the calling thread only. The other threads, which call Hurry
-// for it, keep their privileges.
+// becomeNobody drops all privileges of the calling thread only. The other threads keep theirs, so
+// they can still raise this thread's priority with Turns.Hurry.
 func becomeNobody(t *testing.T) {
 	const nobody = 65534
 	if _, _, errno := unix.RawSyscall(unix.SYS_SETRESUID, nobody, nobody, nobody); errno != 0 && unix.Geteuid() == 0 {

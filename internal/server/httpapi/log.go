@@ -17,8 +17,8 @@ import (
 // logsAtOnce is how many clients may read the log of committed entries at the same time.
 const logsAtOnce = 16
 
-// log streams committed entries to a reader such as the bridge, from the daily records and the
-// journal.
+// log streams committed entries to a reader such as the bridge program. It reads them from the
+// daily archive files (package records) and from the journal.
 func (h *Server) log(c *fasthttp.RequestCtx) {
 	r := h.r
 	query, err := url.ParseQuery(c.QueryArgs().String())
@@ -55,8 +55,8 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 			return len(members) > 1 && r.loop.Status().Role == "leader" && len(r.Status().Confirmed) > 0
 		},
 		Lasting: func() uint64 {
-			// Returning 0 ends the answer. A reader learns the members only from the head of an
-			// answer, so it must send a new request after each change of members.
+			// Returning 0 ends the answer. A reader learns the members only from the header of an
+			// answer (records.Head), so it must send a new request after each change of members.
 			if r.loop.Stopping() || r.MembersVersion() != version {
 				return 0
 			}
@@ -73,7 +73,7 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 	}
 	sender.Histories = r.Histories()
 	c.SetContentType("application/octet-stream")
-	c.Response.ImmediateHeaderFlush = true // send the headers now: opening the records may take seconds
+	c.Response.ImmediateHeaderFlush = true // send the headers now: opening the files may take seconds
 	c.SetBodyStreamWriter(func(w *bufio.Writer) {
 		defer leave(h.queries.logs)
 		if err := sender.Send(request, w); err != nil {

@@ -19,19 +19,21 @@ import (
 // The loop uses a Leader like this:
 //
 //  1. Begin starts a leadership.
-//  2. Tend is called regularly, and fills the queue. At first it completes the market's start: the
-//     cluster version, the reference data, the system events, and whatever became overdue without a
-//     leader. Then the Leader is ready, and clients' commands are accepted.
+//  2. Tend is called regularly, and fills the queue. At first it queues the commands that prepare
+//     the market for clients: the cluster version, the reference data, the system events, and
+//     whatever became overdue without a leader. These are called the market's start. Then the
+//     Leader is ready, and clients' commands are accepted.
 //  3. Take passes the queued commands to the loop, which proposes them before clients' commands.
 //  4. Applied is called for each command that the market has executed.
 //  5. End stops the leadership.
 
-// Replica is what a Leader needs from its replica. The functions are called on the loop.
+// Replica is what a Leader needs from its replica. The functions are called on the goroutine of the
+// replica's main loop.
 type Replica struct {
 	Config *config.Config
 	Log    zerolog.Logger
 	// Market returns the replica's current market. MarketSession returns the id of the feed session
-	// as the market stores it, which after a restore differs from the id that clients see.
+	// as the market stores it. After a restore, clients see a different id.
 	Market        func() *book.Market
 	MarketSession func() string
 
@@ -54,13 +56,16 @@ type Replica struct {
 	NewestRules bool
 	// Secret is the seed for the random end times of call phases. It must not be 0.
 	Secret uint64
-	// FileFollowed is true once the changes of reference data from the replica's own configuration
-	// file have been made. UnwatchedFile returns that file if no goroutine makes these changes, so
-	// that the Leader has to make them. Otherwise it returns nil.
+	// FileFollowed is true once the market has the changes of reference data that the replica's own
+	// configuration file asks for.
+	//
+	// Normally a separate goroutine proposes these changes, and UnwatchedFile returns nil. If there
+	// is no such goroutine, UnwatchedFile returns the file, and the Leader proposes the changes
+	// itself.
 	FileFollowed  *atomic.Bool
 	UnwatchedFile func() *reference.File
 
-	// Opened is called when the market's start is complete.
+	// Opened is called when a new leader has prepared the market, and can accept clients' commands.
 	Opened func()
 	// AppendChores appends the commands that other parts of the replica need the leader to propose
 	// now.
@@ -69,9 +74,9 @@ type Replica struct {
 	// grace period before that command is due.
 	CancelOnDisconnect func(session uint16) (c book.Command, grace time.Duration, applies bool)
 	// TakeOverCancel offers the gateway a command from CancelOnDisconnect, together with the
-	// monotonic time at which that command became due. It returns true if the gateway is still
-	// checking a logon of the session that arrived before that time. The gateway then sends the
-	// command itself if the logon fails.
+	// monotonic time at which that command became due. It returns true if a logon of the session
+	// arrived before that time, and the gateway is still checking that logon. The gateway then
+	// sends the command itself if the logon fails.
 	TakeOverCancel func(c *book.Command, due int64) bool
 	// SetTimeZones gives the gateways the time zones in which they interpret dates.
 	SetTimeZones func([]*time.Location)
@@ -87,27 +92,28 @@ type Leader struct {
 	leadership
 	// started is when the replica started, in monotonic ns.
 	started int64
-	// shown is the calendar that ScheduleStatus uses. It is separate from day.calendar, because
-	// followers show the schedule too.
+	// The field shown is the calendar that ScheduleStatus uses. It is separate from day.calendar,
+	// because followers show the schedule too.
 	shown calendar
-	// editing is held by an open Editor, or by BlockEditors.
+	// The mutex editing is held by an open Editor, or by BlockEditors.
 	editing sync.Mutex
 }
 
 // leadership has the state of one leadership. Begin and End reset it.
 type leadership struct {
 	active bool           // this replica leads, and its state is current
-	ready  bool           // the market's start is complete, and clients' commands are accepted
+	ready  bool           // this leader has prepared the market, and accepts clients' commands
 	queue  []book.Command // commands to propose before any client's command
 	// The field asked is the command index that the market will have when the queued commands are
 	// applied. Tend waits for that index, because it would otherwise queue the same commands again.
 	asked uint64
 	// The list refused has the symbols that the market has refused to list.
 	refused []book.ClientID
-	// editor is the newest Editor of this leadership, or nil.
+	// The field editor is the newest Editor of this leadership, or nil.
 	editor *Editor
-	// takesFile is true while the market's start waits for the changes from the leader's own
-	// configuration file. proposedFile is true once awaitsFile has queued those changes itself.
+	// takesFile is true while a new leader delays clients until the changes from its own
+	// configuration file are applied. proposedFile is true once the method awaitsFile has queued
+	// those changes itself.
 	takesFile, proposedFile bool
 	// changesDay is true while a NewDay is proposed but not yet applied. No client's command may
 	// follow a NewDay until the new day has begun (book.Market.Opening).
@@ -140,7 +146,8 @@ func (l *Leader) End() { l.leadership = leadership{queue: l.queue[:0]} }
 // Active reports whether this replica is the leader and has a current state.
 func (l *Leader) Active() bool { return l.active }
 
-// Ready reports whether this replica is the leader and has completed the market's start.
+// Ready reports whether this replica is the leader, and has prepared the market for clients'
+// commands.
 func (l *Leader) Ready() bool { return l.ready }
 
 // Queued returns how many commands wait in the queue.
@@ -153,7 +160,7 @@ func (l *Leader) takesRequests() bool { return l.active && (l.ready || l.takesFi
 // error if this replica is not a leader that takes requests, or if f fails.
 func (l *Leader) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	if !l.takesRequests() {
-		return errors.New(ErrNotLeader.Error()) // not an admin.ErrUndecided, so it is not retried
+		return errors.New(ErrNotLeader.Error()) // a plain error, because an admin.ErrUndecided would be retried
 	}
 	commands, err := f(l.r.Market())
 	if err == nil {
@@ -204,9 +211,10 @@ func (l *Leader) Take(wall int64, c *book.Command) bool {
 	return true
 }
 
-// Tend queues the commands that are due. It completes the market's start first. After that it
-// handles the end of the day, the replica's chores, the next day and the cluster version. It does
-// nothing while its earlier steps are still pending.
+// Tend queues the commands that are due. In a new leadership, it first prepares the market for
+// clients. After that it handles the end of the day, the commands from AppendChores, the next day
+// and the cluster version. It does nothing while commands that it has queued before are still
+// pending.
 func (l *Leader) Tend(now int64) {
 	if !l.active || len(l.queue) > 0 || l.r.Market().Index() < l.asked || l.changesDay || l.r.Market().Opening() {
 		return

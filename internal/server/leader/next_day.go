@@ -20,11 +20,12 @@ import (
 //  4. When the NewDay is proposed, chooseResets decides which sequence numbers it resets.
 
 const (
-	// dayEvery is how often the leader compares the cluster version, the bounds and the schedule
-	// with what the replicas have reported, in ns.
+	// dayEvery is the usual interval at which the leader compares the cluster version, the market's
+	// capacity limits and the schedule with what the replicas have reported, in ns.
 	dayEvery = int64(time.Second)
-	// clocksTimeout is how long a due day or change of phase waits for a majority of the clocks to
-	// reach its time, in ns.
+	// A new day or a change of phase begins only when a majority of the clocks has reached its
+	// time. clocksTimeout is how long clients' commands wait for that, in ns. After it, the leader
+	// logs an error and accepts commands again.
 	clocksTimeout = int64(10 * time.Second)
 )
 
@@ -33,7 +34,7 @@ type dayWatch struct {
 	calendar
 	looked  int64  // when watchRules last ran, in monotonic ns
 	plan    string // hash of the schedule that watchPlan last proposed or found in effect
-	due     int64  // when the next day began to wait for clocks, in monotonic ns, or 0
+	due     int64  // when the leader began to wait for a majority of the clocks, in monotonic ns, or 0
 	stuck   bool   // the next day cannot begin, and the reason has been logged
 	closing closing
 }
@@ -53,7 +54,7 @@ type calendar struct {
 
 type calendarSource struct {
 	book.Schedule
-	committed    bool // true if the schedule is from the log, false if it is from the files
+	committed    bool // true if the schedule is from the log, not from configuration files
 	began, since int64
 }
 

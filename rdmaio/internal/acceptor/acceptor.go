@@ -10,10 +10,12 @@ import (
 )
 
 // Run calls serve for each connection in a new goroutine, and closes the connection when serve
-// returns. limit is the maximum number of connections that are served at once: Run closes any
-// further connection immediately. pause is how long Run sleeps after an error from Accept. When the
-// listener is closed, Run closes all connections, and returns when all calls of serve have
-// returned.
+// returns. When the listener is closed, Run closes all connections, and returns when all calls of
+// serve have returned.
+//
+// The argument limit is the maximum number of connections that are served at once. Run closes any
+// further connection immediately. The argument pause is how long Run sleeps after an error from
+// Accept.
 func Run(l net.Listener, limit int, pause time.Duration, serve func(net.Conn)) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
