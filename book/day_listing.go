@@ -201,9 +201,11 @@ func (m *Market) newDay() {
 func (m *Market) takeOver(slot uint32) {
 	o := m.order(slot)
 	m.ids.TakeOver(o.Session, &o.Entry)
+	m.chargeCarriedID(o.Session)
 	if o.Marks&levels.HasTerms != 0 {
-		t := m.orders.Terms(slot)
+		t, next := m.orders.Terms(slot), m.details.next
 		m.details.takeOver(&t.Details, m.opening.kept)
+		m.chargeCarriedDetails(o.Session, next)
 		if m.rules.anchorsTrailingStops() {
 			m.anchors.set(o, t.Stop, m.counters.match) // trades of earlier days can no longer be cancelled
 		}

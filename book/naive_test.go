@@ -365,6 +365,11 @@ func (n *naive) system(code byte) {
 			o.amended = false
 			n.startsFrom(o)
 		}
+		for _, o := range n.orders {
+			if n.fromVersion15 {
+				n.requests[o.Session]++ // An open order's id counts against its session's share.
+			}
+		}
 		n.day = map[uint16][]*naiveTrade{}
 		for i := range uint16(len(n.listings)) {
 			n.closes[i] = naiveTrade{price: n.last[i], qty: n.lastQty[i]}

@@ -217,6 +217,10 @@ func (rules rulesVersion) sharesPriceNodes() bool { return rules >= TurnsBehavio
 // client order ids and order details. The quota applies once half of a table is used.
 func (rules rulesVersion) sharesIDsByFirm() bool { return rules >= TurnsBehaviour }
 
+// chargesCarriedOrders reports whether the client order id and the details of an open order count
+// against its owner's quota when they are carried into a new day or a new table of ids.
+func (rules rulesVersion) chargesCarriedOrders() bool { return rules >= TurnsBehaviour }
+
 // sharesOUCHNumbers reports whether a participant has only a share of the room for the former
 // UserRefNums of replaced orders.
 func (rules rulesVersion) sharesOUCHNumbers() bool { return rules >= TurnsBehaviour }

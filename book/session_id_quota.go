@@ -12,6 +12,10 @@ import "exchange/book/internal/session"
 //
 // From TurnsBehaviour on, all sessions of a participant count together once half of the table is
 // used. Otherwise a firm with twenty sessions could halve the free room twenty times.
+//
+// Open orders are carried into each new table, and take room there. From TurnsBehaviour on, that
+// room counts against the share of their session. Otherwise a firm could keep its orders open, and
+// halve the free room again on each day.
 
 // ClientIDs returns how many client order ids count against Limits.ClientIDs. These are today's FIX
 // and REST ids that SealIDs has not moved out of the table.
@@ -33,6 +37,23 @@ func (m *Market) idQuotaReason() Reason {
 		return ShareOfIDsFull
 	}
 	return NoReason
+}
+
+// chargeCarriedID counts the id of an open order against its session's share, after the id was
+// carried into a new table.
+func (m *Market) chargeCarriedID(session uint16) {
+	if m.rules.chargesCarriedOrders() {
+		m.sessions.All[session].AddRequest()
+	}
+}
+
+// chargeCarriedDetails counts the details that were added for an open order against its session's
+// share, after the order was carried into a new day. The argument next is the next unused details
+// number from before that step.
+func (m *Market) chargeCarriedDetails(session uint16, next uint32) {
+	if m.rules.chargesCarriedOrders() {
+		m.sessions.All[session].Said += m.details.next - next
+	}
 }
 
 // keepsUserRefNum reports whether the market should remember the old UserRefNum of an OUCH order

@@ -60,3 +60,53 @@ func TestOneSessionLeavesIDsForOthers(t *testing.T) {
 		t.Errorf("on the next day the first session enters %d orders", got)
 	}
 }
+
+// Open orders take room in each new table of client order ids or of details. A firm that keeps its
+// orders open must not get half of the remaining room again each time.
+func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
+	const places = 128
+	newDay := func(round int) Command { return Command{Kind: NewDay, ClientID: name(fmt.Sprint("DAY", round+2))} }
+	seal := func(int) Command { return Command{Kind: SealIDs} }
+	for _, test := range []struct {
+		name  string
+		ids   int
+		renew func(round int) Command
+	}{{"ids at a new day", places, newDay}, {"ids at a seal", places, seal}, {"details", 100 * places, newDay}} {
+		t.Run(test.name, func(t *testing.T) {
+			l := Limits{Orders: 8 * places, ClientIDs: test.ids, PriceNodes: 1000,
+				Instruments: 3, Participants: 3, Sessions: 4}
+			m, _ := openMarket(t, l, 3, 4)
+			m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY1")}, nil)
+			id := int64(0)
+			// This function enters icebergs with different display sizes until one is rejected.
+			uses := func(session uint16, tif TimeInForce, most int) (orders int) {
+				for ; orders < most; orders++ {
+					id++
+					s := m.Session(session)
+					c := Command{Kind: Enter, Session: session, Epoch: s.Epoch, InSeq: s.NextIn, Instrument: 1,
+						Price: 100, Qty: 2 * id, Display: id, TIF: tif, ClientID: name(fmt.Sprint("id-", id))}
+					if m.Apply(&c, nil)[0].Kind == Rejected {
+						break
+					}
+				}
+				return orders
+			}
+			for round := range 6 {
+				m.details.limit = places // By default too, this limit is below that of the ids.
+				uses(1, GoodTillCancel, places)
+				if left := min(m.ids.Left(), m.details.left()); left < places/2-2 {
+					t.Fatalf("round %d: one firm leaves %d of %d places, want half", round, left, places)
+				}
+				renew := test.renew(round)
+				m.Apply(&renew, nil)
+				for m.Unfinished() != 0 {
+					m.Apply(&Command{Kind: Tick}, nil)
+				}
+				m = restored(t, l, m)
+			}
+			if got := uses(3, Day, 10); got != 10 {
+				t.Errorf("another firm enters %d orders, want 10", got)
+			}
+		})
+	}
+}

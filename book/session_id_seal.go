@@ -119,5 +119,9 @@ func (m *Market) carry(slot uint32) bool {
 	if m.ids.Uncarried() == 1 {
 		m.carrying = pass{}
 	}
-	return m.ids.Carry(o.Session, &o.Entry, slot)
+	added := m.ids.Carry(o.Session, &o.Entry, slot)
+	if added {
+		m.chargeCarriedID(o.Session)
+	}
+	return added
 }

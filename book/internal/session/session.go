@@ -60,6 +60,9 @@ func (s *State) Requests() uint64 { return s.NextIn - s.requestBase }
 // NoRequest excludes the last inbound message from the count of Requests.
 func (s *State) NoRequest() { s.requestBase++ }
 
+// AddRequest raises the count of Requests by one, although no message has arrived.
+func (s *State) AddRequest() { s.requestBase-- }
+
 // Expect sets the next expected inbound sequence number, without changing the count of Requests.
 func (s *State) Expect(next uint64) {
 	s.requestBase += next - s.NextIn
