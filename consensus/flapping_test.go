@@ -50,3 +50,39 @@ func TestOtherDelaysAreNoFlappingLink(t *testing.T) {
 		t.Errorf("replica %d leads", leader)
 	}
 }
+
+// restart crashes a follower of replica 1, starts it again, and waits until it votes.
+func (s *stage) restart(id int) {
+	s.crash(id)
+	s.run(100 * time.Millisecond)
+	s.start(id)
+	if err := s.nodes[id].InstallSnapshot(s.nodes[1].applied); err != nil {
+		s.t.Fatal(err)
+	}
+	s.must("all follow", 2*time.Second, func() bool { return s.leads(1, 2) })
+	s.run(100 * time.Millisecond)
+}
+
+func TestARestartedFollowerShowsAFlappingLink(t *testing.T) {
+	s := patient(t)
+	s.restart(2)
+	s.flap(1)
+	if handedOver := s.nodes[1].stats.HandedOver; handedOver != 1 {
+		t.Errorf("replica 1 has handed over %d times, want once", handedOver)
+	}
+}
+
+func TestTheHandOverOfARestartedReplicaIsNoDeath(t *testing.T) {
+	s := patient(t)
+	s.restart(2)
+	for _, next := range []int{2, 1} {
+		if err := s.nodes[s.runningLeader()].HandOver(rdmaio.NodeID(next)); err != nil {
+			t.Fatal(err)
+		}
+		s.must("the successor leads", 2*time.Second, func() bool { return s.leads(next, 2) })
+		s.run(100 * time.Millisecond)
+	}
+	if got := s.nodes[3].countedChanges(); got.Died != 0 || got.HandedOver != 2 {
+		t.Errorf("replica 3 counts %+v, want two hand-overs and no death", got)
+	}
+}
