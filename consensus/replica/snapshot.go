@@ -75,6 +75,9 @@ func (s *storage) snapshots() {
 	}
 	var took time.Duration // how long the last snapshot took to save; 0 if it was copied, snapshotPause if it failed
 	from := last.Offset    // the journal's end when the last snapshot was begun
+	// A failed snapshot stays due, and each attempt copies the state. So the next attempt waits for
+	// retryPause, which doubles with each failure in a row, up to snapshotPause.
+	var retryPause time.Duration
 	seen := map[int]memberSeen{}
 	// Until a member answers, assume that it needs all entries.
 	for _, m := range s.r.others() {
@@ -97,11 +100,14 @@ func (s *storage) snapshots() {
 		}
 		if s.gap.Load() {
 			if at, err := s.beginAnew(); err == nil {
-				last, from, taken = at, at.Offset, time.Now()
+				last, from, taken, retryPause = at, at.Offset, time.Now(), 0
 				s.keep(at.Index) // lets Config.Keeper record at once that the journal skips some entries
 			} else if !errors.Is(err, errCopying) && !errors.Is(err, ErrStopping) {
 				s.failed(err)
 			}
+			continue
+		}
+		if !s.due.Load() && time.Since(taken) < retryPause {
 			continue
 		}
 		end, since := s.journal.Last(), consensus.Position{Index: last.Index, Offset: max(from, last.Offset)}
@@ -130,13 +136,14 @@ func (s *storage) snapshots() {
 		taken = time.Now()
 		s.due.Store(false)
 		if err == nil {
-			last, from = at, end.Offset
+			last, from, retryPause = at, end.Offset, 0
 			s.rebuildFailed.Store(false) // the next state that is built from the journal can start here
 			if kept, prune := s.keep(at.Index); prune {
 				err = s.journal.Prune(s.r.cfg.SnapshotsKept, min(kept, needed(seen, last, s.r.cfg.AwayBytes)))
 			}
 		} else {
 			took = snapshotPause // after a failure, such as a full disk, delay a retry that is due to SnapshotBytes
+			retryPause = min(2*max(retryPause, snapshotLook), snapshotPause)
 		}
 		s.failed(err)
 	}

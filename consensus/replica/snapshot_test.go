@@ -1,6 +1,9 @@
 package replica
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -161,4 +164,33 @@ func TestTheJournalKeepsWhatFollowsAStateThatWasSent(t *testing.T) {
 	}
 	c.start(away)
 	c.wait("they are released", func() bool { return r.storage.lent.Load() == nil })
+}
+
+// A snapshot that fails stays due, and each attempt copies the whole state. So the pauses between
+// the attempts must grow. A slow host can only make the pauses longer.
+func TestAFailedSnapshotIsRetriedLessAndLessOften(t *testing.T) {
+	failures := make(chan time.Time, 1000)
+	c := newTrio(t, func(cfg *Config) {
+		cfg.SnapshotEntries = 20
+		cfg.SnapshotFailed = func(error) {
+			if cfg.ID == 3 {
+				failures <- time.Now()
+			}
+		}
+	})
+	c.start(1, 2, 3)
+	c.execute(1)
+	c.equal()
+	// A directory that is not empty takes the name of each snapshot's temporary file.
+	for index := 1; index < 200; index++ {
+		if err := os.MkdirAll(filepath.Join(c.journal(3), fmt.Sprintf("%020d.snapshot.new", index), "x"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.execute(30)
+	c.wait("four failures", func() bool { return len(failures) >= 4 })
+	first, _, _, fourth := <-failures, <-failures, <-failures, <-failures
+	if took := fourth.Sub(first); took < 8*snapshotLook {
+		t.Errorf("four attempts within %v", took)
+	}
 }
