@@ -53,6 +53,10 @@ type waits string
 
 func (w waits) Error() string { return "it waits: " + string(w) }
 
+// NotJoined reports whether an error of Ask comes from a replica that runs, but has no status,
+// because it is starting or waits to join its cluster.
+func NotJoined(err error) bool { return err == errStarting || errors.As(err, new(waits)) }
+
 // Ask gives the status of the replica whose HTTP address it is. full asks for the hash of the whole
 // state too.
 func Ask(address string, full bool) (*replicaapi.Status, error) {
@@ -160,6 +164,9 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 		return ReplicaStatus{ID: id, Status: status}
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return ReplicaStatus{ID: id, Error: "no process answers at " + address, Down: true}
+	case errors.Is(err, fasthttp.ErrTimeout):
+		return ReplicaStatus{ID: id, Error: "no answer in time from " + address +
+			"; its process is stopped or overloaded, or the network has failed"}
 	}
 	why, _ := err.(waits)
 	return ReplicaStatus{ID: id, Error: err.Error(), Starting: err == errStarting, Waits: string(why), Foreign: errors.As(err, new(otherCluster))}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"net"
 	"strings"
 	"testing"
 
@@ -23,5 +24,17 @@ func TestOrdersAreLostOnlyWithoutJournals(t *testing.T) {
 		if why, lost := s.NoQuorum(); lost != c.lost || !strings.Contains(why, c.says) {
 			t.Errorf("%+v: lost %v: %s", c.left, lost, why)
 		}
+	}
+}
+
+// The kernel accepts connections for a stopped process, but no answer comes.
+func TestAStoppedReplicaIsDescribed(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if r := lookAt(1, l.Addr().String(), false); r.Down || !strings.Contains(r.Error, "no answer in time") {
+		t.Errorf("its status is %+v", r)
 	}
 }

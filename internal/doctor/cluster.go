@@ -37,6 +37,14 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		s, err := cluster.Ask(cfg.Inner(m), false)
 		answered := time.Now()
 		switch {
+		case cluster.NotJoined(err):
+			state := Warning
+			if m.ID == cfg.ID {
+				running, state = true, Problem
+			}
+			all = append(all, Check{name, state, "it runs, but does not serve: " + brief(err),
+				"if that lasts, see exchange status and exchange recover"})
+			continue
 		case err != nil && m.ID == cfg.ID:
 			all = append(all, Check{name, OK, "this one does not run: " + brief(err), ""})
 			continue

@@ -1,11 +1,16 @@
 package doctor
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 )
 
 // stateOf gives the state of a check.
@@ -55,6 +60,29 @@ func TestDoctorReadsTheHostsSettings(t *testing.T) {
 			if got := stateOf(t, all, name); got != want {
 				t.Errorf("%+v: %s is %s, want %s", host, name, got, want)
 			}
+		}
+	}
+}
+
+// A replica that waits has its ports open. The operator needs its reason, and must not be told to
+// start it or to free its ports.
+func TestAWaitingReplicaRuns(t *testing.T) {
+	const why = "this replica has died twice at entry 16"
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set(replicaapi.WaitsHeader, "1")
+		http.Error(w, why, http.StatusServiceUnavailable)
+	}))
+	defer server.Close()
+	cfg := config.Default()
+	address := server.Listener.Addr().String()
+	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1, HTTP: address}, {ID: 2, HTTP: address}}
+	running, all := Cluster(&cfg)
+	if !running || stateOf(t, all, "replica 1") != Problem || stateOf(t, all, "replica 2") != Warning {
+		t.Errorf("running is %v, and the checks are %+v", running, all)
+	}
+	for _, c := range all {
+		if text := fmt.Sprint(c); !strings.Contains(text, why) || strings.Contains(text, "start it") {
+			t.Errorf("doctor says %s", text)
 		}
 	}
 }

@@ -92,7 +92,7 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 	s, on := r.Status(), r.loop.Status()
 	switch {
 	case r.loop.Waits() != "":
-		return "waits for other replicas to join the cluster", ""
+		return "waits for other replicas or for an operator; exchange status says why", ""
 	case s == nil:
 		return "starting", ""
 	case r.stuck(replica.Now()) != "":
