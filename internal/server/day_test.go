@@ -167,6 +167,20 @@ func TestTheEndOfADayOutlivesLeaders(t *testing.T) {
 	}
 }
 
+func TestInstrumentsCountAsClosedAfterTheDay(t *testing.T) {
+	d := openDay(t)
+	var phases countedPhases
+	phases.update(d.r.market, 1, true)
+	if text := phases.String(); text != "" {
+		t.Errorf("during the day, the instruments are %s", text)
+	}
+	d.end(3)
+	phases.update(d.r.market, 2, true)
+	if want := fmt.Sprint(d.r.market.NumInstruments(), " closed"); phases.String() != want {
+		t.Errorf("after the day, the instruments are %q, want %s", phases.String(), want)
+	}
+}
+
 // The feed shows an order's firm if the client asks for attribution, and the order or its account
 // names a firm. It shows no firm for other orders. A snapshot shows the same firms.
 func TestOrdersWithAttribution(t *testing.T) {

@@ -28,6 +28,8 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 		case m.InstrumentEntry(number).Retired:
 		case in.State == book.StateHalted:
 			counts[len(counts)-1]++
+		case m.Phase() != book.StartOfMarketHours: // between two days, no instrument takes orders
+			counts[book.PhaseClosed]++
 		default:
 			counts[s.Phase]++
 			if !s.NeedsOperator {
