@@ -183,7 +183,8 @@ func TestAFailedSnapshotIsRetriedLessAndLessOften(t *testing.T) {
 	c.equal()
 	// A directory that is not empty takes the name of each snapshot's temporary file.
 	for index := 1; index < 200; index++ {
-		if err := os.MkdirAll(filepath.Join(c.journal(3), fmt.Sprintf("%020d.snapshot.new", index), "x"), 0o700); err != nil {
+		name := fmt.Sprintf("%020d.snapshot.new", index)
+		if err := os.MkdirAll(filepath.Join(c.journal(3), name, "x"), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
