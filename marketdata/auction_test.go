@@ -21,8 +21,8 @@ func (v *venue) record(t *testing.T, r book.Record) {
 	}
 }
 
-// stepOfDay applies one random command to a market with phases. Most commands are orders, with
-// random conditions.
+// stepOfDay applies a random command to a market with phases. Sometimes it first cancels a trade,
+// or applies the phase commands that are due. Some of its orders have random conditions.
 func (v *venue) stepOfDay(t *testing.T, f *flow) {
 	c := f.next()
 	f.time += 50_000_000

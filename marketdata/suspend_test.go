@@ -14,8 +14,9 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// TestASuspendedServerSendsItsClientsElsewhere checks that Suspend sends clients the reason,
-// disconnects them and rejects new logins. After Resume the server must serve them again.
+// TestASuspendedServerSendsItsClientsElsewhere checks that Suspend ends a client's connection with
+// ErrSuspended, and that new logins are rejected. After Resume the server must serve the client
+// again.
 func TestASuspendedServerSendsItsClientsElsewhere(t *testing.T) {
 	store := feed.NewStore(0)
 	store.Append(1, []byte("one"))

@@ -176,7 +176,8 @@ func (d lineDirectory) InstrumentByNumber(n uint16) (Instrument, bool) {
 }
 
 // turn queues the connection's new commands, delivers the session's new reports to the acceptor,
-// and returns the bytes for the client.
+// and returns the bytes for the client. It does nothing if a newer connection has taken over the
+// session.
 func (l *line) turn() []byte {
 	if l.ended {
 		return nil
@@ -231,8 +232,8 @@ func (c *client) connect() {
 	c.Connected(c.v.now)
 }
 
-// talk passes bytes in both directions and commits the commands, until the client and the exchange
-// have nothing more to send.
+// talk passes bytes in both directions and commits the commands. It does so for 20 rounds, which is
+// enough for the conversations in these tests.
 func (c *client) talk() {
 	for range 20 {
 		c.l.a.Receive(c.v.now, c.Bytes())

@@ -39,7 +39,8 @@ const (
 
 var virtualStart = time.Date(2026, 3, 2, 10, 0, 0, 0, time.UTC)
 
-// newVirtualCluster starts replicas with these values of gateway.serve, and waits until they serve.
+// newVirtualCluster starts replicas with these values of gateway.serve. It waits until replica 1
+// serves as the leader, and then runs the cluster for another 50 ms.
 func newVirtualCluster(t *testing.T, serve [3]string, change ...func(*VirtualConfig)) *virtualCluster {
 	c := &virtualCluster{t: t, check: func() {},
 		net: sim.New(sim.Config{Seed: 1, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000})}

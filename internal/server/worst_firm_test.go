@@ -13,14 +13,14 @@ import (
 )
 
 // This file searches for the requests with which one firm can delay another firm the most, on the
-// whole path through FIX, the inbox, the stream and the book. A plan is a few bursts of requests
-// from the firm WORST in the instrument ABC. Meanwhile the firm OTHER sends one order at a time, in
-// ABC and in DEF. The search counts the work that is applied between each of those orders and its
-// answer, and compares that with the bounds in docs/limits.md. book/worst_case_test.go does a
-// similar search within one entry.
+// whole path through FIX, the inbox, the stream and the book. A plan is a few bursts of requests,
+// mostly from the firm WORST in the instrument ABC. Meanwhile the firm OTHER sends one order at a
+// time, in ABC and in DEF. The search counts the work that is applied between each of those orders
+// and its answer, and compares that with the bounds in docs/limits.md. book/worst_case_test.go does
+// a similar search within one entry.
 
-// burst is a series of requests. The field kind is an index into burstKinds, and the field times is
-// the number of requests.
+// burst is a series of requests. The field kind is an index into burstKinds, or -1 for the trade
+// that ends a scenario. The field times is the number of requests.
 type burst struct{ kind, times int }
 
 // burstKinds lists the kinds of request. The function fields returns the FIX fields of request i of
@@ -61,8 +61,9 @@ func (p firmsPlan) String() string {
 }
 
 // delay is the work that is applied before an order's answer. Large work, such as matching a huge
-// order, is done in parts of at most 32,768 steps, which the field pieces counts. The field
-// commands counts commands, each of which allows 1,024 further steps.
+// order, is done in parts of at most 32,768 steps, one for each Tick command. The field pieces
+// counts the Tick commands. The field commands counts all others except Gateway commands. Each of
+// them allows 1,024 further steps.
 type delay struct{ pieces, commands int }
 
 // delayBounds has the longest allowed delay for an order of the firm OTHER, by instrument. The
@@ -82,8 +83,8 @@ type contest struct {
 	// moment when OTHER sent its current order.
 	applied, asked delay
 	symbol         string
-	// The map most has the longest delay by instrument. The field fault describes the bound that
-	// was exceeded, or is empty.
+	// The map most has the longest delay by instrument. The field fault is empty, or describes an
+	// exceeded bound or a rejected order of OTHER.
 	most  map[string]delay
 	fault string
 }
@@ -203,9 +204,9 @@ func (s *contest) play() {
 	}
 }
 
-// searchWorstFirm tries the given number of scenarios. It begins with the given scenarios, and then
-// mutates those that have delayed the firm OTHER the most. It returns an error if a delay exceeds
-// its bound.
+// searchWorstFirm tries the given number of scenarios. It begins with the given scenarios. Each
+// later scenario is random, or is a mutation of one that has delayed the firm OTHER the most. It
+// returns an error if a delay exceeds its bound, or if an order of OTHER is rejected.
 func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 	r := rand.New(rand.NewPCG(1, 78))
 	randomBurst := func() burst {

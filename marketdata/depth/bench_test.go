@@ -8,7 +8,7 @@ import (
 )
 
 // BenchmarkApply measures a feed that adds and deletes orders. The book holds 50,000 resting orders
-// at 4,000 prices, most of them near the middle of the book.
+// at up to 4,000 prices, most of them near the middle of the book.
 func BenchmarkApply(b *testing.B) {
 	const resting = 50_000
 	random := rand.New(rand.NewPCG(1, 1))

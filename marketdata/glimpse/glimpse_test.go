@@ -28,8 +28,8 @@ const patience = time.Minute
 
 var abc = itch.MakeSymbol("ABC")
 
-// day generates feed messages in which orders are added, executed and deleted. The field resting is
-// roughly the number of orders in the book at any time.
+// day generates feed messages in which orders are added and deleted. The book grows until it has
+// roughly as many orders as the field resting says.
 type day struct {
 	random  *rand.Rand
 	number  uint64
@@ -476,8 +476,8 @@ func TestWhoReadsTooSlowlyIsCut(t *testing.T) {
 	}
 }
 
-// The Keeper skips orders that are added and deleted between two snapshots. It must not skip an
-// order that has any other history.
+// The Keeper may skip an order that is added and then deleted between two snapshots. It must not
+// skip an order that has any other history.
 func TestSnapshotsAfterEveryFateOfAnOrder(t *testing.T) {
 	store, d := feed.NewStore(1<<30), newDay(1, 0)
 	publish(store, d, 2)

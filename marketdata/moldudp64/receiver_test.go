@@ -11,7 +11,8 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// packed packs the store's messages into packets of at most maxBytes.
+// packed packs the store's messages into packets of at most maxBytes. A message that is too long
+// for that limit gets a longer packet of its own.
 func packed(s *feed.Store, day Session, from uint64, maxBytes int) (packets [][]byte) {
 	r := s.NewReader(from)
 	for {

@@ -11,8 +11,8 @@ import (
 )
 
 // TestAnOldMarketIsNotShown checks a replica that has lost contact with the majority. Until contact
-// returns, it must refuse requests and subscriptions, and send its WebSocket clients to other
-// replicas.
+// returns, it must refuse a request for a book, but still answer /time. Its WebSocket client must
+// get an error with the reason.
 func TestAnOldMarketIsNotShown(t *testing.T) {
 	v := openWebVenue(t)
 	v.order(book.Buy, 1, 1000)

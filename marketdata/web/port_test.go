@@ -39,7 +39,8 @@ func TestHTTPMethods(t *testing.T) {
 			t.Errorf("%s: GET %d %v, HEAD %d %v", path, get.StatusCode, get.Header, head.StatusCode, head.Header)
 		}
 		for _, method := range []string{"POST", "PUT", "DELETE", "PATCH"} {
-			// this must be 404, because clients would retry after a 405
+			// An unknown path must give 404 for every method, because clients would retry after a
+			// 405.
 			if a := ask(method, path); path == "/nothing" {
 				if a.StatusCode != http.StatusNotFound {
 					t.Errorf("%s %s: %d", method, path, a.StatusCode)

@@ -31,7 +31,7 @@ type venue struct {
 	infos    []itch.InstrumentInfo
 	time     int64
 	names    int
-	listed   sync.Map // listing.Terms by feed symbol, for the instruments that were listed by a book.Record
+	listed   sync.Map // listing.Terms by feed symbol; the method list stores them
 }
 
 // replica is the part of a replica that serves market data: a port, and a copy of the feed that may
@@ -41,7 +41,7 @@ type replica struct {
 	store   *feed.Store
 	feed    *market
 	address string
-	time    atomic.Int64 // time of the last command that the replica has
+	time    atomic.Int64 // the venue's time at the last call of catchUp
 }
 
 func openWebVenue(t testing.TB) *venue {
@@ -161,7 +161,8 @@ type message struct {
 	text                           string
 }
 
-// receive returns the next message, or an error if the connection has ended.
+// receive returns the next message. It returns an error if the connection has ended, or if no
+// message arrives within a minute.
 func (c *wsClient) receive() (m message, err error) {
 	_ = c.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	_, text, err := c.conn.ReadMessage()

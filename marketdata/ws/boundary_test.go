@@ -7,9 +7,8 @@ import (
 	"testing"
 )
 
-// watcher is a client of the WebSocket channels "full", "matches", "level2" and "ticker" for one
-// product. To resume, it remembers only the highest sequence number that it has seen in any
-// message.
+// watcher is a client of the WebSocket channels "full", "level2" and "ticker" for one product. To
+// resume, it remembers only the highest sequence number that it has seen in any message.
 type watcher struct {
 	seen    uint64
 	byOrder orders

@@ -32,7 +32,7 @@ import (
 //	subscribe
 //	    parses a client's message, and shows the request or the error
 //
-// A word that is not in this list fails the story.
+// An unknown command, channel or order option fails the story.
 func TestStories(t *testing.T) {
 	datadriven.Walk(t, "testdata/stories", func(t *testing.T, path string) {
 		s := &story{}

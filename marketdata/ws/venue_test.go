@@ -44,7 +44,7 @@ func (v *venue) apply(c book.Command) {
 	v.store.Publish()
 }
 
-// record applies a change of reference data to the market.
+// record applies a book.Record, such as a trade cancel, to the market.
 func (v *venue) record(t testing.TB, r book.Record) {
 	t.Helper()
 	commands, err := v.market.AppendRecord(nil, r, 1)
@@ -118,8 +118,8 @@ func (v *venue) pump(t testing.TB, m *Market) {
 	}
 }
 
-// contents returns the payloads of RFC 6455 text frames. It fails the test on any frame that a
-// server must not send.
+// contents returns the payloads of RFC 6455 text frames. It fails the test on a frame that is
+// masked, fragmented or not text, or whose length is not in its shortest form.
 func contents(t testing.TB, frames []byte) (all [][]byte) {
 	t.Helper()
 	for len(frames) > 0 {

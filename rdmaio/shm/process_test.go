@@ -51,8 +51,8 @@ func TestStaleWriter(t *testing.T) {
 	}
 }
 
-// TestRevocationsAgainstATightLoop revokes a busy writer's permission 10,000 times. No write may
-// take effect after a revocation has returned.
+// TestRevocationsAgainstATightLoop revokes a busy writer's permission, by default 10,000 times. No
+// write may take effect after a revocation has returned.
 func TestRevocationsAgainstATightLoop(t *testing.T) {
 	dir := t.TempDir()
 	owner := openEnd(t, dir, 1, 1, 2)
@@ -60,7 +60,7 @@ func TestRevocationsAgainstATightLoop(t *testing.T) {
 }
 
 // TestRevocationsOfAWindow is like TestRevocationsAgainstATightLoop, but the writer cycles through
-// 16 pages, of which only 8 are writable at a time.
+// the whole region. With 4 KiB pages that is 16 pages, of which only 8 are writable at a time.
 func TestRevocationsOfAWindow(t *testing.T) {
 	dir := t.TempDir()
 	owner, err := newEndWithWindow(dir, 1, 1, 2, windowParts*pageSize)

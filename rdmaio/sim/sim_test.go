@@ -118,8 +118,8 @@ func TestWriteIsPlacedLater(t *testing.T) {
 	}
 }
 
-// busyRun lets three processes write to each other while faults occur. It returns a hash of
-// everything that the processes can observe.
+// busyRun lets three processes write to each other while faults occur. It returns a hash of their
+// polled completions and events, and of their memory at the end.
 func busyRun(t *testing.T, seed uint64) uint64 {
 	cfg := wan
 	cfg.Seed = seed

@@ -87,7 +87,7 @@ func TestPauseOfTheLoopIsNoSilence(t *testing.T) {
 
 // answeringAll simulates process 2, which reports every request as done but never sends data. It
 // returns process 1, connected to that peer, and a channel with the requests that the peer
-// receives.
+// receives, except pings.
 func answeringAll(t *testing.T, size uint64) (w *side, asked <-chan request) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
