@@ -14,6 +14,12 @@ import (
 
 // This file applies if the members do not pass their clients' commands to the leader through
 // Streams. Then only the leader serves clients. A connection takes these steps:
+//
+//  1. Serve accepts the connection, unless the limit is reached (clients_limit.go).
+//  2. The leader passes the connection to the application's serve function.
+//  3. A follower either closes the connection, or forwards it to /v1/client at the leader, where
+//     Handler serves it.
+//  4. When the leadership ends, Dismiss closes the served connections, and the clients reconnect.
 
 // ErrNotLeader means that this replica is not the leader, so the command was not executed.
 var ErrNotLeader = consensus.ErrNotLeader

@@ -57,11 +57,12 @@ type Config struct {
 	// the stored list is used instead.
 	Members []Member
 	// Join is set on a host that is added to a running cluster. It is the Member.State address of
-	// any member, and Members may then be empty. Open waits until that member's list contains this
-	// ID (see AwaitMembers).
+	// any member, and Members may then be empty. If no list of members is stored yet, Open waits
+	// until that member's list contains this ID (see AwaitMembers).
 	Join string
-	// MembersChanged is called outside the loop with each new list of members. It is also called at
-	// the start if a list is stored.
+	// MembersChanged is called outside the loop with the newest list of members, after the list has
+	// changed. Changes in quick succession may cause only one call. It is also called at the start
+	// if a list is stored.
 	MembersChanged func(Membership)
 	// Stored is the list of members that the replica knew before it restarted. It is for a replica
 	// that is created with Embed, which has no files to read the list from.
@@ -193,20 +194,22 @@ type Config struct {
 	Over func() bool
 	// Ready is called during the start, after the directory is locked and before the transport is
 	// opened. If it fails, the start is not counted in Dir. Open the application's ports in Ready.
-	// Ended is called when the loop has ended, before the transport is closed. Close the ports in
-	// Ended.
+	// Ended is called when Run ends, before the transport is closed. Close the ports in Ended. A
+	// failed Open may call Ended too, even without a call of Ready.
 	Ready func() error
 	Ended func()
 	// Notice is called on the loop for each consensus event that is worth a line in the server log.
 	Notice func(consensus.Event)
-	// Connection is called when a connection to another replica changes. Any goroutine may call it.
+	// Connection is called when a connection to another replica changes. It also gets new warnings
+	// from Status.Foreign, with the peer 0 if a warning is not about one member. Any goroutine may
+	// call it.
 	Connection func(peer rdmaio.NodeID, what string)
 	// StateTaken is called outside the loop when this replica has received a copy of the replicated
 	// state. It is also called with the error of a failed attempt, but not for every attempt.
 	StateTaken func(Transfer, error)
 
-	// epoch is the Epoch.Memory of the current epoch, which identifies that epoch. The transport
-	// connects only replicas that have the same value.
+	// epoch is the Epoch.Memory of the current epoch, which identifies that epoch, or 0 if the
+	// replica knows no epoch. The transport connects only replicas of the same epoch.
 	epoch uint64
 
 	// clusterID returns the cluster id of the replica that has this Config. It is nil if the Config

@@ -32,10 +32,10 @@ import (
 // Releaser is implemented by an application that holds back its output until the durability policy
 // (Config.Durability) is met.
 type Releaser interface {
-	// Released says that the output of all entries up to index may be sent. The index only rises,
-	// even across a change of leader. It is never higher than the index of the next entry to apply:
-	// an entry that need not wait is released just before its Apply. Released is called under every
-	// policy, and also while the state is being copied.
+	// Released says that the output of all entries up to index may be sent. Within an epoch the
+	// index only rises, even across a change of leader. It is never higher than the index of the
+	// next entry to apply: an entry that need not wait is released just before its Apply. Released
+	// is called under every policy, and also while the state is being copied.
 	//
 	// During Apply, Progress().Applied.Index is the index of the entry being applied.
 	Released(index uint64)
@@ -81,7 +81,7 @@ type gate struct {
 	limit      uint64          // the highest index whose output the durability policy allows to be sent
 	released   uint64          // the highest index whose output the application has been allowed to send
 	backlog    backlog
-	late       bool  // set if entries have waited too long for the disks
+	late       bool  // set if entries have waited too long, or the disks lag by too many entries
 	reportedAt int64 // when Node.SetStored was last called
 }
 
@@ -185,7 +185,8 @@ func (g *gate) keep(e *consensus.Entry) bool {
 	return g.journal.Append(record)
 }
 
-// stored returns the index of the last entry on this replica's disk.
+// stored returns the index up to which this replica's disk counts for the durability policy. It
+// returns 0 without a journal, or while the journal does not count (see storage.Stored).
 func (g *gate) stored() uint64 {
 	if g.journal == nil {
 		return 0

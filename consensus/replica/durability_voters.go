@@ -228,7 +228,8 @@ func (r *Replica) firstPolicy() policy {
 
 // aimAt chooses the durability policy that the leader records in its next entries. That is the
 // policy that the voters agree on, or the leader's configured policy if that is stronger. If the
-// voters agree on policyNone, the leader's configuration does not count.
+// voters agree on policyNone, the leader's configuration does not count. A leader that does not
+// serve clients yet changes only to policyNone.
 func (r *Replica) aimAt(agreed policy) {
 	g, l := &r.gate, &r.lead
 	if agreed != policyNone {

@@ -16,8 +16,8 @@ import (
 // The file "epoch" in the journal's directory has what a replica must remember about epochs. Its
 // first line is JSON, and its second line is the CRC32C of the first, in hexadecimal digits.
 
-// These are the formats of the file. A file with Members has membersEpochFormat, so that an earlier
-// release refuses the directory. A replica without a journal keeps a file of that format in
+// These are the formats of the file. A file with Members has at least membersEpochFormat, so that
+// an earlier release refuses the directory. A replica without a journal keeps such a file in
 // Config.Dir, only to store its list of members.
 const (
 	epochFormat        = 1
@@ -37,8 +37,8 @@ type epochFile struct {
 	// Incarnation is the incarnation of the last start that used this journal, or 0 if it is not
 	// known.
 	Incarnation uint64 `json:"incarnation,omitempty"`
-	// NonVoter is true if the journal belongs to a non-voter, so that the voters have not relied on
-	// it.
+	// NonVoter is true if the replica was a non-voter when its process last started with this
+	// journal.
 	NonVoter bool `json:"non_voter,omitempty"`
 	// FirstState is the checksum of the state before the first entry, or 0 if it is not known.
 	FirstState uint64 `json:"first_state,omitempty"`

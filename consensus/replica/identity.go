@@ -54,7 +54,7 @@ const (
 type identity struct {
 	number         atomic.Uint64            // the secret number, or 0 if it is not known
 	id             atomic.Pointer[string]   // the cluster id, which is idOf(number)
-	journal        atomic.Bool              // true if the journal is part of the cluster's history
+	journal        atomic.Bool              // true if the journal is, or once was, part of the cluster's history
 	foundingNumber uint64                   // the secret number to use if this process founds a cluster
 	foreign        atomic.Pointer[[]string] // see Status.Foreign
 
@@ -62,7 +62,7 @@ type identity struct {
 	stored  uint64     // the secret number that is stored in Config.Dir
 
 	mu      sync.Mutex
-	answers map[int]sighting     // the last answer from each member's address, by member id
+	answers map[int]sighting     // by member id: which cluster answered the last request; zero if none did
 	claims  map[string]time.Time // by cluster id: when that cluster last showed that it lists this replica
 	// Until the time in the field listens, a new replica founds no cluster, and only waits to hear
 	// from existing members (see Replica.listen).

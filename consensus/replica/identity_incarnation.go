@@ -20,7 +20,7 @@ import (
 type incarnation struct {
 	number  uint64
 	learner bool
-	used    bool   // true if the replica has started before; offerToFound may clear it
+	used    bool   // true if the replica has started before, or has joined an epoch; offerToFound may clear it
 	before  uint64 // the incarnation of the previous start, or 0 if it is not known
 	lock    *os.File
 }

@@ -69,8 +69,10 @@ type storage struct {
 	// rebuilding is set while a second state is being built from the journal (state_rebuild.go).
 	// rebuildFailed is set if that has failed since the last snapshot.
 	rebuilding, rebuildFailed atomic.Bool
-	admitted                  atomic.Uint64 // the commit index when the replica became a voter
-	named                     namedPolicy
+	// s.admitted is the commit index that the journal must reach before it counts as part of the
+	// cluster's history again (see storage.join). It is 0 until that index is known.
+	admitted atomic.Uint64
+	named    namedPolicy
 	// members is the list of members at the end of the journal, or nil if that list is not known.
 	members atomic.Pointer[Membership]
 	// s.lent is the position of a state that was sent to another member, or nil. The journal keeps

@@ -172,7 +172,7 @@ type lead struct {
 	// The field lowers is set if the leader needs a second entry to lower the durability policy.
 	// The field own is then the position after that second entry.
 	lowers   bool
-	proposed uint64 // the index of this leader's last entry with a payload
+	proposed uint64 // the index of the last entry that Replica.propose has proposed since Application.Lead
 	since    int64  // when the node became the leader
 	first    int64  // when Application.Lead was called
 	handover int64  // when giveUpLead last began a handover

@@ -26,7 +26,8 @@ func (r *Replica) Freeze() error {
 
 // Needed reports whether the loop is waiting for Thaw. A leader waits if it has any entry to apply.
 // A follower waits if its unapplied entries begin to fill the log, or if it has not yet applied all
-// that it has submitted through Streams. Any goroutine may call it.
+// that it has submitted through Streams. The result has a meaning only between Freeze and Thaw. Any
+// goroutine may call it.
 func (r *Replica) Needed() bool { return r.needed.Load() }
 
 // Thaw ends a Freeze. Any goroutine may call it.

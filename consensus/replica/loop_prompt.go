@@ -27,7 +27,7 @@ func (r *Replica) serveFirst(now int64) bool {
 	if r.prompt == nil || !r.lead.current || !r.prompt.Receive(now) || !r.propose(now) {
 		return false
 	}
-	r.apply(now) // over shared memory, the entry is already committed
+	r.apply(now) // over shared memory, the entry may already be committed
 	r.nextSoon = r.prompt.Answer(now)
 	return true
 }

@@ -135,7 +135,8 @@ func (r *Replica) awaitListed() error {
 }
 
 // StoredMembers returns the list that a replica has stored. If there is none, it returns
-// Config.Members as version 0. It uses the fields Cluster, ID, Dir, Journal and Members of cfg.
+// Config.Members as version 0. It needs the fields Cluster, ID, Dir, Journal and Members of cfg,
+// and also considers Join and LeftJournal.
 func StoredMembers(cfg *Config) (Membership, error) {
 	list, _, err := cfg.storedMembers()
 	return list, err

@@ -13,7 +13,7 @@ import (
 
 // loopMembers holds the lists of members that only the loop uses.
 type loopMembers struct {
-	state     Membership  // the list at the applied position; the zero value if the members never changed
+	state     Membership  // the list at the applied position; its Version is 0 if the members never changed
 	voting    Membership  // the list whose voters the node counts
 	connected *Membership // the list that the transport, the node and the streams were last given
 	epoch     epoch.Epoch // the epoch that the replica runs in; the zero value without a journal
@@ -97,8 +97,8 @@ func (r *Replica) setVoters(list Membership) {
 }
 
 // connectMembers gives the newest known list of members to the transport, the node and the streams.
-// It returns false if that has to be tried again, or if this replica is not in the list. The
-// argument is true if a committed change of members is waiting to take effect.
+// It returns false if that has failed or has to be tried again, or if this replica is not in the
+// list. The argument is true if a committed change of members is waiting to take effect.
 func (r *Replica) connectMembers(committed bool) bool {
 	known, was := r.known.list.Load(), r.members.connected
 	if known == was {

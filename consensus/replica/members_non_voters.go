@@ -14,7 +14,8 @@ import (
 // In this package, a non-voter (Member.NonVoter) differs from a voter as follows:
 //
 //   - It always starts as a learner, and no voter waits for it at a start or a restart.
-//   - It takes no part in the agreement on epochs, and joins an epoch once the epoch has a leader.
+//   - It counts towards no majority in the agreement on epochs, and joins an epoch once the epoch
+//     has a leader.
 //   - It sends the output of an entry once the leader has found that the entry meets the durability
 //     policy (durability_release.go). Its own journal guarantees nothing, because the voters
 //     continue without that journal.

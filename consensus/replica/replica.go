@@ -57,7 +57,7 @@ type Replica struct {
 	batch     []byte // the entry to propose, kept for a retry while consensus is busy
 	notices   []consensus.Event
 	applied   consensus.Position // the position after the last applied entry
-	appliedAt int64              // when the last entry was applied
+	appliedAt int64              // when an entry was last applied, or a fetched state was installed
 	haveState bool               // false while the replica waits for another replica's state
 	// nodeNeedsState is set while the consensus node waits for a state. The node must then be given
 	// the position of the next state that is installed.
@@ -103,8 +103,9 @@ type Replica struct {
 	// frozen is set while another goroutine reads the application's state. The loop applies no
 	// entries meanwhile (loop_freeze.go).
 	frozen atomic.Bool
-	needed atomic.Bool // set if the loop waits for the reader of its frozen state to finish
-	// frozenLeads is set if this replica has been the leader at any time since the last Freeze.
+	needed atomic.Bool // while frozen: set if the loop waits for the reader of its state to finish
+	// frozenLeads is set when the replica leads while it is frozen, or while it has no state.
+	// Freeze clears it.
 	frozenLeads atomic.Bool
 	// copyAgain is the earliest time at which a leader may again copy its state for another
 	// replica. It is on the clock of the function Now.
@@ -113,7 +114,7 @@ type Replica struct {
 	// function Now. It is 0 until then.
 	firstEntryAt atomic.Int64
 	fetching     atomic.Bool
-	fetches      atomic.Uint64 // how often the replica has begun to fetch a state
+	fetches      atomic.Uint64 // how often fetchState was called, even if a fetch was in progress
 	fetched      atomic.Int64  // bytes of states and entries received from other replicas
 	forwarded    forwarded
 	status       atomic.Pointer[Status]

@@ -292,8 +292,9 @@ func (r *Replica) enter(start epoch.Start) error {
 	return err
 }
 
-// leave ends this replica's part in an epoch. Afterwards the journal has all entries that the
-// replica knows to be committed, and is synced.
+// leave ends this replica's part in an epoch. A replica that has a journal and has loaded the
+// replicated state first applies the remaining committed entries. If leave returns nil, the journal
+// is synced.
 func (r *Replica) leave() error {
 	s := r.storage
 	if s == nil {

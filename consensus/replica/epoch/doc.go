@@ -53,8 +53,9 @@
 // Each log entry names the policy of the leader that proposed it. The last entry of the longest
 // journal determines which policy applies (policy.go).
 //
-// Non-voters take no part, so "member" above means voter (seats.go). After a change of members, the
-// voters are those at the end of the longest journal (changes.go).
+// Until the first change of members, non-voters take no part, so "member" above means voter
+// (seats.go). After a change, non-voters promise too, and the voters are those at the end of the
+// longest journal (changes.go).
 //
 // # A lost directory
 //

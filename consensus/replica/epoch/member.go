@@ -112,10 +112,12 @@ type Member struct {
 	learns  bool // see Info.Learns
 	tick    int
 	noted   int // the tick of the last call of Member.Note
-	standAt int // the earliest tick at which this member may become a coordinator
+	standAt int // the earliest tick at which this member may begin a ballot, or leave for lack of a leader
 	ballots int // how many ballots this member has promised since the last epoch began
 	peers   map[int]peer
-	// nonVoters has the last Info of each non-voter. The agreement does not depend on them.
+	// nonVoters has the last Info of each non-voter that is in this member's epoch. The agreement
+	// does not depend on them. After a change of members, the field peers has the non-voters
+	// instead.
 	nonVoters map[int]peer
 	// strangers has the last Info of each sender that belongs to another cluster.
 	strangers map[int]peer
@@ -142,7 +144,8 @@ type Member struct {
 	chosen   *Epoch // the proposed next epoch; nil until its starting position is chosen
 	accepted map[int]bool
 	// acceptors has two sets of voters, and a majority of each must accept. The first has the
-	// voters according to the promises. The second has the voters at the proposed position.
+	// voters according to the promises. The second has the voters at the proposed position. In a
+	// takeover, both have the new voters.
 	acceptors [2]consensus.Seats
 }
 

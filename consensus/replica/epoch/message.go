@@ -49,7 +49,8 @@ type Message struct {
 }
 
 // Info is what a member reports about itself in each message. Fields that have the same name as in
-// Record are copies from the member's Record.
+// Record are copies from the member's Record. But after Member.Lost, the fields Log, Last and Stale
+// describe an empty journal.
 type Info struct {
 	Directory uint64             `json:"directory"`
 	Begun     Epoch              `json:"begun"`

@@ -55,7 +55,7 @@ type Record struct {
 	// Log is the number of the epoch that the journal belongs to. The journal reaches the position
 	// at which that epoch begins (Epoch.Base), and may have entries of that epoch after it. Log is
 	// 0 if the journal is not part of the cluster's history, because it is empty or a restored
-	// backup.
+	// backup. Log is lowered to 1 when a new history begins without this journal.
 	Log uint64 `json:"log"`
 	// Fetched is set if the journal may have entries that were fetched from other members. Such a
 	// journal is not a restored backup, even if Log is 0.
@@ -73,7 +73,7 @@ type Record struct {
 	// caller must move the later entries out of the journal.
 	Yields *Fork `json:"yields,omitempty"`
 	// Entered is the latest epoch in which this member has run. Since is the time at which the
-	// member last started in that epoch.
+	// member last started in that epoch. Both are reset to 0 when a new history begins.
 	Entered uint64 `json:"entered"`
 	Since   uint64 `json:"since,omitempty"`
 	// Released is the index of an entry whose answers this member was allowed to send to clients,

@@ -7,8 +7,18 @@ import (
 	"exchange/internal/planted"
 )
 
+// When a majority of the voters is lost, an operator may name other members as the voters. That is
+// called a takeover:
+//
+//  1. Each surviving member gets the operator's request (Member.TakeOver), and leaves its epoch.
 //  2. All survivors promise. The next epoch's log will begin at the end of the longest journal,
 //     which is called its base.
+//  3. A majority of the new voters accepts, and a new history begins.
+//
+// No old voter has to take part, so the old voters may still be running. Therefore epochs are
+// compared by their last takeover first. A member that learns of a later takeover leaves its epoch,
+// even if that epoch has a leader and a majority. It gives up its entries after the takeover's base
+// (consensus/model/takeover.pml).
 
 // TakeOver describes how an operator last replaced the voters. The zero value means that there has
 // been no takeover.
