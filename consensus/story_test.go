@@ -21,7 +21,9 @@ import (
 //	                         replica another log size. disks sets Config.DiskCopies
 //	run 10ms                 advances the time
 //	until leader=1 | followers=1:2 | applied=2:5 | voter=3 | waiting=2 | behind=3 [within=20ms]
-//	                         advances the time until the condition is true, or fails
+//	                         advances the time until the condition is true, or fails. In 1:2,
+//	                         1 is the replica and 2 is the count. waiting means that the
+//	                         replica is a candidate, and behind that it needs a state
 //	propose 1                proposes each of the following lines as a payload
 //	load 1 count=100 [size=100]
 //	                         proposes entries as fast as possible, and prints only totals

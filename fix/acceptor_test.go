@@ -288,7 +288,8 @@ func seal(text string) []byte {
 	return []byte(text)
 }
 
-// describeCommand formats a command on one line, without the fields that are zero.
+// describeCommand formats the main fields of a command on one line. It omits most fields if they
+// are zero.
 func describeCommand(command *book.Command) string {
 	copied := *command
 	c := &copied

@@ -255,7 +255,7 @@ func TestReEncoding(t *testing.T) {
 }
 
 // TestFieldOrder checks that the header fields after 8, 9 and 35 are in ascending order of tags,
-// and so are the body fields. It also checks every value against the FIX.4.4 dictionary.
+// and so are the body fields. It also checks their values against the FIX.4.4 dictionary.
 func TestFieldOrder(t *testing.T) {
 	for _, ev := range everyReport() {
 		for _, possDup := range []bool{false, true} {

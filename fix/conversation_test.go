@@ -40,8 +40,8 @@ type party struct {
 	floor    *floor
 	client   *Initiator
 	acceptor *Acceptor
-	// toVenue and toClient are the bytes in transit. cursor is the number of the session's events
-	// that the acceptor has been given.
+	// toVenue and toClient are the bytes in transit. cursor is the index of the session's next
+	// event for the acceptor. A new connection skips all earlier events.
 	toVenue, toClient []byte
 	cursor            int
 	resending         bool

@@ -54,9 +54,10 @@ func (v *Version) group(count int, g *groupRule) string {
 }
 
 // TestNoFieldIsTakenAndDropped sends an order with each field that a FIX version allows in a
-// NewOrderSingle. If the order is rejected, the reject must name the field. If it is accepted, all
-// its reports and its drop copy must return the field, unless the field is one that the exchange
-// ignores. docs/fix-fields.md must list exactly the accepted fields.
+// NewOrderSingle, except data fields and the fields that the order handlers interpret. If the order
+// is rejected, the reject must name the field. If it is accepted, its reports and its drop copy
+// must return the field, unless the exchange ignores the field or the variable asked lists it. Of
+// the tested fields, docs/fix-fields.md must list exactly the accepted ones.
 func TestNoFieldIsTakenAndDropped(t *testing.T) {
 	page := readPage(t)["D"]
 	for _, v := range []*Version{FIX42, FIX44, FIX50SP2} {
@@ -159,7 +160,7 @@ func TestLongFields(t *testing.T) {
 }
 
 // The report returns the expiry that the order asked for. An expiry too far in the future to be
-// represented is rejected.
+// represented is rejected, except for the date 99991231, which means that the order never expires.
 func TestEndsOfOrders(t *testing.T) {
 	for _, c := range []struct{ fields, want string }{
 		{"432=20240301", "150=0 126=20240302-00:00:00.000 432=20240301"},

@@ -9,8 +9,9 @@ import (
 	"exchange/book"
 )
 
-// TestDialectIsWrittenDown checks docs/fix.md against the code. The page must list every reject
-// with its text, and its example messages must be valid.
+// TestDialectIsWrittenDown checks docs/fix.md against the code. The page must have the text of
+// every session reject, and of the order and business rejects that the test lists. Its example
+// messages must not be garbled.
 func TestDialectIsWrittenDown(t *testing.T) {
 	raw, err := os.ReadFile("../docs/fix.md")
 	if err != nil {

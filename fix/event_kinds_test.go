@@ -8,8 +8,9 @@ import (
 	"exchange/book"
 )
 
-// messageOfKind has the MsgType for each kind of event that may get a sequence number in a FIX
-// session. The tests' markets fail if any other kind of event gets a sequence number.
+// messageOfKind has a MsgType for each kind of event that may get a sequence number in a FIX
+// session. The test market of the type hall fails the test if any other kind of event gets a
+// sequence number.
 var messageOfKind = map[book.EventKind]string{
 	book.Accepted: "8", book.Rejected: "8", book.Filled: "8", book.Cancelled: "8", book.Reduced: "8", book.Replaced: "8",
 	book.Triggered: "8", book.Told: "8", book.TradeCancelled: "8", book.CarriedOver: "8", book.CancelRejected: "9",

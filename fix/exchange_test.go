@@ -19,7 +19,7 @@ import (
 //
 // An input line such as "A D 11=o1|55=ABC|…" has the session, the MsgType and the body. The test
 // adds the header and the trailer. The output has the messages that each session receives, without
-// the tags 8, 9, 49, 52, 56 and 10. Each must be valid in the session's FIX version.
+// the tags 8, 9, 10, 49, 52, 56, 60 and 122. Each must be valid in the session's FIX version.
 //
 // The commands of a test file:
 //

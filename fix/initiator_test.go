@@ -135,7 +135,7 @@ func (s *clientStory) play(t *testing.T, d *datadriven.TestData) string {
 	return b.String()
 }
 
-// describeReceived formats a received message, without the fields that are zero.
+// describeReceived formats the main fields of a received message, if they are set.
 func describeReceived(r *Received) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d %s", r.Seq, trimNULs(r.MsgType[:]))

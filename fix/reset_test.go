@@ -231,7 +231,8 @@ func (v *visit) gets(want ...string) []string {
 	return got
 }
 
-// bodyOf returns a report without its header and trailer.
+// bodyOf returns the fields of a report between TargetCompID (56) and CheckSum (10). These are the
+// body, and header fields such as PossResend (97).
 func bodyOf(report string) string {
 	return report[strings.Index(report, "|56=T|")+len("|56=T|") : strings.LastIndex(report, "|10=")]
 }

@@ -9,9 +9,10 @@ import (
 	"exchange/book"
 )
 
-// TestEveryOrderCanBeEntered enters each kind of order that the book supports, in each FIX version
+// TestEveryOrderCanBeEntered enters each kind of order for continuous trading, in each FIX version
 // that can express it. It checks the command, the book's answer, and the terms in the report. It
-// fails if no case covers one of the book's order types, times in force or conditions.
+// fails if no case covers one of the book's order types, conditions, or times in force other than
+// those for auctions.
 func TestEveryOrderCanBeEntered(t *testing.T) {
 	type order struct {
 		what, fields string
@@ -291,7 +292,7 @@ func TestTwoDisplays(t *testing.T) {
 	}
 }
 
-// An order without a limit is rejected if it has a Price.
+// A new order without a limit is rejected if it has a Price other than 0.
 func TestPricesOfOrdersWithoutALimit(t *testing.T) {
 	for _, fields := range []string{"40=1", "40=K", "40=3|99=10.50"} {
 		tr := openFloor(t, FIX44)

@@ -23,8 +23,9 @@ import (
 // the test binary runs that replica instead of the tests.
 const relayProcessEnv = "REPLICA_RELAY_PROCESS"
 
-// statusAstray is the exit status after errDiverged. The replica has survived the loss of a
-// majority, and had applied more entries than the disks of that majority have.
+// statusAstray is the exit status after errDiverged. That error can occur if the replica has
+// survived the loss of a majority, and had applied more entries than the disks of that majority
+// have.
 const statusAstray = 3
 
 type relayProcess struct {
@@ -236,8 +237,8 @@ func TestStreamsBetweenProcesses(t *testing.T) {
 	}
 }
 
-// changeLeaders changes the leader by handover, by stopping it and by killing it, each time with
-// records in flight.
+// changeLeaders changes the leader by handover, by pausing its process and by killing it, each time
+// with records in flight.
 func (c *relayProcesses) changeLeaders() {
 	leader, _ := c.settle(1, 2, 3)
 	for range 4 {

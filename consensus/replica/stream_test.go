@@ -461,8 +461,8 @@ func TestSendRefusesWhatNoEntryCouldHold(t *testing.T) {
 	}
 }
 
-// The member that sent a record learns of its commit at once. The other followers learn of it only
-// after Config.CommitPush.
+// The member that sent a record learns of its commit at once. If no further entry follows, the
+// other followers learn of it only after Config.CommitPush.
 func TestTheDecisionIsPushedToTheSender(t *testing.T) {
 	w := newRelays(t, 3, sim.Config{Seed: 7}, nil)
 	w.cfg.CommitPush = 2 * time.Millisecond
@@ -547,7 +547,7 @@ func (w *relays) fault(rng *rand.Rand) {
 	w.until("the member votes", w.apps[id].r.node.Votes)
 }
 
-// The loop allocates only when it publishes its status, every 5 ms. The test suppresses that.
+// The loop allocates when it publishes its status, every 5 ms. The test suppresses that.
 func TestARecordAllocatesNothing(t *testing.T) {
 	w := openRelays(t, nil)
 	records := func() {

@@ -16,7 +16,7 @@ import (
 	"exchange/fix"
 )
 
-// step is one line of a script.
+// step is one action of a script.
 type step struct {
 	line int
 	// kind is the action: '+' connects, '>' sends, '<' expects a message, '-' expects the end of
@@ -25,7 +25,8 @@ type step struct {
 	kind byte
 	conn int
 	// fields has the message to send or to expect, as a list of tag=value. The value * matches any
-	// value, and <now> stands for the current time.
+	// value, and <now> stands for the current time. If the field raw is not empty, a step that
+	// sends uses that text instead.
 	fields []string
 	raw    string
 	wait   time.Duration
@@ -266,8 +267,9 @@ var (
 	lengthOnOwn = map[string]bool{"10": true, "9": true}
 )
 
-// same reports whether a received value matches the expected value. Any valid timestamp matches an
-// expected time. BodyLength and CheckSum always match here, because script.counts checks them.
+// same reports whether a received value matches the expected value. In the tags 52, 60 and 122, any
+// timestamp in seconds or milliseconds matches. BodyLength and CheckSum always match here, because
+// script.counts checks them.
 func (s *script) same(tag, value, want string) bool {
 	switch {
 	case want == "*":

@@ -94,7 +94,8 @@ func (d *day) kinds(from uint64) (all []string) {
 	return all
 }
 
-// The exchange produces every kind of message that docs/marketdata.md lists, and no other kind.
+// A day of continuous trading gives the expected kinds of feed messages, and no other kind. The day
+// has no auction, no cancelled trade and no order with attribution.
 func TestTheFeedOfADay(t *testing.T) {
 	d := openDay(t)
 	d.enter(1, "a", book.Buy, 1000, 100, nil)

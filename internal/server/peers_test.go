@@ -61,8 +61,8 @@ func checkRulesAfterAChange(t *testing.T) error {
 }
 
 // A host that joins gets the client sessions only from the replicated state. Older cluster versions
-// do not store them there. So after a change of members, a member that never answers must not
-// prevent a raise of the version.
+// do not store them there. So after a change of members, a member that never answers must not keep
+// the version below book.ReferenceBehaviour.
 func TestAChangeOfMembersRaisesTheRules(t *testing.T) {
 	if err := checkRulesAfterAChange(t); err != nil {
 		t.Error(err)

@@ -320,7 +320,7 @@ func TestAReplicaThatNeedsAStateClosesItsConnections(t *testing.T) {
 	a, b := c.logOn(3, "A", 1), c.logOn(1, "B", 1)
 	c.stopped[3] = true
 	c.propose(book.Command{Kind: book.Disconnect, Session: 1, Epoch: 1})
-	for range 12_000 { // three times the capacity of the log
+	for range 12_000 { // more commands than the log can hold
 		b.send("0", "112=x")
 	}
 	c.await("the Heartbeats are decided", func() bool { return c.market().Session(2).NextIn == uint64(b.next) })

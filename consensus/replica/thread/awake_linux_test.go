@@ -9,7 +9,7 @@ import (
 )
 
 // The test reads the requested limit back from /dev/cpu_dma_latency. Without access to that file,
-// it checks only that Keep and Close do nothing.
+// it checks only that Keep and Close do not panic.
 func TestAwake(t *testing.T) {
 	var a Awake
 	if err := a.Open(); err != nil {

@@ -44,8 +44,8 @@ func postJSON(h *Server, path, body, operator string) *fasthttp.Response {
 	return &c.Response
 }
 
-// The server must accept each change in its OpenAPI description with the described parameters, and
-// only from the described role.
+// The server must know the parameters of each change in its OpenAPI description. It must allow the
+// change only to the described role, to an admin, and to an operator without a role.
 func TestTheServerKeepsToItsDescription(t *testing.T) {
 	h, _ := backOffice()
 	c := asked("GET", admin.OpenAPIPath, "localhost", "127.0.0.1")

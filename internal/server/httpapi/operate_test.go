@@ -29,8 +29,8 @@ func TestWhatOperatorsMistype(t *testing.T) {
 	}
 }
 
-// A change needs a POST request from a program. A request from a web page, or a GET request, must
-// not change anything.
+// On the port "http", a change needs a POST request from a program. A request from a web page, or a
+// GET request, must not change anything.
 func TestPagesChangeNothing(t *testing.T) {
 	h := startingServer()
 	ask := func(method, path, origin string) int {

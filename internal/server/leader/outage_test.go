@@ -42,8 +42,9 @@ func (a *alone) runUntil(second int64) {
 
 const cancelGrace = 3 * time.Second
 
-// inCall returns a leader whose market is in a call phase, with crossing orders of two sessions.
-// The auction is due at second 20. The first session uses cancel on disconnect.
+// inCall returns a leader whose market follows the calendar k, at second 2 of the test's clock. k
+// must be in a call phase then. The market has crossing orders of two sessions, and the first
+// session uses cancel on disconnect.
 func inCall(t *testing.T, k book.Calendar) *alone {
 	a := newAlone(func(*book.Limits) {})
 	a.r.CancelOnDisconnect = func(session uint16) (book.Command, time.Duration, bool) {
