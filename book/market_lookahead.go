@@ -14,7 +14,8 @@ const (
 	aheadOrder = 10
 	aheadChain = 7
 	aheadLevel = 4
-	// aheadRing is the maximum number of commands that are being prefetched at one time.
+	// aheadRing is the length of the ring buffer Market.ahead, which has an entry for each command
+	// that is being prefetched.
 	aheadRing = 16
 	// ApplyAll prefetches only if at least aheadFrom orders are open. A smaller market fits into
 	// the processor's second-level cache.

@@ -38,15 +38,15 @@ func Prefault(m *Market) func() {
 // with the method Renewed, instead of allocating a new market.
 func (m *Market) Large() bool { return Memory(m.limits.Orders, m.limits.ClientIDs) > 64<<20 }
 
-// Memory returns the maximum size in bytes of a market that has had the given numbers of open
-// orders at one time, and of client order ids in a day. It assumes the worst case for ids, in which
-// none of them belongs to an order.
+// Memory returns the maximum size in bytes of a market's tables of orders and ids, for the given
+// numbers of open orders at one time, and of client order ids in a day. It assumes the worst case
+// for ids, in which none of them belongs to an order.
 func Memory(orders, ids int) int64 {
 	return int64(orders)*levels.OrderBytes + int64(ids)*clientid.IDBytes
 }
 
-// SnapshotBytes returns the maximum size of a snapshot with the given numbers of open orders and
-// client order ids. It does not count the orders' optional fields.
+// SnapshotBytes returns the maximum size that the given numbers of open orders and client order ids
+// take in a snapshot. It does not count the orders' optional fields, or the rest of the state.
 func SnapshotBytes(orders, ids int) int64 {
 	return int64(orders)*(levels.StoredBytes+levels.StoredTermsBytes) + int64(ids)*clientid.StoredBytes
 }

@@ -89,8 +89,9 @@ type backlog struct {
 	// previous last price, and the final price.
 	prices uint8
 	traded [3]tradedPrice
-	// The field begun is true if the order whose matching is paused has passed its trial match, and
-	// has begun to trade. The field reach then holds the price range that was fixed for that order.
+	// The field begun is true if the order whose matching was last paused had passed its checks,
+	// such as a trial match. The field reach then holds the price range that was fixed for that
+	// order.
 	begun bool
 	reach reach
 
@@ -100,12 +101,12 @@ type backlog struct {
 	// The field rounds tracks how far the last incoming order has got through other firms'
 	// icebergs.
 	rounds rounds
-	// The field charges holds how much matching work each participant has caused, sorted by
+	// The field charges holds the matching work that is counted against each participant, sorted by
 	// participant (match_shares.go). A participant that has caused too much must let waiting
 	// requests go first, and its orders move to the queue Arrived.
 	//
 	// wayUntil is the command index at which that first happened, or 0. Waiting requests up to that
-	// index are executed before those orders.
+	// index are executed before those orders. nextRequest then clears both fields.
 	charges  []charge
 	wayUntil uint64
 }
@@ -165,8 +166,8 @@ func (m *Market) countQueuedStop(o *order, more int) {
 	}
 }
 
-// forgetArrival deletes the values that enqueue has stored for an order. It is called when the
-// order leaves its place.
+// forgetArrival deletes any values that enqueue has stored for an order. It is called when the
+// order leaves its queue or another list of orders.
 func (m *Market) forgetArrival(o *order) {
 	if m.matching.arrivalOf(o).untriggered {
 		m.countQueuedStop(o, -1)

@@ -50,7 +50,8 @@ type work struct {
 	first bool
 	workSizes
 	// looked counts the orders and levels that were examined, regardless of the budget. It is not
-	// part of the replicated state. The tests that search for the worst case read it.
+	// part of the replicated state, so retryFirst uses only its increase during one attempt. The
+	// tests that search for the worst case read it too.
 	looked uint64
 }
 

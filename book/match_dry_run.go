@@ -84,7 +84,8 @@ type trial struct {
 	// The field met counts the simulated fills, plus the resting orders that would be cancelled
 	// instead of filled.
 	met int
-	// The field stopped is the reason why matching would stop early, or NoReason.
+	// The field stopped is SelfTradePrevented, TooManyFills or paused if the dry run has stopped
+	// for that reason. Otherwise it is NoReason, also at the edge of the price band or the collar.
 	stopped Reason
 }
 

@@ -85,9 +85,9 @@ func (ve *venue) reachOf(ref *catalog, o *order) reach {
 // inside the collar, stopAt begins a volatility call phase. It returns the reason to cancel the
 // incoming order's remainder, or NoReason.
 //
-// The answer must not reveal a hidden order. So if the resting order is hidden and the incoming
-// order cannot rest, stopAt first looks at the best displayed price. If the incoming order does not
-// cross that price, no call phase begins.
+// From cluster version 14 on, the answer must not reveal a hidden order. So if the resting order is
+// hidden and the incoming order cannot rest, stopAt first looks at the best displayed price. If the
+// incoming order does not cross that price, no call phase begins.
 func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 	o := m.order(slot)
 	number := o.Instrument

@@ -16,8 +16,9 @@ import (
 // 6 on.
 const mostTrailing = 4096
 
-// trails lists an instrument's untriggered trailing stops. It counts them in total and by
-// participant.
+// trails lists the trailing stops of an instrument that wait for their stop price. It counts them
+// in total and by participant. The counts also include the untriggered trailing stops that are
+// queued for matching.
 type trails struct {
 	// oldest and newest are the slots at the ends of each side's list, or 0 if the list is empty.
 	oldest, newest [2]uint32

@@ -108,7 +108,8 @@ type waitingRequests struct {
 	// ofFirm holds each participant's queue of requests. ofSession counts each session's requests.
 	ofFirm    []line
 	ofSession []int
-	// byID holds the new orders and the replacements, by their own client order ids.
+	// byID holds the new orders and the replacements by their own client order ids, unless that id
+	// is empty or a duplicate.
 	byID    map[requestKey]*waitingRequest
 	byChain map[uint64][]*waitingRequest
 }

@@ -37,11 +37,10 @@ type eventPart struct {
 	trades uint64
 }
 
-// ApplyInParts is like ApplyAll, but keeps the memory for events small. For a command with very
-// many events, it calls the callback several times, each time with the next part of the events.
-// Only cluster versions before IsolationBehaviour have such commands. During all these calls, the
-// market is already in its state after the command. The two fills of a trade are always in the same
-// part.
+// ApplyInParts is like ApplyAll, but keeps the memory for events small. Before the cluster version
+// IsolationBehaviour, a command may have very many fills. ApplyInParts may then call the callback
+// several times, each time with the next part of the events. During all these calls, the market is
+// already in its state after the command. The two fills of a trade are always in the same part.
 func (m *Market) ApplyInParts(commands []Command, out []Event, then func(*Command, []Event)) []Event {
 	if !m.rules.hasWorkBudget() {
 		m.parts.from = partEvents

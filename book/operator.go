@@ -25,8 +25,9 @@ const (
 	OperateParticipant byte = 'P'
 	OperateSession     byte = 'S'
 	OperateAll         byte = 'A'
-	// OperateBlock cancels a participant's orders, and rejects its orders and replacements from
-	// then on. The participant's sessions stay connected, and receive the reports of the cancels.
+	// OperateBlock cancels a participant's orders like OperateParticipant, and rejects its new
+	// orders from then on. The participant's sessions stay connected, and receive the reports of
+	// the cancels.
 	OperateBlock byte = 'B'
 	// OperateUnblock ends a block, so that the participant can enter orders again.
 	OperateUnblock byte = 'U'

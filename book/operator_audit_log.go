@@ -8,24 +8,27 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Action is an entry of the audit log. It describes one action of an operator.
+// Action is an entry of the audit log. It describes one action of an operator, or a restore, a
+// forced recovery or a takeover.
 type Action struct {
 	// Number is the action's position among all actions, from 1. Request is the InSeq of the
-	// action's command, by which ActionByRequest finds the action.
+	// action's command, by which ActionByRequest finds the action. It is 0 for a restore, a forced
+	// recovery or a takeover.
 	Number, Request uint64
 	Time            int64 // ns since the Unix epoch
 	Code            byte
 	Done            bool // false while orders are still being cancelled, or an ActionNote has no Result yet
 	Instrument      uint16
-	Orders          int64 // how many orders the action has cancelled
+	Orders          int64 // how many orders the action has cancelled, once it is Done
 	Operator, About ClientID
-	// These fields come from the ActionNote, and are set only if Code is OperateNote.
+	// These fields are set only if Code is OperateNote. They have the same meaning as in an
+	// ActionNote.
 	Verb, Subject, Result string
 	Refused               bool
 }
 
-// OperateNote is the Code of an Action that was added by an ActionNote, and not by an Operate
-// command.
+// OperateNote is the Code of an Action that does not come from an Operate command. Such an Action
+// comes from an ActionNote, or records a restore, a forced recovery or a takeover.
 const OperateNote byte = 'N'
 
 const (

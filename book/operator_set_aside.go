@@ -22,8 +22,9 @@ const SetAsideVerb = "set-aside"
 
 // SetAside takes the commands of the next log entry, and returns a copy in which commands[at] is
 // replaced. In its place come a halt of the market, the audit note, and a reject if the command is
-// a client's request that needs one. SetAside changes neither the market nor its arguments. Before
-// cluster version 12, the result has no note, because the audit log cannot store it.
+// a client's request that needs one. If a later command is a TradingAction, a second halt comes at
+// the end. SetAside changes neither the market nor its arguments. Before cluster version 12, the
+// result has no note, because the audit log cannot store it.
 func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Command, error) {
 	c := commands[at]
 	instead := m.ref.appendHalt(m.rules, nil)

@@ -3,8 +3,8 @@ package book
 import "cmp"
 
 // CoverRule is the Record that turns the requirement for buying power (require-cover) on or off. If
-// Required is true, the market rejects the orders and replacements of each participant that is not
-// pre-funded. A participant's AccountTerms can exempt it. Open orders are not affected.
+// Required is true, a participant that is not pre-funded cannot enter an order, change an order's
+// price or raise its quantity. A participant's AccountTerms can exempt it. Open orders stay open.
 type CoverRule struct {
 	Required bool `record:"required"`
 }
@@ -19,9 +19,9 @@ func (r CoverRule) apply(m *Market) Reason {
 }
 
 // minValueReason returns the reject reason if an order is worth less than its instrument's
-// MinValue. An order with funds or a budget is valued at that amount of money. From cluster version
-// 15 on, secondBoundBelow also checks the value of its quantity. A market order passes if there is
-// no price at which to value it.
+// MinValue. A market order with funds, or a Budget order, is valued at that amount of money. From
+// cluster version 15 on, secondBoundBelow makes a second check if an order has both a quantity and
+// an amount of money. Any other market order passes if there is no price at which to value it.
 func (m *Market) minValueReason(p *proposal) Reason {
 	least, u := m.ref.Entries[p.Instrument].MinValue, m.ref.units(p.Instrument)
 	if least == 0 {

@@ -100,8 +100,8 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 	m.send(e, c.Session)
 }
 
-// amendedFlag returns Amended if an order was replaced or reduced, and otherwise 0. The argument is
-// the order's field Number, which holds that fact in the bit clientid.Amended.
+// amendedFlag returns Amended if an order's field Number, which is the argument, has the bit
+// clientid.Amended, and otherwise 0. The bit says that a request has replaced or reduced the order.
 func amendedFlag(number uint32) uint8 {
 	if number&clientid.Amended != 0 {
 		return Amended
@@ -161,9 +161,10 @@ func (m *Market) reduce() {
 	}
 }
 
-// rename gives an order the client order id of the request, and marks the order as amended. It
-// returns the previous id, by which later requests can still find the order. If the request has no
-// id, the order keeps its id and the result is empty.
+// rename gives an order the client order id of the request. It marks the order as amended, if the
+// order has an entry in the table of ids. It returns the previous id, by which later requests can
+// still find the order, except a UserRefNum for which there is no room. If the request has no id,
+// the order keeps its id and the result is empty.
 func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	o := m.order(slot)
 	if m.cmd.ClientID[0] != 0 {

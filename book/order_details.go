@@ -46,7 +46,8 @@ const NoEnd = math.MaxInt64
 // FieldEnd is the byte that ends each field in Details.Fields.
 const FieldEnd = 0x01
 
-// MaxFields is the maximum length of Details.Fields, in bytes.
+// MaxFields is the maximum length in bytes of the fields that one request may carry for
+// Details.Fields. An order's Fields can grow longer if later requests add fields with other names.
 const MaxFields = 800
 
 // Described is a bit in a command's Conditions. It says that the session's preceding Describe

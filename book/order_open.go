@@ -8,14 +8,16 @@ import (
 )
 
 // openOrders holds all open orders. Each order has a slot, which is its index in the table, and is
-// in a ladder. A ladder is one of an instrument's lists of orders, such as the bids or the sell
-// stops (see package levels). The methods of openOrders do not need the Market.
+// in a ladder unless it is being matched. A ladder is one of an instrument's lists of orders, such
+// as the bids or the sell stops (see package levels). The methods of openOrders do not need the
+// Market.
 type openOrders struct{ levels.Store }
 
 func (orders *openOrders) order(slot uint32) *order { return (*order)(orders.At(slot)) }
 
-// waiting reports whether an order is a stop whose stop price has not been reached. The order must
-// be linked into one of its instrument's lists of orders.
+// waiting reports whether an order is in a list of stops that wait for their stop price. It is
+// false for a stop that is queued for matching. The order must be linked into one of its
+// instrument's lists of orders.
 func (orders *openOrders) waiting(slot uint32) bool {
 	return levels.IsStopped(orders.Level(orders.order(slot).Level).Ladder)
 }
@@ -104,9 +106,9 @@ func (orders *openOrders) conceals(rules rulesVersion, slot uint32) bool {
 	return rules.hidesOrders() && orders.order(slot).Marks&levels.Unseen != 0
 }
 
-// flagIfAmended sets the flag Amended in an event if the order was ever replaced or reduced. It is
-// for events that do not answer a request, such as Triggered. It does nothing before the cluster
-// version answersBehaviour.
+// flagIfAmended sets an event's Flags to the result of amendedFlag for the order. So the event
+// shows whether a request has replaced or reduced the order. It is for events that do not answer a
+// request, such as Triggered. It does nothing before the cluster version answersBehaviour.
 func (orders *openOrders) flagIfAmended(rules rulesVersion, e *Event, slot uint32) {
 	if rules.flagsUnaskedAsAmended() {
 		e.Flags = amendedFlag(orders.order(slot).Number)

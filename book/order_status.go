@@ -116,8 +116,9 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 
 // repeatsPastOrder reports whether an Enter with PossResend repeats an order that was accepted on
 // an earlier day. A client may reuse its ids on a new day, so the instrument and side must match
-// too. So must the quantity and the limit price, unless the earlier order was amended. The
-// quantity is not compared either if the exchange has changed it (markResized).
+// too. So must the quantity, and the price of a Limit order without PostOnlySlide, unless the
+// earlier order was amended. The quantity is not compared either if the exchange has changed it
+// (markResized).
 func (m *Market) repeatsPastOrder() bool {
 	c, r := m.cmd, m.pastOutcome(&m.cmd.ClientID)
 	if r == nil || r.ID == 0 {

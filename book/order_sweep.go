@@ -49,14 +49,17 @@ type sweep struct {
 	whose sweepScope
 	why   Reason
 	pass  uint8 // 1 + the index in sweeps.passes of the scan that does this request; 0 until it has one
-	// If flags has OneSide, only orders on the given side are selected. If instrument is not 0,
-	// only orders in that instrument are selected.
+	// If flags has OneSide, only orders on the given side are selected. If it has oneGroup, only
+	// OUCH orders with the same group as pattern are selected. If instrument is not 0, only orders
+	// in that instrument are selected.
 	flags      uint8
 	side       Side
 	of         uint16
 	instrument uint16
-	// session is the session that gets the answer, or 0 if there is none. The answer repeats the
-	// fields code, inSeq and id, which come from the request.
+	// session is the session that gets a MassCancelled answer, or 0 if there is none. The answer
+	// repeats the fields code, inSeq and id, which come from the request. Two sweeps without an
+	// answer store other values there: with ofTIF, code is a time in force, and in a cancel on
+	// disconnect, inSeq is the session's Epoch.
 	session uint16
 	code    byte
 	inSeq   uint64
@@ -93,9 +96,9 @@ const (
 
 const (
 	// passes is how many scans over the open orders (the type pass) can be in progress at once.
-	// Each scan starts at the beginning of the market. The scans take turns, one batch each, so a
-	// short mass cancel does not wait for a long one. If all scans are in use, new requests wait,
-	// and then share the next scan that becomes free.
+	// Each scan starts at the beginning of the market, or of its only instrument. The scans take
+	// turns, one batch each, so a short mass cancel does not wait for a long one. If all scans are
+	// in use, new requests wait, and then share the next scan that becomes free.
 	passes = 8
 	// pieceSteps is the default amount of work in one batch (a piece) of a scan over the open
 	// orders. Limits.EndAtOnce can set another amount. Looking at an order costs one step. Ending
@@ -116,8 +119,8 @@ type sweeps struct {
 	// The slice "of" is indexed by session. Bit k is set if the scan passes[k] may have to end
 	// orders of that session.
 	of []uint8
-	// turn is the index in passes of the scan that did the last batch of work. The field pieces
-	// counts the batches of unfinished work that have been done.
+	// turn is the index in passes of the scan that pieceOfAll has continued last. The field pieces
+	// counts the calls of pieceOfAll that found unfinished work.
 	turn   uint8
 	pieces uint64
 	sizes

@@ -100,6 +100,8 @@ type checkedRecord interface {
 
 // Preview returns what a change of the reference data would do now, without applying it. It takes
 // time in proportion to the open orders of the instrument, participant or session that r changes.
+// Some Records, such as a Note, are checked only when they are applied, so Preview does not find
+// their errors.
 func (m *Market) Preview(r Record) (p Preview) {
 	if !m.rules.changesReferenceData() {
 		return Preview{Reason: UnknownRecord}

@@ -54,7 +54,8 @@ type ParticipantChange struct {
 	Op Op `record:"op"`
 	// SameCustomer brings a removed participant back, with its balances and its history. Without
 	// SameCustomer, the name goes to a new customer, who does not see that history
-	// (reference_persons.go). The field needs cluster version 15.
+	// (reference_persons.go). The field needs cluster version 15. Earlier versions always bring the
+	// participant back.
 	SameCustomer bool `record:"same_customer"`
 }
 

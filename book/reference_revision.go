@@ -74,7 +74,7 @@ func (v *conversion) sum(value *int64) {
 // followRevision handles a command whose instrument number predates a change of the tick or lot
 // size. It replaces m.cmd with a copy that is converted to the current number and sizes. If the
 // conversion fails, the copy gets a reject reason and keeps the old number and values, so that the
-// reject shows what the client sent.
+// reject shows what the client sent. An Enter that already has a reject reason is not converted.
 func (m *Market) followRevision() {
 	current := m.ref.Current(m.cmd.Instrument)
 	if current == m.cmd.Instrument || m.cmd.Kind == Enter && m.cmd.Reason != NoReason {

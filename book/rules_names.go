@@ -36,8 +36,8 @@ func (rules rulesVersion) notesFinishedSweeps() bool { return rules >= Isolation
 // (order_overdue.go).
 func (rules rulesVersion) hasVoidOrders() bool { return rules >= IsolationBehaviour }
 
-// hidesOrders reports whether answers and the feed reveal nothing about a hidden order until it
-// trades (match_displayed.go).
+// hidesOrders reports whether answers and the feed avoid revealing a hidden order until it trades
+// (match_displayed.go). docs/security.md lists the exceptions.
 func (rules rulesVersion) hidesOrders() bool { return rules >= IsolationBehaviour }
 
 // checksOwnerOfID reports whether a client order id can identify only orders of its own session. In
@@ -257,9 +257,9 @@ func (rules rulesVersion) setsTimeBack() bool { return rules >= TurnsBehaviour }
 // of phase that is already due.
 func (rules rulesVersion) operatorPassesPoint() bool { return rules >= TurnsBehaviour }
 
-// treatsHistoriesAlike reports whether a restore, a forced recovery and a takeover have the same
-// effects. Each of them then skips a range of ids, treats all connections as lost, and gets an
-// entry in the audit log. In earlier versions, only a takeover skips ids.
+// treatsHistoriesAlike reports whether a restore, a forced recovery and a takeover all skip a range
+// of ids, and get an entry in the audit log. The connections that a takeover ends then count as
+// lost, as after a restore. In earlier versions, only a takeover skips ids.
 func (rules rulesVersion) treatsHistoriesAlike() bool { return rules >= TurnsBehaviour }
 
 // hasFeeDecimals reports whether a listing may give its fees more decimals (Decimals.WithFee).

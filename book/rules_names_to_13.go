@@ -31,9 +31,9 @@ func (rules rulesVersion) endsOrdersInPieces() bool { return rules >= piecesBeha
 // sharesOpenOrders reports whether a participant may use only a share of the limit on open orders.
 func (rules rulesVersion) sharesOpenOrders() bool { return rules >= placesBehaviour }
 
-// renewsDetails reports whether an open order's optional fields (its details) are stored again each
-// day, under a new number in the DetailsTable. The fields then stay available for the order's
-// reports until the next day ends.
+// renewsDetails reports whether optional order fields (details) from an earlier day get a new
+// number in the DetailsTable when a request uses them again. The fields then stay available for
+// that request's reports until the next day ends.
 func (rules rulesVersion) renewsDetails() bool { return rules >= piecesBehaviour }
 
 // hasOperate reports whether the command Operate cancels orders, blocks participants and
@@ -111,7 +111,8 @@ func (rules rulesVersion) carriesReportsOver() bool { return rules >= secondDayB
 func (rules rulesVersion) keepsPastOutcomes() bool { return rules >= secondDayBehaviour }
 
 // keepsDetailsInUse reports whether the optional fields (details) of earlier days' orders stay
-// stored as long as a report, or the final state of an order, refers to them.
+// stored as long as a report, or the final state of an order, refers to them. maxOlderDetails and
+// maxOlderDetailsBytes limit how many stay.
 func (rules rulesVersion) keepsDetailsInUse() bool { return rules >= secondDayBehaviour }
 
 // copiesExpiriesAtNewDay reports whether drop copies include the orders that expire at the start of

@@ -75,7 +75,8 @@ const DayOrdersOnly = 'D'
 // the value only from cluster version 9 on.
 func (m *Market) Proof(number uint16) ClientID { return m.sessions.All[number].Proof }
 
-// SessionByName returns the number of the session with the given name, and whether it exists.
+// SessionByName returns the number of the FIX session or OUCH account with the given name. It
+// returns false if there is none, or if the session is retired (see SessionRetired).
 func (m *Market) SessionByName(name string) (uint16, bool) { return m.reference.sessionNamed(name) }
 
 // send addresses an event to a session, and gives it the session's next outbound sequence number.

@@ -46,17 +46,18 @@ const (
 // period is the state of a session between one reset of its sequence numbers and the next. The
 // sequence numbers themselves are in session.State.
 type period struct {
-	// The field waiting is true from a reset until a client logs on with the new sequence numbers.
+	// The field waiting is true from a reset until a Logon is let in, and again after waitAgain.
 	// resetAt is the time of the reset.
 	waiting bool
 	resetAt int64
 	// A Logon with a MsgSeqNum from oldFirst to oldLast is taken to continue the old sequence
-	// numbers. refusedAt is the time at which the market began to refuse such Logons, or 0 if it
-	// has refused none.
+	// numbers. Such Logons are refused for a limited time, which begins at refusedAt. That is the
+	// time of the first such refusal since the reset, or of the last call of waitAgain, or else 0.
 	oldFirst, oldLast uint64
 	refusedAt         int64
 	// The field doubted is the MsgSeqNum of the last Logon that was accepted although it may have
-	// had sequence numbers from before the reset. It is 0 if there was none.
+	// had sequence numbers from before the reset. It is 0 if there was none since the last reset or
+	// call of waitAgain.
 	doubted uint64
 	// The field began is the time from which the current sequence numbers apply, measured by the
 	// client's clock, in ns since the Unix epoch. It is 0 if that time is not known.
