@@ -19,8 +19,8 @@ const mostPrints = 1 << 17
 type crossPrint struct {
 	// The match numbers of the auction's fills lie between these two values, excluding both.
 	after, before uint64
-	// p.match is the match number of the current Cross Trade. It changes whenever a corrected Cross
-	// Trade is published.
+	// The field match is the match number of the current Cross Trade. It changes whenever a
+	// corrected Cross Trade is published.
 	match         uint64
 	price, volume int64
 	instrument    uint16

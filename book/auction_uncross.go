@@ -31,8 +31,8 @@ type step uint8
 
 const (
 	noStep step = iota
-	// In the step "joining", the on-close orders join the closing call phase. The instrument still
-	// accepts orders.
+	// In the step "joining", the on-close orders join the closing call phase. Unlike the other
+	// steps, it does not itself keep the instrument from accepting orders.
 	joining
 	filling
 	releasing

@@ -192,8 +192,8 @@ const (
 	// OrderDiffers means that the request's side, instrument or order id does not match the order
 	// that its client order id names.
 	OrderDiffers
-	// ShareOfIDsFull means that the session has used its quota of the day's client order ids
-	// (session_id_quota.go).
+	// ShareOfIDsFull means that the session or its participant has used its quota of the day's
+	// client order ids, or of the stored optional order fields (session_id_quota.go).
 	ShareOfIDsFull
 	// TooManyMassCancels means that the session has too many mass cancels in progress, or that
 	// another mass cancel would delay an auction or the end of the day.
@@ -372,12 +372,14 @@ type Event struct {
 	Index uint64
 	// Time is the market's time when it applied the command, in ns since the Unix epoch.
 	Time int64
-	// InSeq is the inbound sequence number of the command. For NextIn, see the comment at Seconds.
+	// InSeq, in the answer to a request, is that request's InSeq. It is 0 in a fill. In a drop copy
+	// or a CarriedOver, it can hold the original report's OutSeq instead. For NextIn, see the
+	// comment at Seconds.
 	NextIn, InSeq uint64
 	// OrderID is the order id, which never changes. Ref is the order reference on the feed, which
 	// changes whenever the order loses its time priority. OldRef is the previous order reference,
-	// in an event that changes it. In the fill of a corrected trade, OldRef is the old match number
-	// instead.
+	// in a Replaced or a Refreshed. In the fill of a corrected trade, OldRef is the old match
+	// number instead.
 	OrderID, Ref, OldRef uint64
 	// Match is the trade's match number, from 1.
 	Match uint64

@@ -9,7 +9,12 @@ import (
 	"exchange/internal/localtime"
 )
 
+// A calendar changes the phases of its instruments in these steps:
+//
 //  1. A CalendarChange stores the calendar in the market.
+//  2. The leader regularly calls AppendPhaseCommands, which compares each instrument's phase with
+//     its calendar. The leader proposes the resulting commands.
+//  3. Each replica applies those commands (day_phase.go).
 
 // Calendar has the times at which the phases of a trading day begin. The market only stores it, and
 // the leader turns it into commands (AppendPhaseCommands). The replicas cannot each do that,
@@ -244,7 +249,8 @@ func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPha
 // CallEnd returns the earliest and the latest time at which an instrument's call phase is due to
 // end, by its timer or by its calendar. The times are in ns since the Unix epoch, and differ by the
 // instrument's RandomEndSeconds. An extension or a halt can still delay the end. Both results are 0
-// if the instrument is not in a call phase, or if only an operator can end that phase.
+// if the instrument is not in a call phase, or if only an operator can end that phase. They are
+// also 0 if there is no timer, and the calendar has no change of phase within daysAhead days.
 func CallEnd(m *Market, instrument uint16, zone *time.Location) (earliest, latest int64) {
 	v := m.venue.of[instrument]
 	if !v.phase.IsCall() || v.extended&forOperator != 0 {

@@ -49,9 +49,10 @@ func (m *Market) continueOpening() {
 }
 
 // carryIntoDay handles one order of a walk through the open orders (see opening.pass). The first
-// walk registers and publishes the order. If the tick or lot size has changed, the instrument has a
-// new, higher number. The first walk then moves the order to that number if it fits, and visits it
-// again there. The second walk cancels the orders that did not fit.
+// walk registers the order, and publishes it if it is displayed. If the tick or lot size has
+// changed, the instrument has a new, higher number. The first walk then moves the order to that
+// number if it fits, and visits it again there. The second walk cancels the orders that did not
+// fit.
 func (m *Market) carryIntoDay(slot uint32) {
 	switch retired := m.ref.Instruments[m.order(slot).Instrument].Retired; {
 	case m.opening.pass.busy:

@@ -69,9 +69,11 @@ type callState struct {
 	// indicatedAt is the time at which the indicative price was last computed, or 0 if it has yet
 	// to be published.
 	point, endsAt, indicatedAt int64
-	// The field static is the centre of the static price band. The field valuation is the price at
-	// which waiting market orders count against the participants' limits before an auction. Both
-	// are in the instrument's price units, not in ticks, and are 0 if there is no such price.
+	// The field static is the centre of the static price band, or 0 if the listing's reference
+	// price applies. The field valuation is the price at which waiting market orders count against
+	// the participants' limits before an auction. It is set when an order begins to wait outside
+	// the book and no other order waits there, and is never cleared. Both are in the instrument's
+	// price units, not in ticks.
 	static, valuation int64
 	// The field indicated is the indicative result that the feed last published. The field fixed is
 	// the result of the auction that is being executed. The field left is the quantity in lots that

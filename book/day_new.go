@@ -7,7 +7,7 @@ import (
 
 // day holds the state of the current trading day.
 type day struct {
-	bounds Bounds // the table sizes from the last SetBounds command; zero if there was none
+	bounds Bounds // from the last SetBounds command that took effect; zero if there was none
 	// began is the time at which the day began, in ns since the Unix epoch, or 0 if it is not
 	// known.
 	began int64

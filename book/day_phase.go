@@ -29,8 +29,9 @@ const (
 	PhaseClosed
 	PhaseOpeningCall
 	PhaseClosingCall
-	// PhaseIntradayCall is a call phase that an operator has set, or that follows a halt. It also
-	// replaces a closing call phase if the instrument does not close after all.
+	// PhaseIntradayCall is a call phase that an operator has set, or that follows a halt or an
+	// auction that left the book crossed. It also replaces a closing call phase if the instrument
+	// does not close after all.
 	PhaseIntradayCall
 	// PhaseVolatilityCall begins when a trade would take place outside a price band. SetPhase
 	// cannot set this phase.

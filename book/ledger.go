@@ -38,13 +38,15 @@ func newLedger(participants int) ledger { return ledger{accounts: make([]account
 type ParticipantLimits struct {
 	MaxOpenOrders int64 `record:"max_open_orders"`
 	MaxOpenValue  int64 `record:"max_open_value"`
-	// MaxDayValue limits the combined value of the day's buys, the day's sells and the open orders.
+	// MaxDayValue limits the combined value of the day's buys and sells. From cluster version 14
+	// on, the open orders count too.
 	MaxDayValue int64 `record:"max_day_value"`
 	// MaxPosition limits the day's net position plus the open orders on one side, separately in
 	// each instrument. It is in whole shares or coins.
 	MaxPosition int64 `record:"max_position"`
-	// MaxOrdersPerSecond limits the orders and replacements, including rejected ones, in each
-	// second of the commands' timestamps.
+	// MaxOrdersPerSecond limits the orders and replacements in each second of the commands'
+	// timestamps. A replacement that only lowers the quantity does not count. From cluster version
+	// 14 on, requests count even if they exceed another limit.
 	MaxOrdersPerSecond int64 `record:"max_orders_per_second"`
 }
 
@@ -64,8 +66,9 @@ type account struct {
 type accountState struct {
 	ParticipantLimits
 	traded risk.Sum
-	// The rate limit counts in whole seconds. The field second is the current second since the Unix
-	// epoch. The field passed counts the orders that the limit has allowed in that second.
+	// The rate limit counts in whole seconds. The field second is the time of the last counted
+	// order, in seconds since the Unix epoch. The field passed counts the orders that the limit has
+	// allowed in that second.
 	second, passed int64
 }
 

@@ -56,8 +56,8 @@ func (a Accounts) Rates(participant, instrument uint16) FeeRates {
 // participants that are neither pre-funded nor exempt. A CoverRule changes this setting.
 func (a Accounts) CoverRequired() bool { return a.m.ledger.coverRequired }
 
-// TradesWithoutCover reports whether a participant is not pre-funded, and still has open orders or
-// is allowed to enter orders.
+// TradesWithoutCover reports whether a participant is not pre-funded, and may still trade. That is
+// so if it has open orders, or if it is neither removed nor excluded by required buying power.
 func (a Accounts) TradesWithoutCover(participant uint16) bool {
 	p := &a.m.ledger.accounts[participant]
 	return !p.funded && (p.orders > 0 || !a.m.ref.Participants[participant].Retired && !a.m.ledger.lacksFunds(p))

@@ -10,9 +10,9 @@ import (
 	"exchange/internal/planted"
 )
 
-// A participant is pre-funded from its first deposit on, until an operator ends that state
-// (ledger_transfers.go). Names in the code call that "funded", and call buying power "cover". For a
-// pre-funded participant:
+// A participant is pre-funded once it receives a deposit or a transfer, or is named to collect an
+// instrument's fees. It stays so until an operator ends that state (ledger_transfers.go). Names in
+// the code call that "funded", and call buying power "cover". For a pre-funded participant:
 //
 //  1. A new or replaced order needs enough available balance (fundsReason).
 //  2. An open order has that amount on hold. A triggered stop keeps its hold until it starts to

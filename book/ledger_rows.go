@@ -35,8 +35,8 @@ type LedgerRow struct {
 	Cancel bool
 	// Participant owns the balance. Counterparty is the other participant in a LedgerTransfer.
 	Participant, Counterparty uint16
-	// Instrument, Match and OrderID are set in the rows of a trade. OrderID is 0 in the rows of the
-	// participant that receives the fees.
+	// Instrument, Match and OrderID are set in the rows of a trade. OrderID is 0 in the row in
+	// which the participant that collects the fees receives a fee or pays a rebate.
 	Instrument     uint16
 	Match, OrderID uint64
 	// TransferID is set in the rows of a deposit, a withdrawal or a transfer.

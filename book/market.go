@@ -368,7 +368,8 @@ func (m *Market) Index() uint64 { return m.counters.index }
 // StreamHash returns a rolling hash over all applied commands and all their events.
 func (m *Market) StreamHash() uint64 { return m.counters.stream }
 
-// Phase returns the code of the last SystemEvent, or 0 before the first SystemEvent.
+// Phase returns the stage that the day has reached, such as StartOfMarketHours. It returns 0 before
+// the first system event.
 func (m *Market) Phase() byte { return m.phase }
 
 // Time returns the market's time in ns since the Unix epoch. It follows the times of the commands.
@@ -401,7 +402,8 @@ func (m *Market) Instrument(number uint16) Instrument {
 // InstrumentBySymbol returns the number of the listed instrument with the given name or symbol.
 func (m *Market) InstrumentBySymbol(symbol string) (uint16, bool) { return m.ref.BySymbol(symbol) }
 
-// ParticipantByName returns the number of the participant with the given name.
+// ParticipantByName returns the number of the participant with the given name. It returns false if
+// there is none, or if the participant was removed.
 func (m *Market) ParticipantByName(name string) (uint16, bool) { return m.ref.ByName(name) }
 
 // NumParticipants returns how many participants there are, including removed ones. They are

@@ -12,7 +12,7 @@ package clientid
 //     gets the outcome's position.
 //
 // Entering an order reads no lead and no outcome. Almost all writes are appends, which cause few
-// cache misses. Only the lead of an order's first id is changed later.
+// cache misses. Only the lead of an order's first id, or of a mass cancel's id, is changed later.
 
 // lead links a client order id to its order. It also links the id to the previous id of its
 // family, which is a group of similar ids (see Key).
@@ -24,7 +24,7 @@ type lead struct {
 	// The field order says which order the id refers to, and is 0 if there is none. It normally
 	// holds the index in Table.leads of the order's first id. For that first id itself, it can
 	// instead hold the order's slot with the flag "located", or an index in Table.outcomes with the
-	// flag "ended".
+	// flag "ended". The id of a mass cancel leads to its stored answer in the same way.
 	order uint32
 }
 
@@ -36,8 +36,8 @@ const (
 	MostIDs     = 1<<memberShift - 1
 	ended       = 1 << 31
 	located     = 1 << 30
-	// Amended is a flag in an order's Entry.Number. It means that a request has changed the order's
-	// client order id, price or quantity.
+	// Amended is a flag in an order's Entry.Number. It means that a request has replaced or reduced
+	// the order.
 	Amended = 1 << 31
 	// Resized is a flag in an order's Entry.Number. It means that the exchange has changed the
 	// order's total quantity without a request, by a trade cancel or by self-trade prevention.
@@ -57,8 +57,9 @@ const (
 	numberMask = 1<<30 - 1
 )
 
-// Outcome records how an order ended. Snapshots and the files of older ids store its 64 bytes
-// unchanged, so its layout is fixed.
+// Outcome records how an order ended. Some of its fields have other meanings in the stored answer
+// to a mass cancel (Store.KeepReport), and in the result of forwardTo. Snapshots and the files of
+// older ids store its 64 bytes unchanged, so its layout is fixed.
 type Outcome struct {
 	Price     int64
 	ID        uint64 // the order id, or 0 if the order was rejected

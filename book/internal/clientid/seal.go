@@ -19,8 +19,9 @@ import "cmp"
 type sealing struct {
 	sealed *Table // the table that is on its way to disk, or nil
 	spare  *Table // a table for the next Seal, or nil; not part of the replicated state
-	// The field last is the highest order id at the last call of Seal. The field left counts the
-	// open orders whose ids still have to be copied from the sealed table to the present table.
+	// The field last is the highest order id at the time when the sealed table was closed, or 0 if
+	// there is no sealed table. The field left counts the open orders whose ids still have to be
+	// copied from the sealed table to the present table.
 	last uint64
 	left int
 	// The field carried counts the ids that were copied from the sealed table to the present table.
@@ -63,8 +64,8 @@ func (s *Store) Sealed() *Table { return s.sealed }
 // Forgotten returns the values that identify today's tables which are only on disk, oldest first.
 func (s *Store) Forgotten() []uint64 { return s.forgotten }
 
-// NeedsSpare reports whether the next call of Seal would have to allocate a table. That is so if
-// the store has no spare table, and no sealed table whose memory it will reuse.
+// NeedsSpare reports whether the store has no table to reuse at the next call of Seal: no spare
+// table, and no sealed table that will become the spare. Seal would then have to allocate a table.
 func (s *Store) NeedsSpare() bool { return s.sealed == nil && s.spare == nil }
 
 // Spare gives the store a table to use at the next Seal.

@@ -80,7 +80,8 @@ type Place struct {
 }
 
 // Look returns the state and the position of a session's id. For an empty id and for an OUCH id,
-// the state is always NeverSeen.
+// the state is always NeverSeen. An id that only an older table has gets the state NotOrder, even
+// if it belonged to an order.
 func (s *Store) Look(session uint16, id *ID) (p Place) {
 	if id[0] <= Numbered {
 		return Place{Numbered: id[0] == Numbered}

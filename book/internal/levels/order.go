@@ -63,8 +63,9 @@ type Order struct {
 type Terms struct {
 	Stop, Trail int64 // the stop price and the trailing distance, in ticks
 	Expire      int64 // in ns since the Unix epoch; 0 if the order never expires
-	// ToldStop and ToldPrice are the stop price and the limit price that were last reported to the
-	// owner. The current prices may differ, because a trailing stop moves without a report.
+	// ToldStop and ToldPrice are the stop price and the limit price in the order's latest event,
+	// which normally was a report to the owner. The current prices may differ, because a trailing
+	// stop moves without an event.
 	ToldStop, ToldPrice int64
 	// Display is an iceberg's display size, or 0 if the order is not an iceberg. Shown is the
 	// quantity that the iceberg displays now.

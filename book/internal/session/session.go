@@ -36,8 +36,9 @@ type State struct {
 	// RenewShares. The difference between the two counts those requests, so an order updates no
 	// extra counter.
 	requestBase uint64
-	channels    *[maxChannels]Channel // nil if the session has used only channel 0
-	// Logons counts the session's Logon commands.
+	channels    *[maxChannels]Channel // nil until OpenChannels or TakeNumbers sets it; Reuse keeps it
+	// Logons counts the Logon commands under this session number, except those that were dropped.
+	// An accepted Logon copies the count to Epoch.
 	Logons uint32
 	// Proof is evidence of a checked password. It comes from the ClientID of an accepted Logon
 	// command. With it, a new leader need not check the same password again.

@@ -87,14 +87,17 @@ type Adjustment struct {
 
 // Store has the trades of one day.
 type Store struct {
-	// Before is the last match number before this day began.
+	// Before is the last match number before this day began, or before the market began to keep
+	// trades, if that was later.
 	Before uint64
-	// Older summarizes the trades that are no longer in memory. It is indexed by instrument number.
+	// Older summarizes the trades that are not in memory. It is indexed by instrument number. An
+	// element may be left over from an earlier day, until package book resets it at the
+	// instrument's first trade of the day.
 	Older       []Prices
 	Cancels     []uint64 // the match numbers of the trades that were cancelled or corrected today
 	Adjustments []Adjustment
 	Fields      FieldHistory
-	count       uint64 // counts all of the day's trades, including those no longer in memory
+	count       uint64 // counts the trades after Before, including those no longer in memory
 	chunks      [Kept / chunkLen]*[chunkLen]Trade
 	changes     []Change
 	// earlier has the Adjustments of past days, newest first. Its last element is never empty.
@@ -112,7 +115,7 @@ func (s *Store) NewDay(lastMatch uint64) {
 	s.changes, s.changeOf, s.Fields = nil, nil, FieldHistory{}
 }
 
-// Count returns how many trades the day has had.
+// Count returns how many trades have been added since NewDay.
 func (s *Store) Count() uint64 { return s.count }
 
 // Len returns how many trades are in memory.
@@ -152,14 +155,15 @@ func (s *Store) Find(match uint64) *Trade {
 	return nil
 }
 
-// Dropped reports whether a match number belongs to a trade of this day that is no longer in
-// memory.
+// Dropped reports whether the store has dropped trades from memory, and a match number lies between
+// s.Before and the oldest trade that is left.
 func (s *Store) Dropped(match uint64) bool {
 	return match > s.Before && s.count > Kept && match < s.At(0).Match
 }
 
-// PricesOf returns the summary of all of an instrument's trades of the day. It has to read every
-// trade in memory.
+// PricesOf returns the summary of all of an instrument's trades of the day. If the instrument has
+// not traded today, the result may be from an earlier day (see Store.Older). PricesOf has to read
+// every trade in memory.
 func (s *Store) PricesOf(instrument uint16) Prices {
 	p := s.Older[instrument]
 	for i := range s.Len() {
