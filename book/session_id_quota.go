@@ -17,8 +17,8 @@ import "exchange/book/internal/session"
 // room counts against the share of their session. Otherwise a firm could keep its orders open, and
 // halve the free room again on each day.
 
-// ClientIDs returns how many client order ids count against Limits.ClientIDs. These are today's FIX
-// and REST ids that SealIDs has not moved out of the table.
+// ClientIDs returns how many client order ids count against Limits.ClientIDs. These are the FIX and
+// REST ids in the current table, including those that open orders have brought into it.
 func (m *Market) ClientIDs() int { return m.ids.Limit - m.ids.Left() }
 
 // idQuotaReason returns the reject reason if the command's session may not use another client order

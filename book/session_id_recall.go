@@ -85,9 +85,9 @@ func (c *Command) PastIDToRecall() (id *ClientID) {
 	return id
 }
 
-// IDsToRecall returns the client order ids that the market looks up when it applies the command.
-// The first is the request's own id, and the second names an order. An element is nil if the
-// command has no such id.
+// IDsToRecall returns the client order ids that may have to come from disk for the command. The
+// first is the request's own id, and the second names an order. An element is nil if the command
+// has no such id. The first is also nil for an OUCH request.
 func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	switch c.Kind {
 	case Enter, MassCancel:

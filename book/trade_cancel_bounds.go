@@ -111,7 +111,7 @@ func (m *Market) sellerAllows(t *trades.Trade, price int64) bool {
 
 // withinSlack reports whether a price is within slackPercent of the original trade's price. It
 // ignores earlier corrections, so that several corrections cannot move the price further than one.
-// It returns false if the original trade is no longer in memory.
+// It returns false if t is a correction whose original trade is no longer in memory.
 func (m *Market) withinSlack(t *trades.Trade, price int64) bool {
 	first := t
 	if original, _ := m.venue.trades.Origin(t.Match); original != t.Match {

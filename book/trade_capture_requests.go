@@ -39,7 +39,9 @@ type TradeRequest struct {
 	// From and To select the trades by time, in ns since the Unix epoch. To is exclusive.
 	From, To int64
 	// Day identifies the trade log that is being read, and Next is the first unread position in it.
-	// End is the position after the last trade that existed when the request began.
+	// End is where the trades end that existed when the request began. After counting, the gateway
+	// lowers End to just after the last selected report, if there is one. End becomes 0 when the
+	// request moves on to another day's log.
 	Day, Next, End uint64
 	// Total is the number of selected reports before End. It is negative until the gateway has
 	// counted them.

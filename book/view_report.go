@@ -90,8 +90,9 @@ func (e *Event) setOriginal(o *Event) {
 }
 
 // Original returns the earlier report that an event of kind CarriedOver repeats. The result has the
-// report's original Kind, Index, Time and OutSeq, but lacks the fields that only the feed needs.
-// For any other kind of event, Original returns an unchanged copy.
+// report's original Kind, Index, Time and OutSeq, but lacks the fields that only the feed needs. A
+// drop copy gets the OutSeq of the report that it copies. For any other kind of event, Original
+// returns an unchanged copy.
 func (e *Event) Original() Event {
 	o := *e
 	if e.Kind == CarriedOver {

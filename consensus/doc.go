@@ -113,7 +113,7 @@
 //   - Give every start of a replica a higher Incarnation, and store it on disk before New. Set
 //     Learner for every start except the first. If the stored incarnation is lost, ask the other
 //     members (Begun, Seen) whether this is the first start.
-//   - Call Poll in a loop that never blocks. The heartbeat counter rises only in Poll and Beat.
+//   - Call Poll in a loop that never blocks. No background goroutine raises the heartbeat counter.
 //   - On a new leader, propose an entry at once. Answer clients only when CaughtUp returns true.
 //   - After SnapshotNeeded, copy the state of another replica at one Position, and call
 //     InstallSnapshot. Then apply the entries that follow it.

@@ -48,7 +48,8 @@ func (n *Node) CheckDecided() error {
 }
 
 // Written returns the offset after the last entry that the node has written as the leader, in its
-// current or latest leadership. That includes entries that it has adopted from earlier leaders.
+// current or latest leadership. That includes entries that it has adopted from earlier leaders. An
+// attempt to lead counts as a leadership here, once it has finished its catch-up.
 func (n *Node) Written() uint64 { return cmp.Or(n.lead.end.Offset, n.ledTo) }
 
 // Holds reports whether the log has a complete entry after the position, and returns the position

@@ -65,10 +65,10 @@ const (
 const (
 	flagVoter       = 1 << iota // the node has caught up: it counts towards majorities unless it is a non-voter
 	flagLeading                 // the node is the leader or a candidate
-	flagEmpty                   // the node has no usable state, and waits for a snapshot
+	flagEmpty                   // the node waits for a snapshot, or has stopped
 	flagEstablished             // the node is the leader, not just a candidate
 	flagNoQuorum                // the node cannot reach a majority, so it cannot lead
-	flagHandedOver              // the node gave up its leadership on request, and has not been a candidate since
+	flagHandedOver              // the node has handed its leadership over, and has not been a candidate since
 	flagSuspectable             // the node has Config.SuspectAfter, so followers may replace it early if it hangs
 	flagChangeable              // the node's program supports changes of members
 )

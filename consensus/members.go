@@ -185,8 +185,9 @@ func (n *Node) pass(after Position) {
 	n.fuo = after
 }
 
-// DecidedChange returns the last committed entry of ProposeChange, until SetVoters is called. Call
-// it after each Poll. Next also returns the entry, at its place in the log.
+// DecidedChange returns the last committed entry of ProposeChange, until SetVoters or
+// InstallSnapshot is called. Call it after each Poll. Next also returns the entry, at its place in
+// the log.
 func (n *Node) DecidedChange() (Entry, bool) { return n.change, n.change.Payload != nil }
 
 // SetVoters puts a change of members into effect. Pass the change from DecidedChange, or the last

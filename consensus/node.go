@@ -38,33 +38,33 @@ type Node struct {
 	peers      []*peer // the other members, sorted by id
 	byID       [rdmaio.MaxNodes + 1]*peer
 	met        [rdmaio.MaxNodes + 1]*peer // like byID, but keeps the peers that have left the cluster
-	order      []rdmaio.NodeID            // ids of the voters, sorted
+	order      []rdmaio.NodeID            // ids of the voters among this node and its peers, sorted
 
 	now      int64
 	role     Role
 	voter    bool // the node is admitted to vote: it has all entries that it may have acknowledged
-	empty    bool // the node has no usable state, and waits for InstallSnapshot
+	empty    bool // the node has no usable state and waits for InstallSnapshot, or it has stopped
 	holder   rdmaio.NodeID
 	reason   string
 	noQuorum bool  // this node cannot reach a majority of admitted voters
 	err      error // the violated invariant that has stopped the node, or nil
 
-	// Invariant: applied <= handed <= fuo, by offset. On a follower fuo <= scan, and on a leader
-	// fuo <= lead.end.
+	// Invariant: applied <= handed <= fuo, by offset. On a leader, fuo <= lead.end too.
 	applied Position // the application has applied everything before it
 	handed  Position // end of the last entry that Next has returned
 	fuo     Position // first undecided offset: everything before it is committed and in this log
 	scan    Position // on a follower, the end of the complete entries found so far
 	floor   uint64   // offset at which this log began, at the start or at the last InstallSnapshot
 	ledTo   uint64   // where this node's last leadership ended in the log; see Node.Written
-	commit  uint64   // highest offset known to be committed; a follower advances fuo to it
-	ahead   Position // how far the log has been checked against a received commit offset
+	commit  uint64   // highest commit offset that a scan has accepted; a follower advances fuo to it
+	ahead   Position // how far an unfinished check of a received commit offset has got (verifyCommit)
 
 	minProposal uint64 // the last proposal number that this node has taken
 	promised    uint64 // the proposal number in this log's header, as a follower last saw it
 	request     uint64 // counts this node's requests for write permission
 	// served has, for each peer, the number of its last request for write permission that this node
-	// has handled.
+	// has handled. If the WRITE of a grant fails, the number is lowered by 1, so that the request
+	// is handled again.
 	served [rdmaio.MaxNodes + 1]uint64
 	// replied has, for each peer, the last request for write permission for which this node has
 	// posted a grant. The grant may have arrived even if its completion reported an error.
@@ -73,9 +73,9 @@ type Node struct {
 	// tell the peer to make that request again.
 	void        [rdmaio.MaxNodes + 1]uint64
 	challenged  [rdmaio.MaxNodes + 1]uint64 // per peer, the last request that made Node.defers READ peers' status
-	grantedAt   int64                       // when n.holder got write permission for this log
+	grantedAt   int64                       // when a peer last became n.holder
 	heartbeatAt int64
-	standAt     int64 // earliest time for the next attempt to lead
+	standAt     int64 // earliest time for the next attempt to lead, except in a handover
 
 	stored      uint64 // index up to which this node's disk has the log
 	durable     uint64 // index up to which enough disks have the log
@@ -116,21 +116,21 @@ type peer struct {
 	logOps     opQueue
 
 	record    []byte // buffer for the READ of the peer's record, its published status
-	published record // the peer's status at the last successful READ, decoded
+	published record // the status from the last successful READ; this node may adjust its flags
 	header    []byte // buffer for the READ of the peer's log header
 	tail      []byte // buffer for the READs of the peer's uncommitted entries
 	tailRead  int    // bytes of tail for which READs have been posted
 	reading   bool   // a READ of the peer's status is in flight
-	readAt    int64  // when the last READ of the peer's status was posted
+	readAt    int64  // when this node last posted a READ of the peer's status, or tried to
 	seenAt    int64  // when the last successful READ of the peer's status was posted
 	seen      uint64 // the highest incarnation that the peer's status has shown
 	score     int
 	moved     bool  // the heartbeat counter has changed since the peer was last scored
 	due       bool  // the current heartbeat interval has not been scored yet
-	movedAt   int64 // when the counter was last seen to have changed
+	movedAt   int64 // when the counter was last seen to have changed, or the peer was added or restarted
 	still     int64 // number of intervals scored since movedAt
 	alive     bool
-	died      bool // the peer's last failure was a death that the transport reported, not a timeout
+	died      bool // the peer's last failure was a death that the transport reported; a restart clears it
 	refused   bool // a LayoutRefused event has been emitted for this incarnation
 	parts     int  // pending READs of the peer's status and log header, while p.state is "knowing"
 	waiting   int  // pending READs of log entries during an attempt to lead
@@ -162,8 +162,8 @@ type peer struct {
 	roundTrip     int64 // duration of the fastest READ of this incarnation's status, or 0
 	lap           lap
 	indexInFlight bool   // a WRITE of the index Node.stored, Node.durable or Node.released is in flight
-	toldStored    uint64 // the last value of Node.stored that was sent to the peer
-	toldDurable   uint64 // the last value of Node.durable that was sent to the peer
+	toldStored    uint64 // the last value of Node.stored that was sent to the peer, or 0 to send it again
+	toldDurable   uint64 // the last value of Node.durable that was sent to the peer, or 0 to send it again
 	toldReleased  uint64
 	yieldedAt     int64 // when the peer handed the leadership to this node; earlier READs are out of date
 }

@@ -14,10 +14,11 @@ import (
 	"exchange/consensus"
 )
 
-// Before a replica drops entries or snapshots, it sets the journal aside. A new folder in AsideDir
+// Before a replica cuts its journal, it can set the journal aside. A new folder in AsideDir then
 // gets all segments and snapshots, as hard links if the disk supports them. Inspect can read such a
-// folder as a journal. The folder's note, a JSON file that describes it, is written last, so a
-// folder without a note is incomplete. In this package, only Remove deletes these folders.
+// folder as a journal. A damaged snapshot is set aside alone, in a folder of its own. A folder's
+// note, a JSON file that describes it, is written last, so a folder without a note is incomplete.
+// In this package, only Remove deletes these folders.
 
 // AsideDir is the subdirectory of a journal that holds the set-aside folders. Each of them keeps a
 // copy of data that was dropped from the journal.

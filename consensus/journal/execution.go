@@ -18,8 +18,8 @@ func (j *Journal) SetExecution(e Execution) {
 	*word(j.ring.page, ringExecution) = value // not atomic, because only another process reads it
 }
 
-// Execution returns the last value of SetExecution if the journal's process was killed or is still
-// running. Otherwise it returns the zero value.
+// Execution returns the last value of SetExecution if View.Ended returns EndKilled. Otherwise it
+// returns the zero value.
 func (v *View) Execution() Execution { return v.execution }
 
 func (r *ring) execution() Execution {

@@ -18,7 +18,7 @@ type Options struct {
 	// less processor time.
 	Every time.Duration
 	// Notify, if not nil, is called by the goroutine that writes to the disk. It is called after
-	// each sync of records, and when an error has stopped the writing.
+	// each group of appended records is synced, and when Work or Mark meets an error.
 	Notify func()
 	// Pause, if not nil, is called before each read of VerifySegment and DropDamagedSnapshots.
 	Pause func()
@@ -71,8 +71,8 @@ type Journal struct {
 	ended  End
 
 	stored  atomic.Uint64
-	last    atomic.Uint64 // index of the last record in the ring buffer
-	since   atomic.Int64  // when the oldest unstored record was appended, or an earlier time
+	last    atomic.Uint64 // index of the last appended record
+	since   atomic.Int64  // an estimate of when the oldest unstored record was appended; see Behind
 	failure atomic.Pointer[error]
 
 	sleeper sleeper
@@ -93,8 +93,8 @@ const (
 	EndNew End = iota
 	// EndClosed means that the journal was closed. It has every record that was appended.
 	EndClosed
-	// EndKilled means that the process was killed while the host kept running. The journal has
-	// every record that was appended.
+	// EndKilled means that the process was killed, or the journal had stopped after an error, while
+	// the host kept running. The journal has every record that was appended.
 	EndKilled
 	// EndLost means that the journal was not closed, and that its buffer in shared memory is gone.
 	// For example, the host lost power, or the process was killed on a host without shared memory.
@@ -140,8 +140,9 @@ func (j *Journal) Err() error {
 	return nil
 }
 
-// Behind returns the number of appended records that are not synced yet, and an upper bound for how
-// long the oldest of them has waited.
+// Behind returns the number of appended records that are not synced yet, and an estimate of how
+// long the oldest of them has waited. The estimate can be too low if more records were waiting than
+// fit into one group, which shares a sync.
 func (j *Journal) Behind() (entries uint64, since time.Duration) {
 	at := j.since.Load()
 	last, stored := j.last.Load(), j.stored.Load()

@@ -57,7 +57,7 @@ func Inspect(dir string, o Options) (*View, error) {
 // EndKilled, or EndLost on a host without shared memory.
 func (v *View) Ended() End { return v.ended }
 
-// Unbroken reports whether the journal has every record that was appended.
+// Unbroken reports whether the journal is known to have every record that was appended.
 func (v *View) Unbroken() bool { return v.ended != EndLost }
 
 // Damage returns the damage that would make Open fail, or nil. Use Verify to find all damage.

@@ -36,8 +36,7 @@ type engine interface {
 	stop()
 }
 
-// killable is a cluster of three members for measuring failover. It has the shortest timeouts that
-// the library accepts.
+// killable is a cluster of three members for measuring failover. It has very short timeouts.
 type killable interface {
 	// kill stops the leader, and returns the time until the next leader's first commit.
 	kill() (time.Duration, error)

@@ -5,9 +5,9 @@ import "io"
 // Application is the state machine that the replicas run. Its state must depend only on the applied
 // payloads: not on a clock, on random numbers or on the order of a map.
 //
-// The replica's loop calls all methods. The same loop runs elections and replication, so no method
-// may wait for a socket or a disk, or for a lock whose holder waits for one. If commands come from
-// many goroutines and each gets one answer, Machine is simpler to use.
+// While the replica's loop runs, only that loop calls the methods. It also runs elections and
+// replication, so no method may wait for a socket or a disk, or for a lock whose holder waits for
+// one. If commands come from many goroutines and each gets one answer, Machine is simpler to use.
 type Application interface {
 	// Apply executes the next committed payload. All replicas get the same payloads in the same
 	// order. The payload is valid only until Apply returns.
