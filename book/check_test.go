@@ -15,14 +15,17 @@ import (
 //   - The levels of a ladder (a list of price levels, such as one side of a book) are sorted from
 //     best to worst, and none is empty. Each level's quantities and counts equal the sums of its
 //     orders. Displayed orders come before hidden orders.
-//   - The ladder finds each level by its price.
+//   - Each ladder that is sorted by price finds each level by its price.
 //   - Every order in a ladder has open quantity, and can be found by its client order id. No other
 //     slot is in use.
-//   - An iceberg displays some quantity, but no more than its display size. The lists of trailing
-//     stops and the expiry heap hold exactly the orders that belong there.
+//   - An iceberg in the book displays some quantity, but no more than its display size.
+//   - The lists of trailing stops hold exactly the orders that belong there, and NextDue returns
+//     the earliest expiry time.
 //   - No stop is still waiting after the last price has reached it, except where a halt, unfinished
-//     matching or a trade cancel explains that. The list of triggered stops is empty.
+//     matching or a trade cancel explains that. This check is skipped if a test has lowered the
+//     work budget. The list of triggered stops is empty.
 //   - The market's and each session's counts of open orders are correct.
+//   - The invariants of checkExposure, checkFunds and checkWaiting hold.
 //
 // Package levels checks its own free lists and indexes.
 func (m *Market) check() error {

@@ -108,7 +108,7 @@ func TestFieldsOfNewerRulesAreCleared(t *testing.T) {
 	c := randomCommand(rand.New(rand.NewPCG(15, 16)))
 	c.Kind, c.Reason = Enter, NoReason
 	NewMarket(Limits{}).Restrict(&c)
-	// If Restrict clears only the field Credentials, the order is not rejected.
+	// Restrict rejects the order only if it has to clear another added field than Credentials.
 	if c.AppendTo(nil)[0] == addedVersion || (c.Reason == UnsupportedOrder) != (len(addedSince) > 1) {
 		t.Errorf("under the first rules the log gets %+v", c)
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// flow generates random commands of all kinds for an open market. Most of the commands are valid.
+// flow generates random commands of many kinds for an open market. Most of the commands are valid.
 type flow struct {
 	r       *rand.Rand
 	n       *naive

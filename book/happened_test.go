@@ -152,8 +152,8 @@ func mayTrade(in, rest int) bool {
 	return true
 }
 
-// mustHappen lists the cases, other than trades, that the random commands must produce. In its
-// patterns, a list in braces stands for each of its words.
+// mustHappen lists the cases, other than trades, that the random commands must produce. The
+// function init expands them from patterns, in which a list in braces stands for each of its words.
 var mustHappen []string // filled by init
 
 const (

@@ -95,7 +95,7 @@ func compareAhead(t *testing.T, seed uint64, single, ahead *Market, commands []C
 }
 
 // A market grows large enough for ApplyAll to prefetch, and then shrinks again. ApplyAll must give
-// the same events as Apply throughout, and allocate nothing.
+// the same rolling hash as Apply throughout, and so the same events.
 func TestApplyAllOfAGrowingMarket(t *testing.T) {
 	limits := Limits{Orders: aheadFrom + 1000, ClientIDs: 1 << 18, PriceNodes: 1 << 12, Instruments: 1, Participants: 3, Sessions: 1}
 	all, single := NewMarket(limits), NewMarket(limits)

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// backlogStory returns a market with the instruments ABC and XYZ. FIRM has the session A and the
-// web session W, and OTHER has the session B.
+// backlogStory returns a market with the instruments ABC and XYZ. FIRM has the session A, the
+// drop-copy session D and a web session. OTHER has the session B.
 func backlogStory(t *testing.T, behaviour int) webStory {
 	s := webStory{&story{t: t, limits: Limits{Orders: 1 << 14, ClientIDs: 1 << 15, PriceNodes: 1000, Instruments: 20, Participants: 2, Sessions: 5}}}
 	s.m = NewMarket(s.limits)
@@ -20,8 +20,8 @@ func backlogStory(t *testing.T, behaviour int) webStory {
 	return s
 }
 
-// many applies the lines of a test script the given number of times, with # replaced by the count.
-// For speed, it skips the usual consistency check of the whole market.
+// many applies the lines of a test script the given number of times. It replaces # with the number
+// of the repetition, from 0. For speed, it skips the usual consistency check of the whole market.
 func (s webStory) many(times int, lines string) {
 	for i := range times {
 		for line := range strings.SplitSeq(strings.ReplaceAll(lines, "#", fmt.Sprint(i)), ";") {

@@ -42,7 +42,7 @@ func TestShareOfTrailingStops(t *testing.T) {
 			t.Errorf("session %d in instrument %d: %q", other[0], other[1], e.Reason)
 		}
 	}
-	// Two cancels are needed, because the other firm's stop has taken one of the free places.
+	// Cancelled stops no longer count against the firm's share.
 	for _, cancelled := range []string{"id-1", "id-2"} {
 		ask(1, Command{Kind: Cancel, OrigID: name(cancelled), ClientID: name("c" + cancelled)})
 	}

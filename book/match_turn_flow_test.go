@@ -118,7 +118,7 @@ func (f *turnFlow) oldID(session string) string {
 	return ids[len(ids)-1-f.r.IntN(min(len(ids), oneOf(f.r, 2, 12)))]
 }
 
-// request sends a new order, a replacement that is not a reduction, or a status request.
+// request sends a new order or a replacement. A FIX replacement always raises the quantity.
 func (f *turnFlow) request() {
 	r, symbol := f.r, oneOf(f.r, f.symbols...)
 	session, larger := oneOf(r, "A", "B", "C"), 40+f.step
@@ -167,8 +167,8 @@ func (f *turnFlow) webOrder(symbol string) Command {
 	return c
 }
 
-// withdrawal sends a cancel, a reduction or a similar request. Such requests do not wait for an
-// instrument's unfinished matching.
+// withdrawal sends a cancel, a reduction, a mass cancel or a status request. Most such requests do
+// not wait for an instrument's unfinished matching.
 func (f *turnFlow) withdrawal() {
 	r, session := f.r, oneOf(f.r, "A", "B", "C")
 	switch old := f.oldID(session); r.IntN(12) {
@@ -239,8 +239,8 @@ func (all reportsByOrder) note(m *Market, events []Event) {
 }
 
 // The same requests go to a market that may do very little matching in one command, and to a market
-// without that limit. Each firm must get the same reports from both. Requests that never wait, such
-// as cancels, are sent only when no instrument has unfinished matching.
+// without that limit. Each firm must get the same reports from both. Requests that can overtake
+// waiting requests, such as cancels, are sent only when no instrument has unfinished matching.
 func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 	waited, seen := map[string]int{}, map[Reason]bool{}
 	for seed := range testnet.Share(uint64(120)) {

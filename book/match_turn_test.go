@@ -50,13 +50,13 @@ func (s webStory) reportsOfOther(lines string) string {
 func TestWhatMeetsABusyInstrument(t *testing.T) {
 	const high = "high filled 0/1"
 	for lines, want := range map[string]string{
-		// These requests wait until the large order has finished matching.
+		// The requests for ABC wait until the large order has finished matching.
 		"B enter b buy 5@110 ABC post":                              "then, " + high + ", b accepted 5/5",
 		"B replace more high 2@120":                                 "then, " + high + ", more cancel-rejected 0/1 too late to cancel",
 		"B enter b buy 5@90 ABC; B status q b":                      "then, " + high + ", b accepted 5/5, b told 5/5",
 		"B enter b buy 5@90 ABC; B enter b buy 5@90 ABC possresend": "then, " + high + ", b accepted 5/5, b told 5/5",
 		"B enter b buy 5@90 ABC; B enter x buy 1@90 XYZ":            "x accepted 1/1, then, " + high + ", b accepted 5/5",
-		// These requests take effect at once.
+		// These cancels take effect at once.
 		"B cancel c high": "c cancelled 0/1 cancelled on request, then",
 		"B replace more high 2@120; B cancel c more":              "c cancelled 0/1 cancelled on request, then, more cancel-rejected 0/1 too late to cancel",
 		"B enter b sell 5@1 ABC; B cancel c b":                    "b accepted 5/5, c cancelled 0/5 cancelled on request, then, " + high,

@@ -26,8 +26,9 @@ func (c *cell) fills() string {
 }
 
 // playLines executes script lines that are separated by "; ". The line "trade N" makes a trade at
-// the price N. A line that begins with "buy" or "sell" is an order of the session B. The market is
-// restored from a snapshot after each line.
+// the price N. A line that begins with "buy" or "sell" is an order of the session B, and a line
+// that begins with "x" enters the order under test. The market is restored from a snapshot after
+// each line.
 func (c *cell) playLines(lines string) *cell {
 	for line := range strings.SplitSeq(lines, "; ") {
 		switch word, rest, _ := strings.Cut(line, " "); word {

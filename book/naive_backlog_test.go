@@ -8,8 +8,9 @@ import (
 )
 
 // This file has the naive reference market's limit on the matching work of a command, and its
-// unfinished matching work (backlogs). It was written from docs/book.md. The limit counts only
-// fills and queued orders. Examining an order costs nothing.
+// unfinished matching work (backlogs). It was written from docs/book.md. The limit counts each
+// resting order that is filled, reduced or cancelled in a match, each triggered stop, and each
+// order that is taken from a queue. Merely examining an order costs nothing.
 
 type naiveWork struct {
 	on                    bool // true from IsolationBehaviour on
@@ -18,12 +19,12 @@ type naiveWork struct {
 	first                 bool
 	busy                  []uint16
 	firm                  int // the participant that sent the current command
-	met                   int // how many resting orders the current trial match has visited
+	met                   int // counts the resting orders that matching visits; read only after a trial match
 	goal                  int64
 }
 
 type naiveBacklog struct {
-	prices []naivePrice // one price for every trade
+	prices []naivePrice // the trade prices that the stops have not been checked against yet
 	retry  [2]bool
 	owner  int
 }
@@ -204,7 +205,7 @@ func (n *naive) retryFirst(i uint16, side Side) Reason {
 }
 
 // fillable returns the reason why the given lots of an order cannot trade at once, or NoReason if
-// they can.
+// they can. It returns paused if they can trade, but not within this command's work budget.
 func (n *naive) fillable(o *naiveOrder, lots int64, lacking Reason) Reason {
 	filled, met := n.triedFor(o, lots)
 	switch {
@@ -304,7 +305,8 @@ func (n *naive) bestKnown(i uint16, side Side) int64 {
 	return 0
 }
 
-// shownCost returns what a market buy would pay if it traded only with the displayed orders.
+// shownCost returns what a market buy would pay if it traded only with the displayed orders, within
+// the price band and the collar.
 func (n *naive) shownCost(o *naiveOrder) (sum int64) {
 	need := o.open()
 	for _, r := range n.shown(o.Instrument, o.Side) {

@@ -5,8 +5,9 @@ import (
 	"fmt"
 )
 
-// why returns the reject reason for an order's instrument, price or quantity, or NoReason. The last
-// argument is true if the order may need room in the book.
+// why returns the reject reason if the market is closed, the instrument is halted, the price or
+// quantity is out of range, or the book is full. Otherwise it returns NoReason. The last argument
+// is true if the order may need room in the book.
 func (n *naive) why(instrument uint16, typ OrderType, price, qty int64, room bool) Reason {
 	probe := naiveOrder{Command: Command{Type: typ}}
 	switch {
@@ -186,7 +187,8 @@ func (n *naive) wait(o *naiveOrder) {
 	n.orders = append(n.orders, o)
 }
 
-// arrive matches an incoming order, and rests or cancels its remainder.
+// arrive matches an incoming order, and rests or cancels its remainder. An order that must wait for
+// an auction is only stored.
 func (n *naive) arrive(o *naiveOrder, minimum int64) {
 	why, atOnce := NoReason, minimum
 	switch {

@@ -8,7 +8,8 @@ import (
 )
 
 // all returns every open order, sorted by instrument, then by kind (book, all-or-none, stops,
-// orders that wait for an auction), then by side, and then by priority.
+// orders that wait for an auction, queued orders), then by side, and then by priority. Queued
+// orders are not sorted by side.
 func (n *naive) all() []*naiveOrder { return ranked(slices.Clone(n.orders)) }
 
 func ranked(list []*naiveOrder) []*naiveOrder {
@@ -395,7 +396,8 @@ func (n *naive) trigger(o *naiveOrder) {
 	}
 }
 
-// unasked sets the flag Amended in an unsolicited report, if the order was amended earlier.
+// unasked sets the flag Amended in an unsolicited report, if the order was amended earlier. It does
+// nothing unless n.newest is true.
 func (n *naive) unasked(e *Event, o *naiveOrder) {
 	if n.newest && o.amended {
 		e.Flags = Amended

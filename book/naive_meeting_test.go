@@ -134,15 +134,16 @@ func (n *naive) retrail(i uint16) {
 	}
 }
 
-// void reports whether an open order must not trade, because it has expired or the exchange is
-// about to cancel it.
+// void reports whether an open order must not trade, because it has expired or a bulk cancel in
+// progress selects it. A client's own mass cancel does not count. Before cluster version 14, the
+// result is always false.
 func (n *naive) void(o *naiveOrder) bool {
 	return n.work.on && (o.Expire != 0 && o.Expire <= n.time || slices.ContainsFunc(n.pieces.sweeps,
 		func(s *naiveSweep) bool { return s.why != UserRequest && o.id <= s.last && s.means(o) }))
 }
 
-// purge cancels one expired order before an auction, if there is any. It returns how many steps of
-// the work budget it used, and whether the auction still has to wait.
+// purge cancels one expired order before an auction, if there is any. It returns how much that
+// counts against the batch size, and whether the auction has to wait for a later command.
 func (n *naive) purge(i uint16) (steps int, waits bool) {
 	if open := len(n.orders); slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return o.Expire != 0 && o.Expire <= n.time }) {
 		n.expire(1)

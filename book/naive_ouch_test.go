@@ -123,8 +123,8 @@ func (n *naiveOUCH) replaceChain(chain *naiveChain, c *Command) {
 	}
 }
 
-// randomOUCH returns a random OUCH request. The request either uses the given UserRefNum, or refers
-// to one of the session's recent UserRefNums.
+// randomOUCH returns a random OUCH request. An Enter or a Replace uses the given UserRefNum. Every
+// request but an Enter refers to one of the session's recent UserRefNums.
 func randomOUCH(r *rand.Rand, session uint16, number uint32, now int64) Command {
 	c := Command{Protocol: OUCH, Session: session, Epoch: 1, Time: now, Qty: 1 + r.Int64N(30), Price: 95 + r.Int64N(10),
 		OrigID: NumberID(number - r.Uint32N(min(number, 12)))}

@@ -7,8 +7,8 @@ import (
 )
 
 // renewed returns a copy of the order with the terms that a Replace asks for, or the reject reason.
-// A requested value changes nothing if it equals the current value, or the value that was last
-// reported to the owner.
+// A trailing stop's prices move by themselves, so a request that repeats the prices last reported
+// to the owner does not change them.
 func (n *naive) renewed(o *naiveOrder, c *Command) (r naiveOrder, why Reason) {
 	r = *o
 	said := func(what uint16) bool { return c.RefTag&what != 0 }

@@ -13,8 +13,8 @@ func (n *naive) gone(o *naiveOrder, why Reason) {
 	o.ends(why)
 }
 
-// takenOut cancels an open order without a cancel request for that order, for example at its
-// expiry.
+// takenOut removes an open order and reports its cancel, for example at its expiry. Unlike in the
+// method cancel, the report does not refer to a request.
 func (n *naive) takenOut(o *naiveOrder, why Reason) {
 	visible := o.visible()
 	n.remove(o)
@@ -48,7 +48,8 @@ func (o *naiveOrder) differs(c *Command) bool {
 	return c.Instrument != 0 && (c.Instrument != o.Instrument || c.Side != o.Side) || c.NextIn != 0 && c.NextIn != o.id
 }
 
-// tell answers with an open order's state, or with the outcome of an order that has ended.
+// tell answers with an open order's state, with the outcome of an order that has ended, or with the
+// reason why it has no order to describe.
 func (n *naive) tell(c *Command, id, request ClientID) {
 	o := n.lead(c.Session, id)
 	if c.Kind == Status {
@@ -79,8 +80,8 @@ func (n *naive) tell(c *Command, id, request ClientID) {
 	n.send(e, c.Session)
 }
 
-// named returns the order that a request refers to. If the request leaves terms out, named copies
-// them into the request from that order.
+// named returns the order that a request refers to, or nil. If the request leaves terms out and
+// n.newest is true, named copies them into the request from that order.
 func (n *naive) named(c *Command) *naiveOrder {
 	id := c.OrigID
 	if n.newest && id == (ClientID{}) && c.NextIn != 0 {
@@ -280,7 +281,7 @@ func (n *naive) massCancel(c *Command) {
 }
 
 // reportAgain handles a mass cancel that was sent again. It repeats the original report, or does
-// nothing if that report is still to come. It returns false if there was no such mass cancel.
+// nothing if that report is still to come. It returns false if it knows no such mass cancel.
 func (n *naive) reportAgain(c *Command) bool {
 	of := naiveID{c.Session, c.ClientID}
 	if slices.ContainsFunc(n.pieces.sweeps, func(s *naiveSweep) bool { return s.of == of }) {

@@ -12,14 +12,14 @@ import (
 
 // The naive market is a simple second implementation, against which the tests compare Market. This
 // file has its limits, funds and trade cancels, written from docs/book.md and docs/funds.md. It
-// keeps no running totals: each check goes through all open orders and all trades of the day.
-// Values are in 1/10,000 of a dollar, so a tick is worth 100.
+// keeps no running totals of holds, values or positions: each check goes through all open orders
+// and all trades of the day. Values are in 1/10,000 of a dollar, so a tick is worth 100.
 
 const naiveTick = 100
 
 type naiveFirm struct {
 	ParticipantLimits
-	passed   []int64 // the second of each request that was counted against the order rate
+	passed   []int64 // the second of each request that has recently counted against the order rate
 	funded   bool
 	since    uint64           // the last match number before the first deposit
 	balances map[uint16]int64 // indexed by instrument; the key 0 is for money
@@ -35,8 +35,8 @@ type naiveTrade struct {
 	reports      [2]uint64
 	cancelled    bool
 	inAuction    bool
-	// place is the trade's own match number. For a correction, it is the match number of the
-	// original trade.
+	// place is the trade's own match number. From cluster version 14 on, a correction has the match
+	// number of the original trade here.
 	place uint64
 	print *naivePrint // the Cross Trade message of the trade's auction, or nil
 }
@@ -77,8 +77,8 @@ func (n *naive) likelyPrice(o *naiveOrder) int64 {
 	return cmp.Or(n.reference(o.Instrument), n.bestKnown(o.Instrument, 1-o.Side))
 }
 
-// valueOf returns the value of qty shares of an order. The last argument is the price to use if the
-// order has no limit price and no stop price.
+// valueOf returns the value of qty shares of an order, or the whole budget of a Budget order. The
+// last argument is the price to use if the order has no limit price and no stop price.
 func (n *naive) valueOf(o *naiveOrder, qty, otherwise int64) int64 {
 	if o.Type == Budget {
 		return o.Price * naiveTick

@@ -17,8 +17,8 @@ type naivePieces struct {
 	sweeps []*naiveSweep
 	busy   [passes]bool
 	turn   int
-	// The field working lists the instruments with unfinished auctions. The first instrument gets
-	// the next batch.
+	// The field working lists the instruments with an unfinished auction or change of phase. The
+	// first instrument gets the next batch.
 	working []uint16
 	// The field swept records the cancels on disconnect that have finished during an auction. Each
 	// value is the next order id at the time when that cancel began.
@@ -141,7 +141,7 @@ func (n *naive) endPass(k int) {
 	}
 }
 
-// sweepOn does one Tick's batch of the unfinished bulk cancels and auctions.
+// sweepOn does one Tick's batch of the unfinished bulk cancels, auctions and matching.
 func (n *naive) sweepOn() {
 	for range n.pieces.busy {
 		n.pieces.turn = (n.pieces.turn + 1) % passes
@@ -190,7 +190,8 @@ func (n *naive) meant(o *naiveOrder, pass int) *naiveSweep {
 func (n *naive) sweepOf(o *naiveOrder) *naiveSweep { return n.meant(o, 0) }
 
 // ending returns the reason why an open order is due to be cancelled: it has expired, or a bulk
-// cancel in progress selects it. Otherwise it returns NoReason.
+// cancel in progress selects it. In the second case, ending adds the order to that cancel's count.
+// It returns NoReason if the order is not due.
 func (n *naive) ending(o *naiveOrder) Reason {
 	if o.Expire != 0 && o.Expire <= n.time {
 		return Expired

@@ -11,7 +11,7 @@ import (
 // start connected with epoch 1, and that each Logon has the expected sequence number. Of the
 // market's capacity limits, it models only those on orders and client order ids.
 type naive struct {
-	orders  []*naiveOrder // every open order
+	orders  []*naiveOrder // the open orders, except the one being matched and those in elected
 	elected []*naiveOrder // triggered stops that have not entered the book yet
 	seen    map[naiveID]bool
 	leads   map[naiveID]*naiveOrder // the order of each client order id, open or ended
@@ -28,7 +28,7 @@ type naive struct {
 	dry     bool // true in a copy that is used for a trial match
 	epoch   []uint32
 	away    []bool // whether the session is disconnected, indexed by session
-	chained bool   // true while a triggered stop is being matched
+	chained bool   // true once the command has begun to match stops that trades have triggered
 	firms   []ClientID
 	day     map[uint16][]*naiveTrade
 	flow    *happened // counts the cases that have occurred; nil in a trial match
@@ -40,7 +40,7 @@ type naive struct {
 	deposited   [10]int64 // indexed by currency, like naiveFirm.balances
 	hasCalendar bool
 	records     RecordReader
-	breached    int64 // the value of the limit that was checked last
+	breached    int64 // the value of the exceeded limit, after a check has failed
 	trades      uint64
 	heldUntil   int64
 	fault       error // an invariant that the naive market found violated
@@ -66,13 +66,13 @@ type naiveID struct {
 }
 
 type naiveOrder struct {
-	Command   // the Enter command; its prices, Qty, Trail, Display and ClientID are kept current
+	Command   // the Enter command, updated when the order's terms or ClientID change
 	id, ref   uint64
 	cum       int64
 	notional  int64
 	lastPrice int64
 	shown     int64 // the displayed quantity of an iceberg
-	waits     bool  // true for an untriggered stop
+	waits     bool  // true for a stop until its Triggered report
 	held      int   // where the order waits outside the book (atMarket, forClose or a queue), or 0
 	over      bool
 	why       Reason // why the order was cancelled or rejected; NoReason if it was filled
@@ -87,8 +87,8 @@ type naiveOrder struct {
 	minimum int64
 	reach   *naiveReach
 	// A trailing stop follows the trades whose match numbers are above the field since. The field
-	// floor is its initial stop price. If fromLast is true, the stop started from the last price
-	// instead.
+	// floor is its stop price at that point. If fromLast is true, the stop started from the last
+	// price instead.
 	floor    int64
 	fromLast bool
 	since    uint64
@@ -173,7 +173,7 @@ func (n *naive) part(e *Event, o *naiveOrder) {
 }
 
 // remember marks the command's client order id as used, and links it to the order o, which may be
-// nil.
+// nil. It does nothing if the id is empty or already used, or if the session may use no more ids.
 func (n *naive) remember(c *Command, o *naiveOrder) {
 	id := naiveID{c.Session, c.ClientID}
 	if c.ClientID != (ClientID{}) && !n.seen[id] && n.noMoreIDs(c.Session) == NoReason {

@@ -30,9 +30,10 @@ type naiveListing struct {
 	// The fields collar and print (the published trade) belong to the auction that is in progress.
 	collar band
 	print  *naivePrint
-	// The field set is true if an operator has set the reference price, and setAfter is the last
-	// match number at that time. setHolds is true while that price replaces the last price. The
-	// field complete is true once an operator's Record has given the instrument's full description.
+	// The field set is true if an operator has changed the reference price today, or if an earlier
+	// change was still in effect when the day began. setAfter is the last match number at the time
+	// of the change. setHolds is true while that price replaces the last price. The field complete
+	// is true once an operator's Record has given the instrument's full description.
 	complete, set, setHolds bool
 	setAfter                uint64
 
@@ -485,7 +486,8 @@ func (n *naive) workOnce(i uint16) (steps int) {
 }
 
 // release takes an order that waited outside the book, and enters it again as the newest order at
-// the given price.
+// the given price. It cancels the order instead if the order is due to be cancelled, or exceeds a
+// value limit at that price.
 func (n *naive) release(o *naiveOrder, price int64) {
 	if why := n.ending(o); why != NoReason {
 		n.takenOut(o, why)

@@ -87,12 +87,12 @@ func oracleSettings(t *testing.T) (commands, first int) {
 // perSeed is how many commands TestOracle plays with each seed.
 const perSeed = 10_000
 
-// TestOracle applies 160,000 random commands to the real market and to the naive market.
-// ORACLE_COMMANDS sets another count, and ORACLE_SEED sets the first seed. All fields of all events
-// must be equal. The test regularly compares the books, the day's trades, and a book rebuilt from
-// the feed. At random points it restores the real market from a snapshot. happened_test.go lists
-// the cases that must occur. After a difference, the test searches for a short sequence of commands
-// that reproduces it.
+// TestOracle applies random commands to the real market and to the naive market: 160,000 with the
+// tag long, and otherwise 10,000. ORACLE_COMMANDS sets another count, and ORACLE_SEED sets the
+// first seed. All fields of all events must be equal. The test regularly compares the books, the
+// day's trades, and a book rebuilt from the feed. At random points it restores the real market from
+// a snapshot. happened_test.go lists the cases that must occur in a long run. After a difference,
+// the test searches for a short sequence of commands that reproduces it.
 func TestOracle(t *testing.T) {
 	commands, first := oracleSettings(t)
 	all := &happened{times: map[string]int{}}
@@ -178,8 +178,8 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 //   - 3 and 5 select VenueBehaviour.
 //   - 1, 2 and 4 select IsolationBehaviour, with such a small work budget that many orders continue
 //     in later commands.
-//   - Higher values select the newest rules, and no request has to wait. match_turn_flow_test.go
-//     compares waiting requests with such a market.
+//   - Higher values select the newest rules, and are also the work budget. With 1<<20, no request
+//     has to wait. match_turn_flow_test.go compares waiting requests with such a market.
 func (o *oracle) endInPieces(most int) {
 	if most == 0 {
 		return

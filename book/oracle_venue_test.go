@@ -174,7 +174,7 @@ func (f *flow) forAuctions(c *Command) {
 	case c.Expire != 0 && k < 10: // a later expiry lets the order outlive some call phases
 		c.Expire += f.r.Int64N(3 * second)
 	}
-	// Make an order that a call phase accepts, and that is likely to cross.
+	// Make a limit order that is likely to cross, without the conditions that a call phase rejects.
 	if f.n.listings[c.Instrument].phase.IsCall() && f.r.IntN(3) > 0 {
 		c.Type, c.Conditions, c.MinQty, c.StopPrice, c.Trail = Limit, c.Conditions&Hidden, 0, 0, 0
 		c.Price = f.mid[c.Instrument] + (1-2*int64(c.Side))*f.r.Int64N(8)

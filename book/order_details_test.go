@@ -41,8 +41,8 @@ func TestDetailsAreKeptOnce(t *testing.T) {
 	}
 }
 
-// The table drops the optional order fields that were stored two days ago, unless an open order
-// still uses them.
+// The table drops the optional order fields that were stored two days ago, if no report still needs
+// them. An open order keeps its fields.
 func TestDetailsOfOtherDays(t *testing.T) {
 	table := newDetailsTable(10_000)
 	say := func(day, i int) Details { return Details{Fields: fieldsOf(fmt.Sprintf("1=D%dN%d", day, i))} }

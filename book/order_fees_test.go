@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// feesRecord parses a line of a test script that sets fees or requires buying power, and returns
-// its Record. It returns nil for any other line. Rates are in millionths, and "-" as a
-// participant's rate means that the instrument's rate applies.
+// feesRecord parses a line of a test script about fees or required buying power, and returns its
+// Record. It returns nil for any other line. Rates are in millionths, and "-" as a participant's
+// rate means that the instrument's rate applies.
 func (s *story) feesRecord(words []string) Record {
 	rate := func(word string) int32 {
 		n, err := strconv.ParseInt(word, 10, 32)

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// fundsRecord parses a line of a test script that deposits, withdraws or ends pre-funding. It
-// returns nil for any other line.
+// fundsRecord parses a line of a test script that deposits, withdraws or transfers funds, or ends
+// pre-funding. It passes any other line to feesRecord.
 func (s *story) fundsRecord(words []string) Record {
 	switch {
 	case words[0] == "end-funds" && len(words) == 2:

@@ -6,8 +6,8 @@ import (
 )
 
 // The first participant gets half of the table of open orders, however many sessions it has. The
-// next participant gets half of the rest, and so on. So a participant with few orders always finds
-// room. The shares are the same after a restore from a snapshot.
+// next participant gets half of the rest, and so on. So no participant can fill the table alone.
+// The shares are the same after a restore from a snapshot.
 func TestOneParticipantLeavesPlacesForOthers(t *testing.T) {
 	const places = 1000
 	l := Limits{Orders: places, ClientIDs: 10_000, PriceNodes: 2000, Instruments: 1, Participants: 3, Sessions: 4}

@@ -8,8 +8,8 @@ import (
 )
 
 // After a day with many client order ids, the market keeps that day's whole table of ids. The day's
-// orders can be found as long as all later days have few ids. The next day with many ids makes the
-// market forget all earlier days.
+// orders can be found for up to seven days, as long as the later days together have few ids. When
+// the next day with many ids ends, the market forgets all earlier days.
 func TestLargeDaysTakeTurnsWithTheirTables(t *testing.T) {
 	const large = 70_000
 	s, play := afterResets(t, 2)
@@ -126,8 +126,8 @@ func TestReadsStoredResets(t *testing.T) {
 }
 
 // A client that resends yesterday's order must get that order's status, even if the tick size, lot
-// size or decimals have changed. Only an order with a different price or quantity is treated as a
-// new order.
+// size or decimals have changed. An order with a different price or quantity is treated as a new
+// order.
 func TestARepeatedOrderIsKnownUnderOtherTerms(t *testing.T) {
 	change := func(op Op, d Decimals, tick, lot int64) InstrumentChange {
 		return InstrumentChange{InstrumentSpec{Name: "ABC", Decimals: d, Tick: tick, Lot: lot}, op}

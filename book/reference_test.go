@@ -329,8 +329,8 @@ func TestActionsAreOnRecord(t *testing.T) {
 	}
 }
 
-// Each change record alters the hash of the reference data. ReferenceRevision rises only if a
-// record really changes something.
+// Each of these change records alters the hash of the reference data. ReferenceRevision rises only
+// if a record really changes something.
 func TestReferenceDataIsInTheHash(t *testing.T) {
 	m := marketUnderReferenceRules(referenceLimits)
 	seen := map[uint64]bool{}
@@ -408,8 +408,8 @@ func TestLimitsOfReferenceData(t *testing.T) {
 	}
 }
 
-// BenchmarkLargeReference measures a market with 10,000 instruments and 2,000 sessions. Each of
-// them also has a Note record.
+// BenchmarkLargeReference measures a market with 10,000 instruments and 2,000 sessions. Each
+// instrument also has a Note record.
 func BenchmarkLargeReference(b *testing.B) {
 	var m *Market
 	load := func() {

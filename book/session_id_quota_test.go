@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestOneSessionLeavesIDsForOthers checks that one session gets half of the day's client order ids,
-// and the next session half of the rest. A session that has used its share can still cancel, and
-// gets a new share on the next day. Snapshots must preserve the shares.
+// TestOneSessionLeavesIDsForOthers checks that one participant gets half of the day's client order
+// ids, and the next participant half of the rest. A session that has used its share can still
+// cancel, and gets a new share on the next day. Snapshots must preserve the shares.
 func TestOneSessionLeavesIDsForOthers(t *testing.T) {
 	l := Limits{Orders: 100, ClientIDs: 1000, PriceNodes: 1000, Instruments: 3, Participants: 3, Sessions: 4}
 	m, _ := openMarket(t, l, 3, 4)
@@ -78,7 +78,8 @@ func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
 			m, _ := openMarket(t, l, 3, 4)
 			m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY1")}, nil)
 			id := int64(0)
-			// This function enters icebergs with different display sizes until one is rejected.
+			// This function enters icebergs with different display sizes, until one is rejected or
+			// the given number is reached. Each display size needs its own entry of details.
 			uses := func(session uint16, tif TimeInForce, most int) (orders int) {
 				for ; orders < most; orders++ {
 					id++
@@ -92,7 +93,7 @@ func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
 				return orders
 			}
 			for round := range 6 {
-				m.details.limit = places // By default too, this limit is below that of the ids.
+				m.details.limit = places // The limit on details can be lower than the limit on ids.
 				uses(1, GoodTillCancel, places)
 				if left := min(m.ids.Left(), m.details.left()); left < places/2-2 {
 					t.Fatalf("round %d: one firm leaves %d of %d places, want half", round, left, places)

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// webStory is a market with four sessions: the FIX sessions A (participant FIRM) and B (participant
-// OTHER), FIRM's drop-copy session D, and FIRM's web session.
+// webStory adds helpers for a web (REST) session to a story. newWebStory returns a market with four
+// sessions: the FIX sessions A (participant FIRM) and B (participant OTHER), FIRM's drop-copy
+// session D, and FIRM's web session.
 type webStory struct {
 	*story
 }

@@ -19,8 +19,9 @@ func sharesStory(t *testing.T) webStory {
 	return s
 }
 
-// refusal applies one line of a test script. It returns the reason if that request is rejected or
-// its order is cancelled. It ignores the ordinary cancel of an immediate-or-cancel remainder.
+// refusal applies one line of a test script. It returns the first reject or cancel reason that the
+// request's session gets, or NoReason. It ignores the ordinary cancel of an immediate-or-cancel
+// remainder.
 func (s webStory) refusal(line string) Reason {
 	s.now++
 	c := s.command(strings.Fields(line))

@@ -22,7 +22,7 @@ var partFiles = map[string][]string{
 	"capture":  {"trade_capture_requests.go"},
 }
 
-// matchingFiles lists the files that decide which orders trade, rest or end.
+// matchingFiles lists the files of the matching code that must not name a protocol.
 var matchingFiles = []string{
 	"match_all_or_none.go", "match_dry_run.go", "match_backlog.go", "auction_call.go", "order_cancel.go", "match_conditions.go", "match_price_band.go", "match_displayed.go",
 	"order_expiry.go", "match_iceberg.go", "match.go", "order_open.go", "order.go", "order_by_funds.go", "day_phase.go", "order_replace.go",

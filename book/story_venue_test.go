@@ -53,8 +53,8 @@ func (s *story) lead(words []string) (events []Event) {
 	return events
 }
 
-// venueEvent formats an event about a phase or an auction. It returns an empty string for any other
-// event.
+// venueEvent formats an auction's indicative price, result or timing, or a trading state outside
+// continuous trading. It returns an empty string for any other event.
 func (s *story) venueEvent(e *Event) string {
 	var what string
 	switch {

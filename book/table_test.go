@@ -63,8 +63,8 @@ func playTable(t *testing.T, first string, play func(t *testing.T, o tableOrder,
 	}
 }
 
-// cell is the market for testing one table cell. It begins with one trade at 100. Session A enters
-// the order under test, named x, and session B enters all other orders.
+// cell is the market for testing one table cell. After newCell, it has one trade at 100. Session A
+// enters the order under test, named x, and the method other enters orders of session B.
 type cell struct {
 	*story
 	ids    int

@@ -9,8 +9,8 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// fieldsStory returns a market under the given cluster version, with the sessions A and B of FIRM
-// and the session C of OTHER.
+// fieldsStory returns a market under the given cluster version. FIRM has the FIX sessions A and B
+// and the OUCH account O, and OTHER has the FIX session C.
 func fieldsStory(t *testing.T, version int) *story {
 	s := &story{t: t, now: 1_000_000}
 	s.limits = Limits{Orders: 16, ClientIDs: 256, PriceNodes: 1000, Instruments: 3, Participants: 2, Sessions: 4}

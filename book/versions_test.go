@@ -30,7 +30,7 @@ func TestReadsWhatTheFirstVersionWrote(t *testing.T) {
 	}
 }
 
-// TestReadsWhatTheSecondVersionWrote reads files with orders of all types and conditions, and with
+// TestReadsWhatTheSecondVersionWrote reads files with orders of many types and conditions, and with
 // connections, halts and changes of day.
 func TestReadsWhatTheSecondVersionWrote(t *testing.T) {
 	readVersion(t, "v2", Limits{Orders: 200, ClientIDs: 4000, PriceNodes: 2000, Instruments: 3, Participants: 3, Sessions: 4}, len(traits)-1)
@@ -237,11 +237,12 @@ func nextKept(t *testing.T, b []byte, e *Event) (rest []byte) {
 	return b[n:]
 }
 
-// keptLimits are the limits of the market that wrote the stored files.
+// keptLimits are the limits for the stored files in testdata/v3 to testdata/v10.
 var keptLimits = Limits{Orders: 200, ClientIDs: 4000, PriceNodes: 2000, Instruments: 4, Participants: 3, Sessions: 6, Channels: 2, EndAtOnce: 2}
 
-// keepVersion writes commands, their events and a final snapshot into the directory dir. The
-// commands are random requests of FIX sessions, followed by those of two OUCH sessions.
+// keepVersion writes commands, their events and a final snapshot into the directory dir. Most
+// commands are random requests of FIX sessions and of two OUCH sessions. The others set up the
+// cases that the tests above look for.
 func keepVersion(t *testing.T, dir string) {
 	t.Helper()
 	_, n := openMarket(t, keptLimits, 3, 4)

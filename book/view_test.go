@@ -10,8 +10,8 @@ import (
 	"exchange/book/internal/clientid"
 )
 
-// largest returns a struct whose numeric fields are near their maximum values. No two fields are
-// equal, so a test fails if an accessor swaps two fields.
+// largest returns a value whose numeric fields are near their maximum values. Neighbouring numeric
+// fields differ, so a test fails if an accessor swaps them. All boolean fields are true.
 func largest[T any]() (view T) {
 	below := uint64(0)
 	var fill func(v reflect.Value)

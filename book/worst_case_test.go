@@ -67,8 +67,8 @@ type attack struct {
 	out              []Event
 	commands, events int
 	now              int64
-	recent           []cost     // the costs of the last 64 requests
-	ids              []ClientID // the client order ids that worstFIX has used
+	recent           []cost     // the costs of the current group of up to 64 consecutive requests
+	ids              []ClientID // the client order ids of the orders that worstFIX has entered
 	// worst is the highest fraction of a bound that any command has used. The field what describes
 	// that case.
 	worst float64
@@ -195,7 +195,8 @@ func (a *attack) send(burst []byte, i int) bool {
 	return true
 }
 
-// operate performs an action of an operator or of the calendar, such as a change of phase.
+// operate performs an action of an operator or of the calendar, such as a change of phase, or
+// advances the time.
 func (a *attack) operate(kind, which byte) {
 	switch {
 	case kind == 21:
@@ -228,7 +229,7 @@ func (a *attack) apply(c Command) {
 		used.looked = max(used.looked-2*int(levels), 0) // computing an auction price has its own bound
 		fallthrough
 	default:
-		a.recent = a.recent[:0] // such a command is the last one in its log entry
+		a.recent = a.recent[:0] // most such commands end their log entry, so a new group begins
 		a.judge("piece", used)
 		return
 	}
