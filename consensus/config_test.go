@@ -9,7 +9,7 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// New refuses each kind of invalid Config, with an error that names the problem.
+// New refuses these invalid Configs, each with an error that names the problem.
 func TestConfigIsChecked(t *testing.T) {
 	good := func() Config {
 		c := smallConfig()

@@ -9,8 +9,8 @@ import (
 	"exchange/testnet"
 )
 
-// sync occasionally stores a replica's applied entries on its disk. It checks that the durable
-// index never falls, and that the entry at that index has been on enough disks.
+// sync occasionally stores a replica's applied entries on its disk. It checks that this does not
+// lower the durable index, and that the entry at that index has been on enough disks.
 func (w *world) sync(id int) {
 	if w.copies == 0 {
 		return
@@ -120,8 +120,8 @@ func TestFewWordsAboutDisks(t *testing.T) {
 }
 
 // After a restart, a replica's disk may have more entries than its consensus node has in memory.
-// The disk counts towards the durable index only once the node has installed a snapshot with those
-// entries.
+// The disk counts towards the durable index only once the node has those entries too. Here the node
+// gets them with a snapshot.
 func TestADiskMayHaveMoreThanTheNode(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.DiskCopies, c.CommitPush = 2, 10_000 })
 	for range 3 {

@@ -57,8 +57,9 @@ func TestNothingIsProposedBehindAnUndecidedChange(t *testing.T) {
 	}
 }
 
-// asEarlierProgram returns a function that polls the node and clears its flagChangeable. The node
-// then looks like an older program, which does not support changes of members.
+// asEarlierProgram keeps the simulation from polling the node, and returns a function that polls
+// the node and clears its flagChangeable. The node then looks like an older program, which does not
+// support changes of members.
 func (s *stage) asEarlierProgram(id int) func() {
 	s.asleep[id] = true
 	return func() {

@@ -76,8 +76,8 @@ func onLog(op rdmaio.Opcode) func(posted) bool {
 }
 
 // metered returns a cluster in which replica 1 leads all others, and a meter for each replica.
-// CommitPush is an hour, so the leader sends the commit offset only together with an entry, unless
-// the test changes that.
+// CommitPush is an hour unless the test changes it, so an idle leader does not push its commit
+// offset to the followers.
 func metered(t *testing.T, size int, fabric sim.Config, change func(*Config)) (*stage, []*meter) {
 	t.Helper()
 	meters := make([]*meter, size+1)

@@ -9,7 +9,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// Each claim of the Mu paper has one test. This file covers the replication plane (section 4), and
+// These tests check claims of the Mu paper. This file covers the replication plane (section 4), and
 // paper_background_test.go the background plane (section 5).
 
 // Section 4, the steady state: a command costs one WRITE to each follower's log, and no other

@@ -105,8 +105,9 @@ func TestOneChangedBit(t *testing.T) {
 	entries := 0
 	for n := range changes {
 		hit := all[rng.IntN(len(all))]
-		// First damage each byte range that is not an entry, from the end backwards. Each range is
-		// damaged twice, and the second change checks the result of the first repair.
+		// The first changes hit the byte ranges that are not entries, from the end backwards, with
+		// two changes at each place in that list. The next change also checks the result of a
+		// repair.
 		if others := withoutEntries(all); n < 2*len(others) {
 			hit = others[len(others)-1-n/2]
 		}

@@ -223,8 +223,8 @@ func readAnything(w *world) {
 	}
 }
 
-// readChanged opens, repairs and checks a journal with changed bytes. The argument is true if at
-// most one byte was changed.
+// readChanged opens, repairs and checks a journal with changed bytes. The argument may be true only
+// if at most one byte was changed, and no file was truncated.
 func (w *world) readChanged(one bool) error {
 	for range 20 {
 		j, err := journal.Open(w.dir(), w.o)

@@ -55,7 +55,8 @@ func close_(t *testing.T, j *Journal) {
 	}
 }
 
-// expect checks that the journal has exactly the records of appendAll from index after+1 to last.
+// expect checks that the journal has the records of appendAll from index after+1 to last, and no
+// later record.
 func expect(t *testing.T, j *Journal, after, last uint64) {
 	t.Helper()
 	r, err := j.Read(after)

@@ -28,11 +28,11 @@ type world struct {
 
 	base      consensus.Position // position before the first record in w.decided
 	decided   []journal.Record   // the records that the cluster has committed; the journal may have fewer
-	appended  uint64             // index of the last record that was appended to the journal
-	stored    uint64             // highest index that the journal has reported as stored
-	snapshots map[uint64]bool    // indexes of the snapshots that the journal must have
+	appended  uint64             // index of the last appended record; a cut or a reopening resets it
+	stored    uint64             // index up to which the journal last counted as stored
+	snapshots map[uint64]bool    // indexes of the snapshots that must exist, unless a silent fault hit them
 
-	intact int // number of undetected disk faults before the last batch of records was written
+	intact int // the disk's count of silent faults before the last batch of records was written
 
 	syncFails float64
 	seen      outcomes
@@ -113,7 +113,7 @@ func (w *world) open() error {
 			return nil
 		case !errors.As(err, &d):
 			return fmt.Errorf("open: %w", err)
-		case d.First == 0: // both headers of the newest segment are lost, so the replica starts empty
+		case d.First == 0: // a segment's header is lost beyond repair, so the replica starts empty
 			if made := w.disk.SilentFaults(); made == 0 {
 				return fmt.Errorf("open: %w", err)
 			}
@@ -149,8 +149,8 @@ func (w *world) repair(d *journal.Damage, repair func(journal.Source) error) err
 }
 
 // check compares the reopened journal with the model. The first parameter is the index that the
-// journal must reach. The second is the number of undetected disk faults before the journal was
-// opened.
+// journal must reach. The second is the disk's count of silent faults (writes that were lost,
+// misdirected or changed without an error) before the journal was opened.
 func (w *world) check(least uint64, made int) error {
 	last := w.j.Last()
 	if last.Index < least {
@@ -429,8 +429,9 @@ func TestPowerCuts(t *testing.T) {
 	}
 }
 
-// On a disk that loses, misdirects and corrupts writes, every stored record is either intact, or
-// reported as damaged and then repaired.
+// On a disk that loses, misdirects and corrupts writes, a stored record is either intact, or
+// reported as damaged and then repaired. The test allows two exceptions: the disk may silently lose
+// the last batch of records, and a segment's header may be lost beyond repair.
 func TestSilentFaults(t *testing.T) {
 	if sum := runSeeds(t, simdisk.Faults{Lost: 0.01, Misdirected: 0.01, Changed: 0.01}); sum.repaired == 0 {
 		t.Errorf("the runs test too little: %+v", sum)

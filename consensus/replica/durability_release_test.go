@@ -85,7 +85,7 @@ func (w *gated) run(microseconds int) {
 	}
 }
 
-// begin runs the simulation until replica 1 leads, and all its applied entries are on disk.
+// begin runs the simulation until replica 1 leads and accepts commands.
 func (w *gated) begin() {
 	w.t.Helper()
 	for range 100 {
@@ -410,8 +410,9 @@ func (a *releases) Released(index uint64) {
 	a.Service.Released(index)
 }
 
-// Under every durability policy, the application's method Released is called with rising indexes.
-// If an entry need not wait for disks, that call comes before the entry is applied.
+// Under every durability policy with a journal, the application's method Released is called with
+// rising indexes. An index is at most one above the last applied entry, because an entry that need
+// not wait for disks may be released just before it is applied.
 func TestReleasedIsCalledInOrder(t *testing.T) {
 	for _, policy := range []string{DurabilityMemory, DurabilityOneDisk, DurabilityDisk} {
 		w := newGated(t, Config{Durability: policy, MaxBehindEntries: 7})

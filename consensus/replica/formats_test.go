@@ -72,8 +72,8 @@ func checkStored(t *testing.T, dir string) {
 	}
 }
 
-// storeCluster writes the directories of a stopped cluster. Its journals have a snapshot in the
-// middle.
+// storeCluster writes the directories of a stopped cluster. At least the followers' journals have a
+// snapshot after entry 100 or later.
 func storeCluster(t *testing.T, dir string) {
 	if _, err := os.Stat(dir); err == nil {
 		t.Fatalf("%s exists; choose another name", dir)

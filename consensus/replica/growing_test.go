@@ -74,7 +74,8 @@ func (g *growing) must(kind ChangeKind, m Member) {
 	}
 }
 
-// voters waits until all running hosts have the given voters in their lists of members.
+// voters waits until all running hosts have the given voters in their lists of members. It then
+// executes ten commands, and waits until the hosts have the same state.
 func (g *growing) voters(want string) {
 	g.t.Helper()
 	g.wait("the voters "+want, func() bool {

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// Each start of a replica gets a higher incarnation number. A second process with the same member
-// id is refused, and so is a process of another cluster.
+// Each start of a replica gets a higher incarnation number, unless the method forget has reset the
+// count. A second process with the same member id is refused, and so is a process of another
+// cluster.
 func TestIncarnations(t *testing.T) {
 	c := Config{Cluster: "one", ID: 1, Dir: t.TempDir()}
 	take := func() (incarnation, error) {
@@ -75,7 +76,8 @@ func TestJournalOfAnotherReplica(t *testing.T) {
 	again.Replica().close()
 }
 
-// A start waits for the lock of a killed replica, which is released a moment later.
+// A killed replica's lock is released only a moment later. So Stopped waits for lockTimeout before
+// it reports that the replica runs.
 func TestALockThatEndsIsAwaited(t *testing.T) {
 	c := Config{Cluster: "one", ID: 1, Dir: t.TempDir()}
 	old, err := lockIncarnation(&c)

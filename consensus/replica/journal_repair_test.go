@@ -35,7 +35,8 @@ func flip(t *testing.T, dir string, segment int) (file string) {
 }
 
 // Flipped bits in the journal are repaired with the records of another replica. The test damages
-// the journal's end, the part that is replayed, and a segment that is not replayed.
+// two segments while the replica is stopped. It then damages the older one again while the replica
+// runs, so that only a check of that segment finds the damage.
 func TestDamageIsRepaired(t *testing.T) {
 	var mu sync.Mutex
 	from := []int{}

@@ -3,7 +3,7 @@ package replica
 import "testing"
 
 // The iterations (turns) of the replica's loop are counted by their duration. The longest iteration
-// is forgotten after two periods of turnWindow that have only shorter ones.
+// is reported for the rest of its period of turnWindow, and during the next period.
 func TestTurnTimes(t *testing.T) {
 	var times TurnTimes
 	for _, turn := range []struct{ took, at, longest int64 }{

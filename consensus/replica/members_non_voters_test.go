@@ -101,7 +101,7 @@ func TestVotersRunWithoutANonVoter(t *testing.T) {
 // the first entries because it joined late itself.
 func TestANonVoterOfANewClusterHasAllEntries(t *testing.T) {
 	for _, tc := range []struct {
-		name, request string // the first request with this text is refused
+		name, request string // if status is not 0, one request with the text in request is refused
 		status        int
 	}{
 		{name: "all answer"},

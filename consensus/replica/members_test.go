@@ -25,7 +25,7 @@ func TestTheClusterGrowsAndShrinks(t *testing.T) {
 					t.Errorf("%+v", p)
 				}
 			}
-			g.stop(3) // it misses all following changes, and then knows only members that were removed
+			g.stop(3) // it misses the removal of both other members that its configuration names
 			for id := 1; id <= 2; id++ {
 				g.must(RemoveMember, Member{ID: id})
 				g.leaves(id)

@@ -16,8 +16,9 @@ import (
 )
 
 // This file has sequences of failures and operators' actions that the random simulation finds only
-// once in some thousand seeds. Each one depends on a "moment", such as the disk operation at which
-// the power fails. The long tests run each sequence for all its moments.
+// once in some thousand seeds. Most of them depend on a "moment", such as the disk operation at
+// which the power fails. The moment is also the seed. The long tests run each sequence for all its
+// moments.
 
 type rareCase struct {
 	members, moments int
@@ -216,8 +217,8 @@ func (o *operator) setBackWithinARun(moment int) {
 	o.settle()
 }
 
-// continueFromADamagedJournal damages a record that is older than the newest snapshot, and then
-// destroys the other two disks.
+// continueFromADamagedJournal damages an early record on one disk, if a snapshot there is newer
+// than the record. It then destroys the other two disks.
 func (o *operator) continueFromADamagedJournal(int) {
 	h, name := o.hosts[2], "0000000001.segment"
 	o.tradeMuch()

@@ -111,7 +111,7 @@ func (c *cluster) reuse(address string) string {
 }
 
 // succeed gives this cluster a member with the address and the id of the host "gone", which has
-// left the other cluster.
+// left the other cluster. It does nothing if that address is not free.
 func (c *cluster) succeed(gone *host) {
 	if !slices.Contains(*c.free, gone.address) || c.finding != nil {
 		return
@@ -269,7 +269,8 @@ func (c *cluster) empty(h *host) {
 	c.note("host %d gets a new disk; Config.Dir is %s", h.id, h.dir[len(c.dir):])
 }
 
-// replaceDisk starts a member with a new disk and its old configuration file.
+// replaceDisk starts a member with a new disk and its old configuration file. If the file has a
+// Config.Join, that setting gets the address of a running member.
 func (c *cluster) replaceDisk(h *host) {
 	c.empty(h)
 	if h.join != "" && c.finding == nil {
@@ -289,7 +290,8 @@ func (c *cluster) replaceFirstDisk() { c.replaceDisk(c.first()) }
 
 // replaceFirstDiskAlone starts the founder with a new disk while no other member can reach it. The
 // founder may begin a cluster of its own, which must not disturb the others when the network is
-// back. Then the operator empties the founder's disk again.
+// back. Then the operator empties the founder's disk again. The step is skipped if the member with
+// the lowest id has a Config.Join.
 func (c *cluster) replaceFirstDiskAlone() {
 	h := c.first()
 	others := slices.DeleteFunc(c.listed(), func(other *host) bool { return other == h })
@@ -411,8 +413,9 @@ func (c *cluster) replaceDiskAmongStrangers() {
 	c.replaceDisk(h)
 }
 
-// unmountVoters starts all voters without their disks, while a non-voter with the cluster's history
-// runs. Then the disks are mounted again.
+// unmountVoters adds a non-voter. If that member and all voters have journals, it starts the voters
+// without their disks, while the non-voter runs with the cluster's history. Then the disks are
+// mounted again.
 func (c *cluster) unmountVoters() {
 	gateway := c.add(false)
 	if c.lacksJournals() || gateway.policy == DurabilityNone {
@@ -432,6 +435,7 @@ func (c *cluster) unmountVoters() {
 }
 
 // beginWithBackup gives the founders a backup of the other cluster, as for a test with real data.
+// It gives none if the other cluster's leader or one of the founders has no journal.
 func (c *cluster) beginWithBackup() {
 	c.neighbour.haveVoters(c.random.IntN(3))
 	from := c.neighbour.leader()
@@ -459,7 +463,8 @@ func (c *cluster) checkCommands() {
 	}
 }
 
-// mountForeignDisk starts a member with the journal of the other cluster's member with the same id.
+// mountForeignDisk starts a member with the journal of the other cluster's member with the same id,
+// if there is such a pair with journals. The member must refuse that journal.
 func (c *cluster) mountForeignDisk() {
 	c.haveVoters(3)
 	for _, h := range c.running() {
@@ -594,8 +599,8 @@ func (c *cluster) upgrade() {
 	}
 }
 
-// restartAll restarts all replicas at once. It cuts the power only if the policy in effect survives
-// that.
+// restartAll restarts all members at once, unless a voter has no journal. It cuts the power only if
+// the policy in effect survives that.
 func (c *cluster) restartAll() {
 	if c.lacksJournals() {
 		return

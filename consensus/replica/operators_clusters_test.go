@@ -44,7 +44,7 @@ type cluster struct {
 
 	silence   time.Duration // Config.StreamSilence
 	list      Membership    // the list that is in effect after the last change
-	id        string        // the cluster id, or empty if the cluster has not begun
+	id        string        // the cluster id, or empty until a running replica has shown it
 	inherited int           // the number of orders that came from the other cluster's backup
 	leaving   map[*host]bool
 
@@ -207,8 +207,9 @@ func (c *cluster) listed() (all []*host) {
 	return all
 }
 
-// serves reports whether a member has the same orders and members as the leader, and takes new
-// orders.
+// serves reports whether a member has the same orders and members as the leader, has no order in
+// progress, and takes new orders. If the member has a journal, all entries must also be on its
+// disk.
 func (c *cluster) serves(h *host, leader *process) bool {
 	p, list := h.process.Load(), leader.replica.members.voting
 	m, _ := list.Member(h.id)
@@ -224,8 +225,9 @@ func (c *cluster) serves(h *host, leader *process) bool {
 	return s == nil || s.counts.Load() && !s.record().Broken && s.journal.Stored() == leader.replica.applied.Index
 }
 
-// await advances the clock until there is a leader and the condition is true. Meanwhile it restarts
-// each of the given hosts whose replica has ended or is still waiting to become a member.
+// await advances the clock until there is a leader and the condition is true, or a check has
+// failed. Meanwhile it keeps starting each of the given hosts that has no process. At the end it
+// updates c.list from the leader.
 func (c *cluster) await(what string, hosts []*host, so func(leader *process) bool) {
 	done := func() bool {
 		leader := c.leader()
@@ -245,7 +247,8 @@ func (c *cluster) await(what string, hosts []*host, so func(leader *process) boo
 	}
 }
 
-// awaitServing starts hosts, and waits until each has taken an order.
+// awaitServing starts hosts, and waits until they serve. It then sends an order to each member, and
+// waits until the hosts serve again.
 func (c *cluster) awaitServing(hosts ...*host) {
 	serve := func(leader *process) bool {
 		return !slices.ContainsFunc(hosts, func(h *host) bool { return !c.serves(h, leader) })

@@ -30,12 +30,12 @@ type site struct {
 	mark    string // the prefix of its orders, which also appears in its lists of members
 	hosts   []*host
 	former  []*host  // hosts whose ids were given to other hosts, or may be
-	members []Member // the founders
+	members []Member // the members in the founders' configuration files
 	change  func(*Config)
 	streams bool // true if members pass orders to the leader through streams
 	fabrics map[fabricName]*fabric
 
-	mu      sync.Mutex      // guards the following fields
+	mu      sync.Mutex      // guards folders and process.turns
 	folders map[string]bool // the set-aside folders that any replica has begun to write
 
 	// These hooks let the checks watch the site. The site calls released() for each order that a
@@ -66,7 +66,7 @@ type host struct {
 	join    string
 	policy  string
 	follows bool // true if the file sets no durability policy, and follows the cluster's
-	limit   int  // the most orders that its state may hold, or 0 for no limit
+	limit   int  // the most orders that a state may hold when it is loaded, or 0 for no limit
 	found   bool
 
 	// The field earlier is true if the host's requests and answers are those of an earlier release.
@@ -74,11 +74,12 @@ type host struct {
 	// The field stray is true if the operator has done something that may put the host into a
 	// cluster of its own.
 	stray bool
-	// fenced is true if no client reaches the host, because another site has taken over.
+	// fenced is true if no client reaches the host, so that it does not count as the cluster's
+	// leader. The tests fence one of two sites when each may have a leader.
 	fenced bool
 
 	process atomic.Pointer[process] // nil if no replica runs
-	ended   error                   // why the last process ended by itself
+	ended   error                   // why the last start failed or the last process ended; site.end clears it
 	cutOff  atomic.Bool             // true if the host is cut off from the network
 }
 
@@ -92,15 +93,16 @@ type process struct {
 	done    chan error
 	dead    atomic.Bool
 	session atomic.Uint64 // the id of the history that it serves, which clients see as their session id
-	// fuse counts down the disk operations until the power fails. If it is below 1, the power does
-	// not fail.
+	// fuse counts down the operations that change a directory (see processDisk.change) until the
+	// power fails. If it is below 1, the power does not fail.
 	fuse atomic.Int64
 
 	turns  chan struct{} // closed to end the loop; nil if the loop does not run; guarded by site.mu
 	fabric *fabric
-	worked time.Time // when its journal last had work
+	worked time.Time // when its journal last had work; a time in the future stalls the disk
 
-	// The array asked holds the last epoch.Ask that each member answered over HTTP. Only the
+	// The array asked describes, for each member, the last message about epochs that link.deliver
+	// sent over HTTP. The element is zero if no host of this site answered that message. Only the
 	// goroutine that sends to a member uses that member's element.
 	asked [rdmaio.MaxNodes + 1]question
 }
@@ -297,8 +299,8 @@ func (s *site) run(atMost time.Duration, until func() bool) bool {
 	return true
 }
 
-// advance moves the clock by one step. The loops run until they have no work, and then the disks
-// sync.
+// advance moves the clock by one step. The loops run until they have no work, for at most 50
+// rounds. Then each journal syncs, if its next sync is due.
 func (n *network) advance() {
 	n.steps.Add(1)
 	time.Sleep(n.step)

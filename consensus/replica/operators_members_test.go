@@ -14,8 +14,8 @@ import (
 )
 
 // This file adds changes of members to the simulation of operators. At any step of a change, hosts
-// are killed, or lose their power or their network. No disk is lost, so the cluster must always
-// continue by itself, and keep every acknowledged order.
+// are killed, or lose their power or their network. No member loses its disk, so the cluster must
+// always continue by itself, and keep every acknowledged order.
 
 var memberSeeds = flag.String("members", fmt.Sprint("1-", testnet.Share(4)), "seeds of TestOperatorsChangeMembers, FIRST-LAST")
 
@@ -132,7 +132,7 @@ func (o *operator) grow(id int) {
 	o.complete(PromoteMember, id)
 }
 
-// changeWithFaults begins a change of members, and injects a fault during or after that change.
+// changeWithFaults begins a change of members, and may inject a fault during or after that change.
 func (o *operator) changeWithFaults(policy string) {
 	if o.leader() == nil {
 		o.bringBack()

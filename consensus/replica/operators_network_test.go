@@ -260,6 +260,7 @@ func (l link) known(by *process) bool {
 }
 
 // earlierQuery removes the parameters from a query that an earlier release neither sends nor reads.
+// If the query goes to an earlier release, it also removes "durability".
 func earlierQuery(q url.Values, toEarlier bool) string {
 	for _, key := range []string{clusterKey, "proof", "to", "history", "votes"} {
 		q.Del(key)
@@ -286,7 +287,9 @@ func earlierAnswer(body []byte) []byte {
 	return body
 }
 
-// question is an epoch.Ask that was answered over HTTP.
+// question describes a message about epochs that was answered over HTTP. It has the process that
+// answered, the epochs of the sender and of that process, and the number of shortcuts that
+// link.deliver has taken since.
 type question struct {
 	of        *process
 	from, to  epoch.Epoch
@@ -294,8 +297,9 @@ type question struct {
 }
 
 // deliver is a shortcut for messages about epochs. Waiting members ask each other 25 times a
-// second, so these messages would take most of a test's time. If an epoch.Ask only repeats one that
-// was answered over HTTP, deliver skips JSON and HTTP in 31 cases of 32.
+// second, so these messages would take most of a test's time. An epoch.Ask skips JSON and HTTP if
+// the same process answered the last message over HTTP, and neither side has changed its epoch
+// since. After 31 such shortcuts, the next message uses HTTP again.
 func (l link) deliver(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message {
 	p := l.to(to.State)
 	if p == nil || !l.known(p) {

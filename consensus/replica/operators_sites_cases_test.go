@@ -76,8 +76,8 @@ func (o *operator) keepsItsHistory(voters []*host) {
 	o.tradeMuch()
 }
 
-// giveUpTakeOver removes the members that took over. The old voters must then ignore the takeover,
-// whichever site starts first, and even if the removed members run.
+// giveUpTakeOver removes two or all three of the members that took over. The old voters must then
+// ignore the takeover, whichever site starts first, and even if the removed members run.
 func (o *operator) giveUpTakeOver(voters, standby []*host) {
 	o.failedTakeOver(voters, standby)
 	for _, h := range standby[:2+o.random.IntN(2)] {
@@ -363,7 +363,7 @@ func (o *operator) forkBeforeTheBase(voters, standby []*host) {
 }
 
 // checkListOfLosses checks that a host has saved, as lost, exactly those of its orders that the new
-// site lacks.
+// site lacks. The first of them may be missing if their entries were pruned.
 func (o *operator) checkListOfLosses(h *host, had []string) {
 	o.awaitLeader("the new site does not run")
 	if o.finding != nil {
@@ -397,7 +397,8 @@ func (o *operator) checkListOfLosses(h *host, had []string) {
 	}
 }
 
-// hasEntryOf reports whether any folder of the host has the entry of an order.
+// hasEntryOf reports whether the entry of an order is in any folder in which the host has set
+// entries aside.
 func (o *operator) hasEntryOf(h *host, order string) (has bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -336,8 +336,8 @@ func (o *operator) wrongLimit() {
 	o.start(hosts...)
 }
 
-// changePolicy restarts one replica after another with another policy. The power may fail at any
-// point of that.
+// changePolicy restarts some or all replicas, one after another, with a random policy. Afterwards
+// the power of all hosts may fail.
 func (o *operator) changePolicy() {
 	policy, hosts := pick(o.random, DurabilityDisk, DurabilityDisk, DurabilityOneDisk, DurabilityMemory), o.some()
 	if o.random.IntN(2) == 0 {
@@ -446,8 +446,8 @@ func (o *operator) recoverInVain() {
 	o.start(others...)
 }
 
-// recoverWithoutHost continues from a replica that is behind. The host with the most entries is
-// away, and another disk is lost. The absent host returns later.
+// recoverWithoutHost continues from a replica that is behind. A minority of the hosts is away with
+// more entries, and the remaining hosts lose their disks. The absent hosts return later.
 func (o *operator) recoverWithoutHost() {
 	majority, late := o.split()
 	behind := majority[0]

@@ -91,8 +91,8 @@ type operator struct {
 	*site
 	random *rand.Rand
 
-	orders   int                       // the number of orders that were entered so far
-	numbered map[uint64]map[int]string // the acknowledged orders, by session and sequence number
+	orders   int                       // the number of orders created so far, whether or not they were sent
+	numbered map[uint64]map[int]string // acknowledged or inherited orders, by session and sequence number
 	session  uint64                    // the session that a leader has served last
 	livedAt  time.Time                 // when the cluster last had a leader
 	// accepted has the possible loss that was shown to the operator, for each recovery request that
@@ -103,10 +103,11 @@ type operator struct {
 	// continue by itself.
 	risk string
 	weak bool // true if a durability policy weaker than DurabilityDisk may be in effect
-	// unplugged is true if a host has lost its power since all replicas last had all orders.
+	// unplugged is true if a host may have lost its power since followTheManual last brought the
+	// cluster back.
 	unplugged bool
 
-	holds   map[journal.Disk][]string // the orders that a disk had when its replica last started
+	holds   map[journal.Disk][]string // the orders that checkDisk has seen in a disk's journal and that must stay
 	shelves []shelf                   // indexed by the host's id
 	damaged map[journal.Disk]bool
 	backup  journal.Disk // nil if no backup was taken
@@ -186,7 +187,8 @@ func (o *operator) checkNumber(p *process, number int, order string) {
 	o.numbered[session][number] = order
 }
 
-// leader returns the replica that takes orders, or nil if there is none.
+// leader returns the replica that takes orders, or nil if there is none. It ignores the hosts that
+// are marked as stray or fenced.
 func (o *operator) leader() (leader *process) {
 	for _, h := range o.hosts {
 		if p := h.process.Load(); lives(p) && p.ledger.leads && !h.stray && !h.fenced && (leader == nil || p.replica.applied.Index > leader.replica.applied.Index) {
@@ -196,7 +198,7 @@ func (o *operator) leader() (leader *process) {
 	return leader
 }
 
-// lives reports whether the process runs, and sees a leader and a majority.
+// lives reports whether the process runs, is not cut off, and sees a leader and a majority.
 func lives(p *process) bool {
 	if p == nil || p.dead.Load() || p.host.cutOff.Load() || !p.replica.running.Load() {
 		return false
@@ -264,7 +266,8 @@ func (o *operator) checkLoss(lost uint64) {
 	o.find("a new session begins without %d acknowledged orders; the operator has accepted %+v", lost, o.accepted)
 }
 
-// checkDisk checks that the host's disk still has the orders that it had at the last start.
+// checkDisk checks that the host's disk still has the orders that its journal had at earlier
+// starts. They may be in the journal, or in a folder with entries that were set aside.
 func (o *operator) checkDisk(h *host) {
 	has := map[string]bool{}
 	o.mu.Lock()
@@ -407,9 +410,10 @@ func (o *operator) followTheManual() {
 	}
 }
 
-// startAgain starts a replica that has ended, after making the correction that its error asks for.
-// A replica may also still run in an old cluster, while the others have begun a new one. It reports
-// that in Status.Foreign, and startAgain stops it first.
+// startAgain starts a replica that has ended. If the replica's error asks the operator to move the
+// journal away, the host first gets an empty disk. A replica may also still run in an old cluster,
+// while the others have begun a new one. It reports that in Status.Foreign, and startAgain stops it
+// first.
 func (o *operator) startAgain(h *host) {
 	if p, leader := h.process.Load(), o.leader(); p != nil && leader != nil && p.replica.running.Load() && !lives(p) &&
 		len(p.replica.Status().Foreign) > 0 && leader.replica.CheckCluster(p.replica.ClusterID()) != nil {

@@ -210,9 +210,9 @@ func (c *poisoned) holds(word string, ids ...int) (entry uint64) {
 	return entry
 }
 
-// poison stops all replicas. It then appends an entry to the journals of the given replicas, and
-// records one crash at that entry. It prepares the journals directly, because in a running cluster
-// timing decides which replicas reach such an entry.
+// poison stops all replicas, and appends an entry to the journals of the given replicas. It then
+// starts those replicas, and lets each crash once at that entry. It prepares the journals directly,
+// because in a running cluster timing decides which replicas reach such an entry.
 func (c *poisoned) poison(words string, ids ...int) {
 	c.t.Helper()
 	c.stop(1, 2, 3)

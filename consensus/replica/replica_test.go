@@ -43,7 +43,7 @@ type world struct {
 	starts   [4]uint64
 	services [4]*Service
 	machines [4]*history
-	wants    [4]bool // indexed by id; true if the replica waits for a state transfer
+	wants    [4]bool // indexed by id; true if the replica has needed a state transfer since its start
 }
 
 func newWorld(t *testing.T) *world {

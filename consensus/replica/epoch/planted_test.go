@@ -8,8 +8,9 @@ import (
 	"exchange/internal/planted"
 )
 
-// This test switches on one deliberate bug at a time, and the simulation must find it. The search
-// begins at the given seed. A change of the code may change which seeds find a bug.
+// This test switches on one deliberate bug at a time. The simulation must find the bugs in the map,
+// and scripted checks find the others. The search begins at the given seed. A change of the code
+// may change which seeds find a bug.
 func TestPlantedBugsAreFound(t *testing.T) {
 	defer func(usual int) { election = usual }(election)
 	defer planted.Plant("")

@@ -27,11 +27,11 @@ type world struct {
 	flying   []flight
 	tick     int
 	number   int     // the number of the last entry created
-	released []entry // the entries that were acknowledged
+	released []entry // the acknowledged entries, except those whose loss an operator accepted
 	quiet    bool    // set when no more faults are injected
-	idle     int     // ticks since an epoch last had a majority
+	idle     int     // ticks since an epoch last had a majority, or the operator last acted
 	operated int
-	named    bool // set if an operator has named a member to continue from
+	named    bool // set from an operator's choice of a member until the next epoch begins
 	err      error
 }
 
@@ -41,13 +41,13 @@ type host struct {
 	record  Record
 	journal []entry
 	synced  int
-	broken  bool // set if the end of the journal may be missing
+	broken  bool // set from a power cut, which may cost the journal's end, until the next start
 
 	member   *Member // nil while the process is dead
 	runs     uint64  // the epoch in which it runs consensus; 0 if none
 	voter    bool    // set if it counts towards the majority in that epoch
-	state    bool    // set if it has the replicated state, which a learner must fetch first
-	admitted int     // how many entries were committed when it became a voter
+	state    bool    // while it runs in an epoch: set if it has the state, which a learner fetches
+	admitted int     // how many entries were committed when it became a voter; 0 if it began as one
 	isolated bool
 	until    int // the tick at which the process restarts, or the network heals
 }
@@ -176,8 +176,8 @@ func (w *world) act(h *host) {
 	}
 }
 
-// provide makes the host's journal reach the position at which the next epoch begins, with entries
-// from another member.
+// provide makes the host's journal reach the position at which the next epoch begins. It does
+// nothing unless a member whose process is alive has the entries up to there.
 func (w *world) provide(h *host, base consensus.Position) {
 	for _, other := range w.shuffled() {
 		if n := int(base.Index); other.member != nil && len(other.journal) >= n && positionOf(other.journal[:n]) == base {
@@ -224,7 +224,8 @@ func (w *world) enter(h *host, s Start) {
 	h.member.Runs()
 }
 
-// majority reports whether a majority of the voters runs in the epoch.
+// majority reports whether a majority of the members run as voters in the epoch, and are not
+// isolated.
 func (w *world) majority(epoch uint64) bool {
 	n := 0
 	for _, h := range w.all() {
@@ -279,7 +280,8 @@ func (w *world) work() {
 }
 
 // operate simulates the operator when the cluster cannot continue by itself. Once all members are
-// up, the operator names the member with the longest journal.
+// up and reachable, the operator names the member whose journal is of the latest epoch. Among
+// several such members, it names the one with the longest journal.
 func (w *world) operate() {
 	var best *host
 	for _, id := range w.ids {
@@ -298,7 +300,7 @@ func (w *world) operate() {
 	}
 }
 
-// takeState gives a learner the cluster's state.
+// takeState tries to give a learner the state of another member of its epoch.
 func (w *world) takeState(h *host, l *life) {
 	for _, other := range w.shuffled() {
 		if other.member == nil || other.runs != h.runs || !other.state {

@@ -202,8 +202,8 @@ func TestReplicaWithoutItsDirectory(t *testing.T) {
 	}
 }
 
-// A new cluster begins only when all members answer, because a missing member may be the only one
-// that has the state of an existing cluster.
+// Without --found, a new cluster begins only when all members answer, because a missing member may
+// be the only one that has the state of an existing cluster.
 func TestNewClusterWaitsForAll(t *testing.T) {
 	c := begin(t, "counter")
 	c.start(1)

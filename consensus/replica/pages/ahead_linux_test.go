@@ -21,7 +21,8 @@ func hasPage(t *testing.T, at *byte) bool {
 	return found&1 != 0
 }
 
-// New allocations have their pages before the first write, except while giveWay pauses KeepAhead.
+// Most new allocations have their pages before the first write. That does not hold while KeepAhead
+// pauses, because its second argument reports that others need the processors.
 func TestKeepAhead(t *testing.T) {
 	// Without garbage collection, no memory is reused.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
