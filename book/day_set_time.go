@@ -38,7 +38,10 @@ func (m *Market) setTime() {
 	limit(&m.capture.horizon.earlier)
 	limit(&m.capture.horizon.cancel)
 	shift(&m.outage.heldUntil)
-	for _, v := range m.venue.of {
+	for number, v := range m.venue.of {
+		if m.ref.Entries[number].Revision > 1 {
+			continue // All revisions of an instrument share one v, and its timer must move only once.
+		}
 		shift(&v.endsAt)
 		limit(&v.indicatedAt)
 		// A trading phase that an operator has set stays in effect until the calendar's first

@@ -32,6 +32,25 @@ func TestTheTimeGoesBackOnlyByItsCommand(t *testing.T) {
 	}
 }
 
+func TestACallKeepsItsLengthAfterANewTick(t *testing.T) {
+	const now, back = 1000 * second, 20 * second
+	m := asideMarket(TurnsBehaviour)
+	for _, tick := range []int64{100, 200} {
+		answer(t, m, InstrumentChange{InstrumentSpec: InstrumentSpec{Name: "DEF", Tick: tick, Lot: 1}}, 0)
+	}
+	if m.NumInstruments() != 3 {
+		t.Fatalf("there are %d instrument numbers, and DEF should have two", m.NumInstruments())
+	}
+	m.Apply(&Command{Kind: Tick, Time: now}, nil)
+	m.beginCall(3, PhaseVolatilityCall, now+30*second)
+	setTime := SetTime()
+	setTime.Time = now - back
+	m.Apply(&setTime, nil)
+	if left := m.PhaseStatus(3).EndsAt - m.Time(); left != 30*second {
+		t.Errorf("the call ends in %v", time.Duration(left))
+	}
+}
+
 func TestAnOperatorsPhaseHoldsWhenTheTimeGoesBack(t *testing.T) {
 	const hour = 3600 * second
 	right := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC).UnixNano()
