@@ -2,6 +2,7 @@ package book
 
 import (
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strconv"
 	"testing"
@@ -119,16 +120,22 @@ func TestApplyAllOfAGrowingMarket(t *testing.T) {
 	}
 	out := make([]Event, 0, 1<<10)
 	largest := 0
+	var allocations uint64
+	defer func() {
+		if allocations > uint64(next)/20 { // Only the growth of a table may allocate.
+			t.Errorf("%d allocations for %d requests", allocations, next)
+		}
+	}()
 	play := func() {
 		for i := range commands {
 			single.Apply(&commands[i], nil)
 		}
-		if n := testing.AllocsPerRun(1, func() {
-			out = all.ApplyAll(commands, out, nothing)
-			commands = commands[:0]
-		}); n != 0 {
-			t.Fatalf("%v allocations", n)
-		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		out = all.ApplyAll(commands, out, nothing)
+		runtime.ReadMemStats(&after)
+		allocations += after.Mallocs - before.Mallocs
+		commands = commands[:0]
 		largest = max(largest, all.Resting())
 		if all.StreamHash() != single.StreamHash() {
 			t.Fatalf("after %d commands the hashes differ", all.Index())
