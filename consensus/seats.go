@@ -25,7 +25,7 @@ import (
 // nor follow each other, because their majorities need not overlap. This check ends once the log
 // has changed the voters (members.go). Members may have different lists of non-voters.
 
-// Seats is the set of voters, with one bit for each member id.
+// Seats is a set of members, with one bit for each member id. It usually holds the voters.
 type Seats uint16
 
 // With returns the set with the member added. The id must be from 1 to rdmaio.MaxNodes.
@@ -34,7 +34,7 @@ func (s Seats) With(id int) Seats { return s | 1<<uint(id-1) }
 // Has reports whether the member is in the set.
 func (s Seats) Has(id int) bool { return s>>uint(id-1)&1 != 0 }
 
-// Count returns the number of voters in the set.
+// Count returns the number of members in the set.
 func (s Seats) Count() int { return bits.OnesCount16(uint16(s)) }
 
 // Majority returns the smallest number of voters that is more than half of the set.
@@ -94,8 +94,8 @@ func (n *Node) otherSeats(p *peer) bool {
 		!planted.Bug("seats not compared")
 }
 
-// refuseSeats emits an event, once for each peer, which explains why this node and the peer cannot
-// agree on the voters (see otherSeats).
+// refuseSeats emits an event that explains why this node and the peer cannot agree on the voters
+// (see otherSeats). It does so at most once for each incarnation of the peer.
 func (n *Node) refuseSeats(p *peer) {
 	if p.refused {
 		return

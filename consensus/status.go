@@ -133,9 +133,9 @@ type Status struct {
 	Voter  bool
 	// Epoch is the proposal number in this log's header. The manual calls it the term.
 	Epoch uint64
-	// Reason explains the role: why a leader or candidate began its attempt, why a follower granted
-	// write permission, or why the node stopped leading. It begins with "no quorum" while too few
-	// voters are reachable to commit anything.
+	// Reason explains the role: for example why a leader or candidate began its attempt, why a
+	// follower granted write permission, or why the node stopped leading. It begins with "no
+	// quorum" while too few voters are reachable to commit anything.
 	Reason    string
 	Majority  bool // as far as this node can see, a majority of the voters is alive
 	Confirmed []rdmaio.NodeID

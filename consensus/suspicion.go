@@ -56,7 +56,7 @@ type suspicion struct {
 	leader   *peer  // the leader that is watched, or nil
 	scanned  uint64 // the offset of Node.scan at the last Poll, to detect new entries
 	signAt   int64  // when the leader's last sign of life was seen
-	silence  int64  // the time since signAt, without this node's own pauses
+	silence  int64  // the time since signAt or since the watch began, without this node's long pauses
 	timeout  int64  // the suspicion timeout at the last Poll
 	polledAt int64
 	lookAt   int64 // when the next READ is due

@@ -102,7 +102,8 @@ type Acceptor struct {
 	// The field expected is the MsgSeqNum that the next inbound message must have. It is ahead of
 	// the book's value while submitted commands are not yet applied.
 	expected uint64
-	// lastOut is the sequence number of the last event that was delivered.
+	// lastOut is the sequence number of the last event that this connection has sent. Events that
+	// Deliver skips do not change it.
 	lastOut uint64
 	logon   logonSeen
 	gap     gap
@@ -288,7 +289,8 @@ func (a *Acceptor) tickSession(now int64) {
 
 // Logout ends the session in an orderly way. It sends a Logout with the text, waits for the
 // client's answer, and then closes. The text is cut at book.MaxText bytes. A connection that has
-// not logged on is closed at once. Logout does nothing if the session is already logging out.
+// not logged on, or whose last Logon is unanswered, is closed at once. Logout does nothing if the
+// session is already logging out.
 func (a *Acceptor) Logout(now int64, text string) {
 	a.start(now)
 	switch a.state {

@@ -241,7 +241,7 @@ type reportField struct{ tag, start, end int }
 // has the same details.
 type reportDetails struct {
 	of        detailsKey
-	selfTrade bool          // the order has a self-trade prevention mode
+	selfTrade bool          // set if the order whose details were last encoded has a self-trade prevention mode
 	text      []byte        // the encoded fields, each with an SOH before it
 	fields    []reportField // in ascending order of tags
 	// The field sent counts the entries of d.fields that the current report has already written or

@@ -58,7 +58,8 @@ type gap struct {
 	request    uint64
 	passedOver bool
 	// lastExpected is the expected sequence number at the last check for progress. The field since
-	// is the start of the timeout: the time of the last progress or of the last ResendRequest.
+	// is the start of the timeout. It restarts with each progress and each ResendRequest, and also
+	// when the Acceptor resends messages or pauses its input for a long answer.
 	lastExpected uint64
 	since        int64
 	// logon is the MsgSeqNum of the client's Logon if the client resends because of our

@@ -84,8 +84,8 @@ type Initiator struct {
 	reason  string
 	nextIn  uint64
 	nextOut uint64
-	// logonSeq is the MsgSeqNum of our last Logon, and answerSeq is that of the venue's answer on
-	// this connection.
+	// logonSeq is the MsgSeqNum of our last Logon. answerSeq is that of the Logon with which the
+	// venue last accepted a connection. ResetNumbers changes only logonSeq.
 	logonSeq, answerSeq uint64
 	// resetting is set while our request to reset the sequence numbers is unanswered. nextOut has
 	// then already restarted at 1, but nextIn has not.

@@ -156,8 +156,8 @@ type subscription struct {
 }
 
 // marketState is the part of the market that a subscription covers, at one moment.
-// subscription.sent holds the state as of the last message. The field known is false until the
-// first message is sent.
+// subscription.sent holds the state as of the last message, but is emptied when the tick or lot
+// size changes. Its field known is false until the first message is sent.
 type marketState struct {
 	known      bool
 	sides      [2][]book.PriceLevel

@@ -8,7 +8,8 @@ import "exchange/book"
 // subscription must not build on the replaced messages. It sends its whole state again. If the
 // messages may have had trades, which no snapshot can make up for, it ends with a reject.
 
-// afterGapFill is the flag of a MarketDataRequestReject that ends a subscription for that reason.
+// afterGapFill is the flag of a MarketDataRequestReject that ends a subscription because a GapFill
+// may have replaced messages with trades.
 const afterGapFill = book.OneSide
 
 // marketTrail has the sequence numbers that a subscription has used, and what a resend replaced.
@@ -16,8 +17,9 @@ type marketTrail struct {
 	// The fields first and last are the sequence numbers of the first and the newest message, and
 	// lastTrades is that of the newest message with trades. Each is 0 if there is no such message.
 	first, last, lastTrades uint64
-	// The field missed is set from a resend until the next message. The field missedTrades is set
-	// if the subscription must end.
+	// The field missed is set if a resend may have replaced a message of the subscription, until
+	// its next message is sent. The field missedTrades is set if such a message may have had
+	// trades, so that the subscription must end.
 	missed, missedTrades bool
 }
 

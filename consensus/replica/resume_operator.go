@@ -63,8 +63,8 @@ type Standing struct {
 	Members consensus.Seats `json:"members,omitempty"`
 	// NonVoter is true if the member is a non-voter in the newest list of members.
 	NonVoter bool `json:"non_voter,omitempty"`
-	// Time is the Config.EntryTime of the last entry, in ns since the Unix epoch, or 0 if it is not
-	// known.
+	// Time is the newest Config.EntryTime among the journal's last few entries, in ns since the
+	// Unix epoch. It is 0 if it is not known, or if Lives is true.
 	Time int64 `json:"time_ns,omitempty"`
 	// FirstState is a checksum of the state before the first entry, or 0 if it is not known.
 	FirstState uint64 `json:"first_state,omitempty"`

@@ -73,10 +73,11 @@ func (s *storage) snapshots() {
 	if all := s.journal.Snapshots(); len(all) > 0 {
 		last = all[0].At
 	}
-	var took time.Duration // how long the last snapshot took to save; 0 if it was copied, snapshotPause if it failed
+	var took time.Duration // how long the last attempt to save took; 0 after a copy, snapshotPause after a failure
 	from := last.Offset    // the journal's end when the last snapshot was begun
 	// A failed snapshot stays due, and each attempt copies the state. So the next attempt waits for
-	// retryPause, which doubles with each failure in a row, up to snapshotPause.
+	// retryPause, unless s.due asks for a snapshot at once. retryPause doubles with each failure in
+	// a row, up to snapshotPause.
 	var retryPause time.Duration
 	seen := map[int]memberSeen{}
 	// Until a member answers, assume that it needs all entries.
@@ -203,8 +204,8 @@ type memberSeen struct {
 }
 
 // updateSeen records in the given map where the other members' journals end. It also adds the
-// position of a state that was sent to another member (see storage.lend). That position stays in
-// the map until all members' journals have reached it.
+// position of a state that was sent to another member (see storage.lend), as long as some member's
+// journal has not reached that position.
 func (s *storage) updateSeen(seen map[int]memberSeen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -37,8 +37,9 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 	var inForce policy
 	var members Membership
 	at, err := s.snapshot(false, func() {
-		// Clearing the flag here is early enough. No stream, which forwards clients' commands to
-		// the leader, opens until the state is copied and the loop applies entries again.
+		// s.uncopied keeps this replica from forwarding clients' commands, which would have to wait
+		// during the copy. It can be cleared before the copy, because forwarding begins only when
+		// the loop applies entries again, and that is after the copy.
 		s.uncopied.Store(false)
 		inForce, members = r.gate.policy, r.members.state
 		r.tail.begin(r.applied.Index, r.now)

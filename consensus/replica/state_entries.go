@@ -36,7 +36,7 @@ type tailChunk struct {
 }
 
 const (
-	tailChunkBytes = 1 << 20 // the size of a chunk, unless a single entry is longer
+	tailChunkBytes = 1 << 20 // the size limit of a chunk, unless a single entry is longer
 	// tailChunks is the maximum number of chunks in an entryTail. A replica that needs older
 	// entries gets them from the journal, or has to fetch a newer state.
 	tailChunks = 128

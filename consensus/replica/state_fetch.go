@@ -58,7 +58,7 @@ var ErrStaged = errors.New("the received data does not continue the staged state
 // Transfer describes the transfer of a state: its source, size and duration.
 type Transfer struct {
 	From                  int
-	Bytes, State, Entries int64 // the bytes in total, of the last state, and of the entries after it
+	Bytes, State, Entries int64 // the bytes in total, of the last state, and of all fetched entries
 	Pieces, Took          time.Duration
 	At                    consensus.Position
 }
@@ -87,8 +87,9 @@ func (r *Replica) fetchState() {
 	f := fetch{r: r, began: time.Now(), life: life}
 	client := r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
-	// A replica that has just started does not know the leader yet. So the first round sends
-	// &spare=leader, which makes the leader refuse.
+	// A replica that has just started does not know the leader yet, and so cannot ask it last. The
+	// requests of the first round therefore have the parameter spare=leader, which makes the leader
+	// refuse them (state_source.go).
 	last := ""
 	spare := "&spare=leader"
 	joins := fmt.Sprint("&epoch=", r.adoptedMemory())
@@ -109,7 +110,7 @@ func (r *Replica) fetchState() {
 			}
 			f.done.Took = time.Since(f.began)
 			if err != nil && spare != "" {
-				continue // the next round asks all sources again, without &spare
+				continue // the next round asks all sources again, and then lets the leader answer too
 			}
 			if (err == nil || err.Error() != last) && r.cfg.StateTaken != nil {
 				r.cfg.StateTaken(f.done, err)
@@ -162,9 +163,9 @@ type fetch struct {
 	life     context.Context // ends when the replica leaves the epoch that needs this state
 	staged   Staged
 	at       consensus.Position // the position of the state so far
-	policy   policyState        // the durability policy at that position
+	policy   policyState        // the source's durability policy, updated by each fetched entry
 	members  Membership         // the list of members at that position
-	policyAt int64              // when the source was asked for the policy
+	policyAt int64              // when the source last answered the request for its policy
 	began    time.Time
 	done     Transfer
 
@@ -172,7 +173,7 @@ type fetch struct {
 	// after it (state_continue.go).
 	continues bool
 	live      bool // true if the transfer continues the running application's state, and not a Staged
-	refused   int  // how many sources have refused because they lack the entries after that state
+	refused   int  // how often a source has lacked the next entries; at least 1 once needsAll gives up
 }
 
 // from fetches the state from one source, and installs it.

@@ -57,7 +57,8 @@ const (
 var (
 	// ErrRequest means that the request of another replica is unknown or malformed.
 	ErrRequest = errors.New("unknown request")
-	// ErrGone means that the requested entries are no longer kept.
+	// ErrGone means that a replica cannot supply the requested entries or snapshot. Usually it no
+	// longer keeps them. It may also have different or damaged entries, or no such snapshot yet.
 	ErrGone = errors.New("the requested entries are not kept any more; take a newer state")
 
 	errLeads   = errors.New("this replica leads; ask a follower first")
@@ -72,8 +73,8 @@ var (
 // caller writes the answer outside the loop. A program with its own HTTP server passes such
 // requests to Answer.
 //
-// The error wraps ErrRequest if the request is unknown, and ErrGone if the entries are no longer
-// kept. Any other error says why there is no answer at present.
+// The error wraps ErrRequest if the request is unknown or malformed, and ErrGone if this replica
+// lacks the requested entries or snapshot. Any other error says why there is no answer at present.
 func (r *Replica) Answer(request string) (io.WriterTo, error) {
 	u, err := url.ParseRequestURI(request)
 	if err != nil {

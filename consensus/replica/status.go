@@ -40,8 +40,8 @@ type Status struct {
 	// policy that was in effect within the last 24 hours, as far as the running replicas know.
 	InForce     string `json:"durability_in_force"`
 	LoweredFrom string `json:"durability_lowered_from,omitempty"`
-	// Disks lists how far each replica's journal is synced. The leader knows this of all replicas,
-	// and the others only of themselves.
+	// Disks lists how far each replica's journal is synced. Only the leader has current values for
+	// the other replicas. Disks is empty if this replica's answers never wait for a disk.
 	Disks []Disk `json:"disks,omitempty"`
 
 	// MembersVersion is the Version of the list of members that is in effect at this replica.

@@ -29,7 +29,7 @@ type sender struct {
 	end     uint64
 	scratch []byte // space for one record
 
-	unserved    int64  // for how long this replica has lacked a leader or journal space
+	unserved    int64  // for how long this replica has lacked a leader, the leader's commits, or journal space
 	uncommitted int64  // for how long the oldest record has waited to be committed
 	committed   uint64 // the commit index at the last check
 	sinceBeat   int64  // the time since the field beats, a heartbeat counter, was last raised

@@ -41,8 +41,8 @@ const orderLasts = 2 * time.Minute
 // the operator's request for the takeover.
 type rivals struct {
 	mu sync.Mutex
-	// ownRan is when this replica last saw a leader in its own group. olderRan is when it last saw
-	// a leader in a group from before its takeover.
+	// ownRan is when this replica last learned that its own group has a leader. olderRan is the
+	// same for a group from before its takeover. An operator's request for a takeover clears both.
 	ownRan, olderRan time.Time
 	// The operator's command applies to takeovers at or after the time orderedFrom, and expires at
 	// orderedUntil. orderedUntil is extended while the takeover runs.
@@ -51,9 +51,10 @@ type rivals struct {
 	// givenUp is the time of this replica's takeover, if the old voters have cancelled that
 	// takeover by removing its members. Otherwise it is 0.
 	givenUp uint64
-	// asked is true once the replica has asked all members after its start. Until then it cannot
-	// know whether its own group runs, so it may have to delay following a takeover. The field
-	// pending holds the newest list of members with such a takeover, for a decision afterwards.
+	// asked is set once the starting replica has asked the other members for their lists, or has
+	// found that unnecessary (askForTakeOver). Until then it cannot know whether its own group
+	// runs, so it may have to delay following a takeover. The field pending holds the newest list
+	// of members with such a takeover, for a decision afterwards.
 	asked       bool
 	pending     *Membership
 	pendingNews takeOverNews
