@@ -40,7 +40,7 @@ const (
 	replayBuffer = 16 << 10
 )
 
-// These errors are the reasons why a connection ends, as passed to ServerConfig.Closed.
+// These errors are some of the reasons why a connection ends, as passed to ServerConfig.Closed.
 var (
 	ErrTooManyConnections = errors.New("too many connections: the limit is reached")
 	ErrLoginRefused       = soupport.ErrLoginRefused

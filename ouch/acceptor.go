@@ -21,7 +21,7 @@ import (
 //  3. The answer has the login's epoch, which identifies the connection in all its later commands.
 //     (It has nothing to do with an epoch of the cluster.) The acceptor sends Login Accepted.
 //  4. Receive turns each request into a command. Deliver turns each sequenced event into a report.
-//  5. When the connection closes, the acceptor submits a Disconnect command.
+//  5. When the connection closes after a login, the acceptor normally submits a Disconnect command.
 //
 // A new day can end the account's stream, which is its sequence of reports. The acceptor then sends
 // the remaining reports and End of Session, and closes the connection.
@@ -75,7 +75,8 @@ type Acceptor struct {
 	// nonce identifies this connection's Logon command, so that Deliver can recognize the answer.
 	// It is 0 if the acceptor is not waiting for an answer.
 	nonce uint64
-	// waitingLogin holds the login, with its account, while the acceptor is in stateCatchingUp.
+	// waitingLogin holds the login, with its account, for which the acceptor entered
+	// stateCatchingUp. It is never cleared, so that a connection waits only once.
 	waitingLogin struct {
 		login   soupbin.Login
 		account Account
@@ -296,7 +297,7 @@ const underAnotherLogin = "requests were committed under another login: the clie
 //
 // An event with the sequence number Next is sent to the client as a report. An event with a lower
 // sequence number is ignored. A higher sequence number closes the connection, because the stream
-// must have no gap.
+// must have no gap. Unless the client is logged in, all these events are ignored.
 //
 // Events without a sequence number concern the connection itself: they answer a login, or say that
 // a command was dropped or that the session was closed.

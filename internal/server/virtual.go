@@ -161,7 +161,7 @@ func (v *Virtual) Node() *consensus.Node { return v.loop.Node() }
 func (v *Virtual) Members() replica.Membership { return v.loop.Members() }
 
 // Hear gives the replica another replica's list of members. The replica adopts the list if it is
-// newer.
+// newer and belongs to the same cluster.
 func (v *Virtual) Hear(list replica.Membership) { v.loop.Hear(list) }
 
 // StepChange makes a leader propose the next step of a change of members.

@@ -9,11 +9,12 @@ import (
 // unreachable are ignored when the answers are combined. Otherwise one dead replica would keep the
 // client retrying a login that all other replicas reject.
 type answers struct {
-	said  []error   // by address; nil if not tried yet, or if the login was accepted
+	said  []error   // by address; nil if not tried yet, or if a Soup's login was accepted
 	since time.Time // when all reachable replicas began to reject the requested feed number, or zero
 }
 
-// errNoReplica is recorded for an address that neither accepted nor rejected the login.
+// errNoReplica is recorded for an address that neither accepted nor rejected the login, and for a
+// snapshot transfer that failed.
 var errNoReplica = errors.New("no replica answers")
 
 // note records how a connection ended. The parameter place is the index of the replica's address.
@@ -34,9 +35,9 @@ func (a *answers) note(place int, accepted bool, err error) {
 	}
 }
 
-// all reports whether at least one replica is reachable, and all reachable replicas have answered
-// with the given error. It returns false if any address has not been tried yet, or has accepted its
-// latest login.
+// all reports whether at least one replica has answered with the given error, and all other
+// addresses have either that error or errNoReplica. So it returns false while any address has not
+// been tried yet.
 func (a *answers) all(says error) (all bool) {
 	for _, said := range a.said {
 		switch {

@@ -22,12 +22,12 @@ import (
 //     the new session. So if Run may choose any session, it chooses an ended session only if no
 //     other session appears within endedSessionWait.
 type silence struct {
-	// s.news is when a replica's live stream last brought a new message. s.answered is when the
-	// answer to a retransmission request last did. s.asked is when askInSilence last sent a
-	// request.
+	// s.news is when a line last brought a new message, or when the method begin was called.
+	// s.answered is when the answer to a retransmission request last brought a new message. s.asked
+	// is when askInSilence last sent a request.
 	news, answered, asked time.Time
-	// s.own is when a live stream last brought a packet of this session. It is zero until the
-	// session is known to exist.
+	// s.own is when a line last brought a packet of this session. Before the first such packet it
+	// is zero, unless the method begin has set it.
 	own time.Time
 	// s.end is the latest End of Session packet that arrived before a session was chosen.
 	// s.endsSince is when the first such packet arrived.
@@ -41,8 +41,8 @@ const (
 	endedSessionWait = 1500 * time.Millisecond
 )
 
-// begin starts the timers. The parameter met is true if the session is already known to exist, for
-// example from a snapshot.
+// begin starts the timers. The parameter met is true if Mold.Join has run, typically to fetch a
+// snapshot. The session then counts as existing, even before its first packet arrives.
 func (s *silence) begin(met bool) {
 	s.news = time.Now()
 	if met {

@@ -26,8 +26,9 @@ var errBehind = errors.New("another replica has later messages")
 type staleCheck struct {
 	looked time.Time
 	found  chan place
-	// ahead is the replica that had later messages at the last check, or zero if no replica had
-	// any. The field since is the time at which that result arrived.
+	// ahead is the replica that had later messages at the last check. It is zero if no replica had
+	// any, and is cleared once the client gets new messages or changes to that replica. The field
+	// since is the time at which the last check's result arrived.
 	ahead place
 	since time.Time
 }

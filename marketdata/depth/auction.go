@@ -32,7 +32,7 @@ func (b *Book) Indication() (Indication, bool) {
 type Corridor struct{ Reference, Low, High, Extensions uint32 }
 
 // Corridor returns the latest price band of the call phase in progress. It returns false if the
-// feed has sent none.
+// feed has sent none since the last Trading Action or the end of the last auction.
 func (b *Book) Corridor() (Corridor, bool) {
 	m := &b.collar
 	return Corridor{Reference: m.Reference, Low: m.Lower, High: m.Upper, Extensions: m.Extensions}, m.Type != 0

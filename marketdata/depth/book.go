@@ -27,7 +27,7 @@ type Book struct {
 	// Trading Action. Type is 0 if no such message has arrived.
 	directory, action itch.Message
 	// imbalance and collar are the latest Imbalance and Auction Collar messages of the call phase
-	// in progress. Type is 0 if there is no such message.
+	// in progress. Type is 0 if there is no such message, or if Book.setState has cleared it.
 	imbalance, collar itch.Message
 	bids, asks        side
 	orders            *orders

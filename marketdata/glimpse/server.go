@@ -50,7 +50,7 @@ const (
 	closeTimeout = 5 * time.Second
 )
 
-// These errors are the reasons why a connection ends, as passed to ServerConfig.Closed.
+// These errors are some of the reasons why a connection ends, as passed to ServerConfig.Closed.
 var (
 	ErrServed             = errors.New("the snapshot was sent")
 	ErrTooManyConnections = errors.New("too many snapshots are being sent: the limit is reached")

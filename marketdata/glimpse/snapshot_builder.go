@@ -88,7 +88,7 @@ type Keeper struct {
 	// replayed is the time at which the Keeper last began to rebuild the books from the feed's
 	// archive.
 	replayed time.Time
-	seeding  *seeding // nil unless a request for another replica's books is in progress
+	seeding  *seeding // a request for another replica's books, until it is taken or cancelled; else nil
 	image    *Image
 	fault    error
 
@@ -106,7 +106,8 @@ type answer struct {
 // KeeperStatus describes the progress of a Keeper.
 type KeeperStatus struct {
 	// Next is the feed number of the next message to apply, or 0 while there are no books. Orders
-	// is the number of resting orders in the books.
+	// is the number of resting orders in the books. The Keeper updates both only at the end of an
+	// attempt to catch up with the feed.
 	Next   uint64
 	Orders int
 	// Images is the number of snapshots made so far.

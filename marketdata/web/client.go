@@ -44,9 +44,10 @@ type client struct {
 
 	mu     sync.Mutex
 	queue  [][]byte
-	queued int // bytes in queue, plus those that the writer has taken but not yet written
-	// The field given counts the queued bytes that belong to a snapshot or a replay. They do not
-	// count towards the queue's limit, because they do not show that the client is slow.
+	queued int // bytes that wait to be written; not exact once the connection is closing
+	// The field given is how many of the queued bytes do not count towards the queue's limit. A
+	// snapshot or a replay does not show that the client is slow, so the method give sets it to the
+	// size of the latest part. The method put lowers it, so that it does not exceed queued.
 	given   int
 	missing bool // true if the writer must ask the market for a snapshot or a replay
 	closing bool // true once the last frame is queued or a write has failed
@@ -423,10 +424,10 @@ const (
 	putCut
 )
 
-// put writes bytes to the socket. It returns putCut if the connection has ended. It returns
-// putFinalError if a final error message was queued meanwhile. The writer must then drop the frames
-// that it has taken from the queue. Once the connection is closing, put does not extend the write
-// deadline.
+// put writes bytes to the socket. It returns putCut if the reader has ended or the write fails. It
+// returns putFinalError if a final error message was queued meanwhile. The writer must then drop
+// the frames that it has taken from the queue. Once the connection is closing, put does not extend
+// the write deadline.
 func (c *client) put(piece []byte) putResult {
 	c.mu.Lock()
 	switch {

@@ -96,9 +96,9 @@ func newMarket(from Source, cfg Settings) *market {
 var errNotOpen = errors.New("the market has not started on this replica yet: try again in a moment")
 
 // begin creates the ws.Market if it does not exist yet. It fails if the service has ended, or if
-// the feed is empty or lacks its first message. Feed messages have only a time of day. If the store
-// does not know the date of the first message, begin computes it backwards from the time that
-// Source.Decided returns.
+// the feed is empty, lacks its first message or cannot be read. Feed messages have only a time of
+// day. If the store does not know the date of the first message, begin computes it backwards from
+// the time that Source.Decided returns.
 func (w *market) begin() error {
 	if w.market != nil || w.broken != nil {
 		return w.broken

@@ -39,9 +39,9 @@ type Port struct {
 	inner    *fasthttp.Server
 	public   *fasthttp.Server
 	health   *fasthttp.Server
-	// These tables count connections: p.silent those whose side is not known yet, p.inside those of
-	// the inner side, and p.asking those of the public side. WebSocket connections are counted
-	// elsewhere after their upgrade.
+	// These tables count connections: p.silent the health checks and those whose side is not known
+	// yet, p.inside those of the inner side, and p.asking those of the public side. WebSocket
+	// connections are counted elsewhere after their upgrade.
 	silent, inside, asking connlimit.Table
 	unread                 *unread
 }

@@ -40,8 +40,8 @@ func (c *client) rewinds() bool {
 }
 
 // newRewind prepares to compute old events again for the client, from the start of the feed. It
-// fails if the feed's beginning is missing, or if too many clients do this already. The caller
-// holds mu.
+// fails if the feed's beginning is missing, or if maxRewinds other clients or another client of the
+// same address do this already. The caller holds mu.
 func (w *market) newRewind(c *client) (*rewind, error) {
 	w.rewinding = slices.DeleteFunc(w.rewinding, func(other *client) bool { return other == c || !other.rewinds() })
 	sameAddress := func(other *client) bool { return addressOf(other.raw.RemoteAddr()) == addressOf(c.raw.RemoteAddr()) }
@@ -79,8 +79,8 @@ func (w *market) advanceRewind(c *client) {
 	}
 }
 
-// read applies up to rewindMessages feed messages, and stops before the sequence number until. That
-// must be the number of a command's first message.
+// read applies up to rewindMessages feed messages, and stops before the feed number until. That
+// must be the feed number of a command's first message.
 func (r *rewind) read(store *feed.Store, until uint64) {
 	for end := min(until, r.market.Next()+rewindMessages); r.err == nil && r.market.Next() < end; {
 		r.err = applyNext(r.market, store, &r.reader)

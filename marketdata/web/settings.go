@@ -72,7 +72,8 @@ const (
 	// writeTimeout is how long a write to a WebSocket client may block.
 	writeTimeout = 10 * time.Second
 	// closeTimeout limits each wait while a WebSocket or HTTP connection is being closed: for a
-	// write of the last message, or for the client to close its end.
+	// write of the last message, or for the client to close its end. But the write of an error from
+	// client.queueFinalError gets writeTimeout.
 	closeTimeout = 3 * time.Second
 	// tickEvery is how often the server checks for timed work: heartbeats (every heartbeatEvery),
 	// ticker batches (every tickerBatchEvery), pings and timeouts.
@@ -81,8 +82,8 @@ const (
 	tickerBatchEvery = 5 * time.Second
 	// level2BatchEvery is the interval between updates of the WebSocket channel "level2_batch".
 	level2BatchEvery = 50 * time.Millisecond
-	// sliceMessages is the maximum number of feed messages that are applied in one hold of the
-	// market's mutex, so that requests can run in between.
+	// sliceMessages is the maximum number of feed messages that one call of market.pump applies.
+	// The market's mutex is normally released between two calls, so that requests can run.
 	sliceMessages = 512
 	// replayBytes is about how many bytes of missed events are queued at a time for a client that
 	// resumes.

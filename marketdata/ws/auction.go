@@ -11,8 +11,8 @@ type auctionState struct {
 	wanted bool
 	frames []byte
 	// The field changed is true if the current command may have changed the phase, the indicative
-	// price or the price band, or has ended an auction. The field cross is the command's ITCH Cross
-	// Trade, or nil.
+	// price or the price band, or has ended an auction. The field cross is the ITCH Cross Trade
+	// with which the command has ended an auction, or nil.
 	changed bool
 	cross   *depth.Change
 }

@@ -24,7 +24,7 @@ var Granularities = []int64{60, 300, 900, 3600, 21600, 86400}
 // Trade is one execution, or a whole auction.
 type Trade struct {
 	ID       uint64
-	Sequence uint64 // of its match event; 0 in the type Figures, and for earlier sessions
+	Sequence uint64 // of its match event (but see Product.trade); 0 in Figures, and for earlier sessions
 	Price    uint32 // Price and Size are in the feed's units
 	Size     uint64
 	Maker    byte  // side of the resting order: 'B' or 'S'

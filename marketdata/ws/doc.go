@@ -25,9 +25,10 @@
 //	json.go         writes JSON objects and arrays
 //	text.go         prices, times and ids as text
 //
-// All output depends only on the feed and the Figures, and so on the replicated log. The same feed
-// number gives the same sequence numbers and the same bytes on every replica. A client that has
-// received sequence number n of a product can continue with n+1 at any replica.
+// The events depend only on the feed, the Figures and the instruments' reference data, and so on
+// the replicated log. The same feed number gives the same sequence numbers and the same bytes on
+// every replica. A client that has received sequence number n of a product can continue with n+1 at
+// any replica.
 //
 // This package uses these terms:
 //

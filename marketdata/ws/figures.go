@@ -14,9 +14,9 @@ import (
 // Figures holds the recent trades and the candles of all instruments. The zero value has no trades.
 //
 // A Market computes this data for its own session from the feed, but it cannot read the feeds of
-// earlier sessions, and it runs only while there are clients. So a replica also adds every trade to
-// a Figures, and saves that with its state. Each session's Market gets the data of the earlier
-// sessions through Config.Earlier.
+// earlier sessions, and it may fall behind while there are no clients. So a replica also adds every
+// trade to a Figures, and saves that with its state. Each session's Market gets the data of the
+// earlier sessions through Config.Earlier.
 type Figures struct {
 	earlier *EarlierFigures
 	present []*history // this session's trades and candles by locate code; nil for an instrument without trades

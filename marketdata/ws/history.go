@@ -16,7 +16,7 @@ import (
 // Within a minute, a trade changes only the open minute's candle and the ring of trades. If the
 // market's time was set back, the layers can overlap in time, and can have candles in the future.
 type history struct {
-	open    Candle                // candle of the last trade's minute; not yet added to the field candles
+	open    Candle                // newest trades of one minute, not yet in the field candles; may be empty
 	trades  []Trade               // ring of up to TradesKept trades; a cancelled trade stays, with Size 0
 	count   uint64                // number of trades ever added to the ring
 	candles [granularities]series // the current session's candles, indexed like Granularities

@@ -36,7 +36,7 @@ func distinct(l []priceLevel) []priceLevel {
 
 // update is the content of one l2update message. The field touched lists the changed levels, and
 // the field book has their new sizes. The field before is the sequence number of the previous
-// update.
+// update, or the one at which a client resumes.
 type update struct {
 	time             int64
 	sequence, before uint64

@@ -90,7 +90,7 @@ type Product struct {
 	// number at the end of the last complete command. The last update in the WebSocket channel
 	// "level2" has that number.
 	sequence, level2 uint64
-	last, lastMatch  uint64 // positions in Market.ring of the product's last event and last match
+	last, lastMatch  uint64 // positions in Market.ring of the last event, and the last uncancelled match
 	wanted           [streams]bool
 	frames           [streams][]byte
 	dirty            bool
