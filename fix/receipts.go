@@ -27,9 +27,9 @@ type receipts struct {
 	// resends.
 	from uint64
 	// The field next is the receipt that will be submitted when it is due. It covers the messages
-	// that were written up to the time nextAt. next.To is 0 if all messages are confirmed. lastAt
-	// is the time at which the last report was written. The field more is set if that report is too
-	// new for the receipt to cover it.
+	// that were written up to the time nextAt. next.To is 0 if no receipt is pending. lastAt is the
+	// time of the last call of the method written, usually for a report. The field more is set if
+	// the receipt is too old to cover the messages of that call.
 	next           book.Receipt
 	nextAt, lastAt int64
 	more           bool
@@ -62,9 +62,9 @@ func (r *receipts) written(now int64, number uint64) {
 	}
 }
 
-// resent records a resend. Its arguments are the sequence number at which the resend began, and
-// that of our newest message. All messages up to the newest count as just written, because a client
-// with a gap does not process later messages until the gap is closed.
+// resent records a resend. Its arguments are the sequence number from which the resend was complete
+// (resendRange.whole), and that of our newest message. All messages up to the newest count as just
+// written, because a client with a gap does not process later messages until the gap is closed.
 func (r *receipts) resent(now int64, from, last uint64) {
 	r.from = min(r.from, from)
 	r.next.To = 0

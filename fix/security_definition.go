@@ -4,7 +4,7 @@ import "exchange/book"
 
 // The answer to a SecurityDefinitionRequest (c) is one SecurityDefinition (d) for each instrument.
 // The event of such a message has the instrument number (see definitionOf), the
-// SecurityResponseType (323) in Reason, and the request's id as its text.
+// SecurityResponseType (323) or ofRemoved in Reason, and the request's id as its text.
 
 // The values of SecurityResponseType (323).
 const (

@@ -21,9 +21,10 @@ const (
 
 // moreFollows is the flag of a SecurityList event that is not the last of its answer.
 //
-// The event has the instrument numbers as fillFragment stores them, the result in Reason, and the
-// request's id in ClientID. An instrument number keeps its tick and lot size, so a resent message
-// repeats those. But it has no price limits, and it has the instrument's current reference price.
+// The event has the instrument numbers as fillFragment stores them, the result or ofRemoved in
+// Reason, and the request's id in ClientID. An instrument number keeps its tick and lot size, so a
+// resent message repeats those. But it has no price limits, and it has the instrument's current
+// reference price.
 const moreFollows = book.OneSide
 
 // removedText is the Text (58) for an instrument that was removed.

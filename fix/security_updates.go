@@ -168,8 +168,9 @@ func (l *listAnswer) next(c *book.Command) {
 }
 
 // continueList is called for each event that is delivered while input is paused for an answer of
-// several messages. When a batch of an instrument list is complete, it submits the next batch. It
-// reports whether the event was the last message of that list.
+// several messages. When a batch of an instrument list is complete, it submits the next batch if
+// the session is still active. It reports whether the event was the last message that will be sent
+// of that list.
 func (a *Acceptor) continueList(ev *book.Event) (last bool) {
 	l := &a.answer
 	if ev.Kind != book.SessionMessageSent || ev.Code != l.code || ev.ClientID != l.id || !l.continues(ev) {

@@ -8,9 +8,9 @@ import "exchange/internal/rate"
 // messages of any kind end the session.
 type throttle struct {
 	rate rate.Limiter
-	// allowance is an extra budget for the messages that may exceed the rate: session messages, and
-	// resent messages that fill a gap. The budget is limited because a client can open a gap of any
-	// size.
+	// allowance is an extra budget for the frames that may exceed the rate without being rejected,
+	// such as session messages, and resent messages that fill a gap. The budget is limited because
+	// a client can open a gap of any size.
 	allowance rate.Limiter
 	refused   int
 	counted   bool // the current frame has already been counted

@@ -167,7 +167,8 @@ func (s *secondsRead) parse(b *[17]byte) (int64, bool) {
 }
 
 // parseTimestamp parses a UTCTimestamp, and returns ns since the Unix epoch. The fraction may have
-// 0, 3, 6, 9 or 12 digits. The second may be 60, which FIX uses for leap seconds.
+// 0, 3, 6, 9 or 12 digits. The second may be 60, which FIX uses for leap seconds. A time after
+// April 2262 is accepted, but its result overflows.
 func parseTimestamp(b []byte, read *secondsRead) (int64, bool) {
 	if len(b) < 17 {
 		return 0, false

@@ -7,8 +7,8 @@ import "bytes"
 type fault struct {
 	found  bool
 	reason uint8
-	// The field tag is the RefTagID (371). It is 0 if the fault refers to no tag, or to the invalid
-	// tag 0.
+	// The field tag is the RefTagID (371), or one of the placeholders unreadableTag and
+	// overlongTag. It is 0 if the fault refers to no tag, or to the invalid tag 0.
 	tag int32
 }
 

@@ -22,7 +22,7 @@ const (
 )
 
 // setRejectedTag stores the RefTagID (371) of a Reject. A tag of 0 means that the Reject has no
-// RefTagID.
+// RefTagID, or has it in the command's text (see Acceptor.reject).
 func setRejectedTag(c *book.Command, tag uint16) { c.RefTag = tag }
 func rejectedTag(ev *book.Event) uint16          { return ev.RefTag }
 

@@ -25,7 +25,7 @@ import (
 //
 //  1. When the market's table of ids is full enough, the leader proposes SealIDs (appendIDSteps).
 //     The market then seals the table, which means that the table takes no more ids. The market
-//     continues with a spare table (prepareTable).
+//     continues with an empty table that the replica has created in advance (prepareTable).
 //  2. The replicas write the sealed table to their disks, one after the other
 //     (orderSealedTableWrites).
 //  3. When the leader has written the table, it proposes ForgetIDs, which drops the table from
@@ -50,8 +50,9 @@ type olderIDs struct {
 	// been looked up on disk. The field "again" has the one command for which the leader repeats a
 	// lookup (Replica.repeatLookup). Only the loop uses these two queues.
 	queue, again *oldids.Queue
-	// The field free is the free space on the journal's disk in bytes. watchIDFiles updates it once
-	// a second.
+	// The field free is the free space on the journal's disk in bytes, or a huge value if that is
+	// unknown. watchIDFiles updates it once a second. It stays 0 in a real replica without a
+	// journal.
 	free atomic.Int64
 	// The field spares has empty id tables for the market. The field making is true while one more
 	// table is being created.
@@ -189,8 +190,8 @@ func (r *Replica) addSpares(count int) {
 	})
 }
 
-// prepareTable gives the market a spare id table shortly before the market needs it. Until then the
-// spares stay with the replica, because a state transfer may replace the market.
+// prepareTable gives the market an empty id table shortly before the market needs it. Until then
+// such spare tables stay with the replica, because a state transfer may replace the market.
 func (r *Replica) prepareTable() {
 	o, m, due := &r.ids, r.market, r.idsDue()
 	if soonSealed := due > 0 && m.NeedsSpare() && m.NewIDs() > due/2; !soonSealed && !m.NewDayNeedsSpare() {

@@ -87,7 +87,7 @@ type Replica struct {
 	phases     countedPhases
 
 	// The loop shares the following fields with other goroutines.
-	clock             *peers.Clock // nil if a simulation or a test supplies host.wall
+	clock             *peers.Clock // nil in a test or a simulation that does not model the hosts' clocks
 	plan              *peers.Plan  // the schedule in this replica's configuration file
 	entry             *gateway.Entry
 	web               *webgateway.Gateway

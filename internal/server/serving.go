@@ -33,7 +33,7 @@ type serving struct {
 	awaited    []awaited      // actions that wait until an entry is durable, in log order
 	conditions []condition    // what the callers of awaitOnLoop wait for
 	record     []byte         // buffer for the stream record that is being sent
-	longSent   int            // long commands (see isLong) sent since the stream was last empty
+	longSent   int            // long commands (see isLong) counted since the stream was last empty
 	why        string         // why the last stream was closed
 }
 

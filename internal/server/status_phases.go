@@ -48,8 +48,8 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 	}
 }
 
-// busyStatus counts the instruments in which a large order is being matched, and lists those with
-// the longest queues.
+// busyStatus counts the instruments with unfinished matching, for example of a large order, and
+// lists those with the longest queues.
 func busyStatus(m *book.Market) replicaapi.BusyStatus {
 	all := m.Backlogs(nil)
 	status := replicaapi.BusyStatus{Instruments: len(all)}

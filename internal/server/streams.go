@@ -36,10 +36,10 @@ const (
 // takenRecords is the leader's state while it takes records from the replicas' command streams.
 // Each record holds one client request.
 type takenRecords struct {
-	commands []book.Command // the commands of the last record that was decoded
-	// The mask advanced has one bit for each gateway that has a record in the current entry. The
-	// array after has, for each such gateway, the position in its stream after the last of those
-	// records.
+	commands []book.Command // the commands that requestOf or boundaryOf last made from a record
+	// The mask advanced has one bit for each gateway whose new stream position appendOffsets must
+	// add to the current entry. The array after has, for each such gateway, the position in its
+	// stream after its last record in that entry.
 	advanced uint32
 	after    [book.MaxGateway + 1]replica.Stream
 	// The field gateway is the id of the replica whose record waits for a repeated lookup of client

@@ -120,7 +120,8 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 	return "", fmt.Sprintf("%s, applied index %d", on.Role, on.Applied)
 }
 
-// Ready reports whether the replica can serve, by the checks of /readyz.
+// Ready reports whether the replica can serve, by the checks of /readyz. Unlike that route, it does
+// not wait for a demo to build its market.
 func (h *Server) Ready() bool {
 	problem, _ := h.r.ready(false)
 	return problem == ""

@@ -94,8 +94,8 @@ func (h *Server) admitLogin(c *fasthttp.RequestCtx) error {
 //   - The login is empty, because the caller needs no password. A replica is such a caller.
 //   - The request is urgent, and no answer has come in time.
 //   - The leader runs an older release, which cannot confirm logins.
-//   - This replica has no contact with a majority. It then has only its last state, which the
-//     operator was allowed to read.
+//   - This replica has not joined its cluster, or has no contact with a majority. It then has only
+//     its last state, which the operator was allowed to read.
 func (h *Server) confirmLogin(login leader.Login, urgent bool) error {
 	until := time.Now().Add(loginTimeout)
 	if urgent {

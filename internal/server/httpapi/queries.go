@@ -77,7 +77,8 @@ func newQueries(r *Replica) *queries {
 // read calls f to read the market while the replica's loop applies no entries. Just before each
 // call of f, the loop runs the callback in the parameter first, which so sees the same state as f.
 // f must call its argument stop often. If stop returns true, f must give up and return false. The
-// method then tries again after a pause, and returns an error once queryTimeout has passed.
+// method then tries again after a pause, and returns an error once queryTimeout has passed. It
+// fails at once if the loop is not running, or if the replica has no state.
 func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bool) (err error) {
 	q.one.Lock()
 	defer q.one.Unlock()

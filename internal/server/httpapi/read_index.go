@@ -69,7 +69,7 @@ func (r *Replica) leaderID() int {
 // answerReadIndex answers a follower's request for the read index.
 func (h *Server) answerReadIndex(c *fasthttp.RequestCtx) {
 	of := leader.Login{Name: string(c.QueryArgs().Peek("operator"))}
-	// An invalid value becomes 0, which matches no operator's credentials.
+	// A value that is not a number becomes 0, which matches no operator's credentials.
 	of.Credentials, _ = strconv.ParseUint(string(c.QueryArgs().Peek("credentials")), 10, 64)
 	a, err := h.r.ownReadIndex(of, readIndexTimeout)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // they support.
 type founding struct {
 	due      bool
-	answered *atomic.Bool // nil until the replicas are asked; true when they have answered or timed out
+	answered *atomic.Bool // nil if the replicas are to be asked; true once they have answered or timed out
 	// askedAt is when the question was last sent, in monotonic ns. warned is true once
 	// warnOfBuyingPower has logged its warning.
 	askedAt int64

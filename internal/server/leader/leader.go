@@ -57,7 +57,7 @@ type Replica struct {
 	// Secret is the seed for the random end times of call phases. It must not be 0.
 	Secret uint64
 	// FileFollowed is true once the market has the changes of reference data that the replica's own
-	// configuration file asks for.
+	// configuration file asks for, or once the leader's attempt to make them has failed.
 	//
 	// Normally a separate goroutine proposes these changes, and UnwatchedFile returns nil. If there
 	// is no such goroutine, UnwatchedFile returns the file, and the Leader proposes the changes
@@ -104,8 +104,9 @@ type leadership struct {
 	active bool           // this replica leads, and its state is current
 	ready  bool           // this leader has prepared the market, and accepts clients' commands
 	queue  []book.Command // commands to propose before any client's command
-	// The field asked is the command index that the market will have when the queued commands are
-	// applied. Tend waits for that index, because it would otherwise queue the same commands again.
+	// The field asked is the command index for which Tend waits. A step sets it to the index that
+	// the market will have when the queued commands are applied, if the step would otherwise queue
+	// the same commands again.
 	asked uint64
 	// The list refused has the symbols that the market has refused to list.
 	refused []book.ClientID
@@ -213,8 +214,8 @@ func (l *Leader) Take(wall int64, c *book.Command) bool {
 
 // Tend queues the commands that are due. In a new leadership, it first prepares the market for
 // clients. After that it handles the end of the day, the commands from AppendChores, the next day
-// and the cluster version. It does nothing while commands that it has queued before are still
-// pending.
+// and the cluster version. It does nothing while the queue has commands, while the market has not
+// reached the index l.asked, or while a new day is opening.
 func (l *Leader) Tend(now int64) {
 	if !l.active || len(l.queue) > 0 || l.r.Market().Index() < l.asked || l.changesDay || l.r.Market().Opening() {
 		return

@@ -44,7 +44,7 @@ func (l *Leader) requireBuyingPower() bool {
 		l.warnOfBuyingPower("participants that are not pre-funded trade without a check of buying power")
 		return false
 	}
-	// this cluster version supports a CoverRule
+	// The error can be ignored, because this cluster version supports a CoverRule.
 	l.queue, _ = m.AppendRecord(l.queue, book.CoverRule{Required: true}, 0)
 	l.asked = m.Index() + uint64(len(l.queue))
 	return true

@@ -83,7 +83,8 @@ func (l *Leader) planOfMajority() (plan *peers.Plan, agreed bool) {
 
 // clocksReached reports whether the clocks of a majority of the voters have reached the given time,
 // which is in ns since the Unix epoch. The caller must have checked that this replica's own clock
-// has reached it.
+// has reached it. That check is enough in a simulation, and once a majority has agreed with this
+// replica's time (Replica.ClocksAgree).
 func (l *Leader) clocksReached(at int64) bool {
 	return l.r.Peers() == nil || l.r.ClocksAgree() || l.r.Peers().ClocksReached(at)
 }

@@ -32,7 +32,7 @@ type Replica struct {
 	Log    zerolog.Logger
 	// Status returns the last status that the loop has published, or nil if there is none yet.
 	Status func() *replicaapi.Status
-	// Ready reports whether the replica can serve, by the checks of /readyz.
+	// Ready reports whether the replica can serve (see httpapi.Server.Ready).
 	Ready func() bool
 	// Poisoned returns the command on which the replica has crashed twice, if there is one.
 	Poisoned func() (replica.Poison, bool)

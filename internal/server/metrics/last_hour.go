@@ -101,7 +101,8 @@ func (h *LastHour) Samples() []Sample {
 }
 
 // HourPoint has the rates and latencies of the whole cluster in one time slot. P50 and P99 are
-// upper bounds in seconds. They are left out if no latency was measured in the slot.
+// bounds of buckets, in seconds (see latencyCounts.percentile). They are left out if no latency was
+// measured in the slot.
 type HourPoint struct {
 	Time   int64   `json:"time"`
 	Orders float64 `json:"orders_per_second"`

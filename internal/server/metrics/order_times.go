@@ -46,8 +46,8 @@ func (t *OrderTimes) Apply() {
 	}
 }
 
-// Turn updates the histogram with the entries that were applied since its last call. The replica
-// calls it once in each iteration of its loop.
+// Turn updates the histogram with the entries that were applied since its last call. The leader
+// calls it whenever its loop looks for new commands, which it does at the start of each iteration.
 func (t *OrderTimes) Turn(now int64) {
 	for ; t.settled < t.applied; t.settled++ {
 		if t.proposed-t.settled > orderTimesKept {

@@ -228,7 +228,6 @@ func (m MarketTime) isFarBefore(clock int64) bool {
 
 // agreement returns a time on which a majority of the voters' clocks agrees. It tries this host's
 // clock first, then the argument, which is the Clock's current time, and then the voters' clocks.
-// So the time moves as little as possible.
 func (r *Readings) agreement(kept int64) (majority int64, found bool) {
 	for _, candidate := range append([]int64{r.Own, kept}, r.Voters...) {
 		agree := 0

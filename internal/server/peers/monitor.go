@@ -61,7 +61,7 @@ type Monitor struct {
 
 	mu         sync.Mutex
 	equalAt    uint64   // the last command at which all replicas that answered were equal
-	known      [17]int  // by replica id: the newest cluster version that it supports, or 0
+	known      [17]int  // by replica id: the newest cluster version that it is taken to support, or 0
 	differ     []int    // the replicas whose state differed at the last comparison
 	mismatches uint64   // the number of comparisons that found a difference
 	answers    [17]bool // by replica id: whether it answered the last comparison
@@ -71,7 +71,7 @@ type Monitor struct {
 	timeSetAt    time.Time
 	clocks       map[int]time.Duration // by replica id: how far its clock is ahead of ours
 	ahead, kept  map[int]int64         // by voter id: the offset of its host's clock, and of its Clock (see Readings)
-	clockProblem string                // the problem that logClocks logged last
+	clockProblem string                // the problem that logClocks found last, or "" if it found none
 
 	settings      map[string]string   // the hashes of this replica's settings, by name
 	otherSettings map[int][]string    // by replica id: the settings in which it differs

@@ -187,7 +187,8 @@ func (f *Feed) takeWaiting() (s Session, ok bool) {
 	return s, true
 }
 
-// change ends the served session, and starts to serve the oldest waiting session, if there is one.
+// change ends the served session, and starts to serve the oldest waiting session. It does nothing
+// if no session waits, and it skips a waiting session that is already being served.
 func (f *Feed) change() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

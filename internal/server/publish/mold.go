@@ -24,7 +24,7 @@ type moldLine struct {
 	store     *feed.Store
 	fromFirst bool // the previous session was sent to its end, so the method from prefers message 1
 	place     *linePosition
-	publisher atomic.Pointer[moldudp64.Publisher] // nil until moldLine.start is called
+	publisher atomic.Pointer[moldudp64.Publisher] // nil before moldLine.start, and if there are no receivers
 	noting    sync.WaitGroup
 	closed    chan struct{} // closed to end the goroutines that the field noting waits for
 	closing   sync.Once

@@ -14,8 +14,8 @@ import (
 // of the host may lose it. The publisher may then skip messages, which receivers get from the other
 // replicas' MoldUDP64 streams or from the request servers.
 //
-// Invariant: each message before the saved feed number was sent, or was skipped because no receiver
-// was listening.
+// The saved feed number is never ahead of the publisher. But the publisher may have skipped earlier
+// messages, for example because no receiver was listening.
 type linePosition struct {
 	file    *os.File
 	session string

@@ -41,7 +41,7 @@ type sessionPorts struct {
 	glimpse           *glimpse.Server
 	serving           sync.WaitGroup
 	comparison        *comparison
-	ended             bool // the end of the session was announced; only the replica's loop uses it
+	ended             bool // the method endSession has announced the end; only the replica's loop uses it
 	contact           *contact
 	unwatched, closed sync.Once
 }

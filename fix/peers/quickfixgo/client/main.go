@@ -31,7 +31,7 @@ type result struct {
 	TooLow     []string `json:"too_low"`
 	Holes      []string `json:"holes"`     // sequence numbers that never arrived
 	Reused     []string `json:"reused"`    // sequence numbers that arrived with two different messages
-	Cancelled  []string `json:"cancelled"` // orders that were cancelled without a request
+	Cancelled  []string `json:"cancelled"` // the id of the first order, if it was cancelled or has expired
 }
 
 // client is the application side of one session.
@@ -197,7 +197,7 @@ func (c *client) enter(symbol string, window int) error {
 	c.open[id] = true
 	session := c.session
 	c.mu.Unlock()
-	// The orders are immediate-or-cancel, so that the book stays small.
+	// All orders but the first are immediate-or-cancel, so that the book stays small.
 	price, side, force := fmt.Sprintf("%d.%02d", 10+n%3, n%7), fmt.Sprint(1+n%2), "3"
 	if id == resting {
 		price, side, force = "0.01", "1", "1"

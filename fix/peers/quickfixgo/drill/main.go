@@ -62,7 +62,7 @@ func main() {
 }
 
 // waitTimeout is how long the drill waits for a leader, for a handover, or for the expected answer
-// from HAProxy.
+// from HAProxy or a replica.
 const waitTimeout = 60 * time.Second
 
 func run() (err error) {
@@ -216,7 +216,7 @@ func (d *description) leader() int {
 	return 0
 }
 
-// kill kills the leader. It then waits until another replica leads, and the killed replica has
+// kill kills the leader. It then waits until another process leads, and the killed replica has
 // restarted and caught up.
 func kill(file string, d *description) (*description, error) {
 	now, err := waitLeader(file, 0)
