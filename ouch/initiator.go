@@ -99,7 +99,7 @@ type Initiator struct {
 	refused       *soupbin.Client
 	pending       pending
 	channelStates [channels]channelState
-	ready         bool // the client is logged in, and has resent its unanswered requests
+	ready         bool // the client has resent its unanswered requests on this connection
 	wrote         bool // the client has written a request in this session
 	in            []byte
 	out           []byte
@@ -111,7 +111,7 @@ type Initiator struct {
 type channelState struct {
 	next      uint32 // UserRefNum of the next request
 	known     bool   // the field next is valid, so requests may be sent
-	mustQuery bool   // the initiator must send an Account Query after the first login
+	mustQuery bool   // each login is followed by an Account Query until the field known is true
 }
 
 // NewInitiator returns an Initiator that is not connected yet.
@@ -255,8 +255,8 @@ func (i *Initiator) append(now int64, r *Request) {
 }
 
 // Receive processes bytes from the exchange. After an error, the caller must close the connection.
-// After a *LoginError, another login of this account at the same server will fail again, unless the
-// cause was that the session has ended.
+// A *LoginError means that the login was refused. If the cause was that the session has ended, the
+// next login asks for the new session.
 func (i *Initiator) Receive(now int64, b []byte) error {
 	i.in = append(i.in, b...)
 	done := 0

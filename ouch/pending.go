@@ -2,8 +2,8 @@ package ouch
 
 // ClientOrder is the client's view of one of its open orders. The Initiator builds it from reports.
 type ClientOrder struct {
-	// UserRefNum is the order's current UserRefNum, and OrderRef is its current order reference in
-	// the feed. A Replace changes both.
+	// UserRefNum is the order's current UserRefNum, which a Replace changes. OrderRef is the order
+	// reference in the order's latest Accepted or Replaced report.
 	UserRefNum uint32
 	UserRefIdx uint8 // the order's channel, which never changes
 	OrderRef   uint64

@@ -34,7 +34,8 @@ type repeats struct {
 	answered [channels]answeredRange
 }
 
-// answeredRange is the range of UserRefNums that the old messages answer in one channel.
+// answeredRange is the range of UserRefNums that the old messages answer in one channel. The method
+// repeats.check shrinks the range as the client's requests arrive.
 type answeredRange struct {
 	first, last uint32  // last is 0 if the range is empty
 	lowest      *Report // the answer with the lowest UserRefNum
@@ -54,8 +55,7 @@ func (p *repeats) begin(now int64, wanted, dayStart, next uint64) {
 }
 
 // note records the UserRefNum of a report that is being sent, if the report answers a request and
-// is one of the messages that the client had missed before its login. The argument number is the
-// report's sequence number.
+// is one of the old messages before p.end. The argument number is the report's sequence number.
 func (p *repeats) note(number uint64, r *Report) {
 	if number < p.end {
 		p.noteOld(r)

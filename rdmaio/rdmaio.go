@@ -152,7 +152,7 @@ var (
 
 // Provider is one process's instance of a transport. One goroutine, the owner loop, must make all
 // calls to a Provider and to its regions, pairs and queues, unless a method says otherwise. The
-// Provider may run background goroutines of its own. No method waits for the network.
+// Provider may run background goroutines of its own. No method except Close waits for the network.
 type Provider interface {
 	// Name returns "shm", "tcp", "verbs" or "sim".
 	Name() string

@@ -18,7 +18,7 @@ type Notifier interface {
 // before it sleeps on it.
 type Ringer interface {
 	// Ring reads the bell at the offset in the peer's region, after the WRITEs that this pair has
-	// already executed. If the bell is set, Ring tries to clear it, and wakes the peer. Ring needs
-	// RemoteWrite and produces no completion. It does nothing if the pair is not ready.
+	// already executed. If the bell is set, Ring tries to clear it, which needs RemoteWrite, and
+	// wakes the peer. Ring produces no completion. It does nothing if the pair is not ready.
 	Ring(offset uint64)
 }

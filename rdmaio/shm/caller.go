@@ -62,8 +62,8 @@ type link struct {
 	// The peer counts how often it has revoked this process's write permission. acked is the count
 	// that this process last acknowledged. Only the loop that polls the Provider uses it.
 	acked uint64
-	// The field more is true for a protection domain in which a WRITE is waiting for the peer to
-	// unprotect memory. The goroutine in caller.serve must then send msgMore.
+	// The field more is set for a protection domain when a WRITE begins to wait for the peer to
+	// unprotect memory. The goroutine in caller.serve then clears it and sends msgMore.
 	more     [rdmaio.MaxPDs]atomic.Bool
 	full     bool // the socket had no room for the last msgMore
 	targets  [rdmaio.MaxPDs]atomic.Pointer[target]

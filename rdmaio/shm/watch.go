@@ -26,9 +26,9 @@ const (
 	watchLinger = 3 * time.Millisecond
 )
 
-// watch waits on the robust futex that the kernel marks when the peer's process dies, and then
-// calls Config.Watch.Died. The flag l.watched keeps the page with that futex mapped until watch
-// returns.
+// watch waits on the robust futex that the kernel marks when the peer's process dies, and calls
+// Config.Watch.Died if it sees the mark. The flag l.watched keeps the page with that futex mapped
+// until watch returns.
 func (c *caller) watch(l *link) {
 	defer l.watched.Store(false)
 	// The thread is never unlocked, so it exits with this goroutine. Watch.Begin may change the

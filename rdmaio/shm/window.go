@@ -110,7 +110,7 @@ type fence struct {
 	// recently requested part first. All other parts are protected. It is not used if the field
 	// part is 0.
 	open []uint32
-	done uint64 // the peer's last served request to unprotect a part
+	done uint64 // the peer's last request to unprotect a part that was served under this grant, or 0
 }
 
 // revoke revokes the write permission. Its argument is the count of revocations that the peer must

@@ -133,7 +133,8 @@ func (n *Network) Step() bool {
 	return true
 }
 
-// RunUntil runs every event up to and including the time t and sets the clock to t.
+// RunUntil runs every event up to and including the time t. It then sets the clock to t, unless the
+// clock is already later.
 func (n *Network) RunUntil(t int64) {
 	for at, ok := n.Next(); ok && at <= t; at, ok = n.Next() {
 		n.runNext()

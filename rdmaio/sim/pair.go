@@ -42,7 +42,7 @@ type QueuePair struct {
 	lastDue, lastAnswer int64
 	lastAnswered        int64 // when the last answer arrived
 	// These flags are true while a call of placeHead, answerHead or retryExpired, respectively, is
-	// scheduled.
+	// scheduled. LoseCompletions also sets the flag answering, so that no answer can be scheduled.
 	placing, answering, retryArmed bool
 	refused                        bool // the peer refused a request, so no later request is executed
 	seeking                        bool

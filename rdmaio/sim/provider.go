@@ -22,7 +22,7 @@ type Provider struct {
 
 	dead      bool
 	unnoticed bool  // peers learn of the death only when a new incarnation appears
-	noticedAt int64 // when a peer first learns of the death; unless unnoticed is set, no later WRITE takes effect
+	noticedAt int64 // unless unnoticed is set, the dead process's WRITEs have no effect from this time on
 }
 
 // peerKnowledge is what a process knows about one peer.

@@ -51,9 +51,9 @@ type queuePair struct {
 	sent         int    // the bytes at the start of out that have been sent
 	in           []byte // received bytes that have not been parsed yet
 
-	silent    int64 // how long the peer has been silent, in nanoseconds
+	silent    int64 // the nanoseconds of the peer's silence that count towards the timeout
 	checkedAt int64
-	pinged    bool  // a ping has been sent, and nothing has been received since
+	pinged    bool  // a ping has been sent since the timeout was last restarted
 	allowance int64 // extra timeout for a distant peer, in nanoseconds
 }
 

@@ -31,8 +31,8 @@ type completionQueue struct {
 	owed     int // completions that Poll has yet to return, including those not yet produced
 	ring     contract.Completions
 
-	// c.lanes lists the queue pairs' buffers that hold requests which are not posted yet. The first
-	// c.count elements are in use.
+	// c.lanes lists the queue pairs' buffers that may hold requests which are not posted yet. The
+	// first c.count elements are in use.
 	lanes *[maxPairs]*C.struct_x_lane
 	dirty [maxPairs]*queuePair // the pairs that own those buffers, in the same order
 	count int

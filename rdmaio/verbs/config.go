@@ -74,8 +74,9 @@ const (
 	// SendQueueDepth is the number of requests that a pair's send queue holds. An unsignaled
 	// request stays in the queue until a later signaled request completes.
 	SendQueueDepth = 256
-	// StagedRequests is the number of requests that a pair can always buffer until the next Poll,
-	// with Config.Batch. More fit if they begin and end at 8-byte boundaries.
+	// StagedRequests is the number of requests that always fit into a pair's buffer, with
+	// Config.Batch. More fit if they begin and end at 8-byte boundaries. A full buffer is posted at
+	// once.
 	StagedRequests = 32
 	// MaxLocalAllocs is the maximum number of successful AllocLocal calls.
 	MaxLocalAllocs = contract.MaxLocalAllocs

@@ -31,7 +31,8 @@ type port struct {
 	name   string // such as "mlx5_0 port 1"
 	reason string // why this port was chosen
 	soft   bool   // the device is Soft-RoCE, so a revocation must call port.quiesce
-	// longest is the port's maximum message size in bytes, rounded down to whole 8-byte words.
+	// longest is the port's maximum message size in bytes, rounded down to whole 8-byte words and
+	// limited to 1 GiB.
 	longest int
 }
 

@@ -108,9 +108,10 @@ func (v *inbound) recognize(g *greeting) error {
 	return v.peer.recordIncarnation(g.incarnation)
 }
 
-// sendGenerations tells the peer whenever one of the queue pairs that receive its requests has been
-// closed. It sends each such queue pair's generation, which is a counter that rises at each close.
-// It also sends them at the start, because a notice on the previous connection may have been lost.
+// sendGenerations notifies the peer whenever ModifyAccess has closed one of the queue pairs that
+// receive the peer's requests. It sends each such queue pair's generation, which is a counter that
+// rises at each close. It also sends them at the start, because a notice on the previous connection
+// may have been lost.
 func (v *inbound) sendGenerations() {
 	for {
 		for _, m := range v.peer.generations() {

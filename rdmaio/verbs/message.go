@@ -16,8 +16,8 @@ import (
 //  1. The process that dials sends kindHello, and the peer answers kindWelcome or kindRefusal.
 //  2. The same process sends kindConnect for each outgoing queue pair, and the peer answers
 //     kindAdmitted or kindNotYet.
-//  3. Whenever the peer has closed the queue pair that receives that process's requests (its gate),
-//     it sends kindGate with the gate's new generation.
+//  3. If the peer changes a permission by closing the queue pair that receives that process's
+//     requests (its gate), it sends kindGate with the gate's new generation.
 //
 // Every message is a little-endian frame of frameSize bytes:
 //

@@ -44,7 +44,7 @@ type queuePair struct {
 	psn         uint32
 	attempt     uint32
 	remote      message // the peer's kindAdmitted answer, with its region's address and key
-	refuseNext  bool    // the peer revoked a permission while the pair was idle, so the next request fails
+	refuseNext  bool    // the peer closed its gate while the pair was idle, so the next request fails
 
 	lane    *C.struct_x_lane
 	staged  int // how many work requests in q.lane are not yet posted to the card
@@ -461,7 +461,7 @@ func (q *queuePair) join(answer *message, incarnation uint64) {
 	q.state = rdmaio.StateReady
 }
 
-// refuse handles the notice that the peer has closed its receiving queue pair to revoke a
+// refuse handles the notice that the peer has closed its receiving queue pair, normally to change a
 // permission. It first collects the requests that have completed. The oldest remaining request
 // fails with RemoteAccessError. If there is none, the next request will fail.
 func (q *queuePair) refuse() {

@@ -33,7 +33,8 @@ type peer struct {
 	// succeeds.
 	fault atomic.Pointer[error]
 	// The field reported has, for each pair, the completion status of the failure that was logged
-	// last. Only the goroutine that uses the Provider accesses it.
+	// last, until a request of that pair succeeds. Only the goroutine that uses the Provider
+	// accesses it.
 	reported [rdmaio.MaxPDs]uint32
 
 	mu             sync.Mutex
