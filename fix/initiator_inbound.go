@@ -79,6 +79,7 @@ func (i *Initiator) message(now int64, m *Message, kept bool) {
 	if i.resetting && kind == 'A' && m.is(tagResetSeqNumFlag, 'Y') {
 		i.report(m, seq)
 		i.resetting, i.nextIn = false, seq+1
+		i.answerSeq = seq
 		i.gap.clear()
 		return
 	}
