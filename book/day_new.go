@@ -11,9 +11,9 @@ type day struct {
 	// began is the time at which the day began, in ns since the Unix epoch, or 0 if it is not
 	// known.
 	began int64
-	// session is the id of the current feed session. The field streams is the id that the feed
-	// session had when all sequence numbers were last reset. If either is empty, the replicas use
-	// the id from their configuration.
+	// session is the id of the current feed session. The field streams is the id of the feed
+	// session in which the sequence numbers of all clients were last reset. If a field is empty,
+	// the replicas use the id from their configuration in its place.
 	session, streams ClientID
 	// The fields next and reset store a NewDay command that waits for this day's orders to end.
 	// next is the id of the next feed session, and is empty if no NewDay is waiting. reset is true
@@ -30,14 +30,15 @@ const maxFeedSession = 10
 // RaiseBehaviour has given the market an id.
 func (m *Market) FeedSession() string { return m.day.session.Text() }
 
-// Streams returns the id of the feed session on the day when a NewDay last reset the sequence
-// numbers of all sessions. It is empty if that has never happened. The id is also the name of the
-// SoupBinTCP session of each OUCH account that has had no later reset (see Stream).
+// Streams returns the id of the feed session in which a NewDay last reset the sequence numbers of
+// all clients. It is empty if that has never happened. An OUCH account uses this id as the name of
+// its SoupBinTCP session, unless it has had a later reset (see Stream).
 func (m *Market) Streams() string { return m.day.streams.Text() }
 
 // DayBegan returns the time at which the trading day began, in ns since the Unix epoch, or 0 if it
 // is not known. If the cluster version was raised from 1 during this day, it returns the time of
-// that change. SetTime also alters the value.
+// that change. A SetTime command that sets the clock back adds 1 ns to the value, or lowers it to
+// the new time.
 func (m *Market) DayBegan() int64 { return m.day.began }
 
 // nextDay applies a NewDay command. It takes these steps, and skips the system events that the day

@@ -123,7 +123,9 @@ func (f *turnFlow) request() {
 	r, symbol := f.r, oneOf(f.r, f.symbols...)
 	session, larger := oneOf(r, "A", "B", "C"), 40+f.step
 	switch k := r.IntN(20); {
-	// A replacement counts against the order rate even if its order has already ended.
+	// Session C sends no replacements if it has a rate limit. A replacement that has to wait counts
+	// against the rate even if its order ends meanwhile, so the results would depend on whether it
+	// waited.
 	case k < 2 && !(f.hasRate && session == "C"):
 		old := f.oldID(session)
 		f.line(fmt.Sprintf("%s replace %s %s %d@%d", session, f.newID(session), old, larger, oneOf(r, 0, 97, 100, 103)))

@@ -5,16 +5,16 @@ package book
 // method keepsHorizons reports whether a version records that.
 
 // presumedHorizon estimates which orders and fills a blotter (a REST session's list of orders and
-// fills) has dropped, for a cluster version that does not record that. A blotter can have dropped
-// entries only if all blotters together are nearly full, and this blotter is among the fullest.
-// Each dropped entry ended before all the entries that the blotter still has.
+// fills) has dropped, for a cluster version that does not record that. It assumes that a blotter
+// has dropped entries only if all blotters together are nearly full, and this blotter is among the
+// fullest. It also assumes that the oldest entries were dropped first.
 func (all *blotters) presumedHorizon(b *blotter) (h WebHorizon) {
 	const near = 2 * droppedAtOnce
 	ended := func(b *blotter) int { return b.ended.Len() }
 	if all.ended > KeptWebOrders-near && ended(b) > max(ended(all.fullest(ended))-near, 0) {
 		first := b.ended.Find(b.endings[0])
 		h.Order, h.Created = first.ID, first.Ended
-		for id, o := range b.ended.Above(first.ID) { // a dropped order's id may be between the ids of these orders
+		for id, o := range b.ended.Above(first.ID) { // dropped orders may have ids above first.ID too
 			h.Order = id
 			if o.Created > first.Ended {
 				break

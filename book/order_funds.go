@@ -90,14 +90,15 @@ func (m *Market) costNow(o *order) int64 {
 
 // payable returns how many of qty lots an order without a limit price can trade at a price. A
 // pre-funded buyer must be able to pay for the fill. If the order was entered for an amount of
-// money, the fill must also stay within that amount. The argument funds is that amount in ticks
-// times lots, or 0 for other orders.
+// money, the fill must also stay within that amount, except for the first lot of a sell. The
+// argument funds is that amount in ticks times lots, or 0 for other orders.
 func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 	if funds != 0 && m.rules.capsFillsByFunds() {
 		lots := max(funds-o.Notional, 0) / price
 		if o.side() == Sell && o.cum() == 0 {
-			// A sell always trades its first lot. Otherwise the seller could detect a hidden bid
-			// above its funds without trading.
+			// A sell for an amount of money always trades its first lot. Otherwise the seller could
+			// detect, without trading, a hidden bid at which one lot is worth more than that
+			// amount.
 			lots = max(lots, 1)
 		}
 		qty = uint32(min(int64(qty), lots))
@@ -145,8 +146,8 @@ func (m *Market) canPay(o *order, sum int64, fills int) bool {
 }
 
 // canPayAtOnce reports whether a buyer can pay for the quantity that its order must trade at once,
-// at the prices of the trial match t. It also records that cost in the ledger, so that rebates
-// cannot use up the money (see the type purchase).
+// at the prices of the trial match t. It also records that cost in the ledger. The buyer may be the
+// participant that collects the fees, and the rebates that it pays must not use up this money.
 func (m *Market) canPayAtOnce(t *trial) bool {
 	m.ledger.atOnce = purchase{m.counters.index, t.o.ID, t.o.Notional + t.goalNotional}
 	return m.canPay(t.o, t.goalNotional, t.met)

@@ -8,7 +8,8 @@ import (
 // A trade cancel or correction must be booked to the account of its trade, although a request may
 // have changed the order's account since then. The same holds for the short-sale marking and for
 // the client's other fields (Details.Fields). A trade does not store these fields, because that
-// would slow down every trade. They are found in these steps instead:
+// would slow down every trade. The market keeps each order's Details under a "details number", and
+// finds a trade's fields in these steps:
 //
 //  1. Before a request changes the fields of an order that has traded, keepFormerFields adds their
 //     details number to the day's trades.FieldHistory. Details numbers stay valid during a day.
@@ -17,8 +18,9 @@ import (
 //  3. The market may have forgotten an order that has ended (RemembersOrders). The sender of the
 //     TradeCancel then reads the details numbers from the stored events, as for an old trade.
 
-// formerFields returns the entry that a change of an open order's fields needs, without its
-// Details. The result needed is false if the change affects no trade.
+// formerFields returns the entry for the day's trades.FieldHistory that must be added before an
+// open order's fields, such as its account, change. The caller fills in the entry's Details. The
+// result needed is false if the change affects no trade.
 func (m *Market) formerFields(o *order) (f trades.FormerFields, needed bool) {
 	if o.cum() == 0 || !m.rules.keepsTradeFields() {
 		return f, false
@@ -42,8 +44,9 @@ func (m *Market) fieldChangeReason(slot uint32) Reason {
 	return ShareOfFieldChangesFull
 }
 
-// keepFormerFields remembers the details number of an order whose fields are about to change. The
-// caller must have checked fieldChangeReason.
+// keepFormerFields is called before an order's fields, such as its account, change. It records the
+// number under which the old fields are stored, so that a later trade cancel or correction can
+// report them. The caller must have checked fieldChangeReason.
 func (m *Market) keepFormerFields(o *order, details uint32) {
 	if f, needed := m.formerFields(o); needed {
 		f.Details = details
@@ -51,9 +54,10 @@ func (m *Market) keepFormerFields(o *order, details uint32) {
 	}
 }
 
-// restoreTradeFields gives the event of a trade cancel or correction the fields that its order had
-// in the trade. The other details, such as the expiry time, are terms of the order and stay as they
-// are now. The argument stored is the details number from the record, or 0 if the record has none.
+// restoreTradeFields gives the event of a trade cancel or correction the fields, such as the
+// account, that its order had at the time of the trade. The other details, such as the expiry time,
+// are terms of the order and stay as they are now. The argument stored is the number under which
+// the market keeps those former fields, if the TradeCancel names one. Otherwise it is 0.
 func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored uint32) {
 	if !m.rules.keepsTradeFields() {
 		return
@@ -78,9 +82,10 @@ func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored uint32) {
 	}
 }
 
-// RemembersOrders reports whether the market can still find the optional fields of both orders of a
-// trade. If not, a TradeCancel needs its StoredTrade to report these fields. An OUCH order always
-// counts as remembered, because its fields are in the client order id that the trade has.
+// RemembersOrders reports whether the market can still find the optional fields, such as the
+// account, of both orders of a trade. If not, a TradeCancel can report these fields only if its
+// sender fills in TradeCancel.StoredTrade. An OUCH order always counts as remembered, because its
+// fields are encoded in its client order id, which the trade stores.
 func (m *Market) RemembersOrders(t *Trade) bool {
 	for side, id := range t.OrderIDs {
 		isOpen := m.orders.FindID(t.Sessions[side], id) != 0

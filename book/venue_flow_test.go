@@ -191,6 +191,7 @@ func TestAnythingComesBetweenThePiecesOfAnAuction(t *testing.T) {
 	}
 }
 
+// This build must reproduce the events and the snapshot that were stored under cluster version 13.
 // To write the stored files again, run KEEP_VERSION=testdata/v13 go test ./book -run Thirteenth.
 func TestReadsWhatTheThirteenthVersionWrote(t *testing.T) {
 	for _, prefix := range []string{"", "funds-"} {

@@ -15,11 +15,12 @@ import (
 //
 //  1. It never leads, and neither its log nor its disk counts towards a majority.
 //  2. The leader begins to write to it without a new proposal number, so no entry waits (attach).
-//  3. If it denies a WRITE or fills the log, the leader drops it at once, and attaches it again
-//     later.
+//  3. If it denies a WRITE, or lags so far that the log fills up, the leader drops it at once, and
+//     attaches it again later.
 //  4. It grants write permission to the member that a majority of the voters follows
 //     (followsVoters).
-//  5. It does not work out when an entry is safe. The leader sends it that index (SetReleased).
+//  5. It does not work out which entries meet the durability policy. The leader sends it the index
+//     of the last such entry (SetReleased).
 //
 // Each member publishes its set of voters in its record. Members with different voters neither lead
 // nor follow each other, because their majorities need not overlap. This check ends once the log
@@ -82,9 +83,10 @@ func (r *record) version() uint64 { return uint64(uint32(r.flags >> versionShift
 // support changes of members.
 func (r *record) earlierProgram() bool { return r.counter != 0 && r.flags&flagChangeable == 0 }
 
-// otherSeats reports whether the peer is known to have other voters than this node. An older
-// program publishes no voters, and treats all its members as voters. After a change of members,
-// otherSeats is true only for programs that do not support such changes.
+// otherSeats reports whether the peer is known to disagree with this node about the voters. An
+// older program publishes no voters and treats all members as voters, so it disagrees if there are
+// non-voters. After a change of members, the sets of voters are no longer compared. A peer then
+// disagrees only if its program does not support such changes.
 func (n *Node) otherSeats(p *peer) bool {
 	if n.changed || p.published.version() > 0 {
 		return p.published.earlierProgram()
@@ -111,10 +113,10 @@ func (n *Node) refuseSeats(p *peer) {
 }
 
 // mayLead reports whether this node may grant the asker write permission. That is always so if
-// there are no non-voters and the members have never changed. Otherwise the asker must pass the
-// check of otherSeats. A candidate makes that check too, but an older program does not. If the
-// check needs the asker's status and that has not been read yet, mayLead posts the READ and returns
-// false.
+// there are no non-voters and the members have never changed. Otherwise the asker must agree with
+// this node about the voters (otherSeats). A candidate checks that itself, but not if it runs an
+// older program. If the asker's status is needed and has not been read yet, mayLead posts the READ
+// and returns false.
 func (n *Node) mayLead(asker *peer) bool {
 	if !n.hasNonVoters() && !n.changed {
 		return true
@@ -144,16 +146,17 @@ func (n *Node) followsVoters(asker *peer) bool {
 	return granted >= n.majority
 }
 
-// attach makes a non-voter a confirmed follower, without a new proposal number. The peer must be in
-// the state "known".
+// attach makes a non-voter a confirmed follower, without a new proposal number. The peer's status
+// and log header must have been read (the state "known").
 //
 // A deposed leader can do this without harm. The non-voter counts towards no majority, and treats
-// entries as committed only up to a commit offset. The caller has checked that the non-voter's
-// committed entries match this log, and that its proposal number will not fall.
+// entries as committed only up to a commit offset that a leader has sent. The caller has checked
+// that the non-voter's committed entries match this log, and that the non-voter's proposal number
+// is not above this leader's.
 func (n *Node) attach(p *peer) {
 	switch {
 	case !n.canTake(p, n.cfg.WindowBytes):
-		p.state = granted // READ the peer's status again
+		p.state = granted // the log cannot bring the peer up to date now; READ its status again
 	case n.lead.unplaced:
 	case !n.writeNumber(p) || !n.bringUp(p):
 		p.state = granted
@@ -212,8 +215,8 @@ func (n *Node) Released() uint64 {
 }
 
 // tellReleased writes the index from SetReleased to the non-voters, and to a voter whose promotion
-// is not durable yet. A late WRITE does no harm, for the same reason as with the durable index
-// (disks.go).
+// is not durable yet. A late WRITE, even from a deposed leader, does no harm: its index stays
+// correct, and the receiver ignores an index lower than the one it knows (see disks.go).
 func (n *Node) tellReleased() {
 	if !n.hasNonVoters() && !n.OnProbation(n.voters.Promoted) {
 		return

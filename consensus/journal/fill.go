@@ -29,7 +29,7 @@ func Fill(dir string, o Options, write func(*Journal) error) error {
 	o.fills = true
 	j, err := Open(dir, o)
 	if err != nil {
-		_ = Remove(dir) // this fails if another process is filling the directory
+		_ = Remove(dir) // harmless if another process is filling the directory: Remove then fails
 		return err
 	}
 	if err = errors.Join(write(j), j.Close()); err == nil {

@@ -75,8 +75,8 @@ type storage struct {
 	named    namedPolicy
 	// members is the list of members at the end of the journal, or nil if that list is not known.
 	members atomic.Pointer[Membership]
-	// s.lent is the position of a state that was sent to another member, or nil. The journal keeps
-	// the entries after it (see storage.lend).
+	// s.lent makes the journal keep the entries that another member needs after it has fetched this
+	// replica's state. It holds the position of that state, or nil (see storage.lend).
 	lent   atomic.Pointer[memberSeen]
 	marked string // the text last written to the file "stored" (journal_stored_mark.go)
 	// s.history is the Origin.History of the epoch that the replica last ran in. That value changes
@@ -353,10 +353,10 @@ func (s *storage) Stored() uint64 {
 	return s.journal.Stored()
 }
 
-// Answerable reports whether answers may be sent before their entries are synced. They may only if
-// a restart would either find the entries in this journal, or know that they are missing. The first
-// is true while the journal belongs to the running epoch. The second is true while the journal is
-// recorded as lacking entries (s.gap).
+// Answerable reports whether answers may be sent before their entries are synced. That is safe only
+// if a restarted replica would either find those entries in this journal, or know that they are
+// missing. It would find them while the journal belongs to the running epoch (s.counts). It would
+// know of their lack while the journal is recorded as lacking entries (s.gap).
 func (s *storage) Answerable() bool { return s.counts.Load() || s.gap.Load() }
 
 // Err returns the error that has stopped the journal, or nil.

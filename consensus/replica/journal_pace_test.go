@@ -46,8 +46,9 @@ func TestAStateIsWrittenWithPausesUntilItIsUrgent(t *testing.T) {
 	}
 }
 
-// Under load, the journal grows faster than a large snapshot is written. The writer's pauses then
-// get shorter, but still leave the processor to the replica's loop for half of the time.
+// Under load, the writing of a large snapshot can fall behind the growing journal. The snapshot's
+// writer must then shorten its pauses, but still leave the processor to the replica's loop for half
+// of the time.
 func TestALateStateIsWrittenWithShorterPauses(t *testing.T) {
 	const pieces = 5
 	pauses := 0

@@ -40,12 +40,12 @@ type source struct {
 	at     Stream // the stream after the last record that this leader has taken
 	passed bool   // set if Streams.Pass has skipped this member in the current Propose
 	taken  bool   // set if the entry being proposed has a record of this member
-	// awaits is the index of the last entry with a record of this member. The member waits for the
-	// commit of that entry. The field pushed is the index up to which the member need not be
-	// notified of commits any more.
+	// The leader notifies a member at once when the member's own records are committed. awaits is
+	// the index of the last entry with a record of this member. The field pushed is the index up to
+	// which no further notification is needed.
 	awaits, pushed uint64
 
-	words      [3]uint64 // the member's wordWish, wordEnd and wordBeat at the last check
+	words      [3]uint64 // the control words that the member writes (wordWish, wordEnd, wordBeat), as last read
 	noWriteFor int64     // for how long none of these words has changed
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// After a restore or a recovery, the list of members from the configuration file may replace a list
-// that a change of members has made.
+// A change of members adds a replica. The list of members from the configuration file then takes
+// effect again, as it may after a restore or a recovery. The replica must return to that list.
 func TestTheMembersOfTheFileReturn(t *testing.T) {
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{config.MemberAt("127.0.0.1", 9100, 1)}

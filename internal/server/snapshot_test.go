@@ -58,8 +58,8 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	}
 	r.archive.Close()
 
-	// The second replica has the feed's first messages, but there is a gap between them and the
-	// messages in the snapshot.
+	// The snapshot is restored into two replicas: an empty one, and one that has only the feed's
+	// first messages. In the latter, a gap separates those from the snapshot's messages.
 	for _, into := range []*Replica{bareReplica(r.cfg), all[1].r} {
 		back := restored(t, into, snapshotOf(t, r)).Outbox.Feed
 		if back.First() != older {
@@ -75,9 +75,9 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	}
 }
 
-// Staged.Replay is given the number of bytes of entries that will follow, and Staged.Apply is not.
-// Both must publish the output of the same entries, and hold back the output of the newest entries
-// alike.
+// Staged.Replay is a variant of Staged.Apply that is told how many bytes of entries will follow.
+// Both must give the same result: the output of the older entries is published, and that of the
+// newest entries is held back until they meet the durability policy.
 func TestAReplayHoldsTheLastEntries(t *testing.T) {
 	all, decide := openSources(t, 1)
 	s := all[0]

@@ -13,7 +13,7 @@ const noon = 12 * 3600 * 1_000_000_000
 
 var abc = itch.MakeSymbol("ABC")
 
-// day is a short feed with each message type that the exchange's feed uses.
+// day is a short feed with most of the message types that the exchange's feed uses.
 var day = []itch.Message{
 	{Type: 'S', Code: 'O', Timestamp: noon},
 	{Type: 'R', Locate: 1, Stock: abc, RoundLot: 10, Timestamp: noon},

@@ -45,9 +45,9 @@ type client struct {
 	mu     sync.Mutex
 	queue  [][]byte
 	queued int // bytes that wait to be written; not exact once the connection is closing
-	// The field given is how many of the queued bytes do not count towards the queue's limit. A
-	// snapshot or a replay does not show that the client is slow, so the method give sets it to the
-	// size of the latest part. The method put lowers it, so that it does not exceed queued.
+	// The field given is how many of the queued bytes do not count towards the queue's limit. These
+	// are the bytes of the latest part of a snapshot or a replay, whose size is no sign of a slow
+	// client. The method give sets the field, and put lowers it so that it does not exceed queued.
 	given   int
 	missing bool // true if the writer must ask the market for a snapshot or a replay
 	closing bool // true once the last frame is queued or a write has failed
@@ -283,8 +283,8 @@ func (c *client) queueFinalError(message, reason string, code uint16) {
 	signal(c.wake)
 }
 
-// finish queues the connection's last frames after those that are already waiting. They must end
-// with a close frame.
+// finish queues the connection's last frames after those that are already waiting. The given bytes
+// must end with a close frame.
 func (c *client) finish(frame []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

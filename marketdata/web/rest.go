@@ -69,7 +69,7 @@ func (s *Server) mayRead(c *fasthttp.RequestCtx) bool {
 func (s *Server) Handle(c *fasthttp.RequestCtx) {
 	otherMethod := !c.IsGet() && !c.IsHead()
 	if otherMethod && !slices.Contains([]string{"", "ws", "time", "products", "currencies"}, segments(c)[0]) {
-		refuse(c, fasthttp.StatusNotFound, notOffered) // clients would retry after a 405
+		refuse(c, fasthttp.StatusNotFound, notOffered) // not 405, after which clients would retry
 		return
 	} else if otherMethod {
 		RefuseMethod(c, "GET, HEAD", "only GET and HEAD are answered here")
@@ -180,7 +180,8 @@ func (s *Server) market(c *fasthttp.RequestCtx, parts []string) {
 	case parts[0] == "currencies":
 		text := m.AppendCurrency(nil, parts[1])
 		if text == nil {
-			text = m.AppendCurrency(nil, url.PathEscape(parts[1])) // the client may have sent the id unescaped
+			// an id may itself contain %XX, which the client may not have escaped again
+			text = m.AppendCurrency(nil, url.PathEscape(parts[1]))
 		}
 		if text != nil {
 			give(c, text)

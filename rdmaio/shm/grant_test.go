@@ -68,8 +68,9 @@ func TestStoreOfAnEarlierGrant(t *testing.T) {
 	}
 }
 
-// TestHeardOfAnEarlierOwner gives the writer a count of acknowledged revocations that refers to
-// another incarnation of the owner. That count must not put a new grant into effect.
+// TestHeardOfAnEarlierOwner checks that a writer's acknowledgements of revocations do not count if
+// they were meant for another incarnation of the region's owner. After a revocation and a new
+// grant, the writer's store must still be denied.
 func TestHeardOfAnEarlierOwner(t *testing.T) {
 	writer, owner := twoEnds(t)
 	atomic.StoreUint64(&writer.life.ackedIncarnation[2], 99)

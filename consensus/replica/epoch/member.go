@@ -39,8 +39,8 @@ const (
 	// may leave the epoch. The variable election can extend that time.
 	beginning = 100
 	// grace is how long a coordinator that has enough promises waits for the remaining ones,
-	// counted from the start of its ballot. It is also the delay between the ballots of two members
-	// that are next to each other in Config.Members.
+	// counted from the start of its ballot. It also staggers the members, so that they do not all
+	// begin ballots at once: each waits that much longer than the one before it in Config.Members.
 	grace = 10
 	// attempt is how long a ballot may take before another ballot is tried. The time is extended
 	// while members fetch entries, and doubles after repeated failures (ballotLasts).
@@ -112,17 +112,18 @@ type Member struct {
 	learns  bool // see Info.Learns
 	tick    int
 	noted   int // the tick of the last call of Member.Note
-	standAt int // the earliest tick at which this member may begin a ballot, or leave for lack of a leader
+	standAt int // the earliest tick at which this member may begin a ballot, or leave an epoch that has no leader
 	ballots int // how many ballots this member has promised since the last epoch began
 	peers   map[int]peer
-	// nonVoters has the last Info of each non-voter that is in this member's epoch. The agreement
-	// does not depend on them. After a change of members, the field peers has the non-voters
-	// instead.
+	// nonVoters has the last Info of each non-voter that is in this member's epoch. It is separate
+	// from the field peers, because non-voters take no part in the agreement on epochs. After a
+	// change of members, however, their Info is kept in peers.
 	nonVoters map[int]peer
 	// strangers has the last Info of each sender that belongs to another cluster.
 	strangers map[int]peer
-	// successors has those members of other clusters that answer at the addresses of this cluster's
-	// members.
+	// successors has the last Info of each replica that answered at the address of one of this
+	// cluster's members, but belongs to another cluster. Such answers can show that the other
+	// members have begun a new cluster without this one.
 	successors map[int]peer
 	// apart has the members that this member cannot work with, each with the tick of its last
 	// message.
@@ -143,9 +144,10 @@ type Member struct {
 	promises map[int]Message
 	chosen   *Epoch // the proposed next epoch; nil until its starting position is chosen
 	accepted map[int]bool
-	// acceptors has two sets of voters, and a majority of each must accept. The first has the
-	// voters according to the promises. The second has the voters at the proposed position. In a
-	// takeover, both have the new voters.
+	// acceptors has two sets of voters, and a majority of each must accept the proposed epoch. Both
+	// normally have the voters at the end of the longest journal among the members that promised.
+	// If an operator forces the cluster to continue from this member's journal, the second has that
+	// journal's voters. In a takeover, both have the new voters.
 	acceptors [2]consensus.Seats
 }
 
@@ -158,8 +160,8 @@ type peer struct {
 // Start says in which epoch and in which role the replica starts.
 type Start struct {
 	Epoch Epoch
-	// Voter is set if the replica votes at once, with a log that begins at Epoch.Base. Otherwise
-	// the replica joins a running cluster as a learner.
+	// Voter is set if the replica starts the epoch as a voter, with a log that begins at
+	// Epoch.Base. Otherwise the replica joins a running cluster as a learner.
 	Voter bool
 }
 
@@ -246,10 +248,10 @@ func (m *Member) Runs() {
 	m.standAt = m.tick + beginning
 }
 
-// Serves reports whether this member's data belongs to the epoch whose Epoch.Memory equals the
-// argument memory. Only then may a replica that joins that epoch fetch entries or a state from this
-// member. The caller sets hasState if this replica has loaded the state of its current epoch, and
-// its journal leads to that state.
+// Serves reports whether a replica that joins an epoch may fetch entries or a state from this
+// member. It may only if this member's data belongs to that epoch. The argument memory identifies
+// the epoch (see Epoch.Memory). The caller sets hasState if its own replica has loaded the state of
+// its current epoch, and its journal leads to that state.
 func (m *Member) Serves(memory uint64, hasState bool) bool {
 	r := &m.record
 	return r.Begun.Memory() == memory && r.Ends == nil && (r.Log == r.Begun.Number || m.runs && !m.leave && hasState)
@@ -312,8 +314,9 @@ func (m *Member) majorityRuns() bool {
 	return majorityOf(m.presentVoters(), running)
 }
 
-// Leave reports whether the running replica should stop consensus. It should if it sees no majority
-// and the members can agree on the next epoch, or if its epoch has already ended.
+// Leave reports whether the running replica should stop consensus. The usual reasons are that it
+// sees no majority while the members can agree on the next epoch, or that its epoch has already
+// ended.
 func (m *Member) Leave() bool { return m.runs && m.leave }
 
 // Left tells the member that consensus has stopped. last is the final end of the journal in that
@@ -350,9 +353,9 @@ func (m *Member) Lacks() {
 	}
 }
 
-// Lost tells the member that no state can be restored from the journal, so that it treats the
-// journal as empty. That fact is stored only when the member takes another replica's state. Until
-// then an operator can still put a missing file back.
+// Lost tells the member that no state can be restored from the journal. The member then treats the
+// journal as empty. Lost stores nothing on disk, so an operator can still put a missing file back,
+// until the member takes another replica's state.
 func (m *Member) Lost() { m.lost = true }
 
 // Wants returns an epoch's starting position (its base) that the journal must reach before the
@@ -369,10 +372,11 @@ func (m *Member) Wants() (base consensus.Position, wants bool) {
 	return base, false
 }
 
-// Replaces tells the member that the journal is about to be replaced with another member's journal,
-// because it does not lead to the position that Member.Wants returned. That position may lack
-// acknowledged entries. If so, the journal is not part of the cluster's history until the member
-// has accepted the position.
+// Replaces tells the member that its journal is about to be replaced with another member's, because
+// it does not lead to the position that Member.Wants returned. The new journal may lack
+// acknowledged entries, for example if an operator chose that position. In such a case, Replaces
+// marks the journal as stale, so that it is not part of the cluster's history until the member has
+// accepted the position.
 func (m *Member) Replaces() {
 	if r := &m.record; m.wants != nil && (m.wants.History != r.Begun.History || r.Accepted != 0) {
 		r.Stale = true
@@ -483,7 +487,7 @@ func (m *Member) allGone() bool {
 	}
 	for _, p := range m.peers {
 		if m.tick-p.at <= fresh && p.Last.Index > 0 {
-			return false // that member has a restored backup
+			return false // this directory is empty, but that member has entries, such as from a backup
 		}
 	}
 	return true

@@ -16,9 +16,9 @@ type operatorRequest struct {
 	// For a takeover, voters are the new voters, and survivors are the members whose journals are
 	// compared. Otherwise both are empty.
 	voters, survivors consensus.Seats
-	// earlier is true for each member whose last answer is older than the takeover request. Such a
-	// member may have stopped since, so its answer does not end the request. It may also still be
-	// running, so the request waits for its next answer or its timeout.
+	// earlier is true for each member whose last answer came before the takeover request. Such a
+	// member may have stopped since, so that answer is no reason to end the request. But it may
+	// also still be running, so the takeover waits until it answers again or times out.
 	earlier map[int]bool
 }
 
@@ -65,8 +65,9 @@ func (m *Member) checkRequest() {
 }
 
 // acceptedOperatorsBase reports whether this member has accepted a proposal for the next epoch
-// whose starting position an operator chose. That epoch may have begun without any member knowing
-// it, so any majority of members with journals may complete the agreement.
+// whose starting position an operator chose. A majority may already have accepted that proposal
+// without any member knowing it. So any majority of members with journals may complete the
+// agreement, without a new request from the operator.
 func (m *Member) acceptedOperatorsBase() bool {
 	r := &m.record
 	return r.Accepted != 0 && r.Begun.Number > 0 && r.History != r.Begun.History

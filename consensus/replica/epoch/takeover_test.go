@@ -55,8 +55,9 @@ func TestATakeOverContinuesTheLongestJournal(t *testing.T) {
 	}
 }
 
-// orderEndsBesideAQuorum reports whether an operator's request for a takeover ends when two old
-// voters return. They return before all members that should take over have promised.
+// orderEndsBesideAQuorum reports whether an operator's request for a takeover ends when two of the
+// three old voters answer again. At that time, the takeover still waits for the promises of the
+// other new voters.
 func orderEndsBesideAQuorum() bool {
 	m := twoSites(4, firstEpoch, 10)
 	m.TakeOver(newVoters, newVoters)
@@ -70,8 +71,8 @@ func TestATakeOverEndsWhenAQuorumAnswers(t *testing.T) {
 	}
 }
 
-// The old voters have a leader, because an operator has recovered their cluster. That recovery was
-// later than the takeover by the other site, but the takeover still wins.
+// The other site takes over. Later, an operator recovers the cluster of the old voters, so that
+// they have a leader again. When the two sites meet, the takeover must win although it is older.
 func TestATakeOverWinsAgainstALaterHistory(t *testing.T) {
 	later := Epoch{Number: 5, Base: consensus.Position{Index: 20}, Origin: Origin{Founded: 7, History: 9e9 + historyTag}}
 	site, old := takenOver(), twoSites(1, later, 30)
@@ -99,7 +100,8 @@ func TestOldVotersDoNotCompleteATakeOver(t *testing.T) {
 	}
 }
 
-// Replica 6 arrives late, and has no takeover request. The test withdraws the other replicas'
+// A takeover must never begin once its requests are withdrawn, even if members have accepted it.
+// Replicas 4 and 5 get the request, and replica 6 arrives late without one. The test withdraws the
 // requests at each possible moment before the epoch begins.
 func TestAWithdrawnTakeOverNeverBegins(t *testing.T) {
 	accepted := false
@@ -197,8 +199,8 @@ func TestATakeOverOutlastsTheLastAnswerOfALostVoter(t *testing.T) {
 	}
 }
 
-// The operator could not reach replica 2, but that replica is running, and its next answer is only
-// slow.
+// A request for a takeover must end if a voter that the operator thought lost answers again. Here
+// replica 2 is running, and its next answer is only slow.
 func TestATakeOverEndsWhenAVoterWasNotLost(t *testing.T) {
 	for _, sawALeader := range []bool{false, true} {
 		m, other := orderedAtOnce(sawALeader)
