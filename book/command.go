@@ -26,13 +26,15 @@ const (
 	// StopLimit waits like a Stop, and then becomes a limit order.
 	StopLimit OrderType = 3
 	// TrailingStop is a Stop whose stop price follows the last trade price at a distance of Trail
-	// ticks. The stop price only rises for a sell, and only falls for a buy.
+	// ticks. Trades only raise the stop price of a sell, and only lower that of a buy. A trade
+	// cancel or correction may move it back (trade_last_price.go).
 	TrailingStop OrderType = 4
 	// TrailingStopLimit is a StopLimit whose stop price moves like that of a TrailingStop. Its
 	// limit price moves together with the stop price.
 	TrailingStopLimit OrderType = 5
 	// MarketToLimit takes the best displayed price of the other side as its limit price. The
-	// unfilled part rests at that price.
+	// unfilled part rests at that price. An order that must wait for an auction gets no limit price
+	// on entry.
 	MarketToLimit OrderType = 6
 	// Budget is a FillOrKill order that has an amount of money in Price, in ticks times lots,
 	// instead of a limit price. A buy trades if all its fills together cost at most that amount,
@@ -237,7 +239,8 @@ const (
 	SetPhase
 	// CallTimer ends the call phase of an Instrument, if Expire is the earliest end time of that
 	// call phase and that time has come. With Expire 0, it publishes the indicative price instead.
-	// FinishClose creates a third variant. CallTimer exists from VenueBehaviour on.
+	// The function FinishClose creates a CallTimer that ends a closing call phase without another
+	// extension. CallTimer exists from VenueBehaviour on.
 	CallTimer
 	// CaptureTrades is a step of FIX trade capture, from VenueBehaviour on.
 	// trade_capture_requests.go has its Codes.
@@ -261,7 +264,8 @@ const (
 	// PossDup means that the client's message had PossDupFlag (FIX 43=Y).
 	PossDup
 	// OneSide on a MassCancel or a Status selects only the orders on the command's Side. On a
-	// Describe, it continues the previous Describe.
+	// Describe, the same bit means that the command's fields are appended to those of the previous
+	// Describe.
 	OneSide
 	// PossResend means that the client's message had FIX 97=Y. If such an Enter, Cancel or Replace
 	// repeats a client order id, it gets the order's status instead of a reject.

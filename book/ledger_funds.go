@@ -154,8 +154,8 @@ type product struct {
 }
 
 // hold adds the buying power that an order needs to the balance's Hold (sign 1), or releases it
-// (sign -1). The argument stop is the order's stop price, at which a buy without a limit price is
-// valued. It is 0 for a market buy whose matching has paused, so that order holds nothing.
+// (sign -1). A buy without a limit price is valued at the argument stop, its stop price. A market
+// buy whose matching continues in a later command has no stop price, and so holds nothing.
 func (w *wallet) hold(p product, o *order, stop, sign int64) {
 	b := w.balance(p.paidWith[o.Side])
 	b.Hold = b.Hold.Add(p.requiredFunds(o.Kind, cmp.Or(o.Price, stop), int64(o.Open), o.FeeBound).times(sign))

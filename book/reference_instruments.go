@@ -17,8 +17,9 @@ type InstrumentSpec struct {
 	Symbol   string   `record:"symbol"`
 	Decimals Decimals `record:"decimals"`
 	// Tick, Lot and ReferencePrice are in the units of Decimals. ReferencePrice is 0 if it is not
-	// set. Auctions, collars and price bands use it in place of the last price, until the next
-	// trade.
+	// set. Auctions, collars and price bands use it while there is no last price. From the cluster
+	// version IsolationBehaviour on, a changed ReferencePrice also replaces the last price until
+	// the next trade.
 	Tick           int64 `record:"tick"`
 	Lot            int64 `record:"lot"`
 	ReferencePrice int64 `record:"reference_price"`

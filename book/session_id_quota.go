@@ -47,18 +47,19 @@ func (m *Market) chargeCarriedID(session uint16) {
 	}
 }
 
-// chargeCarriedDetails counts the details that were added for an open order against its session's
-// share, after the order was carried into a new day. The argument next is the next unused details
-// number from before that step.
+// chargeCarriedDetails is called after an open order was carried into a new day. It counts the
+// optional order fields (Details) that this step has stored against the session's share. The
+// argument next is the value of m.details.next before the step.
 func (m *Market) chargeCarriedDetails(session uint16, next uint32) {
 	if m.rules.chargesCarriedOrders() {
 		m.sessions.All[session].Said += m.details.next - next
 	}
 }
 
-// keepsUserRefNum reports whether the market should remember the old UserRefNum of an OUCH order
-// that the session replaces. The room for such UserRefNums is limited. From TurnsBehaviour on, each
-// participant has only a share of it, and a result of true counts against that share.
+// keepsUserRefNum reports whether the market should remember an OUCH order's old UserRefNum when a
+// request gives the order a new one. The room for old UserRefNums is limited. From TurnsBehaviour
+// on, each participant has only a share of that room, and keepsUserRefNum charges the share when it
+// returns true.
 func (m *Market) keepsUserRefNum(session uint16) bool {
 	if !m.rules.sharesOUCHNumbers() {
 		return true
@@ -71,8 +72,8 @@ func (m *Market) keepsUserRefNum(session uint16) bool {
 	return true
 }
 
-// isFullFor reports whether a session may not add more order details today, because the table is
-// full or the session has used its share.
+// isFullFor reports whether a session may not store more optional order fields (Details) today,
+// because the table is full or the session has used its share.
 func (t *DetailsTable) isFullFor(rules rulesVersion, sessions *session.Table, session uint16) bool {
 	left := t.left()
 	return left <= 0 || rules.sharesClientIDs() && int(sessions.All[session].Said) > left ||

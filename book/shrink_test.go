@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// playedCommand is a command that the oracle test has applied. The field numbered is true if it had
-// the expected sequence number, and the field present is true if it had the session's current
-// epoch. A replay that leaves out earlier commands uses the two fields to keep those values valid.
+// playedCommand is a command that the oracle test has applied, kept for a replay. A replay that
+// leaves out earlier commands must adjust InSeq and Epoch, or the market would drop the command.
+// The field numbered is true if InSeq was the expected sequence number, and the field present is
+// true if Epoch was the session's current epoch.
 type playedCommand struct {
 	Command
 	numbered, present bool

@@ -33,8 +33,8 @@ func (ref *catalog) lastInTicks(number uint16) int64 {
 	return ref.Instruments[number].Day.Last
 }
 
-// hasPast reports whether an instrument has a last price or statistics, or whether an operator has
-// changed its reference price (refdata.SetPrice).
+// hasPast reports whether an instrument has price data that a new listing must not inherit: a last
+// price, statistics, or a reference price that an operator has changed (refdata.SetPrice).
 func (ref *catalog) hasPast(number uint16) bool {
 	return ref.InUnits(number) != refdata.Statistics{} || ref.Entries[number].Set.Given
 }

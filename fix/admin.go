@@ -23,7 +23,8 @@ type EncodeContext struct {
 	// NextExpected adds NextExpectedMsgSeqNum (789) to a Logon. ResetUnasked omits ResetSeqNumFlag
 	// (141) from a Logon; it is for a reset that the client did not ask for.
 	NextExpected, ResetUnasked bool
-	// Application encodes the bodies of its own messages. It is nil for a session of the exchange.
+	// Application, if not nil, encodes the bodies of the session's application messages in place of
+	// the exchange.
 	Application Application
 	// Instruments supplies symbols, tick sizes and lot sizes.
 	Instruments InstrumentTable

@@ -32,8 +32,8 @@ type original struct {
 
 // originalKey identifies a report's body. The fields index, session and outSeq are the parts of the
 // ExecID, and identify the event. After the restore of a backup these parts can repeat, so the key
-// also has the time. The event's instrument number and the index of its optional order fields would
-// not identify it, because these values are reused.
+// also has the time. The key does not rely on the event's instrument number or details number,
+// because those numbers are reused.
 type originalKey struct {
 	index, outSeq uint64
 	time          int64

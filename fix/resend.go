@@ -27,10 +27,10 @@ type resendRange struct {
 	// fillFrom is the first sequence number that the next GapFill will replace, or 0 if no GapFill
 	// is pending.
 	fillFrom uint64
-	// The field whole is the first sequence number after the last message that the store has lost,
-	// or the start of the range if none is lost so far. The client may lack earlier messages. So
-	// after the resend, only the messages from this sequence number on may count as delivered
-	// (receipts.go).
+	// The field whole is the sequence number from which the resend has no holes. It begins at the
+	// start of the range, and moves past each message that the store has lost. The client may lack
+	// the lost messages, so only the messages from this number on may count as delivered after the
+	// resend (receipts.go).
 	whole uint64
 }
 

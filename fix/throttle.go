@@ -46,9 +46,10 @@ func (a *Acceptor) tooMany(now int64, in *inbound) bool {
 	return in.m.refusable() && !t.take(now, s.MessagesPerSecond, s.MessageBurst)
 }
 
-// countFrame is called after each frame, and counts the frame if it was not yet counted. If such a
-// frame is above the rate, and MaxRefused or throttle.allowance is exceeded, it logs the client
-// out. It never does so if MaxRefused is 0.
+// countFrame is called after each frame. It applies the rate limit to a frame that tooMany has not
+// counted, such as a session message or a garbled frame. Such a frame is never rejected. But if it
+// is above the rate, countFrame logs the client out when more than MaxRefused frames in a row were
+// above the rate, or when throttle.allowance is used up. If MaxRefused is 0, it logs nobody out.
 func (a *Acceptor) countFrame(now int64) {
 	s, t := &a.session, &a.throttle
 	if !t.counted && a.state == stateActive && !t.take(now, s.MessagesPerSecond, s.MessageBurst) && s.MaxRefused > 0 &&

@@ -94,8 +94,8 @@ func (j *Journal) Prune(keepSnapshots int, neededFrom uint64) error {
 	defer j.removing.Unlock()
 	snapshots := j.Snapshots()
 	if keepSnapshots < 1 || len(snapshots) < keepSnapshots {
-		// If the only snapshot turns out to be damaged, the state must be rebuilt from the
-		// beginning of the journal.
+		// Keep the whole journal. If the few snapshots turn out to be damaged, the state must be
+		// rebuilt from the journal's beginning.
 		return nil
 	}
 	kept := snapshots[:keepSnapshots]

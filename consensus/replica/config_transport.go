@@ -117,7 +117,8 @@ func (r *Replica) Card() (device string, problems []string) {
 }
 
 // memoryName returns the cluster's name, with the current epoch added from the second epoch on. The
-// transport verbs compares this name, so it never connects replicas of different epochs.
+// RDMA transport ("verbs") connects only replicas that have the same name, and so keeps different
+// epochs apart.
 func (c *Config) memoryName() string {
 	if c.epoch > 1 {
 		return fmt.Sprintf("%s epoch %d", c.Cluster, c.epoch)

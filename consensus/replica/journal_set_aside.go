@@ -43,9 +43,10 @@ func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string
 // folder.
 func (s *storage) cut(at consensus.Position) error {
 	var t epoch.Fork
-	// A takeover is the cause of the cut only in the two cases below. Any other cut at the
-	// takeover's starting position drops entries that were written after the takeover, and those
-	// are not lost.
+	// Find out whether a takeover has abandoned the entries. That is so if this replica has missed
+	// the takeover (Yields), or has accepted it and still has entries of the earlier epoch (Ends).
+	// The position alone does not prove it. A later cut at the takeover's base drops entries that
+	// were written after the takeover, and those must not be reported as lost.
 	if r := s.record(); r.Yields != nil && r.Yields.Base == at {
 		t = *r.Yields
 	} else if r.Ends != nil && r.Begun.TakeOver.Base == at {

@@ -35,10 +35,10 @@ const (
 	// sleeps 2.5 times as long as Config.FollowerNap, up to this limit. The limit never makes the
 	// sleep shorter than Config.FollowerNap.
 	unattendedNap = time.Millisecond
-	// The WRITEs of an election do not wake the loop, so the loop sleeps for only electionNap at a
-	// time, during electionFor ns. It must not poll instead. The Go scheduler interrupts the loop
-	// every 10 ms, and an ordinary thread then has to resume it. That thread would get no processor
-	// while a loop with real-time priority polls.
+	// The WRITEs of an election do not wake the loop. So for electionFor ns after a sign of an
+	// election, the loop sleeps for only electionNap at a time. It must not poll instead. The Go
+	// scheduler interrupts the loop every 10 ms, and an ordinary thread then has to resume it. That
+	// thread would get no processor while a loop with real-time priority polls.
 	electionNap = 50 * time.Microsecond
 	electionFor = int64(5 * time.Millisecond)
 	// yieldEvery is how long a polling loop may find no work before it yields its processor, in ns.
@@ -151,8 +151,9 @@ func (r *Replica) unattended() bool {
 // durability policy (durability_policy.go).
 const (
 	// entryLead is a new leader's first entry, which has no payload. When it is applied, everything
-	// that earlier leaders committed has been applied too. A leader that is lowering the durability
-	// policy also uses this kind for entries with payloads.
+	// that earlier leaders committed has been applied too. A leader also uses this kind, even for
+	// entries with payloads, to announce a weaker durability policy that must not take effect yet
+	// (Replica.lowering).
 	entryLead = 1
 	// entryPayload is followed by a payload of the application.
 	entryPayload = 2
@@ -169,8 +170,9 @@ type lead struct {
 	own     consensus.Position // the position after the first entry; zero until it is proposed
 	applied bool               // the first entry is applied
 	change  policyChange
-	// The field lowers is set if the leader needs a second entry to lower the durability policy.
-	// The field own is then the position after that second entry.
+	// A new leader's first entry can only announce a weaker durability policy. The field lowers is
+	// set if a second entry is needed to put that policy into effect. The field own then refers to
+	// that second entry.
 	lowers   bool
 	proposed uint64 // the index of the last entry that Replica.propose has proposed since Application.Lead
 	since    int64  // when the node became the leader

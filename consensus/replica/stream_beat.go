@@ -3,15 +3,16 @@ package replica
 import "exchange/internal/planted"
 
 // A member passes its clients' requests to the leader in a stream (stream.go). A firewall may block
-// only the connections from the member to the leader. The leader then still reads the member's
-// heartbeat counter, but the member cannot even report that it has closed its stream. To detect
-// this, a member with a stream regularly WRITEs a counter, called a beat, into the leader's memory.
-// The leader ends the stream if neither the beat nor the member's other control words change for
-// Config.StreamSilence. The member's client sessions then count as disconnected.
+// only the connections from the member to the leader. The leader can then still read the member's
+// heartbeat counter, so the member looks alive. But none of its WRITEs arrive, not even the one
+// that closes the stream. To detect this, a member with a stream regularly WRITEs a counter, called
+// a beat, into the leader's memory. The leader ends the stream if neither the beat nor the member's
+// other control words change for Config.StreamSilence. The member's client sessions then count as
+// disconnected.
 //
 // A beat is one word with the member's incarnation and the counter. Earlier versions of the program
-// write no beat. The leader ends the stream of such a member only if it has never received the
-// member's request for that stream either (see the type wish).
+// write no beat, so their silence proves nothing. The leader ends such a member's silent stream
+// only if the member's request to open it (see the type wish) has never arrived at this leader.
 
 const beatShift = 32
 

@@ -180,8 +180,9 @@ func (t *table) field(words []string) error {
 	return nil
 }
 
-// elements stores a list of elements as the header, the trailer or the last message's body. For
-// "adds" and "needs", it changes the last message's body.
+// elements executes a line of table.txt that lists elements. The argument what is the line's
+// keyword. The line sets the header or the trailer, or it sets or changes the body of the most
+// recent message.
 func (t *table) elements(what string, v byte, elements []element) error {
 	switch what {
 	case "header":

@@ -15,8 +15,9 @@ func operatorWith(name, password string) config.Operator {
 	return config.Operator{Name: name, PasswordHash: logon.HashPassword(password, logon.PassingHashCost)}
 }
 
-// The operators' accounts come from the replicated state, even if that state is loaded but not in
-// use yet. The configuration file adds only operators that the state has never had.
+// The operators' accounts come from the replicated state. That holds even for a snapshot that the
+// replica has loaded but does not use yet. The configuration file adds only operators that the
+// state has never had.
 func TestOperatorsFollowTheState(t *testing.T) {
 	cfg := transferConfig()
 	cfg.Operators = []config.Operator{operatorWith("ann", "file"), operatorWith("bob", "file")}

@@ -140,8 +140,9 @@ func recordsPeers(c *config.Config) (all []records.Peer) {
 	return all
 }
 
-// recordsPart answers another replica's request about the daily records. The request is either for
-// a part of them (see recordsPeers), or for a list of what this replica has (see mayLeave).
+// recordsPart answers another replica's request about the daily records. The request asks either
+// for a part of the records (see recordsPeers), or for a list of the records that this replica has
+// (see mayLeave).
 func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 	if r.records.keeper == nil {
 		return nil, fmt.Errorf("%w: this replica keeps no daily records", replica.ErrGone)

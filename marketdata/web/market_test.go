@@ -154,7 +154,7 @@ func TestEachProductResumesAtItsOwnSequence(t *testing.T) {
 			t.Errorf("%s: %s", channel, m.text)
 		}
 	}
-	c.say(fmt.Sprintf(request, both, "matches", 0)) // all products begin at 0
+	c.say(fmt.Sprintf(request, both, "matches", 0)) // unlike other sequence numbers, 0 is valid for several products
 	c.expect("subscriptions")
 	c.say(fmt.Sprintf(request, `"ABC-USD"`, "full", 1))
 	c.expect("subscriptions", "open")

@@ -64,7 +64,7 @@ func TestRESTAnswers(t *testing.T) {
 		{"/currencies", 200, `[{"id":"ABC"`},
 		{"/currencies/USD", 200, `{"id":"USD"`},
 		{"/currencies/EUR", 404, `{"message":"no such currency`},
-		// the product id, which contains %, is used as it is
+		// A product id that contains % may appear in the path without further escaping.
 		{"/products/Z%2F5%25-USD/book?level=2", 200, `"bids":[],"asks":[]}`},
 		{"/products/Z%2F5%25-USD", 200, `{"id":"Z%2F5%25-USD"`},
 		{"/products/Z%252F5%2525-USD/ticker", 200, `"trade_id":0`}, // the % signs of the product id are escaped

@@ -51,7 +51,7 @@ type Provider struct {
 	barrierWord uint32
 	grants      uint64       // the number of write permissions granted so far
 	windowed    []*queuePair // the pairs whose local region is writable only a few parts at a time
-	deferred    []*queuePair // the pairs whose write permission waits for the peer: see fence.grant
+	deferred    []*queuePair // the pairs whose grant waits for the peer to acknowledge a revocation
 }
 
 // peerState is what the goroutine that calls the Provider knows about one peer.
@@ -282,8 +282,9 @@ func (p *Provider) Close() error {
 }
 
 // free marks this process as dead in the shared page that its peers watch, and releases all memory
-// and descriptors. The goroutines that connect to the peers must have ended first. So a peer that
-// sees this mark knows that this process has unmapped the peer's regions.
+// and descriptors. The goroutines that connect to the peers must have ended first, because they
+// unmap the peers' regions. A peer that sees the mark can then be sure that this process no longer
+// writes to its memory.
 func (p *Provider) free() {
 	if p.holder != nil {
 		p.holder.markDead(p.life)

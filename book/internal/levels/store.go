@@ -89,7 +89,8 @@ func (s *Store) Len() int { return s.used }
 // At returns the order in a slot. Slot 0 stands for no order, and its price and order id are 0.
 func (s *Store) At(slot uint32) *Order { return &s.orders[slot] }
 
-// Terms returns the terms of the order in a slot. They are valid only if the order has HasTerms.
+// Terms returns the rarely needed fields of the order in a slot, such as its stop price. They are
+// valid only if the order has the mark HasTerms.
 func (s *Store) Terms(slot uint32) *Terms { return &s.terms[slot] }
 
 // Level returns the level with an index. Index 0 stands for no level, and has no price or orders.
@@ -133,7 +134,8 @@ func (s *Store) KeepNodes(n int) { s.nodes.kept = n }
 // whatever its price is.
 func (s *Store) HasRoom() bool { return s.nodes.hasRoom() }
 
-// LastRoom is like HasRoom, but also counts the small reserve of nodes beyond the bound.
+// LastRoom is like HasRoom, but may also use the small reserve of nodes beyond the limit. It is for
+// orders that are already open, such as a trailing stop that moves to a new price.
 func (s *Store) LastRoom() bool { return s.nodes.hasRoomWithReserve(s.nodes.kept) }
 
 // NodesLeft returns how many more nodes of the price trees can be used before HasRoom returns

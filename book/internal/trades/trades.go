@@ -100,7 +100,8 @@ type Store struct {
 	count       uint64 // counts the trades after Before, including those no longer in memory
 	chunks      [Kept / chunkLen]*[chunkLen]Trade
 	changes     []Change
-	// earlier has the Adjustments of past days, newest first. Its last element is never empty.
+	// earlier has the Adjustments of past days, one list for each day, newest first. Empty lists at
+	// its end are removed.
 	earlier [][]Adjustment
 	// changeOf maps a match number to an index in the slice changes. An original trade maps to its
 	// newest change, and a correction's trade maps to the change that created it. The map is
@@ -155,8 +156,8 @@ func (s *Store) Find(match uint64) *Trade {
 	return nil
 }
 
-// Dropped reports whether the store has dropped trades from memory, and a match number lies between
-// s.Before and the oldest trade that is left.
+// Dropped reports whether a match number is from today, but too old for its trade to be still in
+// memory.
 func (s *Store) Dropped(match uint64) bool {
 	return match > s.Before && s.count > Kept && match < s.At(0).Match
 }

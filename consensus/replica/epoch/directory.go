@@ -10,8 +10,8 @@ import (
 // old copy. See "A lost directory" in the package comment.
 
 // claim gives this member's journal directory a number, if it has none, because the member is about
-// to take part in an epoch. The number is higher than every directory number that the other members
-// have reported for this member.
+// to take part in an epoch. The number marks the directory as this member's newest. So it is higher
+// than any number that the peers remember for this member.
 func (m *Member) claim() {
 	if r := &m.record; r.Directory == 0 {
 		r.Directory = max(m.cfg.Directory, m.highest+1)
@@ -20,10 +20,13 @@ func (m *Member) claim() {
 	}
 }
 
-// replaced marks this member's journal directory as stale. The member has meanwhile run with
-// another directory, or with a later version of this one. The journal stays, and is valid again
-// when the member has joined an epoch. Unless the member is running or starting, the directory
-// stays without a number, because a new number would make the other directory stale.
+// replaced marks this member's journal directory as stale, because the member has meanwhile run
+// with another directory, or with a later version of this one. The journal stays, and is valid
+// again when the member has joined an epoch.
+//
+// The directory loses its number, and gets a new one at once only if the member is running or
+// starting. The highest number marks a member's newest directory, so a new number would make the
+// other directory stale.
 func (m *Member) replaced() {
 	r := &m.record
 	r.Directory = 0
@@ -44,7 +47,7 @@ func (m *Member) replaced() {
 func (m *Member) compareDirectories(from int, i *Info) bool {
 	r := &m.record
 	if i.Begun.Number == 0 && r.Begun.Number > 0 {
-		return true // the sender's directory numbers belong to a cluster that never began
+		return true // the sender knows no epoch, so its directory numbers are from a cluster that never began
 	}
 	m.highest = max(m.highest, i.Others[m.cfg.ID])
 	if r.Directory != 0 && m.highest > r.Directory {

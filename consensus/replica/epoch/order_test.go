@@ -6,9 +6,9 @@ import (
 	"exchange/consensus"
 )
 
-// A member with an empty journal has first learned of another cluster. An operator then asks a
-// second member to continue from its own journal. The empty member must join the second member's
-// cluster, because that member cannot begin a vote on a new epoch alone.
+// A member with an empty journal has learned of cluster A. An operator then asks a member of
+// cluster B to continue from its own journal. The empty member must move to cluster B, because the
+// chosen member cannot begin a vote on a new epoch alone.
 func TestAnOrderReachesAnEmptyMemberOfAnotherCluster(t *testing.T) {
 	of := func(id int, founded, log uint64) *Member {
 		record := Record{Directory: log, Begun: Epoch{Number: 1, Origin: Origin{Founded: founded}}, Log: log, Entered: log}

@@ -10,7 +10,7 @@ import (
 // A non-voter asks the voters which epoch is live, and joins that epoch as a learner. It promises
 // and accepts nothing, and the voters store nothing about it. So the members' configurations may
 // list different non-voters. All this applies only until the first change of members (changes.go).
-// In the code, a voter is a member that has a seat.
+// Names in the code call the set of voters "seats".
 
 // takeSeats removes the non-voters from Config.Members, and records the remaining members as the
 // configured voters.
@@ -24,7 +24,8 @@ func (m *Member) takeSeats() {
 	}
 }
 
-// votes reports whether this member is a voter at the end of its journal.
+// votes reports whether this member is a voter, according to the newest voters that it knows from
+// its journal, a takeover or its configuration (ownVoters).
 func (m *Member) votes() bool {
 	seats, _ := m.ownVoters()
 	return seats.Has(m.cfg.ID)
@@ -43,9 +44,10 @@ func (m *Member) answerNonVoter(in Message) {
 	}
 }
 
-// sameSeats reports whether the sender is configured with the same voters as this member. After a
-// change of members it always returns true. An earlier release sends no voters, and counts all its
-// members as voters. Such a sender matches if this member has no non-voters configured.
+// sameSeats reports whether the sender is configured with the same voters as this member. It always
+// returns true once either of them knows of a change of members. An earlier version of the program
+// does not send its voters, because it counts all members as voters. Such a sender matches if this
+// member has no non-voters configured.
 func (m *Member) sameSeats(from int, i *Info) bool {
 	_, list := m.ownVoters()
 	membersChanged := list > 0 || i.List > 0

@@ -23,8 +23,8 @@ import (
 // TakeOver describes how an operator last replaced the voters. The zero value means that there has
 // been no takeover.
 type TakeOver struct {
-	// At is the time that identifies the takeover. It equals Origin.History in the epochs that
-	// follow from the takeover. Base is the log position at which the first of those epochs began.
+	// At is the time that identifies the takeover. It equals Origin.History in the epoch that the
+	// takeover began. Base is the log position at which that epoch began.
 	At   uint64             `json:"at"`
 	Base consensus.Position `json:"base"`
 	// Voters are the new voters, which apply until the next change of members. The field List is
@@ -75,7 +75,8 @@ func (t TakeOver) forks() (all [keptTakeOvers]Fork) {
 // takeover that only t's log has seen.
 func (t TakeOver) forkFrom(earlier TakeOver) Fork {
 	theirs, own := t.forks(), earlier.forks()
-	// Both lists are complete from this time on. Older takeovers cannot be compared.
+	// Each list has only the newest keptTakeOvers takeovers. Compare only those from the time known
+	// on, because an older takeover may have dropped out of one list.
 	known := max(theirs[keptTakeOvers-1].At, own[keptTakeOvers-1].At, 1)
 	first := theirs[0]
 	for _, f := range slices.Concat(theirs[:], own[:]) {
@@ -106,15 +107,16 @@ func (m *Member) TakeOver(voters, survivors consensus.Seats) {
 	m.request.earlier = map[int]bool{}
 	for id, p := range m.peers {
 		m.request.earlier[id] = true
-		// If the peer sees a leader and a majority, the operator cannot have known that. So the
-		// peer does not count as one that the operator has seen.
+		// A peer that the operator has overlooked may end the request if its journal is longer.
+		// Treat a peer as overlooked if it last saw a leader and a majority, because the operator
+		// believes that the majority is lost.
 		m.request.seen[id] = m.request.seen[id] && !p.Lives
 	}
 }
 
-// requestWaits reports whether a takeover request must wait for a member whose last answer came
-// just before the request. The wait ends when that member answers again or times out. Until then,
-// this member takes no part in any ballot.
+// requestWaits reports whether a takeover request must wait to learn if a peer is still running.
+// That is so if the peer answered shortly before the request, but not since. The wait ends when the
+// peer answers again or times out. Until then, this member takes no part in any ballot.
 func (m *Member) requestWaits() bool {
 	for id, p := range m.peers {
 		if m.request != nil && m.request.earlier[id] && m.tick-p.at <= fresh {
@@ -124,9 +126,9 @@ func (m *Member) requestWaits() bool {
 	return false
 }
 
-// Withdraw cancels the request that TakeOver made. Only a member that still has such a request can
-// complete a takeover. So a takeover that has not begun when its last request ends never begins,
-// even if members have already accepted it.
+// Withdraw cancels the operator's request that TakeOver passed to this member. A takeover can be
+// completed only by a member that still has the request. So once no member has it, a takeover that
+// has not begun never will, even if members have already accepted it.
 func (m *Member) Withdraw() {
 	if m.takesOver() {
 		m.request, m.ballot, m.chosen = nil, 0, nil
@@ -136,9 +138,9 @@ func (m *Member) Withdraw() {
 // takesOver reports whether this member has a pending request from TakeOver.
 func (m *Member) takesOver() bool { return m.request != nil && m.request.voters != 0 }
 
-// oldVotersAnswer reports whether a majority of the old voters answers, which ends the request for
-// a takeover. There is one exception. It returns false if that majority could not continue without
-// an operator anyway, and all its members are among the takeover's survivors.
+// oldVotersAnswer reports whether the request for a takeover must end because a majority of the old
+// voters answers. The request stays if that majority could not continue without an operator anyway,
+// and all its members are among the takeover's survivors.
 func (m *Member) oldVotersAnswer() bool {
 	voters, answering := m.presentVoters(), m.answering()
 	compared := voters&idsOf(answering)&^m.request.survivors == 0

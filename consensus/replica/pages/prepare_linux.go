@@ -8,8 +8,9 @@ import (
 )
 
 // guards has one allocation after each range that prepare has freed. These allocations are never
-// touched. Without them, a table that is too large for a freed range would still begin in that
-// range. The Go runtime treats freed memory as dirty, so it would then clear the whole table.
+// touched. They separate the freed range from the unused memory after it. Otherwise a table that is
+// too large for the range could begin in it and extend beyond it. The Go runtime treats freed
+// memory as dirty, so it would then clear the whole table.
 var guards [][]byte
 
 // prepared has the start and end of each address range that Prepare has marked.
@@ -31,8 +32,9 @@ func endPrepared() {
 // Call Prepare once, when the process starts. Later the heap contains used memory, which the
 // runtime would clear first. Gather ends the effect of Prepare.
 func Prepare(size int) {
-	// The first, small range leaves room for the garbage collector's own memory. That memory must
-	// not lie after the last allocation in the slice guards.
+	// The garbage collector allocates memory of its own when prepare runs it. A first, small range
+	// leaves room for that memory, so that it does not end up after the last guard allocation (see
+	// guards).
 	prepare(size / 16)
 	prepare(size)
 }

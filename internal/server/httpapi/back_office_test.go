@@ -44,8 +44,9 @@ func postJSON(h *Server, path, body, operator string) *fasthttp.Response {
 	return &c.Response
 }
 
-// The server must know the parameters of each change in its OpenAPI description. It must allow the
-// change only to the described role, to an admin, and to an operator without a role.
+// The server must accept every parameter that its OpenAPI description lists for a POST operation.
+// It must allow the operation only to the role that the description names, to an admin, and to an
+// operator without a role.
 func TestTheServerKeepsToItsDescription(t *testing.T) {
 	h, _ := backOffice()
 	c := asked("GET", admin.OpenAPIPath, "localhost", "127.0.0.1")

@@ -20,8 +20,8 @@ import (
 //  4. When the NewDay is proposed, chooseResets decides which sequence numbers it resets.
 
 const (
-	// dayEvery is the usual interval at which the leader compares the cluster version, the market's
-	// capacity limits and the schedule with what the replicas have reported, in ns.
+	// dayEvery is the usual pause between two runs of watchRules, in ns. Each run checks whether
+	// the replicas' reports call for a new cluster version, new capacity limits or a new schedule.
 	dayEvery = int64(time.Second)
 	// A new day or a change of phase begins only when a majority of the clocks has reached its
 	// time. clocksTimeout is how long clients' commands wait for that, in ns. After it, the leader

@@ -69,10 +69,10 @@ func (h *LastHour) read(s *replicaapi.Status, times *OrderTimes) {
 	h.add(now)
 }
 
-// add completes a sample when the time of day has entered the next slot. So the slots of all
-// replicas cover the same times. The argument is the zero value if the counters are unknown. A
-// sample never includes a time in which the counters were unknown. No sample is stored if the
-// counters went back.
+// add takes a reading of the counters, and stores a sample if the time of day has entered the next
+// slot. Slots follow the time of day, so that they cover the same times on all replicas. The
+// argument is the zero value if the counters are unknown. No sample is stored for a time in which
+// the counters were unknown or went back.
 func (h *LastHour) add(now totals) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
