@@ -17,8 +17,9 @@ func (m *Market) appendBookByBook(slots []uint32, session uint16) []uint32 {
 	return slots
 }
 
-// supportsOldRequest reports whether cluster versions 1 to 10 can execute a request. They can if it
-// needs none of the features that the comment of knowsAllFIXRequests lists.
+// supportsOldRequest reports whether cluster versions 1 to 10 can execute a request. They cannot
+// find an order by its order id, fill in terms that a request leaves out, select orders by account,
+// or give an order's status to a drop-copy session (see knowsAllFIXRequests).
 func (m *Market) supportsOldRequest(c *Command) bool {
 	switch {
 	case c.Kind == Status && int(c.Session) < len(m.sessions.All) && m.sessions.All[c.Session].Flags&DropCopy != 0:

@@ -64,7 +64,7 @@ type madeWhen uint8
 const (
 	madeAway      madeWhen = iota // the session was disconnected, so the client must ask for the report
 	madeConnected                 // the session was connected, so the report may have been sent
-	madeWaiting                   // no Logon had come since a reset, so the client cannot ask for it
+	madeWaiting                   // no Logon had come since a reset, so no resend can reach the report
 )
 
 // outlivesReset reports whether a report must be repeated after a reset. Most answers to requests
@@ -180,13 +180,13 @@ func (d *delivery) drop(session uint16) {
 	}
 }
 
-// markMissed moves the reports from p.pending to p.missed when a session's sequence numbers are
-// reset.
+// markMissed moves a session's unconfirmed reports from p.pending to p.missed when its sequence
+// numbers are reset, so that they will be repeated.
 //
-// If the reset happens within a connection, the parameter follows is the lowest sequence number
-// that was sent on that connection. Otherwise it is 0. Reports with that sequence number or a
-// higher one reach the client before the new message 1. So they stay in p.pending under the
-// sequence number 1, and a receipt for that message confirms them.
+// If the reset happens within a connection, the reports that were sent on that connection need no
+// repetition: they reach the client before the new message 1. So they stay in p.pending under the
+// sequence number 1, and a receipt for that message confirms them. The parameter follows is the
+// lowest sequence number that was sent on that connection, or 0 for any other reset.
 func (d *delivery) markMissed(p *period, follows uint64) {
 	for range p.pending.len {
 		if r := *p.pending.first(); follows != 0 && r.number >= follows {
@@ -205,15 +205,17 @@ func (d *delivery) markMissed(p *period, follows uint64) {
 	}
 }
 
-// noteOffer records that the client can ask for all reports up to the command with the given index.
-// The market calls it for each accepted Logon.
+// noteOffer records that the client can now ask for a resend of all reports up to the command with
+// the given index. If such a report is repeated after a reset, the client may therefore already
+// have it. The market calls noteOffer for each accepted Logon.
 func (u *undelivered) noteOffer(rules rulesVersion, index uint64) {
 	if rules.carriesReportsOver() {
 		u.offered = index
 	}
 }
 
-// offerAll calls noteOffer for all sessions, after a restore, a forced recovery or a takeover.
+// offerAll records that every client may already have the reports up to the command with the given
+// index (see undelivered.offered). It is for a restore, a forced recovery or a takeover.
 func (d *delivery) offerAll(rules rulesVersion, index uint64, sessions int) {
 	for number := 1; number <= sessions; number++ {
 		d.periods[number].noteOffer(rules, index)

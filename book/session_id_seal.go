@@ -47,8 +47,9 @@ func (m *Market) Sealed() *IDTable {
 // memory today. It returns each table's identifying value (its mark), oldest first.
 func (m *Market) Forgotten() []uint64 { return m.ids.Forgotten() }
 
-// ForgottenInPast is like Market.Forgotten, but for the oldest earlier day whose client order ids
-// the market keeps. No other earlier day can have tables on disk.
+// ForgottenInPast identifies the tables of client order ids from an earlier day that are only on
+// disk, as Market.Forgotten does for today. Of the earlier days whose ids the market keeps, only
+// the oldest can have such tables.
 func (m *Market) ForgottenInPast() []uint64 {
 	if day := m.past.Oldest(); day != nil {
 		return day.Forgotten()
@@ -105,8 +106,8 @@ func (m *Market) continueCarrying() {
 	}
 }
 
-// carrySteps is the cost of copying one order's client order id to the new table of ids. Its unit
-// is the step of work, in which the size of a batch is limited (order_sweep.go).
+// carrySteps is the cost of copying one order's client order id to the new table of ids. It is
+// measured in steps, the unit of work that limits the size of a batch (order_sweep.go).
 const carrySteps = 4
 
 // carry moves an open order from the previous table of client order ids to the new table, unless

@@ -281,7 +281,8 @@ func expire(t *testing.T, o tableOrder) string {
 func meetCorridor(t *testing.T, o tableOrder) string {
 	c := newCell(t)
 	c.do("rules ABC dynamic_corridor=1000")
-	// An auction-only order never matches on entry, so other orders must hit the price band.
+	// An auction-only order never matches on entry. So a trade between two other orders has to hit
+	// the price band here.
 	if strings.Contains(o.terms, " on-") {
 		c.do("phase ABC " + o.openIn)
 		c.enter(o, 96, "")

@@ -45,9 +45,10 @@ const (
 	requestArray = 64
 	// ackArray has one word for each peer: its answer to this node's request, from ackOf or voidOf.
 	ackArray = 256
-	// wordNeedsState is set when this node needs a snapshot, because the other logs no longer have
-	// the entries that it lacks. Its value is 1 more than the lowest offset that the snapshot must
-	// reach. The leader writes it, or the node itself as a candidate.
+	// wordNeedsState is nonzero when this node needs a snapshot, because the other logs no longer
+	// have the entries that it lacks. The snapshot must reach at least a certain log offset, and
+	// the word holds that offset plus 1. The leader writes the word. A candidate that finds itself
+	// too far behind writes its own.
 	wordNeedsState = 448
 	// wordSummons is written by a leader that hands its leadership over to this node. It has that
 	// leader's proposal number.
@@ -75,7 +76,7 @@ const (
 
 // Above the flags, wordFlags has three fields.
 const (
-	versionShift = 8  // 32 bits: the member's Voters.Version
+	versionShift = 8  // 32 bits: the count of changes of members that the node knows (Voters.Version)
 	suspectShift = 40 // 8 bits: the id of the leader that the member believes to hang, or 0
 	seatsShift   = 48 // 16 bits: the set of voters as the member knows it (Seats)
 )
@@ -91,9 +92,10 @@ const (
 	logStartBytes   = 4096
 )
 
-// When a member has caught up, the leader sets one of these bits in the member's wordAdmitted. The
-// bit says whether the member may vote, because the member may not have seen the latest change of
-// members yet. An older program, which lacks flagChangeable, gets neither bit.
+// When a member has caught up, the leader sets one of these bits in that member's wordAdmitted. The
+// bit says whether the member may vote. The member cannot decide that itself, because it may not
+// have seen the latest change of the voters yet. A member that runs an older program, without
+// flagChangeable, gets neither bit.
 const (
 	admittedToFollow = 1 << 62
 	admittedToVote   = 1 << 63

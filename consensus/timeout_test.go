@@ -87,8 +87,9 @@ func TestARestartIsNoDelay(t *testing.T) {
 	}
 }
 
-// A leader that was stopped until another replica took over must not raise the failure timeout. Its
-// delay is about as long as the timeout, or slightly shorter.
+// The failure timeout grows when heartbeats are late on a busy machine. But it must not grow
+// because a leader was stopped until another replica took over. Such a delay is recognized by its
+// length: about as long as the timeout, or slightly shorter.
 func TestAStopIsNoDelay(t *testing.T) {
 	const interval = int64(7 * time.Millisecond)
 	for _, c := range []struct {

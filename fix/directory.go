@@ -34,10 +34,10 @@ type SessionConfig struct {
 	// ResetOnLogon resets the sequence numbers at every Logon. MayReset lets the client ask for a
 	// reset with 141=Y. Both need the flag book.MayReset on the book's session.
 	ResetOnLogon, MayReset bool
-	// QuietReset omits ResetSeqNumFlag (141) from our Logon if the client's Logon did not have it,
-	// even though ResetOnLogon has reset the sequence numbers. A client that continues its old
-	// sequence numbers then cannot log on a second time. The setting is for test suites that start
-	// each script at 1 and do not expect tag 141.
+	// QuietReset is for test suites that start each script at sequence number 1 and do not expect
+	// ResetSeqNumFlag (141). With it, our Logon omits that field unless the client's Logon has it,
+	// even though ResetOnLogon has reset the sequence numbers. The client is then not told of the
+	// reset. So if it continues its old sequence numbers, it cannot log on a second time.
 	QuietReset bool
 	// SendNextExpected puts NextExpectedMsgSeqNum (789) into our Logon.
 	SendNextExpected bool

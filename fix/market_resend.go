@@ -2,24 +2,29 @@ package fix
 
 import "exchange/book"
 
-// A resend replaces market data with a GapFill. The client may then never process those messages:
-// a FIX engine queues what arrives above a gap, and drops it when a GapFill passes over it. This
-// can happen when an application subscribes right after a Logon that has revealed a gap. So a
-// subscription must not build on the replaced messages. It sends its whole state again. If the
-// messages may have had trades, which no snapshot can make up for, it ends with a reject.
+// A resend does not repeat market data, but sends a GapFill in its place. The client's application
+// may then never see that data, even if it has arrived. The reason is that a FIX engine queues the
+// messages that arrive after a gap, and drops those that a GapFill covers. This can happen when the
+// application subscribes right after a Logon that has revealed a gap.
+//
+// So a subscription must not build on messages that a GapFill has covered. It sends its whole state
+// again. If those messages may have contained trades, which no snapshot can make up for, the
+// subscription ends with a reject.
 
-// afterGapFill is the flag of a MarketDataRequestReject that ends a subscription because a GapFill
-// may have replaced messages with trades.
+// afterGapFill is a flag for a MarketDataRequestReject. It gives the reason why the subscription
+// ends: a resend may have replaced some of its messages with a GapFill, and the client may so have
+// missed trades.
 const afterGapFill = book.OneSide
 
-// marketTrail has the sequence numbers that a subscription has used, and what a resend replaced.
+// marketTrail records which sequence numbers a subscription's messages have used, and whether a
+// resend may have covered any of them with a GapFill.
 type marketTrail struct {
 	// The fields first and last are the sequence numbers of the first and the newest message, and
 	// lastTrades is that of the newest message with trades. Each is 0 if there is no such message.
 	first, last, lastTrades uint64
-	// The field missed is set if a resend may have replaced a message of the subscription, until
-	// its next message is sent. The field missedTrades is set if such a message may have had
-	// trades, so that the subscription must end.
+	// The field missed is set if a resend may have covered one of the subscription's messages with
+	// a GapFill. The subscription's next message clears it. The field missedTrades is set if a
+	// covered message may have contained trades. The subscription must then end.
 	missed, missedTrades bool
 }
 
@@ -51,7 +56,8 @@ func (m *marketData) noteReset() {
 	}
 }
 
-// startOver turns the event of an incremental refresh into that of a snapshot. It leaves new trades
+// startOver makes a subscription send a snapshot in place of an incremental refresh, because the
+// client may have missed earlier messages. It returns the event for that snapshot. New trades wait
 // for the next incremental refresh, because a snapshot has neither match numbers nor trade cancels.
 func (s *subscription) startOver(ev *book.Event, state *marketState) *book.Event {
 	if ev.Code != codeMarketIncrement {

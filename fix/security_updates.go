@@ -167,10 +167,10 @@ func (l *listAnswer) next(c *book.Command) {
 	}
 }
 
-// continueList is called for each event that is delivered while input is paused for an answer of
-// several messages. When a batch of an instrument list is complete, it submits the next batch if
-// the session is still active. It reports whether the event was the last message that will be sent
-// of that list.
+// continueList keeps a long list of instruments flowing. It is called for each event that is
+// delivered while input is paused for an answer of several messages. Once a batch of the list has
+// been sent, it submits the next batch, if the session is still active. It reports whether the
+// event was the last message of the list that will be sent.
 func (a *Acceptor) continueList(ev *book.Event) (last bool) {
 	l := &a.answer
 	if ev.Kind != book.SessionMessageSent || ev.Code != l.code || ev.ClientID != l.id || !l.continues(ev) {
@@ -183,8 +183,9 @@ func (a *Acceptor) continueList(ev *book.Event) (last bool) {
 	return l.unsent == 0
 }
 
-// continues reports whether the event belongs to this answer. An earlier one-message answer with
-// the same id does not pause the input, so its event may still arrive first.
+// continues reports whether the event belongs to this answer. The id alone does not prove that. An
+// earlier request with the same id may have had an answer of one message, which does not pause the
+// input, and the event of that answer may arrive first.
 func (l *listAnswer) continues(ev *book.Event) bool {
 	l.begun = l.begun || ev.InSeq == l.request
 	return l.begun && l.unsent > 0

@@ -113,8 +113,9 @@ func (j *Journal) create() error {
 		return err
 	}
 	copy(h.id[:labelBytes], j.o.Label)
-	// Existing shared memory belongs to another journal, whose removed directory had the same inode
-	// number. It may be too small, so replace it.
+	// Any shared memory that exists for this directory is stale. It was left by another journal,
+	// whose directory was removed and had the same inode number. It may be too small, so replace
+	// it.
 	m, err := Memory{}, j.ring.memory.Close(true)
 	if err == nil {
 		m, err = j.disk.Memory(j.dir, ringPage+int(j.o.RingBytes))

@@ -139,7 +139,7 @@ func (m *etcdMember) ready() {
 type etcdEngine struct {
 	leader *etcdMember
 	end    func()
-	waits  bool // wait for messages without spinning, because Go reads no socket while all processors spin
+	waits  bool // block instead of spinning, because Go polls no socket while all processors spin
 }
 
 const never = time.Hour

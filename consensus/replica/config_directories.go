@@ -20,7 +20,7 @@ func (c *Config) checkDirectories() error {
 	if c.Journal == "" || planted.Bug("the journal of another cluster is opened") {
 		return nil
 	}
-	// lockStorage reports read errors, and a journal that belongs to another replica.
+	// Ignore a read error, and the journal of another replica: lockStorage reports both.
 	f, _ := readEpochFile(c.Disk(), c.Journal)
 	own, theirs := c.numberInDir(), f.Record.Begun.Founded
 	if f.Cluster != c.Cluster || f.ID != c.ID || f.Record.Log == 0 || own == 0 || theirs == 0 || own == theirs {
@@ -34,9 +34,10 @@ func (c *Config) checkDirectories() error {
 // membersFile reads the file that stores the list of members. That file is in the journal's
 // directory, or in Dir if there is no journal.
 //
-// After a change of Durability, the list may still be in the other of these two places, and
-// membersFile may return that older file. Using the configuration instead would not be safe: the
-// member at Join may be gone, and the addresses in Members may belong to another cluster.
+// A change of Durability can add or remove the journal, and so leave the list in the other
+// directory. membersFile may then return the file from there. Falling back on the configuration
+// would not be safe: the member at Config.Join may be gone, and the addresses in Config.Members may
+// now belong to another cluster.
 func (c *Config) membersFile() (epochFile, error) {
 	path, other := c.path("members"), epochPath(cmp.Or(c.Journal, c.LeftJournal))
 	if c.Journal != "" {

@@ -112,9 +112,9 @@ func (o *operator) continueFromOneThatOnlyAccepted(moment int) {
 func (o *operator) restartWithOneThatOnlyAccepted(moment int) {
 	last := o.restartInterrupted(5 + moment%4)
 	o.end(stopped, o.hosts...)
-	// The last host starts when the others are about to agree on an epoch. A starting replica waits
-	// for the next quarter of a second (see startTime), and the start is timed to make that wait as
-	// long as possible.
+	// Start the last host when the others are about to agree on an epoch. A starting replica takes
+	// its incarnation number from the clock, and then sleeps until the next quarter of a second
+	// (see startTime). Time the start so that this sleep is as long as possible.
 	ahead := time.Duration(560+moment/4*40) * time.Millisecond
 	o.run(time.Until(nextStart().due)+time.Second-ahead, nil)
 	o.start(o.hosts[:2]...)
@@ -232,8 +232,8 @@ func (o *operator) continueFromADamagedJournal(int) {
 	o.lose(o.hosts[1])
 }
 
-// loseRestoredJournals damages all snapshots of a cluster that was restored on two hosts. Only the
-// journal of the old cluster is left, on the third host.
+// loseRestoredJournals restores a backup on two of three hosts, and then damages all snapshots on
+// those two. The only usable journal is then the third host's, which dates from before the restore.
 func (o *operator) loseRestoredJournals(int) {
 	for range 10 { // so that the backup begins with a snapshot
 		o.enter(20)
@@ -253,9 +253,9 @@ func (o *operator) loseRestoredJournals(int) {
 	}
 }
 
-// A whole host is rolled back while the only other host that could notice that is away. When that
-// other host returns with a later epoch, the cluster must keep the orders that it has acknowledged
-// in the meantime.
+// Hosts 0 and 1 run two epochs without host 2. Host 1 is then rolled back to before these epochs,
+// and continues with host 2, which cannot notice the rollback. Host 0 returns with a later epoch
+// than theirs. The cluster must still keep the orders that hosts 1 and 2 have acknowledged.
 func TestALaterEpochOfAnAbandonedBranchDoesNotWin(t *testing.T) {
 	o := operateBy(t, 1, 3, DurabilityDisk, func(o *operator) {
 		h, dir := o.hosts[1], o.newDir()

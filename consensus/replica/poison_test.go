@@ -114,7 +114,8 @@ func newPoisoned(t *testing.T, durability string) *poisoned {
 	c.start(1, 2, 3)
 	c.propose("first")
 	c.haveText("first ", 1, 2, 3)
-	for _, r := range c.replicas[1:] { // a late replica would fetch the state, and never replay the entry
+	// Wait for all, because a late replica would fetch the state instead of replaying its journal.
+	for _, r := range c.replicas[1:] {
 		c.wait("all journals count", r.storage.counts.Load)
 	}
 	return c
@@ -349,7 +350,7 @@ func (c *poisoned) lastForReaders(id int) (index uint64) {
 func TestReadersOfAJournalOmitAPoisonedEntry(t *testing.T) {
 	c := newPoisoned(t, DurabilityMemory)
 	c.poison("!a", 1)
-	afterOneDeath := c.lastForReaders(1) // a single crash may have been a kill -9
+	afterOneDeath := c.lastForReaders(1) // includes the entry: one crash may have been a kill -9
 	entry := c.holdAfterSecondDeath("!a", 1)
 	held := c.lastForReaders(1)
 	c.stop(1)
@@ -434,7 +435,7 @@ func TestAReplicaThatHasPassedAnEntryForgetsItsDeath(t *testing.T) {
 		c.stop(1)
 		c.immune[1].Store(false)
 		c.start(1)
-		c.dies(1) // it would refuse the entry instead, if the earlier crash still counted
+		c.dies(1) // if its earlier crash still counted, it would refuse the entry and not crash
 	}
 }
 

@@ -66,8 +66,8 @@ type Replica struct {
 	gate           gate
 	streams        Streams
 	members        loopMembers
-	// shownPolicy is the durability policy that was last passed to the callback Config.InForce. It
-	// starts as the configured policy.
+	// shownPolicy is the durability policy that was last reported to the callback Config.InForce as
+	// being in effect. It starts as the configured policy.
 	shownPolicy policy
 	// r.intact is set if the application's state is exactly the result of the entries up to
 	// r.applied. That can be so even while haveState is false, and the replica then needs only the
@@ -80,11 +80,12 @@ type Replica struct {
 	times     TurnTimes // how long the loop's iterations have taken
 	now       int64     // the time at which the loop's current iteration began
 	published int64
-	// choresWait is set while the loop's iterations end right after answering clients, and postpone
-	// their other work (loop_prompt.go). choresSince is when the first of these iterations began.
+	// To answer clients sooner, an iteration of the loop may end right after the answers, and
+	// postpone its other work (loop_prompt.go). choresWait is set while such work is postponed.
+	// choresSince is when the first of these iterations began.
 	choresWait  bool
 	choresSince int64
-	nextSoon    bool // the result of the last call of Prompt.Answer
+	nextSoon    bool // true if a client may send its next command within microseconds (Prompt.Answer)
 	// clusterIDProposedIn is the start time of the leadership in which this replica proposed the
 	// cluster id. It prevents a second proposal in the same leadership.
 	clusterIDProposedIn int64
@@ -104,8 +105,9 @@ type Replica struct {
 	// entries meanwhile (loop_freeze.go).
 	frozen atomic.Bool
 	needed atomic.Bool // while frozen: set if the loop waits for the reader of its state to finish
-	// frozenLeads is set when the replica leads while it is frozen, or while it has no state.
-	// Freeze clears it.
+	// frozenLeads tells a follower's copy of the state to stop, because the replica has become the
+	// leader meanwhile. The loop sets it if it leads while it is frozen or has no state. Freeze
+	// clears it.
 	frozenLeads atomic.Bool
 	// copyAgain is the earliest time at which a leader may again copy its state for another
 	// replica. It is on the clock of the function Now.
@@ -270,7 +272,8 @@ func (r *Replica) prepareStartWithoutJournal() (err error) {
 	}
 	r.showStart()
 	if err == nil && !r.start.learner {
-		// A new cluster is founded by the members that the previous cluster had last.
+		// This replica begins a new cluster. Its members are those on the last list of members that
+		// this replica knows.
 		last := r.Members()
 		r.members.state = Membership{Version: last.Version, Members: last.Members}
 		r.known.foundWith(r.members.state)
@@ -301,8 +304,9 @@ func Embed(cfg Config, app Application, provider rdmaio.Provider,
 	if err := cfg.completeDurability(); err != nil {
 		return nil, err
 	}
-	// The ring buffers that forward commands to the leader shrink with the log. That saves memory
-	// in a simulation with many replicas, and makes the buffers wrap around as a small log does.
+	// Scale the ring buffers that forward commands to the leader with the size of the log. In a
+	// simulation with a small log, that saves memory for each replica, and makes these buffers wrap
+	// around too.
 	cfg.ringBytes = cmp.Or(cfg.ringBytes, min(cfg.LogBytes/16, defaultRingBytes))
 	r := newReplica(cfg, app)
 	r.beginLife()
@@ -392,9 +396,9 @@ func (r *Replica) Run() error {
 	go r.followVoters()
 	if r.storage == nil {
 		r.rivals.mu.Lock()
-		// When another site takes over the cluster, a replica without a journal has no entries to
-		// give up. Nor does it take over itself. So it need not ask the other members about
-		// takeovers.
+		// A replica with a journal asks the other members whether another site has taken over the
+		// cluster. A replica without a journal skips that question: it has no stored entries that a
+		// takeover could invalidate, and it never takes over itself.
 		r.rivals.asked = true
 		r.rivals.mu.Unlock()
 		go r.stopIfOutlived()

@@ -115,10 +115,13 @@ func (f *fetch) applyLive(entries []byte) ([]byte, error) {
 	return entries, nil
 }
 
-// reached checks that the fetched state is recent enough to be installed. If only entries were
-// fetched, they must reach the position at which the current epoch's log begins. If a whole state
-// was fetched, it replaces the journal. So it must include every entry for which other members rely
-// on this journal. That check is needed because a state from a follower may be older.
+// reached returns an error if the fetch has not got far enough for its result to be installed.
+//
+//   - If only entries were fetched, they must reach the position at which the current epoch's log
+//     begins.
+//   - If a whole state was fetched, it will replace the journal. While that journal counts towards
+//     the durability policy, the state must include all its entries. A state from a follower may be
+//     older than that.
 func (f *fetch) reached() error {
 	if !f.continues {
 		if s := f.r.storage; s != nil && s.counts.Load() && f.at.Index < s.at.Index {

@@ -28,7 +28,7 @@ import (
 //	/v1/state/members              see http_requests.go
 //
 // With &spare=leader, a leader refuses the request, and so does a replica whose clients would have
-// to wait for the copy. The sender then tries another replica. With &epoch=MEMORY, a member refuses
+// to wait for the copy. The requester then tries another one. With &epoch=MEMORY, a member refuses
 // unless it has joined the epoch with this Epoch.Memory, because it may still have entries that the
 // cluster has given up.
 //
@@ -45,8 +45,8 @@ const (
 	stateMagic   = "RPSTATE1"
 	membersMagic = "RPSTATE2"
 	pieceMagic   = "RPPIECE1"
-	// knowsMembers is added to a request for entries. It says that the sender's release can read
-	// entries that change the members.
+	// knowsMembers is added to a request for entries. It says that the requesting replica's release
+	// can read entries that change the members.
 	knowsMembers = "&members"
 	maxChunk     = 1 << 20
 	// copyRest limits the time that a leader spends on copies of its state for other replicas.
@@ -142,9 +142,12 @@ func (s *storage) serves(memory uint64) bool {
 // copyState copies the state at one position for another replica, and starts to keep the entries
 // that follow it. The caller writes the result outside the loop.
 //
-// A leader refuses if it has a confirmed follower to ask instead, unless the argument urgent is
-// true. A leader also limits the time that it spends on copies (copyRest). If the argument spare is
-// true, a replica also refuses if its clients would have to wait for the copy.
+// A copy can delay clients, so copyState refuses in these cases:
+//
+//   - The argument spare is true, and this replica's clients would have to wait for the copy.
+//   - This replica leads, it has a follower that counts towards its majority and can be asked
+//     instead, and the argument urgent is false.
+//   - This replica leads, and its last copy was too recent (see copyRest).
 func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error) {
 	var captured capture
 	refusal, leads := ErrStopping, false

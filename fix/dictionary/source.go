@@ -90,8 +90,9 @@ func (t *table) tagSource() ([]byte, error) {
 	return format.Source(b.Bytes())
 }
 
-// saidTags returns the tags of the "says" lines for which the given function returns true, in
-// ascending order, as a Go string literal.
+// saidTags returns the tags of the fields that the "says" lines of table.txt document, if the
+// function wanted selects them. Such a line names a field that the exchange reads or sends. The
+// result is a Go string literal, with the tags in ascending order.
 func (t *table) saidTags(wanted func(*message, saying) bool) string {
 	var tags []int
 	for _, m := range t.messages {

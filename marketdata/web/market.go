@@ -49,9 +49,9 @@ type market struct {
 	beat            time.Time
 	batch           time.Time
 	batching        bool // true if level2_batch may have subscribers
-	// rewinding lists the clients that are being sent old events, rebuilt from the feed (see
-	// rewind.go). It may also list some for which that has ended. rewindTurn lets only one such
-	// rewind at a time do its long reads of the feed.
+	// rewinding lists the clients that are being sent old events, which are rebuilt from the feed
+	// (see rewind.go). It may still list clients that have finished. rewindTurn lets only one of
+	// these clients at a time do its long reads of the feed.
 	rewinding  []*client
 	rewindTurn sync.Mutex
 
@@ -182,10 +182,10 @@ func (w *market) survive(err *error) {
 	}
 }
 
-// read applies the next feed message. A ws.Market buffers the messages of one command until it
-// knows that they are complete. So at the end of a published batch, read instead makes it process
-// the buffered messages (ws.Market.Settle). It returns false if there was nothing to do, or if a
-// message could not be read or applied.
+// read takes one step through the feed. Usually it applies the next message. But a ws.Market
+// buffers the messages of a command until it knows that they are complete. So at the end of a
+// published batch, the step is to process those buffered messages (ws.Market.Settle). read returns
+// false if there was nothing to do, or if a message could not be read or applied.
 func (w *market) read() (more bool, err error) {
 	next := w.market.Next()
 	if next == w.Feed.Whole() && w.market.Done() < next {
@@ -380,10 +380,12 @@ func (w *market) turn() (following, more, batching bool) {
 // wait too long while the market catches up.
 const longFeed = 1 << 24
 
-// farBehind reports whether the market should read the feed even without clients. Two conditions
-// must both hold. First, the store is at least half full, or the feed has reached longFeed
-// messages. Second, more than half of the messages in memory are still unread. The store could
-// otherwise drop messages that the market needs.
+// farBehind reports whether the market should read the feed although it has no clients. That keeps
+// the store from dropping messages that the market still needs, and shortens the first client's
+// wait. Two conditions must both hold:
+//
+//  1. The store is at least half full, or the feed has reached longFeed messages.
+//  2. More than half of the messages in memory are unread.
 func (w *market) farBehind() bool {
 	first, next := w.Feed.First(), w.Feed.Next()
 	if w.Feed.Fill() < 0.5 && next < longFeed {

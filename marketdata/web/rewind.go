@@ -25,10 +25,10 @@ const (
 	// maxRewinds limits the number of clients for which old events are computed again at the same
 	// time, because each needs a copy of all order books.
 	maxRewinds = 4
-	// rewindMessages is the number of feed messages that a rewind reads in one step. rewindRecords
-	// is the number of events that its private market holds. A message causes at most four events.
-	// So that is enough for the messages of one step, and for those of a command that began
-	// earlier.
+	// rewindMessages is the number of feed messages that are read in one step when old events are
+	// rebuilt for a client (see the type rewind). rewindRecords is the number of events that the
+	// client's private market holds. It covers the messages of one step, plus those of a command
+	// that began in an earlier step, at four events at most for each message.
 	rewindMessages = 4096
 	rewindRecords  = 4 * (rewindMessages + ws.CommandMessages)
 )
@@ -57,10 +57,13 @@ func (w *market) newRewind(c *client) (*rewind, error) {
 	return &rewind{market: ws.NewMarket(cfg), reader: w.Feed.NewArchiveReader(1)}, nil
 }
 
-// advanceRewind applies the next feed messages to the private market of the client's first pending
-// subscription (see the type rewind). It does nothing if there is no such market, or if that still
-// has unsent events. It reads without holding mu. Unless the private market has caught up, it then
-// sleeps for as long as the reading took. So all calls together use about half a processor.
+// advanceRewind rebuilds the next old events for a resuming client, by applying feed messages to
+// the private market of its first pending subscription (see the type rewind). It does nothing if
+// that subscription has no private market, or if earlier events are still unsent.
+//
+// It reads without holding mu. Unless the private market has caught up, it then sleeps for as long
+// as the reading took. Only one call reads or sleeps at a time, so all calls together use about
+// half a processor.
 func (w *market) advanceRewind(c *client) {
 	w.mu.Lock()
 	if len(c.entering) == 0 || c.entering[0].rewind == nil || c.entering[0].rewind.unsent {

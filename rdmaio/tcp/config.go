@@ -42,7 +42,7 @@ type Config struct {
 	// for MemberName(Local, Cluster). Each end verifies the other's certificate.
 	TLS *tls.Config
 	// Notice, if not nil, receives the reason why a connection with a peer failed or was refused.
-	// It is not called again while the reason for that peer stays the same. Both background
+	// The same reason is not reported twice in a row for one incarnation of a peer. Both background
 	// goroutines and the goroutine that polls the Provider call it.
 	Notice func(peer rdmaio.NodeID, what string)
 }

@@ -39,7 +39,7 @@ const (
 // These are the verdicts in the answer to a hello.
 const (
 	welcome = iota
-	notYet  // the accepting process has no queue pair yet, or one tied to an earlier incarnation
+	notYet  // the acceptor has no queue pair yet, or its pair belongs to another incarnation of the dialer
 	refused // the hello is not acceptable, and the answer's text says why
 )
 

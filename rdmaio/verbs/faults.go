@@ -59,9 +59,10 @@ func (p *Provider) cardProblem() error {
 	return nil
 }
 
-// ownProblem returns the result of cardProblem if that is not nil. Otherwise it returns the card's
-// last error for each peer, unless a later request to that peer has succeeded. It takes no lock, so
-// the owner loop may call it often.
+// ownProblem returns the failures that the card has reported, or nil. A failure that affects all
+// peers (cardProblem) is returned alone. Otherwise the result has the last error for each listed
+// peer, unless a later request to that peer has succeeded. ownProblem takes no lock, so the
+// goroutine that polls the Provider may call it often.
 func (p *Provider) ownProblem() error {
 	if err := p.cardProblem(); err != nil {
 		return err

@@ -17,14 +17,17 @@ package clientid
 // lead links a client order id to its order. It also links the id to the previous id of its
 // family, which is a group of similar ids (see Key).
 type lead struct {
-	// The upper bits of member, from memberShift on, hold the id's Key.Member. The lower bits hold
-	// the table number (the index in Table.leads) of the previous id of the same family, or 0 if
-	// there is none.
+	// The field member packs two values. The bits from memberShift on hold Key.Member, which
+	// distinguishes this id within its family (a group of similar ids). The lower bits hold the
+	// index in Table.leads of the family's previous id, or 0 if there is none.
 	member uint32
-	// The field order says which order the id refers to, and is 0 if there is none. It normally
-	// holds the index in Table.leads of the order's first id. For that first id itself, it can
-	// instead hold the order's slot with the flag "located", or an index in Table.outcomes with the
-	// flag "ended". The id of a mass cancel leads to its stored answer in the same way.
+	// The field order links the id to its order. It is one of these:
+	//
+	//   - 0, if the id has no such link.
+	//   - The index in Table.leads of the order's first id. This is the normal case.
+	//   - The order's slot, with the flag "located". Only the order's first id has this.
+	//   - An index in Table.outcomes, with the flag "ended". Only the order's first id has this, or
+	//     the id of a mass cancel whose answer is stored there.
 	order uint32
 }
 
@@ -44,16 +47,17 @@ const (
 	Resized = 1 << 28
 	// changes has the flags that stay with an order when it gets another Entry.Number.
 	changes = Amended | Resized
-	// The value forwarded, as the Number of an Outcome, means that the order is still open and has
-	// moved to the next table of ids. The Outcome then only holds the key of the order's id
-	// (forwardTo).
+	// forwarded is a special value of Outcome.Number. It means that the order has not ended, but
+	// has moved to the next table of client order ids. The Outcome then holds only the key under
+	// which that table has the order's id (see forwardTo).
 	forwarded = 1 << 30
 	// The flag elsewhere is set in the Number of an Outcome that was copied out of an older table
 	// of ids.
 	elsewhere = 1 << 29
-	// numberMask removes the flags "ended", "located" and Amended from a value. The result is an
-	// index in Table.leads, an order's slot, or an index in Table.outcomes. A slot may use the bit
-	// of Resized, so an order's Entry.Number must lose that flag separately.
+	// numberMask removes the two top bits, which hold the flags "ended" and "located" in a lead,
+	// and Amended in an Entry.Number. What remains is an index in Table.leads, an order's slot, or
+	// an index in Table.outcomes. The mask keeps the bit of Resized, because a slot may need that
+	// bit. So an Entry.Number must have Resized cleared separately.
 	numberMask = 1<<30 - 1
 )
 
@@ -137,9 +141,10 @@ func (t *Table) EachOf(family int, f func(member uint8, r Outcome)) {
 	}
 }
 
-// Record returns what must be stored on disk for an id of a table that takes no more ids (a sealed
-// table). r says how the id's order ended, and is zero if there is no such outcome. found is false
-// if the table does not have the id, or if the id itself has moved to the next table.
+// Record returns what must be stored on disk for a client order id. The table must be sealed, which
+// means that it takes no more ids. r is the outcome of the id's order, or zero if there is none.
+// found is false if there is nothing to store: the table lacks the id, or the id has been copied to
+// the next table.
 func (t *Table) Record(k Key) (r Outcome, found bool) {
 	if n := t.number(k); n != 0 {
 		return t.record(n, k)

@@ -29,16 +29,16 @@ type State struct {
 	// Account, that the session last sent. Said counts how many new sets of such fields were stored
 	// for this session today.
 	Details, Said uint32
-	// Numbers counts the old UserRefNums of replaced OUCH orders that were charged to this
-	// session's quota since the last RenewShares.
+	// Numbers is this session's use of its quota of old UserRefNums, which are kept for replaced
+	// OUCH orders. RenewShares resets it.
 	Numbers uint32
-	// requestBase is the value that NextIn would have without the requests since the last
-	// RenewShares. The difference between the two counts those requests, so an order updates no
-	// extra counter.
+	// requestBase is the base from which Requests counts: NextIn minus requestBase is the number of
+	// requests since the last RenewShares. An order advances NextIn anyway, so it need not update a
+	// second counter.
 	requestBase uint64
 	channels    *[maxChannels]Channel // nil until OpenChannels or TakeNumbers sets it; Reuse keeps it
-	// Logons counts the Logon commands under this session number, except those that were dropped.
-	// An accepted Logon copies the count to Epoch.
+	// Logons counts the Logon commands that the market has accepted or refused under this session
+	// number. An accepted Logon copies the count to Epoch, where it identifies the connection.
 	Logons uint32
 	// Proof is evidence of a checked password. It comes from the ClientID of an accepted Logon
 	// command. With it, a new leader need not check the same password again.
@@ -61,7 +61,8 @@ func (s *State) Requests() uint64 { return s.NextIn - s.requestBase }
 // NoRequest excludes the last inbound message from the count of Requests.
 func (s *State) NoRequest() { s.requestBase++ }
 
-// AddRequest raises the count of Requests by one, although no message has arrived.
+// AddRequest charges one more client order id to the session's quota (see Requests), although no
+// message has arrived. It is for the id of an open order that was copied to a new table of ids.
 func (s *State) AddRequest() { s.requestBase-- }
 
 // Expect sets the next expected inbound sequence number, without changing the count of Requests.
@@ -203,7 +204,8 @@ func (t *Table) Hash(h uint64, shares bool) uint64 {
 		if shares {
 			h = state.HashWords(h, s.Requests(), uint64(s.Said))
 		}
-		if s.channels != nil { // even unused channels matter, because they take room from other sessions
+		// Hash allocated channels even if they are unused: they leave fewer for other sessions.
+		if s.channels != nil {
 			h = state.HashWords(h, maxChannels)
 		}
 		for _, index := range s.usedChannels() {

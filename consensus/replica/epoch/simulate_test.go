@@ -9,8 +9,8 @@ import (
 	"exchange/testnet"
 )
 
-// replacedIsIgnored reports whether the function valid drops a promise that a member made before
-// its directory was replaced by a newer one.
+// replacedIsIgnored reports whether a member's promise stops counting once another member knows
+// that the promising member has a newer data directory. The function valid makes that decision.
 func replacedIsIgnored() bool {
 	counting := valid(map[int]Message{
 		1: {Info: Info{Directory: 1}},
@@ -61,8 +61,9 @@ func TestALostDirectoryIsReplaced(t *testing.T) {
 	}
 }
 
-// An epoch has begun, and a member without a journal at once tries to agree on the next epoch. The
-// members that accepted the current epoch's starting position must first run in that epoch.
+// Member 1 has accepted the starting position of epoch 2. It learns that epoch 2 has begun, and at
+// once gets a Prepare for epoch 3 from a member without a journal. Member 1 must still start in
+// epoch 2, as a voter.
 func TestAnEpochIsNotLeftBeforeItsStart(t *testing.T) {
 	base := consensus.Position{Index: 10, Offset: 640, Chain: 7}
 	ballot := Ballot(0).next(2)
@@ -111,8 +112,9 @@ func TestClustersContinue(t *testing.T) {
 	}
 }
 
-// One of three members returns with an old copy of its directory, and another member is down. These
-// two may have had entries that the third member lacks.
+// Member 2 has stored how far member 3's journal reached. Member 3 then returns with an old copy of
+// its directory, while member 1 is down. Members 1 and 3 may have committed entries that member 2
+// lacks. So members 2 and 3 must not continue without an operator's order.
 func TestAnOldCopyDoesNotCount(t *testing.T) {
 	before, since := consensus.Position{Index: 10, Offset: 640}, consensus.Position{Index: 20, Offset: 1280}
 	cfg, begun := Config{ID: 2, Members: []int{1, 2, 3}, Policy: Disk}, Epoch{Number: 1}
@@ -149,9 +151,9 @@ func TestAnOldCopyDoesNotCount(t *testing.T) {
 	}
 }
 
-// A member has the journal of one cluster, and members of another cluster answer. The member fails
-// only while it starts, and only if those members are a majority. Neither cluster id counts as the
-// later one.
+// A member has the journal of one cluster, but members of another cluster answer it. It must report
+// that as a failure (Astray) only while it starts, and only if those who answer are a majority.
+// Whether their cluster id is higher or lower than its own makes no difference.
 func TestAMemberOfAnotherCluster(t *testing.T) {
 	of := func(founded uint64) Info {
 		return Info{Directory: 1, Begun: Epoch{Number: 3, Origin: Origin{Founded: founded}}, Log: 3, Counts: true, Policy: Disk, Lives: true}
@@ -172,7 +174,7 @@ func TestAMemberOfAnotherCluster(t *testing.T) {
 		{own: 5, others: []uint64{6, 6}, runs: true},
 		{own: 5, others: []uint64{6, 6}, calls: true},
 		{own: 5, others: []uint64{6, 6}, early: true},
-		{own: 0, others: []uint64{5, 5}}, // an earlier program began the epoch without an id
+		{own: 0, others: []uint64{5, 5}}, // an older release began the member's epoch without a cluster id
 	} {
 		begun := of(c.own).Begun
 		m := New(Config{ID: 1, Members: []int{1, 2, 3}, Policy: Disk}, Record{Directory: 1, Begun: begun, Log: 3, Entered: 3, Policy: Disk}, consensus.Position{})

@@ -22,8 +22,8 @@ func marketMetrics(s *replicaapi.Status) []metric {
 	)
 }
 
-// fundsMetrics returns the number of currencies whose balances exceed their deposits, and one
-// metric for each of those currencies.
+// fundsMetrics returns the number of currencies whose balances exceed their deposits less
+// withdrawals, and one metric for each of those currencies.
 func fundsMetrics(s *replicaapi.Status) []metric {
 	all := []metric{gauge("exchange_unbacked_currencies",
 		"Currencies whose balances exceed their deposits less withdrawals.", len(s.Unbacked))}
