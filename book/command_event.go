@@ -114,8 +114,9 @@ const (
 	// new sequence number (session_delivery.go). It changes no order. Event.Original returns the
 	// original report. The flag PossResend means that the client may already have that report.
 	CarriedOver
-	// ReportsLost says that Qty undelivered reports were dropped, and so cannot be repeated after a
-	// reset. It has a sequence number only in a FIX session.
+	// ReportsLost says that Qty undelivered reports were dropped because too many were stored. They
+	// cannot be repeated after the reset of the session's sequence numbers. The event has a
+	// sequence number only in a FIX session.
 	ReportsLost
 	// ReferenceChanged says that an entry of the reference data was added, changed or removed. Code
 	// is the kind of entry, such as OfInstrument. ClientID is the entry's name, and Qty is its
@@ -293,15 +294,17 @@ const (
 	// SetAsideByOperator means that the request crashed the replicas, and an operator has made them
 	// skip it (operator_set_aside.go).
 	SetAsideByOperator
-	// TooManyFills means that an order would need fills against more than MaxFillsAtOnce resting
-	// orders within one command, as a large fill-or-kill order may.
+	// TooManyFills means that a quantity which must trade at once, such as that of a fill-or-kill
+	// order, would have to match more than MaxFillsAtOnce resting orders and iceberg parts.
 	TooManyFills
 	// ShareOfAllOrNoneFull and ShareOfLevelsFull mean that the participant has used its quota of an
 	// instrument's all-or-none orders, or of the price levels.
 	ShareOfAllOrNoneFull
 	ShareOfLevelsFull
-	// BelowMinValue means that an order's value is below the instrument's minimum. The three
-	// reasons after it say why a withdrawal or a change that concerns fees is refused.
+	// BelowMinValue means that an order's value is below the instrument's minimum. NotDeposited
+	// refuses a withdrawal of more of a currency than was ever deposited. FeesInvalid refuses fees
+	// that are out of range or have no recipient. GetsFees refuses a change because the participant
+	// receives an instrument's fees.
 	BelowMinValue
 	NotDeposited
 	FeesInvalid
@@ -312,6 +315,8 @@ const (
 	// matching.
 	InstrumentBusy
 	// LogonOutdated means that a later Logon of the session was accepted while this Logon waited.
+	// After the reset of a demo, it also drops a Logon that continues the old market's sequence
+	// numbers.
 	LogonOutdated
 	// ShareOfWaitingFull means that too many of the participant's requests are waiting for
 	// instruments to finish earlier matching. ShareOfStopsFull means that the participant has used
@@ -323,8 +328,9 @@ const (
 	ResetBeforeTurn
 	// BeyondOrderLimit refuses a trade correction to a price that one of the trade's orders does
 	// not allow (trade_cancel_bounds.go). NotCovered refuses a TradeCancel in a market that
-	// requires buying power, if a participant's side of it would not be settled against that
-	// participant's balances. The method ledger.coverReason has the exceptions.
+	// requires buying power, if it would move money that is in no participant's balances. That
+	// happens if a party to the trade was not pre-funded. The method ledger.coverReason has the
+	// exceptions.
 	BeyondOrderLimit
 	NotCovered
 	// TransfersFull means that the market has no room to remember another transfer id.
@@ -373,8 +379,8 @@ type Event struct {
 	// Time is the market's time when it applied the command, in ns since the Unix epoch.
 	Time int64
 	// InSeq, in the answer to a request, is that request's InSeq. It is 0 in a fill. In a drop copy
-	// or a CarriedOver, it can hold the original report's OutSeq instead. For NextIn, see the
-	// comment at Seconds.
+	// or a CarriedOver, it can hold the original report's OutSeq instead. NextIn has different
+	// meanings in different kinds, so read it with the methods in view_*.go, such as NextInbound.
 	NextIn, InSeq uint64
 	// OrderID is the order id, which never changes. Ref is the order reference on the feed, which
 	// changes whenever the order loses its time priority. OldRef is the previous order reference,

@@ -15,14 +15,16 @@ import (
 //  2. When the earlier work is done, serve executes the request as if it had just arrived. So the
 //     request never sees a book in which a large order is only partly matched.
 //
-// Cancels, mass cancels and reductions of open orders do not wait. If they apply to an order that
-// is itself waiting, they take effect before that order can trade:
+// Cancels and mass cancels of open orders do not wait. Usually a reduction (a request that only
+// lowers an order's quantity) does not wait either. It does if an earlier request about the order
+// is waiting, or if the order is all-or-none, because a smaller quantity can make such an order
+// trade.
+//
+// A new order that is still in the line can be cancelled or reduced before it trades:
 //
 //   - A cancel, a mass cancel or a similar command accepts the order at once without matching it,
 //     and then cancels it.
-//   - A reduction waits too. It is executed between the order's acceptance and its matching.
-//
-// The reduction of an open all-or-none order does wait, because it can make that order trade.
+//   - A reduction joins the line. It is executed between the order's acceptance and its matching.
 
 // turn describes the request that the market is executing now, if that request had to wait for
 // earlier matching work.
@@ -35,8 +37,8 @@ type turn struct {
 	slot      uint32
 }
 
-// queues reports whether the command's order must wait in the queue levels.Arrived, instead of
-// being matched now.
+// queues reports whether the command's order must be accepted without being matched now. It then
+// waits for its matching in the queue levels.Arrived.
 func (m *Market) queues(instrument uint16) bool {
 	if m.turn.request != nil {
 		return m.turn.unmatched
@@ -90,9 +92,10 @@ func (m *Market) waitsForTurn() bool {
 	return true
 }
 
-// freeNumber lets an OUCH request reuse the UserRefNum of a waiting Replace whose order has ended.
-// It executes that Replace at once. Such a Replace has no effect and consumes no UserRefNum. The
-// client may already know this from the order's last report, and so use the UserRefNum again.
+// freeNumber lets an OUCH request reuse the UserRefNum of a Replace that is still queued, although
+// its order has ended. Such a Replace has no effect and consumes no UserRefNum. The client may
+// already know this from the order's last report, and so use the number again. freeNumber executes
+// that Replace at once, which makes the number available.
 func (m *Market) freeNumber() {
 	c := m.cmd
 	if c.Protocol != OUCH || c.InSeq == 0 || m.connection() == nil {
@@ -138,8 +141,8 @@ func (m *Market) consumeNumber() {
 // findPlace reports whether the command has to wait for earlier matching work. If so, it sets
 // r.instrument, and r.chain, which groups the waiting requests about one order.
 //
-// A request that refers to the client order id of a waiting request always waits after that
-// request, even if it is certain to be rejected. The book does not know that id yet, so an
+// findPlace returns true for a command that refers to the client order id of a waiting request,
+// even if the command is certain to be rejected. The book does not know that id yet, so an
 // immediate answer would wrongly say that the order is unknown.
 func (m *Market) findPlace(r *waitingRequest) bool {
 	c := m.cmd
@@ -156,8 +159,9 @@ func (m *Market) findPlace(r *waitingRequest) bool {
 	return true
 }
 
-// requestBefore returns the waiting request whose client order id the command refers to or reuses.
-// It returns nil if there is none.
+// requestBefore returns the waiting request after which the command has to queue. That is the
+// request whose client order id the command refers to or, except in OUCH, reuses. It returns nil if
+// there is none.
 func (m *Market) requestBefore() *waitingRequest {
 	c := m.cmd
 	if c.Kind != Enter && (c.Kind != Status || c.Code != StatusOfAll) {
@@ -174,9 +178,9 @@ func (m *Market) requestBefore() *waitingRequest {
 // orderWaits reports whether an Enter has to wait for earlier matching work. If so, r.instrument
 // and r.chain are set.
 //
-// The order does not wait if its answer is already certain, as for a duplicate client order id.
-// Such an answer could not be delayed anyway. An old id may have been read from disk, and the
-// market then knows it only during this command.
+// The order does not wait if it is already known to be invalid, or if it repeats a client order id.
+// The answer to a repeated id could not be delayed anyway: an old id may have been read from disk,
+// and the market then knows it only during this command.
 func (m *Market) orderWaits(r *waitingRequest) bool {
 	c := m.cmd
 	if c.Reason != NoReason || !m.ref.Has(c.Instrument) || !m.hasLine(c.Instrument) {
@@ -186,17 +190,17 @@ func (m *Market) orderWaits(r *waitingRequest) bool {
 	return m.hasNewID() && !m.repeatsEarlierDay()
 }
 
-// hasLine reports whether new requests for an instrument have to wait, because the instrument has
-// unfinished matching work. It returns false during an auction, and once the end of a call phase is
-// due. New orders are then rejected instead, because they could otherwise delay the auction for
-// ever.
+// hasLine reports whether new requests for an instrument have to queue, because the instrument has
+// unfinished matching work. It returns false while an auction is executed, and once the end of a
+// call phase is due. New orders are then rejected instead, because a queue that keeps growing could
+// delay the auction for ever.
 func (m *Market) hasLine(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.busy(instrument) && !v.frozen() && !v.deferred.due
 }
 
-// hasNewID reports whether the command's client order id is unused, both in the book and among the
-// waiting requests.
+// hasNewID reports whether the command's client order id is unused in the book. Unless the id is an
+// OUCH UserRefNum, it must also be unused among the requests that wait for a busy instrument.
 func (m *Market) hasNewID() bool {
 	c := m.cmd
 	return m.ids.Look(c.Session, c.ClientID.raw()).State == clientid.NeverSeen &&
@@ -234,14 +238,14 @@ func (m *Market) requestWaits(r *waitingRequest) bool {
 	}
 	r.chain = o.ID
 	if c.Kind == Replace && len(m.Forgotten()) != 0 {
-		r.OrigID = o.Name // use the current id, since an older id from disk is known only during this command
+		r.OrigID = o.Name // the id in the request may be on disk, out of reach when its turn comes
 	}
 	return follows || m.hasLine(o.Instrument) && (!m.reduces(c, slot) || m.mayMakeFillable(c, o))
 }
 
-// mayMakeFillable reports whether the reduction c leaves a smaller all-or-none order, which the
-// book may then be able to fill. If such a reduction did not wait, the order could take the fills
-// of requests that arrived earlier.
+// mayMakeFillable reports whether the request c, which lowers an order's quantity, leaves a smaller
+// all-or-none order. The book may then be able to fill that order. So c must wait for earlier
+// requests, or the order could take their fills.
 func (m *Market) mayMakeFillable(c *Command, o *order) bool {
 	leavesRest := c.Kind == Replace || c.Qty < int64(o.Open)
 	return m.rules.reducesAllOrNoneInTurn() && o.conditions()&AllOrNone != 0 && leavesRest
@@ -272,9 +276,10 @@ func (m *Market) reduces(c *Command, slot uint32) bool {
 	return total >= 1 && (total <= int64(o.cum()) || total < int64(o.Qty) && keepsPlace)
 }
 
-// mayCancel reports whether the command is a Cancel that is certain to cancel the order of a
-// waiting request. A Cancel that would be rejected has to wait. Executing it now would accept the
-// order before its turn.
+// mayCancel reports whether the command is a Cancel that can be executed at once, although it names
+// a request that still waits for a busy instrument. The Cancel must be certain to succeed.
+// Executing it first accepts a waiting order, so a Cancel that then failed would leave that order
+// accepted before its turn.
 func (m *Market) mayCancel(named *waitingRequest) bool {
 	c, first := m.cmd, firstOf(m.waiting.byChain[named.chain])
 	if !c.cancelsWhole() || c.Reason != NoReason || !m.hasNewID() || c.ClientID[0] == NumberedID && !m.isOUCHRequest() {
@@ -287,9 +292,10 @@ func (m *Market) mayCancel(named *waitingRequest) bool {
 	return first.Kind != Enter || !c.differs(&m.ref, kind, 0)
 }
 
-// cancelAtOnce executes a Cancel for which mayCancel returned true. If the order itself is still
-// waiting, cancelAtOnce first accepts it without matching it. The Cancel then identifies the order
-// in the same way as the oldest waiting request about that order.
+// cancelAtOnce executes a Cancel that names a waiting request, without making it wait too.
+// mayCancel must have returned true. If the order itself is still waiting, cancelAtOnce first
+// accepts it without matching it. The book may not know the id that the Cancel names yet. So the
+// Cancel is changed to identify the order as the oldest waiting request about that order does.
 func (m *Market) cancelAtOnce(named *waitingRequest) {
 	first := firstOf(m.waiting.byChain[named.chain])
 	if first.Kind == Enter {
@@ -308,9 +314,10 @@ func (m *Market) cancelAtOnce(named *waitingRequest) {
 	m.dispatch()
 }
 
-// shortenLine executes an instrument's waiting requests, if the instrument has no other matching
-// work left. It may use only the part of the work budget that the current command has added. So the
-// number of waiting requests falls, however fast new requests arrive.
+// shortenLine lets a new request help to empty the queue that it has just joined. It executes the
+// instrument's waiting requests, if the instrument has no other matching work left. It spends no
+// more of the work budget than one command adds. That is enough for several simple requests, so
+// their queue gets shorter however fast they arrive.
 func (m *Market) shortenLine(number uint16) {
 	b := &m.venue.of[number].backlog
 	if b.prices > 0 || b.retry != [2]bool{} || m.orders.firstQueued(number) != 0 {
@@ -325,8 +332,8 @@ func (m *Market) shortenLine(number uint16) {
 	}
 }
 
-// serve executes an instrument's first waiting request. It returns false if the budget does not
-// cover the request, or if the matching of its order was paused.
+// serve executes the first request that waits for a busy instrument. It returns false if the work
+// budget is too low to begin, or if it ran out while the request's order was being matched.
 func (m *Market) serve(number uint16, r *waitingRequest) bool {
 	if !m.work.affords(m.work.fill) {
 		return false
@@ -345,8 +352,10 @@ func (m *Market) serve(number uint16, r *waitingRequest) bool {
 	return m.orders.Of(number)[levels.Paused].Best == 0
 }
 
-// reduceAndMatch executes the waiting reductions of an order that was just accepted and has not
-// been matched. If the order is still open and unmatched after them, reduceAndMatch matches it.
+// reduceAndMatch executes the queued quantity decreases of a new order that was accepted but not
+// yet matched. It also answers the queued requests about that order that are known to be invalid,
+// and stops at any other request. If the order is then still open and unmatched, reduceAndMatch
+// matches it.
 func (m *Market) reduceAndMatch(slot uint32) {
 	o := m.order(slot)
 	id, session := o.ID, o.Session
@@ -397,17 +406,18 @@ func (m *Market) execute(r *waitingRequest, unmatched bool) (slot uint32) {
 	return slot
 }
 
-// endRequest passes the current command's reports to keepReports, which stores them for delivery.
-// It also counts the command's optional order fields against the session's share of the
-// DetailsTable. It must run before another command replaces m.cmd.
+// endRequest does the bookkeeping for m.cmd, and must run before another command replaces it. It
+// stores the command's reports for delivery. It also counts the command's optional order fields
+// against the session's share of the DetailsTable.
 func (m *Market) endRequest() {
 	m.keepReports()
 	m.chargeDetails()
 }
 
-// executeNumbered executes a waiting OUCH request that has a UserRefNum. The number was consumed on
-// arrival, so executeNumbered sets the expected number back during the call. A Replace that fails
-// may leave its UserRefNum unused, unless the client has used a higher one since.
+// executeNumbered executes a waiting OUCH request that has a UserRefNum. That number was consumed
+// when the request arrived, and would now count as a duplicate. So executeNumbered sets the
+// session's next expected number back during the call. A Replace that fails may leave its
+// UserRefNum unused, unless the client has used a higher one since.
 func (m *Market) executeNumbered(r *waitingRequest) {
 	next := r.nextNumber(&m.sessions.All[r.Session])
 	reached := *next

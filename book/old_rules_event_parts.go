@@ -23,8 +23,8 @@ import (
 const partEvents = 1 << 14
 
 type eventParts struct {
-	// The field from is the number of events at which a command packs them into a part. It is
-	// math.MaxInt if the caller wants all events at once.
+	// The field from is a threshold: when m.out has this many events, they are compressed into a
+	// group (a part). It is math.MaxInt if the caller wants all events at once.
 	from   int
 	packed []eventPart
 	// tradesAfter is used while ApplyInParts passes a command's events to its callback in parts. It

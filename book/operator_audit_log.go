@@ -112,8 +112,9 @@ func (o *operations) byRequest(request uint64) (last *Action) {
 	return last
 }
 
-// codeActions writes or reads the main list of actions, from cluster version 12 on. Older rules use
-// codeFewActions.
+// codeActions writes the audit log's main list of actions to a snapshot, or reads it from one. That
+// list does not have the actions that are kept apart, such as transfers. Before cluster version 12,
+// codeFewActions is used instead.
 func (o *operations) codeActions(c *state.Codec) {
 	for i := range state.Each[uint16](c, len(o.actions), int(min(actionsKept, o.count)), "actions of operators") {
 		a := state.Element(c, &o.actions, i-1)
@@ -127,9 +128,9 @@ func (a *Action) code(c *state.Codec) {
 	c.Values(&a.Request, &a.Time, &a.Code, &a.Done, &a.Instrument, &a.Orders, &a.Operator, &a.About)
 }
 
-// number sets the Number of each action that was read from a snapshot. It assigns
-// consecutive numbers that end at o.count. If the true numbers have gaps, routineSection corrects
-// them afterwards.
+// number sets the Number of each action that was read from a snapshot. It assigns consecutive
+// numbers that end at o.count. The true numbers have gaps if transfers or sign-ups, which are in
+// separate lists, came in between. routineSection then corrects them afterwards.
 func (o *operations) number(c *state.Codec) {
 	for i := 0; c.Reading && i < len(o.actions); i++ {
 		o.actions[i].Number = o.count - uint64(len(o.actions)-1-i)
@@ -140,7 +141,7 @@ func (o *operations) hashActions(h uint64) uint64 {
 	for _, list := range o.lists() {
 		for i := range list {
 			h = list[i].hash(h)
-			if o.hasRoutine() { // Only routine actions, which have separate lists, leave gaps in the numbers.
+			if o.hasRoutine() { // The numbers have gaps only if some actions are in the separate lists.
 				h = state.HashWords(h, list[i].Number)
 			}
 		}

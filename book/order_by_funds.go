@@ -10,11 +10,11 @@ import (
 // From cluster version 14 on, the steps are:
 //
 //  1. The checks that need no quantity run first.
-//  2. The order is sized against the displayed orders, and the limits are checked with that
+//  2. The order is sized against the displayed orders, and the risk limits are checked with that
 //     quantity. A pre-funded participant sells no more than it has, and the funds of a buy must
 //     also pay its fee.
-//  3. If the order is certain to get a fill, it is sized again against the whole book, including
-//     hidden orders. So an order that does not trade reveals nothing about hidden orders.
+//  3. Only if the order is certain to get a fill, it is sized again against the whole book,
+//     including hidden orders. So an order that does not trade reveals nothing about hidden orders.
 //  4. During matching, each fill is checked against the funds again (payable), because the book may
 //     have changed since the order was sized.
 
@@ -66,7 +66,7 @@ func (m *Market) sizeByFunds() Reason {
 	if why := breached(); why != NoReason || !m.tradesAtOnce() {
 		return why
 	}
-	steps := commandSteps // Each command gets this work budget, so other work does not affect the quantity.
+	steps := commandSteps // A fixed limit on the search keeps the quantity independent of other work.
 	if !m.rules.sizesInFixedSteps() {
 		steps = min(m.work.left, MaxFillsAtOnce)
 	}
@@ -140,8 +140,9 @@ func (m *Market) newPurse(most int64) purse {
 }
 
 // take spends funds on qty lots at a price, and reports whether the caller should continue with the
-// next orders. If the funds run out at this price, or p.most lots are counted already, it only
-// records the price. The method size then counts the remaining lots.
+// next orders. If the funds run out at this price, or the quantity has reached its bound p.most,
+// take only records the price. The method size later adds the lots that the remaining funds buy at
+// that price.
 func (p *purse) take(price, qty int64) bool {
 	p.price = price
 	if p.left/price <= qty || p.most != 0 && p.lots >= p.most {

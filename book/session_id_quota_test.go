@@ -61,8 +61,9 @@ func TestOneSessionLeavesIDsForOthers(t *testing.T) {
 	}
 }
 
-// Open orders take room in each new table of client order ids or of details. A firm that keeps its
-// orders open must not get half of the remaining room again each time.
+// Open orders are carried into each new table of client order ids or of optional order fields
+// (details), and take room there. A firm may use half of a table. If it keeps its orders open, it
+// must not get half of the remaining room again in each new table.
 func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
 	const places = 128
 	newDay := func(round int) Command { return Command{Kind: NewDay, ClientID: name(fmt.Sprint("DAY", round+2))} }
@@ -78,8 +79,9 @@ func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
 			m, _ := openMarket(t, l, 3, 4)
 			m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY1")}, nil)
 			id := int64(0)
-			// This function enters icebergs with different display sizes, until one is rejected or
-			// the given number is reached. Each display size needs its own entry of details.
+			// This function enters icebergs until one is rejected or the given number is reached.
+			// Their display sizes differ, so that each needs its own entry in the table of optional
+			// order fields.
 			uses := func(session uint16, tif TimeInForce, most int) (orders int) {
 				for ; orders < most; orders++ {
 					id++
@@ -93,7 +95,7 @@ func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
 				return orders
 			}
 			for round := range 6 {
-				m.details.limit = places // The limit on details can be lower than the limit on ids.
+				m.details.limit = places // limits the table of optional order fields, also when ids are plentiful
 				uses(1, GoodTillCancel, places)
 				if left := min(m.ids.Left(), m.details.left()); left < places/2-2 {
 					t.Fatalf("round %d: one firm leaves %d of %d places, want half", round, left, places)

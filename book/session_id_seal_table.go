@@ -53,13 +53,13 @@ func (t *IDTable) Family(i int) (f IDFamily) {
 }
 
 // EachOf calls f for each id in the IDFamily with the given index, and passes the record to store
-// on disk. It skips the ids that were carried over to the next table.
+// on disk. It skips the ids that have moved to the market's next table, as those of open orders do.
 func (t *IDTable) EachOf(family int, f func(member uint8, r IDRecord)) {
 	t.table().EachOf(family, func(member uint8, o clientid.Outcome) { f(member, recordOf(o)) })
 }
 
-// Find returns the record for an id. found is false if the table does not have the id, or if the id
-// was carried over to the next table.
+// Find returns the record to store on disk for an id. found is false if the table does not have the
+// id, or if the id has moved to the market's next table, as that of an open order does.
 func (t *IDTable) Find(k IDKey) (r IDRecord, found bool) {
 	o, found := t.table().Record(clientid.Key{Lo: k.Family.Lo, Hi: k.Family.Hi, Member: k.Member})
 	return recordOf(o), found

@@ -99,7 +99,7 @@ func (i *Initiator) message(now int64, m *Message, kept bool) {
 	case seq < i.nextIn:
 		i.tooLow(now, m, seq)
 	default:
-		if !kept || seq != i.answerSeq { // a buffered Logon answer is already in Received
+		if !kept || seq != i.answerSeq { // our caller got the venue's Logon when it arrived
 			i.report(m, seq)
 		}
 		i.nextIn++

@@ -32,16 +32,18 @@ type Listings interface {
 type Listing struct {
 	// FeedSymbol is the instrument's name in ITCH and OUCH. It is empty if that name equals Symbol.
 	FeedSymbol string
-	// Base is the currency or coin that is traded, and is empty for other instruments. Quote is the
-	// currency of prices, and is empty if that is the market's currency.
+	// Base is the asset that is traded, such as EUR in EUR/USD. It is empty if that asset is the
+	// instrument itself, as with a share. Quote is the currency of prices, and may be empty if that
+	// is the market's currency.
 	Base, Quote string
 	// ReferencePrice is a typical price, in the units of the instrument's Decimals, or 0 if there
 	// is none.
 	ReferencePrice int64
 
 	// The flag bare is set if the instrument was listed like a share: without a separate feed
-	// symbol, with the default decimals, and without currencies. Even if it is a currency pair, its
-	// orders may name the market's currency in Currency (15), because clients rely on that.
+	// symbol, with the default decimals, and without currencies. Its symbol may still be that of a
+	// currency pair, with a different quote currency. Its orders may then name the market's
+	// currency in Currency (15) all the same, because clients rely on that.
 	bare bool
 }
 

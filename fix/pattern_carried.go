@@ -10,8 +10,8 @@ import (
 // It has blanks in place of the values that may be any text, such as Account and the party ids.
 type carriedPattern struct {
 	text []byte
-	// The field blanks has the position of each such value in p.text, in the order of the frame.
-	// Element i belongs to the blank with the number blankCarried+i.
+	// The field blanks has the positions in p.text of the values that differ from order to order,
+	// in the order of the frame. Element i belongs to the blank with the number blankCarried+i.
 	blanks []struct{ start, end int }
 }
 

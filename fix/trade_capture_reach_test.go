@@ -69,8 +69,8 @@ func TestTradeReportIDsNameTheirHistory(t *testing.T) {
 	}
 }
 
-// renamedFloor is a Directory in which the name of session 1's participant now belongs to a new
-// person.
+// renamedFloor is a Directory in which the name of session 1's participant has since been given to
+// a different participant.
 type renamedFloor struct{ tradingFloor }
 
 func (renamedFloor) OwnerReplaced(session uint16) bool { return session == 1 }

@@ -8,8 +8,9 @@ import (
 )
 
 // compareVector checks that each function with vector instructions gives the same result for text
-// as its equivalent in Go. To test the method filled.fill, it makes a random message pattern from
-// the text, and may then damage the text. It reports whether the text still fitted that pattern.
+// as its equivalent in Go. One of them, filled.fill, matches a message against a template. To test
+// it, compareVector makes a random template from the text, and may then damage the text. It reports
+// whether the text still matched the template.
 func compareVector(t *testing.T, text []byte, seed uint64) (fits bool) {
 	if got, want := checkSum(text), checkSumSoft(text); got != want {
 		t.Fatalf("the sum of %q is %d, want %d", text, got, want)

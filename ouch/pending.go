@@ -216,12 +216,12 @@ func (p *pending) undoExecution(o *ClientOrder, match uint64) {
 	}
 }
 
-// total returns an order's total quantity after a Replaced or Modified report. The given function
-// selects the request that the report answers.
+// total returns an order's total quantity (executed plus open) after a Replaced or Modified report.
+// The given function selects the request that the report answers.
 //
-// The report normally has the open quantity, but an older server sends the total. For a partly
-// filled order, total recognizes the older server because the report has the same quantity as the
-// request.
+// The report normally has the open quantity, but an older server sends the total. The two differ
+// only for a partly filled order. A request gives the total, so a report with the same quantity as
+// its request is taken to be from an older server.
 func (p *pending) total(o *ClientOrder, r *Report, answered func(*Request) bool) uint32 {
 	for i := 0; o.Executed > 0 && i < len(p.requests); i++ {
 		if q := &p.requests[i]; answered(q) && q.Quantity == r.Quantity {

@@ -38,15 +38,16 @@ type writer struct {
 // like a write that a power cut interrupted.
 const markAfter = 100 * time.Millisecond
 
-// cachedBytes is how many bytes the writer writes before it drops the segment's page cache. It does
-// that only if Options.Every is set, because then no caller waits for each sync.
+// cachedBytes is how many bytes the writer writes before it drops the segment from the page cache.
+// Dropping takes time, so the writer does it only if Options.Every is set. No caller then waits for
+// each sync.
 const cachedBytes = 2 << 20
 
 // write is the writer's goroutine. It writes the appended records in groups, with one sync for each
 // group. Records that arrive meanwhile form the next group.
 func (j *Journal) write() {
 	defer close(j.done)
-	quiet := false // true after the idle writer has called Mark, so that it can sleep for long
+	quiet := false // true once Mark has run in this idle period; the writer then needs no short timer
 	for !j.stopping() {
 		if j.Work() {
 			quiet = false

@@ -150,9 +150,9 @@ type Stores interface {
 	LoadPiece(piece io.Reader) (more bool, err error)
 }
 
-// PieceOf is the sending side of Stores, and the replica's loop calls it. Piece gets the result of
-// the receiver's Staged.Has. It returns the next part of the stores that the receiver lacks, of
-// limited size.
+// PieceOf is implemented by an Application that sends its append-only stores to another replica in
+// pieces (see Stores). The replica's loop calls Piece with the result of the receiver's Staged.Has.
+// Piece returns the next part of the stores that the receiver lacks, of limited size.
 type PieceOf interface {
 	Piece(has string) (io.WriterTo, error)
 }

@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// A cluster's id is the hash of a secret random number (identity.go). A cluster that began without
-// journals has not agreed on that number. So its leader proposes the number in a log entry, and
-// each replica adopts it when it applies that entry. A replica that starts from a later state never
-// applies the entry, and gets the number from the other members' answers.
+// A cluster's id is the hash of a secret random number (identity.go). If a cluster began without
+// journals, its members did not agree on that number at the start. So its leader proposes the
+// number in a log entry, and each replica adopts it when it applies that entry. A replica that
+// starts from a state after that entry never applies it, and learns the number by asking the other
+// members.
 
 // entryIdentity is the kind of entry that has the cluster's secret number, as a little-endian u64.
 const entryIdentity = 4
@@ -31,9 +32,9 @@ func (r *Replica) proposeIdentity() {
 // id is derived. The log must have no such number yet. No member may be known to run an earlier
 // release, which could not read the entry.
 //
-// A replica that has applied the log from its beginning knows that the log has no number. Any other
-// leader must have asked each member during its present leadership, and have got an answer without
-// a cluster id.
+// A leader that has applied the log from its beginning knows whether the log has a number. Any
+// other leader may have skipped that entry. So it must have asked every other member since it began
+// to lead, and each must have answered that it has no cluster id.
 func (r *Replica) mayProposeNumber() bool {
 	i := &r.identity
 	i.mu.Lock()

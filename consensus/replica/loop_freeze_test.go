@@ -2,8 +2,9 @@ package replica
 
 import "testing"
 
-// A leader applies no entries after Freeze, so that its state can be read. Needed must become true
-// when a client's command is waiting, and not earlier.
+// Freeze keeps a leader from applying entries, so that its state can be read. Needed reports that
+// the leader is waiting for the end of the freeze. It must become true when a client's command is
+// waiting, and not earlier.
 func TestFrozenLeaderNeedsItsState(t *testing.T) {
 	w := newWorld(t)
 	w.execute("one", "1")

@@ -57,8 +57,8 @@ func (r *Replica) takeMembers(list Membership) Membership {
 	if list.Version == 0 {
 		list.Members = r.cfg.Members
 		if r.cfg.Join != "" {
-			// A host that joined later does not have the cluster's first members in cfg.Members. So
-			// they must not be stored in r.known.
+			// This host was added later, so its cfg.Members is not the cluster's first list of
+			// members. Use that list, but do not record it in r.known.
 			return list.after(r.runsIn())
 		}
 	}
@@ -96,17 +96,18 @@ func (r *Replica) setVoters(list Membership) {
 	r.chooseReliance()
 }
 
-// connectMembers gives the newest known list of members to the transport, the node and the streams.
-// It returns false if that has failed or has to be tried again, or if this replica is not in the
-// list. The argument is true if a committed change of members is waiting to take effect.
+// connectMembers updates the connections to match the newest known list of members. It passes that
+// list to the transport, the consensus node and the streams. It returns false if that has failed or
+// has to be tried again, or if this replica is not in the list. The argument is true if a committed
+// change of members is waiting to take effect.
 func (r *Replica) connectMembers(committed bool) bool {
 	known, was := r.known.list.Load(), r.members.connected
 	if known == was {
 		return true
 	}
 	if err := r.unlisted(*known); err != nil && !planted.Bug("a member that has left keeps running") {
-		// A host that was started before it is added keeps waiting. A replica that has been a
-		// member stops, just as it does if it gets the list shortly before its loop begins.
+		// This replica is not in the list. If it has been a member, it was removed or moved, and
+		// must stop. If it was started before an operator added it, it keeps waiting.
 		wasMember := committed || was.Version > 0 || r.start.before != 0 || r.node.Role() != consensus.Learner
 		if wasMember && !r.mustYield(*known) {
 			r.Fail(err)

@@ -54,8 +54,8 @@ func TestReplicasRepairEachOther(t *testing.T) {
 	})
 }
 
-// The operator continues from a replica that is far behind. The other replicas have the entries
-// after its last entry, but no snapshot from before that entry.
+// The operator forces the cluster to continue from a replica that is far behind. The other replicas
+// must set aside their later entries, although they have no snapshot from before those entries.
 func TestContinueFromAReplicaFarBehind(t *testing.T) {
 	story(t, func(cfg *Config) { cfg.SnapshotEntries = 10 }, func(o *operator, await func(string)) {
 		trade := func() {

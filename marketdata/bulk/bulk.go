@@ -28,8 +28,9 @@ const (
 	stepsPerClockRead = 64
 )
 
-// budget limits work to a share of the processor time. Each piece of work moves the time in the
-// field until forward, and callers must pause until that time.
+// budget limits work to a share of the processor time. After each piece of work, the caller must
+// pause until the time budget.until. The longer the work took, the further it moves that time
+// forward.
 type budget struct {
 	processors int
 	mu         sync.Mutex

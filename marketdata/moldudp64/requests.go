@@ -34,9 +34,9 @@ type RequestConfig struct {
 const (
 	defaultPerSecond  = 10_000
 	defaultMaxSources = 4096
-	// archivedAnswers is how many normal answers an answer from the archive on disk counts for in
-	// the rate limit, but at most RequestConfig.Burst. It costs more because other requests have to
-	// wait while the disk is read.
+	// archivedAnswers is the cost, in the rate limit, of an answer that is read from the archive on
+	// disk. A normal answer costs 1. The cost is higher because other requests have to wait while
+	// the disk is read. It is capped at RequestConfig.Burst.
 	archivedAnswers = 10
 )
 

@@ -169,8 +169,8 @@ func TestReplayIsWhatWasSent(t *testing.T) {
 		for _, c := range all[i:] {
 			want = append(want, c.frames...)
 		}
-		// The replay first repeats the level2 update of the command that caused the client's last
-		// event.
+		// The replay has one extra message at its start. It repeats the level2 update of the last
+		// command that the client has seen.
 		if n := len(got) - len(want); all[i-1].end > 0 && (n <= 0 || len(contents(t, got[:n])) != 1 || string(got[n:]) != string(want)) {
 			t.Fatalf("behind %d: %d bytes, %d were sent", all[i-1].end, len(got), len(want))
 		}

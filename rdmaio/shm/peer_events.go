@@ -206,7 +206,7 @@ func (p *Provider) advance(q *queuePair) {
 		q.link = l
 		q.life = l.life
 		q.mayWrite = &l.life.mayWrite[p.cfg.Local][q.pd]
-		q.want, q.stalled = 0, false // forget the window request of the previous connection
+		q.want, q.stalled = 0, false // forget the old connection's request to unprotect part of the region
 		q.state = rdmaio.StateReady
 	}
 }

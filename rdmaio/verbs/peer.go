@@ -32,9 +32,9 @@ type peer struct {
 	// The field fault is the card's last error with this peer, until a request to the peer
 	// succeeds.
 	fault atomic.Pointer[error]
-	// The field reported has, for each pair, the completion status of the failure that was logged
-	// last, until a request of that pair succeeds. Only the goroutine that uses the Provider
-	// accesses it.
+	// The field reported keeps a repeated failure from being logged again. For each queue pair, it
+	// has the completion status that was logged last. A successful request clears it. Only the
+	// goroutine that uses the Provider accesses it.
 	reported [rdmaio.MaxPDs]uint32
 
 	mu             sync.Mutex

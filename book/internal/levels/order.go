@@ -79,11 +79,13 @@ type Terms struct {
 	// Prevented is how many lots self-trade prevention has taken off the order. It is counted only
 	// for OUCH orders.
 	Prevented uint32
-	// Valued is the price at which the risk limits valued the order when it began to wait for a
-	// trigger or an auction. The order counts towards its participant's open value at no less than
-	// this price. Valued is 0 unless that price was above the order's own price, and the
-	// participant had a limit on its open value or day value. It is in units of price, not in
-	// ticks. Snapshots and hashes include it only if it is not 0.
+	// Valued keeps a waiting order from counting too little towards its participant's risk limits.
+	// It is the price at which those limits valued the order when it began to wait for a trigger or
+	// an auction. The order counts towards the participant's open value at no less than this price.
+	//
+	// Valued is 0 unless that price was above the order's own price, and the participant had a
+	// limit on its open value or day value. It is in units of price, not in ticks. Snapshots and
+	// hashes include it only if it is not 0.
 	Valued uint32
 }
 

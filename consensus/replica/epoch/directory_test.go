@@ -19,8 +19,9 @@ func stoppedAt(id int, index uint64) *Member {
 	return New(Config{ID: id, Members: three, Policy: Disk}, record, consensus.Position{Index: index})
 }
 
-// countsAfterALateMount reports whether the cluster can still continue from the journal of replica
-// 2 after that replica has started once without its disk. Replica 1 was waiting during that start.
+// countsAfterALateMount starts replica 2 first with an empty directory, as if its disk were not
+// mounted, and then with its real journal. Replica 1 hears from it both times. The function reports
+// whether the cluster can still continue from that journal.
 func countsAfterALateMount() bool {
 	other, real := stoppedAt(1, 5), stoppedAt(2, 5)
 	empty := New(Config{ID: 2, Members: three, Policy: Disk, Directory: 20, Ran: true}, Record{}, consensus.Position{})
@@ -37,8 +38,9 @@ func TestAnUnusedDirectoryReplacesNothing(t *testing.T) {
 	}
 }
 
-// oldCopyIsKnownAfterALoneStart reports whether replica 3 detects an old copy of replica 2's
-// directory. Replica 3 has seen entry 20 at replica 2, and has then restarted alone.
+// oldCopyIsKnownAfterALoneStart reports whether replica 3 notices that replica 2 runs on an old
+// copy of its directory. Replica 3 sees that replica 2 has entry 20, and then restarts while no
+// other replica runs. When replica 2 returns, its journal ends at entry 10.
 func oldCopyIsKnownAfterALoneStart() bool {
 	m := stoppedAt(3, 20)
 	tell(stoppedAt(2, 20), m)

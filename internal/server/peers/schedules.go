@@ -32,9 +32,9 @@ func hashPlan(p schedule.Plan) *Plan {
 	return &Plan{Plan: p, Hash: p.Hash()}
 }
 
-// notePlan stores the schedule that replica id has reported in its answer to a state comparison.
-// The answer leaves the schedule out if it equals this replica's, or if the sender's file has no
-// schedule.
+// notePlan stores the schedule of replica id, from that replica's answer to a comparison of state
+// hashes. The answer has the whole schedule only if it differs from this replica's. If the two are
+// equal, the answer has just its hash.
 func (s *Monitor) notePlan(id int, answer *replicaapi.StateHash) {
 	var plan *Plan // stays nil if the answer names no schedule, as with an older program
 	if answer.Schedule != nil {
@@ -56,7 +56,7 @@ func (s *Monitor) PlanOfMajority() (plan *Plan, agreed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seats := s.cfg.Seats()
-	managed := s.managed() // if true, the sessions' reset rules are in the state and are not compared
+	managed := s.managed() // if true, the state has the sessions' reset rules, so the files may differ in them
 	for _, plan := range s.plans {
 		votes := 0
 		for id, other := range s.plans {

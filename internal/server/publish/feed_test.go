@@ -208,9 +208,9 @@ func TestAnIncompleteSessionHasNoEnd(t *testing.T) {
 	}
 }
 
-// The subscriber loses all datagrams from the old session's last messages until the new session has
-// begun, and must recover them. Its next Run must get the new session, although it first receives
-// the repeated end of the old session.
+// A MoldUDP64 subscriber loses the last messages of a feed session, and every datagram after them
+// until the next session has begun. It must still recover those messages. Its next Run must get the
+// new session, although it first receives the repeated end of the old session.
 func TestASubscriberRecoversTheEndOfASession(t *testing.T) {
 	d := serveDays(t, time.Hour)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -260,8 +260,9 @@ func openFeed(t testing.TB, cfg *config.Config) (*Feed, error) {
 	}, Session{Name: cfg.FeedSession, Store: feed.NewStore(cfg.Feed.MaxKeptBytes)})
 }
 
-// After a takeover, the feed continues in the same store, but its messages differ from those that
-// the lost site has sent. So the old feed session's ports must be closed when Await returns.
+// After a takeover, a new feed session continues in the same store, but its messages differ from
+// those that the lost site has sent. Clients must not get them under the old session's name. So the
+// old session's ports must be closed when Await returns.
 func TestANewHistoryIsNeverServedUnderTheOldName(t *testing.T) {
 	days := serveDays(t, time.Minute)
 	days.publish("O")
