@@ -108,7 +108,8 @@ func TestFieldsOfNewerRulesAreCleared(t *testing.T) {
 	c := randomCommand(rand.New(rand.NewPCG(15, 16)))
 	c.Kind, c.Reason = Enter, NoReason
 	NewMarket(Limits{}).Restrict(&c)
-	// Restrict rejects the order only if it has to clear another added field than Credentials.
+	// Restrict must clear the added fields, which the first cluster version lacks. It must also
+	// reject the order, unless Credentials is the only added field.
 	if c.AppendTo(nil)[0] == addedVersion || (c.Reason == UnsupportedOrder) != (len(addedSince) > 1) {
 		t.Errorf("under the first rules the log gets %+v", c)
 	}

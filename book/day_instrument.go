@@ -23,8 +23,8 @@ type venue struct {
 	swept   sweptSessions
 	trades  trades.Store
 	prints  []crossPrint // the Cross Trades of the day's auctions, oldest first
-	// The field breached is the value of the limit that an order exceeded last. The order's reject
-	// or cancel reports that value.
+	// The field breached is the value of the last limit that an order violated, such as the largest
+	// allowed quantity. It is kept so that the order's reject or cancel can report it.
 	breached int64
 	// curves has reusable buffers for computing an auction price, indexed by Side.
 	curves [2][]auction.Level
@@ -42,8 +42,10 @@ type tradingDay struct {
 	// The field deferred is a change of phase that must wait until the instrument has finished its
 	// auction, or the matching that earlier commands have left unfinished.
 	deferred phaseChange
-	// frozenFrom is 0 unless an auction is waiting until pending cancels and expiries have removed
-	// their orders from the book. It is then the next order id at the time when that wait began.
+	// frozenFrom is 0 unless an auction is waiting for pending cancels and expiries to remove their
+	// orders from the book. It is then the next order id at the time when that wait began.
+	// Market.waitsFor uses it to ignore a session's repeated cancels on disconnect, which could
+	// delay the auction for ever.
 	frozenFrom uint64
 	// The field limited is true if any field of InstrumentLimits is set. postOnly, auctionOnly and
 	// allOrNone count the instrument's open orders of those kinds. Snapshots do not store these
@@ -53,27 +55,31 @@ type tradingDay struct {
 	// paidWith caches the currency with which each Side pays. The method Market.product fills it.
 	paidWith [2]string
 	fees     feeSchedule
-	// valueLimited is not 0 if max_value or the fees limit the value of an order. It is a number,
-	// so that hasValueLimits needs only one branch. Market.noteValueLimits computes it, and
-	// snapshots do not store it.
+	// valueLimited is not 0 if max_value or the fees limit the value of an order. It is a number
+	// and not a bool, so that hasValueLimits can test it together with another limit in one branch.
+	// Market.noteValueLimits computes it, and snapshots do not store it.
 	valueLimited int64
 }
 
 // callState holds an instrument's phase and the state of its auction. Snapshots store its bytes
 // unchanged, so its layout is fixed.
 type callState struct {
-	// The field point is normally the scheduled time of the calendar's last change of phase that
-	// was applied or overridden by an operator. The constant fromSetTime describes the exception.
+	// The field point keeps a change of phase in the calendar from being applied twice, or after an
+	// operator has overridden it. It is normally the scheduled time of the last such change. The
+	// constant fromSetTime describes the exception.
 	//
 	// endsAt is the earliest end of a call phase with a timer, or 0 if there is no timer.
 	// indicatedAt is the time at which the indicative price was last computed, or 0 if it has yet
 	// to be published.
 	point, endsAt, indicatedAt int64
 	// The field static is the centre of the static price band, or 0 if the listing's reference
-	// price applies. The field valuation is the price at which waiting market orders count against
-	// the participants' limits before an auction. It is set when an order begins to wait outside
-	// the book and no other order waits there, and is never cleared. Both are in the instrument's
-	// price units, not in ticks.
+	// price applies.
+	//
+	// The field valuation gives a price to market orders that wait for an auction, so that they can
+	// count against the participants' limits. It is set when an order begins to wait outside the
+	// book and no other order waits there, and is never cleared.
+	//
+	// Both are in the instrument's price units, not in ticks.
 	static, valuation int64
 	// The field indicated is the indicative result that the feed last published. The field fixed is
 	// the result of the auction that is being executed. The field left is the quantity in lots that
@@ -91,19 +97,21 @@ type callState struct {
 	// The field spent is indexed by Side. It is 1 if that side's first order is an iceberg, the
 	// auction has filled its whole displayed part, and the feed does not show its next part yet.
 	spent [2]uint8
-	// The field origin says whether the calendar, an operator or SetTime has set the field point.
+	// The field origin says who has last set the field point, which is the time of the calendar's
+	// last change of phase that counts as done: the calendar, an operator or SetTime.
 	origin pointOrigin
 }
 
-// pointOrigin says who set callState.point. Before the cluster version TurnsBehaviour, it is always
-// fromCalendar.
+// pointOrigin says who has set callState.point, the time of the calendar's last change of phase
+// that counts as done. Before the cluster version TurnsBehaviour, it is always fromCalendar.
 type pointOrigin uint8
 
 const (
 	fromCalendar pointOrigin = iota
 	fromOperator
 	// fromSetTime means that SetTime moved the time back while a phase that an operator had set was
-	// in effect. callState.point is then the market's new time.
+	// in effect. callState.point is then the market's new time, so that the operator's phase lasts
+	// until the calendar's next change after that time.
 	fromSetTime
 )
 
@@ -203,7 +211,8 @@ func (v *tradingDay) code(c *state.Codec, participants int) {
 		return
 	}
 	v.limited = v.InstrumentLimits != InstrumentLimits{}
-	v.valueLimited = v.MaxValue // The fees follow in the section "terms".
+	// The fees can change this value. They are read later, from the snapshot section "terms".
+	v.valueLimited = v.MaxValue
 	for participant := state.Count[uint16](c, 0); participant != 0; participant = state.Count[uint16](c, 0) {
 		if participant > participants {
 			c.Fail("a position of participant %d", participant)

@@ -78,7 +78,8 @@ func TestAnOperatorsPhaseHoldsWhenTheTimeGoesBack(t *testing.T) {
 	m.NoteDuePoint(&closes, wrong, time.UTC)
 	apply(wrong, closes)
 
-	// The leader may already use the new time for the calendar before SetTime has been applied.
+	// The clock is set right again. The leader may compute the calendar's changes of phase for the
+	// new time before SetTime has been applied. They must not undo the operator's close.
 	apply(right, m.AppendPhaseCommands([]Command{SetTime()}, right, time.UTC, 0)...)
 	expect(right, PhaseClosed)
 	loaded, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))

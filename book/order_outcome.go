@@ -48,7 +48,8 @@ func (c *Command) refusedOutcome(why Reason, details uint32) clientid.Outcome {
 // is open, the final state (outcome) if the order has ended, and neither if the id is unknown.
 //
 // If the order has expired, or a mass cancel in progress has selected it, the lookup ends the order
-// now (see endingNow) and returns its outcome. So a request cannot change such an order.
+// now and returns its outcome, so that a request cannot change it. The exception is an order that
+// may still get a fill in an auction in progress (see endingNow).
 func (m *Market) findOrder(id *ClientID) (slot uint32, over *clientid.Outcome) {
 	return m.findSessionOrder(m.cmd.Session, id)
 }

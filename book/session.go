@@ -30,8 +30,8 @@ type Session struct {
 	Protocol    Protocol
 	Flags       uint8
 	Connected   bool
-	// Epoch identifies the session's latest connection. The session's Logons are counted from 1,
-	// and Epoch is that count at the last accepted Logon.
+	// Epoch identifies the session's latest connection. The market numbers the session's Logons
+	// from 1, including refused ones, and Epoch is the number of the last accepted Logon.
 	Epoch uint32
 	// NextIn is the next expected inbound sequence number. For OUCH, it is the next UserRefNum of
 	// channel 0. NextOut is the sequence number of the next outbound message.
@@ -154,9 +154,10 @@ func (m *Market) resetNumbers(s *session.State) uint8 {
 	return ResetNumbers
 }
 
-// acceptOUCHLogin accepts the login of an OUCH session. After a reset, it first repeats the
-// undelivered reports. In OUCH only reports have sequence numbers, so the answer has none. The
-// answer repeats the command's InSeq, by which the connection recognizes it.
+// acceptOUCHLogin accepts the login of an OUCH session. If the session's sequence numbers were
+// reset, it first repeats the reports that the client may have missed. In OUCH only reports have
+// sequence numbers, so the event that answers the login has none. That event repeats the command's
+// InSeq, so that the connection can match it to its login.
 func (m *Market) acceptOUCHLogin(s *session.State) {
 	p, carried := &m.delivery.periods[m.cmd.Session], 0
 	if p.waiting && p.len() > 0 {

@@ -68,7 +68,8 @@ func TestATradeCancelHasTheFieldsOfItsTrade(t *testing.T) {
 
 	const expiry = "gtd=9000000000"
 	s.wantSeller("cancel-trade 1", expiry)
-	// The filled quantity is now the same as at the last change, although the order has traded.
+	// The trade cancel has brought the filled quantity back to its value at the last replace,
+	// although trade 4 has happened since. Trade 4 must keep its fields after the next replace.
 	s.withFields("A replace a6 a5 100@10", "1=GAMMA")
 	s.wantSeller("cancel-trade 2 qty=4", expiry+" 1=ALPHA 54=5", expiry+" 1=ALPHA 54=5")
 	s.say("C enter c5 buy 10@10")
@@ -80,8 +81,9 @@ func TestATradeCancelHasTheFieldsOfItsTrade(t *testing.T) {
 	s.wantSeller("cancel-trade 6", expiry+" 1=GAMMA")
 }
 
-// A replace that leaves nothing open also changes the fields. Version 14 must go on reporting the
-// order's current fields.
+// A replace changes an order's optional fields even if it leaves no quantity open. A later trade
+// cancel must report the fields from the time of the trade. But under cluster version 14
+// (IsolationBehaviour), it must still report the order's latest fields.
 func TestTradeFieldsByVersion(t *testing.T) {
 	for version, want := range map[int]string{IsolationBehaviour: "1=LATER", TurnsBehaviour: "1=ALPHA"} {
 		s := fieldsStory(t, version)

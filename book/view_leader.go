@@ -8,8 +8,8 @@ import (
 )
 
 // Some fields of Command have a different meaning in each kind of command, and a view is a method
-// that gives such a field its proper name. This file has the views for the commands that the leader
-// itself creates.
+// that gives such a field its proper name. This file has the views for commands that the exchange
+// creates for its own work, such as SetBounds, Recall and SetPhase.
 
 // Command returns the SetBounds command that puts the bounds into effect.
 func (b Bounds) Command() Command {
@@ -78,8 +78,10 @@ type phasePoint struct {
 	// missed is true if a calendar's close is applied late, after the next trading day has begun.
 	// The day orders still end, but there is no closing auction.
 	missed bool
-	// The field due is used only in an operator's command. It is the time of the calendar's latest
-	// change of phase when the command was proposed, or 0 if that is not known.
+	// The field due keeps a late change of phase by the calendar from undoing an operator's command
+	// (see NoteDuePoint). It is the time of the calendar's latest change of phase when the
+	// operator's command was proposed. It is 0 if that is not known, and in the calendar's own
+	// commands.
 	due int64
 }
 
@@ -94,10 +96,10 @@ func (c *Command) phasePoint() phasePoint {
 	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose, c.Price}
 }
 
-// NoteDuePoint adds the time of the calendar's latest change of phase to an operator's SetPhase
-// command. The leader calls it when it proposes the command. The calendar's change may be due but
-// not yet applied, for example during the random end of a call phase. The market then skips the
-// calendar's change, which would otherwise undo the operator's.
+// NoteDuePoint keeps the calendar from undoing an operator's SetPhase command. A change of phase in
+// the calendar may be due but not yet applied, for example during the random end of a call phase.
+// So when the leader proposes the operator's command, NoteDuePoint adds the time of the calendar's
+// latest change to it. The market then skips that change.
 func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
 	if c.phasePoint().at != 0 || !m.ref.Has(c.Instrument) || !m.rules.operatorPassesPoint() {
 		return

@@ -42,8 +42,8 @@ func (tr *trading) note(c *tradingClient, frame []byte, way string) {
 	}
 }
 
-// meaningless lists HandlInst and OrderQty. FIX requires or allows them in some requests, where the
-// exchange ignores them.
+// meaningless lists the tags of HandlInst and OrderQty. FIX requires or allows them in some
+// requests in which the exchange ignores them, so docs/fix-fields.md need not list them.
 var meaningless = []int{21, 38}
 
 // neverSent lists the fields that docs/fix-fields.md shows for a FIX version, but that the tests do

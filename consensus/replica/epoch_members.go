@@ -95,7 +95,9 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	s.followNumber(s.member)
 	s.followTakeOver(s.member)
 	if record, changed := s.member.Save(); changed {
-		s.r.keepIdentity() // before the epoch file, or a power cut could leave two different cluster ids on disk
+		// Store the cluster's id before the epoch file, which has that id too. Otherwise a power
+		// cut could leave two different ids on disk.
+		s.r.keepIdentity()
 		s.file.Record = record
 		if record.Begun.Number == 0 && record.Promised != 0 {
 			s.founder.Store(true)
@@ -126,8 +128,9 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	return messages
 }
 
-// take passes a message to the epoch.Member. It drops the message if the rules for rival groups
-// after a takeover (takeover_rivals.go) say so.
+// take passes a received message to the epoch.Member. It drops news of a takeover that this replica
+// must ignore. It also drops a Prepare, which would start a new epoch, while this replica must not
+// start because of the voters that its takeover replaced (takeover_rivals.go).
 func (s *storage) take(m *epoch.Member, in *epoch.Message) {
 	r := s.r
 	sameCluster := r.CheckCluster(idOf(in.Info.Begun.Founded)) == nil
@@ -192,7 +195,9 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 	}
 	foreign := r.CheckCluster(idOf(in.Info.Begun.Founded))
 	if foreign != nil && in.Kind == epoch.Tell && r.identity.journal.Load() {
-		return nil, foreign // package epoch would mistake this Tell for an answer to its own request
+		// A Tell from another cluster is refused, because package epoch would mistake it for the
+		// answer to one of this replica's own requests.
+		return nil, foreign
 	}
 	var out []epoch.Message
 	if s := r.storage; s != nil {
@@ -211,11 +216,11 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// withoutJournal answers a message about epochs for a member without a journal, so that the sender
-// can join this member's cluster. Such a member promises nothing. It also does not store the
-// numbers that identify the members' journal directories, so the answer only repeats the sender's
-// numbers. If the member runs but knows no epoch, the answer also repeats the sender's epoch. A
-// sender with a journal then joins in that epoch, and fetches the state from the running members.
+// withoutJournal answers a message about epochs if this replica has no journal, so that the sender
+// can still join its cluster. Such a replica promises nothing. It does not store the numbers that
+// identify the members' journal directories, so the answer only repeats the sender's numbers. If
+// this replica runs but knows no epoch, the answer also repeats the sender's epoch. A sender with a
+// journal then joins in that epoch, and fetches the state from the running members.
 func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
 	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}}
 	i.Seats = r.Members().Seats()

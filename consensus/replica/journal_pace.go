@@ -10,8 +10,9 @@ import (
 // slices, with a pause after each slice.
 const (
 	paceSlice = 300 * time.Microsecond // the shortest time of work between two pauses
-	// paceCounted is the most time between two pauses that counts as work when the next pause is
-	// computed. The rest of a longer time was probably spent waiting.
+	// paceCounted limits the length of a pause. A pause grows with the time since the previous
+	// pause, but only up to this much of that time counts. The rest was probably spent waiting, not
+	// working.
 	paceCounted = 2 * time.Millisecond
 	pacePiece   = 64 << 10 // the most bytes that are written between two readings of the clock
 )
@@ -35,8 +36,9 @@ func (p *pacer) pause() (goOn bool) {
 	return goOn
 }
 
-// pacedState writes a state with pauses. It makes no pauses while urgent() is true. Once late() has
-// been true, each pause is only as long as the work before it.
+// pacedState writes a snapshot's state with pauses, which leave the processors to commands. It
+// makes no pauses while urgent reports that the journal needs the snapshot now. Once late has
+// reported that the snapshot is taking too long, each pause is only as long as the work before it.
 type pacedState struct {
 	pacer
 	state        io.WriterTo

@@ -47,8 +47,8 @@ type Membership struct {
 	Succession *Succession `json:"succession,omitempty"`
 
 	// Rivals is set only by FindCluster, if a takeover has split the cluster into two groups. It
-	// has the members of the group that took over, which the group with this list ignores. No
-	// command may be sent to them.
+	// has the ids of the members in the other group, whose takeover this list's group ignores. No
+	// operator's command may be sent to those members.
 	Rivals consensus.Seats `json:"-"`
 }
 
@@ -113,9 +113,9 @@ func (m Membership) newer(than Membership) bool {
 	return cmp.Or(byEpoch, byVersion) > 0
 }
 
-// in returns the list m as it applies in the epoch e. If m is older than e's last takeover, the
-// result has the voters of that takeover. The result's fields Founded, History and Epoch identify
-// e.
+// in returns the list m as it applies in the epoch e. If e has had a takeover that m does not
+// reflect yet, only the members that took over are voters in the result. Unless e.Number is 0, the
+// result's fields Founded, History and Epoch identify e.
 func (m Membership) in(e epoch.Epoch) Membership {
 	m = m.after(e)
 	if e.Number > 0 {

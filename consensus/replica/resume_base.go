@@ -118,14 +118,16 @@ func (s *storage) answeringFirst() []Member {
 func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Member, base consensus.Position) error {
 	oldest := uint64(0)
 	continues := !s.lost && s.at.Index < base.Index
-	if continues && s.at.Index == 0 { // the entries must be applied to the member's initial state
+	if continues && s.at.Index == 0 { // an empty journal first needs the state on which the member's entries build
 		continues = s.takeSnapshot(life, client, m, 0, consensus.Position{}) == nil || s.sharesFirstState(life, m) == nil
 	}
 	if continues {
 		if err := s.extend(life, client, m, base); !errors.Is(err, ErrGone) {
 			return err
 		}
-		if s.memberHas(m, s.at) { // the member's next entry is damaged, so only a later snapshot helps
+		// If the member has this journal's last entry, the transfer failed because its next entry
+		// is damaged. Only a snapshot that includes that entry helps.
+		if s.memberHas(m, s.at) {
 			oldest = s.at.Index + 1
 		}
 	}
@@ -167,14 +169,14 @@ func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 				continue
 			}
 			var err error
-			if !begun { // this replica's own initial state may differ, because of its configuration
+			if !begun { // copy the voter's initial state, since this replica's configuration may differ
 				err = s.takeSnapshot(life, client, m, 0, consensus.Position{})
 			}
 			begun = err == nil
 			if begun {
 				err = s.extend(life, client, m, i.Last)
 			}
-			if s.at.Index > 0 { // the remaining entries are fetched later, as after a restart
+			if s.at.Index > 0 { // some entries have arrived; the rest are fetched later, as after a restart
 				if s.awaitSync() != nil {
 					return false
 				}

@@ -172,7 +172,8 @@ func TestAJournalWithoutSnapshots(t *testing.T) {
 		}
 		return true
 	}
-	// Each start begins a new segment, so that old segments can be removed.
+	// Run and restart until replica 1's journal no longer begins with the first entry. Each start
+	// begins a new segment file, so that the older segments can be removed.
 	for begun := uint64(0); begun == 0; restart() {
 		for c.execute(100); !saved(); {
 			c.execute(10)
@@ -204,9 +205,10 @@ func TestAJournalWithoutSnapshots(t *testing.T) {
 	}
 }
 
-// The cluster runs without journals for a time. A replica that returns with its old journal fetches
-// the state of the others. When all return with their old journals, they do not go back to that old
-// state without an operator.
+// The cluster runs without journals for a time, so the old journals become out of date. A replica
+// that restarts with its old journal must fetch the state of the running replicas. If all stop and
+// then restart with their old journals, they must wait for an operator, because entries may be
+// missing.
 func TestJournalsThatWereLeft(t *testing.T) {
 	journals := true
 	c := newTrio(t, func(cfg *Config) {

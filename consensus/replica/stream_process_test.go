@@ -23,9 +23,9 @@ import (
 // the test binary runs that replica instead of the tests.
 const relayProcessEnv = "REPLICA_RELAY_PROCESS"
 
-// statusAstray is the exit status after errDiverged. That error can occur if the replica has
-// survived the loss of a majority, and had applied more entries than the disks of that majority
-// have.
+// statusAstray is the exit status of a test replica that stops with errDiverged, after which the
+// test restarts it. The error can occur if a majority was killed, and this surviving replica had
+// applied more entries than that majority has on disk.
 const statusAstray = 3
 
 type relayProcess struct {
@@ -272,8 +272,8 @@ func (c *relayProcesses) changeLeaders() {
 	c.wantKept(7, othersThan(leader)...)
 }
 
-// restart kills and restarts a majority, and then all replicas. Each time, the streams in the
-// journals end, and new streams begin.
+// restart kills and restarts a majority, and then all replicas. It checks that each replica then
+// has a new command stream, and that records from the new streams are applied.
 func (c *relayProcesses) restart() {
 	for _, killed := range [][]int{{1, 2}, {1, 2, 3}} {
 		_, before := c.settle(1, 2, 3)

@@ -44,17 +44,19 @@ type rivals struct {
 	// ownRan is when this replica last learned that its own group has a leader. olderRan is the
 	// same for a group from before its takeover. An operator's request for a takeover clears both.
 	ownRan, olderRan time.Time
-	// The operator's command applies to takeovers at or after the time orderedFrom, and expires at
-	// orderedUntil. orderedUntil is extended while the takeover runs.
+	// orderedFrom and orderedUntil record an operator's request for a takeover. The request applies
+	// to a takeover whose time is orderedFrom or later, and expires at orderedUntil. orderedUntil
+	// is extended while the group that took over runs.
 	orderedFrom  uint64
 	orderedUntil time.Time
-	// givenUp is the time of this replica's takeover, if the old voters have cancelled that
-	// takeover by removing its members. Otherwise it is 0.
+	// givenUp records that this replica's takeover has been cancelled, because the old voters have
+	// removed at least half of the members that took over. It is the time that identifies that
+	// takeover (Membership.TookOver), or 0 if no such removal is known.
 	givenUp uint64
-	// asked is set once the starting replica has asked the other members for their lists, or has
-	// found that unnecessary (askForTakeOver). Until then it cannot know whether its own group
-	// runs, so it may have to delay following a takeover. The field pending holds the newest list
-	// of members with such a takeover, for a decision afterwards.
+	// A starting replica may follow some takeovers only if its own group is not running, which it
+	// cannot know until it has asked the other members. The field asked is set once it has asked,
+	// or has found that unnecessary (askForTakeOver). Until then, pending and pendingNews keep the
+	// newest list of members with such a takeover, for a decision afterwards.
 	asked       bool
 	pending     *Membership
 	pendingNews takeOverNews
@@ -68,8 +70,9 @@ type takeOverNews struct {
 	at    uint64
 	runs  bool
 	claim epoch.Claim
-	// The field from is the sender, and the field voters has the members that took over. For all of
-	// them, Member.Since is only an upper bound of the list version that added the member.
+	// The field from is the sender, and the field voters has the members that took over.
+	// Membership.hasRemoved checks them against this replica's list. Their Member.Since, the
+	// version of the list that added the member, may be higher than the true value.
 	from   Member
 	voters []Member
 	// succession is nil if the sender's release is too old to say who took over.
@@ -99,9 +102,10 @@ func newsOfMessage(in *epoch.Message) takeOverNews {
 	}
 }
 
-// votersIn returns the members that took over. Each one's Member.Since is the version of the list
-// of members before the takeover. If the given list has a lower Since for that member, the lower
-// value is used.
+// votersIn returns the members that took over, in the form that Membership.hasRemoved needs. A
+// Succession does not say which version of the list added each member (Member.Since), so votersIn
+// uses an upper bound: the version before the takeover, or the member's Since in the given list if
+// that is lower.
 func (s *Succession) votersIn(list Membership) (voters []Member) {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		since := s.Version
@@ -122,7 +126,8 @@ func (t takeOverNews) displaces() bool {
 }
 
 // follows reports whether the takeover has directly replaced the group that has the given list of
-// members. Only that group can tell the takeover's own members that the takeover is given up.
+// members, with no other takeover in between. A member of the takeover accepts only that group's
+// list as proof that the takeover was cancelled (see noteGivingUp).
 func (t takeOverNews) follows(list Membership) bool {
 	return list.TookOver < t.at && (t.succession == nil || t.succession.Follows == list.TookOver)
 }
@@ -146,16 +151,21 @@ func (m Membership) hasGivenUp(t takeOverNews) bool {
 }
 
 // ignores reports whether a replica with this list of members must ignore news of a later takeover.
-// It must if the takeover was given up (see hasGivenUp), or if the sender was removed.
+// It must if this list has removed the sender, or if the takeover was cancelled: the sender says
+// so, or this list has removed at least half of the members that took over (hasGivenUp).
 func (m Membership) ignores(t takeOverNews) bool {
 	givenUp := t.claim == epoch.GivenUp || m.hasGivenUp(t)
 	return (givenUp || m.hasRemoved(t.from)) && !planted.Bug("a removed member has a say")
 }
 
 // acceptsNews reports whether this replica may act on a message or a list of members that has this
-// news of a takeover. It returns false only for a takeover that is later than this replica's, and
-// does not win. Such a takeover does not win if Membership.ignores says so. It also does not win if
-// it is down or has had an outage, while this replica's own group may be running.
+// news of a takeover. It returns false only for a takeover that is later than this replica's own,
+// and only in these cases:
+//
+//   - Membership.ignores rejects the news, because the takeover was cancelled or the sender was
+//     removed.
+//   - The group that took over is down or has had an outage, while this replica's own group may be
+//     running.
 func (r *Replica) acceptsNews(t takeOverNews) bool {
 	list, v := r.Members(), &r.rivals
 	v.mu.Lock()
@@ -166,15 +176,19 @@ func (r *Replica) acceptsNews(t takeOverNews) bool {
 		v.ignored, v.ignoredAt = t, time.Now()
 		return false
 	}
-	// The takeover has run without an outage, so the operator's command for it still applies. A
-	// member that has restarted while the others ran learns that here.
+	// The group that took over has run without an outage, so the operator's request for the
+	// takeover is still valid. Record that, because this replica has forgotten the request if it
+	// has restarted while the others ran.
 	if t.at != 0 && t.at >= list.TookOver && t.displaces() {
 		v.orderedFrom, v.orderedUntil = t.at, time.Now().Add(stillRuns)
 	}
 	return true
 }
 
-// claim returns the status of this replica's takeover, which it sends to other members.
+// claim returns what this replica says to other members about its group's takeover: that the group
+// has run without an outage since the operator's request (Ordered), that it has not (Lapsed), or
+// that the old voters have cancelled the takeover (GivenUp). Without a takeover, it returns
+// Ordered.
 func (r *Replica) claim() epoch.Claim {
 	own, v := r.Members().TookOver, &r.rivals
 	v.mu.Lock()
@@ -188,8 +202,8 @@ func (r *Replica) claim() epoch.Claim {
 	return epoch.Lapsed
 }
 
-// isOrdered reports whether the operator's command still applies to a takeover. The caller holds
-// v.mu.
+// isOrdered reports whether an operator's request for the takeover with the given time is still
+// valid. Only then may that takeover end a rival group that is running. The caller holds v.mu.
 func (v *rivals) isOrdered(tookOver uint64) bool {
 	return tookOver >= v.orderedFrom && time.Now().Before(v.orderedUntil)
 }
@@ -260,8 +274,9 @@ func (r *Replica) adoptAnswer(from int, a *listAnswer) {
 	if a.List.Version > 0 || r.known.changed.Load() {
 		r.hear(*a.List)
 	}
-	// A removed replica gets no messages about epochs. But it still has to move the entries that
-	// the takeover has dropped out of its journal. So it learns the new epoch from this answer.
+	// A replica that was removed from the members gets no messages about epochs. But its journal
+	// may have entries that a takeover has dropped, and must set them aside. So pass it the new
+	// epoch from this answer.
 	if s := r.storage; s != nil && s.agrees.Load() && a.Begun != nil && r.unlisted(r.Members()) != nil {
 		s.with(func(m *epoch.Member) { m.Step(epoch.Message{Kind: epoch.Tell, Info: epoch.Info{Begun: *a.Begun}}) })
 	}
@@ -276,8 +291,9 @@ func (r *Replica) keepPending(list *Membership, t takeOverNews) {
 	}
 }
 
-// formerMembers returns the members that were removed or moved since the last takeover, and were
-// not among its voters. Only their State is set.
+// formerMembers returns the old addresses at which the cluster from before the last takeover may
+// still run. They belong to members that did not take over, and have since been removed or moved.
+// Only the field State, the HTTP address, is set in each result.
 func (m Membership) formerMembers() (former []Member) {
 	if m.Succession == nil || planted.Bug("only present members are asked") {
 		return nil
@@ -290,14 +306,15 @@ func (m Membership) formerMembers() (former []Member) {
 	return former
 }
 
-// askForTakeOver asks the members for their lists, before a starting replica sends any message
-// about epochs. Otherwise old voters that start together could open the market before a member of
-// the new site has reached them.
+// askForTakeOver finds out whether a takeover has happened while this replica was down. It asks the
+// members for their lists, before the starting replica sends any message about epochs. Otherwise
+// replaced voters that start together could open the market before a member of the takeover has
+// reached them.
 func (r *Replica) askForTakeOver() {
 	list := r.Members()
 	mayHaveRival := list.Seats().Count() < len(list.Members) || list.TookOver != 0
 	if mayHaveRival && !planted.Bug("a start does not ask for a takeover") {
-		r.exchangeLists(probeTimeout, list.formerMembers()...) // the timeout allows for a lost packet
+		r.exchangeLists(probeTimeout, list.formerMembers()...) // a lost packet can be resent within this timeout
 	}
 	v := &r.rivals
 	v.mu.Lock()
@@ -309,9 +326,10 @@ func (r *Replica) askForTakeOver() {
 	}
 }
 
-// awaitsOlderHistory reports whether this replica must not start because of the voters that its
-// takeover has replaced. That is so if they are running, or if they have given the takeover up by
-// removing its members.
+// awaitsOlderHistory reports whether this replica, which belongs to a takeover, must not start.
+// That is so if the voters from before the takeover are running and its own group is not. It is
+// also so if those voters have cancelled the takeover, by removing at least half of the members
+// that took over.
 func (r *Replica) awaitsOlderHistory() bool {
 	givenUp := r.claim() == epoch.GivenUp
 	v := &r.rivals

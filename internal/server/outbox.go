@@ -51,7 +51,7 @@ func (r *Replica) namePeriods() {
 // with each restore, forced recovery or takeover.
 func (r *Replica) feedSession() string { return records.ServedAs(r.outbox.FeedSession(), r.history) }
 
-// servedFeed returns the current feed session for package publish.
+// servedFeed describes the current feed session to package publish, which serves it to clients.
 func (r *Replica) servedFeed() publish.Session {
 	earlier, cancels := r.outbox.Figures()
 	takenOver := !r.tookOver.IsZero() && r.tookOver.UnixNano() > r.market.DayBegan()

@@ -20,7 +20,8 @@ import (
 //     Recall command. It sends the Recalls and the command as one stream record.
 //  2. takeRecord: the leader takes records from all gateways in turn. If its tables of ids on disk
 //     differ from those of step 1, it repeats the lookup, and that stream waits meanwhile. An order
-//     from the leader's own gateway is not decoded, but copied into the entry as step 1 encoded it.
+//     from the leader's own gateway is normally not decoded, but copied into the entry as step 1
+//     encoded it (isOwnOrder).
 //  3. appendOffsets: the entry ends with one command for each stream from which it has records.
 //     That command says how far the stream has been read.
 //
@@ -37,9 +38,9 @@ const (
 // Each record holds one client request.
 type takenRecords struct {
 	commands []book.Command // the commands that requestOf or boundaryOf last made from a record
-	// The mask advanced has one bit for each gateway whose new stream position appendOffsets must
-	// add to the current entry. The array after has, for each such gateway, the position in its
-	// stream after its last record in that entry.
+	// An entry must end with the new position of each stream that it has read from (appendOffsets).
+	// The mask advanced has a bit for each gateway whose position must be added to the current
+	// entry. The array after has these positions, indexed by gateway.
 	advanced uint32
 	after    [book.MaxGateway + 1]replica.Stream
 	// The field gateway is the id of the replica whose record waits for a repeated lookup of client
@@ -265,10 +266,10 @@ func (t *takenRecords) decode(record *replica.Record) (mark uint64) {
 	return binary.LittleEndian.Uint64(record.Data[1:])
 }
 
-// repeatLookup looks up the client order ids of a request in the leader's current tables on disk.
-// It returns the request, preceded by a Recall command for each id that was found. It returns nil
-// if the request has to wait. The tables seldom change, so it is enough to look up one record at a
-// time.
+// repeatLookup looks up a request's client order ids again on the leader's disk, because the
+// leader's tables of old ids differ from those that the gateway has searched. It returns the
+// request, preceded by a Recall command for each id that was found. It returns nil if the request
+// has to wait. The tables seldom differ, so it is enough to look up one record at a time.
 func (r *Replica) repeatLookup(record *replica.Record, request []book.Command) []book.Command {
 	t, q := &r.intake, r.ids.again
 	switch {
@@ -300,8 +301,8 @@ func (r *Replica) silentEpoch(session uint16) uint32 {
 	return r.market.Session(session).Epoch
 }
 
-// appendOffsets ends an entry. For each stream that has records in the entry, it appends a command
-// with the stream's new position.
+// appendOffsets ends an entry. It appends a command with the new position of each stream that is
+// marked in r.intake.advanced, because the entry has requests from it.
 func (r *Replica) appendOffsets(dst []byte) []byte {
 	t := &r.intake
 	for ; t.advanced != 0; t.advanced &= t.advanced - 1 {

@@ -23,8 +23,10 @@ var Granularities = []int64{60, 300, 900, 3600, 21600, 86400}
 
 // Trade is one execution, or a whole auction.
 type Trade struct {
-	ID       uint64
-	Sequence uint64 // of its match event (but see Product.trade); 0 in Figures, and for earlier sessions
+	ID uint64
+	// Sequence is the WebSocket sequence number of the trade's match event. It is 0 in Figures, and
+	// for trades of earlier feed sessions. In Product.trade, a later trade cancel also updates it.
+	Sequence uint64
 	Price    uint32 // Price and Size are in the feed's units
 	Size     uint64
 	Maker    byte  // side of the resting order: 'B' or 'S'
@@ -32,9 +34,9 @@ type Trade struct {
 	// Auction is true if the trade is a whole auction. ID is then the match number of the Cross
 	// Trade, and Maker is 'B'.
 	Auction bool
-	// The field first is 0 unless the trade is a correction. It is then the id of the original
-	// trade. The correction sets the last price only if no remaining trade is newer than that
-	// original trade.
+	// The field first is 0 unless the trade is a correction. It is then the trade id at which the
+	// correction is ordered among the trades, normally that of the original trade (see placeOf).
+	// The correction sets the last price only if no remaining trade comes later in that order.
 	first uint64
 }
 
@@ -91,9 +93,9 @@ func (p *Product) Candles(dst []Candle, granularity, start, end int64) []Candle 
 		if c.Start < start || len(dst) == full {
 			break
 		}
-		// The candle of the newest trade must close at the product's last price. If the newest
-		// trade corrects an older trade, its own price may not be the last price. Later candles
-		// exist only if the market's time was set back, and stay unchanged.
+		// Make the candle of the newest trade close at the product's last price. The two prices can
+		// differ if the newest trade is the correction of an older one. Candles after that one
+		// exist only if the market's time was set back, and they stay unchanged.
 		if last != 0 && c.Start <= newest.minute() {
 			c.Close, c.Low, c.High = last, min(c.Low, last), max(c.High, last)
 			last = 0

@@ -139,10 +139,13 @@ func (h *history) lastTrade() (last Trade) {
 	return last
 }
 
-// placeOf takes a trade cancel that a corrected trade follows. It returns the trade id at whose
-// position the corrected trade is ordered among the trades. The result is stored in Trade.first.
+// placeOf says where a correction is ordered among the trades, which decides whether it sets the
+// last price. c is the cancel of the trade that is corrected. The result is a trade id, normally
+// that of the original trade, and is stored in Trade.first.
 func (h *history) placeOf(c *tradeCancel) uint64 {
-	if c.trade.Auction && c.match+1 == c.trade.ID { // correcting an auction's last fill changes the last price
+	// The correction of an auction's last fill takes the position of the whole auction, so that it
+	// can change the last price.
+	if c.trade.Auction && c.match+1 == c.trade.ID {
 		return c.trade.ID
 	}
 	for t := range h.ringTrades {

@@ -59,8 +59,9 @@ func TestRevocationsAgainstATightLoop(t *testing.T) {
 	owner.revokeAgainAndAgain(startChild(t, "writer", dir, 2, 1, 1), 10_000, 1)
 }
 
-// TestRevocationsOfAWindow is like TestRevocationsAgainstATightLoop, but the writer cycles through
-// the whole region. With 4 KiB pages that is 16 pages, of which only 8 are writable at a time.
+// TestRevocationsOfAWindow is like TestRevocationsAgainstATightLoop, but the region is larger than
+// the window, which is the part that a peer can write at one time. The writer cycles through the
+// whole region. With 4 KiB pages, the region has 16 pages and the window has 8.
 func TestRevocationsOfAWindow(t *testing.T) {
 	dir := t.TempDir()
 	owner, err := newEndWithWindow(dir, 1, 1, 2, windowParts*pageSize)

@@ -11,9 +11,9 @@ import "exchange/rdmaio"
 //   - A READ sees the WRITEs that were posted before it.
 //   - A request completes only when all earlier requests have taken effect.
 
-// overtake picks a WRITE that is not the next in its queue, and makes it visible before the earlier
-// requests. If that WRITE is torn, only a part becomes visible. overtake reports whether it found a
-// suitable WRITE.
+// overtake simulates a card that reorders WRITEs. It picks a WRITE that is not the next in its
+// queue, and makes it visible before the earlier requests. The simulation may tear that WRITE, so
+// that only a part becomes visible. overtake reports whether it found a suitable WRITE.
 func (n *Network) overtake(q *QueuePair) bool {
 	var able [8]uint64
 	found := 0

@@ -44,7 +44,7 @@ type queuePair struct {
 	psn         uint32
 	attempt     uint32
 	remote      message // the peer's kindAdmitted answer, with its region's address and key
-	refuseNext  bool    // the peer closed its gate while the pair was idle, so the next request fails
+	refuseNext  bool    // the peer closed its receiving queue pair while q was idle; the next request fails
 
 	lane    *C.struct_x_lane
 	staged  int // how many work requests in q.lane are not yet posted to the card
@@ -72,7 +72,8 @@ type slot struct {
 }
 
 const (
-	// a bit in a work request's id that identifies the extra request which abort posts
+	// marker is a bit in a work request's id. It identifies the extra request that abort posts to
+	// learn when the card has flushed all earlier requests.
 	marker   = 1 << 15
 	drainFor = 50 * time.Millisecond // the timeout of drain; renew then replaces the card's queue pair
 )
@@ -200,7 +201,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 func (q *queuePair) stageLong(wr *rdmaio.WorkRequest, lengths []int) {
 	part, left, failed := *wr, len(wr.Local), rdmaio.RetryExceeded
 	if q.first != q.next {
-		failed = rdmaio.Flushed // an earlier request will carry the status of the failure
+		failed = rdmaio.Flushed // if the pair fails, an earlier request gets the error, and this one is flushed
 	}
 	for _, length := range lengths {
 		for length > 0 {
@@ -291,7 +292,7 @@ func (q *queuePair) restageRefused() {
 
 func (q *queuePair) complete(s *slot, status rdmaio.Status) {
 	if !s.signaled {
-		q.cq.owed++ // a failed unsignaled request also counts as a completion to return
+		q.cq.owed++ // PostSend has counted only signaled requests as completions to return
 	}
 	q.cq.ring.Put(s.id, q.peer.id, q.pd, s.opcode, status)
 }

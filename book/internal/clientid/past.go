@@ -17,8 +17,8 @@ type Past struct {
 	details uint32
 }
 
-// pastDay has the ids of a day that has ended. Its field details is the value that Past.details had
-// on that day.
+// pastDay has the client order ids of a day that has ended. Its field details is the lowest number
+// under which package book has stored optional order fields for that day (see Past.details).
 type pastDay struct {
 	Store
 	details uint32
@@ -56,7 +56,7 @@ func (s *Store) EndDay(p *Past, details uint32) {
 	}
 	if s.present.count > smallDays || s.sealed != nil {
 		s.present, s.sealed = s.takeSpare(), nil
-		s.spare = freed // otherwise each large day would have to allocate a table at its first call of Seal
+		s.spare = freed // keep a spare table, or each large day would allocate one at its first Seal
 		return
 	}
 	c := state.Codec{Format: pastFormat}
@@ -119,8 +119,9 @@ func (p *Past) Oldest() *Store {
 	return &p.days[len(p.days)-1].Store
 }
 
-// Details returns the lowest Outcome.Details that an order of a past day can have. Package book
-// must keep the optional order fields that it stores under that number and all higher numbers.
+// Details says which optional order fields the past days still need. Package book stores such
+// fields under rising numbers (Outcome.Details), and must keep those with the returned number or a
+// higher one.
 func (p *Past) Details() uint32 {
 	if len(p.days) == 0 {
 		return p.details

@@ -14,8 +14,8 @@ type Change struct {
 	Price, Qty int64
 }
 
-// AddChange records a trade cancel or a correction. It is not called under older cluster versions.
-// There, a correction counts as a new trade at its own position in the sequence of trades.
+// AddChange records a trade cancel or a correction. The market calls it only from cluster version
+// 14 on. Before that version, a correction counts as a new trade, not in place of the original.
 func (s *Store) AddChange(c Change) {
 	if s.changeOf == nil {
 		s.changeOf = map[uint64]int{}
@@ -38,9 +38,10 @@ func (s *Store) Origin(match uint64) (original uint64, time int64) {
 	return match, 0
 }
 
-// Standing returns the price and the quantity that count at t's position in the sequence of trades.
-// If t was corrected, these are the values of its newest correction. qty is 0 if nothing counts
-// there: t was cancelled, or t is a correction that counts at the original trade's position.
+// Standing returns the price and the quantity with which t counts in prices and statistics. A
+// correction counts in place of its original trade, so a corrected trade has the values of its
+// newest correction. qty is 0 if t was cancelled, or if t is a correction that counts in place of
+// its original.
 func (s *Store) Standing(t *Trade) (price, qty int64) {
 	if t.Cancelled == 0 && t.Code == 0 {
 		return t.Price, int64(t.Qty)

@@ -116,7 +116,8 @@ func (d *Disk) sorted() (names []string) {
 	return names
 }
 
-// SilentFaults returns the number of silent faults so far.
+// SilentFaults returns how many of the faults in Disk.Faults have occurred so far. They are silent
+// because the disk reports no error for them.
 func (d *Disk) SilentFaults() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -53,7 +53,7 @@ func (a *Awake) Keep(on bool) {
 	_, _, _ = syscall.RawSyscall(syscall.SYS_WRITE, a.fd, uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)))
 }
 
-// Close closes the file, which ends the request.
+// Close ends the request to keep the processors awake, by closing /dev/cpu_dma_latency.
 func (a *Awake) Close() {
 	if a.file != nil {
 		a.file.Close()

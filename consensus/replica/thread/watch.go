@@ -11,8 +11,9 @@ type Watch struct {
 	Wake  func()       // wakes the loop; may be nil if the loop's sleeps are short
 }
 
-// Begin gives the calling thread real-time priority, if that is configured and allowed. The thread
-// sleeps until a process dies, and can then run at once.
+// Begin gives real-time priority to the calling thread, which waits for the deaths of other
+// replicas. The thread can then run as soon as a process dies. Begin does nothing unless that
+// priority is configured and allowed.
 func (w *Watch) Begin() {
 	w.Turns.makeCallerRealtime()
 }
