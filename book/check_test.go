@@ -144,7 +144,7 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		name := ClientID(o.Name)
 		known := m.ids.Look(o.Session, name.raw()).State
 		if known == clientid.NotOrder && m.ids.InSealed(o.ID, &o.Entry) {
-			known = clientid.WasOrder // in a table that is closed to new ids, Look reports only that the id exists
+			known = clientid.WasOrder // Look reports NotOrder for any id in the table that is moving to disk
 		}
 		price, whole := levels.PriceIn(ladder, o.Price, t.Stop), o.conditions()&AllOrNone != 0
 		switch {
@@ -164,8 +164,9 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		} else if lastHidden != 0 {
 			return 0, fmt.Errorf("order %d is seen and stands behind a hidden one", o.ID)
 		}
-		// Order references must rise within a level. Skip this check if the work budget is small.
-		// Matching is then often postponed, and a postponed order keeps its old reference.
+		// Order references must rise within a price level. A test with a small work budget skips
+		// this check, because such a budget often postpones an order's matching. That order reaches
+		// the book later, but keeps its old reference.
 		if o.Ref <= *ref && ladder < levels.Stopped && m.work.saved >= savedSteps {
 			return 0, fmt.Errorf("order %d with reference %d stands behind %d", o.ID, o.Ref, *ref)
 		}

@@ -24,7 +24,7 @@ func (m *Market) Touch(orders, ids int) {
 }
 
 // Prefault returns a function that makes the operating system map the memory for the next few
-// thousand orders, so that no command waits for a page fault. Another goroutine may run the
+// thousand orders, so that commands rarely wait for a page fault. Another goroutine may run the
 // function while the market applies commands. No two calls of Prefault cover the same page.
 func Prefault(m *Market) func() {
 	pages := m.ids.Ahead(m.orders.Ahead(nil))
@@ -39,8 +39,8 @@ func Prefault(m *Market) func() {
 func (m *Market) Large() bool { return Memory(m.limits.Orders, m.limits.ClientIDs) > 64<<20 }
 
 // Memory returns the maximum size in bytes of a market's tables of orders and ids, for the given
-// numbers of open orders at one time, and of client order ids in a day. It assumes the worst case
-// for ids, in which none of them belongs to an order.
+// numbers of open orders at one time, and of client order ids in a day. It assumes the worst case,
+// in which no two ids share any storage.
 func Memory(orders, ids int) int64 {
 	return int64(orders)*levels.OrderBytes + int64(ids)*clientid.IDBytes
 }

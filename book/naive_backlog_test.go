@@ -78,8 +78,8 @@ func (n *naive) pause(o *naiveOrder, minimum int64, reach *naiveReach) Reason {
 	return paused
 }
 
-// followUp starts on the matching work that the current command has left unfinished, in each
-// instrument.
+// followUp starts the matching work that the current command has caused, such as triggered stops.
+// An instrument whose work cannot be finished now becomes busy, and later Ticks continue that work.
 func (n *naive) followUp() {
 	n.runElected()
 	for i := uint16(1); n.work.on && int(i) < len(n.listings); i++ {
@@ -205,7 +205,9 @@ func (n *naive) retryFirst(i uint16, side Side) Reason {
 }
 
 // fillable returns the reason why the given lots of an order cannot trade at once, or NoReason if
-// they can. It returns paused if they can trade, but not within this command's work budget.
+// they can. The argument lacking is the reason to return if the book has too few lots. fillable
+// returns the special reason paused if the lots can trade, but not within this command's work
+// budget.
 func (n *naive) fillable(o *naiveOrder, lots int64, lacking Reason) Reason {
 	filled, met := n.triedFor(o, lots)
 	switch {

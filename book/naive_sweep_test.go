@@ -6,9 +6,9 @@ import (
 )
 
 // The naive market is a simple model with which tests compare the real market. This file has its
-// sweeps, which cancel many orders in batches. The naive market searches all orders for each next
-// order to cancel. So the comparison fails if the real market's scan misses an order, because the
-// order has moved to a place that was already scanned.
+// bulk cancels (sweeps), which cancel many orders in batches. The real market scans its orders
+// once, and could miss an order that moves to a place that was already scanned. The naive market
+// searches all orders again for each cancel, so the comparison would reveal that bug.
 
 // naivePieces is the state of the work that is done in batches. The field most is the number of
 // orders in one batch, or 0 for no limit.
@@ -20,8 +20,10 @@ type naivePieces struct {
 	// The field working lists the instruments with an unfinished auction or change of phase. The
 	// first instrument gets the next batch.
 	working []uint16
-	// The field swept records the cancels on disconnect that have finished during an auction. Each
-	// value is the next order id at the time when that cancel began.
+	// The field swept records the cancels on disconnect that have finished while an auction or a
+	// change of phase was in progress. Each value is the next order id at the time when that cancel
+	// began. An auction need not wait for a repetition of such a cancel, if that value is at least
+	// naiveListing.frozenFrom.
 	swept map[naiveAbsence]uint64
 }
 
@@ -37,7 +39,7 @@ type naiveSweep struct {
 	why    Reason
 	last   uint64
 	count  int64
-	pass   int // the scan of the orders that serves this bulk cancel, from 1; 0 while it waits for one
+	pass   int // the scan that serves this bulk cancel, counted from 1; 0 while it waits for a scan
 	of     naiveID
 	epoch  uint32
 	absent naiveAbsence
@@ -85,7 +87,8 @@ func (n *naive) sweep(s *naiveSweep) {
 	}
 }
 
-// join assigns all waiting bulk cancels (sweeps) to scan number k of the orders.
+// join starts scan k of the open orders, and assigns to it all bulk cancels (sweeps) that are
+// waiting for a scan.
 func (n *naive) join(k int) {
 	n.pieces.busy[k] = true
 	for _, s := range n.pieces.sweeps {
@@ -176,8 +179,9 @@ func (n *naive) atOnce(unfinished func() bool) {
 	n.pieces.most = most
 }
 
-// meant returns the first bulk cancel (sweep) that selects an order, or nil. The second argument
-// restricts the search to the sweeps of one scan, unless it is 0.
+// meant returns the first bulk cancel (sweep) in progress that selects an order, or nil. Several
+// scans of the orders can run at once, and each serves some of the sweeps. Unless the argument pass
+// is 0, only the sweeps of that scan are searched.
 func (n *naive) meant(o *naiveOrder, pass int) *naiveSweep {
 	for _, s := range n.pieces.sweeps {
 		if (pass == 0 || s.pass == pass) && o.id <= s.last && s.means(o) {

@@ -146,8 +146,8 @@ type oracle struct {
 	feed   *feedBook
 	played []playedCommand
 	out    []Event
-	// If this field is true, the oracle runs all checks and restores the market after every
-	// command.
+	// If often is true, the oracle runs its checks after every command that allows them, instead of
+	// after every 50th. It also restores the market from a snapshot after every command.
 	often bool
 }
 
@@ -213,7 +213,7 @@ func (o *oracle) step() ([]Event, error) {
 func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 	o.played = append(o.played, playedCommand{c, c.InSeq != 0 && c.InSeq == o.naive.nextIn[c.Session], c.Session != 0 && c.Epoch == o.naive.epoch[c.Session]})
 	o.out = o.market.Apply(&c, o.out[:0])
-	o.market.details.limit = math.MaxInt32 // RaiseBehaviour sets this limit again
+	o.market.details.limit = math.MaxInt32 // lift the limit again, because RaiseBehaviour resets it
 	want := o.naive.apply(&c)
 	if err := o.compareDetails(want); err != nil {
 		return nil, fmt.Errorf("command %d %s: %w", len(o.played), brief(c), err)
@@ -226,8 +226,8 @@ func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 			return nil, err
 		}
 	}
-	// During an auction's fills, the feed does not have an iceberg's next part yet, so skip the
-	// checks.
+	// While an auction's fills are in progress, the feed does not yet show the refills of icebergs,
+	// and so differs from the book. Skip the checks until the fills are done.
 	filling := slices.ContainsFunc(o.naive.listings[:], func(l naiveListing) bool { return l.work == "filling" })
 	if !filling && (o.often || len(o.played)%50 == 0) {
 		if err := errors.Join(o.naive.fault, o.market.check(), o.feed.compare(o.market), compareBooks(o.market, o.naive),
@@ -249,7 +249,7 @@ func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 // then clears the references, because the naive market numbers these fields differently.
 func (o *oracle) compareDetails(want []Event) error {
 	for i := range min(len(o.out), len(want)) {
-		if want[i].Kind == TradingStateChanged { // this kind of event stores other values in those fields
+		if want[i].Kind == TradingStateChanged { // this event has no details, and uses their bytes for another value
 			continue
 		}
 		got, _ := o.market.details.Get(o.out[i].Details())

@@ -53,10 +53,11 @@ func (m *Market) minValueReason(p *proposal) Reason {
 	return NoReason
 }
 
-// secondBoundBelow is for an order that has both a quantity and an amount of money (funds or a
-// budget). minValueReason values only one of the two. secondBoundBelow reports whether the second
-// is worth less than the argument least, the instrument's MinValue. For a stop with funds, it
-// checks the funds. For a market order with funds or a Budget buy, it checks the quantity.
+// secondBoundBelow completes the check against the instrument's MinValue, which is the argument
+// least. Some orders are limited both by a quantity and by an amount of money (funds or a budget),
+// and minValueReason values only one of the two. secondBoundBelow reports whether the other one is
+// worth less than MinValue. For a stop with funds, it checks the funds. For a market order with
+// funds or a Budget buy, it checks the quantity.
 func (m *Market) secondBoundBelow(p *proposal, least int64) bool {
 	u := m.ref.units(p.Instrument)
 	var size int64

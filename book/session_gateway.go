@@ -43,8 +43,8 @@ const (
 	// GatewayAdopts is like GatewayOpens, for a leader that has served its clients without a
 	// command stream. It also assigns all connected sessions without a gateway to this gateway.
 	GatewayAdopts = 'A'
-	// GatewayCloses ends a gateway's command stream. Its sessions stay Connected, but no longer
-	// belong to any gateway.
+	// GatewayCloses ends a gateway's command stream. Its sessions no longer belong to any gateway.
+	// They stay Connected, unless a second connection is waiting for them to answer a TestRequest.
 	GatewayCloses = 'C'
 	// GatewayAdvances records the offset up to which the gateway's command stream is in the log.
 	GatewayAdvances = 'P'
@@ -55,8 +55,8 @@ const (
 )
 
 const (
-	// SessionInUse is the Code of a CommandDropped that asks a gateway to repeat a Logon. The
-	// repeated Logon has the same Code.
+	// SessionInUse is the Code of a CommandDropped that asks a gateway to repeat a Logon, because a
+	// connection at another gateway still has the session. The repeated Logon has the same Code.
 	SessionInUse = 'U'
 	// ForRival is the Reason of a Logout that refuses a second connection of a session. That Logout
 	// uses up a sequence number, so the first connection gets a GapFill for it.
@@ -131,7 +131,8 @@ func (m *Market) moveSessions(gateway uint16, adopts bool) {
 		if l.gateway == gateway {
 			l.gateway = 0
 			if l.unanswered(s) {
-				m.sessionClosed(uint16(number), s.Epoch) // so that the second connection repeats its Logon at once
+				// This event makes the second connection repeat its Logon at once.
+				m.sessionClosed(uint16(number), s.Epoch)
 			}
 		} else if adopts && s.Connected && l.gateway == 0 {
 			l.gateway = gateway
@@ -210,9 +211,10 @@ func (g *gateways) unlink(session uint16) {
 	g.links[session] = link{firstEpoch: g.links[session].firstEpoch}
 }
 
-// hasMoved reports whether the command comes from an old connection of a session that has since
-// logged on at a gateway again. The old connection needs no CommandDropped, and a flood of such
-// events would disconnect the new connection.
+// hasMoved reports whether the command comes from an old connection of a session, and the session
+// has since logged on at a gateway again. The market drops such a command without a CommandDropped
+// event. The old connection does not need that event, and a flood of them would disconnect the new
+// connection.
 func (g *gateways) hasMoved(c *Command) bool { return c.Epoch < g.links[c.Session].firstEpoch }
 
 // code writes or reads the snapshot section of the gateways. Snapshots have that section only after

@@ -9,12 +9,12 @@ import (
 // This file applies an OUCH Replace, from the cluster version secondDayBehaviour on. An order and
 // all its replacements are called a chain.
 //
-//  1. An option that the Replace omits gets its value from the chain's Enter. The bits SaidDisplay,
-//     SaidMinQty and SaidConditions (for PostOnly) distinguish an explicit 0 from an omitted
-//     option. Code is the new side letter.
-//  2. Qty is the chain's total quantity. It includes the executed quantity, and the quantity that
-//     self-trade prevention has taken off. If nothing stays open, the answer is a Cancelled with
-//     the old and the new id, and with the new price in LastPrice.
+//  1. An option that the Replace omits gets its value from the chain's Enter. The command's bits
+//     SaidDisplay, SaidMinQty and SaidConditions (for PostOnly) distinguish an explicit 0 from an
+//     omitted option. The command's Code is the new OUCH Side letter, or 0 to keep the old one.
+//  2. The command's Qty is the chain's total quantity. It includes the executed quantity, and the
+//     quantity that self-trade prevention has taken off. If nothing stays open, the answer is a
+//     Cancelled with the old and the new id, and with the new price in LastPrice.
 //  3. The order enters the book again with its new terms. It may change between hidden, visible and
 //     iceberg, and may gain or lose post-only. If MinQty is above the chain's executed quantity,
 //     the order must trade MinQty at once.
@@ -35,10 +35,11 @@ const (
 	hasOptions      = 1 << 0
 	enteredPostOnly = 1 << 1
 	// trimmed is set once a partial Cancel or a Modify has named the order by its current
-	// UserRefNum. See orderToReduce.
+	// UserRefNum. Such requests with an earlier UserRefNum are then ignored, because they may be
+	// resends (see orderToReduce).
 	trimmed = 1 << 2
-	// trimmedAsFormer is set once such a request has named the order by a former UserRefNum. The
-	// order's next Replace then sets trimmed.
+	// trimmedAsFormer is set once a partial Cancel or a Modify has named the order by a UserRefNum
+	// that it had before a Replace. The order's next Replace then sets the flag trimmed.
 	trimmedAsFormer = 1 << 3
 )
 
@@ -192,8 +193,8 @@ func (m *Market) chainReason(slot uint32) Reason {
 	return m.changeReason(slot, c.Price, m.orders.currentTerms(slot).stop, c.Qty-m.orders.preventedOf(slot))
 }
 
-// setChainTerms gives an order the conditions, time in force, display size and minimum quantity of
-// the Replace. The order must have been taken out of the book.
+// setChainTerms gives an order the conditions, time in force and display size of the OUCH Replace,
+// and its minimum quantity if the Replace has one. The order must have been taken out of the book.
 func (m *Market) setChainTerms(slot uint32) {
 	c, o := m.cmd, m.order(slot)
 	o.Marks = o.Marks&^levels.Marks(Hidden|PostOnly) | levels.Marks(c.Conditions)

@@ -28,7 +28,7 @@ type Node struct {
 	cq       rdmaio.CompletionQueue
 	seats    Seats
 	majority int    // number of voters that make a majority
-	voters   Voters // the last change of members that is in effect
+	voters   Voters // the set of voters and its version, from the last change of members in effect
 	change   Entry  // a committed change that is not yet in effect; its Payload is nil if there is none
 	changed  bool   // the node has seen a change of members, so it refuses peers of older releases
 
@@ -53,11 +53,11 @@ type Node struct {
 	applied Position // the application has applied everything before it
 	handed  Position // end of the last entry that Next has returned
 	fuo     Position // first undecided offset: everything before it is committed and in this log
-	scan    Position // on a follower, the end of the complete entries found so far
+	scan    Position // on a follower, the end of the complete entries found in the log so far
 	floor   uint64   // offset at which this log began, at the start or at the last InstallSnapshot
 	ledTo   uint64   // where this node's last leadership ended in the log; see Node.Written
-	commit  uint64   // highest commit offset that a scan has accepted; a follower advances fuo to it
-	ahead   Position // how far an unfinished check of a received commit offset has got (verifyCommit)
+	commit  uint64   // highest offset that the log has shown to be committed; a follower advances fuo to it
+	ahead   Position // how far verifyCommit has got in checking the log against a received commit offset
 
 	minProposal uint64 // the last proposal number that this node has taken
 	promised    uint64 // the proposal number in this log's header, as a follower last saw it
@@ -71,19 +71,22 @@ type Node struct {
 	replied [rdmaio.MaxNodes + 1]uint64
 	// void has, for each peer, a failed request for write permission, or 0. This node still has to
 	// tell the peer to make that request again.
-	void        [rdmaio.MaxNodes + 1]uint64
-	challenged  [rdmaio.MaxNodes + 1]uint64 // per peer, the last request that made Node.defers READ peers' status
-	grantedAt   int64                       // when a peer last became n.holder
+	void [rdmaio.MaxNodes + 1]uint64
+	// challenged has, for each peer, its last request for write permission that made this node READ
+	// a status again, to check who leads (Node.defers). So each request causes that check only
+	// once.
+	challenged  [rdmaio.MaxNodes + 1]uint64
+	grantedAt   int64 // when the permission to write this log last moved to a peer (n.holder)
 	heartbeatAt int64
 	standAt     int64 // earliest time for the next attempt to lead, except in a handover
 
 	stored      uint64 // index up to which this node's disk has the log
 	durable     uint64 // index up to which enough disks have the log
-	copiesUntil uint64 // last index for which cfg.DiskCopies is known to apply
+	copiesUntil uint64 // last index for which cfg.DiskCopies disks are known to be enough (SetDiskCopies)
 	released    uint64 // index up to which entries meet the durability policy; see Node.SetReleased
 
-	summons        uint64 // the last seen wordSummons, by which a leader hands over to this node
-	needsStateWord uint64 // the last seen wordNeedsState, which says that this node needs a snapshot
+	summons        uint64 // the last value seen in wordSummons, which a leader writes to hand over to this node
+	needsStateWord uint64 // the last value seen in wordNeedsState; that word says that a snapshot is needed
 	needsStateAt   int64  // when this node first saw the current value of needsStateWord
 
 	cause      cause // why the last leadership ended; reset when there is a new leader
@@ -125,12 +128,12 @@ type peer struct {
 	seenAt    int64  // when the last successful READ of the peer's status was posted
 	seen      uint64 // the highest incarnation that the peer's status has shown
 	score     int
-	moved     bool  // the heartbeat counter has changed since the peer was last scored
-	due       bool  // the current heartbeat interval has not been scored yet
-	movedAt   int64 // when the counter was last seen to have changed, or the peer was added or restarted
-	still     int64 // number of intervals scored since movedAt
+	moved     bool  // the heartbeat counter has changed since Node.score last rated the peer's liveness
+	due       bool  // Node.score has not yet rated the peer for the current heartbeat interval
+	movedAt   int64 // when Node.score last found a new heartbeat, or the peer was added or restarted
+	still     int64 // heartbeat intervals since movedAt in which Node.score found no change
 	alive     bool
-	died      bool // the peer's last failure was a death that the transport reported; a restart clears it
+	died      bool // the transport reported the peer's last failure as a death; reset when it restarts
 	refused   bool // a LayoutRefused event has been emitted for this incarnation
 	parts     int  // pending READs of the peer's status and log header, while p.state is "knowing"
 	waiting   int  // pending READs of log entries during an attempt to lead
@@ -151,7 +154,7 @@ type peer struct {
 	counts      bool // the peer is admitted to vote; it counts towards a majority if it is one of the voters
 	voter       bool // the peer was already admitted to vote when it granted write permission
 	pushed      uint64
-	under       uint64 // the proposal number that the leader took in order to add this peer, or 0
+	under       uint64 // the last proposal number taken after this peer's log header was read (Node.join), or 0
 	given       uint64 // the last proposal number that was posted to the peer
 	number      uint64 // the proposal number that is known to be in the peer's log header
 	pinnedSince int64

@@ -78,8 +78,9 @@ func (s *stage) wantNoElection() {
 	}
 }
 
-// A stall that lasts longer than the failure timeout is no false alarm. So each later stall is
-// detected as fast as the first.
+// A stalled leader is replaced after about SuspectAfter. Each stall here outlasts the heartbeat
+// timeout, so the suspicion was no false alarm, and the followers do not raise their timeout. Each
+// later stall must therefore be detected as fast as the first.
 func TestAStalledLeaderIsReplaced(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		s := watchful(t, size)
@@ -144,9 +145,9 @@ func TestAPauseOfAllIsNoStall(t *testing.T) {
 	s.wantNoElection()
 }
 
-// Older programs neither publish nor read suspicions that the leader has stalled. The normal,
-// longer failure timeout applies if the leader or its successor runs an older program, or if the
-// newer followers are no majority.
+// Followers normally replace a stalled leader early, by publishing that they suspect it. Older
+// programs neither publish nor read these suspicions. So the longer heartbeat timeout applies if
+// the leader or its successor runs an older program, or if the newer followers are no majority.
 func TestSuspicionBesideOlderPrograms(t *testing.T) {
 	for _, c := range []struct {
 		size  int

@@ -104,7 +104,8 @@ func fillTerms(c *book.Command, in *Instrument, f *filled) (ok bool) {
 		return (len(f.value(blankQty)) == 0 || wellFormedFloat(f.value(blankQty))) && len(f.value(blankPrice)) == 0 &&
 			len(f.value(blankTIF)) == 0
 	}
-	if text := f.value(blankPrice); len(text) > 0 && c.Price == 0 { // without a limit, tag 44 must be 0
+	// If the pattern has no limit price, Price (44) must be 0.
+	if text := f.value(blankPrice); len(text) > 0 && c.Price == 0 {
 		if !wellFormedFloat(text) || !isZero(text) {
 			return false
 		}

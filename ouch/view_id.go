@@ -92,7 +92,8 @@ func Attributed(id *book.ClientID) (Firm, bool) {
 }
 
 // massCancelFilter returns the filter of a Mass Cancel in the form of a client id. An order matches
-// if its client id equals the filter in every byte that is not zero in the filter.
+// only if its client id equals the filter in every byte that is not zero in the filter. A GroupID
+// may contain zero bytes, so package book can also compare it as a whole.
 func massCancelFilter(r *Request) (id book.ClientID) {
 	if len(Trim(r.Firm[:])) > 0 {
 		copy(id[carriedFirm:], r.Firm[:])

@@ -123,8 +123,8 @@ func TestZerosBehindTheRecordsAtDefaultSizes(t *testing.T) {
 	}
 }
 
-// Dropped records that remain in a segment after Truncate are no damage, even after a restart that
-// has replaced the empty newest segment.
+// Truncate leaves the dropped records in their segment. Verify must not report them as damage, even
+// after a restart that has replaced the empty newest segment.
 func TestACutOutlastsAnEmptySegment(t *testing.T) {
 	dir := t.TempDir()
 	j, e := open(t, dir), &entries{}

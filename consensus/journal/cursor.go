@@ -93,9 +93,10 @@ const (
 	farAhead  = 1 << 32 // more records than any segment has
 )
 
-// find searches from a file offset for the next valid record that can come after the position,
-// directly or after missing records. The parameter until is the highest index that it accepts. It
-// moves the cursor to the start of that record, or returns false if there is none.
+// find skips a damaged part of a segment. It searches from a file offset for the next valid record
+// that can follow the position after, directly or with records missing in between. The parameter
+// until is the highest index that it accepts. It moves the cursor to the start of that record, or
+// returns false if there is none.
 func (c *cursor) find(from int64, after consensus.Position, until uint64) (s stored, ok bool, err error) {
 	for at := from; ; {
 		b, err := c.window(at, c.size)
@@ -122,7 +123,8 @@ func (c *cursor) find(from int64, after consensus.Position, until uint64) (s sto
 }
 
 // nextHeader returns the offset in b of the first valid record header whose index is in the range
-// [after, until], and at most farAhead above its start. It returns -1 if there is none.
+// [after, until]. It returns -1 if there is none. It ignores an index that is more than farAhead
+// above the parameter after, because no segment has that many records.
 func nextHeader(b []byte, after, until uint64) int {
 	for i := 0; i+recordBytes <= len(b); i++ {
 		if i%zeroBlock == 0 && i+zeroBlock <= len(b) && bytes.Equal(b[i:i+zeroBlock], zeros[:zeroBlock]) {

@@ -18,12 +18,12 @@ import (
 // lower it:
 //
 //   - A new leader keeps the policy recorded in the log. Its own configuration can only raise it.
-//   - The leader asks the voters for their configurations, and changes the policy to the one that
-//     more than half of them have.
+//   - The leader asks the voters for their configurations. It changes the policy if more than half
+//     of them want a stronger one, or more than half want a weaker one.
 //   - A voter that does not answer counts as a vote for the log's policy. So does a voter with
 //     Config.DurabilityFollows. But voters with that setting are left out of a vote for a stronger
 //     policy, if some voter was started without Config.Join.
-//   - The policy rises only when more than half of the voters run with a journal.
+//   - A vote raises the policy only when more than half of the voters run with a journal.
 //
 // Replicas from Embed send no requests, so there each leader uses its own policy.
 
@@ -123,9 +123,10 @@ func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
 // unless more than half of the counted voters want a stronger policy, or more than half want a
 // weaker one.
 func askedPolicy(voters []durabilityAnswer, logged policy) policy {
-	// Voters that follow the cluster's policy do not count in a vote for a stronger policy,
-	// provided that some voter was started without Config.Join. Only such a voter has a
-	// configuration file for the whole cluster. A joined host's settings apply only to that host.
+	// Voters that merely follow the cluster's policy are left out of a vote for a stronger policy,
+	// so that they cannot block it. That applies only if some voter was started without
+	// Config.Join, because only such a voter has a configuration file for the whole cluster. A
+	// joined host's settings apply only to that host.
 	wholeFile := slices.ContainsFunc(voters, func(v durabilityAnswer) bool { return v.Configured != "" && !v.Joined })
 	var all, raising []policy
 	for _, v := range voters {
@@ -212,9 +213,10 @@ func (r *Replica) stated() policy {
 	return policyNamed(r.cfg.Durability)
 }
 
-// firstPolicy returns the durability policy that a new leader records in its first entry. The
-// leader does not raise policyNone by itself, because most voters have no journal then, and every
-// entry would wait.
+// firstPolicy returns the durability policy that a new leader records in its first entry. That is
+// normally the policy in the log, or the leader's configured policy if that is stronger. But a log
+// with policyNone keeps that policy, because most voters may have no journal, and a stronger policy
+// would then make every entry wait.
 func (r *Replica) firstPolicy() policy {
 	switch logged := r.gate.logged; {
 	case r.embedded || planted.Bug("the leader's own policy is in force"):

@@ -190,7 +190,8 @@ func TestThePolicyGoesToNoneAndBack(t *testing.T) {
 	c.equal()
 }
 
-// The replica without a journal starts first, and cannot know the epoch yet.
+// A replica without a journal starts first, so it cannot know the cluster's epoch yet. It must
+// still follow the other replicas into the epoch that they begin when they start.
 func TestAReplicaWithoutAJournalFollowsIntoALaterEpoch(t *testing.T) {
 	c := newMixedTrio(t)
 	c.restart(3, DurabilityNone)

@@ -104,10 +104,10 @@ func (s *storage) firstStateSum() uint64 {
 	return s.file.FirstState
 }
 
-// sharesFirstState returns nil if this replica may replay a member's entries on its own initial
-// state. That is so if the checksums of the two initial states are equal, or if the member knows no
-// checksum. It is also so if this replica's application already has a valid state. The member's
-// checksum is then stored.
+// sharesFirstState returns nil if this replica may apply the entries of member m without first
+// fetching a snapshot. That is so if the two replicas' initial states have the same checksum, or if
+// m knows no checksum. It is also so if this replica's application already has a valid state to
+// continue from. In each of these cases, this replica stores m's checksum as its own.
 func (s *storage) sharesFirstState(life context.Context, m Member) error {
 	var theirs Standing
 	err := s.r.cfg.askJSON(life, m, queryStanding, &theirs)

@@ -29,18 +29,21 @@ type QueuePair struct {
 	// granted again.
 	revoked uint64
 
-	gen       uint64 // the generation; incrementing it cancels the pair's scheduled steps
-	strayLost uint64 // the last q.gen in which a WRITE that outlived the pair's failure was lost (see placeStray)
+	gen uint64 // the generation; incrementing it cancels the pair's scheduled steps
+	// WRITEs may still arrive after the pair has failed. strayLost is the last value of q.gen at
+	// which such a WRITE was lost. The WRITEs after it must then be lost too (see placeStray).
+	strayLost uint64
 	ring      []request
 	head      uint64
 	answered  uint64
 	placed    uint64
 	tail      uint64
 
-	// lastDue is when the newest request arrives, and lastAnswer is when the newest answer arrives.
-	// No later request or answer arrives sooner, so each direction stays in order.
+	// lastDue is when the last posted request will reach the peer, and lastAnswer is when the last
+	// answer sent will arrive here. No later request or answer arrives sooner, so each direction
+	// stays in order.
 	lastDue, lastAnswer int64
-	lastAnswered        int64 // when the last answer arrived
+	lastAnswered        int64 // when this end last received an answer; the retry timeout restarts then
 	// These flags are true while a call of placeHead, answerHead or retryExpired, respectively, is
 	// scheduled. LoseCompletions also sets the flag answering, so that no answer can be scheduled.
 	placing, answering, retryArmed bool

@@ -11,8 +11,8 @@ import (
 // (seal.go).
 type Store struct {
 	// Limit is the number of ids in the present table at which the market refuses new ids. The OUCH
-	// ids that AddNumber adds do not count. Places is the number of ids of both kinds at which
-	// AddNumber stops adding.
+	// ids of replaced orders, which AddNumber adds, do not count against Limit. They do count
+	// against Places, which is the total number of ids at which AddNumber stops adding.
 	Limit, Places int
 	present       *Table
 	sealing
@@ -26,8 +26,9 @@ type Entry struct {
 	// from an earlier order.
 	carriedFrom uint64
 	// Number is the index of the order's first id in the table of ids, called the order's table
-	// number. The order's final state (Outcome) will be stored under it. Number may have the flags
-	// Amended and Resized. It is 0 if the table has no id of the order.
+	// number. The order's final state (Outcome) will be stored under it. It is 0 if the table has
+	// no id of the order. Its high bits hold the flags Amended and Resized, which record changes to
+	// the order.
 	Number uint32
 }
 
@@ -37,8 +38,8 @@ func NewStore(size int, old *Store) Store {
 	return Store{present: NewTable(size, old.present), sealing: old.sealing}
 }
 
-// Touch writes to the memory for the given number of ids, so that those ids cause no page faults
-// later. The store must be empty.
+// Touch writes to the memory for the given number of ids, so that those ids rarely cause page
+// faults later. The store must be empty.
 func (s *Store) Touch(ids int) {
 	t, ids := s.present, min(ids, len(s.present.leads))
 	clear(t.leads[:ids])
@@ -123,10 +124,10 @@ func (s *Store) AddName(p Place, order uint32) { s.present.add(p.block, p.key, W
 // the request is about, or 0 if there is no such order.
 func (s *Store) AddRequest(p Place, order uint32) { s.present.add(p.block, p.key, NotOrder, order) }
 
-// AddOver adds an id that leads to the given final state of an order. This is the id of a rejected
-// order, or of a request about an order that has ended. If that Outcome is not in the present table
-// yet, AddOver copies it there. That happens for a rejected order, and for an Outcome from an older
-// table.
+// AddOver adds an id under which the final state of an order, the argument over, can be found
+// later. It is used for the id of a rejected order, and for the id of a request about an order that
+// has ended. If the present table does not have that final state yet, AddOver copies it there. That
+// happens for a rejected order, and for a state from an older table.
 func (s *Store) AddOver(p Place, over *Outcome) {
 	if over.Number != 0 && over.Number&elsewhere == 0 {
 		s.AddRequest(p, over.Number)
@@ -158,12 +159,14 @@ func (s *Store) AddNumber(session uint16, e *Entry, slot uint32, most int) {
 	}
 }
 
-// Numbers returns how many OUCH ids count against the limit of AddNumber. This includes the room
-// that is reserved for such ids that must still be copied from the table that is moving to disk.
+// Numbers returns how many OUCH ids of replaced orders the store keeps, for the limit that
+// AddNumber checks. The count includes room for such ids that must still be copied from the table
+// that is moving to disk.
 func (s *Store) Numbers() int { return s.present.numbered + s.numbersToCarry() }
 
-// Locate records an open order's slot, so that Lead finds the order by any of its ids. Without
-// Locate, only package levels can find the order, and only by its current id.
+// Locate records the slot in which an open order is stored, so that Lead can find the order by its
+// earlier ids too. Without this call, the order can be found only by its current id, through the
+// index of package levels.
 func (s *Store) Locate(e *Entry, slot uint32) {
 	if number := e.Number & MostIDs; number != 0 {
 		s.present.leads[number].order = slot | located
@@ -181,8 +184,9 @@ func (s *Store) Ended() {
 	}
 }
 
-// KeepReport stores the answer to a mass cancel under the request's id, as an outcome whose Number
-// is 0. It does nothing if the present table does not have the id.
+// KeepReport stores the answer to a mass cancel, so that it can be found later by the request's id.
+// The caller passes the answer as an Outcome whose Number is 0. KeepReport does nothing if the
+// present table does not have the id.
 func (s *Store) KeepReport(session uint16, id *ID, r Outcome) {
 	if number := s.present.number(MakeKey(session, id)); number != 0 {
 		*s.present.addOutcome(number) = r

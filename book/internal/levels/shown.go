@@ -22,8 +22,9 @@ func (s *Store) noteHidden(l *Ladder, lv *Level) {
 	}
 }
 
-// mark updates node.hidden on the path from node n down to a key. The last parameter is true if the
-// key's level has only hidden orders. The result is true if that holds for all levels below n.
+// mark records in the tree whether the price level with the given key has only hidden orders, as
+// the last parameter says. It updates node.hidden on the path from node n down to that level. It
+// returns true if all levels below n have only hidden orders.
 func (p *nodePool) mark(n, shift uint32, key uint64, hidden bool) bool {
 	nd, digit := &p.nodes[n], key>>shift&digitMask
 	if nd.child[digit] == 0 {
@@ -66,8 +67,9 @@ func (p *nodePool) shownFrom(n, shift uint32, key uint64) uint32 {
 	return 0
 }
 
-// ShowsNear reports whether the tree's leaf node for a price already has a price level with a
-// visible order. If so, a level at that price needs no new node.
+// ShowsNear reports whether a price level at the given price would share its leaf node in the
+// ladder's tree with a level that has a visible order. If so, the level needs no new node. Hidden
+// levels do not count, so that the answer does not reveal hidden orders.
 func (s *Store) ShowsNear(instrument uint16, ladder uint8, price int64) bool {
 	leaf := &s.nodes.nodes[s.nodes.leaf(&s.ladders[instrument][ladder], KeyOf(ladder, price))]
 	return !leaf.allHidden()

@@ -17,9 +17,10 @@ type Span struct {
 // page is added twice. The caller must reset it to 0 whenever Make returns the table.
 type Asked uintptr
 
-// Next appends to the list a the part of table t that will be written soon. The parameter front is
-// the index up to which t is filled. The part ends at least one large page after that index, or at
-// the end of t. Next leaves out the bytes that *asked already covers.
+// Next appends to the list a the part of table t that will be written soon, so that Fault can
+// allocate its pages. The parameter front is the index up to which t is filled. The part ends at
+// least one large page after that index, or at the end of t. Next leaves out the bytes that were
+// listed before, which *asked counts.
 func Next[T any](a Ahead, t []T, front int, asked *Asked) Ahead {
 	return upTo(a, t, uintptr(front)*unsafe.Sizeof(*new(T))+largePage, asked)
 }

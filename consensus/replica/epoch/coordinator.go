@@ -28,8 +28,9 @@ import (
 func (m *Member) Tick() {
 	m.tick++
 	if every := m.pause(); m.tick%every == 1 {
-		// With Forced, a member of another cluster that has no journal may move to this cluster:
-		// see meetCluster.
+		// Forced tells the others that an operator has asked to continue from this member. A
+		// receiver that belongs to another cluster, but has no usable journal, may then join this
+		// cluster (see meetCluster).
 		m.sendAll(Message{Kind: Ask, Forced: m.request != nil})
 	}
 	if m.tick-m.noted >= noteEvery {
@@ -115,9 +116,10 @@ func (m *Member) enter() bool {
 		return true
 	}
 	if r.Promised != 0 && !r.Fresh {
-		// The member has promised to leave the epoch, but the cluster still has a leader and a
-		// majority. The member cancels that promise by taking a new directory number, as if it had
-		// lost its disk.
+		// The member has made a Paxos promise for the next epoch, so it must not run in this one.
+		// But the cluster still has a leader and a majority. To rejoin, the member cancels its
+		// promise: it takes a new directory number, so that the others treat it as if it had lost
+		// its disk.
 		r.Directory++
 		r.Fresh = true
 		m.save = true
@@ -126,7 +128,7 @@ func (m *Member) enter() bool {
 	voters := m.livingVoters()
 	if voters.Has(m.cfg.ID) && (!m.counts() || r.Promised != 0) && !majorityOf(voters, others) &&
 		!planted.Bug("replaced directory not registered") {
-		return true // wait until a majority has stored this directory's number
+		return true // wait until a majority of the voters has registered this member's data directory
 	}
 	r.Promised = 0
 	r.acceptNone()
@@ -290,12 +292,13 @@ func (m *Member) ready() bool {
 
 // valueToRepeat implements the rule of Paxos that an accepted value must be proposed again. It
 // returns the promise whose value was accepted under the highest ballot, or nil if no value has to
-// be repeated. The value is repeated even if it was chosen from other members' journals.
+// be repeated. The value is repeated even if it was chosen from the journals of members that have
+// not promised this time.
 //
-// Only promises from a majority with journals prove that the value's epoch has not run yet. A
-// member with an empty directory may have run in that epoch before it lost its data. If an
-// operator's request needs such a member for its majority, no value is repeated, and the request
-// begins a new history instead.
+// Repeating a value is safe only if the epoch that it begins has not run yet. Only promises from a
+// majority with journals prove that, because a member with an empty directory may have run in that
+// epoch before it lost its data. If an operator's request needs such a member for its majority, no
+// value is repeated, and the request begins a new history instead.
 func (m *Member) valueToRepeat(promises map[int]Message) (highest *Message) {
 	sure := counting(promises)
 	if m.record.Begun.Number == 0 && m.request == nil || planted.Bug("an epoch that may have run is completed") {
@@ -305,8 +308,9 @@ func (m *Member) valueToRepeat(promises map[int]Message) (highest *Message) {
 		return nil
 	}
 	for _, p := range promises {
-		// An accepted takeover is skipped, because only an operator's request completes a takeover.
-		// If the takeover has already begun somewhere, it wins anyway.
+		// Skip an accepted value that is a new takeover, because only an operator's request may
+		// complete a takeover. That is safe: if the takeover has already begun at some member, it
+		// wins over the epoch that is chosen here.
 		if p.Took != 0 && p.TakeOver.At <= m.record.Begun.TakeOver.At && (highest == nil || p.Took > highest.Took) {
 			highest = &p
 		}
@@ -351,8 +355,9 @@ func (m *Member) choose() *Epoch {
 		}
 		ran = ran || p.Info.Ran
 	}
-	// An operator's request to continue from this member begins no new history if the members would
-	// choose the same position without that request.
+	// An operator may have asked to continue from this member's journal. That request is not needed
+	// if no journal is longer and no acknowledged entry can be lost. It then does not count as a
+	// forced recovery.
 	forced := m.request != nil && (furthest.Last != m.last || !m.lossless(promises))
 	next.Base = furthest.Last
 	if forced {

@@ -14,18 +14,19 @@ import (
 // one, whatever the clocks say. It is later by at least historyStep, or by at least oldHistoryStep
 // if a member with protocol version 0 takes part.
 //
-// Members with version 0 store the time and pass it on unchanged, so the time itself carries a tag.
-// A history that began without such members has a time that is a multiple of historyStep plus
-// historyTag.
+// All members must know later whether a member with version 0 took part (see Epoch.Memory). Such
+// members would not store a new field, but they store the time and pass it on unchanged. So the
+// time itself carries a tag: if no such member took part, the time is a multiple of historyStep
+// plus historyTag.
 const (
 	historyStep    = uint64(time.Millisecond)
 	oldHistoryStep = uint64(10 * time.Second)
 	historyTag     = 1
 )
 
-// Tagged reports whether no member with protocol version 0 took part when the history began. A tag
-// in the time o.History records that. One time in a million, the clock of such a member gives a
-// tagged time by chance.
+// Tagged reports whether the history is marked as begun without any member of protocol version 0.
+// The mark is a tag in the low digits of the time o.History (see historyTag). A member with version
+// 0 sets no tag, but one time in a million its clock gives a tagged time by chance.
 func (o Origin) Tagged() bool { return o.History%historyStep == historyTag }
 
 // after reports whether e is later than another epoch of the same cluster. If an operator has
@@ -40,8 +41,9 @@ func (e Epoch) after(other Epoch) bool {
 
 // Memory returns a value that identifies the epoch to the transport. Replicas connect only if they
 // have the same value. An epoch number may be used again after an operator has forced the cluster
-// to continue, so the value includes e.History. If e is not Tagged, the value is only the epoch
-// number, because members with protocol version 0 know nothing else.
+// to continue, so the value includes e.History. But members with protocol version 0 use only the
+// epoch number. So the value is just that number if such a member may have taken part when the
+// history began (see Tagged).
 func (e Epoch) Memory() uint64 {
 	if !e.Tagged() {
 		return e.Number
@@ -49,8 +51,9 @@ func (e Epoch) Memory() uint64 {
 	return e.History + e.Number
 }
 
-// nextHistory returns the Origin.History for a cluster that an operator forces to continue now.
-// That time is later than the History in each of the given Paxos promises.
+// nextHistory returns the start time (Origin.History) of a new history, such as one that an
+// operator forces. The result is about the current time, but always later than the start of this
+// member's history and of each history in the given Paxos promises.
 func (m *Member) nextHistory(promises map[int]Message) uint64 {
 	step, tag, latest := historyStep, uint64(historyTag), m.record.Begun.History
 	for _, p := range promises {
@@ -77,16 +80,18 @@ func (m *Member) forked(i *Info) bool {
 		return own.Base != other.Base
 	case planted.Bug("a later epoch wins without what was released"):
 		return false
-	// Within one history, a later epoch must begin at or after every entry that was acknowledged to
-	// clients (released).
+	// The two epochs belong to one history. The members have forked if the earlier epoch has
+	// acknowledged (released) an entry to clients that lies after the position at which the later
+	// epoch begins.
 	case own.Number < other.Number:
 		return max(m.record.Released, m.released) > other.Base.Index
 	}
 	return i.Released > own.Base.Index
 }
 
-// compareHistories adopts the sender's epoch if that epoch is later. It returns false if the two
-// members cannot work together at present.
+// compareHistories compares the sender's epoch with this member's. It adopts a later epoch of the
+// same cluster, unless this member still runs with a leader and a majority, or its journal
+// conflicts with that epoch. It returns false if the two members cannot work together at present.
 func (m *Member) compareHistories(in *Message) bool {
 	i, own, living := &in.Info, m.record.Begun, m.runs && m.lives
 	// Earlier versions of the program do not send the origin.
@@ -141,8 +146,9 @@ func (m *Member) learn(e Epoch) {
 		m.forget() // any promises were for a cluster that never began
 	}
 	if e.History != r.Begun.History && !planted.Bug("epochs ordered by number alone") {
-		// An operator has forced the cluster to continue since this journal's epoch. So the journal
-		// must count as older than every epoch since then.
+		// A new history has begun since this journal's epoch, for example because an operator
+		// forced the cluster to continue. Epoch numbers may then be used again. So lower the
+		// journal's epoch number, to make it count as older than the new history's epochs.
 		r.Log, r.Entered, r.Since = min(r.Log, 1), 0, 0
 		clear(r.Logs)
 	}

@@ -189,7 +189,8 @@ func TestReplicaWithoutItsDirectory(t *testing.T) {
 	dead, other := c.bury()
 	c.start(dead)
 	c.leader()
-	// In the second round, the killed process had itself started without an incarnation file.
+	// Each round kills the replica and removes its incarnation file, which numbers its starts. So
+	// the second round kills a process that had itself started without that file.
 	for range 2 {
 		c.kill(dead)
 		if err := os.Remove(filepath.Join(c.dir, fmt.Sprintf("replica-%d.incarnation", dead))); err != nil {

@@ -66,12 +66,14 @@ type Monitor struct {
 	mismatches uint64   // the number of comparisons that found a difference
 	answers    [17]bool // by replica id: whether it answered the last comparison
 
-	// timeSetAt is when TimeWasSet was last called. Clock readings that were requested earlier are
-	// not stored in s.ahead and s.kept.
-	timeSetAt    time.Time
-	clocks       map[int]time.Duration // by replica id: how far its clock is ahead of ours
-	ahead, kept  map[int]int64         // by voter id: the offset of its host's clock, and of its Clock (see Readings)
-	clockProblem string                // the problem that logClocks found last, or "" if it found none
+	// timeSetAt is when an operator last set the market's time (TimeWasSet). Clock readings that
+	// were requested earlier may be out of date, so they are not stored in s.ahead and s.kept.
+	timeSetAt time.Time
+	clocks    map[int]time.Duration // by replica id: how far its clock is ahead of ours
+	// ahead and kept have two clock offsets for each voter, by id. ahead is for the clock of the
+	// voter's host, and kept is for the time that the voter's Clock keeps (see Readings).
+	ahead, kept  map[int]int64
+	clockProblem string // the problem that logClocks found last, or "" if it found none
 
 	settings      map[string]string   // the hashes of this replica's settings, by name
 	otherSettings map[int][]string    // by replica id: the settings in which it differs

@@ -8,8 +8,8 @@ import (
 )
 
 // Non-voters do not count when the replicas compare their state hashes, schedules or clocks with a
-// majority. A non-voter that has not answered counts as supporting the cluster version
-// nonVoterRules.
+// majority. A non-voter that has not answered is assumed to support the cluster version
+// nonVoterRules, which every release with non-voters knows.
 func TestOnlyVotersMakeAMajority(t *testing.T) {
 	cfg := config.Default()
 	for id := 4; id <= 7; id++ {

@@ -8,7 +8,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// Package rdmaiotest checks the other rules of this package, through each transport.
+// The tests in package rdmaiotest check the other rules that package contract enforces. They run
+// against each transport.
 
 func TestFailedAllocationsDoNotCount(t *testing.T) {
 	s := Setup{Name: "test", MaxRegion: 8, Closed: func() bool { return false }}
