@@ -159,7 +159,8 @@ func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 		to == PhaseClosed && m.waitsForClose(number):
 		m.endCall(number, to, byOperator)
 	case to == PhaseContinuous && (!m.live(number) || m.auctionPrice(number).Volume > 0):
-		// Open with an auction, because a close during a halt may have left the book crossed.
+		// Open with an auction. The book may be crossed, because an instrument that closes during a
+		// halt has no closing auction.
 		m.beginCall(number, PhaseOpeningCall, 0)
 		m.endCall(number, to, byOperator)
 	default:
@@ -238,7 +239,7 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	if !byOperator && m.holdCall(number, next) {
 		return
 	}
-	if m.busy(number) { // wait, so that the queued orders can take part in the auction
+	if m.busy(number) { // wait, so that the orders that still wait to be matched can join the auction
 		v.deferred = phaseChange{true, byOperator, next}
 		return
 	}

@@ -44,8 +44,8 @@ func (n *naiveOUCH) apply(c *Command) []Event {
 	return n.events
 }
 
-// trim executes an OUCH Cancel or Modify. The request's quantity is the total that the order may
-// execute, including earlier fills.
+// trim executes an OUCH Cancel or Modify. The request's quantity is the order's new total,
+// including the shares that are already filled.
 func (n *naiveOUCH) trim(o *naiveChain, c *Command) {
 	present, modifies := c.OrigID.Number() == o.number, c.Kind == Reduce
 	if c.Qty != 0 && !present && o.trimmed {

@@ -65,11 +65,10 @@ const (
 	OfCalendar    byte = 'C'
 )
 
-// reference holds the reference data that is not in package refdata. It is used from cluster
-// version 12 on.
+// reference holds the reference data that is not in package refdata.
 type reference struct {
-	// The field changes counts the changes of reference data. The field days counts the changes of
-	// the trading day.
+	// The field changes counts the changes of reference data. The field days counts how often a new
+	// trading day has begun.
 	changes, days uint64
 	halted        bool
 	sessions      []sessionEntry // indexed by session number

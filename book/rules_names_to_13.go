@@ -61,8 +61,8 @@ func (rules rulesVersion) repeatsMassCancelReport() bool { return rules >= answe
 // it lists the orders instrument by instrument.
 func (rules rulesVersion) listsOldestFirst() bool { return rules >= answersBehaviour }
 
-// flagsUnaskedAsAmended reports whether two unsolicited reports have the flag Amended if their
-// order was amended earlier. These reports are Triggered, and Reduced after self-trade prevention.
+// flagsUnaskedAsAmended reports whether Triggered, and Reduced after self-trade prevention, have
+// the flag Amended if a request has replaced or reduced their order earlier.
 func (rules rulesVersion) flagsUnaskedAsAmended() bool { return rules >= answersBehaviour }
 
 // sharesTrailingStops reports whether a participant may use only a share of an instrument's limit
@@ -86,8 +86,8 @@ func (rules rulesVersion) sealsIDs() bool { return rules >= SealBehaviour }
 // -------------------------------------------------------------------------------------------------
 // Version 9: a new leader recognizes the checked password of an OUCH login.
 
-// keepsOUCHProof reports whether an OUCH session stores the value from its last Logon that shows
-// that the password was checked (Market.Proof).
+// keepsOUCHProof reports whether an OUCH session stores Market.Proof from its last accepted Logon.
+// By that value, a new leader recognizes a password that has already been checked.
 func (rules rulesVersion) keepsOUCHProof() bool { return rules >= ouchProofBehaviour }
 
 // -------------------------------------------------------------------------------------------------
@@ -166,9 +166,8 @@ func (rules rulesVersion) replacesSideField() bool { return rules >= secondDayBe
 // fields.
 func (rules rulesVersion) echoesRequestDetails() bool { return rules >= secondDayBehaviour }
 
-// storesSweepDetails reports whether a snapshot stores two more values for each unfinished mass
-// cancel or similar scan of the orders. These are the scan's filter, and the optional fields for
-// its answer.
+// storesSweepDetails reports whether a snapshot stores the filter (sweep.only) and the optional
+// fields for the answer (sweep.details) of each unfinished mass cancel or other sweep.
 func (rules rulesVersion) storesSweepDetails() bool { return rules >= secondDayBehaviour }
 
 // -------------------------------------------------------------------------------------------------

@@ -139,9 +139,10 @@ func (c *Command) SetTradeReport(request *ClientID, position uint64, t *TradeRep
 // reportPosition returns the position in the trade log that SetTradeReport has stored.
 func (c *Command) reportPosition() uint64 { return c.NextIn }
 
-// setSnapshotPlace stores the second and third result of Event.TradeReport. The answer to a trade
-// capture request begins with a snapshot of the day's trades so far. The argument total is the
-// count of reports in that snapshot, and the argument last is true for the last of them.
+// setSnapshotPlace stores where a trade report stands in the answer to a trade capture request, for
+// Event.TradeReport. That answer begins with a snapshot of the day's trades so far. The argument
+// total is the count of reports in that snapshot, and the argument last is true for the last of
+// them.
 func (e *Event) setSnapshotPlace(total int64, last bool) { e.LastQty, e.Resting = total, last }
 
 // TradeReport returns the report from an event with the Code CaptureReports. The event's ClientID

@@ -188,7 +188,8 @@ func (n *Node) drop(p *peer, why string) {
 }
 
 // cancelLogOps cancels the operations in flight on a peer's log, because this node no longer waits
-// for them. If the peer grants write permission again, that would not cover those WRITEs anyway.
+// for them. Those WRITEs were posted under the old write permission, so they could not succeed
+// under a new one anyway.
 func (p *peer) cancelLogOps() {
 	if !p.logOps.empty() {
 		_ = p.log.Reset()

@@ -106,9 +106,9 @@ func standstill(t *testing.T) (decided, found uint64) {
 	}
 	r.asleep[3] = true
 	r.ev = testing.Verbose()
-	// A follower runs two or three Polls between granting permission to a candidate and the
-	// candidate's READ of its log position. It scans entriesPerPoll entries in each Poll. The test
-	// needs many more entries than that.
+	// Follower 3 must still have unscanned entries when a candidate reads its log position. After
+	// granting permission to the candidate, it runs two or three Polls before that READ, and scans
+	// entriesPerPoll entries in each. So the test needs many more entries than that.
 	const entries = 10 * entriesPerPoll
 	for k, turns := 0, 0; k < entries; turns++ {
 		if turns > 200000 {
@@ -122,7 +122,7 @@ func standstill(t *testing.T) (decided, found uint64) {
 	}
 	r.until("decided", 5000, func() bool { return r.last[1].Offset == r.nodes[1].lead.end.Offset })
 	decided = r.last[1].Index
-	r.net.Heal(1, 2) // so that 2 learns of the crash at once, while it still counts 3 as alive
+	r.net.Heal(1, 2) // so that replica 2 learns of the crash at once, while it still counts replica 3 as alive
 	r.crash(1)
 	r.asleep[2] = false
 	if !r.until("2 asks", 200, func() bool { return r.nodes[2].role == Candidate && r.nodes[2].byID[3].asked != 0 }) {

@@ -157,7 +157,7 @@ type subscription struct {
 
 // marketState is the part of the market that a subscription covers, at one moment.
 // subscription.sent holds the state as of the last message, but is emptied when the tick or lot
-// size changes. Its field known is false until the first message is sent.
+// size changes. The field known is set in subscription.sent once the first message has been sent.
 type marketState struct {
 	known      bool
 	sides      [2][]book.PriceLevel
@@ -209,8 +209,9 @@ func (a *Acceptor) marketDataRequest(in *inbound) {
 	}
 }
 
-// askMarketData fills in the command that takes the sequence number for the subscription's next
-// message.
+// askMarketData fills in c, a command that reserves an outbound sequence number for the
+// subscription's next message. The message's content is read only when the command's event is
+// delivered.
 func (a *Acceptor) askMarketData(c *book.Command, s *subscription) {
 	s.inProgress = true
 	setSubscribed(c, s.instrument)
@@ -399,9 +400,9 @@ func (a *Acceptor) askUpdate(s *subscription) {
 	a.askMarketData(a.sessionMessage(code, 0), s)
 }
 
-// endSlowRequest ends all subscriptions of a request whose client has fallen too far behind, with a
-// MarketDataRequestReject. The command names an instrument, which is how marketDataRejectText
-// recognizes this kind of reject.
+// endSlowRequest ends all subscriptions of a request whose client has fallen too far behind, and
+// submits a MarketDataRequestReject. Unlike the reject of a new request, this command names an
+// instrument. That is how marketDataRejectText tells the two apart.
 func (a *Acceptor) endSlowRequest(s *subscription) {
 	const insufficientBandwidth = '2'
 	c := a.sessionMessage(codeMarketDataReject, 0)
@@ -456,7 +457,8 @@ func (a *Acceptor) lookAtTrades(s *subscription, now *marketState) {
 	}
 }
 
-// differs reports whether the current state has anything that the last message did not have.
+// differs reports whether the subscription needs an update, because there are new trades or the
+// state has changed since the last message.
 func (now *marketState) differs(sent *marketState) bool {
 	if now.day != sent.day || !slices.Equal(now.call, sent.call) || now.price != sent.price || now.qty != sent.qty ||
 		now.removed != sent.removed || len(now.trades) > 0 {

@@ -98,9 +98,9 @@ func TestHeartbeatsConfirmReports(t *testing.T) {
 	}
 }
 
-// The sockets' buffers can hold far more than receiptMessages reports for a client that hangs. So
-// writing many reports must not confirm them, and that client must get them all again after a
-// reset. They are confirmed only if the client still sends packets.
+// After receiptMessages further reports, a packet from the client confirms a report. Writing the
+// reports must not be enough, because the sockets' buffers can hold far more than that for a client
+// that hangs. Such a client must get all reports again after a reset of sequence numbers.
 func TestManyReportsAreConfirmedOnlyByAPacket(t *testing.T) {
 	const batch, fills = 64, 2*receiptMessages + 64
 	for _, hangs := range []bool{true, false} {
@@ -182,7 +182,7 @@ func TestAResentRequestDoesNotRunIntoTheNextDay(t *testing.T) {
 	v.waiting = append(v.waiting, a.l.a.Commands()...)
 	v.run()
 
-	if err := a.refused(); err != nil { // the login is accepted, and the resent order waits in Bytes
+	if err := a.refused(); err != nil { // the login is accepted, and the client has queued the order for resending
 		t.Fatal(err)
 	}
 	v.decide(book.Command{Kind: book.NewDay, ClientID: id("DAY2")})

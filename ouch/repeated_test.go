@@ -8,7 +8,8 @@ import (
 )
 
 // A client restarts on a new day, reads yesterday's answers, and begins with UserRefNum 1 again.
-// Its orders are executed, unless the first one equals yesterday's.
+// Its new orders must be executed. But if the first one equals yesterday's first order, they count
+// as resent, and none is executed.
 func TestNewOrdersMayHaveYesterdaysNumbers(t *testing.T) {
 	for name, change := range map[string]func(*Request){
 		"nothing":  func(*Request) {},
@@ -46,8 +47,9 @@ func TestNewOrdersMayHaveYesterdaysNumbers(t *testing.T) {
 	}
 }
 
-// A Cancel that named an order by a former UserRefNum does not reduce a later replacement when the
-// client resends it.
+// A Cancel may name an order by a UserRefNum from before a Replace, and may leave some shares open.
+// If the order is replaced again and the client then resends that Cancel, the newest replacement
+// must not be reduced.
 func TestAResentCancelOfAFormerNumberSparesTheReplacement(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)

@@ -21,16 +21,17 @@ import (
 
 const (
 	// A replica with an empty directory listens for other members' requests before it founds a
-	// cluster (Replica.listen). listenTime is the usual time for that if all members are on one
-	// host. A single voter there has nobody to ask, so it uses loneListenTime. That outlasts a
-	// request that was sent while its host was still down, and the pause before the next request.
+	// cluster (Replica.listen). If all members are on one host, it normally listens for listenTime.
+	// If it is the only voter in its list, it has nobody to ask, and listens for the longer
+	// loneListenTime. In that time, a member's request from before this host came up can time out,
+	// and the member can send the next one.
 	listenTime     = 2 * compareEvery
 	loneListenTime = askTimeout + 2*compareEvery + 100*time.Millisecond
 	// farListenTime applies if any member has an address other than loopback. It is long enough for
 	// a request with TLS from a far site.
 	farListenTime = probeTimeout + 2*compareEvery
-	// rememberFor is how long a replica relies on what another member's request or answer has
-	// shown.
+	// rememberFor is how long a replica remembers what it has learned from another member's request
+	// or answer, for example that a cluster exists already.
 	rememberFor = 2 * time.Second
 )
 
@@ -60,9 +61,10 @@ func (c *Config) isOnOneHost() bool {
 	})
 }
 
-// strangersRanHere reports whether Config.Dir has the incarnation file of a replica that is not in
-// Config.Members. With the transport "shm", all members share that directory. So without such a
-// file, there is no unknown member that could send a request.
+// strangersRanHere reports whether a replica that is not in Config.Members has left its incarnation
+// file in Config.Dir. With the transport "shm", all members share that directory. So if there is no
+// such file, the cluster has no unknown member, and this replica need not listen for one before it
+// founds a cluster.
 func (c *Config) strangersRanHere() bool {
 	all, _ := os.ReadDir(c.Dir)
 	return slices.ContainsFunc(all, func(file os.DirEntry) bool {
@@ -106,26 +108,29 @@ func (r *Replica) mayFound() (may bool, why string) {
 	return !listens.IsZero() && !time.Now().Before(listens), ""
 }
 
-// founding returns the secret number that will identify a cluster that this replica founds. It
-// returns 0 if the replica may not found a cluster. The caller holds s.mu.
+// founding returns the secret number that will identify a cluster that this replica founds, or 0 if
+// the replica may not found one. Once an epoch has begun, it returns the number for the existing
+// cluster's next epoch instead. The caller holds s.mu.
 func (s *storage) founding() uint64 {
 	r, i := s.r, &s.r.identity
 	if s.member.Begun().Number > 0 {
 		r.restored.Store(false)
-		return cmp.Or(i.number.Load(), i.foundingNumber) // for the next epoch, in case the present one has no secret number
+		// The cluster exists. If it has no secret number yet, its next epoch gets foundingNumber.
+		return cmp.Or(i.number.Load(), i.foundingNumber)
 	}
 	r.restored.Store(s.member.Info().Last.Index > 0)
 	if may, _ := r.mayFound(); !may {
 		return 0
 	}
-	r.changeNumber(i.number.Load(), 0) // drops the number of a cluster that no longer answers
+	// Forget the secret number of any earlier cluster, because a new one may now begin.
+	r.changeNumber(i.number.Load(), 0)
 	return i.foundingNumber
 }
 
-// explain takes the reason why this replica waits, and returns the text for the operator. If the
-// replica has a journal and may not found a cluster, that reason replaces the given one. The
-// warnings about other clusters (Status.Foreign) are appended. If the replica has a journal, the
-// caller holds storage.mu.
+// explain turns the reason why this replica waits into the text for the operator. If the replica
+// keeps a journal but knows of no epoch yet, and mayFound gives a reason against founding a
+// cluster, that reason replaces the given one. The warnings about other clusters (Status.Foreign)
+// are appended. If the replica keeps a journal, the caller holds storage.mu.
 func (r *Replica) explain(why string) string {
 	if s := r.storage; s != nil && s.member.Begun().Number == 0 {
 		if _, held := r.mayFound(); held != "" {

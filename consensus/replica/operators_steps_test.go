@@ -53,8 +53,8 @@ type shelf struct {
 	// journal.dir, it is on the same disk.
 	unmounted    *simdisk.Disk
 	unmountedDir string
-	// blind is true if the host cannot tell that its directories are out of date. The other hosts
-	// can tell.
+	// blind is true if both the host's journal and its Config.Dir are empty or old copies. The host
+	// then cannot tell that it has lost data. Only the other hosts can.
 	blind bool
 }
 
@@ -154,9 +154,9 @@ func (o *operator) network() {
 	o.cutOff(h, !h.cutOff.Load())
 }
 
-// mayBlind reports whether a host may get outdated directories without being able to tell
-// (shelf.blind). At most one host may be in that state. Only the other hosts can detect an old
-// copy, so they must not be rolled back too.
+// mayBlind reports whether the simulation may give a host outdated directories that the host cannot
+// detect by itself (shelf.blind). Only the other hosts can detect them, so their directories must
+// be intact. At most one host can therefore be blind.
 func (o *operator) mayBlind() bool {
 	return o.risk == "" && !slices.ContainsFunc(o.shelves, func(s shelf) bool { return s.blind || s.unmounted != nil })
 }
@@ -195,8 +195,9 @@ func (o *operator) mount(h *host) {
 	s.unmounted, s.unmountedDir = nil, ""
 }
 
-// othersKnow reports whether the given condition holds for the epoch file of every other host. If
-// h's directory has a number, those files must also belong to the same history as h's.
+// othersKnow reports whether the function knows returns true for h's epoch file and that of every
+// other host. If h's directory has taken part in a cluster, all those files must also name the same
+// cluster and history (Origin).
 func (o *operator) othersKnow(h *host, knows func(own, other *epochFile) bool) bool {
 	own, _ := readEpochFile(h.disk, journalDir)
 	for _, other := range o.hosts {
@@ -207,7 +208,8 @@ func (o *operator) othersKnow(h *host, knows func(own, other *epochFile) bool) b
 	return true
 }
 
-// mountLate starts all replicas, some without their disks, and mounts these one after another.
+// mountLate starts all replicas, some of them without their disks. It then mounts the missing disks
+// one after another, and restarts each of those replicas.
 func (o *operator) mountLate() {
 	o.endSome(o.hosts)
 	o.run(time.Second, nil)
@@ -232,8 +234,8 @@ func (o *operator) lose(h *host) {
 	o.risk = "a disk was lost"
 	o.end(killed, h)
 	h.disk, o.shelves[h.id] = o.newDisk(), shelf{}
-	// Host 1 keeps its Config.Dir. If no host had anything left, a new cluster would begin and
-	// reuse the first session id.
+	// Host 1 always keeps its Config.Dir, which shows that a cluster has run before. If all hosts
+	// lost everything, they would found a new cluster, which would reuse the first session id.
 	if h.id > 1 && o.random.IntN(2) == 0 {
 		h.dir = o.newDir()
 	}
@@ -241,8 +243,9 @@ func (o *operator) lose(h *host) {
 	o.start(h)
 }
 
-// oldCopy copies a host's directory, lets the cluster continue, and then rolls the directory back.
-// The host then starts together with a host that has missed the last orders.
+// oldCopy copies a host's journal, lets the cluster continue, and then replaces the journal with
+// the old copy. The host then starts in a majority that includes a host which has missed the last
+// orders.
 func (o *operator) oldCopy() {
 	all := o.shuffled()
 	h, behind := all[0], all[1]
@@ -259,7 +262,7 @@ func (o *operator) oldCopy() {
 	o.settle()
 	o.enter(3)
 	o.run(time.Second, o.whole)
-	o.run(600*time.Millisecond, nil) // the members ask each other twice a second
+	o.run(600*time.Millisecond, nil) // the members exchange their journal positions twice a second
 	o.end(stopped, behind)
 	o.settle()
 	o.end(stopped, o.hosts...)
@@ -324,8 +327,9 @@ func (o *operator) wrongLimit() {
 		has := map[string]bool{}
 		ordersIn(h.disk, journalDir, has)
 		f, _ := readEpochFile(h.disk, journalDir)
-		// If a restore has replaced the journal's cluster, the journal is refused before it is
-		// loaded. The wrong limit would then cause no error.
+		// After a restore, the journal may belong to another cluster than Config.Dir names. Such a
+		// journal is refused before its orders are loaded, so the test cannot expect the error
+		// about the limit on orders.
 		inDir := (&Config{ID: h.id, Dir: h.dir}).numberInDir()
 		if len(has) > 1 && f.Record.Log > 0 && !o.damaged[h.disk] && (inDir == 0 || inDir == f.Record.Begun.Founded) {
 			h.limit = 1
@@ -421,9 +425,10 @@ func (o *operator) recoverFromAny() {
 	o.settle()
 }
 
-// recoverInVain requests a recovery from a replica whose peers are only cut off, so the recovery is
-// not needed. Later that replica misses orders, and then the cluster has an outage. The old request
-// must no longer count at that time.
+// recoverInVain checks that an unused request for a recovery expires. The operator makes the
+// request at a replica whose peers are only cut off, and the peers return. Later that replica
+// misses orders, and then the cluster has an outage. The old request must not make the cluster
+// continue from that replica.
 func (o *operator) recoverInVain() {
 	all := o.shuffled()
 	h, others := all[0], all[1:]
@@ -446,8 +451,9 @@ func (o *operator) recoverInVain() {
 	o.start(others...)
 }
 
-// recoverWithoutHost continues from a replica that is behind. A minority of the hosts is away with
-// more entries, and the remaining hosts lose their disks. The absent hosts return later.
+// recoverWithoutHost makes the cluster continue from a replica that is behind. A minority of the
+// hosts has more entries, but is down or cut off during the recovery, and returns later. All other
+// hosts lose their disks.
 func (o *operator) recoverWithoutHost() {
 	majority, late := o.split()
 	behind := majority[0]

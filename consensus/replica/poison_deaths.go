@@ -53,9 +53,9 @@ type poisonNote struct {
 	Format int `json:"format"`
 	// Executed is the last entry that the loop is known to have executed completely.
 	Executed uint64 `json:"executed"`
-	// Suspect is the position after the entry at which the replica has crashed, and Deaths counts
-	// those crashes. Command is the number of the command at the last crash, or 0 if it is not
-	// known.
+	// Suspect identifies the entry whose execution has crashed the replica, by the log position
+	// after that entry. Deaths counts those crashes. Command says which command within the entry
+	// was executing at the last crash. It counts from 1, and is 0 if that is not known.
 	Suspect consensus.Position `json:"suspect,omitzero"`
 	Deaths  int                `json:"deaths,omitempty"`
 	Command int                `json:"command,omitempty"`
@@ -140,8 +140,9 @@ func (n *poisonNote) executed(index uint64, record *epoch.Record) bool {
 func OmitPoisoned(view *journal.View, dir string) (bool, error) {
 	disk, last := journal.ReadOnlyDisk(), view.Last()
 	note, err := readNote(disk, dir)
-	// Command is set from the second crash on. Stopping the waiting replica lowers Deaths to allow
-	// one more try, but leaves Command set.
+	// Deaths alone does not show a second crash: stopping a replica that waits for an operator
+	// lowers Deaths, to allow one more try. So also check Command, which is set from the second
+	// crash on.
 	if note == nil || note.Deaths < poisonDeaths && note.Command == 0 || note.Suspect != last {
 		return false, err
 	}
@@ -205,9 +206,10 @@ func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) 
 	return entry, poisoned, nil
 }
 
-// countInLoop updates the note from e, which says what entry a process's loop was executing last.
-// The journal's shared memory keeps e until the journal is opened again, so several starts may find
-// the same value. An unfinished entry therefore counts only as a first crash.
+// countInLoop updates the note from e, which names the entry that a process's loop executed last.
+// If that entry was not finished, countInLoop records a first crash there, but never a second one.
+// The reason is that the journal's shared memory keeps e until the journal is opened again, so
+// several starts may find the same crash.
 func (s *storage) countInLoop(note *poisonNote, e journal.Execution) {
 	if e.Index == 0 {
 		return

@@ -102,7 +102,8 @@ func (s *storage) snapshots() {
 		if s.gap.Load() {
 			if at, err := s.beginAnew(); err == nil {
 				last, from, taken, retryPause = at, at.Offset, time.Now(), 0
-				s.keep(at.Index) // lets Config.Keeper record at once that the journal skips some entries
+				// Call Config.Keeper at once, so that it can record the gap in the entries.
+				s.keep(at.Index)
 			} else if !errors.Is(err, errCopying) && !errors.Is(err, ErrStopping) {
 				s.failed(err)
 			}
@@ -138,12 +139,15 @@ func (s *storage) snapshots() {
 		s.due.Store(false)
 		if err == nil {
 			last, from, retryPause = at, end.Offset, 0
-			s.rebuildFailed.Store(false) // the next state that is built from the journal can start here
+			// Rebuilding the state from the journal may work again, from the new snapshot on.
+			s.rebuildFailed.Store(false)
 			if kept, prune := s.keep(at.Index); prune {
 				err = s.journal.Prune(s.r.cfg.SnapshotsKept, min(kept, needed(seen, last, s.r.cfg.AwayBytes)))
 			}
 		} else {
-			took = snapshotPause // after a failure, such as a full disk, delay a retry that is due to SnapshotBytes
+			// After a failure, such as a full disk, SnapshotBytes alone triggers no retry until
+			// snapshotPause has passed.
+			took = snapshotPause
 			retryPause = min(2*max(retryPause, snapshotLook), snapshotPause)
 		}
 		s.failed(err)
@@ -233,9 +237,10 @@ func (s *storage) updateSeen(seen map[int]memberSeen) {
 // replica.
 const borrower = 0
 
-// lend makes the journal keep the entries after a state that another member is fetching, as it does
-// for a member that is down. Over a slow link, the transfer may last longer than several snapshot
-// intervals.
+// lend makes the journal keep the entries after the given position, because another member is
+// fetching the state at that position and will need them next. Over a slow link, the transfer may
+// last longer than several snapshot intervals. The limits on time and bytes are the same as for a
+// member that is down.
 func (s *storage) lend(state consensus.Position) {
 	if old := s.lent.Load(); old == nil || !old.awaited(state, s.r.cfg.AwayBytes) {
 		s.lent.Store(&memberSeen{state, time.Now()})
@@ -261,10 +266,10 @@ func needed(seen map[int]memberSeen, last consensus.Position, atMost uint64) uin
 	return index
 }
 
-// snapshot saves the state, and returns its position. The given function, unless it is nil, is
-// called on the loop at the moment when the state is captured. If asFollower is set, snapshot gives
-// up with errCopying when this replica is the leader, or becomes the leader during an interruptible
-// copy.
+// snapshot saves the state, and returns its position. The function then, unless it is nil, is
+// called on the loop at the moment when the state is captured. If asFollower is set, snapshot must
+// not delay a leader: it gives up with errCopying if this replica is the leader, or becomes the
+// leader during a copy that can be interrupted.
 func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position, err error) {
 	r := s.r
 	var c capture
@@ -292,10 +297,11 @@ func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position,
 	return c.at, s.journal.SaveSnapshotAs(about, s.pacedFrom(c.at, c.state))
 }
 
-// pacedFrom wraps the state at a position, so that it is written with pauses. The pauses stop if
-// the journal urgently needs the snapshot. They get shorter if the journal has grown so much
-// meanwhile that a restart would take longer. A replica that leaves its epoch abandons a snapshot
-// that is not urgent, because the start of the next epoch would have to wait for it.
+// pacedFrom wraps the state at a position, so that its snapshot is written with pauses. There are
+// no pauses if the journal urgently needs the snapshot. The pauses get shorter once the journal has
+// grown by a quarter of SnapshotBytes since that position, because a restart would have to replay
+// all those entries. A replica that leaves its epoch abandons a snapshot that is not urgent,
+// because the start of the next epoch would have to wait for it.
 func (s *storage) pacedFrom(at consensus.Position, state io.WriterTo) io.WriterTo {
 	rest := func(d time.Duration) bool { return !s.r.leaving.Load() && s.rest(d) }
 	return &pacedState{pacer: pacer{rest: rest, ratio: savingRest}, state: state,
@@ -319,10 +325,11 @@ func (s *storage) firstSnapshot(base consensus.Position) error {
 	return err
 }
 
-// join records that this journal is part of the cluster's history. It does so once the journal has
-// synced everything that was committed when the cluster admitted the replica, as a voter or a
-// non-voter. Before that, the journal might lack entries that this member had on disk before it
-// lost its state.
+// join marks this journal as part of the cluster's history, so that it counts when the members
+// choose where to continue after an outage. It first waits until the cluster has admitted the
+// replica, as a voter or a non-voter, and the journal has synced everything that was committed by
+// then. Before that, the journal might lack entries that this member had on disk before it lost its
+// state.
 func (s *storage) join(m *epoch.Member, status *Status) {
 	record := m.Record()
 	admitted := status.Voter || status.NonVoter && status.Role == consensus.Follower.String()
@@ -337,10 +344,12 @@ func (s *storage) join(m *epoch.Member, status *Status) {
 	}
 }
 
-// savedState returns the newest snapshot on disk whose index is at most the first argument. Another
-// member asks for it when it needs a state while no replica runs, or when it wants a newer snapshot
-// than its own. In the second case, the second argument is the index of that member's snapshot,
-// which the result must exceed. Otherwise that argument is "".
+// savedState returns the newest snapshot on disk whose index is at most the parameter until.
+// Another member asks for it in two cases:
+//
+//   - It needs a state while no replica runs. The parameter after is then "".
+//   - It wants a newer snapshot than its own. The parameter after is then the decimal index of its
+//     own snapshot, and the result must have a higher index.
 func (s *storage) savedState(until uint64, after string) (io.WriterTo, error) {
 	has, _ := strconv.ParseUint(after, 10, 64)
 	for _, snapshot := range s.journal.Snapshots() {

@@ -9,9 +9,9 @@ import (
 )
 
 // A member that is suspended, or whose host has lost its power, does not close its connections. A
-// request to it would wait for as long as that lasts, although another member has the same data. So
-// a replica first sends a small request with a short timeout, and it ends a transfer when no more
-// data arrives.
+// request for its data would hang, although another member could supply the same data. So before a
+// transfer, a replica probes the member with a small request and a short timeout. It also ends a
+// transfer when no more data arrives.
 
 const (
 	// probeTimeout is the timeout of Replica.probe, which checks whether a member is up. Several

@@ -261,7 +261,8 @@ func TestTheLeaderEndsTheStreamOfADeadMemberAtOnce(t *testing.T) {
 	w.run(w.cfg.StreamSilence / 10)
 	wantReasons(t, w.apps[1].ended, "3: it died")
 
-	// The transport does not report this crash, and the restarted replica gets no state.
+	// The transport does not report the next crash, and the restarted replica gets no state, so it
+	// opens no new stream. The leader must end the old stream because of the restart alone.
 	w.start(3)
 	w.settle()
 	w.net.CrashUnnoticed(3)
@@ -283,7 +284,8 @@ func TestASilentMemberLosesItsStream(t *testing.T) {
 		w.apps[1].r.HandOver(2)
 		return w.leader() == 2
 	})
-	// The new leader does not restart the timeout, so this time is enough.
+	// Replica 3 has already been silent for half the timeout. The new leader does not restart the
+	// timeout, so three more quarters exceed it.
 	w.run(w.cfg.StreamSilence * 3 / 4)
 	wantReasons(t, w.apps[2].ended, "3: it does not answer")
 
@@ -547,7 +549,8 @@ func (w *relays) fault(rng *rand.Rand) {
 	w.until("the member votes", w.apps[id].r.node.Votes)
 }
 
-// The loop allocates when it publishes its status, every 5 ms. The test suppresses that.
+// The loop must not allocate for a record. It does allocate when it publishes its status, every 5
+// ms, so the test keeps it from publishing.
 func TestARecordAllocatesNothing(t *testing.T) {
 	w := openRelays(t, nil)
 	records := func() {

@@ -56,8 +56,8 @@ func FindSurvivors(ctx context.Context, cfg *Config) (s Survivors, err error) {
 	return s, err
 }
 
-// whyRival is the Standing.Error of a member in a rival group. Such a member has joined a takeover
-// that this cluster does not accept.
+// whyRival is the Standing.Error of a member in Membership.Rivals. Such a member belongs to a group
+// that has split off in a takeover, and that the rest of the cluster ignores.
 const whyRival = "it belongs to a takeover that has no say here"
 
 func (c *Config) askStandings(ctx context.Context, members []Member) []Standing {
@@ -72,8 +72,9 @@ func (c *Config) askStandings(ctx context.Context, members []Member) []Standing 
 	return all
 }
 
-// SetAside asks a member what it has set aside: the folders with files that it no longer uses, and
-// the commands that crashed it. A result is empty if the member does not answer that request.
+// SetAside asks a member for two lists: the folders into which it has moved journal files that it
+// no longer uses, and the crashing commands that an operator has told it to skip. A list is empty
+// if the member does not answer that request.
 func (s Survivors) SetAside(ctx context.Context, cfg *Config, id int) ([]journal.Aside, []Poison) {
 	m, _ := s.List.Member(id)
 	folders, _ := cfg.askAside(ctx, m)

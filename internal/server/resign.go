@@ -45,8 +45,8 @@ func (r *Replica) Resign(timeout time.Duration) error {
 const successorTimeout = 250 * time.Millisecond
 
 // awaitSuccessor waits until the next leader has committed its first entry, or until the timeout.
-// If this replica stopped before that entry, the other replicas would think that their leader had
-// died.
+// If this replica stopped earlier, the other replicas would mistake the handover for the death of
+// their leader.
 func (r *Replica) awaitSuccessor(resigned consensus.Status, timeout time.Duration) {
 	committed := resigned.FUO
 	for until := time.Now().Add(timeout); committed == resigned.FUO && time.Now().Before(until); {

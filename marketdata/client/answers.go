@@ -9,7 +9,7 @@ import (
 // unreachable are ignored when the answers are combined. Otherwise one dead replica would keep the
 // client retrying a login that all other replicas reject.
 type answers struct {
-	said  []error   // by address; nil if not tried yet, or if a Soup's login was accepted
+	said  []error   // by address; nil if not tried yet, or if the last login was accepted
 	since time.Time // when all reachable replicas began to reject the requested feed number, or zero
 }
 

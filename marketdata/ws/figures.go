@@ -130,7 +130,7 @@ func publishedSide(events []book.Event, i int, h *history) byte {
 		}
 		if (e.Feed == itch.OrderExecuted || e.Feed == itch.Trade) && h.count > 0 {
 			if maker := h.trades[(h.count-1)%TradesKept].Maker; maker == 'B' && !sold || maker == 'S' && !bought {
-				return maker // the same incoming order as in the previous trade
+				return maker // the incoming order of the previous trade is still matching
 			}
 			break
 		}

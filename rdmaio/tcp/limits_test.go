@@ -24,8 +24,9 @@ func TestLongWriteOverASlowNetwork(t *testing.T) {
 		w.local[i] = byte(i>>10 ^ i)
 	}
 	w.post(t, 2, 0, w.local)
-	// After each chunk of data, the test pretends that the peer has been silent for half the
-	// timeout.
+	// Each time the peer shows progress, the test pretends that it has been silent for half the
+	// timeout, and lets the next chunk of data through. So the WRITE times out unless progress
+	// resets the silence.
 	q, half, taken, pieces := w.pairs[2].(*queuePair), int64(testTimeout)/2, true, 0
 	var c [1]rdmaio.Completion
 	until(t, "the write is done", func() bool {
@@ -34,7 +35,8 @@ func TestLongWriteOverASlowNetwork(t *testing.T) {
 			q.silent, taken = half, true
 		}
 		if taken {
-			// the peer sends at most one sign of life in each progressEvery
+			// Wait before the next chunk, because the peer acknowledges progress at most once in
+			// each progressEvery.
 			time.Sleep(2 * time.Duration(progressEvery))
 			select {
 			case gate <- struct{}{}:

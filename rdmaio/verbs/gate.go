@@ -21,8 +21,9 @@ type gate struct {
 	rc     *rcPair
 	region *block
 	live   bool
-	// open is true if the peer may connect. The peer's death clears it. It is set when this process
-	// begins to connect its own queue pair to the peer, as in Reset.
+	// open is true if the peer may connect to the gate. It is set when this process begins to
+	// connect its own outgoing queue pair to the peer (queuePair.seek), and cleared when the peer
+	// dies.
 	open     bool
 	access   rdmaio.Access // the permissions of the peer's current incarnation
 	orphaned bool          // g.access still has a dead incarnation's permissions, because closing the gate failed
@@ -33,9 +34,8 @@ type gate struct {
 	attempt    uint32 // the newest connection attempt of the current incarnation that was admitted
 }
 
-// admit closes the old connection of the queue pair that receives the peer's requests. It then
-// connects that queue pair to the peer's queue pair that m describes, and returns the answer for
-// the peer.
+// admit accepts the peer's request m for a new connection. It closes the gate's old connection,
+// connects the gate to the peer's queue pair that m describes, and returns the answer for the peer.
 func (g *gate) admit(m *message, timeout uint8) (answer message, err error) {
 	if err := g.close(); err != nil {
 		return answer, err

@@ -22,7 +22,8 @@ type Ladder struct {
 	// keys under the root have in common. The root covers a key if that key equals base in those
 	// bits.
 	base, outside uint64
-	// The field reach is the bitwise complement of the best level's key, or 0 if the tree is empty.
+	// The field reach gives the best price without a read of the best level. It is the bitwise
+	// complement of that level's key, or 0 if the tree is empty.
 	reach  uint64
 	root   uint32
 	height uint32
@@ -57,7 +58,7 @@ type node struct {
 type nodePool struct {
 	nodes []node
 	free  []uint32
-	kept  int // how many of the free nodes must not be used, because of the market's limit; see Store.KeepNodes
+	kept  int // the number of free nodes that the market's limit on nodes makes unusable; see Store.KeepNodes
 }
 
 // newNodePool returns a pool of n nodes, plus a reserve of 2*LadderHeight nodes, which is enough
@@ -78,8 +79,8 @@ func newNodePool(n int, old nodePool) nodePool {
 func (p *nodePool) hasRoom() bool { return len(p.free)-p.kept >= 4*LadderHeight }
 
 // hasRoomWithReserve reports whether there are enough nodes for a new level at any price, if the
-// reserve (see newNodePool) may be used too. The parameter is how many of the free nodes must not
-// be used.
+// reserve (see newNodePool) may be used too. The parameter kept is the number of free nodes that
+// must stay unused.
 func (p *nodePool) hasRoomWithReserve(kept int) bool { return len(p.free)-kept >= 2*LadderHeight }
 
 func (p *nodePool) take() uint32 {

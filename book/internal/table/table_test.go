@@ -20,8 +20,9 @@ func TestAnOldTableIsEmptied(t *testing.T) {
 	}
 }
 
-// While a table fills, the spans from Next must follow each other without a gap or an overlap. They
-// must reach at least one large page beyond the used part, or to the end of the table.
+// Next names the spans of a table's memory that will be written soon. While the table fills, these
+// spans must follow each other without a gap or an overlap. They must reach at least one large page
+// beyond the used part, or to the end of the table.
 func TestEachPageIsAskedForOnce(t *testing.T) {
 	for _, words := range []int{0, 100, largePage / 8, 5*largePage/8 + 77} {
 		all, asked, end := Make[uint64](words, nil), Asked(0), uintptr(0)

@@ -2,9 +2,9 @@ package epoch
 
 import "testing"
 
-// ticksUntilLeaving returns for how many ticks a member without a leader stays in its epoch, while
-// another member prepares the next epoch. othersRun is how many other members still run, also
-// without a leader.
+// ticksUntilLeaving returns for how many ticks member 1, which has lost its leader, stays in its
+// epoch while member 3 asks it to leave for the next one. othersRun is how many of the two other
+// members still run in the old epoch, also without a leader.
 func ticksUntilLeaving(othersRun int) (ticks int) {
 	one, others := stoppedAt(1, 10), []*Member{stoppedAt(2, 10), stoppedAt(3, 10)}
 	for _, m := range append(others[:othersRun:othersRun], one) {

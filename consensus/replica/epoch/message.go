@@ -73,7 +73,7 @@ type Info struct {
 	Stale    bool           `json:"stale,omitempty"`
 	Logged   bool           `json:"logged,omitempty"`
 	Since    uint64         `json:"since,omitempty"`
-	Ran      bool           `json:"ran,omitempty"` // see Config.Ran
+	Ran      bool           `json:"ran,omitempty"` // the member seems to have lost its journal (Config.Ran)
 	Released uint64         `json:"released,omitempty"`
 	// Seats are the voters as of the journal's end. Earlier versions of the program send 0. The
 	// field List is the version of the list of members at that position. If it is 0, Seats comes
@@ -82,8 +82,9 @@ type Info struct {
 	List  uint64          `json:"list,omitempty"`
 	// The field Learns is set if the member runs, but does not vote until a leader has admitted it.
 	Learns bool `json:"learns,omitempty"`
-	// Claim says whether the sender's takeover overrides the earlier history. Package replica sets
-	// it, and this package does not read it.
+	// Claim matters if a takeover has split the cluster into two groups. It says in which cases the
+	// sender's takeover makes the old group stop. Package replica sets it, and this package does
+	// not read it.
 	Claim Claim `json:"claim,omitempty"`
 }
 

@@ -30,8 +30,9 @@ func roleFor(path []byte) logon.Role {
 }
 
 // admitRole reports whether the operator's role includes the needed role. If not, it writes the
-// refusal. Login.Credentials changes when the role changes, so the leader's check of the
-// credentials also confirms the role.
+// refusal. The role comes from this replica's state, which may be out of date. But
+// Login.Credentials changes with the role, so the leader's check of the credentials also detects an
+// outdated role.
 func (h *Server) admitRole(c *fasthttp.RequestCtx, needed logon.Role) bool {
 	login, _ := c.UserValue(loginKey).(leader.Login)
 	if login.Name == "" { // the caller is a replica, which needs no role

@@ -10,10 +10,10 @@ import (
 )
 
 // The market stores the calendars and the end times of call phases, but it has no clock. So the
-// leader checks them ten times a second. It proposes the changes of phase that are due before the
-// clients' commands. So even after a change of leader or an outage, no order arrives in a phase
-// that should have ended. There are two exceptions: the replicas' clocks disagree for too long, or
-// the schedule's time zone is unknown.
+// leader checks them ten times a second. When a change of phase is due, the leader proposes it
+// ahead of the clients' commands. Even after a change of leader or an outage, no order therefore
+// arrives in a phase that should have ended. There are two exceptions: the replicas' clocks
+// disagree for too long, or the schedule's time zone is unknown.
 
 const (
 	// phasesEvery is how often the leader checks the phases, in ns. It divides a second evenly, so
@@ -51,7 +51,7 @@ func (l *Leader) watchPhases(wall int64) {
 	}
 	held := false
 	l.queue = slices.DeleteFunc(m.AppendPhaseCommands(l.queue, max(wall, l.r.LastTime()), l.day.zone, l.r.Secret),
-		func(c book.Command) bool { // a close ends orders, so a majority of the clocks must agree
+		func(c book.Command) bool { // a change of phase can end orders, so it waits for a majority of the clocks
 			unconfirmed := c.Kind == book.SetPhase && !l.clocksReached(c.Expire)
 			held = held || unconfirmed
 			return unconfirmed || c.Kind == book.SetPhase && l.day.unknownZone != nil
@@ -123,9 +123,9 @@ func (l *Leader) closeBeforeDay() (closed bool) {
 	return false
 }
 
-// awaitsAuctions reports whether the market has unfinished work for which a close has to wait. From
-// the cluster version book.TurnsBehaviour on, a large order in continuous trading does not count,
-// because the end of the day stops it.
+// awaitsAuctions reports whether the market has unfinished work for which the closing auctions have
+// to wait. From the cluster version book.TurnsBehaviour on, they do not wait for a large order that
+// is still matching in continuous trading, because the end of the day stops that order.
 func awaitsAuctions(m *book.Market) bool {
 	if m.Behaviour() < book.TurnsBehaviour {
 		return m.Unfinished() != 0 && mayHaveCalls(m)

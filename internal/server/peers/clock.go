@@ -74,8 +74,9 @@ type Readings struct {
 	// this host's clock if this replica is a voter.
 	Own    int64
 	Voters []int64
-	// The field Kept has the time of each other voter's Clock, if that Clock reports Agreed. The
-	// field Majority is the number of voters that form a majority.
+	// Kept has the times that the other voters' Clocks keep, which may differ from their hosts'
+	// clocks. It includes only Clocks that report Agreed. Majority is the number of voters that
+	// form a majority.
 	Kept     []int64
 	Majority int
 }
@@ -174,21 +175,21 @@ func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
 }
 
 // suffice reports whether enough clocks have been read to choose a time although they disagree. A
-// clock that has not been read may be the only correct one. So 2*Majority-1 clocks are needed,
-// which means all voters if their number is odd. A majority of the clocks is enough if one of them
-// is close to the time of the market's last command.
+// clock that has not been read may be the only correct one, so normally 2*Majority-1 clocks are
+// needed. That means all voters, if their number is odd. But if one clock is close to the time of
+// the market's last command, a majority of the clocks is enough.
 func (r *Readings) suffice(m MarketTime) bool {
 	short := func(clock int64) bool { return m.Begun && distance(clock, m.Last) <= largestJump }
 	return len(r.Voters) >= 2*r.Majority-1 || len(r.Voters) >= r.Majority && slices.ContainsFunc(r.Voters, short)
 }
 
-// takeEarliest takes the earliest clock that is not far behind the market's time. The earliest
-// clock is the safe choice, because a time that is too early expires no order. There are two
-// exceptions:
+// takeEarliest sets the Clock to the earliest of the hosts' clocks, ignoring those that are far
+// behind the market's last command. The earliest clock is the safe choice, because a time that is
+// too early expires no order. There are two exceptions:
 //
-//   - If no majority of the clocks has reached that time, and it is more than largestJump after the
-//     market's time, the Clock continues from the market's time.
-//   - If that time is more than longestStop after the market's time, a market that is not open yet
+//   - If that clock is more than largestJump after the last command, and no majority of the clocks
+//     has reached it, the Clock continues from the time of the last command.
+//   - If that clock is more than longestStop after the last command, a market that is not open yet
 //     waits for an operator (AwaitsOperator).
 func (c *Clock) takeEarliest(m MarketTime) {
 	earliest := int64(math.MaxInt64)
@@ -226,8 +227,9 @@ func (m MarketTime) isFarBefore(clock int64) bool {
 	return m.Begun && m.LimitsStop && clock-m.Last > longestStop
 }
 
-// agreement returns a time on which a majority of the voters' clocks agrees. It tries this host's
-// clock first, then the argument, which is the Clock's current time, and then the voters' clocks.
+// agreement returns a time that is within clocksAgree of a majority of the voters' clocks. The
+// candidates are, in this order: this host's clock, the Clock's current time (the parameter kept),
+// and each voter's clock.
 func (r *Readings) agreement(kept int64) (majority int64, found bool) {
 	for _, candidate := range append([]int64{r.Own, kept}, r.Voters...) {
 		agree := 0
@@ -283,9 +285,10 @@ func (c *Clock) Confirm(earliest int64) error {
 // TimeWasSet is called when an operator has set the market's time at another replica. It drops the
 // readings of the other hosts' clocks, because they may be from before the clocks were corrected.
 //
-// The Clock takes the new time only if Known is true, and the Clock was within largestJump of the
-// market's previous time. If it was further away, it has already followed the corrected clocks, or
-// the replica is applying old commands.
+// The Clock takes the new time only if Known is true, and the Clock is within largestJump of the
+// time of the market's previous command. A larger difference means that the Clock has already
+// followed the corrected clocks, or that the replica is catching up and the operator's command is
+// old.
 func (c *Clock) TimeWasSet(ahead int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
