@@ -15,9 +15,10 @@ import (
 // forAuction reports whether orders with this time in force trade only in an auction.
 func forAuction(tif TimeInForce) bool { return tif >= OnOpen && tif <= OnReopen }
 
-// bindsToAuction is like forAuction, but for the time in force in a request, which has not been
-// validated. So it is also true for all unknown values. Before the cluster version VenueBehaviour,
-// it is always false.
+// bindsToAuction reports whether a time in force ties an order to an auction, so that a Replace may
+// not change the order to or from it. Unlike forAuction, it takes a value that has not been
+// validated, and is also true for all unknown values. Before the cluster version VenueBehaviour, it
+// is always false.
 func (rules rulesVersion) bindsToAuction(tif TimeInForce) bool {
 	return tif >= OnOpen && rules.hasAuctionOrders()
 }
@@ -34,9 +35,11 @@ func (ve *venue) collects(instrument uint16, tif TimeInForce) bool {
 }
 
 // phaseReason returns the reject reason if the instrument's phase does not accept an order or
-// replacement with these terms. A change of phase is deferred while a large order is being matched
-// over several commands. New requests are then rejected, but not the requests that were already
-// queued for that instrument (match_turn.go).
+// replacement with these terms, and otherwise NoReason.
+//
+// A change of phase has to wait while a large order is being matched over several commands. While
+// it waits, new requests are rejected with AuctionUnderWay. That does not apply to the requests
+// that were already queued for the instrument (match_turn.go).
 func (m *Market) phaseReason(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
 	switch v := m.venue.of[instrument]; {
 	case v.frozen() || v.deferred.due && m.turn.request == nil:

@@ -41,9 +41,9 @@ const (
 	ResetNever  = "never"
 )
 
-// With one of these Codes, a NewDay resets sequence numbers according to each session's reset rule.
-// With the Code 0, it ignores those rules. If it has the flag ResetNumbers, it resets the sequence
-// numbers whatever the Code is.
+// These are the Codes of a NewDay that follows the schedule. Such a NewDay resets each session's
+// sequence numbers according to that session's reset rule. A NewDay with the Code 0 ignores those
+// rules. A NewDay with the flag ResetNumbers resets the sequence numbers whatever its Code is.
 const (
 	ScheduledDay  = 'D'
 	ScheduledWeek = 'W' // the new day also begins a new week
@@ -117,8 +117,9 @@ func (m *Market) Schedule() (s Schedule, since int64, committed bool) {
 	return m.schedule.Schedule, m.schedule.since, len(m.schedule.zones) > 0
 }
 
-// TimeZones returns the market's earlier time zones, followed by the current one. An open order's
-// expiry date may have been converted in any of these zones. The caller must not change the slice.
+// TimeZones returns the market's last time zones, at most maxZones, with the current one last. An
+// open order's expiry date may have been converted in any of these zones. The caller must not
+// change the slice.
 func (m *Market) TimeZones() []string { return m.schedule.zones }
 
 // ResetRule returns a session's own reset rule, or an empty string if the session follows the

@@ -135,7 +135,7 @@ func TestARepeatedOrderIsKnownUnderOtherTerms(t *testing.T) {
 	relisted := []InstrumentChange{change(OpRemove, 0, 0, 0), change(OpPut, MakeDecimals(2, 1), 1, 1)}
 	for i, c := range []struct {
 		changes    []InstrumentChange
-		qty, price int64 // the gateway's conversion of 7 at 10.02, or of a different order
+		qty, price int64 // the resent order in the new lots and ticks, or 0 where a gateway cannot convert it
 		reason     Reason
 		want       EventKind
 	}{

@@ -6,8 +6,8 @@ package book
 // stay a single comparison, so that the compiler inlines it.
 
 // -------------------------------------------------------------------------------------------------
-// Version 14: no firm can delay other firms or find their hidden orders. This version also has the
-// records that set fees and require buying power.
+// Version 14 limits how much a firm can delay other firms, or learn about their hidden orders. This
+// version also has the records that set fees and require buying power.
 
 // hasWorkBudget reports whether matching has a work budget, and continues in later commands when
 // the budget runs out (match_budget.go). In earlier versions, a command does all the work that it
@@ -31,9 +31,9 @@ func (rules rulesVersion) refusesMassCancelAtDayEnd() bool { return rules >= Iso
 // (auction_purge.go).
 func (rules rulesVersion) notesFinishedSweeps() bool { return rules >= IsolationBehaviour }
 
-// hasVoidOrders reports whether an order stops trading as soon as it expires or is due to be
-// cancelled, even if the batch that will remove it from the book has not run yet
-// (order_overdue.go).
+// hasVoidOrders reports whether an order stops trading as soon as it expires or the exchange
+// decides to cancel it, even if the batch that will remove it from the book has not run yet
+// (order_overdue.go). voidsOnMassCancel extends this to a client's own mass cancel.
 func (rules rulesVersion) hasVoidOrders() bool { return rules >= IsolationBehaviour }
 
 // hidesOrders reports whether answers and the feed avoid revealing a hidden order until it trades
@@ -60,8 +60,9 @@ func (rules rulesVersion) clearsReusedBlotter() bool { return rules >= Isolation
 // may then trade less than its computed volume (order_value_limits.go).
 func (rules rulesVersion) limitsEachFill() bool { return rules >= IsolationBehaviour }
 
-// valuesAtLikelyPrice reports whether the risk limits value an order at the price at which it is
-// likely to trade. In earlier versions, an order with a limit price is valued at that price.
+// valuesAtLikelyPrice reports whether the risk limits may value an order above its own price,
+// because it is likely to trade higher. An example is a sell with a limit price below the best bid.
+// In earlier versions, an order with a limit price is valued at that price.
 func (rules rulesVersion) valuesAtLikelyPrice() bool { return rules >= IsolationBehaviour }
 
 // countsOpenValueForDay reports whether a participant's open orders count against its limit on the
@@ -80,8 +81,8 @@ func (rules rulesVersion) checksBuyingPowerAtOnce() bool { return rules >= Isola
 // cannot pay for the whole fill. In earlier versions, it gets the whole fill or nothing.
 func (rules rulesVersion) fillsWhatBalancePays() bool { return rules >= IsolationBehaviour }
 
-// sizesAfterChecks reports whether an order for an amount of money gets its quantity only after the
-// checks that need no quantity (order_by_funds.go).
+// sizesAfterChecks reports whether the market computes the quantity of an order for an amount of
+// money only after the order has passed the checks that need no quantity (order_by_funds.go).
 func (rules rulesVersion) sizesAfterChecks() bool { return rules >= IsolationBehaviour }
 
 // capsFillsByFunds reports whether each fill of an order for an amount of money is checked against
@@ -94,8 +95,9 @@ func (rules rulesVersion) hasStopsWithFunds() bool { return rules >= IsolationBe
 // collarsAuctions reports whether the collar bounds market orders in an auction too.
 func (rules rulesVersion) collarsAuctions() bool { return rules >= IsolationBehaviour }
 
-// fixesAuctionTerms reports whether an auction stores the collar and the last match number at the
-// moment when its price is fixed.
+// fixesAuctionTerms reports whether an auction, whose fills may take several commands, keeps the
+// collar that was in effect when its price was fixed. The auction then also stores the last match
+// number before its first fill.
 func (rules rulesVersion) fixesAuctionTerms() bool { return rules >= IsolationBehaviour }
 
 // reportsNoAuction reports whether auction-only orders end with the reason NoAuction if their
@@ -160,8 +162,8 @@ func (rules rulesVersion) hasNegativeDecimals() bool { return rules >= Isolation
 // another.
 func (rules rulesVersion) hasTransfersBetweenFirms() bool { return rules >= IsolationBehaviour }
 
-// limitsWithdrawals reports whether the withdrawals of a currency are limited to the amount that
-// was deposited. A Transfer with Insist overrides the limit.
+// limitsWithdrawals reports whether the total of all withdrawals in a currency may not exceed the
+// total of all deposits. A Transfer with Insist overrides the limit.
 func (rules rulesVersion) limitsWithdrawals() bool { return rules >= IsolationBehaviour }
 
 // keepsHorizons reports whether the market records how far back its REST lists of orders and fills,
@@ -174,31 +176,35 @@ func (rules rulesVersion) namesExchangeCancels() bool { return rules >= Isolatio
 
 // hasTakeovers reports whether the market takes precautions after a takeover, in which the
 // surviving members become the voters and may lack the last entries. The market then skips a range
-// of ids, resets sequence numbers and halts.
+// of ids, resets the sequence numbers of FIX sessions, and halts.
 func (rules rulesVersion) hasTakeovers() bool { return rules >= IsolationBehaviour }
 
 // -------------------------------------------------------------------------------------------------
 // Version 15: requests are queued while their instrument has unfinished matching, and the work that
 // one firm can cause is limited.
 
-// takesTurns reports whether a request is queued, unanswered, while its instrument has unfinished
-// matching (match_turn.go). In earlier versions, an order is accepted at once and then queued.
+// takesTurns reports whether a request such as a new order is queued, unanswered, while its
+// instrument has unfinished matching. match_turn.go says which requests do not wait. In earlier
+// versions, an order is accepted at once and then queued.
 func (rules rulesVersion) takesTurns() bool { return rules >= TurnsBehaviour }
 
-// limitsOpenValueAtNewPrice reports whether max_open_value is checked again before an order enters
-// the book at a limit price that the exchange has set.
+// limitsOpenValueAtNewPrice reports whether max_open_value is checked again when the exchange sets
+// the limit price of a market-to-limit order, or of a trailing stop-limit order to sell. That price
+// may be above the price at which the order was valued on entry.
 func (rules rulesVersion) limitsOpenValueAtNewPrice() bool { return rules >= TurnsBehaviour }
 
-// marksFormerNumberCancels reports whether an OUCH Cancel or Modify that named an order by a former
-// UserRefNum is ignored if it is resent after the order's next Replace.
+// marksFormerNumberCancels reports whether the market guards against a repeat of a partial OUCH
+// Cancel or a Modify that names its order by a former UserRefNum. If the request is resent after
+// the order has been replaced once more, it is ignored.
 func (rules rulesVersion) marksFormerNumberCancels() bool { return rules >= TurnsBehaviour }
 
 // reducesAllOrNoneInTurn reports whether a request to reduce an open all-or-none order is queued
 // while the instrument has unfinished matching.
 func (rules rulesVersion) reducesAllOrNoneInTurn() bool { return rules >= TurnsBehaviour }
 
-// sharesWork reports whether the market counts the matching work by which each firm delays waiting
-// requests, and limits that work (match_shares.go).
+// sharesWork reports whether the market limits how long one firm's orders can delay the requests
+// that are queued for an instrument. It counts each firm's matching work for that purpose
+// (match_shares.go).
 func (rules rulesVersion) sharesWork() bool { return rules >= TurnsBehaviour }
 
 // sharesStops reports whether a participant may have only stopsPerFirm stop orders in an
@@ -214,15 +220,16 @@ func (rules rulesVersion) mergesIcebergParts() bool { return rules >= TurnsBehav
 func (rules rulesVersion) sharesPriceNodes() bool { return rules >= TurnsBehaviour }
 
 // sharesIDsByFirm reports whether a participant's sessions have one common quota in the tables of
-// client order ids and order details. The quota applies once half of a table is used.
+// client order ids and order details. The quota applies once half of a table is used. The quota of
+// ids does not apply to OUCH requests.
 func (rules rulesVersion) sharesIDsByFirm() bool { return rules >= TurnsBehaviour }
 
 // chargesCarriedOrders reports whether the client order id and the details of an open order count
 // against its owner's quota when they are carried into a new day or a new table of ids.
 func (rules rulesVersion) chargesCarriedOrders() bool { return rules >= TurnsBehaviour }
 
-// sharesOUCHNumbers reports whether a participant has only a share of the room for the former
-// UserRefNums of replaced orders.
+// sharesOUCHNumbers reports whether a participant may use only a share of the table that remembers
+// the former UserRefNums of replaced OUCH orders.
 func (rules rulesVersion) sharesOUCHNumbers() bool { return rules >= TurnsBehaviour }
 
 // sharesPasses reports whether a firm's mass cancels may use only one of the concurrent scans of
@@ -237,13 +244,15 @@ func (rules rulesVersion) skipsEmptySweeps() bool { return rules >= TurnsBehavio
 // accepted. An auction then waits for that mass cancel to finish.
 func (rules rulesVersion) voidsOnMassCancel() bool { return rules >= TurnsBehaviour }
 
-// endsVoidsBeforeRefusing reports whether a trial match gets a second try after it has visited too
-// many resting orders. Before that try, the market ends the orders that are expired or due to be
-// cancelled. In earlier versions, the incoming order is cancelled with TooManyFills.
+// endsVoidsBeforeRefusing reports whether an incoming order, such as a fill-or-kill order, gets a
+// second try if the check that it can be filled has visited too many resting orders, some of them
+// expired or due to be cancelled. The market ends those orders before the second try. In earlier
+// versions, the incoming order is cancelled with TooManyFills.
 func (rules rulesVersion) endsVoidsBeforeRefusing() bool { return rules >= TurnsBehaviour }
 
-// tradesOnPlainTicksOnly reports whether a Tick command must have the Code 0 to continue the
-// unfinished matching of an instrument in continuous trading.
+// tradesOnPlainTicksOnly reports whether a Tick with a special purpose (a Code other than 0) leaves
+// unfinished continuous matching for later. Such a Tick may be applied before a halt or a cancel
+// that is due, so it must not continue that matching.
 func (rules rulesVersion) tradesOnPlainTicksOnly() bool { return rules >= TurnsBehaviour }
 
 // sizesInFixedSteps reports whether the quantity of an order for an amount of money is computed in
@@ -253,8 +262,9 @@ func (rules rulesVersion) sizesInFixedSteps() bool { return rules >= TurnsBehavi
 // setsTimeBack reports whether an operator can set the market's time back.
 func (rules rulesVersion) setsTimeBack() bool { return rules >= TurnsBehaviour }
 
-// operatorPassesPoint reports whether a phase that an operator sets overrides a calendar's change
-// of phase that is already due.
+// operatorPassesPoint reports whether an operator's change of phase makes the market skip a change
+// by the calendar that is due but not yet applied. The calendar would otherwise undo the operator's
+// change.
 func (rules rulesVersion) operatorPassesPoint() bool { return rules >= TurnsBehaviour }
 
 // treatsHistoriesAlike reports whether a restore, a forced recovery and a takeover all skip a range
@@ -265,8 +275,10 @@ func (rules rulesVersion) treatsHistoriesAlike() bool { return rules >= TurnsBeh
 // hasFeeDecimals reports whether a listing may give its fees more decimals (Decimals.WithFee).
 func (rules rulesVersion) hasFeeDecimals() bool { return rules >= TurnsBehaviour }
 
-// paysRebatesAsParty reports whether the participant that collects the fees also pays, from its
-// balance, the rebates of trades in which it is the buyer or seller.
+// paysRebatesAsParty reports whether a rebate may come from the balance of the participant that
+// collects the fees, even if that participant is itself the buyer or seller. In earlier versions,
+// such a rebate is capped at the other side's fee. This rule also turns on withoutNewLoss, which
+// limits rebates after a change of the fee rates.
 func (rules rulesVersion) paysRebatesAsParty() bool { return rules >= TurnsBehaviour }
 
 // boundsTradeChanges reports whether trade cancels and corrections must respect required buying
@@ -297,8 +309,8 @@ func (rules rulesVersion) knowsPersons() bool { return rules >= TurnsBehaviour }
 // earlier web session again. In earlier versions, it gets a new web session with empty lists.
 func (rules rulesVersion) continuesWebSessions() bool { return rules >= TurnsBehaviour }
 
-// adjustsAllOutcomes reports whether the status of an ended order includes its trade cancels and
-// corrections on later days too, and also if the order's outcome is only on disk.
+// adjustsAllOutcomes reports whether the status of an ended order still includes its trade cancels
+// and corrections on later days, and after the order's final state has moved to disk.
 func (rules rulesVersion) adjustsAllOutcomes() bool { return rules >= TurnsBehaviour }
 
 // knowsResizedOrders reports whether a resent order of an earlier day is recognized even if a trade

@@ -18,8 +18,8 @@ type forgetful struct {
 	r            *rand.Rand
 	limits       Limits
 	market, twin *Market
-	// The function both applies a command to the twin market, and to any other model that the test
-	// runs.
+	// The field both is a function that applies a command to the twin market, and to any other
+	// model that the test runs. It returns the twin's events.
 	both   func(*Command) []Event
 	stored map[uint64]map[IDKey]IDRecord // the tables of ids on disk, by IDTable.Mark
 	saw    map[string]int

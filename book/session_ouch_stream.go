@@ -3,13 +3,13 @@ package book
 import "exchange/internal/planted"
 
 // The sequence period of an OUCH session lasts from one reset of its sequence numbers to the next.
-// SoupBinTCP calls such a period a session, and gives it a name. A period ends when a new day
-// resets the sequence numbers, and the next period is named after that day's feed session.
+// SoupBinTCP calls such a period a session, and gives it a name. Usually a new day causes the
+// reset, and the next period is then named after that day's feed session.
 
-// Stream returns the name of an OUCH account's current SoupBinTCP session. If a NewDay command last
-// reset the account's sequence numbers, the name is the id of that day's feed session. If the
-// account has got a new session number since, the name is "N" followed by digits. It is empty if
-// neither has happened.
+// Stream returns the name of an OUCH account's current SoupBinTCP session. Each reset of the
+// account's sequence numbers sets a new name. A NewDay sets it to the id of that day's feed
+// session. A move of the account to another session number sets it to "N" followed by digits. An
+// account that has no such name uses the result of Streams, which may be empty.
 func (m *Market) Stream(session uint16) string {
 	if p := &m.delivery.periods[session]; p.name != (ClientID{}) {
 		return p.name.Text()
@@ -33,11 +33,11 @@ func (m *Market) endPeriod(number uint16, next ClientID) {
 }
 
 // refusesLogin reports whether an OUCH login tries to continue a SoupBinTCP session that has ended.
-// If so, it answers with a MsgLogout.
+// If so, it answers with a MsgLogout, because the client would resend requests of the old session.
 //
-// NextExpected is the sequence number that a client asks for without naming a SoupBinTCP session.
-// If this is the first login since a reset, a value above 1 must come from the old session. The
-// client would then also resend requests of the old session.
+// This check is for a login that names no SoupBinTCP session. NextExpected then has the sequence
+// number that the client asks for. In the first login since a reset, a value above 1 must come from
+// the old session.
 func (m *Market) refusesLogin() bool {
 	c := m.cmd
 	continuesEnded := c.LogonTerms().NextExpected > 1 && m.delivery.periods[c.Session].waiting

@@ -219,7 +219,7 @@ func playNumbered(t *testing.T, seed uint64) {
 		for len(sent) > 0 && r.IntN(3) == 0 { // resend requests, like a client that got no answer
 			repeated := sent[r.IntN(len(sent))]
 			if repeated.InSeq >= often.NextNumber(repeated.Session, repeated.ClientID.Channel()) {
-				continue // skip a Replace that did not use up its UserRefNum
+				continue // this Replace did not use up its UserRefNum, so a repeat would count as new
 			}
 			if out := often.Apply(&repeated, nil); len(out) != 0 {
 				t.Fatalf("seed %d, step %d: a repetition of %d had an event: %+v", seed, step, repeated.InSeq, out[0])

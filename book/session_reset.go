@@ -27,9 +27,9 @@ func (m *Market) waitAgain(number uint16, p *period) {
 }
 
 // keepReports passes the command's new reports to m.delivery, or to m.blotters if they are for a
-// REST session. It passes each event only once, so the events must be complete. The market calls it
-// at the end of each command, and before a session's connection changes or its sequence numbers are
-// reset.
+// REST session. It passes each event only once, so all events so far must be completely filled in.
+// The market calls it at the end of each command, and before a session's connection changes or its
+// sequence numbers are reset.
 func (m *Market) keepReports() {
 	if !m.rules.carriesReportsOver() {
 		return
@@ -93,7 +93,7 @@ func (m *Market) dropUndelivered(number uint16) {
 }
 
 // NewHistory is the Code of the Tick that marks a break in the log: a restore, a forced recovery or
-// a takeover (operator_history.go). The end of the old log may have been lost, and clients may have
-// received any undelivered report during that part. So a later repeat of such a report has
-// PossResend.
+// a takeover (operator_history.go). The end of the old log may have been lost. A report that counts
+// as undelivered may therefore have reached its client already. So if such a report is sent again,
+// it has PossResend.
 const NewHistory = 'H'

@@ -26,9 +26,9 @@ func (c *Command) LogonTimes(sent, arrived int64) { c.Expire, c.Trail = sent, ar
 // SentAndArrived returns the two times that LogonTimes has stored.
 func (c *Command) SentAndArrived() (sent, arrived int64) { return c.Expire, c.Trail }
 
-// LogonAt stores in a Logon command the gateway at which it arrived. The session may already be
-// connected at a gateway that does not respond. The second parameter is then the Epoch that
-// identifies that connection, and otherwise 0.
+// LogonAt stores in a Logon command the gateway at which it arrived. If the session is already
+// connected at a gateway that does not respond, the parameter silent is the Epoch of that old
+// connection, which the market may then replace at once. Otherwise silent is 0.
 func (c *Command) LogonAt(gateway int, silent uint32) {
 	c.SetGateway(gateway)
 	c.MinQty = int64(silent)
@@ -45,8 +45,9 @@ func (c *Command) SetGateway(gateway int) { c.RefTag = uint16(gateway) }
 // Gateway returns the gateway id that SetGateway has stored, or 0 if there is none.
 func (c *Command) Gateway() int { return int(c.RefTag) }
 
-// GatewayCommand returns a Gateway command with the given Code. The last parameter says how much of
-// the gateway's stream of commands to the leader is in the log after this command.
+// GatewayCommand returns a Gateway command with the given Code. A gateway sends its commands to the
+// leader as a stream. The parameter after says how much of that stream the log has, up to this
+// command.
 func GatewayCommand(code byte, gateway int, after GatewayStream) Command {
 	return Command{Kind: Gateway, Code: code, RefTag: uint16(gateway), InSeq: after.Number, NextIn: after.Offset}
 }

@@ -5,10 +5,11 @@ import (
 	"exchange/rdmaio"
 )
 
-// logStart returns the lowest offset that this log is certain to still have. Abandoned uncommitted
-// entries may have overwritten older entries in the ring buffer. They end within 2*WindowBytes of
-// the first uncommitted offset (FUO). That is because a leader keeps at most WindowBytes in flight,
-// and writes its commit offset into every entry.
+// logStart returns the lowest offset that this log is certain to still have. The log is a ring
+// buffer, so entries that were written but never committed may have overwritten older entries. Such
+// uncommitted entries end at most 2*WindowBytes after n.fuo, the first offset that this node does
+// not know to be committed. That is because a leader keeps at most WindowBytes in flight, and
+// writes its commit offset into every entry.
 func (n *Node) logStart() uint64 {
 	end := max(n.lead.end.Offset, n.fuo.Offset) + 2*uint64(n.cfg.WindowBytes)
 	if end <= uint64(n.cfg.LogBytes) {
@@ -17,10 +18,11 @@ func (n *Node) logStart() uint64 {
 	return max(n.floor, end-uint64(n.cfg.LogBytes))
 }
 
-// recycle computes how far the leader may reuse its log. The limit is the lowest first unapplied
-// offset of the leader, the followers that it writes to, and the voters that are about to join
-// them. A follower that keeps the log full for too long is dropped, unless the leader needs it for
-// a majority. A dropped follower may need a snapshot when it returns.
+// recycle computes up to which offset the leader may overwrite its log, which is a ring buffer. An
+// entry must stay until it has been applied by the leader, by the followers that the leader writes
+// to, and by the voters that are about to become such followers. A follower that keeps the log full
+// for too long is dropped, unless the leader needs it for a majority. A dropped follower may need a
+// snapshot when it returns.
 func (n *Node) recycle() {
 	lowest := n.applied.Offset
 	for _, p := range n.peers {
@@ -30,7 +32,7 @@ func (n *Node) recycle() {
 				lowest = min(lowest, p.published.head)
 			}
 		case lacksState:
-			n.readRecord(p) // notice early when it has a snapshot, to keep the entries after that
+			n.readRecord(p) // notice early when the peer has loaded a snapshot, to keep the entries after it
 		case unknown:
 			if planted.Bug("the dead hold the log") {
 				lowest = min(lowest, p.published.head)

@@ -104,7 +104,7 @@ func (a *Acceptor) submitLogon(arrived int64, m *Message, seq uint64) {
 	if m.is(tagResetSeqNumFlag, 'Y') && a.session.MayReset || a.session.ResetOnLogon {
 		c.Flags |= book.ResetNumbers
 		if !m.is(tagResetSeqNumFlag, 'Y') {
-			next = 0 // the client does not know of the reset, so its tag 789 is out of date
+			next = 0 // the client does not know of the reset, so the sequence number that it expects is out of date
 		}
 	}
 	c.SetLogonTerms(book.LogonTerms{Heartbeat: uint16(heartbeat), NextExpected: next})
@@ -163,9 +163,10 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 	}
 }
 
-// resumeAfterAnswer resumes reading the client's messages, if that was paused for a mass status or
-// a list of instruments and the event completes it. Such an event is the last report of the mass
-// status, the reject of that request, or the last message of the list.
+// resumeAfterAnswer resumes reading the client's messages once a long answer is complete. Reading
+// is paused while the exchange answers a request for a mass status or for a list of instruments.
+// The answer ends with the last status report, the reject of that request, or the last message of
+// the list.
 func (a *Acceptor) resumeAfterAnswer(now int64, ev *book.Event) {
 	if a.answering == 0 {
 		return
@@ -248,8 +249,9 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.state = stateActive
 	a.expected = ev.NextInbound()
 	a.resetAt = ev.FIXLogon().ResetAt
-	// The client may not have confirmed the receipt of reports from an earlier connection, or from
-	// before the reset of the sequence numbers.
+	// Reports from an earlier connection, or from before the reset of the sequence numbers, may
+	// still be unconfirmed. So count our Logon as a message that needs a receipt, even if no report
+	// follows it.
 	if ev.OutSeq > 1 || seen.reset {
 		a.receipts.written(now, ev.OutSeq)
 	}
@@ -262,9 +264,9 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.context(now, false).ResetUnasked = !seen.reset && a.session.QuietReset
 	a.send(now, ev)
 	if seen.inSeq >= ev.NextInbound() {
-		// The Logon's MsgSeqNum was too high, so there is a gap. The acceptor need not submit a
-		// ResendRequest. Either the client resends because of our tag 789, or the state machine's
-		// next event is a ResendRequest.
+		// The Logon's MsgSeqNum was too high, so messages from the client are missing. Record the
+		// gap, but submit no ResendRequest. Either the client resends by itself because our Logon
+		// has NextExpectedMsgSeqNum (789), or the state machine's next event is a ResendRequest.
 		a.gap.ask(seen.inSeq)
 		if seen.nextExpected != 0 && a.session.SendNextExpected {
 			a.gap.logon = seen.inSeq

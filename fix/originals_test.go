@@ -61,7 +61,7 @@ func compareDropCopies(t *testing.T, originals *Originals, seed uint64, reports 
 		ev := sampleFill()
 		ev.Kind, ev.Reason, ev.Resting = kinds[random.IntN(len(kinds))], book.Reason(random.IntN(2)*random.IntN(30)), i%2 == 0
 		ev.Session, ev.OutSeq, ev.Index = uint16(1+random.IntN(2)), 1+random.Uint64N(2), 1+random.Uint64N(2)
-		ev.Time += int64(seed<<24) + int64(i) // as after a restore: the same ExecID parts, but another time
+		ev.Time += int64(seed<<24) + int64(i) // as after a restore, reports with equal numbers differ in time
 		ev.Cum, ev.Flags, ev.Conditions = random.Int64N(2)*40, uint8(random.Uint32())&^book.DropCopy, book.Conditions(random.IntN(16))
 		ev.SetDetails(1)
 		source.details = book.Details{MinQty: random.Int64N(2), SelfTrade: book.SelfTrade(random.IntN(3))}
@@ -70,7 +70,7 @@ func compareDropCopies(t *testing.T, originals *Originals, seed uint64, reports 
 				source.details.Fields += field
 			}
 		}
-		if random.IntN(8) != 0 { // sometimes this replica does not send the original
+		if random.IntN(8) != 0 { // sometimes skip the original report, as if another replica had sent it
 			compare(ev, false)
 		}
 		ev.Seconds, ev.InSeq, ev.Flags = ev.Session, ev.OutSeq, book.DropCopy|ev.Flags&book.Amended

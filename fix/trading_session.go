@@ -2,8 +2,8 @@ package fix
 
 import "exchange/book"
 
-// The market has only one trading session, so the exchange accepts any TradingSessionID (336) and
-// returns it unchanged. A subscription to the session's status works like a market data
+// The market has only one trading session, so the exchange does not interpret TradingSessionID
+// (336), and returns it unchanged. A subscription to the session's status works like a market data
 // subscription (market_data.go).
 
 // daySession is the TradingSessionID in the answer if the request has none. FIX.5.0SP2 defines this

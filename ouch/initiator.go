@@ -279,7 +279,8 @@ func (i *Initiator) Receive(now int64, b []byte) error {
 func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) error {
 	switch e.Kind {
 	case soupbin.LoginWasAccepted:
-		if i.refused != nil && i.refused.Session() == e.Session { // the refused session has not ended
+		// If the refused session is still the current one, a replica lacked the requested message.
+		if i.refused != nil && i.refused.Session() == e.Session {
 			i.soup, i.refused = *i.refused, nil
 			return &LoginError{soupbin.SessionNotAvailable}
 		} else if i.refused != nil {
@@ -298,7 +299,8 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 		}
 	case soupbin.LoginWasRejected:
 		if i.refused != nil {
-			i.soup, i.refused = *i.refused, nil // keep the position: another replica may have the message
+			// Return to the refused session: another replica may have its next message.
+			i.soup, i.refused = *i.refused, nil
 		} else if e.Reason == soupbin.SessionNotAvailable && !i.soup.Session().Blank() {
 			i.refused = new(i.soup)
 			i.wantActiveSession(1)

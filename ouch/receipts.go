@@ -23,9 +23,9 @@ const (
 type receipts struct {
 	book.Receipt
 	// A receipt tells the state machine which messages the client has received. The field due is
-	// the sequence number of the latest message that needs a receipt. The field mark is the
-	// sequence number up to which the next receipt will confirm messages. A packet from the client
-	// causes that receipt, once receiptAfter has passed since markedAt.
+	// the sequence number of the latest message that needs a receipt. The field mark is the last
+	// sequence number that had been written at the time markedAt. Once receiptAfter has passed
+	// since then, the client's next packet confirms the messages up to mark.
 	due, mark uint64
 	markedAt  int64
 }
@@ -44,9 +44,9 @@ func makeReceipts(now int64, asked, first uint64) receipts {
 // client has received them.
 var needsReceipt = [256]bool{Executed: true, BrokenTrade: true, Canceled: true, AIQCanceled: true}
 
-// written records that a report was written with the given sequence number. If the report is at
-// least receiptMessages after p.mark, the method backdates p.markedAt. The client's next packet
-// then confirms the messages up to p.mark.
+// written records that a report was written with the given sequence number. A busy session should
+// not wait for receiptAfter. So once receiptMessages messages have been written after p.mark,
+// written backdates p.markedAt, and the client's next packet confirms the messages up to p.mark.
 func (p *receipts) written(now int64, number uint64, r *Report) {
 	if needsReceipt[r.Type] || r.Type == Replaced && r.State == StateDead {
 		p.due = number

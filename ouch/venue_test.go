@@ -99,8 +99,8 @@ func (v *venue) record(r book.Record) {
 	}
 }
 
-// endStream handles a reset of sequence numbers. It lets the session's connection keep the old
-// reports, and gives the account its new session id.
+// endStream handles a reset of a session's sequence numbers. It gives the session's open connection
+// the reports from before the reset, and gives the account the name of its new SoupBinTCP session.
 func (v *venue) endStream(e *book.Event) {
 	if l := v.live[e.Session]; l != nil && l.rest == nil {
 		l.rest = v.reports[v.leader][e.Session]

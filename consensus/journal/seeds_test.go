@@ -28,11 +28,11 @@ type world struct {
 
 	base      consensus.Position // position before the first record in w.decided
 	decided   []journal.Record   // the records that the cluster has committed; the journal may have fewer
-	appended  uint64             // index of the last appended record; a cut or a reopening resets it
-	stored    uint64             // index up to which the journal last counted as stored
+	appended  uint64             // index of the last appended record; truncating or reopening resets it
+	stored    uint64             // index up to which the records must survive a power cut
 	snapshots map[uint64]bool    // indexes of the snapshots that must exist, unless a silent fault hit them
 
-	intact int // the disk's count of silent faults before the last batch of records was written
+	intact int // count of silent disk faults before the last batch; a further fault may have lost that batch
 
 	syncFails float64
 	seen      outcomes
@@ -335,8 +335,8 @@ func (w *world) prune() error {
 	return nil
 }
 
-// cut sometimes drops the last records or all records. The model then continues with different
-// records.
+// cut sometimes truncates the journal, or empties it and continues from a snapshot at a later
+// index. The model then generates new records from that position on.
 func (w *world) cut() error {
 	for w.j.Work() {
 	}

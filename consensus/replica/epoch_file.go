@@ -95,10 +95,10 @@ func (f *epochFile) writeTo(disk journal.Disk, path string) error {
 	return journal.WriteFile(disk, path, fmt.Appendf(nil, "%s\n%08x\n", line, crc32.Checksum(line, castagnoli)))
 }
 
-// leaveJournal marks an unused journal as out of date. A replica has such a journal
-// (Config.LeftJournal) if it ran with another Durability before. Otherwise a later start with that
-// journal would go back to an old state. leaveJournal is called once the replica has loaded the
-// cluster's replicated state.
+// leaveJournal marks an unused journal as out of date, so that a later start with that journal does
+// not go back to an old state. A replica has such a journal (Config.LeftJournal) if it ran with
+// another Durability before. leaveJournal is called once the replica has loaded the cluster's
+// replicated state.
 func (r *Replica) leaveJournal() error {
 	return r.changeLeftJournal(func(f *epochFile) (changed bool) {
 		record := &f.Record
@@ -108,10 +108,11 @@ func (r *Replica) leaveJournal() error {
 	})
 }
 
-// skipJournal clears the incarnation that is stored with the unused journal (Config.LeftJournal),
-// because this start is counted only in Config.Dir. Otherwise the lower incarnation would make the
-// journal look like an old copy, even if this start never loads the cluster's state. A journal that
-// was already an old copy keeps its incarnation.
+// skipJournal keeps the unused journal (Config.LeftJournal) from being mistaken for an old copy. A
+// journal counts as an old copy if the incarnation stored with it is below that of the replica's
+// previous start. A start without the journal raises the incarnation only in Config.Dir, and does
+// so even if it never loads the cluster's state. So skipJournal clears the journal's incarnation,
+// unless the journal was an old copy already.
 func (r *Replica) skipJournal() error {
 	return r.changeLeftJournal(func(f *epochFile) (changed bool) {
 		changed = f.Incarnation != 0 && f.Incarnation >= r.start.before

@@ -25,8 +25,9 @@ type network struct {
 	sites []*site
 	step  time.Duration // how far the clock advances at a time
 	began time.Time
-	// steps counts the steps of the clock. A goroutine reads it when a timer wakes that goroutine.
-	// This tells the race detector that the goroutine runs after the checks of the last step.
+	// steps counts the steps of the clock, for the sake of the race detector. A goroutine that a
+	// timer has woken reads the count (ledger.afterChecks). The detector then knows that this
+	// goroutine runs after the test's checks of the previous step.
 	steps atomic.Int64
 	// trusting is true if members answer any host, as they do when all run on one machine.
 	trusting bool
@@ -60,7 +61,8 @@ const (
 )
 
 func newNetwork() *network {
-	time.Sleep(time.Until(clockStart.Round(0).Add(time.Hour))) // the result of the function Now must not be negative
+	// Move the virtual clock past clockStart, so that Now is not negative.
+	time.Sleep(time.Until(clockStart.Round(0).Add(time.Hour)))
 	return &network{
 		step: 10 * time.Millisecond, began: time.Now(), connects: make(chan func(), 2*rdmaio.MaxNodes),
 		at: map[string]*host{}, cuts: map[[2]*host]cut{}, done: map[string]int{},
@@ -252,15 +254,16 @@ func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: answer.Code, Body: io.NopCloser(bytes.NewReader(body))}, nil
 }
 
-// known reports whether the receiving process has the sender's host in its list of members. It also
-// returns true for the operator, and if members answer any host. The real server passes the
-// requests of all other hosts to Replica.Admits.
+// known reports whether the process "by" answers this link's requests without a further check. It
+// does so if the sender is the operator or is in its list of members, or if network.trusting is
+// set. As in the real server, any other request needs the approval of Replica.Admits.
 func (l link) known(by *process) bool {
 	return l.from == nil || l.trusting || slices.ContainsFunc(by.replica.Members().Members, func(m Member) bool { return m.State == l.from.host.address })
 }
 
-// earlierQuery removes the parameters from a query that an earlier release neither sends nor reads.
-// If the query goes to an earlier release, it also removes "durability".
+// earlierQuery simulates a request to or from an earlier release of the program. It removes the
+// query parameters that such a release neither sends nor reads. If the earlier release is the
+// receiver, it also removes "durability".
 func earlierQuery(q url.Values, toEarlier bool) string {
 	for _, key := range []string{clusterKey, "proof", "to", "history", "votes"} {
 		q.Del(key)
@@ -287,9 +290,9 @@ func earlierAnswer(body []byte) []byte {
 	return body
 }
 
-// question describes a message about epochs that was answered over HTTP. It has the process that
-// answered, the epochs of the sender and of that process, and the number of shortcuts that
-// link.deliver has taken since.
+// question records the last message about epochs that a process sent to a member over HTTP, so that
+// link.deliver can skip HTTP for the next messages. It has the process that answered, the epochs of
+// the sender and of that process, and how often link.deliver has skipped HTTP since.
 type question struct {
 	of        *process
 	from, to  epoch.Epoch

@@ -55,8 +55,8 @@ type Standing struct {
 	// ClusterID is the id of the member's cluster, or empty if that is not known.
 	ClusterID string `json:"cluster_id,omitempty"`
 	// Voters are the voters at the end of the journal, or 0 if the member's release does not
-	// support takeovers. TookOver is the value that the last takeover gave History, or 0 if there
-	// was none.
+	// support takeovers. TookOver is the time of the last takeover, in ns since the Unix epoch, or
+	// 0 if there was none. That takeover set History to the same value.
 	Voters   consensus.Seats `json:"voters,omitempty"`
 	TookOver uint64          `json:"took_over,omitempty"`
 	// Members are the voters and non-voters at the end of the journal.
@@ -155,8 +155,8 @@ func (c *Config) lastTime(j journalFiles, last uint64) (at int64) {
 	return at
 }
 
-// Survey asks each voter for the status of its journal (Standing). It uses cfg as CurrentMembers
-// does.
+// Survey asks each voter for the status of its journal (Standing). It gets the list of voters from
+// CurrentMembers.
 func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -192,10 +192,10 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// refusedStanding returns the Standing of a member whose address has answered with an error. A
-// member that loads its journal refuses the request, but so do a proxy and a replica of another
-// cluster. To tell them apart, it asks for the list of members: only the real member answers with
-// this cluster's list.
+// refusedStanding returns the Standing of a member whose address has answered with an error. The
+// answer may come from the member itself, while it loads its journal. But it may also come from a
+// proxy, or from a replica of another cluster. To tell them apart, refusedStanding asks for the
+// list of members: only the real member answers with this cluster's list.
 func (c *Config) refusedStanding(ctx context.Context, client *http.Client, m Member, err error) Standing {
 	s := Standing{ID: m.ID, Error: err.Error()}
 	answer, answered := errors.AsType[statusError](err)

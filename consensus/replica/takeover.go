@@ -110,8 +110,8 @@ func idsOfMembers(members []Member) (ids consensus.Seats) {
 }
 
 // withOwnAddresses replaces the addresses in a list of members by those in this replica's
-// configuration. It does so only if a takeover built the list from some replica's configuration.
-// That replica may have a wildcard as its own address, which other replicas cannot use. If
+// configuration, if the list's addresses may be unusable. That is so if a takeover built the list
+// from the configuration of some replica, which may give its own address as a wildcard. If
 // Config.Join is set, the list stays unchanged.
 func (c *Config) withOwnAddresses(list Membership) Membership {
 	if list.TookOver == 0 || list.Index != 0 || c.Join != "" {
@@ -137,8 +137,9 @@ func (s *storage) followTakeOver(m *epoch.Member) {
 }
 
 // mustYield reports whether a list of members shows a takeover that has ended this replica's
-// current epoch. The replica then leaves that epoch, and storage.yield saves the discarded entries
-// in a folder. The replica must not stop before that, even if the list has removed it.
+// current epoch. The replica must then leave that epoch, and save the entries that the takeover
+// discarded in a folder (storage.yield). It must not stop before it has done so, even if it is no
+// longer in the list.
 func (r *Replica) mustYield(list Membership) bool {
 	in := r.members.epoch
 	return r.storage != nil && list.ofEpoch().Holds(in) && list.TookOver > in.TakeOver.At
@@ -181,8 +182,9 @@ func (s *storage) yield(t epoch.Fork) (err error) {
 
 // lastCommon returns the last position that this journal shares with the journals of the members
 // that took over. That is usually the argument base, from which those members continued. It is
-// earlier if the old voters lost entries in a power cut and reused their indexes, while the other
-// site kept the originals. An entry that can no longer be compared counts as shared.
+// earlier if the old voters lost entries in a power cut and wrote different entries at the same
+// indexes, while the members that took over kept the originals. An entry that can no longer be
+// compared counts as shared.
 func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 	if s.lost || s.has(base) || planted.Bug("a takeover gives up only what follows its base") {
 		return base
@@ -252,7 +254,8 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 		case unknown != 0:
 			return fmt.Errorf("its file lacks replica %v. Give all members the same list, and start it again", unknown)
 		}
-		// Non-voters exchange messages about epochs only after they have stored their list.
+		// A takeover needs messages about epochs, and a non-voter exchanges those only after it has
+		// stored its list of members. So store the list now.
 		r.known.changed.Store(true)
 		if err := r.storage.storeMembers(m, list); err != nil {
 			return err

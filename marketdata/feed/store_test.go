@@ -415,8 +415,8 @@ func ExampleStore() {
 	// no message has this number yet
 }
 
-// TestWholeIsTheEndOfABatch fills a chunk in the middle of a batch. The result of Store.Next must
-// then advance, but that of Store.Whole must not advance until Publish is called.
+// TestWholeIsTheEndOfABatch checks that Store.Whole never points into the middle of a batch. When a
+// chunk fills up within a batch, Store.Next advances, but Store.Whole must wait for Publish.
 func TestWholeIsTheEndOfABatch(t *testing.T) {
 	s := NewStore(0)
 	message := make([]byte, 20)

@@ -53,7 +53,7 @@ func (p Connection) Private() bool {
 	return secure || addressOf(p.c.raw.RemoteAddr()).IsLoopback()
 }
 
-// Identify records that the client has authenticated as the user in the argument holder. The client
-// is then admitted even if web.max_connections is reached. Identify returns false if the client
-// cannot be admitted because the service has ended. Only PrivateChannel.Request may call it.
+// Identify records that the client has authenticated, and that its user is holder. The client is
+// then admitted even if web.max_connections is reached. Identify returns false if the client cannot
+// be admitted because the service has ended. Only PrivateChannel.Request may call it.
 func (p Connection) Identify(holder string) bool { return p.c.feed.identify(p.c, holder) }

@@ -36,7 +36,7 @@ type record struct {
 	side         byte // 'B' or 'S'; in a match, the side of the resting order
 	orderKind    idKind
 	takerKind    idKind
-	// begins is true if this is the first event of this product that its log command has caused.
+	// begins is true for the first of the events that one command has caused in this product.
 	begins bool
 	// unpriced is true for an incoming order that did not rest. The feed does not reveal the limit
 	// price of such an order.

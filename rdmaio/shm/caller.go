@@ -16,12 +16,13 @@ import (
 
 // Each peer has a caller goroutine, which repeats these steps:
 //
-//  1. It connects to the peer's listener, and maps the peer's life page.
-//  2. It offers the new connection, called a link, to the owner loop.
+//  1. It connects to the peer's listener, and maps the page that shows whether the peer is alive
+//     (lifePage).
+//  2. It offers the new connection, called a link, to the loop that polls the Provider.
 //  3. It serves the link. For each protection domain in use, it requests the peer's region, maps
 //     the region with write protection, and sends the userfaultfd to the peer.
 //  4. When the peer dies or the connection breaks, it retires the link. It unmaps the link's memory
-//     only after the owner loop has released the link.
+//     only after the polling loop has released the link.
 
 // These times are in milliseconds. The pause between attempts to connect doubles from firstPause to
 // lastPause, and ends early if the peer connects to this process. After a connection breaks, the
@@ -47,7 +48,7 @@ type caller struct {
 	wanted [rdmaio.MaxPDs]atomic.Bool // the protection domains for which Connect has been called
 	// connections that have ended, but that the loop which polls the Provider may still use
 	retired  []*link
-	lockSeen bool // at the last refused attempt, the peer held its lock on the directory
+	lockSeen bool // at the last refused connect, the peer held its lock on the cluster's directory
 }
 
 // link is a connection to one incarnation (one run of the process) of a peer.
@@ -62,8 +63,9 @@ type link struct {
 	// The peer counts how often it has revoked this process's write permission. acked is the count
 	// that this process last acknowledged. Only the loop that polls the Provider uses it.
 	acked uint64
-	// The field more is set for a protection domain when a WRITE begins to wait for the peer to
-	// unprotect memory. The goroutine in caller.serve then clears it and sends msgMore.
+	// more says for each protection domain that a WRITE has begun to wait for the peer to make more
+	// memory writable. The goroutine in caller.serve clears the flag, and asks the peer with
+	// msgMore.
 	more     [rdmaio.MaxPDs]atomic.Bool
 	full     bool // the socket had no room for the last msgMore
 	targets  [rdmaio.MaxPDs]atomic.Pointer[target]

@@ -21,7 +21,7 @@ const (
 // not part of the replicated state.
 type outcomeIndex struct {
 	heads []uint32 // the position of each chain's newest outcome, indexed by the order id's lowest bits
-	older []uint32 // the position of the next outcome in the chain; a ring indexed by outcome position
+	older []uint32 // for each outcome, the position of the next older one in its chain; a ring buffer
 	next  int      // the position of the first outcome that has not been indexed
 }
 
@@ -66,9 +66,9 @@ func (t *Table) index() (oldest int) {
 }
 
 // unchain removes an order's earlier outcome from a hash chain, before a newer outcome of that
-// order is added. A search would never reach the earlier outcome. Each request about an order of an
-// older table adds a copy of the outcome (Store.AddOver). So without this removal, a client could
-// make a chain as long as it likes.
+// order is added. A search would never reach the earlier outcome, but it would lengthen the chain.
+// A client could exploit that, because each request about an order of an older table adds another
+// copy of the order's outcome (Store.AddOver).
 func (t *Table) unchain(link *uint32, id uint64, oldest int) {
 	for older := t.byOrder.older; int(*link) >= oldest; {
 		next := &older[int(*link)&(len(older)-1)]

@@ -8,13 +8,14 @@ import (
 	"exchange/internal/planted"
 )
 
-// This test switches on one deliberate bug at a time. The simulation must find the bugs in the map,
-// and scripted checks find the others. The search begins at the given seed. A change of the code
-// may change which seeds find a bug.
+// This test checks that the other tests can find bugs. It switches on one deliberate bug at a time.
+// The random simulation must find each bug in the map, searching from the seed that the map gives.
+// Scripted checks must find the other bugs. A change of the code may change which seeds find a bug.
 func TestPlantedBugsAreFound(t *testing.T) {
 	defer func(usual int) { election = usual }(election)
 	defer planted.Plant("")
-	// The bugs show when an epoch ends. With this setting, epochs end more often.
+	// The bugs show when an epoch ends. Epochs end more often if the members do not wait for a slow
+	// election.
 	election = 0
 	for bug, first := range map[string]uint64{
 		"accepted value ignored": 269, "base from a minority": 1, "old epoch not left": 1,

@@ -22,11 +22,11 @@ type moldLine struct {
 	receivers []moldReceiver // empty if this replica sends no datagrams
 	log       zerolog.Logger
 	store     *feed.Store
-	fromFirst bool // the previous session was sent to its end, so the method from prefers message 1
+	fromFirst bool // the previous session was sent to its end, so this one starts at message 1 if it can
 	place     *linePosition
 	publisher atomic.Pointer[moldudp64.Publisher] // nil before moldLine.start, and if there are no receivers
 	noting    sync.WaitGroup
-	closed    chan struct{} // closed to end the goroutines that the field noting waits for
+	closed    chan struct{} // closed to stop this line's goroutines; noting waits for them to end
 	closing   sync.Once
 }
 
@@ -166,7 +166,7 @@ func (l *moldLine) close() {
 	}
 	l.end((*moldudp64.Publisher).Close)
 	if p := l.publisher.Load(); p != nil {
-		p.Close() // needed after l.finish, because l.end has an effect only once
+		p.Close() // if l.finish came first, l.end has done nothing, and the publisher is still open
 	}
 }
 
