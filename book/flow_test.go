@@ -273,7 +273,7 @@ func (f *flow) connection(c *Command) bool {
 	case !f.n.away[c.Session]:
 		c.Kind = Disconnect
 		if f.r.IntN(4) == 0 {
-			c.Kind = CancelSession // a late command, since the session is connected
+			c.Kind = CancelSession // a CancelSession that arrives late, after the session has reconnected
 		}
 	case f.r.IntN(3) == 0:
 		c.Kind, c.InSeq, c.Epoch, c.Seconds = Logon, f.n.nextIn[c.Session], 0, 30

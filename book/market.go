@@ -70,10 +70,11 @@ type Market struct {
 	// triggered stops, or 0 if the list is empty. These stops enter the book before the command
 	// ends. Only cluster versions before IsolationBehaviour use the list.
 	electedFirst, electedLast uint32
-	// lastPrevented has the quantity and price of the last trade that self-trade prevention has
-	// prevented. It is zero unless prevention did so by reducing both orders (Market.decrement).
+	// lastPrevented has the quantity and price of the last prevented self-trade, for the reports
+	// about it. It is zero unless the prevention mode was DecrementAndCancel.
 	lastPrevented prevented
-	// The field request holds a changed copy of the command, while cmd points to that copy.
+	// The field request is a copy of the current command that the market may change, since it must
+	// not change the original. copyCommandAs fills it, and points cmd to it.
 	request Command
 	// The field revised holds a copy of the command that followRevision has converted to the
 	// instrument's current tick and lot.
@@ -81,9 +82,9 @@ type Market struct {
 	limits  Limits
 	// maxOpenOrders is the maximum number of open orders under the bounds in effect.
 	maxOpenOrders int
-	// fewNodes is half of the limit on the tree nodes that index price levels (see
-	// Limits.PriceNodes). When fewer nodes are free, newer cluster versions limit each participant
-	// to its share of them (order_quota.go).
+	// fewNodes is the number of free nodes in the index of price levels below which each
+	// participant is limited to its share of them, from cluster version 15 on (order_quota.go). It
+	// is half of the limit on these nodes (see Limits.PriceNodes).
 	fewNodes int
 	// The field ahead holds the state of memory prefetching for the next commands
 	// (market_lookahead.go).
@@ -166,7 +167,7 @@ func (n *counters) begin(c *Command) {
 }
 
 // Apply executes the next committed command, appends the resulting events to out, and returns the
-// extended slice. Ordinary orders allocate no memory unless out has to grow.
+// extended slice. An ordinary order seldom allocates memory if out has enough capacity.
 func (m *Market) Apply(c *Command, out []Event) []Event {
 	first := len(out)
 	m.counters.begin(c)
@@ -328,9 +329,10 @@ func (m *Market) executeKind(kind CommandKind) {
 		if m.cmd.Code == holdsCalls && m.rules.handlesOutages() {
 			m.outage.heldUntil = m.cmd.Expire
 		}
-		// A Tick with a Code has a special purpose, such as SetTime. It may be applied before a
-		// halt or a cancel that is due. So from the cluster version TurnsBehaviour on, such a Tick
-		// does not continue the matching of a large order.
+		// A Tick with a Code has a special purpose, such as SetTime, and may be applied before a
+		// halt or a cancel that is due. If it continued unfinished matching, it could make trades
+		// that the halt or cancel should prevent. So from the cluster version TurnsBehaviour on,
+		// only a Tick without a Code continues continuous matching here.
 		m.pieceOfAll(m.cmd.Code == 0 || !m.rules.tradesOnPlainTicksOnly())
 		m.continueCarrying()
 	}

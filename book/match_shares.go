@@ -9,17 +9,19 @@ import (
 	"exchange/internal/planted"
 )
 
-// From TurnsBehaviour on, three rules limit how long one firm's orders can delay the requests that
-// wait in a busy instrument:
+// An instrument is busy while its matching needs more than one command, and requests such as
+// cancels may have to wait meanwhile. From the cluster version TurnsBehaviour on, three rules limit
+// how long one firm's orders can delay those requests:
 //
 //   - Each participant may have only a limited number of stop orders in an instrument. Further
 //     stops are rejected.
-//   - Work that concerns no other firm is charged to the firm, while requests or triggered stops
-//     wait. This covers the firm's trades with itself, examining its own all-or-none orders, and
-//     dry runs that lead to no trade. When the firm has used up its share, its orders give way:
-//     they move after the waiting requests and stops. Only a firm's own orders cause a charge, so
-//     no firm can force another firm to give way.
-//   - After an order has traded with many parts of other firms' icebergs, each iceberg trades
+//   - While requests or triggered stops wait, work that concerns no other firm is counted against
+//     (charged to) the firm that causes it. This covers the firm's trades with itself, examining
+//     its own all-or-none orders, and trial matches (dry runs) that lead to no trade. When the firm
+//     has used up its share of work, its orders give way: they are queued after the waiting
+//     requests and stops. Only a firm's own orders cause a charge, so no firm can force another
+//     firm to give way.
+//   - After an order has taken many displayed parts of other firms' icebergs, each iceberg trades
 //     several parts in one fill. Every order gets the same quantity as it would part by part.
 
 const (
@@ -29,8 +31,9 @@ const (
 	// chargedSteps is how much matching work may be counted against a participant before its orders
 	// must let waiting requests go first. It equals the work budget of 16 Ticks (match_budget.go).
 	chargedSteps = 16 * savedSteps
-	// singleParts is how many parts of other firms' icebergs an order trades one by one, before
-	// several parts are merged into one fill.
+	// singleParts is how many displayed parts of other firms' icebergs an incoming order takes one
+	// by one. After that, several refills of an iceberg may be combined into one trade, to save
+	// work.
 	singleParts = 1024
 )
 
@@ -94,9 +97,9 @@ func (m *Market) chargeOwnFill(o *order, price int64) {
 	m.charge(o, steps)
 }
 
-// chargeRetry is called when the order o has entered the book. If the all-or-none orders must now
-// be tried again, it counts work against o's participant: one step for each of that participant's
-// own all-or-none orders.
+// chargeRetry counts the work of retrying all-or-none orders against the participant whose order o
+// has just come to rest, if a retry on the other side is pending. Only that participant's own
+// all-or-none orders in the instrument count, so that other firms cannot add to its charge.
 func (m *Market) chargeRetry(o *order) {
 	if v := m.venue.of[o.Instrument]; v.backlog.retry[1-o.Side] {
 		m.charge(o, int(v.positions.Get(m.sessions.All[o.Session].Participant).AllOrNone)*m.work.look)
@@ -129,12 +132,13 @@ func (m *Market) giveWay(slot, minimum uint32) Reason {
 	return paused
 }
 
-// nextRequest returns the instrument's first waiting request. It returns nil if no request waits,
-// or if an order in the queue levels.Arrived must go first.
+// nextRequest returns the request that an instrument with unfinished matching executes next. It
+// returns nil if no request waits, or if an order that is queued for matching (in levels.Arrived)
+// must go first.
 //
-// Orders that caused too much work were queued after some requests (giveWay). Once all those
-// requests have been executed, nextRequest resets the work that is counted against each
-// participant.
+// When a participant has caused too much work, its orders let the waiting requests go first
+// (giveWay). Once those requests have been executed, nextRequest resets the work that is counted
+// against every participant in the instrument.
 func (m *Market) nextRequest(number uint16) *waitingRequest {
 	b := &m.venue.of[number].backlog
 	r := b.line.first
@@ -152,22 +156,26 @@ func (m *Market) nextRequest(number uint16) *waitingRequest {
 // iceberg trades one part, and then moves to the back of the queue with a new order reference.
 // Snapshots store this struct in its memory layout.
 type rounds struct {
-	// The field "of" is the order reference of the incoming order. The field met counts the parts
-	// of other firms' icebergs that the order has traded with, at all prices.
+	// The field "of" identifies the incoming order by its order reference. The field met counts how
+	// many displayed parts of other firms' icebergs that order has taken so far, at all prices.
 	of  uint64
 	met int64
-	// In one round, each iceberg at the price trades once. The current round consists of the orders
-	// whose references are at most lastRef. standsFor is the number of rounds that are merged into
-	// the current round.
+	// These fields describe the current round, in which each iceberg at the price trades once. An
+	// iceberg gets a new order reference when it refills, so a reference above lastRef shows that
+	// the next round has begun. To save work, one round may trade the quantity of several rounds,
+	// and standsFor is their number.
 	price, standsFor int64
 	lastRef          uint64
 }
 
-// furtherLots is called when an incoming order takes the displayed part of an iceberg. It counts
-// that part, and returns how many lots of the iceberg's reserve trade together with it. The result
-// is 0 before TurnsBehaviour, and for an iceberg of the same firm. furtherLots merges only rounds
-// (see the type rounds) that the order is certain to complete, and never the first round at a
-// price. So no resting order loses its time priority.
+// furtherLots saves work by combining several refills of an iceberg into one trade. It is called
+// when an incoming order takes the iceberg's displayed part. It counts that part, and returns how
+// many extra lots trade from the iceberg's reserve. The result is 0 before the cluster version
+// TurnsBehaviour, and for an iceberg of the same firm.
+//
+// In one round, each iceberg at a price trades one part. furtherLots combines only rounds that the
+// order is certain to complete, and never the first round at a price. So no resting order loses its
+// time priority.
 func (m *Market) furtherLots(o *order, iceberg uint32) uint32 {
 	resting := m.order(iceberg)
 	if !m.rules.mergesIcebergParts() || m.sameFirm(o, resting) || planted.Bug("icebergs always trade part by part") {
@@ -195,10 +203,10 @@ func (m *Market) sameFirm(a, b *order) bool {
 	return m.sessions.All[a.Session].Participant == m.sessions.All[b.Session].Participant
 }
 
-// sharesSection returns the snapshot section that says how much of its limits each firm has used.
-// For each instrument with unfinished matching, it has the progress through the icebergs and the
-// work counted against each firm. For each session, it has the count of UserRefNums that are
-// remembered from before a Replace.
+// sharesSection returns the snapshot section for the limits that keep one firm from delaying or
+// crowding out others. For each instrument with unfinished matching, it has the incoming order's
+// progress through the icebergs, and the work counted against each firm. For each session, it has
+// the used part of its quota of old UserRefNums, which the market keeps for replaced OUCH orders.
 func (m *Market) sharesSection() state.Section {
 	return state.Section{Name: "shares", Empty: !m.rules.sharesWork(), Code: func(c *state.Codec) {
 		for _, number := range m.matching.busy {

@@ -9,8 +9,9 @@ import (
 
 // A trailing stop keeps its stop price at a fixed distance from the best trade price since its
 // entry: the highest price for a sell, and the lowest for a buy. One trade may move all trailing
-// stops of a side, and other orders wait meanwhile. So an instrument may have only mostTrailing of
-// them. Each participant has a quota of that limit, as it has of the open orders (order_quota.go).
+// stops of a side, and other orders wait meanwhile. So the constant mostTrailing limits the
+// trailing stops of an instrument. No participant may take all of that room: each has a quota, as
+// it has for open orders (order_quota.go).
 
 // mostTrailing is how many untriggered trailing stops an instrument may have, from cluster version
 // 6 on.
@@ -40,9 +41,10 @@ func (t *trails) count(participant uint16, more int) {
 	t.all += more
 }
 
-// trailingUsed reports whether a session's participant has used up its quota of an instrument's
-// trailing stops. That is so when the participant has at least as many trailing stops as the
-// instrument still has room for. Before cluster version 6, the result is always false.
+// trailingUsed reports whether a session's participant may add no more trailing stops to an
+// instrument. A participant must have fewer of them than the instrument still has room for, so it
+// can take only about half of the room that the others leave. Before cluster version 6, the result
+// is always false.
 func (m *Market) trailingUsed(instrument, session uint16) bool {
 	b, own, participant := &m.trails[instrument], 0, int(m.sessions.All[session].Participant)
 	if participant < len(b.of) {
@@ -70,8 +72,8 @@ func (m *Market) startTrailing(slot uint32) {
 	b.link(&m.orders, o.Side, slot, 0)
 }
 
-// lowerThreshold lowers a side's threshold if necessary, so that any trade price that would move
-// this stop is beyond the threshold.
+// lowerThreshold makes sure that mayMove returns true for every trade price that would move this
+// stop. If necessary, it lowers the side's threshold, with which mayMove compares the price.
 func (t *trails) lowerThreshold(side uint8, stop *levels.Terms) {
 	t.threshold[side] = min(t.threshold[side], away(side, trailFrom(1-Side(side), stop.Stop, stop.Trail)))
 }

@@ -6,8 +6,9 @@ import "exchange/book/internal/state"
 // versions remember only the newest transfer ids. Under later versions, the market and its
 // snapshots still keep the list, but new ids go into the table in ledger_ids.go.
 
-// bookedTransfers holds the newest transfers from before the cluster version TurnsBehaviour, oldest
-// first. The field terms is an index that is derived from the list.
+// bookedTransfers lets the market recognize a repeated transfer that was booked before the cluster
+// version TurnsBehaviour. The field all has the newest of these transfers, oldest first. The field
+// terms is derived from that list, and maps each transfer's id to the digest of its terms.
 type bookedTransfers struct {
 	all   []bookedTransfer
 	terms map[transferID][8]byte

@@ -46,7 +46,8 @@ func (m *Market) detailsInUse() uint32 {
 const (
 	// AccountField begins the order's account. A MassCancel or a Status may select orders by it.
 	AccountField = "1="
-	// SideField marks a sell as a short sale (5) or as short exempt (6). See SaidSide.
+	// SideField begins the field that marks a sell as a short sale (54=5) or as short exempt
+	// (54=6). A Replace can remove that marking (see SaidSide).
 	SideField = "54="
 )
 
@@ -129,7 +130,8 @@ func (m *Market) detailsOf(c *Command) uint32 {
 }
 
 // describeIncoming attaches the optional fields of a rejected order to its event, if the table of
-// details has room. It skips OUCH events, because they store another value in that place.
+// details has room. It does nothing for an OUCH order, because an OUCH reject uses the event's
+// bytes for the details number to store another value.
 func (m *Market) describeIncoming(e *Event) {
 	if m.cmd.Protocol != OUCH && !m.details.isFullFor(m.rules, &m.sessions, m.cmd.Session) {
 		e.SetDetails(m.detailsOf(m.cmd))
@@ -167,7 +169,8 @@ func (m *Market) updateDetails(slot uint32) {
 	t.Details = m.details.number(&d, nil)
 }
 
-// fieldsAfterRequest returns what the current Replace or Cancel makes of an order's Fields.
+// fieldsAfterRequest returns an order's optional client fields, such as its account, as they will
+// be after the current Replace or Cancel. The argument has the fields before that request.
 func (m *Market) fieldsAfterRequest(fields string) string {
 	if m.cmd.Says(SaidSide) && m.rules.replacesSideField() {
 		fields = withoutField(fields, SideField)

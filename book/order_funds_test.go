@@ -54,7 +54,9 @@ func decimal(decimals int, factors ...int64) *big.Rat {
 // checkFunds checks the invariants of ledger_funds.go. It also recomputes all holds from the open
 // orders, independently, with big.Rat.
 func (m *Market) checkFunds() error {
-	left := map[string]*big.Rat{} // Each sum must be 0 at the end.
+	// The difference between the actual and the expected amount, for each currency's total and for
+	// each hold. All differences must be 0 at the end.
+	left := map[string]*big.Rat{}
 	add := func(key string, r *big.Rat) { left[key] = r.Add(r, cmp.Or(left[key], new(big.Rat))) }
 	for _, s := range m.Supplies() {
 		add(s.Currency, exactly(s.Unfunded.Sub(s.Deposited)))

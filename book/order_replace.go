@@ -235,8 +235,10 @@ func (m *Market) endAsFilled(slot uint32, before ClientID) {
 // requeued describes an order that a Replace has taken out of the book, and that will enter again.
 type requeued struct {
 	visible, waiting bool // whether the order was on the feed, and whether it was an untriggered stop
-	// asNew is true if the order must be processed like a new order even if it crosses no other
-	// order. The field minimum is the number of lots that it must then trade at once.
+	// asNew is true if the order was waiting outside the book, for an auction or for its matching
+	// in a later command. It must then be processed like a new order even if it crosses no other
+	// order. The field minimum is the number of lots that it must trade at once when its matching
+	// begins.
 	asNew   bool
 	minimum uint32
 }

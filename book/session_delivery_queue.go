@@ -12,9 +12,9 @@ const (
 	maxSpareChunks = 1024
 )
 
-// keptReport is a report that the client is not yet known to have received. A receipt is a
-// gateway's confirmation that the client has received a range of outbound sequence numbers. It must
-// reach the field number to confirm this report.
+// keptReport is a report that the market keeps until it knows that the client has received it. A
+// gateway confirms that with a receipt, which names a range of outbound sequence numbers. The field
+// number is the sequence number that this range must reach to confirm the report.
 type keptReport struct {
 	Event
 	number uint64

@@ -45,13 +45,15 @@ func (n *Node) SetStored(index uint64) {
 
 // SetDiskCopies replaces Config.DiskCopies, for an application that sets this count through its
 // log. The parameter until is the last index to which the count is known to apply. Later entries
-// may need more copies, so this node does not by itself count them as durable.
+// may need more copies. So beyond that index, this node computes no durable index, and only accepts
+// one from a leader.
 func (n *Node) SetDiskCopies(copies int, until uint64) {
 	n.cfg.DiskCopies, n.copiesUntil = copies, until
 }
 
 // Stored returns the index up to which the member's disk has the log, as far as this node knows.
-// The leader knows the current index of every member, and another node only its own.
+// Members report their indexes only to the leader. So on any other node, only the node's own index
+// is kept up to date.
 func (n *Node) Stored(member rdmaio.NodeID) uint64 { return load(n.background, storedAt(member)) }
 
 // Durable returns the index up to which Config.DiskCopies disks have the log. The index never

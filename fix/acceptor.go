@@ -166,9 +166,9 @@ type timers struct {
 	started, lastIn, lastOut, logoutBy int64
 	// heartbeat is HeartBtInt in ns, or 0 if heartbeats are off.
 	heartbeat int64
-	// The flag testing is set from a TestRequest that the peer's silence has caused until the
-	// peer's next message. The field asked is the time at which an Initiator sent that TestRequest.
-	// The field challenged is the time at which an Acceptor last submitted a TestRequest because a
+	// The flag testing is true while we wait for any message from a silent peer, after sending it a
+	// TestRequest. The field asked is the time at which an Initiator sent that TestRequest. The
+	// field challenged is the time at which an Acceptor last submitted a TestRequest because a
 	// second connection wanted the session.
 	testing           bool
 	asked, challenged int64

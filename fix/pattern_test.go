@@ -171,10 +171,10 @@ func FuzzPattern(f *testing.F) {
 	f.Fuzz(func(t *testing.T, seed uint64, odd string) { comparePatterns(t, seed, []string{odd}, 100) })
 }
 
-// The fast path compares a request with a pattern, in which only certain values may vary. If a
-// client's requests keep differing elsewhere, the acceptor only rarely tries the fast path. It
-// returns to the fast path when the requests become regular again. A single different request does
-// not replace a pattern.
+// The fast path compares a request with a pattern, a template in which only the values of certain
+// tags may vary. If a client keeps changing another value, here Commission (12), the acceptor must
+// try the fast path only rarely. It must return to the fast path when the requests become regular
+// again. A single different request must not replace the pattern.
 func TestPatternsFollowTheClient(t *testing.T) {
 	a := activeAcceptor(FIX44)
 	a.session.MessagesPerSecond = 0

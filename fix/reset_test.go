@@ -341,8 +341,10 @@ func TestAGapThatLooksLikeOldNumbersGetsIn(t *testing.T) {
 	yesterday(t).logon(owner, 7, "789=1").gets("35=A|34=1", "35=2|7=1")
 }
 
-// A request from just before the reset must be rejected, even if the next Logon is delayed or the
-// new leader's clock differs. Both affect the estimate of the client's clock.
+// A request that was first sent just before the reset of the sequence numbers must be rejected when
+// it is resent. To recognize it, the exchange needs the time of the reset by the client's clock,
+// which it has to estimate. A delayed Logon, or a new leader with a different clock, distorts that
+// estimate, but must not let the request pass.
 func TestOldRequestsAreRefusedBehindALateLogon(t *testing.T) {
 	d := newDays(t)
 	v := d.logon(owner, 1)
@@ -525,7 +527,7 @@ func TestAMessageThatHasWaitedIsNoReceipt(t *testing.T) {
 		for waited, want := range map[time.Duration][]string{0: {"35=A"}, 61 * time.Second: {"35=A", "150=F|97=Y"}} {
 			d := newDays(t)
 			v := d.connect(owner, 1)
-			v.ahead = ahead - waited // the Logon was delayed by the same time
+			v.ahead = ahead - waited // the Logon, too, looks as if it had waited that long in the socket
 			v.logon().ahead = ahead
 			v.bid("a")
 			d.wait(2 * time.Second)

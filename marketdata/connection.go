@@ -176,7 +176,8 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 	number, ok := l.Decide(session, first, next)
 	if empty := next == 1; empty && l.Number == 0 {
 		// The client wants only new messages, but the store is empty, as it is when a replica
-		// rejoins. The next messages in the store would be the day's old messages.
+		// rejoins. Reject the login, because the store may next be filled with the day's old
+		// messages, and the client would take them for new ones.
 		ok = false
 	}
 	if !ok {

@@ -15,16 +15,18 @@ import "bytes"
 // acceptor also compares the request that has the lowest recorded UserRefNum with its old answer.
 // If they differ, the request is new, and so are the requests that follow it.
 
-// resendWithin is for how many nanoseconds after a login the acceptor ignores repeated UserRefNums,
-// if the client missed only messages of the current day. Later, the same UserRefNum may belong to a
-// new request of the next day.
+// resendWithin is how long after a login the acceptor treats an already answered UserRefNum as a
+// resend, in ns. The limit applies only if the client missed no messages of an earlier day. It is
+// needed because a new day may begin during the connection, and new requests then reuse the
+// numbers.
 const resendWithin = 15 * second
 
-// repeats records the UserRefNums of the requests that were answered before the login, and whose
-// answers the client gets only on this connection.
+// repeats lets the acceptor recognize requests that a client resends after a login. It records the
+// UserRefNums in the old answers that the client has missed and now gets on this connection.
 type repeats struct {
-	// end is the sequence number after the old messages that are searched for answers. It is 0 if
-	// the check is off, because the client has missed no messages or has logged in with 0 or 1.
+	// end is the sequence number after the last old message that is searched for answers. It is 0
+	// if the acceptor does not look for resent requests. That is so if the client has missed no
+	// messages, or if its login asked for the sequence number 0 or 1.
 	end uint64
 	// loginAt is the time of the login, in nanoseconds since the Unix epoch.
 	loginAt int64
@@ -41,8 +43,9 @@ type answeredRange struct {
 	lowest      *Report // the answer with the lowest UserRefNum
 }
 
-// begin sets up the check at a login. Its last three parameters are sequence numbers: the one that
-// the login asked for, the first of the current day, and that of the next new message.
+// begin decides at a login which old messages are searched for answers, so that resent requests can
+// be recognized. Its last three parameters are sequence numbers: the one that the login asked for,
+// the first of the current day, and that of the next new message.
 func (p *repeats) begin(now int64, wanted, dayStart, next uint64) {
 	p.loginAt = now
 	switch {
@@ -62,7 +65,8 @@ func (p *repeats) note(number uint64, r *Report) {
 	}
 }
 
-// noteOld is the rest of note. The two are apart so that the compiler inlines the test in note.
+// noteOld records the UserRefNum of an old report, if that report answers a request. It is separate
+// from note so that note stays small enough for the compiler to inline.
 func (p *repeats) noteOld(r *Report) {
 	if !r.Type.answersNumber() {
 		return

@@ -38,9 +38,9 @@ func (w *appender) copy(f File, from, to int64) {
 	}
 }
 
-// closeTwice makes sure that a repaired segment that was closed cleanly ends with two records of
-// kindClosed. If only one is left, it writes that record again. With two, a single damaged bit does
-// not look like a power cut.
+// closeTwice restores the end of a repaired segment that was closed cleanly. Such a segment ends
+// with two records of kindClosed, so that a damaged bit in one of them does not look like a power
+// cut. If only one is left, closeTwice writes it again.
 func (w *appender) closeTwice() {
 	b := make([]byte, 2*recordBytes)
 	if w.err != nil || w.at < segmentPage+int64(len(b)) {

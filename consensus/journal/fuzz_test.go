@@ -223,8 +223,9 @@ func readAnything(w *world) {
 	}
 }
 
-// readChanged opens, repairs and checks a journal with changed bytes. The argument may be true only
-// if at most one byte was changed, and no file was truncated.
+// readChanged opens, repairs and checks a journal with changed bytes. If the parameter one is true,
+// the repair must succeed and lose no record. Set it only if at most one byte was changed, and no
+// file was truncated.
 func (w *world) readChanged(one bool) error {
 	for range 20 {
 		j, err := journal.Open(w.dir(), w.o)

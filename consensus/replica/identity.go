@@ -49,12 +49,15 @@ const (
 	nameKey       = "cluster_name"
 )
 
-// identity holds the secret number of the replica's cluster, and what the replica has learned about
-// the clusters at the members' addresses.
+// identity holds what a replica needs to tell its own cluster from others. That is the random
+// secret number that identifies its cluster, and what the replica has learned about the clusters
+// that answer at the members' addresses.
 type identity struct {
-	number         atomic.Uint64            // the secret number, or 0 if it is not known
-	id             atomic.Pointer[string]   // the cluster id, which is idOf(number)
-	journal        atomic.Bool              // true if the journal is, or once was, part of the cluster's history
+	number atomic.Uint64          // the secret number that identifies the cluster; 0 if unknown
+	id     atomic.Pointer[string] // the cluster id, which is idOf(number)
+	// The field journal is true if this replica's journal belongs to its cluster: it is, or once
+	// was, a copy of that cluster's log.
+	journal        atomic.Bool
 	foundingNumber uint64                   // the secret number to use if this process founds a cluster
 	foreign        atomic.Pointer[[]string] // see Status.Foreign
 
@@ -62,21 +65,27 @@ type identity struct {
 	stored  uint64     // the secret number that is stored in Config.Dir
 
 	mu      sync.Mutex
-	answers map[int]sighting     // by member id: which cluster answered the last request; zero if none did
-	claims  map[string]time.Time // by cluster id: when that cluster last showed that it lists this replica
+	answers map[int]sighting // by member id: which cluster answered the last request; zero if none did
+	// claims has, by cluster id, the last time at which a cluster counted this replica as its
+	// member.
+	claims map[string]time.Time
 	// Until the time in the field listens, a new replica founds no cluster, and only waits to hear
 	// from existing members (see Replica.listen).
 	listens        time.Time
 	history        time.Time    // when a member with data of an existing cluster was last heard from
 	historyAddress string       // that member's address
-	earlier        map[int]bool // by member id, true if the member runs an earlier release
+	earlier        map[int]bool // by member id: true if its release is too old to know cluster ids
 
-	makesNoCall map[int]bool // by member id, true if the member may never ask for this replica's list
+	// makesNoCall is true, by member id, for a member that may never contact this replica to ask
+	// for its list of members. The replica then cannot wait for such a request as proof that it
+	// belongs to that member's cluster (see mayBelongTo).
+	makesNoCall map[int]bool
 }
 
-// drawNumber returns a random secret number for a new cluster. Earlier releases used the time in ns
-// instead, and let a cluster with a higher number replace their own. A random number of 60 bits is
-// lower than any such time, so the new cluster never replaces a cluster of an earlier release.
+// drawNumber returns a random secret number to identify a new cluster. The number has only 60 bits,
+// so that the new cluster never replaces a cluster of an earlier release. Those releases used the
+// time in ns as the number, which is higher than that, and they let a cluster with a higher number
+// replace their own.
 func drawNumber() uint64 {
 	var b [8]byte
 	rand.Read(b[:])
@@ -92,8 +101,8 @@ func idOf(number uint64) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// ClusterID returns the id of this replica's cluster: 16 hexadecimal digits. It is empty until the
-// replica has found its cluster. Any goroutine may call it.
+// ClusterID returns the id of this replica's cluster: 16 hexadecimal digits. It is empty while the
+// replica does not know which cluster it belongs to. Any goroutine may call it.
 func (r *Replica) ClusterID() string {
 	if id := r.identity.id.Load(); id != nil {
 		return *id
@@ -142,9 +151,10 @@ func JournalClusterID(dir string) string {
 	return idOf(f.Record.Begun.Founded)
 }
 
-// storedNumber returns the secret number in the replica's directories, or 0. It prefers the
-// journal, because Dir may be on another disk, and earlier releases stored no number in Dir. A
-// journal without a secret number is new, or is a backup.
+// storedNumber reads the secret number that identifies the cluster from the replica's directories.
+// It returns 0 if there is none. It prefers the journal's number, because Config.Dir may be on
+// another disk, and earlier releases stored no number there. If the journal has no number, as a new
+// journal or a backup does not, it returns the number in Config.Dir.
 func (c *Config) storedNumber() uint64 {
 	if c.Journal != "" {
 		if f, err := readEpochFile(c.Disk(), c.Journal); err == nil && f.Cluster != "" && f.ID == c.ID {
@@ -241,9 +251,10 @@ func (r *Replica) changeNumber(old, number uint64) {
 	}
 	r.identity.id.Store(new(idOf(number)))
 	if list := r.Members(); list.Founded != 0 && list.Founded != number {
-		// While this replica was founding a cluster, it may have adopted the old cluster's list of
-		// members from a member that started later. It then goes back to the list with which it
-		// founded the new cluster.
+		// The known list of members belongs to another cluster. This can happen while the replica
+		// founds a new cluster: a member that starts later may still pass on the old cluster's
+		// list. So go back to the list with which the new cluster was founded, or else to the
+		// configured members.
 		k.list.Store(cmp.Or(k.founding, &Membership{Members: r.cfg.Members}))
 	}
 	if number != 0 {
@@ -252,8 +263,9 @@ func (r *Replica) changeNumber(old, number uint64) {
 	r.keepSoon()
 }
 
-// followNumber makes the replica adopt the secret number of m's epoch. An epoch that began without
-// journals has no secret number, and gets the replica's number instead. The caller holds s.mu.
+// followNumber gives the replica and its epoch (in m) the same secret number, which identifies the
+// cluster. If the epoch has a number, the replica adopts it. An epoch that began without journals
+// has none, and gets the replica's number. The caller holds s.mu.
 func (s *storage) followNumber(m *epoch.Member) {
 	i := &s.r.identity
 	m.Identify(i.number.Load())

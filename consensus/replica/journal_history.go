@@ -8,10 +8,11 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// All journals of one epoch have the same entries, as far as each journal goes. If another member's
-// journal has different entries, that member belongs to a new cluster, which was begun while this
-// replica was down (Config.Found). This replica must not join it. That cluster would mistake this
-// replica's last entry for a future entry of its own, and no replica could lead.
+// This file keeps a replica from joining a new cluster that was begun while the replica was down
+// (Config.Found). That cluster would mistake this replica's last entry for a future entry of its
+// own, and no replica could lead. The replica detects such a cluster by comparing journals. Within
+// one epoch of a cluster, journals may differ in length, but never in an entry. So a member that
+// has a different entry in the same epoch belongs to a new cluster.
 
 // History returns when the cluster's current history began. A new history begins when the cluster
 // continues from a state that may lack what clients have seen. Examples are a backup, and the
@@ -40,18 +41,20 @@ func StoredHistory(cfg *Config) int64 {
 	return int64(max(f.Record.Begun.History, list.TookOver))
 }
 
-// HistoryIsTagged takes a result of Replica.History. It reports whether, at that time, all members
-// ran a release that marks (tags) such times. Releases with version 0 of the protocol in package
-// epoch do not. If it returns false, an application must derive its ids from the time in the same
-// way as those releases.
+// HistoryIsTagged reports whether a history was begun by members that all ran a newer release,
+// which means a version above 0 of the protocol in package epoch. Such members put a tag into the
+// low digits of the history's start time. The argument is that time, as Replica.History returns it.
+// If the result is false, an older release may have derived ids from the time, so the application
+// must derive them in the same way.
 func HistoryIsTagged(history time.Time) bool {
 	return epoch.Origin{History: uint64(history.UnixNano())}.Tagged()
 }
 
-// compareJournals compares this journal with the journal of one member of the epoch, before this
-// replica joins the epoch. It returns true if that member has all entries of this journal. It
-// returns an error if both journals belong to the epoch and differ. It uses the first member whose
-// journal can be compared, and returns false if there is none.
+// compareJournals checks, before this replica joins an epoch, that its journal agrees with the
+// journals of that epoch. It compares with the first other member whose journal can be compared.
+// The result is true if that member has all of this replica's entries, and false if it does not or
+// if there is no such member. It returns an error if both journals belong to the epoch but have
+// different entries, which means that a new cluster was started without this replica.
 func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
 	for _, m := range s.r.others() {
 		i, answers := s.peer(m.ID)

@@ -16,7 +16,7 @@ const (
 	// leader.
 	choresWithin = int64(50 * time.Microsecond)
 	// nextCommandWithin is how long the loop polls for a client's next command before it does its
-	// other work, in ns. A client on shared memory sends its next command within that time.
+	// other work, in ns. A fast client on shared memory can send its next command within that time.
 	nextCommandWithin = int64(2 * time.Microsecond)
 )
 

@@ -31,13 +31,16 @@ type knownMembers struct {
 	list    atomic.Pointer[Membership]
 	changed atomic.Bool            // true if the list must be stored, as after a change of members
 	hint    atomic.Pointer[string] // the HTTP address of a member that may have a newer list
-	inStep  atomic.Uint32          // as Seats: the connected members that use this node's list version
-	keep    chan struct{}          // wakes the goroutine that stores the list and the secret number
-	compare chan struct{}          // wakes compareMembers when the field hint has a new address
-	turn    chan struct{}          // a lock that lets only one ChangeMembers run at a time
+	// The field inStep is a consensus.Seats bit set. It has the connected members whose list of
+	// members has the same version as the list in effect here.
+	inStep  atomic.Uint32
+	keep    chan struct{} // wakes the goroutine that stores the list and the secret number
+	compare chan struct{} // wakes compareMembers when the field hint has a new address
+	turn    chan struct{} // a lock that lets only one ChangeMembers run at a time
 
-	// The field founding is the list with which this replica has founded a cluster. It is set until
-	// that cluster has the secret number that identifies it.
+	// The field founding is the list of members with which this replica is founding a new cluster.
+	// changeNumber goes back to it if the replica has meanwhile adopted another cluster's list. It
+	// is nil once the replica has the secret number that identifies its cluster.
 	founding *Membership
 
 	end     context.CancelFunc
@@ -74,16 +77,22 @@ func (r *Replica) hear(list Membership) {
 	if list.Version > 0 {
 		k.changed.Store(true)
 	} else if r.cfg.Join == "" {
-		list.Members = r.cfg.Members // configurations may differ in their non-voters
+		// Version 0 means that the members have never changed, so the list comes from a
+		// configuration file. Keep the members of this replica's own file, because the files may
+		// differ in their non-voters.
+		list.Members = r.cfg.Members
 	}
 	k.list.Store(&list)
 	r.keepSoon()
 	r.park.Wake()
-	// Before it stops, the replica must save the entries that a takeover has abandoned.
+	// A replica that has missed a takeover must not stop here, even if it is no longer a member. It
+	// must first save its journal's entries that the takeover has discarded (storage.yield).
 	yields := r.storage != nil && list.TookOver > was.TookOver
 	err := r.unlisted(list)
 	if err != nil && r.shown.Load().used && r.unlisted(was) == nil && !r.running.Load() && !yields {
-		r.Fail(err) // it was removed while it was away; a running replica ends in connectMembers
+		// The cluster has removed or moved this replica while it was down, so it must not start. A
+		// replica that is already running stops in connectMembers instead.
+		r.Fail(err)
 	}
 }
 
@@ -116,9 +125,9 @@ func (r *Replica) unlisted(list Membership) error {
 	return nil
 }
 
-// awaitListed waits until the newest list of members that this replica knows includes the replica
-// itself. If it connected earlier, its connections would replace those of the process that really
-// has its id.
+// awaitListed waits until this replica is a member, according to the newest list of members that it
+// knows. Until then, another process may be the real member with this id. The replica must not
+// connect earlier, because its connections would replace those of that process.
 func (r *Replica) awaitListed() error {
 	for said := (time.Time{}); !r.stopping.Load(); time.Sleep(fetchPause) {
 		why := r.unlisted(r.Members())
@@ -149,7 +158,9 @@ func (c *Config) storedMembers() (list Membership, stored bool, err error) {
 		list = *f.Members
 	}
 	if own := f.Record.Begun.Founded; own != 0 && list.Founded != 0 && list.Founded != own {
-		list = Membership{} // an earlier release stored another cluster's list; the journal has the right one
+		// The stored list has another secret number than the journal, so it belongs to another
+		// cluster. An earlier release could store such a list. Ignore it.
+		list = Membership{}
 	}
 	if !stored || list.Version == 0 && (c.Join == "" || list.Members == nil) {
 		list.Members = c.Members
@@ -214,8 +225,9 @@ func (r *Replica) watchMembers() {
 	k.running.Go(func() { r.compareMembers(ctx) })
 }
 
-// keepMembers stores the list. That must happen before package epoch records anything about members
-// that are not in the configuration.
+// keepMembers writes the list of members to disk, and stops the replica if that fails. If the list
+// has members that the configuration lacks, it must be on disk before package epoch records
+// anything about them.
 func (r *Replica) keepMembers(list *Membership) {
 	var err error
 	if s := r.storage; s == nil {

@@ -42,7 +42,7 @@ type cluster struct {
 	neighbour *cluster
 	free      *[]string // addresses that either cluster has given up
 
-	silence   time.Duration // Config.StreamSilence
+	silence   time.Duration // the value for Config.StreamSilence in this cluster
 	list      Membership    // the list that is in effect after the last change
 	id        string        // the cluster id, or empty until a running replica has shown it
 	inherited int           // the number of orders that came from the other cluster's backup

@@ -15,12 +15,12 @@ import (
 
 // SetCommandAside makes the replicas skip the command of an entry that keeps crashing them. It acts
 // in the name of an operator, and returns the stored decision. It refuses if a voter may have sent
-// clients the results of the entry. The parameter without lists the voters that do not answer, and
-// for which the operator accepts that risk.
+// clients the results of the entry. A voter that does not answer may have done so. The operator can
+// accept that risk by listing such voters in the parameter without.
 //
-// Non-voters are considered only if no voter has stopped at the entry, as at a standby site whose
-// voters are lost. That is safe because non-voters send only results that a leader has executed
-// too.
+// Non-voters are checked only if no voter has stopped at the entry, as at a standby site whose
+// voters are lost. Otherwise it is safe to ignore them, because a non-voter sends only results that
+// a leader has executed too.
 func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator string, without []int) (Poison, error) {
 	s, _ := FindSurvivors(ctx, cfg) // after an error, s has the members of cfg
 	held, err := maySetAside(s.membersToCheck(entry), entry, without)
@@ -36,7 +36,8 @@ func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator st
 	return decision, nil
 }
 
-// CheckSetAside returns the error with which SetCommandAside would refuse.
+// CheckSetAside returns an error if the replicas must not skip the command that crashes them in the
+// given entry. It makes the same checks of the members as SetCommandAside, but changes nothing.
 func (s Survivors) CheckSetAside(entry uint64, without []int) error {
 	_, err := maySetAside(s.membersToCheck(entry), entry, without)
 	return err
@@ -89,8 +90,8 @@ func maySetAside(all []Standing, entry uint64, without []int) (held Standing, er
 	return held, nil
 }
 
-// takeDecision answers querySetAside. It stores an operator's decision to skip the command that has
-// crashed this replica.
+// takeDecision stores an operator's decision to skip the command that has crashed this replica, and
+// returns the decision as JSON. It handles the HTTP request querySetAside.
 func (r *Replica) takeDecision(order url.Values) (io.WriterTo, error) {
 	s := r.storage
 	entry, _ := strconv.ParseUint(order.Get("entry"), 10, 64)
@@ -140,7 +141,7 @@ func CommandsSetAsideBy(ctx context.Context, cfg *Config, id int) ([]Poison, err
 
 func (c *Config) askDecisions(ctx context.Context, m Member) (all []Poison, err error) {
 	if err := c.askJSON(ctx, m, queryDecisions, &all); err != nil {
-		return nil, err // an earlier release answers with an object, which is an error here
+		return nil, err // an earlier release answers with a JSON object, which does not decode as a list
 	}
 	return all, nil
 }

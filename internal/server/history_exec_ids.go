@@ -53,9 +53,9 @@ func (r *Replica) lacksHistoryMark() bool {
 		return false
 	}
 	if !replica.HistoryIsTagged(history) && r.market.Time() >= history.UnixNano() {
-		// An older release has already executed commands since the restore or recovery. It may
-		// still run on a member, and it would resend reports without the ExecID suffix that the
-		// mark adds.
+		// An older release has begun this history, and has already executed commands in it without
+		// a mark. A mark would add a suffix to the ExecIDs. But a member may still run that
+		// release, and would resend the same reports without the suffix. So propose no mark.
 		return false
 	}
 	return r.lastHistoryMark() != uint64(history.UnixNano())
@@ -78,14 +78,15 @@ func (r *Replica) followsTakeOver() bool {
 	return !tookOver.IsZero() && r.lastHistoryMark() < uint64(tookOver.UnixNano())
 }
 
-// awaitsVersionsForMark reports whether the leader must delay the history mark, which is the
-// command that records a restore or a forced recovery. It must while it is asking the other
-// replicas which cluster versions they support. It sends that question when it first returns true.
+// awaitsVersionsForMark reports whether the leader must wait for the other replicas to say which
+// cluster versions they support, before it proposes the history mark. That mark is the command that
+// records a restore or a forced recovery. The first call that needs their answers asks for them in
+// the background.
 //
-// From the cluster version book.TurnsBehaviour on, the mark of a restore makes the market skip the
-// ids that the lost commands may have used. In earlier versions, only the mark of a takeover does
-// that. So after the restore of a backup with an earlier version, the leader tries to raise the
-// version before it proposes the mark.
+// After a restore, the market must skip the ids that the lost commands may have used. The mark of a
+// restore does that only from the cluster version book.TurnsBehaviour on. In earlier versions, only
+// the mark of a takeover does. So if the backup has an earlier version, the leader tries to raise
+// the version before it proposes the mark.
 func (r *Replica) awaitsVersionsForMark() bool {
 	if !r.mayRaiseForMark() || !r.lacksHistoryMark() || r.followsTakeOver() {
 		return false
@@ -97,9 +98,11 @@ func (r *Replica) awaitsVersionsForMark() bool {
 	return !r.lead.rulesKnown.Load()
 }
 
-// mayRaiseForMark reports whether the cluster version may be raised before the command that records
-// a restore or a recovery (the history mark). It returns false for a market without commands,
-// because a new market chooses its version when it starts.
+// mayRaiseForMark reports whether the leader should try to raise the cluster version to
+// book.TurnsBehaviour before it records a restore or a recovery in the log. Only from that version
+// on does the recording command (the history mark) skip the ids that lost commands may have used.
+// The result is false for a market without commands, because a new market chooses its version when
+// it starts.
 func (r *Replica) mayRaiseForMark() bool {
 	return r.peers != nil && r.market.Index() > 0 && r.market.Behaviour() < book.TurnsBehaviour
 }
@@ -124,7 +127,8 @@ func (r *Replica) missingHistoryMark() []book.Command {
 	case known >= book.TurnsBehaviour:
 		return append(r.raiseTo(book.TurnsBehaviour), mark)
 	case takesOver:
-		// Every release that can do a takeover supports this cluster version.
+		// The mark of a takeover needs this cluster version. The other members need not be asked,
+		// because every release that can do a takeover supports it.
 		return append(r.raiseTo(book.IsolationBehaviour), mark)
 	case r.mayRaiseForMark() && max(known, r.market.Behaviour()) == book.IsolationBehaviour:
 		return append(r.raiseTo(book.IsolationBehaviour), r.markLikeTakeOver(mark)...)
@@ -142,13 +146,14 @@ func (r *Replica) raiseTo(rules int) []book.Command {
 	return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(rules), ClientID: session}}
 }
 
-// markLikeTakeOver returns the commands that record a restore in the log while a member may still
-// run a release without the cluster version book.TurnsBehaviour. The market must skip the ids that
-// the lost commands may have used. In such a release, only the command that records a takeover does
-// that. So that command is used for a restore too. It has three unwanted effects, which the
-// commands after it correct:
+// markLikeTakeOver returns the commands that record a restore in the log, if a member may still run
+// a release without the cluster version book.TurnsBehaviour. After a restore, the market must skip
+// the ids that the lost commands may have used. In such a release, only the command that records a
+// takeover does that, so the result uses that command. The commands after it make up for three side
+// effects:
 //
-//   - It counts as a Logout, so some sessions keep orders that a disconnect would cancel.
+//   - The takeover command counts as a Logout, so some sessions keep orders that a disconnect would
+//     cancel.
 //   - It halts the market.
 //   - It leaves no line in the audit log.
 func (r *Replica) markLikeTakeOver(mark book.Command) []book.Command {

@@ -25,7 +25,7 @@ type reloads struct {
 // that it has changed, and the settings that will change only with a restart. If it returns an
 // error, no setting has changed.
 func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err error) {
-	// The sessions and operators of another cluster's file would replace those of this cluster.
+	// Refuse another cluster's file, because its sessions and operators would replace ours.
 	if fresh.Cluster != r.cfg.Cluster {
 		return nil, nil, fmt.Errorf("the file is for cluster %q, but this replica belongs to cluster %q; "+
 			"put the right file back, and reload again", fresh.Cluster, r.cfg.Cluster)
@@ -88,7 +88,9 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	}
 	r.reloadMembers(fresh)
 	if s := r.members.status.Load(); fresh.Join != "" || s != nil && s.Version > 0 {
-		next.Members, next.Join = fresh.Members, fresh.Join // the members come from the cluster, even after a restart
+		// The list of members comes from the cluster, and a restart would not take it from the file
+		// either. So do not report these settings as needing a restart.
+		next.Members, next.Join = fresh.Members, fresh.Join
 	}
 	r.file.reloaded(fresh)
 	r.peers.Reloaded(next.SharedSettings())

@@ -563,9 +563,10 @@ func TestASlowSecondLogonDoesNotEndALivingSession(t *testing.T) {
 	}
 }
 
-// The network fails while a Logon's password is being checked, so the replica does not notice that
-// the client has given up. The client resets its sequence numbers at another replica, and reaches
-// the sequence number of the old Logon again. The old Logon must not use up that number.
+// A client sends a Logon, and gives up while the password is being checked. The replica does not
+// notice, because the network has failed. The client then resets its sequence numbers at another
+// replica. Its next expected MsgSeqNum happens to equal that of the abandoned Logon. When the check
+// ends, that Logon must not be accepted and use up the number.
 func TestALogonFromBeforeAResetTakesNoNewNumber(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	logOut := func(p *fixPeer) {
@@ -610,9 +611,9 @@ func TestAResetThatWasGivenUpDoesNotEndTheNextLogon(t *testing.T) {
 	newer.await("150=0", 1)
 }
 
-// A gateway retries a Logon while the session still has another connection. Here the Logon's own
-// connection fails unnoticed, and the client resets its sequence numbers. The gateway must not
-// retry the Logon after that.
+// A gateway retries a Logon while the session still has another connection. Here the gateway stalls
+// between two attempts. Meanwhile the client logs on at another replica, and resets its sequence
+// numbers. The gateway must not retry the old Logon after that.
 func TestALogonIsNotRepeatedAfterAReset(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	first := c.logOn(3, "A", 1)

@@ -275,7 +275,7 @@ func (p *Publisher) sendControl(appendTo func(dst []byte, session Session, numbe
 }
 
 // maxDirectMessages is the highest number of new messages that sendDirect sends on the goroutine
-// that writes to the store. They fill one or two packets.
+// that writes to the store. With the default packet size, they fill only a few packets.
 const maxDirectMessages = 64
 
 // sendDirect is the fast path, which sends a few new messages on the goroutine that writes to the

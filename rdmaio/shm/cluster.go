@@ -104,7 +104,9 @@ func watchPeer(socket int, cred *unix.Ucred) (pidfd int, err error) {
 	if cred.Pid == 0 {
 		return -1, errPIDNamespace
 	}
-	// Older kernels need the pid, which might have been reused. But the peer sends its welcome
-	// after this call, which proves that it was still alive and had that pid.
+	// An older kernel gives a pidfd only for a pid. If the peer has died, its pid may belong to
+	// another process by now. But a connection is used only if the peer answers the handshake
+	// (msgWelcome) after this call. That answer proves that the peer was still alive here, and so
+	// had that pid.
 	return unix.PidfdOpen(int(cred.Pid), 0)
 }

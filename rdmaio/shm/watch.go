@@ -22,7 +22,8 @@ const (
 	// it is still needed.
 	watchInterval = 100 * time.Millisecond
 	// watchLinger is how long a thread that watches a peer sleeps after the peer's death, before
-	// the thread exits. It is longer than a failover takes.
+	// the thread exits. It is meant to outlast the failover, so that the exit takes no processor
+	// time from it.
 	watchLinger = 3 * time.Millisecond
 )
 

@@ -13,8 +13,8 @@ import (
 // The answer is sameCluster, or otherCluster with a reason. An older release refuses that frame and
 // closes the connection. The process then dials again, and sends only the hello.
 
-// These are the answers to a cluster id. Their values continue after those of the answers to a
-// hello frame.
+// These are a listener's answers to the cluster id that a dialling process sends before its hello
+// frame. They share a field with the answers to the hello, so their values come after those.
 const (
 	sameCluster = refused + 1 + iota
 	otherCluster

@@ -21,7 +21,7 @@ type link struct {
 	serial                   uint64
 	stream                   stream
 	incarnation, size, epoch uint64
-	allowance                time.Duration // added to Config.Unreachable if the peer is far away
+	allowance                time.Duration // extra timeout for a distant peer, on top of Config.Unreachable
 }
 
 // soonTries limits the fast retries after a peer has answered that its queue pair is not ready

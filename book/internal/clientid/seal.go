@@ -25,10 +25,12 @@ type sealing struct {
 	last uint64
 	left int
 	// The field carried counts the ids that were copied from the sealed table to the present table.
-	carried     int
-	forgotten   []uint64 // identifies each table that is only on disk, oldest first; only ever appended to
-	recalled    []recalled
-	outcomeCopy Outcome // the copy that was last returned for an outcome of an older table
+	carried   int
+	forgotten []uint64 // identifies each table that is only on disk, oldest first; only ever appended to
+	recalled  []recalled
+	// A lookup that finds an outcome in an older table copies it to outcomeCopy, and returns a
+	// pointer to the copy. The next such lookup overwrites it.
+	outcomeCopy Outcome
 }
 
 // recalled is a client order id that has been read back from disk for the next command.
@@ -61,7 +63,8 @@ func (s *Store) Uncarried() int { return s.left }
 // there is none.
 func (s *Store) Sealed() *Table { return s.sealed }
 
-// Forgotten returns the values that identify today's tables which are only on disk, oldest first.
+// Forgotten lists today's tables of ids that have left memory and are only on disk, oldest first.
+// Each table is identified by the value (mark) that was passed to Seal.
 func (s *Store) Forgotten() []uint64 { return s.forgotten }
 
 // NeedsSpare reports whether the store has no table to reuse at the next call of Seal: no spare
@@ -97,8 +100,9 @@ func (s *Store) takeSpare() *Table {
 	return t
 }
 
-// CarryRequest copies the id of a mass cancel in progress from the sealed table to the present
-// table, so that KeepReport can store the answer later.
+// CarryRequest keeps the id of an unfinished mass cancel in memory, so that KeepReport can later
+// store the answer under that id. It copies the id from the sealed table, which is moving to disk,
+// to the present table.
 func (s *Store) CarryRequest(session uint16, id *ID) {
 	if k := MakeKey(session, id); id[0] != 0 && s.sealed.number(k) != 0 && s.present.number(k) == 0 {
 		s.present.add(s.present.block(k), k, NotOrder, 0)
@@ -106,8 +110,9 @@ func (s *Store) CarryRequest(session uint16, id *ID) {
 	}
 }
 
-// InSealed reports whether Carry has yet to copy an open order's id to the present table, so that
-// e.Number still refers to the sealed table. The first parameter is the order id.
+// InSealed reports whether an open order's id is still only in the sealed table, the old table that
+// is moving to disk. If so, e.Number refers to that table, and Carry has yet to copy the id to the
+// present table. The first parameter is the order id.
 func (s *Store) InSealed(order uint64, e *Entry) bool {
 	return s.left > 0 && order <= s.last && e.carriedFrom != s.sealed.mark
 }
@@ -144,7 +149,8 @@ func (s *sealing) toCarry() int {
 	return min(s.left, s.sealed.count-s.carried)
 }
 
-// numbersToCarry is like toCarry, but counts only OUCH ids.
+// numbersToCarry returns an upper bound on the OUCH ids (UserRefNums) that Carry will still add to
+// the present table.
 func (s *sealing) numbersToCarry() int {
 	if s.left == 0 {
 		return 0
@@ -152,9 +158,9 @@ func (s *sealing) numbersToCarry() int {
 	return min(s.left, s.sealed.numbered)
 }
 
-// Forget drops the sealed table, which is on disk by now, and keeps its memory for the next Seal.
-// It does nothing unless the argument identifies that table, and Carry has been called for all open
-// orders.
+// Forget drops the old (sealed) table of ids from memory once it is on disk, and keeps its memory
+// for the next Seal. It does nothing unless mark is the value that was passed to Seal for that
+// table, and Carry has copied the ids of all open orders out of it.
 func (s *Store) Forget(mark uint64) {
 	if t := s.sealed; t != nil && s.left == 0 && t.mark == mark {
 		s.forgotten, s.sealed, s.spare, s.last = append(s.forgotten, mark), nil, t, 0

@@ -37,8 +37,8 @@ import (
 // caller sets the exported fields.
 type Ahead struct {
 	Hash uint32 // the clientid.ChainHash of the order that the command enters or refers to
-	// Names is true for a request about an open order, such as a cancel. Enters is true for a new
-	// order, and Instrument and Side must then be valid.
+	// Names is true if the command refers to an open order, as a cancel does. Enters is true if it
+	// enters a new order, and Instrument and Side must then be valid.
 	Names, Enters bool
 	AnyPrice      bool
 	Side          uint8

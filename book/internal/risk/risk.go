@@ -33,8 +33,8 @@ func (b Band) Has(price int64) bool { return b.Low <= price && price <= b.High }
 // And returns the intersection of two bands.
 func (b Band) And(o Band) Band { return Band{max(b.Low, o.Low), min(b.High, o.High)} }
 
-// MoneyDecimals is the number of decimals in all money values. With this common unit, the values of
-// instruments with different decimals can be added and compared.
+// MoneyDecimals is the number of decimals in the money values that are checked against limits. With
+// this common unit, the values of instruments with different decimals can be added and compared.
 const MoneyDecimals = 4
 
 // Shift returns n times 10 to the power of digits. It rounds down, and returns math.MaxInt64 if the
@@ -68,8 +68,8 @@ func (s *Sum) Add(value int64) {
 	s.Hi += uint64(value>>63) + carry
 }
 
-// Plus returns the sum plus value, or math.MaxInt64 if that does not fit in an int64. It does not
-// change the sum.
+// Plus returns the sum plus value, or math.MaxInt64 if that is negative or does not fit in an
+// int64. It does not change the sum.
 func (s Sum) Plus(value int64) int64 {
 	s.Add(value)
 	if s.Hi != 0 || s.Lo > math.MaxInt64 {

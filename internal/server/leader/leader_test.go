@@ -66,7 +66,9 @@ func (a *alone) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	for turns := 0; !done(); turns++ {
 		a.turn()
-		if turns == 900 { // fail within a second, before the regular Tick could hide a bug
+		// Each turn is a millisecond. Fail before the Tick that the leader proposes once a second,
+		// because that Tick could fulfil the condition and hide a bug.
+		if turns == 900 {
 			t.Fatalf("waited in vain until %s", what)
 		}
 	}
