@@ -9,16 +9,15 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// One command fixes an auction's price and volume, which determine all its fills. Later Tick
-// commands do the rest of the work in batches, so that other instruments do not have to wait. The
-// steps are:
+// One command fixes an auction's price and volume. Later Tick commands do the rest of the work in
+// batches, so that other instruments do not have to wait. The steps are:
 //
 //  1. filling: the first buy order trades with the first sell order, until the whole volume has
-//     traded. An Uncrossed event follows.
+//     traded. The volume may shrink if value limits cancel orders. An Uncrossed event follows.
 //  2. releasing: the remaining market orders are cancelled. Market-to-limit orders rest at the
-//     auction price.
-//  3. clearing: the remaining on-open, on-reopen and on-close orders are cancelled
-//     (order_sweep.go).
+//     auction price if they can.
+//  3. clearing: the remaining on-open, on-reopen and on-close orders are cancelled, except on-close
+//     orders that still wait for the closing auction (order_sweep.go).
 //  4. The next phase begins. In continuous trading, the all-or-none orders are tried, and then the
 //     triggered stops enter. At the close, the day orders end.
 //
@@ -45,9 +44,9 @@ const (
 
 func (v *tradingDay) frozen() bool { return v.step >= filling }
 
-// fixedTerms are the values that are fixed together with an auction's price, from
-// IsolationBehaviour on. They are zero unless such an auction is in progress. Snapshots store this
-// struct in its memory layout.
+// fixedTerms holds values that an auction records when it fixes its price, such as the collar that
+// limits the prices of its market orders. They are zero outside an auction, and before cluster
+// version 14 (IsolationBehaviour). Snapshots store this struct in its memory layout.
 type fixedTerms struct {
 	collar risk.Band
 	// lastMatch is the last match number that was assigned before the auction's first fill.
@@ -171,8 +170,9 @@ func (m *Market) continueStep(number uint16) (done bool) {
 }
 
 // firstToFill returns the slot of a side's order that gets the auction's next fill, or 0 if no
-// order can trade. Market orders come before limit orders, except that limit orders priced beyond
-// the collar come first.
+// order can trade. A market order counts as a limit order at the edge of the collar. So it gets no
+// fill if the auction price is beyond the collar. Otherwise it comes before the limit orders,
+// except for those that are priced beyond the collar.
 func (v *tradingDay) firstToFill(orders *openOrders, number uint16, side Side) uint32 {
 	ladders, t := orders.Of(number), &v.fixedTerms
 	market, limit := orders.First(&ladders[levels.AtMarket+side]), orders.First(&ladders[side])
@@ -339,7 +339,9 @@ func (m *Market) beginNextPhase(number uint16) {
 	switch last, tick := m.ref.LastPrice(number), m.ref.Instruments[number].Tick; {
 	case last == 0:
 	case m.rules.hasWorkBudget():
-		v.backlog.prices = 0 // trade prices from before the call phase are out of date
+		// Only the last price may trigger stops now, so drop the trade prices that were still
+		// queued for that purpose from before the call phase.
+		v.backlog.prices = 0
 		m.notePrice(number, last, false)
 	default:
 		m.elect(number, levels.Stopped+uint8(Buy), last/tick)

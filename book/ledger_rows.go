@@ -145,8 +145,9 @@ func (n *newestRows) of(index uint64) iter.Seq[*LedgerRow] {
 }
 
 // newest yields a participant's rows, newest first, or the rows of all participants if participant
-// is 0. If transfers is true, it leaves out the rows of trades and fees. The second result is a
-// command index. No row of a later command is missing, and no other row is yielded.
+// is 0. If transfers is true, it leaves out the rows of trades and fees. Older rows may have been
+// dropped, so it yields only the rows of commands whose index is above the result after. Among
+// those, no row is missing.
 func (n *newestRows) newest(participant uint16, transfers bool) (rows iter.Seq[*LedgerRow], after uint64) {
 	after = n.restored
 	if int(participant) < len(n.lost) {

@@ -11,11 +11,12 @@ import (
 // waiting requests, the session's sequence numbers are reset, or a mass cancel or a similar action
 // applies to the waiting order.
 
-// refuseToWait handles a request for a busy instrument whose participant already has too many
-// queued requests. It returns true if the request needs nothing more. It returns false if the
-// caller must execute the request, usually as a reject. If other requests about the same order are
-// queued, refuseToWait answers them first and then tries the request again. So the answer reflects
-// the order's true state.
+// refuseToWait handles a request that cannot be queued for a busy instrument, because its
+// participant already has too many queued requests. It returns true if the caller has nothing more
+// to do. It returns false if the caller must execute the request, usually as a reject.
+//
+// If other requests about the same order are queued, refuseToWait answers them first and then tries
+// the request again. So the answer reflects the order's true state.
 func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
 	chain := r.chain
 	if before := m.requestBefore(); before != nil {
@@ -43,8 +44,8 @@ func (m *Market) refuseChain(chain uint64, why Reason) {
 }
 
 // refuseWaiting answers at once a request that is queued for a busy instrument. It rejects a new
-// order or a replacement with the given reason, unless that request has an empty or duplicate
-// client order id. It executes any other request unchanged, such as a reduction.
+// order or a replacement with the given reason. If that request has an empty or duplicate client
+// order id, or is of another kind such as a quantity decrease, it is executed unchanged instead.
 func (m *Market) refuseWaiting(r *waitingRequest, why Reason) {
 	if r.givesID() {
 		r.Reason = why
@@ -66,9 +67,10 @@ func (m *Market) refuseSession(session uint16) {
 	}
 }
 
-// acceptSwept prepares the bulk cancel s. It accepts the selected orders that are still queued for
-// a busy instrument, without matching them, so that s can cancel them. A change of phase or the end
-// of the day does not need this, because a queued order is then rejected when it leaves the queue.
+// acceptSwept makes sure that the bulk cancel s does not miss orders that are still queued for a
+// busy instrument. It accepts the selected ones without matching them, so that s can cancel them.
+// It skips the cancels for a change of phase or the end of the day, because a queued order is
+// checked against the new phase when it leaves the queue.
 func (m *Market) acceptSwept(s *sweep) {
 	firms := m.waiting.ofFirm
 	if s.whose > ofAll || planted.Bug("a waiting order outlives its mass cancel") {

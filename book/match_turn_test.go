@@ -66,21 +66,23 @@ func TestWhatMeetsABusyInstrument(t *testing.T) {
 		// A cancel that is rejected must not make its order skip the queue.
 		"B enter b buy 5@100 ABC; B cancel c b is=sell": "then, " + high + ", b accepted 5/5, c cancel-rejected 5/5 " + OrderDiffers.String(),
 		"B enter b buy 5@100 ABC; B cancel b b":         "then, " + high + ", b accepted 5/5, b cancel-rejected 5/5 duplicate ClOrdID",
-		// A waiting request reserves its client order id, and no answer calls its order unknown.
+		// A queued request already reserves its client order id. No later request is told that the
+		// order with that id is unknown.
 		"B enter b buy 5@90 ABC; B enter b buy 1@90 XYZ": "then, " + high + ", b accepted 5/5, b rejected 0/1 duplicate ClOrdID",
 		"B enter b buy 5@90 ABC; B replace c b 5@91 reason=2; B cancel d c": "b accepted 5/5, d cancelled 0/5 cancelled on request, then, " +
 			high + ", c cancel-rejected 0/5 " + PriceOffTick.String(),
 		"B replace more high 2@120; B status q high": "then, " + high + ", more cancel-rejected 0/1 too late to cancel, high told 0/1",
-		// If a waiting Replace's order has ended, the client can reuse the Replace's UserRefNum.
+		// The order is cancelled while its OUCH Replace is queued. The Replace then does not use up
+		// its UserRefNum, so a new order can have that number.
 		"O enter 1 buy 1@1 ABC; O replace 2 1 2@1; O cancel 1 0; O enter 2 buy 1@1 XYZ": "1 accepted 1/1, 1 cancelled 0/1 cancelled on request, " +
 			"2 accepted 1/1, then, " + high,
-		// A reduction is executed before the order trades.
+		// A queued order's quantity decrease is executed before that order trades.
 		"A enter o sell 9@130 ABC; B enter b buy 5@130 ABC; B replace less b 2@130": "then, " + high + ", b accepted 5/5, less reduced 2/2, less filled 0/2",
 		"A enter o sell 9@130 ABC; O enter 1 buy 5@130 ABC; O cancel 1 2":           "then, " + high + ", 1 accepted 5/5, 1 reduced 2/2, 1 filled 0/2",
 		// The requests about one order are executed in sequence.
 		"B enter b buy 5@90 ABC; B replace c b 7@91; B replace d b 3@90": "then, " + high + ", b accepted 5/5, c replaced 7/7, d replaced 3/3",
-		// The closing call phase begins before the waiting order is executed, but the auction waits
-		// until that order has joined it.
+		// The closing call phase begins while the on-close order is still queued. The auction waits
+		// until that order has left the queue, and so can fill it.
 		"B enter b buy 5@130 ABC on-close; phase ABC closed": "then, b accepted 5/5, b filled 0/5, " + high,
 	} {
 		if got := lineStory(t).reportsOfOther(lines); got != want {
@@ -89,8 +91,9 @@ func TestWhatMeetsABusyInstrument(t *testing.T) {
 	}
 }
 
-// FIRM's all-or-none order is too large to be filled. OTHER's order for the only offer arrives
-// before the reduction, so OTHER must get that offer.
+// FIRM's all-or-none order is too large to be filled from the only offer. While the instrument is
+// busy, OTHER sends an order for that offer, and then FIRM decreases or cancels its own order.
+// OTHER came first, so it must get the offer.
 func TestAReducedAllOrNoneOrderDoesNotPassWaitingOrders(t *testing.T) {
 	for request, stays := range map[string]bool{
 		"replace less whole 5@110": true, "reduce whole 4995": true, "reduce whole 5000": false, "cancel c whole": false,
@@ -151,8 +154,8 @@ func TestAFirmThatTradesWithItselfGivesWay(t *testing.T) {
 	}
 }
 
-// When iceberg parts are merged into fewer fills, each resting order still gets the quantity that
-// it would get part by part.
+// To save work, the market may combine several refills of an iceberg into one fill. Each resting
+// order must still get the same quantity as with one fill for each refill.
 func TestIcebergsOfAnotherFirmTradeInFewFills(t *testing.T) {
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 78))
@@ -213,8 +216,9 @@ func TestNoRequestWaitsAcrossAReset(t *testing.T) {
 	}
 }
 
-// FIRM's orders make the market try OTHER's all-or-none order again and again. OTHER must not be
-// charged for that work.
+// Each firm has a limited share of matching work. Here FIRM's orders make the market try OTHER's
+// all-or-none order again and again. That work must not count against OTHER's share, so OTHER's
+// next order must keep its place before FIRM's.
 func TestNoFirmMakesAnotherGiveWay(t *testing.T) {
 	s := backlogStory(t, TurnsBehaviour)
 	s.many(900, "A enter s# sell 1@100 ABC")
@@ -282,8 +286,9 @@ func TestAnAuctionAndMassCancels(t *testing.T) {
 	}
 }
 
-// In the stored snapshot, FIX, OUCH and REST requests wait after a large order that has used part
-// of its firm's share of work. Set KEEP_VERSION=testdata/v15 to write the file again.
+// The stored snapshot of cluster version 15 has FIX, OUCH and REST requests that are queued while a
+// large order matches. That order has used part of its firm's share of matching work. Set
+// KEEP_VERSION=testdata/v15 to write the file again.
 func TestReadsWhatTheFifteenthVersionWrote(t *testing.T) {
 	s := lineStory(t)
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {

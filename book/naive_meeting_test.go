@@ -64,7 +64,9 @@ func (n *naive) recount(i uint16, static bool) {
 	}
 }
 
-// reprint publishes an auction's volume again without the cancelled trade t.
+// reprint corrects the published volume of an auction after its trade t was cancelled. It withdraws
+// the old volume, and publishes the volume without t. It does nothing if t has no published auction
+// volume.
 func (n *naive) reprint(i uint16, t *naiveTrade) {
 	if p := t.print; p != nil {
 		n.flow.saw("an auction is printed again")
@@ -176,7 +178,9 @@ func (n *naive) finishClose(i uint16) {
 	}
 }
 
-// joinCall handles a triggered stop whose matching a call phase has interrupted.
+// joinCall handles a triggered stop order that was still matching when a call phase began. The
+// order joins the call phase, unless it is a buy of a pre-funded firm. Such a buy waits for its
+// stop price again, or is cancelled if the firm cannot pay for it.
 func (n *naive) joinCall(o *naiveOrder) {
 	n.flow.saw("a triggered stop joins a call")
 	if o.Side == Sell || !n.firmOf(o).funded {

@@ -80,8 +80,9 @@ func (n *naive) tell(c *Command, id, request ClientID) {
 	n.send(e, c.Session)
 }
 
-// named returns the order that a request refers to, or nil. If the request leaves terms out and
-// n.newest is true, named copies them into the request from that order.
+// named returns the order that a request refers to, or nil. From cluster version 13 on (n.newest),
+// a request may leave out terms such as the price or the quantity. named then copies them from the
+// order into the request.
 func (n *naive) named(c *Command) *naiveOrder {
 	id := c.OrigID
 	if n.newest && id == (ClientID{}) && c.NextIn != 0 {
@@ -167,7 +168,7 @@ func (n *naive) refuse(c *Command, o *naiveOrder, why Reason) {
 	case o.over:
 		e = n.ofOver(CancelRejected, o)
 	default:
-		stop, price := o.toldStop, o.toldPrice // a reject does not report these prices
+		stop, price := o.toldStop, o.toldPrice // n.of marks the prices as reported, but a reject does not report them
 		e = n.of(CancelRejected, o)
 		o.toldStop, o.toldPrice = stop, price
 		e.Conditions, e.StopPrice = 0, 0

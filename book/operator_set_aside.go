@@ -69,11 +69,11 @@ func refusalOf(c Command) (_ Command, is bool) {
 	case c.Session == 0 || !fromConnection(c.Kind):
 		return c, false
 	case c.Protocol == OUCH && (c.Kind == Cancel || c.Kind == Reduce):
-		c.Kind, c.Code, c.Qty = Cancel, 0, 0 // OUCH can reject only a cancel of the whole order.
+		c.Kind, c.Code, c.Qty = Cancel, 0, 0 // OUCH has no reject for a decrease, so reject it as a full cancel.
 		return c, !again
 	case c.Protocol == OUCH:
-		// In OUCH, a rejected Replace would cancel its order. So this command rejects only the
-		// UserRefNum, without naming the order.
+		// In OUCH, the reject of a Replace would cancel the order. So a rejected mass cancel stands
+		// in for the request. It has the request's UserRefNum, but names no order.
 		numbered := Command{Kind: SessionMessage, Protocol: OUCH, Code: OUCHMassCancel, Reason: c.Reason, Session: c.Session,
 			Epoch: c.Epoch, InSeq: c.InSeq, ClientID: c.ClientID}
 		if c.Kind == Enter && !again {
@@ -146,8 +146,9 @@ func (m *Market) explainBacklog(number uint16) string {
 	return "the stops and all-or-none orders of " + name
 }
 
-// explainAuthor describes who probably sent a command. It names the operator if the newest action
-// in the audit log is an ActionNote that has no result yet.
+// explainAuthor describes who probably sent a command that does not name its sender. If the newest
+// action in the audit log is an ActionNote without a result yet, the command is probably part of
+// that action, so explainAuthor names the action's operator.
 func (o *operations) explainAuthor() string {
 	a := o.byNumber(o.count)
 	if a != nil && !a.Done && a.Code == OperateNote {

@@ -25,11 +25,13 @@ import (
 // Sweeps and passes are part of the replicated state. So a new leader, or a restored market,
 // continues with the next order.
 //
-// From cluster version 14 on, an order that a sweep has selected is void, and does not trade
-// (order_overdue.go has the details). A request about a selected order ends it at once, unless an
-// auction is filling it, and is rejected as too late. A selected stop neither triggers nor trails.
-// So no selected order can move to a position that the pass has already visited. A sweep never
-// selects orders that were entered after it began.
+// From cluster version 14 on, an order that a sweep has selected is void, and does not trade. For a
+// client's own mass cancel, that holds from version 15 on (order_overdue.go has the details).
+//
+// A request about a selected order ends that order at once, unless an auction is filling it. The
+// request is then rejected as too late. A selected stop neither triggers nor trails. So no selected
+// order can move to a position that the pass has already visited. A sweep never selects orders that
+// were entered after it began.
 //
 // Before cluster version 4, the first piece is always the whole sweep.
 
@@ -57,9 +59,11 @@ type sweep struct {
 	of         uint16
 	instrument uint16
 	// session is the session that gets a MassCancelled answer, or 0 if there is none. The answer
-	// repeats the fields code, inSeq and id, which come from the request. Two sweeps without an
-	// answer store other values there: with ofTIF, code is a time in force, and in a cancel on
-	// disconnect, inSeq is the session's Epoch.
+	// repeats the fields code, inSeq and id, which come from the request.
+	//
+	// Two kinds of sweep have no answer, and use these fields for other values. With the scope
+	// ofTIF, code is the time in force of the orders to end. In a cancel on disconnect, inSeq
+	// identifies the connection that ended (the session's Epoch).
 	session uint16
 	code    byte
 	inSeq   uint64
@@ -143,8 +147,9 @@ type pass struct {
 	nextID           uint64 // the order id of that order, used only while a snapshot is read
 }
 
-// beforeFirst is the initial value of pass.ladder. From there, nextLadder advances to the first
-// list of orders of the instrument after pass.instrument.
+// beforeFirst is the initial value of pass.ladder, the number of the list of orders that a scan is
+// in. From there, nextLadder skips the remaining lists of pass.instrument if they are empty, and
+// moves to the first list of the next instrument.
 const beforeFirst = levels.AtMarket - 1
 
 func newSweeps(l *Limits) sweeps {
@@ -248,7 +253,7 @@ func (m *Market) startPass(k int) bool {
 		}
 	}
 	if p.only != 0 {
-		p.instrument = p.only - 1 // Start at the end of the previous instrument.
+		p.instrument = p.only - 1 // Start in the previous instrument, from which nextLadder moves on to this one.
 	}
 	if first {
 		*p = pass{}
@@ -317,8 +322,8 @@ func (m *Market) continuePass(k int) {
 // false if no list is left.
 func (orders *openOrders) nextLadder(ref *catalog, p *pass) bool {
 	// Skip the empty lists from levels.AtMarket on, so that they do not count as work. Older
-	// cluster versions did not have these lists, and a replay of their journals must end each batch
-	// at the same order.
+	// cluster versions did not have these lists. Counting them would move the end of each batch,
+	// and a replay of an older journal would then give other results.
 	for p.ladder++; p.ladder >= levels.AtMarket && p.ladder < levels.Ladders; p.ladder++ {
 		if int(p.instrument) < len(ref.Instruments) && orders.Of(p.instrument)[p.ladder].Best != 0 {
 			break
@@ -396,7 +401,8 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 //   - The session has too many mass cancels in progress.
 //   - Its participant has already delayed an auction with too many mass cancels.
 //   - The day is ending, and many orders are open. The end of the day waits for all mass cancels,
-//     so a participant could otherwise delay it for ever. Older cluster versions lack this case.
+//     so a participant could otherwise delay it for ever. This case applies only if the cluster
+//     version has the rule refusesMassCancelAtDayEnd.
 func (m *Market) refusesMassCancel(session uint16) bool {
 	return m.sweeps.countOf(session) >= sweepsPerSession || m.delaysAuction(m.sessions.All[session].Participant) ||
 		m.rules.refusesMassCancelAtDayEnd() &&

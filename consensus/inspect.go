@@ -24,8 +24,8 @@ func (n *Node) Votes() bool { return n.votes() && n.err == nil }
 // cluster's voters.
 func (n *Node) Admitted() bool { return n.voter }
 
-// Epoch returns the proposal number in this node's log header, which the manual calls the term. On
-// a leader, it is the leader's own proposal number.
+// Epoch returns the proposal number in this node's log header, which is like a term in Raft. On a
+// leader, it is the leader's own proposal number. It is not the epoch of package replica.
 func (n *Node) Epoch() uint64 { return load(n.log.region, wordMinProposal) }
 
 // CheckDecided verifies that committed entries have not changed in the log. It reads the committed
@@ -48,8 +48,8 @@ func (n *Node) CheckDecided() error {
 }
 
 // Written returns the offset after the last entry that the node has written as the leader, in its
-// current or latest leadership. That includes entries that it has adopted from earlier leaders. An
-// attempt to lead counts as a leadership here, once it has finished its catch-up.
+// current or latest leadership. That includes entries that it has adopted from earlier leaders. A
+// candidate counts as a leader here once it has caught up with the other replicas' logs.
 func (n *Node) Written() uint64 { return cmp.Or(n.lead.end.Offset, n.ledTo) }
 
 // Holds reports whether the log has a complete entry after the position, and returns the position

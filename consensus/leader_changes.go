@@ -10,7 +10,7 @@ type Changes struct {
 	Died       uint64 // the leader's process ended
 	Silent     uint64 // the leader made no progress for too long
 	HandedOver uint64 // the leader passed the leadership on deliberately
-	GaveUp     uint64 // the leader lost its majority or its own log, or stopped itself
+	GaveUp     uint64 // the leader gave up, for example because it lost its majority
 }
 
 // cause is the reason why a leadership ended.

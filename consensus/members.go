@@ -114,8 +114,9 @@ func (n *Node) notReady(p *peer) string {
 		return "has no state yet"
 	case p.state != confirmed || p.published.version() != n.voters.Version ||
 		n.lead.end.Offset-min(p.published.head, n.lead.end.Offset) > uint64(n.cfg.LogBytes/readyPart):
-		// The version check also refuses the old process of a member that was moved or removed.
-		// That process never publishes the version of the change.
+		// The version check also keeps the old process of a moved or removed member from becoming a
+		// voter. That process never reports the version of the list of members that moved or
+		// removed it.
 		return "lacks entries"
 	case !n.hasDisk(p.id, n.voters.Index):
 		return "has not stored its journal yet"
@@ -142,9 +143,10 @@ func (n *Node) nominate(p *peer) {
 	}
 }
 
-// rejoin moves a follower that was confirmed only as a non-voter back to the state "granted". The
-// leader then confirms it again (Node.join). That takes a new proposal number, as it does for any
-// voter that joins.
+// rejoin makes the leader admit a non-voter again, this time as a voter. It moves the follower back
+// to the state "granted", from which the leader confirms it again (Node.join). That takes a new
+// proposal number, as it does for any voter that joins. rejoin does nothing unless the follower is
+// confirmed, but not yet admitted to vote.
 func (p *peer) rejoin() {
 	if p.state == confirmed && !p.counts {
 		p.state, p.admitting = granted, false
@@ -190,8 +192,9 @@ func (n *Node) pass(after Position) {
 // the log.
 func (n *Node) DecidedChange() (Entry, bool) { return n.change, n.change.Payload != nil }
 
-// SetVoters puts a change of members into effect. Pass the change from DecidedChange, or the last
-// change in the state that belongs to Config.Start or InstallSnapshot.
+// SetVoters puts a change of members into effect. Pass the change that DecidedChange has returned.
+// If the node has started from a state (Config.Start) or installed one (InstallSnapshot), pass the
+// last change that this state contains.
 func (n *Node) SetVoters(v Voters) {
 	was := n.seats
 	n.voters = v
@@ -239,9 +242,9 @@ func (n *Node) setSeats(seats Seats) {
 
 // OnProbation reports whether the member is the newest voter, and the change that promoted it is
 // not durable yet. A restart of the cluster would then use the previous voters, so an entry is not
-// safe if only this member's disk has it. Until then, the leader still sends the member the index
-// for Node.Released, as it does for a non-voter. OnProbation returns false if the cluster uses no
-// disks.
+// safe if only this member's disk has it. During the probation, the leader therefore keeps telling
+// the member which entries are durable enough (Node.Released), as it tells a non-voter. OnProbation
+// returns false if the cluster uses no disks.
 func (n *Node) OnProbation(id rdmaio.NodeID) bool {
 	return id == n.voters.Promoted && n.durable < n.voters.Index && n.cfg.DiskCopies > 0 &&
 		!planted.Bug("the disk of a new voter counts at once")
@@ -295,7 +298,8 @@ func (n *Node) removePeer(p *peer) error {
 		return rdmaio.ErrNotFenced
 	}
 	n.drop(p, "is no member at this address any more")
-	// Errors do not matter here: this node no longer serves the peer's requests.
+	// Errors do not matter here. The peer has no write permission for this node's log any more, and
+	// this node no longer serves its requests for that permission.
 	_ = p.background.ModifyAccess(0)
 	_ = p.log.ModifyAccess(0)
 	p.alive, p.due = false, false

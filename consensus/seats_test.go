@@ -151,8 +151,8 @@ func TestANonVoterDelaysNothing(t *testing.T) {
 	}
 }
 
-// A member at another site of a busy cluster always lacks more than admissionLag bytes. It must
-// still be admitted, and be able to become a voter.
+// A distant member of a busy cluster is always too far behind to count as caught up by its lag
+// alone (admissionLag). It must still be admitted, and be able to become a voter.
 func TestAFarMemberOfABusyClusterCatchesUpAndGetsASeat(t *testing.T) {
 	const delay = 400_000
 	s := newStage(t, 4, calmFabric(), func(int) Config {
@@ -179,7 +179,7 @@ func TestAFarMemberOfABusyClusterCatchesUpAndGetsASeat(t *testing.T) {
 			return so()
 		})
 	}
-	s.starts[4]++ // make this start a restart, so that replica 4 is a learner
+	s.starts[4]++ // make this start a restart, so that replica 4 must catch up before it is admitted
 	s.start(4)
 	if err := s.nodes[4].InstallSnapshot(leader.applied); err != nil {
 		t.Fatal(err)

@@ -97,8 +97,9 @@ func (a *Acceptor) massCancelRequest(in *inbound) {
 // noSymbol is the FIX placeholder for a missing Symbol.
 const noSymbol = "[N/A]"
 
-// namesInstrument lists the optional fields that identify one particular instrument. In an order,
-// these fields are only echoed in the reports.
+// namesInstrument lists the optional fields that identify one particular instrument. The exchange
+// never looks an instrument up by them, so a mass request for all orders must not have them. In an
+// order, they are only echoed in the reports.
 var namesInstrument = []int{tagSecurityID, tagIssuer, tagSecurityDesc}
 
 // selectOrders reads the filter of a mass request. The argument scope is the tag of the request

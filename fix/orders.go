@@ -15,9 +15,10 @@ import (
 //  3. It submits the request's own command, with the order's terms (terms.go). If a value is
 //     invalid, the command gets a Reason, and the book rejects the request.
 //
-// A request that has the same layout as the previous one takes the fast path instead (pattern.go).
-// So if you add a check of a field that is listed in blankTags, add it to pattern_request.go too.
-// If you add a check of a text field that reports only echo, such as Account, exclude that field in
+// A request that has the same layout as an earlier one may take the fast path instead (pattern.go),
+// which bypasses these handlers. So if you add a check of a field that the fast path reads
+// (blankTags), add it to pattern_request.go too. The fast path accepts any text in fields that
+// reports only echo, such as Account. If you add a check of such a field, exclude the field in
 // carriesAnyText.
 
 // newOrder turns a NewOrderSingle (D) into an Enter command.
@@ -115,9 +116,10 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	a.notePattern(in, c)
 }
 
-// fineTerms is for a replace request without a Symbol, whose instrument is not yet known. It
-// returns the bit book.FinePrices if a price has more than 4 decimals, and book.FineQuantities if a
-// quantity has a fraction.
+// fineTerms chooses the units for the values of a replace request without a Symbol, whose
+// instrument and its decimals are not yet known. It returns the bit book.FinePrices if a price has
+// more than 4 decimals, and book.FineQuantities if a quantity has a fraction. These bits select
+// units with more decimals.
 func fineTerms(m *Message) (fine uint16) {
 	exceeds := func(tag, places int) bool {
 		_, status := fixedpoint.Parse(m.get(tag), places)
@@ -188,8 +190,8 @@ func (a *Acceptor) orderCommand(kind book.CommandKind, in *inbound) *book.Comman
 // could not repeat the whole id.
 func (a *Acceptor) requiredIDs(in *inbound, tags ...int) bool {
 	for _, tag := range tags {
-		// FIX makes some of these fields optional. For example, other fields may replace Symbol,
-		// but the exchange does not support them.
+		// FIX makes some of these fields optional, but the exchange needs them. For example, FIX
+		// lets other fields replace Symbol, and the exchange does not support that.
 		if !in.m.has(tag) {
 			a.reject(in, faultOf(rejectRequiredMissing, int32(tag)))
 			return false

@@ -16,9 +16,10 @@ import (
 //   - The client answers a Logout that we sent after the message.
 //   - The client logs out, we answer, and the connection then ends without an error.
 
-// receiptWindow is a number of messages. Once that many have been written after a message, the
-// client's next message confirms its receipt, even if HeartBtInt has not passed. So a client that
-// keeps sending has about twice this many unconfirmed messages at most.
+// receiptWindow limits how many messages stay unconfirmed on a busy connection. Normally one of our
+// messages counts as received when the client sends something at least HeartBtInt later. Once we
+// have written receiptWindow further messages, the client's next message is enough. So a client
+// that keeps sending has at most about twice this many unconfirmed messages.
 const receiptWindow = 4096
 
 // receipts tracks the messages that a connection has written and the client has not yet confirmed.
@@ -26,10 +27,10 @@ type receipts struct {
 	// The field from is the lowest sequence number that this connection has written, including
 	// resends.
 	from uint64
-	// The field next is the receipt that will be submitted when it is due. It covers the messages
-	// that were written up to the time nextAt. next.To is 0 if no receipt is pending. lastAt is the
-	// time of the last call of the method written, usually for a report. The field more is set if
-	// the receipt is too old to cover the messages of that call.
+	// The field next is the pending receipt, which will be submitted when it is due. next.To is 0
+	// if there is none. The receipt covers the messages that were written up to the time nextAt.
+	// The field more is set if further messages were written after those, and so need another
+	// receipt. lastAt is the time of the latest write that the method written has recorded.
 	next           book.Receipt
 	nextAt, lastAt int64
 	more           bool
@@ -62,9 +63,10 @@ func (r *receipts) written(now int64, number uint64) {
 	}
 }
 
-// resent records a resend. Its arguments are the sequence number from which the resend was complete
-// (resendRange.whole), and that of our newest message. All messages up to the newest count as just
-// written, because a client with a gap does not process later messages until the gap is closed.
+// resent records that we have resent messages. The resend had no holes from the sequence number
+// from on, and last is the sequence number of our newest message. All messages up to last count as
+// just written, because a client with a gap does not process later messages until the gap is
+// closed.
 func (r *receipts) resent(now int64, from, last uint64) {
 	r.from = min(r.from, from)
 	r.next.To = 0

@@ -18,7 +18,8 @@ func (j *Journal) SetExecution(e Execution) {
 	*word(j.ring.page, ringExecution) = value // not atomic, because only another process reads it
 }
 
-// Execution returns the last value of SetExecution if View.Ended returns EndKilled. Otherwise it
+// Execution returns how far the previous process got in executing its entries, as it last recorded
+// with SetExecution. That is known only if View.Ended returns EndKilled. Otherwise Execution
 // returns the zero value.
 func (v *View) Execution() Execution { return v.execution }
 

@@ -400,8 +400,9 @@ func (r *snapshotReader) damaged() error {
 
 func (r *snapshotReader) Close() error { return r.file.Close() }
 
-// dropSnapshots removes all snapshots at or after a position's index, except a snapshot at exactly
-// that position. If the argument all is true, it also removes the earlier snapshots.
+// dropSnapshots removes the snapshots whose index is at.Index or higher. If the argument all is
+// true, it also removes the earlier ones. In both cases it keeps a snapshot whose whole position
+// equals at.
 func (j *Journal) dropSnapshots(at consensus.Position, all bool) error {
 	if planted.Bug("snapshots behind a cut are kept") {
 		return nil

@@ -112,8 +112,9 @@ type Config struct {
 	SnapshotBytes   uint64
 	SnapshotEvery   time.Duration
 	SnapshotsKept   int
-	// AwayBytes is how many bytes of older entries the journal keeps for members that are down. A
-	// member that needs more has to fetch the whole state.
+	// AwayBytes limits how many bytes of older entries the journal keeps for members that are down.
+	// There is also a limit on time. A member that needs entries that are no longer kept has to
+	// fetch the whole state.
 	AwayBytes uint64
 	// Keeper, if not nil, gets the entries before they are removed from the journal, so that it can
 	// store them elsewhere.
@@ -129,16 +130,16 @@ type Config struct {
 	// cluster continues without them. The replica drops them from its journal afterwards.
 	SetAside func(journal.Aside)
 	// Orders, if not nil, returns the number of orders in an entry. It is used to count the orders
-	// in entries that the cluster continues without (see SetAside). The entry's first byte belongs
-	// to this package, not to the application's payload.
+	// in entries that the cluster continues without (see SetAside). The entry begins with one byte
+	// that this package has added, and the application's payload follows it.
 	Orders func(entry []byte) int
 	// EntryTime, if not nil, returns the time of an entry in ns since the Unix epoch, or 0 if the
 	// entry has no time. The entry is passed as for Orders. An operator can then see up to which
 	// time each journal goes.
 	EntryTime func(entry []byte) int64
-	// Amends is set if the application's type for Staged implements Amender. If a replica with a
-	// journal has crashed twice on the same entry, it then stops before that entry. It waits until
-	// an operator decides that the command is skipped (poison.go).
+	// Amends lets an operator skip a command that crashes the replicas. Set it if the application's
+	// Staged values implement Amender. A replica with a journal that has crashed twice on the same
+	// entry then stops before that entry, and waits for the operator's decision (poison.go).
 	Amends bool
 	// Volatile is called at the start if, on this host, the journal would lose its unsynced entries
 	// when the process is killed.
@@ -200,16 +201,16 @@ type Config struct {
 	Ended func()
 	// Notice is called on the loop for each consensus event that is worth a line in the server log.
 	Notice func(consensus.Event)
-	// Connection is called when a connection to another replica changes. It also gets new warnings
-	// from Status.Foreign, with the peer 0 if a warning is not about one member. Any goroutine may
-	// call it.
+	// Connection is called when a connection to another replica changes. It is also called for each
+	// new warning in Status.Foreign. The peer is 0 if such a warning is not about one member. Any
+	// goroutine may call Connection.
 	Connection func(peer rdmaio.NodeID, what string)
 	// StateTaken is called outside the loop when this replica has received a copy of the replicated
 	// state. It is also called with the error of a failed attempt, but not for every attempt.
 	StateTaken func(Transfer, error)
 
-	// epoch is the Epoch.Memory of the current epoch, which identifies that epoch, or 0 if the
-	// replica knows no epoch. The transport connects only replicas of the same epoch.
+	// epoch identifies the replica's current epoch, and is the result of Epoch.Memory. It is 0 if
+	// the replica knows no epoch. The transport connects only replicas of the same epoch.
 	epoch uint64
 
 	// clusterID returns the cluster id of the replica that has this Config. It is nil if the Config
@@ -225,7 +226,7 @@ type Config struct {
 // operator's actions (operators_test.go).
 type simulated struct {
 	transport http.RoundTripper    // carries requests to other members' State ports
-	journal   journal.Options      // the journal's sizes, and its option Manual
+	journal   journal.Options      // options for the journal: its sizes, and Manual to run without a disk thread
 	connect   func(*Replica) error // sets the transport and calls Replica.join
 	loop      func(*Replica)       // calls Replica.Turn until the replica stops or leaves
 	// deliver returns the answers to a message about epochs. It either delivers the message
@@ -243,7 +244,7 @@ type Provider struct {
 	Device      string        // for verbs: the name of the RDMA card
 	Port        int           // for verbs: the card's port
 	GIDIndex    int           // for verbs: the index in the port's GID table
-	Window      int           // for shm: see shm.Config
+	Window      int           // for shm: how many bytes a peer may have writable at a time (see shm.Config)
 
 	TrafficClass, ServiceLevel, PartitionKey int // for verbs: see verbs.Config
 }

@@ -109,7 +109,7 @@ type Streams struct {
 
 	watched  int64  // when the members were last checked
 	activeAt int64  // when a record was last sent or freed, or a member's WRITE was seen
-	seen     uint64 // the value of rings.sum when this iteration of the loop began
+	seen     uint64 // the sum of the peers' control words as last seen; a change shows a new WRITE
 	worked   bool   // set if the loop's next iteration may have work, so that it does not sleep
 }
 
@@ -169,7 +169,7 @@ func (s *Streams) flush(now int64) (worked bool) {
 }
 
 // leave closes this replica's stream when the replica leaves its epoch. It must run before the
-// transport is closed, because that unmaps the rings.
+// transport is closed, because closing the transport unmaps the streams' ring buffers.
 func (s *Streams) leave() {
 	s.close("this replica leaves the epoch, because no majority runs")
 	s.rings = nil
@@ -179,7 +179,7 @@ func (s *Streams) silence() int64 { return int64(cmp.Or(s.r.cfg.StreamSilence, d
 
 func (s *Streams) local() rdmaio.NodeID { return rdmaio.NodeID(s.r.cfg.ID) }
 
-// A member's stream numbers start at its incarnation, shifted left by incarnationShift. So a
-// restarted member does not repeat a stream number that its previous process has asked for. The log
-// may be about to assign that number.
+// A member's stream numbers start at its incarnation (the count of its starts), shifted left by
+// incarnationShift. So a restarted member does not repeat a stream number that its previous process
+// has asked for. The leader may still be about to begin a stream with that number.
 const incarnationShift = 16

@@ -25,14 +25,14 @@ type sender struct {
 	wish    wish
 	open    bool
 	kept    uint64 // the offset of the first record that this replica has not applied
-	sealed  uint64 // the records before this offset have their CRC, or are freed
+	sealed  uint64 // the records before this offset need no CRC computed: they have one, or are applied
 	end     uint64
 	scratch []byte // space for one record
 
 	unserved    int64  // for how long this replica has lacked a leader, the leader's commits, or journal space
 	uncommitted int64  // for how long the oldest record has waited to be committed
 	committed   uint64 // the commit index at the last check
-	sinceBeat   int64  // the time since the field beats, a heartbeat counter, was last raised
+	sinceBeat   int64  // the time since this member last raised beats, its heartbeat counter for the leader
 	beats       uint32
 }
 
@@ -87,7 +87,8 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 	switch {
 	case !wanted:
 		worked = s.close("this replica takes no more commands")
-		// The open stream may belong to an earlier start of this replica.
+		// The applied state may still show an open stream, possibly one from before this replica
+		// restarted. Ask the leader to end it.
 		if at.Open {
 			s.wishFor(wishClosed(max(number, at.Number)))
 		}
@@ -154,8 +155,8 @@ func (s *Streams) watchOwn(passed int64) {
 	}
 	if o.kept == o.end {
 		o.uncommitted = 0
-		// The time counts only while all committed entries are applied. Otherwise this replica's
-		// oldest command may already be committed.
+		// Otherwise the oldest record's wait is counted, but only while all committed entries are
+		// applied. If some are not, the record may already be committed in one of them.
 	} else if s.r.applied.Index >= decided {
 		o.uncommitted += passed
 	}
@@ -177,8 +178,9 @@ func (s *Streams) watchOwn(passed int64) {
 // write sends the new part of this replica's command stream to a member. It first writes the
 // records, and then the words with the stream's number and its end offset.
 //
-// A freed record may be overwritten in the local ring while its WRITE is still in flight. That does
-// no harm. Either a later WRITE overwrites those bytes at the member, or nobody reads them.
+// A record's space in the local ring is freed once the record is applied. A newer record may then
+// overwrite it while a WRITE of the old one is still in flight. That does no harm. Either a later
+// WRITE overwrites those bytes at the member, or nobody reads them.
 func (s *Streams) write(l *streamLink) {
 	o, g, c := &s.own, s.rings, &l.copy
 	if o.wish == 0 || !l.ready() || c.wish == o.wish && c.end == o.end {

@@ -10,9 +10,10 @@ import (
 	"exchange/internal/state"
 )
 
-// These are the times of two restores, each of which began a new history of the cluster. An older
-// release did the first restore. The second was done by a release that records restores in the log.
-// replica.HistoryIsTagged recognizes that from the time's last digits.
+// These are the times of two restores from a backup. The first stands for a restore by an older
+// release, which does not record restores in the log. The second stands for one by a release that
+// does. Such a release marks the time in its last digits, and replica.HistoryIsTagged checks that
+// mark.
 var (
 	untaggedHistory = time.Date(2026, 12, 28, 9, 31, 12, 345_678_901, time.UTC)
 	taggedHistory   = time.Date(2026, 12, 28, 9, 31, 12, 345_000_001, time.UTC)
@@ -76,9 +77,9 @@ func TestEachReplicaKnowsTheHistoryOfEachCommand(t *testing.T) {
 	}
 }
 
-// If an older release has executed commands since a restore, the leader must not record that
-// restore in the log. ExecIDs would then get a suffix, but the older release would resend reports
-// without it.
+// The leader records a restore in the log, which gives later ExecIDs a suffix. It must not do so if
+// an older release has executed commands since the restore. That release may still run on a member,
+// and would resend reports without the suffix.
 func TestAHistoryThatAnOlderProgramServedIsNotMarked(t *testing.T) {
 	r := bareReplica(transferConfig())
 	if replica.HistoryIsTagged(untaggedHistory) || len(beginHistory(r, time.Time{})) > 0 {

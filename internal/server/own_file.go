@@ -18,25 +18,26 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Each replica compares the reference data in its own configuration file with its state, whenever
-// either of them changes. To follow a file means to make the changes that the file is allowed to
-// make (reference.State.Follow).
+// Each replica compares the reference data in its own configuration file with the replicated state,
+// whenever either of them changes. To follow a file means to make the changes that the file is
+// allowed to make (reference.State.Follow).
 //
 //  1. If the file would change something, the replica sends the file to the leader. The leader
 //     compares the file with its own state, and proposes the changes.
 //  2. The remaining differences appear in the server log, the status and the metrics.
 //
-// A leader tries to follow its own file before it opens the market, and before it follows the file
-// of any other replica. So the first leader under cluster version 12 (book.ReferenceBehaviour)
-// fills in the settings that older cluster versions did not keep in the state.
+// Before cluster version 12 (book.ReferenceBehaviour), some settings were not part of the
+// replicated state. A leader tries to follow its own file before it opens the market, and before it
+// follows the file of any other replica. So those settings come from the file of the first leader
+// under version 12.
 
 const (
 	// fileEvery is how often watchFile checks whether the file or the state's reference data has
 	// changed.
 	fileEvery = 25 * time.Millisecond
-	// Once the file's changes have been made, watchFile rests after each comparison before it
-	// compares the same file again. The rest is fileRest times as long as the comparison took, but
-	// at most longestRest.
+	// Comparisons must not take much of the replica's time. So once the file's changes have been
+	// made, watchFile pauses after each comparison before it compares the same file again. The
+	// pause is fileRest times as long as the comparison took, but at most longestRest.
 	fileRest    = 4
 	longestRest = 5 * time.Second
 	// fileRetry is the shortest pause after a failed comparison. fileTimeout is the timeout of a
@@ -93,9 +94,10 @@ func (f *ownFile) reloaded(cfg *config.Config) {
 	}
 }
 
-// done is called when the changes from the given file have been made. It returns a copy of the file
-// without the field Before, which holds the content from before a SIGHUP. It also stores that copy,
-// unless a reload has replaced the file meanwhile.
+// done is called when the changes from the given file have been made. After a SIGHUP, the field
+// Before holds the file's previous content, which is not needed any more. So done returns a copy of
+// the file without that field. It also stores that copy, unless a reload has replaced the file
+// meanwhile.
 func (f *ownFile) done(file *reference.File) *reference.File {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -31,9 +31,9 @@ type serving struct {
 	streamed   bool           // this replica's command stream to the leader is open
 	queue      []book.Command // the gateway's own commands, which are sent before those of clients
 	awaited    []awaited      // actions that wait until an entry is durable, in log order
-	conditions []condition    // what the callers of awaitOnLoop wait for
+	conditions []condition    // conditions for which other goroutines wait in awaitOnLoop
 	record     []byte         // buffer for the stream record that is being sent
-	longSent   int            // long commands (see isLong) counted since the stream was last empty
+	longSent   int            // commands that may visit many orders, counted since the stream was last empty
 	why        string         // why the last stream was closed
 }
 

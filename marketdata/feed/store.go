@@ -97,7 +97,7 @@ type Store struct {
 
 	archive   atomic.Pointer[Archive]
 	followers atomic.Pointer[[]*Follower]
-	raise     func()     // if not nil, makes another goroutine wake the readers; see PassOn
+	raise     func()     // if not nil, called instead of Wake, so that another goroutine wakes the readers
 	following sync.Mutex // guards changes to followers; the writer never takes it
 }
 

@@ -83,8 +83,9 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	return o.close()
 }
 
-// leastFunds returns the default for min_market_funds, which is the value of one lot at a price of
-// one tick. If quantities have no decimals, it uses one share instead of one lot.
+// leastFunds returns the default for min_market_funds, the smallest value of a market order. It is
+// the value of one lot at a price of one tick. If quantities have no decimals, it uses one share
+// instead of one lot.
 func (p *Product) leastFunds(tick uint32, lot uint64) int64 {
 	if p.format.sizePlaces == 0 {
 		return int64(tick)
@@ -93,7 +94,7 @@ func (p *Product) leastFunds(tick uint32, lot uint64) int64 {
 }
 
 // state returns a product's status and status message, and whether the product accepts new orders.
-// Orders can be cancelled in every state.
+// A product that accepts no orders is shown as "cancel only".
 func (m *Market) state(p *Product) (status, message string, trades bool) {
 	switch phase, halted := p.book.Phase(); {
 	case m.builder.Day() != 'Q':

@@ -28,14 +28,16 @@ type lifePage struct {
 	// grant has a new value. The field only informs the peer: the write protection of the peer's
 	// mapping enforces the permission. It is indexed by peer and domain.
 	mayWrite [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
-	// revoked counts, for each peer, how often this process has revoked its RemoteWrite in any
-	// domain.
+	// revoked counts, for each peer, how often this process has revoked that peer's write
+	// permission (RemoteWrite), in all protection domains together.
 	revoked [rdmaio.MaxNodes + 1]uint64
-	// acked has, for each peer, the count of that peer's revocations that this process has
-	// acknowledged. It is updated only while no WRITE is being copied: see fence.grant.
+	// acked has, for each peer, how many times that peer has revoked this process's write
+	// permission, as far as this process has acknowledged it. The peer waits for the
+	// acknowledgement before a new grant takes effect. The count is updated only while no WRITE is
+	// being copied, so no WRITE continues under a later grant (see fence.grant).
 	acked [rdmaio.MaxNodes + 1]uint64
-	// ackedIncarnation has, for each peer, the incarnation whose revocations this process is
-	// acknowledging.
+	// ackedIncarnation says, for each peer, which start of that peer (its incarnation) the count in
+	// the field acked refers to.
 	ackedIncarnation [rdmaio.MaxNodes + 1]uint64
 	// served has each peer's last request that this process has served. Such a request asks for a
 	// part of the region to be made writable. The array is indexed by peer and domain.

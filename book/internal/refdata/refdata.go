@@ -55,7 +55,8 @@ type Participant struct {
 	Since uint64
 }
 
-// PersonsSection returns the snapshot section with each participant's Since and Replaced.
+// PersonsSection returns the snapshot section that distinguishes participants who have had the same
+// name or number. It stores the fields Since and Replaced of each participant.
 func (d *Data) PersonsSection() state.Section {
 	used := slices.ContainsFunc(d.Participants, func(p Participant) bool { return p.Since != 0 })
 	return state.Section{Name: "persons", Empty: !used, Code: func(c *state.Codec) {

@@ -2,9 +2,9 @@ package session
 
 import "slices"
 
-// Copy starts or stops the copies for the drop-copy session with a session number. If the second
-// parameter is true, the session receives copies of its participant's reports. Copy has no effect
-// on other kinds of session.
+// Copy starts or stops the drop copies for the session with the given number. If gets is true, the
+// session receives copies of its participant's reports. Copy has no effect unless the session is a
+// drop-copy session.
 func (t *Table) Copy(number uint16, gets bool) {
 	f := &t.firms[t.All[number].Participant]
 	f.drops = slices.DeleteFunc(f.drops, func(n uint16) bool { return n == number })
@@ -28,10 +28,10 @@ func (t *Table) Of(participant uint16) []uint16 { return t.firms[participant].se
 // may have it.
 func (s *State) MayBecome(protocol uint8) bool { return s.channels == nil || protocol == OUCH }
 
-// Reuse is like Add, but gives the new session an old session number. The old session must have no
-// connection and no open orders, and must not receive drop copies. Logons and Epoch keep their
-// values, so that a late command from an old connection cannot be mistaken for a command from a new
-// connection.
+// Reuse is like Add, but gives the new session the number of an old session. The old session must
+// have no connection and no open orders, and must not receive drop copies. The counters that
+// identify a connection, Logons and Epoch, keep their values. So a late command from an old
+// connection cannot be mistaken for a command from a new connection.
 func (t *Table) Reuse(number uint16, name string, participant uint16, protocol, flags uint8) {
 	s := &t.All[number]
 	f := &t.firms[s.Participant]
@@ -45,8 +45,8 @@ func (t *Table) Reuse(number uint16, name string, participant uint16, protocol, 
 	t.Copy(number, true)
 }
 
-// TakeNumbers makes a new OUCH session continue the UserRefNums of an old session. The two sessions
-// swap their channels.
+// TakeNumbers makes a new OUCH session expect the UserRefNums that an old session expected next. To
+// do so for every channel (UserRefIdx), the two sessions swap their tables of channels.
 func (s *State) TakeNumbers(old *State) {
 	s.Expect(old.NextIn)
 	s.channels, old.channels = old.channels, s.channels

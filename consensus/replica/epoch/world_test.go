@@ -23,7 +23,7 @@ type world struct {
 	hosts    map[int]*host
 	lives    map[uint64]*life // the log in memory, by epoch number
 	begun    map[uint64]Epoch
-	history  uint64 // the Origin.History of the latest epoch
+	history  uint64 // when the latest epoch's history began (Origin.History); a forced recovery raises it
 	flying   []flight
 	tick     int
 	number   int     // the number of the last entry created
@@ -31,23 +31,24 @@ type world struct {
 	quiet    bool    // set when no more faults are injected
 	idle     int     // ticks since an epoch last had a majority, or the operator last acted
 	operated int
-	named    bool // set from an operator's choice of a member until the next epoch begins
+	named    bool // set from when the operator picks a member to continue from until the next epoch begins
 	err      error
 }
 
-// host is one simulated member: its disk and, while it runs, its process.
+// host is one simulated member of the cluster. It has a disk, and a process unless that has been
+// killed.
 type host struct {
 	id      int
 	record  Record
 	journal []entry
 	synced  int
-	broken  bool // set from a power cut, which may cost the journal's end, until the next start
+	broken  bool // set after a power cut until the next start; the journal may have lost its end
 
 	member   *Member // nil while the process is dead
 	runs     uint64  // the epoch in which it runs consensus; 0 if none
 	voter    bool    // set if it counts towards the majority in that epoch
-	state    bool    // while it runs in an epoch: set if it has the state, which a learner fetches
-	admitted int     // how many entries were committed when it became a voter; 0 if it began as one
+	state    bool    // set if it has the application's state; a host that joins a running epoch must fetch it
+	admitted int     // how many entries were committed when it became a voter; 0 if it started the epoch as a voter
 	isolated bool
 	until    int // the tick at which the process restarts, or the network heals
 }
@@ -176,8 +177,9 @@ func (w *world) act(h *host) {
 	}
 }
 
-// provide makes the host's journal reach the position at which the next epoch begins. It does
-// nothing unless a member whose process is alive has the entries up to there.
+// provide simulates a host's catch-up before a new epoch: it makes the host's journal reach base,
+// the position at which that epoch begins. It does nothing unless some live process has the entries
+// up to base.
 func (w *world) provide(h *host, base consensus.Position) {
 	for _, other := range w.shuffled() {
 		if n := int(base.Index); other.member != nil && len(other.journal) >= n && positionOf(other.journal[:n]) == base {
@@ -280,8 +282,8 @@ func (w *world) work() {
 }
 
 // operate simulates the operator when the cluster cannot continue by itself. Once all members are
-// up and reachable, the operator names the member whose journal is of the latest epoch. Among
-// several such members, it names the one with the longest journal.
+// up and reachable, the operator forces the cluster to continue from one member's journal. It picks
+// the journal of the latest epoch, and among several such journals the longest.
 func (w *world) operate() {
 	var best *host
 	for _, id := range w.ids {
@@ -300,7 +302,8 @@ func (w *world) operate() {
 	}
 }
 
-// takeState tries to give a learner the state of another member of its epoch.
+// takeState tries to copy the application's state to host h, which has joined a running epoch
+// without it. The copy comes from another member of that epoch.
 func (w *world) takeState(h *host, l *life) {
 	for _, other := range w.shuffled() {
 		if other.member == nil || other.runs != h.runs || !other.state {

@@ -8,9 +8,9 @@ import "exchange/book"
 // replicas with different configuration files reject the same orders, and a journal replays with
 // the same results after the settings have changed.
 
-// watchBounds proposes new limits for orders and client order ids (book.Bounds), if the voters'
-// table sizes call for other limits than those in effect. It raises a limit that the log already
-// has only after every voter has reported its table sizes.
+// watchBounds proposes new limits on the numbers of orders and client order ids (book.Bounds), so
+// that the limits follow the smallest tables among the voters. It raises a committed limit only
+// after every voter has reported its table sizes.
 //
 // The argument is the cluster version that will be in effect after the queued commands. Before
 // book.BoundsBehaviour, watchBounds proposes nothing.

@@ -14,9 +14,9 @@ import (
 func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book.Command {
 	t, err := i.Terms()
 	if err == nil && !t.Plain() {
-		return q // this instrument can be listed only from book.ReferenceBehaviour on
+		return q // its settings need cluster version 12 (book.ReferenceBehaviour)
 	} else if err != nil {
-		t.Tick = 1 // the lot stays 0, so the market refuses the listing
+		t.Tick = 1 // the settings are invalid: propose a lot of 0, so that the market refuses the listing
 	}
 	if q, err := m.AppendRecord(q, book.Listing{Symbol: i.Symbol, Tick: t.Tick, Lot: t.Lot}, 0); err == nil {
 		return q

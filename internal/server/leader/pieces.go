@@ -9,14 +9,14 @@ import (
 // piece for each Tick that the leader proposes. The leader paces these Ticks, so that other
 // commands come first:
 //
-//  1. Leader.Take returns the leader's own commands before a piece: closes, cancels for
-//     disconnected sessions, and the next day.
+//  1. Leader.Take returns the leader's own commands before a piece, such as changes of phase,
+//     cancels for disconnected sessions, and the start of the next day.
 //  2. When a piece is due, one entry of clients' commands may still go before it.
 //  3. After a piece, the leader normally pauses for about as long as the piece took, so that
 //     clients get their share of the loop.
-//  4. While the leader makes clients' commands wait, nobody can cancel an order. So from the
-//     cluster version book.TurnsBehaviour on, a piece makes no trades in continuous trading during
-//     that time.
+//  4. The leader sometimes holds back clients' commands, for example while a new day is due.
+//     Clients cannot cancel their orders then. So from cluster version 15 (book.TurnsBehaviour) on,
+//     a piece makes no trades in continuous trading during that time.
 
 const (
 	// shortestPause and longestPause limit the pause between two Ticks that continue the market's
@@ -49,9 +49,10 @@ type pieceWatch struct {
 	began, nextAt int64
 }
 
-// watch makes the Tick for the next piece of work due when the pause has ended, but only if
-// mayAddOutput is true. The leader calls it repeatedly while the market has unfinished work. There
-// is no pause while a new day is opening, because no client can be served then.
+// watch makes the Tick for the next piece of work due when the pause has ended. It waits while
+// mayAddOutput is false, which means that the replica's outbox is full of events. The leader calls
+// it repeatedly while the market has unfinished work. There is no pause while a new day is opening,
+// because no client can be served then.
 func (p *pieceWatch) watch(now int64, mayAddOutput, opening bool) {
 	if p.stage == applied {
 		p.stage = pausing

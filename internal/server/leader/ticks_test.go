@@ -54,8 +54,9 @@ func TestALeaderShowsThatAMajorityDecides(t *testing.T) {
 	}
 }
 
-// The market does large work in batches, one per Tick. Another command may finish that work before
-// its Tick is applied. A later change of day must still get the Ticks that it needs.
+// The market does large work in batches, one per Tick. Another command may finish the work first,
+// so that the proposed Tick finds nothing to do. The leader must not keep waiting for that Tick: a
+// later change of day must still get the Ticks that it needs.
 func TestADayChangesAfterATickThatFoundNothingToDo(t *testing.T) {
 	a := withOrders(t)
 	a.pieces.stage = proposed
