@@ -117,8 +117,8 @@ func TestCodecRefusesWhatIsCutOrWrong(t *testing.T) {
 			}
 		}
 	}
-	// An id with a trailing zero word must be refused, because the command would then have two
-	// encodings.
+	// An id is encoded in words of 8 bytes. A last word that has only zeros must be refused,
+	// because the same command would otherwise have two encodings.
 	short := Command{Kind: Tick, ClientID: name("id")}
 	b := short.AppendTo(nil)
 	b[2] = 2

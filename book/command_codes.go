@@ -4,7 +4,7 @@ package book
 // log and the stored events contain these values, so they must never change.
 
 // These are ITCH's system event codes, in the order in which they occur in a day. They are the
-// Codes of SystemEvent, and the results of Market.Phase.
+// Codes of SystemEvent. Market.Phase returns one of them, or 0 in a new market.
 const (
 	StartOfMessages    = 'O'
 	StartOfSystemHours = 'S'
@@ -59,8 +59,9 @@ const (
 	RefusedReplace = 'G'
 )
 
-// cancelledOldest is the Code of a Cancelled event that tells an OUCH client about the self-trade
-// prevention mode CancelOldest. The letter is the strategy in OUCH's AIQ Canceled message.
+// cancelledOldest is the Code of a Cancelled event if self-trade prevention has cancelled the
+// resting order in the mode CancelOldest, and the session is to be told so. OUCH's AIQ Canceled
+// message uses the same letter for that mode.
 const cancelledOldest = 'O'
 
 // The values of Event.Feed, which are ITCH's message types.

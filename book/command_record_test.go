@@ -150,7 +150,7 @@ func TestUnfinishedRecord(t *testing.T) {
 		"record-refused 1 LLLLLLLLL " + SymbolInvalid.String(): parts[2:],
 		"record-refused 1  " + MalformedRecord.String():        parts[1:2],
 		"record-refused 2  " + MalformedRecord.String():        partsOf(t, Listing{strings.Repeat("M", 150), 1, 1}, 2)[2:],
-		// a new leader begins to send the parts of another Record
+		// The leader changes in the middle of a Record, and the new leader sends another Record.
 		"listed 0 ABC; trading-state 0; record-done 3 ABC": partsOf(t, Listing{"ABC", 1, 1}, 3),
 	} {
 		on := restored(t, recordLimits, m)

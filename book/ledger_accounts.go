@@ -24,7 +24,8 @@ func (a Accounts) NewestRows(participant uint16, transfers bool) (rows iter.Seq[
 	return a.m.ledger.rows.newest(participant, transfers)
 }
 
-// InUse reports whether any participant has ever been pre-funded.
+// InUse reports whether the market has ever booked a transfer of funds, or has ever had an
+// instrument with fees.
 func (a Accounts) InUse() bool { return a.m.ledger.inUse() }
 
 // Fees returns an instrument's fee rates, and the participant that receives the fees.
@@ -56,15 +57,17 @@ func (a Accounts) Rates(participant, instrument uint16) FeeRates {
 // participants that are neither pre-funded nor exempt. A CoverRule changes this setting.
 func (a Accounts) CoverRequired() bool { return a.m.ledger.coverRequired }
 
-// TradesWithoutCover reports whether a participant is not pre-funded, and may still trade. That is
-// so if it has open orders, or if it is neither removed nor excluded by required buying power.
+// TradesWithoutCover reports whether a participant can trade although it is not pre-funded. Such a
+// participant can trade while it has open orders. Unless it was removed, it can also trade if the
+// market does not require buying power, or has exempted it.
 func (a Accounts) TradesWithoutCover(participant uint16) bool {
 	p := &a.m.ledger.accounts[participant]
 	return !p.funded && (p.orders > 0 || !a.m.ref.Participants[participant].Retired && !a.m.ledger.lacksFunds(p))
 }
 
 // Unbacked returns the currencies in which the sum of all balances exceeds the deposits minus the
-// withdrawals. In each returned Supply, the field Unfunded is that excess with a negative sign.
+// withdrawals. That happens when participants that are not pre-funded have paid more than they have
+// received. In each returned Supply, the field Unfunded is the excess with a negative sign.
 func (a Accounts) Unbacked() (all []Supply) {
 	for _, s := range a.m.ledger.supplies {
 		if s.Unfunded.IsNegative() {

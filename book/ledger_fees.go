@@ -192,11 +192,11 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 	return fees
 }
 
-// withoutNewLoss takes the fee rates of a trade's two sides, and lowers a rebate if necessary. An
-// order from before a change of the rates may pay less than the current rate, because its FeeBound
-// caps the rate. The other side's rebate must not then cost the participant that collects the fees
-// more than the current rates would. Without this rule, a participant could earn money by trading
-// with its own old orders. The argument inForce is the sum of the current rates.
+// withoutNewLoss lowers a rebate, so that a participant cannot earn money by trading with its own
+// old orders. An order from before a rise of the rates pays no more than its FeeBound, while the
+// other side could get the full current rebate. So the rebate is lowered until the trade costs the
+// participant that collects the fees no more than it would at the current rates. The arguments are
+// the rates of the trade's two sides, and the sum of their current rates without the FeeBounds.
 func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
 	for side, rate := range rates {
 		if rate < 0 {
@@ -246,16 +246,19 @@ func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) 
 func (l *ledger) limitRebateOfParty(p *product, f *fill, fees *trades.Fees) {
 	payee := uint16(fees.Payee)
 	if payee == f.parties[Sell] || fees.Amounts[Sell] >= 0 {
-		return // The seller gets no rebate, or it collects the fees and its proceeds exceed any rebate.
+		// No cap is needed: the seller gets no rebate, or is itself the payee and its proceeds
+		// exceed any rebate.
+		return
 	}
 	spare := l.accounts[payee].roomForFee(p, f).Sub(l.atOnce.costAfter(p, f))
 	fees.Amounts[Sell] = -p.capFee(-fees.Amounts[Sell], spare)
 }
 
-// purchase describes a buy without a limit price that must trade a quantity at once, such as a
-// fill-or-kill order. No money is reserved for such an order. So if its owner also collects the
-// fees, the rebates that it pays must not use up the money that the order needs. The field index is
-// the command's index, order is the order id, and notional is the total cost in ticks times lots.
+// purchase records what a buy order is about to spend, if it has no limit price and must trade a
+// quantity at once, as a fill-or-kill order must. No money is reserved for such an order. Its owner
+// may also be the participant that collects the fees and pays the rebates, and those rebates must
+// not use up the money that the order needs. The field index is the command's index, order is the
+// order id, and notional is the total cost in ticks times lots.
 type purchase struct {
 	index, order uint64
 	notional     int64
@@ -271,7 +274,9 @@ func (b purchase) costAfter(p *product, f *fill) Amount {
 	return p.cost(uint64(max(b.notional-o.Notional-f.price*f.lots, 0)), o.FeeBound)
 }
 
-// hasTerms reports whether the ledger has data for the snapshot section "terms" (see codeTerms).
+// hasTerms reports whether a snapshot needs the ledger's part of the section "terms" (see
+// codeTerms). It does if a participant has AccountTerms, or if the market has ever used fees,
+// required buying power or a MinValue.
 func (l *ledger) hasTerms(participants int) bool {
 	for number := 1; number <= participants; number++ {
 		if l.accounts[number].terms != (AccountTerms{}) {

@@ -9,10 +9,10 @@ import (
 	"exchange/internal/planted"
 )
 
-// Two kinds of price range limit trading. A trade outside a price band (a Corridor in exported
-// names) does not take place, and a volatility call phase begins instead. A collar rejects a limit
-// order that is priced too far away, and stops a market order at its edge. At the end of a call
-// phase, the price bands also decide whether the phase is extended.
+// Two kinds of price range limit trading. In continuous trading, a trade outside a price band (a
+// Corridor in exported names) does not take place, and a volatility call phase normally begins
+// instead. A collar rejects a limit order that is priced too far away, and stops a market order at
+// its edge. At the end of a call phase, the price bands also decide whether the phase is extended.
 
 // Bands are an instrument's price ranges in ticks, including their edges. A range that is not
 // configured reaches from 0 to math.MaxInt64.
@@ -20,8 +20,8 @@ type Bands struct {
 	// Reference is the last price, or else the instrument's configured reference price. It is 0 if
 	// the instrument has neither.
 	Reference int64
-	// CorridorLow and CorridorHigh are the edges of the price band. If a trade would be outside
-	// them, a volatility call phase begins instead.
+	// CorridorLow and CorridorHigh are the edges of the price band. Continuous trading makes no
+	// trade outside them, and normally begins a volatility call phase instead.
 	CorridorLow, CorridorHigh int64
 	// A sell order priced below CollarLow is rejected, and so is a buy order priced above
 	// CollarHigh.
@@ -80,14 +80,14 @@ func (ve *venue) reachOf(ref *catalog, o *order) reach {
 	return r
 }
 
-// stopAt ends the matching of an incoming order at a price outside the collar or the price band.
-// The argument met is the slot of the resting order that would have traded next. If the price is
-// inside the collar, stopAt begins a volatility call phase. It returns the reason to cancel the
-// incoming order's remainder, or NoReason.
+// stopAt ends the matching of an incoming order whose next trade would be outside the collar or the
+// price band. The argument price is that trade's price, and met is the slot of its resting order.
+// If the price is outside only the price band, stopAt begins a volatility call phase. It returns
+// the reason to cancel the incoming order's remainder, or NoReason.
 //
-// From cluster version 14 on, the answer must not reveal a hidden order. So if the resting order is
-// hidden and the incoming order cannot rest, stopAt first looks at the best displayed price. If the
-// incoming order does not cross that price, no call phase begins.
+// From cluster version 14 on, the outcome must not reveal a hidden order. So if the resting order
+// is hidden and the incoming order cannot rest, stopAt first looks at the best displayed price. If
+// the incoming order does not cross that price, no call phase begins.
 func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 	o := m.order(slot)
 	number := o.Instrument

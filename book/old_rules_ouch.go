@@ -2,8 +2,8 @@ package book
 
 import "exchange/book/internal/session"
 
-// Only cluster versions 1 to 10 reach this file. Their OUCH Replace does not follow the
-// specification (followsOUCHSpec). session_ouch_replace.go has the Replace of later versions.
+// This file has the OUCH Replace of cluster versions 1 to 10, which differs from the OUCH
+// specification (see followsOUCHSpec). session_ouch_replace.go has the Replace of later versions.
 
 // replaceAsBefore executes an OUCH Replace under the cluster versions before secondDayBehaviour.
 // Later versions use replaceChain.

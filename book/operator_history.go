@@ -87,11 +87,11 @@ func (m *Market) resetAndHalt() {
 		m.noteReset(number)
 		period := &m.delivery.periods[number]
 		if s.NextIn <= 1 {
-			period.oldFirst = 2 // The client may have logged on at the lost site, although this site saw no Logon.
+			period.oldFirst = 2 // Treat numbers from 2 on as old: the client may have logged on at the lost site.
 		}
-		// The client may have sent many more messages to the site that was lost in the takeover. So
-		// a Logon with a much higher sequence number may also come from a client that has missed
-		// the reset.
+		// A Logon is refused if its sequence number shows that the client has missed the reset. The
+		// client may have sent many more messages to the site that was lost in the takeover. So
+		// widen the range of such sequence numbers far beyond those that this site has seen.
 		period.expectOld(leastSkipped)
 		flags := s.Flags
 		m.closeSession(number, NumbersWereReset, true)
@@ -102,10 +102,11 @@ func (m *Market) resetAndHalt() {
 	m.haltMarket(true)
 }
 
-// skipIDs raises the order ids, order references and match numbers to the given minimum or above.
-// The minimum comes from the clock. After a recent restore or takeover, the counters may already be
-// above it. So each counter also advances by an amount that depends on the minimum, and two
-// clusters that continue from the same state still get different ids.
+// skipIDs advances the order ids, order references and match numbers, so that a new history does
+// not repeat the ids of an abandoned one. Each counter rises to at least the argument, which comes
+// from the clock. After a recent restore or takeover, a counter may already be above it. So each
+// counter also advances by an amount that depends on the argument, and two clusters that continue
+// from the same state still get different ids.
 func (n *counters) skipIDs(least uint64) {
 	accepted := n.order - n.skipped
 	for _, id := range [...]*uint64{&n.order, &n.ref, &n.match} {

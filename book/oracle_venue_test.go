@@ -59,8 +59,9 @@ func TestOracleWithPhases(t *testing.T) {
 	}
 }
 
-// found makes the flow also generate the commands of cluster version 13, such as phase changes, and
-// queues the reference data that they need. The third instrument starts without a reference price.
+// found extends the random commands of the flow to those of cluster version 13, such as phase
+// changes. It also queues the calendar, reference prices, limits and deposits that those commands
+// need. The third instrument starts without a reference price.
 func (f *flow) found(m *Market) {
 	f.venue = m
 	f.propose(CalendarChange{Calendar: Calendar{Name: "DAY", OpeningCall: 1, Continuous: 2, ClosingCall: 3, Close: 4}})

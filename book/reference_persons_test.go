@@ -154,7 +154,8 @@ func TestRoutineActionsPushNoOthersOutOfTheAuditLog(t *testing.T) {
 	}
 }
 
-// BenchmarkLastingIDs measures a market that has a million transfer ids.
+// BenchmarkLastingIDs measures how long it takes to hash, copy and restore a market that remembers
+// the ids of a million transfers.
 func BenchmarkLastingIDs(b *testing.B) {
 	m := NewMarket(Limits{Instruments: 1, Participants: 1, Sessions: 1, Orders: 8, ClientIDs: 64, PriceNodes: 64})
 	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)

@@ -13,7 +13,8 @@ import "fmt"
 const (
 	firstBehaviour = 1
 	knownBehaviour = 15
-	// NewestBehaviour is 9, which is not the newest version. Exported constants never change.
+	// NewestBehaviour was the newest cluster version when it was introduced. It stays 9, because an
+	// exported constant must never change its value.
 	//
 	// Deprecated: KnownBehaviour gives the newest version.
 	NewestBehaviour = 9
@@ -38,8 +39,8 @@ const (
 	// RecordBehaviour is the first version in which the log can carry a change of the reference
 	// data as a Record.
 	RecordBehaviour = 10
-	// secondDayBehaviour is the first version in which no report is lost and no order is repeated
-	// across a change of day.
+	// secondDayBehaviour is the first version that carries unconfirmed reports, and the final
+	// states of ended orders, over to the next trading day.
 	secondDayBehaviour = 11
 	// FiguresBehaviour is the first version in which replicas keep trades and candles from day to
 	// day.
@@ -49,8 +50,8 @@ const (
 	// VenueBehaviour is the first version that has phases, auctions, price bands, risk limits and
 	// trade cancels.
 	VenueBehaviour = 13
-	// IsolationBehaviour is the first version that keeps a firm from delaying other firms, or from
-	// finding their hidden orders.
+	// IsolationBehaviour is the first version that limits how far one firm can delay other firms,
+	// or learn of their hidden orders.
 	IsolationBehaviour = 14
 	// TurnsBehaviour is the first version in which a request waits, unanswered, while an earlier
 	// order in its instrument is still being matched.

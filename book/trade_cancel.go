@@ -61,9 +61,11 @@ type StoredTrade struct {
 	Index      uint64 `record:"index"`
 	BuyReport  uint64 `record:"buy_report"`
 	SellReport uint64 `record:"sell_report"`
-	// Through is the newest match number that the sender has read. Open, High, Low, Last and
-	// LastQty sum up the instrument's other trades up to Through, without the cancelled trades. If
-	// there is no such trade, Open, High and Low are 0, and Last is the previous close.
+	// The following values let the market recompute the day's prices, although it no longer has the
+	// older trades. Through is the newest match number that the sender has read. Open, High, Low,
+	// Last and LastQty are the instrument's statistics up to Through, without this trade and
+	// without the cancelled trades. If no trade remains, Open, High and Low are 0, and Last is the
+	// previous close.
 	//
 	// From cluster version IsolationBehaviour on, a correction counts in these values at the time
 	// of its original trade. That includes the correction that this TradeCancel makes.
@@ -77,8 +79,10 @@ type StoredTrade struct {
 	// TradeTime is in ns since the Unix epoch. It must be 0 before cluster version
 	// IsolationBehaviour.
 	TradeTime int64 `record:"trade_time"`
-	// BuyDetails and SellDetails are the details numbers of the two Filled events. They must be 0
-	// before TurnsBehaviour.
+	// BuyDetails and SellDetails identify the optional fields, such as the account, that each order
+	// had at the time of the trade. They are the numbers under which the market stores those
+	// fields, and come from the two Filled events. They must be 0 before cluster version
+	// TurnsBehaviour.
 	BuyDetails  uint64 `record:"buy_details"`
 	SellDetails uint64 `record:"sell_details"`
 }
@@ -227,8 +231,9 @@ func (m *Market) uncount(t *trades.Trade) {
 	m.venue.recountPrices(&m.ref, t.Instrument)
 }
 
-// recountRevisions passes an instrument's changed statistics on to its later revisions. A revision
-// is the new instrument number that follows a change of the tick or lot size.
+// recountRevisions passes an instrument's changed statistics on to its later revisions. A change of
+// the tick or lot size gives an instrument a new number, which is called a revision and inherits
+// the statistics of the previous one.
 func (ve *venue) recountRevisions(ref *catalog, old uint16) {
 	for next := ref.Entries[old].Next; next != 0; old, next = next, ref.Entries[next].Next {
 		last := ref.Inherit(old, next)
@@ -238,11 +243,11 @@ func (ve *venue) recountRevisions(ref *catalog, old uint16) {
 	}
 }
 
-// staticPrice returns the centre of the static price band after a trade cancel, in the instrument's
-// units. It uses the newest of these prices:
+// staticPrice recomputes the centre of the static price band after an auction's trade was
+// cancelled. The result is in the instrument's price units, not in ticks. It comes from the newest
+// of these:
 //
-//   - The price of an auction. At least one trade of that auction must be in memory and not
-//     cancelled.
+//   - An auction that still has an uncancelled trade in memory. The result is that trade's price.
 //   - A reference price that an operator has set. The result is then 0.
 //   - The last price before the trades in memory, which is usually the previous close.
 func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
@@ -296,7 +301,8 @@ func (e *Event) precedesCorrection() bool { return e.Kind == TradeCancelled && e
 
 // reportTrade applies a trade (sign 1) or its cancel (sign -1) to both orders, and reports it to
 // their owners. An order's filled quantity and total quantity change by the same amount, so no
-// quantity returns to the book. The argument details has the record's details number for each side.
+// quantity returns to the book. For each side, the argument details identifies the optional fields
+// that the order had at the time of the trade (TradeCancel.BuyDetails and SellDetails), or is 0.
 func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, details [2]uint32, code byte, sign int64) {
 	qty := sign * int64(t.Qty)
 	for _, side := range [2]uint8{t.Resting, 1 - t.Resting} {
@@ -342,7 +348,8 @@ func (m *Market) amend(kind EventKind, t *trades.Trade, side uint8, qty int64) *
 	e := m.event(kind)
 	over := m.ids.OfOrder(id)
 	known := over != nil && levels.KindOf(over.Kind).Session == session
-	if known || m.rules.adjustsAllOutcomes() { // a status request can still find an outcome on disk
+	// A Status may still find the ended order on disk, and must show this change.
+	if known || m.rules.adjustsAllOutcomes() {
 		m.venue.trades.Adjust(id, qty, qty*t.Price)
 	}
 	if known {

@@ -23,7 +23,8 @@ import (
 //     because nobody could access that balance.
 
 // slackPercent is how far, in percent, a correction may move the price from that of the original
-// trade. The order's limit price or budget may allow more.
+// trade. A seller's limit price may allow a larger decrease. For an increase, the buyer's limit
+// price or budget applies instead, if the order has one.
 const slackPercent = 10
 
 // boundsReason returns the reject reason if the trade cancel or correction would move money in a
@@ -57,9 +58,9 @@ func (m *Market) isReplacedWithFunds(participant uint16) bool {
 	return m.ref.Participants[participant].Replaced && m.ledger.accounts[participant].funded
 }
 
-// orderBound holds the terms of an order that limit the prices of its fills. price is the order's
-// limit price or budget, or 0 if it has neither. notional is the sum of price times quantity of its
-// fills.
+// orderBound holds what is needed to check a correction against the terms of one order. The field
+// price is the order's limit price or budget, or 0 if it has neither. The field notional is the sum
+// of price times quantity over the order's fills.
 type orderBound struct {
 	typ             OrderType
 	price, notional int64

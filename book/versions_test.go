@@ -141,10 +141,10 @@ func usesChannels(t *testing.T, m *Market) {
 	}
 }
 
-// readVersion decodes the stored files of a version, and returns the market from its snapshot. The
-// stored orders must use a minimum number of different order features (see the variable traits),
-// which the last parameter gives. readVersion also calls goesOn, to check that a restored market
-// still works.
+// readVersion decodes the files that an earlier program wrote to testdata/<version>, and returns
+// the market from their snapshot. The stored orders must together use at least as many different
+// order features (see the variable traits) as the last argument says. readVersion also checks that
+// a restored market still works (goesOn).
 func readVersion(t *testing.T, version string, l Limits, most int) *Market {
 	t.Helper()
 	seen := map[int]bool{}
@@ -341,8 +341,8 @@ func TestRefusesLaterVersions(t *testing.T) {
 	if _, err := DecodeEvent(events, new(Event)); !errors.Is(err, ErrVersion) {
 		t.Error(err)
 	}
-	// A value without conditions must be refused in version 2 of the encoding, because it would
-	// then have two encodings.
+	// Version 2 of the encoding is for commands and events with Conditions. If Conditions is 0,
+	// decoding must fail, because the same command or event would otherwise have two encodings.
 	c := Command{Kind: Enter, Conditions: Hidden, ClientID: name("id")}
 	b := c.AppendTo(nil)
 	b[22] = 0

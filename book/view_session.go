@@ -1,13 +1,13 @@
 package book
 
-// Some fields of Command and Event have a different meaning in each kind, and a view is a method
-// that gives such a field its proper name. This file has the views for session messages and
-// sequence numbers.
+// The meaning of some fields of Command and Event depends on the kind of the command or event. A
+// view is a method that gives such a field its proper name. This file has the views for session
+// messages and sequence numbers.
 
 // NextInbound returns the inbound sequence number that the event's session expects after the
-// command. For an OUCH session, this is the next UserRefNum of channel 0 (UserRefIdx). In a
-// SessionMessageSent, it is the next UserRefNum of the request's channel instead. The result has no
-// meaning in the events CarriedOver and TradeLogged.
+// command. An OUCH session has a sequence of UserRefNums for each channel (UserRefIdx). Its result
+// is that of the request's channel in a SessionMessageSent, and that of channel 0 in other events.
+// The result has no meaning in the events CarriedOver and TradeLogged.
 func (e *Event) NextInbound() uint64 { return e.NextIn }
 
 func (e *Event) setNextInbound(number uint64) { e.NextIn = number }

@@ -64,10 +64,12 @@ func (n *Node) handleRecord(p *peer) {
 		n.signOfLife(p, p.readAt)
 	}
 	if old == 0 {
-		p.still = 0 // the peer was still starting, so this time is not a scheduling delay
+		p.still = 0 // the peer was still starting, so its unchanged counter does not show that its host is slow
 	}
 	if p.id == n.holder && p.readAt <= n.grantedAt {
-		p.published.flags |= flagLeading // this status was read before the peer got write permission in order to lead
+		// The peer asked for write permission, so it is a candidate, although this older status
+		// may not say so.
+		p.published.flags |= flagLeading
 	}
 	if p.yieldedAt > 0 && p.readAt <= p.yieldedAt {
 		p.published.flags &^= flagLeading | flagEstablished
@@ -80,7 +82,9 @@ func (n *Node) handleRecord(p *peer) {
 	}
 	n.watchHolder(p)
 	if p.id == n.holder && p.published.flags&flagEstablished == 0 {
-		n.verifyPeerCommit(p) // the peer is still a candidate, and may not have sent its commit offset
+		// A candidate may not have written its commit offset to this log, so use the one that it
+		// publishes.
+		n.verifyPeerCommit(p)
 	}
 }
 
@@ -115,9 +119,9 @@ func (n *Node) score(p *peer) {
 //  3. The voter with the lowest id that may vote, has loaded the replicated state, and can reach a
 //     majority.
 //
-// In 1 and 3, a peer whose status has not been read yet is assumed to qualify. This node always
-// qualifies in 3, because elect checks it separately. If no replica qualifies, the result is this
-// node.
+// In rules 1 and 3, a peer whose status has not been read yet is assumed to qualify. This node
+// always qualifies under rule 3, because elect checks those conditions for it. If no replica
+// qualifies, the result is this node.
 func (n *Node) preferred() rdmaio.NodeID {
 	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.published.flags&flagLeading != 0 || h.published.counter == 0) {
 		return n.holder
@@ -132,7 +136,8 @@ func (n *Node) preferred() rdmaio.NodeID {
 			return id
 		}
 		p := n.byID[id]
-		knows := p.published.seats() == 0 || p.published.seats().Has(int(id)) // the peer knows that it is a voter
+		// Skip a peer that does not know yet that it is a voter.
+		knows := p.published.seats() == 0 || p.published.seats().Has(int(id))
 		if p.eligible() && knows && (p.published.counter == 0 || p.published.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
 			return id
 		}
@@ -174,9 +179,10 @@ func (n *Node) countVoters() {
 	}
 }
 
-// living counts the live voters, including this node. Its first result counts those that may vote,
-// and its second result those that are still catching up. It skips peers that disagree about who
-// the voters are. The third result is false while the status of a live voter has not been read yet.
+// living counts the live voters, including this node, in two groups. The result voters counts those
+// that may vote now, and learners those that are still catching up. It skips peers that disagree
+// about who the voters are. The result sure is false while the status of a live voter has not been
+// read yet.
 func (n *Node) living() (voters, learners int, sure bool) {
 	if n.votes() {
 		voters++

@@ -40,14 +40,16 @@ const (
 	// counts as recent for between stallWindow and twice that time, in ns.
 	stallFactor = 4
 	stallWindow = int64(time.Second)
-	// changeTakes is how long delays are ignored after an Event, in ns. The work for the event,
-	// such as moving a permission, may delay the members for that long.
+	// changeTakes is how long after an Event a delay does not raise the suspicion timeout, in ns.
+	// The work for the event, such as moving a write permission, may itself delay the members for
+	// that long.
 	changeTakes = int64(3 * time.Millisecond)
 	// backoffDecay is the time after which one doubling of the timeout is undone, in ns. In the
 	// long run there is at most one false alarm in that time.
 	backoffDecay = int64(10 * time.Second)
-	// stalledIntervals is the number of heartbeat intervals during which signs of life do not clear
-	// a leader that a majority has suspected. Finishing an election is faster than abandoning it.
+	// stalledIntervals is for how many heartbeat intervals a leader still counts as stalled after a
+	// majority has suspected it, even if it shows signs of life. Finishing the election is faster
+	// than abandoning it.
 	stalledIntervals = 3
 )
 
@@ -77,9 +79,9 @@ func (n *Node) SetSuspectAfter(ns int64) {
 	}
 }
 
-// LongestNap returns how long the caller may sleep before the next Poll. If a leader sleeps longer,
-// it is suspected without cause. If a follower sleeps longer, it concludes that the host is
-// overloaded.
+// LongestNap returns how long the caller may sleep before the next Poll. A leader that sleeps
+// longer risks being suspected. A follower that sleeps longer may take its own delay for a sign of
+// an overloaded host, and raise its suspicion timeout.
 func (n *Node) LongestNap() time.Duration {
 	nap := n.cfg.SuspectAfter / looksPerTimeout
 	switch w := &n.watch; {
@@ -107,8 +109,8 @@ func (n *Node) watchLeader() {
 		return
 	}
 	// The leader may have paused for the same reason as this node: the whole host was paused, or
-	// both applied a long command. So a pause of this node counts only as a little more than a
-	// normal sleep.
+	// both applied a long command. So a long gap between this node's Polls must not count fully as
+	// silence of the leader. Cap it at a little more than a normal sleep.
 	timeout := n.suspectTimeout()
 	w.timeout = timeout
 	if !planted.Bug("own pause counts as the leader's") {
@@ -144,7 +146,8 @@ func (n *Node) watchLeader() {
 	}
 }
 
-// sinceLastPoll returns the time since the last Poll, and passes it to noteStall.
+// sinceLastPoll returns the time since the last Poll. It also passes that time to noteStall,
+// because a long gap may show that the host is overloaded.
 func (n *Node) sinceLastPoll() (gap int64) {
 	if w := &n.watch; w.polledAt != 0 {
 		gap = n.now - w.polledAt
@@ -154,9 +157,10 @@ func (n *Node) sinceLastPoll() (gap int64) {
 	return gap
 }
 
-// noteStall records a delay of this node or of the leader. It ignores a delay that is as short as a
-// normal sleep, or as long as the failure timeout. It also ignores delays around an Event such as a
-// change of leader, because they say nothing about the host's load.
+// noteStall records a delay of this node or of the leader, so that the suspicion timeout can stay
+// above the host's usual delays. It ignores a delay that is as short as a normal sleep, or as long
+// as the failure timeout. It also ignores delays around an Event such as a change of leader,
+// because they say nothing about the host's load.
 func (n *Node) noteStall(delay int64) {
 	if delay > n.cfg.SuspectAfter/2 && delay < n.silentAfter() && n.now-delay > n.watch.changedAt+changeTakes &&
 		!planted.Bug("suspicion not adapted to delays") {
@@ -180,8 +184,9 @@ func (n *Node) suspectTimeout() int64 {
 	return timeout
 }
 
-// requestWaits reports whether a request for write permission is waiting. The requester may have
-// seen a majority suspect the leader before this node has checked for that.
+// requestWaits reports whether a peer's request for write permission is waiting. Such a request is
+// a reason to READ the other voters' suspicions, because the requester may already have seen a
+// majority suspect the leader.
 func (n *Node) requestWaits() bool {
 	for _, p := range n.peers {
 		if load(n.background, requestAt(p.id)) > n.served[p.id] {
@@ -207,9 +212,9 @@ func (n *Node) suspectedByMajority(leader *peer) bool {
 	return votes >= n.majority || votes > 0 && planted.Bug("suspected by one voter")
 }
 
-// signOfLife handles progress of the peer that was seen at the time lookedAt. If this node
-// suspected the peer and had not declared it dead, the alarm was false, and the suspicion timeout
-// doubles.
+// signOfLife handles a sign of life from the peer, which was seen at the time lookedAt. If the peer
+// is the watched leader, its silence starts again from 0. If this node suspected the peer and had
+// not declared it dead, the alarm was false, and backOff raises the suspicion timeout.
 func (n *Node) signOfLife(p *peer, lookedAt int64) {
 	w := &n.watch
 	if p == w.leader {

@@ -41,9 +41,9 @@ type Rival struct {
 	// or 0 if it is not logged on.
 	Alive bool
 	Epoch uint32
-	// AskedAt is the time at which the Directory called Challenge, or 0 if it is not known. If it
-	// is later than the arrival of the new connection's Logon, the new connection's timeout starts
-	// at AskedAt.
+	// AskedAt is the time at which the Directory called Challenge, or 0 if it is not known. The new
+	// connection waits for contestTimeout from AskedAt or from the arrival of its Logon, whichever
+	// is later.
 	AskedAt int64
 }
 
@@ -65,8 +65,9 @@ type contested struct {
 	// The field until is the time at which the new connection gives up. It is 0 before the old
 	// connection has been challenged.
 	until int64
-	// c.refused is set once the Logout for the new connection is submitted. c.mark is a value in
-	// that command, by which the acceptor recognizes the resulting event.
+	// c.refused is set once the Logout for the new connection is submitted. c.mark is a number
+	// taken from the clock, which that command carries. The resulting event repeats it, so the
+	// acceptor can tell its own Logout from those that refuse other connections.
 	refused bool
 	mark    uint16
 	// elsewhere is set if the book has answered that the old connection is at another replica. The
@@ -131,7 +132,8 @@ func (a *Acceptor) continueContest(now int64) {
 }
 
 // refuseRival submits the Logout that refuses this connection because another connection has the
-// session. The command must carry the other connection's epoch, or the book would drop it.
+// session. The command must carry the epoch that identifies the other connection, because the book
+// drops commands from any connection but the session's current one.
 func (a *Acceptor) refuseRival(now int64, rival *Rival, why string) {
 	c := &a.contested
 	c.refused, c.mark, c.since = true, uint16(now>>10), now

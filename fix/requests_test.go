@@ -125,7 +125,8 @@ func TestListedTags(t *testing.T) {
 		tr.ask("B", "D", "11=b|54=2|5001=x|"+limitOrder).has(t, "35=3 373=0 371=5001")
 		tr.ask("A", "1", "9001=Y|112=any").has(t, "35=0 112=any")
 		const group = "20001=2 20002=y 20002=x 47=A 5001=mine"
-		for _, id := range []string{"a1", "a2", "a3"} { // the last two orders take the fast path
+		// The orders a2 and a3 have the same layout as a1, so they take the fast path (pattern.go).
+		for _, id := range []string{"a1", "a2", "a3"} {
 			m := tr.ask("A", "D", "9001=Y|11="+id+"|54=1|114=Y|20001=2|20002=y|20002=x|47=A|20500=z|5001=mine|"+limitOrder)
 			m.has(t, "150=0")
 			if !strings.HasSuffix(string(m), group+" ") {

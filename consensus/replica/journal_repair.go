@@ -36,7 +36,7 @@ const (
 	verifyFirst = 10 * time.Second // the time from the start to the first verification
 	verifyEvery = 24 * time.Hour
 	verifyAgain = time.Minute // the time until the next verification after a segment's check or repair failed
-	// verifyRest is the ratio of pauses to reading during a verification.
+	// verifyRest is how many times longer the background verification pauses than it reads.
 	verifyRest = 20
 )
 

@@ -40,8 +40,8 @@ type listAnswer struct {
 	Cluster string      `json:"cluster"`
 	List    *Membership `json:"list"` // nil if the member's release does not know changes of members
 
-	// Numbers is true if the member's release knows cluster ids. An earlier release sends only
-	// Cluster and List.
+	// Numbers is true if the member's release identifies clusters by a random secret number, from
+	// which the cluster id is derived. An earlier release sends only Cluster and List.
 	Numbers bool   `json:"numbers,omitempty"`
 	Number  uint64 `json:"number,omitempty"`  // the cluster's secret number, or 0 if the member has none yet
 	History bool   `json:"history,omitempty"` // true if the member has data from which a cluster could continue
@@ -107,8 +107,9 @@ func (c *Config) askList(ctx context.Context, client *http.Client, address, quer
 		return listAnswer{Cluster: a.Cluster}, fmt.Errorf("a replica of cluster %q answers there", a.Cluster)
 	case a.List == nil:
 		return a, errEarlierProgram
-	// An earlier release sends the cluster's secret number only in its list of members, and only if
-	// it has run in that cluster.
+	// An earlier release does not send Number and the flags. Take the secret number that identifies
+	// the cluster from its list of members, which has it only if that member has run in the
+	// cluster. Assume that the flags are true.
 	case !a.Numbers:
 		a.Number, a.History, a.Votes, a.Lives = a.List.Founded, true, true, true
 	}
@@ -153,10 +154,13 @@ func (r *Replica) compareMembers(ctx context.Context) {
 	}
 }
 
-// membersToAsk returns the members to ask for their lists of members. It leaves out the connected
-// members while there is a leader, if this replica knows the cluster's secret number. While there
-// is no leader, it adds the members that were removed since the last takeover. It then also adds
-// the address in Config.Join, unless this replica is the only member.
+// membersToAsk returns the members whose lists of members compareMembers should fetch. These are
+// the other members, with two changes:
+//
+//   - While there is a leader, the connected members are left out, unless this replica still has to
+//     learn the secret number that identifies the cluster.
+//   - While there is no leader, the members that were removed since the last takeover are added. So
+//     is the address in Config.Join, unless this replica is the only member.
 func (r *Replica) membersToAsk() []Member {
 	inStep, led := r.inStep(), r.Status().Leader != 0
 	all := slices.DeleteFunc(r.others(), func(m Member) bool {
@@ -172,8 +176,8 @@ func (r *Replica) membersToAsk() []Member {
 }
 
 // exchangeLists asks all other members and the given former members for their lists of members, and
-// waits for the answers. If this host was removed or moved, they may refuse its other requests, but
-// still answer this one (see Admits).
+// waits for the answers. A host that was removed or moved can learn of that in this way, because
+// the members answer this request even if they refuse its others (see Admits).
 func (r *Replica) exchangeLists(timeout time.Duration, former ...Member) {
 	client := r.cfg.httpClient(timeout, 0)
 	defer client.CloseIdleConnections()
@@ -211,10 +215,12 @@ func (r *Replica) fetchList(ctx context.Context, client *http.Client, m Member) 
 func proof(number uint64) string { return "&proof=" + strconv.FormatUint(number, 10) }
 
 // AwaitMembers returns the list of members for a host that has Config.Join. It waits until the list
-// contains cfg.ID. The list is the stored one or a member's, whichever is newer.
+// contains cfg.ID. The list is the stored one or a member's, whichever is newer. A host that was
+// removed gets its stored list, and learns of the removal when its replica runs.
 //
-// AwaitMembers asks the member at Join. If that member does not answer, it asks the other members
-// that it knows. It also uses the fields Cluster, Dir, Journal, Secrets, StateTLS and Waits of cfg.
+// AwaitMembers asks the member at Join. If that fails, it asks the other members that it knows,
+// unless the stored list already contains cfg.ID. It also uses the fields Cluster, Dir, Journal,
+// Secrets, StateTLS and Waits of cfg.
 func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	list, stored, err := cfg.storedMembers()
 	if err = cmp.Or(err, cfg.checkDirectories()); err != nil || cfg.Join == "" {
@@ -228,7 +234,9 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 		_, was := list.Member(cfg.ID)
 		known := list.Members
 		if was && stored {
-			known = nil // the replica asks the stored members itself when it runs
+			// The stored list has this host, so ask only Join; the replica asks the others when
+			// it runs.
+			known = nil
 		}
 		a, err := cfg.askAnyMember(ctx, client, known, number)
 		if err != nil {
@@ -237,7 +245,9 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 				why += ". Correct the address. If a new cluster was started, give this replica empty directories"
 			}
 		} else if _, is := a.List.Member(cfg.ID); was && stored && !is {
-			return list, nil // when the replica runs, it learns of its removal, stores the new list, and ends
+			// This host was removed; its replica finds that out when it runs, stores the new
+			// list, and ends.
+			return list, nil
 		} else {
 			number = cmp.Or(number, a.Number)
 			if !stored || a.List.newer(list) {
@@ -351,8 +361,9 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 			"Correct the addresses in the file, or use the file on its replica's host", ErrOtherCluster,
 			strings.Join(clusters, " and "))
 	}
-	// A configuration file may be older than a change of members. But if the cluster has had no
-	// change, the voters in the file must be the cluster's.
+	// Without a stored secret number, the only cluster that has answered may be the wrong one. A
+	// configuration file may be older than a change of members, so different voters alone prove
+	// nothing. But if the cluster has had no change, most voters in the file must be its members.
 	if guessed && len(clusters) == 1 && newest.Version == 0 && !mostAreAmong(own.voters(), theirs) {
 		return own, "", fmt.Errorf("it is not clear which cluster is meant, because %w may answer at a member's address: "+
 			"the id %s has other members than the file. "+
@@ -420,8 +431,7 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 }
 
 // connectedTimeout is how long Replica.MemberProgress waits for a member that is connected, and so
-// is known to run. It allows for the 3 s that TCP needs to repeat the first packet of a connection
-// twice.
+// is known to run. It allows for two lost SYN packets, which delay a TCP connection by 3 s.
 const connectedTimeout = 4 * time.Second
 
 // MemberProgress asks all members how far they have caught up. Any goroutine except the loop may

@@ -96,9 +96,10 @@ func TestVotersRunWithoutANonVoter(t *testing.T) {
 	restartVoters()
 }
 
-// A non-voter that starts together with the voters must get all entries from the first one on. It
-// may see the leader before any disk has an entry. A voter may also fail to answer once, or lack
-// the first entries because it joined late itself.
+// A non-voter that starts together with the voters must get all entries from the first one on,
+// although it may see the leader before any disk has an entry. The cases also let one request fail:
+// a voter has no snapshot or no entries yet, or lacks the first entries because it joined late
+// itself.
 func TestANonVoterOfANewClusterHasAllEntries(t *testing.T) {
 	for _, tc := range []struct {
 		name, request string // if status is not 0, one request with the text in request is refused
@@ -138,8 +139,9 @@ func TestANonVoterOfANewClusterHasAllEntries(t *testing.T) {
 	}
 }
 
-// The voters commit more entries while a non-voter fetches their first ones. The non-voter keeps
-// the fetched entries, even if it cannot compare them with a voter's journal afterwards.
+// The voters commit more entries while a new non-voter fetches the log from its beginning. The
+// non-voter must keep the fetched entries, even though the voters then refuse its requests to
+// compare journals.
 func TestANonVoterKeepsTheFirstEntries(t *testing.T) {
 	c := withNonVoter(t, DurabilityMemory)
 	goOn := make(chan struct{})
@@ -219,7 +221,7 @@ func TestALateFounderHasAllEntries(t *testing.T) {
 
 func (c *trio) haveAllEntries(ids ...int) {
 	c.t.Helper()
-	c.leader() // afterwards no journal is still about to be replaced
+	c.leader() // waits until every running replica has caught up and its journal is complete
 	for _, id := range ids {
 		if first := c.services[id].Replica().storage.journal.First(); first.Index != 0 {
 			c.t.Errorf("the journal of replica %d begins after entry %d", id, first.Index)
@@ -227,7 +229,9 @@ func (c *trio) haveAllEntries(ids ...int) {
 	}
 }
 
-// A non-voter may be the first replica to start. It stops when the voters begin a new cluster.
+// A non-voter without a journal may be the first replica to start. If the voters later lose their
+// data and begin a new cluster, the non-voter must stop, because its state is from the old cluster.
+// It can join again after a restart.
 func TestANonVoterWithoutAJournal(t *testing.T) {
 	c := withNonVoter(t, DurabilityNone)
 	c.start(4, 1, 2, 3)

@@ -48,9 +48,9 @@ func (c *cluster) changePolicyAfterJoinHasLeft() {
 	c.restartWith(h, DurabilityMemory)
 }
 
-// loseJournalAmongStrangers moves members away, and gives their old addresses to an unrelated
-// cluster. Afterwards, every address in the founder's configuration file belongs to that cluster,
-// except the founder's own.
+// loseJournalAmongStrangers restarts a founder without a journal, when every other address in its
+// configuration file belongs to an unrelated cluster. To get there, it moves the other members
+// away, and gives their old addresses to that cluster.
 func (c *cluster) loseJournalAmongStrangers() {
 	c.haveVoters(3)
 	h := c.first()
@@ -63,9 +63,10 @@ func (c *cluster) loseJournalAmongStrangers() {
 	c.restartWith(h, DurabilityNone)
 }
 
-// returnAmongStrangers takes a founder away, and gives an unrelated cluster the addresses of all
-// members that the founder knows. When the founder returns, the hosts at those addresses refuse its
-// cluster id. The founder still assumes that its own members are alive.
+// returnAmongStrangers stops or cuts off one of the first voters, and replaces the other voters
+// meanwhile. An unrelated cluster then takes over their addresses. When the absent voter returns,
+// every address that it knows refuses its cluster id. It has not heard from its old peers, so it
+// must not count them as connected.
 func (c *cluster) returnAmongStrangers() {
 	c.trusting = true
 	c.haveVoters(3)

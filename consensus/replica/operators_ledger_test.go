@@ -35,14 +35,15 @@ type ledger struct {
 	opened   uint64
 }
 
-// recordFormat encodes the member that has sent an order to the leader, and the position in that
-// member's stream after the order (Record.After). In the ledger's list of orders, this text is
-// appended to the order, after an "@".
+// recordFormat is the format of a suffix that the ledger appends, after an "@", to an order that a
+// member has forwarded to the leader. It has that member's id, and the Number, Offset and Open of
+// the member's stream after the order (Record.After).
 const recordFormat = "%d:%d:%d:%t"
 
-// afterChecks is for the race detector. Its atomic load shows that a goroutine which a timer has
-// woken runs after the checks of the previous step. Each method that a replica calls outside its
-// loop must call it first.
+// afterChecks prevents false reports from the race detector. The test increments site.steps after
+// the checks of each step. Loading that counter tells the detector that the calling goroutine,
+// which a timer may have woken, runs after those checks. Each method that a replica calls outside
+// its loop must call afterChecks first.
 func (l *ledger) afterChecks() { l.site.steps.Load() }
 
 func (l *ledger) noteRecord(order string) {

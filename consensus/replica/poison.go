@@ -112,8 +112,9 @@ func (r *Replica) openPoisoned(entry journal.Record) error {
 		err = s.open()
 	}
 	if err == nil && s.at == entry.After {
-		// The original entry is dropped in any case. The other replicas have that entry or its
-		// rewritten form, or have continued without it.
+		// Drop the entry that crashes this replica, however the wait has ended. Either its
+		// rewritten form is appended below, or this replica fetches the state of the other
+		// replicas, which are past the entry.
 		err = s.dropLastEntry(before)
 	}
 	if err != nil {
@@ -134,16 +135,17 @@ func (r *Replica) openPoisoned(entry journal.Record) error {
 	}
 	s.tellEnd()
 	if s.record().Log == 0 {
-		r.unload() // a backup is loaded later, as in loadAndOpen
+		r.unload() // the journal is a restored backup, which is loaded only if a new cluster begins with it
 		return nil
 	}
 	_, err = r.replayTo(math.MaxUint64)
 	return err
 }
 
-// awaitWayOut waits until there is a way past an entry that crashes the replica. If an operator
-// decides to skip the command, it returns the rewritten entry. If the cluster runs and is past the
-// entry, it returns nil.
+// awaitWayOut waits until the replica can get past an entry that crashes it. If an operator decides
+// to skip the command, it returns the entry's rewritten payload. It ignores that decision if the
+// entry is known to have been executed before (Poison.Executed). If the cluster runs and is past
+// the entry, it returns nil.
 func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) {
 	r, w := s.r, &s.poison
 	held := s.hold(entry)
@@ -151,7 +153,7 @@ func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) 
 	r.waits.Store(&held.standing.Waits)
 	w.held.Store(held)
 	defer func() {
-		w.mu.Lock() // takeDecision may be using the loaded state
+		w.mu.Lock() // wait for takeDecision, which may still be using the loaded state
 		defer w.mu.Unlock()
 		w.held.Store(nil)
 		r.waits.Store(nil)
@@ -242,13 +244,15 @@ func (s *storage) dropLastEntry(before consensus.Position) error {
 	if err != nil {
 		return err
 	}
-	_ = os.Remove(s.r.cfg.path("stored")) // the file says how far the journal goes, which is about to be wrong
+	// This file names the journal's last stored entry, which is about to be removed.
+	_ = os.Remove(s.r.cfg.path("stored"))
 	return s.cut(before)
 }
 
-// dropAmendedEntry drops the journal's last entry if the cluster has rewritten it to skip a command
-// that crashed replicas. That is needed in a replica that was down meanwhile, and did not crash on
-// the original entry. The original must not get into the replica's trade history.
+// dropAmendedEntry drops the journal's last entry if the cluster has replaced it by a rewritten
+// entry, which skips a command that crashed replicas. A replica that was down meanwhile still has
+// the original, without having crashed on it. The original must not get into that replica's trade
+// history.
 func (s *storage) dropAmendedEntry() error {
 	if !s.r.cfg.Amends || s.at.Index <= s.journal.First().Index {
 		return nil

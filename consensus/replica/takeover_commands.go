@@ -24,8 +24,9 @@ type histories struct {
 	// group the replica belongs to.
 	own    Membership
 	stored bool
-	// The map all has each group under the time of its takeover (Membership.TookOver). The map at
-	// has the takeover time that each HTTP address has answered with.
+	// A group is identified by the time of the takeover that formed it (Membership.TookOver). The
+	// field all maps that time to the group. The field at maps each HTTP address that has answered
+	// to the time of its group.
 	all map[uint64]*seenHistory
 	at  map[string]uint64
 }
@@ -37,7 +38,10 @@ type seenHistory struct {
 	// took over.
 	list Membership
 	news takeOverNews
-	// Each of these flags is true if it is true for at least one answer.
+	// The flag runs is true if a member of the group sees a leader and a majority. The flag
+	// displaces is true if a member's answer obliges a running earlier group to stop
+	// (takeOverNews.displaces). The flag givenUp is true if a member says that the takeover was
+	// given up.
 	runs, displaces, givenUp bool
 }
 
@@ -73,10 +77,14 @@ func (h *histories) add(from Member, a *listAnswer) {
 	seen.givenUp = seen.givenUp || news.claim == epoch.GivenUp
 }
 
-// choose selects the group that an operator's commands should go to, and returns its newest list of
-// members. A takeover normally replaces the group before it. It does not if it was given up. A
-// takeover that is newer than h.own also does not if the earlier group still runs and does not
-// yield to it.
+// choose selects the group that an operator's commands should go to, and returns that group's
+// newest list of members. It goes through the groups from the oldest to the newest, and each one
+// normally replaces the choice before it. There are two exceptions:
+//
+//   - A takeover that was given up is skipped. If it is that of h.own, choose returns an error.
+//   - A takeover that is newer than h.own is skipped if the group chosen so far still runs, and
+//     need not stop for it (takeOverNews.displaces). If h.stored is false, choose returns an error
+//     instead.
 func (h *histories) choose() (Membership, error) {
 	var holds *seenHistory
 	for _, at := range slices.Sorted(maps.Keys(h.all)) {
@@ -99,8 +107,11 @@ func (h *histories) choose() (Membership, error) {
 	return holds.list, nil
 }
 
-// isGivenUp reports whether the takeover t was given up. The second argument is the group of
-// members that would be chosen without t, or nil if no such group has answered.
+// isGivenUp reports whether the takeover that formed the group t was given up. The argument before
+// is the group that would be chosen without t, or nil if there is none. The takeover was given up
+// if one of its members says so and the group is not running. It was also given up if the earlier
+// group has removed at least half of the members that took over. That counts only if the earlier
+// group is that of h.own, or the one that t directly replaced.
 func (h *histories) isGivenUp(t, before *seenHistory) bool {
 	if t.givenUp && !t.runs {
 		return true
@@ -114,7 +125,8 @@ func (s *seenHistory) name() string {
 		time.Unix(0, int64(s.news.at)).UTC().Format(time.RFC3339), idsOfMembers(s.news.voters))
 }
 
-// rivalsOf returns the members of a list that have answered with a later takeover than the list's.
+// rivalsOf returns those members of the list that now belong to a rival group: their answers name a
+// later takeover than the list does.
 func (h *histories) rivalsOf(list Membership) (rivals consensus.Seats) {
 	for _, m := range list.Members {
 		if h.at[m.State] > list.TookOver {

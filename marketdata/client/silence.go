@@ -41,8 +41,9 @@ const (
 	endedSessionWait = 1500 * time.Millisecond
 )
 
-// begin starts the timers. The parameter met is true if Mold.Join has run, typically to fetch a
-// snapshot. The session then counts as existing, even before its first packet arrives.
+// begin starts the timers. The parameter met is true if the caller has set Mold.Join, which has
+// then already contacted the session, typically to fetch a snapshot. The session's silence then
+// counts from now, and not only from its first packet.
 func (s *silence) begin(met bool) {
 	s.news = time.Now()
 	if met {

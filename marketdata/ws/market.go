@@ -234,8 +234,9 @@ func (d *DayOfFirst) Add(message []byte) {
 	d.before = since
 }
 
-// Day returns the UTC midnight before the first message. The argument must be a time less than a
-// day after the last message. Both times are in nanoseconds since the Unix epoch.
+// Day returns the UTC midnight before the first message. The argument supplies the date, which the
+// messages lack: it must be at or after the time of the last message, by less than a day. Both
+// times are in nanoseconds since the Unix epoch.
 func (d *DayOfFirst) Day(notBefore int64) int64 {
 	day := notBefore / nanosPerDay
 	if notBefore%nanosPerDay < d.before {
@@ -260,13 +261,15 @@ func (m *Market) list(b *depth.Book) {
 	}
 	p.tick = m.cfg.instrument(b.Symbol).Tick
 	p.format = formatOf(b.Decimals, p.tick)
-	if p.ID == "" || b.Removed() { // a relisted instrument counts as removed until its Trading Action
+	// Name it again if it is being relisted: until its Trading Action it still counts as removed.
+	if p.ID == "" || b.Removed() {
 		m.name(p)
 	}
 }
 
-// name sets a product's id, currencies and FIX symbol. If another listed product already has that
-// id, the id's first half becomes the feed symbol, with its dashes escaped.
+// name sets a product's id, currencies and FIX symbol. The id has the form BASE-QUOTE. If another
+// listed product already has that id, the feed symbol, with its dashes escaped, is used as BASE
+// instead.
 func (m *Market) name(p *Product) {
 	if m.byID[p.ID] == p {
 		delete(m.byID, p.ID)

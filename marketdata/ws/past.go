@@ -33,9 +33,9 @@ func (m *Market) beginOf(p *Product, after uint64) (uint64, error) {
 	}
 }
 
-// bookBefore finds the command that caused the event with the given sequence number. It returns the
-// position, in the ring buffer of events, of the product's first event in that command. It also
-// returns the price levels before the command.
+// bookBefore rebuilds the product's price levels as they were before the command that caused the
+// event with the given sequence number. It also returns where a replay must start: the position, in
+// the ring buffer of events, of the product's first event in that command.
 func (m *Market) bookBefore(p *Product, after uint64) (uint64, *past, error) {
 	begin, err := m.beginOf(p, after)
 	if err != nil {

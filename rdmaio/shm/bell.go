@@ -23,8 +23,8 @@ func (q *queuePair) Ring(offset uint64) {
 	if q.state != rdmaio.StateReady || offset%8 != 0 || !q.target.fits(offset, 8) {
 		return
 	}
-	// After this barrier, either the peer sees the WRITEs before it sleeps, or the load below sees
-	// that the peer has set the futex word.
+	// flushWrites is a memory barrier that prevents a lost wake-up. After it, either the peer sees
+	// the WRITEs before it sleeps, or the load below sees that the peer has set the futex word.
 	q.owner.flushWrites()
 	bell := unsafe.Pointer(&q.target.mem[offset])
 	if atomic.LoadUint64((*uint64)(bell)) == 0 {

@@ -187,7 +187,8 @@ func (a *armed) disarm() {
 func (a *armed) retire(gone bool) {
 	if a.mem != nil && !gone {
 		const nothing = unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE
-		// If this call fails, the region stays mapped, which also reserves its addresses.
+		// Replace the region with an inaccessible mapping. If that fails, the region stays mapped,
+		// which reserves its addresses too.
 		_, _ = unix.MmapPtr(-1, 0, unsafe.Pointer(&a.mem[0]), uintptr(len(a.mem)), unix.PROT_NONE, nothing)
 		a.mem = nil
 	}

@@ -85,8 +85,9 @@ func TestWatchesAreAllWoken(t *testing.T) {
 }
 
 // TestSlowDeath simulates a dying process that is marked as dead in shared memory some time before
-// its sockets close. In between, the polling goroutine releases the connection. The connection must
-// stay open while the goroutine that dialed it still uses it.
+// its sockets close. In between, the goroutine that polls the Provider sees the death and releases
+// the connection. The connection's descriptor must nevertheless stay open while the goroutine that
+// dialed it still uses it.
 func TestSlowDeath(t *testing.T) {
 	dir := t.TempDir()
 	owner := openEnd(t, dir, 1, 1, 2)

@@ -328,9 +328,9 @@ func TestStoppedPeerStaysUp(t *testing.T) {
 	}
 }
 
-// TestBrokenExchange breaks the TCP connection between two processes, and checks that their queue
-// pairs keep working. If the peer's write permission is revoked meanwhile, the peer must be
-// notified when it has reconnected.
+// TestBrokenExchange breaks the TCP connection over which two processes set up their queue pairs,
+// and checks that the queue pairs keep working. If the peer's write permission is revoked
+// meanwhile, its next WRITE must fail with RemoteAccessError.
 func TestBrokenExchange(t *testing.T) {
 	p := newPlay(t, func(c *Config) { c.AlwaysCycle = true })
 	q := p.enter(1)

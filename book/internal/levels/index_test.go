@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// Hash chains must be short for all common styles of client order id. With random hashes, a lookup
-// would pass about half a wrong order on average. The test allows an average of one.
+// Hash chains must be short for all common styles of client order id. The test counts the other
+// orders that a lookup passes before it finds its own. With random hashes, the average would be
+// about 0.5. The test allows an average of 1.
 func TestChainsAreShort(t *testing.T) {
 	for form, id := range map[string]func(n int, r *rand.Rand) string{
 		"numbers":        func(n int, _ *rand.Rand) string { return fmt.Sprint(n) },

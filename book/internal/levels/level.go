@@ -62,7 +62,8 @@ func KeyOf(ladder uint8, price int64) uint64 {
 	return key
 }
 
-// LevelAt returns the index of the level at a price in a ladder, or 0 if there is no such level.
+// LevelAt returns the index of the level at a price in a ladder, or 0 if there is no such level. It
+// does not find the levels of the queues Paused, Elected and Arrived.
 func (s *Store) LevelAt(instrument uint16, ladder uint8, price int64) uint32 {
 	return s.nodes.find(&s.ladders[instrument][ladder], KeyOf(ladder, price))
 }
@@ -91,8 +92,8 @@ func (s *Store) Enqueue(slot uint32, ladder uint8, price int64, stamp uint64) {
 	}
 }
 
-// shown returns how much an order adds to Level.Shown, the displayed quantity. For an order outside
-// the book proper, such as a stop, this is always the whole open quantity.
+// shown returns how much an order adds to Level.Shown, the displayed quantity. For an order that is
+// not in one of the two InBook ladders, such as a stop, this is always the whole open quantity.
 func (s *Store) shown(slot uint32, o *Order, lv *Level) uint32 {
 	switch {
 	case lv.Ladder >= AllOrNones:

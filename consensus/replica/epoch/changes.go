@@ -7,16 +7,17 @@ import (
 	"exchange/internal/planted"
 )
 
-// After a change of members, journals may end with different sets of voters. Among the members that
-// have sent a Paxos promise, the one with the longest journal determines whose promises are needed.
-// Non-voters promise too in this case. A non-voter may have the only copy of a change, or may not
-// know yet that it has become a voter.
+// A Paxos round on the next epoch needs promises from a majority of the voters. But after a change
+// of members, journals may end with different sets of voters. The set that counts is the one at the
+// end of the longest journal among the members that have promised. After a change, non-voters
+// promise too. A non-voter may have the only copy of a change, or may not know yet that it has
+// become a voter.
 //
 // This is safe because a leader proposes a change only when a majority of the voters has synced the
 // previous change. Suppose that a majority of some set of voters has promised, and that none of
 // their journals has the next change. Then no change after that next one exists. So the sets of
-// voters that two coordinators use differ by at most one member, and their majorities overlap
-// (consensus/model/restart.pml).
+// voters that the coordinators of two rounds use differ by at most one member, and their majorities
+// overlap (consensus/model/restart.pml).
 
 // List names the voters at the end of a journal.
 type List struct {
@@ -31,8 +32,9 @@ type List struct {
 	TookOver uint64
 }
 
-// Holds reports whether the list applies in the epoch. It does not if another cluster has made it,
-// if its Version is 0, or if no epoch has begun.
+// Holds reports whether this list determines the voters in the given epoch. It does not if another
+// cluster has made the list, if the list comes from no change of members (Version 0), or if no
+// epoch has begun.
 func (l List) Holds(in Epoch) bool {
 	return l.Version > 0 && in.Number > 0 && !in.another(Origin{Founded: l.Founded})
 }
@@ -41,8 +43,9 @@ func (l List) Holds(in Epoch) bool {
 // together with each call of Member.Stored and Member.Left.
 func (m *Member) SetList(l List) { m.list = l }
 
-// SetPeers tells the member that the members have changed, and which members to talk to. Majorities
-// are not computed from these ids, but from the lists in the journals.
+// SetPeers records that the cluster has had a change of members, and sets the ids to which this
+// member sends messages. Majorities are not computed from these ids, but from the lists of voters
+// in the journals.
 func (m *Member) SetPeers(ids []int) {
 	m.cfg.Members = slices.Sorted(slices.Values(ids))
 	m.cfg.NonVoters = nil
@@ -99,9 +102,10 @@ func (m *Member) presentVoters() consensus.Seats {
 	return m.votersOf(all)
 }
 
-// livingVoters returns the voters of a cluster that has a leader and a majority. Besides the
-// journals, it uses the lists of running members, because members without journals may have made
-// changes that no journal contains.
+// livingVoters returns the voters of a cluster that is running, with a leader and a majority. It
+// starts from the voters at the end of the longest journal, but prefers a newer list that a member
+// of the running cluster reports. Members without journals may have made changes that no journal
+// contains.
 func (m *Member) livingVoters() consensus.Seats {
 	voters := m.presentVoters()
 	_, newest := m.ownVoters()
@@ -124,13 +128,15 @@ func (m *Member) takesPart() bool {
 		return m.record.Begun.Number > 0 || m.votes()
 	}
 	_, list := m.ownVoters()
-	// If the journal has a change of members, wait for the replica to call SetPeers.
+	// If the journal has a change of members, the configured ids may be out of date. So take no
+	// part until the replica has called SetPeers.
 	return m.votes() && list == 0
 }
 
-// understands reports whether this member and the sender count majorities in the same way. They do
-// if both know about changes of members, or if neither has seen a change. Earlier versions of the
-// program always count the members in their configuration.
+// understands reports whether this member and the sender of i count majorities in the same way. If
+// this member has seen a change of members, the sender's program must support such changes, because
+// earlier programs always count the members in their configuration. Otherwise the sender must not
+// have seen a change either.
 func (m *Member) understands(i *Info) bool {
 	if m.changed {
 		return i.Version >= version || i.List > 0

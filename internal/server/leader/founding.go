@@ -8,9 +8,9 @@ import (
 )
 
 // A new cluster begins with an older cluster version (foundingRules). In that version, a reset of
-// sequence numbers loses undelivered reports. So the first leader raises the version before it
-// takes an order. It asks the other replicas at once which versions they support, and does not wait
-// to learn that from the regular comparison of states.
+// sequence numbers loses undelivered reports. So the first leader tries to raise the version before
+// it takes an order. For that it must know which versions the other replicas support. It asks them
+// at once, because the regular comparison of states would tell it only later.
 
 // founding tracks how a new cluster's first leader asks the other replicas which cluster versions
 // they support.
@@ -31,9 +31,10 @@ const askEvery = int64(time.Second)
 // is not settled yet. It asks the other replicas, and queues the command that raises the version.
 func (l *Leader) awaitsFirstRules(now int64) bool {
 	f, m := &l.founding, l.r.Market()
-	// An older cluster version would accept orders without buying power. Check this even if f.due
-	// is false, because an earlier leader may have created the market and then waited at this same
-	// check.
+	// If the configuration requires buying power, the market must not open under an older cluster
+	// version, which would accept orders without it. Check this even if this leader did not create
+	// the market (f.due is false). An earlier leader may have created it, and then waited at this
+	// same check.
 	lacksCover := l.r.Config.Funds.RequireCover && m.Behaviour() < book.IsolationBehaviour &&
 		m.Phase() == book.StartOfMessages && m.NumInstruments() == 0
 	switch {

@@ -42,8 +42,9 @@ func OwnClock(c *config.Config) (ahead int64) {
 	return ahead + int64(clockError(c))
 }
 
-// TimeOf returns the MarketTime of a market. The arguments are the timestamp of the market's last
-// command, its cluster version, and the current monotonic time.
+// TimeOf returns what the Clock needs to know about a market's time. The arguments are the
+// timestamp of the market's last command, the cluster version in effect, and the current monotonic
+// time.
 func TimeOf(last int64, behaviour int, now int64) MarketTime {
 	return MarketTime{HasState: true, Begun: last != 0, Last: last - now, LimitsStop: behaviour >= book.TurnsBehaviour}
 }
@@ -217,9 +218,9 @@ func (s *Monitor) ClockStatus(last int64) replicaapi.ClockStatus {
 	return status
 }
 
-// ClocksReached reports whether a majority of the clocks has reached the given time, which is in ns
-// since the Unix epoch. This replica's own time of day must have reached it already, and counts as
-// one clock.
+// ClocksReached reports whether the clocks of a majority of the voters have reached the given time,
+// which is in ns since the Unix epoch. It counts this replica's own clock without reading it, so
+// the caller must have checked that one.
 func (s *Monitor) ClocksReached(at int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

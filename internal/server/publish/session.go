@@ -118,9 +118,10 @@ func (r *Replica) productNames(feedSymbol string) ws.Names {
 }
 
 const (
-	// snapshotsBehind is the upper limit for glimpse.KeeperConfig.MaxBehind, which is how many
-	// messages the books for snapshots may lag behind a busy feed. A small feed store gets a lower
-	// value. keptPerChunk is a low estimate of the number of messages in one chunk of that store.
+	// snapshotsBehind is the most messages by which the books for GLIMPSE snapshots may lag behind
+	// a busy feed (glimpse.KeeperConfig.MaxBehind). The lag is also limited to about half of the
+	// messages that the feed store keeps. keptPerChunk is for that limit: it is a low estimate of
+	// the number of messages in one chunk of the store.
 	snapshotsBehind = 1 << 18
 	keptPerChunk    = 1 << 14
 	// seedTimeout is the timeout of one attempt to get the books from another replica.
