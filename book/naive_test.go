@@ -73,7 +73,7 @@ type naiveOrder struct {
 	lastPrice int64
 	shown     int64 // the displayed quantity of an iceberg
 	waits     bool  // true for a stop until its Triggered report
-	held      int   // where the order waits outside the book (atMarket, forClose or a queue), or 0
+	held      int   // 0, or where the order waits outside the book: for an auction, or in a queue
 	over      bool
 	why       Reason // why the order was cancelled or rejected; NoReason if it was filled
 	amended   bool
@@ -82,17 +82,17 @@ type naiveOrder struct {
 	// toldStop and toldPrice are the prices in the last report to the order's owner.
 	toldStop, toldPrice int64
 	place               uint64 // the order's time priority; a lower value comes first
-	// The fields minimum and reach hold a queued order's minimum quantity and allowed price range,
-	// until its matching continues.
+	// The fields minimum and reach are set while the order waits in a queue to be matched. They
+	// keep its minimum quantity, and the range of prices at which it may trade.
 	minimum int64
 	reach   *naiveReach
-	// A trailing stop follows the trades whose match numbers are above the field since. The field
-	// floor is its stop price at that point. If fromLast is true, the stop started from the last
-	// price instead.
+	// These fields let the model recompute a trailing stop's price after a trade is cancelled. The
+	// stop follows the trades after the match number in since. It starts from the stop price in
+	// floor, or from the last price before those trades if fromLast is true.
 	floor    int64
 	fromLast bool
 	since    uint64
-	valued   int64 // the lowest price at which the order counts towards the open value
+	valued   int64 // the order counts towards max_open_value at this price or higher
 }
 
 func (o *naiveOrder) open() int64  { return o.Qty - o.cum }

@@ -32,10 +32,11 @@ const (
 	leftOut = KeepsQty | KeepsPrice | AnyInstrument
 )
 
-// Supports reports whether the rules in effect understand a request. Older rules would misread an
-// unsupported request, so Restrict marks it as rejected before it is proposed. Supports always
-// returns true for OUCH. Restrict itself checks OUCH requests, and the Command fields that newer
-// versions have added.
+// Supports reports whether the cluster version in effect understands a request. If not, that
+// version would misread the request, so Restrict marks it for rejection before it is proposed.
+//
+// Supports leaves two checks to Restrict: those of OUCH requests, for which it always returns true,
+// and those of the Command fields that newer versions have added.
 func (m *Market) Supports(c *Command) bool {
 	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
 		return m.rules.convertsRequestDecimals()

@@ -28,7 +28,9 @@ func (m *Market) feesLimitValue(instrument uint16) bool {
 	return m.venue.of[instrument].fees.payee != 0 && d.Fee() > max(d.Value(), MoneyDecimals)
 }
 
-// noteValueLimits must be called after each change of an instrument's max_value or fees.
+// noteValueLimits updates the instrument's field valueLimited, which lets most orders skip the
+// checks of their value. The field is 0 unless max_value or the fees limit an order's value.
+// noteValueLimits must be called after each change of either.
 func (m *Market) noteValueLimits(instrument uint16) {
 	v := m.venue.of[instrument]
 	v.valueLimited = v.MaxValue
@@ -51,7 +53,8 @@ func (m *Market) maxValueOf(session, instrument uint16) int64 {
 		return v.MaxValue
 	}
 	byFees := risk.Shift(maxOrderFees/rate, FeeRateDecimals+MoneyDecimals-m.ref.decimals(instrument).Fee())
-	// A value that is too large to count is math.MaxInt64, and must exceed the limit.
+	// The value of an order is capped at math.MaxInt64 if it would overflow. Keep the limit below
+	// that, so that such an order is rejected.
 	return min(byFees, cmp.Or(v.MaxValue, byFees), math.MaxInt64-1)
 }
 
@@ -61,10 +64,12 @@ func (m *Market) exceedsMaxValue(p *proposal, value int64) bool {
 	return limit != 0 && m.ref.decimals(p.Instrument).money(value*l.Tick*l.Lot) > limit
 }
 
-// valuedAt returns the price, in ticks, at which an order counts against the value limits. The
-// result is never below the argument price. That argument is the order's limit price, or else its
-// stop price, or else the result of likelyPrice. The argument waits is true for a stop that has not
-// been triggered.
+// valuedAt returns the price, in ticks, at which an order counts against the value limits. An order
+// may trade above its own price, so the result is the argument price or a higher one.
+//
+// The caller passes the order's limit price. For an order without one, it passes the stop price, or
+// else the result of likelyPrice. The argument waits is true for a stop that has not been
+// triggered.
 func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 	reference, side := m.ref.referencePrice(p.Instrument), Side(p.Side)
 	switch {
@@ -84,10 +89,10 @@ func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 	return price
 }
 
-// keepValuation is for an order that will wait for a trigger or an auction. The check on entry may
-// have valued the order above its own price. keepValuation then stores the higher price, so that
-// the order counts towards its participant's open value at that price. The order must not be linked
-// into a price level, because its value may change.
+// keepValuation makes an order that waits for a trigger or an auction count towards its
+// participant's open value at the price at which it is likely to trade (valuedAt). It stores that
+// price if it is above the order's own price. The order must not be linked into a price level,
+// because its value may change.
 func (m *Market) keepValuation(slot uint32, waits bool) {
 	o, valued := m.order(slot), int64(0)
 	a := m.accountOf(o.Session)

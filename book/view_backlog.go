@@ -6,16 +6,16 @@ import "exchange/book/internal/levels"
 // commands.
 type Backlog struct {
 	Instrument uint16
-	// Participant is the owner of the order that is being matched. If there is no such order, it is
-	// the participant whose request began the unfinished matching, or 0 if an operator or the
-	// calendar began it.
+	// Participant is the owner of the instrument's first order that waits to be matched. If no
+	// order waits, it is the participant whose request began the unfinished matching, or 0 if an
+	// operator or the calendar began it.
 	Participant uint16
 	// Queued counts the triggered stops, orders and requests that wait in the instrument.
 	Queued int
 }
 
-// Backlogs appends a Backlog to dst for each instrument with unfinished matching, in the order in
-// which the market will continue their matching.
+// Backlogs appends a Backlog to dst for each instrument with unfinished matching. The instruments
+// take turns to continue their matching, and are listed in the present order of that queue.
 func (m *Market) Backlogs(dst []Backlog) []Backlog {
 	for _, number := range m.matching.busy {
 		number = m.ref.Current(number)
@@ -32,9 +32,9 @@ func (m *Market) Backlogs(dst []Backlog) []Backlog {
 	return dst
 }
 
-// HasAuctionWork reports whether an auction is being executed, or an instrument outside continuous
-// trading has unfinished matching. The Ticks that PieceWithoutTrades returns are enough to finish
-// that work.
+// HasAuctionWork reports whether the market has unfinished matching outside continuous trading,
+// such as an auction whose fills take several commands. The leader can finish that work without any
+// continuous trading, by proposing the Ticks from PieceWithoutTrades.
 func (m *Market) HasAuctionWork() bool {
 	return len(m.venue.working) != 0 || m.nextBusy(false) >= 0
 }
@@ -44,5 +44,6 @@ const withoutTrades = 'W'
 
 // PieceWithoutTrades returns a Tick that does the next batch of the market's unfinished work,
 // except continuous matching. From cluster version 15 (TurnsBehaviour) on, the leader proposes this
-// Tick while clients cannot cancel their orders.
+// Tick while it makes clients' commands wait. Resting orders then do not trade in continuous
+// matching while their owners cannot cancel them.
 func PieceWithoutTrades() Command { return Command{Kind: Tick, Code: withoutTrades} }

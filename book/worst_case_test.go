@@ -37,9 +37,9 @@ var costBounds = map[string]cost{
 	// Three checks examine the displayed book: for the order's size, its value and its buying
 	// power.
 	"refused request": {3 * maxKnownLevels, expireByAny + 2},
-	// A request may use the whole budget for matching work. It may also run the three checks above.
-	// If it starts a call phase, it also cancels the first batch of the orders that this phase does
-	// not allow.
+	// A request may use the whole budget for matching work, and may also run the checks of its
+	// size, value and buying power. If it starts a call phase, it also cancels the first batch of
+	// the orders that this phase does not allow.
 	"request": {savedSteps + 6*maxKnownLevels + pieceSteps, eventsPerFill*savedSteps/fillSteps + 256},
 	"64 requests": {savedSteps + 64*(commandSteps+6*maxKnownLevels) + 4*pieceSteps,
 		eventsPerFill*(savedSteps+64*commandSteps)/fillSteps + 64*8},
@@ -229,7 +229,7 @@ func (a *attack) apply(c Command) {
 		used.looked = max(used.looked-2*int(levels), 0) // computing an auction price has its own bound
 		fallthrough
 	default:
-		a.recent = a.recent[:0] // most such commands end their log entry, so a new group begins
+		a.recent = a.recent[:0] // most other commands end a log entry, so restart the count of 64 requests
 		a.judge("piece", used)
 		return
 	}
@@ -306,9 +306,9 @@ func searchWorstCase(seed uint64, first []string, goesOn func(plans int) bool) (
 	return most, nil
 }
 
-// TestWorstCase tries 150 lists of requests. With WORST_CASE_FOR=1h, it searches for an hour
-// instead. It then takes a new seed every 2,000 lists, and starts every second seed without those
-// in knownWorst.
+// TestWorstCase searches for requests whose cost exceeds the bounds. It tries 150 plans (lists of
+// requests), or searches for an hour with WORST_CASE_FOR=1h. A long search takes a new seed every
+// 2,000 plans. Only odd seeds start from the costly plans in knownWorst.
 func TestWorstCase(t *testing.T) {
 	length, _ := time.ParseDuration(os.Getenv("WORST_CASE_FOR"))
 	for seed, end := uint64(1), time.Now().Add(length); seed == 1 || time.Now().Before(end); seed++ {

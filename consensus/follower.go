@@ -19,8 +19,8 @@ import (
 const entriesPerPoll = 4096
 
 // follow is the follower's part of a Poll. It scans the entries that the leader has written into
-// this log. A complete entry is accepted, and an entry below the highest known commit offset is
-// committed.
+// this log. An entry counts as part of the log once all its bytes have arrived. It is committed
+// once the highest known commit offset covers it.
 func (n *Node) follow() {
 	if n.empty {
 		return
@@ -31,18 +31,20 @@ func (n *Node) follow() {
 			return
 		}
 		n.promised = m
-		n.scan = n.fuo // the uncommitted entries have an older proposal number, and may be overwritten
+		n.scan = n.fuo // a new leader may overwrite the uncommitted entries, so scan them again
 	}
 	n.examine(n.promised)
 	n.seeAdmission()
 }
 
-// examine scans the complete entries. It raises the commit offset, and n.fuo, the end of the
-// committed entries in this log.
+// examine scans the complete entries of this log to learn which of them are committed. It raises
+// the commit offset, and n.fuo, the end of the committed entries in this log.
 //
-// The scan stops at an uncommitted entry whose proposal number is below the given one. The current
-// leader has not adopted that entry and may overwrite it. If the scan had already passed the entry,
-// it would miss that change. The commit offset in an entry can be trusted at once, because the
+// The scan stops at an uncommitted entry whose proposal number is below the argument lowest. The
+// current leader has not adopted that entry and may overwrite it. If the scan had already passed
+// the entry, it would miss that change.
+//
+// Each entry carries its writer's commit offset. That offset needs no further check, because the
 // entry's running checksum proves that this log has the same earlier entries as the writer's log.
 func (n *Node) examine(lowest uint64) {
 	if h := n.byID[n.holder]; planted.Bug("commit offset learnt elsewhere") && h != nil {
@@ -89,8 +91,9 @@ func (n *Node) verifyCommit(offset uint64, chain uint32) {
 			n.ahead = n.fuo
 		}
 	}
-	// The entries that an earlier call checked may have been overwritten since. So after a failure,
-	// check once more from the end of the committed entries.
+	// The check continues where an earlier call stopped (n.ahead), but the entries before that
+	// point may have been overwritten since. So if the check fails, repeat it from the end of the
+	// committed entries.
 	if from := n.ahead.Offset; !n.walkToCommit(offset, chain) && from > n.fuo.Offset {
 		n.ahead = n.fuo
 		n.walkToCommit(offset, chain)

@@ -93,9 +93,10 @@ func (n *Node) giveUpHandOver(why string) {
 	n.lead.successor = nil
 }
 
-// answerSummons makes this node a candidate if the leader has written a summons, which asks this
-// node to take over. The summons counts only if it has the proposal number that is in this log's
-// header. That number identifies the replica that may write this log (n.holder).
+// answerSummons makes this node a candidate if the leader has asked it to take over. The leader
+// asks by writing its proposal number into this node's memory (a summons). The summons counts only
+// if this log's header has the same number, which shows that it comes from the replica that may
+// write this log (n.holder).
 func (n *Node) answerSummons() {
 	number := load(n.background, wordSummons)
 	if number == n.summons {
@@ -106,8 +107,9 @@ func (n *Node) answerSummons() {
 	if h == nil || n.role != Follower || !n.votes() || n.empty || number != load(n.log.region, wordMinProposal) {
 		return
 	}
-	// The request to take over proves that h had become the leader, even if no READ has shown that
-	// yet. So count that change of leader first.
+	// This node may not have counted h's election in its statistics of leader changes yet, because
+	// no READ has shown h as the leader. The request to take over proves that h was elected. So
+	// count that change now, before the handover begins the next one.
 	if n.cause != causeNone {
 		n.countLeaderChange()
 	}
@@ -129,8 +131,9 @@ type awaited struct {
 }
 
 // awaitsSuccessor reports whether this node must not become a candidate, because a handover is in
-// progress. If this node has a lower id than the successor, its candidacy would end that of the
-// successor. The wait ends after a timeout, or when a voter that may be the successor has failed.
+// progress. Among rival candidates the lower id wins, so this node could otherwise defeat the
+// chosen successor. The wait ends after a timeout, or when a voter that may be the successor has
+// failed.
 func (n *Node) awaitsSuccessor() bool {
 	a := &n.awaited
 	if n.holder != a.from || n.now >= a.until {

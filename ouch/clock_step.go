@@ -9,7 +9,7 @@ func (a *Acceptor) ClockStepped(by int64) {
 	a.excess.ClockStepped(by)
 	a.receipts.markedAt += by
 	a.repeats.loginAt += by
-	a.account.Earliest += min(by, 0) // otherwise a step back would lengthen the lifetime of orders
+	a.account.Earliest += min(by, 0) // lifetimes count from Earliest, so it must go back with the clock
 }
 
 // earliest returns the lower bound for the timestamps of new commands (see Account.Earliest). It

@@ -33,10 +33,10 @@ func TestFromC(t *testing.T) {
 			t.Errorf("%s: got\n%s\nwant\n%s", way, got, want)
 		}
 	}
-	// The library's function engine_prebuild translates messages in advance, and must not change
-	// any report. The test sends so many messages that only the last ones are not translated in
-	// advance. It also modifies partly filled orders, whose filled quantity is not known in
-	// advance.
+	// The library's function engine_prebuild converts messages into commands in advance, which must
+	// not change any report. It converts only whole batches of 1,024 messages, so the test sends a
+	// few batches and a remainder. The test also modifies partly filled orders, because their
+	// filled quantity cannot be known in advance.
 	messages.Reset()
 	for i := 1; i <= 600; i++ {
 		fmt.Fprintf(&messages, "enter %d sell 9@100\nioc 7000 buy %d@100\n", i%50, 1+i%8)

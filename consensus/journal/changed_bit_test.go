@@ -105,9 +105,9 @@ func TestOneChangedBit(t *testing.T) {
 	entries := 0
 	for n := range changes {
 		hit := all[rng.IntN(len(all))]
-		// The first changes hit the byte ranges that are not entries, from the end backwards, with
-		// two changes at each place in that list. The next change also checks the result of a
-		// repair.
+		// Random choices would rarely hit a byte range that is not an entry. So the first rounds go
+		// through the list of those ranges from its end, with two rounds for each position. Each
+		// round also checks the previous round's repair, because it must find only its own damage.
 		if others := withoutEntries(all); n < 2*len(others) {
 			hit = others[len(others)-1-n/2]
 		}

@@ -54,8 +54,9 @@ func TestSweep(t *testing.T) {
 			got = strings.TrimPrefix(homeOf(f), parent+"/")
 			f.Close()
 		}
-		// Another process may have created a directory that reuses the removed directory's inode
-		// number.
+		// The memory of the removed directory should be gone. But its name comes from the inode
+		// number, which a directory of another process may have reused. So accept memory of that
+		// name if it belongs to another directory.
 		if got != home && (home != "" || got == "gone") {
 			t.Errorf("%s is the memory of %q, expected that of %q", name, got, home)
 		}

@@ -25,9 +25,10 @@ import (
 //     highest index that may be released.
 //  4. Replica.release notifies the application when applied entries are within the limit.
 //
-// All replicas release the same entries in the same order. The limit of a non-voter is the index
-// that the leader has released. So the voters alone meet the policy. That also matters for
-// DurabilityMemory, where it is enough that a journal has accepted the entry.
+// All replicas release the same entries in the same order. Only the voters' journals count for the
+// policy, so a non-voter releases an entry only after the leader has. That holds even under
+// DurabilityMemory, where a voter releases an entry as soon as its own journal has accepted it,
+// unless the disks lag too far behind.
 
 // Releaser is implemented by an application that holds back its output until the durability policy
 // (Config.Durability) is met.
@@ -55,7 +56,9 @@ type entryJournal interface {
 	Append(journal.Record) bool
 	// Stored returns the index up to which this replica could restore its state from disk.
 	Stored() uint64
-	// Answerable reports whether the output of entries may be sent before a disk has them.
+	// Answerable reports whether output may be sent before its entries are synced, as
+	// DurabilityMemory allows. That is safe only if a restarted replica would find those entries in
+	// its journal, or know that they are missing.
 	Answerable() bool
 	Err() error
 }
@@ -68,15 +71,15 @@ type gate struct {
 	app     Releaser     // nil if the application is no Releaser
 	rules   Versioned    // nil if the application is not Versioned
 
-	relies bool // set if only the leader's progress lets output be sent, as on a non-voter
+	relies bool // set if output needs the leader's permission, as on a non-voter
 
 	policyState
 	own   policy // the durability policy that this replica records in its entries as the leader
-	first byte   // the first byte of the last applied entry; reset to 0 by putInEffect
+	first byte   // the last applied entry's first byte, which names its policy; 0 after putInEffect
 
 	aside      aside
 	next       consensus.Entry // the entry that was last taken from the node
-	full       bool            // set if the journal had no room for the entry in the field next
+	full       bool            // set if the journal has refused g.next for lack of room
 	fullAt     int64           // since when the journal has been full; 0 if it has room
 	limit      uint64          // the highest index whose output the durability policy allows to be sent
 	released   uint64          // the highest index whose output the application has been allowed to send
@@ -90,8 +93,8 @@ const (
 	// likely to wait soon. Replica.nap has the exact conditions. It is short because a follower's
 	// report of a sync does not wake the leader.
 	releaseNap = 50 * time.Microsecond
-	// busyFor is for how many ns after an entry a replica expects another one. If output has to
-	// wait for disks, the replica keeps its sleeps short during that time.
+	// busyFor is how long after applying an entry a replica expects more entries, in ns. If the
+	// durability policy makes output wait for disks, the loop sleeps only briefly during that time.
 	busyFor = int64(5 * time.Millisecond)
 	// lateAfter is how long the output of entries may wait for disks before Status.Held gives the
 	// reason, in ns. On a voter with DurabilityMemory, Config.MaxBehind applies instead.
@@ -116,8 +119,9 @@ func (r *Replica) beginRelease(at consensus.Position) {
 		g.limit = at.Index
 	}
 	if r.storage != nil && !r.start.learner {
-		// The journals that end where this epoch begins may have recorded any durability policy. So
-		// the first entry of the epoch must meet the strongest policy.
+		// The previous epoch may have ended under any durability policy, and a policy may be
+		// lowered only after an entry has met it. So the first entry of this epoch must meet the
+		// strongest policy.
 		g.policy, g.logged = policyDisk, r.storage.lastPolicy()
 	}
 	r.gate = g
@@ -134,8 +138,9 @@ func (r *Replica) relies() bool {
 	return r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) && !r.node.Leading()
 }
 
-// chooseReliance updates gate.relies after this replica has become a voter or a non-voter. If that
-// flag changes, gate.limit is computed afresh.
+// chooseReliance updates gate.relies, which says whether this replica needs the leader's permission
+// to send output. That can change when the replica becomes a voter or a non-voter. The highest
+// index that may be sent (gate.limit) is then computed afresh.
 func (r *Replica) chooseReliance() {
 	if g := &r.gate; g.relies != r.relies() {
 		g.relies = !g.relies
@@ -146,9 +151,9 @@ func (r *Replica) chooseReliance() {
 	}
 }
 
-// take returns the next committed entry for the application, after appending it to the journal, if
-// there is one. It returns nil if there is no entry, or if the journal is full. The entry is valid
-// until the next call.
+// take returns the next committed entry for the application. If the replica has a journal, take
+// first appends the entry to it. It returns nil if there is no entry, or if the journal is full.
+// The entry is valid until the next call.
 func (r *Replica) take() *consensus.Entry {
 	g, e := &r.gate, &r.gate.next
 	for !g.full || e.Index <= r.applied.Index {
@@ -269,13 +274,14 @@ func (r *Replica) release(now int64) (worked bool) {
 	return worked
 }
 
-// becomeCurrent takes the next step for a new leader whose first entry is applied. When that entry
-// meets the durability policy, the leader calls Application.Lead. If the leader has to lower the
-// policy, it first proposes a second entry.
+// becomeCurrent lets a new leader begin to serve, by calling Application.Lead. It is called once
+// the leader's first entry is applied, and does nothing until that entry meets the durability
+// policy. If the leader has to lower the policy, becomeCurrent first makes the loop propose a
+// second entry, which has the new policy.
 func (r *Replica) becomeCurrent(now int64) (worked bool) {
 	g, l := &r.gate, &r.lead
-	// Entries of earlier leaders may have raised the durability policy after this leader chose its
-	// own.
+	// This leader chose its durability policy (g.own) when it proposed its first entry. Entries of
+	// earlier leaders that it has applied since may have a stronger policy, so choose again.
 	if !l.applied {
 		l.applied = true
 		g.own = max(g.own, r.firstPolicy())
@@ -300,8 +306,9 @@ func (r *Replica) becomeCurrent(now int64) (worked bool) {
 	return true
 }
 
-// nap returns how long the loop may sleep. It shortens the given duration while output waits for
-// this replica's disk or for news from the other replicas, and when that is likely to happen soon.
+// nap returns how long the loop may sleep, at most the given duration. It shortens the sleep while
+// output waits for the durability policy, or is likely to wait soon. The loop must then poll,
+// because progress on other replicas does not wake it.
 func (r *Replica) nap(longest time.Duration) time.Duration {
 	g := &r.gate
 	if g.relies && g.released < r.applied.Index && !g.late {

@@ -14,10 +14,10 @@ import (
 // passes that epoch on to others. If the voters begin a later epoch, the replica joins again, or
 // stops if it has applied entries already.
 
-// offerToFound applies Config.Found, the request to begin a new cluster, to a replica that has run
-// before but has no journal. Such a replica has lost its state, and acts as if its directory were
-// empty. But it waits for all voters, because a voter that does not answer may still have the
-// state.
+// offerToFound lets a replica that has run before, but keeps no journal, obey Config.Found, the
+// request to begin a new cluster. Such a replica lost its state when it stopped, so it acts as if
+// its directory were empty. But it begins a new cluster only when all voters answer, because a
+// silent voter may still have the state.
 func (r *Replica) offerToFound() {
 	if c := &r.cfg; c.Found && c.Journal == "" && r.start.used && !planted.Bug("a used directory never founds") {
 		r.foundsAgain = true
@@ -59,9 +59,9 @@ func (r *Replica) epochOfEarlierProgram(client *http.Client, m Member) *epoch.Ep
 	info := epoch.Info{Seats: list.Seats(), List: list.Version}
 	ask := epoch.Message{Kind: epoch.Ask, From: r.cfg.ID, To: m.ID, Info: info}
 	for _, answer := range r.cfg.deliver(client, m, ask) {
-		// A voter without a journal (Log is 0) only repeats the epoch that our message names. An
-		// earlier release also answers requests of other clusters, so the cluster id is checked
-		// here.
+		// Ignore a voter without a journal (Log is 0), because it only echoes the epoch in the
+		// request. Check the cluster id too, because an earlier release also answers requests from
+		// other clusters.
 		if i := answer.Info; answer.From == m.ID && i.Runs && i.Log > 0 && r.CheckCluster(idOf(i.Begun.Founded)) == nil &&
 			!planted.Bug("an earlier program names no epoch") {
 			return &i.Begun
@@ -77,8 +77,9 @@ func laterEpoch(e, than *epoch.Epoch) bool {
 	return e.Number > than.Number
 }
 
-// adoptEpoch makes a replica without a journal connect in the voters' epoch, if it joins a cluster
-// that exists already.
+// adoptEpoch is for a replica without a journal that joins an existing cluster. The transport
+// connects only replicas of the same epoch, so adoptEpoch asks the voters for their epoch, and
+// makes this replica use it.
 func (r *Replica) adoptEpoch() {
 	if !r.start.learner || planted.Bug("a replica without a journal knows no epoch") {
 		return
@@ -89,9 +90,9 @@ func (r *Replica) adoptEpoch() {
 	}
 }
 
-// adoptedMemory returns the number that the transport's connections use for the epoch
-// (Epoch.Memory). That is the epoch which a replica without a journal has adopted from the voters.
-// It returns 1 if the replica has adopted none. Any goroutine may call it.
+// adoptedMemory returns the number that identifies the adopted epoch to the transport
+// (Epoch.Memory). A replica without a journal adopts its epoch from the voters. The result is 1 if
+// the replica has adopted none. Any goroutine may call it.
 func (r *Replica) adoptedMemory() uint64 {
 	if e := r.adopted.Load(); e != nil {
 		return e.Memory()
@@ -118,8 +119,8 @@ func (r *Replica) followEpoch() {
 	})
 }
 
-// leaveUnjournaled ends this replica's part in an epoch, as Replica.leave does. It is for a replica
-// that has no journal and has applied no entry.
+// leaveUnjournaled disconnects this replica from its epoch, so that it can join the voters in a
+// later one. It replaces Replica.leave for a replica that has no journal and has applied no entry.
 func (r *Replica) leaveUnjournaled() error {
 	r.running.Store(false)
 	r.streams.leave()

@@ -92,7 +92,7 @@ type operator struct {
 	random *rand.Rand
 
 	orders   int                       // the number of orders created so far, whether or not they were sent
-	numbered map[uint64]map[int]string // acknowledged or inherited orders, by session and sequence number
+	numbered map[uint64]map[int]string // the orders that a session must not lose, by session and sequence number
 	session  uint64                    // the session that a leader has served last
 	livedAt  time.Time                 // when the cluster last had a leader
 	// accepted has the possible loss that was shown to the operator, for each recovery request that
@@ -103,8 +103,8 @@ type operator struct {
 	// continue by itself.
 	risk string
 	weak bool // true if a durability policy weaker than DurabilityDisk may be in effect
-	// unplugged is true if a host may have lost its power since followTheManual last brought the
-	// cluster back.
+	// unplugged is true if a host may have lost its power since the last complete recovery of the
+	// cluster (followTheManual).
 	unplugged bool
 
 	holds   map[journal.Disk][]string // the orders that checkDisk has seen in a disk's journal and that must stay
@@ -187,8 +187,8 @@ func (o *operator) checkNumber(p *process, number int, order string) {
 	o.numbered[session][number] = order
 }
 
-// leader returns the replica that takes orders, or nil if there is none. It ignores the hosts that
-// are marked as stray or fenced.
+// leader returns the replica that takes orders, or nil if there is none. It ignores hosts that may
+// have formed a cluster of their own (stray), and hosts that no client can reach (fenced).
 func (o *operator) leader() (leader *process) {
 	for _, h := range o.hosts {
 		if p := h.process.Load(); lives(p) && p.ledger.leads && !h.stray && !h.fenced && (leader == nil || p.replica.applied.Index > leader.replica.applied.Index) {
@@ -246,7 +246,7 @@ func (o *operator) checkLeader() {
 	}
 	for _, h := range o.hosts {
 		if p := h.process.Load(); lives(p) && p.session.Load() == session && p.replica.Status().Leader == leader.host.id {
-			delete(o.accepted, h.id) // a request to continue from this replica ends with the outage
+			delete(o.accepted, h.id) // h has a leader again, so a request to continue from h is void
 		}
 	}
 }
@@ -459,7 +459,9 @@ func (o *operator) decide() {
 	}
 }
 
-// continueFrom acts like exchange recover --continue-from.
+// continueFrom forces a stopped cluster to continue from the given replica's journal, as the
+// command "exchange recover --continue-from" does. It records the possible loss that the command
+// would show.
 func (o *operator) continueFrom(id int) {
 	cfg := o.config(nil)
 	survivors, _ := FindSurvivors(context.Background(), &cfg)

@@ -24,9 +24,10 @@ type Choice struct {
 	TakeOver consensus.Seats `json:"take_over,omitempty"`
 }
 
-// Best returns the choice that loses the fewest entries of the running members. It returns false if
-// there is no choice at present. The members will accept the choice, unless their situation changes
-// meanwhile.
+// Best returns the way to continue the cluster that loses the fewest of the entries that the
+// running members have. It returns false if there is no such way at present, for example while a
+// member still loads its journal. The members will accept the choice, unless their situation
+// changes meanwhile.
 func (s Survivors) Best() (c Choice, found bool) {
 	if _, loads := s.Loading(); loads {
 		return c, false
@@ -53,13 +54,14 @@ func (s Survivors) Best() (c Choice, found bool) {
 	from := s.Longest()
 	c = Choice{From: from.ID, TakeOver: running & from.Members}
 	if hasQuorum && c.TakeOver&old != 0 {
-		c.TakeOver &= old // the voters stay, and fetch the non-voter's entries
+		c.TakeOver &= old // keep the old voters; they fetch the entries of the non-voter that is ahead
 	}
 	return c, s.Check(c.TakeOver) == nil
 }
 
-// Loading returns a member that runs, but has not loaded its journal yet. While there is one,
-// nobody knows which choice loses least.
+// Loading returns a member that runs but cannot yet say what its journal has, normally because it
+// is still loading the journal. While there is such a member, nobody knows from which member the
+// cluster can continue with the least loss.
 func (s Survivors) Loading() (Standing, bool) {
 	for _, m := range s.Standings {
 		refuses := m.Running && m.Error != ""
@@ -99,7 +101,8 @@ func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 		}
 		foreign := s.ClusterID != own.ClusterID && s.ClusterID != "" && own.ClusterID != ""
 		isBackup := s.Error == "" && s.Epoch == 0 && s.HasJournal()
-		// The history of a backup is not known, so only its length can be compared.
+		// A journal that was restored from a backup has no epoch, which would show whether it is
+		// ahead. So only its last index is compared.
 		if isBackup || s.ahead(own) && !foreign {
 			entries = max(entries, s.Last.Index-min(own.Last.Index, s.Last.Index))
 		}
@@ -114,7 +117,9 @@ func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 				"replica %d has a later epoch, whose entries replica %d lacks whatever their numbers are", s.ID, from))
 		}
 	}
-	if len(unknown) > 0 { // A non-voter has only entries that a voter had, so it matters only if a voter is in doubt.
+	// Voters had all entries of a non-voter, so a silent non-voter matters only if a voter may have
+	// lost some.
+	if len(unknown) > 0 {
 		unknown = append(unknown, ofNonVoters...)
 	}
 	return entries, strings.Join(unknown, "; ")
@@ -145,8 +150,8 @@ func (s Standing) doubts(foreign bool) (all []string) {
 	return all
 }
 
-// MostComplete returns the id of the running member whose journal goes furthest, or 0 if no running
-// member has a journal.
+// MostComplete returns the id of the running member with the most recent journal, or 0 if no
+// running member has a journal. A later epoch counts for more than a higher last index.
 func MostComplete(all []Standing) (id int) {
 	var best Standing
 	for _, s := range all {

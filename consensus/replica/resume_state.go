@@ -13,12 +13,12 @@ import (
 
 // This file loads the application's state from the journal:
 //
-//  1. load restores the newest usable snapshot into a Staged, and replays the entries after it. The
-//     result waits in Replica.loaded.
-//  2. replayTo applies further entries if the journal has grown since, or loads the state again if
-//     the journal was cut.
-//  3. advance installs the state in a voter that begins an epoch. A learner first fetches the
-//     entries that it lacks (state_continue.go).
+//  1. load restores the newest usable snapshot into a Staged, a state that is not in use yet. It
+//     then replays the entries after the snapshot, and keeps the result in Replica.loaded.
+//  2. replayTo applies further entries if the journal has grown since. It loads the state again if
+//     the journal was truncated.
+//  3. advance installs the state in a voter that begins an epoch. A learner, which has to catch up
+//     with a running cluster, first fetches the entries that it lacks (state_continue.go).
 
 // Replay describes the replay of the journal at the start of a replica.
 type Replay struct {
@@ -110,9 +110,10 @@ func (r *Replica) load(until uint64) error {
 	return nil
 }
 
-// payloadsBetween returns a lower bound for the bytes of the payloads between two positions. In the
-// log, an entry needs its payload plus less than 128 bytes. The unused space where the log wraps
-// around can at most double that.
+// payloadsBetween returns a lower bound for the total size of the payloads between two log
+// positions. It halves the distance, because up to half of it may be space that was left unused
+// where the log wraps around. It then subtracts 128 bytes for each entry, which is more than an
+// entry needs besides its payload.
 func payloadsBetween(from, to consensus.Position) uint64 {
 	half := (to.Offset - from.Offset) / 2
 	return half - min(half, 128*(to.Index-from.Index))
@@ -124,9 +125,10 @@ func payloadsBetween(from, to consensus.Position) uint64 {
 func (s *storage) restore(l *loaded, until uint64) (err error) {
 	damaged := error(nil)
 	for _, snapshot := range s.files().Snapshots() {
-		// Skip a snapshot whose position is not in the journal. Such a snapshot came from another
-		// replica, and the process ended before the journal was restarted from it. A snapshot after
-		// the journal's end is used nevertheless, and findBeginning completes that restart.
+		// Skip a snapshot whose index is within the journal's range, but whose position the journal
+		// does not have. It belongs to other entries: this replica fetched it from another one, and
+		// stopped before it had restarted its journal from it. A fetched snapshot beyond the
+		// journal's end is used, and findBeginning then restarts the journal from it.
 		if snapshot.At.Index > until || snapshot.At.Index <= s.at.Index && !s.has(snapshot.At) {
 			continue
 		}
@@ -163,8 +165,9 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 // damaged.
 var errNoBeginning = errors.New("the journal has no snapshot to begin with")
 
-// borrowTimeout is how long a replica waits for a running member to save a snapshot that fits this
-// journal. While the other members fail to answer, it waits for repairTimeout instead.
+// borrowTimeout is how long a replica without a usable snapshot waits for another member to save
+// one that it can fetch. It applies if a member answers that it has no such snapshot yet. If the
+// requests fail for other reasons, the replica waits for repairTimeout instead.
 const borrowTimeout = 15 * time.Second
 
 // borrowSnapshot fetches from another member a snapshot from which this journal can be replayed. It

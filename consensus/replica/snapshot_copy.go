@@ -11,9 +11,9 @@ import (
 	"exchange/consensus/journal"
 )
 
-// A leader does not save its own state while other members run, because its clients would have to
-// wait. It copies a follower's snapshots instead. Without snapshots, its journal would grow for as
-// long as it leads.
+// Saving a snapshot would make a leader's clients wait. So while a follower can take snapshots, the
+// leader copies those instead of saving its own state. It needs snapshots, because its journal
+// would otherwise grow for as long as it leads.
 
 const (
 	copyEvery = time.Second           // the least time between two attempts of a leader to copy a snapshot
@@ -21,9 +21,9 @@ const (
 	copyPause = 10 * time.Millisecond // the pause, which leaves the network free for the log
 )
 
-// copySnapshot fetches and saves another member's snapshot that is newer than the given position.
-// If it gets none, the error is ErrGone in two cases: some member may have such a snapshot later,
-// or there is no other member. Otherwise it returns the members' errors.
+// copySnapshot fetches from another member a snapshot that is newer than the given position, and
+// saves it. It returns ErrGone if it gets none but some member may have one later, or if there is
+// no other member. After other failures it returns the members' errors.
 func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, err error) {
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()

@@ -8,9 +8,9 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// mandate is the admin.Replica for one request of an operator. It checks that the operator's login
-// is still valid at the moment when the request's first command is queued. That is step 2 in
-// httpapi/logins.go.
+// mandate is the admin.Replica through which one request of an operator acts. The login may have
+// been revoked since the request arrived. So mandate checks it again at the moment when the
+// request's first command is queued (step 2 in httpapi/logins.go).
 type mandate struct {
 	operated
 	login leader.Login
@@ -20,10 +20,10 @@ type mandate struct {
 	begun bool
 }
 
-// serve executes an operation. A change of members does not go through the leader's queue, so the
-// login cannot be checked there. If a logged-in operator requests such a change, serve checks the
-// login first. It also blocks all changes of reference data until the operation has ended, because
-// operators are part of that data.
+// serve executes an operator's request. The login is normally checked when the request's first
+// command enters the leader's queue, but a change of members does not use that queue. So for such a
+// change, serve checks the login itself. It then blocks all changes of reference data until the
+// operation has ended, so that nobody can remove the operator meanwhile.
 func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
 	if o.ChangesMembers() && m.login.Name != "" {
 		defer m.r.leader.BlockEditors()()
@@ -64,8 +64,9 @@ func (m *mandate) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	})
 }
 
-// Edit obtains the exclusive right to change reference data, and only then checks the login. From
-// that moment nobody else can change or remove the operator.
+// Edit returns an Editor, the exclusive right to change reference data, if the operator's login is
+// still valid. Operators are part of the reference data. So Edit checks the login only after it has
+// that right, when nobody else can change or remove the operator.
 func (m *mandate) Edit() (admin.Editor, error) {
 	editor, err := m.operated.Edit()
 	if err != nil {

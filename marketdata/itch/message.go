@@ -64,7 +64,7 @@ var lengths = [256]uint8{
 	BrokenTrade: BrokenTradeLen, Imbalance: ImbalanceLen, AuctionCollar: AuctionCollarLen,
 }
 
-// Symbol is an instrument's name, padded with spaces on the right.
+// Symbol is an instrument's symbol on the feed, padded with spaces on the right.
 type Symbol [8]byte
 
 // MakeSymbol returns name padded with spaces. A name of more than 8 bytes is truncated.
@@ -176,8 +176,9 @@ func (d *Directory) Decimals() book.Decimals {
 	return stored
 }
 
-// SetDecimals stores the instrument's decimals in ETPLeverage, or 0 for the default decimals. The
-// instrument must not be an ETP.
+// SetDecimals stores the instrument's decimals in the field ETPLeverage, because ITCH has no field
+// for them. For the default decimals it stores 0. The instrument must not be an exchange-traded
+// product (ETP), which needs that field for its leverage.
 func (d *Directory) SetDecimals(decimals book.Decimals) {
 	d.ETPLeverage = 0
 	if decimals.WithFee(0) != 0 {

@@ -62,7 +62,9 @@ func (w *market) place(c *client, holder string) {
 	signal(w.wake)
 }
 
-// identify implements Connection.Identify.
+// identify records that the client has authenticated as holder. If the client was waiting at a
+// connection limit, identify admits it in place of another client. It returns false if a waiting
+// client cannot be admitted, because the market is no longer served.
 func (w *market) identify(c *client, holder string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

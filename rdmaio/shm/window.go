@@ -56,8 +56,9 @@ func (p *Provider) slideWindows() {
 	}
 }
 
-// openDeferred puts into effect each grant that waits for the peer to acknowledge the last
-// revocation, if the peer has done so. It drops the grants that have been revoked meanwhile.
+// openDeferred completes the grants of write permission that had to wait, because the peer had not
+// acknowledged the previous revocation. A grant stays in p.deferred until it has taken effect or
+// has been revoked.
 func (p *Provider) openDeferred() {
 	p.deferred = slices.DeleteFunc(p.deferred, func(q *queuePair) bool {
 		want, acked, ok := q.readPeerPage()
@@ -95,10 +96,11 @@ type fence struct {
 	incarnation     uint64 // the peer's incarnation
 	inbound         *inbound
 	part            uint64 // the size in bytes of the parts that are unprotected separately, or 0
-	// The field written has the part of the region that any peer last asked to write, other than
-	// part 0. A new grant unprotects the region from that part on.
+	// The field written is the number of the part that any peer last asked to write, other than
+	// part 0. The next writer is likely to continue there, so a new grant unprotects that part and
+	// the partsAhead parts after it.
 	written *atomic.Uint32
-	served  *uint64 // the word in lifePage.served that shows the peer its last served request
+	served  *uint64 // shared word that tells the peer its last request for a part that was served
 
 	mu       sync.Mutex
 	closed   bool

@@ -7,9 +7,9 @@ import (
 
 // This file determines which cluster a member belongs to. See "Clusters" in the package comment.
 
-// awaitCalls is how many ticks must pass after a member's start before it may give up because
-// another cluster answers at its members' addresses. Its own cluster may be running at other
-// addresses, and needs that time to contact the member.
+// awaitCalls is how many ticks a member waits after its start before it may conclude that its
+// cluster has been replaced, because another cluster answers at the voters' addresses. Its own
+// cluster may have moved to other addresses, and needs that time to contact it.
 const awaitCalls = 60
 
 // MayFound sets the cluster id that this member uses if it begins (founds) a new cluster. With 0,
@@ -27,8 +27,8 @@ func (m *Member) barred() bool {
 	return m.foundingForbidden && m.record.Begun.Number == 0 || m.missedTakeOver()
 }
 
-// Identify sets the cluster id of an epoch that began without one. It does nothing if number is 0,
-// which means that the caller knows no id.
+// Identify stores the cluster id in this member's record of the latest epoch, if that epoch began
+// without an id. It does nothing if number is 0, which means that the caller knows no id.
 func (m *Member) Identify(number uint64) {
 	r := &m.record
 	if r.Begun.Number > 0 && r.Begun.Founded == 0 && number != 0 {
@@ -45,21 +45,23 @@ func (m *Member) HasJournal() bool { return m.record.Log > 0 && !m.lost }
 // has moved to that cluster.
 func (m *Member) meetCluster(in *Message) bool {
 	i := &in.Info
-	// If no state can be restored from the journal (m.lost), the journal may still be repaired. So
-	// the member abandons it only at an operator's request.
+	// m.lost means that no state can be restored from this member's journal. The journal may still
+	// be repaired, so the member gives it up only at an operator's request (in.Forced).
 	givenUp := m.lost && in.Forced && !planted.Bug("a lost journal refuses an order")
 	m.strangers[in.From] = (peer{*i, m.tick})
 	if m.record.Log == 0 || givenUp {
-		// This member has no entries to lose, so it may join the sender's cluster. Its own cluster
-		// may have been abandoned.
+		// This member has no journal, or gives it up at an operator's request. So it may join the
+		// sender's cluster, unless its own cluster is still active.
 		goesOver := (i.Lives || in.Forced) && !m.runs && m.start == nil && m.record.Accepted == 0 && !m.ownClusterLives()
 		if goesOver {
 			m.forget()
 		}
 		return goesOver
 	}
-	// Only answers to this member's own requests count. An incoming request proves nothing, because
-	// any cluster may have this member's address by mistake.
+	// This member has a journal, so it cannot join the other cluster. Check whether a majority of
+	// its voters has begun that cluster without it. Only answers to this member's own requests
+	// (Tell) count. An incoming request proves nothing, because any cluster may have this member's
+	// address by mistake.
 	if in.Kind == Tell {
 		m.successors[in.From] = peer{*i, m.tick}
 	}

@@ -33,7 +33,8 @@ type Replica struct {
 	Config *config.Config
 	Log    zerolog.Logger
 	// Market returns the replica's current market. MarketSession returns the id of the feed session
-	// as the market stores it. After a restore, clients see a different id.
+	// as the market stores it. That may differ from the id that clients see, for example after the
+	// cluster was restored from a backup.
 	Market        func() *book.Market
 	MarketSession func() string
 
@@ -43,8 +44,8 @@ type Replica struct {
 	// LastTime returns the timestamp of the last command that was proposed or applied. AppliedAt
 	// returns when the last entry was applied, in monotonic ns.
 	LastTime, AppliedAt func() int64
-	// ClocksAgree reports whether a majority of the voters' clocks has agreed with Wall since the
-	// replica started.
+	// ClocksAgree reports whether the time of Wall has been confirmed: at some point since this
+	// replica started, a majority of the voters' clocks has agreed with it.
 	ClocksAgree func() bool
 	// Peers returns the monitor of the other replicas, or nil in a simulation. Plan returns the
 	// schedule in this replica's configuration file.
@@ -56,12 +57,13 @@ type Replica struct {
 	NewestRules bool
 	// Secret is the seed for the random end times of call phases. It must not be 0.
 	Secret uint64
-	// FileFollowed is true once the market has the changes of reference data that the replica's own
-	// configuration file asks for, or once the leader's attempt to make them has failed.
+	// FileFollowed tells a new leader that it need not wait any longer for the reference data in
+	// this replica's configuration file. It is true once the market has that data, or once the
+	// attempt to apply it has failed.
 	//
-	// Normally a separate goroutine proposes these changes, and UnwatchedFile returns nil. If there
-	// is no such goroutine, UnwatchedFile returns the file, and the Leader proposes the changes
-	// itself.
+	// Normally a separate goroutine proposes the changes that the file asks for, and UnwatchedFile
+	// returns nil. If there is no such goroutine, UnwatchedFile returns the file, and the Leader
+	// proposes the changes itself.
 	FileFollowed  *atomic.Bool
 	UnwatchedFile func() *reference.File
 
@@ -73,10 +75,11 @@ type Replica struct {
 	// CancelOnDisconnect returns the command that cancels a disconnected session's orders, and the
 	// grace period before that command is due.
 	CancelOnDisconnect func(session uint16) (c book.Command, grace time.Duration, applies bool)
-	// TakeOverCancel offers the gateway a command from CancelOnDisconnect, together with the
-	// monotonic time at which that command became due. It returns true if a logon of the session
-	// arrived before that time, and the gateway is still checking that logon. The gateway then
-	// sends the command itself if the logon fails.
+	// TakeOverCancel lets the gateway delay a cancel on disconnect for a client that may have
+	// reconnected in time. Its arguments are the command from CancelOnDisconnect, and the monotonic
+	// time at which it became due. It returns true if a logon of the session arrived before that
+	// time, and the gateway is still checking that logon. The gateway then sends the command itself
+	// if the logon fails.
 	TakeOverCancel func(c *book.Command, due int64) bool
 	// SetTimeZones gives the gateways the time zones in which they interpret dates.
 	SetTimeZones func([]*time.Location)
@@ -104,17 +107,17 @@ type leadership struct {
 	active bool           // this replica leads, and its state is current
 	ready  bool           // this leader has prepared the market, and accepts clients' commands
 	queue  []book.Command // commands to propose before any client's command
-	// The field asked is the command index for which Tend waits. A step sets it to the index that
-	// the market will have when the queued commands are applied, if the step would otherwise queue
-	// the same commands again.
+	// The field asked keeps Tend from queuing the same commands twice. Tend does nothing until the
+	// market's command index has reached it. Code that queues commands sets it to the index that
+	// the market will have once they are applied.
 	asked uint64
 	// The list refused has the symbols that the market has refused to list.
 	refused []book.ClientID
 	// The field editor is the newest Editor of this leadership, or nil.
 	editor *Editor
-	// takesFile is true while a new leader delays clients until the changes from its own
-	// configuration file are applied. proposedFile is true once the method awaitsFile has queued
-	// those changes itself.
+	// takesFile is true while a new leader makes clients wait until the market has the reference
+	// data from the leader's configuration file. proposedFile is true once the method awaitsFile
+	// has queued the commands for that. Normally a separate goroutine proposes them instead.
 	takesFile, proposedFile bool
 	// changesDay is true while a NewDay is proposed but not yet applied. No client's command may
 	// follow a NewDay until the new day has begun (book.Market.Opening).
@@ -161,7 +164,7 @@ func (l *Leader) takesRequests() bool { return l.active && (l.ready || l.takesFi
 // error if this replica is not a leader that takes requests, or if f fails.
 func (l *Leader) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	if !l.takesRequests() {
-		return errors.New(ErrNotLeader.Error()) // a plain error, because an admin.ErrUndecided would be retried
+		return errors.New(ErrNotLeader.Error()) // only the text: ErrNotLeader itself would make the caller retry
 	}
 	commands, err := f(l.r.Market())
 	if err == nil {
@@ -170,7 +173,8 @@ func (l *Leader) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	return err
 }
 
-// AwaitsDay reports whether clients' commands must wait, because they belong to the next day.
+// AwaitsDay reports whether clients' commands must wait, because a change of trading day is due or
+// in progress.
 func (l *Leader) AwaitsDay(m *book.Market) bool {
 	return l.changesDay || m.Opening() || l.day.holdsOrders(l.r.Wall)
 }
@@ -212,10 +216,12 @@ func (l *Leader) Take(wall int64, c *book.Command) bool {
 	return true
 }
 
-// Tend queues the commands that are due. In a new leadership, it first prepares the market for
-// clients. After that it handles the end of the day, the commands from AppendChores, the next day
-// and the cluster version. It does nothing while the queue has commands, while the market has not
-// reached the index l.asked, or while a new day is opening.
+// Tend queues the commands that the leader has to propose by itself. In a new leadership, these
+// first prepare the market for clients. Later they end the day, begin the next day and raise the
+// cluster version. Tend also queues the commands from AppendChores.
+//
+// Tend does nothing until its earlier commands have left the queue and the market has reached the
+// index l.asked. It also does nothing while a new day is opening.
 func (l *Leader) Tend(now int64) {
 	if !l.active || len(l.queue) > 0 || l.r.Market().Index() < l.asked || l.changesDay || l.r.Market().Opening() {
 		return
@@ -240,8 +246,9 @@ func (l *Leader) Tend(now int64) {
 		l.asked = l.r.Market().Index() + uint64(len(l.queue))
 	}
 	if next := l.r.Market().NextDay(); next != "" && l.r.Market().Unfinished() == 0 {
-		// The old day's orders have ended, so complete the change of day. The market remembers from
-		// the first NewDay whether to reset sequence numbers.
+		// A change of day takes a second NewDay if the old day's orders had to be ended first. That
+		// is done now. The argument false has no effect: the first NewDay has decided whether
+		// sequence numbers are reset.
 		l.queue = append(l.queue, admin.NewDay(next, false))
 		return
 	}
@@ -258,7 +265,9 @@ func (l *Leader) Applied(c *book.Command, events []book.Event) {
 		l.pieces.tickApplied()
 		if book.SetsTime(c) && l.active {
 			l.FollowSchedule()
-			l.outage.cancels = nil // their due times are obsolete now, so leave these cancels to the gateways
+			// setting the time voids the due times of these cancels on disconnect; leave them to
+			// the gateways
+			l.outage.cancels = nil
 		}
 	case book.NewDay:
 		l.changesDay = false

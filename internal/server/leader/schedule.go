@@ -28,7 +28,7 @@ func (l *Leader) watchPlan() {
 	case plan.Hash != l.day.plan:
 		var err error
 		if changes, err = plan.AppendChanges(nil, l.r.Market()); err != nil {
-			return // the cluster version in effect has no schedule
+			return // the cluster version in effect does not support schedules
 		}
 		l.day.plan = plan.Hash
 		fresh = len(changes) > 0
@@ -83,8 +83,8 @@ func (l *Leader) planOfMajority() (plan *peers.Plan, agreed bool) {
 
 // clocksReached reports whether the clocks of a majority of the voters have reached the given time,
 // which is in ns since the Unix epoch. The caller must have checked that this replica's own clock
-// has reached it. That check is enough in a simulation, and once a majority has agreed with this
-// replica's time (Replica.ClocksAgree).
+// has reached it. The other clocks are consulted only until a majority has confirmed this replica's
+// clock (Replica.ClocksAgree), and never in a simulation.
 func (l *Leader) clocksReached(at int64) bool {
 	return l.r.Peers() == nil || l.r.ClocksAgree() || l.r.Peers().ClocksReached(at)
 }

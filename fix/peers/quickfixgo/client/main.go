@@ -48,7 +48,8 @@ type client struct {
 	result  result
 }
 
-// The constant filled is the content that client.numbers has for a session message or a GapFill.
+// The constant filled is recorded in client.numbers for the sequence number of a session message or
+// a GapFill. Both get the same text, because a resend replaces a session message with a GapFill.
 const filled = "session message or gap fill"
 
 const (
