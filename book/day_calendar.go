@@ -117,9 +117,9 @@ func (k *Calendar) momentsOf(date time.Time, shortDay int64, zone *time.Location
 }
 
 // CalendarChange is the Record that adds, changes or removes a calendar. After a change, an
-// instrument moves to the phase that the new calendar gives for the current time. There is one
-// exception: if that phase begins at the same time as the last phase that the old calendar set, the
-// instrument stays in its phase.
+// instrument moves to the phase that the new calendar gives for the current time. The instrument
+// stays in its phase if the start of the new phase counts as handled already (callState.hasPassed).
+// That is so, for example, if the old calendar's last change of phase was at the same time.
 type CalendarChange struct {
 	Calendar
 	Op Op `record:"op"`
@@ -238,7 +238,7 @@ func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPha
 				continue
 			}
 			phase, at = k.PhaseAt(moment, zone)
-			if at == moment { // the two times differ on a day without trading
+			if at == moment { // false on a day without trading, where PhaseAt returns an earlier time
 				return phase, at
 			}
 		}
@@ -263,8 +263,9 @@ func CallEnd(m *Market, instrument uint16, zone *time.Location) (earliest, lates
 		if v.hasPassed(at) {
 			phase, at = k.nextPoint(at, zone)
 		}
-		// Go through the calendar's next changes of phase. One call phase may turn into another,
-		// but the loop ends at the next close at the latest.
+		// Go through the calendar's next changes of phase, to find the one that ends the call. A
+		// change to another call phase may only continue the call. A close always ends it, so the
+		// loop stops at the next close at the latest.
 		for ; at != 0 && (earliest == 0 || at < earliest); phase, at = k.nextPoint(at, zone) {
 			switch closes := earliest != 0 && v.next == PhaseClosed; {
 			case phase == PhaseClosed, closes, phase == PhaseContinuous && earliest == 0:

@@ -29,12 +29,12 @@ const (
 	// version 14 on.
 	mostAllOrNone = 4096
 	// retryingFirms bounds a search for an all-or-none order that can be filled. The search ends
-	// after retryingFirms * retrySteps steps of work, where each participant counts for at most
-	// retrySteps at a time.
+	// when its failed attempts have cost retryingFirms * retrySteps steps of work. One attempt
+	// counts for at most retrySteps.
 	retryingFirms = 16
 	// If trying a participant's all-or-none orders has cost retrySteps steps without success, later
-	// searches skip the participant for retryPause ns. Each search considers up to mostCostly such
-	// participants.
+	// searches on that side of the instrument skip the participant for retryPause ns. When a search
+	// begins, only the newest mostCostly such exclusions in the whole market are kept.
 	retryPause, mostCostly = second / 100, 256
 )
 
@@ -166,10 +166,11 @@ type costlyFirm struct {
 	side                    Side
 }
 
-// initialRetrySteps prepares a search for an all-or-none order that can be filled. It returns the
-// steps of work that each participant counts as having used already. A participant that the search
-// must skip gets the argument retry, which is the limit. All others get 0. initialRetrySteps also
-// drops the expired and the excess entries from t.costly.
+// initialRetrySteps prepares a search for an all-or-none order that can be filled. The search
+// counts the steps of work that it spends on each participant, and skips a participant whose count
+// has reached the limit retry. initialRetrySteps returns the initial counts: the limit for each
+// participant that t.costly lists for this instrument and side, and 0 for all others. It first
+// drops the expired entries from t.costly, and the oldest entries beyond mostCostly.
 func (t *matching) initialRetrySteps(participants int, retry int, now int64, instrument uint16, side Side) []int {
 	if len(t.tried) <= participants {
 		t.tried = make([]int, participants+1)

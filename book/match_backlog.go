@@ -12,8 +12,7 @@ import (
 // An order may cause more work than one command is allowed to do (its budget, see match_budget.go).
 // The work that remains is the instrument's backlog, and the instrument is called busy. Later Tick
 // commands each do one batch (a piece) of the backlog, while other instruments go on trading. The
-// backlog is done in this order, which gives the same trades as if one command had done all the
-// work:
+// backlog is done in the order in which a single command would have done the work:
 //
 //  1. The prices of the last trades move the trailing stops. Each stop whose price is reached moves
 //     to the queue Elected.
@@ -27,10 +26,10 @@ import (
 // order finds the book and the phase as they are when its turn comes. The end of a call phase does
 // wait for the backlog, and the instrument accepts no new order during that time.
 //
-// A third queue, Arrived, holds the orders that had to give way to other requests
-// (match_shares.go). It also holds the orders that a mass cancel or a similar command is about to
-// end. Before the cluster version TurnsBehaviour, new orders are accepted at once, and wait in that
-// queue for step 5.
+// A third queue, Arrived, holds the orders that must let waiting requests go first, because their
+// firm has caused too much work (match_shares.go). It also holds the orders that a mass cancel or a
+// similar command is about to end. Before the cluster version TurnsBehaviour, new orders are
+// accepted at once, and wait in that queue for step 5.
 
 // paused is a special value of Reason that is never reported. It means that the order's matching
 // continues in a later command.
@@ -40,15 +39,15 @@ const paused Reason = math.MaxUint8
 // after a trade.
 const moveSteps = 16
 
-// matching holds the state for the matching work that commands have left unfinished, as far as all
-// instruments share that state.
+// matching keeps track of the matching work that commands have left unfinished. It has the state
+// for the whole market. Each instrument's own part is in the type backlog.
 type matching struct {
 	// The field busy lists the instruments that have unfinished matching work, in the order in
 	// which Tick commands continue that work.
 	busy []uint16
-	// The field due is the instrument for which the current command has caused further matching
-	// work, if that instrument had none before. Otherwise it is 0. Market.followUp starts that
-	// work.
+	// The field due tells Market.followUp in which instrument the current command has caused
+	// further matching work, such as triggering stops. It is 0 if there is no such work, or if that
+	// instrument had unfinished work already.
 	due uint16
 	// The field arrivals holds the values that each queued order needs when its matching begins, by
 	// order id. Zero values are not stored.
@@ -84,29 +83,32 @@ type backlog struct {
 	owner uint16
 	retry [2]bool // whether the all-or-none orders must be tried again, indexed by Side
 	// The field traded holds the trade prices that must still be applied to the stops, and the
-	// field prices is their count. One order's trade prices only rise or only fall. So three prices
-	// have the same effect as all of them: the first price, the first price that differs from the
-	// previous last price, and the final price.
+	// field prices is their count. One order's trade prices only rise or only fall, so three of
+	// them have the same effect on the stops as all of them. These are the order's first price, its
+	// first price that changes the instrument's last price, and its final price.
 	prices uint8
 	traded [3]tradedPrice
-	// The field begun is true if the order whose matching was last paused had passed its checks,
-	// such as a trial match. The field reach then holds the price range that was fixed for that
-	// order.
+	// These two fields describe the last order whose matching had to be paused until a later
+	// command. The field begun is true if the order had already passed its checks, such as a dry
+	// run, so that they are not repeated. The field reach is then the range of prices at which the
+	// order may continue to trade.
 	begun bool
 	reach reach
 
 	// The field line is the queue of requests that wait until the instrument's earlier matching
 	// work is done.
 	line line
-	// The field rounds tracks how far the last incoming order has got through other firms'
-	// icebergs.
+	// The field rounds tracks how often the last incoming order has traded with other firms'
+	// icebergs. After many such trades, several refills of an iceberg are combined into one trade
+	// to save work (furtherLots).
 	rounds rounds
 	// The field charges holds the matching work that is counted against each participant, sorted by
-	// participant (match_shares.go). A participant that has caused too much must let waiting
-	// requests go first, and its orders move to the queue Arrived.
+	// participant (match_shares.go). A participant that has caused too much work must let the
+	// waiting requests go first. Its orders then move to the queue Arrived.
 	//
-	// wayUntil is the command index at which that first happened, or 0. Waiting requests up to that
-	// index are executed before those orders. nextRequest then clears both fields.
+	// wayUntil is the index of the command in which the first such order moved, or 0. The waiting
+	// requests up to that index are executed before the moved orders. After those requests,
+	// nextRequest clears charges and wayUntil.
 	charges  []charge
 	wayUntil uint64
 }
@@ -136,9 +138,9 @@ func (m *Market) backlogOf(instrument uint16) *backlog {
 
 func (t *matching) arrivalOf(o *order) arrival { return t.arrivals[o.ID] }
 
-// heldAt returns the price for reserving the funds of an open order without a limit price, such as
-// a stop order. That is the price of the order's level, or the stored stop price if the order is
-// queued for matching.
+// heldAt returns the price at which an open order without a limit price, such as a stop order, is
+// valued for funds and limits. That is the price of the order's level. An order that is queued for
+// matching uses its stop price instead if it is an untriggered stop, and otherwise 0.
 func (t *matching) heldAt(orders *openOrders, o *order) int64 {
 	if orders.queued(o) {
 		return t.arrivalOf(o).stop
@@ -166,8 +168,8 @@ func (m *Market) countQueuedStop(o *order, more int) {
 	}
 }
 
-// forgetArrival deletes any values that enqueue has stored for an order. It is called when the
-// order leaves its queue or another list of orders.
+// forgetArrival deletes the values that enqueue has stored for an order, if there are any.
+// Market.withdraw calls it, also for orders that were never queued.
 func (m *Market) forgetArrival(o *order) {
 	if m.matching.arrivalOf(o).untriggered {
 		m.countQueuedStop(o, -1)

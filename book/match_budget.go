@@ -3,8 +3,8 @@ package book
 // From cluster version IsolationBehaviour on, matching has a budget of steps, so that no order can
 // delay the commands after it for long:
 //
-//  1. A fill costs fillSteps. Moving or executing a triggered stop or a queued order costs the
-//     same. Examining an order costs one step.
+//  1. A fill costs fillSteps. So does putting a triggered stop into a queue, or executing a queued
+//     order. Examining an order costs one step.
 //  2. Each command adds commandSteps to the budget. Unused steps are saved, up to savedSteps.
 //  3. If the budget does not cover an instrument's work, the rest is postponed, and the instrument
 //     is called busy (match_backlog.go). A Tick command does one batch of that work for one busy
@@ -25,9 +25,9 @@ const (
 	retrySteps = 1024
 )
 
-// MaxFillsAtOnce is the maximum number of resting orders and iceberg parts that an order may match
-// for a quantity that must trade at once. That is the whole quantity of a fill-or-kill or
-// all-or-none order, or a minimum quantity.
+// MaxFillsAtOnce limits the work for a quantity that must trade at once: the whole quantity of a
+// fill-or-kill or all-or-none order, or a minimum quantity. At most this many resting orders and
+// iceberg parts may be matched to reach that quantity.
 const MaxFillsAtOnce = 4096
 
 // workSizes holds the costs and limits of the work budget. They are variables so that tests can
@@ -44,9 +44,9 @@ var (
 // work is the budget of steps for matching.
 type work struct {
 	left int
-	// A Tick command does one batch of postponed matching. The field first is true from the start
-	// of that batch until its first action is complete, at the latest. That action may exceed the
-	// budget, so that every batch makes progress.
+	// The field first lets one action exceed the budget, so that each Tick makes progress with the
+	// matching that earlier commands have postponed. It is set when a Tick begins a batch of that
+	// work, and is cleared at the latest when the batch's first action is complete.
 	first bool
 	workSizes
 	// looked counts the orders and levels that were examined, regardless of the budget. It is not
@@ -55,12 +55,14 @@ type work struct {
 	looked uint64
 }
 
-// boundWork puts the work budget into effect, when the cluster version reaches IsolationBehaviour.
+// boundWork starts to limit the matching work that one command may do. It is called when the
+// cluster version reaches IsolationBehaviour.
 func (m *Market) boundWork() {
 	m.work.workSizes, m.work.left = boundedWork, savedSteps
 	for i := range m.trails {
-		// Older snapshots lack the price threshold for moving trailing stops, so replicas may have
-		// different values. Reset it.
+		// Older snapshots lack the price threshold for moving trailing stops. A replica that has
+		// loaded such a snapshot may so have another value than the other replicas. Reset the
+		// threshold, so that all replicas spend the same budget on trailing stops.
 		m.trails[i].threshold = [2]int64{-endless, -endless}
 	}
 }
@@ -71,5 +73,6 @@ func (w *work) affords(steps int) bool { return steps <= w.left || w.first }
 // step charges the budget for examining one order.
 func (w *work) step() { w.left, w.looked = max(w.left-w.look, 0), w.looked+1 }
 
-// complete charges the budget for an action that has changed the book.
+// complete charges the budget for an action that has changed the book. Further actions must fit
+// into the budget, even if this one was allowed to exceed it (work.first).
 func (w *work) complete(steps int) { w.left, w.first = max(w.left-steps, 0), false }

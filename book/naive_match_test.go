@@ -396,8 +396,8 @@ func (n *naive) trigger(o *naiveOrder) {
 	}
 }
 
-// unasked sets the flag Amended in an unsolicited report, if the order was amended earlier. It does
-// nothing unless n.newest is true.
+// unasked sets the flag Amended in a report that the client did not ask for, if the order was
+// amended earlier. It does nothing before cluster version 13.
 func (n *naive) unasked(e *Event, o *naiveOrder) {
 	if n.newest && o.amended {
 		e.Flags = Amended

@@ -35,8 +35,8 @@ type naiveTrade struct {
 	reports      [2]uint64
 	cancelled    bool
 	inAuction    bool
-	// place is the trade's own match number. From cluster version 14 on, a correction has the match
-	// number of the original trade here.
+	// place is the trade's position among the day's trades, which is normally its own match number.
+	// From cluster version 14 on, a correction takes the place of the trade that it corrects.
 	place uint64
 	print *naivePrint // the Cross Trade message of the trade's auction, or nil
 }
@@ -365,8 +365,10 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	return NoReason
 }
 
-// allowsPrice reports whether a trade may be corrected to the given price. It checks the order for
-// which the new price is worse.
+// allowsPrice reports whether a trade may be corrected to the given price. It checks only the order
+// for which the new price is worse. A buy order must stay within its budget or limit price. A sell
+// order may accept any price down to its limit price. A sell order, or a buy order with no budget
+// or limit price, also accepts a price within 10% of the original trade's price.
 func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
 	day := n.day[t.orders[0].Instrument]
 	first := day[slices.IndexFunc(day, func(other *naiveTrade) bool { return other.match == t.place })]
@@ -423,7 +425,7 @@ func (n *naive) amend(kind EventKind, code byte, t, old *naiveTrade, qty int64) 
 		if kind == Filled {
 			e.OldRef = old.match
 		}
-		if kind == Filled || code != Correction { // FIX has one message for a correction
+		if kind == Filled || code != Correction { // the cancel half of a correction is not sent to the client
 			n.send(e, o.Session)
 		}
 	}

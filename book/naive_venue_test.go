@@ -30,17 +30,22 @@ type naiveListing struct {
 	// The fields collar and print (the published trade) belong to the auction that is in progress.
 	collar band
 	print  *naivePrint
-	// The field set is true if an operator has changed the reference price today, or if an earlier
-	// change was still in effect when the day began. setAfter is the last match number at the time
-	// of the change. setHolds is true while that price replaces the last price. The field complete
-	// is true once an operator's Record has given the instrument's full description.
+	// These fields model an operator's change of the reference price:
+	//
+	//   - complete is true once a Record has described the instrument in full. Only a later Record
+	//     counts as a change.
+	//   - set is true if the price was changed today, or if an earlier change was still in effect
+	//     when the day began.
+	//   - setHolds is true while the operator's price is used in place of the last trade price.
+	//   - setAfter is the last match number at the time of the change.
 	complete, set, setHolds bool
 	setAfter                uint64
 
 	backlog  naiveBacklog
 	deferred phaseChange
 	// frozenFrom is the next order id at the time when the auction began to wait for expiries and
-	// cancels.
+	// cancels, or 0 if it does not wait. It keeps a firm from delaying the auction by disconnecting
+	// again and again: see naivePieces.swept.
 	frozenFrom uint64
 }
 
@@ -193,9 +198,9 @@ func (n *naive) enterPhase(i uint16, phase TradingPhase) {
 	}
 }
 
-// sweepOut starts a bulk cancel of some of an instrument's orders. The second callback selects
-// those orders. The cancel starts only if the first callback returns true for at least one order of
-// the instrument.
+// sweepOut starts a bulk cancel of the instrument's orders for which the callback "means" returns
+// true. It does nothing unless the callback "has" returns true for at least one order of the
+// instrument.
 func (n *naive) sweepOut(i uint16, why Reason, has, means func(*naiveOrder) bool) {
 	if len(n.in(i, has)) > 0 {
 		n.sweep(&naiveSweep{why: why, instrument: i, means: func(o *naiveOrder) bool { return o.Instrument == i && means(o) },
@@ -410,8 +415,10 @@ func (n *naive) allocated(o *naiveOrder) bool {
 	return l.work == "filling" && o.takesPart(l.result.Price)
 }
 
-// leave starts the work that leads to the next phase. r is the auction's result, or zero if there
-// is no auction.
+// leave ends an instrument's phase, and starts the work that must be done before the phase next
+// begins. That work is "filling" if an auction trades, and r is then the auction's result.
+// Otherwise the work is "releasing", which deals with the orders that have waited for an auction,
+// and r is zero.
 func (n *naive) leave(i uint16, next TradingPhase, work string, r Indication) {
 	l := &n.listings[i]
 	l.next, l.endsAt, l.extended, l.result, l.left = next, 0, nil, r, r.Volume
@@ -423,8 +430,9 @@ func (n *naive) begin(i uint16, work string) {
 	n.workOn(i)
 }
 
-// finishWork reports whether a change of phase can happen now. If not, it stores the change as
-// deferred.
+// finishWork reports whether an instrument's phase can change now, which requires that no auction
+// work is left. If work is left, it stores the change, to be made when that work is done. Without a
+// work budget, it first does the remaining work at once.
 func (n *naive) finishWork(i uint16, to TradingPhase, byOperator bool) bool {
 	l := &n.listings[i]
 	n.atOnce(func() bool { return l.work != "" && !n.work.on })

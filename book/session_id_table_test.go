@@ -35,7 +35,9 @@ func (b *oneSession) rest(orders int) {
 	}
 }
 
-// Two different client order ids must never count as duplicates, whatever their last two bytes are.
+// The table of client order ids stores ids that differ only in their last two digits together, as a
+// family. Two different ids must still never count as duplicates, whatever their last two bytes
+// are.
 func TestOnlyDigitsMakeAMemberOfAFamily(t *testing.T) {
 	b, orders := openOneSession(t), 0
 	for tens := byte(' '); tens <= 'z'; tens++ {
@@ -47,7 +49,7 @@ func TestOnlyDigitsMakeAMemberOfAFamily(t *testing.T) {
 			orders += 3
 		}
 	}
-	const repeated = 2 // "00" and "60" each repeat an id that was just entered
+	const repeated = 2 // when the two bytes are "00" or "60", the third id is a duplicate
 	b.rest(orders - repeated)
 }
 

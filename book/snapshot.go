@@ -121,7 +121,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.operations.routineSection(),
 		m.venue.trades.EarlierSection(),
 		m.venue.formerFieldsSection(),
-		m.ledger.lasting.section(), // must stay last, because appendSection writes it after all others
+		m.ledger.lasting.section(), // must stay last: AppendSnapshot writes this section separately, after all others
 	)
 }
 

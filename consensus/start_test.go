@@ -24,7 +24,7 @@ func TestALogBeginsAtAState(t *testing.T) {
 	s.crash(3)
 	s.propose(1, "second")
 	s.run(100 * time.Microsecond)
-	s.start(3) // replica 3 restarts as a learner, with the state at Config.Start
+	s.start(3) // replica 3 restarts as a learner, with the application's state as of Config.Start
 	s.must("3 is a voter", 5*time.Millisecond, func() bool { return s.nodes[3].voter })
 	if s.states[3].Index != begun.Index+2 {
 		t.Errorf("replica 3 is at %+v", s.states[3])

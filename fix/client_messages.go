@@ -105,7 +105,7 @@ type Received struct {
 	PossResend bool
 	// MsgType is the value of tag 35, padded with NUL.
 	MsgType [2]byte
-	// NewSeqNo and GapFill are set only for a SequenceReset.
+	// NewSeqNo (36) and GapFill (123=Y) are the fields of a SequenceReset.
 	NewSeqNo uint64
 	GapFill  bool
 	// SendingTime and TransactTime are in ns since the Unix epoch.
@@ -140,8 +140,8 @@ type Received struct {
 	Reason    int
 	// Text is the value of tag 58.
 	Text string
-	// Raw is the whole frame. It is valid until the next call of Receive, provided that the call of
-	// Receive that read the frame was given at most 32 KiB.
+	// Raw is the whole frame. It is not a copy, and is valid only until the next call of Receive.
+	// If one call of Receive is given more than 32 KiB, that call may itself overwrite the frame.
 	Raw []byte
 }
 

@@ -261,8 +261,9 @@ func (v *Version) goodBytes(f *fieldRule) *[256]bool {
 	return good
 }
 
-// limitTags limits the tags that count as defined in the messages with the given one-byte MsgTypes.
-// Only the tags of the header, of the trailer and of these messages remain.
+// limitTags makes the given message types accept only a small set of tags as defined: those of the
+// header, of the trailer, and of the bodies of all these types. Each byte of msgTypes is one
+// MsgType.
 func (v *Version) limitTags(msgTypes string) {
 	known := &tagSet{}
 	for tag := range v.fields {

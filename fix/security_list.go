@@ -21,10 +21,11 @@ const (
 
 // moreFollows is the flag of a SecurityList event that is not the last of its answer.
 //
-// The event has the instrument numbers as fillFragment stores them, the result or ofRemoved in
-// Reason, and the request's id in ClientID. An instrument number keeps its tick and lot size, so a
-// resent message repeats those. But it has no price limits, and it has the instrument's current
-// reference price.
+// A SecurityList event has only the instrument numbers (see fillFragment), the request's id in
+// ClientID, and the result or ofRemoved in Reason. The other values are looked up each time the
+// message is encoded. A resent message has the original tick and lot sizes, because those never
+// change for an instrument number. But it has the instruments' current reference prices, and no
+// price limits.
 const moreFollows = book.OneSide
 
 // removedText is the Text (58) for an instrument that was removed.

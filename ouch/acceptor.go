@@ -67,9 +67,11 @@ type Acceptor struct {
 	state   acceptorState
 	reason  string
 	account Account
-	// Here an epoch is a number that identifies a login of the account. The field epoch is that of
-	// the account's latest login at this replica, and the field own is that of this connection's
-	// login. Both are 0 until the Logon command is accepted.
+	// The state machine gives each login of an account a number, which is called its epoch. The
+	// field own is the number of this connection's login. The field epoch is the number that this
+	// connection puts into its commands. The two differ only if another login of the account at
+	// this replica was committed later (see Deliver). Both are 0 until the Logon command is
+	// accepted.
 	epoch, own uint32
 	requested  bool // this connection has submitted a request
 	// nonce identifies this connection's Logon command, so that Deliver can recognize the answer.
@@ -328,9 +330,10 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogout && e.InSeq == a.nonce && a.nonce != 0:
 		a.refuseOldNumber(now)
 	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon && a.epoch != 0:
-		// This connection replaced an older one, but the older connection's login was committed
-		// last. This connection still owns the account, so it adopts the number that identifies
-		// that login (e.Epoch).
+		// This connection replaced an older one, but the older connection's Logon was committed
+		// after this connection's. The state machine now accepts only commands with the number of
+		// that later login (e.Epoch). This connection still owns the account, so it uses that
+		// number from now on.
 		a.epoch = e.Epoch
 		if a.state == stateClosed {
 			a.disconnect()
@@ -358,9 +361,10 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 	}
 }
 
-// endIfAllSent closes the connection if a.ending is set and the last report is in the output. It
-// sends End of Session first, unless the account was removed. The SoupBinTCP session of a removed
-// account continues if the account is added again.
+// endIfAllSent closes the connection once the state machine has ended the session (a.ending) and
+// the last report is in the output. It sends End of Session first, unless the account was removed.
+// That packet would be wrong for a removed account, whose SoupBinTCP session continues if the
+// account is added again.
 func (a *Acceptor) endIfAllSent(now int64) {
 	if !a.ending || a.Next() <= a.last {
 		return
@@ -522,8 +526,8 @@ func (a *Acceptor) Over() bool {
 // login has passed its checks.
 func (a *Acceptor) Session() uint16 { return a.account.Session }
 
-// Pending reports whether input has to wait. Input waits while a login is in progress, and until
-// the messages of earlier days have been delivered.
+// Pending reports whether input has to wait. Input waits while a login is in progress. A request
+// also waits, with all input after it, until the messages of earlier days have been delivered.
 func (a *Acceptor) Pending() bool {
 	return a.state == stateCatchingUp || a.state == stateLoginPending || a.held && a.inEarlierDay()
 }

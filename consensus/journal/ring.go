@@ -23,8 +23,8 @@ const (
 	ringTail      = 128 // end of the last synced record; the writer writes it
 	ringStored    = 192 // index up to which all records are synced
 	ringSession   = 256 // identifies the call of Open that uses the ring; see place.session in segment.go
-	ringNext      = 264 // the value that Open is about to store in ringSession
-	ringExecution = 320 // the value of SetExecution
+	ringNext      = 264 // the next value of ringSession; Open stores it first, in case it crashes in between
+	ringExecution = 320 // how far the process has got in executing its entries; see SetExecution
 	ringPage      = 4096
 	ringFormat1   = 0x31474e49524a5845 // "EXJRING1"
 )
@@ -186,8 +186,9 @@ func (r *ring) release(at, index uint64) {
 	r.store(ringTail, at)
 }
 
-// records returns copies of the ring's records after a position. If the journal is in use, they may
-// be overwritten meanwhile, so it stops at the first record that fails its checks.
+// records returns copies of the ring's records after a position. A running replica may overwrite
+// the records while they are being read, so the method stops at the first record that fails its
+// checks.
 func (r *ring) records(after consensus.Position) (all []Record) {
 	for at, head := r.load(ringTail), r.load(ringHead); ; {
 		rec, next, ok := r.read(at, head)

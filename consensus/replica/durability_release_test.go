@@ -162,7 +162,8 @@ func TestAFollowerThatNobodyWaitsForSleepsLonger(t *testing.T) {
 	}
 }
 
-// The followers' longer sleeps end when the next election begins, because the election waits for
+// After a change of leader, followers sleep longer for a while, to leave the processors to
+// reconnecting clients. That must end when the next election begins, because the election waits for
 // the followers.
 func TestFollowersMakeNoRoomInAnElection(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityMemory})

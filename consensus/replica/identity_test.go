@@ -188,9 +188,9 @@ func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
 	}
 }
 
-// A command-line tool reads a configuration file. That file's cluster is down, and its directories
-// are on other hosts. Only another cluster with the same name answers, and the tool must not
-// mistake it for the file's cluster.
+// A command-line tool reads a configuration file whose cluster is down. The tool cannot read that
+// cluster's id, because the cluster's directories are on other hosts. The only answer comes from
+// another cluster with the same name, and the tool must not mistake it for the file's cluster.
 func TestALoneAnswerOfAnotherCluster(t *testing.T) {
 	c, other := newTrio(t, nil), newTrio(t, nil)
 	other.members = c.members[2:]

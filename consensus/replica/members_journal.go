@@ -61,9 +61,9 @@ func (s *storage) findMembers() {
 	}
 }
 
-// tellMembers passes the voters at the end of the journal to the epoch.Member. The replica also
-// adopts the journal's list of members, if it belongs to this cluster and is newer than the list
-// that the replica knows.
+// tellMembers tells the epoch.Member, which agrees on epochs with the other replicas, who the
+// voters are at the end of the journal. The replica also adopts the journal's list of members, if
+// that list belongs to this cluster and is newer than the list that the replica knows.
 func (s *storage) tellMembers(m *epoch.Member) {
 	var list Membership
 	if known := s.members.Load(); known != nil {
@@ -75,9 +75,9 @@ func (s *storage) tellMembers(m *epoch.Member) {
 	}
 }
 
-// JournalMembers returns the members at the end of the journal in a directory, such as a folder of
-// entries that the cluster has given up. If the result's Version is 0, the members were never
-// changed, and the list may be empty.
+// JournalMembers returns the list of members as of the last entry of the journal in a directory.
+// The directory may also be a folder of entries that the cluster has given up. If the result's
+// Version is 0, the members were never changed, and the list may be empty.
 func JournalMembers(dir string) (list Membership, err error) {
 	view, err := journal.Inspect(dir, journal.Options{Disk: journal.ReadOnlyDisk()})
 	if err != nil {

@@ -60,8 +60,8 @@ func (c *Config) nonVoters() (ids []rdmaio.NodeID) {
 	return ids
 }
 
-// askAll asks all other members in parallel about themselves and their cluster (the request
-// queryAsks). The result has the zero value for a member that does not answer.
+// askAll asks all other members, in parallel, for their ids and for what they know about their
+// cluster, such as its voters. The result has the zero value for a member that does not answer.
 func (r *Replica) askAll() []member {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -75,10 +75,11 @@ func (r *Replica) askAll() []member {
 	return answers
 }
 
-// awaitSeats keeps a voter from founding a cluster while another member says that it is a voter in
-// a different set of voters. Each of the two may regard the other as a non-voter, and would
-// otherwise not wait for it. The check applies only if this replica's configuration has non-voters,
-// and only until the members have been changed.
+// awaitSeats keeps two voters whose configurations name different voters from founding two
+// clusters. Each may regard the other as a non-voter, and so would not wait for it. So a voter that
+// could found a cluster waits here while another member reports being a voter in a different set of
+// voters. The check applies only if this replica's configuration has non-voters, and only until the
+// members have been changed.
 func (r *Replica) awaitSeats() error {
 	seats := r.cfg.Seats()
 	if !r.votes() || seats.Count() == len(r.cfg.Members) || r.start.used && !r.cfg.Found {
@@ -101,16 +102,20 @@ func (r *Replica) awaitSeats() error {
 	return ErrStopping
 }
 
-// outlivedEvery is how often stopIfOutlived checks whether entries are still applied.
+// outlivedEvery is how often a replica without a journal checks whether it still applies entries.
+// If it does not, the voters may have begun a new cluster or epoch without it (stopIfOutlived).
 const outlivedEvery = time.Second
 
-// stopIfOutlived runs in a replica without a journal. It stops a non-voter whose voters have begun
-// a new cluster, because the non-voter still has the old cluster's state. While there is no leader
-// or no majority, it also calls followEpoch, to notice if the voters have begun a new epoch.
+// stopIfOutlived stops a non-voter whose voters have begun a new cluster, because the non-voter
+// still has the old cluster's state. It runs only in replicas without a journal. With journals,
+// package epoch detects a new cluster instead.
 //
-// The processes that found a cluster start before its first entry. So if a founding process started
-// after this replica got its first entry, it has founded another cluster. With journals, package
-// epoch detects a new cluster instead.
+// The processes that found a cluster start before that cluster's first entry. So if a member
+// reports a founding process that started after this replica got its first entry, that process has
+// founded another cluster.
+//
+// While no entries are applied, and there is no leader or no majority, stopIfOutlived also calls
+// followEpoch, to notice if the voters have begun a new epoch.
 func (r *Replica) stopIfOutlived() {
 	every := time.NewTicker(outlivedEvery)
 	defer every.Stop()

@@ -27,16 +27,16 @@ type site struct {
 	dir     string // a real directory, which has a Config.Dir for each host
 	seed    uint64
 	label   string // the prefix of its lines in the log
-	mark    string // the prefix of its orders, which also appears in its lists of members
+	mark    string // the prefix of this site's orders, and its Member.Details; it tells the sites apart
 	hosts   []*host
-	former  []*host  // hosts whose ids were given to other hosts, or may be
+	former  []*host  // hosts that newHost has replaced with a new host of the same id
 	members []Member // the members in the founders' configuration files
 	change  func(*Config)
 	streams bool // true if members pass orders to the leader through streams
 	fabrics map[fabricName]*fabric
 
 	mu      sync.Mutex      // guards folders and process.turns
-	folders map[string]bool // the set-aside folders that any replica has begun to write
+	folders map[string]bool // the folders to which replicas have begun to move entries that the cluster gave up
 
 	// These hooks let the checks watch the site. The site calls released() for each order that a
 	// replica may acknowledge, with its sequence number. It calls ended() when a replica has ended
@@ -69,13 +69,16 @@ type host struct {
 	limit   int  // the most orders that a state may hold when it is loaded, or 0 for no limit
 	found   bool
 
-	// The field earlier is true if the host's requests and answers are those of an earlier release.
+	// The field earlier is true if the host imitates an older release of the program in the
+	// requests and answers that it exchanges with other replicas.
 	earlier bool
-	// The field stray is true if the operator has done something that may put the host into a
-	// cluster of its own.
+	// The field stray is true if an operator's action may have made the host start a cluster of its
+	// own. Its replica then gets a separate simulated transport, which connects it to no other
+	// replica.
 	stray bool
-	// fenced is true if no client reaches the host, so that it does not count as the cluster's
-	// leader. The tests fence one of two sites when each may have a leader.
+	// fenced is true if no client reaches the host, so that the checks do not count it as the
+	// cluster's leader. When two sites may each have a leader, the tests fence the hosts of one
+	// site.
 	fenced bool
 
 	process atomic.Pointer[process] // nil if no replica runs
@@ -87,12 +90,14 @@ type host struct {
 type process struct {
 	host    *host
 	disk    *simdisk.Disk
-	earlier bool // see host.earlier
+	earlier bool // true if the process imitates an older release of the program (see host.earlier)
 	replica *Replica
 	ledger  *ledger
 	done    chan error
 	dead    atomic.Bool
-	session atomic.Uint64 // the id of the history that it serves, which clients see as their session id
+	// session is what clients see as their session id. It is the replica's Epoch.History, which
+	// changes when the cluster continues from a state that may lack what clients have seen.
+	session atomic.Uint64
 	// fuse counts down the operations that change a directory (see processDisk.change) until the
 	// power fails. If it is below 1, the power does not fail.
 	fuse atomic.Int64
@@ -101,9 +106,9 @@ type process struct {
 	fabric *fabric
 	worked time.Time // when its journal last had work; a time in the future stalls the disk
 
-	// The array asked describes, for each member, the last message about epochs that link.deliver
-	// sent over HTTP. The element is zero if no host of this site answered that message. Only the
-	// goroutine that sends to a member uses that member's element.
+	// The array asked has, for each member, the last HTTP message that this process has sent to
+	// that member to agree on an epoch (link.deliver). The element is zero if no host of this site
+	// answered that message. Only the goroutine that sends to a member uses that member's element.
 	asked [rdmaio.MaxNodes + 1]question
 }
 
@@ -203,7 +208,7 @@ func (s *site) start(h *host) {
 	p := &process{host: h, disk: h.disk, earlier: h.earlier, done: make(chan error, 1)}
 	p.ledger = &ledger{site: s, process: p, limit: h.limit}
 	cfg := s.config(p)
-	if h.join != "" { // Open would wait for the list of members, and so stop the clock
+	if h.join != "" { // ask only once for the list of members: waiting in Open would stop the simulated clock
 		once, cancel := context.WithCancel(context.Background())
 		cancel()
 		if _, err := AwaitMembers(once, &cfg); errors.Is(err, context.Canceled) {
@@ -217,7 +222,8 @@ func (s *site) start(h *host) {
 		s.note("replica %d does not start: %v", h.id, h.ended)
 		return
 	}
-	// Fail if the list of members has moved this member to another address.
+	// Imitate a failure to listen, if the cluster's list of members gives this member an address
+	// other than the host's.
 	if own, _ := p.replica.cfg.member(h.id); own.State != h.address {
 		p.replica.close()
 		h.ended = StartError{fmt.Errorf("host %s cannot listen on %s", h.address, own.State)}
@@ -325,7 +331,7 @@ func (n *network) advance() {
 			n.wire()
 		}
 		if busy {
-			synctest.Wait() // lets goroutines continue whose calls of Do have just run
+			synctest.Wait() // lets the goroutines run that were waiting for a loop to execute their Replica.Do
 		}
 	}
 	for _, p := range all {
@@ -399,7 +405,8 @@ type processDisk struct {
 
 var errDead = errors.New("the process is dead")
 
-// change is called before each operation that changes the directory.
+// change is called before each operation that changes a directory. It cuts the power if
+// process.fuse runs out, and returns errDead if the process is dead.
 func (d processDisk) change() error {
 	p := d.process
 	if !p.dead.Load() && p.fuse.Add(-1) == 0 {

@@ -297,9 +297,9 @@ func TestStateInTheMiddleOfACommand(t *testing.T) {
 	}
 }
 
-// A replica installs a newer state while another replica is fetching its older state. It has
-// skipped the entries in between, so it must not send its earlier and later entries as one
-// sequence.
+// Replica A fetches a state, and then the entries after it, from replica B. Between those two
+// requests, B installs a newer state itself, and so skips some entries. B must refuse the second
+// request, rather than send entries with a gap.
 func TestSourceThatTakesAStateItself(t *testing.T) {
 	w := newWorld(t)
 	w.execute("before", "1")

@@ -157,7 +157,7 @@ func TestTheJournalKeepsWhatFollowsAStateThatWasSent(t *testing.T) {
 	seen := map[int]memberSeen{}
 	r.storage.updateSeen(seen)
 	for id := 1; id <= 3; id++ {
-		delete(seen, id) // as after an hour, when entries are no longer kept for a member
+		delete(seen, id) // imitate an absence so long that no entries are kept for the member
 	}
 	if got := needed(seen, r.storage.journal.Last(), DefaultAwayBytes); got != sent.Index {
 		t.Errorf("the journal keeps the entries after %d, want those after %d", got, sent.Index)
@@ -181,7 +181,8 @@ func TestAFailedSnapshotIsRetriedLessAndLessOften(t *testing.T) {
 	c.start(1, 2, 3)
 	c.execute(1)
 	c.equal()
-	// A directory that is not empty takes the name of each snapshot's temporary file.
+	// Make the snapshots of replica 3 fail, by creating a non-empty directory under each name that
+	// a snapshot's temporary file could have.
 	for index := 1; index < 200; index++ {
 		name := fmt.Sprintf("%020d.snapshot.new", index)
 		if err := os.MkdirAll(filepath.Join(c.journal(3), name, "x"), 0o700); err != nil {

@@ -9,8 +9,8 @@ import (
 	"exchange/testnet"
 )
 
-// heldRelay is the test application relay, changed so that each copy of its state blocks until the
-// test lets it continue.
+// heldRelay is the test application relay, changed so that a test can block a copy of its state.
+// Once the field armed is set, the next copy blocks until the test lets it continue.
 type heldRelay struct {
 	relay
 	armed   atomic.Bool

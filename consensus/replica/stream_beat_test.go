@@ -13,8 +13,8 @@ import (
 func TestAMemberThatCannotReachTheLeader(t *testing.T) {
 	for _, c := range []struct {
 		records int
-		// If leaderEnds is false, the member must detect the problem itself, as with a leader that
-		// runs an earlier program.
+		// If leaderEnds is false, the leader does not end the stream, like a leader that runs an
+		// older release. The member must then detect the problem itself.
 		leaderEnds bool
 		closed     string
 	}{
@@ -46,8 +46,9 @@ func TestAMemberThatCannotReachTheLeader(t *testing.T) {
 	}
 }
 
-// The link is blocked before replica 2 becomes the leader. So not even replica 3's request to open
-// a command stream reaches that leader.
+// Replica 3 forwards its clients' commands to the leader through a stream. Its requests to replica
+// 2 are blocked before replica 2 becomes the leader, so the new leader never hears from it. The new
+// leader must still end the stream.
 func TestANewLeaderEndsAStreamThatNeverReachesIt(t *testing.T) {
 	w := openRelays(t, nil)
 	w.net.BlockRequests(3, 2)
@@ -60,8 +61,9 @@ func TestANewLeaderEndsAStreamThatNeverReachesIt(t *testing.T) {
 	w.wantOpen(1, 2)
 }
 
-// Only the connection that forwards clients' commands to the leader fails, so the member still sees
-// its leader.
+// Only the connection over which a member forwards its clients' commands to the leader fails, so
+// the member still sees its leader. The member must close its stream anyway, because none of those
+// commands is committed.
 func TestAMemberWhoseRecordsAreNotDecided(t *testing.T) {
 	w := openRelays(t, nil)
 	leader := w.apps[1].r

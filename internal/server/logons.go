@@ -47,8 +47,8 @@ func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 	}
 }
 
-// followReplacedOwners updates the gateways' view of the removed sessions whose participant was
-// replaced by a new participant with the same name.
+// followReplacedOwners tells the gateways which removed sessions belonged to a participant whose
+// name has since been given to a new participant.
 func (r *Replica) followReplacedOwners() {
 	m := r.market
 	for n := uint16(1); int(n) <= m.NumSessions(); n++ {

@@ -38,8 +38,9 @@ const (
 	// leftForJournal is how many bytes of the disk must stay free after client order ids are
 	// written to it.
 	leftForJournal = 1 << 30
-	// waitingInboxes limits the commands that wait for a lookup on disk, as a multiple of the
-	// inbox's capacity.
+	// waitingInboxes limits how many commands may wait while their client order ids are looked up
+	// on disk. The limit is this multiple of Limits.InboxCommands, the capacity of the queue of
+	// clients' commands.
 	waitingInboxes = 8
 )
 
@@ -58,8 +59,8 @@ type olderIDs struct {
 	// table is being created.
 	spares chan *book.IDTable
 	making atomic.Bool
-	// The field "before" counts the replicas that write a full table of ids to disk earlier than
-	// this replica.
+	// The replicas write a full table of client order ids to disk one after the other. The field
+	// "before" is the number of replicas whose turn comes before this replica's.
 	before atomic.Int32
 	// warned is true if the current leadership has already logged that ids cannot be moved to disk.
 	warned bool
@@ -144,7 +145,7 @@ func (r *Replica) watchIDFiles() {
 		} else {
 			r.ids.free.Store(1 << 62) // the free space is unknown, so assume that it is enough
 		}
-		if r.loop.Status().State { // only the replicated state shows which files are needed
+		if r.loop.Status().State { // without the replicated state, it is unknown which files are still needed
 			r.ids.store.Prune(time.Now())
 		}
 	}
@@ -158,10 +159,12 @@ func (r *Replica) idsDue() int {
 }
 
 // takeRequest returns the next command of a client, or nil if no command is ready. If the command
-// uses client order ids that were found on disk, Recall commands for those ids come first. The
-// parameter room is the space that is left in the entry, in bytes, and must be enough for one
-// command. A command that has waited for a lookup on disk is returned only if its Recalls are sure
-// to fit too.
+// uses client order ids that were found on disk, it is preceded by Recall commands, which put those
+// ids back into the market's memory.
+//
+// The parameter room is the space that is left in the log entry, in bytes, and must be enough for
+// one command. A command that has waited for a lookup on disk is returned only if room is also
+// enough for the most Recall commands that it could need.
 func (r *Replica) takeRequest(room int) []book.Command {
 	q := r.ids.queue
 	if room >= book.MaxRecalledLen+book.MaxAddedLen() {

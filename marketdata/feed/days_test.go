@@ -49,8 +49,9 @@ func TestDatesSurviveSilenceAndTransfer(t *testing.T) {
 	}
 }
 
-// The market's time goes two days ahead, is set back, and then reaches the next day. The receiver
-// loads the feed in two pieces, which are divided at each possible message.
+// The dates of the feed's messages jump two days ahead, fall back, and then advance by one day.
+// Each message must keep its date when another store loads the feed in two pieces, wherever the
+// first piece ends.
 func TestDatesThatFallSurviveATransfer(t *testing.T) {
 	const monday = 20_000 * nanosPerDay
 	dates := []int64{monday, monday + 2*nanosPerDay, monday, monday, monday + nanosPerDay}

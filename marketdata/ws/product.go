@@ -16,8 +16,8 @@ const (
 	Matches
 	Level2
 	Ticker
-	// The channels above make their frames as each command is applied. The server sends the
-	// messages of the remaining channels at intervals, or when something has changed.
+	// The messages of the channels above are made as each command is applied. The server sends the
+	// messages of the channels from TickerBatch on at intervals, or when something has changed.
 	TickerBatch
 	Heartbeat
 	Status
@@ -73,7 +73,8 @@ func channelOf(name string) (Channel, bool) {
 
 // Product is one instrument as clients see it.
 type Product struct {
-	// ID is BASE-QUOTE. Base is the instrument's symbol, unless the instrument is a pair.
+	// ID is BASE-QUOTE. Base and Quote normally come from the instrument's symbol or from its
+	// configured names. Market.name has the rules.
 	ID, Base, Quote string
 
 	// These are the currencies whose balances the product's trades change: the seller delivers the
@@ -86,9 +87,9 @@ type Product struct {
 	tick   int64 // in the feed's price units, or 0 if unknown
 	format format
 
-	// sequence is the sequence number of the product's last event. The field level2 is the sequence
-	// number at the end of the last complete command. The last update in the WebSocket channel
-	// "level2" has that number.
+	// sequence is the sequence number of the product's last event. The field level2 is the value
+	// that sequence had at the end of the last complete command. Clients of the WebSocket channel
+	// "level2" get one update for a whole command, so that update has this number.
 	sequence, level2 uint64
 	last, lastMatch  uint64 // positions in Market.ring of the last event, and the last uncancelled match
 	wanted           [streams]bool

@@ -35,15 +35,16 @@ type queuePair struct {
 	target *target
 	link   *link
 	life   *lifePage // the shared page in which the peer shows that it is alive, and what it has granted
-	// the word in the peer's lifePage that identifies this process's write permission, or holds 0
+	// mayWrite points to the word in the peer's lifePage that identifies the peer's current grant
+	// of write permission to this process. That word is 0 if there is no grant.
 	mayWrite    *uint64
 	fence       *fence
 	incarnation uint64
 	unfenced    bool   // the last revocation failed
 	unretired   int    // the number of unsignaled requests since the last signaled request
-	slidTo      uint64 // the peer's last request to unprotect a part of the region that slideWindows has served
+	slidTo      uint64 // the peer's last request for a writable part of the region that was served; see slideWindows
 	waitQueue          // the requests that wait for the peer to unprotect its memory
-	piece       []byte // the block of local memory that a request used last; it saves a search
+	piece       []byte // the block of registered local memory that was used last; PostSend tries it first
 }
 
 // Peer returns the id of the process at the other end.

@@ -109,9 +109,9 @@ func (n *Network) scheduleConnect(q *QueuePair) {
 	}
 }
 
-// tryConnect makes q ready if the peer's queue pair exists and can be reached. That queue pair must
-// not be waiting for a Reset after a connection to an earlier incarnation. A failed attempt needs
-// no timer, because Connect, Reset and Heal each schedule a new attempt.
+// tryConnect makes q ready if the peer's queue pair exists and can be reached. If the peer's queue
+// pair was connected to an earlier incarnation of q's process, it must be back in StateInit first.
+// A failed attempt needs no timer, because Connect, Reset and Heal each schedule a new attempt.
 func (n *Network) tryConnect(q *QueuePair) {
 	q.seeking = false
 	p, other := q.owner, n.procs[q.peer]

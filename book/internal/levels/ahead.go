@@ -2,7 +2,8 @@ package levels
 
 import "exchange/book/internal/table"
 
-// askedTables records, for each table of the store, how much of it Store.Ahead has already listed.
+// askedTables has one position for each table of the store. Store.Ahead has already listed the
+// table's memory up to that position for early allocation, and does not list it again.
 type askedTables struct {
 	orders, terms, levels, owners, byName, due, nodes, idHeads, idLinks table.Asked
 }

@@ -14,10 +14,12 @@ const MaxFormerFields = 1 << 18
 type FormerFields struct {
 	// Through is the newest match number at the time of the change.
 	Order, Through uint64
-	// Details is the number under which package book stores the fields, or 0 if there were none.
+	// Details is the number under which package book stores the order's former optional fields, or
+	// 0 if the order had none.
 	Details uint32
-	// Filled is the order's filled quantity at the time of the change, and Cancels is the day's
-	// count of trade cancels. While both stay the same, the order has had no further trade.
+	// These two fields let Covers detect that the order has not traded since this entry was made.
+	// Filled is the order's filled quantity at that time. Cancels is the day's count of trade
+	// cancels, which is needed because a trade cancel lowers a filled quantity again.
 	Filled, Cancels uint32
 	Participant     uint32
 }
@@ -34,14 +36,15 @@ type FieldHistory struct {
 // Len returns how many entries the history has.
 func (h *FieldHistory) Len() int { return len(h.all) }
 
-// HasRoom reports whether a participant may add an entry. A participant must have fewer entries
-// than are still free, so it can get at most half of the room that the others have left.
+// HasRoom reports whether a participant may add an entry. It may while it has fewer entries than
+// the history has free places. So one participant can take only about half of the room that the
+// others have left.
 func (h *FieldHistory) HasRoom(participant uint32) bool {
 	return h.used[participant] < MaxFormerFields-len(h.all)
 }
 
-// Covers reports whether f is unnecessary, because its order has had no trade since the order's
-// newest entry.
+// Covers reports whether the history makes the new entry f unnecessary. That is so if f's order
+// already has an entry, and has had no trade since its newest entry.
 func (h *FieldHistory) Covers(f FormerFields) bool {
 	entries := h.ofOrder[f.Order]
 	if len(entries) == 0 {
@@ -61,8 +64,9 @@ func (h *FieldHistory) Add(f FormerFields) {
 	h.all = append(h.all, f)
 }
 
-// At returns the details number that an order had in the trade with a match number. The result
-// changed is false if the order's fields have not changed since that trade.
+// At looks up the optional fields that an order had at the time of the trade with the given match
+// number. It returns the number under which package book stores those fields. The result changed is
+// false if the history has no change of the order's fields since that trade.
 func (h *FieldHistory) At(order, match uint64) (details uint32, changed bool) {
 	entries := h.ofOrder[order]
 	i := sort.Search(len(entries), func(i int) bool { return h.all[entries[i]].Through >= match })

@@ -42,9 +42,10 @@ const (
 	// queryRest is the pause after a query for the hash or the books, as a multiple of the query's
 	// duration. web.Shared limits the pause to 2 s, and skips it after a short or failed query.
 	queryRest = 9
-	// stateRest is the time from one copy of the state for a client to the next, as a multiple of
-	// the copy's duration. That time is at most a minute. The factor is large because a copy cannot
-	// be interrupted. A copy that takes at most shortCopy needs no pause.
+	// stateRest limits how often clients can have the state copied. After a copy that took the time
+	// d, the next copy may begin stateRest * d after that copy began, or after a minute if that is
+	// sooner. The factor is large because a copy cannot be interrupted. A copy that takes at most
+	// shortCopy causes no such wait.
 	stateRest = 200
 	shortCopy = 10 * time.Millisecond
 	// queryTimeout is how long a query keeps trying while orders interrupt it. queryPause is the
@@ -74,10 +75,11 @@ func newQueries(r *Replica) *queries {
 	return q
 }
 
-// read calls f to read the market while the replica's loop applies no entries. Just before each
-// call of f, the loop runs the callback in the parameter first, which so sees the same state as f.
-// f must call its argument stop often. If stop returns true, f must give up and return false. The
-// method then tries again after a pause, and returns an error once queryTimeout has passed. It
+// read lets f read the market while the replica's loop applies no entries. Before each call of f,
+// the loop calls first, so both callbacks see the same state.
+//
+// f must often call its argument stop, and must give up and return false if stop returns true. The
+// method read then tries again after a pause, and returns an error once queryTimeout has passed. It
 // fails at once if the loop is not running, or if the replica has no state.
 func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bool) (err error) {
 	q.one.Lock()

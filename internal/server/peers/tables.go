@@ -16,10 +16,13 @@ func (s *Monitor) noteTables(id int, tables book.Bounds) {
 	}
 }
 
-// RoomOfAll returns the highest limits on orders and client order ids for which all voters that
-// have answered have room. The second result is true if every voter has answered. The argument has
-// the limits in effect, or the zero value for a new market. A running non-voter also counts if it
-// has room for the limits in effect, because limits beyond its room would stop it.
+// RoomOfAll returns the highest limits on orders and client order ids that fit into the tables of
+// this replica, and of every voter that has answered. The second result is true if every voter has
+// answered.
+//
+// A running non-voter would stop if the limits were raised beyond its tables. So its tables count
+// too, provided that they are large enough for inEffect. That argument has the limits in effect, or
+// the zero value for a new market, in which case no non-voter counts.
 func (s *Monitor) RoomOfAll(inEffect book.Bounds) (b book.Bounds, all bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -41,8 +41,9 @@ const (
 	// long it may take to answer.
 	compareEvery   = time.Second
 	compareTimeout = 500 * time.Millisecond
-	// otherSessionsAtMost is how many answers in a row may name another feed session before that is
-	// an alarm. Replicas do not begin a new session at exactly the same moment.
+	// otherSessionsAtMost is how many answers in a row from another replica may name a feed session
+	// other than this replica's. More such answers raise an alarm. A few are normal, because
+	// replicas do not begin a new session at exactly the same moment.
 	otherSessionsAtMost = 10
 )
 
