@@ -131,8 +131,10 @@ func TestCalendarAtAChangeOfSummerTime(t *testing.T) {
 	}
 }
 
-// The day has more trades than the market keeps in memory, and an old trade is then cancelled. The
-// test also checks that an order allocates nothing when all limits are set.
+// The day has more trades than the market keeps in memory. The oldest trade can then be cancelled
+// only if the request supplies the trade's data, and the day's statistics must be right afterwards.
+// The test also checks that entering an order allocates no memory while risk limits and price bands
+// are set.
 func TestATradeThatIsNoLongerKept(t *testing.T) {
 	s := venueStory(t, 64)
 	s.say("B enter first sell 1@200", "A enter high buy 1@200", "B enter big sell 1000000@100",

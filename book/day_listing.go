@@ -28,9 +28,9 @@ func (l Listing) apply(m *Market) Reason {
 	return m.list(&symbol, l.Tick, l.Lot)
 }
 
-// limitNow returns the limit on instruments or participants that applies under these rules. That is
-// normally the parameter limit. Before the cluster version ReferenceBehaviour, it is the parameter
-// earlier, if that value is lower and is not 0.
+// limitNow returns the maximum number of instruments or participants at this cluster version. The
+// parameter limit is the usual maximum. The parameter earlier is a lower maximum for the versions
+// before ReferenceBehaviour, or 0 if those versions have none of their own.
 func (rules rulesVersion) limitNow(limit, earlier int) int {
 	if !rules.hasHigherListingLimits() && earlier > 0 {
 		return min(limit, earlier)
@@ -137,10 +137,10 @@ func pointOfDay(code byte) int {
 func (m *Market) systemEvent() {
 	now, next, end := pointOfDay(m.phase), pointOfDay(m.cmd.Code), pointOfDay(EndOfMarketHours)
 	newDay := now >= end && m.cmd.Code == StartOfMessages
-	// Unfinished auctions, matching and mass cancels must be completed in this command, before the
-	// day ends. From the cluster version IsolationBehaviour on, that work may continue after
-	// EndOfMarketHours. The leader then normally waits for the work to finish before it proposes a
-	// later system event.
+	// Unfinished auctions, matching and mass cancels must not reach into the next day, so this
+	// command finishes them if the day is ending. From the cluster version IsolationBehaviour on,
+	// it does not do so for EndOfMarketHours, but only for a later system event. The leader
+	// normally waits for the work to finish before it proposes such an event.
 	if !m.rules.hasWorkBudget() || newDay || next > max(now, end) {
 		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
 			m.atOnce(m.sweepOn)
@@ -172,8 +172,9 @@ func (m *Market) systemEvent() {
 }
 
 // newDay resets the day's state: it frees all client order ids except those of open orders, and
-// forgets the day's trades. If a NewDay command began the day, newer cluster versions remember how
-// the old day's orders ended, for status requests.
+// forgets the day's trades. From cluster version 11 on, it keeps the outcomes of the old day's
+// orders, so that status requests for them can still be answered. It does that only if a NewDay
+// command began the day.
 func (m *Market) newDay() {
 	m.opening.kept = m.details.beginDay()
 	if m.opening.busy && m.rules.keepsPastOutcomes() {
@@ -207,14 +208,14 @@ func (m *Market) takeOver(slot uint32) {
 		m.details.takeOver(&t.Details, m.opening.kept)
 		m.chargeCarriedDetails(o.Session, next)
 		if m.rules.anchorsTrailingStops() {
-			m.anchors.set(o, t.Stop, m.counters.match) // trades of earlier days can no longer be cancelled
+			m.anchors.set(o, t.Stop, m.counters.match) // only later trades can be cancelled and move the stop back
 		}
 	}
 }
 
-// finishTakeOver is called after takeOver has run for all open orders. It keeps the optional order
-// fields (details) that each session sent last. It frees the old day's details that nothing refers
-// to.
+// finishTakeOver frees the stored optional order fields (details) of earlier days that nothing
+// refers to. It must be called after takeOver has carried all open orders into the new day. It
+// keeps the details that each session sent last.
 func (m *Market) finishTakeOver() {
 	for i := range m.sessions.All {
 		m.details.takeOver(&m.sessions.All[i].Details, m.opening.kept)

@@ -125,10 +125,12 @@ func (m *Market) enter() {
 	m.followUp()
 }
 
-// comeIn processes an accepted order that is not in the book or in any queue. It matches the order,
-// unless the order is an untriggered stop. Such a stop triggers if the last price has reached its
-// stop price. Otherwise it waits. But it is cancelled if its participant has used up its share of
-// the tree nodes that index the price levels.
+// comeIn processes an accepted order that is not yet in the book or in any queue. An order that is
+// not an untriggered stop goes to matching. An untriggered stop triggers at once if the last price
+// has reached its stop price, and otherwise waits for that price.
+//
+// A waiting stop may need nodes of the tree that indexes the price levels, and those are limited.
+// So the stop is cancelled instead if its participant has used up its share of the nodes.
 func (m *Market) comeIn(slot, minimum uint32, untriggered bool) {
 	switch o := m.order(slot); {
 	case !untriggered:
@@ -261,10 +263,13 @@ func (m *Market) termsReason(b *refdata.Listed, typ OrderType, price, qty int64,
 	return NoReason
 }
 
-// arrive executes an incoming order. It first checks that the quantity which must trade at once is
-// available. It then matches the order, and rests or cancels the remainder. An order that has to
-// wait for an auction is only stored. If the order's participant has used up its share of the
-// matching work, the order may be queued after other waiting requests.
+// arrive executes an incoming order. During a call phase, it may only store the order for the
+// auction. Otherwise it first checks that the quantity which must trade at once is available. It
+// then matches the order, and rests or cancels the remainder.
+//
+// So that one participant cannot hold up a busy instrument, each may cause only a share of the
+// matching work. If the order's participant has used up its share and other requests or triggered
+// stops are waiting, the order is queued after them instead.
 func (m *Market) arrive(slot, minimum uint32) {
 	o := m.order(slot)
 	why, atOnce := NoReason, minimum
@@ -309,7 +314,7 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
 	allOrNone := m.orders.First(&ladders[levels.AllOrNones+side]) // the next resting all-or-none order
 	funds := m.fundsOf(o)
-	if funds != 0 { // skip all-or-none orders: they could cost more than this order may spend
+	if funds != 0 { // the order is limited to an amount of money, which an all-or-none order could exceed
 		allOrNone = 0
 	}
 	hasVoid, valued, busy := m.mayHaveVoid(), m.hasValueLimits(o), m.venue.of[o.Instrument].backlog.busy
@@ -436,10 +441,14 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart
 	m.traded(in.Instrument, price, qty)
 }
 
-// settle rests or cancels the remainder of an incoming order, as its type and time in force
-// require. The argument why is the result of matching. If it is the constant paused, the order is
-// already queued for a later command. Any other reason than NoReason cancels the remainder. As an
-// exception, a triggered stop may join a call phase that has just begun.
+// settle rests or cancels the remainder of an incoming order. The argument why is the result of
+// matching:
+//
+//   - With NoReason, the remainder rests, if the order's type and time in force allow that and the
+//     book has room for it.
+//   - With the constant paused, the order is already queued for a later command, and stays there.
+//   - With CallBegan, a triggered stop may join the call phase that has just begun.
+//   - In all other cases, the remainder is cancelled with that reason.
 func (m *Market) settle(slot uint32, why Reason) {
 	o := m.order(slot)
 	switch {

@@ -47,10 +47,11 @@ func (m *Market) isVoid(slot uint32) bool {
 	return false
 }
 
-// purge does one step towards ending the expired and cancelled orders before an instrument's
-// auction. The result ended is true if purge has ended an expired order, which may be in any
-// instrument. The result waits is true if the auction must wait for a bulk cancel in progress, or
-// for the fills of another auction. If both results are false, the auction can begin.
+// purge keeps an instrument's auction from trading orders that have expired, or that a mass cancel
+// is going to end. Each call ends at most one expired order, which may be in any instrument, and
+// then returns ended = true. The result waits is true if the auction must wait for a bulk cancel in
+// progress, or because the expired order may still get a fill from a running auction. If both
+// results are false, the auction can begin.
 func (m *Market) purge(number uint16) (ended, waits bool) {
 	if planted.Bug("an auction does not wait for expiries") {
 		return false, false
@@ -90,8 +91,9 @@ func (o *outage) left(session uint16) int64 {
 	return o.leftAt[session]
 }
 
-// holdCall extends a call phase that is due to end while auctions are delayed after an outage. It
-// reports whether it extended the call phase.
+// holdCall is called when a call phase is due to end. While auctions are delayed after an outage,
+// it extends the call phase to the end of that delay, unless the phase is already waiting for an
+// operator. It reports whether it extended the call phase.
 func (m *Market) holdCall(number uint16, next TradingPhase) bool {
 	v := m.venue.of[number]
 	if m.counters.time >= m.outage.heldUntil || v.extended&forOperator != 0 {
@@ -103,11 +105,13 @@ func (m *Market) holdCall(number uint16, next TradingPhase) bool {
 	return true
 }
 
-// finishClose ends a closing call phase that cannot be extended any longer, because the day ends or
-// the instrument opens again. It skips the auction if auctions are still delayed after an outage,
-// or if the auction price would be outside the wide price band. If work for an auction is in
-// progress, it only records the change of phase for later. It does nothing in other phases, or
-// before cluster version 14.
+// finishClose ends an instrument's closing call phase when it cannot be extended any longer,
+// because the day ends or the instrument opens again. It normally runs the closing auction. It
+// closes the instrument without an auction if auctions are still delayed after an outage, or if the
+// auction price would be outside the wide price band.
+//
+// If the instrument has unfinished work for an auction, finishClose only records that the
+// instrument must close afterwards. It does nothing in other phases, or before cluster version 14.
 func (m *Market) finishClose(number uint16) {
 	v := m.venue.of[number]
 	if !m.rules.finishesExtendedClose() || v.phase != PhaseClosingCall || m.defers(v, PhaseClosed, true) {

@@ -9,7 +9,8 @@ import (
 	"exchange/book/internal/state"
 )
 
-// forged returns a client order id that has the same key in session 2 as id has in session 1.
+// forged returns a client order id that collides with the given id: its hashed key (KeyOf) in
+// session 2 equals the key of the given id in session 1.
 func forged(id ClientID) ClientID {
 	one, two := uint64(1), uint64(2)
 	binary.LittleEndian.PutUint64(id[8:], binary.LittleEndian.Uint64(id[8:])^one*state.K4^two*state.K4)
@@ -34,8 +35,9 @@ func TestAForgedIDLeadsToNoOrderOfAnotherFirm(t *testing.T) {
 	}
 }
 
-// A client that knows the hash constants could choose a first word that cancels the session's part
-// of the hash. Such ids must still be spread over many hash chains.
+// A client that knows the hash constants could choose the first 8 bytes of its order ids so that
+// they cancel out the session's contribution to the hash. Such ids must still be spread over many
+// hash chains, or lookups would become slow.
 func TestChosenIDsDoNotShareAChain(t *testing.T) {
 	chains := map[uint32]bool{}
 	for i := range 1000 {

@@ -28,7 +28,7 @@ import (
 func roll(h uint64, time int64, c *Command, events []Event) uint64 {
 	fees := int64(0)
 	for i := range events {
-		fees |= events[i].Fee | events[i].SellFee // must list every field of Event after OrigID
+		fees |= events[i].Fee | events[i].SellFee // must cover all of Event's later fields, those after OrigID
 	}
 	switch {
 	case !hasAES:
@@ -58,8 +58,9 @@ var lanes = fourLanes{
 	{0x452821e638d01377, 0xbe5466cf34e90c6c}, {0xc0ac29b7c97c50dd, 0x3f84d5b5b5470917},
 }
 
-// rollSoft adds a command and its events to the hash h, without their fields after OrigID (steps 1
-// to 3 above). It uses a lookup table instead of the processor's AES instructions.
+// rollSoft is the portable version of steps 1 to 3 of the rolling hash, which the top of this file
+// describes. It adds a command and its events to the hash h, without the fields that were added to
+// their formats later. It uses a lookup table instead of the processor's AES instructions.
 func rollSoft(h uint64, time int64, c *Command, events []Event) uint64 {
 	l := lanes
 	l.take(c.words()[:fixedCommandWords])

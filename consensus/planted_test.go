@@ -52,8 +52,9 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"durable index falls", "TestALateWordAboutDisks", "which knew of entry 2"},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {
-			// With -rewrite, a scripted test (TestStories) runs to its end even if its output
-			// differs. It rewrites a copy of testdata.
+			// A scripted test (TestStories) normally stops when its output differs from the stored
+			// output. With -rewrite, it runs on and can report the bug itself. It then overwrites
+			// the stored output, so it runs in a copy of testdata.
 			run := exec.Command(os.Args[0], "-test.run", "^"+strings.ReplaceAll(c.test, "/", "$/^")+"$", "-rewrite")
 			run.Dir = t.TempDir()
 			if err := os.CopyFS(run.Dir+"/testdata", os.DirFS("testdata")); err != nil {
@@ -68,9 +69,10 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
-// With this bug, the owner of a log grants write permission before it has scanned its log. The bug
-// shows only after a pause that covers more entries than a simulation's log holds, so it needs its
-// own test.
+// With this planted bug, a follower grants a candidate write permission before it has scanned the
+// entries that the old leader wrote to its log. The next leader then misses committed entries. The
+// bug shows only if the follower was paused for more entries than a simulation's log holds, so it
+// needs its own test.
 func TestPlantedGrantWithoutSettling(t *testing.T) {
 	planted.Plant("granted without settling")
 	defer planted.Plant("")

@@ -90,10 +90,10 @@ func (a *Acceptor) readFrame(now int64, frame []byte) {
 }
 
 // afterLogout handles a message that arrives after we have submitted our Logout. It accepts the
-// client's Logout. It answers a valid ResendRequest, unless the book has already ended the
-// connection. It ignores any other message and does not use up its MsgSeqNum, so the client will be
-// asked to resend that message after its next Logon. If closeOnLogout is set, it ignores all
-// messages.
+// client's Logout. It answers a valid ResendRequest, unless the state machine already regards the
+// connection as ended. It ignores any other message and does not use up its MsgSeqNum, so the
+// client will be asked to resend that message after its next Logon. If the connection is to close
+// as soon as our Logout is written (closeOnLogout), it ignores all messages.
 func (a *Acceptor) afterLogout(now int64, m *Message) {
 	switch {
 	case a.closeOnLogout:
@@ -381,9 +381,9 @@ func (m *Message) sentLater() bool {
 	return ok && also && first > sent
 }
 
-// dispatch handles a valid message that has the expected MsgSeqNum. The MsgSeqNum is used up even
-// if the message is rejected. The exceptions are a GapFill whose NewSeqNo is too low, and a message
-// that ends the session by exceeding the rate.
+// dispatch handles a valid message that has the expected MsgSeqNum. It uses up that number even if
+// it rejects the message. The number is not used up for a GapFill whose NewSeqNo is too low, or if
+// the client is logged out because the message exceeds its rate limit.
 func (a *Acceptor) dispatch(now int64, in *inbound) {
 	m := in.m
 	msgType := m.msgType()

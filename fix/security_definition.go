@@ -3,8 +3,12 @@ package fix
 import "exchange/book"
 
 // The answer to a SecurityDefinitionRequest (c) is one SecurityDefinition (d) for each instrument.
-// The event of such a message has the instrument number (see definitionOf), the
-// SecurityResponseType (323) or ofRemoved in Reason, and the request's id as its text.
+// Each of these messages is encoded from a book.Event, which has:
+//
+//   - the instrument's number (see definitionOf);
+//   - the SecurityResponseType (323) in the field Reason, or ofRemoved if the message reports a
+//     removed instrument;
+//   - the request's SecurityReqID as its text.
 
 // The values of SecurityResponseType (323).
 const (

@@ -76,7 +76,7 @@ type policyState struct {
 	// The field logged is the policy recorded in the log. The policy in effect can be stronger, for
 	// example at the beginning of an epoch, whose first entry must meet policyDisk.
 	logged      policy
-	loweredFrom policy // the policy before it was lowered; 0 if it was not, or is restored
+	loweredFrom policy // the stronger policy that was replaced at loweredAt; 0 if none, or if it is back
 	loweredAt   int64
 }
 
@@ -109,8 +109,8 @@ func (s *storage) lastPolicy() policy {
 		return p
 	}
 	own := policyNamed(s.r.cfg.Durability)
-	// The journal has no entry that records a policy. The member's stored epoch.Record may have the
-	// policy instead.
+	// The journal's entries name no policy that uses a journal. But the epoch file (epoch.Record)
+	// may remember the policy of the journal's last entry.
 	if record := s.record(); record.Logged {
 		return max(own, policyNamed(record.Policy.String()))
 	}
@@ -126,8 +126,9 @@ func (p policy) diskCopies(voters consensus.Seats) int {
 	return 1
 }
 
-// ofEpoch returns the policy that package epoch applies at a restart. policyNone maps to
-// epoch.Memory: in both cases a restart needs the complete journals of all members.
+// ofEpoch converts p to the type of package epoch, which uses the policy to decide whose journals
+// are needed to restart the cluster. policyNone becomes epoch.Memory, because under both policies a
+// restart needs the complete journals of all members.
 func (p policy) ofEpoch() epoch.Policy {
 	return [...]epoch.Policy{0, epoch.Memory, epoch.Memory, epoch.OneDisk, epoch.Disk}[p]
 }
@@ -184,8 +185,8 @@ func (r *Replica) putInEffect(next policyState) {
 	switch {
 	case g.policy == before || g.relies:
 	case r.waitsForDisks():
-		// The previous policy may have allowed answers to be sent before the disks have their
-		// entries. So reset the limit to what is on the disks.
+		// Under the previous policy, answers may have been sent before their entries were on disk.
+		// From now on, send answers only up to the last entry that is durable.
 		g.limit = r.node.Durable()
 	default:
 		g.limit, g.late = math.MaxUint64, false
@@ -193,19 +194,19 @@ func (r *Replica) putInEffect(next policyState) {
 	}
 }
 
-// waitsForDisks reports whether the disks' progress decides when this replica may send the answers
-// to applied entries. That is so if it has a journal. It is also so for a replica without a journal
-// while the policy in effect uses journals, so that its clients get the same guarantees. A replica
-// from Embed is exempt from the second case.
+// waitsForDisks reports whether this replica may have to hold back the answers to applied entries
+// until the entries are on disk. A replica with a journal may have to. So may a replica without a
+// journal while the policy in effect uses journals, so that its clients get the same guarantees.
+// That second case does not apply to a replica that Embed created.
 func (r *Replica) waitsForDisks() bool {
 	g := &r.gate
 	return g.journal != nil ||
 		g.policy > policyNone && !r.embedded && !planted.Bug("a voter without a journal waits for no disk")
 }
 
-// showPolicy calls Config.InForce if the durability policy has changed. It waits until an ordinary
-// entry (entryPayload) is applied, so that it does not report the temporary policy at the beginning
-// of an epoch.
+// showPolicy calls Config.InForce if the durability policy in effect has changed. An epoch can
+// begin with a stronger policy that lasts only for its first entries. To avoid reporting that
+// policy, showPolicy does nothing unless the last applied entry is an ordinary one (entryPayload).
 func (r *Replica) showPolicy() {
 	g := &r.gate
 	if r.cfg.InForce != nil && g.policy != r.shownPolicy && g.first&kindMask == entryPayload {

@@ -11,10 +11,10 @@ import (
 	"exchange/internal/planted"
 )
 
-// A journal that was cut short, or rolled back to a copy from the same run, looks like a journal
-// after a power cut. To tell them apart, a file in Config.Dir, the mark, records how far the
-// journal was synced. The mark itself is not synced, so it is only a lower bound. Without the mark,
-// only the other members can detect the missing entries.
+// A journal that was truncated, or replaced by an older copy of itself, looks like a journal after
+// a power cut. To tell these cases apart, the file "stored" in Config.Dir (the mark) records how
+// far the journal was synced. The mark itself is not synced, so it is only a lower bound. Without
+// the mark, only the other members can detect the missing entries.
 
 // markEvery is the interval at which a running replica records in the file "stored" how far its
 // journal is synced.
@@ -42,9 +42,10 @@ func (s *storage) mark() {
 	}
 }
 
-// endsBeforeMark reports whether the journal lacks entries that it once had, according to the file
-// "stored". It returns false if this member has accepted a starting position for the next epoch,
-// because the journal may have been replaced to reach that position.
+// endsBeforeMark reports whether the journal has lost entries that it once had synced, according to
+// the file "stored". It returns false if this member has accepted a proposal for the log position
+// at which the next epoch begins. In that case the member itself may have replaced its journal to
+// reach that position.
 func (s *storage) endsBeforeMark() bool {
 	text, _ := os.ReadFile(s.r.cfg.path("stored"))
 	cluster, record, index := s.r.cfg.Cluster, &s.file.Record, uint64(0)

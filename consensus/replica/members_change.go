@@ -120,8 +120,8 @@ func (r *Replica) CheckChange(c Change) error {
 }
 
 // explainRefusal returns a better error if a promotion was refused because the member has no
-// journal. To package consensus such a member only seems to be catching up, but waiting would not
-// help.
+// journal. Package consensus cannot tell such a member from one that is still catching up. So its
+// error suggests waiting, which would not help.
 func (r *Replica) explainRefusal(c Change, err error) error {
 	if c.Kind != PromoteMember || !errors.As(err, new(followersRefusal)) {
 		return err
@@ -249,9 +249,10 @@ func (m Membership) step(c Change) (Membership, error) {
 	return next, nil
 }
 
-// OnlyGrown reports whether all changes so far have only added members, and promoted each of them
-// at most once. Each of those steps raises Version by one. So if Version is higher than the number
-// of those steps, there was a step of another kind.
+// OnlyGrown reports whether the list has changed only by adding members, and by promoting each
+// added member at most once. It counts the additions and promotions that the present members need.
+// Every step of a change raises Version by one, so a Version above that count shows that there was
+// another step, such as a removal.
 func (m Membership) OnlyGrown() bool {
 	var steps uint64
 	for _, member := range m.Members {
@@ -307,10 +308,10 @@ func (r *Replica) promoteJoining() {
 	}
 }
 
-// Changes returns the changes that turn a list of members into the wanted members, which are the
-// second argument. Changes that add a voter come first, so that the cluster keeps as many voters as
-// possible. After adding or moving a member, the caller should wait until it is a voter before it
-// makes the next change.
+// Changes returns the changes that turn the list of members in the first argument into the members
+// in the second. Additions and promotions come before moves, demotions and removals, so that the
+// cluster keeps as many voters as possible. After adding or moving a member that is to vote, the
+// caller should wait until it is a voter before it makes the next change.
 func Changes(from Membership, to []Member) (all []Change) {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		is, listed := from.Member(id)

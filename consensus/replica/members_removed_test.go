@@ -16,8 +16,10 @@ func TestARemovalJustBeforeTheNodeStartsIsNamed(t *testing.T) {
 	}
 }
 
-// A running voter may learn from one list that other members have taken over, and have removed it.
-// It must not stop before it has saved the entries that the takeover abandoned.
+// A running voter may receive a list of members that shows two things at once: other members have
+// taken over the cluster, and they have removed this voter. The voter must not stop with ErrRemoved
+// yet, because it first has to save those of its entries that the takeover abandoned. Without a
+// takeover, it stops at once.
 func TestARemovedVoterDoesNotStopBeforeItYields(t *testing.T) {
 	for tookOver, want := range map[uint64]error{0: ErrRemoved, 7: nil} {
 		r := newReplica(Config{ID: 1, Members: []Member{{ID: 1}, {ID: 4, NonVoter: true}}}, nil)

@@ -389,8 +389,9 @@ func (c *cluster) reuseAddress() {
 	}
 }
 
-// replaceDiskAmongStrangers starts a founder with a new disk and an outdated configuration file.
-// All other addresses in that file belong to the other cluster by then.
+// replaceDiskAmongStrangers starts a founding member with a new disk and an outdated configuration
+// file. Before that, the other members that the file names move to new addresses, and members of
+// the other cluster take their old addresses.
 func (c *cluster) replaceDiskAmongStrangers() {
 	h := c.first()
 	for _, m := range h.members {
@@ -399,7 +400,7 @@ func (c *cluster) replaceDiskAmongStrangers() {
 			c.neighbour.succeed(gone)
 		}
 	}
-	if len(h.members) > 1 && h.join == "" && c.random.IntN(2) == 0 { // the requests of its own cluster arrive late
+	if len(h.members) > 1 && h.join == "" && c.random.IntN(2) == 0 { // its own cluster cannot connect to it at first
 		c.empty(h)
 		c.rewired(func() {
 			for _, other := range c.listed() {
@@ -413,9 +414,10 @@ func (c *cluster) replaceDiskAmongStrangers() {
 	c.replaceDisk(h)
 }
 
-// unmountVoters adds a non-voter. If that member and all voters have journals, it starts the voters
-// without their disks, while the non-voter runs with the cluster's history. Then the disks are
-// mounted again.
+// unmountVoters simulates voters that start while their disks are not mounted. It first adds a
+// non-voter, which keeps running with the cluster's history. The voters then run for two seconds
+// with empty disks, are stopped, and get their own disks back. The step ends after adding the
+// non-voter if that member or a voter has no journal.
 func (c *cluster) unmountVoters() {
 	gateway := c.add(false)
 	if c.lacksJournals() || gateway.policy == DurabilityNone {
@@ -434,8 +436,9 @@ func (c *cluster) unmountVoters() {
 	c.end(stopped, voters...)
 }
 
-// beginWithBackup gives the founders a backup of the other cluster, as for a test with real data.
-// It gives none if the other cluster's leader or one of the founders has no journal.
+// beginWithBackup starts this cluster from a backup of the other cluster, as an operator does to
+// get a test system with real data. It copies the journal of the other cluster's leader to every
+// founding member. It copies nothing if that leader or one of this cluster's voters has no journal.
 func (c *cluster) beginWithBackup() {
 	c.neighbour.haveVoters(c.random.IntN(3))
 	from := c.neighbour.leader()
@@ -499,7 +502,8 @@ func (c *cluster) joinThroughGateway() {
 	c.handOver(h)
 }
 
-// handOver makes a voter the leader, for long enough that it asks the voters for their policies.
+// handOver makes a voter the leader. It then runs the cluster until that leader has had time to ask
+// the voters which durability policy they are configured with.
 func (c *cluster) handOver(h *host) {
 	c.await(fmt.Sprintf("replica %d does not get the lead", h.id), nil, func(leader *process) bool {
 		_ = leader.replica.node.HandOver(rdmaio.NodeID(h.id))
@@ -528,9 +532,10 @@ func (c *cluster) restartWith(h *host, policy string) {
 	}
 }
 
-// halfLackJournals reports whether orders must pause because exactly half of the voters have no
-// journal. The durability policy "disk" then cannot be met, and there is no majority to lower it.
-// The manual says to restart the next replica in that case.
+// halfLackJournals reports whether orders must pause because exactly half of the voters run without
+// a journal. The durability policy "disk" needs a majority of disks, so it cannot be met. Lowering
+// it needs a majority of voters too. An operator gets out of that state by restarting the next
+// replica with the new policy.
 func (c *cluster) halfLackJournals() bool {
 	voters, lacking := c.list.voters(), 0
 	for _, m := range voters {

@@ -26,8 +26,9 @@ func (s *storage) markGap() {
 	s.gap.Store(true)
 }
 
-// beginAnew saves a snapshot of the current state, restarts the journal there, and returns the
-// snapshot's position.
+// beginAnew makes the journal usable again after the replica has received another replica's state.
+// It saves a snapshot of the current state, restarts the journal at that snapshot, and appends the
+// entries that were applied meanwhile. It returns the snapshot's position.
 func (s *storage) beginAnew() (consensus.Position, error) {
 	r := s.r
 	if err := errors.Join(s.awaitSync(), s.setAllAside(s.at.Index)); err != nil {
@@ -37,9 +38,10 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 	var inForce policy
 	var members Membership
 	at, err := s.snapshot(false, func() {
-		// s.uncopied keeps this replica from forwarding clients' commands, which would have to wait
-		// during the copy. It can be cleared before the copy, because forwarding begins only when
-		// the loop applies entries again, and that is after the copy.
+		// s.uncopied keeps this replica from forwarding its clients' commands, because they would
+		// have to wait while the state is copied for the snapshot. That copy is about to begin. The
+		// flag can already be cleared, because the replica starts to forward only when its loop
+		// applies entries again, which is after the copy.
 		s.uncopied.Store(false)
 		inForce, members = r.gate.policy, r.members.state
 		r.tail.begin(r.applied.Index, r.now)

@@ -16,7 +16,7 @@ import (
 )
 
 // entryTail keeps the entries that were committed since a state was copied, for the replica that
-// fetches that state. Loading a state takes so long that the log, which is a ring buffer, has
+// fetches that state. Loading a state can take so long that the log, which is a ring buffer, has
 // overwritten them by then. Each entry has this format, with little-endian integers:
 //
 //	position after the entry, u32 length, payload
@@ -27,7 +27,7 @@ type entryTail struct {
 	chunks []tailChunk // the oldest first; nil if no entries are being kept
 	first  uint64      // the index of the oldest entry that is kept, or of the next one to come
 	asked  int64       // when the entries were last asked for, in monotonic ns
-	held   bool        // true while the journal needs the entries, so that they do not expire (snapshot_begin.go)
+	held   bool        // true while a restarted journal still needs the entries; they then do not expire
 }
 
 type tailChunk struct {
@@ -55,10 +55,10 @@ const (
 // as a distant site needs, sends longer answers.
 func (c *Config) pieceBytes() int { return min(max(c.LogBytes/2, tailPiece), longestPiece) }
 
-// nearBytes returns the size of an answer at or below which a replica that fetches entries has
-// nearly caught up, and tries to continue from the log. Such a short answer was not cut off by
-// pieceBytes. It also shows that the log is large enough for the entries that are committed
-// meanwhile.
+// nearBytes returns a size in bytes. A replica that fetches entries has nearly caught up when an
+// answer is no longer than that, and then tries to continue from the consensus log. Such a short
+// answer was not cut off at pieceBytes, so the source had no more entries. It is also much smaller
+// than the log, so the log is likely to still have the entries that were committed meanwhile.
 func (c *Config) nearBytes() int { return min(c.LogBytes/4, c.pieceBytes()/2) }
 
 // begin starts to collect the entries after index, unless t is collecting entries already.
@@ -174,7 +174,8 @@ func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 		return append(out, e.Payload...)
 	})
 	if errors.As(err, new(*journal.Damage)) && !planted.Bug("damage before a snapshot stops a recovery") {
-		return nil, fmt.Errorf("%w: %w", ErrGone, err) // the receiver may find a snapshot that is after the damage
+		// Treat damaged entries as gone. The receiver may find a snapshot after the damage.
+		return nil, fmt.Errorf("%w: %w", ErrGone, err)
 	}
 	return answer, err
 }

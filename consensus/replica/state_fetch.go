@@ -41,8 +41,9 @@ const (
 	// maxPieces bounds how many parts of the append-only stores are fetched in one attempt. Even
 	// the largest stores have fewer.
 	maxPieces = 1 << 14
-	// urgentAfter is the time after which requests for the state are marked as urgent. A leader
-	// that has a working follower refuses other requests, so that a follower makes the copy.
+	// urgentAfter is how long a replica tries to fetch a state before it marks its requests as
+	// urgent. A leader with a working follower copies its state only for an urgent request, because
+	// a copy delays its clients and the follower could make the copy instead.
 	urgentAfter = 3 * time.Second
 	// installTries bounds the attempts to install a state. An attempt fails if the log no longer
 	// has the entries after the state. More entries are then fetched before the next attempt.
@@ -58,15 +59,15 @@ var ErrStaged = errors.New("the received data does not continue the staged state
 // Transfer describes the transfer of a state: its source, size and duration.
 type Transfer struct {
 	From                  int
-	Bytes, State, Entries int64 // the bytes in total, of the last state, and of all fetched entries
+	Bytes, State, Entries int64 // sizes in bytes: all data received, the last state, and all entries
 	Pieces, Took          time.Duration
 	At                    consensus.Position
 }
 
 // fetchState asks the other voters for their state until one sends it, and installs that state. It
-// asks followers before the leader, because a replica applies nothing while it copies its state,
-// and the leader's clients would have to wait. If the sending replica dies, the part that was
-// received need not be fetched again.
+// asks followers before the leader, because a replica may have to stop applying entries while it
+// copies its state, and the leader's clients would then wait. If the sending replica dies, the
+// append-only stores that were received need not be fetched again.
 func (r *Replica) fetchState() {
 	r.fetches.Add(1)
 	if !r.fetching.CompareAndSwap(false, true) {
@@ -87,9 +88,9 @@ func (r *Replica) fetchState() {
 	f := fetch{r: r, began: time.Now(), life: life}
 	client := r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
-	// A replica that has just started does not know the leader yet, and so cannot ask it last. The
-	// requests of the first round therefore have the parameter spare=leader, which makes the leader
-	// refuse them (state_source.go).
+	// A source may have to make its clients wait while it copies its state. The requests of the
+	// first round have the parameter "spare", which makes such a source refuse (Replica.copyState),
+	// so that another source is tried first.
 	last := ""
 	spare := "&spare=leader"
 	joins := fmt.Sprint("&epoch=", r.adoptedMemory())
@@ -110,7 +111,7 @@ func (r *Replica) fetchState() {
 			}
 			f.done.Took = time.Since(f.began)
 			if err != nil && spare != "" {
-				continue // the next round asks all sources again, and then lets the leader answer too
+				continue // the next round asks again, also the sources whose clients have to wait
 			}
 			if (err == nil || err.Error() != last) && r.cfg.StateTaken != nil {
 				r.cfg.StateTaken(f.done, err)
@@ -172,8 +173,8 @@ type fetch struct {
 	// continues is true if this replica already has an older state, and needs only the entries
 	// after it (state_continue.go).
 	continues bool
-	live      bool // true if the transfer continues the running application's state, and not a Staged
-	refused   int  // how often a source has lacked the next entries; at least 1 once needsAll gives up
+	live      bool // true if the fetched entries are applied to the running application, not to f.staged
+	refused   int  // the number of ErrGone answers; at least 1 once the whole state has to be fetched
 }
 
 // from fetches the state from one source, and installs it.
@@ -221,7 +222,7 @@ func (f *fetch) pieces() error {
 			return errors.Join(err, drained(c))
 		})
 		if errors.Is(err, errors.ErrUnsupported) {
-			return nil // the source has no Stores, so its state has everything
+			return nil // the source does not send its stores in parts, so its state includes them
 		}
 		if err != nil || !more {
 			return err
@@ -310,10 +311,10 @@ func (f *fetch) follow() error {
 	}
 }
 
-// askPolicy asks the source for the durability policy in effect, which is not part of a state. The
-// source may have applied entries after the fetched state, and may have a weaker policy by then.
-// That is safe: the policy is lowered only after the earlier entries were stored as the stronger
-// policy demands.
+// askPolicy asks the source for the durability policy in effect, because a copied state does not
+// include it. The source may have applied more entries since the copy, and one of them may have
+// lowered the policy. It is safe to use that weaker policy for the earlier entries too: a policy is
+// lowered only after they were stored as the stronger policy demands.
 func (f *fetch) askPolicy() error {
 	r := f.r
 	own := policyNamed(r.cfg.Durability)
@@ -331,7 +332,7 @@ func (f *fetch) askPolicy() error {
 	p.logged = cmp.Or(policyNamed(source.Logged), p.policy)
 	p.loweredFrom = policyNamed(source.LoweredFrom)
 	p.loweredAt = Now() - int64(source.LoweredAgo)
-	if f.continues { // the source may have fewer entries than this journal, or may not have loaded its state
+	if f.continues { // keep the policy of this replica's journal if it is stronger: the source may lag behind
 		named, _ := r.storage.named.get()
 		p.policy, p.logged = max(p.policy, named), max(p.logged, named)
 		if source.InForce == "" {
@@ -379,9 +380,9 @@ func (f *fetch) install() error {
 			return
 		}
 		f.r.putInEffect(f.policy)
-		// The consensus node needs the voters of the fetched state only if it restarts at that
-		// state's position. Otherwise the node still has its log, and finds the changes of members
-		// there.
+		// If the consensus node has restarted at the fetched state's position (atNode), it must be
+		// told the voters at that position. Otherwise it has kept its log, and finds the changes of
+		// members there.
 		if list := f.r.takeMembers(f.members); atNode {
 			f.r.connectMembers(false)
 			f.r.setVoters(list)

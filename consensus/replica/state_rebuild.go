@@ -11,14 +11,13 @@ import (
 	"exchange/internal/planted"
 )
 
-// A replica applies nothing while State.Copy runs, so its clients would have to wait. A replica
-// that passes its own clients' commands to the leader (stream.go) therefore makes the copy from its
-// journal. Outside the loop, it loads its newest snapshot a second time, and applies the entries up
-// to the position of the requested state. That needs memory for a second state, but does not delay
-// the loop.
+// While State.Copy copies the replicated state, the replica applies no entries, so its clients have
+// to wait. To avoid that, a replica that forwards its clients' commands to the leader (stream.go)
+// builds the copy from its journal, if it can. Outside the loop, it loads its newest snapshot into
+// a second state, and applies the entries up to the position of the requested copy. That needs
+// memory for the second state, but does not delay the loop.
 //
-// If that fails, for example because the journal is damaged, the next copy is made from the
-// application's own state.
+// If that fails, for example because the journal is damaged, the next copy is made with State.Copy.
 
 // Rebuilder is a State whose copy can be made from the journal.
 type Rebuilder interface {
@@ -27,21 +26,24 @@ type Rebuilder interface {
 	Rebuild() Rebuilt
 }
 
-// Rebuilt is a second state, which is built from the journal up to the position of its Rebuilder.
-// One goroutine outside the loop calls its methods.
+// Rebuilt is a second instance of the application's state. It is built from a snapshot and the
+// journal, up to the position at which Rebuild was called. One goroutine outside the loop calls its
+// methods.
 type Rebuilt interface {
 	// Restore loads an earlier snapshot. It need not read the whole snapshot.
 	Restore(snapshot io.Reader) error
 	// Apply applies the next payload after the snapshot.
 	Apply(payload []byte) error
-	// Copy gives the Rebuilder the data that State.Copy would have copied. It returns an error if
-	// the two states differ.
+	// Copy copies this second state into the State that Rebuild was called on, in place of
+	// State.Copy. It returns an error if the second state differs from the application's state at
+	// the time of Rebuild.
 	Copy() error
 }
 
-// Occupied is implemented by an application that knows whether it has clients. Clients would notice
-// the pause of a State.Copy, so other replicas are asked for their state first. A follower without
-// clients also sleeps longer.
+// Occupied is implemented by an application that knows whether it has clients. Clients have to wait
+// during a State.Copy, so a replica with clients may refuse the first request for its state, in the
+// hope that another replica sends one. A follower without clients may also sleep longer between two
+// polls.
 type Occupied interface {
 	// HasClients is called on the loop.
 	HasClients() bool
@@ -52,7 +54,7 @@ type capture struct {
 	state   State
 	at      consensus.Position
 	members string
-	rebuilt Rebuilt // nil if the loop applies nothing until a plain State.Copy is done
+	rebuilt Rebuilt // nil if State.Copy makes the copy; the loop then applies nothing until it is done
 }
 
 // rebuilds reports whether the next copy of the state will be made from the journal. It runs on the
@@ -95,8 +97,9 @@ func (r *Replica) capture(has string) (c capture, err error) {
 	return c, nil
 }
 
-// copyCaptured copies the state outside the loop. If asFollower is set and the replica becomes the
-// leader during the copy, it gives up with errCopying, provided that the state is Interruptible.
+// copyCaptured copies the captured state. It runs outside the loop. A leader should not pause for a
+// copy that it began as a follower. So if asFollower is set and the replica becomes the leader
+// meanwhile, copyCaptured interrupts an Interruptible state, and returns errCopying.
 func (r *Replica) copyCaptured(c capture, asFollower bool) error {
 	if s := r.storage; c.rebuilt != nil {
 		defer s.rebuilding.Store(false)

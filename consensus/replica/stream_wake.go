@@ -8,11 +8,11 @@ import (
 	"exchange/rdmaio"
 )
 
-// A member WRITEs its clients' requests to the leader, each in one record (stream.go). A request
-// should not wait until a sleeping loop wakes up by itself. So a member's WRITE wakes the leader.
-// When the entry with the request is committed, the leader writes the commit offset to that member,
-// and wakes the member with a WRITE of wordPushed. The other members learn of the commit in the
-// usual way.
+// A member forwards each request of its clients to the leader with an RDMA WRITE (stream.go). A
+// request should not have to wait until a sleeping loop wakes up by itself. So that WRITE also
+// wakes the leader's loop. When the entry with the request is committed, the leader writes the
+// commit offset to that member, and wakes the member's loop with a WRITE to the control word
+// wordPushed. The other members learn of the commit in the usual way.
 
 // waking is the way in which the loop is woken by a WRITE to the memory for the members' request
 // streams.
@@ -26,9 +26,10 @@ const (
 
 const (
 	streamNap = 50 * time.Microsecond
-	// streamNapsFor is for how many ns after the last activity on a request stream a loop that no
-	// WRITE can wake limits its sleeps to streamNap. Replica.unattended also uses it, as the time
-	// for which streams and elections must have been quiet.
+	// streamNapsFor is a time in ns. If the transport cannot wake the loop when a WRITE arrives,
+	// the loop has to poll. It then limits its sleeps to streamNap, for this long after the last
+	// activity on a request stream. Replica.unattended also uses it, as the time for which streams
+	// and elections must have been quiet.
 	streamNapsFor = int64(time.Second)
 )
 
@@ -41,8 +42,9 @@ func (g *rings) findWaking(r *Replica) {
 	}
 }
 
-// proposed notes that the members' requests that the leader has just taken are in the entry with
-// this index. Streams.push then notifies those members of the entry's commit.
+// proposed is called by the leader when it has proposed the entry with this index. It notes which
+// members have forwarded requests in that entry, so that Streams.push can notify them when the
+// entry is committed.
 func (s *Streams) proposed(index uint64) {
 	t := &s.all
 	for i := range t.sources {
@@ -80,9 +82,10 @@ func (s *Streams) push() {
 	s.rings.complete()
 }
 
-// sum returns a value that changes when a peer writes one of three control words: its request for a
-// stream, the end offset of its stream, or a commit index. If two changes cancel each other out,
-// the loop only notices them one sleep later.
+// sum lets the loop notice that a peer has written to it. The result changes when a peer writes one
+// of three control words: its request to open a stream of forwarded commands, the end offset of
+// that stream, or a commit index. If two changes cancel each other out, the loop notices them one
+// sleep later.
 func (g *rings) sum() (sum uint64) {
 	for _, l := range g.peers {
 		sum += g.control(l.id, wordWish)<<32 + g.control(l.id, wordEnd) + g.control(l.id, wordPushed)
@@ -121,8 +124,9 @@ func (s *Streams) expectsWrite() bool {
 	return false
 }
 
-// sleep sleeps like Parker.Sleep. If the loop expects a WRITE, that WRITE also ends the sleep, or
-// the sleep is kept short.
+// sleep sleeps like Parker.Sleep. If the loop expects a WRITE from another member, that WRITE also
+// ends the sleep. If the transport cannot wake the loop, sleep instead keeps the sleep short, as
+// long as a stream was active within streamNapsFor.
 func (s *Streams) sleep(nap time.Duration) {
 	g, park := s.rings, &s.r.park
 	if g == nil || !s.expectsWrite() {

@@ -26,8 +26,9 @@ func TestTheStoredEpochFileOfATakeOver(t *testing.T) {
 func TestATakeOverReplacesOnlyEarlierLists(t *testing.T) {
 	f, _ := readEpochFile(journal.SystemDisk(), "testdata/takeover")
 	e := f.Record.Begun
-	// The site that lost the takeover has since changed its members. An operator has also forced it
-	// to continue, later than the takeover.
+	// The list old comes from the site whose voters were replaced by the takeover. That site has
+	// since changed its members, and an operator has forced it to continue, so its list has high
+	// numbers. The takeover's voters must still replace the voters in that list.
 	old := Membership{Version: 9, Founded: e.Founded, History: e.History + 1, Epoch: 9, Members: []Member{{ID: 1}, {ID: 2}, {ID: 3, NonVoter: true}}}
 	now := old.in(e)
 	if now.Seats() != e.TakeOver.Voters || !now.newer(old) || old.newer(now) {
@@ -39,8 +40,9 @@ func TestATakeOverReplacesOnlyEarlierLists(t *testing.T) {
 	}
 }
 
-// Replica 3 was added by an entry that no surviving member has, so it cannot become a voter in the
-// takeover.
+// A takeover continues from the longest surviving journal. Replica 3 was added by an entry that
+// this journal lacks, so the takeover must refuse to make replica 3 a voter. It is accepted once
+// the journal has that entry.
 func TestANewVoterMustBeInTheLongestJournal(t *testing.T) {
 	founders := []Member{{ID: 1}, {ID: 2, NonVoter: true}}
 	list := Membership{Version: 1, Members: append(founders[:2:2], Member{ID: 3, NonVoter: true})}

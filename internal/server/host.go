@@ -21,7 +21,8 @@ type host struct {
 	steady, ahead func() int64
 	// pause sleeps. A gateway calls it while it waits for room in a full queue.
 	pause func(time.Duration)
-	// check, if not nil, lets a simulation spend virtual time on a check of credentials.
+	// check, if not nil, is called before a client's credentials are checked, so that a simulation
+	// can let virtual time pass. It returns false if the replica has ended meanwhile.
 	check func() bool
 	// limits are the limits of the state machine, such as the sizes of its tables.
 	limits book.Limits
@@ -31,8 +32,8 @@ type host struct {
 	// secret is the seed for the random end times of call phases. It is never 0.
 	secret uint64
 	// The field ids configures the disk store of older client order ids. Only simulations and tests
-	// set ids.Go. If it is set, the gateway does not pause a session while the session's ids are
-	// looked up.
+	// set ids.Go, in order to run the store's background work themselves. The gateway then does not
+	// pause a session while the session's ids are looked up.
 	ids oldids.Options
 	// The function applied, if not nil, is called after each command that the replica applies.
 	applied func(c *book.Command, events []book.Event)

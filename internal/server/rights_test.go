@@ -128,7 +128,7 @@ func TestASessionNumberThatIsUsedAgainBeginsEmpty(t *testing.T) {
 				t.Errorf("replica %d has %d reports for %+v", id+1, v.LastReport(number), entry)
 			}
 		}
-		if protocol == book.Web { // build a state like one that an older program has stored
+		if protocol == book.Web { // a snapshot from an older program may still have the removed session's reports
 			older := c.all[1].r
 			older.outbox.Reports.Append(&book.Event{Kind: book.Accepted, Session: number, OutSeq: 1})
 			older.outbox.Reports.Publish()

@@ -91,8 +91,8 @@ const (
 	// Mold.Lines. It holds a few thousand packets.
 	socketBuffer = 4 << 20
 	largestUDP   = 1 << 16
-	// serverTimeout is the minimum time between two moves to another request server in the method
-	// changeServer, unless Mold.RequestAgain is set.
+	// serverTimeout is how long the client stays with a request server, at least, before it moves
+	// on to the next one. Mold.RequestAgain replaces this time if it is set.
 	serverTimeout = 100 * time.Millisecond
 	// maxBacklog is how many messages the client may be behind. Beyond that, it gives up if
 	// Mold.LostAfter is set and the backlog keeps growing. It equals the number of messages that
@@ -298,10 +298,11 @@ func (r *merge) take(datagram []byte, line bool) {
 }
 
 // receive passes a datagram to the receiver, and calls the handler for each message that is then
-// next in order. It ignores an invalid datagram, and normally also a datagram of another session.
-// But such a datagram ends Run with ErrNewSession if the current session has been silent for longer
-// than sessionOver. That applies only if the parameter line is true, that is, not to answers from
-// request servers.
+// next in order. It ignores an invalid datagram. The parameter line is true if the datagram came
+// from Mold.Lines, and false if it is a request server's answer.
+//
+// A datagram of another feed session is normally ignored too. But if it came from a line, and the
+// current session has been silent for longer than sessionOver, it ends Run with ErrNewSession.
 func (r *merge) receive(datagram []byte, line bool) {
 	if err := r.receiver.Receive(datagram, r.now()); err != nil {
 		if errors.Is(err, moldudp64.ErrSession) && line && r.silence.over() {

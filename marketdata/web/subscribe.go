@@ -74,7 +74,7 @@ type entry struct {
 	resume   bool // true if the client resumes; the field after has its last sequence number
 	after    uint64
 	cursor   *ws.Cursor // position in the replay of the missed events, or nil
-	rewind   *rewind    // if not nil, a private replay of old feed messages that cursor reads
+	rewind   *rewind    // if not nil, rebuilds from the feed the missed events that are no longer kept
 }
 
 // withEvents is the set of channels that send single events. resumable is the set of channels that
@@ -132,10 +132,13 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 }
 
 // beginsAtOnce reports whether a pending subscription must go live together with the answer to its
-// request. That is necessary for the channels "full" and "matches", unless a snapshot or replay
-// marks where their events begin. A client that gets the answer and then requests the book over
-// REST must receive every event after that book. But a subscription never overtakes an earlier
-// pending one for the same product.
+// request. A client of the channels "full" or "matches" may get that answer, then request the book
+// over REST, and expect every event after that book. So these channels must be live by the time of
+// the answer.
+//
+// That is not needed if the subscription begins with a snapshot or a replay, which shows the client
+// where its events begin. Nor may a subscription overtake an earlier pending one for the same
+// product.
 func (c *client) beginsAtOnce(e *entry) bool {
 	return !e.resume && e.channels&withEvents != 0 && !e.channels.Has(ws.Level2) && !e.channels.Has(ws.Level2Batch) &&
 		!slices.ContainsFunc(c.entering, func(earlier entry) bool { return earlier.product == e.product })
@@ -250,7 +253,8 @@ func (w *market) more(c *client) {
 // true if the live frames can follow this part.
 func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error) {
 	m, p, rest := w.market, e.product, e.channels
-	if e.resume && e.cursor == nil && e.rewind == nil && p != nil { // new events may have come since the request
+	// Prepare the replay again, because new events may have come since the request.
+	if e.resume && e.cursor == nil && e.rewind == nil && p != nil {
 		if _, bad := w.prepare(c, e); bad != nil {
 			return nil, false, errors.New(bad.reason)
 		}

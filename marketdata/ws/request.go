@@ -75,7 +75,9 @@ func ParseRequest(message []byte) (q Request, err error) {
 	if len(w.Channels) > MaxItems {
 		return q, fmt.Errorf("%d channels: at most %d in one message", len(w.Channels), MaxItems)
 	}
-	if len(w.Channels) == 0 { // an unsubscribe without channels applies to all channels
+	// An unsubscribe without channels applies to all channels. If it names products, it leaves out
+	// "status", which has no products.
+	if len(w.Channels) == 0 {
 		for c := range channels {
 			if c == Status && len(w.ProductIDs) > 0 {
 				continue

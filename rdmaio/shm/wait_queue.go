@@ -40,23 +40,24 @@ type waitQueue struct {
 	first   int
 	queued  int
 	grant   uint64 // the grant under which the requests were posted
-	want    uint64 // the last request to unprotect: a counter in the high 32 bits, the part in the low 32
-	stalled bool   // a store to the requested part was denied, so the writer waits for the owner
+	want    uint64 // the last request to unprotect a part of the region: a counter << 32 | the part's number
+	stalled bool   // true if the requested part was still write-protected, so the writer waits for its owner
 }
 
 // wholePart is the part size for a region that is made writable as a whole. It is so large that the
 // whole region lies in part 0.
 const wholePart = 1 << 62
 
-// postToWindow posts a request to a queue pair that has queued requests, or whose region is
-// writable only a few parts at a time. The fast path writes at once, if the queue is empty and the
-// WRITE lies in the part that was last requested. Otherwise the request goes through the wait
-// queue.
+// postToWindow posts a request that may have to wait for write-protected pages. It is used if the
+// pair already has queued requests, or if the owner keeps only a few parts of its region writable
+// at a time. If nothing is queued, and the WRITE lies in the part that this pair last asked to have
+// unprotected, postToWindow tries it at once. Every other request goes through the wait queue.
 func (q *queuePair) postToWindow(wr *rdmaio.WorkRequest, ours bool) {
 	t, n := q.target, uint64(len(wr.Local))
 	if q.queued == 0 {
 		q.grant = atomic.LoadUint64(q.mayWrite)
-		at := wr.RemoteOffset - uint64(uint32(q.want))*t.part // the offset within the part; avoids a slow division
+		// Compute the offset within the last requested part. That avoids a slow division.
+		at := wr.RemoteOffset - uint64(uint32(q.want))*t.part
 		if q.grant != 0 && q.want != 0 && at < t.part && n <= t.part-at &&
 			q.target.fits(wr.RemoteOffset, n) && !q.life.dead() {
 			q.owner.unflushed = true

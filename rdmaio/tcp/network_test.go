@@ -169,7 +169,8 @@ func TestLateBytesOfAnEarlierConnection(t *testing.T) {
 	if s := w.outcome(t); s != rdmaio.RetryExceeded {
 		t.Fatalf("status %d", s)
 	}
-	// The next connection is not cut, while the old connection still holds back its bytes.
+	// Let the next connection through. The old connection stays cut, so the relay still holds back
+	// the stale WRITE.
 	old := net.cut
 	net.mu.Lock()
 	net.cut = new(cuts)

@@ -86,7 +86,7 @@ const (
 	// maxPieces is the most work requests into which splitAtWords divides one request. A part that
 	// exceeds the card's maximum message size is split further.
 	maxPieces  = 3
-	sendSlots  = SendQueueDepth * maxPieces // in the card's send queue, without the extra WRITE of x_mark
+	sendSlots  = SendQueueDepth * maxPieces // the card's queue needs one more, for the marker that x_mark posts
 	slotRing   = 1024                       // a power of two that is greater than sendSlots
 	stageSlots = StagedRequests * maxPieces
 

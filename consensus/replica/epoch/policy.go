@@ -30,7 +30,8 @@ func (m *Member) Logged(p Policy) {
 	r := &m.record
 	switch {
 	case r.Ends != nil || planted.Bug("policy is local"):
-	// Keep the policy Memory, because the member may have run without this journal.
+	// Keep the policy Memory. The replica may have run for a while without writing this journal
+	// (Replica.leaveJournal), and the policy in the journal's last entry is then out of date.
 	case r.Broken && r.Policy == Memory && !r.Logged:
 	case p == 0 && r.Logged:
 		r.Policy, r.Logged = min(r.Policy, m.cfg.Policy), false
@@ -42,12 +43,15 @@ func (m *Member) Logged(p Policy) {
 }
 
 // policyOf returns the weakest policy under which the cluster may have acknowledged an entry that
-// these members lack.
+// is in none of these members' journals. That is the lowest policy that the members report, with
+// one exception.
 //
-// If a policy is recorded in the longest journal, the policies recorded in shorter journals are
-// ignored. That is safe, because a leader first announces a weaker policy in an entry. It uses the
-// weaker policy only after that entry is stored as the stronger policy requires. For a member whose
-// journal records no policy, policyOf takes the weakest policy that the member has run with.
+// If the longest journal records a policy, the policies recorded in shorter journals are ignored.
+// That is safe, because a leader first announces a weaker policy in an entry. It uses the weaker
+// policy only after that entry is stored as the stronger policy requires.
+//
+// A member whose journal records no policy reports the weakest policy that it was configured with
+// during that journal's epoch.
 func policyOf(members map[int]Message) Policy {
 	var furthest Info
 	for _, m := range members {

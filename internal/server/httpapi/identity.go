@@ -59,11 +59,11 @@ func (h *Server) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool
 	return true
 }
 
-// mayProve reports whether a request from an unlisted host may use a proof of membership to read
-// the list of members. It must have arrived in the way that members' requests do, and not through a
-// proxy. If the members use certificates, the request must have the certificate of a replica of
-// this cluster. Otherwise it must arrive at the port "http", and access.http_administration must
-// not be 'none'.
+// mayProve reports whether a host that is not in the list of members may read that list by proving
+// that it belongs to the cluster. Its request must have arrived in the same way as a member's
+// request, and not through a proxy. If the members use certificates, the request must have the
+// certificate of a replica of this cluster. Otherwise it must arrive at the port "http", and
+// access.http_administration must not be 'none'.
 func (h *Server) mayProve(port string, c *fasthttp.RequestCtx) bool {
 	cfg := h.r.Config
 	if replicaapi.CheckDirect(c) != nil {

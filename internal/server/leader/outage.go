@@ -14,18 +14,21 @@ import (
 // auctions until clients have had time to reconnect.
 
 const (
-	// outageAfter is how long the log must have had no command for the pause to count as an outage,
-	// in ns. A shorter pause also counts if it began before this replica started.
+	// outageAfter is how long the log must have had no command, in ns, for a new leader to assume
+	// that the cluster had an outage. The leader also assumes an outage if the last command is
+	// older than the start of its own replica.
 	outageAfter = int64(5 * time.Second)
-	// After an outage, auctions wait between shortestHold and longestHold for clients to reconnect,
-	// unless the next day begins sooner. A day that is closed late also waits shortestHold.
+	// shortestHold and longestHold bound how long auctions are delayed after an outage, so that
+	// clients can reconnect. The delay ends earlier if the next day begins. A leader that is late
+	// in closing a day also delays auctions, by shortestHold.
 	shortestHold, longestHold = 10 * time.Second, 5 * time.Minute
 )
 
 // outageWatch has what a new leader still has to do because of an outage.
 type outageWatch struct {
-	// The flag happened is true if this leadership follows an outage. The flag checked is true once
-	// returnFromOutage has checked the sessions' grace periods.
+	// The flag happened is true if the cluster had an outage just before this replica became the
+	// leader. The flag checked is true once returnFromOutage has looked for overdue
+	// cancel-on-disconnect commands.
 	happened, checked bool
 	// The slice cancels has the cancel-on-disconnect commands for the sessions that had
 	// disconnected before the outage, the earliest first. The leader proposes them itself, because
@@ -75,15 +78,15 @@ func (l *Leader) returnFromOutage() bool {
 	if o.happened {
 		l.holdCalls(min(hold, longestHold))
 	} else {
-		o.cancels = nil // no outage, so leave the later cancels to the gateways, which see logons
+		o.cancels = nil // without an outage, the gateways cancel when the remaining grace periods end
 	}
 	l.asked = m.Index() + uint64(len(l.queue))
 	return len(l.queue) > 0
 }
 
-// queueDueCancels queues the cancels that are due at the given time of day. It leaves a cancel to
-// the gateway if the session's logon arrived in time and is still being checked. While the day is
-// changing, it queues nothing.
+// queueDueCancels queues the cancel-on-disconnect commands that are due at the given time of day.
+// If a session's client has sent a logon in time, and the gateway is still checking that logon, the
+// gateway takes over that cancel. While the day is changing, queueDueCancels queues nothing.
 func (l *Leader) queueDueCancels(wall int64) {
 	for o := &l.outage; len(o.cancels) > 0 && o.cancels[0].at <= wall && !l.DayIsChanging(); o.cancels = o.cancels[1:] {
 		if c := &o.cancels[0]; !l.r.TakeOverCancel(&c.Command, l.r.Monotonic()-(wall-c.at)) {

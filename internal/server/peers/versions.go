@@ -18,11 +18,11 @@ const nonVoterRules = 12
 // knownBy returns the newest cluster version that a member certainly supports. The caller must hold
 // s.mu.
 //
-// Two kinds of member are known to support nonVoterRules even if they do not answer. The first is a
-// non-voter. The second is any member once the list of members has changed, because older releases
-// cannot follow such a change. So these members do not keep the cluster version below nonVoterRules
-// while they are down. A host that joins needs that version: its configuration file has no sessions
-// and accounts, so they must come from the replicated state.
+// A member that does not answer would keep the cluster version from being raised. But a host that
+// joins needs at least the version nonVoterRules: its configuration file has no sessions and
+// accounts, so they must come from the replicated state. So knownBy infers that version where it
+// can. A non-voter supports it, because older releases have no non-voters. Every member supports it
+// once the list of members has changed, because older releases cannot follow such a change.
 func (s *Monitor) knownBy(m config.Member) int {
 	changed := s.r.MembersChanged() && !planted.Bug("a lost member holds back the rules of a host that joins")
 	if changed || !m.Votes() && s.known[m.ID] == 0 {
@@ -77,13 +77,14 @@ func (s *Monitor) ForgetProgram(id int) {
 	s.known[id] = 0
 }
 
-// foundingTimeout is how long AskAll repeats its requests. The timeout prevents a replica that is
-// down from keeping a new market closed. In that case the cluster version is raised later, when
-// that replica starts.
+// foundingTimeout is how long AskAll repeats its requests to a replica that does not answer. A new
+// market does not open before AskAll is done, so without a timeout a replica that is down would
+// keep it closed. After a timeout, the cluster version is raised later, when that replica starts.
 const foundingTimeout = time.Second
 
-// AskAll requests the state hash after a command from all other members, in order to learn their
-// cluster versions from the answers. It sets the given flag when all requests have ended.
+// AskAll learns which cluster versions the other members support. It asks each of them for its
+// state hash after the given command, because that answer also names the version. It sets the given
+// flag when all requests have ended.
 func (s *Monitor) AskAll(command uint64, done *atomic.Bool) {
 	defer done.Store(true)
 	until := time.Now().Add(foundingTimeout)

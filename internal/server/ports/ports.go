@@ -67,7 +67,7 @@ func (p *Ports) Listen(ports ...Port) (all []net.Listener, err error) {
 			return nil, err
 		}
 		if strings.HasPrefix(port.Setting, "itch") || strings.HasPrefix(port.Setting, "glimpse") {
-			l = p.Opening.Hold(l) // the HTTP ports delay single requests instead, because operators use them too
+			l = p.Opening.Hold(l) // wait for a demo's market; HTTP delays single requests, as operators need it
 		}
 		l = p.limit(port, p.behindProxies(port.Setting, l))
 		if port.TLS != nil {
