@@ -31,8 +31,9 @@ func (m *Market) setTime() {
 	}
 	limit := func(past *int64) { *past = min(*past, now) }
 
-	// Add 1 ns to day.began, or lower it to the new time. A reader of the journal can then notice,
-	// from the different values in two snapshots, that the time was set back between them.
+	// Make sure that day.began changes: add 1 ns to it, or lower it to the new time. A reader of
+	// the journal that compares this field in two snapshots can then notice that the time was set
+	// back between them.
 	m.day.began = min(m.day.began+1, now)
 	limit(&m.schedule.since)
 	limit(&m.capture.horizon.earlier)
@@ -40,12 +41,13 @@ func (m *Market) setTime() {
 	shift(&m.outage.heldUntil)
 	for number, v := range m.venue.of {
 		if m.ref.Entries[number].Revision > 1 {
-			continue // All revisions of an instrument share one v, and its timer must move only once.
+			continue // Move each instrument's timer only once: all its revisions share the same v.
 		}
 		shift(&v.endsAt)
 		limit(&v.indicatedAt)
-		// A trading phase that an operator has set stays in effect until the calendar's first
-		// change of phase after the new time.
+		// Keep a trading phase that an operator has set, until the calendar's first change of phase
+		// after the new time. For that, the time from which the phase counts (v.point) must not lie
+		// in the future.
 		if v.origin != fromCalendar && v.point > now {
 			v.point, v.origin = now, fromSetTime
 		}

@@ -65,7 +65,7 @@ func (m *Market) Depth(instrument uint16, side Side, n int, dst []PriceLevel) []
 	return dst
 }
 
-// RestingOrder is an open order.
+// RestingOrder describes an open order, which rests in the book or waits outside it.
 type RestingOrder struct {
 	OrderID, Ref uint64
 	Session      uint16
@@ -90,9 +90,10 @@ func (m *Market) RestingOrders(instrument uint16, side Side, dst []RestingOrder)
 	return m.ordersIn(instrument, levels.InBook+uint8(side), dst)
 }
 
-// WaitingOrders appends a side's orders that wait outside the book to dst. The all-or-none orders
-// come first, best price first. The stops follow, in the order in which they would trigger. The
-// accepted orders that are queued for matching come last.
+// WaitingOrders appends to dst a side's orders that wait outside the book, except those that wait
+// for an auction (see HeldOrders). The all-or-none orders come first, best price first. The stops
+// follow, in the order in which they would trigger. The accepted orders that are queued for
+// matching come last.
 func (m *Market) WaitingOrders(instrument uint16, side Side, dst []RestingOrder) []RestingOrder {
 	dst = m.ordersIn(instrument, levels.Stopped+uint8(side), m.ordersIn(instrument, levels.AllOrNones+uint8(side), dst))
 	for ladder := levels.Paused; ladder < levels.Ladders; ladder++ {

@@ -86,7 +86,9 @@ func TestWhatEndsQueuedOrders(t *testing.T) {
 		s.play("B enter ioc buy 1@100 ABC ioc; B enter post buy 1@99 ABC post")
 		events := s.apply(s.command(strings.Fields(line)))
 		got := s.drain()
-		if strings.HasPrefix(line, "phase") { // the start of the call phase has cancelled the post-only order
+		// The command that began the call phase has itself cancelled the post-only order, so drain
+		// missed that cancel.
+		if strings.HasPrefix(line, "phase") {
 			got = append(got, fmt.Sprint(events[1].ClientID.Text(), ": ", events[1].Reason))
 		}
 		if volume := s.m.Statistics(1).Volume; strings.Join(got, "; ") != want || volume > 257 {
@@ -265,7 +267,8 @@ func TestPiecesMakeTheSameTrades(t *testing.T) {
 		small.work.workSizes = workSizes{command: 1, saved: 2 + int(seed), fill: 2, look: 1, atOnce: endless, retry: endless}
 		for range 1500 {
 			c := f.command()
-			// the Tick first expires the orders that are due
+			// Apply a Tick before each command, to expire the orders that are due by the command's
+			// time.
 			for _, c := range []Command{{Kind: Tick, Time: c.Time}, c} {
 				o.naive.apply(&c)
 				got := small.Apply(&c, nil)

@@ -11,8 +11,8 @@ import (
 // depends only on the displayed book. Otherwise a firm could find hidden orders without the risk of
 // trading with them. docs/security.md lists the exceptions.
 
-// maxKnownLevels is the maximum number of price levels that knownLevels yields. A check for
-// self-trades also uses it to limit the number of resting orders that it visits.
+// maxKnownLevels is the maximum number of price levels that knownLevels yields. It also limits how
+// many resting orders Market.tradesAtOnce skips because self-trade prevention would cancel them.
 const maxKnownLevels = 128
 
 // knownLevels yields the displayed price levels of a side, best first, but at most maxKnownLevels

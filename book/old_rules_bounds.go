@@ -2,7 +2,8 @@ package book
 
 import "exchange/book/internal/state"
 
-// Only older cluster versions, which have smaller tables, reach this file:
+// This file has the code that only older cluster versions use, because their tables are smaller.
+// The rule in parentheses ends the use of each function:
 //
 //	earlierBounds   versions 1 and 2 (hasHigherBounds)
 //	codeFewActions  versions 4 to 11 (keepsLongAuditLog)

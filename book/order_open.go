@@ -59,9 +59,9 @@ func (orders *openOrders) termsOf(slot uint32) *levels.Terms {
 	return t
 }
 
-// valued returns the minimum price at which an order counts towards the value of its participant's
-// open orders. The result is a price in ticks times the tick size. It is 0 if Market.keepValuation
-// has stored no such price.
+// valued returns the price that Market.keepValuation has stored for an order, or 0 if there is
+// none. The order counts at no less than this price towards the limit on the value of its
+// participant's open orders. The result is a price in ticks times the tick size.
 func (orders *openOrders) valued(o *order) int64 {
 	if o.Marks&levels.HasTerms == 0 {
 		return 0
@@ -106,9 +106,9 @@ func (orders *openOrders) conceals(rules rulesVersion, slot uint32) bool {
 	return rules.hidesOrders() && orders.order(slot).Marks&levels.Unseen != 0
 }
 
-// flagIfAmended sets an event's Flags to the result of amendedFlag for the order. So the event
-// shows whether a request has replaced or reduced the order. It is for events that do not answer a
-// request, such as Triggered. It does nothing before the cluster version answersBehaviour.
+// flagIfAmended sets an event's Flags to Amended if a request has replaced or reduced the order,
+// and otherwise to 0. It is for events that do not answer a request, such as Triggered. It does
+// nothing before cluster version 6 (answersBehaviour).
 func (orders *openOrders) flagIfAmended(rules rulesVersion, e *Event, slot uint32) {
 	if rules.flagsUnaskedAsAmended() {
 		e.Flags = amendedFlag(orders.order(slot).Number)
@@ -130,9 +130,9 @@ func (orders *openOrders) holdsOrders(instrument uint16) bool {
 	return l[levels.AtMarket].Best|l[levels.AtMarket+1].Best|l[levels.ForClose].Best|l[levels.ForClose+1].Best != 0
 }
 
-// firstHeld returns the slot of the first order in two of an instrument's lists of orders
-// (ladders), or 0 if both are empty. The argument pair is the index of the list of buys, which is
-// searched first. The list of sells has the next index.
+// firstHeld returns the slot of an instrument's first order of one kind that waits for an auction,
+// or 0 if there is none. Each kind has two lists of orders (ladders). The argument pair is the
+// index of the list of buys, which is searched first. The list of sells has the next index.
 func (orders *openOrders) firstHeld(instrument uint16, pair uint8) uint32 {
 	ladders := orders.Of(instrument)
 	if slot := orders.First(&ladders[pair]); slot != 0 {

@@ -35,8 +35,8 @@ type ParticipantSpec struct {
 type ParticipantEntry struct {
 	ParticipantSpec
 	Retired bool
-	// Replaced is true if the participant was removed, and its name now belongs to a new person
-	// with another participant number.
+	// Replaced is true if the participant was removed, and its name was then given to a new
+	// customer, who has another participant number.
 	Replaced bool
 }
 
@@ -87,8 +87,9 @@ func (m *Market) unusedParticipant() uint16 {
 		if p.Retired && !inGroup[number] && m.isForgotten(uint16(number)) && len(m.Balances(uint16(number))) == 0 {
 			return uint16(number)
 		}
-		// A self-trade group has the number of its lowest member. So this descending loop sees all
-		// other members before that one.
+		// A self-trade group is identified by the lowest participant number in it, so that number
+		// must not be reused while the group has other members. The loop descends, and so has
+		// marked the group before it reaches that number.
 		inGroup[p.Group] = true
 	}
 	return 0

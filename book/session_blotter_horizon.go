@@ -10,8 +10,8 @@ import "exchange/book/internal/state"
 // WebHorizon describes the newest entries that were dropped from a REST session's lists of orders
 // and fills. It is all zero if nothing was dropped.
 type WebHorizon struct {
-	// Order is the highest order id among the dropped orders, and Created is their latest creation
-	// time.
+	// Order is the highest order id among the orders that were dropped from the session's list.
+	// Created is the latest creation time among them.
 	Order   uint64
 	Created int64
 	// Fill is the position (see Market.WebFills) of the newest dropped fill, and FillTime is its
@@ -36,8 +36,8 @@ func (h *WebHorizon) dropOrder(o *WebOrder) {
 
 func (h *WebHorizon) dropFill(f *WebFill) { h.Fill, h.FillTime = f.key(), f.Time }
 
-// logHorizon records which times the day's trade log does not cover. Its fields are in ns since the
-// Unix epoch.
+// logHorizon lets the market recognize a trade capture request that reaches back before the day's
+// trade log. Its fields are times in ns since the Unix epoch.
 type logHorizon struct {
 	// The field earlier is the time of the last trade or trade cancel of the earlier days, or 0 if
 	// they had none. After a raise to cluster version 14, it may be only an upper bound.

@@ -46,13 +46,15 @@ const (
 // period is the state of a session between one reset of its sequence numbers and the next. The
 // sequence numbers themselves are in session.State.
 type period struct {
-	// The field waiting is true from a reset until a Logon is let in, and again after waitAgain.
-	// resetAt is the time of the reset.
+	// The field waiting is true while the session waits for the first Logon with new sequence
+	// numbers. A reset sets it, and so does waitAgain if an accepted Logon turns out to have had
+	// the old ones. resetAt is the time of the reset.
 	waiting bool
 	resetAt int64
-	// A Logon with a MsgSeqNum from oldFirst to oldLast is taken to continue the old sequence
-	// numbers. Such Logons are refused for a limited time, which begins at refusedAt. That is the
-	// time of the first such refusal since the reset, or of the last call of waitAgain, or else 0.
+	// The fields oldFirst and oldLast are the range of MsgSeqNums in which a Logon is assumed to
+	// come from a client that has missed the reset. Such Logons are refused for the time
+	// refuseOldLogonsFor, counted from refusedAt. The first such refusal after a reset sets
+	// refusedAt, and so does waitAgain. Until then it is 0.
 	oldFirst, oldLast uint64
 	refusedAt         int64
 	// The field doubted is the MsgSeqNum of the last Logon that was accepted although it may have
@@ -62,11 +64,13 @@ type period struct {
 	// The field began is the time from which the current sequence numbers apply, measured by the
 	// client's clock, in ns since the Unix epoch. It is 0 if that time is not known.
 	began int64
-	// The field refusal is the outbound sequence number of a Logout that refused a Logon, or 0.
-	// Consecutive refusals share that sequence number.
+	// The field refusal is the outbound sequence number of the last Logout that refused a Logon and
+	// consumed a sequence number, or 0. A refusal that directly follows it reuses that number, so
+	// that a client's repeated attempts use up no more numbers.
 	refusal uint64
-	// oldestDetails is the lowest number in the DetailsTable that the session's reports since the
-	// reset may refer to.
+	// oldestDetails is the lowest number of an entry in the DetailsTable, which stores the optional
+	// fields of orders, that the session's reports since the reset may refer to. The market keeps
+	// the entries from that number on, because the reports may have to be sent again.
 	oldestDetails uint32
 	// The fields name and dayStart are used only for OUCH. The field name identifies the SoupBinTCP
 	// session. If it is empty, Market.Streams gives the name. dayStart is the sequence number at
@@ -135,8 +139,9 @@ func (p *period) continuesOldNumbers(c *Command, now int64) bool {
 	return true
 }
 
-// beginPeriod restarts a session's outbound sequence numbers at 1 after a reset, and prepares the
-// undelivered reports for takeMissed. c is the command that causes this, usually a Logon.
+// beginPeriod restarts a session's outbound sequence numbers at 1 after a reset. It also marks the
+// reports that the client has missed, so that they can be sent again under the new sequence numbers
+// (takeMissed). c is the command that causes this, usually a Logon.
 func (d *delivery) beginPeriod(c *Command, s *session.State, p *period) {
 	follows := uint64(0)
 	if s.Connected && s.Epoch == c.Epoch {
@@ -172,10 +177,11 @@ func (p *period) noteDoubt(c *Command, s *session.State) {
 // mayBeOld reports whether a client that missed the reset could send the given sequence number.
 func (p *period) mayBeOld(number uint64) bool { return p.oldFirst > 0 && number >= p.oldFirst }
 
-// maySkipReports reports whether the outbound sequence numbers must start at 1 again to protect
-// undelivered reports. That is the case if an earlier Logon was accepted although it may have had
-// sequence numbers from before the reset (p.doubted), and this Logon leaves that unclear too. A
-// client with the old sequence numbers would skip all reports below the one that it expects.
+// maySkipReports reports whether this Logon's client might skip undelivered reports, so that the
+// outbound sequence numbers must start at 1 again. A client that has missed the reset expects a
+// high sequence number, and would skip all reports below it. That risk exists if an earlier Logon
+// was accepted although its client may have missed the reset (p.doubted), and this Logon does not
+// rule that out either.
 func (p *period) maySkipReports(c *Command, s *session.State) bool {
 	return p.doubted != 0 && s.NextIn == 1 && c.InSeq > p.doubted && c.LogonTerms().NextExpected == 0 && p.len() > 0 &&
 		!planted.Bug("a lost Logout lets old numbers in")

@@ -64,9 +64,10 @@ const (
 	GroupAt       = 30
 )
 
-// SaidGroup is a bit for Command.SayOverOUCH. It restricts a mass cancel to the orders with exactly
-// the GroupID in OrigID. Without the bit, zero bytes in that GroupID would match any value.
-// oneGroup has the same meaning in sweep.flags.
+// SaidGroup marks an OUCH mass cancel that names a GroupID. The gateway sets it with
+// Command.SayOverOUCH. Only the orders with exactly that GroupID, which is in the command's OrigID,
+// are then cancelled. Without this bit, a zero byte in the GroupID would match any value. oneGroup
+// is the same mark in the flags of the resulting bulk cancel (sweep.flags).
 const (
 	SaidGroup uint16 = 1 << 15
 	oneGroup  uint8  = 1 << 7
@@ -136,8 +137,9 @@ func (m *Market) isSpecOUCH(session uint16) bool {
 }
 
 // comesAfterClose reports whether the command is a request from an OUCH connection that the market
-// has already closed. Such a request gets no CommandDropped, because a flood of those events would
-// disconnect a client that is still reading its last reports.
+// has already closed. The caller has found that the command's connection is not open. The market
+// ignores such a request without the usual CommandDropped event, because a flood of those events
+// would disconnect a client that is still reading its last reports.
 func (m *Market) comesAfterClose() bool {
 	c, s := m.cmd, m.sessionOf()
 	switch c.Kind {
@@ -170,9 +172,10 @@ func (m *Market) open(id *ClientID) uint32 {
 	return slot
 }
 
-// enterOUCH checks an OUCH Enter. It returns Enter if the order can be entered, and Tick if it has
-// rejected the order. In the first case it also skips any gap in the UserRefNums, so that
-// Market.accept finds the expected value.
+// enterOUCH checks an OUCH Enter. It returns Enter if the caller must enter the order, and Tick if
+// nothing is left to do because the order was rejected. OUCH allows gaps in the UserRefNums, but
+// Market.accept expects the next one. So before it returns Enter, enterOUCH makes this order's
+// UserRefNum the expected one.
 func (m *Market) enterOUCH(s *session.State) CommandKind {
 	c := m.cmd
 	switch {
@@ -392,9 +395,9 @@ func (o *order) endsWithDay() bool {
 	return o.tif() != GoodTillCancel && o.tif() != GoodTillDate || o.Name[0] == NumberedID
 }
 
-// sendSystemEvents sends all OUCH sessions a System Event for the start and for the end of system
-// hours, if the day has just passed that point. The parameters are the old and the new result of
-// pointOfDay.
+// sendSystemEvents tells all OUCH sessions, with a System Event, that system hours have started or
+// ended, if the day has just passed that point. The parameters are the day's old and new stage, as
+// pointOfDay numbers them.
 func (m *Market) sendSystemEvents(before, after int) {
 	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {
 		if point := pointOfDay(code); point <= before || point > after {

@@ -38,10 +38,10 @@ type TradeRequest struct {
 	ID ClientID
 	// From and To select the trades by time, in ns since the Unix epoch. To is exclusive.
 	From, To int64
-	// Day identifies the trade log that is being read, and Next is the first unread position in it.
-	// End is where the trades end that existed when the request began. After counting, the gateway
-	// lowers End to just after the last selected report, if there is one. End becomes 0 when the
-	// request moves on to another day's log.
+	// Day identifies the day's trade log that is being read, and Next is the first unread position
+	// in it. End is the position at which that log ended when the request began. Once the gateway
+	// has counted the reports that the request selects, it lowers End to just after the last one,
+	// if there is one. End becomes 0 when the request moves on to another day's log.
 	Day, Next, End uint64
 	// Total is the number of selected reports before End. It is negative until the gateway has
 	// counted them.
@@ -66,8 +66,9 @@ const (
 	Subscribes
 	// RequestEnds ends the request with this ID, so that nothing more is sent for it.
 	RequestEnds
-	// BeforeLog means that the client's From was early enough to select trades of an earlier day,
-	// which the log does not have. The market has moved From to the start of the current day.
+	// BeforeLog means that the start time in the client's request would select trades or trade
+	// cancels of an earlier day, which the trade log does not have. The market sets it when it
+	// raises From to the start of the current day, and the gateway then rejects the request.
 	BeforeLog
 )
 
@@ -87,16 +88,17 @@ func (r *TradeRequest) Done() bool {
 
 // capture holds the FIX trade capture requests that are in progress.
 type capture struct {
-	after    uint64                    // the last match number before the trade log began
+	after    uint64                    // the last match number from before the cluster kept a trade log
 	requests map[uint16][]TradeRequest // by session; no list is empty
 	horizon  logHorizon
 }
 
 func newCapture() capture { return capture{requests: map[uint16][]TradeRequest{}} }
 
-// logExtent identifies a day's trade log and gives its length. The field day is the count of all
-// trades before that day, and the field last is the OutSeq of the log's last TradeLogged event. A
-// day without trades has no log, so it has the same identifying count as the next day.
+// logExtent identifies a day's trade log and gives its length. The field day identifies the log by
+// the count of all trades before that day. A day without trades has no log, and shares that count
+// with the next day. The field last is the number of entries, which is the OutSeq of the log's last
+// TradeLogged event.
 type logExtent struct{ day, last uint64 }
 
 // end returns the position after the log's last report.

@@ -32,11 +32,14 @@ func (n *Node) servePermissions() {
 			continue
 		}
 		if p.background.State() != rdmaio.StateReady || p.log.State() != rdmaio.StateReady || n.empty {
-			continue // before it has a snapshot, a node cannot say which entries of its log are committed
+			// A connection is not ready, or this node has no snapshot yet, and so cannot say which
+			// entries are committed.
+			continue
 		}
-		// An answer may have arrived although its completion failed. If another replica has had the
-		// permission since, a second grant would let the requester continue to write without
-		// knowing of that replica. So the requester must ask again.
+		// This node has already granted this request once, and sees it again because the WRITE of
+		// the answer completed with an error. The answer may have arrived all the same. If another
+		// replica has had the permission since, a second grant would let the requester continue to
+		// write without knowing of that replica. So the requester must ask again.
 		if request == n.replied[p.id] && n.holder != p.id && !planted.Bug("request served twice") {
 			n.served[p.id], n.void[p.id] = request, request
 			continue
@@ -58,7 +61,7 @@ func (n *Node) servePermissions() {
 			return
 		}
 		if !n.mayLead(p) {
-			continue // the scan in n.settle has found a change of members
+			continue // n.settle has scanned the log, and found a change of members
 		}
 		if err := p.log.ModifyAccess(rdmaio.RemoteRead | rdmaio.RemoteWrite); err != nil {
 			continue
@@ -113,11 +116,12 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 	}
 	if h.published.flags&flagEstablished != 0 && n.challenged[asker.id] != request {
 		n.challenged[asker.id] = request
-		n.readRecord(h) // the holder may have handed over since the last READ
+		n.readRecord(h) // the replica with the permission may have stopped leading since the last READ
 	}
-	// A holder that is still a candidate gets one heartbeat interval to become the leader. Only a
-	// READ that was posted after that interval can show that it has failed. The request waits at
-	// most one more interval for such a READ.
+	// The request waits while the replica with the permission (h) leads. If h is still a candidate,
+	// it gets one heartbeat interval from the grant to become the leader. Only a READ of its status
+	// that was posted after that interval can show that it has not. The request waits at most one
+	// more interval for such a READ.
 	since := n.now - n.grantedAt
 	if h.seenAt-n.grantedAt < n.cfg.HeartbeatInterval {
 		since -= n.cfg.HeartbeatInterval
@@ -143,8 +147,8 @@ func (n *Node) revoke(to rdmaio.NodeID) bool {
 	case n.cfg.Local:
 		n.stepDown(fmt.Sprintf("replica %d requested write permission for this log", to))
 	default:
-		// Reducing the access to reading fails if the peer is gone. Removing all access then shows
-		// whether the peer is fenced.
+		// Leave the old holder only the right to read. That fails if the holder is gone. Then try
+		// to remove all its access. If that fails too, its WRITEs may still arrive.
 		log := n.byID[n.holder].log
 		if !planted.Bug("no revocation") && log.ModifyAccess(rdmaio.RemoteRead) != nil && log.ModifyAccess(0) != nil {
 			n.stats.NotFenced++

@@ -9,8 +9,8 @@ import (
 )
 
 // messageOfKind has a MsgType for each kind of event that may get a sequence number in a FIX
-// session. The test market of the type hall fails the test if any other kind of event gets a
-// sequence number.
+// session. The simulated market of this package's tests (type hall) fails a test if any other kind
+// of event gets a sequence number.
 var messageOfKind = map[book.EventKind]string{
 	book.Accepted: "8", book.Rejected: "8", book.Filled: "8", book.Cancelled: "8", book.Reduced: "8", book.Replaced: "8",
 	book.Triggered: "8", book.Told: "8", book.TradeCancelled: "8", book.CarriedOver: "8", book.CancelRejected: "9",

@@ -23,9 +23,9 @@ import (
 // TradeLogSource is an optional interface of a Directory. Without it, trade capture is not
 // supported.
 //
-// If participants' names can be reused, the Directory also needs the method OwnerReplaced(session
-// uint16) bool. That method reports whether the name of the session's participant now belongs to a
-// new person.
+// If the name of a removed participant can be given to a new customer, the Directory also needs the
+// method OwnerReplaced(session uint16) bool. That method reports whether this has happened to the
+// session's participant, so that the new customer does not get that session's trades.
 type TradeLogSource interface {
 	// TradeLogAfter returns the results of book.Market.TradeLogAfter: the match number after which
 	// trades are logged, and whether the market logs trades at all. Once the second result is true,
@@ -160,8 +160,8 @@ func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 	return r
 }
 
-// describesInstrument lists the fields that engines send along with a Symbol. A request that has a
-// Symbol may have them too.
+// describesInstrument lists the fields that FIX engines often send along with a Symbol, to describe
+// the instrument. A trade capture request that has a Symbol is not rejected for having them.
 var describesInstrument = append([]int{tagSecurityIDSource, tagSecurityExchange, tagProduct, tagCFICode},
 	namesInstrument...)
 
@@ -269,7 +269,8 @@ func (a *Acceptor) countTrades(c *capture, read TradeReader) (more bool) {
 		if _, selected := a.selects(c, &logged[0], c.counting); selected {
 			c.count, c.countedEnd = c.count+1, c.counting+1
 		}
-		logged = logged[c.counting%2:] // move to the next trade after its sell side
+		// Each trade has two positions, buy and sell. Move to the next trade only after the sell.
+		logged = logged[c.counting%2:]
 		more = true
 	}
 	return more
@@ -294,7 +295,8 @@ func (a *Acceptor) reportTrades(c *capture, read TradeReader) (more bool) {
 			report.SetTradeReport(&c.ID, c.Next, &t)
 			a.captures.unsent++
 		}
-		logged = logged[c.Next%2:] // move to the next trade after its sell side
+		// Each trade has two positions, buy and sell. Move to the next trade only after the sell.
+		logged = logged[c.Next%2:]
 		more = true
 	}
 	// The request is finished, but the report that was counted as its last was not sent, because
@@ -320,9 +322,9 @@ func (a *Acceptor) selects(c *capture, logged *book.Event, position uint64) (boo
 	return t, c.Instrument == 0 || c.Instrument == t.Instrument || a.currentInstrument(c.Instrument) == a.currentInstrument(t.Instrument)
 }
 
-// maySeeTradesOf reports whether this session is entitled to the trades of another session. If a
-// participant's name was given to a new person, the name does not entitle anyone to the trades of
-// the previous person.
+// maySeeTradesOf reports whether this session is entitled to the trades of another session.
+// Entitlements name participants. If a removed participant's name was given to a new customer, the
+// name no longer entitles anyone to the trades of the removed participant.
 func (a *Acceptor) maySeeTradesOf(session uint16) bool {
 	source, entitled := a.dir.(TradeLogSource), a.session.TradeCapture
 	if slices.Contains(entitled, AllParticipants) {

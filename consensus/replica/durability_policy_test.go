@@ -9,8 +9,9 @@ func TestThePolicyAfterAnEntry(t *testing.T) {
 		want          policy
 	}{
 		{policyMemory, policyDisk, entryLead, policyDisk},
-		// If a new leader lowers the policy, the stronger one stays in effect until that leader's
-		// first entry is on the disks.
+		// A new leader's first entry (entryLead) may raise the policy, but does not lower it. The
+		// stronger policy still applies to that entry, and the weaker one begins with the next
+		// entry.
 		{policyDisk, policyMemory, entryLead, policyDisk},
 		{policyDisk, policyMemory, entryPayload, policyMemory},
 		// An entry that an earlier release wrote names no policy, so the configured policy applies.

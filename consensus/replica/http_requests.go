@@ -52,7 +52,8 @@ const (
 func membersRequest(query string) string { return membersPath + "?" + query }
 
 // answerMembersRequest answers a request at membersPath. If a query has several keys, the first
-// matching case below counts. Admits relies on the order of the cases.
+// matching case below counts. Admits relies on this order: it lets an unlisted host ask with
+// queryList, and assumes that only queryEpochMessage could take precedence over that key.
 //
 // A query without a known key is answered like queryAsks. So an earlier release gives that answer
 // to the requests that it does not know, and their senders must expect it.

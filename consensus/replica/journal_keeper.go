@@ -12,10 +12,11 @@ import (
 // Its methods may wait for a disk. They are called one at a time, and never by the replica's loop
 // while it runs consensus.
 type Keeper interface {
-	// Keep is called after each new snapshot, once all entries up to the snapshot are synced. If
-	// the result prune is true, the journal drops its old snapshots, and the entries that neither
-	// this replica nor another member needs. The result needed is an index: the journal keeps all
-	// entries after it.
+	// Keep lets the Keeper take the entries that it wants before the journal is pruned. It is
+	// called after each new snapshot, once all entries up to the snapshot are synced. If it returns
+	// true for prune, the journal drops its old snapshots, and the entries that neither this
+	// replica nor another member needs. But the journal keeps all entries after the returned index,
+	// needed.
 	Keep(j *journal.Journal) (needed uint64, prune bool)
 	// Cut is called before the journal drops the entries after the given index, because the cluster
 	// continues without them. If Cut fails, the journal stays unchanged.

@@ -43,7 +43,7 @@ func (o *operator) failedTakeOver(voters, standby []*host) {
 func (o *operator) failedTakeOverBy(takers, voters, standby []*host, meanwhile func()) {
 	o.end(pick(o.random, stopped, killed), voters...)
 	for _, h := range standby {
-		h.fenced = true // the checks must look at the old voters' history
+		h.fenced = true // so that o.leader ignores the standby hosts
 	}
 	o.run(time.Second, nil)
 	if err := o.takeOver(standby[0], seatsOf(takers), func() {}); err != nil {
@@ -62,8 +62,8 @@ func (o *operator) awaitLeader(otherwise string) {
 	}
 }
 
-// keepsItsHistory advances the clock, and checks that none of the voters follows a takeover
-// meanwhile.
+// keepsItsHistory lets some time pass, and checks that none of the given voters has given up its
+// history for that of a takeover. They must still have a leader.
 func (o *operator) keepsItsHistory(voters []*host) {
 	o.run(7*time.Second, nil)
 	for _, h := range voters {
@@ -76,8 +76,10 @@ func (o *operator) keepsItsHistory(voters []*host) {
 	o.tradeMuch()
 }
 
-// giveUpTakeOver removes two or all three of the members that took over. The old voters must then
-// ignore the takeover, whichever site starts first, and even if the removed members run.
+// giveUpTakeOver lets a takeover fail, and the old voters return. It then abandons the takeover, by
+// removing two or all three of the members that took over from the old voters' cluster. The old
+// voters must then ignore the takeover, whichever site starts first, and even if the removed
+// members run.
 func (o *operator) giveUpTakeOver(voters, standby []*host) {
 	o.failedTakeOver(voters, standby)
 	for _, h := range standby[:2+o.random.IntN(2)] {
@@ -94,8 +96,9 @@ func (o *operator) giveUpTakeOver(voters, standby []*host) {
 	o.keepsItsHistory(voters)
 }
 
-// bootBesideOldSite starts the failed takeover's hosts while the old voters run. The old voters
-// must keep their history, even if one of them restarts, and the takeover must not start.
+// bootBesideOldSite lets a takeover fail, and the old voters return. It then restarts the hosts
+// that took over, while the old voters run. The old voters must keep their history, even if one of
+// them restarts. The hosts that took over must not start a second market.
 func (o *operator) bootBesideOldSite(voters, standby []*host) {
 	o.failedTakeOver(voters, standby)
 	o.start(standby[o.random.IntN(2):]...)
@@ -121,7 +124,8 @@ func (o *operator) bootBesideOldSite(voters, standby []*host) {
 	o.bringBack()
 }
 
-// changeAt completes a change of members at a site that no client can reach.
+// changeAt completes a change of members through the leader among the given hosts. It is for a site
+// that o.leader ignores, because no client can reach it.
 func (o *operator) changeAt(site []*host, kind ChangeKind, id int) {
 	complete := func(h *host) bool {
 		p := h.process.Load()
@@ -144,9 +148,13 @@ func (o *operator) findsNoMarketAt(hosts []*host) {
 	}
 }
 
-// bootAfterChanges lets one member take over, and its site changes the members before it fails.
-// Either the new site removes the old voters, or it promotes more voters. In the second case,
-// removing only the member that took over must be enough to give the takeover up.
+// bootAfterChanges lets one standby member take over, and changes the members at its site before
+// that site fails. The old voters return, and must keep their history when the standby site starts
+// again.
+//
+// The change either removes the old voters, or promotes the other standby members to voters. In the
+// second case, the operator abandons the takeover by removing only the member that took over. That
+// must be enough.
 func (o *operator) bootAfterChanges(voters, standby []*host) {
 	grows := o.random.IntN(2) == 0
 	kind, changed := RemoveMember, voters
@@ -173,9 +181,10 @@ func (o *operator) bootAfterChanges(voters, standby []*host) {
 	}
 }
 
-// bootBehindCutLink starts the site that took over while the link between the sites is down, so
-// that both sites run. Neither site may stop the other. An operator's command must reach the site
-// that its configuration file belongs to.
+// bootBehindCutLink lets a takeover fail, and the old voters return. It then restarts the site that
+// took over while the link between the sites is down, so that each site runs a market. After the
+// link is repaired, neither site may stop the other. An operator's command must reach the site that
+// its configuration file belongs to.
 func (o *operator) bootBehindCutLink(voters, standby []*host) {
 	o.failedTakeOver(voters, standby)
 	o.separate(voters)
@@ -216,9 +225,10 @@ func (o *operator) survey(at *host) (s Survivors, err error) {
 	return s, err
 }
 
-// recoverAfterGivingUp abandons a takeover, while members that have followed the takeover stay in
-// the cluster. Then two voters lose their disks. Recovery must recommend the third voter, and not a
-// member of the abandoned takeover.
+// recoverAfterGivingUp lets one standby member take over, and the other standby members follow it.
+// The old voters return, and the operator abandons the takeover by removing only that one member.
+// Then two of the old voters lose their disks. Recovery must recommend continuing from the third
+// voter, and not from a standby member that has followed the abandoned takeover.
 func (o *operator) recoverAfterGivingUp(voters, standby []*host) {
 	o.failedTakeOverBy(standby[:1], voters, standby, func() { o.run(time.Second, nil) })
 	o.start(standby...)
@@ -334,8 +344,9 @@ func (o *operator) loseWithOrders(voters, standby []*host) (*host, []string) {
 	return leader.host, had
 }
 
-// removeOldSite lets the new site remove the old members before they return. The old members must
-// still save the orders that the new site lacks in a separate folder.
+// removeOldSite lets the standby site take over, and then remove the old voters from the cluster
+// while they are down. When they start again, the old leader must still save the orders that the
+// new site lacks in a separate folder.
 func (o *operator) removeOldSite(voters, standby []*host) {
 	o.separate(voters)
 	leader, had := o.loseWithOrders(voters, standby)
@@ -347,9 +358,10 @@ func (o *operator) removeOldSite(voters, standby []*host) {
 	o.checkListOfLosses(leader, had)
 }
 
-// forkBeforeTheBase gives the standby entries that no voter's disk gets before the power fails. The
-// voters then use the same indexes for other orders. So the two sites' logs already differ before
-// the position from which the takeover continues.
+// forkBeforeTheBase makes the two sites' logs differ before the position from which a takeover
+// continues (its base). The standby site receives entries that reach no voter's disk, and the
+// voters lose power. After their restart, the voters use the same indexes for other orders. Then
+// the standby site takes over, and the old leader must save the orders that the new site lacks.
 func (o *operator) forkBeforeTheBase(voters, standby []*host) {
 	o.stopDisks(ids(voters)...)
 	o.enter(10 + o.random.IntN(30))
@@ -362,8 +374,9 @@ func (o *operator) forkBeforeTheBase(voters, standby []*host) {
 	o.checkListOfLosses(leader, had)
 }
 
-// checkListOfLosses checks that a host has saved, as lost, exactly those of its orders that the new
-// site lacks. The first of them may be missing if their entries were pruned.
+// checkListOfLosses checks what a host of the old site has saved as lost after a takeover. Of the
+// orders that the host had, it must have saved exactly those that the new site lacks. The earliest
+// of them may be missing if their entries were pruned.
 func (o *operator) checkListOfLosses(h *host, had []string) {
 	o.awaitLeader("the new site does not run")
 	if o.finding != nil {
@@ -386,7 +399,8 @@ func (o *operator) checkListOfLosses(h *host, had []string) {
 		})
 	}
 	o.mu.Unlock()
-	// The first lost orders may be only in a snapshot. A real exchange has those orders in its
+	// The entries of the first lost orders may have been pruned, so that only a snapshot reflects
+	// them. The host then cannot list them, which is allowed: a real exchange still has them in its
 	// daily archive of log entries (package records).
 	pruned := len(listed) > 0 && len(listed) < len(lost) && !o.hasEntryOf(h, lost[0])
 	if pruned {

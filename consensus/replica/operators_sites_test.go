@@ -227,7 +227,9 @@ func (o *operator) returnSite(old []*host, runsOn bool) {
 		o.run(time.Second, nil)
 	} else {
 		o.done["old site started"]++
-		o.rewired(func() { // the old voters must learn of the takeover by their own requests
+		// Block the new site's connections to the old voters. They must learn of the takeover by
+		// their own requests.
+		o.rewired(func() {
 			for _, a := range o.hosts {
 				for _, b := range old {
 					if !slices.Contains(old, a) {

@@ -11,17 +11,19 @@ import (
 	"exchange/internal/planted"
 )
 
-// This file shows how a replica with a journal starts, and how it continues after a majority has
-// lost its memory:
+// This file shows how a replica with a journal starts. It also shows how the replica continues
+// after a majority of the voters has lost the log in memory, for example by restarting. The cluster
+// then begins a new epoch from the journals.
 //
-//  1. lockStorage locks the directory and reads what this replica has promised (epoch_file.go).
+//  1. lockStorage locks the directory, and reads what this replica has promised in earlier
+//     agreements on an epoch (epoch_file.go).
 //  2. openStorage loads the newest snapshot, and then the entries after it (resume_state.go). The
 //     ports are open, so that replicas can repair each other's records. Only when the state is
 //     loaded does the replica open the journal for writing and send messages about epochs.
-//  3. agree asks the other members. If the cluster runs, the replica joins it as a learner, and
-//     fetches what it lacks. Otherwise the members agree on the next epoch and on its base, which
-//     is the position where the epoch's log begins (package epoch).
-//  4. enter prepares the state for that epoch, and Run begins a new loop with a new node.
+//  3. agree asks the other members. If the cluster runs, the replica joins it as a learner, which
+//     fetches what it lacks before it may vote. Otherwise the members agree on the next epoch and
+//     on its base, which is the position where the epoch's log begins (package epoch).
+//  4. enter prepares the state for that epoch, and Run begins a new loop with a new consensus node.
 //  5. A running replica without a majority leaves its epoch when the members are about to agree on
 //     the next one. It continues at step 3, with its state in memory.
 //
@@ -39,9 +41,9 @@ const explainEvery = 100 * time.Millisecond
 var errDiverged = errors.New("this replica has executed entries that the cluster has continued without; " +
 	"start it again, and it loads its state from disk")
 
-// resume loads the state if necessary, and finds out which epoch this replica joins and whether it
-// votes at once. It then prepares the state for that epoch. These are steps 2 to 4 at the top of
-// this file.
+// resume loads the state if necessary. It finds out which epoch this replica joins, and whether it
+// starts that epoch as a voter or must first catch up as a learner. It then prepares the state for
+// that epoch. These are steps 2 to 4 at the top of this file.
 func (r *Replica) resume() (err error) {
 	s, due := r.storage, nextStart()
 	if !s.opened.Load() {
@@ -67,9 +69,12 @@ func (r *Replica) resume() (err error) {
 			return err
 		}
 		if r.unlisted(r.Members()) != nil {
-			continue // an answer has brought a newer list of members, which lacks this replica
+			// A member has meanwhile sent a newer list of members, which lacks this replica.
+			continue
 		}
-		s.with(func(m *epoch.Member) { // the others may have gone on to a later epoch meanwhile
+		// Start only if the decision still stands. The other members may have gone on to a later
+		// epoch meanwhile.
+		s.with(func(m *epoch.Member) {
 			runs = m.Start() != nil && *m.Start() == start || planted.Bug("starts in an epoch that was left")
 			if runs {
 				s.admitted.Store(0)
@@ -119,8 +124,8 @@ func (r *Replica) openStorage() error {
 // journal stays unchanged.
 func (r *Replica) loadAndOpen() (err error) {
 	s := r.storage
-	// Record.Log is 0 if the journal is a restored backup. A backup is loaded later, and only if a
-	// new cluster begins with it.
+	// Record.Log is 0 if the journal is empty or a restored backup, and nothing is loaded here
+	// then. A backup is loaded later, and only if a new cluster begins with it.
 	if s.view != nil && s.file.Record.Log > 0 {
 		if err = r.load(math.MaxUint64); err != nil && !errors.Is(err, errNoBeginning) {
 			return err
@@ -147,18 +152,20 @@ func (s *storage) lose() {
 	s.with((*epoch.Member).Lost)
 }
 
-// countStart stores the new incarnation, first in the epoch file and then in Config.Dir. So a
-// journal with a lower incarnation than Config.Dir is an old copy, or the replica has used another
-// journal since.
+// countStart chooses and stores this replica's new incarnation, the number of this start. It stores
+// it first in the journal's epoch file, and then in Config.Dir. So a journal with a lower
+// incarnation than Config.Dir is an old copy, or the replica has used another journal since.
 //
-// The incarnation is at least a value that is derived from the clock (nextStart). The stored value
-// is not enough, because Config.Dir may have been replaced or rolled back. A member that has seen a
-// later start may not answer now, and it would never admit a lower incarnation.
+// The other members never admit a lower incarnation than they have seen. The stored value may be
+// too low, because Config.Dir may have been replaced or rolled back. Asking the members is not
+// enough either, because one that has seen a later start may not answer now. So the incarnation is
+// also at least a value that is derived from the clock (nextStart).
 func (r *Replica) countStart(due startTime, start epoch.Start) error {
 	s, seen := r.storage, uint64(0)
-	// The new voters of a takeover do not ask the other members which incarnation they have seen,
-	// because they would have to wait for the lost site. They need not ask: all members begin this
-	// epoch with new consensus nodes, which have seen no incarnation.
+	// The new incarnation must exceed any that another member has seen of this replica, so ask
+	// them. The voters that begin a takeover's epoch do not ask, because they would have to wait
+	// for the lost site. They need not ask: all members begin that epoch with new consensus nodes,
+	// which have seen no incarnation.
 	if e := start.Epoch; !start.Voter || e.TakeOver.At == 0 || e.TakeOver.Base != e.Base {
 		seen = r.seenBefore()
 	}
@@ -175,8 +182,8 @@ func (r *Replica) countStart(due startTime, start epoch.Start) error {
 	return r.start.store(&r.cfg)
 }
 
-// agree waits until package epoch has decided which epoch this replica starts in. Meanwhile it
-// makes the changes to the journal that package epoch asks for.
+// agree waits until the protocol in package epoch has decided which epoch this replica starts in.
+// Meanwhile it does the work on the journal that the protocol needs, such as fetching entries.
 func (s *storage) agree() (epoch.Start, error) {
 	r := s.r
 	why := ""
@@ -226,7 +233,9 @@ func (s *storage) agree() (epoch.Start, error) {
 				continue
 			}
 			why = fmt.Sprintf("the cluster continues after entry %d: %v", base.Index, err)
-			time.Sleep(fetchPause) // the attempt has sent to s.event, so the select below would not pause
+			// Pause before the next attempt. The select below would not, because this attempt has
+			// signalled s.event.
+			time.Sleep(fetchPause)
 		}
 		r.waits.Store(new(why))
 		if why != "" && time.Since(said) >= reportEvery {
@@ -244,9 +253,10 @@ func (s *storage) agree() (epoch.Start, error) {
 	}
 }
 
-// enter prepares the state for an epoch. A replica that votes at once begins with the state at the
-// position where the epoch's log begins (its base). A learner drops the entries that are not part
-// of the cluster's history, and keeps the rest.
+// enter prepares the state for an epoch. A replica that starts the epoch as a voter begins with the
+// state at the position where the epoch's log begins (its base). A learner, which must catch up
+// first, drops the entries that are not part of the cluster's history. If its journal cannot
+// rebuild the state at the base, it fetches the whole state instead.
 func (r *Replica) enter(start epoch.Start) error {
 	s, base := r.storage, start.Epoch.Base
 	if start.Voter {
@@ -258,7 +268,9 @@ func (r *Replica) enter(start epoch.Start) error {
 	}
 	r.base = consensus.Position{}
 	if (!r.votes() || s.founder.Load()) && !r.intact && s.at.Index == 0 && s.fetchBeginning(start.Epoch) {
-		return r.load(math.MaxUint64) // these entries come from this epoch, so they need no comparison
+		// The entries were just fetched from a voter of this epoch, so they need no comparison with
+		// its journal.
+		return r.load(math.MaxUint64)
 	}
 	shared, err := s.compareJournals(start.Epoch)
 	if err != nil {
@@ -272,7 +284,9 @@ func (r *Replica) enter(start epoch.Start) error {
 	unproven := s.record().Log < start.Epoch.Number && !shared && s.at != base
 	if unproven && r.intact && (s.history != start.Epoch.History || r.gate.released < r.applied.Index) &&
 		!planted.Bug("joins with a state of its own") {
-		return errDiverged // the replica would answer clients from entries that the cluster may not have
+		// The loaded state may include entries that the cluster lacks, and clients would be
+		// answered from it.
+		return errDiverged
 	}
 	if unproven && s.at.Index > base.Index {
 		// The last entries of this journal are not part of the cluster's history.
@@ -288,7 +302,8 @@ func (r *Replica) enter(start epoch.Start) error {
 		}
 		s.tellEnd()
 	}
-	_, err = r.replayTo(s.at.Index) // the journal may have received entries while the others began the epoch
+	// The journal may have received entries while the other members began the epoch, so apply them.
+	_, err = r.replayTo(s.at.Index)
 	return err
 }
 
@@ -340,7 +355,8 @@ func (r *Replica) leave() error {
 	r.status.Store(nil)
 	s.with(func(m *epoch.Member) {
 		m.Left(s.journal.Last())
-		r.leaving.Store(false) // under s.mu, because each call of m before Left would set the flag again
+		// Clear the flag only after m.Left. Until then, every call of s.with would set it again.
+		r.leaving.Store(false)
 		s.tellMembers(m)
 		s.tellPolicy(m)
 	})

@@ -61,14 +61,15 @@ type Replica struct {
 	// The loop owns the fields from market to phases. Other goroutines should use only the methods
 	// that are documented as safe for them, such as Leader.Edit and LastHour.Samples.
 	market *book.Market
-	// placeholder is a tiny empty market. The first state, from disk or from another replica, is
-	// loaded into the memory of the market that Replica.assemble has created. Meanwhile r.market
-	// points to the placeholder.
+	// placeholder is a tiny empty market that stands in for r.market while the first state is
+	// loaded, from disk or from another replica. The load can then reuse the memory of the
+	// full-size market that Replica.assemble has created.
 	placeholder *book.Market
 	memory      state.Memory
 	outbox      state.Outbox
-	// history is the time of the last restore, forced recovery or takeover, or zero if there was
-	// none. The session ids that clients see depend on it (records.ServedAs).
+	// history is the time of the last restore of a backup, forced recovery or takeover, or zero if
+	// there was none. Such an event may lose messages that clients have seen, so the session ids
+	// that clients get change with this time (records.ServedAs).
 	history    time.Time
 	tookOver   time.Time // when the last takeover happened, or zero
 	standby    standby.Watch
@@ -96,8 +97,8 @@ type Replica struct {
 	statusPublishedAt atomic.Int64 // when the loop last published its status, in monotonic ns, or 0
 	// statusWanted asks the loop to publish its status at once. The loop clears it.
 	statusWanted atomic.Bool
-	// reconnectingUntil is the time until which clients may be reconnecting to the next leader, in
-	// monotonic ns.
+	// reconnectingUntil is the time, in monotonic ns, until which clients may be reconnecting after
+	// a change of leader. Background work pauses until then, so that it does not delay them.
 	reconnectingUntil atomic.Int64
 	hashes            *peers.Hashes
 	feed              *publish.Feed
@@ -183,11 +184,14 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.MembersChanged = r.membersChanged
 	on.Amends = true
 	on.EntryTime = state.EntryTime
-	// If a market without a journal has ended its day, the next start begins a new day.
+	// A replica without a journal no longer needs its state once the market has ended its day. The
+	// next start then begins a new cluster, with a new day.
 	on.Over = func() bool { return r.market.Phase() == book.EndOfMessages }
 	r.assemble()
 	r.makeSpares()
-	book.Prefault(r.market)() // the first orders may arrive before the prefaulter has run
+	// Map the memory for the first orders now. They may arrive before r.prefaulter does that in the
+	// background.
+	book.Prefault(r.market)()
 	r.openArchive(func() *feed.Store { return r.feed.Store() })
 	r.openRecords(&on)
 	r.outbox.AwaitReleases() // hold each entry's output until the loop calls Released
@@ -444,7 +448,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	}
 	r.followReleases()
 	r.outbox.Flush(func(sessions []uint16) { r.answer(sessions, now) })
-	if !r.leader.Active() { // a leader has already done this, in Receive and Propose
+	if !r.leader.Active() { // a leader polls the gateway in Receive, and sends its requests in Propose
 		r.entry.Poll(now)
 		r.sendRequests()
 	}
@@ -452,7 +456,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if worked {
 		r.keepAwake.Received(now)
 	}
-	r.hashes.Publish() // Apply could not publish the hashes if a reader held the lock
+	r.hashes.Publish() // in case Apply could not publish them, because a reader held the lock
 	if now-r.chores.leadership >= leadershipEvery || r.leader.Active() && !r.leader.Ready() {
 		r.chores.leadership = now
 		r.leader.Tend(now)

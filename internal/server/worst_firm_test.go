@@ -60,10 +60,11 @@ func (p firmsPlan) String() string {
 	return text
 }
 
-// delay is the work that is applied before an order's answer. Large work, such as matching a huge
-// order, is done in parts of at most 32,768 steps, one for each Tick command. The field pieces
-// counts the Tick commands. The field commands counts all others except Gateway commands. Each of
-// them allows 1,024 further steps.
+// delay measures how long an order waits for its answer, by the commands that are applied
+// meanwhile. Large work, such as matching a huge order, is done in pieces of at most 32,768 steps,
+// one piece for each Tick command. The field pieces counts the Tick commands. The field commands
+// counts the other commands, except Gateway commands. Each of those other commands allows 1,024
+// further steps.
 type delay struct{ pieces, commands int }
 
 // delayBounds has the longest allowed delay for an order of the firm OTHER, by instrument. The
@@ -142,9 +143,10 @@ func (s *contest) turn() {
 	}
 }
 
-// ask sends an order that will end as cancelled. The order in DEF rests until its cancel, so it
-// needs room in the book's tables. The order in ABC is IOC, because a separate cancel would remove
-// it from the requests that wait for that instrument, and so end the delay early.
+// ask sends the next order of the firm OTHER, which will end as cancelled. The order in DEF rests
+// until its cancel, so it needs room in the book's tables. The order in ABC is IOC instead. It may
+// have to wait for other matching in ABC, and a separate cancel would remove it from that queue,
+// and so end the measured delay early.
 func (s *contest) ask(other *fixPeer) {
 	if s.symbol == "ABC" {
 		other.send("D", fmt.Sprintf("11=x%d|55=ABC|54=1|38=1|40=2|44=1|59=3|60=%s", s.sent, other.now()))
@@ -213,8 +215,9 @@ func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 		kind := r.IntN(len(burstKinds))
 		return burst{kind, max(burstKinds[kind].most>>(3*(r.IntN(4)/3)), 1)}
 	}
-	// champions[0] has caused the longest delay in ABC, counted in pieces. champions[1] has caused
-	// the longest delay in DEF, counted in commands.
+	// champions has the two worst scenarios so far, from which the search derives new ones. The
+	// first has delayed an order in ABC by the most Tick commands (delay.pieces). The second has
+	// delayed an order in DEF by the most other commands.
 	var champions [2]firmsPlan
 	var records [2]int
 	for n := range plans {

@@ -101,8 +101,9 @@ func (s *site) until(what string, holds func() bool) {
 	}
 }
 
-// TestAReplicaThatIsCutOffIsLeft checks that a Soup changes to a replica that has newer messages.
-// The first replica sends only heartbeats, the second is down, and the third has new messages.
+// TestAReplicaThatIsCutOffIsLeft checks that the SoupBinTCP client (Soup) leaves its replica for
+// one that has newer messages. The first replica sends only heartbeats, the second is down, and the
+// third has new messages.
 func TestAReplicaThatIsCutOffIsLeft(t *testing.T) {
 	t.Parallel()
 	cutOff, other := openSite(t), openSite(t)

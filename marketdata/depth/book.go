@@ -72,8 +72,9 @@ func best(s *side) (Level, bool) {
 // Shares returns the quantity that rests at a price on one side (B or S).
 func (b *Book) Shares(sideLetter byte, price uint32) uint64 { return b.side(sideLetter).shares(price) }
 
-// Crossed reports whether the best bid is at or above the best ask. That can happen in a call
-// phase, but not in continuous trading.
+// Crossed reports whether the best bid is at or above the best ask. That can happen in every
+// trading state except continuous trading, for example in a call phase or in a halt that interrupts
+// one.
 func (b *Book) Crossed() bool {
 	bid, haveBid := b.BestBid()
 	ask, haveAsk := b.BestAsk()

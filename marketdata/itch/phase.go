@@ -3,7 +3,8 @@ package itch
 import "exchange/book"
 
 // These values of a Trading Action's Reason field name a trading phase. Only LUDP is defined by
-// NASDAQ. The Reason is blank for continuous trading, and for a halt of an open instrument.
+// NASDAQ. The Reason is blank for continuous trading, and for a halt of an open instrument. The
+// removal of an instrument has ReasonRemoved instead.
 const (
 	ReasonClosed          = "CLSD" // this reason and the next one come with the state H
 	ReasonClosedAndHalted = "CLSH"

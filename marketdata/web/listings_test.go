@@ -179,8 +179,9 @@ func TestStatusOfTenThousandProducts(t *testing.T) {
 	}
 }
 
-// A configuration file can list these symbols without a base and a quote. Their product ids must
-// not change, because clients rely on them.
+// The test lists symbols that look like currency pairs, without a base and a quote, as a
+// configuration file may. Each product must name the currencies that its trades really move. Its id
+// must not change, because clients rely on it.
 func TestProductsNameTheCurrenciesThatTradesMove(t *testing.T) {
 	v := openWebVenue(t)
 	for _, symbol := range []string{"BRK-B", "ADA-BNB", "EUR/CHF", "ETH-BTC"} {

@@ -39,9 +39,11 @@ type Port struct {
 	inner    *fasthttp.Server
 	public   *fasthttp.Server
 	health   *fasthttp.Server
-	// These tables count connections: p.silent the health checks and those whose side is not known
-	// yet, p.inside those of the inner side, and p.asking those of the public side. WebSocket
-	// connections are counted elsewhere after their upgrade.
+	// These tables count and limit connections:
+	//   - p.silent has the health checks, and the connections whose side is not known yet.
+	//   - p.inside has the connections of the inner side.
+	//   - p.asking has those of the public side. A WebSocket connection is counted elsewhere after
+	//     its upgrade.
 	silent, inside, asking connlimit.Table
 	unread                 *unread
 }
@@ -60,7 +62,7 @@ const (
 	httpMaxConnections = 256
 	httpMaxPublic      = 1024
 	chunked            = -1        // fasthttp's content length for a chunked body
-	httpReadBuffer     = 256 << 10 // large, because the query of a state transfer names every session
+	httpReadBuffer     = 256 << 10 // large, because the URL that requests a state transfer names every session
 	httpReadTimeout    = 5 * time.Second
 	httpIdleTimeout    = 30 * time.Second
 	// portHead is the maximum number of bytes that are read to tell a public request from an
@@ -113,7 +115,7 @@ func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog
 	// Stream the body of an inner request, so that the handler reads it only after it has checked
 	// the client.
 	p.inner.StreamRequestBody, p.inner.DisablePreParseMultipartForm = true, true
-	p.health = side(readBuffer) // the table p.silent limits these connections; see Port.begin
+	p.health = side(readBuffer) // health checks share the limit for unclassified connections (p.silent)
 	p.health.DisableKeepalive = true
 	return p
 }

@@ -73,7 +73,9 @@ func TestTwoMountNamespaces(t *testing.T) {
 	other := startChildApart(t, syscall.CLONE_NEWNS, "mounted-member", dir, 2, 1, 1)
 	other.says("mounted")
 	until(t, "the other is looked for", func() bool { return e.Problem(2) != nil })
-	own := startChild(t, "member", dir, 2, 1, 1) // fails if the other process has the same socket name
+	// This member could not start if the process in the other mount namespace had taken its socket
+	// name.
+	own := startChild(t, "member", dir, 2, 1, 1)
 	e.untilReady(t)
 	own.says("granted")
 	if len(other.lines) > 0 {

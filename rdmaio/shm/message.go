@@ -31,10 +31,11 @@ type message struct {
 	pd          rdmaio.PD
 	refusal     refusal
 	incarnation uint64
-	// address depends on the kind. In msgFenced it is the address of the writer's mapping. Only a
-	// few parts of a large region are writable at a time. So in msgRegion it is the size of such a
-	// part, or 0 if the region is not divided. In msgMore it encodes the part that the writer
-	// needs.
+	// The meaning of address depends on the kind of message. A large region is divided into parts,
+	// of which only a few are writable at a time.
+	//   - In msgFenced, it is the address of the writer's mapping.
+	//   - In msgRegion, it is the size of a part, or 0 if the region is not divided.
+	//   - In msgMore, it encodes the part that the writer needs.
 	address uint64
 	size    uint64 // a size in bytes; in msgMore, how many revocations the writer has acknowledged
 	cluster clusterHash

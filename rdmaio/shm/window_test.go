@@ -278,8 +278,9 @@ func TestWhatWaitsIsBounded(t *testing.T) {
 	}
 }
 
-// TestWhatWaitsEnds checks the completions of waiting requests after a revocation, a Reset, or the
-// owner's death.
+// TestWhatWaitsEnds posts WRITEs that must wait, because the first is for a part of the region that
+// is not writable yet. It checks their completions after the permission is revoked, the pair is
+// reset, or the owner dies.
 func TestWhatWaitsEnds(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
@@ -289,7 +290,9 @@ func TestWhatWaitsEnds(t *testing.T) {
 		{"the right is taken and given again", "1:1 2:3 ", func(t *testing.T, _, owner *end) {
 			owner.setAccess(t, 0)
 			owner.setAccess(t, rdmaio.RemoteWrite)
-			owner.PollAsync(nil) // lets the owner handle the waiting WRITE's request to unprotect memory
+			// The waiting WRITE has asked for its part of the region to be made writable. Let the
+			// owner handle that.
+			owner.PollAsync(nil)
 		}},
 		{"the pair is reset", "1:3 2:3 ", func(t *testing.T, writer, _ *end) {
 			if err := writer.pair.Reset(); err != nil {

@@ -67,9 +67,10 @@ func (p *Provider) follow(id rdmaio.NodeID, now life) {
 	}
 }
 
-// applyNews connects the pair if the peer has answered its current request for a connection.
-// peerGeneration is a counter that rises whenever the peer closes its receiving queue pair (its
-// gate). If the counter has risen since the pair connected, the pair's connection has ended.
+// applyNews updates the pair with what the background goroutines have heard from the peer. It
+// connects the pair if the peer has answered the pair's current request for a connection. It also
+// notices if the peer has closed that connection since: peerGeneration counts how often the peer
+// has closed its receiving queue pair, so it is then higher than when the pair connected.
 func (q *queuePair) applyNews(a *ask, peerGeneration uint32, incarnation uint64) {
 	if a.answered && q.state == rdmaio.StateInit && a.question.attempt == q.attempt {
 		q.join(&a.answer, incarnation)

@@ -48,8 +48,9 @@ func TestNoSearchIndexesALargeDay(t *testing.T) {
 	check("on the next day", &s, orders+1)
 }
 
-// A table of full size reserves gigabytes, so tables must be reused. Three tables must be enough
-// for any number of large days: today's, yesterday's and a spare.
+// A full-size table of client order ids reserves gigabytes, so tables must be reused. The test runs
+// several days with so many ids that each day needs such a table. Three tables must be enough:
+// today's, yesterday's and a spare.
 func TestLargeDaysGoOnWithThreeTables(t *testing.T) {
 	const size = smallDays + 10
 	s, past, tables := NewStore(size, new(Store)), new(Past), map[*Table]bool{}
@@ -90,7 +91,7 @@ func TestALargeDayWritesOnlyToMemoryThatWasNamedAhead(t *testing.T) {
 	const size, atOnce = 1 << 20, 5000
 	s := NewStore(size, new(Store))
 	s.Spare(NewTable(size, nil))
-	var ahead table.Ahead // collects the memory ranges of all calls; Ahead lists each range only once
+	var ahead table.Ahead // all memory that Store.Ahead has listed so far, since it lists each range only once
 	for first := 1; first < 30*atOnce; first += atOnce {
 		ahead = s.Ahead(ahead)
 		if first == 1+20*atOnce {

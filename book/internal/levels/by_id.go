@@ -81,8 +81,9 @@ func (s *Store) reindex(slot uint32, session uint16, id uint64) {
 	}
 }
 
-// indexAllIfLarge indexes the orders of all sessions if at least indexedFrom orders are open. It is
-// called whenever the index of client order ids grows.
+// indexAllIfLarge adds the orders of all sessions to the index of order ids, once at least
+// indexedFrom orders are open. So no later search has to add a large number of orders at once. It
+// is called whenever the other index, that of client order ids, grows.
 func (s *Store) indexAllIfLarge() {
 	if !s.byID.all && s.used >= indexedFrom {
 		s.byID.all = true

@@ -19,8 +19,9 @@ type Epoch struct {
 	Origin
 }
 
-// Origin names the cluster that an epoch belongs to, and the history of that cluster. A new history
-// begins whenever an operator forces the cluster to continue. The members agree on the Origin
+// Origin says which cluster an epoch belongs to, and which history of that cluster. A history is a
+// line of epochs that continue each other. A new one begins whenever an operator forces the cluster
+// to continue from a state that may lack acknowledged entries. The members agree on the Origin
 // together with Epoch.Base.
 type Origin struct {
 	// Founded is the cluster id, which the cluster got with its first epoch (Member.MayFound). It
@@ -32,7 +33,8 @@ type Origin struct {
 	// such as a backup or a state that an operator chose. It is a time as passed to Member.Now, or
 	// 0 if that never happened.
 	History uint64 `json:"history,omitempty"`
-	// TakeOver says how an operator last replaced the voters, in this history or in an earlier one.
+	// TakeOver describes the last takeover, in which an operator replaced the voters. It stays set
+	// if the cluster later begins another history without a takeover.
 	TakeOver TakeOver `json:"take_over,omitzero"`
 }
 
@@ -41,12 +43,13 @@ func (o Origin) another(than Origin) bool {
 	return o.Founded != than.Founded && o.Founded != 0 && than.Founded != 0
 }
 
-// Record is what a member stores on disk. The host must sync a changed Record before it sends the
+// Record is what a member stores on disk. The caller must sync a changed Record before it sends the
 // member's next messages.
 type Record struct {
-	// Directory numbers this member's data directory, so that the others notice if the directory is
-	// lost. The number rises with each new directory. It is 0 if this directory has not taken part
-	// in the cluster yet, or not since another directory replaced it.
+	// Directory numbers this member's data directory, so that the other members notice if the
+	// directory is lost. The number rises with each new directory. It is 0 until this directory
+	// takes part in the cluster. It may return to 0 if the member is found to have run with another
+	// directory meanwhile.
 	Directory uint64 `json:"directory"`
 	// Fresh is set if the member has made no Paxos promise under the current value of Directory.
 	Fresh bool `json:"fresh,omitempty"`
@@ -55,7 +58,11 @@ type Record struct {
 	// Log is the number of the epoch that the journal belongs to. The journal reaches the position
 	// at which that epoch begins (Epoch.Base), and may have entries of that epoch after it. Log is
 	// 0 if the journal is not part of the cluster's history, because it is empty or a restored
-	// backup. Log is lowered to 1 when a new history begins without this journal.
+	// backup.
+	//
+	// If an operator forces the cluster to continue without this journal, epoch numbers may be used
+	// again. Log is then lowered to at most 1, so that the journal counts as older than the new
+	// epochs.
 	Log uint64 `json:"log"`
 	// Fetched is set if the journal may have entries that were fetched from other members. Such a
 	// journal is not a restored backup, even if Log is 0.
@@ -64,20 +71,21 @@ type Record struct {
 	// has joined an epoch again, the journal does not count when the members choose where to
 	// continue.
 	Stale bool `json:"stale,omitempty"`
-	// Ends, if not nil, is the position at which the epoch with the number Log begins. The journal
-	// still has entries of an earlier epoch after that position. The caller must move them out of
-	// the journal.
+	// Ends is not nil if the journal still has entries of an earlier epoch that the cluster has
+	// continued without. It is the position at which the journal must end, which is where the epoch
+	// with the number Log begins. The caller must move the later entries out of the journal.
 	Ends *consensus.Position `json:"ends,omitempty"`
-	// Yields is not nil if this member has missed takeovers, in which an operator replaced the
-	// voters. It has the log position at which they branched off from this member's history. The
-	// caller must move the later entries out of the journal.
+	// Yields is not nil if this member has missed one or more takeovers, in which an operator
+	// replaced the voters. It has the log position up to which this member's journal agrees with
+	// the history of the new voters. The caller must move the later entries out of the journal.
 	Yields *Fork `json:"yields,omitempty"`
 	// Entered is the latest epoch in which this member has run. Since is the time at which the
 	// member last started in that epoch. Both are reset to 0 when a new history begins.
 	Entered uint64 `json:"entered"`
 	Since   uint64 `json:"since,omitempty"`
-	// Released is the index of an entry whose answers this member was allowed to send to clients,
-	// in the epoch in the field Begun. The same may be true of later entries.
+	// Released is a lower bound on how far clients may have been answered in the epoch Begun. It is
+	// the index of an entry whose answers this member was allowed to send. The members use it to
+	// detect that a later epoch lacks acknowledged entries.
 	Released uint64 `json:"released,omitempty"`
 	// Promised, Accepted and Value are the Paxos state for the next epoch. They are the highest
 	// promised ballot, the last accepted ballot, and the Epoch.Base that was accepted under that
@@ -98,8 +106,10 @@ type Record struct {
 	// Stored has a recent last index of each other member's journal, in the latest epoch (the field
 	// Begun). A member that later shows a shorter journal has an old copy of its directory.
 	Stored map[int]uint64 `json:"stored,omitempty"`
-	// Logs has the highest known value of the field Log for each other member, in this history. A
-	// member that later shows a lower value has an old copy of its directory.
+	// Logs has, for each other member, the highest epoch number that its journal is known to have
+	// belonged to (its Record.Log). A member that later shows a lower number runs from an old copy
+	// of its directory. Logs is cleared when a new history begins, because epoch numbers may then
+	// repeat.
 	Logs map[int]uint64 `json:"logs,omitempty"`
 }
 

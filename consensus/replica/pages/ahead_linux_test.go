@@ -21,8 +21,9 @@ func hasPage(t *testing.T, at *byte) bool {
 	return found&1 != 0
 }
 
-// Most new allocations have their pages before the first write. That does not hold while KeepAhead
-// pauses, because its second argument reports that others need the processors.
+// KeepAhead must have the kernel allocate pages early, so that most new allocations have their
+// pages before the first write. It must pause while its second argument reports that other work
+// needs the processors.
 func TestKeepAhead(t *testing.T) {
 	// Without garbage collection, no memory is reused.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))

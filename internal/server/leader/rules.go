@@ -4,8 +4,8 @@ import "exchange/book"
 
 // watchRules raises the cluster version when all replicas support a newer one. It also updates the
 // market's limits on orders and client order ids, and its schedule, from the replicas'
-// configuration files. After each run it pauses for dayEvery, unless a step has cleared
-// l.day.looked to run again sooner.
+// configuration files. It runs at most once in the interval dayEvery. l.day.looked is the time of
+// its last run, and clearing that field allows the next run at once.
 func (l *Leader) watchRules(now int64) {
 	if now-l.day.looked < dayEvery {
 		return
@@ -18,7 +18,9 @@ func (l *Leader) watchRules(now int64) {
 			known).Msg("all replicas support a newer cluster version; it takes effect")
 		l.queue = append(l.queue, l.raiseRules(byte(known)))
 		l.watchBounds(known)
-		// Run again as soon as the new version is in effect, to propose the schedule.
+		// The schedule is proposed in the next run. Let that run happen as soon as the queued
+		// commands are applied: Leader.Tend waits for the index l.asked, and clearing l.day.looked
+		// skips the usual pause.
 		l.asked = l.r.Market().Index() + uint64(len(l.queue))
 		l.day.looked = 0
 	} else {
