@@ -11,17 +11,20 @@ import (
 // auction waits for the sweeps that may cancel orders in its instrument (order_overdue.go). Two
 // rules keep a firm from delaying the auction for ever by starting one sweep after another:
 //
-//   - The instrument is frozen while the auction waits, so it accepts no new orders. So a cancel on
-//     disconnect that begins during the wait leaves no order that a later one could cancel. The
-//     auction therefore ignores that session's later cancels on disconnect.
-//   - A client's mass cancel may leave orders open, so from cluster version 15 on, the auction
-//     waits for each mass cancel. After sweepsPerSession mass cancels of one participant, its
-//     further mass cancels are rejected.
+//   - The instrument accepts no new orders while the auction waits. So once a session has had one
+//     cancel on disconnect during the wait, a second one finds nothing more to cancel there. The
+//     auction does not wait for it.
+//   - A client's mass cancel may select only some of its orders, so the next one may find more.
+//     From cluster version 15 on, the auction therefore waits for each mass cancel. After
+//     sweepsPerSession mass cancels, a participant with orders in the instrument gets further ones
+//     rejected.
 
-// sweptSessions records the cancels on disconnect and the mass cancels that have finished while an
-// auction is in progress. It has two kinds of key. For a sweptKey, the value is the next order id
-// at the time when the session's last cancel on disconnect began. For a cancelsKey, the value is a
-// participant's count of mass cancels.
+// sweptSessions records the finished sweeps for the two rules that keep a firm from delaying an
+// auction. It is filled only while an auction is in progress, and has two kinds of key:
+//
+//   - A sweptKey stands for a session's last cancel on disconnect. The value is the next order id
+//     when that cancel began, which shows whether it began before or during the auction's wait.
+//   - A cancelsKey stands for a participant. The value counts its mass cancels.
 type sweptSessions map[uint32]uint64
 
 // sweptKey returns the key in sweptSessions for the cancel on disconnect s. A cancel that spares
@@ -31,9 +34,10 @@ func sweptKey(s *sweep) uint32 { return uint32(s.of)<<8 | uint32(s.only) }
 // cancelsKey returns the key in sweptSessions for a participant's count of finished mass cancels.
 func cancelsKey(participant uint16) uint32 { return 1<<24 | uint32(participant) }
 
-// noteSwept is called for each finished sweep, such as a mass cancel. It does nothing unless an
-// auction is in progress. From cluster version 14 on, it records cancels on disconnect in
-// venue.swept. From version 15 on, it also counts clients' mass cancels there.
+// noteSwept records a finished sweep (a cancel of many orders), so that repeated sweeps cannot
+// delay an auction for ever. It does nothing unless an auction is in progress. From cluster version
+// 14 on, it records cancels on disconnect in venue.swept. From version 15 on, it also counts
+// clients' mass cancels there.
 func (m *Market) noteSwept(s *sweep) {
 	ve, isClients := &m.venue, s.why == UserRequest && m.rules.voidsOnMassCancel()
 	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.rules.notesFinishedSweeps() {
@@ -60,9 +64,10 @@ func (m *Market) waitsFor(number uint16, s *sweep) bool {
 		(s.why != SessionDisconnected || ve.swept[sweptKey(s)] < ve.of[number].frozenFrom)
 }
 
-// delaysAuction reports whether a participant's next mass cancel must be rejected. That is so if
-// the participant has used up its mass cancels during the current auctions, and has orders in an
-// instrument whose auction is waiting for cancels.
+// delaysAuction reports whether a participant's next mass cancel must be rejected, because it would
+// delay an auction further. That is so if the participant has finished sweepsPerSession mass
+// cancels during the current auctions, and still has orders in an instrument whose auction waits
+// for cancels.
 func (m *Market) delaysAuction(participant uint16) bool {
 	ve := &m.venue
 	return ve.swept[cancelsKey(participant)] >= sweepsPerSession &&
@@ -71,8 +76,9 @@ func (m *Market) delaysAuction(participant uint16) bool {
 		})
 }
 
-// endPurge clears the data that an auction needed while it waited for cancels. It is called after
-// an instrument has finished its auction steps and made its deferred change of phase.
+// endPurge forgets what an auction recorded while it waited for pending cancels and expiries (the
+// step purging). It is called after an instrument has finished its auction steps and made any
+// deferred change of phase. That change may have begun a new wait, whose data stays.
 func (ve *venue) endPurge(v *tradingDay) {
 	if v.step != purging {
 		v.frozenFrom = 0

@@ -16,8 +16,9 @@ type opening struct {
 	// cancels the orders that do not fit the new sizes. The first walk cannot do that, because no
 	// order may end before the client order ids of all open orders are registered for the new day.
 	pass pass
-	// The field kept is the number of the first DetailsTable entry of the day that has ended. That
-	// table holds optional order fields, and keeps all entries from this number on.
+	// The field kept is the first details number of the day that has ended. The table of optional
+	// order fields (DetailsTable) may drop entries below it, so open orders that use those get new
+	// numbers.
 	kept uint32
 }
 
@@ -48,11 +49,14 @@ func (m *Market) continueOpening() {
 	}
 }
 
-// carryIntoDay handles one order of a walk through the open orders (see opening.pass). The first
-// walk registers the order, and publishes it if it is displayed. If the tick or lot size has
-// changed, the instrument has a new, higher number. The first walk then moves the order to that
-// number if it fits, and visits it again there. The second walk cancels the orders that did not
-// fit.
+// carryIntoDay carries one open order into the new day. The market walks through the open orders
+// once or twice (see opening.pass):
+//
+//  1. The first walk registers the order's client order id and details, and publishes the order if
+//     it is displayed. An instrument whose tick or lot size has changed has a new, higher
+//     instrument number. An order that fits the new sizes is first moved to that number, where the
+//     walk visits it again.
+//  2. The second walk cancels the orders that did not fit.
 func (m *Market) carryIntoDay(slot uint32) {
 	switch retired := m.ref.Instruments[m.order(slot).Instrument].Retired; {
 	case m.opening.pass.busy:

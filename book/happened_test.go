@@ -137,10 +137,10 @@ func (h *happened) sawReplace(o *naiveOrder, c *Command, price int64, keeps bool
 	}
 }
 
-// mayTrade reports whether an incoming order can trade with a resting order. The arguments are
-// indexes into the array traits, and give one property of each order. An order that cannot rest is
-// never the resting order. An incoming post-only order can trade only with waiting all-or-none
-// orders.
+// mayTrade reports whether an incoming order with one property can trade with a resting order with
+// another property. The arguments are indexes into the array traits. An order that cannot rest is
+// never the resting order. An incoming post-only order can trade only with a waiting all-or-none
+// order, so the resting side is then limited to properties of such an order.
 func mayTrade(in, rest int) bool {
 	is := func(trait int, names ...string) bool { return slices.Contains(names, traits[trait]) }
 	switch {

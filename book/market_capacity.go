@@ -45,9 +45,9 @@ type Limits struct {
 	// MaxQty is the largest quantity of an order in lots. An order also cannot exceed MaxShares,
 	// the largest quantity that the feed can carry.
 	MaxQty int64
-	// Earlier holds lower values of Orders, ClientIDs and PriceNodes for cluster versions 1 and 2.
-	// They are the limits of a program that knows only those versions. A value of 0 means that the
-	// usual limit applies.
+	// Earlier holds the lower values of Orders, ClientIDs and PriceNodes that apply under cluster
+	// versions 1 and 2. Replicas with an old program may still run then, and all replicas must
+	// reject the same orders. A value of 0 means that the usual limit applies.
 	Earlier struct{ Orders, ClientIDs, PriceNodes int }
 	// EarlierInstruments and EarlierParticipants are lower limits for the versions before
 	// ReferenceBehaviour. A value of 0 means that the usual limit applies.
@@ -70,9 +70,9 @@ const (
 	MaxIcebergParts = 1000
 	// MaxSymbol is the longest symbol in bytes.
 	MaxSymbol = 8
-	// maxDetails is an upper limit for the different sets of an order's optional fields that the
-	// market stores. Each set takes up to a kilobyte. Bounds.ClientIDs limits them too, and is the
-	// only limit in the oldest cluster versions.
+	// maxDetails limits how many distinct sets of optional order fields (details) the market stores
+	// in a day. Each set takes up to a kilobyte. Bounds.ClientIDs is a second limit on that number,
+	// and the only one under cluster versions 1 and 2.
 	maxDetails = 1 << 21
 )
 

@@ -54,7 +54,8 @@ func TestTrailingStopsTakeTheRoom(t *testing.T) {
 	play(Command{Side: Sell, Price: 1000, Qty: 10})
 	play(Command{Side: Buy, Price: 1000, Qty: 10})
 	play(Command{Side: Sell, Price: 100_000, Qty: 5})
-	// This order keeps the same nodes of the price tree in use after the previous order is filled.
+	// This order rests next to the previous one, so filling that order frees no nodes of the price
+	// tree.
 	play(Command{Side: Sell, Price: 100_001, Qty: 5})
 	play(Command{Side: Sell, Type: Stop, StopPrice: 990, Qty: 5})
 	play(Command{Side: Sell, Type: TrailingStop, Trail: 10, Qty: 5})

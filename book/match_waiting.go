@@ -25,9 +25,9 @@ type waitingRequest struct {
 	Command
 	// index is the command's index in the log, which gives the order of arrival.
 	index uint64
-	// chain groups the requests about one order. It is the order id, or the result of
-	// chainOfWaiting while the order itself waits. It is 0 for a request that cannot change any
-	// order.
+	// chain is the key under which the waiting requests about one order are grouped, so that they
+	// stay in sequence. It is the order id. A new order that is itself waiting has no order id yet,
+	// and uses the result of chainOfWaiting. chain is 0 for a request that cannot change any order.
 	chain uint64
 	// details is the number in the DetailsTable of the optional fields that the session had last
 	// sent when the request arrived.

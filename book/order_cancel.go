@@ -15,7 +15,7 @@ func (m *Market) findTarget() (slot uint32, request clientid.Place) {
 	if !m.accept() {
 		return 0, request
 	}
-	slot, over := m.findRequestedOrder() // This must come before Look, because it may store an id and so change what Look returns.
+	slot, over := m.findRequestedOrder() // This may add an id to m.ids, so it must come before m.ids.Look.
 	m.completeRequest(slot, over)
 	c := m.cmd
 	request = m.ids.Look(c.Session, c.ClientID.raw())
@@ -51,12 +51,12 @@ func (m *Market) findTarget() (slot uint32, request clientid.Place) {
 	return 0, clientid.Place{}
 }
 
-// unknownOrderReason returns the reject reason for a request whose order was not found. The reason
-// is UnknownOrder, except in two cases in which the order has probably ended:
+// unknownOrderReason returns the reject reason for a request whose order was not found. That is
+// normally UnknownOrder. It is TooLateToCancel in two cases in which the order has probably ended:
 //   - The client order id belongs to an order that ended before a snapshot in an old format was
 //     taken. Such a snapshot keeps only the id.
-//   - The request has an order id that was already assigned, and the search by order id does not
-//     reach all of the day's ended orders.
+//   - The request names an order id that was already assigned, and the market can no longer search
+//     all of the day's ended orders by order id.
 func (m *Market) unknownOrderReason(id *ClientID) Reason {
 	c := m.cmd
 	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.rules.findsByOrderID() &&
@@ -100,8 +100,8 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 	m.send(e, c.Session)
 }
 
-// amendedFlag returns Amended if an order's field Number, which is the argument, has the bit
-// clientid.Amended, and otherwise 0. The bit says that a request has replaced or reduced the order.
+// amendedFlag returns the event flag Amended if a request has replaced or reduced the order, and
+// otherwise 0. The argument is the order's field Number, whose bit clientid.Amended records that.
 func amendedFlag(number uint32) uint8 {
 	if number&clientid.Amended != 0 {
 		return Amended
@@ -161,10 +161,10 @@ func (m *Market) reduce() {
 	}
 }
 
-// rename gives an order the client order id of the request. It marks the order as amended, if the
-// order has an entry in the table of ids. It returns the previous id, by which later requests can
-// still find the order, except a UserRefNum for which there is no room. If the request has no id,
-// the order keeps its id and the result is empty.
+// rename gives an order the client order id of the request, and returns the previous id. If the
+// request has no id, the order keeps its id and the result is empty. Later requests can still find
+// the order by the previous id, unless that is an OUCH UserRefNum that the table of ids does not
+// keep. If the order has an entry in that table, rename also marks the order as amended.
 func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	o := m.order(slot)
 	if m.cmd.ClientID[0] != 0 {

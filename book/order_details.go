@@ -12,8 +12,8 @@ import (
 
 // Events have a fixed size, so an order's optional fields (its details) are stored in a table:
 //
-//  1. Each distinct set of details is encoded once, and gets the next details number. Number 0
-//     means no details. An index finds the number of equal details (order_details_index.go).
+//  1. A new set of details is encoded, and gets the next details number. Number 0 means no details.
+//     An index finds equal details, so that orders can share a number (order_details_index.go).
 //  2. Orders and events carry only that number. Other goroutines call Get to encode reports.
 //  3. A new day removes old details (beginDay, takeOver, endDay). Today's and yesterday's details
 //     always stay readable.
@@ -67,9 +67,11 @@ const (
 )
 
 // Amended is a bit in Event.Flags. It says that the order was replaced or reduced at least once.
-// Not every event reports that. A Told (the answer to a status request) and a CancelRejected do.
-// From cluster version answersBehaviour on, so do a Triggered, and a Reduced that does not answer a
-// request.
+// Only these events report that:
+//
+//   - Told (the answer to a status request) and CancelRejected.
+//   - From cluster version answersBehaviour on, also Triggered, and a Reduced that no request has
+//     caused.
 const Amended uint8 = 1 << 1
 
 // DetailsTable maps details numbers to Details. Any goroutine may call Get with the number from an
@@ -88,8 +90,9 @@ type DetailsTable struct {
 	today uint32
 	limit int
 	key   []byte
-	// renews is true if details from an earlier day get a new number when an order uses them again.
-	// The details of that order's reports then stay readable until the next day ends.
+	// renews is true if details from an earlier day are stored again, under a new number, when an
+	// order uses them today. A change of day may drop the old number, but the new number stays
+	// readable for that order's reports until the next day ends.
 	renews bool
 }
 
@@ -143,9 +146,9 @@ func (t *DetailsTable) fields(number uint32) []byte {
 	return nil
 }
 
-// fieldsEnd returns the offset at which the Fields end in encoded details. If the struct Details
-// has further fields after Fields (command_added_fields.go), a NUL byte comes before their
-// encoding.
+// fieldsEnd returns the offset at which the client's own fields (Details.Fields) end in encoded
+// details. Normally that is the end of b. But a release may add members to the struct Details
+// (command_added_fields.go). Their encoding then follows the client's fields, after a NUL byte.
 func fieldsEnd(b []byte) int {
 	if detailsWords > fixedDetailsWords {
 		if n := bytes.IndexByte(b[detailsFixed:], 0); n >= 0 {
@@ -174,8 +177,8 @@ func decodeDetails(b []byte) Details {
 	d := Details{Expire: word(0), Trail: word(1), MinQty: word(2), Display: word(3), SelfTrade: SelfTrade(b[32]),
 		Fields: textOf(b[detailsFixed:end])}
 	if end < len(b) {
-		// This cannot fail, because appendTo wrote the bytes, and this program knows all their
-		// fields.
+		// This cannot fail, because the bytes come from appendTo, and hold only struct members that
+		// this program knows.
 		_, _ = decodeAdded(b, end+1, d.added())
 	}
 	return d
@@ -184,8 +187,8 @@ func decodeDetails(b []byte) Details {
 // left returns how many details numbers can still be assigned today.
 func (t *DetailsTable) left() int { return t.limit - int(t.next-t.today) }
 
-// ofToday reports whether a details number was assigned today. If so, a lookup of equal details
-// returns the same number.
+// ofToday reports whether a details number was assigned today. A new order can use such a number as
+// it is, without a lookup in the index.
 func (t *DetailsTable) ofToday(number uint32) bool { return number >= t.today && number < t.next }
 
 // has reports whether number was assigned today and belongs to the encoded details in key. It is a
@@ -198,9 +201,9 @@ func (t *DetailsTable) has(number uint32, key []byte) bool {
 // number are added again, under a new number.
 func (t *DetailsTable) renewBelow() uint32 { return t.today * uint32(state.Flag(t.renews)) }
 
-// number returns the details number for d. The argument more has further client fields, which count
-// as appended to d.Fields. The method adds the details to the table if they are new, and returns 0
-// if they are empty.
+// number returns the details number for d, and adds the details to the table if it has no number to
+// reuse. It returns 0 for empty details. The argument more has further client fields, which count
+// as appended to d.Fields.
 func (t *DetailsTable) number(d *Details, more []byte) uint32 {
 	t.key = d.appendTo(t.key[:0], more)
 	return t.numberOfKey(t.renewBelow())
@@ -251,9 +254,10 @@ const (
 )
 
 // endDay completes a change of day by dropping old details. The argument kept is the first details
-// number of the day that ended, and all details from that number on stay. Older details stay too,
-// newest first, down to the number in the argument inUse. maxOlderDetails and maxOlderDetailsBytes
-// limit those older details.
+// number of the day that ended, and all details from that number on stay. The argument inUse is the
+// lowest number that is still needed, for example by a report that can be resent. So the details
+// between inUse and kept stay too, newest first, as far as maxOlderDetails and maxOlderDetailsBytes
+// allow.
 func (t *DetailsTable) endDay(kept, inUse uint32) {
 	v, size := t.view.Load(), 0
 	t.index.endDay(kept)
@@ -277,7 +281,7 @@ func (t *DetailsTable) code(c *state.Codec) {
 	c.Values(&first, &t.today, &next)
 	if first == 0 || first > next || t.today > next {
 		c.Fail("details %d to %d", first, next)
-	} else if c.Reading && first > 1 { // Even an empty table needs its first number, for the hash.
+	} else if c.Reading && first > 1 { // The state hash covers t.next, so restore it even if the table is empty.
 		t.next = first
 		t.view.Store(&detailsView{first: first})
 	}

@@ -148,8 +148,8 @@ func (f *TradeFees) kept() trades.Fees {
 		Payee: uint64(f.Payee)}
 }
 
-// possible reports whether a trade in this market could have had these fees. It is a plausibility
-// check for fees that come from outside the market's state.
+// possible reports whether a trade in this market could have had these fees. It checks the fees in
+// a StoredTrade, which a request to cancel a trade supplies from outside the market's state.
 func (f *TradeFees) possible(m *Market) bool {
 	return *f == TradeFees{} || m.ledger.charges && f.Payee != 0 && int(f.Payee) <= m.NumParticipants() &&
 		FeeRates{f.BuyRate, f.SellRate}.valid() && max(f.BuyFee, f.SellFee) <= maxFee+1 &&

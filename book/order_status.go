@@ -115,10 +115,13 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 }
 
 // repeatsPastOrder reports whether an Enter with PossResend repeats an order that was accepted on
-// an earlier day. A client may reuse its ids on a new day, so the instrument and side must match
-// too. So must the quantity, and the price of a Limit order without PostOnlySlide, unless the
-// earlier order was amended. The quantity is not compared either if the exchange has changed it
-// (markResized).
+// an earlier day. A client may reuse its ids on a new day, so an equal id is not enough:
+//
+//   - The instrument and the side must match.
+//   - The quantity must match, unless the exchange has changed it (markResized).
+//   - The price of a Limit order must match, unless PostOnlySlide may have moved it.
+//
+// If the client has amended the earlier order, neither quantity nor price is compared.
 func (m *Market) repeatsPastOrder() bool {
 	c, r := m.cmd, m.pastOutcome(&m.cmd.ClientID)
 	if r == nil || r.ID == 0 {
@@ -130,8 +133,9 @@ func (m *Market) repeatsPastOrder() bool {
 	}
 	was, is := m.Instrument(k.Instrument), m.Instrument(c.Instrument)
 	old, now := commonUnits(m.ref.decimals(k.Instrument), m.ref.decimals(c.Instrument))
-	// If a value is not a multiple of the current tick or lot size, the gateway sends 0 and sets
-	// Reason.
+	// The tick or lot size may have changed since the earlier order. If the resent price or
+	// quantity is not a multiple of the new size, the gateway sends 0 and sets Reason. That counts
+	// as a match if the earlier value is not a multiple either.
 	same := func(past, present, unit int64) bool {
 		return past == present*unit || present == 0 && c.Reason != NoReason && past%unit != 0
 	}
@@ -141,8 +145,9 @@ func (m *Market) repeatsPastOrder() bool {
 	return amendedFlag(r.Number) != 0 || sameQty && samePrice
 }
 
-// markResized records that the exchange has changed an order's total quantity without a request.
-// The order's outcome then no longer has the quantity that a resent Enter would have.
+// markResized records that the exchange has changed an order's total quantity without a request. If
+// the client resends the order on a later day, repeatsPastOrder then knows that the quantities need
+// not match.
 func (m *Market) markResized(o *order) {
 	if o.Number != 0 && m.rules.knowsResizedOrders() {
 		o.Number |= clientid.Resized

@@ -66,9 +66,10 @@ func (m *Market) webSessionReason(participant uint16) Reason {
 	return NoReason
 }
 
-// openWebSession creates a participant's web session, unless that session already exists. A
-// participant that has come back as the same customer continues its earlier web session, and so
-// keeps its orders, its fills and its client order ids.
+// openWebSession creates a participant's web (REST) session, unless that session already exists. A
+// participant that was removed and has been added again as the same customer may get its earlier
+// web session back (earlierWebSession). It then keeps its history of orders and fills, and its used
+// client order ids.
 func (m *Market) openWebSession(participant uint16) {
 	if m.reference.webSessionOf(&m.sessions, participant) != 0 {
 		return
@@ -90,7 +91,7 @@ func (m *Market) webRequest() {
 	switch s := m.sessionOf(); {
 	case s == nil || !s.IsWeb() || m.refusesKey(s.Participant):
 	case m.cmd.Kind == Enter && !m.repeatsWebOrder():
-		s.NextIn++ // count the request against the session's quota of client order ids
+		s.NextIn++ // a web session has no sequence numbers; NextIn counts its orders for the quota of ids
 		m.enterWeb()
 	case m.cmd.Kind == Cancel:
 		m.cancelWeb()
@@ -99,10 +100,10 @@ func (m *Market) webRequest() {
 	}
 }
 
-// repeatsWebOrder reports whether an Enter command repeats the client order id of an earlier order.
-// If so, it answers with that order's status. It searches the orders that the session's REST client
-// can still list. If the command has the flag PossResend, it also searches the ids of today and of
-// at least the previous day.
+// repeatsWebOrder reports whether the Enter command of a web (REST) session repeats the client
+// order id of an earlier order. If so, it answers with that order's status. It searches the
+// session's open and recently ended orders. If the client has chosen the id itself (the flag
+// PossResend), it also searches the ids of today and of at least the previous day.
 func (m *Market) repeatsWebOrder() bool {
 	c := m.cmd
 	if o := m.WebOrder(c.Session, 0, &c.ClientID); o != nil {

@@ -9,8 +9,8 @@ import "time"
 // hands over after the second break.
 
 const (
-	// shortestBreak is how much later than usual READs must be to count as a break of the link, in
-	// ns. If two heartbeat intervals are longer, watchLink uses those instead.
+	// shortestBreak is how long the answers to heartbeat READs must be overdue before the link
+	// counts as broken, in ns. watchLink uses two heartbeat intervals instead, if that is longer.
 	shortestBreak = int64(50 * time.Millisecond)
 	// flapWindow is the time within which two breaks of the link show that it fails repeatedly
 	// ("flaps"), in ns. A node gives up its leadership for this reason at most once in that time,
@@ -21,8 +21,9 @@ const (
 // linkWatch tracks the breaks of a node's own link. Times are in ns, and 0 means never.
 type linkWatch struct {
 	polledAt int64
-	// awakeSince is when the node last resumed after a pause of its own. The time before that does
-	// not count as a break.
+	// awakeSince is when this node last resumed polling after its own thread was stalled. The
+	// peers' silence before that time does not count as a break of the link, because the node was
+	// not looking.
 	awakeSince int64
 	broken     bool
 	// brokeAt is when the last break began. The link counts as flapping until flapsUntil.

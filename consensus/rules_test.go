@@ -85,13 +85,14 @@ func TestASkipRecordNeedsRoomToo(t *testing.T) {
 			}
 			return false
 		}
-		// Fill a little more than one lap of the log with entries of the smallest size.
+		// Fill the ring buffer once with entries of the smallest size, and then add a few more
+		// (unread).
 		for range s.nodes[1].cfg.LogBytes/align + unread {
 			fill(16)
 		}
 		s.run(200 * time.Microsecond)
 		s.holds[2] = true
-		for fill(464) { // entries of eight times that size, so that the last one needs padding
+		for fill(464) { // large entries, until the log is full; one needs padding at the end of the ring buffer
 		}
 		s.holds[2] = false
 		s.run(200 * time.Microsecond)
@@ -167,9 +168,10 @@ func TestAnOutdatedPermissionIsNotUsed(t *testing.T) {
 	}
 }
 
-// A replica's grant of write permission arrives, but the completion of that WRITE fails. Before the
-// connection is ready again, the replica gives the permission to another candidate. It must not
-// serve the old request again, because the old leader would continue to write where it had stopped.
+// Replica 3 grants write permission to replica 2. The grant arrives, but its WRITE reports a
+// failure, so replica 3 takes the request for unanswered. Before it can answer again, it gives the
+// permission to replica 1. It must not grant the old request a second time, because replica 2 would
+// then continue to write where it had stopped, over the entries of replica 1.
 func TestAnAnswerThatArrivedIsNotRepeated(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.asleep[1] = true

@@ -20,13 +20,14 @@ const (
 	// which falls by one for each heartbeat without progress. This many heartbeats take it from
 	// scoreMax to below scoreDead.
 	silentIntervals = scoreMax - scoreDead + 1
-	// stoppedIntervals is the length, in heartbeats, from which a delay is ignored. Such a delay
-	// means that the replica was suspended, not that it waited for a processor. A leader that is
-	// suspended until another replica leads wakes up after about silentIntervals. stoppedIntervals
-	// is lower than that, because delays are measured in whole heartbeats.
+	// stoppedIntervals is the shortest delay that is ignored, in heartbeats. Such a delay means
+	// that the replica was suspended, not that it waited for a processor. A leader that is
+	// suspended until another replica leads is delayed by about silentIntervals. The limit is
+	// lower, so that it still catches that delay, which is measured only in whole heartbeats.
 	stoppedIntervals = silentIntervals * 3 / 4
-	// delayFactor times the second longest delay is added to the timeout. The factor is large,
-	// because the longest delay of an hour is several times that of a few seconds.
+	// delayFactor times the second longest recent delay is added to the timeout. The factor is
+	// large, because delays are measured for only a few seconds. The longest delay in an hour is
+	// several times longer, and should not cause a failover either.
 	delayFactor = 15
 	// delayWindow is the length of a measuring window, in heartbeats. A delay is remembered for one
 	// to two windows.

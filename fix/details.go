@@ -248,11 +248,15 @@ type reportDetails struct {
 	// skipped. The field next is the tag of the next entry, or math.MaxInt if there is none.
 	sent, next int
 	// bodyAt is the offset of the current report's body in the output buffer. indicatorAt is the
-	// offset at which a drop copy has its CopyMsgIndicator (797). originals.go uses both.
+	// offset at which a drop copy of that report has its CopyMsgIndicator (797). originals.go uses
+	// both.
 	bodyAt, indicatorAt int
-	// The field short is the Side of a short sale, or 0. The field routing has the routing fields
-	// for the header. The field echoed has the fields in the session's EchoTags, for the end of the
-	// body, each with an SOH before it.
+	// These parts of the order's details are not merged into the report by tag:
+	//
+	//   - short is the Side (54) of a short sale, or 0.
+	//   - routing has the routing fields, which go into the header.
+	//   - echoed has the fields that are listed in the session's EchoTags, each with an SOH before
+	//     it. They go at the end of the body.
 	short           byte
 	routing, echoed []byte
 
@@ -266,9 +270,10 @@ type reportDetails struct {
 type detailsKey struct {
 	number     uint32
 	instrument uint16
-	// slides is set for an order with book.PostOnlySlide. describesTerms is set if this report may
-	// name PostOnlySlide or the self-trade mode in Text (58) (see detailTerms). It stays false for
-	// an order that has neither, so that all reports of that order share one key.
+	// slides is set for an order with book.PostOnlySlide. describesTerms is set if this kind of
+	// report may name PostOnlySlide or the self-trade mode in Text (58) (see detailTerms). It stays
+	// false for an order with neither term, so that the order's acknowledgement and fills can use
+	// the same cached encoding.
 	slides, describesTerms bool
 }
 

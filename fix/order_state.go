@@ -50,8 +50,8 @@ func orderStatus(ev *book.Event, v *Version) byte {
 	case book.Told:
 		return presentStatus(ev, v)
 	case book.Filled, book.TradeCancelled:
-		// The trade that is cancelled or corrected belongs to an order that ended without being
-		// filled.
+		// A trade cancel or correction may concern an order that has ended without being completely
+		// filled. Its status is Canceled, although it has no open quantity, like a filled order.
 		if ev.Leaves == 0 && amends(ev) && (ev.Cum == 0 || ev.Cum < ev.Qty) {
 			return '4'
 		}

@@ -14,7 +14,7 @@ import (
 type files struct {
 	dir   string
 	disk  Disk
-	fills bool // true if the function Fill is writing this directory, which may be marked as unfinished
+	fills bool // true while Fill writes this directory; load then accepts the mark of an unfinished copy
 
 	beforeCheck func() // Options.Pause
 
@@ -76,7 +76,8 @@ func (f *files) load() error {
 	for n := newest; n >= oldest && n != 0; n = f.oldest.previous {
 		s := &segment{name: segmentName(f.dir, n)}
 		err := s.read(f.disk, there[n])
-		// If this header is lost, use the next segment's header, which repeats its fields.
+		// Each header also has a copy of the previous segment's fields. So if the header of s is
+		// lost, take them from the segment after s, which is f.oldest.
 		if isHeader(err) && f.oldest != nil && f.oldest.continues.sequence == n {
 			s.id, s.place = f.oldest.id, f.oldest.continues
 			if err == errMissing {
@@ -93,7 +94,7 @@ func (f *files) load() error {
 			if s.id != f.oldest.id {
 				return mixed(s, f.oldest)
 			}
-			f.oldest.continues = s.place // needed if the next segment's own header was lost
+			f.oldest.continues = s.place // restores this copy of s.place, in case the header of f.oldest was lost
 			s.next.Store(f.oldest)
 		}
 		f.oldest = s

@@ -38,10 +38,11 @@ type Machine interface {
 // Copier is implemented by a Machine whose state takes long to write. Commands are then applied
 // while the state is being written.
 type Copier interface {
-	// Copy is called instead of Snapshot, and returns a value that writes the state. Its WriteTo
-	// runs while later commands are applied. So the written state may reflect such a command only
-	// in part. A replica that restores this state applies all commands since Copy again, and that
-	// must give the correct state.
+	// Copy is called instead of Snapshot, and returns a value whose WriteTo writes the state.
+	// WriteTo runs while later commands are applied, so the written state may already contain some
+	// of their effects. A replica that restores this state applies all commands since Copy. The
+	// Machine must ensure that this gives the correct state, although some effects are then applied
+	// twice.
 	Copy() (io.WriterTo, error)
 }
 
@@ -64,8 +65,9 @@ const (
 	// partFollows is set in the length of a command's part if another part follows.
 	partFollows = 1 << 31
 	partHeader  = 4
-	// maxEnded is the number of answered calls at which they are removed from Service.proposed,
-	// even though later calls are still waiting.
+	// maxEnded is how many answered calls may pile up at the start of Service.proposed before they
+	// are removed. Under constant load that slice never becomes empty, so it would otherwise grow
+	// for ever.
 	maxEnded = 1024
 )
 
@@ -87,8 +89,8 @@ type Service struct {
 	sending  []*call // calls taken from the field waiting and not yet fully proposed
 	sent     int     // how many bytes of the command of sending[0] are proposed
 	proposed []*call // the proposed calls, in the order of the log
-	// These fields count the calls at the start of the field proposed that have been applied, and
-	// that have been answered. So ended <= applied.
+	// The field applied counts the calls at the start of Service.proposed whose commands have been
+	// applied. The field ended counts those of them that have also been answered.
 	applied int
 	ended   int
 	partial []byte // the parts so far of a command whose last part is not applied yet

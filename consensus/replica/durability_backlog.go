@@ -15,18 +15,18 @@ type note struct {
 	at    int64
 }
 
-// backlogNotes is how many samples are kept. backlogParts is the most samples that are taken within
-// the time limit that backlog.age gets. So the measured age is off by about 1/backlogParts of that
-// limit.
+// backlogNotes is how many samples are kept. backlogParts sets the sampling interval: backlog.age
+// takes at most one sample in each 1/backlogParts of its parameter limit. The measured age may be
+// off by about that interval.
 const (
 	backlogNotes = 32
 	backlogParts = 16
 )
 
-// age returns an upper bound of how long the entry index+1 has waited since it was applied. It
-// returns 0 if that entry is not applied yet. The parameter limit is the age that the caller
-// compares the result with, and determines the sampling interval. Call age each time before entries
-// are applied.
+// age estimates how long the oldest entry that the disks still lack has waited since it was
+// applied. That is the entry after the parameter index. The estimate errs on the high side, and is
+// 0 if that entry is not applied yet. The parameter limit is the age that the caller compares the
+// result with. It determines the sampling interval. Call age each time before entries are applied.
 func (b *backlog) age(now int64, applied, index uint64, limit int64) int64 {
 	if applied <= index {
 		b.first, b.count = 0, 1

@@ -26,7 +26,7 @@ import (
 //   - Which clusters count this replica as their member. Such a cluster "claims" the replica.
 //
 // Each cluster has a secret number that identifies it (identity.go). A replica without such a
-// number adopts the number of a cluster that claims it.
+// number may adopt the number of a cluster that claims it (isOwnCluster).
 
 // maxClaims limits how many clusters a replica remembers that count it as their member.
 const maxClaims = 8
@@ -40,9 +40,9 @@ type sighting struct {
 
 // listCall is another member's request for the list of members.
 type listCall struct {
-	has     Membership // the caller's list, without its members
+	has     Membership // identifies the caller's list of members; the field Members is not sent
 	at      string     // the caller's HTTP address (Member.State)
-	number  uint64     // the secret number of the caller's cluster
+	number  uint64     // the secret number that identifies the caller's cluster, or 0
 	forThis bool       // the request names this cluster and this member id; earlier releases name neither
 	history bool       // the caller has data that a cluster could continue from
 	votes   bool
@@ -50,7 +50,8 @@ type listCall struct {
 
 func (r *Replica) parseCall(q url.Values) listCall {
 	c := listCall{at: q.Get("at"), history: q.Has("history"), votes: q.Has("votes")}
-	_ = json.Unmarshal([]byte(q.Get("has")), &c.has) // a tool sends no list
+	// if the caller is a tool, it sends no list, and c.has stays empty
+	_ = json.Unmarshal([]byte(q.Get("has")), &c.has)
 	c.number, _ = strconv.ParseUint(q.Get("proof"), 10, 64)
 	if c.number == 0 {
 		c.number = c.has.Founded
@@ -82,12 +83,12 @@ func (r *Replica) Admits(request string) bool {
 	return own != 0 && subtle.ConstantTimeCompare(fmt.Append(nil, own), fmt.Append(nil, c.number)) == 1
 }
 
-// checkRequest refuses a request that is meant for another cluster. It accepts messages about
-// epochs with any cluster id. Those messages name their cluster themselves, and package epoch has
-// to see them.
+// checkRequest refuses an HTTP request that is meant for another cluster. A message about epochs is
+// not refused for its cluster id. Package epoch reads that id from the message, and decides for
+// itself how to treat another cluster.
 func (r *Replica) checkRequest(q url.Values) error {
-	// A request for the list of members is accepted with any cluster name, because its answer names
-	// the cluster.
+	// A request for the list of members is accepted with any cluster name. Its answer contains this
+	// cluster's name, so the caller can see that it has reached another cluster.
 	if name := q.Get(nameKey); name != "" && name != r.cfg.Cluster && !q.Has(queryList) {
 		return fmt.Errorf("%w answers at this address: it has the name %q", ErrOtherCluster, r.cfg.Cluster)
 	}
@@ -150,9 +151,10 @@ func (r *Replica) claimedBy(id string) (claims, majority bool) {
 // mayBelongTo reports whether a replica without data of any cluster may join the cluster with this
 // secret number. It may if that cluster has recently counted the replica as its member.
 //
-// It is usually not enough that this cluster answers at most voters' addresses, because an old
-// configuration file may have addresses that another cluster uses by now. That is enough only if a
-// member that has answered would never contact this replica (see noteCalling).
+// It is usually not enough that the cluster answers at the addresses of a majority of the voters,
+// because an old configuration file may have addresses that another cluster uses by now. But some
+// peers would never contact this replica, even if it is their member (see noteCalling). If such a
+// peer has answered, the majority is enough.
 func (r *Replica) mayBelongTo(number uint64) bool {
 	claims, majority := r.claimedBy(idOf(number))
 	if claims || !majority {
@@ -168,10 +170,13 @@ func (r *Replica) mayBelongTo(number uint64) bool {
 	return planted.Bug("most addresses prove a cluster")
 }
 
-// noteCalling records whether a member would ask this replica for its list of members, if both were
-// in one cluster. An earlier release may never ask. Nor may a member whose own list lacks this
-// replica: configuration files may differ in their non-voters, and a non-voter may be started
-// before it is added.
+// noteCalling records whether the peer that sent an answer would ask this replica for its list of
+// members, if both were in one cluster. If it would not, mayBelongTo must not wait for that
+// request.
+//
+// A peer with an earlier release might not ask. Neither might a peer whose own list lacks this
+// replica. That can happen within one cluster: configuration files may differ in their non-voters,
+// and a non-voter may be started before it is added.
 func (r *Replica) noteCalling(member int, a *listAnswer) {
 	calls := a.Numbers
 	if calls && a.List != nil {
@@ -245,17 +250,19 @@ func (r *Replica) isOwnCluster(from int, address string, a *listAnswer) bool {
 	if a.History && (ours || from != 0) && (a.Votes || !r.restored.Load()) {
 		r.noteHistory(address)
 	}
-	// A replica that was restored from a backup does not join the remaining members of its old
-	// cluster, unless they have a leader. It waits instead.
+	// This replica has no cluster yet. It joins the sender's cluster if that has a leader, or if
+	// the sender has data to continue from. But if this replica was restored from a backup, such
+	// data is not enough. It then waits, and does not join the leaderless remains of its old
+	// cluster.
 	if own == 0 && ours && (a.Lives || a.History && !r.restored.Load()) {
 		r.takeNumber(a.Number)
 	}
 	return r.identity.number.Load() == a.Number
 }
 
-// connectedTo reports whether the transport is connected to a member. Such a member normally does
-// not ask this replica for its list of members. So the connection is the only proof that its
-// cluster counts this replica as a member.
+// connectedTo reports whether the transport is connected to the member with this id. That shows
+// that the peer's cluster counts this replica as one of its own. The usual sign of that is a
+// request for the list of members, but a connected peer normally sends none.
 func (r *Replica) connectedTo(id int) bool { return id != 0 && r.running.Load() && r.inStep().Has(id) }
 
 // sameAddress reports whether two addresses are equal. An empty or wildcard host matches any host.
@@ -272,10 +279,11 @@ func sameAddress(a, b string) bool {
 	return a == b || port != "" && port == otherPort && (host == otherHost || host == "" || otherHost == "")
 }
 
-// leaveEndedCluster handles a replica without a journal when its voters have begun a new cluster
-// that counts it as a member. If the replica has not loaded the replicated state, it has nothing to
-// lose. It then forgets its old cluster, so that it can join the new one. A non-voter that has
-// loaded the state stops.
+// leaveEndedCluster is for a replica without a journal that is left over from a cluster that has
+// ended. It acts when a majority of the voters answer for a new cluster, which counts this replica
+// as a member. If the replica has not loaded the replicated state, it has nothing to lose. It then
+// forgets its old cluster, so that it can join the new one. A non-voter that has loaded the old
+// cluster's state stops.
 func (r *Replica) leaveEndedCluster(from int, id string) {
 	own := r.identity.number.Load()
 	if r.storage != nil || own == 0 || id == "" || id == idOf(own) {
@@ -290,9 +298,10 @@ func (r *Replica) leaveEndedCluster(from int, id string) {
 	}
 }
 
-// listensTo reports whether an answer about epochs may be passed to package epoch. A member whose
-// journal belongs to no cluster yet would follow any epoch that it learns of. So it accepts the
-// answer of an unknown cluster only if that cluster counts it as a member.
+// listensTo reports whether another member's answer about epochs may be passed to package epoch. If
+// this replica's journal belongs to no cluster yet, that package would follow any epoch that it
+// learns of, even one of a foreign cluster. So such a replica accepts the answer of an unknown
+// cluster only if it may join that cluster (mayBelongTo).
 func (s *storage) listensTo(from Member, i *epoch.Info) bool {
 	r, theirs := s.r, i.Begun.Founded
 	if theirs == 0 || theirs == r.identity.number.Load() || r.identity.journal.Load() || r.mayBelongTo(theirs) {

@@ -20,9 +20,11 @@ import (
 type incarnation struct {
 	number  uint64
 	learner bool
-	used    bool   // true if the replica has started before, or has joined an epoch; offerToFound may clear it
-	before  uint64 // the incarnation of the previous start, or 0 if it is not known
-	lock    *os.File
+	// the replica has run before, or has joined an epoch; Config.Found may override that
+	// (offerToFound)
+	used   bool
+	before uint64 // the incarnation of the previous start, or 0 if it is not known
+	lock   *os.File
 }
 
 // lockIncarnation locks the replica's incarnation file, so that a second process with the same
@@ -53,7 +55,8 @@ func lockIncarnation(cfg *Config) (in incarnation, err error) {
 }
 
 // othersRanHere reports whether other members have started with this Dir. If they have, and this
-// replica has not, the disks of the hosts may have been swapped.
+// replica has not, the disks of the hosts may have been swapped. A missing journal then does not
+// prove that the cluster is new.
 func (c *Config) othersRanHere() bool {
 	other := *c
 	for _, m := range c.Members {
@@ -93,12 +96,12 @@ func Stopped(cfg *Config) error {
 	return err
 }
 
-// count chooses the incarnation of this start and stores it. That must happen before the replica
-// takes part in the cluster.
+// count chooses the incarnation (start number) of this start and stores it. That must happen before
+// the replica takes part in the cluster.
 //
-// The parameter joins is the incarnation with which a replica with an empty directory joins an
-// existing cluster (identity_join.go), or 0. The parameter seen is the highest incarnation of this
-// replica that other members know.
+// If the replica has an empty directory and joins an existing cluster, the parameter joins is the
+// incarnation that findCluster has chosen. Otherwise it is 0. The parameter seen is the highest
+// incarnation of this replica that other members know. The new incarnation is always higher.
 func (in *incarnation) count(cfg *Config, joins, seen uint64) error {
 	if err := in.next(cfg, joins, seen); err != nil {
 		return err

@@ -33,8 +33,8 @@ import (
 // Replicas may reach case 2 at different moments. A replica that asks after the first entry gets
 // case 1.
 
-// member is another member's answer to the request queryAsks, which a replica sends when it starts
-// or checks whether that member is up.
+// member is what another replica says about itself in its answer to the request queryAsks. A
+// replica sends that request when it starts, or to check whether the other one is up.
 type member struct {
 	Cluster string `json:"cluster"`
 	ID      int    `json:"id"`
@@ -49,10 +49,12 @@ type member struct {
 	// Seats are the voters in the newest list of members that this member knows. An earlier release
 	// sends 0.
 	Seats consensus.Seats `json:"seats,omitempty"`
-	// Founded is how long the member's process has run, if that process founded the cluster without
-	// a journal. Otherwise it is 0.
+	// Founded lets a non-voter notice that the voters have begun a new cluster since it got its
+	// state. If the answering process founded its cluster, and has no journal, Founded is how long
+	// that process has run. Otherwise it is 0.
 	Founded time.Duration `json:"founded,omitempty"`
-	// List is the newest list of members that this member knows, without the field Members. It is
+	// List identifies the newest list of members that the answering replica knows. Its field
+	// Members is left out, so the asker must fetch the list if it is newer than its own. List is
 	// nil if the members have never changed.
 	List *Membership `json:"list,omitempty"`
 	// ClusterID points to "" if the member has no cluster id yet. An earlier release leaves it nil.
@@ -68,7 +70,8 @@ const (
 	reportEvery = 10 * time.Second
 )
 
-// answerAsks answers queryAsks. sender is the id of the asking replica.
+// answerAsks describes this replica to another one, which is starting or checks whether this
+// replica is up (the request queryAsks). The parameter sender is the id of the asking replica.
 func (r *Replica) answerAsks(sender int) (io.WriterTo, error) {
 	list := r.Members()
 	m := member{
@@ -182,8 +185,8 @@ func (t startTime) await() uint64 {
 	return t.number
 }
 
-// startAt turns quarters of a second into an incarnation. It limits the value to the range that
-// package consensus has room for, in case the clock is wrong.
+// startAt turns the quarters of a second since 2026 into an incarnation (start number). The clock
+// may be wrong, so startAt limits the result to the range that package consensus can store.
 func startAt(units time.Duration) uint64 { return uint64(min(max(units, 0), 1<<30)) + 1 }
 
 func (r *Replica) askMember(client *http.Client, m Member) (other member, err error) {
@@ -195,7 +198,8 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 			return other, errors.New("no answer")
 		}
 		if refusedBy(err) != "" {
-			r.fetchList(context.Background(), client, m) // this records the other cluster for Status.Foreign
+			// fetchList records which other cluster answers there, for Status.Foreign
+			r.fetchList(context.Background(), client, m)
 		}
 		return other, err
 	}
@@ -207,8 +211,9 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 		return member{}, fmt.Errorf("replica %d of cluster %q answers at this address", other.ID, other.Cluster)
 	}
 	id := *cmp.Or(other.ClusterID, new(""))
-	// An earlier release sends no cluster id, so the id comes from its list. For other releases the
-	// list is not used, because with Config.Found it may belong to a cluster that has ended.
+	// Find out which cluster the other replica belongs to. An earlier release sends no cluster id,
+	// so the id is derived from its list of members. For other releases the list is not used. After
+	// a start with Config.Found, it may still be the list of a cluster that has ended.
 	if other.ClusterID == nil && other.List != nil {
 		id = idOf(other.List.Founded)
 	}
@@ -222,10 +227,11 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 	return other, nil
 }
 
-// awaitNumber is for a replica without a journal that does not know its cluster's secret number,
-// from which the cluster id is derived. It waits while the only answers come from clusters that do
-// not count this replica as a member. Otherwise the replica's connections would displace a member
-// of such a cluster.
+// awaitNumber keeps a replica without a journal from connecting to the wrong cluster. It applies if
+// the replica does not know its cluster's secret number, from which the cluster id is derived. It
+// waits while the only answers come from clusters that do not count this replica as a member. If
+// the replica connected to such a cluster, it would displace the member that has the same member id
+// there.
 func (r *Replica) awaitNumber() error {
 	for said := time.Now().Add(answerTime - reportEvery); r.ClusterID() == ""; time.Sleep(fetchPause) {
 		if r.stopping.Load() {

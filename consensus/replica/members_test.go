@@ -25,7 +25,7 @@ func TestTheClusterGrowsAndShrinks(t *testing.T) {
 					t.Errorf("%+v", p)
 				}
 			}
-			g.stop(3) // it misses the removal of both other members that its configuration names
+			g.stop(3) // it misses the removal of 1 and 2, the only other members in its configuration
 			for id := 1; id <= 2; id++ {
 				g.must(RemoveMember, Member{ID: id})
 				g.leaves(id)

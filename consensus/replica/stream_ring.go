@@ -57,9 +57,10 @@ const (
 	writesPerLink = 16
 )
 
-// wish is a member's request to the leader about its stream, which carries its clients' requests to
-// the leader. It holds the newest stream number that the member has chosen, and whether the member
-// wants that stream to be open. It is a single word, so the leader never reads half of it.
+// wish is the control word by which a member asks the leader to open or close its stream. A stream
+// carries the requests of the member's clients to the leader. The word holds the member's newest
+// stream number, and one bit for open or closed. Both are in a single word, so the leader never
+// reads one without the other.
 type wish uint64
 
 func wishOpen(number uint64) wish   { return wish(number<<1 | 1) }

@@ -35,10 +35,10 @@ func (r *Replica) forLeader() leader.Replica {
 	}
 }
 
-// appendChores appends the commands that other parts of the replica need the leader to propose.
-// They handle disconnected sessions, and move client order ids to disk. If the replica passes its
-// clients' commands to the leader in a command stream, the commands for disconnected sessions go
-// that way instead (tendGateway).
+// appendChores appends the housekeeping commands that the leader must propose. They handle
+// disconnected sessions, and move client order ids to disk. If the replicas send their clients'
+// commands to the leader in streams, the commands for disconnected sessions travel in those streams
+// (tendGateway), and are not appended here.
 func (r *Replica) appendChores(now int64, queue []book.Command) []book.Command {
 	if !r.wantsStream() {
 		queue = r.entry.Absences(now, queue)
@@ -63,8 +63,9 @@ type awaitedLead struct {
 	// propose.
 	due   bool
 	since int64 // when Lead was called, in monotonic ns
-	// rulesKnown becomes true when the other replicas have reported their cluster versions, or the
-	// request for those has timed out. It is nil if the replicas were not asked.
+	// rulesKnown is set up if a new leader asks the other replicas which cluster versions they
+	// support (awaitsVersionsForMark), and is nil otherwise. It becomes true when they have
+	// answered, or the request has timed out.
 	rulesKnown *atomic.Bool
 }
 
@@ -187,9 +188,11 @@ func (r *Replica) appendRequest(dst []byte, q *request) []byte {
 }
 
 // endsTurn reports whether c must be the last command in its entry, because it may take long to
-// execute (see isLong). The leader takes the firms' commands in rotation, and such a request of a
-// client counts as a whole entry. So endsTurn also makes the client's firm skip as many rounds as a
-// full entry has commands.
+// execute (see isLong).
+//
+// The leader takes one command from each firm in rotation. To keep that fair, a client's long
+// request counts as a whole entry of commands. So endsTurn also makes the client's firm miss that
+// many turns, as long as other firms are waiting.
 func (r *Replica) endsTurn(c *book.Command) bool {
 	if !r.isLong(c) {
 		return false

@@ -60,9 +60,10 @@ func checkRulesAfterAChange(t *testing.T) error {
 	return nil
 }
 
-// A host that joins gets the client sessions only from the replicated state. Older cluster versions
-// do not store them there. So after a change of members, a member that never answers must not keep
-// the version below book.ReferenceBehaviour.
+// A host that joins the cluster learns the client sessions only from the replicated state, which
+// has them from cluster version book.ReferenceBehaviour on. So once the members have changed, the
+// cluster must be able to reach that version, even if one member never reports which versions it
+// supports.
 func TestAChangeOfMembersRaisesTheRules(t *testing.T) {
 	if err := checkRulesAfterAChange(t); err != nil {
 		t.Error(err)

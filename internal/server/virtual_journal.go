@@ -40,6 +40,6 @@ func (v *Virtual) SetAside(journal [][]byte, p replica.Poison) (amended []byte, 
 	if err := s.Install(); err != nil {
 		return nil, err
 	}
-	v.r.Apply(amended) // apply it after Install, so that VirtualConfig.Applied is called
+	v.r.Apply(amended) // unlike s.Apply, this reports the entry to VirtualConfig.Applied
 	return amended, nil
 }

@@ -35,11 +35,13 @@ type flight struct {
 type requestState struct {
 	flights []flight
 	askedTo uint64
-	// The field fits is the estimated number of messages in a full answer, or 0 if not yet known.
+	// The field fits estimates how many messages fit into the one packet that answers a request. It
+	// is 0 if that is not known yet.
 	fits uint64
-	// These fields track how old the gaps are. All gaps below the feed number ripe are at least
-	// RequestAfter old. To maintain that, Receiver.Request copies Receiver.seen to the field mark,
-	// and stores the time in markedAt. Once RequestAfter has passed, it copies mark to ripe.
+	// These fields show which gaps are old enough to be requested, without a timestamp for each
+	// gap. Receiver.Request notes the current end of the feed in mark, and the time in markedAt.
+	// Once RequestAfter has passed, it moves mark to ripe, and notes the end again. So all gaps
+	// below the feed number ripe are at least RequestAfter old.
 	ripe, mark uint64
 	markedAt   int64
 }

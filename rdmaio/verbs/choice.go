@@ -29,8 +29,8 @@ type gidEntry struct {
 // ownAddress is the IP address on which this process listens.
 type ownAddress struct {
 	ip netip.Addr
-	// netdev is the index of the interface that a link-local address names, and otherwise 0. The
-	// VLANs of one card all have the same link-local address.
+	// netdev is the index of the network interface for a link-local address, and otherwise 0. Such
+	// an address alone does not identify the interface, because all VLANs of one card share it.
 	netdev int
 	// hardware is the link-layer address of the interface that has ip, if there is one.
 	hardware net.HardwareAddr
@@ -71,8 +71,9 @@ func choosePort(all []candidate, own ownAddress, gidIndex int) (choice, error) {
 	return chosen, nil
 }
 
-// has reports whether the address belongs to the port. A loopback address belongs to no port, so
-// that processes at 127.0.0.1 and 127.0.0.2 choose the same port.
+// has reports whether this process's IP address belongs to the RDMA port c. A loopback address
+// belongs to no port. So processes on one host at 127.0.0.1 and 127.0.0.2 all fall back to the same
+// port.
 func (c *candidate) has(own ownAddress) bool {
 	if !own.ip.IsValid() || own.ip.IsLoopback() || own.ip.IsUnspecified() {
 		return false

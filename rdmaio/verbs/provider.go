@@ -33,7 +33,7 @@ type Provider struct {
 	cluster  [clusterLen]byte
 	timeout  uint8 // the queue pairs' timeout field, from timeoutCode
 	port     *port
-	unused   *C.struct_ibv_cq // required for the queue pairs that only receive (see gate), but always empty
+	unused   *C.struct_ibv_cq // the completion queue that each gate (incoming queue pair) must have; always empty
 	stopped  int              // an eventfd that tells watchDevice to return
 	dialer   net.Dialer
 	listener net.Listener
@@ -56,7 +56,7 @@ type Provider struct {
 	blocks     []*block // all regions and local memory
 	queues     []*completionQueue
 	byIndex    [maxPairs]*queuePair
-	seen       [rdmaio.MaxNodes + 1]life // each peer's state as the pairs have processed it
+	seen       [rdmaio.MaxNodes + 1]life // each peer's incarnation and death, as last applied to the queue pairs
 	reported   [rdmaio.MaxNodes + 1]life // each peer's state as PollAsync has reported it
 	unreported bool
 }
@@ -157,10 +157,12 @@ func (p *Provider) Local() rdmaio.NodeID { return p.cfg.Local }
 // Device returns a description of the device, port and GID that this process uses.
 func (p *Provider) Device() string { return p.port.describe() }
 
-// Problem returns the error of the last attempt to reach or serve the peer, or nil. A port that is
-// down or a failed device takes precedence. For this process's own id, it returns such a problem of
-// the card, or else one line for each peer whose last request the card has failed. Any goroutine
-// may call it.
+// Problem returns the error of the last attempt to reach or serve the peer, or nil. If the local
+// port is down or the device has failed, it returns that error instead.
+//
+// For this process's own id, Problem also returns that local error first. Otherwise it then joins
+// one error for each peer whose last request has failed in the card. Any goroutine may call
+// Problem.
 func (p *Provider) Problem(id rdmaio.NodeID) error {
 	if id == p.cfg.Local {
 		return p.ownProblem()

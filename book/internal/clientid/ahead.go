@@ -23,9 +23,9 @@ func (s *Store) Ahead(a table.Ahead) table.Ahead {
 	return a
 }
 
-// ahead appends to the list a the memory of t that will be written next. The parameter counts says
-// how full the arrays are. It is either t itself, or an empty table if t will be cleared before
-// use.
+// ahead appends to the list a the memory of t that will be written next, so that its pages can be
+// allocated early. It takes the fill level of each array from the table counts. That is t itself,
+// or an empty table if t will be cleared before its next use.
 func (t *Table) ahead(a table.Ahead, counts *Table) table.Ahead {
 	asked := &t.asked
 	a = table.Next(a, t.blocks, counts.used, &asked.blocks)

@@ -103,8 +103,9 @@ func (l lead) word(number uint32) uint64 {
 	return uint64(l.order)<<32 | uint64(ago)<<6 | uint64(l.member>>memberShift)
 }
 
-// setWord decodes a result of lead.word into l. It returns false if w is not valid for an id at the
-// given position in the table.
+// setWord restores the link from an id to its order, from the value w that lead.word has written to
+// a snapshot. The parameter number is the id's position in the table. setWord returns false if w
+// places the previous id of the same block before the start of the table.
 func (l *lead) setWord(w uint64, number uint32) bool {
 	ago := uint32(w) >> 6
 	if ago >= number {
@@ -161,9 +162,9 @@ func (s *Store) codeMarks(c *state.Codec, pass func(*state.Codec)) {
 // It means that the id is still in the older table, which waits to be written to disk.
 const inSealed = 1 << 30
 
-// StoredNumber returns the position of an open order's id in its table, for snapshots and hashes.
-// The result has the flag inSealed if the id has not been moved to the newest table yet. The
-// parameter order is the order id.
+// StoredNumber returns the value by which snapshots and hashes refer to an open order's client
+// order id: the position of that id in its table. The flag inSealed is added if the id is still in
+// the older table, which waits to be written to disk. The parameter order is the order id.
 func (s *Store) StoredNumber(order uint64, e *Entry) uint32 {
 	if s.InSealed(order, e) {
 		return e.Number | inSealed
@@ -196,11 +197,11 @@ func (s *Store) Relinker(c *state.Codec) func(order uint64, session uint16, e *E
 	}
 }
 
-// leadToOldOrder links an id to an open order from a snapshot before format 4, which has no such
-// links. It also gives the id a position in the table. *given counts the positions that were
-// assigned in this way. There are enough of them, because the table has at least as many ids as
-// orders. Format 1 stored an open order's id only in the order, so that id is first added to the
-// table.
+// leadToOldOrder links an open order to its client order id, when a snapshot before format 4 is
+// restored. Such a snapshot has no links, and its ids have no positions in the table. So the id
+// gets the next free position, and *given counts the positions assigned so far. They cannot run
+// out, because the table has at least as many ids as orders. Format 1 stored an open order's id
+// only in the order, so that id is first added to the table.
 func (t *Table) leadToOldOrder(c *state.Codec, k Key, e *Entry, given *uint32) {
 	if c.Format == 1 && t.count+len(t.older) >= t.size() {
 		c.Fail("%w", state.NoRoom("too many "+tooMany))
@@ -233,9 +234,10 @@ func (s *Store) SnapshotBytes() (n int) {
 
 // Hash adds the store to the rolling hash h. It gives up and returns false if stop returns true.
 //
-// The data is hashed in a fixed sequence: the table that takes new ids, a part of the caller's
-// state, and the older ids. The first callback writes the caller's part. The second callback is the
-// same as in CodeOlder. Each callback is nil under cluster versions that do not have its data.
+// The state hash has a fixed sequence, in which other data of the market lies between the table
+// that takes new ids and the older ids. The callback between writes that data. The callback pass
+// writes the market's progress in moving open orders' ids to the new table, as in CodeOlder. Each
+// callback is nil under cluster versions that do not have its data.
 func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() bool) (_ uint64, ok bool) {
 	h, families, ok := s.present.hash(h, stop)
 	if between != nil {
@@ -253,8 +255,9 @@ func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() boo
 }
 
 // hash adds the table's links from ids to orders, and the final states of ended orders, to the
-// rolling hash h. The result families is the sum of the hashes of the blocks of ids. A sum does not
-// depend on the order of the blocks, which is different in snapshots from older releases.
+// rolling hash h. The ids themselves are stored in blocks, and the result families is the sum of
+// the blocks' hashes. It is a sum so that the order of the blocks does not matter, because
+// snapshots from older releases order them differently.
 func (t *Table) hash(h uint64, stop func() bool) (hash, families uint64, ok bool) {
 	for i, l := range t.leads[1 : t.count+1] {
 		if i%(8*state.ReadAtOnce) == 0 && stop() {

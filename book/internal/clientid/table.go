@@ -34,7 +34,8 @@ type Table struct {
 	// leads links each id to its order. It is indexed by the id's table number, which counts the
 	// ids from 1 as they are added.
 	leads []lead
-	// numbered counts the OUCH ids that Store.AddNumber or Store.Carry has added.
+	// numbered counts the ids that are OUCH UserRefNums. They have their own limit
+	// (Store.AddNumber).
 	numbered int
 	outcomes []Outcome // appended as the orders end, from index 1
 	older    []olderID
@@ -85,8 +86,8 @@ const (
 	WasOrder        // the id of an accepted order, which may still be open
 )
 
-// StoredBytes is the maximum size of one id in a snapshot. IDBytes is its maximum size in memory,
-// which also includes one chain link and two chain heads.
+// StoredBytes is the maximum size of one id in a snapshot. IDBytes is its maximum size in memory.
+// That adds 12 bytes for the hash tables: one link in a hash chain, and two chain heads.
 const (
 	StoredBytes = int64(unsafe.Sizeof(lead{}) + unsafe.Sizeof(Outcome{}) + unsafe.Sizeof(block{}))
 	IDBytes     = StoredBytes + 3*4
@@ -107,8 +108,9 @@ func NewTable(size int, old *Table) *Table {
 	return t
 }
 
-// firstChains is how many hash chains an empty table uses. Even after millions of consecutive ids
-// most of these chains are empty, so adding a family rarely has to read an old block.
+// firstChains is how many hash chains an empty table uses. Consecutive ids share blocks, so most
+// chains are still empty after millions of such ids. Adding a block then rarely has to read an old
+// block of the same chain, which would be a cache miss.
 const firstChains = 1 << 18
 
 // clear forgets all ids. It does not zero t.blocks, t.leads and t.outcomes, because each element is
@@ -207,10 +209,10 @@ func (t *Table) prefetchBlock(at uint32) {
 	table.Prefetch(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.nextBlock[at]))
 }
 
-// add adds a new id with the given State, and returns its table number, which counts the table's
-// ids from 1. The parameter at is the block index that Table.find returned for the id. The
-// parameter order is the table number of the order that the id refers to, or 0 if there is none.
-// For the first id of a new order, pass newOrder.
+// add adds a new id with the given State, and returns its position in the table, counted from 1.
+// The parameter at is the block index that Table.find returned for the id. The parameter order
+// links the id to its order: it is the position that this order has in the table, or 0 if there is
+// no order. For the first id of a new order, pass newOrder.
 func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32) {
 	if t.count == t.size() {
 		panic(table.Outgrown("limits.client_ids"))

@@ -198,7 +198,8 @@ func (c *Codec) Sections(all ...Section) {
 	}
 }
 
-// hashFormat is the Format of the Codec in HashOf. It is higher than every real format.
+// hashFormat is the Format of the Codec in HashOf. It is higher than every real snapshot format, so
+// the hash also covers the fields that only newer formats have.
 const hashFormat = math.MaxInt
 
 // HashOf calls code with a Codec that writes, and adds the written bytes to the rolling hash h.

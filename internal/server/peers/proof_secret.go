@@ -45,8 +45,9 @@ func (p *proofSecret) open() error {
 	return p.offer(fmt.Sprintf("%x %020d\n", random, max(time.Now().UnixNano(), 0)))
 }
 
-// offer adopts and saves a secret if it is valid and older than the current one. If saving fails,
-// offer returns the error, and the secret is still used until the replica stops.
+// offer adopts and saves a valid secret if this replica has none, or has one that was created
+// later. All replicas thus end up with the oldest secret. If saving fails, offer returns the error,
+// and the secret is still used until the replica stops.
 func (p *proofSecret) offer(text string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
