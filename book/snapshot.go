@@ -27,8 +27,8 @@ import (
 //   - Format 3 has no order details. For a client order id, it says only whether the id belonged to
 //     an order.
 //   - Format 2 also has no OUCH channels other than 0.
-//   - Format 1 also has no groups of participants and no trades, and has only plain orders. For a
-//     client order id that belongs to no open order, it stores only a hash.
+//   - Format 1 also has no groups of participants and no daily statistics, and has only plain
+//     orders. For a client order id that belongs to no open order, it stores only a hash.
 const (
 	snapshotMagic = "EXBOOK09"
 	snapshotFirst = "EXBOOK01"

@@ -38,7 +38,7 @@ func (s *sleeper) sleep(d time.Duration) {
 	s.word.Store(awake)
 }
 
-// wake ends the writer's sleep. The replica's loop calls it.
+// wake ends the writer's sleep.
 func (s *sleeper) wake() {
 	if s.word.Load() == sleeping && s.word.CompareAndSwap(sleeping, awake) {
 		s.signal()

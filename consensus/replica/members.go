@@ -113,9 +113,9 @@ func (m Membership) newer(than Membership) bool {
 	return cmp.Or(byEpoch, byVersion) > 0
 }
 
-// in returns the list m as it applies in the epoch e. If e has had a takeover that m does not
-// reflect yet, only the members that took over are voters in the result. Unless e.Number is 0, the
-// result's fields Founded, History and Epoch identify e.
+// in adapts the list m to the epoch e. If an operator made some members take over the cluster, and
+// m predates that, only those members remain voters. Unless e.Number is 0, the result's fields
+// Founded, History and Epoch identify e.
 func (m Membership) in(e epoch.Epoch) Membership {
 	m = m.after(e)
 	if e.Number > 0 {

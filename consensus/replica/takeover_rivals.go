@@ -119,8 +119,8 @@ func (s *Succession) votersIn(list Membership) (voters []Member) {
 	return voters
 }
 
-// displaces reports whether the takeover may end a rival group that is running. It may if it has
-// itself run without an outage since the operator's command.
+// displaces reports whether the group that took over may stop a rival group that is running. For
+// that, it must have run without an outage since the operator ordered the takeover.
 func (t takeOverNews) displaces() bool {
 	return t.runs && (t.claim == epoch.Ordered || planted.Bug("a takeover that has booted ends a running cluster"))
 }

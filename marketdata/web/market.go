@@ -375,9 +375,8 @@ func (w *market) turn() (following, more, batching bool) {
 	return following, more && err == nil, w.batching
 }
 
-// longFeed is the number of messages from which a feed counts as long. Even without clients, the
-// market does not fall far behind a long feed (see farBehind). The first client would otherwise
-// wait too long while the market catches up.
+// Once the feed has longFeed messages, the market reads it even without clients (see farBehind).
+// The first client would otherwise wait too long while the market catches up.
 const longFeed = 1 << 24
 
 // farBehind reports whether the market should read the feed although it has no clients. That keeps

@@ -50,8 +50,8 @@ func (d *Data) NewDay() {
 }
 
 // SetPrice records when an operator set an instrument's reference price. Given is true if that has
-// happened. Match is the last match number at that time. Trades counts the instrument's trades of
-// the day before that time, without those that were cancelled.
+// happened. Match is the last match number at that time. Trades counts today's uncancelled trades
+// in the instrument that preceded the change.
 type SetPrice struct {
 	Given         bool
 	Match, Trades uint64

@@ -47,7 +47,9 @@ func (m *Member) replaced() {
 func (m *Member) compareDirectories(from int, i *Info) bool {
 	r := &m.record
 	if i.Begun.Number == 0 && r.Begun.Number > 0 {
-		return true // the sender knows no epoch, so its directory numbers are from a cluster that never began
+		// The sender has never joined an epoch. Its directory numbers come from an unfinished
+		// attempt to found a cluster, so they are ignored.
+		return true
 	}
 	m.highest = max(m.highest, i.Others[m.cfg.ID])
 	if r.Directory != 0 && m.highest > r.Directory {
