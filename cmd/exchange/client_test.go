@@ -24,7 +24,7 @@ func TestClientsByHand(t *testing.T) {
 		}
 		saysInOrder(t, out, "accepted: buy XYZ1 15@market, budget 154.99", "cancelled, 0 done: budget not met",
 			"accepted: buy XYZ1 15@market, budget 155.00", "10 done, 5 open", "filled 5@11.00, 15 done, 0 open", "cancelled, 0 done: fill or kill",
-			"rejected: budget is not a multiple of tick size times lot size")
+			"rejected: budget out of range")
 		saysInOrder(t, out, "! a budget has no other price", `! budget "much"`, `! "gtx": day, gtc, ioc, fok, on-open, on-close or budget=`,
 			"! symbol, quantity and price are missing: write it like buy ABC 100@10.00",
 			"! quantity and price are missing: write it like buy xyz1 100@10.00", `! "5": day, gtc, ioc, fok`)
