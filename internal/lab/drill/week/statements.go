@@ -23,7 +23,7 @@ func (w *week) checkPages(ctx context.Context, b *books) (findings []string, _ e
 		change func(path string) error
 	}{{"whole", nil}, {"damaged", damage}, {"deleted", os.Remove}} {
 		if round.change != nil {
-			if err := w.changeStatements(round.change); err != nil {
+			if err := w.changeStatements(ctx, round.change); err != nil {
 				return nil, err
 			}
 		}
@@ -40,20 +40,24 @@ func (w *week) checkPages(ctx context.Context, b *books) (findings []string, _ e
 	return findings, nil
 }
 
-// changeStatements changes the derived files of all replicas, while those run.
-func (w *week) changeStatements(change func(path string) error) error {
-	changed := 0
-	for _, m := range w.cluster.Members() {
-		paths, _ := filepath.Glob(filepath.Join(w.cluster.Journal(m.ID), config.StatementsDir, "*"))
-		for _, path := range paths {
-			if err := change(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-				return err
-			}
-			changed++
+// changeStatements changes the derived files of all replicas, while those run. The replicas make
+// the files in the background, so it first waits until there are some.
+func (w *week) changeStatements(ctx context.Context, change func(path string) error) error {
+	var paths []string
+	err := w.wait(ctx, "a replica's files for statements", func() bool {
+		for _, m := range w.cluster.Members() {
+			own, _ := filepath.Glob(filepath.Join(w.cluster.Journal(m.ID), config.StatementsDir, "*"))
+			paths = append(paths, own...)
 		}
+		return len(paths) > 0
+	})
+	if err != nil {
+		return err
 	}
-	if changed == 0 {
-		return errors.New("no replica has made files for statements")
+	for _, path := range paths {
+		if err := change(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
 	}
 	return nil
 }
