@@ -11,7 +11,11 @@ import (
 	"exchange/internal/planted"
 )
 
-func init() { planted.Plant(os.Getenv("PLANTED_IN_GATEWAYS")) }
+func init() {
+	if bug := os.Getenv("PLANTED_IN_GATEWAYS"); bug != "" {
+		planted.Plant(bug)
+	}
+}
 
 func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
 	for bug, test := range map[string]string{

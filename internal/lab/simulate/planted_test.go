@@ -60,12 +60,12 @@ const plantedSeeds = 1000
 // firstSeeds are tried before all others, for bugs that few seeds show: with FIX clients on one
 // day, first without habits and then with them, then with all but gateways, then with all.
 var firstSeeds = map[string]uint64{
-	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 932, "kept entries have a gap": 241,
-	"reports before a reset are dropped": 145, "sent again before it was sent": 88,
-	"participants without funds pay nothing": 47, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
+	"number not at a majority": 413, "request served twice": 63, "joining number ignored": 3283, "kept entries have a gap": 284,
+	"reports before a reset are dropped": 27, "sent again before it was sent": 210,
+	"participants without funds pay nothing": 59, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
 	"pieces trade before what is overdue": 409,
 	// These were real faults.
-	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
+	"a late Logon dates the reset back": 119, "a lost Logout lets old numbers in": 7,
 }
 
 // firstFound plays seeds, some at a time, and gives the lowest one that has a violation.
