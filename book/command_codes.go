@@ -60,7 +60,7 @@ const (
 )
 
 // cancelledOldest is the Code of a Cancelled event if self-trade prevention has cancelled the
-// resting order in the mode CancelOldest, and the session is to be told so. OUCH's AIQ Canceled
+// resting order in the mode CancelOldest, and the session gets such reports. OUCH's AIQ Canceled
 // message uses the same letter for that mode.
 const cancelledOldest = 'O'
 
