@@ -115,3 +115,17 @@ func anchors(text string) map[string]bool {
 
 // madeByPrograms are files that are not in the tree.
 var madeByPrograms = map[string]bool{"cluster.json": true, "replica-N.toml": true}
+
+// manualPages lists the pages in all folders of docs/, except the design decisions.
+func manualPages(t *testing.T) (pages []string) {
+	err := fs.WalkDir(os.DirFS("."), "docs", func(file string, _ fs.DirEntry, err error) error {
+		if path.Ext(file) == ".md" && path.Dir(file) != "docs/decisions" {
+			pages = append(pages, file)
+		}
+		return err
+	})
+	if err != nil || len(pages) < 40 {
+		t.Fatalf("%d pages: %v", len(pages), err)
+	}
+	return pages
+}

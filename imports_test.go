@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// These tests check the rules of docs/ARCHITECTURE.md, over direct and indirect imports.
+// These tests check the rules of docs/internals/ARCHITECTURE.md, over direct and indirect imports.
 
 // importsByFile returns the imports of each Go file, under all build tags. The paths of our own
 // packages begin below the module.
@@ -73,7 +73,7 @@ func TestOnlyProgramsAndTheLabReachTheServer(t *testing.T) {
 	}
 }
 
-// The layers of docs/ARCHITECTURE.md. A folder stands for all packages in and below it.
+// The layers of docs/internals/ARCHITECTURE.md. A folder stands for all packages in and below it.
 const (
 	protocols = "fix ouch marketdata"
 	libraries = "book rdmaio consensus kv ring " + protocols

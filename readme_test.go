@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// readmeSources has, for each row of the README's figures, the rows of docs/performance.md that its
+// readmeSources has, for each row of the README's figures, the rows of docs/reference/performance.md that its
 // figures come from, in their order. A source is "heading of the table / row / column".
 var readmeSources = map[string][]string{
 	"order to report [through shared memory]": {"ouch over a ring / one at a time / 0",
@@ -75,7 +75,7 @@ func falseFigures(readme, performance string) (found []string) {
 }
 
 func TestFiguresOfTheReadme(t *testing.T) {
-	readme, performance := readFile(t, "README.md"), readFile(t, "docs/performance.md")
+	readme, performance := readFile(t, "README.md"), readFile(t, "docs/reference/performance.md")
 	for _, line := range falseFigures(readme, performance) {
 		t.Error(line)
 	}

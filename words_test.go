@@ -234,10 +234,9 @@ func matches(pattern, file string) bool {
 
 // The manual uses the field's words too. The glossary names the others in order to map them.
 func TestTheManualHasNoRetiredWords(t *testing.T) {
-	pages, _ := filepath.Glob("docs/*.md")
 	blocksAndLinks := regexp.MustCompile("(?ms)^ *```.*?^ *```|\\]\\([^)]*\\)")
 	check := wordChecker(t)
-	for _, page := range append(pages, "README.md") {
+	for _, page := range append(manualPages(t), "README.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
@@ -246,7 +245,7 @@ func TestTheManualHasNoRetiredWords(t *testing.T) {
 		for kept := range keptTexts {
 			prose = strings.ReplaceAll(prose, kept, "")
 		}
-		if page != "docs/glossary.md" {
+		if page != "docs/reference/glossary.md" {
 			check(page, prose)
 		}
 	}

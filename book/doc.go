@@ -3,14 +3,14 @@
 // order always give the same events and the same hashes, on every replica.
 //
 // Market.Apply executes a committed Command, and appends the resulting Events to the caller's
-// slice. The example shows a first use, and docs/book.md has the matching rules.
+// slice. The example shows a first use, and docs/reference/book has the matching rules.
 //
 // The package starts no goroutine, reads no clock and logs nothing. From this project it imports
 // only its own sub-packages, internal/fixedpoint, internal/localtime and internal/planted.
 //
 // # Terms
 //
-// docs/glossary.md has the terms of the manual. The code also uses these terms:
+// docs/reference/glossary.md has the terms of the manual. The code also uses these terms:
 //
 //	behaviour   a cluster version, which selects the rules
 //	slot        the index of an open order in the table of orders; 0 means no order

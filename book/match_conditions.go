@@ -34,7 +34,7 @@ package book
 //     order form in internal/page. repeatable (fix/pattern.go) admits values to FIX's fast path,
 //     and internal/admin/questions.go counts the orders that outlive a day.
 //  8. The naive book (naive_*_test.go), a story in testdata/stories, the clients in
-//     internal/lab/simulate, and docs/book.md.
+//     internal/lab/simulate, and docs/reference/book.
 
 // typeSet is a bit set of order types.
 type typeSet uint32

@@ -7,7 +7,7 @@ import (
 )
 
 // This file has the naive market's rules for cases in which features interact, written from
-// docs/book.md. They cover the last price, open orders that must not trade any more, value limits,
+// docs/reference/book. They cover the last price, open orders that must not trade any more, value limits,
 // and the end of the closing call phase. They apply from cluster version 14 on (naiveWork.on).
 
 // lastPrice returns the last trade price. It returns 0 while an operator's reference price takes

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// naiveReference models the rules of reference data, written from docs/book.md alone. It identifies
+// naiveReference models the rules of reference data, written from docs/reference/book alone. It identifies
 // entries by name, and keeps orders in real prices and quantities, without internal numbers, ticks
 // or lots. It does no matching. It follows the market's reports, and predicts what each change of
 // reference data must do to the orders.

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// This file has the naive market's phases, auctions and price bands, written from docs/book.md. An
+// This file has the naive market's phases, auctions and price bands, written from docs/reference/book. An
 // auction is done in batches of naivePieces.most fills or orders.
 
 // naiveListing holds an instrument's rules and its current trading phase.
@@ -375,7 +375,7 @@ func (n *naive) demand(i uint16, side Side, price int64) (qty int64) {
 	return qty
 }
 
-// unboundedPrice computes the auction price by the four steps in docs/book.md, without the collar.
+// unboundedPrice computes the auction price by the four steps in docs/reference/book, without the collar.
 func (n *naive) unboundedPrice(i uint16) Indication {
 	reference := n.reference(i)
 	prices := []int64{reference}

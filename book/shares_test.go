@@ -36,7 +36,7 @@ func (s webStory) refusal(line string) Reason {
 
 // One firm uses all its sessions to fill each table of the book, until its requests are rejected.
 // Another firm's request of the same kind must still be accepted, and that firm must be able to
-// trade. docs/limits.md lists the tables.
+// trade. docs/reference/limits.md lists the tables.
 func TestOneFirmFillsNoTableForTheOthers(t *testing.T) {
 	for _, table := range []struct {
 		name, before string

@@ -57,7 +57,7 @@ func (v *Version) group(count int, g *groupRule) string {
 // NewOrderSingle, except data fields and the fields that the order handlers interpret. If the order
 // is rejected, the reject must name the field. If it is accepted, its reports and its drop copy
 // must return the field, unless the exchange ignores the field or the variable asked lists it. Of
-// the tested fields, docs/fix-fields.md must list exactly the accepted ones.
+// the tested fields, docs/reference/generated/fix-fields.md must list exactly the accepted ones.
 func TestNoFieldIsTakenAndDropped(t *testing.T) {
 	page := readPage(t)["D"]
 	for _, v := range []*Version{FIX42, FIX44, FIX50SP2} {
@@ -109,12 +109,12 @@ func TestNoFieldIsTakenAndDropped(t *testing.T) {
 		}
 		for tag := range taken {
 			if !page.fields[tag][v.Name] {
-				t.Errorf("%s: %d is taken, which docs/fix-fields.md does not tell of", v.Name, tag)
+				t.Errorf("%s: %d is taken, which docs/reference/generated/fix-fields.md does not tell of", v.Name, tag)
 			}
 		}
 		for tag, versions := range page.fields {
 			if versions[v.Name] && rule.allowed.has(tag) && !understood.has(tag) && !taken[tag] {
-				t.Errorf("%s: %d is refused, though docs/fix-fields.md has it", v.Name, tag)
+				t.Errorf("%s: %d is refused, though docs/reference/generated/fix-fields.md has it", v.Name, tag)
 			}
 		}
 		if len(taken) < 20 || len(refused) < 10 {

@@ -9,11 +9,11 @@ import (
 	"exchange/book"
 )
 
-// TestDialectIsWrittenDown checks docs/fix.md against the code. The page must have the text of
+// TestDialectIsWrittenDown checks docs/reference/fix against the code. The page must have the text of
 // every session reject, and of the order and business rejects that the test lists. Its example
 // messages must not be garbled.
 func TestDialectIsWrittenDown(t *testing.T) {
-	raw, err := os.ReadFile("../docs/fix.md")
+	raw, err := os.ReadFile("../docs/reference/fix/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func (m message) lacks(t *testing.T, tags ...int) {
 
 const limitOrder = "21=1|55=ABC|40=2|44=10.00|38=10|60=<now>"
 
-// Each request in docs/fix-fields.md must work with only the fields that the page marks as
+// Each request in docs/reference/generated/fix-fields.md must work with only the fields that the page marks as
 // required. The requests refer to a resting order. If the page does not require that order's
 // ClOrdID, the request has its OrderID instead.
 func TestTheRequiredFieldsAreEnough(t *testing.T) {

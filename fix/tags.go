@@ -214,7 +214,7 @@ const (
 	tagSelfMatchPreventionInstruction = 2964
 )
 
-// inboundTags lists the tags that docs/fix-fields.md documents for inbound messages. reportTags
+// inboundTags lists the tags that docs/reference/generated/fix-fields.md documents for inbound messages. reportTags
 // lists those for the answers to orders (MsgType 8, 9 and r).
 const (
 	inboundTags = `1 7 11 16 18 21 36 37 38 40 41 44 45 54 55 58 59 60 98 99 100 108 110 111 112 114 121 123 126 141 146 152 204 211 262 263 264 265

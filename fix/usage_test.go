@@ -43,10 +43,10 @@ func (tr *trading) note(c *tradingClient, frame []byte, way string) {
 }
 
 // meaningless lists the tags of HandlInst and OrderQty. FIX requires or allows them in some
-// requests in which the exchange ignores them, so docs/fix-fields.md need not list them.
+// requests in which the exchange ignores them, so docs/reference/generated/fix-fields.md need not list them.
 var meaningless = []int{21, 38}
 
-// neverSent lists the fields that docs/fix-fields.md shows for a FIX version, but that the tests do
+// neverSent lists the fields that docs/reference/generated/fix-fields.md shows for a FIX version, but that the tests do
 // not expect in that version. FIX.5.0SP2 has its own ExecType for a triggered stop, and its own
 // field for the tick size. FIX.4.2 has no trailing stops, and no market data entries for a call
 // phase.
@@ -54,7 +54,7 @@ var neverSent = []used{{FIX42.Name, "out", "8", tagPegOffsetValue}, {FIX50SP2.Na
 	{FIX42.Name, "out", "W", tagTradeCondition}, {FIX42.Name, "out", "W", tagOpenCloseSettlFlag},
 	{FIX42.Name, "out", "X", tagTradeCondition}, {FIX42.Name, "out", "X", tagOpenCloseSettlFlag}}
 
-// check compares the recorded usage with docs/fix-fields.md. The page must list all that the
+// check compares the recorded usage with docs/reference/generated/fix-fields.md. The page must list all that the
 // exchange has sent, and the order fields that it has read. The tests must have used the messages
 // and outbound fields that the page lists, apart from the exceptions below.
 func (u usage) check(t *testing.T) {
@@ -64,14 +64,14 @@ func (u usage) check(t *testing.T) {
 		switch {
 		case k.tag == 0 || !told && k.way == "in": // the page does not list unsupported requests
 		case !told:
-			t.Errorf("%s sends %s, which docs/fix-fields.md does not tell of", k.version, k.kind)
+			t.Errorf("%s sends %s, which docs/reference/generated/fix-fields.md does not tell of", k.version, k.kind)
 		case k.way == "in" && (slices.Contains(meaningless, k.tag) || !understood.has(k.tag) && !carried.has(k.tag)):
 			// The exchange rejects or ignores these fields, so the page need not list them.
 		case k.way == "in" && carried.has(k.tag) && (k.kind == "q" || k.kind == "AF"):
 			// A mass request may have fields such as Account that reports normally echo. The page
 			// does not list them for it.
 		case !m.fields[k.tag][k.version] && m.versions[k.version]:
-			t.Errorf("%s has field %d in %s (%s), which docs/fix-fields.md does not tell of", k.version, k.tag, k.kind, k.way)
+			t.Errorf("%s has field %d in %s (%s), which docs/reference/generated/fix-fields.md does not tell of", k.version, k.tag, k.kind, k.way)
 		}
 	}
 	for kind, m := range page {
@@ -94,7 +94,7 @@ func (u usage) check(t *testing.T) {
 	}
 }
 
-// pageMessage is the description of one message in docs/fix-fields.md.
+// pageMessage is the description of one message in docs/reference/generated/fix-fields.md.
 type pageMessage struct {
 	ways     []string
 	versions map[string]bool
@@ -109,10 +109,10 @@ var (
 	shortNames  = map[string]string{"4.2": FIX42.Name, "4.4": FIX44.Name, "5.0": FIX50SP2.Name}
 )
 
-// readPage parses docs/fix-fields.md. It adds the fields that reports echo, such as Account, to the
+// readPage parses docs/reference/generated/fix-fields.md. It adds the fields that reports echo, such as Account, to the
 // messages D, G and 8.
 func readPage(t *testing.T) map[string]*pageMessage {
-	raw, err := os.ReadFile("../docs/fix-fields.md")
+	raw, err := os.ReadFile("../docs/reference/generated/fix-fields.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,14 +132,14 @@ func readPage(t *testing.T) map[string]*pageMessage {
 		} else if line == "## Carried fields, in D, G and 8" {
 			under, all = []*pageMessage{page["D"], page["G"], page["8"]}, "4.2 4.4 5.0"
 		} else if strings.HasPrefix(line, "#") && len(page) > 0 {
-			t.Fatalf("docs/fix-fields.md has a heading that this test cannot read: %s", line)
+			t.Fatalf("docs/reference/generated/fix-fields.md has a heading that this test cannot read: %s", line)
 		}
 		if !strings.HasPrefix(line, "- ") {
 			continue
 		}
 		item := pageItem.FindStringSubmatch(line)
 		if item == nil {
-			t.Fatalf("docs/fix-fields.md has an item that this test cannot read: %s", line)
+			t.Fatalf("docs/reference/generated/fix-fields.md has an item that this test cannot read: %s", line)
 		}
 		for _, tag := range pageTag.FindAllStringSubmatch(item[1], -1) {
 			n, _ := strconv.Atoi(tag[1])
@@ -158,7 +158,7 @@ func readPage(t *testing.T) map[string]*pageMessage {
 		}
 	}
 	if len(page) < 25 {
-		t.Fatalf("docs/fix-fields.md has %d messages", len(page))
+		t.Fatalf("docs/reference/generated/fix-fields.md has %d messages", len(page))
 	}
 	return page
 }

@@ -96,7 +96,7 @@ func TestDebianPackage(t *testing.T) {
 		{[]string{"--contents", file}, []string{
 			"-rwxr-xr-x root/root", "./usr/bin/exchange\n", "./usr/bin/replicate\n",
 			"./usr/lib/systemd/system/exchange@.service\n", "./usr/share/man/man1/exchange.1.gz\n",
-			"./usr/share/doc/exchange/docs/operating.md\n", "./usr/share/doc/exchange/changelog.gz\n",
+			"./usr/share/doc/exchange/docs/operate/troubleshooting.md\n", "./usr/share/doc/exchange/changelog.gz\n",
 		}},
 	} {
 		out, err := exec.Command("dpkg-deb", c.args...).CombinedOutput()

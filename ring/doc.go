@@ -14,5 +14,5 @@
 //		// Orders are taken here too, but those at the leader are answered sooner.
 //	}
 //
-// docs/rings.md describes the setting, and the layout for clients in other languages.
+// docs/connect/rings.md describes the setting, and the layout for clients in other languages.
 package ring

@@ -7,9 +7,9 @@ import (
 	"exchange/internal/cli/helptext"
 )
 
-// The commands and flags that docs/applications.md names are there.
+// The commands and flags that docs/replicate/applications.md names are there.
 func TestCommandsInTheDocs(t *testing.T) {
-	text, err := os.ReadFile("../../docs/applications.md")
+	text, err := os.ReadFile("../../docs/replicate/applications.md")
 	if err != nil {
 		t.Fatal(err)
 	}

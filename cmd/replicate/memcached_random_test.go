@@ -10,7 +10,7 @@ import (
 )
 
 // cacheCommands makes the random commands of one client, for keys that no other client uses. It
-// leaves out what docs/applications.md lists as limits, and what a plain memcached 1.6.18 answers
+// leaves out what docs/replicate/applications.md lists as limits, and what a plain memcached 1.6.18 answers
 // by chance:
 //
 //   - It counts in place only if no unsent answer has the item, and a get with a key that is too

@@ -35,9 +35,9 @@ func TestExamples(t *testing.T) {
 	t.Run("tests in CI", func(t *testing.T) { checkTestsInCI(t, bin) })
 }
 
-// checkTestsInCI runs the two examples of docs/ci.md, which shows them whole.
+// checkTestsInCI runs the two examples of docs/test/ci.md, which shows them whole.
 func checkTestsInCI(t *testing.T, bin string) {
-	page, err := os.ReadFile("../ci.md")
+	page, err := os.ReadFile("../test/ci.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func checkConfiguration(t *testing.T, bin string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../configuration.md")
+	page, err := os.ReadFile("../operate/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}

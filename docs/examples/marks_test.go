@@ -4,6 +4,7 @@ package examples_test
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -62,7 +63,13 @@ func parsePage(markdown string) page {
 
 // readPages parses the README and the manual. The keys are paths from the project's root.
 func readPages(t *testing.T) map[string]page {
-	files, err := filepath.Glob("../../docs/*.md")
+	var files []string
+	err := filepath.WalkDir("../../docs", func(file string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(file) == ".md" {
+			files = append(files, file)
+		}
+		return err
+	})
 	if err != nil || len(files) < 10 {
 		t.Fatalf("%d pages: %v", len(files), err)
 	}

@@ -20,7 +20,7 @@ func checkPages(t *testing.T, bin string) {
 			continue
 		}
 		pages++
-		t.Run(filepath.Base(name), func(t *testing.T) {
+		t.Run(strings.ReplaceAll(strings.TrimPrefix(name, "docs/"), "/", "_"), func(t *testing.T) {
 			t.Parallel()
 			runPage(newTerminal(t, bin), name, p)
 		})
@@ -75,7 +75,7 @@ func runPage(term *terminal, name string, p page) {
 	}
 }
 
-// checkSizing compares the figures of docs/sizing.md with what `exchange config check` prints.
+// checkSizing compares the figures of docs/operate/sizing.md with what `exchange config check` prints.
 func checkSizing(t *testing.T, bin string) {
 	exchange, file := filepath.Join(bin, "exchange"), filepath.Join(t.TempDir(), "replica-1.toml")
 	text, err := command(t, exchange, strings.Fields(shortConfiguration)...).Output()
@@ -97,7 +97,7 @@ func checkSizing(t *testing.T, bin string) {
 			if !strings.Contains(b.text, "memory: at most") {
 				continue
 			}
-			quoted = quoted || name == "docs/sizing.md"
+			quoted = quoted || name == "docs/operate/sizing.md"
 			if line := missingLine(b.text, string(printed)); line != "" {
 				t.Errorf("%s:%d: the page shows\n%s\nbut the program prints\n%s", name, b.line, line, printed)
 			}

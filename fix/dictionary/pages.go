@@ -7,12 +7,12 @@ import (
 )
 
 // fieldsPage is the page of the manual that this program generates in full.
-const fieldsPage = "docs/fix-fields.md"
+const fieldsPage = "docs/reference/generated/fix-fields.md"
 
 const fieldsPageHead = `# FIX messages, field by field
 
 This page lists the fields that the exchange reads and sends in each FIX message. A field without a
-note has its standard FIX meaning, or is explained in [fix.md](fix.md).
+note has its standard FIX meaning, or is explained in [fix.md](../fix/README.md).
 
 | notation | meaning |
 |---|---|
@@ -34,7 +34,7 @@ the order's value.
 // ways has the words for each direction in the heading of a message.
 var ways = map[string]string{"in": "to the exchange", "out": "from the exchange", "both": "both ways"}
 
-// page returns the contents of docs/fix-fields.md.
+// page returns the contents of docs/reference/generated/fix-fields.md.
 func (t *table) page() []byte {
 	var b bytes.Buffer
 	b.WriteString(fieldsPageHead)

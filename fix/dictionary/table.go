@@ -11,7 +11,7 @@ import (
 type version struct {
 	letter    byte // the version's name in table.txt
 	name      string
-	short     string // the version's name in docs/fix-fields.md
+	short     string // the version's name in docs/reference/generated/fix-fields.md
 	begin     string // BeginString
 	variable  string
 	file      string
@@ -48,7 +48,7 @@ type message struct {
 	onlySent   bool // the exchange never receives this message, so the body has only the fields that it sends
 }
 
-// saying is a "says" or "carried" line of table.txt. It documents a field for docs/fix-fields.md.
+// saying is a "says" or "carried" line of table.txt. It documents a field for docs/reference/generated/fix-fields.md.
 type saying struct {
 	way  string // the direction: "in", "out" or "both"
 	tag  int

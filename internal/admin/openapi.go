@@ -29,7 +29,7 @@ var OpenAPI = sync.OnceValue(func() []byte {
 	text, err := json.MarshalIndent(node{
 		"openapi": "3.0.3",
 		"info": node{"title": "Exchange: operators' API", "version": "1",
-			"description": "Each operation is a command of exchange admin. docs/back-office.md is the manual."},
+			"description": "Each operation is a command of exchange admin. docs/connect/back-office.md is the manual."},
 		"servers": []node{{"url": "/"}}, "security": []node{{"operator": []string{}}}, "paths": paths,
 		"components": node{"schemas": types, "securitySchemes": node{"operator": node{"type": "http", "scheme": "basic"}}},
 	}, "", "  ")

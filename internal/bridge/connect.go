@@ -122,7 +122,7 @@ func (s *stream) close() { s.conn.Close() }
 // refused returns an error if NATS does not let this user go on.
 func (s *stream) refused() error {
 	if err := s.forbidden.Load(); err != nil {
-		return usagef("NATS refuses the bridge: %w; give its user the permissions that docs/bridge.md lists", *err)
+		return usagef("NATS refuses the bridge: %w; give its user the permissions that docs/connect/bridge.md lists", *err)
 	}
 	if s.conn.IsClosed() {
 		return usagef("NATS has closed the connection permanently: %v; check the credentials", s.conn.LastError())

@@ -1,5 +1,5 @@
 // Package bridge publishes a cluster's trades, order events, phases and reference data to a stream
-// of NATS JetStream: each once, and in the order of the log. docs/bridge.md has the messages, and
+// of NATS JetStream: each once, and in the order of the log. docs/connect/bridge.md has the messages, and
 // docs/decisions/0036-bridge.md the reasons.
 //
 //	err := bridge.Run(ctx, bridge.Options{Replicas: []string{"10.0.0.2:9152"}, URL: "nats://10.0.0.9:4222"})

@@ -39,7 +39,7 @@ func TestANewStreamMayBeginWithAnySequenceNumber(t *testing.T) {
 
 // The streams that the manual recommends for heavy load must have every kind of event once.
 func TestTheManualsStreamsHaveAllKinds(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/bridge.md")
+	manual, err := os.ReadFile("../../docs/connect/bridge.md")
 	must(t, err)
 	var got []string
 	for _, line := range regexp.MustCompile(`(?m)^exchange bridge nats .* --only (\S+)$`).FindAllSubmatch(manual, -1) {

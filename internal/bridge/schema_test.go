@@ -89,9 +89,9 @@ func TestMessages(t *testing.T) {
 	checkManual(t, all)
 }
 
-// checkManual compares the published fields with the schemas in docs/bridge.md, in both directions.
+// checkManual compares the published fields with the schemas in docs/connect/bridge.md, in both directions.
 func checkManual(t *testing.T, all []natstest.Message) {
-	page, err := os.ReadFile("../../docs/bridge.md")
+	page, err := os.ReadFile("../../docs/connect/bridge.md")
 	must(t, err)
 	documented, unseen := map[string]map[string]string{}, map[string]bool{} // types, by schema and field
 	schema := ""
@@ -124,12 +124,12 @@ func checkManual(t *testing.T, all []natstest.Message) {
 			delete(unseen, of+" "+name)
 			is := map[string]string{"string": "string", "float64": "number", "bool": "boolean", "[]interface {}": "list"}[fmt.Sprintf("%T", value)]
 			if want := documented[of][name]; want == "" || value != nil && is != want {
-				t.Fatalf("%s of %s is %v; docs/bridge.md says %q", name, schema, value, want)
+				t.Fatalf("%s of %s is %v; docs/connect/bridge.md says %q", name, schema, value, want)
 			}
 		}
 	}
 	if len(unseen) > 0 || len(documented) < 10 {
-		t.Errorf("docs/bridge.md has %d schemas, and these fields that are not published: %v", len(documented), unseen)
+		t.Errorf("docs/connect/bridge.md has %d schemas, and these fields that are not published: %v", len(documented), unseen)
 	}
 }
 

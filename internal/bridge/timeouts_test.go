@@ -61,7 +61,7 @@ func TestPurgedAndDeletedStreams(t *testing.T) {
 	b.fails("was deleted")
 }
 
-// The user has the permissions that docs/bridge.md lists, but may not enable batches.
+// The user has the permissions that docs/connect/bridge.md lists, but may not enable batches.
 func TestCredentialsAndPermissions(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, `authorization { users: [ {user: admin, password: a},

@@ -78,15 +78,15 @@ func TestLimitsInTheManual(t *testing.T) {
 		small.FitContainer(memory)
 		return small.Limits.Orders
 	}
-	const limits, readme = "limits.md: ", "../README.md: "
+	const limits, readme = "reference/limits.md: ", "../README.md: "
 	for _, limit := range []struct {
 		value   int
 		phrases []string
 	}{
 		{book.MaxFeedPrice, []string{limits + "at most # units"}},
-		{book.MaxShares, []string{limits + "at most # units", readme + "up to # units", "spot-venue.md: # SHIB", "ouch.md: #"}},
+		{book.MaxShares, []string{limits + "at most # units", readme + "up to # units", "venue/spot-venue.md: # SHIB", "reference/ouch.md: #"}},
 		{of("ouch.MaxPrice"), []string{limits + "OUCH at most # units"}},
-		{of("ouch.MaxQuantity"), []string{limits + "OUCH at most # if", "ouch.md: #"}},
+		{of("ouch.MaxQuantity"), []string{limits + "OUCH at most # if", "reference/ouch.md: #"}},
 		{book.MinDecimals, []string{limits + "| # to"}},
 		{book.MaxPriceDecimals, []string{limits + "to # for prices"}},
 		{book.MaxQuantityDecimals, []string{limits + "to # for quantities"}},
@@ -94,15 +94,15 @@ func TestLimitsInTheManual(t *testing.T) {
 		{book.MaxSymbol, []string{limits + "and 1 to # characters"}},
 		{book.ClientIDLen, []string{limits + "ClOrdID | # bytes"}},
 		{of("internal/logon.ouchUsernameLen"), []string{limits + "password | # and"}},
-		{of("internal/logon.OUCHPasswordLen"), []string{limits + "and # characters", "market-file.md: at most # characters"}},
+		{of("internal/logon.OUCHPasswordLen"), []string{limits + "and # characters", "reference/market-file.md: at most # characters"}},
 		{book.MaxIcebergParts, []string{limits + "iceberg order | #:"}},
 		{book.MaxGateway, []string{limits + "replicas | #,"}},
-		{market.Instruments, []string{limits + "instruments | # at", readme + "can be #", "sizing.md: # instruments and"}},
-		{market.Participants, []string{limits + "| participants | # |", readme + "# participants", "spot-venue.md: # participants"}},
-		{market.Sessions, []string{limits + "# together", readme + "# FIX sessions", "sizing.md: # sessions]",
-			"spot-venue.md: limit of #", "spot-venue.md: # customers"}},
+		{market.Instruments, []string{limits + "instruments | # at", readme + "can be #", "operate/sizing.md: # instruments and"}},
+		{market.Participants, []string{limits + "| participants | # |", readme + "# participants", "venue/spot-venue.md: # participants"}},
+		{market.Sessions, []string{limits + "# together", readme + "# FIX sessions", "operate/sizing.md: # sessions]",
+			"venue/spot-venue.md: limit of #", "venue/spot-venue.md: # customers"}},
 		{book.MaxOperators, []string{limits + "operators | # |"}},
-		{book.MaxAPIKeys, []string{limits + "(funds.md) | # |", "funds.md: at most # keys"}},
+		{book.MaxAPIKeys, []string{limits + "funds.md) | # |", "venue/funds.md: at most # keys"}},
 		{book.MaxCalendars, []string{limits + "calendars | #,"}},
 		{maxHolidays, []string{limits + "# holidays"}},
 		{of("book/internal/trades.MaxCancels"), []string{limits + "trades | # in a day"}},
@@ -126,21 +126,21 @@ func TestLimitsInTheManual(t *testing.T) {
 		{c.Limits.BatchCommands, []string{limits + "`limits.batch_commands` = # "}},
 		{saved + c.Limits.BatchCommands*earned, []string{limits + "| # steps ("}},
 		{book.MaxFillsAtOnce, []string{limits + "| # fills."}},
-		{of("book.maxKnownLevels"), []string{limits + "best # displayed", "funds.md: # price levels"}},
+		{of("book.maxKnownLevels"), []string{limits + "best # displayed", "venue/funds.md: # price levels"}},
 		{of("book.pieceSteps") / of("book.endSteps"), []string{limits + "# orders or fills"}},
 		{of("book.pieceSteps"), []string{limits + "more than # open orders"}},
 		{of("internal/gateway.statusBurst"), []string{limits + "| # reports, after"}},
-		{of("book.actionsKept"), []string{"daily-tasks.md: last # actions"}},
-		{book.KeptTransfers, []string{"upgrading.md: last # ids"}},
-		{of("book.maxLastingIDs"), []string{"funds.md: at most # ids"}},
-		{of("book.maxTransferID"), []string{"funds.md: up to # letters"}},
-		{of("internal/admin.maxKeyLabel"), []string{"funds.md: up to # bytes"}},
-		{of("internal/gateway/web.maxWhole"), []string{"bots.md: up to # items", "rest.md: #"}},
-		{of("internal/demo/market.maxFirms"), []string{"market-file.md: at most # firms"}},
-		{of("internal/play.maxRecorded"), []string{"replaying.md: at most # of"}},
-		{int(c.Records.MaxBytes >> 30), []string{"sizing.md: default of # GiB", "records.md: # GiB"}},
-		{ordersIn(512 << 20), []string{"sizing.md: 512 MiB, `limits.orders` becomes #."}},
-		{ordersIn(4 << 30), []string{"sizing.md: 4 GiB it becomes #."}},
+		{of("book.actionsKept"), []string{"venue/daily-tasks.md: last # actions"}},
+		{book.KeptTransfers, []string{"operate/upgrading.md: last # ids"}},
+		{of("book.maxLastingIDs"), []string{"venue/funds.md: at most # ids"}},
+		{of("book.maxTransferID"), []string{"venue/funds.md: up to # letters"}},
+		{of("internal/admin.maxKeyLabel"), []string{"venue/funds.md: up to # bytes"}},
+		{of("internal/gateway/web.maxWhole"), []string{"connect/bots.md: up to # items", "reference/rest.md: #"}},
+		{of("internal/demo/market.maxFirms"), []string{"reference/market-file.md: at most # firms"}},
+		{of("internal/play.maxRecorded"), []string{"test/replaying.md: at most # of"}},
+		{int(c.Records.MaxBytes >> 30), []string{"operate/sizing.md: default of # GiB", "venue/records.md: # GiB"}},
+		{ordersIn(512 << 20), []string{"operate/sizing.md: 512 MiB, `limits.orders` becomes #."}},
+		{ordersIn(4 << 30), []string{"operate/sizing.md: 4 GiB it becomes #."}},
 	} {
 		for _, phrase := range limit.phrases {
 			page, phrase, _ := strings.Cut(phrase, ": ")
@@ -153,9 +153,9 @@ func TestLimitsInTheManual(t *testing.T) {
 	}
 }
 
-// The factors in the formulas of docs/sizing.md are the program's, rounded up.
+// The factors in the formulas of docs/operate/sizing.md are the program's, rounded up.
 func TestFormulasInTheManual(t *testing.T) {
-	c, page := Default(), manualPage(t, "sizing.md")
+	c, page := Default(), manualPage(t, "operate/sizing.md")
 	empty := c.Needs(0, 0)
 	c.FIXSessions = append(c.FIXSessions, FIXSession{})
 	session := c.Needs(0, 0)

@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/settings.md anew")
+var rewrite = flag.Bool("rewrite", false, "write docs/reference/generated/settings.md anew")
 
 const (
-	settingsPagePath = "../../docs/settings.md"
+	settingsPagePath = "../../docs/reference/generated/settings.md"
 	rewriteCommand   = "go test ./internal/config -run TestSettingsPage -rewrite"
 )
 
@@ -22,8 +22,8 @@ const settingsIntroduction = `# Settings
      ` + rewriteCommand + ` -->
 
 This page lists every setting of a replica's configuration file.
-[configuration.md](configuration.md) has a file to copy, and explains how to
-[change a setting](configuration.md#change-a-setting) in a running cluster.
+[configuration.md](../../operate/configuration.md) has a file to copy, and explains how to
+[change a setting](../../operate/configuration.md#change-a-setting) in a running cluster.
 
 Your file needs only the settings that differ from the defaults, and its own lists of members,
 instruments, participants and sessions. Write a duration as a string with a unit, such as '250ms'.
@@ -31,7 +31,7 @@ An unknown key is an error. A dash in the column "default" means that the settin
 unless you give one; its description says what applies then.
 `
 
-// TestSettingsPage keeps docs/settings.md equal to the keys, defaults and descriptions of Config.
+// TestSettingsPage keeps docs/reference/generated/settings.md equal to the keys, defaults and descriptions of Config.
 func TestSettingsPage(t *testing.T) {
 	want := settingsPage()
 	if *rewrite {
@@ -44,7 +44,7 @@ func TestSettingsPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(got) != want {
-		t.Errorf("docs/settings.md differs from the settings of the program; run %s", rewriteCommand)
+		t.Errorf("docs/reference/generated/settings.md differs from the settings of the program; run %s", rewriteCommand)
 	}
 }
 
@@ -80,7 +80,7 @@ func settingsPage() string {
 	}
 	// The key include is replaced before the file is decoded, so Config has no field for it.
 	top.WriteString("| `include` | - | A file whose text [replaces this line]" +
-		"(configuration.md#share-settings-between-files). |\n")
+		"(../../operate/configuration.md#share-settings-between-files). |\n")
 	return settingsIntroduction + top.String() + tables.String()
 }
 

@@ -1,5 +1,5 @@
 // Package ringlink carries a byte stream each way through memory that a replica shares with one
-// client. docs/rings.md defines the handshake and the layout. Package ring is the client's side,
+// client. docs/connect/rings.md defines the handshake and the layout. Package ring is the client's side,
 // and package eventloop the replica's.
 //
 // A client connects to a Unix socket, and gets memory of its own with two rings. The socket stays

@@ -1,5 +1,5 @@
 // Package web serves the market data over WebSocket and REST, in the format of Coinbase Exchange.
-// docs/ws.md describes every message. Package ws encodes them.
+// docs/reference/ws.md describes every message. Package ws encodes them.
 //
 //	serve.go      New: creates a replica's web server from its feed and a few callbacks
 //	market.go     reads the feed while there are clients, and distributes the frames

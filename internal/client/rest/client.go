@@ -1,4 +1,4 @@
-// Package rest is a client of the exchange's REST routes for orders (docs/rest.md). It signs each
+// Package rest is a client of the exchange's REST routes for orders (docs/reference/rest.md). It signs each
 // request, and repeats it at the next replica for as long as that is safe.
 //
 //	c := rest.New(key, "http://127.0.0.1:9151", "http://127.0.0.1:9152")

@@ -10,7 +10,7 @@ import (
 	"exchange/fix"
 )
 
-// auctionRules are the rules for phases, auctions, corridors and trade cancel (docs/book.md), for
+// auctionRules are the rules for phases, auctions, corridors and trade cancel (docs/reference/book), for
 // one instrument with limit and market orders. Prices are in ticks.
 type auctionRules struct {
 	records book.RecordReader

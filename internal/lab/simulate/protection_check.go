@@ -9,7 +9,7 @@ import (
 
 // protectionRules follow the guarded instrument by its commands and events alone. At each trade
 // both orders must be alive by their own terms, the price must be inside the collar that held for
-// them, and no limit may be passed (docs/book.md).
+// them, and no limit may be passed (docs/reference/book).
 type protectionRules struct {
 	listed bool
 	sent   int // orders of both bidders

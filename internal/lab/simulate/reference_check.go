@@ -6,7 +6,7 @@ import (
 	"exchange/book"
 )
 
-// referenceRules are the rules for changes of reference data (docs/book.md). They know entries by
+// referenceRules are the rules for changes of reference data (docs/reference/book). They know entries by
 // name, and orders in true prices and quantities.
 type referenceRules struct {
 	records     book.RecordReader

@@ -1,4 +1,4 @@
-// An API key, and the signed requests that it makes (docs/rest.md). login.js keeps the key for
+// An API key, and the signed requests that it makes (docs/reference/rest.md). login.js keeps the key for
 // the life of the tab.
 
 import { parse, send } from './answer.js';

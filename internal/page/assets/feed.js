@@ -1,5 +1,5 @@
 // Market data of one instrument over WebSocket, from whichever replica answers. When it dies, is
-// silent or has no market data, the next replica is asked. docs/ws.md describes the messages.
+// silent or has no market data, the next replica is asked. docs/reference/ws.md describes the messages.
 // The same connection has the tickers of the list of markets.
 // With an account, the same connection also has the channel user.
 

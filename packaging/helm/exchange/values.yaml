@@ -1,4 +1,4 @@
-# The values of the chart. docs/kubernetes.md explains them by task.
+# The values of the chart. docs/operate/kubernetes.md explains them by task.
 
 # The image from packaging/Containerfile, in a registry that your cluster can read.
 image:
@@ -64,7 +64,7 @@ tls:
 # The DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
-# Settings of the configuration file (docs/configuration.md), as YAML. Write decimals in quotation
+# Settings of the configuration file (docs/operate/configuration.md), as YAML. Write decimals in quotation
 # marks. The chart sets id, dir, provider, rolled_out, members and the files for TLS.
 config:
   durability: disk
