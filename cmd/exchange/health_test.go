@@ -69,7 +69,7 @@ func TestLogFormats(t *testing.T) {
 	}
 	s.start(1)
 	s.log[1].wait(t, `"message":"replica begins"`, 1)
-	if line := s.log[1].String(); !strings.Contains(line, `"http":"`+s.addresses[1]+`"`) || !strings.Contains(line, `"version":"1.0.0"`) {
+	if line := s.log[1].String(); !strings.Contains(line, `"http":"`+s.addresses[1]+`"`) || !strings.Contains(line, `"version":"1.1.0"`) {
 		t.Errorf("the first line does not say what begins where: %s", line)
 	}
 }
