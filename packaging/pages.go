@@ -21,7 +21,8 @@ var (
 // source that a page links to, at the same path, so that no link in a package is dead.
 func (f files) addPages(to string) error {
 	pages := files{}
-	manual := []string{"*.md", "*.yml", "*.yaml", "*.json", "*.svg", "*.png", "*.cfg", "*.py", "main.go"}
+	manual := []string{"*.md", "*.yml", "*.yaml", "*.json", "*.svg", "*.png", "*.cfg", "*.py", "*.mjs", "*.sh",
+		"main.go"}
 	if err := cmp.Or(pages.add("README.md", 0o644, "README.md"), pages.add("LICENSE", 0o644, "LICENSE"),
 		pages.addAll("docs", "docs", manual...)); err != nil {
 		return err
