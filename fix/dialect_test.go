@@ -3,21 +3,18 @@ package fix
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"exchange/book"
 )
 
-// TestDialectIsWrittenDown checks docs/reference/fix against the code. The page must have the text of
-// every session reject, and of the order and business rejects that the test lists. Its example
+// TestDialectIsWrittenDown checks docs/reference/fix against the code. The pages must have the text
+// of every session reject, and of the order and business rejects that the test lists. Their example
 // messages must not be garbled.
 func TestDialectIsWrittenDown(t *testing.T) {
-	raw, err := os.ReadFile("../docs/reference/fix/README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	doc := string(raw)
+	doc := readReference(t)
 	for reason := 0; reason <= rejectGroupCount; reason++ {
 		if text := sessionRejectText(uint8(reason)); text != "Other" && !strings.Contains(doc, fmt.Sprintf("| %d | %s |", reason, text)) {
 			t.Errorf("reject %d %q is not in the table", reason, text)
@@ -63,6 +60,23 @@ func TestDialectIsWrittenDown(t *testing.T) {
 	if examples < 5 {
 		t.Errorf("only %d examples", examples)
 	}
+}
+
+// readReference returns the text of all pages in docs/reference/fix.
+func readReference(t *testing.T) string {
+	files, err := filepath.Glob("../docs/reference/fix/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	for _, file := range files {
+		page, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text.Write(page)
+	}
+	return text.String()
 }
 
 func declaredLength(line string) string {

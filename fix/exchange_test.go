@@ -42,8 +42,8 @@ import (
 //	record                           applies change records: lines "TYPE JSON", see recordTypes
 //	resend SESSION FROM TO           the client sends a ResendRequest
 //
-// Together, the files must use every message of docs/reference/generated/fix-fields.md in every FIX version that has
-// it. The exchange must send no message or field that the page does not list.
+// Together, the files must use every message of docs/reference/generated/fix-fields.md in every FIX
+// version that has it. The exchange must send no message or field that the page does not list.
 func TestExchangeStories(t *testing.T) {
 	said := usage{}
 	played := 0

@@ -42,9 +42,9 @@ func (m message) lacks(t *testing.T, tags ...int) {
 
 const limitOrder = "21=1|55=ABC|40=2|44=10.00|38=10|60=<now>"
 
-// Each request in docs/reference/generated/fix-fields.md must work with only the fields that the page marks as
-// required. The requests refer to a resting order. If the page does not require that order's
-// ClOrdID, the request has its OrderID instead.
+// Each request in docs/reference/generated/fix-fields.md must work with only the fields that the
+// page marks as required. The requests refer to a resting order. If the page does not require that
+// order's ClOrdID, the request has its OrderID instead.
 func TestTheRequiredFieldsAreEnough(t *testing.T) {
 	values := map[int]string{11: "next", 21: "1", 37: "1", 38: "10", 40: "2", 41: "rests", 54: "1", 55: "ABC",
 		60: "<now>", 146: "1", 263: "0", 264: "0", 267: "1", 269: "0", 321: "3", 530: "7", 559: "4", 585: "7", 569: "0"}

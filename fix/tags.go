@@ -214,8 +214,8 @@ const (
 	tagSelfMatchPreventionInstruction = 2964
 )
 
-// inboundTags lists the tags that docs/reference/generated/fix-fields.md documents for inbound messages. reportTags
-// lists those for the answers to orders (MsgType 8, 9 and r).
+// inboundTags lists the tags that docs/reference/generated/fix-fields.md documents for inbound
+// messages. reportTags lists those for the answers to orders (MsgType 8, 9 and r).
 const (
 	inboundTags = `1 7 11 16 18 21 36 37 38 40 41 44 45 54 55 58 59 60 98 99 100 108 110 111 112 114 121 123 126 141 146 152 204 211 262 263 264 265
 		266 267 269 320 321 324 335 336 371 372 373 379 380 386 432 530 553 554 559 568 569 580 584 585 789 790 1092 1133 1137 1138 1393

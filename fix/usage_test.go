@@ -43,20 +43,21 @@ func (tr *trading) note(c *tradingClient, frame []byte, way string) {
 }
 
 // meaningless lists the tags of HandlInst and OrderQty. FIX requires or allows them in some
-// requests in which the exchange ignores them, so docs/reference/generated/fix-fields.md need not list them.
+// requests in which the exchange ignores them, so docs/reference/generated/fix-fields.md need not
+// list them.
 var meaningless = []int{21, 38}
 
-// neverSent lists the fields that docs/reference/generated/fix-fields.md shows for a FIX version, but that the tests do
-// not expect in that version. FIX.5.0SP2 has its own ExecType for a triggered stop, and its own
-// field for the tick size. FIX.4.2 has no trailing stops, and no market data entries for a call
-// phase.
+// neverSent lists the fields that docs/reference/generated/fix-fields.md shows for a FIX version,
+// but that the tests do not expect in that version. FIX.5.0SP2 has its own ExecType for a triggered
+// stop, and its own field for the tick size. FIX.4.2 has no trailing stops, and no market data
+// entries for a call phase.
 var neverSent = []used{{FIX42.Name, "out", "8", tagPegOffsetValue}, {FIX50SP2.Name, "out", "8", tagExecRestatementReason}, {FIX50SP2.Name, "out", "y", tagText},
 	{FIX42.Name, "out", "W", tagTradeCondition}, {FIX42.Name, "out", "W", tagOpenCloseSettlFlag},
 	{FIX42.Name, "out", "X", tagTradeCondition}, {FIX42.Name, "out", "X", tagOpenCloseSettlFlag}}
 
-// check compares the recorded usage with docs/reference/generated/fix-fields.md. The page must list all that the
-// exchange has sent, and the order fields that it has read. The tests must have used the messages
-// and outbound fields that the page lists, apart from the exceptions below.
+// check compares the recorded usage with docs/reference/generated/fix-fields.md. The page must list
+// all that the exchange has sent, and the order fields that it has read. The tests must have used
+// the messages and outbound fields that the page lists, apart from the exceptions below.
 func (u usage) check(t *testing.T) {
 	page := readPage(t)
 	for k := range u {
@@ -109,8 +110,8 @@ var (
 	shortNames  = map[string]string{"4.2": FIX42.Name, "4.4": FIX44.Name, "5.0": FIX50SP2.Name}
 )
 
-// readPage parses docs/reference/generated/fix-fields.md. It adds the fields that reports echo, such as Account, to the
-// messages D, G and 8.
+// readPage parses docs/reference/generated/fix-fields.md. It adds the fields that reports echo,
+// such as Account, to the messages D, G and 8.
 func readPage(t *testing.T) map[string]*pageMessage {
 	raw, err := os.ReadFile("../docs/reference/generated/fix-fields.md")
 	if err != nil {

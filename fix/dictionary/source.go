@@ -77,8 +77,8 @@ func (t *table) tagSource() ([]byte, error) {
 		}
 		fmt.Fprintf(&b, "tag%s = %d\n", name, tag)
 	}
-	b.WriteString(")\n\n// inboundTags lists the tags that docs/reference/generated/fix-fields.md documents for inbound messages. reportTags\n" +
-		"// lists those for the answers to orders (MsgType 8, 9 and r).\nconst (\n")
+	b.WriteString(")\n\n// inboundTags lists the tags that docs/reference/generated/fix-fields.md documents for inbound\n" +
+		"// messages. reportTags lists those for the answers to orders (MsgType 8, 9 and r).\nconst (\n")
 	fmt.Fprintf(&b, "inboundTags = %s\n", t.saidTags(func(m *message, s saying) bool {
 		// Leave out TradeDate (75) of the message AD, so that a session may still have that tag in
 		// its IgnoreTags or EchoTags.

@@ -48,7 +48,8 @@ type message struct {
 	onlySent   bool // the exchange never receives this message, so the body has only the fields that it sends
 }
 
-// saying is a "says" or "carried" line of table.txt. It documents a field for docs/reference/generated/fix-fields.md.
+// saying is a "says" or "carried" line of table.txt. It documents a field for
+// docs/reference/generated/fix-fields.md.
 type saying struct {
 	way  string // the direction: "in", "out" or "both"
 	tag  int

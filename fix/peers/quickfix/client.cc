@@ -195,7 +195,7 @@ class Client : public FIX::Application {
   std::vector<std::string> doubled_, too_low_, reused_, cancelled_;
 };
 
-// Settings returns the contents of QuickFIX's settings file, as docs/reference/fix recommends it.
+// Settings returns QuickFIX's settings file, as docs/reference/fix/sessions.md recommends it.
 std::string Settings(const Options& o) {
   std::ostringstream s;
   s << "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=0\nSocketNodelay=Y\nHeartBtInt=5\nFileStorePath=" << o.store
