@@ -1,6 +1,6 @@
 // Package ouch implements OUCH 5.0 order entry over SoupBinTCP. It has the codec and both ends of a
-// connection: Acceptor is the exchange's end, and Initiator is the client's end. docs/reference/ouch.md lists
-// the messages that the exchange supports.
+// connection: Acceptor is the exchange's end, and Initiator is the client's end.
+// docs/reference/ouch-messages.md lists the messages that the exchange supports.
 //
 // Neither end has a socket, a clock, a goroutine or a logger. The caller passes in the received
 // bytes and the time, and then collects the bytes to send and the commands to submit.
