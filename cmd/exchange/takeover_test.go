@@ -15,7 +15,8 @@ import (
 	"exchange/internal/ledger"
 )
 
-// The steps of docs/operate/recovery.md, with one voter at the first site and two members at the second.
+// The steps of docs/operate/site-loss.md, with one voter at the first site and two members at the
+// second.
 func TestASecondSiteTakesOver(t *testing.T) {
 	t.Parallel()
 	s := newServed(t, func(c *config.Config) {
