@@ -13,7 +13,7 @@ type Access struct {
 	HTTPAdministration string   `toml:"http_administration" comment:"Who may use status, metrics, state transfer and administration on the http port. members: clients on the members' hosts, including a proxy there that adds no header. none: nobody; replicas and commands then use the admin port, which needs replication.tls_*."`
 	MetricsNetworks    []string `toml:"metrics_networks" comment:"Addresses or CIDR networks that may also read /metrics, and nothing else, on the ports http and admin without a login: the hosts of Prometheus."`
 	ProxyNetworks      []string `toml:"proxy_networks" comment:"Addresses or CIDR networks of load balancers. Their connections must begin with the PROXY protocol (version 1 or 2), and the client address in its header is used. This applies to all TCP ports for clients, except http and admin."`
-	MaxConnections     int      `toml:"max_connections,omitempty" comment:"Connections at a time for /v1/ and /metrics, on each port. At the limit, a new connection closes an idle one, preferably one without a login. Default: 256."`
+	MaxConnections     int      `toml:"max_connections,omitempty" comment:"Connections at a time for /v1/ and /metrics, on each port. At the limit, a new connection closes an idle one, preferably one without a login. Default: 256; from 32 to 4096."`
 }
 
 // Values of access.http_administration.
@@ -22,7 +22,7 @@ const (
 	AdministrationNone    = "none"
 )
 
-// Closed tells whether the port http serves public data only.
+// Closed reports whether administration is closed on the port http.
 func (a *Access) Closed() bool { return a.HTTPAdministration == AdministrationNone }
 
 // MayScrape tells whether an address is in metrics_networks.

@@ -17,8 +17,8 @@ type Calendar struct {
 	Continuous  string   `toml:"continuous" comment:"When continuous trading begins, like 09:00."`
 	ClosingCall string   `toml:"closing_call,omitempty" comment:"When the call phase of the closing auction begins. Empty: there is none."`
 	Close       string   `toml:"close" comment:"When trading ends. A time that is earlier than the one before it is on the next date."`
-	Weekdays    []string `toml:"weekdays,omitempty" comment:"The trading days, like Mon-Fri or Sunday. Empty: all seven."`
-	Holidays    []string `toml:"holidays,omitempty" comment:"Dates without trading, like 2027-01-01."`
+	Weekdays    []string `toml:"weekdays,omitempty" comment:"The trading days, like Mon-Fri or Sunday: English names, their first three letters, or ranges. Empty: all seven."`
+	Holidays    []string `toml:"holidays,omitempty" comment:"Up to 300 dates without trading, like 2027-01-01."`
 	Every       string   `toml:"every,omitempty" comment:"The length of a short day that repeats, like 5m. The four times are then durations from its start, like 30s."`
 }
 

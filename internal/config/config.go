@@ -45,15 +45,15 @@ type Config struct {
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`
 
 	Members      []Member      `toml:"members" comment:"All replicas."`
-	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. Other keys: the flags of exchange admin instrument add, with _ for -, like reference_price."`
+	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. A limit that is not set is not checked. Collars and price bands need a % sign, from 0.01% to 100%. Other keys: the flags of exchange admin instrument add, with _ for -, like reference_price."`
 	Participants []string      `toml:"participants" comment:"Trading firms."`
 	FIXSessions  []FIXSession  `toml:"fix_sessions" comment:"Who may log on over FIX."`
 	OUCHAccounts []OUCHAccount `toml:"ouch_accounts" comment:"Who may log in over OUCH."`
 
 	ParticipantGroups map[string]string `toml:"participant_groups,omitempty" comment:"The group of a participant, by its name. Participants of one group count as one for self-trade prevention."`
 
-	Calendars         []Calendar                   `toml:"calendars,omitempty" comment:"The times of trading days."`
-	ParticipantLimits map[string]ParticipantLimits `toml:"participant_limits,omitempty" comment:"The limits of a participant, by its name."`
+	Calendars         []Calendar                   `toml:"calendars,omitempty" comment:"The times of trading days. They are in day.time_zone, and may include seconds. If trading runs past midnight, weekdays and holidays refer to the date on which the first phase begins."`
+	ParticipantLimits map[string]ParticipantLimits `toml:"participant_limits,omitempty" comment:"The limits of a participant, by its name, for all its sessions together. A limit that is not set is not checked."`
 
 	Operators []Operator `toml:"operators" comment:"Who may log in to the port admin."`
 
@@ -85,20 +85,20 @@ type Config struct {
 type Member struct {
 	ID          int    `toml:"id" comment:"The member's id, 1..16."`
 	Voter       *bool  `toml:"voter,omitempty" comment:"false: a non-voter. It serves clients and market data, but never leads and does not count towards a majority."`
-	Site        string `toml:"site,omitempty" comment:"The member's data centre. The leader shows what a takeover by each other site would lose."`
+	Site        string `toml:"site,omitempty" comment:"The member's data centre: up to 32 letters, digits, dots, hyphens and underscores. The leader shows what a takeover by each other site would lose."`
 	FIX         string `toml:"fix" comment:"FIX order entry, HOST:PORT. gateway.serve says when it accepts connections."`
 	OUCH        string `toml:"ouch" comment:"OUCH order entry. Empty: none."`
 	FIXTLS      string `toml:"fix_tls" comment:"FIX order entry over TLS, on a separate port. Empty: none; see gateway.tls_always."`
 	OUCHTLS     string `toml:"ouch_tls" comment:"OUCH order entry over TLS. Empty: none."`
 	ITCHTLS     string `toml:"itch_tls" comment:"Market data over SoupBinTCP over TLS. Empty: none."`
 	GlimpseTLS  string `toml:"glimpse_tls" comment:"Snapshots over TLS. Empty: none."`
-	HTTPTLS     string `toml:"http_tls" comment:"Market data over WebSocket and REST over TLS. Empty: none."`
+	HTTPTLS     string `toml:"http_tls" comment:"The same as http_public, over TLS. Empty: none."`
 	ITCH        string `toml:"itch" comment:"Market data over SoupBinTCP."`
 	Mold        string `toml:"mold" comment:"Where this replica's MoldUDP64 line is sent: a multicast group, or receivers as HOST:PORT[,HOST:PORT…]. Empty: no line."`
 	MoldRequest string `toml:"mold_request" comment:"Where this replica answers requests for lost MoldUDP64 messages. Empty: nowhere."`
 	Glimpse     string `toml:"glimpse" comment:"Snapshots of the books for late subscribers, over SoupBinTCP. Empty: none."`
-	HTTP        string `toml:"http" comment:"Market data over WebSocket and REST. For clients on the members' hosts also status, metrics, state transfer and administration; see access.http_administration."`
-	HTTPPublic  string `toml:"http_public" comment:"Market data over WebSocket and REST, the page and health checks, and never anything else: the port for a reverse proxy. Empty: none."`
+	HTTP        string `toml:"http" comment:"Market data over WebSocket and REST, and orders and balances for API keys. For clients on the members' hosts also status, metrics, state transfer and administration; see access.http_administration."`
+	HTTPPublic  string `toml:"http_public" comment:"The port for a reverse proxy: market data over WebSocket and REST, orders and balances for API keys, the page and health checks. It serves no administration. Empty: none."`
 	Admin       string `toml:"admin" comment:"Status, metrics, state transfer and administration, for [[operators]] and the other replicas, over TLS with replication.tls_*. Empty: none."`
 	Replication string `toml:"replication" comment:"Where the other replicas connect to access this one's memory; shm needs none."`
 }
@@ -149,7 +149,7 @@ type Limits struct {
 	InboxCommands     int `toml:"inbox_commands" comment:"Commands waiting to be sequenced; gateways stop reading when it is full."`
 	BatchCommands     int `toml:"batch_commands" comment:"Commands in one log entry."`
 	Orders            int `toml:"orders" comment:"Orders open at one time, all instruments together. The lowest setting among the voters applies, here and for client_ids."`
-	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX in memory, for duplicate detection and questions about closed orders: all of a day, or those not yet moved to disk (journal.ids_in_memory). A session's order is refused once the session has used as many ids as are still free."`
+	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX and REST in memory, for duplicate detection and questions about closed orders: all of a day, or those not yet moved to disk (journal.ids_in_memory). A session's order is refused once the session has used as many ids as are still free."`
 	ReportsPerSession int `toml:"reports_per_session" comment:"Messages kept in memory per session for resend requests. Older ones are read from disk: see journal.archive_bytes."`
 }
 

@@ -11,7 +11,7 @@ import (
 // Needs are what a replica takes of its host at most, in bytes.
 type Needs struct {
 	Orders int64 `json:"orders_bytes"` // open orders
-	// client order ids of FIX, and what became of their orders
+	// client order ids of FIX and REST, and what became of their orders
 	IDs     int64 `json:"client_ids_bytes"`
 	Reports int64 `json:"reports_bytes"` // kept for resend requests
 	Feed    int64 `json:"feed_bytes"`    // kept for subscribers

@@ -3,27 +3,21 @@ package config
 import (
 	"flag"
 	"fmt"
-	"os"
 	"reflect"
 	"strings"
 	"testing"
+
+	"exchange/internal/testprogram/generated"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/reference/generated/settings.md anew")
-
-const (
-	settingsPagePath = "../../docs/reference/generated/settings.md"
-	rewriteCommand   = "go test ./internal/config -run TestSettingsPage -rewrite"
-)
+// generated.Check reads this flag.
+var _ = flag.Bool("rewrite", false, "write docs/reference/generated/settings.md anew")
 
 const settingsIntroduction = `# Settings
 
-<!-- Generated from the descriptions in the program. To update this page, run:
-     ` + rewriteCommand + ` -->
-
 This page lists every setting of a replica's configuration file.
-[configuration.md](../../operate/configuration.md) has a file to copy, and explains how to
-[change a setting](../../operate/configuration.md#change-a-setting) in a running cluster.
+[configuration.md](../../operate/configuration.md) has a file to copy, and
+[changing-settings.md](../../operate/changing-settings.md) applies a change to a running cluster.
 
 Your file needs only the settings that differ from the defaults, and its own lists of members,
 instruments, participants and sessions. Write a duration as a string with a unit, such as '250ms'.
@@ -31,21 +25,15 @@ An unknown key is an error. A dash in the column "default" means that the settin
 unless you give one; its description says what applies then.
 `
 
-// TestSettingsPage keeps docs/reference/generated/settings.md equal to the keys, defaults and descriptions of Config.
-func TestSettingsPage(t *testing.T) {
-	want := settingsPage()
-	if *rewrite {
-		if err := os.WriteFile(settingsPagePath, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
+// The page of settings has the keys, defaults and descriptions of Config.
+func TestGeneratedSettingsPage(t *testing.T) {
+	page := settingsPage()
+	for line := range strings.Lines(page) {
+		if strings.HasSuffix(line, "|  |\n") {
+			t.Errorf("a setting has no description: %s", line)
 		}
 	}
-	got, err := os.ReadFile(settingsPagePath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(got) != want {
-		t.Errorf("docs/reference/generated/settings.md differs from the settings of the program; run %s", rewriteCommand)
-	}
+	generated.Check(t, "settings.md", page)
 }
 
 // settingsPage has one section for the top-level keys, and one for each table or list of tables.

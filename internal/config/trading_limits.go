@@ -18,10 +18,10 @@ import (
 // InstrumentRules are an instrument's calendar, limits and corridors.
 type InstrumentRules struct {
 	Calendar         string `toml:"calendar,omitempty" json:"calendar,omitempty" comment:"The instrument's calendar. Empty: the instrument stays in its phase until an operator changes it."`
-	MaxQty           any    `toml:"max_qty,omitempty" json:"max_qty,omitempty" comment:"The maximum quantity of an order."`
-	MaxValue         any    `toml:"max_value,omitempty" json:"max_value,omitempty" comment:"The maximum value of an order, in the currency of prices."`
+	MaxQty           any    `toml:"max_qty,omitempty" json:"max_qty,omitempty" comment:"The maximum quantity of an order. It may have the instrument's decimals."`
+	MaxValue         any    `toml:"max_value,omitempty" json:"max_value,omitempty" comment:"The maximum value of an order, in the currency of prices, with up to 4 decimals."`
 	Collar           any    `toml:"collar,omitempty" json:"collar,omitempty" comment:"How far a buy may be priced above the last price, and a sell below it, like 10%."`
-	CollarTicks      any    `toml:"collar_ticks,omitempty" json:"collar_ticks,omitempty" comment:"The minimum width of the collar, in ticks."`
+	CollarTicks      any    `toml:"collar_ticks,omitempty" json:"collar_ticks,omitempty" comment:"The width of the collar in ticks. If collar is set too, the wider one applies."`
 	DynamicCorridor  any    `toml:"dynamic_corridor,omitempty" json:"dynamic_corridor,omitempty" comment:"Dynamic price band around the last price, like 2%. A price outside it starts a volatility auction."`
 	StaticCorridor   any    `toml:"static_corridor,omitempty" json:"static_corridor,omitempty" comment:"Static price band around the last auction price or close, like 5%. A price outside it starts a volatility auction."`
 	WideCorridor     any    `toml:"wide_corridor,omitempty" json:"wide_corridor,omitempty" comment:"Wide price band around the last price, like 20%. If the auction price is outside it, only an operator can end the call phase."`
@@ -37,7 +37,7 @@ type InstrumentRules struct {
 type ParticipantLimits struct {
 	MaxOpenOrders      any `toml:"max_open_orders,omitempty" comment:"How many orders may be open."`
 	MaxOpenValue       any `toml:"max_open_value,omitempty" comment:"The maximum value of all open orders. Currencies are not converted."`
-	MaxDayValue        any `toml:"max_day_value,omitempty" comment:"The maximum value of the day's buys and sells."`
+	MaxDayValue        any `toml:"max_day_value,omitempty" comment:"The maximum value of the day's buys and sells, including open orders."`
 	MaxPosition        any `toml:"max_position,omitempty" comment:"The maximum position of the day in one instrument, with the open orders of its side, in whole shares or coins."`
 	MaxOrdersPerSecond any `toml:"max_orders_per_second,omitempty" comment:"The maximum number of orders and replacements per second."`
 	// The exceptions from the fees and from the rule for cover: see fees.go.

@@ -175,7 +175,7 @@ func accessCheck(cfg *config.Config) Check {
 		return Check{name, Warning, risk, advice}
 	}
 	if cfg.Access.HTTPAdministration == config.AdministrationNone {
-		return Check{name, OK, "the port http serves public data only", ""}
+		return Check{name, OK, "the port http serves no administration", ""}
 	}
 	return Check{name, OK, "only this host reaches the port http; a proxy belongs in front of http_public", ""}
 }

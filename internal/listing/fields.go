@@ -17,14 +17,14 @@ type Spec struct {
 	Symbol string `toml:"symbol" json:"symbol" comment:"The instrument's symbol, at most 20 characters."`
 	Tick   string `toml:"tick" json:"tick" comment:"Smallest price step, a decimal."`
 	// Lot is a number or a text, as the file has it.
-	Lot              any    `toml:"lot" json:"lot" comment:"Smallest quantity step: a whole number, or a decimal like '0.001'."`
-	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"A typical price. It is published. With a high one, prices get fewer decimals and a larger range."`
+	Lot              any    `toml:"lot" json:"lot" comment:"Smallest quantity step: a whole number, or a decimal like '0.001'. A new instrument's default is 1."`
+	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"A typical price, which is published. It serves as the last price until the first trade. If it is above 20,000 at the listing, prices get the tick's decimals, for a larger range."`
 	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the symbol, or the first half of a pair like EUR/USD."`
 	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: web.quote_currency, or the second half of such a symbol."`
-	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: it follows from the symbol."`
-	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, -6 to 10; with -3 they count in thousands. Not set: 4, or those of the tick."`
-	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, -6 to 8; with -3 they count in thousands. Not set: those of the lot."`
-	MinValue         any    `toml:"min_value,omitempty" json:"min_value,omitempty" comment:"The minimum value of an order, in the currency of prices."`
+	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: the symbol, shortened if necessary."`
+	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, -6 to 10; with -3 they count in thousands. Fewer decimals allow higher prices. Not set: 4, or those of the tick if it has more, the lot has decimals, or reference_price is above 20,000."`
+	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, -6 to 8; with -3 they count in thousands. Fewer decimals allow larger orders. Not set: those of the lot."`
+	MinValue         any    `toml:"min_value,omitempty" json:"min_value,omitempty" comment:"The minimum value of an order, in the currency of prices. If an order has both a size and funds, each must reach it."`
 }
 
 // Field joins a field of Spec with its value in Terms.

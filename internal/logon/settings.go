@@ -22,7 +22,7 @@ type Settings struct {
 	ReconnectGrace       Duration `toml:"reconnect_grace" comment:"After a change of leader, how long a session counts as connected without a connection."`
 	CancelGrace          Duration `toml:"cancel_grace" comment:"How long a disconnected session's orders stay open, if it uses cancel on disconnect."`
 	WriteTimeout         Duration `toml:"write_timeout" comment:"A client that reads nothing for this long is disconnected; it can request the missed messages again."`
-	MaxConnections       int      `toml:"max_connections" comment:"Connections at a time, for FIX and for OUCH."`
+	MaxConnections       int      `toml:"max_connections" comment:"Connections at a time, for FIX and separately for OUCH."`
 
 	LogoutTimeout      Duration `toml:"logout_timeout" comment:"A client that does not answer the exchange's Logout is disconnected after this."`
 	MaxPerAddress      int      `toml:"max_connections_per_address" comment:"Connections of one address at a time, for FIX and for OUCH; 0: no limit."`
@@ -90,8 +90,8 @@ type FIXSession struct {
 
 	CancelSparesGTC    bool  `toml:"cancel_spares_gtc,omitempty" json:"-" comment:"Cancel on disconnect keeps orders that are good till cancel or good till a date."`
 	CancelSparesLogout bool  `toml:"cancel_spares_logout,omitempty" json:"-" comment:"Cancel on disconnect cancels nothing after the client's Logout, or that of a new day."`
-	IgnoreTags         []int `toml:"ignore_tags,omitempty" json:"-" comment:"Further tags that the client may send, custom ones too. They are ignored."`
-	EchoTags           []int `toml:"echo_tags,omitempty" json:"-" comment:"Further tags that the client may send, and that come back in the order's reports."`
+	IgnoreTags         []int `toml:"ignore_tags,omitempty" json:"-" comment:"Further tags that the client may send, custom ones too. They are ignored. With echo_tags, up to 256 different tags. Header tags and tags that the exchange reads are refused."`
+	EchoTags           []int `toml:"echo_tags,omitempty" json:"-" comment:"Further tags that the client may send, and that come back in the order's reports. Tags that the exchange sets in reports are refused, and so are those that ignore_tags refuses."`
 
 	TradeCapture []string `toml:"trade_capture,omitempty" json:"-" comment:"For clearing: the participants besides its own whose trades the session may ask for (AD). * means all."`
 

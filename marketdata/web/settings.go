@@ -12,8 +12,8 @@ import (
 // Settings holds the settings of market data over WebSocket and REST, which share the HTTP port.
 type Settings struct {
 	Quote            string   `toml:"quote_currency" comment:"Default currency of prices, for instruments without their own quote currency: ABC is then the product ABC-USD."`
-	MaxConnections   int      `toml:"max_connections" comment:"WebSocket connections at a time. 0: WebSocket is not served."`
-	MaxPerAddress    int      `toml:"max_connections_per_address" comment:"Connections from one address at a time; 0: no limit."`
+	MaxConnections   int      `toml:"max_connections" comment:"WebSocket connections at a time, on all ports together. 0: WebSocket is not served."`
+	MaxPerAddress    int      `toml:"max_connections_per_address" comment:"WebSocket connections at a time of one participant, or of one address without an API key; 0: no limit."`
 	MaxQueueBytes    int      `toml:"max_queue_bytes" comment:"Bytes that may be queued for one WebSocket client. A slower client gets an error and is disconnected."`
 	MaxSubscriptions int      `toml:"max_subscriptions" comment:"Subscriptions of one connection: channels times products."`
 	Messages         int      `toml:"messages_per_second" comment:"Messages accepted from one WebSocket client per second; more end the connection."`
@@ -22,7 +22,7 @@ type Settings struct {
 	AllowPlain       bool     `toml:"allow_plain" comment:"Allows the http port without TLS on an address that other hosts can reach, which replicas on several hosts need. That port also serves the replica's whole state."`
 	Origins          []string `toml:"origins" comment:"Origins of web pages that may read this data from a browser, like \"https://example.com\"; \"*\": any. Pages of the same host and programs always may."`
 
-	MaxHTTPConnections int `toml:"max_http_connections,omitempty" comment:"HTTP connections at a time on each web port, for market data and orders. At the limit, a new connection closes an idle one, preferably one without an API key. Default: 1024."`
+	MaxHTTPConnections int `toml:"max_http_connections,omitempty" comment:"HTTP connections at a time on each web port, for market data and orders. At the limit, a new connection closes an idle one, preferably one without an API key. Default: 1024; at most 16384."`
 }
 
 // DefaultSettings returns the settings that apply if the configuration file sets none.

@@ -71,7 +71,7 @@ func (a *access) hosts() (all []*names.Host) {
 }
 
 var (
-	errHTTPClosed = errors.New("this port serves public data only (access.http_administration = 'none'); " +
+	errHTTPClosed = errors.New("this port serves no administration (access.http_administration = 'none'); " +
 		"use the port admin of [[members]]: with -c and a replica's configuration that has replication.tls_*, " +
 		"or with --http https://HOST:PORT --operator NAME")
 	errNoMember = errors.New("this port has the market only for other hosts; " +
