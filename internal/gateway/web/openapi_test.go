@@ -45,12 +45,16 @@ func (n node) list(key string) []any {
 	return list
 }
 
-func (n node) checkAnswer(method, path string, status int, value any) error {
+func (n node) answerSchema(method, path string, status int) node {
 	if parts := strings.Split(path, "/"); len(parts) > 2 && n.at("paths", path) == nil {
 		parts[2] = "{id}"
 		path = strings.Join(parts, "/")
 	}
-	schema := n.at("paths", path, strings.ToLower(method), "responses", strconv.Itoa(status), "content", "application/json", "schema")
+	return n.at("paths", path, strings.ToLower(method), "responses", strconv.Itoa(status), "content", "application/json", "schema")
+}
+
+func (n node) checkAnswer(method, path string, status int, value any) error {
+	schema := n.answerSchema(method, path, status)
 	if schema == nil {
 		return fmt.Errorf("openapi.json has no status %d for %s %s", status, method, path)
 	}
@@ -90,6 +94,7 @@ func (n node) check(value any) (err error) {
 	return err
 }
 
+// checkObject is stricter than JSON Schema: a schema that lists fields must list all of them.
 func (n node) checkObject(object map[string]any) error {
 	for _, name := range n.list("required") {
 		if object[name.(string)] == nil {
@@ -101,7 +106,7 @@ func (n node) checkObject(object map[string]any) error {
 			if err := schema.check(value); err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
-		} else if n["additionalProperties"] == false {
+		} else if n["properties"] != nil {
 			return fmt.Errorf("%s is not described", name)
 		}
 	}

@@ -91,8 +91,9 @@ func (r *replica) listen(settings public.Settings) {
 		r.t.Fatal(err)
 	}
 	market := public.New(public.Source{Feed: r.feed, Session: "DAY1", Log: zerolog.Nop(), Private: r.g.User,
-		Tick:    func(symbol string) int64 { return r.directory.TermsOnFeed(symbol).Tick },
-		Decided: func() (uint64, int64) { return r.feed.Next() - 1, now.UnixNano() }}, settings)
+		Tick:           func(symbol string) int64 { return r.directory.TermsOnFeed(symbol).Tick },
+		ReferencePrice: func(symbol string) int64 { return r.directory.TermsOnFeed(symbol).ReferencePrice },
+		Decided:        func() (uint64, int64) { return r.feed.Next() - 1, now.UnixNano() }}, settings)
 	port := public.OpenPort(l, func(c *fasthttp.RequestCtx) {
 		if !r.g.Handle(c) {
 			market.Handle(c)
