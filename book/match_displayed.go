@@ -9,7 +9,7 @@ import (
 
 // From cluster version 14 (IsolationBehaviour) on, the answer to an order that does not trade
 // depends only on the displayed book. Otherwise a firm could find hidden orders without the risk of
-// trading with them. docs/operate/security.md lists the exceptions.
+// trading with them. docs/reference/access.md lists the exceptions.
 
 // maxKnownLevels is the maximum number of price levels that knownLevels yields. It also limits how
 // many resting orders Market.tradesAtOnce skips because self-trade prevention would cancel them.

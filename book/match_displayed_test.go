@@ -79,7 +79,7 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 }
 
 // probeOf returns a random request that must not reveal any hidden order. It avoids the cases that
-// docs/operate/security.md lists as exceptions.
+// docs/reference/access.md lists as exceptions.
 func probeOf(r *rand.Rand, side Side) Command {
 	c := Command{Kind: Enter, Session: hiddenFIX, Side: side, Qty: oneOf[int64](r, 1, 10, 30), Price: 88 + r.Int64N(25),
 		TIF: oneOf(r, Day, ImmediateOrCancel), SelfTrade: oneOf(r, SelfTradeAllowed, CancelNewest, CancelNewest, CancelOldest, DecrementAndCancel)}

@@ -37,7 +37,7 @@ func (rules rulesVersion) notesFinishedSweeps() bool { return rules >= Isolation
 func (rules rulesVersion) hasVoidOrders() bool { return rules >= IsolationBehaviour }
 
 // hidesOrders reports whether answers and the feed avoid revealing a hidden order until it trades
-// (match_displayed.go). docs/operate/security.md lists the exceptions.
+// (match_displayed.go). docs/reference/access.md lists the exceptions.
 func (rules rulesVersion) hidesOrders() bool { return rules >= IsolationBehaviour }
 
 // checksOwnerOfID reports whether a client order id can identify only orders of its own session. In

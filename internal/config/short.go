@@ -7,7 +7,7 @@ import (
 
 // shortFile has the settings that a first cluster needs. All others keep their defaults.
 var shortFile = template.Must(template.New("").Parse(
-	`# Use this file on every host, and change only id. All settings: exchange config print-defaults
+	`# Use this file on every host, and change only id. More settings: exchange config print-defaults
 id = {{.ID}}
 dir = {{printf "%q" .Dir}} # holds the journal
 provider = "tcp"
