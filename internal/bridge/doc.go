@@ -1,6 +1,6 @@
 // Package bridge publishes a cluster's trades, order events, phases and reference data to a stream
-// of NATS JetStream: each once, and in the order of the log. docs/connect/bridge.md has the messages, and
-// docs/decisions/0036-bridge.md the reasons.
+// of NATS JetStream: each once, and in the order of the log. The messages are in
+// docs/reference/generated/bridge-schemas.md, and the reasons in docs/decisions/0036-bridge.md.
 //
 //	err := bridge.Run(ctx, bridge.Options{Replicas: []string{"10.0.0.2:9152"}, URL: "nats://10.0.0.9:4222"})
 //

@@ -18,15 +18,25 @@ type topic struct {
 }
 
 var (
-	tradeTopic       = &topic{kindTrades, "trades", "exchange.trade/v1"}
-	orderTopic       = &topic{kindOrders, "orders", "exchange.order/v1"}
-	phaseTopic       = &topic{kindPhases, "phases", "exchange.phase/v1"}
-	auctionTopic     = &topic{kindPhases, "phases", "exchange.auction/v1"}
-	dayTopic         = &topic{kindDays, "days", "exchange.day/v1"}
-	instrumentTopic  = &topic{kindReference, "reference.instruments", "exchange.instrument/v1"}
+	// This message reports a trade, its cancel or its correction. A trade comes before the fill
+	// events of its two orders.
+	tradeTopic = &topic{kindTrades, "trades", "exchange.trade/v1"}
+	// This message shows an order's state after one event.
+	orderTopic = &topic{kindOrders, "orders", "exchange.order/v1"}
+	// This message reports an instrument's phase, and whether it is halted.
+	phaseTopic = &topic{kindPhases, "phases", "exchange.phase/v1"}
+	// This message has the result of an auction, and follows the auction's trades.
+	auctionTopic = &topic{kindPhases, "phases", "exchange.auction/v1"}
+	// This message marks a step of the trading day.
+	dayTopic = &topic{kindDays, "days", "exchange.day/v1"}
+	// This message describes an instrument.
+	instrumentTopic = &topic{kindReference, "reference.instruments", "exchange.instrument/v1"}
+	// This message describes a participant.
 	participantTopic = &topic{kindReference, "reference.participants", "exchange.participant/v1"}
-	sessionTopic     = &topic{kindReference, "reference.sessions", "exchange.session/v1"}
-	calendarTopic    = &topic{kindReference, "reference.calendars", "exchange.calendar/v1"}
+	// This message describes a session.
+	sessionTopic = &topic{kindReference, "reference.sessions", "exchange.session/v1"}
+	// This message describes a calendar.
+	calendarTopic = &topic{kindReference, "reference.calendars", "exchange.calendar/v1"}
 )
 
 // The parts of one event: a trade comes before the fills of its orders. The reference data of a new

@@ -2,6 +2,7 @@ package bridge
 
 import "exchange/internal/export"
 
+// This message reports a change of a balance. Each day begins with its opening balances.
 var ledgerTopic = &topic{kindLedger, "ledger", "exchange.ledger/v1"}
 
 // firstLedgerPart is the part of an event's first row of the ledger. It lies behind the parts of a

@@ -16,7 +16,8 @@ import (
 // This file has the messages that are no rows of an export. Each lists its fields one by one: the
 // settings of sessions and operators have hashes of passwords, and must never be published.
 
-// field is a name and a value for encoding/json.
+// field is a name and a value for encoding/json. The comment above each field of a message, and
+// above each topic, is its explanation in docs/reference/generated/bridge-schemas.md.
 type field struct {
 	name  string
 	value any
@@ -43,19 +44,41 @@ func (e *encoder) addMarketEvents() {
 			if event.FeedSeq == 0 { // the same for one OUCH session
 				continue
 			}
-			e.addFields(dayTopic, e.feedSession, i, firstPart, field{"event", dayEvents[event.Code]}, feedSeq(event))
+			e.addFields(dayTopic, e.feedSession, i, firstPart,
+				// The events of a day, in this order: `start-of-messages`, `start-of-system-hours`,
+				// `start-of-market-hours`, `end-of-market-hours`, `end-of-system-hours` and
+				// `end-of-messages`.
+				field{"event", dayEvents[event.Code]},
+				// The feed number of the ITCH message `S`.
+				field{"feed_seq", orNull(event.FeedSeq)})
 			if event.Code == book.StartOfMessages {
 				e.addAllReference(i)
 			}
 		case book.TradingStateChanged:
 			name := m.InstrumentEntry(event.Instrument).Name
-			e.addFields(phaseTopic, name, i, firstPart, field{"symbol", name},
-				field{"phase", strings.ReplaceAll(event.TradingPhase().String(), " ", "-")}, field{"halted", event.Halted()}, feedSeq(event))
+			e.addFields(phaseTopic, name, i, firstPart,
+				// The instrument's full name.
+				field{"symbol", name},
+				// The phase: `continuous`, `closed`, `opening-call`, `closing-call`,
+				// `intraday-call` or `volatility-call`.
+				field{"phase", strings.ReplaceAll(event.TradingPhase().String(), " ", "-")},
+				// Whether the instrument is halted or was removed.
+				field{"halted", event.Halted()},
+				// The feed number of the ITCH message `H`.
+				field{"feed_seq", orNull(event.FeedSeq)})
 		case book.Uncrossed:
 			in, result := listing.Of(m.InstrumentEntry(event.Instrument).InstrumentSpec), event.Indication()
-			e.addFields(auctionTopic, in.Name, i, firstPart, field{"symbol", in.Name}, field{"auction", auctionTypes[event.Code]},
-				field{"price", price(in, result.Price*in.Tick)}, field{"quantity", json.Number(in.Quantity(result.Volume * in.Lot))},
-				feedSeq(event))
+			e.addFields(auctionTopic, in.Name, i, firstPart,
+				// The instrument's full name.
+				field{"symbol", in.Name},
+				// The kind of auction: `opening`, `closing` or `intraday`.
+				field{"auction", auctionTypes[event.Code]},
+				// The auction price, or `null` if nothing traded.
+				field{"price", price(in, result.Price*in.Tick)},
+				// The total quantity of the auction's trades.
+				field{"quantity", json.Number(in.Quantity(result.Volume * in.Lot))},
+				// The feed number of the ITCH message `Q`.
+				field{"feed_seq", orNull(event.FeedSeq)})
 		case book.InstrumentListed:
 			e.addInstrument(i, event.Instrument)
 		case book.ParticipantAdded:
@@ -111,32 +134,84 @@ func (e *encoder) addInstrument(event int, number uint16) {
 	in := listing.Of(entry.InstrumentSpec)
 	base, quote := in.Currencies()
 	e.addEntry(named{instrumentTopic, in.Name, number}, event, firstPart,
-		field{"symbol", in.Name}, field{"removed", entry.Retired}, field{"feed_symbol", in.OnFeed()}, field{"locate", entry.Locate},
-		field{"base", orNull(base)}, field{"quote", orNull(quote)},
-		field{"price_decimals", in.Decimals.Price()}, field{"quantity_decimals", in.Decimals.Quantity()},
-		field{"tick", price(in, in.Tick)}, field{"lot", quantity(in, in.Lot)},
-		field{"next_tick", price(in, entry.PendingTick)}, field{"next_lot", quantity(in, entry.PendingLot)},
-		field{"reference_price", price(in, in.ReferencePrice)}, field{"calendar", orNull(rules.Calendar)},
-		field{"max_quantity", quantity(in, rules.MaxQty)}, field{"max_value", money(rules.MaxValue)},
-		field{"collar_bp", orNull(rules.Collar)}, field{"collar_ticks", orNull(rules.CollarTicks)},
-		field{"dynamic_corridor_bp", orNull(rules.DynamicCorridor)}, field{"static_corridor_bp", orNull(rules.StaticCorridor)},
+		// The instrument's full name.
+		field{"symbol", in.Name},
+		// Whether the instrument is no longer listed.
+		field{"removed", entry.Retired},
+		// The instrument's name on ITCH and OUCH.
+		field{"feed_symbol", in.OnFeed()},
+		// The stock locate of ITCH.
+		field{"locate", entry.Locate},
+		// The currency that is traded, or `null` for a share.
+		field{"base", orNull(base)},
+		// The currency of the prices, or `null` for a share.
+		field{"quote", orNull(quote)},
+		// The number of decimals of a price.
+		field{"price_decimals", in.Decimals.Price()},
+		// The number of decimals of a quantity.
+		field{"quantity_decimals", in.Decimals.Quantity()},
+		// The tick size.
+		field{"tick", price(in, in.Tick)},
+		// The lot size.
+		field{"lot", quantity(in, in.Lot)},
+		// The tick size that applies from the next day.
+		field{"next_tick", price(in, entry.PendingTick)},
+		// The lot size that applies from the next day.
+		field{"next_lot", quantity(in, entry.PendingLot)},
+		// The instrument's setting `reference_price`.
+		field{"reference_price", price(in, in.ReferencePrice)},
+		// The name of the instrument's calendar.
+		field{"calendar", orNull(rules.Calendar)},
+		// The largest quantity of an order.
+		field{"max_quantity", quantity(in, rules.MaxQty)},
+		// The largest value of an order.
+		field{"max_value", money(rules.MaxValue)},
+		// The width of the collar, in basis points.
+		field{"collar_bp", orNull(rules.Collar)},
+		// The width of the collar, in ticks.
+		field{"collar_ticks", orNull(rules.CollarTicks)},
+		// The width of the dynamic price band, in basis points.
+		field{"dynamic_corridor_bp", orNull(rules.DynamicCorridor)},
+		// The width of the static price band, in basis points.
+		field{"static_corridor_bp", orNull(rules.StaticCorridor)},
+		// The width of the wide price band, in basis points.
 		field{"wide_corridor_bp", orNull(rules.WideCorridor)})
 }
 
 func (e *encoder) addParticipant(event, part int, number uint16) {
 	p, limits := e.Market.ParticipantEntry(number), e.Market.Exposure(number).ParticipantLimits
 	e.addEntry(named{participantTopic, p.Name, number}, event, part,
-		field{"participant", p.Name}, field{"removed", p.Retired}, field{"group", orNull(p.Group)},
-		field{"max_open_orders", orNull(limits.MaxOpenOrders)}, field{"max_open_value", money(limits.MaxOpenValue)},
-		field{"max_day_value", money(limits.MaxDayValue)}, field{"max_position", orNull(limits.MaxPosition)},
+		// The participant's name.
+		field{"participant", p.Name},
+		// Whether the participant was removed.
+		field{"removed", p.Retired},
+		// The group for self-trade prevention.
+		field{"group", orNull(p.Group)},
+		// The limit on the number of open orders.
+		field{"max_open_orders", orNull(limits.MaxOpenOrders)},
+		// The limit on the value of open orders.
+		field{"max_open_value", money(limits.MaxOpenValue)},
+		// The limit on the value of a day's buys and sells.
+		field{"max_day_value", money(limits.MaxDayValue)},
+		// The limit on the position in each instrument.
+		field{"max_position", orNull(limits.MaxPosition)},
+		// The limit on the orders in each second.
 		field{"max_orders_per_second", orNull(limits.MaxOrdersPerSecond)})
 }
 
 func (e *encoder) addSession(event, part int, number uint16) {
 	s := e.Market.SessionEntry(number)
 	e.addEntry(named{sessionTopic, s.Name, number}, event, part,
-		field{"session", s.Name}, field{"removed", s.Retired}, field{"participant", s.Participant},
-		field{"protocol", protocols[s.Protocol]}, field{"drop_copy", s.Flags&book.DropCopy != 0})
+		// The session's name, as in trades and order events.
+		field{"session", s.Name},
+		// Whether the session was removed.
+		field{"removed", s.Retired},
+		// The participant to which the session belongs.
+		field{"participant", s.Participant},
+		// The protocol: `fix`, `ouch` or `web`.
+		field{"protocol", protocols[s.Protocol]},
+		// Whether the session is a drop copy.
+		field{"drop_copy", s.Flags&book.DropCopy != 0})
 }
 
 func (e *encoder) addCalendar(event, part int, name string) {
@@ -159,9 +234,24 @@ func (e *encoder) addCalendar(event, part int, name string) {
 		return fmt.Sprintf("%02d:%02d:%02d", seconds/3600, seconds/60%60, seconds%60)
 	}
 	e.addEntry(named{calendarTopic, name, 0}, event, part,
-		field{"calendar", name}, field{"removed", at < 0}, field{"opening_call", clock(c.OpeningCall)},
-		field{"continuous", clock(c.Continuous)}, field{"closing_call", clock(c.ClosingCall)}, field{"close", clock(c.Close)},
-		field{"weekdays", weekdays}, field{"holidays", append([]string{}, strings.Fields(c.Holidays)...)},
+		// The calendar's name.
+		field{"calendar", name},
+		// Whether the calendar was removed.
+		field{"removed", at < 0},
+		// When the opening call begins, such as `09:00:00`. All four times are in the market's time
+		// zone, and an hour of 24 or more means the next date.
+		field{"opening_call", clock(c.OpeningCall)},
+		// When continuous trading begins.
+		field{"continuous", clock(c.Continuous)},
+		// When the closing call begins.
+		field{"closing_call", clock(c.ClosingCall)},
+		// When the market closes.
+		field{"close", clock(c.Close)},
+		// The weekdays with trading, such as `Mon`.
+		field{"weekdays", weekdays},
+		// The dates without trading, such as `2027-01-01`.
+		field{"holidays", append([]string{}, strings.Fields(c.Holidays)...)},
+		// The length of a short trading cycle that repeats.
 		field{"every_seconds", orNull(c.Every)})
 }
 
@@ -188,8 +278,6 @@ func (e *encoder) addFields(t *topic, name string, event, part int, fields ...fi
 }
 
 func nameOf(e *book.Event) string { return string(bytes.TrimRight(e.ClientID[:], "\x00")) }
-
-func feedSeq(e *book.Event) field { return field{"feed_seq", orNull(e.FeedSeq)} }
 
 // orNull, price, quantity and money give null for a value that is not set.
 func orNull[T comparable](value T) any {

@@ -2,7 +2,6 @@ package bridge
 
 import (
 	"cmp"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -15,7 +14,7 @@ import (
 	"exchange/internal/export/table"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata/messages.txt anew")
+var rewrite = flag.Bool("rewrite", false, "write testdata/messages.txt and the page of the schemas anew")
 
 // everything gives a stream with each schema.
 func everything(t *testing.T) []natstest.Message {
@@ -47,8 +46,13 @@ func everything(t *testing.T) []natstest.Message {
 	s.newDay("DAY2")
 	s.record(book.Transfer{ID: "move", Participant: "ALICE", To: "VENUE", Withdraw: true, Currency: "USD", Amount: "5"})
 	s.trade(1)
+	s.setOptionalFields()
 	s.start()
 	all := s.equal("all")
+	natstest.Await(t, "the last message", func() error {
+		_, err := s.stream().GetLastMsgForSubject(t.Context(), "exchange.reference.calendars.short")
+		return err
+	})
 
 	days, err := export.Open(export.Source{Places: []string{s.dir}, Limits: &testLimits})
 	must(t, err)
@@ -62,6 +66,19 @@ func everything(t *testing.T) []natstest.Message {
 		return cmp.Or(err, natstest.SameRows(natstest.Rows(all, "exchange.ledger"), ledger.String()))
 	})
 	return all
+}
+
+// setOptionalFields gives a value to each field of the reference data that would always be null
+// otherwise, so that the messages show its type. BRK.B has an open order, so its new tick and lot
+// wait for the next day.
+func (s *scene) setOptionalFields() {
+	s.record(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "BRK.B", Tick: 500, Lot: 10, ReferencePrice: 100_000}})
+	s.record(book.InstrumentRules{Name: "BRK.B", Calendar: "main", InstrumentLimits: book.InstrumentLimits{
+		MaxValue: 50_000_0000, CollarTicks: 20, DynamicCorridor: 200, StaticCorridor: 500, WideCorridor: 1000}})
+	s.record(book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: "VENUE", Group: "OWN"}})
+	s.record(book.ParticipantRules{Name: "VENUE", ParticipantLimits: book.ParticipantLimits{
+		MaxOpenOrders: 10, MaxDayValue: 90_000_0000, MaxPosition: 500, MaxOrdersPerSecond: 100}})
+	s.record(book.CalendarChange{Calendar: book.Calendar{Name: "short", Continuous: 60, ClosingCall: 480, Close: 540, Every: 600}})
 }
 
 // The stored messages show a change of subjects, keys or fields in review. Keys must never change.
@@ -86,51 +103,7 @@ func TestMessages(t *testing.T) {
 	if err := natstest.SameRows(text.String(), string(stored)); err != nil {
 		t.Errorf("%v\nif that is meant, run go test ./internal/bridge -run TestMessages -rewrite", err)
 	}
-	checkManual(t, all)
-}
-
-// checkManual compares the published fields with the schemas in docs/connect/bridge.md, in both directions.
-func checkManual(t *testing.T, all []natstest.Message) {
-	page, err := os.ReadFile("../../docs/connect/bridge.md")
-	must(t, err)
-	documented, unseen := map[string]map[string]string{}, map[string]bool{} // types, by schema and field
-	schema := ""
-	for line := range strings.Lines(string(page)) {
-		if strings.HasPrefix(line, "#") {
-			_, schema, _ = strings.Cut(strings.TrimSuffix(line, "`\n"), "`")
-			if strings.Contains(line, "Every message") {
-				schema = "all"
-			}
-		}
-		if cells := strings.Split(line, " | "); schema != "" && strings.HasPrefix(line, "| `") {
-			if documented[schema] == nil {
-				documented[schema] = map[string]string{}
-			}
-			for name := range strings.SplitSeq(strings.TrimPrefix(cells[0], "| "), ", ") {
-				name = strings.Trim(name, "`")
-				documented[schema][name], unseen[schema+" "+name] = cells[1], true
-			}
-		}
-	}
-	for _, m := range all {
-		var fields map[string]any
-		must(t, json.Unmarshal([]byte(m.Body), &fields))
-		schema := fields["schema"].(string)
-		for name, value := range fields {
-			of := schema
-			if documented["all"][name] != "" {
-				of = "all"
-			}
-			delete(unseen, of+" "+name)
-			is := map[string]string{"string": "string", "float64": "number", "bool": "boolean", "[]interface {}": "list"}[fmt.Sprintf("%T", value)]
-			if want := documented[of][name]; want == "" || value != nil && is != want {
-				t.Fatalf("%s of %s is %v; docs/connect/bridge.md says %q", name, schema, value, want)
-			}
-		}
-	}
-	if len(unseen) > 0 || len(documented) < 10 {
-		t.Errorf("docs/connect/bridge.md has %d schemas, and these fields that are not published: %v", len(documented), unseen)
-	}
+	checkExportColumns(t, all)
 }
 
 func TestTokens(t *testing.T) {

@@ -23,13 +23,22 @@ type action struct {
 }
 
 var actionColumns = []column[action]{
+	// The time of the command in the log.
 	{"time", table.Time, func(a *action) table.Value { return table.Number(a.Time) }},
+	// The trading day, such as `DAY0000002`.
 	{"feed_session", table.Name, func(a *action) table.Value { return table.String(a.feedSession) }},
+	// The action's number in the audit log. An action that has no result at the end of its day,
+	// such as `new-day`, has a row in both days under the same number.
 	{"number", table.Integer, func(a *action) table.Value { return id(a.Number) }},
+	// The operator's name.
 	{"operator", table.Text, func(a *action) table.Value { return table.String(a.Operator) }},
+	// The command, such as `block` or `instrument add`.
 	{"action", table.Name, func(a *action) table.Value { return table.String(a.What) }},
+	// Whether the exchange refused the action: `true` or `false`.
 	{"refused", table.Name, func(a *action) table.Value { return table.String(strconv.FormatBool(a.Refused)) }},
+	// How many orders the action ended.
 	{"orders", table.Integer, func(a *action) table.Value { return table.Number(a.Orders) }},
+	// The action and its result in one line.
 	{"text", table.Text, func(a *action) table.Value { return table.String(a.Text) }},
 }
 

@@ -12,23 +12,45 @@ import (
 	"exchange/internal/export/table"
 )
 
-// The values of the column event.
+// The values of the column event. Their comments go into the manual, like those of the columns.
 const (
-	accepted        = "accepted"
-	rejected        = "rejected"
-	rested          = "rested"
-	carriedOver     = "carried-over"
-	triggered       = "triggered"
-	filled          = "filled"
-	tradeCancelled  = "trade-cancelled"
-	refreshed       = "refreshed"
-	replaced        = "replaced"
-	reduced         = "reduced"
-	cancelled       = "cancelled"
-	expired         = "expired"
-	cancelRejected  = "cancel-rejected"
+	// A new order was accepted.
+	accepted = "accepted"
+	// A new order was rejected. It has no `order_id`, and a column is empty if its value was
+	// invalid.
+	rejected = "rejected"
+	// The order now rests in the book. This row appears only after fills or a trigger, when the
+	// order joins an auction, or if the order is hidden or all-or-none. For other orders,
+	// `accepted` already means that they rest in the book.
+	rested = "rested"
+	// The order stays open in the new day, and the feed lists it again. Hidden orders, and orders
+	// that wait for a trigger or an auction, also stay open but get no row.
+	carriedOver = "carried-over"
+	// The stop price was reached.
+	triggered = "triggered"
+	// The order was one side of a trade.
+	filled = "filled"
+	// A trade of the order was cancelled. `quantity` and `filled` both fall by the cancelled
+	// quantity. Both are empty if the exchange no longer keeps the order, such as a closed OUCH
+	// order.
+	tradeCancelled = "trade-cancelled"
+	// An iceberg shows its next part.
+	refreshed = "refreshed"
+	// The order was changed, and lost its priority.
+	replaced = "replaced"
+	// The order was changed, and kept its priority.
+	reduced = "reduced"
+	// The order was cancelled, and `reason` says why.
+	cancelled = "cancelled"
+	// The order's time or its day has ended, as `reason` says.
+	expired = "expired"
+	// A request to cancel changed nothing. The row may lack the order's account and details.
+	cancelRejected = "cancel-rejected"
+	// A request to replace changed nothing. The row may lack the order's account and details.
 	replaceRejected = "replace-rejected"
-	massCancelled   = "mass-cancelled"
+	// A FIX mass cancel was answered.
+	massCancelled = "mass-cancelled"
+	// A mass cancel, or another OUCH request, was rejected.
 	requestRejected = "request-rejected"
 )
 
@@ -72,34 +94,64 @@ func (e *event) ofOrder(n int64) table.Value {
 }
 
 var eventColumns = slices.Concat([]column[event]{
+	// The time of the command in the log.
 	{"time", table.Time, func(e *event) table.Value { return table.Number(e.time) }},
+	// The trading day, such as `DAY0000002`.
 	{"feed_session", table.Name, func(e *event) table.Value { return table.String(e.feedSession) }},
+	// What happened to the order. The table of order events lists the values.
 	{"event", table.Name, func(e *event) table.Value { return table.String(e.kind) }},
+	// The instrument's full name. A rejected order may name a symbol that is not listed.
 	{"symbol", table.Name, func(e *event) table.Value { return table.String(e.symbol) }},
 }, partyColumns("", func(e *event) *party { return &e.party }), []column[event]{
+	// The id that a request named, or that the order had before.
 	{"orig_client_order_id", table.Text, func(e *event) table.Value { return table.String(e.origClientID) }},
+	// The order's side: `buy`, `sell`, `sell_short` or `sell_short_exempt`.
 	{"side", table.Name, func(e *event) table.Value { return table.String(e.side) }},
+	// The order's type.
 	{"type", table.Name, func(e *event) table.Value { return table.String(e.orderType) }},
+	// How long the order is valid.
 	{"time_in_force", table.Name, func(e *event) table.Value { return table.String(e.timeInForce) }},
+	// The limit price, if the order has one.
 	{"price", table.Price, func(e *event) table.Value { return table.NonZero(e.price) }},
+	// The order's whole quantity.
 	{"quantity", table.Quantity, func(e *event) table.Value { return table.NonZero(e.quantity) }},
+	// The quantity that is filled after the event.
 	{"filled", table.Quantity, func(e *event) table.Value { return e.ofOrder(e.filled) }},
+	// The quantity that is open after the event.
 	{"open", table.Quantity, func(e *event) table.Value { return e.ofOrder(e.open) }},
+	// The value of all fills of the order.
 	{"filled_value", table.Amount, func(e *event) table.Value { return e.ofOrder(e.filledValue) }},
+	// The price of a fill, or of the cancelled trade.
 	{"last_price", table.Price, func(e *event) table.Value { return table.NonZero(e.lastPrice) }},
+	// The quantity of a fill, or of the cancelled trade. In a `reduced` row, it is the size of the
+	// reduction.
 	{"last_quantity", table.Quantity, func(e *event) table.Value { return table.NonZero(e.lastQuantity) }},
+	// The match number of a fill, or of the cancelled trade.
 	{"trade_id", table.Integer, func(e *event) table.Value { return id(e.tradeID) }},
+	// For a fill: `maker`, `taker`, `auction` or `correction`.
 	{"liquidity", table.Name, func(e *event) table.Value { return table.String(e.liquidity) }},
+	// Why the order or request was rejected, cancelled or reduced. If a limit was exceeded, the
+	// text includes the limit's value.
 	{"reason", table.Name, func(e *event) table.Value { return table.String(e.reason) }},
+	// The order's conditions and its self-trade prevention, separated by `|`.
 	{"conditions", table.Name, func(e *event) table.Value { return table.String(e.conditions) }},
+	// The price that triggers a stop order.
 	{"stop_price", table.Price, func(e *event) table.Value { return table.NonZero(e.stopPrice) }},
+	// The distance at which a trailing stop follows the market.
 	{"trail", table.Price, func(e *event) table.Value { return table.NonZero(e.trail) }},
+	// The value for which a budget order trades in all.
 	{"budget", table.Amount, func(e *event) table.Value { return table.NonZero(e.budget) }},
+	// The quantity that an iceberg shows at a time.
 	{"display_quantity", table.Quantity, func(e *event) table.Value { return table.NonZero(e.display) }},
+	// The order's minimum quantity, if it has one.
 	{"min_quantity", table.Quantity, func(e *event) table.Value { return table.NonZero(e.minQuantity) }},
+	// When a `gtd` order expires.
 	{"expires", table.Time, func(e *event) table.Value { return table.NonZero(e.expires) }},
+	// The feed number of the event's message, if the feed has one.
 	{"feed_seq", table.Integer, func(e *event) table.Value { return id(e.feedSeq) }},
+	// The order reference of ITCH and OUCH.
 	{"feed_ref", table.Integer, func(e *event) table.Value { return id(e.feedRef) }},
+	// The fee of a fill. A trade cancel refunds the fee, so it has the opposite sign.
 	{"fee", table.Amount, func(e *event) table.Value { return e.fee }},
 })
 

@@ -47,17 +47,31 @@ func (p *posting) reference() string {
 }
 
 var postingColumns = []column[posting]{
+	// The time of the command in the log.
 	{"time", table.Time, func(p *posting) table.Value { return table.Number(p.Time) }},
+	// The trading day, such as `DAY0000002`.
 	{"feed_session", table.Name, func(p *posting) table.Value { return table.String(p.feedSession) }},
+	// The row's id, such as `912044-2`. It is the same at every replica, on the bridge and over
+	// REST. An opening row has no id.
 	{"id", table.Text, func(p *posting) table.Value { return table.String(p.id()) }},
+	// The participant whose balance changed.
 	{"participant", table.Name, func(p *posting) table.Value { return table.String(p.Owner) }},
+	// The currency of that balance.
 	{"currency", table.Name, func(p *posting) table.Value { return table.String(p.Currency) }},
+	// The change, with its sign. It is 0 in an opening row.
 	{"amount", table.Amount, func(p *posting) table.Value { return table.Decimal(p.Amount.String()) }},
+	// The balance after the change.
 	{"balance", table.Amount, func(p *posting) table.Value { return table.Decimal(p.Balance.String()) }},
+	// The cause: `deposit`, `withdrawal`, `transfer`, `trade`, `fee`, `trade cancel` or `opening`.
+	// A fee that a trade cancel refunds is a `fee` row with the opposite sign.
 	{"kind", table.Name, func(p *posting) table.Value { return table.String(p.kind()) }},
+	// The id of the deposit, withdrawal or transfer, or the `trade_id`.
 	{"reference", table.Text, func(p *posting) table.Value { return table.String(p.reference()) }},
+	// The instrument of a trade, a fee or a trade cancel.
 	{"symbol", table.Name, func(p *posting) table.Value { return table.String(p.symbol) }},
+	// The participant's own order in a trade, a fee or a trade cancel.
 	{"order_id", table.Integer, func(p *posting) table.Value { return id(p.OrderID) }},
+	// The other participant of a transfer. The other side of a trade is not named.
 	{"counterparty", table.Name, func(p *posting) table.Value { return table.String(p.Other) }},
 }
 

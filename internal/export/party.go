@@ -162,7 +162,8 @@ func (noInstruments) InstrumentByNumber(uint16) (ouch.Instrument, bool) {
 	return ouch.Instrument{}, false
 }
 
-// column is a column of a table whose rows are of type T.
+// column is a column of a table whose rows are of type T. The comment above the definition of a
+// column is its explanation in docs/reference/generated/export-columns.md.
 type column[T any] struct {
 	name  string
 	kind  table.Kind
@@ -174,13 +175,24 @@ func id(n uint64) table.Value { return table.NonZero(int64(n)) }
 // partyColumns are the columns of a row's party, with a prefix before their names.
 func partyColumns[T any](prefix string, of func(*T) *party) []column[T] {
 	return []column[T]{
+		// The participant to which the session or the OUCH account belongs.
 		{prefix + "participant", table.Name, func(r *T) table.Value { return table.String(of(r).participant) }},
+		// The session's name: `SENDER>TARGET` for FIX, and the user name for OUCH.
 		{prefix + "session", table.Name, func(r *T) table.Value { return table.String(of(r).session) }},
+		// Account (1) of FIX, or Firm of OUCH.
 		{prefix + "account", table.Name, func(r *T) table.Value { return table.String(of(r).account) }},
+		// The exchange's order id, which never changes. FIX reports and drop copies show it as
+		// OrderID (37).
 		{prefix + "order_id", table.Integer, func(r *T) table.Value { return id(of(r).orderID) }},
+		// For FIX, the ClOrdID (11) at that moment. For OUCH, the UserRefNum, or
+		// `CHANNEL/UserRefNum` if the order has a channel.
 		{prefix + "client_order_id", table.Text, func(r *T) table.Value { return table.String(of(r).clientID) }},
+		// The ClOrdID of an OUCH order.
 		{prefix + "ouch_cl_ord_id", table.Text, func(r *T) table.Value { return table.String(of(r).ouchClOrdID) }},
+		// ExecID (17) of the FIX report, or of an OUCH order's drop copy.
 		{prefix + "exec_id", table.Text, func(r *T) table.Value { return table.String(of(r).execID) }},
+		// The other fields that reports return, such as `528=A|439=CLR` for FIX, or
+		// `Side=T|Capacity=A` for OUCH.
 		{prefix + "details", table.Name, func(r *T) table.Value { return of(r).details }},
 	}
 }

@@ -43,24 +43,43 @@ func (t *trade) units() book.Decimals { return t.decimals }
 func (t *trade) value() int64 { return t.price * t.quantity }
 
 var tradeColumns = slices.Concat([]column[trade]{
+	// The time of the command in the log.
 	{"time", table.Time, func(t *trade) table.Value { return table.Number(t.time) }},
+	// The trading day, such as `DAY0000002`.
 	{"feed_session", table.Name, func(t *trade) table.Value { return table.String(t.feedSession) }},
+	// The feed number of the trade's message in `feed_session`. An auction trade has the feed
+	// number of its first `C` message. The column is empty if both orders were hidden.
 	{"feed_seq", table.Integer, func(t *trade) table.Value { return id(t.feedSeq) }},
+	// The match number of ITCH and OUCH, SecondaryExecID (527) of FIX, and `trade_id` of WebSocket.
 	{"trade_id", table.Integer, func(t *trade) table.Value { return id(t.id) }},
+	// The instrument's full name.
 	{"symbol", table.Name, func(t *trade) table.Value { return table.String(t.symbol) }},
+	// The price of the trade.
 	{"price", table.Price, func(t *trade) table.Value { return table.Number(t.price) }},
+	// The traded quantity. It is negative in a cancel.
 	{"quantity", table.Quantity, func(t *trade) table.Value { return table.Number(t.quantity) }},
+	// The price times the quantity.
 	{"value", table.Amount, func(t *trade) table.Value { return table.Number(t.value()) }},
+	// The side of the incoming order: `buy` or `sell`. It is empty for an auction trade, a cancel
+	// and a correction.
 	{"aggressor", table.Name, func(t *trade) table.Value { return table.String(t.aggressor) }},
 },
 	partyColumns("buy_", func(t *trade) *party { return &t.sides[book.Buy] }),
 	partyColumns("sell_", func(t *trade) *party { return &t.sides[book.Sell] }),
 	[]column[trade]{
+		// The kind of row: `trade`, `cancel` or `correction`.
 		{"event", table.Name, func(t *trade) table.Value { return table.String(t.kind) }},
+		// For a trade in an auction: `opening`, `closing` or `intraday`.
 		{"auction", table.Name, func(t *trade) table.Value { return table.String(t.auction) }},
+		// In a correction: the `trade_id` of the trade that it replaces.
 		{"corrects", table.Integer, func(t *trade) table.Value { return id(t.corrects) }},
+		// The fee that the buyer paid. A rebate is negative. A cancel has the same amount with the
+		// opposite sign.
 		{"buy_fee", table.Amount, func(t *trade) table.Value { return fee(t.fees[book.Buy], t.decimals) }},
+		// The fee that the seller paid, with the same signs as `buy_fee`.
 		{"sell_fee", table.Amount, func(t *trade) table.Value { return fee(t.fees[book.Sell], t.decimals) }},
+		// The currency of the price, the value and the fees. If no participant is pre-funded, an
+		// empty value means `web.quote_currency`.
 		{"currency", table.Name, func(t *trade) table.Value { return table.String(t.currency) }},
 	},
 )
