@@ -89,7 +89,8 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 	inputFlags(c, o)
 	t.flags(c)
 	if o.Recorded {
-		c.Flags().Lookup("operator").Usage = "the name for the audit log (default: your user name); the password comes from the environment's EXCHANGE_PASSWORD or"
+		c.Flags().Lookup("operator").Usage = "the name for the audit log (default: your user name), " +
+			"and for the login at the port admin; " + passwordSources
 	}
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return c

@@ -162,9 +162,9 @@ rejected as duplicates. 100 million orders need 10 GiB of memory, 40 GiB of disk
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
 	f.IntVar(&o.Orders, "orders", 2_000_000, "orders of the day")
-	f.IntVar(&o.Open, "open", 100_000, "orders that are open at its end")
-	f.IntVar(&o.Accounts, "accounts", 4, "accounts that enter them, on a connection each")
-	f.BoolVar(&o.FIX, "fix", false, "enter them over FIX, not over OUCH")
+	f.IntVar(&o.Open, "open", 100_000, "orders that are open at the end of the day")
+	f.IntVar(&o.Accounts, "accounts", 4, "accounts that enter the orders, on a connection each")
+	f.BoolVar(&o.FIX, "fix", false, "enter the orders over FIX, not over OUCH")
 	return asBenchmark(c, &o.Setup, func() error {
 		err := within("--accounts", o.Accounts, 1, cluster.OUCHTraders)
 		if err == nil && (o.Open < 1 || o.Orders < o.Open || o.Orders%o.Open != 0 || o.Open%o.Accounts != 0) {

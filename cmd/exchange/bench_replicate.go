@@ -84,7 +84,7 @@ stopped leader is the experiment of the Mu paper.`,
 		Example: "  exchange bench failover\n  exchange bench failover --kills 1000 --stops 0 --json\n  exchange bench failover --kills 0 --suspect-after 500us\n  exchange bench failover --with-peers --svg failover.svg",
 	}
 	c.Flags().IntVar(&o.Kills, "kills", 200, "how often the leader is killed")
-	c.Flags().IntVar(&o.Stops, "stops", 200, "how often it is stopped")
+	c.Flags().IntVar(&o.Stops, "stops", 200, "how often the leader is stopped")
 	c.Flags().DurationVar(&o.SuspectAfter, "suspect-after", replica.DefaultSuspectAfter,
 		"the shortest stall after which a leader is replaced, as timing.suspect_after; 0: after 14 heartbeats")
 	return asRaftBenchmark(c, &o.Setup, func() error {

@@ -71,7 +71,7 @@ status 0.`,
 	f.StringVar(&o.NkeyFile, "nats-nkey", "", "file with the NKey seed of a NATS user")
 	f.StringVar(&o.Authority, "nats-tls-authority", "", "PEM file with the authority that signed the NATS servers' certificates (default: the system's)")
 	f.StringVar(&o.Certificate, "nats-tls-certificate", "", "PEM file with our certificate, if NATS asks for one")
-	f.StringVar(&o.Key, "nats-tls-key", "", "PEM file with its key")
+	f.StringVar(&o.Key, "nats-tls-key", "", "PEM file with the key of --nats-tls-certificate")
 	f.StringVar(&o.Stream, "stream", bridge.DefaultStream, "name of the stream")
 	f.StringVar(&o.Subject, "subject", bridge.DefaultSubject, "prefix of all subjects")
 	f.IntVar(&o.Copies, "stream-replicas", 0, "NATS replicas of a new stream (default: 3 in a NATS cluster, otherwise 1)")

@@ -98,7 +98,7 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 	f.StringVar(&o.session.Target, "target", cluster.Target, "the exchange's CompID")
 	f.StringVar(&o.session.Username, "username", "", "tag 553, or the OUCH account (default: the demo's)")
 	f.StringVar(&o.session.Password, "password", "", "tag 554, or the OUCH account's (default: the demo's); other "+
-		"users of this host can see it, so prefer the environment's EXCHANGE_PASSWORD, or")
+		"users of this host can see it, so prefer --password-file, or the environment's EXCHANGE_PASSWORD")
 	f.StringVar(&o.passwordFile, "password-file", "", "file whose first line is the password")
 	c.MarkFlagsMutuallyExclusive("password", "password-file")
 	o.secure.Flags(c)

@@ -172,7 +172,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.StringVar(&d.o.SuspectAfter, "suspect-after", "", "the shortest stall after which a leader is replaced, as timing.suspect_after: like 2ms, or off")
 	f.DurationVar(&d.o.Cluster.Heartbeat, "heartbeat", 0, heartbeatText)
 	f.DurationVar(&d.o.Patience, "patience", time.Minute, "how long the cluster may take to recover fully")
-	f.StringVar(&d.slo, "slo", "", "objectives, NAME=LIMIT[,NAME=LIMIT…], like outage-p99=50ms,lost=0; the names are above")
+	f.StringVar(&d.slo, "slo", "", "objectives, NAME=LIMIT[,NAME=LIMIT…], like outage-p99=50ms,lost=0; --help lists the names")
 	f.BoolVar(&d.asJSON, "json", false, "one JSON object")
 	f.StringVar(&d.files.Page, "html", "", "write the report to this file too, with pictures, for a browser")
 	f.StringVar(&d.files.JUnit, "junit", "", "write the result to this file too, as JUnit's XML, for a build server")

@@ -37,7 +37,7 @@ are left out, unless they waited longer than the steal time explains. The column
 	f.IntVar(&o.Runs, "runs", 3, "number of runs for each kind of bad client")
 	f.DurationVar(&o.For, "for", 2*time.Second, "duration of each run, with and without bad clients")
 	f.IntVar(&o.Clients, "clients", 4, fmt.Sprintf("good FIX clients, 1 to %d", cluster.SampleTraders))
-	f.IntVar(&o.Rate, "rate", 200, "requests per second of each of them")
+	f.IntVar(&o.Rate, "rate", 200, "requests per second of each good client")
 	f.IntVar(&o.Orders, "orders", 100_000, "orders that rest in the book")
 	testClusterFlags(f, &o.Cluster)
 	f.StringVar(&o.Cluster.Durability, "durability", replica.DurabilityMemory, durabilityText)

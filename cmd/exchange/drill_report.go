@@ -35,8 +35,8 @@ status is 0 even if the drill failed.`,
 			return d.report(c.OutOrStdout(), results, false)
 		},
 	}
-	c.Flags().StringVar(&d.files.Page, "html", "", "write it to this file, with pictures, for a browser")
-	c.Flags().StringVar(&d.files.JUnit, "junit", "", "write it to this file, as JUnit's XML, for a build server")
+	c.Flags().StringVar(&d.files.Page, "html", "", "write the report to this file, with pictures, for a browser")
+	c.Flags().StringVar(&d.files.JUnit, "junit", "", "write the report to this file, as JUnit's XML, for a build server")
 	c.Flags().StringVar(&d.files.Against, "against", "", "report of an earlier run to compare with")
 	outfile.ForceFlag(c.Flags(), &d.files.Force)
 	return c

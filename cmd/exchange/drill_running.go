@@ -29,7 +29,7 @@ func (r *runningFlags) flags(c *cobra.Command) {
 	f.StringVar(&r.symbol, "symbol", "", "with --cluster: an instrument that nobody else trades (a demo: its last)")
 	f.StringSliceVar(&r.sessions, "sessions", nil,
 		"with --cluster: SenderCompIDs of FIX.4.4 sessions that nobody else uses (a demo: its last traders)")
-	f.StringVar(&r.passwordFile, "password-file", "", "with --cluster: their password (default: "+login.PasswordVariable+")")
+	f.StringVar(&r.passwordFile, "password-file", "", "with --cluster: file whose first line is the password of --sessions (default: "+login.PasswordVariable+")")
 	for _, own := range []string{"ouch", "rest", "receivers", "replicas", "provider", "dir", "base-port", "keep", "heartbeat",
 		"serve", "gateways", "suspect-after"} {
 		c.MarkFlagsMutuallyExclusive("cluster", own)

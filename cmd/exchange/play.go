@@ -73,7 +73,7 @@ account's orders in the instruments. The flow's open orders stay when it ends.`,
 	configFlag(c, &o.config)
 	f.StringVar(&o.ouch, "ouch", "", "OUCH addresses, HOST:PORT[,HOST:PORT…]"+ringsUsage+" (default: those of the demo, or of -c)")
 	f.StringVar(&o.http, "http", "", "a web port that lists the instruments, HOST:PORT or https://HOST:PORT (default: that of the demo, or of -c)")
-	f.StringVar(&o.Session.Username, "username", "", "the OUCH account; its password comes from the environment's EXCHANGE_PASSWORD or")
+	f.StringVar(&o.Session.Username, "username", "", "the OUCH account; "+passwordSources)
 	f.StringVar(&o.passwordFile, "password-file", "", "file whose first line is the password")
 	o.secure.Flags(c)
 	f.DurationVar(&o.Timeout, "timeout", 30*time.Second, "give up when the exchange has not answered for this long; 0: never")

@@ -29,7 +29,7 @@ type takeOverFlags struct {
 
 func (f *takeOverFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.voters, "take-over", "", "the members that become the voters, like 4,5,6; without --yes nothing is changed")
-	c.Flags().BoolVar(&f.yes, "yes", false, "with --take-over: do it; what only the lost members have is given up")
+	c.Flags().BoolVar(&f.yes, "yes", false, "with --take-over: carry out the takeover; what only the lost members have is given up")
 	c.Flags().StringVar(&f.lost, "lost", "", "write what this replica had, and a new history gave up, into this directory, as CSV")
 	c.Flags().StringVar(&f.oldJournal, "old-journal", "", "with --lost: the journal's directory from before a restore")
 }

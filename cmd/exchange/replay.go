@@ -98,7 +98,7 @@ The feed and the engine's books can be saved. marketdata/testdata/decode.py comp
 	f.StringVar(&keep.Lines, "lines-to", "", "file for the datagrams of the replicas' MoldUDP64 lines, with --cluster")
 	f.StringVar(&keep.Books, "books-to", "", "file for the engine's books at the end, order by order")
 	outfile.ForceFlag(f, &force)
-	f.IntVar(&every, "books-every", 10_000, "without --cluster, write the books' checksum to that file each time "+
+	f.IntVar(&every, "books-every", 10_000, "without --cluster, write the books' checksum to --books-to each time "+
 		"after this many orders; 0: at the end only")
 	f.BoolVar(&asJSON, "json", false, "one JSON object")
 	return c

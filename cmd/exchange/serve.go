@@ -65,7 +65,7 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 	c.Flags().IntVar(&o.Join.ID, "id", 0, "with --join: this member's id")
 	c.Flags().StringVar(&o.Join.Dir, "dir", config.Default().Dir, "with --join: the directory for this member's settings and journal")
 	c.Flags().StringVar(&o.Join.Certificate, "tls-certificate", "", "with --join: PEM file with this member's certificate, for the name replica-ID.CLUSTER")
-	c.Flags().StringVar(&o.Join.Key, "tls-key", "", "with --join: PEM file with its key")
+	c.Flags().StringVar(&o.Join.Key, "tls-key", "", "with --join: PEM file with the key of --tls-certificate")
 	c.Flags().StringVar(&o.Join.Authority, "tls-authority", "", "with --join: PEM file with the authority that signed the members' certificates")
 	for _, flag := range []string{"join", "id", "dir", "tls-certificate", "tls-key", "tls-authority"} {
 		c.MarkFlagsMutuallyExclusive("config", flag)

@@ -23,11 +23,14 @@ type target struct {
 	secure                 login.TLS
 }
 
+// passwordSources ends the help of a flag that names a login.
+const passwordSources = "the password comes from --password-file, or from the environment's " + login.PasswordVariable
+
 func (t *target) flags(c *cobra.Command) {
 	c.Flags().StringVar(&t.dir, "dir", "", "directory of a demo's cluster (default: the one that is running)")
 	c.Flags().StringVarP(&t.config, "config", "c", "", "a replica's configuration file")
 	c.Flags().StringVar(&t.http, "http", "", "HTTP address of one replica; https://HOST:PORT for its port admin, with --operator")
-	c.Flags().StringVar(&t.operator, "operator", "", "name of an operator; the password comes from the environment's EXCHANGE_PASSWORD or")
+	c.Flags().StringVar(&t.operator, "operator", "", "the operator who logs in at the port admin; "+passwordSources)
 	c.Flags().StringVar(&t.passwordFile, "password-file", "", "file whose first line is the operator's password")
 	t.secure.Flags(c)
 	c.MarkFlagsMutuallyExclusive("dir", "config", "http")

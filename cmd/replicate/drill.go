@@ -67,7 +67,7 @@ Exit status 3 if it is not, or if replicas differ.`,
 		},
 	}
 	clusterFlags(c.Flags(), &o.Cluster)
-	c.Flags().IntVar(&o.Runs, "runs", 10, "how often it is done")
+	c.Flags().IntVar(&o.Runs, "runs", 10, "number of runs")
 	c.Flags().IntVar(&o.Clients, "clients", 8, "clients, spread over the replicas")
 	c.Flags().DurationVar(&o.Pause, "pause", time.Millisecond, "pause of a client between two requests")
 	c.Flags().DurationVar(&o.Patience, "patience", 30*time.Second, "how long the cluster may take to be whole again")

@@ -30,7 +30,8 @@ var Apply = changing(Operation{
 	Long: `FILE is a replica's configuration or the output of exchange admin export; - is standard input. The command shows the differences and the orders that would
 end, checks the result as a whole, and then makes the changes while the market runs. If it is interrupted, run it again.
 
-A section that the file lacks stays as it is; write ouch_accounts = [] to remove all accounts. --yes is needed if orders would end, or if the
+A section that the file lacks stays as it is; write ouch_accounts = [] to remove all accounts. Calendars are the exception: an export without
+calendars removes all calendars. --yes is needed if orders would end, or if the
 file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section. It is also
 needed to remove a participant with balances or API keys, and to list an instrument whose currencies or product id disagree.
 

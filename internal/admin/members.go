@@ -23,6 +23,13 @@ type MemberHost interface {
 // memberGroup is the word that begins these commands.
 const memberGroup = "member"
 
+// removeMemberHelp is the part of the help of member remove that applies only to the exchange.
+const removeMemberHelp = `
+
+The command waits until the other members have the daily records of this member, and fails if they
+do not get them in time. A member that does not answer is removed at once, and the cluster then
+lacks the days that only this member has.`
+
 // ChangesMembers tells whether the operation is one that membership.Drive has to repeat.
 func (o *Operation) ChangesMembers() bool {
 	return strings.HasPrefix(o.Name, memberGroup+" ") && !o.ReadOnly
@@ -36,6 +43,9 @@ func memberOperations() (all []*Operation) {
 			ReadOnly: reads, Recorded: !reads, Repeatable: !reads,
 			Schema: "exchange.members/v1", NewAnswer: func() Answer { return new(membership.Progress) },
 			Serve: func(r Replica, query url.Values) (any, error) { return serveMembers(r, &v, query) },
+		}
+		if v.Name == "remove" {
+			o.Long += removeMemberHelp
 		}
 		if v.Argument != "" {
 			o.Parameters = []Parameter{{Key: v.Argument}}

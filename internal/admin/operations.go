@@ -10,6 +10,8 @@ import (
 var Operations = slices.Concat(marketOperations, tradingDayOperations, keyOperations, fundsOperations, referenceOperations(),
 	memberOperations())
 
+var symbolOrMarket = Parameter{Key: "symbol", Optional: true, Usage: "leave it out for the whole market"}
+
 var marketOperations = []*Operation{
 	Switchover,
 	setTime,
@@ -38,13 +40,13 @@ end-day cannot be undone; repeating it changes nothing. On a terminal it asks fi
 	market(Operation{
 		Name: "halt", Short: "Halt an instrument or the whole market; open orders stay, and can be cancelled",
 		Example:    "  exchange admin halt ABC\n  exchange admin halt    # the whole market",
-		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState(book.StateHalted),
+		Parameters: []Parameter{symbolOrMarket}, Serve: setTradingState(book.StateHalted),
 	}, tradingState),
 	market(Operation{
 		Name: "resume", Short: "Resume trading in an instrument or in the whole market",
 		Long:       "Without a symbol it ends a halt of the whole market. Instruments that were halted one by one stay halted.",
 		Example:    "  exchange admin resume ABC\n  exchange admin resume",
-		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState(book.StateTrading),
+		Parameters: []Parameter{symbolOrMarket}, Serve: setTradingState(book.StateTrading),
 	}, tradingState),
 	recorded(Operation{
 		Name: "cancel-orders", Short: "Cancel the open orders of a participant, a session or an instrument",
@@ -80,7 +82,7 @@ the cluster.`,
 		Name: "disconnect", Short: "End the connection of a session",
 		Long: `A FIX client gets a Logout. The client may log on again at once; exchange admin block refuses the
 orders of its participant. Open orders are treated as after any lost connection: see cancel_on_disconnect in the
-configuration.
+configuration. The command closes no REST or WebSocket connection: remove the client's API key instead.
 
 SESSION is an OUCH account, or a FIX session's SenderCompID. If an account has the same name as the SenderCompID, write
 the FIX session as 'SENDER>TARGET'.`,
@@ -89,7 +91,7 @@ the FIX session as 'SENDER>TARGET'.`,
 		Parameters: []Parameter{{Key: "session"}},
 	}, onSession(book.OperateDisconnect)),
 	{
-		Name: "actions", Short: "Show the audit log of operators' actions, and the blocked participants",
+		Name: "actions", Short: "Show the newest actions of the audit log, and the blocked participants",
 		Example:  "  exchange admin actions\n  exchange admin actions --json",
 		ReadOnly: true, Schema: "exchange.actions/v1", NewAnswer: func() Answer { return new(Actions) }, Serve: serveActions,
 	},

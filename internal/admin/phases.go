@@ -23,7 +23,7 @@ var Phase = market(Operation{
 	Long: `PHASE is one of:
   call          orders are collected for an auction until you set another phase, or until the calendar's next time
   continuous    a call phase ends with its auction, regardless of the price bands, and continuous trading begins
-  closing-call  the same, with the on-close orders; end it with closed
+  closing-call  like call, with the on-close orders; end it with closed
   closed        a call phase ends with the closing auction; day orders end, and good-till orders stay
 The phase lasts until the next time of the instrument's calendar. A halted instrument stays halted, and has no auction before it is resumed.`,
 	Example:    "  exchange admin phase ABC call\n  exchange admin phase ABC continuous\n  exchange admin phase ABC closing-call\n  exchange admin phase ABC closed",

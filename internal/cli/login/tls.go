@@ -20,10 +20,10 @@ type TLS struct {
 // Flags adds them to a command.
 func (o *TLS) Flags(c *cobra.Command) {
 	f := c.Flags()
-	f.BoolVar(&o.on, "tls", false, "speak TLS; implied by the flags below")
+	f.BoolVar(&o.on, "tls", false, "use TLS; each of the other TLS flags implies it")
 	f.StringVar(&o.authority, "tls-authority", "", "PEM file with the authority that signed the exchange's certificate (default: the system's)")
 	f.StringVar(&o.certificate, "tls-certificate", "", "PEM file with our certificate, if the exchange asks for one")
-	f.StringVar(&o.key, "tls-key", "", "PEM file with its key")
+	f.StringVar(&o.key, "tls-key", "", "PEM file with the key of --tls-certificate")
 	f.StringVar(&o.name, "tls-name", "", "name that the exchange's certificate is for (default: the host in the address)")
 }
 
