@@ -21,7 +21,8 @@ func certificateFigures(cfg *config.Config) figures {
 		} {
 			if end := firstExpiry(certificates); !end.IsZero() {
 				all = append(all, gauge("exchange_certificate_expiry_timestamp_seconds",
-					"When the first of the certificates in use for a setting expires.", end.Unix(), "setting", setting))
+					"When the first of the certificates in use for a setting expires, since the Unix epoch.",
+					end.Unix(), "setting", setting))
 			}
 		}
 		return all

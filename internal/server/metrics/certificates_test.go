@@ -16,23 +16,25 @@ import (
 	"exchange/internal/logon"
 )
 
-func TestTheCertificatesInUseExpire(t *testing.T) {
+// certificateUntil returns a certificate in DER encoding that expires at a Unix time.
+func certificateUntil(t *testing.T, at int64) []byte {
 	public, key, _ := ed25519.GenerateKey(rand.Reader)
-	ending := func(at int64) []byte {
-		c := &x509.Certificate{NotAfter: time.Unix(at, 0)}
-		der, err := x509.CreateCertificate(rand.Reader, c, c, public, key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return der
+	c := &x509.Certificate{NotAfter: time.Unix(at, 0)}
+	der, err := x509.CreateCertificate(rand.Reader, c, c, public, key)
+	if err != nil {
+		t.Fatal(err)
 	}
+	return der
+}
+
+func TestTheCertificatesInUseExpire(t *testing.T) {
 	cfg := config.Default()
 	if all := certificateFigures(&cfg)(); len(all) > 0 {
 		t.Errorf("without TLS there is %v", all)
 	}
 	cfg.Gateway.Shown, cfg.Replication.TLSAuthority = new(logon.Certificate), filepath.Join(t.TempDir(), "ca.pem")
 	writeAuthority := func(at int64) {
-		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ending(at)})
+		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificateUntil(t, at)})
 		if err := os.WriteFile(cfg.Replication.TLSAuthority, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -49,9 +51,9 @@ func TestTheCertificatesInUseExpire(t *testing.T) {
 			t.Errorf("the certificates expire at %v", got)
 		}
 	}
-	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{ending(2000), ending(1000)}})
+	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{certificateUntil(t, 2000), certificateUntil(t, 1000)}})
 	expect(1000) // the intermediate certificate expires first
-	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{ending(3000)}})
+	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{certificateUntil(t, 3000)}})
 	writeAuthority(9000) // a new CA certificate is not used until a restart
 	expect(3000)
 }

@@ -98,6 +98,6 @@ func clockMetric(c replicaapi.ClockStatus) metric {
 func (r *Replica) poisonMetric() metric {
 	p, _ := r.Poisoned()
 	return gauge("exchange_poisoned_entry", "The entry on which this replica has crashed twice, and does not "+
-		"execute; 0: none.",
+		"execute; 0: none. The label command says who sent the command.",
 		p.Entry, "command", p.Text)
 }

@@ -73,7 +73,8 @@ func recordsMetrics(s *records.Status) []metric {
 	}
 	if s.LedgerLoss != nil {
 		all = append(all, gauge("exchange_records_ledger_removal_timestamp_seconds",
-			"When the ledger and the audit log of a day are removed, since the Unix epoch. Only if that is soon.",
+			"When the ledger and the audit log of a day are removed, since the Unix epoch. "+
+				"It is present only if the market has funds, and the removal is near.",
 			s.LedgerLoss.At.Unix(), "day", s.LedgerLoss.Day))
 	}
 	return all

@@ -14,8 +14,8 @@ func feedMetrics(s *replicaapi.Status, f replicaapi.FeedStatus) []metric {
 		flag("exchange_feed_fault", "1: books cannot be built from the feed: an alarm.", f.SnapshotFault != ""),
 		gauge("exchange_feed_connections", "Clients of the feed over SoupBinTCP.", f.Connections),
 		counter("exchange_feed_line_packets_total", "MoldUDP64 packets of this replica's line.", f.LinePackets),
-		counter("exchange_feed_line_errors_total", "Packets that could not be sent.", f.LineErrors),
-		counter("exchange_feed_line_skipped_total", "Messages that the line skipped because they were no longer kept.",
+		counter("exchange_feed_line_errors_total", "MoldUDP64 packets that could not be sent.", f.LineErrors),
+		counter("exchange_feed_line_skipped_total", "Messages that the MoldUDP64 line skipped because they were no longer kept.",
 			f.LineSkipped),
 		counter("exchange_feed_line_unheard_total", "Messages that were not sent because no receiver was listening.",
 			f.LineUnheard),
@@ -25,7 +25,7 @@ func feedMetrics(s *replicaapi.Status, f replicaapi.FeedStatus) []metric {
 		gauge("exchange_feed_snapshot_next", "Lowest feed number at which a snapshot continues; 0: no "+
 			"snapshot is available.",
 			f.SnapshotNext),
-		counter("exchange_feed_snapshots_total", "Snapshots sent completely.", f.SnapshotsSent),
-		counter("exchange_feed_snapshots_refused_total", "Snapshots refused.", f.SnapshotsRefused),
+		counter("exchange_feed_snapshots_total", "GLIMPSE snapshots sent completely.", f.SnapshotsSent),
+		counter("exchange_feed_snapshots_refused_total", "GLIMPSE snapshots refused.", f.SnapshotsRefused),
 	}
 }

@@ -153,7 +153,7 @@ func (r *Replica) figures() []metric {
 	all = append(all, rejectionMetrics(r.Rejections)...)
 	all = append(all, diskMetrics(s)...)
 	all = append(all, feedMetrics(s, r.Feed.Status())...)
-	all = append(all, r.limitMetrics(s)...)
+	all = append(all, r.limitMetrics(s, r.Feed.WebClients())...)
 	all = append(all, turnMetrics(&s.Turns)...)
 	return append(all, r.OrderTimes.metric())
 }
@@ -177,7 +177,8 @@ func turnMetrics(t *replica.TurnTimes) []metric {
 		gauge("exchange_loop_longest_turn_seconds", "The longest iteration of the loop in the last "+
 			"10 to 20 seconds.", float64(t.Longest)/1e9),
 		gauge("exchange_loop_longest_turn_alone_seconds",
-			"The longest such iteration in which the loop did not wait for a processor.", float64(t.LongestAlone)/1e9),
+			"The longest iteration of the last 10 to 20 seconds in which the loop did not wait for a processor.",
+			float64(t.LongestAlone)/1e9),
 	}
 }
 

@@ -38,10 +38,12 @@ func fundsMetrics(s *replicaapi.Status) []metric {
 // busyMetrics returns the number of instruments that have postponed matching work, for example for
 // a large order. It adds one metric for each of the longest queues of such work.
 func busyMetrics(b replicaapi.BusyStatus) []metric {
-	all := []metric{gauge("exchange_busy_instruments", "Instruments whose matching goes on in pieces.", b.Instruments)}
+	all := []metric{gauge("exchange_busy_instruments",
+		"Instruments that are matching a large order in steps. Their other orders may wait.", b.Instruments)}
 	for _, in := range b.Longest {
 		all = append(all, gauge("exchange_busy_instrument_queue",
-			"Stops, orders and requests that wait in a busy instrument, and whose orders are being matched.",
+			"Stops, orders and requests that wait in a busy instrument. The label participant "+
+				"says whose orders are being matched.",
 			in.Queued, "symbol", in.Symbol, "participant", in.Participant))
 	}
 	return all
@@ -96,7 +98,7 @@ func portCounts(port string, d *admission.Door) (p struct {
 // limitMetrics returns the configured limits of tables, queues and connections, and how much of
 // each is used. It leaves out the stores in which new data replaces the oldest data, such as the
 // feed store, because they are full on every busy day.
-func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
+func (r *Replica) limitMetrics(s *replicaapi.Status, webClients int) (all []metric) {
 	fix, ouch := r.Entry.Connections()
 	most := r.Config.Limits
 	for _, l := range []struct {
@@ -112,7 +114,7 @@ func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
 		{"gateway.max_connections of ouch", ouch, r.Config.Gateway.MaxConnections},
 		{"feed.max_connections", r.Ports.Limits.ITCH.Connections(), r.Config.Feed.MaxConnection},
 		{"feed.max_snapshots", r.Ports.Limits.Glimpse.Connections(), r.Config.Feed.MaxSnapshots},
-		{"web.max_connections", r.Feed.WebClients(), r.Config.Web.MaxConnections},
+		{"web.max_connections", webClients, r.Config.Web.MaxConnections},
 	} {
 		if l.most > 0 {
 			all = append(all, gauge("exchange_limit", "Limits of the configuration, by the setting's name.", l.most,

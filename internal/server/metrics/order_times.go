@@ -69,6 +69,7 @@ func (t *OrderTimes) metric() metric {
 		counts[class] = t.counts[class].Load()
 	}
 	return histogram("exchange_order_seconds",
-		"Latency from the leader's inbox to the release of the answers, per log entry.",
+		"Time in which the leader replicates and matches the orders of one log entry. It leaves out "+
+			"the network to the client, the wait in the leader's queue, and the wait for disks.",
 		orderBounds[:], counts[:], t.sum.Load())
 }

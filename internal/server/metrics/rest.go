@@ -18,7 +18,7 @@ func (each RESTCounts) metrics() (all []metric) {
 		all = append(all,
 			counter("exchange_rest_requests_total", "Signed REST requests, by method and status. POST enters an order.",
 				answers, labels...),
-			counter("exchange_rest_request_seconds_total", "Latency of signed REST requests.",
+			counter("exchange_rest_request_seconds_total", "Sum of the durations of signed REST requests.",
 				took.Seconds(), labels...))
 	})
 	return all

@@ -18,7 +18,8 @@ func standbyMetrics(sites []replicaapi.Standby) (all []metric) {
 			gauge("exchange_standby_lag_entries", "Entries that a takeover by the site would lose now.",
 				s.LagEntries, "site", s.Site),
 			gauge("exchange_standby_lag_seconds",
-				"Age of the oldest of those entries; +Inf: older than the leader's process.", age, "site", s.Site))
+				"Age of the oldest entry that a takeover by the site would lose now; "+
+					"+Inf: older than the leader's process.", age, "site", s.Site))
 	}
 	return all
 }
