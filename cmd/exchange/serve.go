@@ -27,7 +27,7 @@ changed or removed sessions, accounts and operators, and new instruments and par
 whole cluster. The log names the changes that need a restart or exchange admin apply.
 
 A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. If all
-members answer and none has any state, a new cluster begins. --found begins one without the missing members. Use it only if the
+voters answer and no member has any state, a new cluster begins. --found begins one without the missing voters. Use it only if the
 cluster has never run, or if its orders are lost. With durability none, start all voters with --found after all have ended.
 
 A new host of a running cluster needs no file: give it --id and --join, and add it with exchange admin member add. It gets the
