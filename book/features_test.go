@@ -17,7 +17,7 @@ type feature struct {
 	patterns []string
 }
 
-// The map shown has an entry for each feature in the table of docs/reference/book.
+// The map shown has an entry for each feature in the table of docs/internals/book.md.
 var shown = map[string]feature{
 	"limit orders with price-time priority": {"matching", []string{
 		`(?m)^filled .* resting `, `(?m)^sell \d+@\d+ a`,
@@ -157,11 +157,11 @@ var shown = map[string]feature{
 	}},
 }
 
-// Each feature that docs/reference/book lists must have stories (test scripts) that demonstrate it. Each
-// story must belong to a feature. The exception is the stories in faults_elsewhere, which cover
+// Each feature that docs/internals/book.md lists must have stories (test scripts) that show it.
+// Each story must belong to a feature, except the stories in faults_elsewhere, which cover
 // bugs of other order books.
 func TestFeaturesHaveStories(t *testing.T) {
-	doc, err := os.ReadFile("../docs/reference/book/README.md")
+	doc, err := os.ReadFile("../docs/internals/book.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func TestFeaturesHaveStories(t *testing.T) {
 	for line := range strings.Lines(table) {
 		cells := strings.Split(line, "|")
 		if len(cells) != 4 {
-			t.Fatalf("docs/reference/book: a row of two cells is expected, not %s", line)
+			t.Fatalf("docs/internals/book.md: a row of two cells is expected, not %s", line)
 		}
 		for _, name := range strings.Split(cells[2], ";") {
 			name = strings.TrimSpace(name)
@@ -183,7 +183,7 @@ func TestFeaturesHaveStories(t *testing.T) {
 	}
 	for name, f := range shown {
 		if !inDoc[name] {
-			t.Errorf("docs/reference/book does not name the feature %q", name)
+			t.Errorf("docs/internals/book.md does not name the feature %q", name)
 		}
 		var stories strings.Builder
 		for _, story := range strings.Fields(f.stories) {

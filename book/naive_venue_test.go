@@ -375,7 +375,8 @@ func (n *naive) demand(i uint16, side Side, price int64) (qty int64) {
 	return qty
 }
 
-// unboundedPrice computes the auction price by the four steps in docs/reference/book, without the collar.
+// unboundedPrice computes the auction price by the four steps in docs/reference/book/auctions.md,
+// without the collar.
 func (n *naive) unboundedPrice(i uint16) Indication {
 	reference := n.reference(i)
 	prices := []int64{reference}

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The tests in this file check every cell of the two tables under "Each order in each phase and
-// event" in docs/reference/book.
+// The tests in this file check every cell of the two tables in
+// docs/reference/book/order-tables.md.
 
 // tableOrder is the order of one table row. The field terms describes a buy in the syntax of the
 // test scripts (the type story). It has the placeholders P for the limit price and LIFE for the
@@ -39,10 +39,10 @@ var tableOrders = map[string]tableOrder{
 	"on-close":            {"P on-close", "continuous"},
 }
 
-// playTable finds the table in docs/reference/book whose first column has the given heading. It calls the
+// playTable finds the table on that page whose first column has the given heading. It calls the
 // function play for each cell, and compares the result with the cell's text.
 func playTable(t *testing.T, first string, play func(t *testing.T, o tableOrder, column string) string) {
-	page, err := os.ReadFile("../docs/reference/book/README.md")
+	page, err := os.ReadFile("../docs/reference/book/order-tables.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // rushRules follow the instruments of the rushes by their commands and events alone. No order may
-// trade once its end is due, however much work is unfinished (docs/reference/book, "Large orders").
+// trade once its end is due, however much work is unfinished (docs/reference/book/large-orders.md).
 type rushRules struct {
 	listed bool
 	// busy: the last command has left one of the instruments busy.
