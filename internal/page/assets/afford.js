@@ -1,5 +1,6 @@
-// The largest order that a balance covers, by the rules of docs/reference/funds.md. All numbers come and go
-// as decimal texts. The arithmetic is exact, because an order that is one lot too large is rejected.
+// The largest order that a balance covers, by the rules of docs/reference/funds.md. All numbers
+// come and go as decimal texts. The arithmetic is exact, because an order that is one lot too large
+// is rejected.
 
 const places = 18; // of a balance, at most
 const one = 10n ** BigInt(places);
