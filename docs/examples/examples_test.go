@@ -32,10 +32,11 @@ func TestExamples(t *testing.T) {
 	t.Run("sizes are the printed ones", func(t *testing.T) { checkSizing(t, bin) })
 	t.Run("pages", func(t *testing.T) { checkPages(t, bin) })
 	t.Run("clients trade and see the trade", func(t *testing.T) { checkClients(t, bin) })
+	t.Run("negative decimals", func(t *testing.T) { checkNegativeDecimals(t, bin) })
 	t.Run("tests in CI", func(t *testing.T) { checkTestsInCI(t, bin) })
 }
 
-// checkTestsInCI runs the two examples of docs/test/ci.md, which shows them whole.
+// checkTestsInCI runs the two examples of docs/test/ci.md, and checks that the page links them.
 func checkTestsInCI(t *testing.T, bin string) {
 	page, err := os.ReadFile("../test/ci.md")
 	if err != nil {
@@ -46,14 +47,12 @@ func checkTestsInCI(t *testing.T, bin string) {
 		"ci/orders_test.go":     {"go", "test", "-count=1", "-tags=example", "./ci"},
 		"python/test_orders.py": {"python3", "-B", "python/test_orders.py"},
 	} {
+		if !strings.Contains(string(page), "](../examples/"+file+")") {
+			t.Errorf("ci.md must link %s", file)
+		}
 		t.Run(args[0], func(t *testing.T) {
 			if _, err := exec.LookPath(args[0]); err != nil && os.Getenv("CI") == "" {
 				t.Skip(err)
-			}
-			text, err := os.ReadFile(file)
-			if shown := strings.TrimPrefix(string(text), "//go:build example\n\n"); err != nil ||
-				!strings.Contains(string(page), shown) {
-				t.Errorf("ci.md must show %s: %v", file, err)
 			}
 			if out, err := command(t, args[0], args[1:]...).Output(); err != nil {
 				t.Errorf("%v: %v\n%s", args, err, out)
