@@ -2,22 +2,32 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"exchange/internal/cli/helptext"
 )
 
-// The commands and flags that docs/replicate/applications.md names are there.
+// The commands and flags that the pages about this program name must exist.
 func TestCommandsInTheDocs(t *testing.T) {
-	text, err := os.ReadFile("../../docs/replicate/applications.md")
+	pages, err := filepath.Glob("../../docs/replicate/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	unknown, read := helptext.Unknown(rootCommand(), string(text))
-	for _, fault := range unknown {
-		t.Error(fault)
+	pages = append(pages, "../../docs/reference/replicated-servers.md", "../../docs/internals/replicate-tests.md")
+	lines := 0
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		unknown, read := helptext.Unknown(rootCommand(), string(text))
+		for _, fault := range unknown {
+			t.Errorf("%s: %v", page, fault)
+		}
+		lines += read
 	}
-	if read < 8 {
-		t.Errorf("the page has %d command lines: the reading of it is broken", read)
+	if lines < 8 {
+		t.Errorf("the pages have %d command lines: the reading of them is broken", lines)
 	}
 }

@@ -18,10 +18,11 @@ import (
 	"exchange/internal/testprogram"
 )
 
-// startCacheProxy runs the recipe of docs/replicate/applications.md, with nothing but the addresses changed.
+// startCacheProxy runs the recipe of docs/replicate/memcached.md, with nothing but the addresses
+// changed.
 func startCacheProxy(t *testing.T, c *cluster.Cluster) (address string) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/replicate/applications.md")
+	page, err := os.ReadFile("../../docs/replicate/memcached.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // cacheCommands makes the random commands of one client, for keys that no other client uses. It
-// leaves out what docs/replicate/applications.md lists as limits, and what a plain memcached 1.6.18 answers
-// by chance:
+// leaves out what docs/reference/replicated-servers.md lists, and what a plain memcached 1.6.18
+// answers by chance:
 //
 //   - It counts in place only if no unsent answer has the item, and a get with a key that is too
 //     long discards all unsent answers. So mn, which sends them, precedes these commands.
