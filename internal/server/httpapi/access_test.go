@@ -36,8 +36,8 @@ func asked(method, uri, host, from string, login ...string) *fasthttp.RequestCtx
 	return c
 }
 
-// accessTable reads the table of ports in docs/reference/access.md. It returns the names in the first
-// column of each row.
+// accessTable reads the table of ports in docs/reference/access.md. It returns the names in the
+// first column of each row.
 func accessTable(t *testing.T) (rows [][]string) {
 	text, err := os.ReadFile("../../../docs/reference/access.md")
 	if err != nil {
@@ -60,8 +60,8 @@ func accessTable(t *testing.T) (rows [][]string) {
 	return rows
 }
 
-// The table in docs/reference/access.md must list every port of a member, and what it says about each port
-// must be true.
+// The table in docs/reference/access.md must list every port of a member, and what it says about
+// each port must be true.
 func TestAccessTable(t *testing.T) {
 	h := startingServer()
 	cfg := h.r.Config
