@@ -1,6 +1,6 @@
 // Package ringlink carries a byte stream each way through memory that a replica shares with one
-// client. docs/connect/rings.md defines the handshake and the layout. Package ring is the client's side,
-// and package eventloop the replica's.
+// client. docs/reference/rings.md defines the handshake and the layout. Package ring is the
+// client's side, and package eventloop the replica's.
 //
 // A client connects to a Unix socket, and gets memory of its own with two rings. The socket stays
 // open. Its end is the end of the connection, and a byte on it, a bell, wakes a side that has asked
