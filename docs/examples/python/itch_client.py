@@ -30,9 +30,11 @@ def feed(conn: socket.socket) -> Iterator[bytes]:
 
 def trade(shares: int, price: int, decimals: int) -> None:
     """Print a trade. decimals is like 10205, for 2 in prices and 5 in quantities; 0: 4 and 0."""
-    of_price, of_shares = divmod(decimals - 10_000, 100) if decimals else (4, 0)
-    quantity = f"{shares / 10**of_shares:.{of_shares}f}"
-    shown = of_price if decimals else 2
+    # Negative decimals count back from 100, so 10897 means 8 and -3.
+    of_price = (decimals // 100 + 50) % 100 - 50 if decimals else 4
+    of_shares = (decimals + 50) % 100 - 50
+    quantity = f"{shares / 10**of_shares:.{max(of_shares, 0)}f}"
+    shown = max(of_price, 0) if decimals else 2
     print(f"trade {quantity} at {price / 10**of_price:.{shown}f}", flush=True)
 
 

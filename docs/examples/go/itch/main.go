@@ -21,12 +21,12 @@ func main() {
 	log.Fatal(feed.Run(context.Background(), func(_ uint64, message []byte) error {
 		change, err := books.ApplyBytes(message)
 		if err == nil && change.Traded() && change.Book == books.Book("XYZ1") {
-			d := change.Book.Decimals // 4 for prices and 0 for quantities, unless the instrument has others
-			shown := d.Price()
+			d := change.Book.Decimals  // 4 for prices and 0 for quantities, unless the instrument has others
+			shown := max(d.Price(), 0) // Decimals can be negative: with -3, the unit is 1,000.
 			if d == 0 {
 				shown = 2
 			}
-			fmt.Printf("trade %.*f at %.*f\n", d.Quantity(), float64(change.Shares)/math.Pow10(d.Quantity()),
+			fmt.Printf("trade %.*f at %.*f\n", max(d.Quantity(), 0), float64(change.Shares)/math.Pow10(d.Quantity()),
 				shown, float64(change.Price)/math.Pow10(d.Price()))
 		}
 		return err
