@@ -193,7 +193,7 @@ func (p *fieldsPage) must(err error) {
 
 func below(at []string, keys ...string) []string { return slices.Concat(at, keys) }
 
-// unresolved returns the object under a key as it is written, with its $ref and its own description.
+// unresolved returns the object under a key as it is written, with its $ref and description.
 func (n node) unresolved(key string) node {
 	object, _ := n[key].(map[string]any)
 	return object
