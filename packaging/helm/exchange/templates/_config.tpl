@@ -23,7 +23,7 @@ would write a lot of 1 as 1.0. */}}
 {{- $own := dict "provider" "tcp" "rolled_out" true -}}
 {{- $_ := set $own "replication" (dict "tls_certificate" "/etc/exchange-members/tls.crt"
   "tls_key" "/etc/exchange-members/tls.key" "tls_authority" "/etc/exchange-members/ca.crt") -}}
-{{- /* All pods can reach the port http, so it serves only probes and public data. */ -}}
+{{- /* All pods can reach the port http, so it serves no administration. */ -}}
 {{- $_ = set $own "access" (dict "http_administration" "none") -}}
 {{- $_ = set $own "feed" (dict "allow_plain" true) -}}
 {{- $_ = set $own "web" (dict "allow_plain" true) -}}
