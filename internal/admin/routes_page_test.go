@@ -1,34 +1,62 @@
 package admin
 
 import (
-	"os"
-	"slices"
+	"fmt"
 	"strings"
 	"testing"
+
+	"exchange/internal/testprogram/generated"
 )
 
-// docs/reference/commands.md has a row for each operation's route, with its method and with the names of the
-// parameters that are not simply its flags.
-func TestRoutesInTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/commands.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows := strings.Split(string(page), "\n")
+const routesIntroduction = `# Operators' routes
+
+Each route links to its command, whose flags explain the parameters. A parameter has the name of its
+flag, with underscores for dashes, unless the table names another flag. A JSON request needs the
+**bold** parameters. You can safely send a *repeatable* request again after a lost answer.
+
+See also [requests and errors](../commands.md#http-routes-for-operators), the
+[routes without a command](../commands.md#other-routes), and [roles](#roles).
+
+| route | purpose | role | repeatable | parameters |
+|---|---|---|---|---|
+`
+
+const routesRoles = "\n## Roles\n" +
+	"Every role may use the routes of a `viewer`, and an `admin` may use all routes. A request that turns\n" +
+	"on `" + withoutCoverKey + "` needs an `admin`. [Give an operator a role](../../connect/back-office.md#roles).\n"
+
+func TestGeneratedRoutesPage(t *testing.T) {
+	page := routesIntroduction
 	for _, o := range Operations {
-		i := slices.IndexFunc(rows, func(row string) bool {
-			return strings.HasPrefix(row, "| "+o.Method()+" |") && strings.Contains(row, "`"+o.Path()+"`")
-		})
-		if i < 0 {
-			t.Errorf("docs/reference/commands.md has no row for %s %s", o.Method(), o.Path())
-			continue
+		if o.Short == "" {
+			t.Errorf("%s has no description", o.Path())
 		}
-		for _, p := range o.Parameters {
-			isArgument := p.Flag == ""
-			isRenamed := p.Flag != "" && strings.ReplaceAll(p.Flag, "-", "_") != p.Key
-			if (isArgument || isRenamed) && !strings.Contains(rows[i], "`"+p.Key+"`") {
-				t.Errorf("docs/reference/commands.md: the row of %s lacks the parameter %s", o.Path(), p.Key)
-			}
+		repeatable := "no"
+		if o.repeatableAsJSON() {
+			repeatable = "yes"
 		}
+		page += fmt.Sprintf("| %s [`%s`](commands.md#admin-%s) | %s | `%s` | %s | %s |\n", o.Method(), o.Path(),
+			strings.ReplaceAll(o.Name, " ", "-"), o.Short, o.Role(), repeatable, parameterCell(o))
 	}
+	generated.Check(t, "routes.md", page+routesRoles)
+}
+
+// parameterCell lists an operation's parameters. It explains the command's arguments, because they
+// have no flag to look up.
+func parameterCell(o *Operation) string {
+	var all []string
+	for _, p := range o.Parameters {
+		text := "`" + p.Key + "`"
+		if p.required() {
+			text = "**" + text + "**"
+		}
+		switch {
+		case p.Flag == "" && p.Usage != "":
+			text += " (" + p.Usage + ")"
+		case p.Flag != "" && strings.ReplaceAll(p.Flag, "-", "_") != p.Key:
+			text += " (`--" + p.Flag + "`)"
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, ", ")
 }
