@@ -47,7 +47,7 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 		},
 	}
 	c.Flags().StringVarP(&o.File, "config", "c", "", "the replica's TOML file")
-	c.Flags().BoolVar(&o.Found, "found", false, "start a new cluster even if not all members answer")
+	c.Flags().BoolVar(&o.Found, "found", false, "start a new cluster even if not all voters answer")
 	c.Flags().StringVar(&o.LogFormat, "log-format", "auto", "json, text, or auto: text on a terminal, otherwise JSON")
 	c.Flags().BoolVar(&o.Leashed, "leashed", false, "end when standard input is closed")
 	c.Flags().StringVar(&drillDisk, "drill-disk", "", "file with requests for a disk that loses what was not synced")

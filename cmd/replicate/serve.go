@@ -24,7 +24,7 @@ func serveCommand(a application) *cobra.Command {
 	var leashed, found bool
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica from a configuration file", Args: cobra.NoArgs,
-		Long: `Runs one replica until SIGINT or SIGTERM. A new cluster begins when all members of the configuration
+		Long: `Runs one replica until SIGINT or SIGTERM. A new cluster begins when all voters of the configuration
 run. A replica that restarts gets the state of another replica, while the others continue.
 
 A new host of a running cluster needs no file: give it --id and --join, and add it with admin member add. It gets the cluster's
@@ -64,7 +64,7 @@ settings from that member, and keeps them in --dir. The same command starts it a
 		},
 	}
 	c.Flags().StringVarP(&file, "config", "c", "", "the replica's TOML file")
-	c.Flags().BoolVar(&found, "found", false, "start a new cluster even if not all members answer: acknowledged writes are lost if there was one")
+	c.Flags().BoolVar(&found, "found", false, "start a new cluster even if not all voters answer: acknowledged writes are lost if there was one")
 	c.Flags().BoolVar(&leashed, "leashed", false, "end when standard input is closed")
 	_ = c.Flags().MarkHidden("leashed")
 	c.Flags().StringVar(&join, "join", "", "in place of -c: a running member's state address")
