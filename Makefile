@@ -1,5 +1,5 @@
 # One-line tasks. `make check` is what CI runs; `.ci/run --help` lists its stages.
-.PHONY: run test race drill simulate operators planted instructions budgets profile compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-verbs dist-check
+.PHONY: run test race drill simulate operators planted instructions budgets profile reference compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-verbs dist-check
 
 run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
@@ -17,6 +17,9 @@ budgets: ; $(MAKE) instructions STORE=-store
 profile:
 	dir=$$(mktemp -d) && trap 'rm -r $$dir' EXIT && go build -trimpath -o $$dir ./cmd/exchange && \
 	go test -tags long ./internal/lab/bench -run '^$$' -bench Profile -benchtime 1x -profiled $$dir/exchange
+# Every package with a test that writes a page of docs/reference/generated.
+GENERATORS = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestGenerated.*Page' .)))
+reference: ; go generate ./fix && go test $(GENERATORS) -run '^TestGenerated.*Page$$' -rewrite
 fmt:    ; gofmt -w .
 rdma-vm: ; bash rdmaio/verbs/guest/run.sh
 kv-verbs: ; bash internal/replicate/store/guest.sh

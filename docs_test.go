@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+	"unicode/utf8"
 )
 
 var (
@@ -128,4 +129,76 @@ func manualPages(t *testing.T) (pages []string) {
 		t.Fatalf("%d pages: %v", len(pages), err)
 	}
 	return pages
+}
+
+var nameInDocs = regexp.MustCompile(`\bdocs/[\w./-]*[\w/](#[\w-]+)?`)
+
+// deadNames returns the paths below docs/ that a text names, and that do not exist.
+func deadNames(text string) (dead []string) {
+	for _, name := range nameInDocs.FindAllString(text, -1) {
+		file, anchor, _ := strings.Cut(name, "#")
+		_, err := os.Stat(file)
+		if err == nil && anchor == "" {
+			continue
+		}
+		page, _ := os.ReadFile(file)
+		if err != nil || !anchors(string(page))[anchor] {
+			dead = append(dead, name)
+		}
+	}
+	return dead
+}
+
+// Messages, help texts, comments, the packages and the chart name pages by their paths. Each of
+// these paths must exist.
+func TestPagesThatOtherFilesName(t *testing.T) {
+	named := 0
+	err := fs.WalkDir(os.DirFS("."), ".", func(file string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (file == ".git" || file == "dist" || d.Name() == "node_modules"):
+			return fs.SkipDir
+		case !d.Type().IsRegular() || namesOtherDocs[file]:
+			return nil
+		}
+		text := readFile(t, file)
+		if !strings.Contains(text, "docs/") || !utf8.ValidString(text) {
+			return nil
+		}
+		named++
+		for _, name := range deadNames(text) {
+			t.Errorf("%s names %s, which does not exist", file, name)
+		}
+		return nil
+	})
+	if err != nil || named < 50 {
+		t.Errorf("%d files name a page: %v", named, err)
+	}
+	if dead := deadNames("See docs/README.md, docs/gone.md and docs/README.md#gone."); len(dead) != 2 {
+		t.Errorf("of two dead names, these are found: %q", dead)
+	}
+}
+
+// namesOtherDocs are the files whose paths below docs/ are made up, or belong to another project.
+var namesOtherDocs = map[string]bool{"docs_test.go": true, "packaging/pages_test.go": true,
+	"internal/page/assets/lightweight-charts.js": true}
+
+// A reader must find each page in the manual's index, or in the README.md of the page's folder.
+func TestEachPageIsInAnIndex(t *testing.T) {
+	pages := manualPages(t)
+	listed := map[string]bool{"docs/README.md": true}
+	for _, index := range pages {
+		if path.Base(index) != "README.md" {
+			continue
+		}
+		for _, m := range links.FindAllStringSubmatch(readFile(t, index), -1) {
+			listed[path.Join(path.Dir(index), m[1])] = true
+		}
+	}
+	for _, page := range pages {
+		if !listed[page] {
+			t.Errorf("no index links to %s", page)
+		}
+	}
 }

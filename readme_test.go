@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// readmeSources has, for each row of the README's figures, the rows of docs/reference/performance.md that its
-// figures come from, in their order. A source is "heading of the table / row / column".
+// readmeSources has, for each row of the README's figures, the rows of
+// docs/reference/performance.md that its figures come from, in their order. A source is "heading of
+// the table / row / column".
 var readmeSources = map[string][]string{
 	"order to report [through shared memory]": {"ouch over a ring / one at a time / 0",
 		"ouch over a ring / echo server, the floor / 0", "This repeats the experiment / This repeats the experiment / 0"},

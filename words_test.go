@@ -232,7 +232,7 @@ func matches(pattern, file string) bool {
 	return is
 }
 
-// The manual uses the field's words too. The glossary names the others in order to map them.
+// The manual uses the field's words too. The two glossaries name the others to map them.
 func TestTheManualHasNoRetiredWords(t *testing.T) {
 	blocksAndLinks := regexp.MustCompile("(?ms)^ *```.*?^ *```|\\]\\([^)]*\\)")
 	check := wordChecker(t)
@@ -245,7 +245,7 @@ func TestTheManualHasNoRetiredWords(t *testing.T) {
 		for kept := range keptTexts {
 			prose = strings.ReplaceAll(prose, kept, "")
 		}
-		if page != "docs/reference/glossary.md" {
+		if page != "docs/reference/glossary.md" && page != "docs/internals/terms.md" {
 			check(page, prose)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 )
 
 // This file has the naive reference market's limit on the matching work of a command, and its
-// unfinished matching work (backlogs). It was written from docs/reference/book. The limit counts each
-// resting order that is filled, reduced or cancelled in a match, each triggered stop, and each
+// unfinished matching work (backlogs). It was written from docs/reference/book. The limit counts
+// each resting order that is filled, reduced or cancelled in a match, each triggered stop, and each
 // order that is taken from a queue. Merely examining an order costs nothing.
 
 type naiveWork struct {

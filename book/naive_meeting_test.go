@@ -7,8 +7,9 @@ import (
 )
 
 // This file has the naive market's rules for cases in which features interact, written from
-// docs/reference/book. They cover the last price, open orders that must not trade any more, value limits,
-// and the end of the closing call phase. They apply from cluster version 14 on (naiveWork.on).
+// docs/reference/book. They cover the last price, open orders that must not trade any more, value
+// limits, and the end of the closing call phase. They apply from cluster version 14 on
+// (naiveWork.on).
 
 // lastPrice returns the last trade price. It returns 0 while an operator's reference price takes
 // the place of that price.

@@ -7,10 +7,10 @@ import (
 	"slices"
 )
 
-// naiveReference models the rules of reference data, written from docs/reference/book alone. It identifies
-// entries by name, and keeps orders in real prices and quantities, without internal numbers, ticks
-// or lots. It does no matching. It follows the market's reports, and predicts what each change of
-// reference data must do to the orders.
+// naiveReference models the rules of reference data, written from docs/reference/book alone. It
+// identifies entries by name, and keeps orders in real prices and quantities, without internal
+// numbers, ticks or lots. It does no matching. It follows the market's reports, and predicts what
+// each change of reference data must do to the orders.
 type naiveReference struct {
 	instruments map[string]*naiveInstrument
 	firms       map[string]bool

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// This file has the naive market's phases, auctions and price bands, written from docs/reference/book. An
-// auction is done in batches of naivePieces.most fills or orders.
+// This file has the naive market's phases, auctions and price bands, written from
+// docs/reference/book. An auction is done in batches of naivePieces.most fills or orders.
 
 // naiveListing holds an instrument's rules and its current trading phase.
 type naiveListing struct {

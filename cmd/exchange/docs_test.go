@@ -97,7 +97,8 @@ func TestSettingsInTheDocs(t *testing.T) {
 	known["participant_groups"], known["participant_limits"] = true, true
 	var source strings.Builder
 	for _, pattern := range []string{"../../internal/server/*.go", "../../internal/server/*/*.go",
-		"../../internal/replicaapi/*.go", "../../marketdata/web/*.go", "../../internal/membership/*.go"} {
+		"../../internal/replicaapi/*.go", "../../marketdata/web/*.go", "../../internal/membership/*.go",
+		"../../consensus/replica/*.go"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			text, err := os.ReadFile(file)
@@ -121,11 +122,11 @@ func TestSettingsInTheDocs(t *testing.T) {
 			}
 			code = strings.Trim(code, "[]")
 			m := setting.FindStringSubmatch(code)
-			if m == nil || m[1] != "" && !tables[m[1]] || m[1] == "" && !settingsAlone[filepath.Base(page)] {
+			if m == nil || m[1] != "" && !tables[m[1]] || m[1] == "" && !settingsAlone.MatchString(page) {
 				continue
 			}
 			found++
-			if !known[code] {
+			if !known[code] && !jsonKeys[code] {
 				t.Errorf("%s: there is no setting %s", page, code)
 			}
 		}
@@ -135,10 +136,11 @@ func TestSettingsInTheDocs(t *testing.T) {
 	}
 }
 
-// settingsAlone are the pages in which words like cancel_grace are settings. In others they may be
-// stories, or fields of messages.
-var settingsAlone = map[string]bool{
-	"README.md": true, "fix.md": true, "ouch.md": true, "marketdata.md": true, "operating.md": true,
-	"configuration.md": true, "deploying.md": true, "security.md": true, "sizing.md": true, "daily-tasks.md": true,
-	"maintenance.md": true, "monitoring.md": true, "durability.md": true, "limits.md": true,
-}
+// jsonKeys look like settings, but are keys of messages and files.
+var jsonKeys = map[string]bool{"client_oid": true, "from_sequence": true, "cluster_id": true, "snapshot_index": true}
+
+// settingsAlone matches the pages in which words like cancel_grace are settings. In others they may
+// be stories, or fields of messages.
+var settingsAlone = regexp.MustCompile(`/(operate|reference/fix)/|/(README|promises|concepts)\.md|` +
+	`/venue/(days|halting|instruments|participants|operators|reference-data)\.md|` +
+	`/reference/(ouch|marketdata|itch|limits|access|configuration-files|membership|storage)`)

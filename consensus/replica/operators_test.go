@@ -22,8 +22,8 @@ import (
 
 // This is the simulation of operators. A seed chooses a cluster, and what its operator does to it
 // (operators_steps_test.go). The replicas run the real code for starts and restarts
-// (operators_host_test.go). Afterwards the operator follows docs/operate/recovery.md. The simulation
-// checks:
+// (operators_host_test.go). Afterwards the operator follows docs/operate/recovery.md. The
+// simulation checks:
 //
 //  1. An acknowledged order is lost only through an operator's command that has listed the loss. No
 //     replica removes an order from its disk.
@@ -369,7 +369,7 @@ func (o *operator) whole() bool {
 	return true
 }
 
-// followTheManual takes the steps in docs/operate/recovery.md, until all replicas vote and have all orders.
+// followTheManual follows docs/operate/recovery.md, until all replicas vote and have all orders.
 func (o *operator) followTheManual() {
 	o.note("the operator follows the manual")
 	outage := o.leader() == nil

@@ -75,7 +75,8 @@ func runPage(term *terminal, name string, p page) {
 	}
 }
 
-// checkSizing compares the figures of docs/operate/sizing.md with what `exchange config check` prints.
+// checkSizing compares the figures of docs/operate/sizing.md with what `exchange config check`
+// prints.
 func checkSizing(t *testing.T, bin string) {
 	exchange, file := filepath.Join(bin, "exchange"), filepath.Join(t.TempDir(), "replica-1.toml")
 	text, err := command(t, exchange, strings.Fields(shortConfiguration)...).Output()

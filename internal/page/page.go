@@ -1,6 +1,7 @@
 // Package page serves the web page that shows the market and the replicas of a cluster, and trades
 // with an API key. Its files are in the program. The browser uses the replicas' WebSocket and REST
-// itself (docs/reference/ws.md, docs/reference/rest.md), and goes on at another replica when one dies.
+// itself (docs/reference/ws.md, docs/reference/rest.md), and goes on at another replica when one
+// dies.
 //
 //	page.go              the HTTP side: files, the list of replicas, the Content-Security-Policy
 //	assets/index.html    the page

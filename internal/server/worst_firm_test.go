@@ -16,8 +16,8 @@ import (
 // whole path through FIX, the inbox, the stream and the book. A plan is a few bursts of requests,
 // mostly from the firm WORST in the instrument ABC. Meanwhile the firm OTHER sends one order at a
 // time, in ABC and in DEF. The search counts the work that is applied between each of those orders
-// and its answer, and compares that with the bounds in docs/reference/limits.md. book/worst_case_test.go does
-// a similar search within one entry.
+// and its answer, and compares that with the bounds in docs/reference/limits.md.
+// book/worst_case_test.go does a similar search within one entry.
 
 // burst is a series of requests. The field kind is an index into burstKinds, or -1 for the trade
 // that ends a scenario. The field times is the number of requests.

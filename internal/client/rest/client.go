@@ -1,5 +1,5 @@
-// Package rest is a client of the exchange's REST routes for orders (docs/reference/rest.md). It signs each
-// request, and repeats it at the next replica for as long as that is safe.
+// Package rest is a client of the exchange's REST routes for orders (docs/reference/rest.md). It
+// signs each request, and repeats it at the next replica for as long as that is safe.
 //
 //	c := rest.New(key, "http://127.0.0.1:9151", "http://127.0.0.1:9152")
 //	order, err := c.Create(ctx, rest.NewOrder{ProductID: "ABC-USD", Side: "buy", Price: "9.99", Size: "10"})

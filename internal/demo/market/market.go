@@ -1,6 +1,6 @@
 // Package market reads the file of `exchange demo --market`: the reference data of
-// `exchange admin export`, and tables that say what the demo does with it. docs/reference/market-file.md
-// describes the keys.
+// `exchange admin export`, and tables that say what the demo does with it.
+// docs/reference/market-file.md describes the keys.
 //
 //	m, err := market.Load("class.toml")
 //	options.Market = func(c *config.Config) { m.Configure(c, seed) }

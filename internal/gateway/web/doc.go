@@ -1,7 +1,7 @@
 // Package web is order entry over REST and WebSocket, in the format of Coinbase Exchange.
-// docs/reference/rest.md is the manual, and openapi.json describes the routes. The package keeps nothing
-// that another replica lacks: orders and fills are in the book, and the messages of the channel
-// user are made of the session's reports.
+// docs/reference/rest.md is the manual, and openapi.json describes the routes. The package keeps
+// nothing that another replica lacks: orders and fills are in the book, and the messages of the
+// channel user are made of the session's reports.
 //
 // # The way of one order
 //

@@ -17,7 +17,7 @@ import (
 
 // The budgets are the table of counts in the manual, so that the manual is never behind.
 const (
-	budgetsFile = "../../../docs/reference/performance.md"
+	budgetsFile = "../../../docs/internals/budgets.md"
 	// budgetSlack is by how much a count may be above its budget. Allocations may also be above it
 	// by allocationsSlack, since their budgets are rounded to that.
 	budgetSlack, allocationsSlack = 0.03, 0.01

@@ -10,8 +10,8 @@ import (
 	"exchange/fix"
 )
 
-// auctionRules are the rules for phases, auctions, corridors and trade cancel (docs/reference/book), for
-// one instrument with limit and market orders. Prices are in ticks.
+// auctionRules are the rules for phases, auctions, corridors and trade cancel
+// (docs/reference/book), for one instrument with limit and market orders. Prices are in ticks.
 type auctionRules struct {
 	records book.RecordReader
 	// listed: the instrument has its rules. resting: nobody asks for anything new.

@@ -117,6 +117,6 @@
 // orders, and the log's order agrees with real time and with the model.
 //
 // A process that dies loses its memory and returns as a learner; the memory of a dead process is
-// never used again (docs/decisions/0005). A process that returns with its memory was only stopped,
+// never used again (decision 0005). A process that returns with its memory was only stopped,
 // alone (pause) or while cut off from all others (freeze).
 package simulate

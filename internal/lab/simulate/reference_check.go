@@ -6,8 +6,8 @@ import (
 	"exchange/book"
 )
 
-// referenceRules are the rules for changes of reference data (docs/reference/book). They know entries by
-// name, and orders in true prices and quantities.
+// referenceRules are the rules for changes of reference data (docs/reference/book). They know
+// entries by name, and orders in true prices and quantities.
 type referenceRules struct {
 	records     book.RecordReader
 	instruments map[string]*listedTerms
