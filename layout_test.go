@@ -25,7 +25,7 @@ var dependencyOnlyIn = map[string][]string{
 	"github.com/parquet-go/parquet-go":  {"internal/export/table", "internal/export/decimals_test.go"},
 	"github.com/nats-io/nats.go":        {"internal/bridge", "docs/examples"},
 	"github.com/nats-io/nats-server/v2": {"internal/demo"},
-	"github.com/spf13/cobra":            {"cmd", "internal/cli"},
+	"github.com/spf13/cobra":            {"cmd", "internal/cli", "internal/testprogram/generated"},
 	"golang.org/x/crypto/argon2":        {"internal/logon"},
 	"github.com/pelletier/go-toml/v2":   {"cmd", "internal"},
 	"github.com/redis/go-redis/v9":      {"cmd/replicate"},

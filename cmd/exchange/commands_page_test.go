@@ -3,7 +3,6 @@ package main
 import (
 	"flag"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,7 +31,7 @@ func TestGeneratedCommandsPage(t *testing.T) {
 
 	var page strings.Builder
 	page.WriteString(commandsIntroduction + "| command | purpose |\n|---|---|\n")
-	all := listedCommands(root)
+	all := generated.Commands(root)
 	for _, c := range root.Commands() {
 		if c.IsAvailableCommand() {
 			fmt.Fprintf(&page, "| [`%s`](#%[1]s) | %s |\n", c.Name(), c.Short)
@@ -56,7 +55,7 @@ func TestGeneratedCommandsPage(t *testing.T) {
 	}
 	page.WriteString("\n## Shared flags\n")
 	for i, set := range shared {
-		fmt.Fprintf(&page, "\n### Set %d\n%s%s", i+1, flagTableHead, strings.Join(set.rows, ""))
+		fmt.Fprintf(&page, "\n### Set %d\n%s%s", i+1, generated.FlagTableHead, strings.Join(set.rows, ""))
 	}
 	generated.Check(t, "commands.md", page.String())
 }
@@ -76,12 +75,12 @@ func describeCommand(page *strings.Builder, c *cobra.Command, shared []*flagSet)
 	}
 	own := ""
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden && !slices.Contains(explained, flagRow(f)) {
-			own += flagRow(f)
+		if !f.Hidden && !slices.Contains(explained, generated.FlagRow(f)) {
+			own += generated.FlagRow(f)
 		}
 	})
 	if own != "" {
-		page.WriteString(flagTableHead + own)
+		page.WriteString(generated.FlagTableHead + own)
 	}
 }
 
@@ -104,7 +103,7 @@ func sharedFlagSets(all []*cobra.Command) (sets []*flagSet) {
 	commandsOf := map[string][]*cobra.Command{}
 	for _, c := range all {
 		c.Flags().VisitAll(func(f *pflag.Flag) {
-			row := flagRow(f)
+			row := generated.FlagRow(f)
 			if commandsOf[row] == nil && !f.Hidden {
 				distinct = append(distinct, f)
 			}
@@ -112,7 +111,7 @@ func sharedFlagSets(all []*cobra.Command) (sets []*flagSet) {
 		})
 	}
 	for _, f := range distinct {
-		row := flagRow(f)
+		row := generated.FlagRow(f)
 		i := slices.IndexFunc(sets, func(s *flagSet) bool { return slices.Equal(s.commands, commandsOf[row]) })
 		if i < 0 {
 			i = len(sets)
@@ -127,48 +126,4 @@ func sharedFlagSets(all []*cobra.Command) (sets []*flagSet) {
 	})
 }
 
-// unfinishedHelp matches a flag's help that is empty, that ends in the middle of a sentence, or
-// that points to a neighbouring flag. The flags are printed in alphabetical order, so their
-// neighbours are not those of the source.
-var unfinishedHelp = regexp.MustCompile(`^$|(\b(or|and|but|the|an?)|[,;:(])\s*$|flags? (above|below)|with its key`)
-
-func TestTheHelpOfEachFlagIsComplete(t *testing.T) {
-	for _, c := range listedCommands(rootCommand()) {
-		c.Flags().VisitAll(func(f *pflag.Flag) {
-			if unfinishedHelp.MatchString(f.Usage) {
-				t.Errorf("%s --%s: the help is incomplete: %q", c.CommandPath(), f.Name, f.Usage)
-			}
-		})
-	}
-}
-
-// listedCommands lists the commands below c that --help shows. It leaves out the commands that only
-// group others.
-func listedCommands(c *cobra.Command) (all []*cobra.Command) {
-	for _, below := range c.Commands() {
-		if !below.IsAvailableCommand() {
-			continue
-		}
-		if !below.HasSubCommands() || below.HasAvailableFlags() {
-			all = append(all, below)
-		}
-		all = append(all, listedCommands(below)...)
-	}
-	return all
-}
-
-const flagTableHead = "\n| flag | meaning |\n|---|---|\n"
-
-// flagRow returns a flag's row in a Markdown table.
-func flagRow(f *pflag.Flag) string {
-	kind, help := pflag.UnquoteUsage(f)
-	name := strings.TrimSpace("--" + f.Name + " " + kind)
-	if f.Shorthand != "" {
-		name = "-" + f.Shorthand + ", " + name
-	}
-	if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
-		help += " (default: " + f.DefValue + ")"
-	}
-	help = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "\n", " ").Replace(help)
-	return fmt.Sprintf("| `%s` | %s |\n", name, help)
-}
+func TestTheHelpOfEachFlagIsComplete(t *testing.T) { generated.CheckFlagHelp(t, rootCommand()) }

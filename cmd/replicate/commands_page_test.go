@@ -3,8 +3,6 @@ package main
 import (
 	"flag"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -27,7 +25,7 @@ func TestGeneratedReplicateCommandsPage(t *testing.T) {
 	for _, a := range applications {
 		page += fmt.Sprintf("| `%s` | %s |\n", a.name, a.short)
 	}
-	all := listedCommands(rootCommand())
+	all := generated.Commands(rootCommand())
 	count := map[string]int{}
 	for _, c := range all {
 		if c.Short == "" {
@@ -48,13 +46,13 @@ func TestGeneratedReplicateCommandsPage(t *testing.T) {
 }
 
 func describeCommand(c *cobra.Command) string {
-	text := fmt.Sprintf("\n## `%s %s`\n%s.\n%s", c.Parent().CommandPath(), c.Use, c.Short, flagTableHead)
+	text := fmt.Sprintf("\n## `%s %s`\n%s.\n%s", c.Parent().CommandPath(), c.Use, c.Short, generated.FlagTableHead)
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
-			text += flagRow(f)
+			text += generated.FlagRow(f)
 		}
 	})
-	return strings.TrimSuffix(text, flagTableHead)
+	return strings.TrimSuffix(text, generated.FlagTableHead)
 }
 
 // describeForAnyApplication describes a command with a placeholder for its application's name.
@@ -63,48 +61,4 @@ func describeForAnyApplication(c *cobra.Command) string {
 	return strings.ReplaceAll(describeCommand(c), name, "APPLICATION")
 }
 
-// unfinishedHelp matches a flag's help that is empty, that ends in the middle of a sentence, or
-// that points to a neighbouring flag. The flags are printed in alphabetical order, so their
-// neighbours are not those of the source.
-var unfinishedHelp = regexp.MustCompile(`^$|(\b(or|and|but|the|an?)|[,;:(])\s*$|flags? (above|below)|with its key`)
-
-func TestTheHelpOfEachFlagIsComplete(t *testing.T) {
-	for _, c := range listedCommands(rootCommand()) {
-		c.Flags().VisitAll(func(f *pflag.Flag) {
-			if unfinishedHelp.MatchString(f.Usage) {
-				t.Errorf("%s --%s: the help is incomplete: %q", c.CommandPath(), f.Name, f.Usage)
-			}
-		})
-	}
-}
-
-// listedCommands lists the commands below c that --help shows. It leaves out the commands that only
-// group others.
-func listedCommands(c *cobra.Command) (all []*cobra.Command) {
-	for _, below := range c.Commands() {
-		if !below.IsAvailableCommand() {
-			continue
-		}
-		if !below.HasSubCommands() || below.HasAvailableFlags() {
-			all = append(all, below)
-		}
-		all = append(all, listedCommands(below)...)
-	}
-	return all
-}
-
-const flagTableHead = "\n| flag | meaning |\n|---|---|\n"
-
-// flagRow returns a flag's row in a Markdown table.
-func flagRow(f *pflag.Flag) string {
-	kind, help := pflag.UnquoteUsage(f)
-	name := strings.TrimSpace("--" + f.Name + " " + kind)
-	if f.Shorthand != "" {
-		name = "-" + f.Shorthand + ", " + name
-	}
-	if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
-		help += " (default: " + f.DefValue + ")"
-	}
-	help = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "\n", " ").Replace(help)
-	return fmt.Sprintf("| `%s` | %s |\n", name, help)
-}
+func TestTheHelpOfEachFlagIsComplete(t *testing.T) { generated.CheckFlagHelp(t, rootCommand()) }
