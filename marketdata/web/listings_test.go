@@ -100,6 +100,18 @@ func TestProductsHaveTheirOwnDecimalsAndNames(t *testing.T) {
 	r.has("/products/BTC-USD/stats", `"last":"650000.01","volume":"0.00025"`)
 }
 
+// A client computes the checksum from the texts of the messages, whatever the decimals are.
+func TestChecksumWithNegativeDecimals(t *testing.T) {
+	v := openWebVenue(t)
+	v.orderIn(v.list("SHIB-USD", book.MakeDecimals(8, -3), 1, 1), book.Sell, 100, 1234)
+	v.orderIn(v.list("BTC-KRW", book.MakeDecimals(-3, 4), 1, 1), book.Sell, 100, 1234)
+	r := v.replica(nil)
+	checksum := fmt.Sprintf(`"checksum":%d`, crc32.ChecksumIEEE([]byte("1234"+"100000")))
+	r.has("/products/SHIB-USD/book?level=2", `[["0.00001234","100000",1]]`, checksum)
+	checksum = fmt.Sprintf(`"checksum":%d`, crc32.ChecksumIEEE([]byte("1234000"+"100")))
+	r.has("/products/BTC-KRW/book?level=2", `[["1234000","0.0100",1]]`, checksum)
+}
+
 func TestPricesStayTrueAcrossChanges(t *testing.T) {
 	v := openWebVenue(t)
 	trade := func(instrument uint16, lots, ticks int64) {

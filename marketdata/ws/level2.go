@@ -5,7 +5,6 @@ import (
 	"hash/crc32"
 	"slices"
 
-	"exchange/internal/fixedpoint"
 	"exchange/marketdata/depth"
 )
 
@@ -104,8 +103,12 @@ func (p *Product) checksumOf(book priceBook) uint32 {
 }
 
 func (p *Product) appendBare(dst []byte, l depth.Level) []byte {
-	start := len(dst)
-	dst = p.format.appendPrice(dst, l.Price)
+	dst = keepDigits(p.format.appendPrice(dst, l.Price), len(dst))
+	return keepDigits(p.format.appendSize(dst, l.Shares), len(dst))
+}
+
+// keepDigits removes the decimal point and the leading zeros from the number in dst[start:].
+func keepDigits(dst []byte, start int) []byte {
 	n := start
 	for _, c := range dst[start:] {
 		if c == '.' || c == '0' && n == start {
@@ -114,7 +117,7 @@ func (p *Product) appendBare(dst []byte, l depth.Level) []byte {
 		dst[n] = c
 		n++
 	}
-	return fixedpoint.AppendWhole(dst[:n], l.Shares)
+	return dst[:n]
 }
 
 func sideName(side byte) string {

@@ -38,8 +38,7 @@ func (f format) appendPrice(dst []byte, price uint32) []byte {
 	return fixedpoint.AppendUnsigned(dst, uint64(price), f.pricePlaces, f.priceDigits)
 }
 
-// appendSize appends a size with all its decimals. The text then has the same digits as the feed's
-// integer, from which the book's checksum is computed. Zero is always written as "0".
+// appendSize appends a size with all its decimals. Zero is always written as "0".
 func (f format) appendSize(dst []byte, size uint64) []byte {
 	if f.sizePlaces == 0 || size == 0 {
 		return fixedpoint.AppendWhole(dst, size)
