@@ -58,8 +58,8 @@ func printDefaultsCommand() *cobra.Command {
 	id := 1
 	c := &cobra.Command{
 		Use: "print-defaults", Short: "Print a configuration with comments", Args: cobra.NoArgs,
-		Long: `Prints the configuration of a replica with its settings and their meanings: for three replicas on this
-host, or with --hosts for one on each host. With --hosts the replicas and ports use no TLS, which is right only on a
+		Long: `Prints the configuration of a replica with its common settings and their meanings: for three replicas on
+this host, or with --hosts for one on each host. With --hosts the replicas and ports use no TLS, which is right only on a
 separate network. Otherwise see the comment of gateway.allow_plain.
 
 --short prints only what a first cluster needs, in 25 lines: three hosts, a journal on disk, two instruments and two FIX sessions.
@@ -127,7 +127,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 	return c
 }
 
-// printNeeds says what memory and disk a replica takes at most.
+// printNeeds says what memory and disk a replica takes at the limits of its file.
 func printNeeds(out io.Writer, cfg *config.Config) {
 	n := cfg.MostNeeds()
 	gib := doctor.GiB
@@ -136,6 +136,7 @@ func printNeeds(out io.Writer, cfg *config.Config) {
 	if n.Disk > 0 {
 		fmt.Fprintf(out, "disk: at most %s in %s\n", gib(n.Disk), cfg.JournalDir())
 	}
+	fmt.Fprintln(out, "not counted: what exchange admin has added, trades, candles, undelivered reports and statements")
 }
 
 func hashPasswordCommand() *cobra.Command {

@@ -149,7 +149,7 @@ type Limits struct {
 	InboxCommands     int `toml:"inbox_commands" comment:"Commands waiting to be sequenced; gateways stop reading when it is full."`
 	BatchCommands     int `toml:"batch_commands" comment:"Commands in one log entry."`
 	Orders            int `toml:"orders" comment:"Orders open at one time, all instruments together. The lowest setting among the voters applies, here and for client_ids."`
-	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX and REST in memory, for duplicate detection and questions about closed orders: all of a day, or those not yet moved to disk (journal.ids_in_memory). A session's order is refused once the session has used as many ids as are still free."`
+	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX and REST in memory, for duplicate detection and questions about closed orders: all of a day, or those not yet moved to disk (journal.ids_in_memory). An order is refused once its participant has used as many ids as are still free."`
 	ReportsPerSession int `toml:"reports_per_session" comment:"Messages kept in memory per session for resend requests. Older ones are read from disk: see journal.archive_bytes."`
 }
 

@@ -297,7 +297,7 @@ func whichKey(key string, table reflect.Type) string {
 	if len(places) > 0 {
 		return "; it belongs below " + strings.Join(places, " or ")
 	}
-	return "; remove it, or see `exchange config print-defaults` for the keys there are"
+	return "; remove it, or see docs/reference/generated/settings.md for all keys"
 }
 
 // orRepeat says what to do with a key or a table that stands twice.

@@ -46,7 +46,7 @@ const (
 	expired = "expired"
 	// A request to cancel changed nothing. The row may lack the order's account and details.
 	cancelRejected = "cancel-rejected"
-	// A request to replace changed nothing. The row may lack the order's account and details.
+	// A request to replace changed nothing. The row has the request's account, not the order's.
 	replaceRejected = "replace-rejected"
 	// A FIX mass cancel was answered.
 	massCancelled = "mass-cancelled"

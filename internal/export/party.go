@@ -177,7 +177,8 @@ func partyColumns[T any](prefix string, of func(*T) *party) []column[T] {
 	return []column[T]{
 		// The participant to which the session or the OUCH account belongs.
 		{prefix + "participant", table.Name, func(r *T) table.Value { return table.String(of(r).participant) }},
-		// The session's name: `SENDER>TARGET` for FIX, and the user name for OUCH.
+		// The session's name: `SENDER>TARGET` for FIX, the user name for OUCH, and
+		// `web:PARTICIPANT` for REST.
 		{prefix + "session", table.Name, func(r *T) table.Value { return table.String(of(r).session) }},
 		// Account (1) of FIX, or Firm of OUCH.
 		{prefix + "account", table.Name, func(r *T) table.Value { return table.String(of(r).account) }},
@@ -185,11 +186,13 @@ func partyColumns[T any](prefix string, of func(*T) *party) []column[T] {
 		// OrderID (37).
 		{prefix + "order_id", table.Integer, func(r *T) table.Value { return id(of(r).orderID) }},
 		// For FIX, the ClOrdID (11) at that moment. For OUCH, the UserRefNum, or
-		// `CHANNEL/UserRefNum` if the order has a channel.
+		// `CHANNEL/UserRefNum` if the order has a channel. For REST, the `client_oid`, or a
+		// generated id that begins with `~`.
 		{prefix + "client_order_id", table.Text, func(r *T) table.Value { return table.String(of(r).clientID) }},
 		// The ClOrdID of an OUCH order.
 		{prefix + "ouch_cl_ord_id", table.Text, func(r *T) table.Value { return table.String(of(r).ouchClOrdID) }},
-		// ExecID (17) of the FIX report, or of an OUCH order's drop copy.
+		// ExecID (17) of the FIX report, or of an OUCH order's drop copy. It is empty in the
+		// `cancel` row of a correction.
 		{prefix + "exec_id", table.Text, func(r *T) table.Value { return table.String(of(r).execID) }},
 		// The other fields that reports return, such as `528=A|439=CLR` for FIX, or
 		// `Side=T|Capacity=A` for OUCH.

@@ -103,7 +103,7 @@ func changedKeys(a, b Member) []string {
 }
 
 // Advice says how to resolve the Differences of a file.
-const Advice = "the cluster's members override the file, so an old list in a file does no harm. To remove the difference, " +
+const Advice = "the cluster's members override the file. To remove the difference, " +
 	"correct the file from admin member list --json, or apply the file's list with admin member apply FILE"
 
 // Pending says which ports of a running member wait for its next start; empty: none.
