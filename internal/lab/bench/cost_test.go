@@ -71,6 +71,9 @@ func TestAllocationsPerRequest(t *testing.T) {
 		t.Run(w.name, func(t *testing.T) {
 			c := w.run(t)
 			t.Logf("%d requests, %d commands, %d allocations", c.requests, c.commands, c.allocations)
+			if raceDetector {
+				return // slices.Grow allocates twice in such a build, so the count is not the program's.
+			}
 			if each := float64(c.allocations) / float64(c.requests); each > w.most {
 				t.Errorf("%.3f allocations per request, want at most %v", each, w.most)
 			}
