@@ -14,19 +14,18 @@ import (
 // docs/reference/performance.md that its figures come from, in their order. A source is "heading of
 // the table / row / column".
 var readmeSources = map[string][]string{
-	"order to report [through shared memory]": {"ouch over a ring / one at a time / 0",
-		"ouch over a ring / echo server, the floor / 0", "This repeats the experiment / This repeats the experiment / 0"},
-	"the same over TCP": {"fix: order to report / one at a time / 0", "ouch: order to report / one at a time / 0",
-		"fix: order to report / echo server / 0", "ouch: order to report / echo server / 0"},
-	"a client's wait after": {"| scenario | what happens / | `leader-kill` / 1"},
-	"highest rate of":       {"orders: order or cancel / highest rate / 3", "orders: order or cancel / one replica / 3"},
-	"replication of one log entry": {"replicate: proposal to commit / one at a time / 0",
-		"replicate: proposal to commit / hashicorp/raft, one process / 0"},
+	"a client's wait after": {"| the leader | / | is killed / 0", "| the leader | / | hands over / 0",
+		"| the leader | / | is killed / 2", "| the leader | / | hands over / 2"},
+	"a FIX order": {"| one order / | FIX, installed / 0", "| one order / | FIX, installed / 2",
+		"| one order / | FIX, demo / 0", "| one order / | FIX, demo / 2"},
+	"an OUCH order": {"| over a ring / | three replicas / 0", "| over a ring / | echo server / 0"},
+	"highest rate of": {"| requests / | highest rate, installed / 0", "| requests / | highest rate, installed / 1",
+		"| requests / | highest rate, demo / 0", "| requests / | highest rate, demo / 1"},
+	"replication of one log entry": {"| from proposal / | Mu / 0", "| from proposal / | hashicorp/raft / 0"},
 }
 
 // figuresIn returns the numbers of a text, each with its unit of time if it has one.
 func figuresIn(text string) []string {
-	text = regexp.MustCompile(`([\d.]+) / ([\d.]+) (\S+)`).ReplaceAllString(text, "$1 $3 / $2 $3")
 	return regexp.MustCompile(`\d+(\.\d+)?( [nµm]?s\b)?`).FindAllString(strings.ReplaceAll(text, ",", ""), -1)
 }
 
@@ -81,8 +80,8 @@ func TestFiguresOfTheReadme(t *testing.T) {
 		t.Error(line)
 	}
 	// The echo server's figure is in performance.md too, and still must not pass as the exchange's.
-	own := measuredFigure(performance, "ouch over a ring / one at a time / 0")
-	floor := measuredFigure(performance, "ouch over a ring / echo server, the floor / 0")
+	own := measuredFigure(performance, "| over a ring / | three replicas / 0")
+	floor := measuredFigure(performance, "| over a ring / | echo server / 0")
 	if len(falseFigures(strings.ReplaceAll(readme, own, floor), performance)) == 0 {
 		t.Error("a figure of another row is accepted")
 	}
