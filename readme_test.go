@@ -21,7 +21,7 @@ var readmeSources = map[string][]string{
 	"an OUCH order": {"| over a ring / | three replicas / 0", "| over a ring / | echo server / 0"},
 	"highest rate of": {"| requests / | highest rate, installed / 0", "| requests / | highest rate, installed / 1",
 		"| requests / | highest rate, demo / 0", "| requests / | highest rate, demo / 1"},
-	"replication of one log entry": {"| from proposal / | Mu / 0", "| from proposal / | hashicorp/raft / 0"},
+	"replication of one log entry": {"| from proposal / | Mu / 0", "| from proposal / | go.etcd.io/raft, one process / 0"},
 }
 
 // figuresIn returns the numbers of a text, each with its unit of time if it has one.
