@@ -115,18 +115,19 @@ func TestWrongClocksDoNotMoveTheMarket(t *testing.T) {
 	})
 	c.trade("10.02")
 
-	c.setClocks(48*time.Hour, 1, 2, 3)
+	// An offset of exactly 48 hours can be measured as slightly less, and is then printed in hours.
+	c.setClocks(50*time.Hour, 1, 2, 3)
 	c.awaitStatus("2 days behind the clocks")
 	c.trade("10.03")
 	c.expectAhead(0)
 	if out, _, _ := run(t, "", "doctor", "-c", c.file[1]); !strings.Contains(out, "2 days behind") {
 		t.Errorf("doctor says:\n%s", out)
 	}
-	if offset, _ := figure(c.scrape(c.leader(0)), "exchange_market_time_offset_seconds"); offset > -47*3600 {
+	if offset, _ := figure(c.scrape(c.leader(0)), "exchange_market_time_offset_seconds"); offset > -49*3600 {
 		t.Errorf("the metric says %v s", offset)
 	}
 	c.says(0, "admin set-time", "the market's time is")
-	c.expectAhead(48 * time.Hour)
+	c.expectAhead(50 * time.Hour)
 
 	c.stop()
 	c.setClocks(yearAhead, 1, 2, 3)
