@@ -30,6 +30,9 @@ import (
 // replicated state. A leader tries to follow its own file before it opens the market, and before it
 // follows the file of any other replica. So those settings come from the file of the first leader
 // under version 12.
+//
+// So clients may be waiting for the comparison of a replica that has just become the leader. No
+// request to an earlier leader, and no pause after such a request, may outlast a change of leader.
 
 const (
 	// fileEvery is how often watchFile checks whether the file or the state's reference data has
@@ -116,16 +119,22 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 	// The variable at is the time when the last comparison began. The variable rested is the
 	// earliest time at which a change of the state may cause the next comparison.
 	var at, rested time.Time
-	for pause, logged := fileEvery, false; ; {
+	// After a failed comparison, the next one waits until retryAt, but only while the replica
+	// failedUnder is still the leader.
+	var retryAt time.Time
+	var failedUnder int
+	for logged := false; ; {
 		select {
 		case <-ended:
 			return
-		case <-time.After(pause):
+		case <-time.After(fileEvery):
 		}
-		pause = fileEvery
 		s, file := r.status.Load(), f.file.Load()
 		if s == nil || s.Leader == 0 || s.Commands == 0 || s.DecidedAt == 0 {
 			continue // the replica's state may be out of date
+		}
+		if s.Leader == failedUnder && time.Now().Before(retryAt) {
+			continue
 		}
 		due := s.Reference.Revision != revision || f.status.Load().Differences > 0 && time.Since(at) > differencesEvery
 		if file == compared && (!due || f.followed.Load() && time.Now().Before(rested)) {
@@ -141,7 +150,8 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 			logged = false
 			continue
 		}
-		pause = min(max(rest, fileRetry), time.Second)
+		retryAt = time.Now().Add(min(max(rest, fileRetry), time.Second))
+		failedUnder = s.Leader
 		if errors.Is(err, errTryAgain) {
 			continue
 		}
@@ -156,8 +166,8 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 	}
 }
 
-// errTryAgain means that the leader cannot take a file yet. That is normal while a new leader
-// starts, so it is not logged.
+// errTryAgain means that the leader cannot take a file yet, or has been replaced. That is normal
+// during a change of leader, so it is not logged.
 var errTryAgain = errors.New("the leader cannot take the file now")
 
 // compareFile compares the configuration file with the replicated state once. It asks the leader to
@@ -211,9 +221,7 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 		}
 		return answer, err
 	}
-	m, _ := r.cfg.Member(leader)
-	a, err := r.file.client.Do(admin.FollowFile.Method(), r.cfg.Inner(m), admin.FollowFile.Path(),
-		admin.FileRequest(*file).Encode(), fileTimeout)
+	a, err := r.sendFile(file, leader)
 	answer := new(admin.Changes)
 	switch {
 	case err != nil:
@@ -224,6 +232,29 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 		return nil, fmt.Errorf("replica %d: %s", leader, a.Body())
 	}
 	return answer, json.Unmarshal(a.Body(), answer)
+}
+
+// sendFile sends the file to the leader, and waits for the answer. It returns errTryAgain as soon
+// as that replica is no longer the leader, because a leader that stalls or is cut off closes no
+// connection. The abandoned request ends after fileTimeout at the latest.
+func (r *Replica) sendFile(file *reference.File, leader int) (*fasthttp.Response, error) {
+	m, _ := r.cfg.Member(leader)
+	var answer *fasthttp.Response
+	var err error
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		answer, err = r.file.client.Do(admin.FollowFile.Method(), r.cfg.Inner(m), admin.FollowFile.Path(),
+			admin.FileRequest(*file).Encode(), fileTimeout)
+	}()
+	for r.status.Load().Leader == leader {
+		select {
+		case <-ended:
+			return answer, err
+		case <-time.After(fileEvery):
+		}
+	}
+	return nil, errTryAgain
 }
 
 // differencesOf describes the differences between the state and the file, except for those that the
