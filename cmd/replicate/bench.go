@@ -108,8 +108,8 @@ func benchCommand(a application) *cobra.Command {
 }
 
 func (o *benchOptions) measure(ctx context.Context, a application) (*bench.Report, error) {
-	return bench.Measure(ctx, a.name, o.Options, func(done int) {
-		fmt.Fprintf(os.Stderr, "%s: %d of %d rounds\n", a.name, done, o.Rounds)
+	return bench.Measure(ctx, a.name, o.Options, func(line string) {
+		fmt.Fprintf(os.Stderr, "%s: %s\n", a.name, line)
 	})
 }
 

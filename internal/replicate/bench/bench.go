@@ -59,8 +59,9 @@ func (o Options) NewRun() Run {
 	return Run{Schema: "replicate.bench/v1", Machine: release.Machine(), Rounds: o.Rounds}
 }
 
-// Measure starts the peers of the application with a name, and gives each its turns.
-func Measure(ctx context.Context, application string, o Options, roundsDone func(int)) (*Report, error) {
+// Measure starts the peers of the application with a name, and gives each its turns. It passes
+// lines for the user to progress.
+func Measure(ctx context.Context, application string, o Options, progress func(string)) (*Report, error) {
 	r := &Report{Run: o.NewRun(), Application: application, basePort: o.BasePort}
 	defer func() {
 		for _, stop := range slices.Backward(r.stops) {
@@ -75,16 +76,17 @@ func Measure(ctx context.Context, application string, o Options, roundsDone func
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
-			if err := p.turn(o.Phase); err != nil {
-				return nil, fmt.Errorf("%s: %w", p.Name, err)
+			if err := p.measure(progress, func() error { return p.turn(o.Phase) }); err != nil {
+				return nil, err
 			}
 		}
-		roundsDone(round + 1)
+		progress(fmt.Sprintf("%d of %d rounds", round+1, o.Rounds))
 	}
 	for _, p := range r.Peers {
 		r.sumUp(p)
 	}
-	if err := r.writeAlone(); err != nil {
+	p := r.Peers[slices.IndexFunc(r.Peers, func(p *peer) bool { return p.setup == "replicated" })]
+	if err := p.measure(progress, p.writeAlone); err != nil {
 		return nil, err
 	}
 	for _, one := range r.replicated.Ask(false).Replicas {
@@ -100,11 +102,10 @@ func Measure(ctx context.Context, application string, o Options, roundsDone func
 const timedWrites = 1 << 10
 
 // writeAlone makes those single writes of one client, like the latencies.
-func (r *Report) writeAlone() error {
-	p := r.Peers[slices.IndexFunc(r.Peers, func(p *peer) bool { return p.setup == "replicated" })]
+func (p *peer) writeAlone() error {
 	for range timedWrites {
 		if err := p.clients[0].write(); err != nil {
-			return fmt.Errorf("%s: %w", p.Name, err)
+			return err
 		}
 	}
 	return nil
@@ -120,7 +121,7 @@ func (r *Report) sumUp(p *peer) {
 		n := len(took)
 		return figure{Name: name, Params: params(1, 1), P50: took[n/2], P99: took[n*99/100], P999: took[n*999/1000], Max: took[n-1], Samples: int64(n)}
 	}
-	write, pipelined := single(r.write, p.writes), p.pipelined.Load()
+	write, pipelined := single(r.write, p.writes), p.pipelined
 	p.Median, p.Late, p.Rate = float64(write.P50)/1e3, float64(write.P99)/1e3, float64(pipelined)/p.busy.Seconds()
 	r.Figures = append(r.Figures, write, figure{Name: r.write, Params: params(benchClients, p.clients[0].inBatch), Rate: p.Rate, Samples: pipelined})
 	if len(p.reads) > 0 {

@@ -1,8 +1,8 @@
 package bench
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -20,6 +20,8 @@ const (
 	benchClients, benchBatch = 4, 32
 	benchTimeout             = 10 * time.Second
 	benchValue               = "0123456789abcdef0123456789abcdef"
+	// mostRepeats bounds how often one measurement of a replicated cluster is repeated.
+	mostRepeats = 3
 )
 
 // benchClient is one connection to a server. Writes are acknowledged as that server promises it.
@@ -39,20 +41,28 @@ type peer struct {
 	setup         string // plain, proxy, replicated or wait1
 	clients       [benchClients]benchClient
 	writes, reads []time.Duration
-	pipelined     atomic.Int64
+	pipelined     int64
 	busy          time.Duration // with these
+
+	// reconnect connects the clients to the present leader. It is nil if the server has no other
+	// replica that could take over.
+	reconnect func() error
 }
 
 // add connects the clients of one more peer.
-func (r *Report) add(name, setup, address string, dial func(address string) (benchClient, error)) (err error) {
+func (r *Report) add(name, setup, address string, dial func(address string) (benchClient, error)) error {
 	p := &peer{Name: name, setup: setup}
+	r.Peers = append(r.Peers, p)
+	return p.connect(address, dial)
+}
+
+func (p *peer) connect(address string, dial func(address string) (benchClient, error)) (err error) {
 	for i := range p.clients {
 		p.clients[i], err = dial(address)
 		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+			return fmt.Errorf("%s: %w", p.Name, err)
 		}
 	}
-	r.Peers = append(r.Peers, p)
 	return nil
 }
 
@@ -67,14 +77,39 @@ func (r *Report) addCluster(ctx context.Context, name, setup string, replicas in
 		return err
 	}
 	r.stops = append(r.stops, c.Stop)
-	s, err := waitReady(ctx, c)
-	if err != nil {
-		return err
+	p := &peer{Name: name, setup: setup}
+	r.Peers = append(r.Peers, p)
+	connect := func() error {
+		s, err := waitReady(ctx, c)
+		if err != nil {
+			return err
+		}
+		return p.connect(c.Members[s.Leader-1].Clients, dial)
 	}
 	if replicas > 1 {
 		r.replicated = c
+		p.reconnect = connect
 	}
-	return r.add(name, setup, c.Members[s.Leader-1].Clients, dial)
+	return connect()
+}
+
+// measure takes one measurement of the peer. On a busy machine a leader may be replaced at any
+// time, and it then closes its clients' connections. So a failed measurement of a replicated cluster
+// is reported to progress, and repeated at the present leader.
+func (p *peer) measure(progress func(string), once func() error) error {
+	for repeats := 0; ; repeats++ {
+		err := once()
+		if err == nil {
+			return nil
+		}
+		if p.reconnect == nil || repeats == mostRepeats {
+			return fmt.Errorf("%s: %w", p.Name, err)
+		}
+		progress(fmt.Sprintf("a measurement has failed (%v), and is repeated at the present leader", err))
+		if err := p.reconnect(); err != nil {
+			return err
+		}
+	}
 }
 
 func waitReady(ctx context.Context, c *cluster.Cluster) (cluster.Survey, error) {
@@ -109,7 +144,8 @@ func (r *Report) startServer(command func(port string) *exec.Cmd, ready func(add
 	return "", fmt.Errorf("%s is not ready at %s: %w", c.Path, address, err)
 }
 
-// turn measures single writes, single reads, and batches of all clients, each for a phase.
+// turn measures single writes, single reads, and batches of all clients, each for a phase. A turn
+// that fails adds nothing to the figures.
 func (p *peer) turn(phase time.Duration) error {
 	single := func(do func() error, took *[]time.Duration) (err error) {
 		for began := time.Now(); do != nil && err == nil && (len(*took) == 0 || time.Since(began) < phase); {
@@ -119,9 +155,14 @@ func (p *peer) turn(phase time.Duration) error {
 		}
 		return err
 	}
-	if err := errors.Join(single(p.clients[0].write, &p.writes), single(p.clients[0].read, &p.reads)); err != nil {
+	writes, reads := p.writes, p.reads
+	if err := single(p.clients[0].write, &writes); err != nil {
 		return err
 	}
+	if err := single(p.clients[0].read, &reads); err != nil {
+		return err
+	}
+	var pipelined atomic.Int64
 	var all sync.WaitGroup
 	var errs [benchClients]error
 	began := time.Now()
@@ -129,11 +170,16 @@ func (p *peer) turn(phase time.Duration) error {
 		all.Go(func() {
 			for more := true; more; more = errs[i] == nil && time.Since(began) < phase {
 				errs[i] = c.batch()
-				p.pipelined.Add(int64(c.inBatch))
+				pipelined.Add(int64(c.inBatch))
 			}
 		})
 	}
 	all.Wait()
+	if err := cmp.Or(errs[:]...); err != nil {
+		return err
+	}
 	p.busy += time.Since(began)
-	return errors.Join(errs[:]...)
+	p.pipelined += pipelined.Load()
+	p.writes, p.reads = writes, reads
+	return nil
 }
