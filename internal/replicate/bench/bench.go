@@ -89,7 +89,12 @@ func Measure(ctx context.Context, application string, o Options, progress func(s
 	if err := p.measure(progress, p.writeAlone); err != nil {
 		return nil, err
 	}
-	for _, one := range r.replicated.Ask(false).Replicas {
+	// Clients do not notice a dead follower, but the figures would be those of a smaller cluster.
+	whole, err := waitReady(ctx, r.replicated)
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range whole.Replicas {
 		if s := one.Application; s != nil && s.Serving && s.Decide != 0 {
 			r.Replicate, r.Decide = s.Replicate, s.Decide
 			r.Figures = append(r.Figures, figure{Name: "execution_to_decision", Params: map[string]any{"application": application}, P50: time.Duration(s.Decide)})
