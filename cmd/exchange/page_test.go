@@ -18,6 +18,17 @@ import (
 	"exchange/internal/cluster"
 )
 
+// lineAfterNotices returns the demo's next line that is no notice. On a busy machine, the demo may
+// report a slow start or a change of leader before it prints its addresses.
+func lineAfterNotices(output *bufio.Reader) string {
+	for {
+		line, _ := output.ReadString('\n')
+		if !strings.HasPrefix(line, "* ") {
+			return line
+		}
+	}
+}
+
 // The demo's page, first as programs see it, then in a real browser: an order is entered and
 // filled, the leader is killed, and the page goes on.
 func TestPage(t *testing.T) {
@@ -32,11 +43,8 @@ func TestPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	said := bufio.NewReader(out)
-	first, _ := said.ReadString('\n')
-	for strings.HasPrefix(first, "* the replicas are still starting") { // on a busy machine
-		first, _ = said.ReadString('\n')
-	}
-	second, _ := said.ReadString('\n')
+	first := lineAfterNotices(said)
+	second := lineAfterNotices(said)
 	rest := make(chan string)
 	go func() {
 		all, _ := io.ReadAll(said)
