@@ -94,8 +94,8 @@ func (r *Report) addCluster(ctx context.Context, name, setup string, replicas in
 }
 
 // measure takes one measurement of the peer. On a busy machine a leader may be replaced at any
-// time, and it then closes its clients' connections. So a failed measurement of a replicated cluster
-// is reported to progress, and repeated at the present leader.
+// time, and it then closes its clients' connections. So a failed measurement of a replicated
+// cluster is reported to progress, and repeated at the present leader.
 func (p *peer) measure(progress func(string), once func() error) error {
 	for repeats := 0; ; repeats++ {
 		err := once()
