@@ -32,7 +32,7 @@ import (
 // under version 12.
 //
 // So clients may be waiting for the comparison of a replica that has just become the leader. No
-// request to an earlier leader, and no pause after such a request, may outlast a change of leader.
+// wait for an answer, and no pause before a retry, may outlast a change of leader.
 
 const (
 	// fileEvery is how often watchFile checks whether the file or the state's reference data has
