@@ -22,11 +22,13 @@ func (c *completionQueue) full() bool { return c.held == c.depth }
 // out. It then moves completions into dst and returns their count.
 func (c *completionQueue) Poll(dst []rdmaio.Completion) int {
 	for _, q := range c.pairs {
-		if q.outstanding() {
-			q.exchange()
-			if q.outstanding() && q.state == rdmaio.StateReady {
-				q.checkSilence(q.owner.now())
-			}
+		if q.state != rdmaio.StateReady || q.posted == q.done {
+			continue
+		}
+		q.send()
+		q.poll()
+		if q.state == rdmaio.StateReady && q.outstanding() {
+			q.checkSilence(q.owner.now())
 		}
 	}
 	k := c.done.Take(dst)

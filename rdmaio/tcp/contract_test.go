@@ -33,7 +33,12 @@ func open(t testing.TB, c Config) *Provider {
 // TestContract runs the contract suite on several Providers in this process, each with its own
 // address.
 func TestContract(t *testing.T) {
-	rdmaiotest.Run(t, func(t testing.TB) *rdmaiotest.Fabric {
+	rdmaiotest.Run(t, fabricOf(func(t testing.TB, c Config) rdmaio.Provider { return open(t, c) }))
+}
+
+// fabricOf describes three Providers that the given function opens.
+func fabricOf(open func(testing.TB, Config) rdmaio.Provider) func(testing.TB) *rdmaiotest.Fabric {
+	return func(t testing.TB) *rdmaiotest.Fabric {
 		addresses := freeAddresses(t, 3)
 		return &rdmaiotest.Fabric{
 			Start: func(t testing.TB, id rdmaio.NodeID, incarnation uint64) rdmaio.Provider {
@@ -49,5 +54,5 @@ func TestContract(t *testing.T) {
 			Slowness:   20,
 			Addresses:  addresses,
 		}
-	})
+	}
 }

@@ -27,13 +27,18 @@ func newSide(c Config) (*side, error) {
 	if err != nil {
 		return nil, err
 	}
+	return sideOf(p)
+}
+
+func sideOf(p *Provider) (s *side, err error) {
+	c := p.cfg
 	r, err1 := p.Register(0, sideRegion)
 	local, err2 := p.AllocLocal(sideRegion)
 	cq, err3 := p.CreateCQ(4 * SendQueueDepth)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return nil, err
 	}
-	s := &side{Provider: p, mem: r.Bytes(), local: local, pairs: map[rdmaio.NodeID]rdmaio.QueuePair{}, cq: cq}
+	s = &side{Provider: p, mem: r.Bytes(), local: local, pairs: map[rdmaio.NodeID]rdmaio.QueuePair{}, cq: cq}
 	for peer := range c.Peers {
 		if peer != c.Local {
 			s.pairs[peer], err = p.Connect(peer, 0, cq)

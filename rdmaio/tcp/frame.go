@@ -14,7 +14,7 @@ import (
 // responses. Field sizes are in bytes, and all integers are little-endian.
 //
 //	hello     magic 4, version 1, from 1, to 1, pd 1, incarnation 8, length of name 1, cluster name
-//	answer    verdict 1, length of text 1, unused 6, incarnation 8, region size 8, epoch 8, text
+//	answer    verdict 1, length of text 1, quiet 1, unused 5, incarnation 8, region size 8, epoch 8, text
 //	request   kind 1, last 1, length (upper 2, lower 4), offset 8, epoch 8, the data of a WRITE
 //	response  kind 1, unused 3, length 4, value 8, the data of a READ
 //
@@ -23,6 +23,9 @@ import (
 // Requests are executed in order. The field "value" of a tellDone response is the count of work
 // requests completed on this connection. While a long WRITE is arriving, the owner repeats the same
 // count as a sign of life.
+//
+// An owner that knows the request askQuietWrite sets the field "quiet" of its answer to 1. Release
+// 1.1.0 and earlier ones leave it 0, and are sent askWrite instead.
 //
 // The field "epoch" is not Config.Epoch. It changes when write permission is revoked, and the owner
 // refuses a WRITE that has an old value.
@@ -49,6 +52,9 @@ const (
 	askRead
 	askPing // answered with tellDone, but not counted as a request
 	askBye  // the dialing process is closing
+	// askQuietWrite is an unsignaled WRITE. If it succeeds, it gets no response of its own, and the
+	// count in a later response includes it.
+	askQuietWrite
 )
 
 // These are the kinds of response.
@@ -103,6 +109,7 @@ func readHello(r io.Reader) (h hello, err error) {
 
 type answer struct {
 	verdict                  byte
+	quiet                    bool // the owner knows askQuietWrite
 	incarnation, size, epoch uint64
 	text                     string
 }
@@ -111,6 +118,9 @@ func (a *answer) encode() []byte {
 	text := a.text[:min(len(a.text), 255)]
 	b := make([]byte, answerBytes, answerBytes+len(text))
 	b[0], b[1] = a.verdict, byte(len(text))
+	if a.quiet {
+		b[2] = 1
+	}
 	binary.LittleEndian.PutUint64(b[8:], a.incarnation)
 	binary.LittleEndian.PutUint64(b[16:], a.size)
 	binary.LittleEndian.PutUint64(b[24:], a.epoch)
@@ -124,6 +134,7 @@ func readAnswer(r io.Reader) (a answer, err error) {
 	}
 	a = answer{
 		verdict:     b[0],
+		quiet:       b[2] == 1,
 		incarnation: binary.LittleEndian.Uint64(b[8:]),
 		size:        binary.LittleEndian.Uint64(b[16:]),
 		epoch:       binary.LittleEndian.Uint64(b[24:]),

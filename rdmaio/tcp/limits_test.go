@@ -152,18 +152,7 @@ func TestLongestRead(t *testing.T) {
 func TestConnectionsOfTheDeadSayNothing(t *testing.T) {
 	at := freeAddresses(t, 2)
 	o := makeOwner(t, at)
-	old, err := net.Dial("tcp", at[2])
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer old.Close()
-	greeting := hello{from: 1, to: 2, incarnation: 1, cluster: "test"}
-	if _, err := old.Write(greeting.encode()); err != nil {
-		t.Fatal(err)
-	}
-	if a, err := readAnswer(old); err != nil || a.verdict != welcome {
-		t.Fatalf("answer %+v, %v", a, err)
-	}
+	dialAs(t, at[2])
 	w := startWriter(t, 2, at)
 	o.grantWhenThere(t, 1, 2)
 	if err := w.Process.Kill(); err != nil {
@@ -261,12 +250,12 @@ func TestHangingUpWritesNothing(t *testing.T) {
 	go func() { _ = tls.Server(far, server).Handshake() }()
 	client := a.config(t, "near", a)
 	client.ServerName = "far"
-	secure := tls.Client(conn, client)
-	if err := secure.Handshake(); err != nil {
+	s := newStream(conn, tls.Client, client)
+	if err := s.conn.(*tls.Conn).Handshake(); err != nil {
 		t.Fatal(err)
 	}
 	before := conn.writes.Load()
-	newPump(secure).close()
+	s.close()
 	if after := conn.writes.Load(); after != before {
 		t.Errorf("%d writes to hang up", after-before)
 	}
@@ -275,19 +264,12 @@ func TestHangingUpWritesNothing(t *testing.T) {
 	}
 }
 
-// closableStream is a stream that records whether it was closed.
-type closableStream struct {
-	stream
-	closed atomic.Bool
-}
-
-func (s *closableStream) close() { s.closed.Store(true) }
-
 // TestCloseWhileConnecting checks that Close also closes a connection whose dial finishes during
 // Close.
 func TestCloseWhileConnecting(t *testing.T) {
 	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
-	s := new(closableStream)
+	near, _ := net.Pipe()
+	s := newStream(near, nil, nil)
 	p.background.Add(1)
 	go func() {
 		defer p.background.Done()
@@ -295,7 +277,7 @@ func TestCloseWhileConnecting(t *testing.T) {
 		p.postNews(news{kind: newsLinked, link: &link{stream: s}})
 	}()
 	p.Close()
-	if !s.closed.Load() {
+	if near.SetDeadline(time.Time{}) == nil {
 		t.Error("it was left open")
 	}
 }

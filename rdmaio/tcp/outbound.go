@@ -19,7 +19,8 @@ import (
 type link struct {
 	pair                     *queuePair
 	serial                   uint64
-	stream                   stream
+	stream                   *stream
+	quiet                    bool // the peer knows askQuietWrite
 	incarnation, size, epoch uint64
 	allowance                time.Duration // extra timeout for a distant peer, on top of Config.Unreachable
 }
@@ -75,14 +76,12 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 	}()
 	tune(conn)
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
-	var secure *tls.Conn
-	talk := conn
-	if p.cfg.TLS != nil {
-		c := p.cfg.TLS.Clone()
-		c.ServerName = MemberName(q.peer, p.cfg.Cluster)
-		secure = tls.Client(conn, c)
-		talk = secure
+	secure := p.cfg.TLS.Clone()
+	if secure != nil {
+		secure.ServerName = MemberName(q.peer, p.cfg.Cluster)
 	}
+	s := newStream(conn, tls.Client, secure)
+	talk := s.conn
 	if withID {
 		if err := p.sendClusterID(talk); err != nil {
 			return nil, false, fmt.Errorf("%s: greeting: %w", address, err)
@@ -105,17 +104,13 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 		return nil, true, nil
 	}
 	p.update(q.peer, a.incarnation, func(of *peer) { of.dialedAddress = conn.RemoteAddr().String() })
-	_ = conn.SetDeadline(time.Time{})
-	l = &link{pair: q, incarnation: a.incarnation, size: a.size, epoch: a.epoch, allowance: distance.Allowance(conn)}
-	if secure != nil {
-		l.stream = newPump(secure)
-	} else {
-		l.stream, err = newSocket(conn.(*net.TCPConn))
-		if err != nil {
-			return nil, false, err
-		}
+	allowance := distance.Allowance(conn)
+	if err := s.detach(); err != nil {
+		return nil, false, fmt.Errorf("%s: %w", address, err)
 	}
-	return l, false, nil
+	return &link{
+		pair: q, stream: s, quiet: a.quiet, incarnation: a.incarnation, size: a.size, epoch: a.epoch, allowance: allowance,
+	}, false, nil
 }
 
 // addressOf returns the address at which the peer's current incarnation accepted a connection. If

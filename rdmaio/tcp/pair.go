@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"exchange/internal/waitset"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/contract"
 )
@@ -11,18 +12,20 @@ import (
 //     buffer, as far as there is room.
 //  2. When the application polls, queuePair.send writes the output buffer to the connection.
 //  3. queuePair.receive reads the responses. It copies the data of READs to their destinations, and
-//     queues the completions.
+//     queues the completions. If the owner loop sleeps in a waitset.Set, that Set calls for this
+//     step when a response has arrived. Otherwise each poll tries it.
 //  4. If the peer refuses a request, the connection breaks, or the peer times out, queuePair.end
 //     fails the pair.
 
 // queuePair is this process's end of a pair. Only the one goroutine that calls the Provider changes
 // it. The state that background goroutines need is in Provider.ends.
 //
-// Requests pass through a ring buffer, with four counters for the current connection:
+// Requests pass through a ring buffer, with five counters for the current connection:
 //
 //   - posted counts the requests that PostSend has accepted.
 //   - encoded counts the requests that have been fully copied to the output buffer.
-//   - done counts the requests that the peer has executed.
+//   - due counts the requests up to the last one that the peer must respond to.
+//   - done counts the requests that the peer is known to have executed.
 //   - retired counts the requests whose slots are free again. An unsignaled request is retired when
 //     a later signaled request completes.
 type queuePair struct {
@@ -38,17 +41,18 @@ type queuePair struct {
 	epoch       uint64
 	piece       []byte // the block of local memory that a request used last; it saves a search
 
-	stream       stream
+	stream       *stream
+	quiet        bool // the peer does not respond to unsignaled WRITEs (askQuietWrite)
 	ring         [SendQueueDepth]pending
 	posted       uint64
 	encoded      uint64
 	encodedBytes int // the bytes of a partly encoded WRITE that have been copied so far
+	due          uint64
 	done         uint64
 	retired      uint64
 	reading      uint64 // the position of the oldest request that may still receive READ data
 	filled       int    // the bytes that this READ has received so far
-	out          []byte // encoded requests, kept until all of them have been sent
-	sent         int    // the bytes at the start of out that have been sent
+	out          []byte // encoded requests that the stream has not taken yet
 	in           []byte // received bytes that have not been parsed yet
 
 	silent    int64 // the nanoseconds of the peer's silence that count towards the timeout
@@ -101,7 +105,11 @@ func (q *queuePair) RemoteSize() uint64 {
 // Access returns the permissions of the peer's current incarnation for this process's region.
 func (q *queuePair) Access() rdmaio.Access { return q.access }
 
-func (q *queuePair) outstanding() bool { return q.posted != q.done || q.sent < len(q.out) }
+// outstanding reports whether a ready pair waits for its peer, which has to respond to a request or
+// make room for one.
+func (q *queuePair) outstanding() bool { return q.done < q.due || q.unsent() }
+
+func (q *queuePair) unsent() bool { return len(q.out) > 0 || q.stream.blocked() }
 
 // PostSend queues the request. The next Poll sends it.
 func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
@@ -125,11 +133,10 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		// Poll does not read from an idle pair, so read now. The peer may have announced a new
 		// write epoch, a number that changes at each revocation of write access. This request must
 		// carry the newest one.
-		q.receive()
+		q.poll()
 		if q.state != rdmaio.StateReady {
 			return q.notReady()
 		}
-		q.resetSilence()
 	}
 	r := &q.ring[q.posted%SendQueueDepth]
 	r.id, r.remote, r.opcode = wr.ID, wr.RemoteOffset, wr.Opcode
@@ -139,9 +146,21 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		r.local = r.inline[:copy(r.inline[:], wr.Local)]
 	}
 	q.posted++
+	if !q.isQuiet(r) {
+		if q.done >= q.due {
+			q.resetSilence() // the peer has owed no response until now
+		}
+		q.due = q.posted
+	}
 	q.cq.held++
 	q.encode()
 	return nil
+}
+
+// isQuiet reports whether the peer sends no response if the request succeeds. A long WRITE always
+// gets responses, as signs of life.
+func (q *queuePair) isQuiet(r *pending) bool {
+	return q.quiet && r.unsignaled && r.opcode == rdmaio.Write && len(r.local) <= MaxPiece
 }
 
 func (q *queuePair) notReady() error {
@@ -170,6 +189,9 @@ func (q *queuePair) encode() {
 		ask := request{kind: askRead, last: 1, length: uint64(piece), offset: r.remote, epoch: q.epoch}
 		if r.opcode == rdmaio.Write {
 			ask.kind, ask.offset = askWrite, r.remote+uint64(q.encodedBytes)
+			if q.isQuiet(r) {
+				ask.kind = askQuietWrite
+			}
 			q.out = append(q.out, r.local[q.encodedBytes:q.encodedBytes+piece]...)
 			q.encodedBytes += piece
 			if q.encodedBytes < len(r.local) {
@@ -187,15 +209,22 @@ func (q *queuePair) encode() {
 
 // exchange sends and receives as much as it can without blocking.
 func (q *queuePair) exchange() {
-	if q.state == rdmaio.StateReady {
-		q.send()
+	q.send()
+	q.receive()
+}
+
+// poll is queuePair.receive for a caller that does not know whether anything has arrived. It does
+// nothing if a waitset.Set watches the connection.
+func (q *queuePair) poll() {
+	if q.owner.set == nil {
 		q.receive()
 	}
 }
 
+// send passes the encoded requests to the connection, as far as it has room.
 func (q *queuePair) send() {
-	for q.sent < len(q.out) {
-		n, err := q.stream.tryWrite(q.out[q.sent:])
+	for q.state == rdmaio.StateReady && q.unsent() {
+		taken, err := q.stream.tryWrite(q.out)
 		if err != nil {
 			// Read first. The peer may have refused a request or announced its close, which
 			// explains more than the write error does.
@@ -203,14 +232,15 @@ func (q *queuePair) send() {
 			q.broken(err)
 			return
 		}
-		if n == 0 {
-			return
-		}
-		q.sent += n
-		if q.sent == len(q.out) {
-			q.out, q.sent = q.out[:0], 0
+		if taken {
+			q.out = q.out[:0]
 			q.encode()
 		}
+		if q.stream.blocked() {
+			q.stream.await(waitset.Readable | waitset.Writable)
+			return
+		}
+		q.stream.await(waitset.Readable)
 	}
 }
 
@@ -359,15 +389,19 @@ func (q *queuePair) abandon(first rdmaio.Status) {
 
 // linked makes the pair ready on a new connection.
 func (q *queuePair) linked(l *link) {
-	q.stream = l.stream
+	q.stream, q.quiet = l.stream, l.quiet
 	q.incarnation = l.incarnation
 	q.remoteSize = l.size
 	q.epoch = l.epoch
 	q.allowance = int64(l.allowance)
-	q.posted, q.encoded, q.encodedBytes, q.done, q.retired, q.reading, q.filled = 0, 0, 0, 0, 0, 0, 0
-	q.out, q.sent, q.in = q.out[:0], 0, q.in[:0]
+	q.posted, q.encoded, q.encodedBytes, q.due, q.done, q.retired, q.reading, q.filled = 0, 0, 0, 0, 0, 0, 0, 0
+	q.out, q.in = q.out[:0], q.in[:0]
 	q.resetSilence()
 	q.state = rdmaio.StateReady
+	if err := q.stream.join(q.owner.set, q.exchange); err != nil {
+		q.broken(err)
+	}
+	q.receive() // TLS may have read more than the handshake
 }
 
 // Reset closes the connection, flushes the outstanding requests, and starts to dial the peer again.
@@ -392,7 +426,8 @@ func (q *queuePair) Reset() error {
 // connection, fails the pair if the peer has timed out, and pings a peer that has been silent for a
 // while.
 func (q *queuePair) checkConnection(now int64) {
-	q.exchange()
+	q.send()
+	q.poll()
 	if q.state != rdmaio.StateReady {
 		return
 	}
@@ -410,13 +445,17 @@ func (q *queuePair) checkConnection(now int64) {
 func (q *queuePair) resetSilence() { q.silent, q.pinged, q.checkedAt = 0, false, q.owner.now() }
 
 // checkSilence fails the pair if the peer owes a response and has been silent for longer than
-// Config.Unreachable plus q.allowance. Call it after q.receive. A long gap between two calls counts
+// Config.Unreachable plus q.allowance. Call it after q.poll. A long gap between two calls counts
 // only in part, so that a pause of this process's own loop is not mistaken for the peer's silence.
 func (q *queuePair) checkSilence(now int64) {
 	limit := int64(q.owner.cfg.Unreachable)
 	q.silent += min(now-q.checkedAt, limit/checksPerTimeout)
 	q.checkedAt = now
-	if q.silent > limit+q.allowance && (q.outstanding() || q.pinged) {
+	if q.silent <= limit+q.allowance || !q.outstanding() && !q.pinged {
+		return
+	}
+	q.receive() // the response may have arrived since the owner loop last waited
+	if q.silent > 0 {
 		q.broken(errSilent)
 	}
 }

@@ -57,6 +57,7 @@ func (p *Provider) postNews(n news) {
 func (p *Provider) postNewsLocked(n news) {
 	p.queue = append(p.queue, n)
 	p.waiting.Store(true)
+	p.wake()
 }
 
 // recordIncarnation records that an incarnation of the peer is alive. It returns false if the

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"exchange/internal/names"
+	"exchange/internal/waitset"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/acceptor"
 	"exchange/rdmaio/internal/contract"
@@ -24,6 +25,7 @@ type Provider struct {
 	cfg      Config
 	started  time.Time
 	listener net.Listener
+	set      *waitset.Set // where the owner loop sleeps, or nil (see Provider.ServeFrom)
 
 	// Only the owner loop, the goroutine that polls the Provider, uses these fields.
 	setup     contract.Setup
@@ -226,15 +228,13 @@ func (p *Provider) Close() error {
 }
 
 // sayBye notifies the peer that this process is closing, and closes the pair's connection. It does
-// not wait or retry, and sends nothing if the output buffer is only partly sent. A peer that misses
+// not wait or retry, and sends nothing if the connection has no room. A peer that misses
 // the message finds out when its next dial is refused.
 func (q *queuePair) sayBye() {
 	if q.stream != nil {
-		if q.sent == 0 {
-			var b [requestBytes]byte
-			(&request{kind: askBye, last: 1}).put(b[:])
-			_, _ = q.stream.tryWrite(b[:])
-		}
+		var b [requestBytes]byte
+		(&request{kind: askBye, last: 1}).put(b[:])
+		_, _ = q.stream.tryWrite(b[:])
 		q.stream.close()
 		q.stream = nil
 	}

@@ -64,7 +64,7 @@ func (r *region) write(in *inbound, q *request, src []byte) error {
 	return nil
 }
 
-// NotifyWrites implements rdmaio.Notifier. A connection's goroutine calls wake after it has
+// NotifyWrites implements rdmaio.Notifier. The transport calls wake after it has
 // executed a batch of requests, and before it responds to them. READs also cause a call.
 func (p *Provider) NotifyWrites(pd rdmaio.PD, wake func()) { p.regions[pd].wake.Store(&wake) }
 

@@ -1,174 +1,182 @@
 package tcp
 
 import (
-	"cmp"
+	"crypto/tls"
 	"io"
 	"net"
 	"sync"
 	"syscall"
+	"time"
+
+	"exchange/internal/waitset"
 
 	"golang.org/x/sys/unix"
 )
 
-// stream is a non-blocking connection for the goroutine that polls the Provider. tryRead and
-// tryWrite return 0 and a nil error if they would have to wait.
-type stream interface {
-	tryRead(b []byte) (int, error)
-	tryWrite(b []byte) (int, error)
-	close()
+// stream is a connection with a peer, with or without TLS. For the handshakes it blocks, like any
+// net.Conn. After detach no call blocks, and the caller finds out from a waitset.Set, or by trying,
+// when the stream can continue. One goroutine at a time may use a stream, but any may call hangUp.
+type stream struct {
+	socket socket
+	conn   net.Conn // the TLS layer on top of socket, or else socket itself
+
+	watch   *waitset.Watch // nil if the stream is in no Set
+	awaited waitset.Condition
 }
 
-// socket is a stream over plain TCP, which the polling goroutine reads and writes directly. The
-// callbacks for syscall.RawConn are created once, so that a call allocates nothing.
+// socket is the TCP connection of a stream. After stream.detach, Read returns EAGAIN instead of
+// waiting, after which a tls.Conn can continue. A tls.Conn cannot continue after a failed write, so
+// Write keeps the bytes that the system does not take.
 type socket struct {
-	conn           *net.TCPConn
-	raw            syscall.RawConn
-	reader, writer func(fd uintptr) bool
-	// These fields carry the buffer and the results of the current call to and from the callbacks.
-	b   []byte
-	n   int
-	err error
+	net.Conn
+	unsent  []byte
+	drained bool // a read has shown that no more input is waiting, so Read saves the system call
+
+	mu sync.Mutex // keeps Close away from a descriptor whose number is in use again
+	fd int        // -1 unless the socket is detached
 }
 
-func newSocket(c *net.TCPConn) (*socket, error) {
-	raw, err := c.SyscallConn()
-	if err != nil {
-		return nil, err
+// newStream wraps a new connection. If secure is not nil, it is tls.Client or tls.Server.
+func newStream(conn net.Conn, secure func(net.Conn, *tls.Config) *tls.Conn, c *tls.Config) *stream {
+	s := &stream{socket: socket{Conn: conn, fd: -1}, awaited: waitset.Readable}
+	s.conn = &s.socket
+	if c != nil {
+		s.conn = secure(&s.socket, c)
 	}
-	s := &socket{conn: c, raw: raw}
-	s.reader = func(fd uintptr) bool {
-		s.n, s.err = unix.Read(int(fd), s.b)
-		return true
-	}
-	s.writer = func(fd uintptr) bool {
-		s.n, s.err = unix.Write(int(fd), s.b)
-		return true
-	}
-	return s, nil
+	return s
 }
 
-func (s *socket) tryRead(b []byte) (int, error) {
-	s.b = b
-	err := s.raw.Read(s.reader)
-	if err == nil && s.err == nil && s.n == 0 {
+// detach ends the blocking use of the stream, and takes it away from the Go runtime's poller.
+func (s *stream) detach() (err error) {
+	s.socket.mu.Lock()
+	defer s.socket.mu.Unlock()
+	s.socket.fd, err = waitset.Detach(s.socket.Conn)
+	return err
+}
+
+// join adds a detached stream to the set, unless the set is nil.
+func (s *stream) join(set *waitset.Set, ready func()) (err error) {
+	if set != nil {
+		s.watch, err = set.Add(s.socket.fd, ready)
+	}
+	return err
+}
+
+// await records what the stream must wait for before it can continue.
+func (s *stream) await(c waitset.Condition) {
+	if c != s.awaited && s.watch != nil {
+		s.watch.Await(c)
+	}
+	s.awaited = c
+}
+
+// tryRead reads what has arrived, which may be nothing. An error comes after all input. If tryRead
+// fills b, more input may be waiting although the socket is not readable, because TLS buffers it.
+func (s *stream) tryRead(b []byte) (n int, err error) {
+	s.socket.drained = false
+	for err == nil && n < len(b) {
+		var read int
+		read, err = s.conn.Read(b[n:])
+		n += read
+	}
+	if n > 0 || err == syscall.EAGAIN {
+		return n, nil
+	}
+	return 0, err
+}
+
+// tryWrite takes either all of b, or nothing if bytes of an earlier call are still unsent. So the
+// stream holds at most one b. Call it again, if need be with an empty b, while blocked is true.
+func (s *stream) tryWrite(b []byte) (taken bool, err error) {
+	if err := s.socket.flush(); err != nil || s.blocked() {
+		return false, err
+	}
+	if len(b) > 0 {
+		_, err = s.conn.Write(b)
+	}
+	return err == nil, err
+}
+
+// blocked reports whether the stream holds bytes for which the socket had no room.
+func (s *stream) blocked() bool { return len(s.socket.unsent) > 0 }
+
+// hangUp ends the connection, so that all later reads and writes fail. It does not close the TLS
+// layer, which would first send an alert.
+func (s *stream) hangUp() { s.socket.Close() }
+
+// close ends the connection, and frees its descriptor.
+func (s *stream) close() {
+	if s.watch != nil {
+		s.watch.Remove()
+	}
+	s.socket.mu.Lock()
+	defer s.socket.mu.Unlock()
+	s.socket.Conn.Close()
+	if s.socket.fd >= 0 {
+		unix.Close(s.socket.fd)
+		s.socket.fd = -1
+	}
+}
+
+func (s *socket) Read(b []byte) (int, error) {
+	switch {
+	case s.fd < 0:
+		return s.Conn.Read(b)
+	case s.drained:
+		return 0, syscall.EAGAIN
+	}
+	n, err := waitset.Receive(s.fd, b)
+	s.drained = n < len(b)
+	if n == 0 && err == nil {
 		return 0, io.EOF
 	}
-	return s.outcome(err)
+	return n, err
 }
 
-func (s *socket) tryWrite(b []byte) (int, error) {
-	s.b = b
-	return s.outcome(s.raw.Write(s.writer))
-}
-
-// outcome returns the result of a read or write. err is the error from syscall.RawConn. EAGAIN and
-// EINTR count as 0 bytes without an error.
-func (s *socket) outcome(err error) (int, error) {
-	if err = cmp.Or(err, s.err); err == unix.EAGAIN || err == unix.EINTR {
-		return 0, nil
-	} else if err != nil {
-		return 0, err
+func (s *socket) Write(b []byte) (int, error) {
+	if s.fd < 0 {
+		return s.Conn.Write(b)
 	}
-	return s.n, nil
-}
-
-func (s *socket) close() { s.conn.Close() }
-
-// pump is a stream over a connection that has only blocking calls, such as TLS. One goroutine reads
-// and another writes. They exchange data with tryRead and tryWrite through two bounded buffers.
-type pump struct {
-	conn      net.Conn
-	mu        sync.Mutex
-	received  []byte
-	unsent    []byte
-	err       error
-	room, out *sync.Cond
-}
-
-// pumpBytes is the limit for each of a pump's two buffers.
-const pumpBytes = 256 << 10
-
-func newPump(c net.Conn) *pump {
-	p := &pump{conn: c, received: make([]byte, 0, pumpBytes), unsent: make([]byte, 0, pumpBytes)}
-	p.room, p.out = sync.NewCond(&p.mu), sync.NewCond(&p.mu)
-	go p.readAll()
-	go p.writeAll()
-	return p
-}
-
-func (p *pump) fail(err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.err = cmp.Or(p.err, err)
-	p.room.Broadcast()
-	p.out.Broadcast()
-}
-
-func (p *pump) readAll() {
-	b := make([]byte, MaxPiece)
-	for {
-		n, err := p.conn.Read(b)
-		p.mu.Lock()
-		for len(p.received)+n > pumpBytes && p.err == nil {
-			p.room.Wait()
-		}
-		p.received = append(p.received, b[:n]...)
-		p.mu.Unlock()
-		if err != nil {
-			p.fail(err)
-			return
+	sent := 0
+	if len(s.unsent) == 0 {
+		var err error
+		sent, err = waitset.Send(s.fd, b)
+		if err != nil && err != syscall.EAGAIN {
+			return 0, err
 		}
 	}
+	s.unsent = append(s.unsent, b[sent:]...)
+	return len(b), nil
 }
 
-func (p *pump) writeAll() {
-	b := make([]byte, 0, pumpBytes)
-	for {
-		p.mu.Lock()
-		for len(p.unsent) == 0 && p.err == nil {
-			p.out.Wait()
-		}
-		if p.err != nil {
-			p.mu.Unlock()
-			return
-		}
-		b = append(b[:0], p.unsent...)
-		p.unsent = p.unsent[:0]
-		p.mu.Unlock()
-		if _, err := p.conn.Write(b); err != nil {
-			p.fail(err)
-			return
-		}
+// flush sends as many of the unsent bytes as the system takes.
+func (s *socket) flush() error {
+	if len(s.unsent) == 0 {
+		return nil
 	}
+	sent, err := waitset.Send(s.fd, s.unsent)
+	s.unsent = s.unsent[:copy(s.unsent, s.unsent[sent:])]
+	if err == syscall.EAGAIN {
+		return nil
+	}
+	return err
 }
 
-func (p *pump) tryRead(b []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	n := copy(b, p.received)
-	if n == 0 {
-		return 0, p.err
+// Close ends the connection, and wakes whoever waits for it. The descriptor of a detached socket
+// stays open until stream.close, because another goroutine may be using it.
+func (s *socket) Close() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.fd >= 0 {
+		return unix.Shutdown(s.fd, unix.SHUT_RDWR)
 	}
-	p.received = append(p.received[:0], p.received[n:]...)
-	p.room.Signal()
-	return n, nil
+	return s.Conn.Close()
 }
 
-func (p *pump) tryWrite(b []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.err != nil {
-		return 0, p.err
+// tune turns off Nagle's algorithm for low latency, and turns on TCP keep-alive.
+func tune(conn net.Conn) {
+	if t, ok := conn.(*net.TCPConn); ok {
+		_ = t.SetNoDelay(true)
+		_ = t.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: time.Second, Count: 5})
 	}
-	n := min(len(b), pumpBytes-len(p.unsent))
-	p.unsent = append(p.unsent, b[:n]...)
-	if n > 0 {
-		p.out.Signal()
-	}
-	return n, nil
-}
-
-func (p *pump) close() {
-	p.fail(net.ErrClosed)
-	hangUp(p.conn)
 }
