@@ -15,7 +15,8 @@ import (
 //     voters have stored it. The leader WRITEs the durable index to the other members.
 //  3. Durable returns that index, on every member.
 //
-// At most one such WRITE is in flight to each member, and the next one carries the latest value.
+// Such a WRITE does not wait for the completion of the previous one, which would add a round trip
+// to an answer. Most of them ask for no completion at all, which saves the transport tcp a packet.
 //
 // A late WRITE does no harm, because its index stays correct. A disk holds only committed entries,
 // and each index has the same committed entry under all leaders. So an index stays durable even if
@@ -86,14 +87,22 @@ func (n *Node) exchangeDiskIndexes() {
 	}
 }
 
-// writeDisk posts a WRITE of an index to the peer. It returns false if the previous such WRITE is
-// still in flight, or if it could not post this one.
+// indexOps is how many operations may be in flight on a peer's background pair before an index has
+// to wait. The rest of the queue stays free for elections. One in signalEvery operations asks for a
+// completion, so that the earlier ones free their places long before that.
+const (
+	indexOps    = opsPerPair / 2
+	signalEvery = indexOps / 4
+)
+
+// writeDisk posts a WRITE of an index to the peer, and reports whether it could.
 func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
-	if p.indexInFlight || !n.writeBackgroundWord(p, at, index, op{kind: opDisk}) {
-		return false
+	q := &p.bgOps
+	o := op{kind: opDisk}
+	if q.tail%signalEvery != 0 {
+		o.flags = rdmaio.Unsignaled
 	}
-	p.indexInFlight = true
-	return true
+	return q.tail-q.head < indexOps && n.writeBackgroundWord(p, at, index, o)
 }
 
 // storedBy returns the highest index that is on the disks of at least the given number of voters.

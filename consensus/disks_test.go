@@ -94,8 +94,8 @@ func TestALateWordAboutDisks(t *testing.T) {
 	}
 }
 
-// Stored indexes are coalesced. While one WRITE of the index is in flight, newer indexes wait, and
-// only the latest is sent.
+// A stored index does not wait for the completion of the previous one. But the indexes in flight
+// leave half of the queue to elections. Newer indexes then wait, and only the latest is sent.
 func TestFewWordsAboutDisks(t *testing.T) {
 	s, meters := metered(t, 3, calmFabric(), func(c *Config) { c.DiskCopies, c.HeartbeatInterval = 2, int64(time.Hour) })
 	for range 100 {
@@ -113,8 +113,11 @@ func TestFewWordsAboutDisks(t *testing.T) {
 	for index := range last {
 		s.nodes[2].SetStored(index + 1)
 	}
+	if words != opsPerPair/2 {
+		t.Errorf("%d indexes are in flight", words)
+	}
 	s.run(100 * time.Microsecond)
-	if got := s.nodes[1].Stored(2); words != 2 || got != last || last < 50 {
+	if got := s.nodes[1].Stored(2); words != opsPerPair/2+1 || got != last || last < 50 {
 		t.Errorf("%d words for %d entries on disk; the leader knows of %d", words, last, got)
 	}
 }

@@ -160,15 +160,14 @@ type peer struct {
 	pinnedSince int64
 	// tellAgain is the earliest time to notify the peer again that it needs a snapshot. The delay
 	// gives the peer time to show its reaction in its published status.
-	tellAgain     int64
-	admitting     bool
-	roundTrip     int64 // duration of the fastest READ of this incarnation's status, or 0
-	lap           lap
-	indexInFlight bool   // a WRITE of the index Node.stored, Node.durable or Node.released is in flight
-	toldStored    uint64 // the last value of Node.stored that was sent to the peer, or 0 to send it again
-	toldDurable   uint64 // the last value of Node.durable that was sent to the peer, or 0 to send it again
-	toldReleased  uint64
-	yieldedAt     int64 // when the peer handed the leadership to this node; earlier READs are out of date
+	tellAgain    int64
+	admitting    bool
+	roundTrip    int64 // duration of the fastest READ of this incarnation's status, or 0
+	lap          lap
+	toldStored   uint64 // the last value of Node.stored that was sent to the peer, or 0 to send it again
+	toldDurable  uint64 // the last value of Node.durable that was sent to the peer, or 0 to send it again
+	toldReleased uint64
+	yieldedAt    int64 // when the peer handed the leadership to this node; earlier READs are out of date
 }
 
 // record is the status that a peer publishes in its background region (layout.go).
