@@ -100,6 +100,7 @@
 //
 //	config.go          Config and its defaults
 //	log.go             the node's own log, a ring buffer
+//	next_poll.go       how long a caller may sleep if its transport wakes it
 //	peers.go           support for applications whose followers pass requests to the leader
 //	reconfirm.go       a leader checks that it still leads, without an entry in the log
 //	status.go          events, counters and the status

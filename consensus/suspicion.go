@@ -62,7 +62,10 @@ type suspicion struct {
 	timeout  int64  // the suspicion timeout at the last Poll
 	polledAt int64
 	lookAt   int64 // when the next READ is due
-	suspect  *peer // the leader that this node publishes as suspected, or nil
+	entryAt  int64 // when a new entry was last seen
+	// asleepUntil is the end of the last sleep that NextPoll has allowed, or 0 if it was never called.
+	asleepUntil int64
+	suspect     *peer // the leader that this node publishes as suspected, or nil
 
 	delays      delays
 	changedAt   int64 // when the node last emitted an Event other than FalseAlarm
@@ -123,11 +126,18 @@ func (n *Node) watchLeader() {
 	}
 	if n.scan.Offset > w.scanned {
 		n.signOfLife(h, n.now)
+		w.entryAt = n.now
 	}
 	w.scanned = n.scan.Offset
+	lookAt := w.lookAt
+	if n.isQuiet() {
+		// The leader is not silent as long as nobody asks it.
+		w.silence = min(w.silence, n.cfg.SuspectAfter/looksPerTimeout)
+		lookAt = n.nextLook()
+	}
 	overdue := timeout > 0 && w.silence >= timeout
 	challenged := n.requestWaits()
-	if overdue || n.now >= w.lookAt && (n.votes() || challenged) {
+	if overdue || n.now >= lookAt && (n.votes() || challenged) {
 		w.lookAt = n.now + n.cfg.SuspectAfter/looksPerTimeout
 		for _, p := range n.peers {
 			if p == h || overdue || challenged {
@@ -147,13 +157,14 @@ func (n *Node) watchLeader() {
 }
 
 // sinceLastPoll returns the time since the last Poll. It also passes that time to noteStall,
-// because a long gap may show that the host is overloaded.
+// because a long gap may show that the host is overloaded. A sleep that NextPoll has allowed does
+// not count there.
 func (n *Node) sinceLastPoll() (gap int64) {
 	if w := &n.watch; w.polledAt != 0 {
 		gap = n.now - w.polledAt
 	}
 	n.watch.polledAt = n.now
-	n.noteStall(gap)
+	n.noteStall(min(gap, n.now-n.watch.asleepUntil))
 	return gap
 }
 

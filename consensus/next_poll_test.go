@@ -1,0 +1,115 @@
+package consensus
+
+import (
+	"testing"
+	"time"
+
+	"exchange/rdmaio"
+)
+
+// sleepers is a cluster whose replicas poll only when NextPoll says so, or when a request or its
+// completion has arrived, as over TCP.
+type sleepers struct {
+	*stage
+	wakeAt  [4]int64
+	arrived [4]bool
+	frozen  [4]bool
+	reads   int
+}
+
+const sleepersSuspectAfter = 5 * time.Millisecond
+
+func newSleepers(t *testing.T) *sleepers {
+	s := &sleepers{stage: newStage(t, 3, calmFabric(), func(int) Config {
+		c := smallConfig()
+		c.HeartbeatInterval, c.SuspectAfter, c.CommitPush = DefaultHeartbeatInterval, int64(sleepersSuspectAfter), 100_000
+		return c
+	})}
+	s.wrap = func(id int, p rdmaio.Provider) rdmaio.Provider {
+		return &meter{Provider: p, watch: func(p posted) {
+			s.arrived[id], s.arrived[p.peer] = true, true
+			if p.opcode == rdmaio.Read {
+				s.reads++
+			}
+		}}
+	}
+	s.step, s.silent = 20_000, true
+	s.startAll()
+	s.must("a leader", time.Second, func() bool { return s.leads(1, 2) })
+	return s
+}
+
+// sleepUntil runs the cluster until the condition holds, or for the given time. It returns how long
+// that took.
+func (s *sleepers) sleepUntil(limit time.Duration, so func() bool) time.Duration {
+	began := s.net.Now()
+	for s.net.Now() < began+int64(limit) && (so == nil || !so()) {
+		for id := 1; id <= 3; id++ {
+			s.asleep[id] = s.frozen[id] || !s.arrived[id] && s.net.Now() < s.wakeAt[id]
+		}
+		clear(s.arrived[:])
+		s.turn()
+		for id := 1; id <= 3; id++ {
+			if n := s.nodes[id]; !s.asleep[id] {
+				s.wakeAt[id] = n.now + int64(n.NextPoll(n.now))
+			}
+		}
+	}
+	return time.Duration(s.net.Now() - began)
+}
+
+// In a quiet cluster only the heartbeats are left. The long sleeps between them must neither count
+// as the leader's silence, nor raise the suspicion timeout.
+func TestAQuietClusterSendsOnlyHeartbeats(t *testing.T) {
+	s := newSleepers(t)
+	s.sleepUntil(2*testSilentAfter, nil)
+	s.reads = 0
+	const heartbeats = 100
+	s.sleepUntil(heartbeats*DefaultHeartbeatInterval, nil)
+	if most := 3 * 2 * (heartbeats + 1); s.reads > most {
+		t.Errorf("%d READs, and the heartbeats need %d", s.reads, most)
+	}
+	s.wantNoElection()
+	for id, n := range s.nodes[1:] {
+		if st := n.Status(); st.SuspectAfter != sleepersSuspectAfter || st.FalseAlarms != 0 {
+			t.Errorf("replica %d: a timeout of %v, and %d false alarms", id+1, st.SuspectAfter, st.FalseAlarms)
+		}
+	}
+}
+
+// Sleeping followers replace a stalled leader after SuspectAfter. In a quiet cluster they take up to
+// one heartbeat longer. They take two if the leader's memory can still be read, because the first
+// READ then shows progress from before the stall.
+func TestSleepingFollowersReplaceAStalledLeader(t *testing.T) {
+	for quiet := time.Duration(0); quiet < 2*testSilentAfter; quiet += 13 * time.Millisecond {
+		for _, cut := range []bool{false, true} {
+			s := newSleepers(t)
+			s.sleepUntil(DefaultHeartbeatInterval, nil)
+			s.propose(1, "before the stall")
+			s.sleepUntil(time.Millisecond+quiet, nil)
+			s.frozen[1] = true
+			if cut {
+				s.cut(1, 2)
+				s.cut(1, 3)
+			}
+			limit := sleepersSuspectAfter * 3 / 2
+			if quiet+limit > testSilentAfter {
+				limit += map[bool]time.Duration{true: 1, false: 2}[cut] * DefaultHeartbeatInterval
+			}
+			if took := s.sleepUntil(time.Second, s.nodes[2].Leading); took > limit {
+				t.Errorf("after %v without an entry, cut %v: replaced after %v", quiet, cut, took)
+			}
+		}
+	}
+}
+
+// A leader that has committed its last entry wakes up to tell its followers.
+func TestASleepingLeaderPushesItsCommitOffset(t *testing.T) {
+	s := newSleepers(t)
+	s.sleepUntil(time.Millisecond, nil)
+	at := s.propose(1, "the last entry")
+	took := s.sleepUntil(time.Second, func() bool { return s.states[2] == at && s.states[3] == at })
+	if took > 2*time.Duration(s.config(1).CommitPush) {
+		t.Errorf("the followers applied the entry after %v", took)
+	}
+}
