@@ -178,6 +178,7 @@ func (r *Replica) openProvider() (err error) {
 	listed := r.cfg
 	own, _ := r.cfg.member(r.cfg.ID)
 	listed.Members = append(r.others(), own)
-	r.provider, err = OpenProvider(&listed, r.start.number, &thread.Watch{Turns: &r.turns, Clock: Now, Wake: r.park.Wake})
+	r.provider, err = OpenProvider(&listed, r.start.number, &thread.Watch{Turns: &r.turns, Clock: Now, Wake: r.Wake})
+	r.serveTransport()
 	return err
 }

@@ -22,6 +22,7 @@
 //	config_advice.go           adds what to do to an error about a directory
 //	config_transport.go        access to the memory of other replicas
 //	loop.go                    the loop: its work, and where it waits
+//	loop_sockets.go            over TCP the loop sleeps in one wait, and what arrives wakes it
 //	loop_prompt.go             a leader handles the clients' commands before other work
 //	loop_freeze.go             other goroutines read the state while the loop applies nothing
 //	loop_suspicion.go          how soon a silent leader is replaced

@@ -226,6 +226,9 @@ func (r *Replica) updateReleaseLimit(now int64) {
 	if !g.relies && (!memory || g.late) || now-g.reportedAt >= reportStoredEvery {
 		g.reportedAt = now
 		r.node.SetStored(g.stored())
+		if !r.lead.active {
+			r.sendPosted() // the leader's answers may be waiting for this index
+		}
 	}
 	if g.relies {
 		return

@@ -115,7 +115,7 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	s.counts.Store(record.Log != 0 && record.Log == s.runs.Load() && record.Log == record.Begun.Number && !record.Stale)
 	if s.member.Leave() {
 		s.r.leaving.Store(true)
-		s.r.park.Wake()
+		s.r.Wake()
 	}
 	select {
 	case s.event <- struct{}{}:

@@ -119,7 +119,7 @@ func (r *Replica) lockStorage() error {
 	verifying := &pacer{rest: s.rest, ratio: verifyRest}
 	s.options.Disk = lockedDisk{r.cfg.Disk(), s.dir}
 	s.options.Every = r.cfg.syncEvery()
-	s.options.Notify = r.park.Wake
+	s.options.Notify = r.Wake
 	s.options.Pause = func() { verifying.pause() }
 	var err error
 	s.unlock, err = r.cfg.Disk().Lock(s.dir)

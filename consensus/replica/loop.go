@@ -62,6 +62,15 @@ func (r *Replica) loop() {
 	runtime.GOMAXPROCS(max(processors, 2) + 1) // the loop occupies one processor
 	defer runtime.GOMAXPROCS(processors)
 	r.turns.Begin(r.cfg.Realtime)
+	if r.set != nil {
+		r.loopOnSockets()
+	} else {
+		r.loopOnMemory()
+	}
+}
+
+// loopOnMemory is the loop for a transport whose WRITEs arrive unnoticed. It polls and naps.
+func (r *Replica) loopOnMemory() {
 	var worked, yielded int64
 	for before, busy := int64(0), false; !r.stopping.Load() && !r.leaving.Load(); {
 		now := Now()
@@ -110,7 +119,7 @@ func (r *Replica) spinTime() int64 {
 // host's load.
 func (r *Replica) wait() {
 	r.park.Prepare()
-	if !r.app.Rest() || len(r.requests) > 0 || r.stopping.Load() || r.leaving.Load() {
+	if !r.mayRest() {
 		r.park.Cancel()
 		return
 	}
@@ -122,6 +131,12 @@ func (r *Replica) wait() {
 	began := Now()
 	r.streams.sleep(nap)
 	r.overslept += (max(time.Duration(Now()-began)-nap, 0) - r.overslept) / 8
+}
+
+// mayRest reports whether the loop may sleep, because no work is waiting. Whoever adds work after
+// this call wakes the loop.
+func (r *Replica) mayRest() bool {
+	return r.app.Rest() && len(r.requests) == 0 && !r.stopping.Load() && !r.leaving.Load()
 }
 
 // longestNap returns how long the loop may sleep in its current role.

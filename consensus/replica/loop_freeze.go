@@ -34,7 +34,7 @@ func (r *Replica) Needed() bool { return r.needed.Load() }
 func (r *Replica) Thaw() {
 	r.frozen.Store(false)
 	if r.needed.Load() {
-		r.park.Wake()
+		r.Wake()
 	}
 }
 

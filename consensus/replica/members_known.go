@@ -84,7 +84,7 @@ func (r *Replica) hear(list Membership) {
 	}
 	k.list.Store(&list)
 	r.keepSoon()
-	r.park.Wake()
+	r.Wake()
 	// A replica that has missed a takeover must not stop here, even if it is no longer a member. It
 	// must first save its journal's entries that the takeover has discarded (storage.yield).
 	yields := r.storage != nil && list.TookOver > was.TookOver

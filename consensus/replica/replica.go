@@ -16,6 +16,7 @@ import (
 	"exchange/consensus/replica/thread"
 	"exchange/internal/names"
 	"exchange/internal/planted"
+	"exchange/internal/waitset"
 	"exchange/rdmaio"
 )
 
@@ -53,6 +54,7 @@ type Replica struct {
 
 	// Only the loop uses the following fields.
 	node      *consensus.Node
+	send      func() // sends what was posted to the transport; nil unless the loop sleeps in r.set
 	lead      lead
 	batch     []byte // the entry to propose, kept for a retry while consensus is busy
 	notices   []consensus.Event
@@ -97,7 +99,8 @@ type Replica struct {
 	electionUntil int64
 
 	// Other goroutines use most of the following fields too.
-	park      thread.Parker
+	park      thread.Parker // where the loop sleeps, unless it has a set
+	set       *waitset.Set  // where a loop over TCP sleeps (loop_sockets.go), or nil
 	slow      bool          // set while Replica.Hold simulates a slow application
 	overslept time.Duration // by how much the loop's sleeps overrun, as a moving average
 	requests  chan request
@@ -181,6 +184,9 @@ func (r *Replica) open() (err error) {
 	if err = r.canRun(); err != nil {
 		return err
 	}
+	if err = r.openWait(); err != nil {
+		return err
+	}
 	r.start, err = lockIncarnation(&r.cfg)
 	if err == nil {
 		r.offerToFound()
@@ -197,6 +203,9 @@ func (r *Replica) open() (err error) {
 	}
 	if err == nil && r.cfg.Ready != nil {
 		err = r.cfg.Ready()
+	}
+	if err == nil {
+		err = r.shareWait()
 	}
 	return err
 }
@@ -469,7 +478,7 @@ func (r *Replica) Fail(err error) {
 // Stop makes Run return. Any goroutine may call it, more than once.
 func (r *Replica) Stop() {
 	r.stopping.Store(true)
-	r.park.Wake()
+	r.Wake()
 }
 
 func (r *Replica) close() {
@@ -497,6 +506,9 @@ func (r *Replica) close() {
 		if r.releaseNames != nil {
 			r.releaseNames()
 		}
+		if r.set != nil {
+			r.set.Close()
+		}
 		r.start.release()
 	})
 }
@@ -521,7 +533,13 @@ func (r *Replica) awaitRefusing(goroutines *sync.WaitGroup) {
 
 // Wake wakes the loop if it sleeps. Call it after adding work for the application's Propose or
 // Turn.
-func (r *Replica) Wake() { r.park.Wake() }
+func (r *Replica) Wake() {
+	if r.set != nil {
+		r.set.Wake()
+	} else {
+		r.park.Wake()
+	}
+}
 
 // request is a call of Do that waits for the loop.
 //
@@ -555,7 +573,7 @@ func (r *Replica) Do(f func()) bool {
 	case <-r.stopped:
 		return false
 	}
-	r.park.Wake()
+	r.Wake()
 	select {
 	case ran := <-q.ran:
 		return ran

@@ -34,9 +34,12 @@ const (
 )
 
 func (g *rings) findWaking(r *Replica) {
+	if r.set != nil {
+		return // the loop executes the WRITEs itself
+	}
 	if n, ok := r.provider.(rdmaio.Notifier); ok {
 		g.waking = wakingByNotice
-		n.NotifyWrites(streamPD, r.park.Wake)
+		n.NotifyWrites(streamPD, r.Wake)
 	} else if len(g.peers) > 0 && g.peers[0].ringer != nil && thread.HasBells() {
 		g.waking = wakingByBell
 	}

@@ -16,6 +16,7 @@ import (
 	"exchange/internal/gateway/eventloop"
 	"exchange/internal/ringlink"
 	"exchange/internal/store/reports"
+	"exchange/internal/waitset"
 
 	"github.com/rs/zerolog"
 )
@@ -315,6 +316,12 @@ func (e *Entry) RingsBusy(now int64) bool { return e.loops.RingsBusy(now) }
 
 // SetLeader tells the clients with rings which replica leads; 0: none.
 func (e *Entry) SetLeader(id int) { e.loops.SetLeader(id) }
+
+// WaitIn makes the clients' sockets wake the loop, which sleeps in the set. Call it after Listen.
+func (e *Entry) WaitIn(set *waitset.Set) error { return e.loops.WaitIn(set) }
+
+// Polls reports whether the loop should keep polling for a client that uses shared memory.
+func (e *Entry) Polls() bool { return e.loops.Polls() }
 
 // Rest tells whether the loop may sleep. Exchange.Wake is called when there is work again.
 func (e *Entry) Rest() bool { return e.loops.Rest() }

@@ -28,6 +28,7 @@ import (
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
+	"exchange/internal/waitset"
 	"exchange/marketdata/feed"
 	"exchange/rdmaio"
 
@@ -477,6 +478,16 @@ func (r *Replica) Turn(now int64) (worked bool) {
 
 // Rest reports whether the loop may sleep, because no client's command is ready.
 func (r *Replica) Rest() bool { return r.entry.Rest() && !r.ids.queue.Ready() && !r.ids.again.Ready() }
+
+// WaitIn is called if the loop sleeps in a set of sockets, as it does over TCP. The clients' sockets
+// then wake the loop directly.
+func (r *Replica) WaitIn(set *waitset.Set) error { return r.entry.WaitIn(set) }
+
+// Polls reports whether the loop has work that would not wake it. That is so while a client sends
+// through shared memory, and while the leader paces the batches of a large job.
+func (r *Replica) Polls() bool {
+	return r.entry.Polls() || r.leader.Active() && r.market.Unfinished() != 0
+}
 
 // monotonic returns CLOCK_MONOTONIC in ns. The loop uses the same clock, and its values are
 // comparable between the processes of one host.

@@ -10,6 +10,7 @@ import (
 	"exchange/book"
 	"exchange/internal/ringlink"
 	"exchange/internal/store/reports"
+	"exchange/internal/waitset"
 )
 
 // Config is what the event loops need of their replica. Any goroutine may call its functions.
@@ -84,6 +85,18 @@ func (g *Group) Open() (err error) {
 	}
 	return nil
 }
+
+// WaitIn makes the sockets that the replica's loop serves wake that loop directly. The loop sleeps in
+// the set, and has not begun yet.
+func (g *Group) WaitIn(set *waitset.Set) error {
+	l := g.embedded
+	l.inSet = true
+	return l.poller.join(set, func() { l.alerted.Store(true) })
+}
+
+// Polls reports whether a client with a ring has been served since the replica's loop last slept.
+// Its next frame does not wake the loop until Rest has asked for that.
+func (g *Group) Polls() bool { return len(g.embedded.rings) > 0 }
 
 func (g *Group) newLoop(wake func()) (l *loop, err error) {
 	l = &loop{group: g, wake: wake, conns: map[int32]*Conn{}}

@@ -36,6 +36,7 @@ type loop struct {
 	alerted atomic.Bool // the poller has reported an event since the last turn
 
 	// Of whoever runs the loop.
+	inSet   bool // the loop sleeps in a waitset.Set, which sets alerted whenever a socket is ready
 	conns   map[int32]*Conn
 	lastID  int32
 	ready   []*Conn
@@ -83,7 +84,10 @@ func (l *loop) turn(now int64) (worked bool) {
 }
 
 func (l *loop) socketsDue(now int64) bool {
-	if l.ringsBusy(now) {
+	switch {
+	case l.inSet:
+		return false
+	case l.ringsBusy(now):
 		return now-l.polledAt >= socketsEvery
 	}
 	return now != l.polledAt
@@ -218,7 +222,7 @@ func (l *loop) rest() bool {
 		return false
 	}
 	l.restRings()
-	if l.poller.arm(true) { // the alarm may miss what came before it was armed
+	if !l.inSet && l.poller.arm(true) { // the alarm may miss what came before it was armed
 		l.poller.poll(l.conns)
 	}
 	return l.idle()

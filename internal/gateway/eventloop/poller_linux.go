@@ -7,12 +7,15 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"exchange/internal/waitset"
+
 	"golang.org/x/sys/unix"
 )
 
 // poller finds the sockets that are ready, with epoll. The loop never sleeps in it, since others
 // wake the loop too. Instead a second epoll, the alarm, contains the first while the loop sleeps,
-// and the runtime's poller watches the alarm. So a packet wakes no thread while the loop runs.
+// and the runtime's poller watches the alarm. So a packet wakes no thread while the loop runs. A
+// loop that sleeps in a waitset.Set needs no alarm, because that Set contains the first epoll.
 //
 // The system calls here never wait, and bypass the Go scheduler, which might give the loop's
 // processor away.
@@ -44,6 +47,12 @@ func newPoller(alert func()) (p *poller, err error) {
 		return nil, fmt.Errorf("create an epoll for the order ports: %w", err)
 	}
 	return p, nil
+}
+
+// join has each Wait of the set call ready while a socket has news.
+func (p *poller) join(set *waitset.Set, ready func()) error {
+	_, err := set.Add(p.sockets, ready)
+	return err
 }
 
 // watch adds a connection's socket until that is closed. Its present state counts as a change.
@@ -150,32 +159,13 @@ func (r *Relay) Close() {
 	r.raised.Store(true)
 }
 
-// takeDescriptor replaces a connection by a copy of its descriptor, which the runtime's poller does
-// not know: that would wake a thread for each packet. The keeper process finds it by FD_CLOEXEC.
+// takeDescriptor replaces a connection by a descriptor that the runtime's poller does not know.
 func takeDescriptor(conn net.Conn) (fd int, closer func() error, err error) {
-	if fd, err = descriptor(conn); err == nil {
-		fd, err = unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
-	}
-	if err != nil {
-		return -1, nil, err
-	}
-	conn.Close()
-	return fd, func() error { return unix.Close(fd) }, nil
+	fd, err = waitset.Detach(conn)
+	return fd, func() error { return unix.Close(fd) }, err
 }
 
 func peerClosed(fd int) bool {
 	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
 	return err == nil && n > 0
-}
-
-func recv(fd int, b []byte) (int, error) { return transfer(unix.SYS_RECVFROM, fd, b) }
-func send(fd int, b []byte) (int, error) { return transfer(unix.SYS_SENDTO, fd, b) }
-
-func transfer(call uintptr, fd int, b []byte) (int, error) {
-	n, _, failed := unix.RawSyscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)),
-		unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL, 0, 0)
-	if failed != 0 {
-		return 0, failed
-	}
-	return int(n), nil
 }

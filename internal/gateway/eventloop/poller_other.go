@@ -5,6 +5,8 @@ package eventloop
 import (
 	"net"
 	"syscall"
+
+	"exchange/internal/waitset"
 )
 
 // poller leaves the sockets in the runtime's poller. Goroutines pass its events on, and so wake the
@@ -29,9 +31,10 @@ func (*poller) watch(c *Conn) error {
 	return nil
 }
 
-func (*poller) poll(map[int32]*Conn) {}
-func (*poller) arm(bool) bool        { return false }
-func (*poller) close()               {}
+func (*poller) join(*waitset.Set, func()) error { return nil }
+func (*poller) poll(map[int32]*Conn)            {}
+func (*poller) arm(bool) bool                   { return false }
+func (*poller) close()                          {}
 
 // Relay calls a function. On this system the caller of Raise does the work.
 type Relay struct{ Raise, Close func() }
@@ -40,11 +43,12 @@ type Relay struct{ Raise, Close func() }
 func NewRelay(f func()) (*Relay, error) { return &Relay{Raise: f, Close: func() {}}, nil }
 
 func takeDescriptor(conn net.Conn) (fd int, closer func() error, err error) {
-	fd, err = descriptor(conn)
+	raw, err := conn.(syscall.Conn).SyscallConn()
+	if err != nil {
+		return -1, nil, err
+	}
+	err = raw.Control(func(number uintptr) { fd = int(number) })
 	return fd, conn.Close, err
 }
 
 func peerClosed(int) bool { return false }
-
-func recv(fd int, b []byte) (int, error) { return syscall.Read(fd, b) }
-func send(fd int, b []byte) (int, error) { return syscall.Write(fd, b) }

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"exchange/internal/ringlink"
+	"exchange/internal/waitset"
 )
 
 const (
@@ -66,16 +67,6 @@ func (s *socket) detach() error {
 // waits tells whether reads and writes are still those of the accepted net.Conn.
 func (s *socket) waits() bool { return s.fd < 0 && s.link == nil }
 
-// descriptor returns the number of a connection's descriptor.
-func descriptor(conn net.Conn) (fd int, err error) {
-	raw, err := conn.(syscall.Conn).SyscallConn()
-	if err != nil {
-		return -1, err
-	}
-	err = raw.Control(func(number uintptr) { fd = int(number) })
-	return fd, err
-}
-
 // hungUp asks the system, or a virtual connection.
 func (s *socket) hungUp() bool {
 	if virtual, is := s.Conn.(interface{ HungUp() bool }); is {
@@ -121,7 +112,7 @@ func (s *socket) Read(b []byte) (int, error) {
 	case !s.readable:
 		return 0, syscall.EAGAIN
 	}
-	n, err := s.call(recv, b)
+	n, err := s.call(waitset.Receive, b)
 	switch {
 	case err == syscall.EAGAIN, err == nil && 0 < n && n < len(b) && !s.untilEmpty:
 		s.readable = false
@@ -168,7 +159,7 @@ func (s *socket) offer(b []byte) (n int, err error) {
 	if s.link != nil {
 		n, err = s.link.Write(b, true)
 	} else {
-		n, err = s.call(send, b)
+		n, err = s.call(waitset.Send, b)
 	}
 	s.writable = n == len(b)
 	if err == syscall.EAGAIN {

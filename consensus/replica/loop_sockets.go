@@ -1,0 +1,132 @@
+package replica
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"exchange/consensus"
+	"exchange/consensus/replica/thread"
+	"exchange/internal/waitset"
+	"exchange/rdmaio/tcp"
+)
+
+// With the transport tcp, everything that the loop waits for arrives on a socket, or comes from a
+// goroutine that calls Replica.Wake. So the loop neither polls nor naps. It sleeps in one wait
+// (package waitset), and reads the peers' sockets itself when it wakes.
+
+// These bound the sleeps of a loop over TCP. Only the application's timers depend on them, and the
+// time after which goroutines answer the peers in place of a loop that is stuck (waitset.Set.Wait).
+const (
+	idleSleep = 10 * time.Millisecond
+	// For busyFor after any work the bound is busySleep. A short Config.SuspectAfter lowers it, but
+	// not below leastSleep.
+	busySleep  = time.Millisecond
+	leastSleep = 200 * time.Microsecond
+)
+
+// sharesWait is implemented by an application that puts its clients' sockets into the loop's wait.
+type sharesWait interface {
+	// WaitIn is called once, before the loop's first iteration.
+	WaitIn(*waitset.Set) error
+	// Polls reports whether the application has work at present that would not wake the loop, such
+	// as a client that writes into shared memory.
+	Polls() bool
+}
+
+// openWait creates the set in which a loop over TCP sleeps. On a system without such sets, the loop
+// naps as it does with the other transports.
+func (r *Replica) openWait() error {
+	if r.cfg.Provider.Name != "tcp" || r.cfg.simulated != nil {
+		return nil
+	}
+	set, err := waitset.Open()
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	r.set = set
+	return err
+}
+
+// shareWait lets the application add its sockets to the loop's wait.
+func (r *Replica) shareWait() error {
+	if app, shares := r.app.(sharesWait); shares && r.set != nil {
+		return app.WaitIn(r.set)
+	}
+	return nil
+}
+
+// serveTransport makes the loop serve the sockets of a transport that has just been opened.
+func (r *Replica) serveTransport() {
+	if p, is := r.provider.(*tcp.Provider); is && r.set != nil {
+		r.send = p.ServeFrom(r.set)
+	}
+}
+
+// sendPosted sends the WRITEs and READs that were posted since the transport was last polled. Over
+// TCP they wait until then, so that they share a packet.
+func (r *Replica) sendPosted() {
+	if r.send != nil {
+		r.send()
+	}
+}
+
+// loopOnSockets calls Turn again and again, and sleeps until something arrives.
+//
+// Turn runs twice after each wait. The second call finds what the first has left to do, and makes no
+// system call if there is nothing. Without it, the loop would have to ask the kernel once more after
+// each piece of work, before it could sleep.
+func (r *Replica) loopOnSockets() {
+	var worked int64
+	for !r.stopping.Load() && !r.leaving.Load() {
+		busy := false
+		for range 2 {
+			r.set.Begin()
+			now := Now()
+			r.turns.Turn(now)
+			busy = r.Turn(now)
+			r.sendPosted()
+			if busy {
+				worked = Now()
+				r.times.add(worked-now, worked)
+			}
+		}
+		polls := r.polls()
+		longest := r.longestSleep(polls, worked)
+		sleep := min(longest, r.node.NextPoll(Now()))
+		switch {
+		case busy, r.cfg.Spin == SpinBusy:
+			sleep = 0
+		case polls && r.cfg.Spin == SpinAdaptive && r.now-worked < SpinFor, !r.mayRest():
+			sleep = 0
+			thread.Yield()
+		}
+		r.set.Wait(sleep, longest)
+	}
+}
+
+// polls reports whether the application may have work that does not wake the loop. A Service wakes
+// the loop for each command. Other applications say so themselves, or are assumed to poll their
+// clients while they lead.
+func (r *Replica) polls() bool {
+	switch app := r.app.(type) {
+	case *Service:
+		return false
+	case sharesWait:
+		return app.Polls()
+	}
+	return r.node.Leading()
+}
+
+// longestSleep returns how long a loop over TCP may sleep if nothing arrives. The parameter worked is
+// when the loop last had work.
+func (r *Replica) longestSleep(polls bool, worked int64) time.Duration {
+	busy := min(busySleep, max(r.node.LongestNap(), leastSleep))
+	switch {
+	case polls:
+		return min(busy, leaderNap)
+	case r.now-worked < busyFor || r.now < r.electionUntil:
+		return busy
+	}
+	return min(idleSleep, cmp.Or(r.cfg.HeartbeatInterval, consensus.DefaultHeartbeatInterval))
+}
