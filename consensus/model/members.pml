@@ -17,6 +17,10 @@
  *   NOT_ADMITTED   a member becomes a voter before it is admitted
  *   MOVED_VOTER    a voter moves without giving up its vote: replica 4 is replica 2 at a new
  *                  address, and both processes run
+ *   EARLY_CHANGE   with EARLY: a change is committed early too
+ *
+ * With EARLY, a follower may commit an entry before its leader does, while two voters are a
+ * majority (early.pml).
  */
 
 #ifndef FIRST
@@ -105,6 +109,24 @@ inline stand(quorum) {
 #define WRITE(p) :: d_step { LEADS && tail[l] != 0 && IN(SEATS(l) & ~acked[l], p) && promised[p] <= leads[l] && fuo[p] <= fuo[l]; \
 	promised[p] = leads[l]; fuo[p] = fuo[l]; tail[p] = tail[l]; number[p] = leads[l]; acked[l] = acked[l] | BIT(p) }
 
+/* TELL lets p commit the leader's tail, which p has. A voter that learns of its own removal stops.
+ * The leader may not know of the commit yet, so the other voters must be able to commit it again. */
+#ifdef EARLY_CHANGE
+#define ORDINARY true
+#else
+#define ORDINARY (VOTERS(tail[l]) == SEATS(l))
+#endif
+#ifdef EARLY
+#define TELL(p) :: d_step { LEADS && p != l && IN(acked[l] & admitted, p) && promised[p] == leads[l] && fuo[p] == fuo[l] && \
+	MAJORITY(BIT(l) | BIT(p), SEATS(l)) && ORDINARY; \
+	assert(IN(VOTERS(tail[p]), p) || MAJORITY(31 - BIT(p), SEATS(l))); \
+	fuo[p]++; \
+	assert(decided[fuo[p]] == 0 || decided[fuo[p]] == tail[p]); \
+	decided[fuo[p]] = tail[p]; tail[p] = 0; number[p] = 0 }
+#else
+#define TELL(p)
+#endif
+
 /* mu.pml models admission. Here it is part of the proposal. */
 #ifdef NOT_ADMITTED
 #define ADMIT(p) skip
@@ -134,6 +156,7 @@ proctype Replica(byte l) {
 	:: d_step { IDLE && IN(SEATS(l), 2); ADMIT(4); PROPOSE(SEATS(l) ^ BIT(2) ^ BIT(4)) }
 #endif
 	WRITE(0) WRITE(1) WRITE(2) WRITE(3) WRITE(4)
+	TELL(0) TELL(1) TELL(2) TELL(3) TELL(4)
 	:: d_step { /* decide */
 		LEADS && tail[l] != 0 && MAJORITY(acked[l] & admitted, SEATS(l));
 		fuo[l]++;

@@ -36,13 +36,15 @@
  *   NO_RECALL            with DELAYS: a leader asks again without cancelling its WRITEs in flight
  *   FORGETFUL_VOTES      with LOSS: a replica that has lost its memory votes
  *
- * Five more names make the model larger:
+ * Six more names make the model larger:
  *
  *   PARTS     a follower disappears while the leader is about to confirm it
  *   ANSWERS   the completions of answers are late or lost
  *   DROPS     a leader drops a silent follower, and asks it for permission again
  *   DELAYS    a WRITE may stay in flight for a long time
  *   LOSS      replica 2 restarts once without its memory, as a learner (membership.go)
+ *   EARLY     a follower gets the commit offset right behind the entries, before the leader has
+ *             committed them (early.go). early.pml has the conditions of that rule
  */
 
 #ifndef TRIES0
@@ -530,6 +532,24 @@ inline admit() {
 }
 #endif
 
+#ifdef EARLY
+/* early WRITEs the end of the leader's log to p as the commit offset. p has all entries, because
+ * the WRITEs arrive in order. The leader may never learn that they did. */
+inline early(p) {
+	d_step {
+		MAY_WRITE(p) && COUNTS(p) && sent[p] == end && commit[l] < end && commit[p] < end;
+		do
+		:: commit[p] < end ->
+			AGREEMENT(commit[p], value[AT(p, commit[p])]);
+			decided[commit[p]] = value[AT(p, commit[p])];
+			commit[p]++
+		:: else -> break
+		od;
+		BELIEVED(p)
+	}
+}
+#endif
+
 #define BEHIND(p) (MAY_WRITE(p) && IN(confirmed, p) && sent[p] < end)
 #define UNTOLD(p) (MAY_WRITE(p) && IN(confirmed, p) && commit[p] < commit[l] && TOLD(sent[p] >= commit[l]))
 #ifdef COMMIT_AHEAD
@@ -629,6 +649,10 @@ ask:
 	   }
 	:: d_step { UNTOLD(o); push(o) }
 	:: d_step { UNTOLD(2); push(2) }
+#ifdef EARLY
+	:: early(o)
+	:: early(2)
+#endif
 	:: meet(o)
 	:: meet(2)
 	:: renumber()

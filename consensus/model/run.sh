@@ -104,6 +104,8 @@ holds "and one that loses its memory" -DLOSS -DTRIES1=1
 holds "and WRITEs long under way" -DDROPS -DDELAYS -DTRIES1=1 -DSLOTS=1
 holds "and peers that go away while they are taken in" -DPARTS -DTRIES0=1 -DSLOTS=1
 holds "and answers whose completions are lost or late" -DANSWERS -DTRIES0=1 -DSLOTS=1
+holds "early commits, and followers dropped and asked again" -DEARLY -DDROPS -DTRIES1=1
+holds "early commits, and one that loses its memory" -DEARLY -DLOSS -DTRIES1=1
 
 for rule in NO_REVOKE GRANT_BEFORE_REVOKE; do
 	breaks "$one_writer" "$rule, one writer" -D$rule
@@ -138,6 +140,17 @@ happens "one proposes that nobody lets write any more" 8
 happens "one that let the leader in late is taken in" 9
 happens "one that lost its memory votes again" 10 -DLOSS
 
+model=early
+agreement='decided==value\|entryFlies'
+holds "three voters that commit early, and one loses its memory"
+holds "and a non-voter" -DREPLICAS=4 -DELECTIONS=2
+breaks "$agreement" "ANY_MAJORITY, agreement" -DANY_MAJORITY -DONLY_AGREEMENT -DVOTERS=5 -DELECTIONS=2
+breaks "$agreement" "ANY_FOLLOWER, agreement" -DANY_FOLLOWER -DONLY_AGREEMENT -DREPLICAS=4 -DELECTIONS=2
+breaks "$agreement" "ANY_ORDER, agreement" -DANY_ORDER -DONLY_AGREEMENT
+breaks 'decided==0))' "READ_AT_ONCE, what a read shows" -DREAD_AT_ONCE
+happens "a follower knows of a commit before its leader" 1
+happens "an early commit offset arrives when nobody leads" 2
+
 model=tails
 holds "five replicas, whose applications lag"
 breaks 'decided==value' "LEFT_OUT_COUNTS, agreement" -DLEFT_OUT_COUNTS
@@ -160,6 +173,8 @@ for rule in OLD_MAJORITY WHEN_APPLIED MOVED_VOTER; do
 	breaks "$agreement" "$rule, agreement" -D$rule
 done
 breaks 'admitted' "NOT_ADMITTED, somebody can lead" -DNOT_ADMITTED -DFIRST=1 -DTOGGLED=2
+holds "early commits, while three voters become two or four" -DEARLY -DTOGGLED=12 -DELECTIONS=2
+breaks '31-' "EARLY_CHANGE, the remaining voter can continue" -DEARLY -DEARLY_CHANGE -DFIRST=3 -DTOGGLED=2
 breaks 'l==1' "happens: a second leader decides behind two changes" -DSEEN
 
 model=restart
