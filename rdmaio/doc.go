@@ -27,6 +27,7 @@
 //     like this, but libibverbs only guarantees the order of WRITEs to the same bytes. So a reader
 //     must not rely on this rule alone. Even if a later WRITE announces some data, the reader must
 //     check in the data itself that it is complete and current, for example by a checksum.
+//     Only a transport that implements Ordered may guarantee the order.
 //  2. The bytes of one WRITE become visible in any order, so a reader may see only a part of the
 //     WRITE. Such a WRITE is torn. An aligned 8-byte word is never torn. Longer data needs a
 //     checksum.

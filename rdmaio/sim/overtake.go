@@ -11,6 +11,9 @@ import "exchange/rdmaio"
 //   - A READ sees the WRITEs that were posted before it.
 //   - A request completes only when all earlier requests have taken effect.
 
+// WritesInOrder implements rdmaio.Ordered. It returns true if Config.Overtaking is 0.
+func (p *Provider) WritesInOrder() bool { return p.net.cfg.Overtaking == 0 }
+
 // overtake simulates a card that reorders WRITEs. It picks a WRITE that is not the next in its
 // queue, and makes it visible before the earlier requests. The simulation may tear that WRITE, so
 // that only a part becomes visible. overtake reports whether it found a suitable WRITE.
