@@ -13,6 +13,7 @@ import (
 //  3. The leader moves its first undecided offset (FUO) to the offset that a majority has. The
 //     entries before it are committed.
 //  4. The next entry carries that offset to the followers. If none follows, pushCommit writes it.
+//     With three voters and disks, the followers may get the offset sooner (early.go).
 
 // Propose copies the payload to the end of the log, and returns the position after the new entry.
 // It does not wait for the commit: Next returns the entry once it is committed. The error is
@@ -51,6 +52,9 @@ func (n *Node) propose(payload []byte, change bool) (Position, error) {
 			n.send(p)
 		}
 	}
+	if n.ordered {
+		n.commitEarly()
+	}
 	n.pollCompletions()
 	n.advanceCommit()
 	return l.end, n.err
@@ -76,6 +80,9 @@ func (n *Node) replicate() {
 		if p.state == confirmed {
 			n.send(p)
 		}
+	}
+	if n.ordered {
+		n.commitEarly()
 	}
 	n.pollCompletions()
 	n.advanceCommit()
@@ -155,14 +162,18 @@ func (n *Node) pushCommit() {
 	}
 }
 
-// writeCommit posts a WRITE of the commit offset to a follower, together with the running checksum
-// of the log at that offset. The follower accepts the offset as soon as its own log has the same
-// checksum there. writeCommit returns false if it could not post the WRITE.
-func (n *Node) writeCommit(p *peer) bool {
-	if !n.postLog(p, op{kind: opSmall}, rdmaio.Write, wordCommit, n.inlineWords(n.fuo.Offset, uint64(n.fuo.Chain))) {
+// writeCommit posts a WRITE of this node's commit offset to a follower, and reports whether it
+// could.
+func (n *Node) writeCommit(p *peer) bool { return n.postCommit(p, op{kind: opSmall}, n.fuo) }
+
+// postCommit posts a WRITE of a commit offset to a follower, together with the running checksum of
+// the log at that offset. The follower accepts the offset as soon as its own log has the same
+// checksum there. postCommit returns false if it could not post the WRITE.
+func (n *Node) postCommit(p *peer, o op, at Position) bool {
+	if !n.postLog(p, o, rdmaio.Write, wordCommit, n.inlineWords(at.Offset, uint64(at.Chain))) {
 		return false
 	}
-	p.pushed = n.fuo.Offset
+	p.pushed = at.Offset
 	return true
 }
 

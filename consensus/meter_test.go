@@ -31,6 +31,8 @@ type right struct {
 	access rdmaio.Access
 }
 
+func (m *meter) WritesInOrder() bool { return m.Provider.(rdmaio.Ordered).WritesInOrder() }
+
 func (m *meter) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQueue) (rdmaio.QueuePair, error) {
 	q, err := m.Provider.Connect(peer, pd, cq)
 	return &meteredPair{q, m}, err

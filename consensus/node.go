@@ -26,6 +26,7 @@ type Node struct {
 	cfg      Config
 	provider rdmaio.Provider
 	cq       rdmaio.CompletionQueue
+	ordered  bool // the transport's WRITEs take effect in order, as an early commit needs
 	seats    Seats
 	majority int    // number of voters that make a majority
 	voters   Voters // the set of voters and its version, from the last change of members in effect
@@ -181,6 +182,7 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 	}
 	n := &Node{cfg: cfg, provider: provider, seats: cfg.seats(), empty: cfg.Learner, reason: "started"}
 	n.voters = Voters{Seats: n.seats, Version: cfg.Version}
+	n.ordered = writesInOrder(provider)
 	n.changed = cfg.Version > 0
 	n.voter = n.seated(cfg.Local) && (!cfg.Learner || planted.Bug("restarted replica votes"))
 	n.copiesUntil = math.MaxUint64

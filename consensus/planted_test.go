@@ -50,6 +50,15 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"non-voter pins the log", "TestANonVoterDelaysNothing", "had to wait"},
 		{"seats not compared", "TestOtherSeatsGiveNoSecondMajority", "lead at once"},
 		{"durable index falls", "TestALateWordAboutDisks", "which knew of entry 2"},
+		{"early commit with any majority", "TestTwoOfFiveCommitNothingEarly", "was given"},
+		{"early commit at any follower", "TestANonVoterCommitsNothingEarly", "was given"},
+		{"early commit in any order", "TestNoEarlyCommitIfWritesOvertake", "was given"},
+		{"early commit of a change", "TestAChangeIsNotCommittedEarly", "the remaining voter commits"},
+		{"early commit under any policy", "TestNoEarlyCommitUnlessAnswersWaitForAFollowersDisk", "with 1 disk copies"},
+		{"early commit before the entry is sent", "TestAReadShowsWhatWasCommittedEarly", "before its entries"},
+		{"early commits fill the queue", "TestEarlyCommitsUnderLoad", "places in the queue"},
+		{"a read misses an early commit", "TestAReadShowsWhatWasCommittedEarly", "the read shows entry"},
+		{"a read takes an early commit back", "TestAReadKeepsAnEarlyCommit", "2 applies the entry"},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {
 			// A scripted test (TestStories) normally stops when its output differs from the stored

@@ -30,6 +30,7 @@ type world struct {
 	last   int64
 	trace  bool
 	handed int // number of handovers that were begun
+	ahead  int // number of Polls after which a follower had committed more than its leader
 
 	begins Position // position of the state with which the voters begin
 	copies int      // Config.DiskCopies; 0 if there are no disks
@@ -99,6 +100,7 @@ func (w *world) poll(id int) {
 		w.last = w.net.Now()
 	}
 	w.sync(id)
+	w.countAhead(id)
 	for _, e := range n.AppendEvents(nil) {
 		if w.trace {
 			fmt.Printf("%10d  n%d %v peer=%d role=%v %s\n", w.net.Now(), id, e.Kind, e.Peer, e.Role, e.Reason)

@@ -1,0 +1,62 @@
+package consensus
+
+import (
+	"exchange/internal/planted"
+	"exchange/rdmaio"
+)
+
+// With two or three voters, the leader's log and one follower's log are a majority. So an entry is
+// committed at the moment when it arrives in a voter's log, before the leader knows that. The
+// leader uses this for an early commit:
+//
+//  1. Right behind its entries, it WRITEs the end of its log as the commit offset.
+//  2. The follower finds the offset like any other, and its application stores the entries.
+//  3. The leader commits the entries when their WRITE completes, as it does without this rule.
+//
+// An entry is then durable after one round trip and one sync, and not after two round trips. In
+// return, a follower's FUO may be ahead of its leader's FUO. It is never beyond the end of the
+// leader's log. model/early.pml checks the rule.
+
+// earlyRoom is how many places of a follower's send queue an early commit offset leaves free. Under
+// load, these places remain for entries, which carry the commit offset anyway.
+const earlyRoom = opsPerPair / 2
+
+// writesInOrder reports whether the transport allows early commits. If the offset could arrive
+// without its entries, it would stay in the header of that log. It would then commit equal entries
+// that the log's owner proposes later, although no other log has them.
+func writesInOrder(provider rdmaio.Provider) bool {
+	ordered, ok := provider.(rdmaio.Ordered)
+	return ok && (ordered.WritesInOrder() || planted.Bug("early commit in any order"))
+}
+
+// commitEarly WRITEs the end of the log as the commit offset to each voter that has been sent all
+// entries. The caller has checked n.ordered, and has not polled the transport since it posted the
+// entries. So the entries and the offset leave together.
+func (n *Node) commitEarly() {
+	l := &n.lead
+	if l.end.Offset == n.fuo.Offset || !n.mayCommitEarly() {
+		return
+	}
+	for _, p := range n.peers {
+		counts := n.counted(p) || p.state == confirmed && planted.Bug("early commit at any follower")
+		sent := p.sent == l.end.Offset || planted.Bug("early commit before the entry is sent")
+		room := p.logOps.room() > earlyRoom || planted.Bug("early commits fill the queue")
+		if counts && sent && room && p.pushed < l.end.Offset && n.postCommit(p, op{kind: opSmall}, l.end) {
+			l.early = l.end.Offset
+		}
+	}
+}
+
+// mayCommitEarly reports whether the leader commits its uncommitted entries early.
+func (n *Node) mayCommitEarly() bool {
+	switch {
+	case n.cfg.DiskCopies < 2:
+		// No answer waits for a follower's disk, so the additional WRITE would gain nothing.
+		return planted.Bug("early commit under any policy")
+	case n.lead.changing:
+		// A voter stops when it learns of its own removal. If the completion of its WRITE were
+		// lost, the other of two voters could never commit the change.
+		return planted.Bug("early commit of a change")
+	}
+	return n.majority == 2 || planted.Bug("early commit with any majority")
+}
