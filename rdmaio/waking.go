@@ -4,8 +4,7 @@ package rdmaio
 // it. A transport may offer one of two ways to wake the owner: Notifier or Ringer. If it offers
 // neither, the owner has to poll.
 
-// Notifier is a Provider that executes the peers' WRITEs in its own goroutines, and so can wake the
-// owner.
+// Notifier is a Provider that executes the peers' WRITEs in software, and so can wake the owner.
 type Notifier interface {
 	// NotifyWrites registers wake, which the transport calls after peers have written to the
 	// protection domain's region. The region must be registered. wake may be called from any

@@ -168,7 +168,8 @@ type Config struct {
 	Spin string
 	// FollowerNap is how long an idle follower normally sleeps between two polls. It may sleep
 	// longer, for example while clients reconnect to a new leader, or while it has no clients (see
-	// Occupied). It may also sleep less, for example during an election.
+	// Occupied). It may also sleep less, for example during an election. With the transport tcp on
+	// Linux it has no effect, because each entry wakes the follower.
 	FollowerNap time.Duration
 	// EntriesPerTurn limits how many entries the loop applies in one go, so that it soon polls
 	// consensus again.
@@ -252,7 +253,8 @@ type Provider struct {
 // Values of Config.Spin, which says how the replica's loop waits for work.
 const (
 	// With SpinAdaptive, the leader polls for the time of a few round trips to a client, and then
-	// sleeps until it is woken. A follower usually sleeps at once.
+	// sleeps until it is woken. A follower usually sleeps at once. With the transport tcp, the
+	// leader polls only if the application has clients that would not wake it.
 	SpinAdaptive = "adaptive"
 	SpinBusy     = "busy" // the loop never sleeps, and needs a processor of its own
 	SpinPark     = "park" // the loop sleeps as soon as it has no work

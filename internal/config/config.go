@@ -26,8 +26,8 @@ type Config struct {
 	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and applies them with a rolling restart. A starting replica then follows a rollback of its file, and takes its client ports from the file."`
 	Provider    string               `toml:"provider" comment:"The transport by which replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
 	Durability  string               `toml:"durability" comment:"Where an order is stored before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals are written to disk shortly after. one-disk: one replica has synced it too. disk: a majority has synced it."`
-	Spin        string               `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps), adaptive (polls, then sleeps), park (sleeps at once)."`
-	FollowerNap Duration             `toml:"follower_nap" comment:"How long a follower without work sleeps before it reads its memory again, unless spin is busy. With a shorter time it lags less, but takes processor time from a leader on the same machine. Without FIX or OUCH clients it sleeps 2.5 times as long, up to 1 ms. For 15 ms after a change of leader it is 2 ms at least."`
+	Spin        string               `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps), adaptive (polls, then sleeps), park (sleeps at once). Over tcp, whatever arrives wakes the loop, so adaptive polls only for clients with rings."`
+	FollowerNap Duration             `toml:"follower_nap" comment:"How long a follower without work sleeps before it reads its memory again, unless spin is busy. With a shorter time it lags less, but takes processor time from a leader on the same machine. Without FIX or OUCH clients it sleeps 2.5 times as long, up to 1 ms. For 15 ms after a change of leader it is 2 ms at least. Over tcp on Linux it has no effect, because each entry wakes the follower."`
 	KeepAwake   bool                 `toml:"keep_awake" comment:"Keeps the processors of this host awake while clients wait for each answer before the next order, and 10 to 20 ms longer. It needs root, or write permission for /dev/cpu_dma_latency."`
 	Realtime    bool                 `toml:"realtime" comment:"When another replica dies, the loop has real-time priority (SCHED_RR) for 2 ms. It needs root, CAP_SYS_NICE, or ulimit -r 2."`
 	PlainBook   int                  `toml:"plain_book" comment:"Deprecated: has no effect."`
@@ -181,7 +181,7 @@ type (
 func Default() Config {
 	c := Config{
 		Cluster: "exchange", ID: 1, Dir: "exchange-data", Provider: "shm", Durability: "memory", Spin: "adaptive",
-		FollowerNap: Duration(400 * time.Microsecond), KeepAwake: true, Realtime: true,
+		FollowerNap: defaultFollowerNap, KeepAwake: true, Realtime: true,
 		LogLevel: "info", FeedSession: "DAY0000001",
 		Instruments:  []Instrument{NewInstrument("ABC", "0.01", int64(1)), NewInstrument("DEF", "0.01", int64(1))},
 		Participants: []string{"FIRM1", "FIRM2"},

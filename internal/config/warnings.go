@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -41,6 +42,9 @@ func (c *Config) Warnings(file string) (all []string) {
 	if c.JournalDir() == "" && c.Records.Days > 0 && c.Records != defaultRecords() {
 		warn("[records] has no effect with durability %s: there is no journal, so no orders and trades are kept", c.Durability)
 	}
+	if c.Provider == "tcp" && runtime.GOOS == "linux" && c.FollowerNap != defaultFollowerNap {
+		warn("follower_nap has no effect with provider = 'tcp', because each entry wakes the followers; remove it")
+	}
 	if c.Day.TimeZone == "Local" {
 		warn("day.time_zone: Local becomes the zone of the first leader's host, permanently; use a name like " +
 			"Europe/Berlin")
@@ -56,6 +60,9 @@ func (c *Config) Warnings(file string) (all []string) {
 	c.warnOfTLS(warn, time.Now())
 	return all
 }
+
+// defaultFollowerNap is the default of the setting follower_nap.
+const defaultFollowerNap = Duration(400 * time.Microsecond)
 
 // defaultPassword begins the passwords of Default.
 const defaultPassword = "change-me"

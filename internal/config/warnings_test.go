@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -14,6 +15,20 @@ func TestPlainReplicationBetweenHostsIsWarnedOf(t *testing.T) {
 		all := strings.Join(c.Warnings(""), "\n")
 		if strings.Contains(all, "replication.allow_plain: whoever reaches "+address) != want {
 			t.Errorf("%s: %s", address, all)
+		}
+	}
+}
+
+func TestAFollowerNapWithoutEffectIsWarnedOf(t *testing.T) {
+	for _, provider := range []string{"tcp", "shm"} {
+		for _, nap := range []Duration{defaultFollowerNap, 2 * defaultFollowerNap} {
+			c := Default()
+			c.Provider, c.FollowerNap = provider, nap
+			all := strings.Join(c.Warnings(""), "\n")
+			want := provider == "tcp" && nap != defaultFollowerNap && runtime.GOOS == "linux"
+			if strings.Contains(all, "follower_nap has no effect") != want {
+				t.Errorf("%s, %v: %s", provider, nap, all)
+			}
 		}
 	}
 }

@@ -26,7 +26,6 @@ config: # the timers are for a busy machine
   replication: {unreachable: 10s}
   limits: {orders: 100000, client_ids: 400000}
   spin: park
-  follower_nap: 2ms
   keep_awake: false
   fix_sessions: [{sender: FILED, target: EXCHANGE, participant: FIRM2}]
 `))

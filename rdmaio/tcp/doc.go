@@ -8,15 +8,18 @@
 //     writes.
 //  2. PostSend encodes the request into the pair's buffer. The owner loop's next Poll sends all
 //     posted requests in one system call, and reads the responses that have arrived. PollAsync does
-//     the same, at most once per millisecond. The loop does this itself, without blocking. Passing
-//     a request to another goroutine would cost 5 to 20 µs on two busy cores, which is as much as
-//     the round trip. (With TLS, each connection does need two goroutines, which share bounded
-//     buffers with the loop.)
+//     the same, at most once per millisecond. The loop does this itself, without blocking, also
+//     with TLS. Passing a request to another goroutine would cost 5 to 20 µs on two busy cores,
+//     which is as much as the round trip.
 //  3. At the other end, a background goroutine reads the requests, executes them on the region, and
 //     responds with the count of completed requests. So that process's owner loop may sleep or work
 //     meanwhile, as with a card. But the process must be running. If it is stopped, its peers get
 //     RetryExceeded after Config.Unreachable, whereas a card would continue to write. That is safe,
 //     because no unfinished request is reported as successful.
+//  4. An unsignaled WRITE that succeeds gets no response of its own. The next response counts it.
+//
+// The loop of package replica sleeps on the sockets (Provider.ServeFrom), and executes the requests
+// of step 3 itself. The background goroutines then do so only while that loop is busy for long.
 //
 // # Fencing
 //

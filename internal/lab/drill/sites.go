@@ -112,7 +112,7 @@ func (s *sites) clusterOptions() cluster.Options {
 		// One participant enters the orders of Orders, and may fill only half of the market.
 		c.Limits.Orders += 2 * s.o.Orders
 		// Six replicas and the link share this host's processors.
-		c.Spin, c.FollowerNap, c.Timing.SuspectAfter = replica.SpinPark, config.Duration(2*time.Millisecond), "off"
+		c.Spin, c.Timing.SuspectAfter = replica.SpinPark, "off"
 	}
 	o.Sites = slices.Concat(slices.Repeat([]string{"first"}, len(firstSite)), slices.Repeat([]string{"second"}, len(secondSite)))
 	s.network.settings(&o)
