@@ -10,6 +10,20 @@ var (
 	metaCodes    = [...]string{stored: "HD", notStored: "NS", exists: "EX", notFound: "NF"}
 )
 
+// answer collects the answer to a request. done is the result of its change, or of an mg.
+func (s *session) answer(r *request, done *result) {
+	line := r.line
+	switch r.action {
+	case actionChange:
+		line = classicAnswer(r.change.mode, done)
+	case actionMeta:
+		line = s.answerMeta(r, done)
+	}
+	if line != "" && !r.noreply {
+		s.say(line)
+	}
+}
+
 // classicAnswer is the answer to a command that is neither a meta command nor a retrieval.
 func classicAnswer(m mode, done *result) string {
 	switch {
@@ -26,22 +40,16 @@ func classicAnswer(m mode, done *result) string {
 	return classicCodes[done.outcome]
 }
 
-// meta executes mg, ms, md or ma. It adds the answer itself, or returns the line of an error.
-func (s *session) meta(r *request) (fault string, err error) {
-	m, c := &r.meta, &r.change
-	var done result
-	if m.name == "mg" && !c.expires {
-		done, err = s.look(c.key, m.has('v'), !m.has('u'))
-	} else {
-		done, err = s.apply(c)
-	}
+// answerMeta answers mg, ms, md or ma. It adds the answer itself, or returns the line of an error.
+func (s *session) answerMeta(r *request, done *result) (fault string) {
+	m := &r.meta
 	switch {
-	case err != nil || done.outcome == failed:
-		return done.fault, err
+	case done.outcome == failed:
+		return done.fault
 	case m.longOpaque:
-		return opaqueTooLong, nil
-	case m.has('q') && isRoutine(m.name, &done):
-		return "", nil
+		return opaqueTooLong
+	case m.has('q') && isRoutine(m.name, done):
+		return ""
 	}
 	value, hit := done.item.value, done.outcome == stored
 	if m.name == "ma" {
@@ -56,13 +64,13 @@ func (s *session) meta(r *request) (fault string, err error) {
 	default:
 		s.out = append(s.out, metaCodes[done.outcome]...)
 	}
-	s.out = appendMetaFlags(s.out, r, &done)
+	s.out = appendMetaFlags(s.out, r, done)
 	if withValue {
 		s.sayValue(value)
 	} else {
 		s.say("")
 	}
-	return "", nil
+	return ""
 }
 
 // isRoutine tells whether the flag q suppresses the answer.

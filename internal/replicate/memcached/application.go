@@ -3,7 +3,8 @@
 //
 // What a client's command changes is decided first, as a whole item, and then executed on every
 // replica (item.go, feed.go). The leader's session works out what that is, from the item that is
-// stored (change.go). So a replica never has something that was not decided.
+// stored (change.go). So a replica never has something that was not decided. The writes of a
+// pipeline are decided together.
 package memcached
 
 import (
@@ -42,26 +43,22 @@ const DefaultMemory = 64
 
 // Application is a replicated memcached.
 type Application struct {
+	// The Service applies payloads and transfers states. It never leads: see lead.
 	*replica.Service
-	id     int // of the replica
-	behind *behind.Server
-	server atomic.Pointer[server]
-	served atomic.Int64
+	clients *replica.Clients
+	id      int // of the replica
+	behind  *behind.Server
+	server  atomic.Pointer[server]
+	served  atomic.Int64
 	// clientLog is for mistakes of clients that their libraries may not show.
 	clientLog, feedLog zerolog.Logger
 
-	keys [stripes]sync.Mutex // a key's is held while a command reads and changes its item
-	all  sync.RWMutex        // held alone by flush_all
+	keys [stripes]sync.RWMutex // see keyLock
+	all  sync.RWMutex          // held alone by flush_all
 
-	lead     atomic.Pointer[lead] // the latest
+	lead     atomic.Pointer[lead] // nil unless this replica leads
 	commands atomic.Uint64        // applied; Restore sets it beside the loop
-}
-
-// lead is a time in which this replica leads. Its sessions end with it, also those that wait for a
-// server that hangs.
-type lead struct {
-	context.Context
-	end context.CancelFunc
+	released uint64               // the last entry that meets the durability policy; only the loop uses it
 }
 
 // FindServer returns the path of the memcached program.
@@ -110,7 +107,8 @@ func sampledLog(cfg Config) zerolog.Logger {
 // Attach connects the application with its replica, and returns the clients that it serves.
 func (a *Application) Attach(r *replica.Replica) *replica.Clients {
 	a.behind.Replica.Store(r)
-	return a.Service.Attach(r)
+	a.clients = a.Service.Attach(r)
+	return a.clients
 }
 
 // Close ends memcached.
@@ -123,27 +121,55 @@ func (a *Application) Close() {
 
 // Lead admits clients.
 func (a *Application) Lead() {
-	ctx, end := context.WithCancel(context.Background())
-	a.lead.Store(&lead{ctx, end})
-	a.Service.Lead()
+	a.lead.Store(newLead())
+	a.clients.Admit()
 }
 
 // Follow ends the sessions.
 func (a *Application) Follow(why string) bool {
-	if l := a.lead.Load(); l != nil {
+	if l := a.lead.Swap(nil); l != nil {
 		l.end()
 		a.server.Load().feed.interrupt()
 	}
 	return a.Service.Follow(why)
 }
 
+// Propose appends the commands that sessions have submitted.
+func (a *Application) Propose(_ int64, dst []byte, room int) []byte {
+	return a.lead.Load().pack(dst, room)
+}
+
+// Released wakes the sessions whose commands, in entries up to index, meet the durability policy.
+func (a *Application) Released(index uint64) {
+	a.released = index
+	if l := a.lead.Load(); l != nil {
+		l.release(index)
+	}
+}
+
+// Rest reports whether the loop may sleep, because no command waits for Propose.
+func (a *Application) Rest() bool {
+	l := a.lead.Load()
+	return l == nil || l.idle()
+}
+
 // machine is what the service replicates.
 type machine struct{ a *Application }
 
-// Apply answers with the number of the command for memcached.
+// Apply passes a command on to memcached. A session learns the result from its proposal.
 func (m machine) Apply(command []byte) []byte {
-	m.a.commands.Add(1)
-	return strconv.AppendUint(nil, m.a.server.Load().feed.add(command), 10)
+	a := m.a
+	a.commands.Add(1)
+	feed, l := a.server.Load().feed, a.lead.Load()
+	if l == nil {
+		feed.add(command, nil)
+		return nil
+	}
+	last := l.apply(command, a.Replica().Progress().Applied.Index, feed)
+	if last {
+		l.release(a.released) // an entry that waits for no disk is released before it is applied
+	}
+	return nil
 }
 
 func (m machine) Room() bool { return m.a.server.Load().feed.room() }
@@ -181,7 +207,7 @@ func (m machine) Restore(r io.Reader) error {
 		return err
 	}
 	feed := m.a.server.Load().feed
-	feed.add((&item{}).appendTo(nil, kindFlush))
+	feed.add((&item{}).appendTo(nil, kindFlush), nil)
 	for {
 		command, err := readCommand(r)
 		if err == io.EOF {
@@ -194,7 +220,7 @@ func (m machine) Restore(r io.Reader) error {
 		if err != nil {
 			return err
 		}
-		feed.add(command)
+		feed.add(command, nil)
 	}
 }
 

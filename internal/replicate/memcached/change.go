@@ -71,33 +71,32 @@ type result struct {
 	now     int64 // the server's time, if the change has an expiry
 }
 
-// apply works out what a change does to the item that is stored, and has that decided. After an
-// error the client gets no answer.
-func (s *session) apply(c *change) (done result, err error) {
-	s.a.all.RLock()
-	defer s.a.all.RUnlock()
-	lock := &s.a.keys[stripeOf(c.key)]
-	lock.Lock()
-	defer lock.Unlock()
+// workOut finds out what a change does to the item that is stored. The caller holds the key's lock.
+func (s *session) workOut(c *change) (result, error) {
 	old, err := s.readOld(c)
 	if err != nil {
-		return done, err
+		return result{}, err
 	}
 	var now int64
 	if c.exptime != 0 || c.creates {
 		if now, err = s.backend.recentTime(); err != nil {
-			return done, err
+			return result{}, err
 		}
 	}
-	done = c.resolve(&old, now)
+	return c.resolve(&old, now), nil
+}
+
+// command returns the command for the log that a change results in. The item is nil if there is
+// no such command.
+func (c *change) command(done *result) (i *item, kind byte) {
 	switch {
 	case c.mode.deletes() && done.outcome != exists:
 		// Also if the item is missing: this server may have evicted what the others still have.
-		err = s.remove(c.key)
+		return &item{key: c.key}, kindDelete
 	case done.outcome == stored:
-		err = s.store(c, &done)
+		return &done.item, kindSet
 	}
-	return done, err
+	return nil, 0
 }
 
 // readOld reads as much of the stored item as the change depends on.
@@ -194,22 +193,9 @@ func (c *change) precondition(old *present) outcome {
 	return stored
 }
 
-// store has an item decided. If this server then refuses it, the command fails, and the other
-// replicas remove the item too.
-func (s *session) store(c *change, done *result) error {
-	number, err := s.decide(done.item.appendTo(nil, kindSet))
-	if err != nil {
-		return err
-	}
-	// To the client of a touch, a refusal looks like an eviction after the command.
-	if fault := s.server.feed.refusal(c.key, number); fault != "" && c.mode != modeTouch {
-		*done = result{outcome: failed, fault: fault}
-		return s.remove(c.key)
-	}
-	if !c.needsID {
-		return nil
-	}
-	p, err := s.backend.read(c.key, false, false)
+// readNewID reads the id of an item that was just stored. The caller still holds the key's lock.
+func (s *session) readNewID(key string, done *result) error {
+	p, err := s.backend.read(key, false, false)
 	if p.there { // otherwise no id can match
 		done.id = p.id
 	}
@@ -217,33 +203,29 @@ func (s *session) store(c *change, done *result) error {
 	return err
 }
 
-func (s *session) remove(key string) error {
-	_, err := s.decide((&item{key: key}).appendTo(nil, kindDelete))
-	return err
-}
-
 func (s *session) flushAll() error {
 	s.a.all.Lock()
 	defer s.a.all.Unlock()
-	_, err := s.decide((&item{}).appendTo(nil, kindFlush))
+	_, err := s.decide((&item{}).appendWithLength(nil, kindFlush), 1)
 	return err
 }
 
-// decide has a command decided and executed here, and returns its number in the feed. After an
-// error the client gets no answer: another replica may lead.
-func (s *session) decide(command []byte) (number uint64, err error) {
-	if err := s.lead.Err(); err != nil {
-		return 0, err // the command may follow from what was read before another replica led
-	}
-	answer, err := s.a.Execute(nil, command)
-	if err != nil {
-		return 0, err
+// decide has so many commands, each after its length, decided and executed here. For each command
+// it returns the error for the client if this server refused it, or "". After an error the client
+// gets no answer: another replica may lead.
+func (s *session) decide(commands []byte, count int) (refusals []string, err error) {
+	p := s.lead.submit(commands, count)
+	s.a.Replica().Wake()
+	select {
+	case <-p.released:
+	case <-s.lead.Done():
+		return nil, s.lead.Err()
 	}
 	s.unproven = false
-	if number, err = strconv.ParseUint(string(answer), 10, 64); err != nil {
-		return 0, err
+	if err := s.server.feed.wait(s.lead, p.number); err != nil {
+		return nil, err
 	}
-	return number, s.server.feed.wait(s.lead, number)
+	return p.refusals, nil
 }
 
 // Ids of items (cas) count separately in each memcached. So clients get them with a tag for this

@@ -6,9 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 
@@ -31,9 +31,8 @@ type feed struct {
 	added    uint64 // commands
 	executed uint64
 	failed   error
-	// refusals has the latest refusal of each stripe of keys. It stays until the session that waits
-	// for it has looked, because that session holds the stripe's lock.
-	refusals [stripes]refusal
+	// slots has one element for each command of this replica's sessions that is not executed yet.
+	slots []slot
 
 	// Of run alone.
 	conn    *net.UnixConn
@@ -49,17 +48,11 @@ type feedServer struct {
 	ended func(error)
 }
 
-type refusal struct {
-	number uint64
-	answer string
+// slot is where a session wants the error for its client, if the server refuses a command.
+type slot struct {
+	number  uint64
+	refusal *string
 }
-
-// stripes is the number of locks that all keys share.
-const stripes = 1 << 12
-
-var stripeSeed = maphash.MakeSeed()
-
-func stripeOf(key string) uint64 { return maphash.String(stripeSeed, key) % stripes }
 
 // newFeed takes over the connection. Nothing is executed before run.
 func newFeed(conn *net.UnixConn, server feedServer, log zerolog.Logger) *feed {
@@ -68,8 +61,9 @@ func newFeed(conn *net.UnixConn, server feedServer, log zerolog.Logger) *feed {
 	return f
 }
 
-// add appends a command; number is its own, for wait.
-func (f *feed) add(command []byte) (number uint64) {
+// add appends a command; number is its own, for wait. If the server refuses the command, the
+// error for the client is in refusal when that wait has ended. refusal may be nil.
+func (f *feed) add(command []byte, refusal *string) (number uint64) {
 	valid := validCommand(command)
 	if !valid && len(command) > 0 {
 		f.log.Warn().Hex("begins", command[:min(len(command), 64)]).Msg("skipped a command that memcached cannot execute")
@@ -79,6 +73,9 @@ func (f *feed) add(command []byte) (number uint64) {
 	if valid && f.failed == nil {
 		f.waiting = appendCommand(f.waiting, command)
 		f.added++
+		if refusal != nil {
+			f.slots = append(f.slots, slot{f.added, refusal})
+		}
 		f.changed.Broadcast()
 	}
 	return f.added
@@ -117,17 +114,17 @@ func (f *feed) catchUp(ctx context.Context) error { return f.wait(ctx, f.latest(
 // interrupt makes all waits look at their context.
 func (f *feed) interrupt() { f.advance(0) }
 
-// refusal returns the error for the client if the server refused an executed command.
-func (f *feed) refusal(key string, number uint64) string {
+// refuse fills the slot of the nth command after the executed ones, if it has a slot.
+func (f *feed) refuse(nth uint64, answer string) {
+	if !strings.HasPrefix(answer, "SERVER_ERROR ") {
+		answer = fmt.Sprintf("SERVER_ERROR memcached did not store the item: %.100q", answer)
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch r := f.refusals[stripeOf(key)]; {
-	case r.number != number:
-		return ""
-	case strings.HasPrefix(r.answer, "SERVER_ERROR "):
-		return r.answer
-	default:
-		return fmt.Sprintf("SERVER_ERROR memcached did not store the item: %.100q", r.answer)
+	for _, s := range f.slots {
+		if s.number == f.executed+nth {
+			*s.refusal = answer
+		}
 	}
 }
 
@@ -230,6 +227,7 @@ func (f *feed) advance(commands uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.executed += commands
+	f.slots = slices.DeleteFunc(f.slots, func(s slot) bool { return s.number <= f.executed })
 	f.changed.Broadcast()
 }
 
@@ -258,9 +256,7 @@ func (f *feed) recover(command []byte, answer string, nth uint64) error {
 	}
 	f.log.Warn().Str("answer", answer).Int("bytes", len(i.value)).
 		Msg("memcached refused a command; this replica has dropped the item")
-	f.mu.Lock()
-	f.refusals[stripeOf(i.key)] = refusal{f.executed + nth, answer}
-	f.mu.Unlock()
+	f.refuse(nth, answer)
 	f.advance(nth)
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -112,14 +113,15 @@ func TestRefusedCommand(t *testing.T) {
 	} {
 		f, p, _ := startFeed(t)
 		large := strings.Repeat("x", 1_000_000)
-		before := f.add(set("lost", "old"))
-		f.add(set("again", value))
-		f.add(set("again", "new"))
-		refused := f.add(set("lost", value))
-		f.add(set("large", large))
+		got := make([]string, 5)
+		for i, command := range [][]byte{
+			set("lost", "old"), set("again", value), set("again", "new"), set("lost", value), set("large", large),
+		} {
+			f.add(command, &got[i])
+		}
 		go f.run()
 		p.expect(t, f, map[string]string{"again": "new", "large": large})
-		if got := f.refusal("lost", refused); got != answer || f.refusal("lost", before) != "" {
+		if !slices.Equal(got, []string{"", answer, "", answer, ""}) || len(f.slots) > 0 {
 			t.Errorf("%s: the client gets %q", value, got)
 		}
 	}
@@ -127,9 +129,9 @@ func TestRefusedCommand(t *testing.T) {
 
 func TestRefusedFlush(t *testing.T) {
 	f, p, _ := startFeed(t)
-	f.add(set("before", "1"))
-	f.add((&item{}).appendTo(nil, kindFlush))
-	f.add(set("after", "2"))
+	f.add(set("before", "1"), nil)
+	f.add((&item{}).appendTo(nil, kindFlush), nil)
+	f.add(set("after", "2"), nil)
 	go f.run()
 	p.expect(t, f, map[string]string{"after": "2"})
 }
@@ -137,15 +139,15 @@ func TestRefusedFlush(t *testing.T) {
 // Journals of older versions have keys that memcached misreads. Their values must not be executed.
 func TestInvalidCommandsAreSkipped(t *testing.T) {
 	f, p, _ := startFeed(t)
-	f.add(set("kept", "1"))
+	f.add(set("kept", "1"), nil)
 	for _, key := range []string{"a\x00b", "", "a b", "a\nb", strings.Repeat("k", maxKey+1)} {
-		f.add(set(key, "md kept"))
-		f.add((&item{key: "kept\x00" + key}).appendTo(nil, kindDelete))
+		f.add(set(key, "md kept"), nil)
+		f.add((&item{key: "kept\x00" + key}).appendTo(nil, kindDelete), nil)
 	}
-	f.add(set("cut", "")[:commandHeader+1])
-	f.add([]byte{kindSet})
-	f.add((&item{}).appendTo(nil, 99))
-	if last := f.add(set("\r\t\u00a0", "2")); last != 2 {
+	f.add(set("cut", "")[:commandHeader+1], nil)
+	f.add([]byte{kindSet}, nil)
+	f.add((&item{}).appendTo(nil, 99), nil)
+	if last := f.add(set("\r\t\u00a0", "2"), nil); last != 2 {
 		t.Errorf("%d commands were accepted", last)
 	}
 	go f.run()
@@ -155,11 +157,11 @@ func TestInvalidCommandsAreSkipped(t *testing.T) {
 func TestFeedFailsWithoutServer(t *testing.T) {
 	f, _, l := startFeed(t)
 	go f.run()
-	if err := f.wait(t.Context(), f.add(set("a", "1"))); err != nil {
+	if err := f.wait(t.Context(), f.add(set("a", "1"), nil)); err != nil {
 		t.Fatal(err)
 	}
 	l.Close()
-	if err := f.wait(t.Context(), f.add(set("a", "hang up"))); err == nil {
+	if err := f.wait(t.Context(), f.add(set("a", "hang up"), nil)); err == nil {
 		t.Error("a command counts as executed")
 	}
 }

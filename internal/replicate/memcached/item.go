@@ -37,6 +37,12 @@ func (i *item) appendTo(dst []byte, kind byte) []byte {
 	return append(append(dst, i.key...), i.value...)
 }
 
+// appendWithLength appends a command as appendCommand does, without a copy in between.
+func (i *item) appendWithLength(dst []byte, kind byte) []byte {
+	dst = binary.LittleEndian.AppendUint32(dst, uint32(commandHeader+len(i.key)+len(i.value)))
+	return i.appendTo(dst, kind)
+}
+
 // validKey tells whether memcached reads the key as one word of a line.
 func validKey(key string) bool {
 	return key != "" && len(key) <= maxKey && !strings.ContainsAny(key, " \n\x00")

@@ -30,10 +30,9 @@ func (c *copied) WriteTo(w io.Writer) (n int64, err error) {
 	if err != nil {
 		return n, err
 	}
-	var command, framed []byte
+	var framed []byte
 	err = c.server.items(func(i *item) error {
-		command = i.appendTo(command[:0], kindSet)
-		framed = appendCommand(framed[:0], command)
+		framed = i.appendWithLength(framed[:0], kindSet)
 		k, err := w.Write(framed)
 		n += int64(k)
 		return err

@@ -17,6 +17,12 @@ const (
 	maxRetrievalLine = 32 << 20
 	// maxOutput is how much a session collects before it sends, apart from the last value.
 	maxOutput = 256 << 10
+	// maxRun is how many requests a session collects before it executes them. Their values come
+	// from one buffer of maxLine bytes, apart from the first value.
+	maxRun = 128
+	// maxProposal bounds the commands that a session has under way, apart from the last command.
+	// A short request, such as touch, can make a command with a large value.
+	maxProposal = 256 << 10
 	// maxFeed bounds what waits for memcached. Then nothing is applied until the feed has room.
 	maxFeed = 64 << 20
 	// maxCommand bounds a command that is read from a state.

@@ -48,7 +48,7 @@ func (s *session) getSome(keys []byte, withIDs bool) error {
 	err := s.backend.gets(keys, func(p *present) error {
 		s.unproven = true
 		s.sayItem(&p.item, s.tag(p.id), withIDs)
-		return s.flushIfFull()
+		return s.sendIfFull()
 	})
 	s.unproven = true // of the missing keys
 	return err
@@ -61,16 +61,15 @@ func (s *session) getAndTouch(r *request, answer bool) error {
 		if len(key) > maxKey {
 			break
 		}
-		c := r.change
-		c.key, c.needsID = key, r.withIDs
-		done, err := s.apply(&c)
-		if err != nil {
+		touch := []step{{request: request{action: actionChange, change: r.change}}}
+		touch[0].change.key, touch[0].change.needsID = key, r.withIDs
+		if _, err := s.apply(touch); err != nil {
 			return err
 		}
-		if done.outcome == stored && answer {
+		if done := &touch[0].done; done.outcome == stored && answer {
 			s.sayItem(&done.item, done.id, r.withIDs)
 		}
-		if err := s.flushIfFull(); err != nil {
+		if err := s.sendIfFull(); err != nil {
 			return err
 		}
 	}

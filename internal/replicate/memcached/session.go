@@ -13,14 +13,16 @@ import (
 //
 //  1. reads and checks the request (request.go),
 //  2. reads items from this replica's server (backend.go),
-//  3. has the changed item decided and executed (change.go), and
+//  3. has the changed item decided and executed, together with those of the writes that the client
+//     has pipelined (run.go, change.go), and
 //  4. collects the answer, which it sends before it waits for the client again.
 type session struct {
 	a       *Application
 	client  net.Conn
-	lead    context.Context
+	lead    *lead
 	server  *server
 	backend *backend
+	run     []step // requests that are read and not yet executed
 	out     []byte
 	// unproven: out depends on something that was read after the last decision. Another replica
 	// may lead by now, so one more command must be decided before out is sent.
@@ -32,7 +34,10 @@ var errQuit = errors.New("quit")
 
 // Serve serves a client of the leader.
 func (a *Application) Serve(client net.Conn) {
-	server, lead := a.server.Load(), a.lead.Load().Context
+	server, lead := a.server.Load(), a.lead.Load()
+	if lead == nil {
+		return
+	}
 	conn, err := server.connect()
 	if err != nil {
 		return
@@ -55,7 +60,7 @@ func (a *Application) Serve(client net.Conn) {
 	}
 	switch err {
 	case errLongLine:
-		s.say(lineTooLong)
+		s.run = append(s.run, step{request: answerWith(lineTooLong)})
 		s.hangUp()
 	case errQuit:
 		s.hangUp()
@@ -70,34 +75,36 @@ func (s *session) Read(b []byte) (int, error) {
 	return s.client.Read(b)
 }
 
-// execute executes one request. After an error the client gets no answer.
+// execute executes one request, or adds it to the run. After an error the client gets no answer.
 func (s *session) execute(r *request) (err error) {
-	line := r.line
+	if r.joinsRun() {
+		s.run = append(s.run, step{request: *r})
+		if len(s.run) < maxRun {
+			return nil
+		}
+		return s.finishRun()
+	}
+	if err := s.finishRun(); err != nil {
+		return err
+	}
+	var done result
 	switch r.action {
 	case actionQuit:
 		return errQuit
 	case actionAsk:
-		line, err = "", s.ask(r.line)
+		r.line, err = "", s.ask(r.line)
 	case actionRetrieve:
-		line, err = s.retrieve(r)
+		r.line, err = s.retrieve(r)
 	case actionMeta:
-		line, err = s.meta(r)
-	case actionChange:
-		var done result
-		done, err = s.apply(&r.change)
-		line = classicAnswer(r.change.mode, &done)
-	case actionEvict:
-		_, err = s.apply(&r.change)
+		done, err = s.look(r.change.key, r.meta.has('v'), !r.meta.has('u'))
 	case actionFlush:
-		line, err = "OK", s.flushAll()
+		r.line, err = "OK", s.flushAll()
 	}
 	if err != nil {
 		return err
 	}
-	if line != "" && !r.noreply {
-		s.say(line)
-	}
-	return s.flushIfFull()
+	s.answer(r, &done)
+	return s.sendIfFull()
 }
 
 // ask passes on a command that concerns no item.
@@ -116,21 +123,29 @@ func (s *session) beginRead() error {
 	return s.server.feed.catchUp(s.lead)
 }
 
-func (s *session) flushIfFull() error {
+// flush executes all requests that were read, and sends their answers.
+func (s *session) flush() error {
+	if err := s.finishRun(); err != nil {
+		return err
+	}
+	return s.send()
+}
+
+func (s *session) sendIfFull() error {
 	if len(s.out) < maxOutput {
 		return nil
 	}
-	return s.flush()
+	return s.send()
 }
 
-// flush sends the answers, when it is sure that they were current. The caller holds no key's lock,
+// send sends the answers, when it is sure that they were current. The caller holds no key's lock,
 // because the client may not read.
-func (s *session) flush() error {
+func (s *session) send() error {
 	if len(s.out) == 0 {
 		return nil
 	}
 	if s.unproven {
-		if _, err := s.decide(nil); err != nil {
+		if _, err := s.decide(appendCommand(nil, nil), 1); err != nil {
 			return err
 		}
 	}
