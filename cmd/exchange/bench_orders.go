@@ -54,6 +54,11 @@ const entryHelp = `The baseline runs alternately with it: an echo server, which 
 the same number of plain sockets, drop copies included. With one order at a time there are two more measurements: an echo server that works
 5 µs before it answers, and the cluster with a receiver of its MoldUDP64 lines, which send no packets otherwise.`
 
+const durableHelp = `With --durability disk or one-disk there is one more baseline: a server that only replicates and syncs. It has
+one process for each replica, and uses TCP with any --provider. Its clients connect to its leader. Each process writes
+the requests to a file and syncs, and the leader answers when the policy is met. The files and the cluster's journals
+are on the file system of $TMPDIR.`
+
 func benchFIXCommand() *cobra.Command {
 	o := bench.EntryOptions{Protocol: bench.FIX}
 	c := &cobra.Command{
@@ -62,7 +67,9 @@ func benchFIXCommand() *cobra.Command {
 on several. Each order has an Account and three parties, and each firm has a drop copy.
 
 ` + entryHelp + ` With --with-peers other FIX engines follow.
-Everything is done four times, every second time in reverse order.`,
+Everything is done four times, every second time in reverse order.
+
+` + durableHelp,
 		Example: "  exchange bench fix\n  exchange bench fix --in-flight 1,64 --json\n  exchange bench fix --connections 1 --with-peers",
 	}
 	f := c.Flags()
@@ -82,8 +89,10 @@ firm has a FIX drop copy.
 
 ` + entryHelp + `
 
+` + durableHelp + `
+
 --ring repeats the experiment of the Mu paper instead. One client polls a ring in shared memory, and enters, cancels
-and trades plain orders, all of --orders for each --in-flight. The baseline is an echo server over the same rings.`,
+and trades plain orders, all of --orders for each --in-flight. Its only baseline is an echo server over the same rings.`,
 		Example: "  exchange bench ouch\n  exchange bench ouch --ring\n  exchange bench ouch --follower\n  exchange bench ouch --in-flight 1,64 --json\n  exchange bench ouch --connections 64 --in-flight 16",
 	}
 	c.Flags().IntVar(&o.Connections[0], "connections", 1, "accounts at a time, 1 to 64")
@@ -101,7 +110,9 @@ send at a fixed rate, for each of --loads, and a request's latency counts from t
 order has an Account and three parties, and each firm has a drop copy.
 
 The baseline gets the same loads: an echo server, which only reads the requests, and writes as many reports and drop copies of the
-same mean lengths. Then a single replica gets them, which shows what replication costs.`,
+same mean lengths. Then a single replica gets them, which shows what replication costs.
+
+` + durableHelp,
 		Example: "  exchange bench orders\n  exchange bench orders --fix 0 --ouch 8 --loads 25,75 --json",
 	}
 	f := c.Flags()

@@ -5,6 +5,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -44,7 +45,11 @@ func benched(t *testing.T, args ...string) (o benchObject) {
 	if err := json.Unmarshal([]byte(out), &o); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	if o.Machine == "" || o.Provider != "shm" || o.Durability != "memory" || o.Replicas != 3 {
+	durability := "memory"
+	if at := slices.Index(args, "--durability"); at >= 0 {
+		durability = args[at+1]
+	}
+	if o.Machine == "" || o.Provider != "shm" || o.Durability != durability || o.Replicas != 3 {
 		t.Errorf("machine %q, provider %q, durability %q, %d replicas", o.Machine, o.Provider, o.Durability, o.Replicas)
 	}
 	for _, f := range append(append(o.Figures, o.Floors...), o.Peers...) {
@@ -94,6 +99,36 @@ func TestBenchOrdersObject(t *testing.T) {
 	if single.Params["in_flight"] != 1.0 || one.Params["replicas"] != 1.0 || echo.Params["drop_copies"] != 1.0 ||
 		three.Samples != 2*each || one.Samples != three.Samples || echo.Samples != three.Samples {
 		t.Errorf("want %d requests on each connection: %+v", each, o)
+	}
+}
+
+// Only a policy that waits for disks has the baseline that syncs. It gets every load that the echo
+// server gets.
+func TestBenchHasADurableBaselineOnlyWithDisks(t *testing.T) {
+	for ratio, args := range map[string]string{
+		"_1_1":             "fix --connections 1 --replicas 3 --in-flight 1 --orders 80",
+		"_8":               "ouch --connections 3 --in-flight 1,8 --orders 240",
+		"_load_percent_50": "orders --fix 1 --ouch 1 --in-flight 2 --loads 50 --time 50ms",
+	} {
+		for policy, syncs := range map[string]bool{"memory": false, "one-disk": true, "disk": true} {
+			t.Run(strings.Fields(args)[0]+" "+policy, func(t *testing.T) {
+				o := benched(t, append(strings.Fields(args), "--durability", policy)...)
+				rows := map[string]int{}
+				for _, f := range o.Floors {
+					rows[f.Name]++
+				}
+				want := 0
+				if syncs {
+					want = rows["raw_tcp"]
+				}
+				if rows["raw_tcp"] == 0 || rows["raw_durable"] != want {
+					t.Errorf("the baselines have the rows %v", rows)
+				}
+				if o.Ratios["over_raw_tcp_p50"+ratio] <= 0 || (o.Ratios["over_raw_durable_p50"+ratio] > 0) != syncs {
+					t.Errorf("the ratios are %v", o.Ratios)
+				}
+			})
+		}
 	}
 }
 

@@ -22,8 +22,17 @@ type echoSettings struct {
 type echoServer struct {
 	*process
 	echoSettings
-	address string
-	copied  atomic.Int64 // bytes that the drop copies have read
+	address   string
+	copied    atomic.Int64 // bytes that the drop copies have read
+	followers []*process   // of a durable echo server
+}
+
+// end ends the leader first, because it takes the end of a follower for a failure.
+func (e *echoServer) end() {
+	e.process.end()
+	for _, p := range e.followers {
+		p.end()
+	}
 }
 
 func startEcho(s Setup, settings echoSettings) (e *echoServer, err error) {

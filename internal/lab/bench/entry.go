@@ -72,14 +72,15 @@ func (o EntryOptions) clients(connections int) clients {
 //     report are.
 //  2. The baseline is an echo server that answers as many bytes with as many, on as many
 //     connections. Rounds through the cluster and through the echo server take turns. All orders
-//     rest, at 64 prices; after each round mass cancels take them out.
+//     rest, at 64 prices; after each round mass cancels take them out. If the policy waits for
+//     disks, the durable echo server has a turn too.
 //  3. With one order at a time there are two more rounds. A second echo server works for echoWork,
 //     about what an order asks of an exchange: it shows what such a pause does to everything around
 //     it. And the replicas' MoldUDP64 lines get a receiver, without which they send no packets.
 //  4. The same with the other sizes of clusters, and with other FIX engines.
 //  5. All of that again for each pass. At the end the codec by itself.
 func Entry(ctx context.Context, o EntryOptions) (*Report, error) {
-	b := entryBench{o: o, took: series[measurement]{}, echoes: map[time.Duration]*echoServer{}}
+	b := entryBench{o: o, took: series[measurement]{}, echoes: map[string]*echoServer{}}
 	defer b.endEchoes()
 	var turns []func() error
 	for _, replicas := range o.Replicas {
@@ -116,7 +117,7 @@ type load struct{ connections, inFlight int }
 // single tells whether there is one order at a time, on one connection.
 func (l load) single() bool { return l == load{1, 1} }
 
-// measurement names a figure. replicas is 0 unless it is of the exchange.
+// measurement names a figure. replicas is 0 unless the server replicates.
 type measurement struct {
 	name string
 	load
@@ -127,8 +128,8 @@ type measurement struct {
 type entryBench struct {
 	o      EntryOptions
 	took   series[measurement]
-	echoes map[time.Duration]*echoServer // by how long they work
-	echoed echoSettings                  // of the last one
+	echoes map[string]*echoServer // by the name of their figure
+	echoed echoSettings           // of the last one
 }
 
 func (b *entryBench) endEchoes() {
@@ -175,7 +176,7 @@ func (b *entryBench) throughCluster(ctx context.Context, replicas int) error {
 // throughVenue measures one load. The exchange and the baselines take turns.
 func (b *entryBench) throughVenue(ctx context.Context, v *venue, l load, replicas int) error {
 	total, size := b.share(l)
-	baselines := map[time.Duration]crowd{}
+	baselines := map[string]crowd{}
 	defer func() {
 		for _, c := range baselines {
 			c.close()
@@ -194,23 +195,28 @@ func (b *entryBench) throughVenue(ctx context.Context, v *venue, l load, replica
 				return keep(measurement{name, l, replicas}, s, err)
 			})
 		}
-		echo := func(name string, work time.Duration) (err error) {
-			if baselines[work] == nil {
-				baselines[work], err = b.dialEcho(v, work)
+		echo := func(name string, replicas int) (err error) {
+			if baselines[name] == nil {
+				baselines[name], err = b.dialEcho(v, name, replicas)
 				if err != nil {
 					return err
 				}
 			}
-			s, err := baselines[work].round(count, l.inFlight)
-			return keep(measurement{name, l, 0}, s, err)
+			s, err := baselines[name].round(count, l.inFlight)
+			return keep(measurement{name, l, replicas}, s, err)
 		}
 		if err := exchange("order_to_report", v.round); err != nil || replicas != b.o.Replicas[0] {
 			return err
 		}
+		if b.o.waitsForDisks() {
+			if err := echo(durableFloor, replicas); err != nil {
+				return err
+			}
+		}
 		if err := echo("raw_tcp", 0); err != nil || !l.single() {
 			return err
 		}
-		if err := echo("raw_tcp_working", echoWork); err != nil {
+		if err := echo("raw_tcp_working", 0); err != nil {
 			return err
 		}
 		return exchange("order_to_report_line_heard", v.roundWithReceivers)
@@ -219,18 +225,20 @@ func (b *entryBench) throughVenue(ctx context.Context, v *venue, l load, replica
 
 // dialEcho connects as many clients as the venue has to an echo server, which it starts if need be.
 // The server sends as many messages as the venue, drop copies too, and they are as long.
-func (b *entryBench) dialEcho(v *venue, work time.Duration) (crowd, error) {
-	if b.echoes[work] == nil {
+func (b *entryBench) dialEcho(v *venue, name string, replicas int) (crowd, error) {
+	if b.echoes[name] == nil {
 		settings := v.echoSettings()
-		settings.Work = work
+		if name == "raw_tcp_working" {
+			settings.Work = echoWork
+		}
 		settings.Copy = int(v.copyLength.Load()) // the mass cancels between rounds are not measured
-		e, err := startEcho(b.o.Setup, settings)
+		e, err := v.startBaseline(b.o.Setup, settings, replicas)
 		if err != nil {
 			return nil, err
 		}
-		b.echoes[work], b.echoed = e, settings
+		b.echoes[name], b.echoed = e, settings
 	}
-	return b.echoes[work].dial(len(v.traders))
+	return b.echoes[name].dial(len(v.traders))
 }
 
 // roundWithReceivers is a round in which the ports of the replicas' MoldUDP64 lines are open.
@@ -320,6 +328,7 @@ func (b *entryBench) reportLoad(r *Report, l load) {
 	ratio("over_raw_tcp_p50", ours, echo, "the exchange", "an echo server")
 	ratio("over_raw_tcp_working_p50", ours, add(&r.Floors, "raw_tcp_working", 0), "the exchange",
 		fmt.Sprint("an echo server that works for ", echoWork))
+	ratio("over_raw_durable_p50", ours, add(&r.Floors, durableFloor, r.Replicas), "the exchange", durableWords)
 	ratio("line_heard_over_raw_tcp_p50", add(&r.Figures, "order_to_report_line_heard", r.Replicas), echo,
 		"the exchange with a MoldUDP64 receiver", "an echo server")
 	ratio("replicated_over_unreplicated_p50", bySize[3], bySize[1], "a cluster of three replicas", "one replica")

@@ -27,7 +27,8 @@ type OrdersOptions struct {
 //     this rate would be an overload.
 //  3. Requests are sent by the clock, at parts of that rate. A request's time counts from when it
 //     was due, so a pause of the exchange is in the time of every request that it delays.
-//  4. After each step an echo server gets the same load, and sends as many messages.
+//  4. After each step an echo server gets the same load, and sends as many messages. If the
+//     policy waits for disks, the durable echo server gets the load too.
 //  5. A single replica gets the same loads.
 //
 // After an error the report has what was measured, if that is anything.
@@ -43,6 +44,7 @@ func Orders(ctx context.Context, o OrdersOptions) (*Report, error) {
 	if len(b.report.Figures) == 0 {
 		return nil, err
 	}
+	groupByName(b.report.Floors)
 	for _, step := range b.steps {
 		step.compare(b.report)
 	}
@@ -58,10 +60,10 @@ type ordersBench struct {
 
 // ordersStep is one load, and its figures.
 type ordersStep struct {
-	what, param       string
-	value             int
-	load              func(crowd) (*samples, error)
-	three, one, floor Figure
+	what, param                string
+	value                      int
+	load                       func(crowd) (*samples, error)
+	three, one, floor, durable Figure
 }
 
 func (b *ordersBench) plan() {
@@ -82,7 +84,7 @@ func (b *ordersBench) plan() {
 	}
 }
 
-// measure takes a cluster through all steps, and with the first cluster the baseline.
+// measure takes a cluster through all steps, and with the first cluster the baselines.
 func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 	o, r, v := b.o, b.report, &venue{clients: b.clients}
 	v.cluster, err = cluster.Start(o.clusterOptions(replicas, func(c *config.Config) {
@@ -115,16 +117,18 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 	if _, err := load(func(c crowd) (*samples, error) { return c.closedLoop(o.InFlight, o.Time/4) }); err != nil {
 		return err
 	}
-	var baseline crowd
-	if replicas == r.Replicas {
-		echo, err := startEcho(o.Setup, v.echoSettings())
+	baselines := map[int]crowd{} // by their replicas
+	for _, size := range b.baselineSizes(replicas) {
+		echo, err := v.startBaseline(o.Setup, v.echoSettings(), size)
 		if err != nil {
 			return err
 		}
 		defer echo.end()
-		if baseline, err = echo.dial(len(v.traders)); err != nil {
+		baseline, err := echo.dial(len(v.traders))
+		if err != nil {
 			return err
 		}
+		baselines[size] = baseline
 		defer baseline.close()
 		defer context.AfterFunc(ctx, baseline.close)()
 	}
@@ -137,6 +141,7 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 		f := ours.figure("request_to_report",
 			with{"fix": o.FIX, "ouch": o.OUCH, "drop_copies": b.dropCopies(), "replicas": replicas, step.param: step.value})
 		r.Figures = append(r.Figures, f)
+		baseline := baselines[0]
 		if baseline == nil {
 			step.one = f
 			continue
@@ -149,8 +154,30 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 		step.floor = raw.figure("raw_tcp",
 			with{"connections": len(baseline), "drop_copies": b.dropCopies(), step.param: step.value})
 		r.Floors = append(r.Floors, step.floor)
+		if baselines[replicas] == nil {
+			continue
+		}
+		raw, err = step.load(baselines[replicas])
+		if err != nil {
+			return fmt.Errorf("durable baseline: %w", err)
+		}
+		step.durable = raw.figure(durableFloor,
+			with{"connections": len(baseline), "drop_copies": b.dropCopies(), "replicas": replicas, step.param: step.value})
+		r.Floors = append(r.Floors, step.durable)
 	}
 	return nil
+}
+
+// baselineSizes returns the replicas of each baseline that takes turns with a cluster. The plain
+// echo server has 0.
+func (b *ordersBench) baselineSizes(replicas int) []int {
+	switch {
+	case replicas != b.report.Replicas:
+		return nil
+	case b.o.waitsForDisks():
+		return []int{0, replicas}
+	}
+	return []int{0}
 }
 
 // compare adds the step's ratios, as far as it was measured.
@@ -159,5 +186,7 @@ func (s *ordersStep) compare(r *Report) {
 	key := func(ratio string) string { return fmt.Sprintf("%s_%s_%d", ratio, s.param, s.value) }
 	r.ratio(key("over_raw_tcp_p50"), s.three.P50, s.floor.P50, load, "at p50 the exchange", "an echo server")
 	r.ratio(key("over_raw_tcp_p99"), s.three.P99, s.floor.P99, load, "at p99 the exchange", "an echo server")
+	r.ratio(key("over_raw_durable_p50"), s.three.P50, s.durable.P50, load, "at p50 the exchange", durableWords)
+	r.ratio(key("over_raw_durable_p99"), s.three.P99, s.durable.P99, load, "at p99 the exchange", durableWords)
 	r.ratio(key("over_one_replica_p50"), s.three.P50, s.one.P50, load, "at p50 the exchange", "one replica")
 }

@@ -22,6 +22,7 @@ const (
 	nodeCommand       = "bench-node-peer"
 	durabilityCommand = "bench-durability-peer"
 	echoCommand       = "bench-echo-peer"
+	durableCommand    = "bench-durable-echo-peer"
 	wsCommand         = "bench-ws-clients"
 )
 
@@ -32,6 +33,7 @@ var Processes = map[string]func(settings string, in io.Reader, out io.Writer) er
 	nodeCommand:       decoding(runNode),
 	durabilityCommand: decoding(runDurabilityPeer),
 	echoCommand:       decoding(runEcho),
+	durableCommand:    decoding(runDurableEcho),
 	wsCommand:         decoding(runWSClients),
 }
 

@@ -30,6 +30,7 @@ var figureWords = map[string]string{
 	overRing:                     "order to report, over a ring",
 	overRingHeard:                "the same, with a MoldUDP64 receiver",
 	ringFloor:                    "baseline: an echo server, over a ring",
+	durableFloor:                 "baseline: " + durableWords,
 	"raw_tcp":                    "baseline: an echo server",
 	"raw_tcp_working":            "baseline: an echo server that works first",
 	"websocket_cpu":              "processor time per message and client",

@@ -225,6 +225,15 @@ func (v *venue) echoSettings() echoSettings {
 	return s
 }
 
+// startBaseline starts a durable echo server on the file system of the cluster's journals, or the
+// plain echo server if replicas is 0.
+func (v *venue) startBaseline(s Setup, settings echoSettings, replicas int) (*echoServer, error) {
+	if replicas == 0 {
+		return startEcho(s, settings)
+	}
+	return startDurableEcho(s, settings, v.cluster.Dir(), replicas)
+}
+
 // round measures orders that rest, and cancels them afterwards.
 func (v *venue) round(ctx context.Context, count, inFlight int) (*samples, error) {
 	s, err := v.traders.round(count, inFlight)
