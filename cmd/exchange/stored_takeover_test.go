@@ -77,11 +77,15 @@ func TestStoredBackupAfterATakeOverContinues(t *testing.T) {
 	if file := os.Getenv("KEEP_TAKEOVER"); file != "" {
 		keepAfterTakeOver(t, file)
 	}
-	d := newDurable(t).withOUCH(func(*config.Config) {})
-	d.restore(filepath.Join(d.unpack("backup-68152c4d"), "backup"))
-	if s := d.status(); s.Resting != d.Resting || s.Trades != 20 {
-		t.Errorf("%d orders rest after %d trades, want %d after 20", s.Resting, s.Trades, d.Resting)
+	for _, name := range []string{"backup-68152c4d", "backup-1bca3a00"} {
+		t.Run(name, func(t *testing.T) {
+			d := newDurable(t).withOUCH(func(*config.Config) {})
+			d.restore(filepath.Join(d.unpack(name), "backup"))
+			if s := d.status(); s.Resting != d.Resting || s.Trades != 20 {
+				t.Errorf("%d orders rest after %d trades, want %d after 20", s.Resting, s.Trades, d.Resting)
+			}
+			saysInOrder(t, d.admin("", "balances", "P3"), "USD", "200.5")
+			saysInOrder(t, succeeds(t, "sell ABC 1@10.00\n", "client", "--ouch", "demo", "-c", d.file[1]), "filled 1@10.00")
+		})
 	}
-	saysInOrder(t, d.admin("", "balances", "P3"), "USD", "200.5")
-	saysInOrder(t, succeeds(t, "sell ABC 1@10.00\n", "client", "--ouch", "demo", "-c", d.file[1]), "filled 1@10.00")
 }

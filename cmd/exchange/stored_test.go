@@ -74,6 +74,17 @@ func (d *durable) stopAll() {
 	}
 }
 
+// startStored verifies the journals of a stored cluster, and starts the replicas on them.
+func (d *durable) startStored(name string) {
+	d.t.Helper()
+	dir := d.unpack(name)
+	for id := 1; id <= 3; id++ {
+		d.must(os.Rename(filepath.Join(dir, fmt.Sprint("replica-", id)), d.cfg[id].Dir))
+		expectOutput(d.t, 0, []string{"journal", "verify", "-c", d.file[id]}, "no damage")
+	}
+	d.startAll()
+}
+
 // restore restores a backup on the stopped replicas, and starts them.
 func (d *durable) restore(backup string, says ...string) {
 	d.t.Helper()
@@ -192,12 +203,7 @@ func TestStoredClustersContinue(t *testing.T) {
 	for _, name := range []string{"cluster-7c40319", "restored-cluster-7c40319"} {
 		t.Run(name, func(t *testing.T) {
 			d := newDurable(t)
-			dir := d.unpack(name)
-			for id := 1; id <= 3; id++ {
-				d.must(os.Rename(filepath.Join(dir, fmt.Sprint("replica-", id)), d.cfg[id].Dir))
-				expectOutput(t, 0, []string{"journal", "verify", "-c", d.file[id]}, "no damage")
-			}
-			d.startAll()
+			d.startStored(name)
 			if id := d.continues(false); strings.Count(id, "-") != 2 {
 				t.Errorf("a new report has ExecID %s", id)
 			}
