@@ -49,6 +49,7 @@ func (r *replica) checkWriter(n *consensus.Node, writers []rdmaio.NodeID) {
 	if l.v == nil {
 		return
 	}
+	r.checkAhead(n, l.v.Node())
 	if end, ok := l.v.Node().Writes(rdmaio.NodeID(r.id)); ok && end < n.Decided().Offset {
 		r.w.violated("replica %d leads up to offset %d and writes the log of replica %d, where all before offset %d "+
 			"is committed", l.id, end, r.id, n.Decided().Offset)

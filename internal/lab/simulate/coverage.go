@@ -97,6 +97,8 @@ const (
 	rushesAtNight
 	wrongClocksAtStart
 	jumpsOfAllClocks
+
+	earlyCommits // a follower has committed entries before its leader
 	cameKinds
 )
 
@@ -119,6 +121,7 @@ var cameNames = [cameKinds]string{
 	"backlogs-taken-over", "orders-queued", "guarded-trades", "orders-stopped-by-limits", "outages",
 	"rushes-cancelled", "rushes-mass-cancelled", "rushes-expired", "rushes-disconnected", "rushes-closed",
 	"rushes-at-night", "wrong-clocks-at-start", "jumps-of-all-clocks",
+	"early-commits",
 }
 
 // together counts how often a second one came to do what one did already.

@@ -12,6 +12,7 @@
 //	one_way.go           connections between replicas that are cut in one direction
 //	coverage.go          their effects: stale writes, torn writes, two leaders at once, …
 //	replica.go           one process: its turns, its death and return
+//	early.go             seeds in which a follower commits an entry before its leader
 //	transfer.go          a state on its way to another replica
 //	link.go              a byte stream between a client and a replica
 //	client.go            a client: its orders, and the reports that it got

@@ -3,7 +3,7 @@ package simulate
 import "testing"
 
 // These seeds of long series have shown faults of the exchange. A change of the simulation can give
-// a seed another course.
+// a seed another course. Disks would do that, so these seeds run without them.
 func TestSeedsThatHaveShownFaults(t *testing.T) {
 	for seed, fault := range map[uint64]string{
 		2686:   "a Logon from before a reset took a number of the new sequence",
@@ -21,7 +21,7 @@ func TestSeedsThatHaveShownFaults(t *testing.T) {
 		108585: "a connection took the refusal of a Logon that its client had given up",
 		112277: "a connection took the answer to a Logon that its client had given up",
 	} {
-		if r := Run(seed, Options{}); r.Violation != "" {
+		if r := Run(seed, Options{noDisks: true}); r.Violation != "" {
 			t.Errorf("seed %d (%s): %s", seed, fault, r.Violation)
 		}
 	}

@@ -39,6 +39,7 @@ type plan struct {
 	auctions bool      // one more instrument has phases
 	rushes   bool      // two more instruments have large orders that meet what is due
 	backlogs bool      // one more instrument has orders whose fills take several entries
+	disks    bool      // the consensus nodes count disks, so three voters commit early
 	habits   *habits   // of the clients; nil: none
 	// pieces is how many orders of an absent client end at a time, under the newest rules; 0: all,
 	// under the first rules.

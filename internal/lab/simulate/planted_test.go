@@ -205,3 +205,23 @@ func TestPlantedBugsOfMembersAreFound(t *testing.T) {
 		}
 	}
 }
+
+// These bugs show only where the nodes count disks. consensus/planted_test.go has a test for each
+// condition of an early commit.
+func TestPlantedBugsOfEarlyCommitsAreFound(t *testing.T) {
+	defer planted.Plant("")
+	for bug, o := range map[string]Options{
+		"early commit with any majority": {Replicas: 5, disks: true},
+		"early commit at any follower":   {Replicas: 3, disks: true, gateways: true},
+	} {
+		if only := os.Getenv("PLANTED_BUG"); only != "" && only != bug {
+			continue
+		}
+		planted.Plant(bug)
+		if found := firstFound(plantedSeeds, o); found.Violation == "" {
+			t.Errorf("%s: not found in %d seeds", bug, plantedSeeds)
+		} else {
+			t.Logf("%s: seed %d: %.120s", bug, found.Seed, found.Violation)
+		}
+	}
+}

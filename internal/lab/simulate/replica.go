@@ -155,6 +155,7 @@ func (r *replica) turn() {
 	}
 	r.held = now < r.heldUntil
 	r.v.Hold(r.held)
+	r.reportDisk()
 	if err := r.v.Turn(now); errors.Is(err, host.ErrRemoved) {
 		r.left()
 		return

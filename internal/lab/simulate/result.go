@@ -21,6 +21,8 @@ type Options struct {
 	leaderOnly bool    // only the leader takes clients
 	gateways   bool    // every replica takes clients
 	members    bool    // the members change
+	disks      bool    // the nodes count disks, and WRITEs stay in order
+	noDisks    bool    // no node counts disks
 	fixOnly    bool    // the run has one day, and no OUCH client
 }
 

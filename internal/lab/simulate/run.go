@@ -103,6 +103,7 @@ func Run(seed uint64, o Options) Result {
 	w.plan.drawAuctions(seed, &w.o)
 	w.plan.drawGateways(seed, &w.o)
 	w.plan.drawMembers(seed, &w.o)
+	w.plan.drawDisks(seed, &w.o)
 	w.habits = drawHabits(seed, &w.o)
 	if w.plan.days != nil {
 		// A second program that begins at 1 would be right after a reset.
