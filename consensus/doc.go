@@ -96,6 +96,22 @@
 // cluster that restarts from disk begins its log at the position of the state that all voters have
 // (Config.Start).
 //
+// # Early commits
+//
+// A disk gets only committed entries. So a follower would begin to store an entry one round trip
+// after the entry has arrived. But with two or three voters, the leader's log and one voter's log
+// are a majority, and the entry is committed when it arrives. The leader then WRITEs the commit
+// offset right behind the entry (early.go). It does so if all these conditions hold:
+//
+//   - The follower counts towards the majority.
+//   - The transport keeps WRITEs in order (rdmaio.Ordered).
+//   - No change of members is in flight.
+//   - Config.DiskCopies is at least 2.
+//
+// A follower's FUO can then be ahead of its leader's FUO, and so can its stored index and the
+// durable index. An application that reads at the leader must use Reconfirm, which waits until the
+// leader has caught up.
+//
 // # Other files
 //
 //	config.go          Config and its defaults
@@ -142,6 +158,8 @@
 //   - A committed entry stays in the log until the application has applied it (Next).
 //   - A node accepts a commit offset only if its own log has complete entries up to that offset,
 //     with the same chain (verifyCommit, advanceFUO).
+//   - A leader sends a commit offset beyond its own FUO only to a voter whose log makes a majority
+//     with its own, and only behind the entries (commitEarly).
 //   - A log begins at the snapshot that its owner installed (logStart).
 //   - A request for permission is not granted again after another replica has got the permission
 //     (servePermissions, backgroundDone).
@@ -184,5 +202,6 @@
 // rules_test.go covers rules that whole runs rarely need. random_test.go and overtaking_test.go
 // have random runs, and alloc_test.go checks that a command allocates nothing. With the build tag
 // planted, planted_test.go switches on one deliberate bug after the other, and expects its test to
-// fail. model/ has the rules for permissions and prepare in Promela.
+// fail. model/ has the rules for permissions, prepare and early commits in Promela. early_test.go
+// counts the round trips until an entry is durable.
 package consensus

@@ -73,7 +73,8 @@ func (c *Config) syncEvery() time.Duration {
 
 // commitPush returns how long the leader may wait before it notifies the followers of a commit.
 // With DurabilityDisk there is no delay. Answers then wait for the followers' disks, and a follower
-// writes an entry to its journal only when it knows that the entry is committed.
+// writes an entry to its journal only when it knows that the entry is committed. An early commit
+// (package consensus) notifies the follower even sooner, but is not always possible.
 func (c *Config) commitPush() time.Duration {
 	if c.Durability == DurabilityDisk {
 		return time.Nanosecond // 0 would select the default
