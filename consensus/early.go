@@ -29,9 +29,16 @@ func writesInOrder(provider rdmaio.Provider) bool {
 	return ok && (ordered.WritesInOrder() || planted.Bug("early commit in any order"))
 }
 
+// wantsEarlyCommits reports whether the transport and the durability policy suit early commits.
+// Unless answers wait for a follower's disk, the additional WRITE would gain nothing. This check is
+// separate from commitEarly so that it is inlined, and other clusters pay for no call.
+func (n *Node) wantsEarlyCommits() bool {
+	return n.ordered && (n.cfg.DiskCopies >= 2 || planted.Bug("early commit under any policy"))
+}
+
 // commitEarly WRITEs the end of the log as the commit offset to each voter that has been sent all
-// entries. The caller has checked n.ordered, and has not polled the transport since it posted the
-// entries. So the entries and the offset leave together.
+// entries. The caller has checked wantsEarlyCommits, and has not polled the transport since it
+// posted the entries. So the entries and the offset leave together.
 func (n *Node) commitEarly() {
 	l := &n.lead
 	if l.end.Offset == n.fuo.Offset || !n.mayCommitEarly() {
@@ -47,16 +54,12 @@ func (n *Node) commitEarly() {
 	}
 }
 
-// mayCommitEarly reports whether the leader commits its uncommitted entries early.
+// mayCommitEarly reports whether the present voters allow an early commit.
 func (n *Node) mayCommitEarly() bool {
-	switch {
-	case n.cfg.DiskCopies < 2:
-		// No answer waits for a follower's disk, so the additional WRITE would gain nothing.
-		return planted.Bug("early commit under any policy")
-	case n.lead.changing:
-		// A voter stops when it learns of its own removal. If the completion of its WRITE were
-		// lost, the other of two voters could never commit the change.
-		return planted.Bug("early commit of a change")
+	// A voter stops when it learns of its own removal. If the completion of that entry were lost,
+	// the other of two voters could never commit the change.
+	if n.lead.changing && !planted.Bug("early commit of a change") {
+		return false
 	}
 	return n.majority == 2 || planted.Bug("early commit with any majority")
 }

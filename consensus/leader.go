@@ -52,7 +52,7 @@ func (n *Node) propose(payload []byte, change bool) (Position, error) {
 			n.send(p)
 		}
 	}
-	if n.ordered {
+	if n.wantsEarlyCommits() {
 		n.commitEarly()
 	}
 	n.pollCompletions()
@@ -81,7 +81,7 @@ func (n *Node) replicate() {
 			n.send(p)
 		}
 	}
-	if n.ordered {
+	if n.wantsEarlyCommits() {
 		n.commitEarly()
 	}
 	n.pollCompletions()

@@ -38,7 +38,7 @@ func (n *Node) Reconfirmed(round uint64) bool {
 			p.roundSent = n.round
 		}
 	}
-	if n.ordered && !planted.Bug("a read takes an early commit back") {
+	if n.wantsEarlyCommits() && !planted.Bug("a read takes an early commit back") {
 		n.commitEarly() // the WRITEs above may replace an early offset before a follower has seen it
 	}
 	n.pollCompletions()
