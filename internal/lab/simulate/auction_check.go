@@ -16,6 +16,7 @@ type auctionRules struct {
 	records book.RecordReader
 	// listed: the instrument has its rules. resting: nobody asks for anything new.
 	listed, resting bool
+	listedAt        uint64 // the command that gave the instrument its rules
 	phase           book.TradingPhase
 	halted          bool
 	endsAt          int64 // of a volatility call or an extension; 0: none runs
@@ -88,7 +89,9 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 		record, _ = a.records.Read(c)
 	}
 	_, isRules := record.(book.InstrumentRules)
-	a.listed = a.listed || isRules
+	if isRules && !a.listed {
+		a.listed, a.listedAt = true, m.Index()
+	}
 	a.followTimers(c)
 	reference, was := a.reference(), a.phase
 	a.others = a.others[:0]

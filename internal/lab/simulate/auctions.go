@@ -79,6 +79,8 @@ func (a *auctions) step() {
 	case l == nil || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.VenueBehaviour:
 	case !a.listed:
 		a.list(l)
+	case l.v.Market().Index() < a.listedAt:
+		// A follower has applied the rules first. The operator gets the answer from the leader.
 	case now >= a.nextAt && a.mayAsk(a.operated, maxOperations):
 		a.operated++
 		a.nextAt = now + a.rng.Int64N(1+int64(20+4*a.operated)*w.pace)

@@ -10,6 +10,16 @@ import (
 
 var earlySeeds = flag.String("early", fmt.Sprint("1-", testnet.Share(30)), "seeds of TestEarlyCommits, FIRST-LAST")
 
+// In these seeds a follower applies an instrument's calendar before the leader does. The operator
+// must wait for the leader's answer before it sets a phase.
+func TestAnOperatorWaitsForTheLeader(t *testing.T) {
+	for _, seed := range []uint64{369, 399} {
+		if r := Run(seed, Options{Replicas: 3, disks: true}); r.Violation != "" {
+			t.Errorf("seed %d: %s", seed, r.Violation)
+		}
+	}
+}
+
 // Each of these seeds begins with three voters that commit early. In two thirds of them, every
 // replica takes clients or the members change.
 func TestEarlyCommits(t *testing.T) {
