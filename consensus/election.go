@@ -17,11 +17,11 @@ import (
 // heartbeat READs every peer's published status once in each interval. A peer's liveness score
 // falls if its heartbeat counter has not changed, or if it cannot be read.
 func (n *Node) heartbeat() {
-	if n.now < n.heartbeatAt {
+	if n.now < n.heartbeatAt || n.now < n.nextHeartbeat() {
 		return
 	}
 	if n.heartbeatAt > 0 {
-		n.delays.note(n.now-n.heartbeatAt, n.now, n.cfg.HeartbeatInterval)
+		n.delays.note(n.now-max(n.heartbeatAt, n.rest.until), n.now, n.cfg.HeartbeatInterval)
 	}
 	n.heartbeatAt = n.now + n.cfg.HeartbeatInterval
 	n.watchLink()

@@ -2,27 +2,47 @@ package consensus
 
 import (
 	"math"
+	"slices"
 	"time"
 )
 
 // Over a transport such as tcp, each completion and each READ or WRITE of a peer can wake the node's
-// caller. That caller has to poll only for the node's timers. But the peers' READs then cost it
-// processor time, so in a quiet cluster the followers look at their leader less often.
+// caller. That caller has to poll only for the node's timers. But each READ then costs two members
+// processor time, so the members of a quiet cluster READ each other less often.
+//
+// A cluster is quiet if it had at most one entry, and no Event, within the normal failure timeout.
+// A single entry does not count, because applications propose one now and then to mark the time.
 
-// quietLook is how many times Config.SuspectAfter a follower of a quiet cluster waits before it
-// READs the leader's heartbeat counter again. With the defaults, the next heartbeat comes first.
-const quietLook = 2
+const (
+	// quietLook is how many times Config.SuspectAfter a follower of a quiet cluster waits before it
+	// READs the leader's heartbeat counter again.
+	quietLook = 2
+	// quietHeartbeats is how many heartbeat intervals pass between two heartbeats in a quiet cluster.
+	quietHeartbeats = 4
+)
+
+// rest is what a node knows about its caller's sleeps, and about how quiet the cluster is. Times are
+// in ns.
+type rest struct {
+	until   int64    // the end of the last sleep that NextPoll has allowed; 0 if it was never called
+	fuo     uint64   // the commit offset at the last call of NextPoll
+	entryAt [2]int64 // the last two times at which that offset rose, the older one first
+}
 
 // NextPoll returns how long after now the caller may sleep. It is for a caller that its transport
 // wakes for each completion, and for each READ or WRITE of a peer. Other callers use LongestNap. The
 // node remembers the result, so that it does not take the sleep for a delay of its host.
 func (n *Node) NextPoll(now int64) time.Duration {
-	due := min(n.heartbeatAt, n.nextLook())
+	r := &n.rest
+	if r.fuo != n.fuo.Offset {
+		r.fuo, r.entryAt = n.fuo.Offset, [2]int64{r.entryAt[1], n.now}
+	}
+	due := min(n.nextHeartbeat(), n.nextLook())
 	if pushAt := n.lead.proposed + n.cfg.CommitPush; n.role == Leader && n.now < pushAt && n.owesCommit() {
 		due = min(due, pushAt)
 	}
-	n.watch.asleepUntil = max(due, now)
-	return time.Duration(n.watch.asleepUntil - now)
+	r.until = max(due, now)
+	return time.Duration(r.until - now)
 }
 
 // owesCommit reports whether every entry is committed, and a follower has not been sent that news.
@@ -41,17 +61,31 @@ func (n *Node) nextLook() int64 {
 	switch {
 	case n.cfg.SuspectAfter <= 0 || n.role == Leader || !n.votes() && !n.requestWaits():
 		return math.MaxInt64
-	case n.isQuiet():
+	case n.looksSeldom():
 		return n.watch.signAt + quietLook*n.cfg.SuspectAfter
 	}
 	return n.now + int64(n.LongestNap())
 }
 
-// isQuiet reports whether this follower may rest between two looks at its leader. Its caller must use
-// NextPoll, no entry may have arrived for the normal failure timeout, the last look must have shown
-// progress, and no candidate may be waiting.
-func (n *Node) isQuiet() bool {
+// looksSeldom reports whether this follower may rest between two looks at its leader. The cluster must
+// be quiet, and the last look must have shown progress.
+func (n *Node) looksSeldom() bool {
 	w := &n.watch
-	return w.asleepUntil != 0 && w.leader != nil && w.leader.readAt <= w.signAt &&
-		n.now-w.entryAt > silentIntervals*n.cfg.HeartbeatInterval && !n.requestWaits()
+	return n.isQuiet() && w.leader != nil && w.leader.readAt <= w.signAt
+}
+
+// nextHeartbeat returns when the next heartbeat is due. In a quiet cluster it comes later, as long as
+// every peer has shown progress in all recent heartbeats.
+func (n *Node) nextHeartbeat() int64 {
+	if !n.isQuiet() || slices.ContainsFunc(n.peers, func(p *peer) bool { return p.due || p.score < scoreMax }) {
+		return n.heartbeatAt
+	}
+	return n.heartbeatAt + (quietHeartbeats-1)*n.cfg.HeartbeatInterval
+}
+
+// isQuiet reports whether the cluster is quiet, and no election is in progress. It returns false if
+// the caller does not use NextPoll.
+func (n *Node) isQuiet() bool {
+	return n.rest.until != 0 && n.holder != 0 && n.role != Candidate && !n.requestWaits() &&
+		n.now-max(n.rest.entryAt[0], n.watch.changedAt) > silentIntervals*n.cfg.HeartbeatInterval
 }

@@ -58,35 +58,41 @@ func (s *sleepers) sleepUntil(limit time.Duration, so func() bool) time.Duration
 	return time.Duration(s.net.Now() - began)
 }
 
-// In a quiet cluster only the heartbeats are left. The long sleeps between them must neither count
-// as the leader's silence, nor raise the suspicion timeout.
-func TestAQuietClusterSendsOnlyHeartbeats(t *testing.T) {
+// The members of a quiet cluster seldom READ each other, even if an entry marks the time now and
+// then. Their long sleeps must neither count as the leader's silence, nor raise a timeout.
+func TestAQuietClusterSendsLittle(t *testing.T) {
 	s := newSleepers(t)
 	s.sleepUntil(2*testSilentAfter, nil)
 	s.reads = 0
-	const heartbeats = 100
-	s.sleepUntil(heartbeats*DefaultHeartbeatInterval, nil)
-	if most := 3 * 2 * (heartbeats + 1); s.reads > most {
-		t.Errorf("%d READs, and the heartbeats need %d", s.reads, most)
+	for range 4 {
+		s.propose(1, "the time")
+		s.sleepUntil(time.Second/4, nil)
+	}
+	heartbeats, looks := 3*2*time.Second/(4*DefaultHeartbeatInterval), 2*time.Second/(2*sleepersSuspectAfter)
+	if s.reads > int(heartbeats+looks) {
+		t.Errorf("%d READs in a second, want at most %d + %d", s.reads, heartbeats, looks)
 	}
 	s.wantNoElection()
 	for id, n := range s.nodes[1:] {
-		if st := n.Status(); st.SuspectAfter != sleepersSuspectAfter || st.FalseAlarms != 0 {
-			t.Errorf("replica %d: a timeout of %v, and %d false alarms", id+1, st.SuspectAfter, st.FalseAlarms)
+		if st := n.Status(); st.SuspectAfter != sleepersSuspectAfter || st.FalseAlarms != 0 || st.Patience != testSilentAfter {
+			t.Errorf("replica %d: timeouts of %v and %v, and %d false alarms", id+1, st.SuspectAfter, st.Patience, st.FalseAlarms)
 		}
 	}
 }
 
 // Sleeping followers replace a stalled leader after SuspectAfter. In a quiet cluster they take up to
-// one heartbeat longer. They take two if the leader's memory can still be read, because the first
+// one pause between two looks longer. They take two if the leader's memory can still be read, because the first
 // READ then shows progress from before the stall.
 func TestSleepingFollowersReplaceAStalledLeader(t *testing.T) {
 	for quiet := time.Duration(0); quiet < 2*testSilentAfter; quiet += 13 * time.Millisecond {
 		for _, cut := range []bool{false, true} {
 			s := newSleepers(t)
 			s.sleepUntil(DefaultHeartbeatInterval, nil)
-			s.propose(1, "before the stall")
-			s.sleepUntil(time.Millisecond+quiet, nil)
+			for range 2 {
+				s.propose(1, "before the stall")
+				s.sleepUntil(time.Millisecond, nil)
+			}
+			s.sleepUntil(quiet, nil)
 			s.frozen[1] = true
 			if cut {
 				s.cut(1, 2)
@@ -94,12 +100,23 @@ func TestSleepingFollowersReplaceAStalledLeader(t *testing.T) {
 			}
 			limit := sleepersSuspectAfter * 3 / 2
 			if quiet+limit > testSilentAfter {
-				limit += map[bool]time.Duration{true: 1, false: 2}[cut] * DefaultHeartbeatInterval
+				limit += map[bool]time.Duration{true: 1, false: 2}[cut] * quietLook * sleepersSuspectAfter
 			}
 			if took := s.sleepUntil(time.Second, s.nodes[2].Leading); took > limit {
 				t.Errorf("after %v without an entry, cut %v: replaced after %v", quiet, cut, took)
 			}
 		}
+	}
+}
+
+// A quiet cluster returns to its normal heartbeat as soon as a member shows no progress.
+func TestAQuietClusterNoticesASilentFollower(t *testing.T) {
+	s := newSleepers(t)
+	s.sleepUntil(2*testSilentAfter, nil)
+	s.frozen[3] = true
+	took := s.sleepUntil(time.Second, func() bool { return !s.nodes[1].byID[3].alive })
+	if took > testSilentAfter+2*quietHeartbeats*DefaultHeartbeatInterval {
+		t.Errorf("the leader took %v", took)
 	}
 }
 

@@ -97,6 +97,7 @@ type Node struct {
 	delays     delays
 	watch      suspicion
 	link       linkWatch
+	rest       rest
 
 	lead  leadership
 	round uint64 // number of the last round in which Node.Reconfirm checked the leadership

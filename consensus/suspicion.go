@@ -62,10 +62,7 @@ type suspicion struct {
 	timeout  int64  // the suspicion timeout at the last Poll
 	polledAt int64
 	lookAt   int64 // when the next READ is due
-	entryAt  int64 // when a new entry was last seen
-	// asleepUntil is the end of the last sleep that NextPoll has allowed, or 0 if it was never called.
-	asleepUntil int64
-	suspect     *peer // the leader that this node publishes as suspected, or nil
+	suspect  *peer // the leader that this node publishes as suspected, or nil
 
 	delays      delays
 	changedAt   int64 // when the node last emitted an Event other than FalseAlarm
@@ -126,11 +123,10 @@ func (n *Node) watchLeader() {
 	}
 	if n.scan.Offset > w.scanned {
 		n.signOfLife(h, n.now)
-		w.entryAt = n.now
 	}
 	w.scanned = n.scan.Offset
 	lookAt := w.lookAt
-	if n.isQuiet() {
+	if n.looksSeldom() {
 		// The leader is not silent as long as nobody asks it.
 		w.silence = min(w.silence, n.cfg.SuspectAfter/looksPerTimeout)
 		lookAt = n.nextLook()
@@ -164,7 +160,7 @@ func (n *Node) sinceLastPoll() (gap int64) {
 		gap = n.now - w.polledAt
 	}
 	n.watch.polledAt = n.now
-	n.noteStall(min(gap, n.now-n.watch.asleepUntil))
+	n.noteStall(min(gap, n.now-n.rest.until))
 	return gap
 }
 

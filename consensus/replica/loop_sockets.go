@@ -128,5 +128,5 @@ func (r *Replica) longestSleep(polls bool, worked int64) time.Duration {
 	case r.now-worked < busyFor || r.now < r.electionUntil:
 		return busy
 	}
-	return min(idleSleep, cmp.Or(r.cfg.HeartbeatInterval, consensus.DefaultHeartbeatInterval))
+	return min(idleSleep, 2*cmp.Or(r.cfg.HeartbeatInterval, consensus.DefaultHeartbeatInterval))
 }
