@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/wait"
 )
 
 // This file connects an epoch.Member to the clock, the disk and the network. Each call of the
@@ -34,12 +35,11 @@ const (
 // tick passes the time and the replica's status to the epoch.Member at regular intervals, until the
 // replica ends.
 func (s *storage) tick() {
-	for every, marked := time.NewTicker(tickEvery), time.Now(); ; {
+	for marked := time.Now(); ; {
 		select {
 		case <-s.ended:
-			every.Stop()
 			return
-		case <-every.C:
+		case <-wait.Tick(tickEvery):
 		}
 		s.with(func(m *epoch.Member) {
 			m.Now(uint64(time.Now().UnixNano()))

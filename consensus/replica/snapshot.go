@@ -12,6 +12,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/wait"
 )
 
 // Snapshots are taken while the cluster runs, normally by followers. To take one, a replica either
@@ -84,12 +85,11 @@ func (s *storage) snapshots() {
 	for _, m := range s.r.others() {
 		seen[m.ID] = memberSeen{at: taken}
 	}
-	for every := time.NewTicker(snapshotLook); ; s.saving.Store(false) {
+	for ; ; s.saving.Store(false) {
 		select {
 		case <-s.ended:
-			every.Stop()
 			return
-		case <-every.C:
+		case <-wait.Tick(snapshotLook):
 		}
 		s.updateSeen(seen)
 		// Set s.saving before reading r.running, because a replica that leaves its epoch clears

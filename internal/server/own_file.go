@@ -14,6 +14,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/reference"
 	"exchange/internal/replicaapi"
+	"exchange/internal/wait"
 
 	"github.com/valyala/fasthttp"
 )
@@ -37,7 +38,7 @@ import (
 const (
 	// fileEvery is how often watchFile checks whether the file or the state's reference data has
 	// changed.
-	fileEvery = 25 * time.Millisecond
+	fileEvery = 20 * time.Millisecond
 	// Comparisons must not take much of the replica's time. So once the file's changes have been
 	// made, watchFile pauses after each comparison before it compares the same file again. The
 	// pause is fileRest times as long as the comparison took, but at most longestRest.
@@ -127,7 +128,7 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 		select {
 		case <-ended:
 			return
-		case <-time.After(fileEvery):
+		case <-wait.Tick(fileEvery):
 		}
 		s, file := r.status.Load(), f.file.Load()
 		if s == nil || s.Leader == 0 || s.Commands == 0 || s.DecidedAt == 0 {

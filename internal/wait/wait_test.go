@@ -20,3 +20,12 @@ func TestWaitsEndWithTheirContext(t *testing.T) {
 		t.Error("the end of the context is not reported")
 	}
 }
+
+func TestTicksOfDifferentTasksCoincide(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range [][3]time.Duration{{0, 20 * ms, 20 * ms}, {83 * ms, 20 * ms, 100 * ms}, {61 * ms, 50 * ms, 100 * ms}} {
+		if due := c[0] + untilTick(c[0], c[1]); due != c[2] {
+			t.Errorf("at %v, a tick every %v is due at %v", c[0], c[1], due)
+		}
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"time"
 	"unsafe"
 
+	"exchange/internal/wait"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -30,11 +32,11 @@ const (
 func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 	var seen heapSize
 	var at, end uintptr
-	for wait := time.NewTimer(0); ; {
+	for next := time.After(0); ; {
 		select {
 		case <-done:
 			return
-		case <-wait.C:
+		case <-next:
 		}
 		if now := readHeapSize(); now.mapped != seen.mapped || now.used >= seen.used+ahead/2 {
 			front := nextInHeap()
@@ -47,7 +49,7 @@ func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 			seen.used = min(seen.used, now.used)
 		}
 		if at >= end || giveWay() {
-			wait.Reset(lookEvery)
+			next = wait.Tick(lookEvery)
 			continue
 		}
 		if _, _, errno := unix.Syscall(unix.SYS_MADVISE, at, piece, unix.MADV_POPULATE_WRITE); errno != 0 {
@@ -55,7 +57,7 @@ func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 		} else {
 			at += piece
 		}
-		wait.Reset(pieceEvery)
+		next = time.After(pieceEvery)
 	}
 }
 

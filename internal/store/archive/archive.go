@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"exchange/internal/wait"
 )
 
 // Options say where an archive is, and what it keeps.
@@ -81,9 +83,10 @@ func (a *Archive) Bytes() int64 { return a.bytes.Load() }
 
 func (a *Archive) repeat(every time.Duration, work func()) {
 	a.running.Go(func() {
-		for tick := time.Tick(every); ; work() {
+		for tick := wait.Tick(every); ; work() {
 			select {
 			case <-tick:
+				tick = wait.Tick(every) // work that takes longer than the period continues at once
 			case <-a.done:
 				return
 			}
