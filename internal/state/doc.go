@@ -22,7 +22,7 @@
 //
 //	entry.go          decoding and executing an entry
 //	outbox.go         filing events
-//	held.go           events that wait for their release
+//	held.go           events that wait for their release; event_queue.go has their memory
 //	figures.go        trades and candles that outlive a day
 //	history.go        the marks of restores in the log
 //	rejections.go     counts of rejected requests

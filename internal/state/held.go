@@ -34,8 +34,17 @@ func (o *Outbox) Release(index uint64) {
 	o.held.released = index
 	if o.held.waiting() > 0 {
 		o.Reports.BeginBatch()
-		o.held.release(o.file)
+		o.held.release(o.fileReleased)
 		o.Reports.EndBatch()
+	}
+}
+
+// fileReleased files one block of released events. Many blocks may be released at once, so it shows
+// the other replicas that this one makes progress.
+func (o *Outbox) fileReleased(events []book.Event) {
+	o.file(events)
+	if o.Beat != nil {
+		o.Beat()
 	}
 }
 
@@ -60,8 +69,7 @@ func (o *Outbox) FullOfEvents() bool { return o.held.count() >= heldEventsAtMost
 
 // held is the queue of held events.
 type held struct {
-	events  []book.Event
-	first   int         // of events: the oldest that is held
+	events  eventQueue
 	entries []heldEntry // in order
 	gone    int         // of entries: so many at the front have left
 	bytes   int         // of the payloads of the others
@@ -69,19 +77,19 @@ type held struct {
 	released uint64
 }
 
-// heldEntry says up to where events are an entry's.
+// heldEntry says how many of the held events are an entry's.
 type heldEntry struct {
-	index uint64
-	end   int
-	bytes int // of its payload
+	index  uint64
+	events int
+	bytes  int // of its payload
 }
 
 const (
 	// allReleased is above every entry: nothing is held.
 	allReleased = math.MaxUint64
-	// heldEvents is after how many events that have left the memory before those that wait is used
-	// again, if that is at least half of it: moving the rest then costs little for each event.
-	heldEvents = 1 << 16
+	// compactAfter is how many entries must have left before their places are used again. They must
+	// also be half of all places, so that moving the rest costs little for each entry.
+	compactAfter = 1 << 10
 )
 
 // heldAtMost returns the bytes of held entries at which the leader takes no more orders. As many
@@ -97,21 +105,18 @@ const (
 )
 
 // count returns how many events are held.
-func (h *held) count() int { return len(h.events) - h.first }
+func (h *held) count() int { return h.events.count }
 
 // begin holds an entry, whose events follow.
 func (h *held) begin(index uint64, payload int) {
-	h.entries = append(h.entries, heldEntry{index, len(h.events), payload})
+	h.entries = append(h.entries, heldEntry{index: index, bytes: payload})
 	h.bytes += payload
 }
 
 // add takes over events of the last entry.
 func (h *held) add(events []book.Event) {
-	if len(events) > cap(h.events)-len(h.events) { // append would grow it by quarters, copying five times as much
-		h.events = slices.Grow(h.events, max(len(events), 2*len(h.events)))
-	}
-	h.events = append(h.events, events...)
-	h.entries[len(h.entries)-1].end = len(h.events)
+	h.events.push(events)
+	h.entries[len(h.entries)-1].events += len(events)
 }
 
 // waiting returns how many entries are held.
@@ -138,46 +143,30 @@ func (h *held) trimEvents(atMost int, file func([]book.Event)) {
 	}
 	left, bytes := h.count(), h.bytes
 	for n := h.gone; left > atMost; n++ {
-		left, bytes = len(h.events)-h.entries[n].end, bytes-h.entries[n].bytes
+		left, bytes = left-h.entries[n].events, bytes-h.entries[n].bytes
 	}
 	h.trim(bytes, file)
 }
 
 // release files the events of released entries, in order.
 func (h *held) release(file func([]book.Event)) {
-	n, first := h.gone, h.first
-	for n < len(h.entries) && h.entries[n].index <= h.released {
-		h.first = h.entries[n].end
-		h.bytes -= h.entries[n].bytes
-		n++
+	events := 0
+	for h.gone < len(h.entries) && h.entries[h.gone].index <= h.released {
+		events += h.entries[h.gone].events
+		h.bytes -= h.entries[h.gone].bytes
+		h.gone++
 	}
-	if n == h.gone {
-		return
+	h.events.pop(events, file)
+	if h.gone == len(h.entries) || h.gone >= compactAfter && 2*h.gone >= len(h.entries) {
+		h.entries = h.entries[:copy(h.entries, h.entries[h.gone:])]
+		h.gone = 0
 	}
-	h.gone = n
-	file(h.events[first:h.first])
-	if n == len(h.entries) || n >= heldEvents && 2*n >= len(h.entries) || h.first >= heldEvents &&
-		2*h.first >= len(h.events) {
-		h.compact()
-	}
-}
-
-// compact moves the held events to the front.
-func (h *held) compact() {
-	h.entries = h.entries[:copy(h.entries, h.entries[h.gone:])]
-	h.events = h.events[:copy(h.events, h.events[h.first:])]
-	for i := range h.entries {
-		h.entries[i].end -= h.first
-	}
-	h.gone, h.first = 0, 0
 }
 
 // copied returns a copy of the queue, for a snapshot.
 func (h *held) copied() *held {
-	c := &held{events: slices.Clone(h.events[h.first:]), entries: slices.Clone(h.entries[h.gone:]), bytes: h.bytes}
-	for i := range c.entries {
-		c.entries[i].end -= h.first
-	}
+	c := &held{entries: slices.Clone(h.entries[h.gone:]), bytes: h.bytes}
+	c.events.push(h.events.all())
 	return c
 }
 
@@ -186,14 +175,15 @@ func (h *held) copied() *held {
 //	u32 entries; for each: u64 index, u32 bytes of its payload, u32 count of events, the events
 func (h *held) encode(out io.Writer) error {
 	b := binary.LittleEndian.AppendUint32(nil, uint32(len(h.entries)))
-	from := 0
+	events := h.events.all()
 	for _, e := range h.entries {
 		b = binary.LittleEndian.AppendUint64(b, e.index)
 		b = binary.LittleEndian.AppendUint32(b, uint32(e.bytes))
-		b = binary.LittleEndian.AppendUint32(b, uint32(e.end-from))
-		for ; from < e.end; from++ {
-			b = h.events[from].AppendTo(b)
+		b = binary.LittleEndian.AppendUint32(b, uint32(e.events))
+		for i := range events[:e.events] {
+			b = events[i].AppendTo(b)
 		}
+		events = events[e.events:]
 		if _, err := out.Write(b); err != nil {
 			return err
 		}
@@ -211,6 +201,7 @@ func (h *held) decode(b []byte) (rest []byte, err error) {
 	entries := binary.LittleEndian.Uint32(b)
 	b = b[4:]
 	var e book.Event
+	var events []book.Event
 	for last := uint64(0); entries > 0; entries-- {
 		if len(b) < 16 {
 			return nil, io.ErrUnexpectedEOF
@@ -222,14 +213,15 @@ func (h *held) decode(b []byte) (rest []byte, err error) {
 		}
 		h.begin(index, int(payload))
 		b = b[16:]
-		for ; count > 0; count-- {
+		for events = events[:0]; count > 0; count-- {
 			n, err := book.DecodeEvent(b, &e)
 			if err != nil {
 				return nil, err
 			}
-			h.events, b = append(h.events, e), b[n:]
+			events, b = append(events, e), b[n:]
 		}
-		h.entries[len(h.entries)-1].end, last = len(h.events), index
+		h.add(events)
+		last = index
 	}
 	return b, nil
 }

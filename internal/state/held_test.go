@@ -1,32 +1,53 @@
 package state
 
 import (
+	"runtime"
 	"testing"
 
 	"exchange/book"
 )
 
-// TestHeldOutputIsBounded: the queue moves to the front of its memory while it is never empty.
+// TestHeldOutputIsBounded keeps the queue from ever being empty, as a busy replica with disks does.
+// The queue must keep the order, keep the events of a command together, and use its memory again.
 func TestHeldOutputIsBounded(t *testing.T) {
 	var h held
-	next := uint64(1)
-	for index := uint64(1); index < 4*heldEvents; index++ {
-		h.begin(index, 10)
-		h.add([]book.Event{{OutSeq: 2*index - 1}, {OutSeq: 2 * index}})
-		h.released = index - 1
-		if index%7 == 0 {
-			h.release(func(events []book.Event) {
-				for i := range events {
-					if events[i].OutSeq != next {
-						t.Fatalf("event %d is out instead of %d", events[i].OutSeq, next)
-					}
-					next++
-				}
-			})
+	next, index := uint64(1), uint64(0)
+	events := make([]book.Event, 3)
+	file := func(events []book.Event) {
+		if len(events)%3 != 0 {
+			t.Fatalf("the events of a command are split after event %d", next)
 		}
-		if len(h.events) > heldEvents+100 {
-			t.Fatalf("%d events have memory, %d wait", len(h.events), h.waiting())
+		for i := range events {
+			if events[i].OutSeq != next {
+				t.Fatalf("event %d is out instead of %d", events[i].OutSeq, next)
+			}
+			next++
 		}
+	}
+	run := func(entries int) {
+		for range entries {
+			index++
+			h.begin(index, 10)
+			for i := range events {
+				events[i].OutSeq = 3*index - 2 + uint64(i)
+			}
+			h.add(events)
+			h.released = max(index, 100) - 100
+			if index%7 == 0 {
+				h.release(file)
+			}
+		}
+	}
+	run(4000)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	run(200_000)
+	runtime.ReadMemStats(&after)
+	if grown := after.TotalAlloc - before.TotalAlloc; grown > 1<<20 {
+		t.Errorf("it has allocated %d bytes, although only %d entries wait", grown, h.waiting())
+	}
+	if want := 3 * h.waiting(); h.count() != want || len(h.copied().events.all()) != want || next != 3*index+1-uint64(want) {
+		t.Errorf("%d events of %d entries wait, and event %d is next", h.count(), h.waiting(), next)
 	}
 }
 

@@ -1,0 +1,75 @@
+package state
+
+import (
+	"slices"
+
+	"exchange/book"
+)
+
+// eventQueue is a queue of events in small blocks, which it uses again. So it never allocates or
+// copies more than a block at once, however many events wait. One array would stop the replica's loop
+// whenever it grows, for long enough that the other replicas replace a leader.
+type eventQueue struct {
+	blocks [][]book.Event // the oldest first; none is empty
+	skip   int            // how many events of the oldest block have left
+	count  int
+	spare  [][]book.Event
+}
+
+const (
+	blockEvents = 256
+	// spareBlocks bounds the blocks that are kept after a burst.
+	spareBlocks = heldEventsAtMost / blockEvents
+)
+
+// push appends a copy of the events. They stay together in one block, because the events of a trade
+// are read together.
+func (q *eventQueue) push(events []book.Event) {
+	if len(events) == 0 {
+		return
+	}
+	q.count += len(events)
+	last := len(q.blocks) - 1
+	if last < 0 || len(events) > cap(q.blocks[last])-len(q.blocks[last]) {
+		q.blocks = append(q.blocks, q.newBlock(len(events)))
+		last++
+	}
+	q.blocks[last] = append(q.blocks[last], events...)
+}
+
+func (q *eventQueue) newBlock(events int) []book.Event {
+	last := len(q.spare) - 1
+	if last < 0 || events > blockEvents {
+		return make([]book.Event, 0, max(events, blockEvents))
+	}
+	block := q.spare[last]
+	q.spare = q.spare[:last]
+	return block
+}
+
+// pop removes the oldest events, and passes them to take, one block at a time.
+func (q *eventQueue) pop(count int, take func([]book.Event)) {
+	q.count -= count
+	gone := 0
+	for count > 0 {
+		block := q.blocks[gone]
+		events := block[q.skip:min(q.skip+count, len(block))]
+		count -= len(events)
+		q.skip += len(events)
+		take(events)
+		if q.skip < len(block) {
+			break
+		}
+		gone++
+		q.skip = 0
+		if cap(block) == blockEvents && len(q.spare) < spareBlocks {
+			q.spare = append(q.spare, block[:0])
+		}
+	}
+	if gone > 0 {
+		q.blocks = slices.Delete(q.blocks, 0, gone)
+	}
+}
+
+// all returns a copy of the events.
+func (q *eventQueue) all() []book.Event { return slices.Concat(q.blocks...)[q.skip:] }
