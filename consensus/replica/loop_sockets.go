@@ -72,37 +72,50 @@ func (r *Replica) sendPosted() {
 }
 
 // loopOnSockets calls Turn again and again, and sleeps until something arrives.
-//
-// Turn runs twice after each wait. The second call finds what the first has left to do, and makes no
-// system call if there is nothing. Without it, the loop would have to ask the kernel once more after
-// each piece of work, before it could sleep.
 func (r *Replica) loopOnSockets() {
 	var worked int64
 	for !r.stopping.Load() && !r.leaving.Load() {
-		busy := false
-		for range 2 {
-			r.set.Begin()
-			now := Now()
-			r.turns.Turn(now)
-			busy = r.Turn(now)
-			r.sendPosted()
+		// A second iteration finds what the first has left to do, and makes no system call if there
+		// is nothing. The loop would otherwise have to ask the kernel once more before it could sleep.
+		busy, ended := false, int64(0)
+		for turn := 1; turn <= 2; turn++ {
+			busy, ended = r.turnOnSockets()
 			if busy {
-				worked = Now()
-				r.times.add(worked-now, worked)
+				worked = ended
+			}
+			if busy && ended-r.now > longTurn {
+				break // the peers' requests have waited long enough
 			}
 		}
 		polls := r.polls()
 		longest := r.longestSleep(polls, worked)
-		sleep := min(longest, r.node.NextPoll(Now()))
+		sleep := min(longest, r.node.NextPoll(ended))
 		switch {
 		case busy, r.cfg.Spin == SpinBusy:
 			sleep = 0
-		case polls && r.cfg.Spin == SpinAdaptive && r.now-worked < SpinFor, !r.mayRest():
+		case polls && r.cfg.Spin == SpinAdaptive && r.now-worked < SpinFor:
 			sleep = 0
 			thread.Yield()
+		case !r.mayRest():
+			sleep = 0
 		}
 		r.set.Wait(sleep, longest)
 	}
+}
+
+// turnOnSockets runs one iteration of the loop, and sends what that has posted. It reports whether
+// there was work, and when the iteration ended.
+func (r *Replica) turnOnSockets() (busy bool, ended int64) {
+	r.set.Begin()
+	began := Now()
+	r.turns.Turn(began)
+	busy = r.Turn(began)
+	r.sendPosted()
+	ended = Now()
+	if busy {
+		r.times.add(ended-began, ended)
+	}
+	return busy, ended
 }
 
 // polls reports whether the application may have work that does not wake the loop. A Service wakes

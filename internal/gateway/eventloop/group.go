@@ -166,7 +166,13 @@ func (g *Group) Received() bool {
 }
 
 // Rest tells whether the replica's loop may sleep. Config.Wake is called when there is work again.
+//
+// A loop that sleeps in a set misses no call of Config.Wake, and comes here only after a turn without
+// work. So the commands in the inbox wait for something else, such as a commit, which wakes it too.
 func (g *Group) Rest() bool {
+	if l := g.embedded; l != nil && l.inSet {
+		return l.rest()
+	}
 	return g.Inbox.Waiting() == 0 && (g.embedded == nil || g.embedded.rest())
 }
 
