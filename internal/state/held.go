@@ -43,9 +43,7 @@ func (o *Outbox) Release(index uint64) {
 // the other replicas that this one makes progress.
 func (o *Outbox) fileReleased(events []book.Event) {
 	o.file(events)
-	if o.Beat != nil {
-		o.Beat()
-	}
+	o.beat()
 }
 
 // HeldEntries returns how many entries wait for their release.

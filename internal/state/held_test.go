@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/store/reports"
 )
 
 // TestHeldOutputIsBounded keeps the queue from ever being empty, as a busy replica with disks does.
@@ -69,5 +71,26 @@ func BenchmarkHeldWhileReplaying(b *testing.B) {
 	}
 	for b.Loop() {
 		step()
+	}
+}
+
+// A leader that executes a long entry must show that it makes progress, whether the events are held
+// or filed, and also if each command has only one.
+func TestALongEntryRaisesTheHeartbeat(t *testing.T) {
+	for _, holds := range []bool{false, true} {
+		o, beats := NewOutbox(new(config.Default()), reports.New(16), nil), 0
+		o.Beat = func() { beats++ }
+		if holds {
+			o.AwaitReleases()
+			o.BeginEntry(1, 10)
+		}
+		for range 1000 {
+			o.Take(make([]book.Event, 1))
+		}
+		taken := beats
+		o.Release(1)
+		if taken < 10 || holds && beats-taken < 4 {
+			t.Errorf("held %v: %d beats for 1000 commands, and %d for their release", holds, taken, beats-taken)
+		}
 	}
 }

@@ -29,20 +29,21 @@ type Outbox struct {
 	WakeFeed func()
 	// Deliver gets the events of sessions that have no sequence number, and so are not stored.
 	Deliver func(*book.Event)
-	// Beat is called during a long filing: see consensus.Node.Beat.
+	// Beat is called now and then while events are taken or filed: see consensus.Node.Beat.
 	Beat func()
 
-	cfg      *config.Config
-	gateways Gateways
-	session  string // of the feed, as the market knows it; empty: the configured one
-	figures  tradeFigures
-	message  []byte
-	held     held
-	holds    bool                  // the events of the present entry are held
-	specs    []itch.InstrumentInfo // by instrument number; 0 is none
-	touched  []uint16              // sessions with new reports since the last Flush
-	fed      bool                  // the feed has new messages since the last Flush
-	traded   bool                  // one of them does more than add, change or remove an order
+	cfg       *config.Config
+	gateways  Gateways
+	session   string // of the feed, as the market knows it; empty: the configured one
+	figures   tradeFigures
+	message   []byte
+	held      held
+	sinceBeat int                   // commands and events
+	holds     bool                  // the events of the present entry are held
+	specs     []itch.InstrumentInfo // by instrument number; 0 is none
+	touched   []uint16              // sessions with new reports since the last Flush
+	fed       bool                  // the feed has new messages since the last Flush
+	traded    bool                  // one of them does more than add, change or remove an order
 }
 
 // Gateways learn of changes when their events are filed, so never before clients may see them.
@@ -91,6 +92,10 @@ func (o *Outbox) noteCommand(m *book.Market, c *book.Command) {
 
 // Take files the events of a command, or holds them.
 func (o *Outbox) Take(events []book.Event) {
+	o.sinceBeat += 1 + len(events)
+	if o.sinceBeat >= beatEvery {
+		o.beat()
+	}
 	if o.holds {
 		o.held.add(events)
 		return
@@ -98,14 +103,21 @@ func (o *Outbox) Take(events []book.Event) {
 	o.file(events)
 }
 
-// beatEvery is the number of events between two calls of Beat. One command may end all orders,
-// which takes longer than a replica may be silent.
-const beatEvery = 1 << 12
+// beatEvery is the number of commands and events between two calls of Beat. One entry may log on all
+// sessions, or end all orders, which takes longer than a leader may be silent.
+const beatEvery = 1 << 7
+
+func (o *Outbox) beat() {
+	o.sinceBeat = 0
+	if o.Beat != nil {
+		o.Beat()
+	}
+}
 
 func (o *Outbox) file(events []book.Event) {
 	for i := range events {
-		if i%beatEvery == beatEvery-1 && o.Beat != nil {
-			o.Beat()
+		if i%beatEvery == beatEvery-1 {
+			o.beat()
 		}
 		e := &events[i]
 		switch e.Kind {
