@@ -169,7 +169,7 @@ func snapshotHead(s Snapshot) []byte {
 
 // snapshotPerSync limits the unsynced bytes of a snapshot, because the journal's own syncs would
 // have to wait for them.
-const snapshotPerSync = 8 << 20
+const snapshotPerSync = 1 << 20
 
 // blockWriter writes the bytes of each Write as blocks of at most snapshotBlock bytes.
 type blockWriter struct {

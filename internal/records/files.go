@@ -60,7 +60,7 @@ func removePart(p *part) error {
 func Remove(journalDir string) error { return os.RemoveAll(filepath.Join(journalDir, Dir)) }
 
 // bytesPerSync bounds the bytes that wait for the disk: the journal's syncs would wait behind them.
-const bytesPerSync = 4 << 20
+const bytesPerSync = 1 << 20
 
 // syncedFile syncs while it is written, and leaves nothing in the system's cache.
 type syncedFile struct {
