@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Over a transport such as tcp, each completion and each READ or WRITE of a peer can wake the node's
-// caller. That caller has to poll only for the node's timers. But each READ then costs two members
-// processor time, so the members of a quiet cluster READ each other less often.
+// Over a transport such as tcp, each completion and each READ or WRITE of a peer can wake the
+// node's caller. That caller has to poll only for the node's timers. But each READ then costs two
+// members processor time, so the members of a quiet cluster READ each other less often.
 //
 // A cluster is quiet if it had at most one entry, and no Event, within the normal failure timeout.
 // A single entry does not count, because applications propose one now and then to mark the time.
@@ -17,12 +17,13 @@ const (
 	// quietLook is how many times Config.SuspectAfter a follower of a quiet cluster waits before it
 	// READs the leader's heartbeat counter again.
 	quietLook = 2
-	// quietHeartbeats is how many heartbeat intervals pass between two heartbeats in a quiet cluster.
+	// quietHeartbeats is how many heartbeat intervals pass between two heartbeats in a quiet
+	// cluster.
 	quietHeartbeats = 4
 )
 
-// rest is what a node knows about its caller's sleeps, and about how quiet the cluster is. Times are
-// in ns.
+// rest is what a node knows about its caller's sleeps, and about how quiet the cluster is. Times
+// are in ns.
 type rest struct {
 	until   int64    // the end of the last sleep that NextPoll has allowed; 0 if it was never called
 	fuo     uint64   // the commit offset at the last call of NextPoll
@@ -30,8 +31,8 @@ type rest struct {
 }
 
 // NextPoll returns how long after now the caller may sleep. It is for a caller that its transport
-// wakes for each completion, and for each READ or WRITE of a peer. Other callers use LongestNap. The
-// node remembers the result, so that it does not take the sleep for a delay of its host.
+// wakes for each completion, and for each READ or WRITE of a peer. Other callers use LongestNap.
+// The node remembers the result, so that it does not take the sleep for a delay of its host.
 func (n *Node) NextPoll(now int64) time.Duration {
 	r := &n.rest
 	if r.fuo != n.fuo.Offset {
@@ -67,15 +68,15 @@ func (n *Node) nextLook() int64 {
 	return n.now + int64(n.LongestNap())
 }
 
-// looksSeldom reports whether this follower may rest between two looks at its leader. The cluster must
-// be quiet, and the last look must have shown progress.
+// looksSeldom reports whether this follower may rest between two looks at its leader. The cluster
+// must be quiet, and the last look must have shown progress.
 func (n *Node) looksSeldom() bool {
 	w := &n.watch
 	return n.isQuiet() && w.leader != nil && w.leader.readAt <= w.signAt
 }
 
-// nextHeartbeat returns when the next heartbeat is due. In a quiet cluster it comes later, as long as
-// every peer has shown progress in all recent heartbeats.
+// nextHeartbeat returns when the next heartbeat is due. In a quiet cluster it comes later, as long
+// as every peer has shown progress in all recent heartbeats.
 func (n *Node) nextHeartbeat() int64 {
 	if !n.isQuiet() || slices.ContainsFunc(n.peers, func(p *peer) bool { return p.due || p.score < scoreMax }) {
 		return n.heartbeatAt

@@ -80,9 +80,9 @@ func TestAQuietClusterSendsLittle(t *testing.T) {
 	}
 }
 
-// Sleeping followers replace a stalled leader after SuspectAfter. In a quiet cluster they take up to
-// one pause between two looks longer. They take two if the leader's memory can still be read, because the first
-// READ then shows progress from before the stall.
+// Sleeping followers replace a stalled leader after SuspectAfter. In a quiet cluster they take up
+// to one pause between two looks longer. They take two if the leader's memory can still be read,
+// because the first READ then shows progress from before the stall.
 func TestSleepingFollowersReplaceAStalledLeader(t *testing.T) {
 	for quiet := time.Duration(0); quiet < 2*testSilentAfter; quiet += 13 * time.Millisecond {
 		for _, cut := range []bool{false, true} {

@@ -31,8 +31,8 @@ type Application interface {
 	// it only between Lead and Follow, normally in every iteration.
 	Propose(now int64, dst []byte, room int) []byte
 	// Turn is called at the end of an iteration of the replica's loop, so that the application can
-	// send answers and check its timers. It reports whether there was any work. An idle loop calls it
-	// about every 10 ms, or more often.
+	// send answers and check its timers. It reports whether there was any work. An idle loop calls
+	// it about every 10 ms, or more often.
 	Turn(now int64) (worked bool)
 	// Rest is called before the loop sleeps. It returns false if work is waiting, and the loop then
 	// does not sleep. A goroutine that adds work after this call must call Replica.Wake.

@@ -12,9 +12,9 @@ import (
 // The loop runs consensus and the application on one thread. It calls Turn again and again, and the
 // comment of Turn lists the steps of one iteration.
 //
-// With shared memory and with RDMA cards, most WRITEs of other replicas do not wake the loop. So when
-// an iteration finds no work, the loop first polls for a short time (spinTime), and then sleeps
-// briefly (Replica.wait). The code calls such a sleep a nap. Over TCP the loop needs neither
+// With shared memory and with RDMA cards, most WRITEs of other replicas do not wake the loop. So
+// when an iteration finds no work, the loop first polls for a short time (spinTime), and then
+// sleeps briefly (Replica.wait). The code calls such a sleep a nap. Over TCP the loop needs neither
 // (loop_sockets.go).
 
 const (

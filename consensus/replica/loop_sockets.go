@@ -76,7 +76,8 @@ func (r *Replica) loopOnSockets() {
 	var worked int64
 	for !r.stopping.Load() && !r.leaving.Load() {
 		// A second iteration finds what the first has left to do, and makes no system call if there
-		// is nothing. The loop would otherwise have to ask the kernel once more before it could sleep.
+		// is nothing. The loop would otherwise have to ask the kernel once more before it could
+		// sleep.
 		busy, ended := false, int64(0)
 		for turn := 1; turn <= 2; turn++ {
 			busy, ended = r.turnOnSockets()
@@ -131,8 +132,8 @@ func (r *Replica) polls() bool {
 	return r.node.Leading()
 }
 
-// longestSleep returns how long a loop over TCP may sleep if nothing arrives. The parameter worked is
-// when the loop last had work.
+// longestSleep returns how long a loop over TCP may sleep if nothing arrives. The parameter worked
+// is when the loop last had work.
 func (r *Replica) longestSleep(polls bool, worked int64) time.Duration {
 	busy := min(busySleep, max(r.node.LongestNap(), leastSleep))
 	switch {

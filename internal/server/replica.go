@@ -479,8 +479,8 @@ func (r *Replica) Turn(now int64) (worked bool) {
 // Rest reports whether the loop may sleep, because no client's command is ready.
 func (r *Replica) Rest() bool { return r.entry.Rest() && !r.ids.queue.Ready() && !r.ids.again.Ready() }
 
-// WaitIn is called if the loop sleeps in a set of sockets, as it does over TCP. The clients' sockets
-// then wake the loop directly.
+// WaitIn is called if the loop sleeps in a set of sockets, as it does over TCP. The clients'
+// sockets then wake the loop directly.
 func (r *Replica) WaitIn(set *waitset.Set) error { return r.entry.WaitIn(set) }
 
 // Polls reports whether the loop has work that would not wake it. That is so while a client sends

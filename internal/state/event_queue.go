@@ -7,8 +7,8 @@ import (
 )
 
 // eventQueue is a queue of events in small blocks, which it uses again. So it never allocates or
-// copies more than a block at once, however many events wait. One array would stop the replica's loop
-// whenever it grows, for long enough that the other replicas replace a leader.
+// copies more than a block at once, however many events wait. One array would stop the replica's
+// loop whenever it grows, for long enough that the other replicas replace a leader.
 type eventQueue struct {
 	blocks [][]book.Event // the oldest first; none is empty
 	skip   int            // how many events of the oldest block have left

@@ -103,8 +103,8 @@ func (o *Outbox) Take(events []book.Event) {
 	o.file(events)
 }
 
-// beatEvery is the number of commands and events between two calls of Beat. One entry may log on all
-// sessions, or end all orders, which takes longer than a leader may be silent.
+// beatEvery is the number of commands and events between two calls of Beat. One entry may log on
+// all sessions, or end all orders, which takes longer than a leader may be silent.
 const beatEvery = 1 << 7
 
 func (o *Outbox) beat() {

@@ -18,9 +18,9 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-// Tick returns a channel that receives once, when the program's age is next a multiple of the period.
-// Periodic tasks that wait with Tick are due at the same moments, so an idle process wakes up once
-// for all of them. Choose a multiple of 20 ms where that is possible.
+// Tick returns a channel that receives once, when the program's age is next a multiple of the
+// period. Periodic tasks that wait with Tick are due at the same moments, so an idle process wakes
+// up once for all of them. Choose a multiple of 20 ms where that is possible.
 func Tick(period time.Duration) <-chan time.Time {
 	return time.After(untilTick(time.Since(started), period))
 }

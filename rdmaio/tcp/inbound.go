@@ -119,7 +119,8 @@ func (in *inbound) step() (executed bool) {
 		in.open = false
 		in.end()
 	case more || in.stream.blocked():
-		// A socket with room is writable at once, so this also brings the next step for buffered input.
+		// A socket with room is writable at once, so this also brings the next step for buffered
+		// input.
 		in.stream.await(waitset.Writable)
 	default:
 		in.stream.await(waitset.Readable)

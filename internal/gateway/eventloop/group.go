@@ -86,8 +86,8 @@ func (g *Group) Open() (err error) {
 	return nil
 }
 
-// WaitIn makes the sockets that the replica's loop serves wake that loop directly. The loop sleeps in
-// the set, and has not begun yet.
+// WaitIn makes the sockets that the replica's loop serves wake that loop directly. The loop sleeps
+// in the set, and has not begun yet.
 func (g *Group) WaitIn(set *waitset.Set) error {
 	l := g.embedded
 	l.inSet = true
@@ -167,8 +167,9 @@ func (g *Group) Received() bool {
 
 // Rest tells whether the replica's loop may sleep. Config.Wake is called when there is work again.
 //
-// A loop that sleeps in a set misses no call of Config.Wake, and comes here only after a turn without
-// work. So the commands in the inbox wait for something else, such as a commit, which wakes it too.
+// A loop that sleeps in a set misses no call of Config.Wake, and comes here only after a turn
+// without work. So the commands in the inbox wait for something else, such as a commit, which wakes
+// it too.
 func (g *Group) Rest() bool {
 	if l := g.embedded; l != nil && l.inSet {
 		return l.rest()
