@@ -25,15 +25,6 @@ const (
 	leastSleep = 200 * time.Microsecond
 )
 
-// sharesWait is implemented by an application that puts its clients' sockets into the loop's wait.
-type sharesWait interface {
-	// WaitIn is called once, before the loop's first iteration.
-	WaitIn(*waitset.Set) error
-	// Polls reports whether the application has work at present that would not wake the loop, such
-	// as a client that writes into shared memory.
-	Polls() bool
-}
-
 // openWait creates the set in which a loop over TCP sleeps. On a system without such sets, the loop
 // naps as it does with the other transports.
 func (r *Replica) openWait() error {
@@ -48,12 +39,16 @@ func (r *Replica) openWait() error {
 	return err
 }
 
-// shareWait lets the application add its sockets to the loop's wait.
+// shareWait lets the application add its sockets to the loop's wait, and limit its sleeps.
 func (r *Replica) shareWait() error {
-	if app, shares := r.app.(sharesWait); shares && r.set != nil {
-		return app.WaitIn(r.set)
+	r.idleSleep = min(idleSleep, 2*cmp.Or(r.cfg.HeartbeatInterval, consensus.DefaultHeartbeatInterval))
+	app, shares := r.app.(waitset.Application)
+	if !shares || r.set == nil {
+		return nil
 	}
-	return nil
+	allowed, err := app.WaitIn(r.set)
+	r.idleSleep = min(r.idleSleep, allowed)
+	return err
 }
 
 // serveTransport makes the loop serve the sockets of a transport that has just been opened.
@@ -126,7 +121,7 @@ func (r *Replica) polls() bool {
 	switch app := r.app.(type) {
 	case *Service:
 		return false
-	case sharesWait:
+	case waitset.Application:
 		return app.Polls()
 	}
 	return r.node.Leading()
@@ -135,12 +130,12 @@ func (r *Replica) polls() bool {
 // longestSleep returns how long a loop over TCP may sleep if nothing arrives. The parameter worked
 // is when the loop last had work.
 func (r *Replica) longestSleep(polls bool, worked int64) time.Duration {
-	busy := min(busySleep, max(r.node.LongestNap(), leastSleep))
+	busy := min(busySleep, r.idleSleep, max(r.node.LongestNap(), leastSleep))
 	switch {
 	case polls:
 		return min(busy, leaderNap)
 	case r.now-worked < busyFor || r.now < r.electionUntil:
 		return busy
 	}
-	return min(idleSleep, 2*cmp.Or(r.cfg.HeartbeatInterval, consensus.DefaultHeartbeatInterval))
+	return r.idleSleep
 }

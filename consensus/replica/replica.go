@@ -54,7 +54,8 @@ type Replica struct {
 
 	// Only the loop uses the following fields.
 	node      *consensus.Node
-	send      func() // sends what was posted to the transport; nil unless the loop sleeps in r.set
+	send      func()        // sends what was posted to the transport; nil unless the loop sleeps in r.set
+	idleSleep time.Duration // the longest sleep in r.set
 	lead      lead
 	batch     []byte // the entry to propose, kept for a retry while consensus is busy
 	notices   []consensus.Event

@@ -318,7 +318,8 @@ func (e *Entry) RingsBusy(now int64) bool { return e.loops.RingsBusy(now) }
 func (e *Entry) SetLeader(id int) { e.loops.SetLeader(id) }
 
 // WaitIn makes the clients' sockets wake the loop, which sleeps in the set. Call it after Listen.
-func (e *Entry) WaitIn(set *waitset.Set) error { return e.loops.WaitIn(set) }
+// It returns the longest sleep that the connections' timers allow.
+func (e *Entry) WaitIn(set *waitset.Set) (time.Duration, error) { return e.loops.WaitIn(set) }
 
 // Polls reports whether the loop should keep polling for a client that uses shared memory.
 func (e *Entry) Polls() bool { return e.loops.Polls() }

@@ -479,9 +479,11 @@ func (r *Replica) Turn(now int64) (worked bool) {
 // Rest reports whether the loop may sleep, because no client's command is ready.
 func (r *Replica) Rest() bool { return r.entry.Rest() && !r.ids.queue.Ready() && !r.ids.again.Ready() }
 
+var _ waitset.Application = (*Replica)(nil)
+
 // WaitIn is called if the loop sleeps in a set of sockets, as it does over TCP. The clients'
-// sockets then wake the loop directly.
-func (r *Replica) WaitIn(set *waitset.Set) error { return r.entry.WaitIn(set) }
+// sockets then wake the loop directly. It returns the longest sleep that the gateway allows.
+func (r *Replica) WaitIn(set *waitset.Set) (time.Duration, error) { return r.entry.WaitIn(set) }
 
 // Polls reports whether the loop has work that would not wake it. That is so while a client sends
 // through shared memory, and while the leader paces the batches of a large job.

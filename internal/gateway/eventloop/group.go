@@ -88,10 +88,12 @@ func (g *Group) Open() (err error) {
 
 // WaitIn makes the sockets that the replica's loop serves wake that loop directly. The loop sleeps
 // in the set, and has not begun yet.
-func (g *Group) WaitIn(set *waitset.Set) error {
+//
+// WaitIn returns the longest sleep after which the adapters' timers still run about on time.
+func (g *Group) WaitIn(set *waitset.Set) (time.Duration, error) {
 	l := g.embedded
 	l.inSet = true
-	return l.poller.join(set, func() { l.alerted.Store(true) })
+	return g.cfg.TickEvery / 2, l.poller.join(set, func() { l.alerted.Store(true) })
 }
 
 // Polls reports whether a client with a ring has been served since the replica's loop last slept.

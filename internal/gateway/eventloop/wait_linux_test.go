@@ -30,7 +30,7 @@ func runGroupInSet(t *testing.T, processors int) *Group {
 	if err := g.Open(); err != nil {
 		t.Fatal(err)
 	}
-	if err := g.WaitIn(set); err != nil {
+	if _, err := g.WaitIn(set); err != nil {
 		t.Fatal(err)
 	}
 	var stop atomic.Bool
