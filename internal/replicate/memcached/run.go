@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
+	"sync"
 )
 
 // A run is the writes that a client has sent without waiting for their answers. They share a
@@ -39,6 +40,17 @@ func (r *request) joinsRun() bool { return r.changes() || r.action == actionAnsw
 // of the log alone then decides between such changes of one key.
 func (c *change) isBlind() bool { return c.mode == modeSet && !c.needsID }
 
+// runs has the memory of finished runs, so that an idle session keeps none.
+var runs = sync.Pool{New: func() any { return new([maxRun]step) }}
+
+// collect adds a request to the run, which must have room.
+func (s *session) collect(r *request) {
+	if s.run == nil {
+		s.run = runs.Get().(*[maxRun]step)[:0]
+	}
+	s.run = append(s.run, step{request: *r})
+}
+
 // finishRun executes the collected requests, and collects their answers.
 func (s *session) finishRun() error {
 	for rest := s.run; len(rest) > 0; {
@@ -55,7 +67,10 @@ func (s *session) finishRun() error {
 			return err
 		}
 	}
-	s.run = s.run[:0]
+	if s.run != nil {
+		runs.Put((*[maxRun]step)(s.run[:maxRun]))
+		s.run = nil
+	}
 	return nil
 }
 

@@ -60,7 +60,7 @@ func (a *Application) Serve(client net.Conn) {
 	}
 	switch err {
 	case errLongLine:
-		s.run = append(s.run, step{request: answerWith(lineTooLong)})
+		s.collect(new(answerWith(lineTooLong)))
 		s.hangUp()
 	case errQuit:
 		s.hangUp()
@@ -78,7 +78,7 @@ func (s *session) Read(b []byte) (int, error) {
 // execute executes one request, or adds it to the run. After an error the client gets no answer.
 func (s *session) execute(r *request) (err error) {
 	if r.joinsRun() {
-		s.run = append(s.run, step{request: *r})
+		s.collect(r)
 		if len(s.run) < maxRun {
 			return nil
 		}
