@@ -1,6 +1,9 @@
 package consensus
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // A leader's network link may fail repeatedly for short moments, or "flap". The leader then never
 // reaches the failure timeout. Its followers mistake the breaks for a busy host, and wait longer
@@ -38,6 +41,12 @@ func (n *Node) watchLink() {
 	late := max(shortestBreak, 2*n.cfg.HeartbeatInterval)
 	if n.now-w.polledAt > n.cfg.HeartbeatInterval+late/2 {
 		w.awakeSince = n.now
+	}
+	unanswered := func(p *peer) bool { return p.seenAt < w.polledAt }
+	if n.rest.until != 0 && !slices.ContainsFunc(n.peers, unanswered) {
+		// A quiet cluster leaves out heartbeats (next_poll.go), and that time is not the peers'
+		// silence.
+		w.awakeSince = max(w.awakeSince, n.now-n.cfg.HeartbeatInterval)
 	}
 	w.polledAt = n.now
 	broken := n.isCutOff(late)

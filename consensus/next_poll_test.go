@@ -20,7 +20,9 @@ type sleepers struct {
 const sleepersSuspectAfter = 5 * time.Millisecond
 
 func newSleepers(t *testing.T) *sleepers {
-	s := &sleepers{stage: newStage(t, 3, calmFabric(), func(int) Config {
+	fabric := calmFabric()
+	fabric.RetryTime = int64(250 * time.Millisecond) // as over TCP
+	s := &sleepers{stage: newStage(t, 3, fabric, func(int) Config {
 		c := smallConfig()
 		c.HeartbeatInterval, c.SuspectAfter, c.CommitPush = DefaultHeartbeatInterval, int64(sleepersSuspectAfter), 100_000
 		return c
@@ -117,6 +119,29 @@ func TestAQuietClusterNoticesASilentFollower(t *testing.T) {
 	took := s.sleepUntil(time.Second, func() bool { return !s.nodes[1].byID[3].alive })
 	if took > testSilentAfter+2*quietHeartbeats*DefaultHeartbeatInterval {
 		t.Errorf("the leader took %v", took)
+	}
+}
+
+// The heartbeats that a quiet cluster leaves out must not make a short break of the leader's link
+// look like a long one, after two of which the leader would hand over.
+func TestAQuietLeaderOutlastsShortBreaks(t *testing.T) {
+	s := newSleepers(t)
+	for _, n := range s.nodes[1:] {
+		n.SetSuspectAfter(0)
+	}
+	s.sleepUntil(3*testSilentAfter, nil)
+	leader := s.nodes[1]
+	heartbeat := leader.heartbeatAt
+	for _, delay := range []time.Duration{38 * time.Millisecond, 0} {
+		s.net.SetDelay(1, 2, int64(delay))
+		s.net.SetDelay(1, 3, int64(delay))
+		s.sleepUntil(time.Second, func() bool { return leader.heartbeatAt != heartbeat })
+	}
+	if took := s.sleepUntil(time.Second, func() bool { return !leader.byID[2].reading }); took < 35*time.Millisecond {
+		t.Fatalf("the READ took only %v", took)
+	}
+	if leader.link.brokeAt != 0 {
+		t.Error("a delay of 38 ms counts as a break")
 	}
 }
 
