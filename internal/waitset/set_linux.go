@@ -114,14 +114,14 @@ func (w *Watch) Await(c Condition) {
 	}
 }
 
-// Remove takes the descriptor out of its Set. If another goroutine than the loop calls Remove, the
-// loop may call the descriptor's function once more.
+// Remove takes the descriptor out of its Set, unless that was done before. If another goroutine
+// than the loop calls Remove, the loop may call the descriptor's function once more.
 func (w *Watch) Remove() {
 	s := w.set
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.watches, w.id)
-	if !s.closed {
+	if s.watches[w.id] == w && !s.closed {
+		delete(s.watches, w.id)
 		_ = s.control(unix.EPOLL_CTL_DEL, w.fd, 0, w.id)
 	}
 }

@@ -61,6 +61,13 @@ func (in *inbound) end() {
 	})
 }
 
+// fail ends a connection that cannot continue. The caller must hold in.mu.
+func (in *inbound) fail() {
+	in.open = false
+	in.stream.leave()
+	in.end()
+}
+
 // close frees the connection's descriptor.
 func (in *inbound) close() {
 	in.mu.Lock()
@@ -116,8 +123,7 @@ func (in *inbound) step() (executed bool) {
 	more, err := in.exchange()
 	switch {
 	case err != nil:
-		in.open = false
-		in.end()
+		in.fail()
 	case more || in.stream.blocked():
 		// A socket with room is writable at once, so this also brings the next step for buffered
 		// input.
@@ -276,8 +282,7 @@ func (in *inbound) sendEpoch() {
 	for later := false; !later && in.epoch.Load() != 0 && in.mu.TryLock(); in.mu.Unlock() {
 		later = !in.open || in.stream.awaited == waitset.Writable
 		if !later && (in.flush() != nil || in.stream.blocked()) {
-			in.open = false
-			in.end()
+			in.fail()
 		}
 	}
 }

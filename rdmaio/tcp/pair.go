@@ -132,7 +132,8 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	if !q.outstanding() {
 		// Poll does not read from an idle pair, so read now. The peer may have announced a new
 		// write epoch, a number that changes at each revocation of write access. This request must
-		// carry the newest one.
+		// carry the newest one. A waitset.Set has already read it, if it arrived before the last
+		// wait.
 		q.poll()
 		if q.state != rdmaio.StateReady {
 			return q.notReady()

@@ -62,6 +62,13 @@ func (s *stream) join(set *waitset.Set, ready func()) (err error) {
 	return err
 }
 
+// leave takes the stream out of its set, in which an ended connection would always be ready.
+func (s *stream) leave() {
+	if s.watch != nil {
+		s.watch.Remove()
+	}
+}
+
 // await records what the stream must wait for before it can continue.
 func (s *stream) await(c waitset.Condition) {
 	if c != s.awaited && s.watch != nil {
@@ -106,9 +113,7 @@ func (s *stream) hangUp() { s.socket.Close() }
 
 // close ends the connection, and frees its descriptor.
 func (s *stream) close() {
-	if s.watch != nil {
-		s.watch.Remove()
-	}
+	s.leave()
 	s.socket.mu.Lock()
 	defer s.socket.mu.Unlock()
 	s.socket.Conn.Close()
