@@ -19,8 +19,8 @@ import (
 // time after which goroutines answer the peers in place of a loop that is stuck (waitset.Set.Wait).
 const (
 	idleSleep = 10 * time.Millisecond
-	// For busyFor after any work the bound is busySleep. A short Config.SuspectAfter lowers it, but
-	// not below leastSleep.
+	// For busyFor after any work, and while a leader waits for a commit, the bound is busySleep. A
+	// short Config.SuspectAfter lowers it, but not below leastSleep.
 	busySleep  = time.Millisecond
 	leastSleep = 200 * time.Microsecond
 )
@@ -121,7 +121,7 @@ func (r *Replica) polls() bool {
 	switch app := r.app.(type) {
 	case *Service:
 		return false
-	case waitset.Application:
+	case waitset.Poller:
 		return app.Polls()
 	}
 	return r.node.Leading()
@@ -134,7 +134,7 @@ func (r *Replica) longestSleep(polls bool, worked int64) time.Duration {
 	switch {
 	case polls:
 		return min(busy, leaderNap)
-	case r.now-worked < busyFor || r.now < r.electionUntil:
+	case r.now-worked < busyFor, r.now < r.electionUntil, r.lead.proposed > r.applied.Index:
 		return busy
 	}
 	return r.idleSleep

@@ -153,6 +153,9 @@ func (a *Application) Rest() bool {
 	return l == nil || l.idle()
 }
 
+// Polls implements waitset.Poller. It returns false, because each session wakes the loop.
+func (a *Application) Polls() bool { return false }
+
 // machine is what the service replicates.
 type machine struct{ a *Application }
 

@@ -63,6 +63,7 @@ type Application struct {
 	since    int64    // when the first of taken was received
 	times    times
 	awake    replica.KeepAwake
+	servedAt int64 // when the loop last served a session itself
 
 	leads chan *lead // the latest one
 }
@@ -247,6 +248,7 @@ func (a *Application) Turn(now int64) bool {
 	served := a.direct.turn()
 	if served {
 		a.awake.Received(now)
+		a.servedAt = now
 	}
 	a.awake.Tend(now)
 	if !a.feed.becameStale() {
@@ -266,6 +268,13 @@ func (a *Application) Rest() bool {
 	defer e.mu.Unlock()
 	return len(e.waiting) == 0 && len(e.defined) == 0 && e.asked <= e.proposed && !e.expected.Load()
 }
+
+// Polls implements waitset.Poller. A session's socket wakes the loop only through another thread,
+// so the loop polls while a client is likely to send its next command.
+func (a *Application) Polls() bool { return replica.Now()-a.servedAt < pollsFor }
+
+// pollsFor is how long after it has served a session the loop keeps polling, in ns.
+const pollsFor = 5_000_000
 
 // Status says how redis-server is. With digest it also computes one of all its data, which stops it
 // for a moment.

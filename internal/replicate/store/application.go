@@ -184,6 +184,9 @@ func (a *Application) Rest() bool {
 	return false
 }
 
+// Polls implements waitset.Poller. The requests of clients do not wake the loop.
+func (a *Application) Polls() bool { return a.leads && len(a.links) > 0 }
+
 // Status says how far the store is.
 func (a *Application) Status(digest bool) (s cluster.Application, err error) {
 	s = cluster.Application{Serving: a.serving.Load(), Clients: a.served.Load()}
