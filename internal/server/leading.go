@@ -99,12 +99,13 @@ func (r *Replica) marketTime() peers.MarketTime {
 // the follower would bring the old time back if it became the leader before it had read the other
 // clocks again.
 func (r *Replica) followSetTime() {
+	before := peers.TimeOf(r.timeBefore, r.market.Behaviour(), r.host.steady())
 	switch {
 	case r.clock == nil || r.leader.Active():
 	case r.peers == nil:
-		r.clock.TimeWasSet(r.marketTime().Last)
+		r.clock.TimeWasSet(before, r.marketTime().Last)
 	default:
-		r.peers.TimeWasSet(r.marketTime().Last)
+		r.peers.TimeWasSet(before, r.marketTime().Last)
 	}
 }
 

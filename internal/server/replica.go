@@ -79,6 +79,7 @@ type Replica struct {
 	serving    serving
 	lead       awaitedLead
 	lastTime   int64 // timestamp for the commands that this replica proposes as the leader
+	timeBefore int64 // the market's time before the entry that is being applied
 	taken      [1]book.Command
 	executor   state.Executor
 	then       func(*book.Command, []book.Event) // r.followed, stored so that Apply allocates no closure
@@ -378,6 +379,7 @@ func (r *Replica) Apply(payload []byte) {
 	if r.outbox.AwaitsReleases() {
 		r.outbox.BeginEntry(r.loop.Progress().Applied.Index, len(payload))
 	}
+	r.timeBefore = r.market.Time()
 	r.orderTimes.Apply()
 	r.outbox.Reports.BeginBatch()
 	if err := r.executor.Execute(r.market, payload, r.then); err != nil {

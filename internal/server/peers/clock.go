@@ -40,7 +40,6 @@ type Clock struct {
 
 	mu       sync.Mutex
 	readings Readings
-	market   MarketTime // the argument of the last call of Follow or Review
 }
 
 // trust says how reliable the time of a Clock is.
@@ -142,7 +141,6 @@ func (c *Clock) Review(m MarketTime, impatient bool) {
 // hold c.mu.
 func (c *Clock) decide(m MarketTime, impatient bool) {
 	r := &c.readings
-	c.market = m
 	if planted.Bug("a leader goes by its own clock at a start") && !c.Known() {
 		c.set(r.Own, agreed)
 		return
@@ -286,14 +284,14 @@ func (c *Clock) Confirm(earliest int64) error {
 // readings of the other hosts' clocks, because they may be from before the clocks were corrected.
 //
 // The Clock takes the new time only if Known is true, and the Clock is within largestJump of the
-// time of the market's previous command. A larger difference means that the Clock has already
-// followed the corrected clocks, or that the replica is catching up and the operator's command is
-// old.
-func (c *Clock) TimeWasSet(ahead int64) {
+// time of the market's previous command (before). A larger difference means that the Clock has
+// already followed the corrected clocks, or that the replica is catching up and the operator's
+// command is old.
+func (c *Clock) TimeWasSet(before MarketTime, ahead int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.readings = Readings{Own: c.readings.Own, Majority: c.readings.Majority}
-	if c.Known() && c.market.Begun && distance(c.Ahead(), c.market.Last) <= largestJump {
+	if c.Known() && before.Begun && distance(c.Ahead(), before.Last) <= largestJump {
 		c.ahead.Store(ahead)
 	}
 }

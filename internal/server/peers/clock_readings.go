@@ -155,13 +155,13 @@ func (s *Monitor) followClocks() {
 
 // TimeWasSet is called when an operator has set the market's time. It drops the readings of the
 // other clocks, which may be out of date, and calls Clock.TimeWasSet.
-func (s *Monitor) TimeWasSet(ahead int64) {
+func (s *Monitor) TimeWasSet(before MarketTime, ahead int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.ahead)
 	clear(s.kept)
 	s.timeSetAt = time.Now()
-	s.r.Clock.TimeWasSet(ahead)
+	s.r.Clock.TimeWasSet(before, ahead)
 }
 
 // readings returns the current readings of the voters' clocks. The caller must hold s.mu.

@@ -126,15 +126,15 @@ func TestAStartWithWrongClocksIsDecidedAgain(t *testing.T) {
 func TestANewLeaderKeepsTheTimeThatWasSet(t *testing.T) {
 	const wrong = 20 * day
 	clock := NewClock(wrong)
-	clock.Follow(readingsOf(3, wrong, wrong, wrong), stoppedAt(wrong))
-	clock.TimeWasSet(0)
+	clock.Follow(readingsOf(3, wrong, wrong, wrong), stoppedAt(0)) // the last reading is from the start
+	clock.TimeWasSet(stoppedAt(wrong), 0)
 	clock.Review(stoppedAt(0), false)
 	if clock.Ahead() != 0 || !clock.Agreed() {
 		t.Errorf("the new leader is %v ahead", time.Duration(clock.Ahead()))
 	}
 
 	clock.Follow(readingsOf(3, 0, 0), stoppedAt(-day))
-	clock.TimeWasSet(-2 * day)
+	clock.TimeWasSet(stoppedAt(-day), -2*day)
 	if clock.Ahead() != 0 {
 		t.Errorf("an old command moves a replica that catches up by %v", time.Duration(clock.Ahead()))
 	}
