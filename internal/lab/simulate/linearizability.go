@@ -32,6 +32,9 @@ type operation struct {
 	answers          int
 	// requeues: a replacement always loses the order's place, as over OUCH.
 	requeues bool
+	// refusedOUCH is set for an OUCH order that the gateway refuses. The book executes it as a
+	// Tick.
+	refusedOUCH bool
 	// halted: it was executed while its instrument was halted.
 	halted bool
 	// void: the request had no effect and gets no answer.
@@ -136,8 +139,9 @@ func witness(operations []operation, reports []clientReport, canceled map[uint64
 		case len(operations) > 0 && operations[0].index == index:
 			what = operations[0].text()
 			expected = m.apply(&operations[0], expected)
-			// An OUCH Replace also ends a piece, as does each command while the market is closed.
-			if m.closed || operations[0].requeues {
+			// An OUCH Replace also ends a piece, as do a refused OUCH order and each command while
+			// the market is closed.
+			if m.closed || operations[0].requeues || operations[0].refusedOUCH {
 				expected = m.cancelSome(reports[:n], pieces, expected)
 			}
 			operations = operations[1:]
