@@ -16,7 +16,7 @@ import (
 var readmeSources = map[string][]string{
 	"a client's wait after": {"| the leader | / | is killed / 0", "| the leader | / | hands over / 0",
 		"| the leader | / | is killed / 2", "| the leader | / | hands over / 2"},
-	"a FIX order": {"| one order / | FIX, installed / 0", "| one order / | FIX, installed / 2",
+	"a FIX order": {"| one order / | FIX, installed / 0", "| one order / | FIX, installed / 4",
 		"| one order / | FIX, demo / 0", "| one order / | FIX, demo / 2"},
 	"an OUCH order": {"| over a ring / | three replicas / 0", "| over a ring / | echo server / 0"},
 	"highest rate of": {"| requests / | highest rate, installed / 0", "| requests / | highest rate, installed / 1",
