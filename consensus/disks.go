@@ -74,15 +74,15 @@ func (n *Node) exchangeDiskIndexes() {
 	// disks. A follower knows only its own, which is enough if DiskCopies is 1.
 	n.durable = max(n.durable, min(n.storedBy(n.cfg.DiskCopies), n.copiesUntil))
 	if n.role != Leader {
-		if h := n.byID[n.holder]; h != nil && h.toldStored != n.stored && n.writeDisk(h, storedAt(n.cfg.Local), n.stored) {
-			h.toldStored = n.stored
+		if h := n.byID[n.holder]; h != nil && h.sentStored != n.stored && n.writeDisk(h, storedAt(n.cfg.Local), n.stored) {
+			h.sentStored = n.stored
 		}
 		return
 	}
 	for _, p := range n.peers {
-		if p.toldDurable != n.durable && (n.seated(p.id) || p.toldReleased == n.released) &&
+		if p.sentDurable != n.durable && (n.seated(p.id) || p.sentReleased == n.released) &&
 			n.writeDisk(p, wordDurable, n.durable) {
-			p.toldDurable = n.durable
+			p.sentDurable = n.durable
 		}
 	}
 }
@@ -138,4 +138,4 @@ func (n *Node) repeatDisks() {
 	}
 }
 
-func (p *peer) resendIndexes() { p.toldStored, p.toldDurable, p.toldReleased = 0, 0, 0 }
+func (p *peer) resendIndexes() { p.sentStored, p.sentDurable, p.sentReleased = 0, 0, 0 }

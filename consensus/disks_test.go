@@ -73,7 +73,7 @@ func TestALateWordAboutDisks(t *testing.T) {
 	s.run(100 * time.Microsecond)
 	s.net.SetDelay(1, 3, int64(2*time.Millisecond))
 	store(1, 2)
-	s.must("1 tells 3 that entry 1 is durable", time.Millisecond, func() bool { return s.nodes[1].byID[3].toldDurable == 1 })
+	s.must("1 tells 3 that entry 1 is durable", time.Millisecond, func() bool { return s.nodes[1].byID[3].sentDurable == 1 })
 	s.net.SetDelay(1, 3, 0)
 	s.asleep[1] = true
 	s.must("2 leads", 20*time.Millisecond, func() bool { return s.leads(2, 1) && !s.nodes[2].lead.draining })

@@ -166,9 +166,9 @@ type peer struct {
 	admitting    bool
 	roundTrip    int64 // duration of the fastest READ of this incarnation's status, or 0
 	lap          lap
-	toldStored   uint64 // the last value of Node.stored that was sent to the peer, or 0 to send it again
-	toldDurable  uint64 // the last value of Node.durable that was sent to the peer, or 0 to send it again
-	toldReleased uint64
+	sentStored   uint64 // the last value of Node.stored that was sent to the peer, or 0 to send it again
+	sentDurable  uint64 // the last value of Node.durable that was sent to the peer, or 0 to send it again
+	sentReleased uint64
 	yieldedAt    int64 // when the peer handed the leadership to this node; earlier READs are out of date
 }
 

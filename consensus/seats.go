@@ -223,8 +223,8 @@ func (n *Node) tellReleased() {
 	}
 	for _, p := range n.peers {
 		relies := !n.seated(p.id) || n.OnProbation(p.id)
-		if p.state == confirmed && relies && p.toldReleased != n.released && n.writeDisk(p, wordReleased, n.released) {
-			p.toldReleased = n.released
+		if p.state == confirmed && relies && p.sentReleased != n.released && n.writeDisk(p, wordReleased, n.released) {
+			p.sentReleased = n.released
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 // has ended.
 func (p *Provider) serve(conn net.Conn) {
 	if p.closing.Load() {
-		return // a peer that was told of the shutdown (askBye) must not see this process as alive again
+		return // after the shutdown notice (askBye), the peer must not see this process as alive again
 	}
 	tune(conn)
 	in := &inbound{owner: p, stream: newStream(conn, tls.Server, p.acceptingTLS()), ended: make(chan struct{})}
