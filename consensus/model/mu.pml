@@ -12,6 +12,7 @@
  *   stand, know, copy       catchup.go     get a majority, read it, copy the missing entries,
  *                                          and take a higher proposal number
  *   prepare, choose         catchup.go     update the followers, write the number, read the tails
+ *   PROMISE, told, at_once  grant.go       with GRANTS: the answer replaces those READs and WRITEs
  *   propose, send, decide   leader.go      replicate and commit entries
  *   meet, renumber, join    membership.go  confirm a follower that granted permission late
  *
@@ -35,8 +36,11 @@
  *                        when it serves the request
  *   NO_RECALL            with DELAYS: a leader asks again without cancelling its WRITEs in flight
  *   FORGETFUL_VOTES      with LOSS: a replica that has lost its memory votes
+ *   NO_PROMISE           with GRANTS: the owner reports the offered number, but does not store it
+ *   ANY_PROMISE          with GRANTS: a candidate uses its offer, although an owner has a higher number
+ *   ANY_TAIL             with GRANTS: a candidate reads no tail, although an owner has other entries
  *
- * Six more names make the model larger:
+ * Seven more names make the model larger:
  *
  *   PARTS     a follower disappears while the leader is about to confirm it
  *   ANSWERS   the completions of answers are late or lost
@@ -45,6 +49,8 @@
  *   LOSS      replica 2 restarts once without its memory, as a learner (membership.go)
  *   EARLY     a follower gets the commit offset right behind the entries, before the leader has
  *             committed them (early.go). early.pml has the conditions of that rule
+ *   GRANTS    a request offers a proposal number, and the answer describes the log (grant.go). The
+ *             candidate may act on that description at any later time, or READ the log instead
  */
 
 #ifndef TRIES0
@@ -84,6 +90,16 @@ byte granted[REPLICAS * 2];
 #define BY_LEARNER 1
 #define BY_VOTER   2
 #define VOTED(p)   (granted[TO(p, l)] == BY_VOTER)
+
+#ifdef GRANTS
+/* offer has the proposal number that each candidate's request offers. The other arrays have what
+ * each answer says about its log: the number, the commit offset, and the values, or 0 for an empty
+ * slot. The code sends a checksum of the values. */
+byte offer[2];
+byte toldNumber[REPLICAS * 2];
+byte toldCommit[REPLICAS * 2];
+byte toldValue[REPLICAS * 2 * SLOTS];
+#endif
 
 /* Replica 2 votes unless it has lost its memory. That loss also breaks the connections to it. */
 #ifdef LOSS
@@ -142,6 +158,7 @@ byte decided[SLOTS];
 #define UNAWARE          8 /* a leader proposes, unaware that it has lost all permissions */
 #define TAKEN_IN         9 /* a follower that granted permission late is confirmed before the log is full */
 #define ADMITTED         10 /* with LOSS: a replica that lost its memory votes again */
+#define AT_ONCE          11 /* with GRANTS: a candidate leads on the answers alone, and adopts an entry */
 #ifndef SEEN
 #define SEEN 0
 #endif
@@ -156,7 +173,24 @@ byte decided[SLOTS];
 #define REVOKE(r)    writers[r] = 0
 #endif
 #define ALLOW(r, l)  writers[r] = writers[r] | BIT(l); ONE_WRITER(r)
-#define ANSWER(r, l) holder[r] = l; asked[TO(r, l)] = false; granted[TO(r, l)] = (VOTES(r) -> BY_VOTER : BY_LEARNER); UNSURE(r, l, true)
+
+/* With GRANTS, a voter stores the offered number if that is higher than its own. Its answer then
+ * describes its log. */
+#ifdef GRANTS
+#define PROMISED(r, l) (VOTES(r) && offer[l] > minProposal[r] -> offer[l] : minProposal[r])
+#ifdef NO_PROMISE
+#define STORE(r, l)    skip
+#else
+#define STORE(r, l)    minProposal[r] = toldNumber[TO(r, l)]
+#endif
+#define TELL(r, l, s)  toldValue[AT(TO(r, l), s)] = (number[AT(r, s)] != 0 -> value[AT(r, s)] : 0)
+#define PROMISE(r, l)  toldNumber[TO(r, l)] = PROMISED(r, l); STORE(r, l); toldCommit[TO(r, l)] = commit[r]; TELL(r, l, 0); TELL(r, l, SLOTS - 1)
+#define FORGET(r, l)   toldNumber[TO(r, l)] = 0; toldCommit[TO(r, l)] = 0; toldValue[AT(TO(r, l), 0)] = 0; toldValue[AT(TO(r, l), SLOTS - 1)] = 0
+#else
+#define PROMISE(r, l)  skip
+#define FORGET(r, l)   skip
+#endif
+#define ANSWER(r, l) PROMISE(r, l); holder[r] = l; asked[TO(r, l)] = false; granted[TO(r, l)] = (VOTES(r) -> BY_VOTER : BY_LEARNER); UNSURE(r, l, true)
 
 /* With ANSWERS, the completion of an answer may be late or lost, although the answer has
  * arrived. If no other replica has had the permission since, the owner serves the request again,
@@ -206,6 +240,10 @@ inline stand() {
 	holder[l] = l;
 	RECALL(o); RECALL(2);
 	CONNECT(l);
+#ifdef GRANTS
+	offer[l] = 2 * ((offer[l] > minProposal[l] -> offer[l] : minProposal[l]) / 2 + 1) + l;
+#endif
+	FORGET(o, l); FORGET(2, l);
 	asked[TO(o, l)] = true; granted[TO(o, l)] = 0; UNSURE(o, l, false);
 	asked[TO(2, l)] = true; granted[TO(2, l)] = 0; UNSURE(2, l, false);
 	clear()
@@ -243,6 +281,73 @@ inline know(p) {
 	}
 }
 
+#ifdef GRANTS
+/* told is know without a READ. The permission may have moved on since the answer. */
+inline told(p) {
+	d_step {
+		IN(todo, p);
+		todo = todo & ~BIT(p);
+		sent[p] = toldCommit[TO(p, l)];
+		if
+		:: sent[p] > top -> top = sent[p]; from = p
+		:: else
+		fi;
+		if
+		:: toldNumber[TO(p, l)] > found -> found = toldNumber[TO(p, l)]
+		:: else
+		fi;
+		FORGET(p, l)
+	}
+}
+
+#ifdef ANY_PROMISE
+#define HAS_OFFER(p) true
+#else
+#define HAS_OFFER(p) (toldNumber[TO(p, l)] == offer[l])
+#endif
+#ifdef ANY_TAIL
+#define SAME(p, s)   true
+#else
+#define SAME(p, s)   (toldValue[AT(TO(p, l), s)] == 0 || number[AT(l, s)] != 0 && toldValue[AT(TO(p, l), s)] == value[AT(l, s)])
+#endif
+#define PREPARED(p)  (!IN(confirmed, p) || HAS_OFFER(p) && SAME(p, 0) && SAME(p, SLOTS - 1))
+
+inline follow_at_once(p) {
+	if
+	:: IN(confirmed, p) ->
+		sent[p] = toldCommit[TO(p, l)];
+		commit[l] = (sent[p] > commit[l] -> sent[p] : commit[l])
+	:: else
+	fi;
+	FORGET(p, l)
+}
+
+/* at_once makes the candidate the leader if every answer has promised its offer, and describes only
+ * entries that the candidate has too. It adopts its own tail. The followers get the entries that
+ * they lack later. */
+inline at_once() {
+	d_step {
+		todo == confirmed && PREPARED(o) && PREPARED(2);
+		follow_at_once(o);
+		follow_at_once(2);
+		BELIEVED(l);
+		mine = offer[l];
+		RISING(l, mine);
+		minProposal[l] = mine;
+		end = commit[l];
+		do
+		:: end < SLOTS && number[AT(l, end)] != 0 ->
+			SEE(AT_ONCE, true);
+			number[AT(l, end)] = mine;
+			end++
+		:: else -> break
+		od;
+		todo = 0; top = 0; found = 0;
+		placed = true
+	}
+}
+#endif
+
 /* take_number takes a proposal number above the highest one found. It has a round and this
  * replica's id. */
 inline take_number() {
@@ -271,6 +376,7 @@ inline copy() {
 		BELIEVED(l);
 		end = commit[l];
 		top = 0; from = 0;
+		FORGET(o, l); FORGET(2, l);
 		take_number();
 		look_at(l, 0);
 		look_at(l, SLOTS - 1)
@@ -606,6 +712,11 @@ ask:
 	do
 	:: know(o)
 	:: know(2)
+#ifdef GRANTS
+	:: told(o)
+	:: told(2)
+	:: at_once() -> goto lead
+#endif
 	:: copy() -> break
 	:: LET_IN(l, o) -> goto follow
 	:: d_step { tries > 0; stand() } -> goto ask
@@ -623,6 +734,7 @@ ask:
 	:: d_step { tries > 0; stand() } -> goto ask
 	od;
 
+lead:
 	do
 	:: d_step { /* propose */
 		end < SLOTS && joining != 2 && MAY_PROPOSE;

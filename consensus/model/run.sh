@@ -106,7 +106,15 @@ holds "and peers that go away while they are taken in" -DPARTS -DTRIES0=1 -DSLOT
 holds "and answers whose completions are lost or late" -DANSWERS -DTRIES0=1 -DSLOTS=1
 holds "early commits, and followers dropped and asked again" -DEARLY -DDROPS -DTRIES1=1
 holds "early commits, and one that loses its memory" -DEARLY -DLOSS -DTRIES1=1
+holds "answers that describe the log" -DGRANTS -DTRIES1=1
+holds "and early commits, while the other candidate tries twice" -DGRANTS -DEARLY -DTRIES0=1 -DSLOTS=1
+holds "and one that loses its memory" -DGRANTS -DLOSS -DTRIES1=1 -DSLOTS=1
+holds "and followers dropped and asked again" -DGRANTS -DDROPS -DTRIES1=1 -DSLOTS=1
 
+breaks "$agreement" "NO_PROMISE, agreement" -DGRANTS -DNO_PROMISE -DONLY_AGREEMENT -DTRIES0=1 -DSLOTS=1
+for rule in ANY_PROMISE ANY_TAIL; do
+	breaks "$agreement" "$rule, agreement" -DGRANTS -D$rule -DONLY_AGREEMENT -DSLOTS=1
+done
 for rule in NO_REVOKE GRANT_BEFORE_REVOKE; do
 	breaks "$one_writer" "$rule, one writer" -D$rule
 	breaks "$agreement" "$rule, agreement" -D$rule -DONLY_AGREEMENT -DSLOTS=1
@@ -139,6 +147,7 @@ happens "a new leader finds a higher number than its own" 7
 happens "one proposes that nobody lets write any more" 8
 happens "one that let the leader in late is taken in" 9
 happens "one that lost its memory votes again" 10 -DLOSS
+happens "a candidate leads on the answers alone, and adopts an entry" 11 -DGRANTS -DSLOTS=1
 
 model=early
 agreement='decided==value\|entryFlies'
