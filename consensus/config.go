@@ -50,7 +50,7 @@ type Config struct {
 	HeartbeatInterval int64
 	// SuspectAfter is the shortest time without progress after which a follower suspects the
 	// leader, in ns. A leader that a majority suspects is replaced. The actual time grows when the
-	// host is slow to schedule this process, and after false alarms.
+	// host is slow to schedule this process, after false alarms, and with the round trip.
 	//
 	// Set SuspectAfter only if a change of leader costs clients little. The caller must then not
 	// sleep longer than Node.LongestNap between two Polls. If SuspectAfter is 0, a hanging leader
@@ -60,19 +60,10 @@ type Config struct {
 	// commit offset to the followers, in ns. Under load, the next entry carries that offset.
 	CommitPush int64
 	// MaxLogPin is how long a slow voter may keep the log's space from being reused, in ns. After
-	// that, the leader drops the voter from its followers, unless it needs the voter for its
-	// majority.
+	// that, or once the voter counts as failed, the leader drops the voter from its followers, unless
+	// it needs the voter for its majority.
 	MaxLogPin int64
 }
-
-// These are the scores of the pull-score election (section 5.1 of the Mu paper). A peer's score
-// rises by one for each heartbeat interval in which its heartbeat counter has changed, and falls by
-// one otherwise.
-const (
-	scoreMax   = 15
-	scoreDead  = 2 // a peer below this score has failed, unless the timeout is extended (timeout.go)
-	scoreAlive = 6 // a failed peer above this score is alive again
-)
 
 // These are the defaults of Config. They suit machines with shared processors, where a busy thread
 // may be paused for tens of milliseconds.

@@ -45,6 +45,7 @@
 //	log head, recycling                   wordHead, recycle.go
 //	canary                                the entry's checksum (layout.go)
 //	replayer                              Next, and a follower's Poll (follower.go)
+//	pull-score                            a peer's silence (detector.go), and PeerStatus.Score
 //	fate sharing                          Poll itself raises the heartbeat counter (node.go)
 //
 // # One entry
@@ -59,17 +60,18 @@
 //
 // # A change of leader
 //
-//  1. election.go: Every node regularly READs the heartbeat counter of every other node
-//     (pull-score). The holder of a node's log stays its leader while the holder is alive and
-//     publishes that it leads. Otherwise the live voter with the lowest id becomes a candidate.
-//     Voters that cannot reach a majority are skipped.
+//  1. election.go: Every node regularly READs the heartbeat counter of every other node. The holder
+//     of a node's log stays its leader while the holder is alive and publishes that it leads.
+//     Otherwise the live voter with the lowest id becomes a candidate. Voters that cannot reach a
+//     majority, or lag behind another voter, are skipped.
 //  2. permission.go: The candidate requests write permission for every log. The owner of a log
 //     revokes the old permission, grants the new one, and then answers. It lets candidates wait
 //     while the current leader is alive.
 //  3. catchup.go: The candidate continues with the first majority that answers. It copies the
 //     committed entries that it lacks, and writes to each follower those that the follower lacks.
 //     It WRITEs its proposal number (prepare), READs the followers' tails, and proposes again the
-//     entries that it finds there. Later entries need no prepare.
+//     entries that it finds there. Later entries need no prepare. Usually the requests and answers
+//     of step 2 carry all that, and the change takes one round trip (grant.go).
 //  4. handover.go: A leader can hand over on request. No entry is in flight then, and the successor
 //     does not have to wait until the old leader times out.
 //  5. membership.go: The leader brings late replicas up to date, and confirms them. A replica that
@@ -151,7 +153,8 @@
 //   - The header of a leader's log has the leader's own proposal number (checkInvariants).
 //   - Nothing is proposed under a proposal number before a majority has that number (Propose,
 //     checkInvariants).
-//   - A candidate chooses from the tails of a majority, its own included (choose).
+//   - A candidate chooses from the tails of a majority, its own included (choose). It leaves out
+//     the others' tails only if they are part of its own (takeDescription, settle).
 //   - A candidate adopts no entry whose proposal number is equal to its own or higher (choose).
 //   - Only voters count. A learner is admitted when all that it was sent is committed
 //     (advanceCommit, admit).
@@ -189,8 +192,9 @@
 //
 // # Failure detection
 //
-// The transport reports at once that a process has died. A process that hangs counts as failed
-// ("silent") after 14 heartbeats, or later while the processors are overloaded (timeout.go). With
+// The transport reports at once that a process has died. For any other failure there is one measure,
+// the time since a peer's last progress (detector.go). A peer counts as failed ("silent") after 14
+// heartbeats, or later while the processors are overloaded or the peer is far away. With
 // Config.SuspectAfter, a leader is replaced sooner if a majority suspects it (suspicion.go). A
 // leader that cannot reach a majority steps down, even when it proposes nothing.
 //
@@ -203,5 +207,5 @@
 // have random runs, and alloc_test.go checks that a command allocates nothing. With the build tag
 // planted, planted_test.go switches on one deliberate bug after the other, and expects its test to
 // fail. model/ has the rules for permissions, prepare and early commits in Promela. early_test.go
-// counts the round trips until an entry is durable.
+// counts the round trips until an entry is durable, and grant_test.go those of a change of leader.
 package consensus

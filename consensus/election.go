@@ -2,50 +2,48 @@ package consensus
 
 import (
 	"fmt"
+	"slices"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
-// The election uses the pull-score scheme of the Mu paper. It sends no votes:
+// As in the Mu paper, the election sends no votes:
 //
 //  1. In each heartbeat interval, a node READs the record (the published status) of every peer.
-//  2. A peer's score rises if its heartbeat counter has changed, and falls otherwise. The score
-//     determines whether the peer counts as alive.
+//  2. The heartbeat counter in the record shows whether the peer is alive (detector.go).
 //  3. From the records, each node computes which replica should lead (Node.preferred). If that is
 //     the node itself, it becomes a candidate (catchup.go).
 
-// heartbeat READs every peer's published status once in each interval. A peer's liveness score
-// falls if its heartbeat counter has not changed, or if it cannot be read.
+// heartbeat judges and probes every peer once in each interval.
 func (n *Node) heartbeat() {
 	if n.now < n.heartbeatAt || n.now < n.nextHeartbeat() {
 		return
-	}
-	if n.heartbeatAt > 0 {
-		n.delays.note(n.now-max(n.heartbeatAt, n.rest.until), n.now, n.cfg.HeartbeatInterval)
 	}
 	n.heartbeatAt = n.now + n.cfg.HeartbeatInterval
 	n.watchLink()
 	n.repeatDisks()
 	for _, p := range n.peers {
-		// The peer's liveness score is updated when the READ completes. A READ that is still in
-		// flight does not lower the score, so a slow network does not look like a failure.
-		p.due = true
-		if !p.reading && !n.readRecord(p) {
-			n.score(p) // the READ could not even be posted
-		}
+		n.judge(p)
+		n.probe(p)
 	}
 }
 
 // handleRecord decodes a peer's published status (its record) after a successful READ, and reacts
 // to what it shows.
 func (n *Node) handleRecord(p *peer) {
-	old, oldFlags := p.published.counter, p.published.flags
+	oldFlags := p.published.flags
 	p.seenAt = p.readAt
 	if trip := max(n.now-p.readAt, 1); p.roundTrip == 0 || trip < p.roundTrip {
 		p.roundTrip = trip
 	}
+	p.noteTrip(n.detector.clock - p.postedAt)
+	counter := load(p.record, wordCounter)
+	if counter != p.published.counter {
+		n.progress(p, p.readAt)
+	}
 	p.published = record{
-		counter:     load(p.record, wordCounter),
+		counter:     counter,
 		incarnation: load(p.record, wordIncarnation),
 		flags:       load(p.record, wordFlags),
 		head:        load(p.record, wordHead),
@@ -59,13 +57,10 @@ func (n *Node) handleRecord(p *peer) {
 		p.published.flags &^= flagVoter | flagLeading | flagEstablished
 	}
 	p.seen = max(p.seen, p.published.incarnation)
-	p.moved = p.moved || p.published.counter != old
-	if p.published.counter != old {
-		n.signOfLife(p, p.readAt)
+	if uint64(p.published.suspect()) != load(n.background, suspicionAt(p.id)) {
+		store(n.background, suspicionAt(p.id), 0)
 	}
-	if old == 0 {
-		p.still = 0 // the peer was still starting, so its unchanged counter does not show that its host is slow
-	}
+	n.lagging = n.lagsBehindAVoter()
 	if p.id == n.holder && p.readAt <= n.grantedAt {
 		// The peer asked for write permission, so it is a candidate, although this older status
 		// may not say so.
@@ -88,40 +83,17 @@ func (n *Node) handleRecord(p *peer) {
 	}
 }
 
-// score updates the peer's liveness score for one heartbeat interval, and determines whether the
-// peer counts as alive.
-func (n *Node) score(p *peer) {
-	if p.moved {
-		if n.seated(p.id) {
-			n.delays.note(p.still*n.cfg.HeartbeatInterval, n.now, n.cfg.HeartbeatInterval)
-		}
-		p.score = min(p.score+1, scoreMax)
-		p.movedAt, p.still = n.now, 0
-	} else {
-		p.score = max(p.score-1, 0)
-		p.still++
-	}
-	p.moved, p.due = false, false
-	switch {
-	case p.alive && p.score < scoreDead && n.now-p.movedAt >= n.extendedTimeout():
-		p.alive, p.died = false, false
-		n.emit(Event{Kind: PeerSilent, Peer: p.id})
-	case !p.alive && p.score > scoreAlive:
-		p.alive = true
-	}
-}
-
 // preferred returns the replica that should lead, as far as this node can see. It takes the first
 // of these that is alive and not stalled:
 //
 //  1. The peer with write permission for this log, if it is the leader or a candidate.
 //  2. Any peer that publishes that it is the leader.
-//  3. The voter with the lowest id that may vote, has loaded the replicated state, and can reach a
-//     majority.
+//  3. The voter with the lowest id that may vote, has loaded the replicated state, can reach a
+//     majority, and does not lag behind another such voter.
 //
 // In rules 1 and 3, a peer whose status has not been read yet is assumed to qualify. This node
-// always qualifies under rule 3, because elect checks those conditions for it. If no replica
-// qualifies, the result is this node.
+// qualifies under rule 3 unless it lags, because elect checks the other conditions for it. If no
+// replica qualifies, the result is this node.
 func (n *Node) preferred() rdmaio.NodeID {
 	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.published.flags&flagLeading != 0 || h.published.counter == 0) {
 		return n.holder
@@ -132,17 +104,47 @@ func (n *Node) preferred() rdmaio.NodeID {
 		}
 	}
 	for _, id := range n.order {
-		if id == n.cfg.Local {
-			return id
-		}
-		p := n.byID[id]
-		// Skip a peer that does not know yet that it is a voter.
-		knows := p.published.seats() == 0 || p.published.seats().Has(int(id))
-		if p.eligible() && knows && (p.published.counter == 0 || p.published.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
+		if id == n.cfg.Local && !n.lagging || id != n.cfg.Local && n.byID[id].canLead() {
 			return id
 		}
 	}
 	return n.cfg.Local
+}
+
+// canLead reports whether a voter qualifies under rule 3 of Node.preferred.
+func (p *peer) canLead() bool {
+	r := &p.published
+	knowsSeat := r.seats() == 0 || r.seats().Has(int(p.id))
+	fit := r.counter == 0 || r.flags&(flagVoter|flagEmpty|flagCannotLead) == flagVoter
+	return p.eligible() && knowsSeat && fit
+}
+
+// lagsBehindAVoter reports whether another voter that could become the leader is far ahead of this
+// node. The voter that has applied the most never lags, so one voter can always lead.
+func (n *Node) lagsBehindAVoter() bool {
+	return slices.ContainsFunc(n.peers, func(p *peer) bool { return p.canLead() && n.isFarBehind(p) })
+}
+
+// isFarBehind reports whether the peer is a voting follower that has applied so much more of the log
+// that clients would have to wait until this node had caught up.
+func (n *Node) isFarBehind(p *peer) bool {
+	return p.published.head > n.applied.Offset+admissionLag && n.seated(p.id) &&
+		p.published.flags&flagEstablished == 0 && !planted.Bug("a lagging voter leads")
+}
+
+// yields reports whether a candidate should end its attempt, because a voter of its majority is far
+// ahead. A replica that was paused or cut off learns that only now. That voter may have had no
+// quorum without this node, so it gets one chance even if it has published that it cannot lead.
+func (n *Node) yields() bool {
+	if n.summoned() {
+		return false
+	}
+	n.lagging = n.lagsBehindAVoter()
+	ahead := func(p *peer) bool { return p.state == known && n.isFarBehind(p) }
+	if n.now >= n.yieldsAgainAt && slices.ContainsFunc(n.peers, ahead) {
+		n.lagging, n.yieldsAgainAt = true, n.now+n.silentAfter()
+	}
+	return n.lagging
 }
 
 // elect starts or ends this node's attempt to lead. It does neither on a leader, or on a node that

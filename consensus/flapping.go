@@ -6,8 +6,8 @@ import (
 )
 
 // A leader's network link may fail repeatedly for short moments, or "flap". The leader then never
-// reaches the failure timeout. Its followers mistake the breaks for a busy host, and wait longer
-// and longer (suspicion.go, timeout.go). Only the leader itself can tell the difference, because it
+// reaches the failure timeout. Its followers mistake the breaks for a busy host, and raise their
+// timeouts (detector.go). Only the leader itself can tell the difference, because it
 // keeps running while no majority answers. So each node counts the breaks of its link, and a leader
 // hands over after the second break.
 

@@ -149,6 +149,9 @@ func (n *Node) verifyPeerCommit(p *peer) {
 // beyond that would be lost. But every entry carries a commit offset that is at most WindowBytes
 // before its end. So after settle, no complete entry ends more than WindowBytes after the FUO.
 func (n *Node) settle() {
+	if !planted.Bug("settling continues an old scan") {
+		n.scan = n.fuo // a new leader may have overwritten scanned entries since the last Poll
+	}
 	for !n.empty {
 		scan, fuo, ahead := n.scan.Offset, n.fuo.Offset, n.ahead.Offset
 		n.examine(0)

@@ -28,9 +28,10 @@ import (
 var ErrNoSuccessor = errors.New("consensus: no successor: choose a confirmed follower that votes")
 
 // HandOver begins to hand the leadership over to the given member. If the id is 0, it chooses the
-// voting follower that has the most of the log. The handover is complete when this node is no
-// longer the leader. If the handover fails after it has begun, the event HandOverGivenUp reports
-// that. A repeated call for the same member does not extend the timeout.
+// voting follower that has the most of the log, and prefers one whose application does not lag. The
+// handover is complete when this node is no longer the leader. If the handover fails after it has
+// begun, the event HandOverGivenUp reports that. A repeated call for the same member does not extend
+// the timeout.
 func (n *Node) HandOver(to rdmaio.NodeID) error {
 	if n.role != Leader {
 		return ErrNotLeader
@@ -40,7 +41,7 @@ func (n *Node) HandOver(to rdmaio.NodeID) error {
 	}
 	var best *peer
 	for _, p := range n.peers {
-		if n.counted(p) && p.alive && (to == 0 || p.id == to) && (best == nil || p.acked > best.acked) {
+		if n.counted(p) && p.alive && (to == 0 || p.id == to) && (best == nil || p.succeedsBetterThan(best)) {
 			best = p
 		}
 	}
@@ -51,8 +52,17 @@ func (n *Node) HandOver(to rdmaio.NodeID) error {
 	return nil
 }
 
+// succeedsBetterThan reports whether the peer is a better successor than the other peer. A follower
+// whose application lags may have the whole log all the same.
+func (p *peer) succeedsBetterThan(other *peer) bool {
+	if p.canLead() != other.canLead() {
+		return p.canLead()
+	}
+	return p.acked > other.acked
+}
+
 // handOverTime returns the timeout for one step of a handover. It is the failure timeout
-// (timeout.go), plus some round trips to the farthest voter. In a handover to another site, one
+// (detector.go), plus some round trips to the farthest voter. In a handover to another site, one
 // round trip may be longer than the failure timeout.
 func (n *Node) handOverTime() int64 {
 	var longest int64

@@ -59,8 +59,15 @@ const (
 	wordReleased = 472 // written by the leader: the index whose results may be sent (SetReleased)
 	// storedArray has one word for each member: the index up to which its disk has the log. Each
 	// member writes its own word. This node clears the word of a peer that may have lost its disk.
-	storedArray    = 512
-	backgroundSize = 4096
+	storedArray = 512
+	// offerArray has one word for each candidate: the proposal number that it offers (grant.go).
+	offerArray = 768
+	// suspicionArray has one word for each member: the id of the leader that it suspects, or 0. The
+	// member writes the id, and this node clears it.
+	suspicionArray = 1024
+	// descriptionArray has the description of each peer's log that came with its last grant.
+	descriptionArray = 2048
+	backgroundSize   = 4096
 )
 
 const (
@@ -68,7 +75,7 @@ const (
 	flagLeading                 // the node is the leader or a candidate
 	flagEmpty                   // the node waits for a snapshot, or has stopped
 	flagEstablished             // the node is the leader, not just a candidate
-	flagNoQuorum                // the node cannot reach a majority, so it cannot lead
+	flagCannotLead              // the node cannot reach a majority, or lags behind another voter
 	flagHandedOver              // the node has handed its leadership over, and has not been a candidate since
 	flagSuspectable             // the node has Config.SuspectAfter, so followers may replace it early if it hangs
 	flagChangeable              // the node's program supports changes of members
@@ -319,6 +326,9 @@ func update(region []byte, at int, v uint64) {
 func requestAt(requester rdmaio.NodeID) int { return requestArray + 8*int(requester) }
 func ackAt(owner rdmaio.NodeID) int         { return ackArray + 8*int(owner) }
 func storedAt(member rdmaio.NodeID) int     { return storedArray + 8*int(member) }
+func offerAt(candidate rdmaio.NodeID) int   { return offerArray + 8*int(candidate) }
+func suspicionAt(member rdmaio.NodeID) int  { return suspicionArray + 8*int(member) }
+func descriptionAt(owner rdmaio.NodeID) int { return descriptionArray + 8*descriptionWords*int(owner) }
 
 // ackOf encodes the answer that grants a request for write permission. The lowest bit is set if the
 // log's owner has caught up and may vote.

@@ -210,7 +210,7 @@ func (p *peer) cancelLogOps() {
 // forget resets the leader's replication state for the peer.
 func (p *peer) forget() {
 	p.state = unknown
-	p.voter, p.counts, p.admitting = false, false, false
+	p.voter, p.counts, p.admitting, p.prepared = false, false, false, false
 	p.parts, p.waiting = 0, 0
 	p.sent, p.acked, p.pushed = 0, 0, 0
 	p.pinnedSince = 0

@@ -287,8 +287,7 @@ func (n *Node) addPeer(id rdmaio.NodeID) error {
 	p := n.met[id]
 	n.forgetIncarnation(p) // another member may have had this id before
 	n.forgetDisk(p)
-	p.score, p.alive, p.died = scoreMax, true, false
-	p.still, p.movedAt = 0, n.now
+	n.assumeAlive(p)
 	n.byID[id] = p
 	return nil
 }
@@ -302,7 +301,7 @@ func (n *Node) removePeer(p *peer) error {
 	// this node no longer serves its requests for that permission.
 	_ = p.background.ModifyAccess(0)
 	_ = p.log.ModifyAccess(0)
-	p.alive, p.due = false, false
+	p.alive = false
 	n.byID[p.id] = nil
 	return nil
 }

@@ -63,22 +63,31 @@ func (n *Node) nextLook() int64 {
 	case n.cfg.SuspectAfter <= 0 || n.role == Leader || !n.votes() && !n.requestWaits():
 		return math.MaxInt64
 	case n.looksSeldom():
-		return n.watch.signAt + quietLook*n.cfg.SuspectAfter
+		return n.lookDue()
 	}
 	return n.now + int64(n.LongestNap())
+}
+
+// lookDue returns when this follower has to probe its leader again.
+func (n *Node) lookDue() int64 {
+	if n.looksSeldom() {
+		return n.watch.signAt + quietLook*n.cfg.SuspectAfter
+	}
+	return n.watch.lookAt
 }
 
 // looksSeldom reports whether this follower may rest between two looks at its leader. The cluster
 // must be quiet, and the last look must have shown progress.
 func (n *Node) looksSeldom() bool {
 	w := &n.watch
-	return n.isQuiet() && w.leader != nil && w.leader.readAt <= w.signAt
+	return n.isQuiet() && w.leader != nil && !w.leader.probed
 }
 
 // nextHeartbeat returns when the next heartbeat is due. In a quiet cluster it comes later, as long
-// as every peer has shown progress in all recent heartbeats.
+// as every peer is alive, and has shown progress since the last heartbeat.
 func (n *Node) nextHeartbeat() int64 {
-	if !n.isQuiet() || slices.ContainsFunc(n.peers, func(p *peer) bool { return p.due || p.score < scoreMax }) {
+	missed := func(p *peer) bool { return !p.alive || n.silence(p) >= n.cfg.HeartbeatInterval }
+	if !n.isQuiet() || slices.ContainsFunc(n.peers, missed) {
 		return n.heartbeatAt
 	}
 	return n.heartbeatAt + (quietHeartbeats-1)*n.cfg.HeartbeatInterval

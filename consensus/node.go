@@ -48,6 +48,7 @@ type Node struct {
 	holder   rdmaio.NodeID
 	reason   string
 	noQuorum bool  // this node cannot reach a majority of admitted voters
+	lagging  bool  // another voter should lead, because it has applied much more of the log
 	err      error // the violated invariant that has stopped the node, or nil
 
 	// Invariant: applied <= handed <= fuo, by offset. On a leader, fuo <= lead.end too.
@@ -60,7 +61,7 @@ type Node struct {
 	commit  uint64   // highest offset that the log has shown to be committed; a follower advances fuo to it
 	ahead   Position // how far verifyCommit has got in checking the log against a received commit offset
 
-	minProposal uint64 // the last proposal number that this node has taken
+	minProposal uint64 // the last proposal number that this node has offered or taken
 	promised    uint64 // the proposal number in this log's header, as a follower last saw it
 	request     uint64 // counts this node's requests for write permission
 	// served has, for each peer, the number of its last request for write permission that this node
@@ -80,6 +81,8 @@ type Node struct {
 	grantedAt   int64 // when the permission to write this log last moved to a peer (n.holder)
 	heartbeatAt int64
 	standAt     int64 // earliest time for the next attempt to lead, except in a handover
+	// yieldsAgainAt is when a candidate may next give way to a voter that claims it cannot lead.
+	yieldsAgainAt int64
 
 	stored      uint64 // index up to which this node's disk has the log
 	durable     uint64 // index up to which enough disks have the log
@@ -94,7 +97,7 @@ type Node struct {
 	changes    [causes]uint64
 	handedOver bool // this node has handed the leadership over, and has not been a candidate since
 	awaited    awaited
-	delays     delays
+	detector   detector
 	watch      suspicion
 	link       linkWatch
 	rest       rest
@@ -110,6 +113,7 @@ type Node struct {
 	wr          rdmaio.WorkRequest
 	inline      [64][16]byte // source buffers for small WRITEs, used round-robin
 	inlineAt    int
+	describing  [8 * descriptionWords]byte // source buffer for the WRITE of a description
 }
 
 // peer is a node's knowledge of another member, and its connections to that member.
@@ -129,17 +133,18 @@ type peer struct {
 	readAt    int64  // when this node last posted a READ of the peer's status, or tried to
 	seenAt    int64  // when the last successful READ of the peer's status was posted
 	seen      uint64 // the highest incarnation that the peer's status has shown
-	score     int
-	moved     bool  // the heartbeat counter has changed since Node.score last rated the peer's liveness
-	due       bool  // Node.score has not yet rated the peer for the current heartbeat interval
-	movedAt   int64 // when Node.score last found a new heartbeat, or the peer was added or restarted
-	still     int64 // heartbeat intervals since movedAt in which Node.score found no change
-	alive     bool
-	died      bool // the transport reported the peer's last failure as a death; reset when it restarts
-	refused   bool // a LayoutRefused event has been emitted for this incarnation
-	parts     int  // pending READs of the peer's status and log header, while p.state is "knowing"
-	waiting   int  // pending READs of log entries during an attempt to lead
+	refused   bool   // a LayoutRefused event has been emitted for this incarnation
+	parts     int    // pending READs of the peer's status and log header, while p.state is "knowing"
+	waiting   int    // pending READs of log entries during an attempt to lead
 
+	// outdated is true if the READ in flight was posted before the peer's description arrived, so
+	// that its result may be older (grant.go).
+	outdated bool
+	// prepared is true if the peer's description shows that it has promised this attempt's offer,
+	// and that it has no entry which this log lacks.
+	prepared bool
+
+	liveness
 	suspected bool // this node suspects the peer as the leader, and has seen no progress since
 	stalled   bool // a majority suspects the peer, so the election skips it
 	stalledAt int64
@@ -252,6 +257,7 @@ func (n *Node) Poll(now int64) {
 		return
 	}
 	n.now = max(n.now, now)
+	n.tick()
 	n.pollTransport()
 	n.pollCompletions()
 	n.tendPairs()
@@ -280,6 +286,18 @@ func (n *Node) Poll(now int64) {
 // publish updates this node's record, the status that its peers READ, and raises the heartbeat
 // counter.
 func (n *Node) publish() {
+	b := n.background
+	update(b, wordIncarnation, n.cfg.Incarnation)
+	update(b, wordLayout, n.cfg.layout())
+	update(b, wordFlags, n.flags())
+	update(b, wordHead, n.applied.Offset)
+	n.publishFUO()
+	update(b, wordHolder, uint64(n.holder))
+	store(b, wordCounter, load(b, wordCounter)+1)
+}
+
+// flags returns the value that this node publishes in wordFlags.
+func (n *Node) flags() uint64 {
 	flags := uint64(n.seats)<<seatsShift | uint64(uint32(n.voters.Version))<<versionShift |
 		flagChangeable | n.suspectFlags()
 	if n.voter {
@@ -294,20 +312,13 @@ func (n *Node) publish() {
 	if n.empty {
 		flags |= flagEmpty
 	}
-	if n.noQuorum {
-		flags |= flagNoQuorum
+	if n.noQuorum || n.lagging {
+		flags |= flagCannotLead
 	}
 	if n.handedOver {
 		flags |= flagHandedOver
 	}
-	b := n.background
-	update(b, wordIncarnation, n.cfg.Incarnation)
-	update(b, wordLayout, n.cfg.layout())
-	update(b, wordFlags, flags)
-	update(b, wordHead, n.applied.Offset)
-	n.publishFUO()
-	update(b, wordHolder, uint64(n.holder))
-	store(b, wordCounter, load(b, wordCounter)+1)
+	return flags
 }
 
 // publishFUO publishes the first undecided offset (FUO) and the chain checksum at that offset. A

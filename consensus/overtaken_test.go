@@ -9,6 +9,7 @@ import "testing"
 func TestACandidateThatWasOvertakenStepsDown(t *testing.T) {
 	r := newRig(t, 3, calm, func(c *Config) { c.LogBytes = 1 << 16 })
 	r.until("1 leads", 1000, func() bool { return r.nodes[1].Leading() && len(r.nodes[1].Status().Confirmed) == 2 })
+	store(r.nodes[3].log.region, wordMinProposal, 9<<8|3) // replica 3 cannot promise the offer of 2
 	r.crash(1)
 	r.step = 100
 	candidate := r.nodes[2]

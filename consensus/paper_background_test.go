@@ -42,44 +42,50 @@ func TestPaperTwoPlanes(t *testing.T) {
 	}
 }
 
-// Section 5.1, pull-score: the score is at most 15, and each READ that finds the counter unchanged
-// costs a point. A peer has failed below 2 points, and is alive again above 6.
+// Section 5.1, pull-score: the score is at most 15, and each heartbeat without progress costs a
+// point. A peer has failed below 2 points, and is alive again above 6.
 func TestPaperPullScore(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.run(2 * time.Millisecond)
-	p := s.nodes[3].byID[1]
-	if p.score != scoreMax {
-		t.Fatalf("score %d of one that lives", p.score)
+	peer := func() PeerStatus { return s.nodes[3].Status().Peers[0] }
+	if p := peer(); p.Score != 15 {
+		t.Fatalf("score %d of one that lives", p.Score)
 	}
 	s.asleep[1] = true
-	start := s.net.Now()
-	s.must("failed", 10*time.Millisecond, func() bool { return !p.alive })
-	if p.score != 1 {
-		t.Errorf("failed with score %d, want 1", p.score)
+	start, interval := s.net.Now(), s.nodes[3].cfg.HeartbeatInterval
+	s.run(time.Duration(8 * interval))
+	if p := peer(); !p.Alive || p.Score < 8 || p.Score > 10 {
+		t.Errorf("after 8 heartbeats: %+v", p)
 	}
-	if reads := (s.net.Now() - start) / s.nodes[3].cfg.HeartbeatInterval; reads < 13 || reads > 16 {
+	s.must("failed", 10*time.Millisecond, func() bool { return !peer().Alive })
+	if reads := (s.net.Now() - start) / interval; reads < 13 || reads > 16 {
 		t.Errorf("failed after %d READs, want about 14", reads)
 	}
 	s.run(5 * time.Millisecond)
-	if p.score != 0 {
-		t.Errorf("score %d after a long silence", p.score)
+	if p := peer(); p.Score != 0 {
+		t.Errorf("score %d after a long silence", p.Score)
 	}
 	s.asleep[1] = false
-	s.must("alive", 10*time.Millisecond, func() bool { return p.alive })
-	if p.score != 7 {
-		t.Errorf("alive again with score %d, want 7", p.score)
+	start = s.net.Now()
+	s.must("alive", 10*time.Millisecond, func() bool { return peer().Alive })
+	if reads := (s.net.Now() - start) / interval; reads < 7 || reads > 8 {
+		t.Errorf("alive again after %d READs, want 7", reads)
 	}
 }
 
-// Section 5.1: a slow network delays the READs, but does not make a peer look failed.
+// Section 5.1: a slow network delays the READs, but does not make a peer look failed. The paper
+// waits for each READ, and so cannot tell a slow network from a cut one. Here the timeout follows
+// the round trip, which grows to 20 heartbeat intervals.
 func TestPaperASlowNetworkIsNoDeath(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
-	for id := rdmaio.NodeID(2); id <= 3; id++ { // a round trip is 20 heartbeat intervals
-		s.net.SetDelay(1, id, 500_000)
-		s.net.SetDelay(id, 1, 500_000)
-	}
 	elections := s.nodes[2].stats.Elections
-	s.run(50 * time.Millisecond)
+	for _, delay := range []int64{250_000, 500_000} {
+		for id := rdmaio.NodeID(2); id <= 3; id++ {
+			s.net.SetDelay(1, id, delay)
+			s.net.SetDelay(id, 1, delay)
+		}
+		s.run(25 * time.Millisecond)
+	}
 	if !s.leads(1, 2) || s.nodes[2].stats.Elections != elections || !s.nodes[2].byID[1].alive {
 		t.Errorf("taken for dead:\n%s", s.statuses())
 	}
@@ -246,9 +252,9 @@ func TestPaperAnEarlierLapIsEmpty(t *testing.T) {
 	}
 }
 
-// Section 5.2: a grant may arrive late, when the owner has already revoked it. So the candidate
-// READs the owner's published status to check that it still has the permission.
-func TestPaperALateAnswerIsNotBelieved(t *testing.T) {
+// Section 5.2: a grant may arrive late, when the owner has already revoked it. The candidate
+// may lead on that grant, but its WRITE is denied, and it has to ask again.
+func TestPaperALateAnswerCommitsNothing(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.crash(1)
 	s.must("2 asks", 5*time.Millisecond, func() bool { return s.nodes[2].role == Candidate && s.nodes[2].byID[3].asked != 0 })
@@ -260,8 +266,10 @@ func TestPaperALateAnswerIsNotBelieved(t *testing.T) {
 	}
 	store(owner.background, wordHolder, 0)
 	s.asleep[3] = true
+	s.must("2 leads on the late answer", time.Millisecond, s.nodes[2].Leading)
+	s.propose(2, "without permission")
 	s.run(200 * time.Microsecond)
-	if s.nodes[2].Leading() || s.nodes[2].byID[3].state == confirmed || s.nodes[2].stats.Denied != 0 || s.nodes[2].stats.Dropped == 0 {
+	if s.nodes[2].Leading() || s.states[2].Index != 0 {
 		t.Errorf("the late answer was believed:\n%s", s.statuses())
 	}
 	s.asleep[3] = false

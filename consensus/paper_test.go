@@ -152,7 +152,7 @@ func TestPaperCommitIsPiggybacked(t *testing.T) {
 // leader dies with entries in flight, and the next leader commits the entries that it finds.
 func TestPaperNothingAboveTheCommitIsApplied(t *testing.T) {
 	for _, size := range []int{3, 5} {
-		s, _ := metered(t, size, calmFabric(), nil)
+		s, _ := metered(t, size, calmFabric(), func(c *Config) { c.HeartbeatInterval = 200_000 })
 		if size == 3 {
 			s.net.SetDelay(2, 1, int64(time.Millisecond)) // delay the completions from replica 2
 		}
@@ -215,8 +215,8 @@ func TestPaperPrepareIsLeftOut(t *testing.T) {
 	}
 	s.crash(1)
 	s.must("2 leads", 10*time.Millisecond, func() bool { return s.nodes[2].Leading() })
-	if prepares(2) == 0 || numbers(3) <= before || s.nodes[2].stats.Prepares == 0 {
-		t.Errorf("no prepare for a new leader: %d requests, number %s", prepares(2), number(numbers(3)))
+	if numbers(3) <= before || numbers(3) != numbers(2) || s.nodes[2].stats.Prepares == 0 {
+		t.Errorf("no prepare for a new leader: number %s", number(numbers(3)))
 	}
 	at := prepares(2)
 	for k := range 100 {

@@ -18,6 +18,8 @@ import (
 //  3. The owner revokes the old permission, scans its log, grants the new permission, and WRITEs
 //     its answer into the requester's background region (Node.servePermissions).
 //  4. The requester finds the answer in its own memory (Node.answered).
+//
+// A candidate's request and its answer also carry a proposal number and the log's state (grant.go).
 
 // servePermissions handles the peers' requests for write permission, one at a time and in the order
 // of their ids. It revokes the old permission, then grants the new one, and then answers.
@@ -63,6 +65,11 @@ func (n *Node) servePermissions() {
 		if !n.mayLead(p) {
 			continue // n.settle has scanned the log, and found a change of members
 		}
+		// A requester that may have got an earlier answer may already be writing the log.
+		first := request != n.replied[p.id]
+		if first {
+			n.promise(p)
+		}
 		if err := p.log.ModifyAccess(rdmaio.RemoteRead | rdmaio.RemoteWrite); err != nil {
 			continue
 		}
@@ -76,9 +83,16 @@ func (n *Node) servePermissions() {
 		}
 		n.holder = p.id
 		n.clearSuspicion(p)
+		if !p.alive { // the request may be old, so let a READ show whether the peer runs
+			n.probe(p)
+			n.standAt = n.now + n.cfg.HeartbeatInterval + 2*p.roundTrip
+		}
 		p.published.flags |= flagLeading // the peer wants to lead, even if it has not published that yet
 		// Publish the holder before answering, because the requester READs it after the answer.
 		store(n.background, wordHolder, uint64(p.id))
+		if first && n.votes() {
+			n.describe(p, request, n.scan)
+		}
 		// The new holder may overwrite the entries that are not known to be committed, so they must
 		// be scanned again.
 		n.scan = n.fuo
@@ -178,6 +192,9 @@ func (n *Node) ask(p *peer) {
 	// still in flight, and it could overwrite what other leaders have written in between.
 	if !p.logOps.empty() && !planted.Bug("asked with writes under way") {
 		return
+	}
+	if n.role == Candidate {
+		n.writeBackgroundWord(p, offerAt(n.cfg.Local), n.lead.offer, op{kind: opSmall})
 	}
 	n.request++
 	number := n.cfg.Incarnation<<32 | n.request

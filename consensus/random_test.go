@@ -65,7 +65,11 @@ func (w *world) start(id int) {
 	for m := 1; m <= w.n; m++ {
 		cfg.Members = append(cfg.Members, rdmaio.NodeID(m))
 	}
-	node, err := New(cfg, w.net.Provider(rdmaio.NodeID(id), w.inc[id]))
+	var older Seats
+	if w.seed%3 == 0 {
+		older = Seats(w.seed / 3) // any mixture of releases
+	}
+	node, err := New(cfg, withOlder(w.net.Provider(rdmaio.NodeID(id), w.inc[id]), older))
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -220,7 +224,7 @@ func (w *world) live() int {
 		for id := 1; id <= n; id++ {
 			fmt.Printf("node %d: %+v need=%v\n", id, w.nodes[id].Status(), w.need[id])
 			for _, p := range w.nodes[id].peers {
-				fmt.Printf("   peer %d alive=%v score=%d state=%d asked=%x counts=%v fresh=%+v bg=%v log=%v sent=%d acked=%d\n", p.id, p.alive, p.score, p.state, p.asked, p.counts, p.published, p.background.State(), p.log.State(), p.sent, p.acked)
+				fmt.Printf("   peer %d alive=%v score=%d state=%d asked=%x counts=%v fresh=%+v bg=%v log=%v sent=%d acked=%d\n", p.id, p.alive, w.nodes[id].score(p), p.state, p.asked, p.counts, p.published, p.background.State(), p.log.State(), p.sent, p.acked)
 			}
 			fmt.Printf("   phase %d read %v draining %v end %+v\n", w.nodes[id].lead.phase, w.nodes[id].allRead(), w.nodes[id].lead.draining, w.nodes[id].lead.end)
 		}

@@ -72,18 +72,18 @@ func (n *Node) fillsLog(p *peer) bool {
 func (n *Node) readRecord(p *peer) bool {
 	if !p.reading {
 		p.reading = n.postBackground(p, op{kind: opRecord}, rdmaio.Read, 0, p.record)
-		p.readAt = n.now
+		p.readAt, p.postedAt = n.now, n.detector.clock
 	}
 	return p.reading
 }
 
 // pinsTooLong reports whether the peer has kept the log from being reused for longer than
-// Config.MaxLogPin. The first call starts the timer.
+// Config.MaxLogPin. The first call starts the timer. A peer that counts as failed gets no time.
 func (n *Node) pinsTooLong(p *peer) bool {
 	if p.pinnedSince == 0 {
 		p.pinnedSince = n.now
 	}
-	return n.now-p.pinnedSince > n.cfg.MaxLogPin
+	return n.now-p.pinnedSince > n.cfg.MaxLogPin || !p.alive
 }
 
 // hasMajorityWithout reports whether the leader still has a majority without the peer.

@@ -16,35 +16,12 @@ import (
 // replica knows. A leader that adds this replica as a follower must take a higher number.
 func TestAJoiningPeersNumberIsSurpassed(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
-	s.asleep[1] = true
-	for round := range 4 { // replica 2 gets permission from 3, takes a proposal number, and is cut off
-		before := s.nodes[2].minProposal
-		for turns := 0; s.nodes[2].minProposal == before || s.nodes[2].role != Candidate; turns++ {
-			if turns == 20_000 {
-				t.Fatalf("round %d: 2 takes no number\n%s", round, s.statuses())
-			}
-			s.nodes[2].Poll(s.net.Now())
-			if s.nodes[2].minProposal != before {
-				s.cut(2, 3)
-				break
-			}
-			s.nodes[3].Poll(s.net.Now())
-			s.net.RunUntil(s.net.Now() + s.step)
-		}
-		s.must("2 gives up", 20*time.Millisecond, func() bool { return s.nodes[2].role == Follower })
-		if round < 3 {
-			s.net.HealAll()
-		}
-	}
 	s.cut(1, 2)
-	s.asleep[1], s.asleep[2] = false, true
-	s.run(2 * time.Millisecond)
+	s.cut(2, 3)
 	s.must("1 leads 3", 50*time.Millisecond, func() bool { return s.leads(1, 1) })
-	if ours, its := s.nodes[1].lead.proposal, s.nodes[2].Epoch(); its < proposalAbove(ours, 1) {
-		t.Fatalf("2 has the number %s, and 1 leads under %s: nothing to surpass", number(its), number(ours))
-	}
+	store(s.nodes[2].log.region, wordMinProposal, s.nodes[1].Epoch()>>8<<8+9<<8|2)
+	s.run(10 * time.Microsecond)
 	s.net.HealAll()
-	s.asleep[2] = false
 	s.must("2 follows too", 20*time.Millisecond, func() bool { return s.leads(1, 2) })
 	s.run(time.Millisecond)
 	for id, n := range s.nodes[1:] {
@@ -203,11 +180,14 @@ func TestAnAnswerThatArrivedIsNotRepeated(t *testing.T) {
 	s.must("2 has it", 50*time.Millisecond, func() bool { return s.states[2].Index >= at.Index })
 }
 
-// A peer grants permission and then dies unnoticed, before the candidate has read the peer's
-// status. Without that peer, the attempt to lead has no majority. The attempt must end, so that the
-// next one can use another peer.
+// A peer of an older release grants permission and then dies unnoticed, before the candidate has
+// read the peer's status. Without that peer, the attempt to lead has no majority. The attempt must
+// end, so that the next one can use another peer.
 func TestAnAttemptDoesNotWaitForTheDead(t *testing.T) {
-	s, _ := metered(t, 5, calmFabric(), nil)
+	s := newStage(t, 5, calmFabric(), func(int) Config { return smallConfig() })
+	s.wrap = func(_ int, p rdmaio.Provider) rdmaio.Provider { return withOlder(p, Seats(0).With(3)) }
+	s.startAll()
+	s.must("a leader", 20*time.Millisecond, func() bool { return s.leads(1, 4) })
 	s.crash(1)
 	s.cut(2, 5)
 	s.step = 200

@@ -173,8 +173,14 @@ func (n *Node) continues(p *peer) bool {
 	if at >= n.fuo.Offset {
 		return at == n.fuo.Offset && chain == n.fuo.Chain
 	}
-	h := decode(n.log.at(at))
-	return h.offset == at && h.prevChain == chain
+	return n.committedChain(at, chain)
+}
+
+// committedChain reports whether a committed entry of this log begins at the offset, after entries
+// with the given chain.
+func (n *Node) committedChain(offset uint64, chain uint32) bool {
+	h := decode(n.log.at(offset))
+	return h.offset == offset && h.prevChain == chain
 }
 
 // dropLaggingNonVoters drops the non-voters that lag so far that the next entry might have to wait
@@ -188,13 +194,21 @@ func (n *Node) dropLaggingNonVoters() {
 }
 
 // denied handles a peer that has granted write permission to another member. If the peer is a
-// voter, this node steps down. A non-voter is only dropped.
+// voter, this node steps down. A non-voter is only dropped, and so is a voter that was cut off.
 func (n *Node) denied(p *peer) {
-	if n.seated(p.id) || planted.Bug("non-voter deposes the leader") {
+	if n.seated(p.id) && !n.wasCutOff(p) || planted.Bug("non-voter deposes the leader") {
 		n.stepDown(fmt.Sprintf("replica %d granted write permission to another replica", p.id))
 	} else {
 		n.drop(p, "has granted write permission to another replica")
 	}
+}
+
+// wasCutOff reports whether this leader has not reached the voter for some time, while it has
+// reached a majority. Such a voter may have become a candidate in vain, and its return must not
+// depose the leader.
+func (n *Node) wasCutOff(voter *peer) bool {
+	reached := func(p *peer) bool { return n.now-p.seenAt < silentIntervals/2*n.cfg.HeartbeatInterval }
+	return n.role == Leader && !reached(voter) && n.quorum(reached) && !planted.Bug("a returning voter deposes the leader")
 }
 
 // SetReleased notifies the leader that the entries up to the index meet the application's

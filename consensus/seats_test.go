@@ -206,7 +206,12 @@ func TestAHandOverReachesAnotherSite(t *testing.T) {
 		s.net.SetDelay(id, 1, delay)
 	}
 	s.startAll()
-	s.must("1 leads", time.Second, func() bool { return s.leads(1, 2) })
+	s.must("2 leads, because 1 answers too late at first", time.Second, func() bool { return s.leads(2, 2) })
+	s.run(10 * delay)
+	if err := s.nodes[2].HandOver(1); err != nil {
+		t.Fatal(err)
+	}
+	s.must("1 leads", 20*delay, func() bool { return s.leads(1, 2) })
 	s.run(10 * delay)
 	at := s.propose(1, "in flight")
 	elections := s.nodes[1].stats.Elections + s.nodes[2].stats.Elections

@@ -106,7 +106,7 @@ type PeerStatus struct {
 
 func (n *Node) peerStatus(p *peer) PeerStatus {
 	s := PeerStatus{
-		ID: p.id, Alive: p.alive, Score: p.score,
+		ID: p.id, Alive: p.alive, Score: n.score(p),
 		Voter:  p.published.flags&flagVoter != 0 && n.seated(p.id),
 		Unread: p.published.fuo - min(p.published.head, p.published.fuo),
 	}
@@ -152,7 +152,7 @@ type Status struct {
 	// regards it as failed.
 	Patience time.Duration
 	// SuspectAfter is how long the leader may make no progress before this node wants to replace
-	// it. It is Config.SuspectAfter, adapted to delays and false alarms, and at most Patience.
+	// it. It is Config.SuspectAfter, adapted to delays, false alarms and the round trip.
 	SuspectAfter time.Duration
 	// FalseAlarms counts how often a leader seemed stalled, but continued within the timeout
 	// Patience.

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"exchange/rdmaio"
+
 	"github.com/cockroachdb/datadriven"
 )
 
@@ -15,10 +17,11 @@ import (
 // arguments that it does not know:
 //
 //	cluster n=3 [led] [torn] [log=16384] [window=4096] [payload=512] [pin=3ms] [push=10us]
-//	        [layout-of=2] [disks=2]
+//	        [layout-of=2] [disks=2] [heartbeat=50us] [older]
 //	                         starts n replicas. With led, replica 1 already leads. With torn,
 //	                         every WRITE becomes visible in two halves. layout-of gives one
-//	                         replica another log size. disks sets Config.DiskCopies
+//	                         replica another log size. disks sets Config.DiskCopies. With older, a
+//	                         grant has no description, so a candidate takes all its phases
 //	run 10ms                 advances the time
 //	until leader=1 | followers=1:2 | applied=2:5 | voter=3 | waiting=2 | behind=3 [within=20ms]
 //	                         advances the time until the condition is true, or fails. In 1:2,
@@ -152,14 +155,16 @@ func (s *story) replica(text string) int {
 
 func (s *story) cluster(t *testing.T) *stage {
 	s.stage = &stage{t: t}
-	plain := s.args(-1, "n", "log", "window", "payload", "pin", "push", "layout-of", "disks")
-	fabric, led := calmFabric(), false
+	plain := s.args(-1, "n", "log", "window", "payload", "pin", "push", "layout-of", "disks", "heartbeat")
+	fabric, led, older := calmFabric(), false, false
 	for _, w := range plain {
 		switch w {
 		case "torn":
 			fabric.TornWrite = 1
 		case "led":
 			led = true
+		case "older":
+			older = true
 		default:
 			s.d.Fatalf(t, "no word %q here", w)
 		}
@@ -171,6 +176,7 @@ func (s *story) cluster(t *testing.T) *stage {
 	c.MaxLogPin = int64(s.time(s.setting("pin", "3ms")))
 	c.CommitPush = int64(s.time(s.setting("push", "10us")))
 	c.DiskCopies = s.number(s.setting("disks", "0"))
+	c.HeartbeatInterval = int64(s.time(s.setting("heartbeat", "50us")))
 	odd := s.number(s.setting("layout-of", "0"))
 	g := newStage(t, s.number(s.setting("n", "3")), fabric, func(id int) Config {
 		own := c
@@ -179,6 +185,9 @@ func (s *story) cluster(t *testing.T) *stage {
 		}
 		return own
 	})
+	if older {
+		g.wrap = func(_ int, p rdmaio.Provider) rdmaio.Provider { return withOlder(p, ^Seats(0)) }
+	}
 	g.startAll()
 	if led {
 		g.must("a leader at first", 20*time.Millisecond, func() bool { return g.leads(1, g.size-1) && !g.nodes[1].lead.draining })

@@ -9,25 +9,23 @@ import (
 	"exchange/rdmaio"
 )
 
-// With Config.SuspectAfter, a leader that stalls is replaced long before the failure timeout
-// (timeout.go). Safety does not depend on this file, because write permissions fence the old
+// With Config.SuspectAfter, the voters replace a silent leader long before the failure timeout
+// (detector.go). Safety does not depend on this file, because write permissions fence the old
 // leader.
 //
 //  1. Each voter watches the leader, but only if the leader has SuspectAfter too. A leader without
-//     it may have clients for which a change of leader is costly. A new entry or a changed
-//     heartbeat counter is a sign of life. The voter's own pauses do not count as the leader's
-//     silence.
-//  2. After the suspicion timeout without a sign of life, the voter suspects the leader, and
-//     publishes that for the other members to READ. It does nothing else, because a single
+//     it may have clients for which a change of leader is costly.
+//  2. When the leader's silence reaches the suspicion timeout, the voter suspects the leader. It
+//     publishes that, and WRITEs it to the other members. It does nothing else, because a single
 //     candidate could depose a healthy leader.
 //  3. A member that sees a majority of the voters suspect the leader regards the leader as stalled.
-//     The election (election.go) then skips that leader. A member with an older release neither
-//     publishes nor reads suspicions, so it only delays this step.
-//  4. If the leader continues before the failure timeout, the alarm was false, and the suspicion
-//     timeout doubles. It halves again after each backoffDecay.
+//     The election (election.go) then skips that leader.
+//  4. If the leader continues before the failure timeout, the alarm was false.
 //
-// The suspicion timeout also stays well above the recent delays of this node and of the leader. If
-// it reaches the normal failure timeout, only the failure timeout applies.
+// The suspicion timeout stays above the recent delays and false alarms, but only up to a ceiling.
+// So a noisy host never makes its clients wait for the failure timeout. The exception is the limit
+// on needless changes of leader: beyond their allowed rate, the timeout may pass the ceiling until
+// it outlasts the stalls that have caused them.
 
 const (
 	// looksPerTimeout is how often a voter READs an idle leader's counter within SuspectAfter.
@@ -40,42 +38,51 @@ const (
 	// counts as recent for between stallWindow and twice that time, in ns.
 	stallFactor = 4
 	stallWindow = int64(time.Second)
+	// alarmFactor times the stall of a false alarm is a lower bound for the timeout too.
+	alarmFactor = 2
+	// ceilingIntervals is the ceiling of the suspicion timeout, in heartbeats. It does not lower
+	// Config.SuspectAfter itself.
+	ceilingIntervals = 3
 	// changeTakes is how long after an Event a delay does not raise the suspicion timeout, in ns.
 	// The work for the event, such as moving a write permission, may itself delay the members for
 	// that long.
 	changeTakes = int64(3 * time.Millisecond)
-	// backoffDecay is the time after which one doubling of the timeout is undone, in ns. In the
-	// long run there is at most one false alarm in that time.
-	backoffDecay = int64(10 * time.Second)
+	// A false alarm is remembered for alarmWindow, in ns. The allowed rate of needless changes of
+	// leader is one in that time, after needlessBurst changes in quick succession.
+	alarmWindow   = int64(10 * time.Second)
+	needlessBurst = 2
 	// stalledIntervals is for how many heartbeat intervals a leader still counts as stalled after a
-	// majority has suspected it, even if it shows signs of life. Finishing the election is faster
-	// than abandoning it.
+	// majority has suspected it, even if it shows progress. Finishing the election is faster than
+	// abandoning it.
 	stalledIntervals = 3
 )
 
-// suspicion is a node's state for detecting a stalled leader. Times are in ns.
+// suspicion is a node's state for replacing a stalled leader. Times are in ns.
 type suspicion struct {
-	leader   *peer  // the leader that is watched, or nil
-	scanned  uint64 // the offset of Node.scan at the last Poll, to detect new entries
-	signAt   int64  // when the leader's last sign of life was seen
-	silence  int64  // the time since signAt or since the watch began, without this node's long pauses
-	timeout  int64  // the suspicion timeout at the last Poll
-	polledAt int64
-	lookAt   int64 // when the next READ is due
-	suspect  *peer // the leader that this node publishes as suspected, or nil
+	leader  *peer  // the leader that this voter watches, or nil
+	scanned uint64 // the offset of Node.scan at the last Poll, to detect new entries
+	signAt  int64  // when the last progress of the log's holder was seen
+	timeout int64  // the suspicion timeout at the last Poll with a watched leader
+	lookAt  int64  // when the next READ is due
+	suspect *peer  // the leader that this node publishes as suspected, or nil
 
-	delays      delays
-	changedAt   int64 // when the node last emitted an Event other than FalseAlarm
-	doublings   int   // how often false alarms have doubled SuspectAfter
-	halveAt     int64 // when the next doubling is undone
+	delays    delays
+	changedAt int64 // when the node last emitted an Event other than FalseAlarm
+
 	falseAlarms uint64
+	// alarmStall is the longest stall of the recent false alarms, which count until alarmUntil.
+	alarmStall, alarmUntil int64
+	// needlessUntil measures the rate of needless changes of leader. Each of them moves it
+	// alarmWindow into the future.
+	needlessUntil int64
 }
 
 // SetSuspectAfter changes Config.SuspectAfter.
 func (n *Node) SetSuspectAfter(ns int64) {
 	if ns != n.cfg.SuspectAfter {
 		n.cfg.SuspectAfter = ns
-		n.watch.leader, n.watch.suspect, n.watch.polledAt = nil, nil, 0
+		n.watch.leader, n.watch.suspect, n.watch.timeout = nil, nil, 0
+		n.detector.polledAt = 0 // the last sleep was chosen for the old value
 	}
 }
 
@@ -87,81 +94,90 @@ func (n *Node) LongestNap() time.Duration {
 	switch w := &n.watch; {
 	case n.cfg.SuspectAfter <= 0:
 		return math.MaxInt64
-	case w.leader != nil && w.leader == w.suspect:
+	case w.leader == nil:
+	case w.leader == w.suspect:
 		nap = min(nap, suspiciousNap)
-	case w.leader != nil && w.silence < w.timeout:
-		nap = min(nap, w.timeout-w.silence) // wake up when the timeout expires
+	default:
+		nap = min(nap, max(w.timeout-n.silence(w.leader), 0)) // wake up when the timeout expires
 	}
 	return time.Duration(nap)
 }
 
-// watchLeader measures the leader's silence, and suspects the leader after the timeout. It marks
-// the leader as stalled when a majority suspects it.
+// watchLeader probes the leader, and suspects it after the timeout. It marks the leader as stalled
+// when a majority suspects it.
 func (n *Node) watchLeader() {
-	if n.cfg.SuspectAfter <= 0 {
-		return
-	}
-	w := &n.watch
-	gap := n.sinceLastPoll()
-	h := n.byID[n.holder]
-	if h == nil || !h.alive {
+	w, h := &n.watch, n.byID[n.holder]
+	if n.cfg.SuspectAfter <= 0 || h == nil || !h.alive {
 		w.leader = nil
 		return
 	}
-	// The leader may have paused for the same reason as this node: the whole host was paused, or
-	// both applied a long command. So a long gap between this node's Polls must not count fully as
-	// silence of the leader. Cap it at a little more than a normal sleep.
-	timeout := n.suspectTimeout()
-	w.timeout = timeout
-	if !planted.Bug("own pause counts as the leader's") {
-		gap = min(gap, max(timeout, n.cfg.SuspectAfter)/(looksPerTimeout-1))
-	}
-	const watchable = flagEstablished | flagSuspectable
-	w.silence += gap
-	if w.leader != h || !n.votes() || h.published.flags&watchable != watchable {
-		w.leader, w.silence = h, 0
-	}
-	if n.scan.Offset > w.scanned {
-		n.signOfLife(h, n.now)
-	}
-	w.scanned = n.scan.Offset
-	lookAt := w.lookAt
-	if n.looksSeldom() {
-		// The leader is not silent as long as nobody asks it.
-		w.silence = min(w.silence, n.cfg.SuspectAfter/looksPerTimeout)
-		lookAt = n.nextLook()
-	}
-	overdue := timeout > 0 && w.silence >= timeout
+	n.chooseWatched(h)
 	challenged := n.requestWaits()
-	if overdue || n.now >= lookAt && (n.votes() || challenged) {
-		w.lookAt = n.now + n.cfg.SuspectAfter/looksPerTimeout
-		for _, p := range n.peers {
-			if p == h || overdue || challenged {
-				n.readRecord(p)
-			}
-		}
-		n.pollCompletions() // with shared memory, the READs have already completed
+	if n.now >= n.lookDue() && (n.votes() || challenged) {
+		n.look(h, challenged)
 	}
-	if timeout > 0 && w.silence >= timeout {
-		w.suspect, h.suspected = h, true
+	if w.leader == h && w.suspect != h && n.silence(h) >= w.timeout {
+		n.suspect(h)
+		n.look(h, challenged)
 	}
 	if !h.stalled && (w.suspect == h || challenged) && n.suspectedByMajority(h) {
-		w.suspect, h.suspected = h, true
+		n.suspect(h)
 		h.stalled, h.stalledAt = true, n.now
 		n.emit(Event{Kind: LeaderStalled, Peer: h.id, Reason: "a majority of the voters suspects it"})
 	}
 }
 
-// sinceLastPoll returns the time since the last Poll. It also passes that time to noteStall,
-// because a long gap may show that the host is overloaded. A sleep that NextPoll has allowed does
-// not count there.
-func (n *Node) sinceLastPoll() (gap int64) {
-	if w := &n.watch; w.polledAt != 0 {
-		gap = n.now - w.polledAt
+// chooseWatched determines whether this node watches the holder of its log, and takes that leader's
+// new entries for progress.
+func (n *Node) chooseWatched(h *peer) {
+	const watchable = flagEstablished | flagSuspectable
+	w := &n.watch
+	if !n.votes() || h.published.flags&watchable != watchable {
+		w.leader = nil
+		return
 	}
-	n.watch.polledAt = n.now
-	n.noteStall(min(gap, n.now-n.rest.until))
-	return gap
+	if w.leader != h {
+		w.leader = h
+		h.probed, h.progressAt = false, n.detector.clock
+	}
+	// Entries also arrive from a leader that this node cannot reach. Such a leader learns nothing
+	// about this node's disk or clients, so its entries soon stop counting.
+	answers := n.now-h.seenAt < silentIntervals*n.cfg.HeartbeatInterval || planted.Bug("entries of an unreachable leader count")
+	if n.scan.Offset > w.scanned && answers {
+		n.progress(h, n.now)
+	}
+	w.scanned = n.scan.Offset
+	w.timeout = n.suspectTimeout(h)
+}
+
+// look probes the holder of this log. While an election may be near, it also READs the other
+// members: one with an older release only publishes its suspicion, and does not WRITE it. It probes
+// a deposed leader too, to measure how long that leader has stalled.
+func (n *Node) look(h *peer, challenged bool) {
+	n.watch.lookAt = n.now + n.cfg.SuspectAfter/looksPerTimeout
+	for _, p := range n.peers {
+		if p == h || p.suspected && p.alive {
+			n.probe(p)
+		} else if n.watch.suspect == h || challenged {
+			n.readRecord(p)
+		}
+	}
+	n.pollCompletions() // with shared memory, the READs have already completed
+}
+
+// suspect makes this node suspect the leader. It also WRITEs the suspicion to the other members,
+// which saves them a READ and wakes them.
+func (n *Node) suspect(leader *peer) {
+	if n.watch.suspect == leader {
+		return
+	}
+	n.watch.suspect, leader.suspected = leader, true
+	update(n.background, wordFlags, n.flags()) // a READ must not contradict the WRITE
+	for _, p := range n.peers {
+		if p != leader && p.alive {
+			n.writeBackgroundWord(p, suspicionAt(n.cfg.Local), uint64(leader.id), op{kind: opSmall})
+		}
+	}
 }
 
 // noteStall records a delay of this node or of the leader, so that the suspicion timeout can stay
@@ -175,24 +191,32 @@ func (n *Node) noteStall(delay int64) {
 	}
 }
 
-// suspectTimeout returns the silence after which this node suspects a leader, in ns. It returns 0
-// if only the failure timeout applies.
-func (n *Node) suspectTimeout() int64 {
+// suspectTimeout returns the silence after which this node suspects a leader, in ns. The leader may
+// be nil.
+func (n *Node) suspectTimeout(leader *peer) int64 {
 	w := &n.watch
-	for w.doublings > 0 && n.now >= w.halveAt {
-		w.doublings--
-		w.halveAt += backoffDecay
-	}
 	w.delays.turn(n.now, stallWindow)
-	timeout := max(n.cfg.SuspectAfter<<w.doublings, stallFactor*w.delays.second())
-	if n.cfg.SuspectAfter <= 0 || timeout >= silentIntervals*n.cfg.HeartbeatInterval {
-		return 0
+	ceiling := ceilingIntervals * n.cfg.HeartbeatInterval
+	timeout := min(stallFactor*w.delays.second(), ceiling)
+	if n.now < w.alarmUntil {
+		if n.changesTooOften() {
+			ceiling = n.silentAfter()
+		}
+		timeout = max(timeout, min(alarmFactor*w.alarmStall, ceiling))
 	}
-	return timeout
+	if leader != nil {
+		timeout = max(timeout, tripsPerTimeout*leader.trip())
+	}
+	return max(timeout, n.cfg.SuspectAfter)
+}
+
+// changesTooOften reports whether one more needless change of leader would exceed the allowed rate.
+func (n *Node) changesTooOften() bool {
+	return n.watch.needlessUntil-n.now > (needlessBurst-1)*alarmWindow && !planted.Bug("no limit on needless changes")
 }
 
 // requestWaits reports whether a peer's request for write permission is waiting. Such a request is
-// a reason to READ the other voters' suspicions, because the requester may already have seen a
+// a reason to count the other voters' suspicions, because the requester may already have seen a
 // majority suspect the leader.
 func (n *Node) requestWaits() bool {
 	for _, p := range n.peers {
@@ -204,35 +228,36 @@ func (n *Node) requestWaits() bool {
 }
 
 // suspectedByMajority reports whether a majority of the voters suspects the leader. It ignores a
-// peer's suspicion if it was read before the leader's last sign of life.
+// peer's published suspicion if it was read before the leader's last progress. A suspicion that the
+// peer has written counts until the next READ contradicts it (Node.handleRecord).
 func (n *Node) suspectedByMajority(leader *peer) bool {
 	votes := 0
 	if n.votes() && n.watch.suspect == leader {
 		votes++
 	}
 	for _, p := range n.peers {
-		suspects := rdmaio.NodeID(p.published.flags>>suspectShift&0xff) == leader.id
-		if suspects && p.alive && n.seated(p.id) && p.published.flags&flagVoter != 0 && p.seenAt >= n.watch.signAt {
+		suspects := p.published.suspect() == leader.id && p.seenAt >= n.watch.signAt ||
+			load(n.background, suspicionAt(p.id)) == uint64(leader.id)
+		if suspects && p.alive && n.seated(p.id) && p.published.flags&flagVoter != 0 {
 			votes++
 		}
 	}
 	return votes >= n.majority || votes > 0 && planted.Bug("suspected by one voter")
 }
 
-// signOfLife handles a sign of life from the peer, which was seen at the time lookedAt. If the peer
-// is the watched leader, its silence starts again from 0. If this node suspected the peer and had
-// not declared it dead, the alarm was false, and backOff raises the suspicion timeout.
-func (n *Node) signOfLife(p *peer, lookedAt int64) {
+// endSuspicion handles a peer's progress after the given silence. The progress was seen by a look
+// at the time lookedAt.
+func (n *Node) endSuspicion(p *peer, silence, lookedAt int64) {
 	w := &n.watch
-	if p == w.leader {
-		if !p.suspected {
-			n.noteStall(w.silence)
-		}
-		w.signAt, w.silence = lookedAt, 0
+	if p.id == n.holder {
+		w.signAt = lookedAt
 		w.lookAt = lookedAt + n.cfg.SuspectAfter/looksPerTimeout
 	}
-	if p.suspected && p.alive {
-		n.backOff(p)
+	switch {
+	case p.suspected && p.alive:
+		n.falseAlarm(p, silence)
+	case p == w.leader:
+		n.noteStall(silence)
 	}
 	p.suspected = false
 	if !p.stalled || n.now-p.stalledAt >= stalledIntervals*n.cfg.HeartbeatInterval {
@@ -240,18 +265,23 @@ func (n *Node) signOfLife(p *peer, lookedAt int64) {
 	}
 }
 
-// backOff doubles the timeout after a false alarm.
-func (n *Node) backOff(p *peer) {
+// falseAlarm records that a suspected leader has continued after the given stall. If a majority had
+// suspected it, the change of leader was needless.
+func (n *Node) falseAlarm(p *peer, stall int64) {
 	w := &n.watch
 	w.falseAlarms++
-	w.halveAt = n.now + backoffDecay
-	timeout := max(n.suspectTimeout(), n.cfg.SuspectAfter<<w.doublings)
-	for n.cfg.SuspectAfter > 0 && !planted.Bug("no back-off after a false alarm") &&
-		n.cfg.SuspectAfter<<w.doublings < min(2*timeout, silentIntervals*n.cfg.HeartbeatInterval) {
-		w.doublings++
+	if n.now >= w.alarmUntil {
+		w.alarmStall = 0
 	}
+	if !planted.Bug("no back-off after a false alarm") {
+		w.alarmStall = max(w.alarmStall, stall)
+	}
+	if p.stalled {
+		w.needlessUntil = min(max(w.needlessUntil, n.now)+alarmWindow, n.now+needlessBurst*alarmWindow)
+	}
+	w.alarmUntil = max(n.now+alarmWindow, w.needlessUntil)
 	n.emit(Event{Kind: FalseAlarm, Peer: p.id,
-		Reason: fmt.Sprintf("it continued; a leader is now suspected after %v", n.leaderTimeout())})
+		Reason: fmt.Sprintf("it continued; a leader is now suspected after %v", n.leaderTimeout().Round(time.Microsecond))})
 }
 
 // clearSuspicion ends this node's suspicion of the peer, and no longer regards the peer as stalled.
@@ -265,11 +295,14 @@ func (n *Node) clearSuspicion(p *peer) {
 // leaderTimeout returns how long the leader may make no progress before this node wants to replace
 // it.
 func (n *Node) leaderTimeout() time.Duration {
-	h := n.byID[n.holder]
-	if timeout := n.suspectTimeout(); timeout > 0 && (h == nil || h.published.flags&flagSuspectable != 0) {
-		return time.Duration(timeout)
+	h, timeout := n.byID[n.holder], n.silentAfter()
+	if h != nil {
+		timeout = n.failureTimeout(h)
 	}
-	return time.Duration(n.silentAfter())
+	if n.cfg.SuspectAfter > 0 && (h == nil || h.published.flags&flagSuspectable != 0) {
+		timeout = min(timeout, n.suspectTimeout(h))
+	}
+	return time.Duration(timeout)
 }
 
 // suspectFlags returns the bits of wordFlags that publish this node's suspicion.
@@ -282,6 +315,9 @@ func (n *Node) suspectFlags() (flags uint64) {
 	}
 	return flags
 }
+
+// suspect returns the leader that a peer suspects according to its published status r, or 0.
+func (r *record) suspect() rdmaio.NodeID { return rdmaio.NodeID(r.flags >> suspectShift) }
 
 // eligible reports whether the peer may become or stay the leader, as far as this node can see.
 func (p *peer) eligible() bool { return p.alive && !p.stalled }

@@ -20,7 +20,9 @@ const (
 // watchful returns a cluster with SuspectAfter and the default heartbeat. Replica 1 leads. The
 // members that the last parameter lists have no SuspectAfter, like an older program.
 func watchful(t *testing.T, size int, older ...int) *stage {
-	s := newStage(t, size, calmFabric(), func(id int) Config {
+	fabric := calmFabric()
+	fabric.RetryTime = int64(250 * time.Millisecond) // as over TCP
+	s := newStage(t, size, fabric, func(id int) Config {
 		c := smallConfig()
 		c.HeartbeatInterval = DefaultHeartbeatInterval
 		if !slices.Contains(older, id) {
@@ -119,7 +121,7 @@ func TestAnUnreachableLeaderIsReplaced(t *testing.T) {
 // follow the majority to the new leader at once.
 func TestAPatientMemberFollowsTheMajority(t *testing.T) {
 	s := watchful(t, 5)
-	s.nodes[5].watch.doublings, s.nodes[5].watch.halveAt = 6, s.net.Now()+backoffDecay
+	s.nodes[5].watch.alarmStall, s.nodes[5].watch.alarmUntil = int64(testSilentAfter), s.net.Now()+alarmWindow
 	s.stall()
 	s.must("5 follows", testElection, func() bool { return s.leads(2, 3) })
 }
@@ -138,7 +140,7 @@ func TestOneVoterDeposesNoLeader(t *testing.T) {
 // followers continue first, but must not replace the leader.
 func TestAPauseOfAllIsNoStall(t *testing.T) {
 	s := watchful(t, 3)
-	s.pause(testSuspectAfter/4, 1)
+	s.pause(testSuspectAfter/2, 1)
 	s.pause(20*testSuspectAfter, 1, 2, 3)
 	s.pause(testSuspectAfter/4, 1)
 	s.run(10 * testSuspectAfter)
@@ -173,14 +175,14 @@ func TestALongCommandDeposesFewLeaders(t *testing.T) {
 			n.watch.delays = delays{} // as if the requests were seconds apart
 		}
 	}
-	if s.elections() > 6 {
+	if s.elections() > 2 {
 		t.Fatalf("%d changes: one leader after another is deposed", s.elections())
 	}
 	if st := s.nodes[3].Status(); st.FalseAlarms == 0 || st.SuspectAfter <= 10*testSuspectAfter {
 		t.Errorf("%d false alarms, and a timeout of %v", st.FalseAlarms, st.SuspectAfter)
 	}
 	s.step = int64(testSuspectAfter) / looksPerTimeout
-	s.run(time.Duration(5*backoffDecay) + time.Second)
+	s.run(time.Duration(needlessBurst*alarmWindow) + time.Second)
 	for id := 1; id <= 3; id++ {
 		if timeout := s.nodes[id].Status().SuspectAfter; timeout != testSuspectAfter {
 			t.Errorf("replica %d has a timeout of %v after a quiet time", id, timeout)
@@ -232,8 +234,8 @@ func TestNoSleepOutlastsTheTimeout(t *testing.T) {
 	s := watchful(t, 3)
 	s.asleep[1] = true
 	for n := s.nodes[2]; n.watch.suspect == nil; s.run(time.Duration(s.step)) {
-		if woken := time.Duration(n.watch.silence) + n.LongestNap(); woken > testSuspectAfter {
-			t.Fatalf("after a silence of %v it may sleep for %v", time.Duration(n.watch.silence), n.LongestNap())
+		if silence := time.Duration(n.silence(n.byID[1])); silence+n.LongestNap() > testSuspectAfter {
+			t.Fatalf("after a silence of %v it may sleep for %v", silence, n.LongestNap())
 		}
 	}
 }
@@ -257,7 +259,7 @@ func TestRandomFalseAlarms(t *testing.T) {
 			s.net.Heal(rdmaio.NodeID(leader), rdmaio.NodeID(other))
 			s.run(time.Duration(rng.Int64N(int64(5 * testSuspectAfter))))
 			for _, n := range s.nodes[1:] {
-				n.watch.delays, n.watch.doublings = delays{}, 0
+				n.watch.delays, n.watch.alarmUntil, n.watch.needlessUntil = delays{}, 0, 0
 			}
 		}
 		s.must("a whole cluster", 2*testSilentAfter, func() bool { return s.leads(s.runningLeader(), size-1) })
@@ -266,4 +268,74 @@ func TestRandomFalseAlarms(t *testing.T) {
 	if alarms < 100 || elections < 100 {
 		t.Errorf("only %d false alarms and %d elections", alarms, elections)
 	}
+}
+
+// Neither long delays of a follower nor false alarms make the clients wait for the failure timeout.
+func TestSuspicionIsNeverTurnedOff(t *testing.T) {
+	const ceiling = ceilingIntervals * DefaultHeartbeatInterval * time.Nanosecond
+	for name, noise := range map[string]func(*stage){
+		"delays": func(s *stage) { s.pause(30*time.Millisecond, 3) },
+		"false alarms": func(s *stage) {
+			s.pause(8*time.Millisecond, s.runningLeader())
+		},
+	} {
+		s := watchful(t, 3)
+		for range 6 {
+			noise(s)
+			s.run(testSilentAfter)
+		}
+		if _, took := s.stall(); took > ceiling+testSuspectAfter {
+			t.Errorf("after %s, a stalled leader is replaced after %v", name, took)
+		}
+	}
+}
+
+// Each leader stalls for longer than the ceiling of the timeout, again and again. After a few
+// changes the voters outwait these stalls, and they still notice a real one before the failure
+// timeout.
+func TestNeedlessChangesAreLimited(t *testing.T) {
+	const stall = 25 * time.Millisecond
+	s := watchful(t, 3)
+	s.step = int64(testSuspectAfter) / looksPerTimeout
+	began := s.net.Now()
+	for s.net.Now()-began < 3*alarmWindow+alarmWindow/2 {
+		s.pause(stall, s.runningLeader())
+		s.run(250 * time.Millisecond)
+	}
+	if changes := s.elections(); changes > needlessBurst+3 {
+		t.Errorf("%d needless changes in 35 s", changes)
+	}
+	if _, took := s.stall(); took >= testSilentAfter {
+		t.Errorf("a stalled leader is replaced after %v", took)
+	}
+}
+
+// The timeout follows the round trip, so a leader at a far site is neither suspected in vain nor
+// left to the failure timeout.
+func TestSuspicionAdaptsToAFarLeader(t *testing.T) {
+	const trip = 16 * time.Millisecond
+	s := watchful(t, 3)
+	for delay := testSuspectAfter / 4; delay <= trip/2; delay *= 2 {
+		for id := rdmaio.NodeID(2); id <= 3; id++ {
+			s.net.SetDelay(1, id, int64(delay))
+			s.net.SetDelay(id, 1, int64(delay))
+		}
+		s.run(10 * delay)
+	}
+	s.run(3 * time.Second)
+	s.wantNoElection()
+	if _, took := s.stall(); took > (tripsPerTimeout+2)*trip {
+		t.Errorf("replaced after %v", took)
+	}
+}
+
+// A firewall blocks the followers' requests, while the leader's entries still arrive.
+func TestALeaderThatOnlyWritesIsReplaced(t *testing.T) {
+	s := watchful(t, 3)
+	s.net.BlockRequests(2, 1)
+	s.net.BlockRequests(3, 1)
+	s.must("another leader", 2*testSilentAfter, func() bool {
+		_, _ = s.nodes[1].Propose([]byte("entry"))
+		return s.nodes[2].Leading()
+	})
 }
