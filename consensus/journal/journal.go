@@ -73,6 +73,8 @@ type Journal struct {
 	stored  atomic.Uint64
 	last    atomic.Uint64 // index of the last appended record
 	since   atomic.Int64  // an estimate of when the oldest unstored record was appended; see Behind
+
+	unhurried atomic.Uint64 // index of the last record that had Record.Unhurried
 	failure atomic.Pointer[error]
 
 	sleeper sleeper
@@ -172,6 +174,9 @@ func (j *Journal) Append(r Record) bool {
 	}
 	if j.stored.Load() == j.next-1 {
 		j.since.Store(j.o.Now())
+	}
+	if r.Unhurried {
+		j.unhurried.Store(j.next)
 	}
 	j.last.Store(j.next)
 	j.next++

@@ -14,6 +14,10 @@ type Record struct {
 	Epoch   uint64             // the cluster's epoch in which the entry was committed
 	Version uint32             // the cluster version that was in effect
 	Payload []byte
+	// Unhurried tells Append that nothing waits for this record alone, and that another record is
+	// likely to follow. The journal then waits briefly, so that both share one sync. The field is not
+	// stored.
+	Unhurried bool
 }
 
 // recordBytes is the size of a record's header. The payload follows the header, and the next record

@@ -49,6 +49,7 @@ func (j *Journal) write() {
 	defer close(j.done)
 	quiet := false // true once Mark has run in this idle period; the writer then needs no short timer
 	for !j.stopping() {
+		j.awaitNextRecord()
 		if j.Work() {
 			quiet = false
 			j.pause()
@@ -71,6 +72,25 @@ func (j *Journal) write() {
 	}
 	for j.Work() {
 	}
+}
+
+// unhurriedWait is how long a record with Record.Unhurried waits for the next record. It covers a
+// round trip between the replicas of one site. Only a test changes it.
+var unhurriedWait = 2 * time.Millisecond
+
+// awaitNextRecord waits for another record if the only waiting record is unhurried. That other
+// record would otherwise have to wait for two syncs.
+func (j *Journal) awaitNextRecord() {
+	index := j.stored.Load() + 1
+	if j.unhurried.Load() != index {
+		return
+	}
+	j.sleeper.prepare(sleeping)
+	if j.last.Load() > index || j.Err() != nil || j.stopping() {
+		j.sleeper.prepare(awake)
+		return
+	}
+	j.sleeper.sleep(unhurriedWait)
 }
 
 func (j *Journal) stopping() bool {

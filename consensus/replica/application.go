@@ -17,7 +17,8 @@ type Application interface {
 	// leader's Propose had nothing more to append.
 	Apply(payload []byte)
 	// Lead is called when this replica is the leader and has applied everything that earlier
-	// leaders committed. From then on its answers are up to date.
+	// leaders committed. From then on its answers are up to date. A Releaser with an open stream
+	// (see Streamer) may get the call before those entries are released.
 	Lead()
 	// Follow is called when a leadership that began with Lead has ended. Payloads that this replica
 	// proposed and has not applied may still be committed.

@@ -166,7 +166,7 @@ func (r *Replica) take() *consensus.Entry {
 		}
 	}
 	if g.journal != nil {
-		g.full = !g.keep(e)
+		g.full = !g.keep(e, e.Payload[0]&kindMask == entryLead && r.servesAtCommit())
 		if g.full && !planted.Bug("applied without room in the journal") {
 			g.fullAt = cmp.Or(g.fullAt, r.now)
 			return nil
@@ -181,9 +181,10 @@ func (r *Replica) take() *consensus.Entry {
 // replicas' disks may work.
 func (g *gate) stuck(now int64) bool { return g.fullAt != 0 && now-g.fullAt > stuckAfter }
 
-// keep appends an entry to the journal. It returns false if the journal has no room.
-func (g *gate) keep(e *consensus.Entry) bool {
-	record := journal.Record{After: e.After(), Epoch: g.epoch, Payload: e.Payload}
+// keep appends an entry to the journal. It returns false if the journal has no room. For the
+// parameter unhurried, see journal.Record.
+func (g *gate) keep(e *consensus.Entry, unhurried bool) bool {
+	record := journal.Record{After: e.After(), Epoch: g.epoch, Payload: e.Payload, Unhurried: unhurried}
 	if g.rules != nil {
 		record.Version = g.rules.BehaviourVersion()
 	}
@@ -263,7 +264,7 @@ func (g *gate) permit(index uint64) {
 }
 
 // release lets the application send the output of the applied entries up to gate.limit. It also
-// lets a new leader begin to serve once its first entry meets the durability policy.
+// lets a new leader begin to serve (becomeCurrent).
 func (r *Replica) release(now int64) (worked bool) {
 	g := &r.gate
 	if to := min(r.applied.Index, g.limit); to > g.released {
@@ -277,10 +278,18 @@ func (r *Replica) release(now int64) (worked bool) {
 	return worked
 }
 
+// servesAtCommit reports whether this replica, as a new leader, would take commands as soon as its
+// first entry is applied. Its clients then wait for one sync, and not for two in turn. The commands
+// must come from streams, and the application must hold back its output. Any other application may
+// answer from its state after Application.Lead, so that state has to be durable.
+func (r *Replica) servesAtCommit() bool {
+	return r.streams.own.open && r.gate.app != nil && !planted.Bug("a new leader takes no command before a sync")
+}
+
 // becomeCurrent lets a new leader begin to serve, by calling Application.Lead. It is called once
-// the leader's first entry is applied, and does nothing until that entry meets the durability
-// policy. If the leader has to lower the policy, becomeCurrent first makes the loop propose a
-// second entry, which has the new policy.
+// the leader's first entry is applied. Unless servesAtCommit is true, it does nothing until that
+// entry meets the durability policy. If the leader has to lower the policy, becomeCurrent first
+// makes the loop propose a second entry, which has the new policy.
 func (r *Replica) becomeCurrent(now int64) (worked bool) {
 	g, l := &r.gate, &r.lead
 	// This leader chose its durability policy (g.own) when it proposed its first entry. Entries of
@@ -294,7 +303,7 @@ func (r *Replica) becomeCurrent(now int64) (worked bool) {
 		l.own = consensus.Position{}
 		l.lowers = true
 		return true
-	case !released:
+	case !released && (g.policy != g.own || !r.servesAtCommit()):
 		return false
 	}
 	l.current, l.first = true, now

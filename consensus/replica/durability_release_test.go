@@ -22,7 +22,8 @@ type testJournal struct {
 	room    uint64 // how many records may wait for the disk
 	failure error
 
-	versions []uint32 // the cluster version of each record
+	versions  []uint32 // the cluster version of each record
+	unhurried uint64   // the index of the last record with Record.Unhurried
 }
 
 func (j *testJournal) Append(r journal.Record) bool {
@@ -34,6 +35,9 @@ func (j *testJournal) Append(r journal.Record) bool {
 		j.t.Errorf("entry %d is appended behind entry %d", r.After.Index, j.last)
 	}
 	j.last = r.After.Index
+	if r.Unhurried {
+		j.unhurried = j.last
+	}
 	return true
 }
 

@@ -182,8 +182,7 @@ const (
 // lead is the state of this replica's own leadership.
 type lead struct {
 	active bool // the consensus node is the leader
-	// The field current is set when the leader's first entry is applied and meets the durability
-	// policy. Application.Lead is called at that moment.
+	// The field current is set when Application.Lead is called (Replica.becomeCurrent).
 	current bool
 	own     consensus.Position // the position after the first entry; zero until it is proposed
 	applied bool               // the first entry is applied

@@ -29,6 +29,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"kept entries have a gap", "TestSourceThatTakesAStateItself", "before and behind a gap"},
 		{"answer before its entry is released", "TestAnswersWaitForDisks", "answered: true, want false"},
 		{"leads before its entry is released", "TestANewLeaderWaitsForDisks", "leads with a state that is not on disk"},
+		{"a new leader takes no command before a sync", "TestTheCostOfAChangeOfLeader", "syncs"},
 		{"non-voter releases by its own journal", "TestANonVoterWaitsForTheVotersJournals", "no voter's journal has"},
 		{"a state is copied in the loop's time", "TestCopiesDoNotPauseClients", "nothing is applied while"},
 		{"founds beside other voters", "TestNoClusterBeginsBesideOtherVoters", "has begun a cluster of its own"},
