@@ -60,8 +60,8 @@ type Config struct {
 	// commit offset to the followers, in ns. Under load, the next entry carries that offset.
 	CommitPush int64
 	// MaxLogPin is how long a slow voter may keep the log's space from being reused, in ns. After
-	// that, or once the voter counts as failed, the leader drops the voter from its followers, unless
-	// it needs the voter for its majority.
+	// that, or once the voter counts as failed, the leader drops the voter from its followers,
+	// unless it needs the voter for its majority.
 	MaxLogPin int64
 }
 

@@ -47,8 +47,8 @@ const (
 // detector is what a node knows about its own pauses and its host's delays. Times are in ns.
 type detector struct {
 	// clock is the time for which this node has been running. It leaves out the node's own pauses,
-	// because a peer may have paused for the same reason: the whole host was paused, or both applied
-	// a long entry.
+	// because a peer may have paused for the same reason: the whole host was paused, or both
+	// applied a long entry.
 	clock    int64
 	polledAt int64
 	delays   delays
@@ -169,9 +169,9 @@ func (n *Node) markDead(p *peer) {
 	p.liveness = liveness{died: true, probed: true, progressAt: n.detector.clock, postedAt: p.postedAt}
 }
 
-// score expresses the peer's liveness on the scale of the Mu paper's pull-score. It is 15 for a peer
-// that shows progress, and falls to 2 as its silence grows. A failed peer has less, until it is
-// alive again above 6.
+// score expresses the peer's liveness on the scale of the Mu paper's pull-score. It is 15 for a
+// peer that shows progress, and falls to 2 as its silence grows. A failed peer has less, until it
+// is alive again above 6.
 func (n *Node) score(p *peer) int {
 	if !p.alive {
 		return p.recovered

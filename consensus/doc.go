@@ -192,9 +192,9 @@
 //
 // # Failure detection
 //
-// The transport reports at once that a process has died. For any other failure there is one measure,
-// the time since a peer's last progress (detector.go). A peer counts as failed ("silent") after 14
-// heartbeats, or later while the processors are overloaded or the peer is far away. With
+// The transport reports at once that a process has died. For any other failure there is one
+// measure, the time since a peer's last progress (detector.go). A peer counts as failed ("silent")
+// after 14 heartbeats, or later while the processors are overloaded or the peer is far away. With
 // Config.SuspectAfter, a leader is replaced sooner if a majority suspects it (suspicion.go). A
 // leader that cannot reach a majority steps down, even when it proposes nothing.
 //

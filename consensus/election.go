@@ -125,8 +125,8 @@ func (n *Node) lagsBehindAVoter() bool {
 	return slices.ContainsFunc(n.peers, func(p *peer) bool { return p.canLead() && n.isFarBehind(p) })
 }
 
-// isFarBehind reports whether the peer is a voting follower that has applied so much more of the log
-// that clients would have to wait until this node had caught up.
+// isFarBehind reports whether the peer is a voting follower that has applied so much more of the
+// log that clients would have to wait until this node had caught up.
 func (n *Node) isFarBehind(p *peer) bool {
 	return p.published.head > n.applied.Offset+admissionLag && n.seated(p.id) &&
 		p.published.flags&flagEstablished == 0 && !planted.Bug("a lagging voter leads")

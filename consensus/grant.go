@@ -16,8 +16,9 @@ import (
 //     a higher one. This promise replaces the candidate's WRITE of the number.
 //  3. Before its answer, the voter WRITEs a description of its log. The description replaces the
 //     READs of its status and its log's header.
-//  4. If every voter of the majority has promised the offer, and has only entries that the candidate
-//     has too, the candidate need not READ their tails. It adopts its own tail, and leads.
+//  4. If every voter of the majority has promised the offer, and has only entries that the
+//     candidate has too, the candidate need not READ their tails. It adopts its own tail, and
+//     leads.
 //
 // Otherwise the candidate continues with the phases of catchup.go. So it does if a description is
 // missing, because it has not arrived yet or the voter runs an older release. model/mu.pml checks

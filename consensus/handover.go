@@ -30,8 +30,8 @@ var ErrNoSuccessor = errors.New("consensus: no successor: choose a confirmed fol
 // HandOver begins to hand the leadership over to the given member. If the id is 0, it chooses the
 // voting follower that has the most of the log, and prefers one whose application does not lag. The
 // handover is complete when this node is no longer the leader. If the handover fails after it has
-// begun, the event HandOverGivenUp reports that. A repeated call for the same member does not extend
-// the timeout.
+// begun, the event HandOverGivenUp reports that. A repeated call for the same member does not
+// extend the timeout.
 func (n *Node) HandOver(to rdmaio.NodeID) error {
 	if n.role != Leader {
 		return ErrNotLeader

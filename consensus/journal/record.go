@@ -15,8 +15,8 @@ type Record struct {
 	Version uint32             // the cluster version that was in effect
 	Payload []byte
 	// Unhurried tells Append that nothing waits for this record alone, and that another record is
-	// likely to follow. The journal then waits briefly, so that both share one sync. The field is not
-	// stored.
+	// likely to follow. The journal then waits briefly, so that both share one sync. The field is
+	// not stored.
 	Unhurried bool
 }
 

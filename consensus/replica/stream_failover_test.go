@@ -32,9 +32,9 @@ func (d *slowDisk) work(now int64, syncTime time.Duration) {
 }
 
 // The leader stalls while the clients of both followers have a command on its way. From the moment
-// at which the voters suspect it, the new leader's own clients wait for one sync and three and a half
-// round trips: half a trip for the suspicions, one for the election, one for the first entry, and one
-// for the commands. The other follower's clients wait half a trip longer.
+// at which the voters suspect it, the new leader's own clients wait for one sync and three and a
+// half round trips: half a trip for the suspicions, one for the election, one for the first entry,
+// and one for the commands. The other follower's clients wait half a trip longer.
 func TestTheCostOfAChangeOfLeader(t *testing.T) {
 	const (
 		oneWay   = 100 * time.Microsecond
