@@ -154,6 +154,10 @@ func (j *Journal) Behind() (entries uint64, since time.Duration) {
 	return last - stored, time.Duration(j.o.Now() - at)
 }
 
+// HalfFull reports whether the records that are not synced yet take at least half of the buffer
+// that is available to them. It must not be called after Close.
+func (j *Journal) HalfFull() bool { return j.ring.halfFull() }
+
 var begun = time.Now()
 
 // now returns a monotonic time in ns.

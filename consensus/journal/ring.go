@@ -51,6 +51,9 @@ type ring struct {
 	head      uint64 // the loop's own copy of the word ringHead
 	maximum   int    // the longest allowed payload, in bytes
 	populated int    // how many bytes of r.circle populateAhead has faulted in
+	// skipEnd and skipped describe the space that the last wrap-around left unused: the ring offset
+	// at which that space ends, and its size in bytes.
+	skipEnd, skipped atomic.Uint64
 }
 
 func word(page []byte, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page[at])) }
@@ -98,6 +101,7 @@ func (r *ring) reset(id [16]byte, session, at uint64) {
 	r.store(ringNext, session)
 	copy(r.page[ringOwner:], id[:])
 	r.head = 0
+	r.skipEnd.Store(0)
 	r.store(ringBytes, uint64(len(r.circle)))
 	r.store(ringHead, 0)
 	r.store(ringTail, 0)
@@ -120,6 +124,8 @@ func (r *ring) append(rec *Record) bool {
 		}
 		binary.LittleEndian.PutUint32(r.circle[at:], ringSkip)
 		r.head += left
+		r.skipEnd.Store(r.head)
+		r.skipped.Store(left)
 		at = 0
 	} else if room < size {
 		return false
@@ -149,6 +155,18 @@ func (r *ring) populateAhead() {
 
 // waiting reports whether the ring has records that are not synced yet.
 func (r *ring) waiting() bool { return r.load(ringHead) != r.load(ringTail) }
+
+// halfFull reports whether the records that are not synced yet take at least as much space as is
+// still free. Space that a wrap-around has skipped is neither free nor taken by records.
+func (r *ring) halfFull() bool {
+	tail := r.load(ringTail)
+	used := r.load(ringHead) - tail
+	free := uint64(len(r.circle)) - used
+	if tail < r.skipEnd.Load() {
+		return used >= free+r.skipped.Load()
+	}
+	return used >= free
+}
 
 // read returns the record at the given ring offset, and the offset of the next record. The payload
 // is valid until ring.release is called. read returns false if the offset equals head, or if the

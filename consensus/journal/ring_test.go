@@ -48,3 +48,30 @@ func TestBusyRingUsesLittleMemory(t *testing.T) {
 		sync()
 	}
 }
+
+// A ring is half full when it has taken half of the records that fit, wherever the disk stalls. The
+// space that an early wrap-around skips does not make it half full.
+func TestRingIsHalfFull(t *testing.T) {
+	record := Record{Payload: make([]byte, 1024-ringRecord)}
+	for _, syncedBefore := range []int{0, 100, ringNear / 1024, ringNear/1024 + 1} {
+		r := newRing(Memory{Bytes: make([]byte, ringPage+4*ringNear)})
+		for range syncedBefore {
+			r.append(&record)
+			r.release(r.head, 0)
+		}
+		var fit, belowHalf int
+		for r.append(&record) {
+			fit++
+			if !r.halfFull() {
+				belowHalf++
+			}
+		}
+		if belowHalf != fit/2-1 {
+			t.Errorf("after %d records: half full with %d of %d", syncedBefore, belowHalf+1, fit)
+		}
+		r.release(r.head, 0)
+		if r.halfFull() {
+			t.Errorf("after %d records: an empty ring is half full", syncedBefore)
+		}
+	}
+}
