@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"exchange/internal/cli/release"
 	"exchange/internal/membership"
@@ -85,6 +86,9 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 		reasons := []string{r.Error}
 		if r.Replica != nil {
 			reasons = append(reasons, r.Replica.Reason, r.Replica.Held, r.Application.Trouble)
+			if hung := r.Replica.DiskHung.Round(time.Second); hung > 0 {
+				reasons = append(reasons, fmt.Sprintf("its disk has hung for %v", hung))
+			}
 			reasons = append(reasons, r.Replica.Foreign...)
 			if all := r.Application.FileDifferences; len(all) > 0 {
 				reasons = append(reasons, "its file differs from the members in effect, which override it: "+strings.Join(all, "; "))

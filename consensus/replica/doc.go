@@ -121,7 +121,7 @@
 // answers in this way. An Application that sends anything itself implements Releaser. When the
 // policy cannot be met, nothing is released, and Status.Held says why. The policy in effect is
 // lowered only when most voters ask for that. A replica whose journal fails stops, and the others
-// continue.
+// continue. A replica whose disk hangs reports that in Status.DiskHung, and hands over if it leads.
 //
 // # The identifiers of recovery
 //

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -60,6 +59,11 @@ type entryJournal interface {
 	// DurabilityMemory allows. That is safe only if a restarted replica would find those entries in
 	// its journal, or know that they are missing.
 	Answerable() bool
+	// Synced returns the index of the last synced entry, and whether later entries wait for a sync.
+	// Unlike Stored, it also describes a journal that does not count for the durability policy.
+	Synced() (index uint64, waits bool)
+	// HalfFull reports whether the entries that wait for a sync take half of the journal's buffer.
+	HalfFull() bool
 	Err() error
 }
 
@@ -80,10 +84,10 @@ type gate struct {
 	aside      aside
 	next       consensus.Entry // the entry that was last taken from the node
 	full       bool            // set if the journal has refused g.next for lack of room
-	fullAt     int64           // since when the journal has been full; 0 if it has room
 	limit      uint64          // the highest index whose output the durability policy allows to be sent
 	released   uint64          // the highest index whose output the application has been allowed to send
 	backlog    backlog
+	watch      diskWatch
 	late       bool  // set if entries have waited too long, or the disks lag by too many entries
 	reportedAt int64 // when Node.SetStored was last called
 }
@@ -102,8 +106,6 @@ const (
 	// reportStoredEvery is how often a replica reports its synced index to the cluster while no
 	// output depends on that report, in ns.
 	reportStoredEvery = int64(5 * time.Millisecond)
-	// stuckAfter is how long a leader's journal may be full before the leader hands over, in ns.
-	stuckAfter = int64(500 * time.Millisecond)
 )
 
 // beginRelease resets r.gate for a log that begins at the given position. The output of all entries
@@ -168,18 +170,11 @@ func (r *Replica) take() *consensus.Entry {
 	if g.journal != nil {
 		g.full = !g.keep(e, e.Payload[0]&kindMask == entryLead && r.servesAtCommit())
 		if g.full && !planted.Bug("applied without room in the journal") {
-			g.fullAt = cmp.Or(g.fullAt, r.now)
 			return nil
 		}
-		g.fullAt = 0
 	}
 	return e
 }
-
-// stuck reports whether the journal has been full for so long that this replica should hand over
-// the leadership. The replica applies nothing, so no client gets an answer, although the other
-// replicas' disks may work.
-func (g *gate) stuck(now int64) bool { return g.fullAt != 0 && now-g.fullAt > stuckAfter }
 
 // keep appends an entry to the journal. It returns false if the journal has no room. For the
 // parameter unhurried, see journal.Record.

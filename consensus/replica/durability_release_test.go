@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -44,6 +45,9 @@ func (j *testJournal) Append(r journal.Record) bool {
 func (j *testJournal) Stored() uint64   { return j.stored }
 func (j *testJournal) Answerable() bool { return true }
 func (j *testJournal) Err() error       { return j.failure }
+func (j *testJournal) HalfFull() bool   { return 2*(j.last-j.stored) >= j.room }
+
+func (j *testJournal) Synced() (uint64, bool) { return j.stored, j.last > j.stored }
 
 // gated is a simulated cluster whose replicas have journals. The field disks lists the replicas
 // whose disks work.
@@ -61,7 +65,8 @@ func newGated(t *testing.T, cfg Config) *gated {
 		if c.Members == nil {
 			c.Members = []Member{{ID: 1}, {ID: 2}, {ID: 3}}
 		}
-		c.LogBytes, c.MaxPayload, c.HeartbeatInterval = 1<<16, 1<<10, 50_000
+		c.LogBytes, c.MaxPayload = 1<<16, 1<<10
+		c.HeartbeatInterval = cmp.Or(c.HeartbeatInterval, 50_000)
 		if err := c.completeDurability(); err != nil {
 			t.Fatal(err)
 		}
@@ -329,7 +334,7 @@ func TestALeaderWhoseDiskStandsStill(t *testing.T) {
 		w.submit("command")
 		w.run(100)
 	}
-	for until := w.net.Now() + 2*stuckAfter; w.services[1].leads && w.net.Now() < until; {
+	for until := w.net.Now() + 2*int64(stuckAfter); w.services[1].leads && w.net.Now() < until; {
 		w.run(1000)
 	}
 	if id, _ := w.leader(); id == 1 {

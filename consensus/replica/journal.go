@@ -359,6 +359,15 @@ func (s *storage) Stored() uint64 {
 // know of their lack while the journal is recorded as lacking entries (s.gap).
 func (s *storage) Answerable() bool { return s.counts.Load() || s.gap.Load() }
 
+// Synced returns the index of the last synced entry, and whether later entries wait for a sync.
+func (s *storage) Synced() (index uint64, waits bool) {
+	waiting, _ := s.journal.Behind()
+	return s.journal.Stored(), waiting > 0
+}
+
+// HalfFull reports whether the entries that wait for a sync take half of the journal's buffer.
+func (s *storage) HalfFull() bool { return s.journal.HalfFull() }
+
 // Err returns the error that has stopped the journal, or nil.
 func (s *storage) Err() error { return s.journal.Err() }
 

@@ -238,6 +238,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.chooseSuspicion()
 		r.proposeIdentity()
 		r.promoteJoining()
+		r.watchDisk(now)
 		r.publish()
 		r.showPolicy()
 		r.tail.expire(now)
@@ -338,9 +339,6 @@ func (r *Replica) propose(now int64) bool {
 	if !r.haveState {
 		r.giveUpLead(now)
 		return false
-	}
-	if r.gate.stuck(now) {
-		r.giveUpLead(now) // the replica keeps leading until a successor takes over
 	}
 	if !r.lead.current {
 		if r.lead.own.Index != 0 {

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"time"
+
 	"exchange/consensus"
 	"exchange/internal/planted"
 	"exchange/rdmaio"
@@ -33,6 +35,12 @@ type Status struct {
 	Stored     uint64 `json:"stored_index"`
 	Released   uint64 `json:"released_index"`
 	Held       string `json:"held"`
+	// HeldFor is how long entries have waited while this replica has released none, because of the
+	// durability policy or a full journal.
+	HeldFor time.Duration `json:"held_ns,omitempty"`
+	// DiskHung is how long entries have waited while this replica's journal has synced none. It is
+	// 0 until that has lasted for 5 s.
+	DiskHung time.Duration `json:"disk_hung_ns,omitempty"`
 	// Durable is the last entry that is on as many voters' disks as the policy requires, and on at
 	// least one.
 	Durable uint64 `json:"durable_index"`
@@ -100,6 +108,7 @@ func (r *Replica) publish() {
 		Released: min(r.gate.released, r.applied.Index), Durable: r.node.Durable(),
 		LoweredFrom: r.gate.lowered(r.now).String(),
 		InForce:     r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(),
+		HeldFor: r.gate.watch.releases.lasted, DiskHung: r.gate.watch.hungFor(),
 		NonVoter: !r.node.Seats().Has(r.cfg.ID), MembersVersion: r.members.voting.Version,
 	})
 }

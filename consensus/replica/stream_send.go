@@ -147,7 +147,7 @@ func (s *Streams) close(reason string) bool {
 func (s *Streams) watchOwn(passed int64) {
 	o, limit := &s.own, int64(cmp.Or(s.r.cfg.Leaderless, defaultLeaderless))
 	led, behind := s.r.node.Led()
-	decided, stuck := s.r.node.Decided().Index, s.r.gate.fullAt != 0
+	decided, stuck := s.r.node.Decided().Index, s.r.gate.full
 	passed = min(passed, limit/timeoutParts)
 	o.unserved += passed
 	if !stuck && led && (!behind || decided != o.committed) {
