@@ -26,7 +26,7 @@ func statusCommand() *cobra.Command {
 		Use: "status", Short: "Show the leader, the progress of each replica, and whether their states are equal", Args: cobra.NoArgs,
 		Long: `Asks every replica, and compares their states at the last command that all have executed. The replicas
 compare their feeds among themselves, message by message. Exit status 3 if states or feeds differ, 1 if there is no
-leader.
+leader, or if the leader has acknowledged nothing for 3 s because it waits for disks.
 
   PID         the replica's process id
   ROLE        leader, follower, candidate, non-voter, or catching up;
@@ -71,6 +71,8 @@ that is in effect. It rises when all members support a newer one.`,
 				return failed(errors.New(t.leaderless(s)))
 			case s.Status(s.Leader).Clock.Closed:
 				return failed(errors.New("the market is closed because of its time: see above"))
+			case s.Status(s.Leader).HeldFor >= heldTooLong:
+				return failed(errHeld(s.Status(s.Leader).HeldFor))
 			}
 			return nil
 		},
@@ -127,6 +129,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	printStandby(out, s)
 	printTime(out, s)
 	printFullDisks(out, s)
+	printHungDisks(out, s)
 	printReference(out, s)
 	printUnbacked(out, s)
 	printDay(out, s)

@@ -73,6 +73,12 @@ groups:
         annotations:
           summary: Replica {{ $labels.replica }} acknowledges no orders, since the durability policy is not met.
           action: Check the disks of the journals. `exchange status` names the replicas whose disks lag.
+      - alert: ExchangeDiskHung
+        expr: exchange_disk_hung == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of replica {{ $labels.replica }} hangs, so its journal stores nothing.
+          action: Check the disk of `journal.dir`. Stop no other voter until the disk works again.
       - alert: ExchangeDurabilityLowered
         expr: exchange_durability_lowered == 1
         labels: {severity: warning}

@@ -1,6 +1,9 @@
 package replicaapi
 
 import (
+	"fmt"
+	"time"
+
 	"exchange/consensus/replica"
 	"exchange/internal/records"
 )
@@ -70,6 +73,10 @@ type Status struct {
 	ReleasedIndex uint64         `json:"released_index"`
 	Held          string         `json:"held"`
 	Disks         []replica.Disk `json:"disks,omitempty"` // the leader knows all
+	// HeldFor is how long entries have waited for disks while the replica has released none.
+	HeldFor time.Duration `json:"held_ns,omitempty"`
+	// DiskHung is how long the replica's journal has synced nothing. It is 0 unless the disk hangs.
+	DiskHung time.Duration `json:"disk_hung_ns,omitempty"`
 	// DiskFree and DiskSize are those of the journal's disk.
 	DiskFree uint64 `json:"disk_free_bytes,omitempty"`
 	DiskSize uint64 `json:"disk_size_bytes,omitempty"`
@@ -146,3 +153,11 @@ type Status struct {
 // ClockOffset returns the difference from the replica's monotonic clock to the client's, plus the
 // time that the answer took.
 func (s *Status) ClockOffset() int64 { return s.Heard - s.MonoNow }
+
+// HungDiskText describes a disk that has hung for the given time. It returns "" if that time is 0.
+func HungDiskText(hung time.Duration) string {
+	if hung == 0 {
+		return ""
+	}
+	return fmt.Sprintf("its disk hangs: the journal has stored nothing for %v", hung.Round(time.Second))
+}

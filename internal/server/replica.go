@@ -111,6 +111,8 @@ type Replica struct {
 	ids     olderIDs
 	records keptRecords
 
+	journalSpace func() diskSpace // for the status
+
 	ports     *ports.Ports
 	operators operatorLogins
 
@@ -252,6 +254,7 @@ func (r *Replica) openPorts() (err error) {
 func (r *Replica) assemble() {
 	r.ports = ports.New(r.cfg, r.log)
 	r.plan = peers.PlanOf(r.cfg)
+	r.journalSpace = spaceOf(r.cfg.JournalDir())
 	r.executor = state.NewExecutor()
 	r.then = r.followed
 	r.file.read(r.cfg)

@@ -7,7 +7,6 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
-	"exchange/internal/disk"
 	"exchange/internal/logon"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/peers"
@@ -62,6 +61,7 @@ func (r *Replica) publishStatus(now int64) {
 		LogUsed: n.End - on.Applied.Offset, Chain: on.Applied.Chain,
 		StoredIndex: kept.Stored, ReleasedIndex: kept.Released, Held: kept.Held, Disks: kept.Disks, Turns: kept.Turns,
 		InForce: kept.InForce, LoweredFrom: kept.LoweredFrom,
+		HeldFor: kept.HeldFor, DiskHung: kept.DiskHung,
 		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: replicaapi.HashText(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(), Halted: m.Halted(),
 		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),
@@ -100,6 +100,7 @@ func (r *Replica) publishStatus(now int64) {
 		r.records.keeper.SetHasFunds(book.AccountsOf(r.market).InUse())
 	}
 	r.entry.SetLeader(s.Leader)
+	r.logHungDisk(s)
 	r.status.Store(s)
 	r.statusPublishedAt.Store(now)
 }
@@ -115,7 +116,8 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.Foreign = r.loop.Status().Foreign
 	s.Records = r.records.status()
 	if r.cfg.Durability != "none" {
-		s.DiskFree, s.DiskSize, _ = disk.Space(r.cfg.JournalDir()) // both are 0 after an error
+		space := r.journalSpace()
+		s.DiskFree, s.DiskSize = space.free, space.size
 	}
 	s.Clock = r.peers.ClockStatus(s.Time)
 	s.MonoNow = monotonic()

@@ -8,6 +8,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -80,7 +81,7 @@ func (r *Replica) stuck(now int64) string {
 // leader. The argument is the problem that Replica.ready has found, or "".
 func (r *Replica) takesConnections(unready string) (problem string) {
 	if r.Entry.Serving() {
-		return r.stuck(replica.Now())
+		return cmp.Or(r.stuck(replica.Now()), replicaapi.HungDiskText(r.loop.Status().DiskHung))
 	}
 	return cmp.Or(unready, "follower: only the leader takes FIX and OUCH connections")
 }
@@ -97,6 +98,8 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 		return "starting", ""
 	case r.stuck(replica.Now()) != "":
 		return r.stuck(replica.Now()), ""
+	case on.DiskHung > 0:
+		return replicaapi.HungDiskText(on.DiskHung), ""
 	case !on.State:
 		return "waits for the state of another replica", ""
 	case !on.Majority || r.Feed.OutOfDate() != nil:

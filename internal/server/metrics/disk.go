@@ -17,6 +17,8 @@ func diskMetrics(s *replicaapi.Status) []metric {
 			s.ReleasedIndex),
 		flag("exchange_output_held", "1: the durability policy is not met, and no order is acknowledged: an alarm.",
 			s.Held != ""),
+		flag("exchange_disk_hung", "1: the journal has stored none of its waiting entries for 5 s.",
+			s.DiskHung > 0),
 		flag("exchange_durability_lowered", "1: a stronger durability was in effect within the last 24 hours.",
 			s.LoweredFrom != ""),
 	}
@@ -25,6 +27,18 @@ func diskMetrics(s *replicaapi.Status) []metric {
 			s.AppliedIndex-min(s.StoredIndex, s.AppliedIndex)))
 	}
 	return all
+}
+
+// journalDirTimeout is how long a scrape waits for the journal's disk.
+const journalDirTimeout = 2 * time.Second
+
+// journalDirFigures returns a collector for journalDirMetrics. While the disk hangs, the collector
+// repeats its last values, so that the scrape still delivers the other metrics.
+func journalDirFigures(dir string) figures {
+	if dir == "" {
+		return func() []metric { return nil }
+	}
+	return disk.WithTimeout(journalDirTimeout, func() []metric { return journalDirMetrics(dir) })
 }
 
 // journalDirMetrics returns the size and the free space of the journal's disk, and the time of the

@@ -99,6 +99,7 @@ func (r *Replica) metricsRegistry() *prometheus.Registry {
 	own := r.labelled(registry)
 	own.MustRegister(figures(r.figures), certificateFigures(r.Config), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	own.MustRegister(journalDirFigures(r.Config.JournalDir()))
 	if r.Syncs != nil {
 		own.MustRegister(r.Syncs)
 	}
@@ -132,9 +133,6 @@ func (r *Replica) figures() []metric {
 	all := append(buildMetrics(), r.readyMetrics()...)
 	all = append(all, r.portMetrics()...)
 	all = append(all, r.REST.metrics()...)
-	if r.Config.JournalDir() != "" {
-		all = append(all, journalDirMetrics(r.Config.JournalDir())...)
-	}
 	all = append(all, recordsMetrics(r.Records())...)
 	if r.Archive != nil {
 		all = append(all, gauge("exchange_archive_bytes", "Disk space of older reports and feed messages.",

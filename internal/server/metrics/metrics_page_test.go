@@ -81,7 +81,7 @@ func TestGeneratedMetricsPage(t *testing.T) {
 // registryWithEveryMetric returns the metrics of a made-up state in which none is left out.
 func registryWithEveryMetric(t *testing.T) *prometheus.Registry {
 	r := startingReplica(t)
-	all := r.figures()
+	all := append(r.figures(), journalDirMetrics(r.Config.JournalDir())...)
 
 	s := &replicaapi.Status{LeaderChanges: map[string]uint64{"silent": 1}, Unbacked: make([]replicaapi.Unbacked, 1)}
 	s.Busy.Longest = make([]replicaapi.BusyInstrument, 1)

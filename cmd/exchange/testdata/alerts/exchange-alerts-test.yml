@@ -212,6 +212,7 @@ tests:
     input_series:
       - {series: 'exchange_state_differing_replicas{job="exchange",instance="a",replica="1"}', values: '1x60'}
       - {series: 'exchange_output_held{job="exchange",instance="a",replica="1"}', values: '1x60'}
+      - {series: 'exchange_disk_hung{job="exchange",instance="a",replica="1"}', values: '1x60'}
       - {series: 'exchange_durability_lowered{job="exchange",instance="a",replica="1"}', values: '1x60'}
       - {series: 'exchange_journal_lag_entries{job="exchange",instance="a",replica="1"}', values: '90000x60'}
       - {series: 'exchange_journal_disk_free_bytes{job="exchange",instance="a",replica="1"}', values: '5x60'}
@@ -228,6 +229,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="ExchangeStatesDiffer"}', value: 1}
           - {labels: '{alertname="ExchangeOutputHeld"}', value: 1}
+          - {labels: '{alertname="ExchangeDiskHung"}', value: 1}
           - {labels: '{alertname="ExchangeDurabilityLowered"}', value: 1}
           - {labels: '{alertname="ExchangeJournalBehind"}', value: 1}
           - {labels: '{alertname="ExchangeDiskNearlyFull"}', value: 1}

@@ -1,10 +1,11 @@
 // Package disk is a disk for drills, over that of the operating system. What a replica writes stays
 // in its process until it is synced, so that kill -9 of the process does to the journal what a
-// power cut does. On request the disk is slow, or full.
+// power cut does. On request the disk is slow, hangs, or is full.
 //
 // A request is the text of a file, which is read again and again: "slow 20ms" lets each sync take
-// that much longer, "full" refuses new files and syncs. An empty or missing file asks for nothing.
-// The same file sets the replica's clock: "clock -25h".
+// that much longer, "hang" blocks each sync until the request changes, and "full" refuses new files
+// and syncs. An empty or missing file asks for nothing. The same file sets the replica's clock:
+// "clock -25h".
 package disk
 
 import (
@@ -143,6 +144,11 @@ func (f *file) Sync() error {
 	case "slow":
 		pause, _ := time.ParseDuration(value)
 		time.Sleep(pause)
+	case "hang":
+		for word == "hang" {
+			time.Sleep(10 * time.Millisecond)
+			word, _ = f.disk.asked()
+		}
 	case "full":
 		return syscall.ENOSPC
 	}
