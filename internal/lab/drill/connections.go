@@ -103,13 +103,14 @@ func (s *scene) noteFailed() {
 	}
 }
 
-// splitOutages files the clients' outages by where the clients were at the strike.
+// splitOutages files the clients' outages by where the clients were at the strike. A strike may
+// make several replicas fail, as the partition of a minority does.
 func (s *scene) splitOutages(outages []int64) {
 	if s.struck == 0 {
 		return
 	}
 	for i, l := range s.loads {
-		if s.replicaAt(l.markedAddress) == s.struck {
+		if id := s.replicaAt(l.markedAddress); id == s.struck || slices.Contains(s.failed, id) {
 			s.outagesAtStruck = append(s.outagesAtStruck, outages[i])
 		} else {
 			s.outagesElsewhere = append(s.outagesElsewhere, outages[i])

@@ -16,16 +16,18 @@ import (
 //go:embed page.html
 var pageText string
 
-var pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{"ms": milliseconds}).Parse(pageText))
+var pageTemplate = template.Must(template.New("page").
+	Funcs(template.FuncMap{"ms": milliseconds, "median": median}).Parse(pageText))
 
 // WritePage writes the results as a page, and compares them with earlier ones if there are any.
 func (r *Results) WritePage(w io.Writer, before *Results) error {
 	type section struct {
 		*Report
-		Checks                  []check
-		Timeline                []step
-		Times                   []timed
-		Rate, Latency, Silences *chart
+		Checks        []check
+		Timeline      []step
+		Times         []timed
+		Rate, Latency *chart
+		Silences      []outageGroup
 	}
 	page := struct {
 		*Results
@@ -33,7 +35,7 @@ func (r *Results) WritePage(w io.Writer, before *Results) error {
 		Compared *Comparison
 	}{r, nil, nil}
 	for _, d := range r.Drills {
-		page.Sections = append(page.Sections, section{d, d.checks(), d.timeline(), d.times(), d.rateChart(), d.latencyChart(), d.outageChart()})
+		page.Sections = append(page.Sections, section{d, d.checks(), d.timeline(), d.times(), d.rateChart(), d.latencyChart(), d.outageGroups()})
 	}
 	if before != nil {
 		page.Compared = Compare(before, r)
@@ -238,12 +240,31 @@ func (r *Report) latencyChart() *chart {
 	return c
 }
 
-// outageChart has each client's outage of each run, the longest last.
-func (r *Report) outageChart() *chart {
-	if len(r.Outages) == 0 || slices.Max(r.Outages) == 0 {
+// outageGroup is the chart of the outages of some clients.
+type outageGroup struct {
+	Clients string
+	Chart   *chart
+}
+
+// outageGroups returns a chart for the clients of the failed replica, and one for the other
+// clients. If the report does not divide its clients, there is one chart for all of them.
+func (r *Report) outageGroups() []outageGroup {
+	all := []outageGroup{{"each client", outageChart(r.Outages)}}
+	if len(r.StruckOutages)+len(r.OthersOutages) == len(r.Outages) {
+		all = []outageGroup{
+			{r.worded("each client of the failed replica"), outageChart(r.StruckOutages)},
+			{"each client of the other replicas", outageChart(r.OthersOutages)},
+		}
+	}
+	return slices.DeleteFunc(all, func(g outageGroup) bool { return g.Chart == nil })
+}
+
+// outageChart has a bar for each outage, the longest last.
+func outageChart(outages []int64) *chart {
+	if len(outages) == 0 || slices.Max(outages) == 0 {
 		return nil
 	}
-	all := slices.Sorted(slices.Values(r.Outages))
+	all := slices.Sorted(slices.Values(outages))
 	c := newChart()
 	top := c.linearAxis(float64(all[len(all)-1]), func(ns float64) string { return milliseconds(int64(ns)) })
 	width := float64(chartWidth-chartLeft-20) / float64(len(all))

@@ -113,6 +113,9 @@ type Report struct {
 	// Around is what clients saw around the strikes; Outages are theirs, of all runs, ns.
 	Around  []Moment `json:"around_strike,omitempty"`
 	Outages []int64  `json:"outages_ns,omitempty"`
+	// StruckOutages and OthersOutages divide Outages as StruckOutage and OthersOutage do.
+	StruckOutages []int64 `json:"struck_replica_outages_ns,omitempty"`
+	OthersOutages []int64 `json:"other_replicas_outages_ns,omitempty"`
 
 	// Turns are what followed each strike. Took is how long the drill took, ns. Objectives are
 	// those that were set for it.

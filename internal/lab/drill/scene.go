@@ -292,6 +292,7 @@ func (s *scene) result() *Report {
 	r.Took, r.Outages = int64(time.Since(s.began)), s.outages
 	*s.scenario.times(&r), r.ClientOutage = distribution(s.strikes), distribution(s.outages)
 	r.StruckOutage, r.OthersOutage = distribution(s.outagesAtStruck), distribution(s.outagesElsewhere)
+	r.StruckOutages, r.OthersOutages = s.outagesAtStruck, s.outagesElsewhere
 	r.PlannedWait = distribution(s.plannedWaits)
 	r.Hold(s.o.Objectives)
 	return &r

@@ -109,14 +109,19 @@ func (r *Results) Print(w io.Writer) {
 		return
 	}
 	var t textReport
-	t.line("%-18s %5s %9s %5s %6s %11s %11s %7s", "SCENARIO", "RUNS", "ORDERS", "LOST", "CLOSED", "OUTAGE P50", "LONGEST", "")
+	const row = "%s %*v %8v %4v %6v %7s %7s %7s %7s %s"
+	const nameAndRuns = 21 // a long name and a large number of runs share these columns
+	t.line("%67s %7s", "OUTAGE P50, CLIENTS OF", "LONGEST")
+	t.line(row, "SCENARIO", nameAndRuns-len("SCENARIO"), "RUNS", "ORDERS", "LOST", "CLOSED",
+		"ALL", "FAILED", "OTHERS", "OUTAGE", "")
 	var faults []string
 	for _, d := range r.Drills {
 		if d.Unfinished() {
-			t.line("%-18s %-52s %7s", d.Scenario, "  not finished", d.Verdict)
+			t.line("%-18s %-56s %s", d.Scenario, "  not finished", d.Verdict)
 		} else {
-			t.line("%-18s %5d %9d %5d %6d %11s %11s %7s", d.Scenario, d.Runs, d.Acknowledged, d.lost(), d.Closed,
-				milliseconds(d.ClientOutage.P50), milliseconds(d.ClientOutage.Max), d.Verdict)
+			t.line(row, d.Scenario, nameAndRuns-len(d.Scenario), d.Runs, d.Acknowledged, d.lost(),
+				d.Closed, milliseconds(d.ClientOutage.P50), median(d.StruckOutage),
+				median(d.OthersOutage), milliseconds(d.ClientOutage.Max), d.Verdict)
 		}
 		for _, o := range d.Broken() {
 			faults = append(faults, d.Scenario+": "+o.String())
@@ -129,13 +134,26 @@ func (r *Results) Print(w io.Writer) {
 	t.end(w, r.Verdict)
 }
 
+// median returns the median of a distribution as text, or "-" if nothing was measured.
+func median(d Distribution) string {
+	if d.Max == 0 {
+		return "-"
+	}
+	return milliseconds(d.P50)
+}
+
 // Summary is one line about a drill, for whoever waits for the next ones.
 func (r *Report) Summary() string {
 	if r.Unfinished() {
 		return r.Scenario + ": not finished"
 	}
-	return fmt.Sprintf("%s: %s, %d lost, outage p50 %s, p99 %s", r.Scenario, r.Verdict, r.lost(),
+	text := fmt.Sprintf("%s: %s, %d lost, outage p50 %s, p99 %s", r.Scenario, r.Verdict, r.lost(),
 		milliseconds(r.ClientOutage.P50), milliseconds(r.ClientOutage.P99))
+	if r.StruckOutage.Max > 0 && r.OthersOutage.Max > 0 {
+		text += fmt.Sprintf(r.worded("; p50 %s at the failed replica, %s at the others"),
+			median(r.StruckOutage), median(r.OthersOutage))
+	}
+	return text
 }
 
 // textReport collects lines.
