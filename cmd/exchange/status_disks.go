@@ -25,7 +25,8 @@ func printHungDisks(out io.Writer, s cluster.Survey) {
 		if st.DiskHung == 0 {
 			continue
 		}
-		text := fmt.Sprintf("replica %d: %s. Check the disk", id, replicaapi.HungDiskText(st.DiskHung))
+		problem := replicaapi.HungDiskText(st.DiskHung)
+		text := fmt.Sprintf("replica %d: %s. Check the disk", id, problem)
 		if !st.NonVoter {
 			text += ", and stop no other voter meanwhile"
 		}

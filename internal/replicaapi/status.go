@@ -1,7 +1,6 @@
 package replicaapi
 
 import (
-	"fmt"
 	"time"
 
 	"exchange/consensus/replica"
@@ -159,5 +158,5 @@ func HungDiskText(hung time.Duration) string {
 	if hung == 0 {
 		return ""
 	}
-	return fmt.Sprintf("its disk hangs: the journal has stored nothing for %v", hung.Round(time.Second))
+	return "its disk hangs: the journal has stored nothing for " + hung.Round(time.Second).String()
 }

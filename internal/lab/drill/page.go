@@ -35,7 +35,10 @@ func (r *Results) WritePage(w io.Writer, before *Results) error {
 		Compared *Comparison
 	}{r, nil, nil}
 	for _, d := range r.Drills {
-		page.Sections = append(page.Sections, section{d, d.checks(), d.timeline(), d.times(), d.rateChart(), d.latencyChart(), d.outageGroups()})
+		page.Sections = append(page.Sections, section{
+			d, d.checks(), d.timeline(), d.times(),
+			d.rateChart(), d.latencyChart(), d.outageGroups(),
+		})
 	}
 	if before != nil {
 		page.Compared = Compare(before, r)

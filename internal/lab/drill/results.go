@@ -82,7 +82,8 @@ func ReadResults(text []byte) (*Results, error) {
 		return nil, fmt.Errorf("it has %d drills; 1 to %d can be shown", len(r.Drills), mostDrills)
 	}
 	for _, d := range r.Drills {
-		if d == nil || d.Scenario == "" || d.Verdict != "pass" && d.Verdict != "fail" || len(d.Turns) > mostTurns || len(d.Outages) > mostTurns || len(d.Around) > mostTurns ||
+		if d == nil || d.Scenario == "" || d.Verdict != "pass" && d.Verdict != "fail" ||
+			len(d.Turns) > mostTurns || len(d.Outages) > mostTurns || len(d.Around) > mostTurns ||
 			len(d.StruckOutages)+len(d.OthersOutages) > mostTurns {
 			return nil, fmt.Errorf("one of its drills is incomplete; save the report of this drill again with " +
 				"`exchange drill … --json`")

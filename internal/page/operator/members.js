@@ -27,7 +27,7 @@ const withSites = columns.toSpliced(1, 0, ['Site', (m) => m.site]);
 function alarms({ id: n, status: s, error, refuses }) {
   if (!s) return [`Replica ${n} ${refuses ? 'is not ready' : 'does not answer'}: ${error.trim().replace(/\.$/, '')}.`];
   return [
-    s.disk_hung_ns && `The disk of replica ${n} hangs. Check it, and stop no other voter meanwhile.`,
+    s.disk_hung_ns && `The disk of replica ${n} hangs. Stop no other voter until it works.`,
     s.held && `Replica ${n} acknowledges no orders: ${s.held}`,
     s.state_differ?.length && `The state of replica ${n} differs from that of replica ${s.state_differ.join(', ')}. Keep their directories and logs.`,
     (s.disk_free_bytes ?? 0) < lowDisk * s.disk_size_bytes && `The disk of replica ${n} is nearly full. Make room on it.`,
