@@ -86,6 +86,7 @@
 //	durability_voters.go       the voters' configurations choose the policy
 //	durability_release.go      answers wait for the disks
 //	durability_backlog.go      how long they have waited
+//	durability_hung.go         a disk that hangs, and the handover that follows
 //
 // Package thread sets up the loop's thread, package pages gets large pages, and package ending
 // resets the connections of a killed process.
