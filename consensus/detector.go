@@ -18,8 +18,8 @@ import (
 //     measured a silence as long as the suspicion timeout (suspicion.go).
 //
 // Both timeouts grow with the round trip to the peer, and with the delays of a busy host. They
-// follow the second longest recent delay, because a single delay says little. Both have an upper
-// bound, and on a quiet host they do not grow.
+// follow the second longest recent delay, because a single delay says little. Delays raise a
+// timeout only up to a bound, and on a quiet host not at all.
 
 const (
 	// silentIntervals is the normal failure timeout, in heartbeats.
@@ -117,7 +117,7 @@ func (n *Node) silence(p *peer) int64 {
 func (n *Node) probe(p *peer) {
 	if !p.probed {
 		interval := n.cfg.HeartbeatInterval
-		if p == n.watch.leader {
+		if p == n.watch.leader || p == n.watch.successor {
 			interval = n.cfg.SuspectAfter / looksPerTimeout
 		}
 		p.probed = true
@@ -125,6 +125,9 @@ func (n *Node) probe(p *peer) {
 	}
 	n.readRecord(p)
 }
+
+// forgiveSilence restarts the peer's silence, when a shorter timeout begins to apply to the peer.
+func (n *Node) forgiveSilence(p *peer) { p.probed, p.progressAt = false, n.detector.clock }
 
 // progress ends the peer's silence. The progress was seen by a look at the time lookedAt.
 func (n *Node) progress(p *peer, lookedAt int64) {

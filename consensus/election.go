@@ -155,7 +155,12 @@ func (n *Node) elect() {
 	if n.role == Leader || !n.votes() || n.empty {
 		return
 	}
-	switch first := n.preferred(); {
+	n.lagging = n.lagging && n.lagsBehindAVoter() // the application may have caught up since
+	first := n.preferred()
+	if first != n.holder || n.watch.successor != nil {
+		n.watchSuccessor(n.byID[first])
+	}
+	switch {
 	case n.noQuorum:
 		n.stepDown("no quorum reachable")
 	case first == n.cfg.Local && n.role != Candidate:

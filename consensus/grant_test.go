@@ -166,3 +166,19 @@ func TestALaggingVoterDoesNotLead(t *testing.T) {
 		}
 	}
 }
+
+// A voter that has lagged and caught up stands at once, and not only after its next heartbeat.
+func TestAVoterThatHasCaughtUpStands(t *testing.T) {
+	s, _ := metered(t, 3, calmFabric(), func(c *Config) {
+		c.LogBytes, c.CommitPush, c.HeartbeatInterval = 1<<20, 10_000, DefaultHeartbeatInterval
+	})
+	s.silent, s.holds[2] = true, true
+	for k := 0; s.nodes[1].fuo.Offset < 2*admissionLag; k++ {
+		s.propose(1, fmt.Sprintf("%400d", k))
+		s.run(4 * time.Microsecond)
+	}
+	s.must("2 knows that it lags", 20*time.Millisecond, func() bool { return s.nodes[2].lagging })
+	s.holds[2] = false
+	s.crash(1)
+	s.must("a leader", 200*time.Microsecond, func() bool { return s.runningLeader() != 0 })
+}

@@ -43,6 +43,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"no limit on needless changes", "TestNeedlessChangesAreLimited", "needless changes"},
 		{"entries of an unreachable leader count", "TestALeaderThatOnlyWritesIsReplaced", "another leader"},
 		{"a returning voter deposes the leader", "TestAVoterThatWasCutOffDeposesNoLeader", "stepped down"},
+		{"waits for a frozen successor", "TestAFrozenSuccessorIsSkipped", "replaced after"},
 		{"a lagging voter leads", "TestALaggingVoterDoesNotLead", "3 leads"},
 		{"an offer is used without a promise", "TestAnOfferBelowAVotersNumberIsNotUsed", "below the number"},
 		{"a described tail is not compared", "TestAVotersLongerTailIsRead", "was given"},

@@ -208,7 +208,9 @@ func (n *Node) denied(p *peer) {
 // depose the leader.
 func (n *Node) wasCutOff(voter *peer) bool {
 	reached := func(p *peer) bool { return n.now-p.seenAt < silentIntervals/2*n.cfg.HeartbeatInterval }
-	return n.role == Leader && !reached(voter) && n.quorum(reached) && !planted.Bug("a returning voter deposes the leader")
+	others := func(p *peer) bool { return p != voter && reached(p) }
+	return n.role == Leader && !(voter.alive && reached(voter)) && n.quorum(others) &&
+		!planted.Bug("a returning voter deposes the leader")
 }
 
 // SetReleased notifies the leader that the entries up to the index meet the application's

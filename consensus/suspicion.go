@@ -20,7 +20,9 @@ import (
 //     candidate could depose a healthy leader.
 //  3. A member that sees a majority of the voters suspect the leader regards the leader as stalled.
 //     The election (election.go) then skips that leader.
-//  4. If the leader continues before the failure timeout, the alarm was false.
+//  4. The voters then watch the replica that should stand for election, because it may have frozen
+//     together with the leader. Each voter skips it after the same timeout.
+//  5. If the leader continues before the failure timeout, the alarm was false.
 //
 // The suspicion timeout stays above the recent delays and false alarms, but only up to a ceiling.
 // So a noisy host never makes its clients wait for the failure timeout. The exception is the limit
@@ -65,6 +67,9 @@ type suspicion struct {
 	timeout int64  // the suspicion timeout at the last Poll with a watched leader
 	lookAt  int64  // when the next READ is due
 	suspect *peer  // the leader that this node publishes as suspected, or nil
+
+	successor       *peer // the voter whose candidacy this node is waiting for, or nil
+	successorLookAt int64
 
 	delays    delays
 	changedAt int64 // when the node last emitted an Event other than FalseAlarm
@@ -138,7 +143,7 @@ func (n *Node) chooseWatched(h *peer) {
 	}
 	if w.leader != h {
 		w.leader = h
-		h.probed, h.progressAt = false, n.detector.clock
+		n.forgiveSilence(h)
 	}
 	// Entries also arrive from a leader that this node cannot reach. Such a leader learns nothing
 	// about this node's disk or clients, so its entries soon stop counting.
@@ -148,6 +153,29 @@ func (n *Node) chooseWatched(h *peer) {
 	}
 	w.scanned = n.scan.Offset
 	w.timeout = n.suspectTimeout(h)
+}
+
+// watchSuccessor probes the voter that should become the candidate, and regards it as stalled after
+// the suspicion timeout. That needs no majority, because a second candidate does no harm while
+// there is no leader. The parameter p is the peer that the election prefers, or nil for this node.
+func (n *Node) watchSuccessor(p *peer) {
+	w := &n.watch
+	if p == nil || p.id == n.holder || n.cfg.SuspectAfter <= 0 ||
+		p.published.flags&(flagEstablished|flagSuspectable) != flagSuspectable {
+		w.successor = nil
+		return
+	}
+	if w.successor != p {
+		w.successor = p
+		n.forgiveSilence(p)
+	}
+	if n.now >= w.successorLookAt {
+		w.successorLookAt = n.now + n.cfg.SuspectAfter/looksPerTimeout
+		n.probe(p)
+	}
+	if n.silence(p) >= n.suspectTimeout(p) && !planted.Bug("waits for a frozen successor") {
+		p.stalled, p.stalledAt = true, n.now
+	}
 }
 
 // look probes the holder of this log. While an election may be near, it also READs the other

@@ -339,3 +339,12 @@ func TestALeaderThatOnlyWritesIsReplaced(t *testing.T) {
 		return s.nodes[2].Leading()
 	})
 }
+
+// The leader and the voter with the next id freeze together, as when they share a site.
+func TestAFrozenSuccessorIsSkipped(t *testing.T) {
+	s := watchful(t, 5)
+	s.asleep[2] = true
+	if _, took := s.stall(); took > 2*(testSuspectAfter+testElection) {
+		t.Errorf("replaced after %v", took)
+	}
+}

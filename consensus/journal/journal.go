@@ -70,12 +70,12 @@ type Journal struct {
 	closed bool
 	ended  End
 
-	stored  atomic.Uint64
-	last    atomic.Uint64 // index of the last appended record
-	since   atomic.Int64  // an estimate of when the oldest unstored record was appended; see Behind
+	stored atomic.Uint64
+	last   atomic.Uint64 // index of the last appended record
+	since  atomic.Int64  // an estimate of when the oldest unstored record was appended; see Behind
 
 	unhurried atomic.Uint64 // index of the last record that had Record.Unhurried
-	failure atomic.Pointer[error]
+	failure   atomic.Pointer[error]
 
 	sleeper sleeper
 	stop    chan struct{}

@@ -342,7 +342,7 @@ func (r *Replica) propose(now int64) bool {
 	}
 	if !r.lead.current {
 		if r.lead.own.Index != 0 {
-			return false // the first entry is proposed, but is not yet applied and durable
+			return false // the first entry is proposed, but becomeCurrent still waits for it
 		}
 		kind := byte(entryLead)
 		if r.lead.lowers {
