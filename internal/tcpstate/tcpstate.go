@@ -1,0 +1,40 @@
+// Package tcpstate asks the kernel what a client has done on a TCP connection. The kernel keeps
+// receiving while a process is stopped. So a replica that continues can find out that a request is
+// old, or that its client has given up.
+//
+//	if tcpstate.Of(conn).Reset {
+//		return // nobody waits for the answer
+//	}
+package tcpstate
+
+import (
+	"net"
+	"syscall"
+	"time"
+)
+
+// State describes the client's side of a connection. It is the zero value if the system does not
+// tell, or if the connection does not use TCP.
+type State struct {
+	// Age is a lower bound for the time since the client's last data arrived.
+	Age time.Duration
+	// Closed is true if the client has closed its sending side. It may still read.
+	Closed bool
+	// Reset is true if the client has reset the connection.
+	Reset bool
+}
+
+// Of returns the state of a connection, which may be wrapped by TLS or by an HTTP port.
+func Of(conn net.Conn) (s State) {
+	switch c := conn.(type) {
+	case interface{ UnsafeConn() net.Conn }:
+		return Of(c.UnsafeConn())
+	case interface{ NetConn() net.Conn }:
+		return Of(c.NetConn())
+	case syscall.Conn:
+		if raw, err := c.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { s = OfDescriptor(int(fd)) })
+		}
+	}
+	return s
+}
