@@ -77,6 +77,10 @@ type Acceptor struct {
 	// nonce identifies this connection's Logon command, so that Deliver can recognize the answer.
 	// It is 0 if the acceptor is not waiting for an answer.
 	nonce uint64
+	// The field logon is the connection's Logon command. The field repeated is true once the
+	// acceptor has submitted that command a second time (see onOutdatedLogin).
+	logon    book.Command
+	repeated bool
 	// waitingLogin holds the login, with its account, for which the acceptor entered
 	// stateCatchingUp. It is never cleared, so that a connection waits only once.
 	waitingLogin struct {
@@ -254,13 +258,13 @@ func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
 	a.account, a.wanted = account, l.Number
 	a.nonce = max(uint64(now), 1)
 	a.state = stateLoginPending
-	logon := book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: account.Session, InSeq: a.nonce}
+	a.logon = book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: account.Session, InSeq: a.nonce}
 	if l.Session.Blank() {
 		// The client named no session. Only the state machine can tell whether the sequence number
 		// belongs to the current stream or to a stream that has ended.
-		logon.SetLogonTerms(book.LogonTerms{NextExpected: l.Number})
+		a.logon.SetLogonTerms(book.LogonTerms{NextExpected: l.Number})
 	}
-	a.cmds = append(a.cmds, logon)
+	a.cmds = append(a.cmds, a.logon)
 }
 
 // catchUp checks the waiting login again if this replica has caught up with the cluster.
@@ -347,6 +351,10 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 		if e.InSeq == a.nonce && a.nonce != 0 {
 			a.refuseOldPassword(now)
 		}
+	case e.Kind == book.CommandDropped && e.Reason == book.LogonOutdated:
+		if e.InSeq == a.nonce && a.nonce != 0 {
+			a.onOutdatedLogin()
+		}
 	case e.Kind == book.CommandDropped && a.state == stateActive && !a.ending && e.Epoch >= a.own:
 		a.close(underAnotherLogin)
 	case e.Kind == book.SessionClosed && e.Epoch == a.epoch && a.epoch != 0:
@@ -392,6 +400,19 @@ func (a *Acceptor) refuseOldNumber(now int64) {
 		a.wanted, a.account.Stream)
 	a.out = a.soup.Reject(soupbin.AppendPacket(a.out, soupbin.Debug, []byte(why)), soupbin.SessionNotAvailable, now)
 	a.close(why)
+}
+
+// onOutdatedLogin is called when the leader has dropped this connection's Logon, because the
+// account has a later login at another replica. The first answer may be due to a difference between
+// the replicas' clocks, so the acceptor asks once more before it closes the connection.
+func (a *Acceptor) onOutdatedLogin() {
+	if a.state != stateClosed && !a.repeated {
+		a.repeated = true
+		a.cmds = append(a.cmds, a.logon)
+		return
+	}
+	a.nonce = 0
+	a.close(book.LogonOutdated.String())
 }
 
 // refuseOldPassword rejects a login if the account's credentials changed after the login was

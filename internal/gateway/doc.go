@@ -19,9 +19,10 @@
 // # Files by subject
 //
 //	FIX Logon     fix_logon.go (who, from where), fix_session.go (settings of a session),
-//	              outdated_logons.go (those that their clients have given up)
+//	              silent_holders.go (the old connection is at a frozen replica)
 //	OUCH login    ouch_login.go, barrier.go (a replica that lags)
-//	both          logons.go (sessions and accounts), tls.go, refused_logons.go (their log lines)
+//	both          logons.go (sessions and accounts), tls.go, refused_logons.go (their log lines),
+//	              outdated_logons.go and view_logon.go (those that their clients have given up)
 //	look-ups      directory.go (what connections know of the state), instruments.go,
 //	              histories.go (ExecIDs after a restore)
 //	passwords     password.go (proofs), hashing.go (when and where hashes are computed),

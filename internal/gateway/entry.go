@@ -75,6 +75,7 @@ type Entry struct {
 	absent      absences
 	checks      logonChecks
 	accepted    acceptedLogons
+	silent      silentHolders
 	logonCounts [4096]atomic.Uint32 // see decidedLogons
 	proven      bool                // a Logon has changed its session's proof since the directory took the proofs
 	statuses    statusShares
@@ -91,6 +92,7 @@ const (
 // New makes order entry without ports.
 func New(cfg Config, on Exchange) *Entry {
 	e := &Entry{cfg: cfg, on: on, statuses: statusShares{}, logons: logonsUnderWay{of: map[*client]int64{}}}
+	e.silent = silentHolders{}
 	if on.Ahead == nil {
 		on.Steady = on.Wall
 	}
@@ -276,14 +278,11 @@ func (e *Entry) SitOut(session uint16, turns int) { e.loops.Inbox.SitOut(session
 // Admit has a command of any gateway refused if it exceeds a limit of the whole cluster, or is an
 // outdated Logon. The leader calls it before it proposes the command.
 func (e *Entry) Admit(c *book.Command) {
-	switch {
-	case c.Kind == book.Status:
+	switch c.Kind {
+	case book.Status:
 		e.admitStatus(c)
-	case c.Kind == book.Logon && e.on.Market().Behaviour() >= book.IsolationBehaviour &&
-		e.accepted.outdate(c, e.on.Wall()):
-		c.Reason = book.LogonOutdated
-	case c.Kind == book.Logon && e.continuesOldMarket(c):
-		c.Reason = book.LogonOutdated
+	case book.Logon:
+		e.admitLogon(c)
 	}
 }
 

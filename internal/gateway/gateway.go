@@ -157,14 +157,20 @@ type client struct {
 	loggedOn bool
 	// logonsBefore is Entry.decidedLogons when its logon came.
 	logonsBefore uint32
-	why          error // what the gateway found wrong with the logon; nil: nothing
+	// logonRead is when its logon was read, monotonic ns. logonAge is how long the logon had been
+	// in the socket by then, ns.
+	logonRead, logonAge int64
+	stamped             bool  // it has submitted a Logon command
+	why                 error // what the gateway found wrong with the logon; nil: nothing
 }
 
 // beginLogon notes the session that the logon is for: it is not absent during the check.
 func (c *client) beginLogon(entry *logonEntry) {
 	c.session, c.logonsBefore = entry.number, c.g.e.decidedLogons(entry.number).Load()
 	c.Credentials = entry.credentials()
-	c.g.e.logons.begin(c, c.g.e.on.Monotonic())
+	c.logonAge = int64(c.InputAge())
+	c.logonRead = c.g.e.on.Monotonic()
+	c.g.e.logons.begin(c, c.logonRead)
 }
 
 // checked runs the check of an account's credentials, which waits after failed logons.

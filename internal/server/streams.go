@@ -242,7 +242,9 @@ func (r *Replica) requestOf(record *replica.Record) []book.Command {
 		}
 	}
 	if c := &commands[len(commands)-1]; c.Kind == book.Logon {
-		c.LogonAt(record.Member, r.silentEpoch(c.Session))
+		silent := r.silentEpoch(c.Session)
+		c.LogonAt(record.Member, silent)
+		commands = r.entry.Displace(commands, silent)
 	}
 	t.advance(record)
 	return commands

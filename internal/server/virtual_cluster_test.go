@@ -174,6 +174,7 @@ type connection struct {
 	closed     bool
 	hungUp     bool // the client has closed the connection
 	busy, over bool
+	age        time.Duration // how long the input has been in the socket
 }
 
 func (c *virtualCluster) connect(at int, protocol book.Protocol) *connection {
@@ -196,6 +197,7 @@ func (p *connection) Close() error {
 	return nil
 }
 func (p *connection) HungUp() bool                     { return p.hungUp }
+func (p *connection) InputAge() time.Duration          { return p.age }
 func (p *connection) RemoteAddr() net.Addr             { return nil }
 func (p *connection) LocalAddr() net.Addr              { return nil }
 func (p *connection) SetWriteDeadline(time.Time) error { return nil }

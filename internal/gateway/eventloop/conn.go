@@ -48,6 +48,8 @@ type Adapter interface {
 
 // Owner is notified of the stages of a connection, at most once of each.
 type Owner interface {
+	// Stamp completes each Logon command that is submitted before LoggedOn. It must not wait.
+	Stamp(logon *book.Command)
 	// LoggedOn says that the logon was accepted. It must not wait.
 	LoggedOn()
 	// Closed says why the socket was closed. fault is the error of a failed handshake or of a
@@ -198,6 +200,7 @@ func (c *Conn) submit() {
 			commands[i].ClientID = c.Proof
 			if !c.loggedOn {
 				commands[i].Credentials = c.Credentials
+				c.owner.Stamp(&commands[i])
 			}
 			c.resets = c.loggedOn
 		}
@@ -441,6 +444,10 @@ func (c *Conn) Visit(f func(Adapter)) {
 
 // HungUp tells whether the client has closed its side, even if its input has not all been read.
 func (c *Conn) HungUp() bool { return c.socket.hungUp() }
+
+// InputAge returns a lower bound for the time since the client's last input reached this host. It
+// includes the time for which the process was stopped.
+func (c *Conn) InputAge() time.Duration { return c.socket.inputAge() }
 
 // Socket returns the connection as it was accepted, for its addresses only.
 func (c *Conn) Socket() net.Conn { return c.socket.Conn }

@@ -35,6 +35,7 @@ func (e *echo) Over() bool               { return e.closed }
 
 type nobody struct{}
 
+func (nobody) Stamp(*book.Command)  {}
 func (nobody) LoggedOn()            {}
 func (nobody) Closed(string, error) {}
 func (nobody) Ended()               {}

@@ -7,8 +7,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"exchange/internal/ringlink"
+	"exchange/internal/tcpstate"
 	"exchange/internal/waitset"
 )
 
@@ -78,6 +80,19 @@ func (s *socket) hungUp() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.closed || s.fd >= 0 && peerClosed(s.fd)
+}
+
+// inputAge asks the system, or a virtual connection. It returns 0 for a ring.
+func (s *socket) inputAge() time.Duration {
+	if virtual, is := s.Conn.(interface{ InputAge() time.Duration }); is {
+		return virtual.InputAge()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed || s.fd < 0 {
+		return 0
+	}
+	return tcpstate.OfDescriptor(s.fd).Age
 }
 
 // note takes the poller's signals.

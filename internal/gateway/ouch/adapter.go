@@ -157,7 +157,14 @@ func (a *Adapter) Hangup(why error) {
 
 // Claim binds the session to the connection. The one before ends without a command: the login
 // notifies the state machine. Only its receipt for an ended session has to precede the login.
+//
+// A client that has left does not replace one that is still there. A replica that was frozen finds
+// all of a client's attempts at once, and checks them in any order.
 func (a *Adapter) Claim(session uint16) {
+	if holder := a.conn.Holder(session); holder != nil && a.conn.HungUp() && !holder.HungUp() {
+		a.conn.Abandon()
+		return
+	}
 	old := a.conn.TakeOver(session)
 	if old == nil {
 		return

@@ -258,6 +258,17 @@ func (e venueEnd) HungUp() bool {
 	return e.clientClosed && !e.broken || e.broken && e.w.net.Now() >= e.venueFinds
 }
 
+// InputAge tells for how long the newest unread input has been at the venue's host.
+func (e venueEnd) InputAge() (age time.Duration) {
+	now := e.w.net.Now()
+	for _, p := range e.up.pieces {
+		if p.at <= now {
+			age = time.Duration(now - p.at)
+		}
+	}
+	return age
+}
+
 func (e venueEnd) Close() error {
 	if !e.venueClosed {
 		e.venueClosed = true

@@ -1,0 +1,26 @@
+package gateway
+
+import "exchange/book"
+
+// logonWait is what a gateway tells the leader about the client of a Logon command. The market does
+// not read these values. A gateway of an earlier release leaves them 0.
+type logonWait struct {
+	// waited is a lower bound for the time from the logon's arrival at the host until the gateway
+	// submitted the command, in ns.
+	waited int64
+	// left is true if the client had closed its side of the connection by then.
+	left bool
+}
+
+// storeIn stores the values in a Logon command.
+func (w logonWait) storeIn(c *book.Command) {
+	c.StopPrice, c.Display = w.waited, 0
+	if w.left {
+		c.Display = 1
+	}
+}
+
+// logonWaitOf returns the values that storeIn has stored.
+func logonWaitOf(c *book.Command) logonWait {
+	return logonWait{waited: c.StopPrice, left: c.Display != 0}
+}
