@@ -147,6 +147,16 @@ func (o *Operation) Method() string {
 	return "POST"
 }
 
+// AnswerGrace is how long a client still waits for the answer of a leader that was replaced. A
+// leader that runs answers within that time, and may know the outcome. After a switchover, that is
+// the normal course.
+func (o *Operation) AnswerGrace() time.Duration {
+	if o == Switchover {
+		return 2 * time.Second
+	}
+	return 200 * time.Millisecond
+}
+
 // At returns the operation with a route; nil: there is none.
 func At(path string) *Operation {
 	if path == FollowFile.Path() {

@@ -128,14 +128,20 @@ func (c *Client) Send(q *fasthttp.Request, timeout time.Duration) (*fasthttp.Res
 
 // Do is Send for a request without headers of its own.
 func (c *Client) Do(method, address, path, body string, timeout time.Duration) (*fasthttp.Response, error) {
-	q := fasthttp.AcquireRequest()
+	q := newRequest(method, address, path, body)
 	defer fasthttp.ReleaseRequest(q)
+	return c.Send(q, timeout)
+}
+
+// newRequest returns a request that the caller must release.
+func newRequest(method, address, path, body string) *fasthttp.Request {
+	q := fasthttp.AcquireRequest()
 	q.Header.SetMethod(method)
 	q.SetRequestURI(URL(address) + path)
 	if body != "" {
 		q.SetBodyString(body)
 	}
-	return c.Send(q, timeout)
+	return q
 }
 
 // Get decodes the JSON answer to a GET. If the status is not OK, the error has the answer's text.

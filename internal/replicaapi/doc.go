@@ -18,4 +18,5 @@
 //	answers.go       the answers by which replicas compare their states and confirm reads
 //	books.go         the books as text
 //	client.go        requests, with the login, TLS and timeouts
+//	send_once.go     requests that have no effect after they were given up
 package replicaapi

@@ -237,25 +237,13 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 
 // sendFile sends the file to the leader, and waits for the answer. It returns errTryAgain as soon
 // as that replica is no longer the leader, because a leader that stalls or is cut off closes no
-// connection. The abandoned request ends after fileTimeout at the latest.
+// connection. That replica does not take the abandoned file later, when it may be out of date.
 func (r *Replica) sendFile(file *reference.File, leader int) (*fasthttp.Response, error) {
 	m, _ := r.cfg.Member(leader)
-	var answer *fasthttp.Response
-	var err error
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		answer, err = r.file.client.Do(admin.FollowFile.Method(), r.cfg.Inner(m), admin.FollowFile.Path(),
-			admin.FileRequest(*file).Encode(), fileTimeout)
-	}()
-	for r.status.Load().Leader == leader {
-		select {
-		case <-ended:
-			return answer, err
-		case <-time.After(fileEvery):
-		}
-	}
-	return nil, errTryAgain
+	ctx, stop := wait.While(fileEvery, 0, errTryAgain, func() bool { return r.status.Load().Leader == leader })
+	defer stop()
+	return r.file.client.DoOnce(ctx, admin.FollowFile.Method(), r.cfg.Inner(m), admin.FollowFile.Path(),
+		admin.FileRequest(*file).Encode(), fileTimeout)
 }
 
 // differencesOf describes the differences between the state and the file, except for those that the

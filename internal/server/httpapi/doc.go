@@ -11,6 +11,7 @@
 //	roles.go          what an operator's role allows
 //	operate.go        operators' actions
 //	to_leader.go      passing actions on to the leader; errors as JSON
+//	given_up.go       actions whose clients no longer wait
 //	status.go         the status, hashes and books
 //	queries.go        reading the whole state without delaying orders
 //	read_index.go     reads that must see every acknowledged write

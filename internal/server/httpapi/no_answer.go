@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 
+	"exchange/internal/replicaapi"
+
 	"github.com/valyala/fasthttp"
 )
 
@@ -22,6 +24,8 @@ func whyNoAnswer(err error, address string) string {
 	)
 	address = strings.TrimPrefix(address, "https://")
 	switch {
+	case errors.Is(err, replicaapi.ErrLeaderChanged):
+		return "it is no longer the leader, and may be frozen or cut off"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "no process listens at " + address + ". Start the replica, or read its log to see why it has stopped"
 	case errors.As(err, &name):

@@ -32,6 +32,9 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 		_, password, _ := basicLogin(c)
 		err = admin.CheckSecrets(request, h.r.Entry.Directory().Keys(), password)
 	}
+	if err == nil && !o.ReadOnly && h.refuseGivenUp(c) {
+		return
+	}
 	if to, other := h.otherLeader(); err == nil && other && !o.ReadOnly && (isJSON || c.UserValue(pageKey) != nil) {
 		h.passOn(c, to, o, request)
 		return
@@ -44,6 +47,15 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	if err == nil {
 		result, err = h.r.Operate(o, request, loginOf(c))
 	}
+	answerOperation(c, result, err)
+	if status := c.Response.StatusCode(); !o.ReadOnly && o != admin.FollowFile &&
+		(status == fasthttp.StatusConflict || status == fasthttp.StatusServiceUnavailable) {
+		h.nameLeader(c)
+	}
+}
+
+// answerOperation answers with an operation's result, or with its error.
+func answerOperation(c *fasthttp.RequestCtx, result any, err error) {
 	switch {
 	case err == nil:
 		answer(c, result)
@@ -55,10 +67,6 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
 	default:
 		c.Error(err.Error(), fasthttp.StatusConflict)
-	}
-	if status := c.Response.StatusCode(); !o.ReadOnly && o != admin.FollowFile &&
-		(status == fasthttp.StatusConflict || status == fasthttp.StatusServiceUnavailable) {
-		h.nameLeader(c)
 	}
 }
 

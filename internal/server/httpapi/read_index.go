@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"exchange/internal/config"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/leader"
 
@@ -35,15 +36,49 @@ var (
 // readIndex gets the read index from the leader, which may be this replica. That is the index up to
 // which a replica must apply the log for a read to be up to date. The answer also says whether the
 // given operator's login is revoked.
-func (h *Server) readIndex(of leader.Login, timeout time.Duration) (a replicaapi.ReadIndex, err error) {
-	id := h.r.leaderID()
-	member, known := h.r.Config.Member(id)
-	switch {
-	case !known:
-		return a, errNoReadIndex
-	case id == h.r.Config.ID:
-		return h.r.ownReadIndex(of, timeout)
+//
+// If the leader changes meanwhile, readIndex asks the new leader.
+func (h *Server) readIndex(of leader.Login, timeout time.Duration) (replicaapi.ReadIndex, error) {
+	for until := time.Now().Add(timeout); timeout > 0; timeout = time.Until(until) {
+		id := h.r.leaderID()
+		member, known := h.r.Config.Member(id)
+		if !known {
+			break
+		}
+		if id == h.r.Config.ID {
+			return h.r.ownReadIndex(of, timeout)
+		}
+		if a, err := h.readIndexWhileLeading(member, of, timeout); !errors.Is(err, replicaapi.ErrLeaderChanged) {
+			return a, err
+		}
 	}
+	return replicaapi.ReadIndex{}, errNoReadIndex
+}
+
+// readIndexWhileLeading is askReadIndex, but returns replicaapi.ErrLeaderChanged as soon as the
+// member no longer leads. The request changes nothing, so it is left to time out.
+func (h *Server) readIndexWhileLeading(member config.Member, of leader.Login,
+	timeout time.Duration) (replicaapi.ReadIndex, error) {
+	ctx, stop := h.whileLeading(member.ID, 0)
+	defer stop()
+	var a replicaapi.ReadIndex
+	ended := make(chan error, 1)
+	go func() {
+		var err error
+		a, err = h.askReadIndex(member, of, timeout)
+		ended <- err
+	}()
+	select {
+	case err := <-ended:
+		return a, err
+	case <-ctx.Done():
+		return replicaapi.ReadIndex{}, replicaapi.ErrLeaderChanged
+	}
+}
+
+// askReadIndex asks another member for the read index.
+func (h *Server) askReadIndex(member config.Member, of leader.Login,
+	timeout time.Duration) (a replicaapi.ReadIndex, err error) {
 	path := replicaapi.ReadIndexPath
 	if of.Name != "" {
 		path += fmt.Sprintf("?operator=%s&credentials=%d", url.QueryEscape(of.Name), of.Credentials)
