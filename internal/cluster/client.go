@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/admin"
 	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
@@ -46,10 +48,28 @@ func HangUp() { current.Load().CloseIdleConnections() }
 func send(method, address, path, body string, timeout time.Duration, read func(*fasthttp.Response) error) error {
 	answer, err := current.Load().Do(method, address, path, body, timeout)
 	if err != nil {
-		if strings.Contains(err.Error(), "response headers") { // it is followed by what came
-			err = errors.New("the server there does not speak HTTP; use a member's http port")
-		}
-		return fmt.Errorf("ask %s: %w", address, err)
+		return noAnswer(address, err)
 	}
 	return read(answer)
+}
+
+// sendToLeader is send for an operation at the leader, which is one of the given replicas. The
+// request ends when another replica leads, and has no effect after it has ended.
+func sendToLeader(addresses map[int]string, address string, o *admin.Operation, query url.Values, body string,
+	timeout time.Duration, read func(*fasthttp.Response) error) error {
+	ctx, stop := whileLeading(addresses, address, o)
+	defer stop()
+	answer, err := current.Load().DoOnce(ctx, o.Method(), address, o.Path()+"?"+query.Encode(), body, timeout)
+	if err != nil {
+		return noAnswer(address, err)
+	}
+	return read(answer)
+}
+
+// noAnswer returns the error for a request that got no answer.
+func noAnswer(address string, err error) error {
+	if strings.Contains(err.Error(), "response headers") { // it is followed by what came
+		err = errors.New("the server there does not speak HTTP; use a member's http port")
+	}
+	return fmt.Errorf("ask %s: %w", address, err)
 }

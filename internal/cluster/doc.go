@@ -35,6 +35,7 @@
 //	client.go      the process's one replicaapi.Client, and its login
 //	identity.go    a command acts only on the cluster that it was given
 //	query.go       questions to replicas; operate.go sends the operations of package admin
+//	leader.go      finds the leader, and notices that it was replaced
 //	quorum.go      whether a majority can decide
 //	members.go     the members in force, and changes of them
 //	products.go    the instruments that are listed now

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -125,16 +124,3 @@ func (s *Survey) foreign() string {
 
 // otherCluster is the error for an address at which another cluster answers.
 type otherCluster struct{ error }
-
-// lookForLeader is Look for a command that needs only the leader. It asks the non-voters only if no
-// voter leads: they may be at a lost site, which is silent or still has a leader of its own.
-func lookForLeader(addresses map[int]string) Survey {
-	voters := maps.Clone(addresses)
-	maps.DeleteFunc(voters, func(id int, _ string) bool { return !meant.voters.Has(id) })
-	if len(voters) > 0 && len(voters) < len(addresses) {
-		if s := Look(voters, false); s.Leader != 0 {
-			return s
-		}
-	}
-	return Look(addresses, false)
-}

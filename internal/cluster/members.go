@@ -11,6 +11,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/membership"
+	"exchange/internal/replicaapi"
 )
 
 // Load reads a replica's configuration for a tool, with the members that are in force.
@@ -77,7 +78,7 @@ var listMembers = admin.At("/v1/member/list")
 
 // ListMembers asks the leader, or without one any replica that answers.
 func ListMembers(addresses map[int]string) (*membership.Progress, error) {
-	s := Look(addresses, false)
+	s := lookForLeader(addresses)
 	at := s.Leader
 	for id := range s.Answers() {
 		if at == 0 {
@@ -87,7 +88,10 @@ func ListMembers(addresses map[int]string) (*membership.Progress, error) {
 	if at == 0 {
 		return nil, errors.New("no replica answers; see exchange status" + s.foreign())
 	}
-	answer, _, err := requestOnce(addresses[at], listMembers, url.Values{})
+	answer, _, err := requestOnce(addresses, addresses[at], listMembers, url.Values{})
+	if errors.Is(err, replicaapi.ErrLeaderChanged) {
+		return ListMembers(addresses)
+	}
 	p, _ := answer.(*membership.Progress)
 	return p, err
 }
@@ -104,7 +108,7 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 	leader := 0
 	return membership.Drive(ctx, request, func(query url.Values) (*membership.Progress, error) {
 		if leader == 0 {
-			s := Look(addresses, false)
+			s := lookForLeader(addresses)
 			leader = s.Leader
 			if leader == 0 {
 				if p, err := ListMembers(addresses); err == nil {
@@ -119,7 +123,7 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 				return nil, membership.ErrNoLeader
 			}
 		}
-		answer, answered, err := requestOnce(addresses[leader], o, query)
+		answer, answered, err := requestOnce(addresses, addresses[leader], o, query)
 		if !answered {
 			leader = 0
 			return nil, membership.Again(err)

@@ -16,6 +16,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/reference"
+	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
 )
@@ -53,8 +54,9 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 		return nil, errors.New("there is no leader, so nothing can be committed; see exchange status" + foreign)
 	}
 	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
-		answer, answered, err := requestOnce(address, o, request)
+		answer, answered, err := requestOnce(addresses, address, o, request)
 		switch {
+		case o.ReadOnly && errors.Is(err, replicaapi.ErrLeaderChanged) && time.Now().Before(until):
 		case answered || o.ReadOnly:
 			return answer, err
 		case !o.Repeatable:
@@ -87,8 +89,10 @@ func leaderOf(addresses map[int]string, o *admin.Operation) (address, foreign st
 	return addresses[s.Leader], s.foreign()
 }
 
-// requestOnce sends one request. answered is false if it is not known whether it was carried out.
-func requestOnce(address string, o *admin.Operation, request url.Values) (answer admin.Answer, answered bool, err error) {
+// requestOnce sends one request to the replica at an address, which is one of addresses. answered
+// is false if it is not known whether the request was carried out.
+func requestOnce(addresses map[int]string, address string, o *admin.Operation,
+	request url.Values) (answer admin.Answer, answered bool, err error) {
 	query := maps.Clone(request)
 	delete(query, admin.FileKey)
 	body := request.Get(admin.FileKey)
@@ -97,7 +101,7 @@ func requestOnce(address string, o *admin.Operation, request url.Values) (answer
 		delete(query, reference.PasswordKey)
 	}
 	answer = o.NewAnswer()
-	err = send(o.Method(), address, o.Path()+"?"+query.Encode(), body, operationTimeout, func(resp *fasthttp.Response) error {
+	err = sendToLeader(addresses, address, o, query, body, operationTimeout, func(resp *fasthttp.Response) error {
 		answered = resp.StatusCode() != fasthttp.StatusServiceUnavailable
 		if resp.StatusCode() == fasthttp.StatusNotFound {
 			return fmt.Errorf("%s: %w", o.Name, ErrOlderLeader)
@@ -158,20 +162,23 @@ func decode(what string, answer any) func(*fasthttp.Response) error {
 // Switchover asks the leader at the HTTP address to hand over to the replica, 0: to whichever has
 // most. It returns when the leader has stepped down.
 func Switchover(address string, to int) (*admin.Handover, error) {
-	return switchover(address, to, "")
+	return switchover(map[int]string{0: address}, address, to, "")
 }
 
-func switchover(address string, to int, operator string) (*admin.Handover, error) {
+func switchover(addresses map[int]string, address string, to int, operator string) (*admin.Handover, error) {
 	o, h := admin.Switchover, new(admin.Handover)
 	query := url.Values{"to": {strconv.Itoa(to)}, "operator": {operator}}
-	return h, send(o.Method(), address, o.Path()+"?"+query.Encode(), "", switchoverTimeout, decode("hand over", h))
+	return h, sendToLeader(addresses, address, o, query, "", switchoverTimeout, decode("hand over", h))
 }
 
 // changeLeader has the leader hand over, and waits for the first decision of the next leader.
 func changeLeader(addresses map[int]string, to int, operator string) (admin.Answer, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), switchoverTimeout)
 	defer cancel()
-	survey := Look(addresses, false)
+	survey := lookForLeader(addresses)
+	if to != 0 && survey.Status(to) == nil { // the successor may be slow, or no voter
+		survey = Look(addresses, false)
+	}
 	leader := survey.Status(survey.Leader)
 	switch {
 	case leader == nil:
@@ -183,7 +190,7 @@ func changeLeader(addresses map[int]string, to int, operator string) (admin.Answ
 	case to != 0 && survey.Status(to) == nil:
 		return nil, fmt.Errorf("replica %d does not answer; see exchange status", to)
 	}
-	s, err := switchover(addresses[survey.Leader], to, operator)
+	s, err := switchover(addresses, addresses[survey.Leader], to, operator)
 	if err != nil {
 		return nil, err
 	}

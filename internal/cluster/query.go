@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -26,6 +25,9 @@ import (
 const (
 	queryTimeout = time.Second
 	longTimeout  = 10 * time.Second
+	// fullPatience is how much longer than the others a replica may take to hash its whole state. It
+	// may have to rest for 2 s after an earlier request.
+	fullPatience = 3 * time.Second
 )
 
 func get(address, path string, timeout time.Duration, into any) error {
@@ -115,14 +117,18 @@ type ReplicaStatus struct {
 // Look asks all replicas, and for their state hashes at a common index. addresses: HTTP address by
 // replica id.
 func Look(addresses map[int]string, full bool) Survey {
-	s := Survey{Hashes: map[int]string{}, Agree: true}
-	ids := slices.Sorted(maps.Keys(addresses))
-	s.Replicas = make([]ReplicaStatus, len(ids))
-	var asking sync.WaitGroup
-	for i, id := range ids {
-		asking.Go(func() { s.Replicas[i] = lookAt(id, addresses[id], full) })
+	patience := queryTimeout
+	if full {
+		patience = fullPatience
 	}
-	asking.Wait()
+	s := survey(addresses, full, patience)
+	s.compare(addresses)
+	return s
+}
+
+// survey is Look without the state hashes. patience is that of askAll.
+func survey(addresses map[int]string, full bool, patience time.Duration) Survey {
+	s := Survey{Replicas: askAll(addresses, full, patience), Hashes: map[int]string{}, Agree: true}
 	s.refuseMixed()
 	s.markNonVoters()
 	first := true
@@ -134,8 +140,43 @@ func Look(addresses map[int]string, full bool) Survey {
 			s.CommonIndex, first = st.Commands, false
 		}
 	}
-	s.compare(addresses)
 	return s
+}
+
+// askAll returns the replicas' answers in the order of their ids. Once a majority has answered, the
+// others get as much time again, and patience more. A request alone may have a much longer timeout,
+// for example because of its password.
+func askAll(addresses map[int]string, full bool, patience time.Duration) []ReplicaStatus {
+	ids, began := slices.Sorted(maps.Keys(addresses)), time.Now()
+	all, answers := make([]ReplicaStatus, len(ids)), make(chan ReplicaStatus, len(ids))
+	for i, id := range ids {
+		address := addresses[id]
+		all[i] = silentAt(id, address)
+		go func() { answers <- lookAt(id, address, full) }()
+	}
+	var late <-chan time.Time
+	missing := len(ids)/2 + 1
+	for range ids {
+		select {
+		case r := <-answers:
+			all[slices.Index(ids, r.ID)] = r
+			if r.Status != nil {
+				missing--
+			}
+			if missing == 0 && late == nil {
+				late = time.After(time.Since(began) + patience)
+			}
+		case <-late:
+			return all
+		}
+	}
+	return all
+}
+
+// silentAt describes a replica that has not answered in time.
+func silentAt(id int, address string) ReplicaStatus {
+	return ReplicaStatus{ID: id, Error: "no answer in time from " + address +
+		"; its process is stopped or overloaded, or the network has failed"}
 }
 
 // leadsLater compares two replicas that both say they lead. Terms begin anew in each history.
@@ -165,8 +206,7 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return ReplicaStatus{ID: id, Error: "no process answers at " + address, Down: true}
 	case errors.Is(err, fasthttp.ErrTimeout):
-		return ReplicaStatus{ID: id, Error: "no answer in time from " + address +
-			"; its process is stopped or overloaded, or the network has failed"}
+		return silentAt(id, address)
 	}
 	why, _ := err.(waits)
 	return ReplicaStatus{ID: id, Error: err.Error(), Starting: err == errStarting, Waits: string(why), Foreign: errors.As(err, new(otherCluster))}

@@ -1,0 +1,63 @@
+package cluster
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"exchange/internal/admin"
+	"exchange/internal/replicaapi"
+)
+
+// freezingLeader starts three replicas. Replica 1 leads until it gets an operation, and then
+// freezes. Replica 2 leads after that. The counter has the operations that replica 2 has executed.
+func freezingLeader(t *testing.T) (addresses map[int]string, executed *atomic.Int32) {
+	var frozen atomic.Bool
+	addresses, executed = map[int]string{}, new(atomic.Int32)
+	for id := 1; id <= 3; id++ {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+			operation := q.URL.Path != replicaapi.StatusPath
+			s := replicaapi.Status{ID: id, Role: "follower", Serving: true}
+			switch {
+			case id == 1 && (operation || frozen.Load()):
+				frozen.Store(true)
+				<-t.Context().Done()
+				return
+			case operation:
+				executed.Add(1)
+				_, _ = io.WriteString(w, "{}")
+				return
+			case id == 1, id == 2 && frozen.Load():
+				s.Role = "leader"
+			}
+			_ = json.NewEncoder(w).Encode(s)
+		}))
+		t.Cleanup(server.Close)
+		addresses[id] = server.Listener.Addr().String()
+	}
+	return addresses, executed
+}
+
+func TestACommandGoesToTheSuccessorOfAFrozenLeader(t *testing.T) {
+	for _, path := range []string{"/v1/deposit", "/v1/balances", "/v1/member/list"} {
+		addresses, executed := freezingLeader(t)
+		if _, err := Perform(addresses, admin.At(path), url.Values{}); err != nil || executed.Load() != 1 {
+			t.Errorf("%s was executed %d times: %v", path, executed.Load(), err)
+		}
+	}
+}
+
+func TestACommandThatIsNotRepeatableEndsWithItsLeader(t *testing.T) {
+	addresses, executed := freezingLeader(t)
+	_, err := Perform(addresses, admin.At("/v1/new-day"), url.Values{})
+	if !errors.Is(err, replicaapi.ErrLeaderChanged) || !strings.Contains(err.Error(), "may have been done") ||
+		executed.Load() != 0 {
+		t.Errorf("the successor has executed it %d times: %v", executed.Load(), err)
+	}
+}
