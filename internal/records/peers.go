@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -131,7 +132,7 @@ func (p *pacedWriter) Write(b []byte) (int, error) {
 
 // Fill fills the gaps as far as the peers have the entries. filled is told of each new part. The
 // error says why a gap remains; nil: none does. One goroutine at a time calls it.
-func (k *Keeper) Fill(ctx context.Context, peers []Peer, filled func(session string, first, last uint64)) (remains error) {
+func (k *Keeper) Fill(ctx context.Context, peers iter.Seq[Peer], filled func(session string, first, last uint64)) (remains error) {
 	for below := ^uint64(0); ctx.Err() == nil; {
 		parts, err := findParts(k.dir())
 		parts = slices.DeleteFunc(parts, func(p *part) bool { return p.Lacks == nil || p.First >= below })
@@ -140,7 +141,7 @@ func (k *Keeper) Fill(ctx context.Context, peers []Peer, filled func(session str
 		}
 		next, failed := parts[len(parts)-1], error(nil)
 		below = next.First
-		for _, peer := range peers {
+		for peer := range peers {
 			p, err := k.fetch(ctx, peer, next)
 			failed = errors.Join(failed, err)
 			if err == nil {

@@ -28,7 +28,7 @@ func (r *member) peer(harm func([]byte) []byte) Peer {
 }
 
 func (r *member) fillFrom(peers ...Peer) error {
-	return r.keeper.Fill(r.t.Context(), peers, func(string, uint64, uint64) {})
+	return r.keeper.Fill(r.t.Context(), slices.Values(peers), func(string, uint64, uint64) {})
 }
 
 func TestAGapIsNamedAndThenFilled(t *testing.T) {

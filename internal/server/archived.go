@@ -65,7 +65,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 // archive.
 func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(cfg))
-	return eachOther(cfg, func(m config.Member) archive.Peer {
+	return eachSource(cfg, client, func(m config.Member) archive.Peer {
 		return func(series string, before, count uint64) ([]byte, error) {
 			path := fmt.Sprintf("%s?stream=%s&before=%d&count=%d", replicaapi.ArchivePath, series, before, count)
 			ctx, cancel := context.WithCancel(context.Background())

@@ -3,7 +3,6 @@ package server
 import (
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -127,19 +126,6 @@ func (r *Replica) reloadMembers(fresh *config.Config) {
 		moved, err := host.MoveEdited(before, file)
 		if len(moved) > 0 || err != nil && !errors.Is(err, membership.ErrAgain) {
 			r.log.Err(err).Strs("done", moved).Msg("this replica's file has new addresses for members that are down")
-		}
-	}
-}
-
-// eachOther returns a sequence with one value for each member except this replica. The given
-// function creates the value from the member. Each iteration uses the list of members that is in
-// effect at that time.
-func eachOther[T any](cfg *config.Config, of func(config.Member) T) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for _, m := range cfg.Others() {
-			if !yield(of(m)) {
-				return
-			}
 		}
 	}
 }

@@ -101,7 +101,7 @@ func idsOnDisk(c *config.Config) (o oldids.Options) {
 		o.Dir = filepath.Join(dir, config.IDsDir)
 	}
 	client := replicaapi.NewClient(replicaapi.MemberOptions(c))
-	o.Peers = eachOther(c, func(m config.Member) oldids.Peer {
+	o.Peers = eachSource(c, client, func(m config.Member) oldids.Peer {
 		return func(mark uint64) (io.ReadCloser, error) {
 			file, err := client.Download(context.Background(), c.Inner(m), replicaapi.IDsPath+"?file="+oldids.Name(mark))
 			if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"math"
 	"net/url"
 	"sync/atomic"
@@ -126,18 +127,19 @@ func (r *Replica) recordsFilled(session string, first, last uint64) {
 	r.ledger.Review()
 }
 
-func recordsPeers(c *config.Config) (all []records.Peer) {
+// recordsPeers returns, for each other member, a function that downloads from that member's daily
+// records.
+func recordsPeers(c *config.Config) iter.Seq[records.Peer] {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(c))
-	for _, m := range c.Others() {
-		all = append(all, func(ctx context.Context, query url.Values) (io.ReadCloser, error) {
+	return eachSource(c, client, func(m config.Member) records.Peer {
+		return func(ctx context.Context, query url.Values) (io.ReadCloser, error) {
 			body, err := client.Download(ctx, c.Inner(m), replicaapi.RecordsPath+"?"+query.Encode())
 			if err != nil {
 				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}
 			return body, nil
-		})
-	}
-	return all
+		}
+	})
 }
 
 // recordsPart answers another replica's request about the daily records. The request asks either
