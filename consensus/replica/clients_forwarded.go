@@ -1,10 +1,13 @@
 package replica
 
 import (
+	"context"
+	"io"
 	"net"
 	"sync"
 
 	"exchange/consensus"
+	"exchange/internal/names"
 )
 
 // forwarded tracks the connections over which this replica forwards clients to the leader. It
@@ -16,22 +19,41 @@ import (
 // circle.
 type forwarded struct {
 	mu  sync.Mutex
-	all map[net.Conn]int // the id of the leader that each connection goes to
+	all map[io.Closer]int // the id of the leader that each connection goes to
 }
 
-func (f *forwarded) add(c net.Conn, leader int) {
+func (f *forwarded) add(c io.Closer, leader int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.all == nil {
-		f.all = map[net.Conn]int{}
+		f.all = map[io.Closer]int{}
 	}
 	f.all[c] = leader
 }
 
-func (f *forwarded) remove(c net.Conn) {
+func (f *forwarded) remove(c io.Closer) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.all, c)
+}
+
+// dialing stands for a connection that is being made. Close ends the attempt.
+type dialing struct{ cancel context.CancelFunc }
+
+func (d *dialing) Close() error {
+	d.cancel()
+	return nil
+}
+
+// dial connects to a leader. It gives up when that leader is gone, because a host that has lost its
+// link does not refuse the connection.
+func (f *forwarded) dial(leader Member) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	attempt := &dialing{cancel}
+	f.add(attempt, leader.ID)
+	defer f.remove(attempt)
+	return names.Dial(ctx, &net.Dialer{Timeout: dialTimeout}, leader.State)
 }
 
 // closeWhere calls the function gone with the leader of each connection, and closes the connection

@@ -36,6 +36,7 @@
 //	http.go                    clients of a follower, and requests of other replicas
 //	http_requests.go           the table of the requests about members, epochs and recovery
 //	http_secret.go             the secret that guards those requests
+//	http_frozen.go             members that freeze before they answer
 //	http_timeout.go            longer timeouts for members that are far away
 //	stream.go                  clients at every member: their commands pass to the leader by WRITEs
 //	stream_*.go                a stream's ring, both ends, how they wake each other, signs of life

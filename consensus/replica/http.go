@@ -2,7 +2,6 @@ package replica
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,8 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"time"
-
-	"exchange/internal/names"
 )
 
 // Handler answers the HTTP requests of other replicas, on this replica's Member.State address. It
@@ -68,7 +65,7 @@ func (r *Replica) forward(client net.Conn) error {
 		}
 		var leader net.Conn
 		var rest io.Reader
-		if leader, err = names.Dial(context.Background(), &net.Dialer{Timeout: dialTimeout}, m.State); err != nil {
+		if leader, err = r.forwarded.dial(m); err != nil {
 			continue
 		}
 		r.forwarded.add(leader, m.ID)

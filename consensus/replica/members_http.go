@@ -18,6 +18,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/wait"
 	"exchange/rdmaio"
 )
 
@@ -432,6 +433,7 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 
 // connectedTimeout is how long Replica.MemberProgress waits for a member that is connected, and so
 // is known to run. It allows for two lost SYN packets, which delay a TCP connection by 3 s.
+// The wait ends sooner if the member ceases to be connected, for example because it has frozen.
 const connectedTimeout = 4 * time.Second
 
 // MemberProgress asks all members how far they have caught up. Any goroutine except the loop may
@@ -448,7 +450,11 @@ func (r *Replica) MemberProgress() []MemberProgress {
 			}
 			client := r.cfg.httpClient(timeout, 0)
 			defer client.CloseIdleConnections()
-			err := getJSON(context.Background(), client, m.State, membersRequest(queryProgress), p)
+			ctx, stop := wait.While(tickEvery, 2*askTimeout, errSilent, func() bool {
+				return !connected.Has(m.ID) || r.inStep().Has(m.ID)
+			})
+			defer stop()
+			err := getJSON(ctx, client, m.State, membersRequest(queryProgress), p)
 			if err != nil || p.ID != m.ID {
 				*p = MemberProgress{Text: "does not answer"}
 			} else if !p.Reachable {

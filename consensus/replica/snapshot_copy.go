@@ -28,8 +28,8 @@ func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, 
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
 	gone := false
-	for _, m := range s.r.others() {
-		at, failed := last, s.r.probe(m)
+	for m, failed := range s.r.probed(s.r.others()) {
+		at := last
 		if failed == nil {
 			at, failed = s.copySnapshotFrom(client, m, last)
 		}

@@ -98,9 +98,8 @@ func (r *Replica) fetchState() {
 		joins = fmt.Sprint("&epoch=", r.storage.record().Begun.Memory())
 	}
 	for !r.stopping.Load() && life.Err() == nil {
-		for _, m := range r.sources() {
+		for m, err := range r.probed(r.sources()) {
 			f.done.From = m.ID
-			err := r.probe(m)
 			if err == nil {
 				err = f.from(func(request string) (io.ReadCloser, error) {
 					return httpGet(life, client, m.State, request+spare+joins+knowsMembers)
@@ -446,6 +445,9 @@ func (c *Config) httpClient(whole, header time.Duration) *http.Client {
 	client := &http.Client{Transport: withSecrets{transport, c, c.requestID()}}
 	if whole > 0 {
 		client.Transport = withTimeout{client.Transport, whole, distance.Allowance}
+	}
+	if max(whole, header) >= headerTimeout {
+		client.Transport = withChecks{client.Transport, c.httpClient(probeTimeout, 0)}
 	}
 	return client
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"iter"
 	"sync/atomic"
 	"time"
 )
@@ -17,6 +18,8 @@ const (
 	// probeTimeout is the timeout of Replica.probe, which checks whether a member is up. Several
 	// other short requests to members use it too.
 	probeTimeout = 2 * time.Second
+	// probeLead is how long a probe may take before the next member gets its turn.
+	probeLead = 200 * time.Millisecond
 	// silentAfter is how long a transfer may go without receiving data.
 	silentAfter = 10 * time.Second
 )
@@ -30,6 +33,38 @@ func (r *Replica) probe(m Member) error {
 	defer client.CloseIdleConnections()
 	_, err := r.askMember(client, m)
 	return err
+}
+
+// probed yields each member with the result of its probe. It keeps the members' order, except that
+// a member whose probe takes longer than probeLead comes after all others. A simulation has no
+// goroutines, so there the order never changes.
+func (r *Replica) probed(members []Member) iter.Seq2[Member, error] {
+	return func(yield func(Member, error) bool) {
+		var slow []func() bool
+		for _, m := range members {
+			result := make(chan error, 1)
+			var late <-chan time.Time
+			if r.cfg.simulated != nil {
+				result <- r.probe(m)
+			} else {
+				go func() { result <- r.probe(m) }()
+				late = time.After(probeLead)
+			}
+			select {
+			case err := <-result:
+				if !yield(m, err) {
+					return
+				}
+			case <-late:
+				slow = append(slow, func() bool { return yield(m, <-result) })
+			}
+		}
+		for _, yieldSlow := range slow {
+			if !yieldSlow() {
+				return
+			}
+		}
+	}
 }
 
 // transfer is the body of another member's answer, with a timeout for each Read. The time between
