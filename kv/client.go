@@ -39,7 +39,8 @@ const (
 	Window   = memory.Slots
 )
 
-// DefaultTimeout is how long a request may take, with all changes of leader.
+// DefaultTimeout is how long a request may take, with all changes of leader. A client that gets no
+// answer for a second repeats its requests at the next replica.
 const DefaultTimeout = 10 * time.Second
 
 var (
@@ -85,6 +86,7 @@ type Client struct {
 	link      *memory.Link
 	conn      net.Conn
 	ended     *atomic.Bool // the replica closed the connection
+	idleSince time.Time    // when the client began to wait for the next answer
 	failed    error
 	closing   sync.WaitGroup // of links
 }
@@ -219,9 +221,11 @@ func (c *Client) wait(idle int, until time.Time) error {
 		if _, err := c.link.Poll(); err != nil || c.ended.Load() {
 			c.disconnect()
 		}
-		if time.Now().After(until) {
+		now := time.Now()
+		if now.After(until) {
 			return ErrTimeout
 		}
+		c.leaveIfSilent(idle, now)
 	}
 	switch {
 	case idle > yields:
@@ -233,6 +237,20 @@ func (c *Client) wait(idle int, until time.Time) error {
 		}
 	}
 	return nil
+}
+
+// silentAfter is how long a client waits for an answer before it tries the next replica.
+const silentAfter = time.Second
+
+// leaveIfSilent disconnects from a replica that has not answered for silentAfter. A frozen leader
+// closes no connection. The store executes a repeated request only once, so leaving is always safe.
+func (c *Client) leaveIfSilent(idle int, now time.Time) {
+	if idle < lookEvery {
+		c.idleSince = now
+	} else if c.link != nil && now.Sub(c.idleSince) >= silentAfter {
+		c.disconnect()
+		c.at++
+	}
 }
 
 // connectPause is the pause before the next replica is tried, handshakeTimeout how long one may

@@ -22,6 +22,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/membership"
+	"exchange/internal/wait"
 
 	"github.com/pelletier/go-toml/v2"
 )
@@ -210,6 +211,12 @@ const MemberPath = "/v1/member/"
 // memberTimeout bounds one request to such a route.
 const memberTimeout = time.Minute
 
+// watchEvery is the pause between two surveys while such a request waits. A frozen leader closes no
+// connection, so the request ends with errLeaderChanged when another replica leads.
+const watchEvery = 250 * time.Millisecond
+
+var errLeaderChanged = errors.New("the leader changed before it answered")
+
 // AskMembers sends one request to the leader. A list comes from any member if there is no leader.
 func (c *Config) AskMembers(verb string, query url.Values) (*membership.Progress, error) {
 	survey := c.Ask(false)
@@ -220,7 +227,14 @@ func (c *Config) AskMembers(verb string, query url.Values) (*membership.Progress
 	if at < 0 {
 		return nil, fmt.Errorf("%w (%s)", membership.ErrNoLeader, survey.Why())
 	}
-	q, err := http.NewRequest(http.MethodPost, "http://"+survey.Replicas[at].State+MemberPath+verb, strings.NewReader(query.Encode()))
+	asked := survey.Replicas[at]
+	ctx, stop := wait.While(watchEvery, 0, errLeaderChanged, func() bool {
+		leader := c.Ask(false).Leader
+		return leader == 0 || leader == asked.ID || !asked.Replica.Current
+	})
+	defer stop()
+	q, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+asked.State+MemberPath+verb,
+		strings.NewReader(query.Encode()))
 	if err != nil {
 		return nil, err
 	}

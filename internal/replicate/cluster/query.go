@@ -90,17 +90,17 @@ func (c *Config) header() http.Header {
 
 func (c *Config) askOne(m Member, header http.Header, digest bool) Report {
 	r := Report{Member: m, Replica: new(replica.Status), Application: new(Application)}
-	request, timeout := "/v1/application", askTimeout
-	if digest {
-		request, timeout = request+"?digest=1", digestTimeout
-	}
-	client := http.Client{Timeout: timeout, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := http.Client{Timeout: askTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	err := get(&client, header, m.State, "/v1/replica", r.Replica)
 	if err == nil && (c.clusterID == "" || r.Replica.ClusterID == "") { // no id was compared
 		var named struct{ Cluster string }
 		if get(&client, header, m.State, "/v1/state/members?list", &named) == nil && named.Cluster != c.Cluster {
 			err = fmt.Errorf("%s belongs to the cluster %q, not to %q", m.State, named.Cluster, c.Cluster)
 		}
+	}
+	request := "/v1/application"
+	if digest { // only a replica that has just answered gets this much time
+		request, client.Timeout = request+"?digest=1", digestTimeout
 	}
 	if err == nil {
 		err = get(&client, header, m.State, request, r.Application)
