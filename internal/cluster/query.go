@@ -25,8 +25,8 @@ import (
 const (
 	queryTimeout = time.Second
 	longTimeout  = 10 * time.Second
-	// fullPatience is how much longer than the others a replica may take to hash its whole state. It
-	// may have to rest for 2 s after an earlier request.
+	// fullPatience is how much longer than the others a replica may take to hash its whole state.
+	// It may have to rest for 2 s after an earlier request.
 	fullPatience = 3 * time.Second
 )
 
