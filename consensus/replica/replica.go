@@ -646,7 +646,7 @@ func (r *Replica) Fencing() string {
 	if f, ok := r.provider.(interface{ Fencing() string }); ok {
 		return f.Fencing()
 	}
-	byTransport := map[string]string{"tcp": "grant checked by the receiver", "verbs": "queue pair access flags"}
+	byTransport := map[string]string{"tcp": "grant checked by the receiver"}
 	return byTransport[r.cfg.Provider.Name]
 }
 

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"syscall"
 )
 
 // candidate is a port of an RDMA device that Config.Device and Config.Port allow.
@@ -42,7 +43,21 @@ type choice struct {
 	candidate
 	gidIndex int
 	reason   string
+	// address is the GID that the configuration or the process's own address demands. It is nil if
+	// any GID of the port will do.
+	address *gidEntry
 }
+
+// linkError says that a port has no link or lacks its address, which may change at any time.
+// It matches syscall.ENETDOWN.
+type linkError string
+
+func (e linkError) Error() string { return string(e) }
+func (e linkError) Unwrap() error { return syscall.ENETDOWN }
+
+func (c *candidate) name() string { return fmt.Sprintf("%s port %d", c.device, c.port) }
+
+func (c *candidate) downError() error { return linkError(c.name() + " is down: check the link") }
 
 // choosePort picks the port that has the process's own address:
 //
@@ -62,14 +77,55 @@ func choosePort(all []candidate, own ownAddress, gidIndex int) (choice, error) {
 	}
 	at := slices.IndexFunc(owners, func(c candidate) bool { return c.active })
 	if at < 0 {
-		return choice{}, fmt.Errorf("%s port %d is down: check the link", owners[0].device, owners[0].port)
+		return choice{}, owners[0].downError()
 	}
 	chosen := choice{candidate: owners[at], gidIndex: gidIndex, reason: reason}
 	if gidIndex == 0 {
 		chosen.gidIndex = chosen.bestGID(own)
 	}
+	at = slices.IndexFunc(chosen.gids, func(e gidEntry) bool { return e.index == chosen.gidIndex })
+	if at < 0 && gidIndex != 0 {
+		return choice{}, fmt.Errorf("%s: the GID index %d names an empty entry", chosen.name(), gidIndex)
+	}
+	if at >= 0 && (gidIndex != 0 || chosen.has(own)) {
+		chosen.address = &chosen.gids[at]
+	}
 	return chosen, nil
 }
+
+// suits reports whether packets should be sent from this entry of the port's GID table. On RoCE the
+// index does not count, because an address that is removed and added again may get another index.
+func (c *choice) suits(e gidEntry) bool {
+	ip := netip.AddrFrom16(e.gid)
+	switch {
+	case c.infiniband:
+		return e.index == c.gidIndex
+	case c.address == nil:
+		return e.roceV2 && ip.Is4In6()
+	case ip.IsLinkLocalUnicast() && e.netdev != c.address.netdev:
+		return false
+	}
+	return e.gid == c.address.gid && e.roceV2 == c.address.roceV2
+}
+
+// findGID returns the entry of the port's present GID table that packets are sent from.
+func (c *choice) findGID(table []gidEntry) (gidEntry, error) {
+	if at := slices.IndexFunc(table, c.suits); at >= 0 {
+		return table[at], nil
+	}
+	if c.address != nil {
+		const format = "%s has lost the address %s: check the network interface"
+		return gidEntry{}, linkError(fmt.Sprintf(format, c.name(), gidText(c.address.gid)))
+	}
+	if len(table) == 0 {
+		return gidEntry{}, linkError(c.name() + " has no address: check the network interface")
+	}
+	at := slices.IndexFunc(table, func(e gidEntry) bool { return e.roceV2 })
+	return table[max(at, 0)], nil
+}
+
+// gidText formats a GID as an IP address. On RoCE, a GID is an IP address.
+func gidText(g gid) string { return netip.AddrFrom16(g).Unmap().String() }
 
 // has reports whether this process's IP address belongs to the RDMA port c. A loopback address
 // belongs to no port. So processes on one host at 127.0.0.1 and 127.0.0.2 all fall back to the same

@@ -38,7 +38,8 @@ type Config struct {
 	Port int
 	// GIDIndex is the entry of the port's GID table that packets are sent from. If it is 0, Open
 	// prefers the RoCEv2 entry with the address of Listen, then a RoCEv2 entry with an IPv4
-	// address, then any RoCEv2 entry, and finally entry 0.
+	// address, then any RoCEv2 entry, and finally entry 0. On RoCE, the transport follows the
+	// entry's address if that address later moves to another index.
 	GIDIndex int
 	// TrafficClass, 0 to 255, is the traffic class of all packets. On RoCEv2 it is 4 × DSCP.
 	TrafficClass int
@@ -58,7 +59,7 @@ type Config struct {
 	// one cgo call. A pair's requests are posted earlier if its buffer is full: see StagedRequests.
 	// Use Batch only if the owner loop polls after every round of posts.
 	Batch bool
-	// AlwaysCycle makes every revocation reset the peer's queue pair, even if changing its access
+	// AlwaysCycle makes every revocation destroy the peer's queue pair, even if changing its access
 	// flags would be enough. The package comment calls this the slow path.
 	AlwaysCycle bool
 	// Notice, if not nil, receives the reason why a running peer cannot be reached or served. It is

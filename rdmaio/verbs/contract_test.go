@@ -23,7 +23,7 @@ const testTimeout = 20 * time.Second
 
 func TestContract(t *testing.T) { runContract(t, func(*Config) {}) }
 
-// TestContractBySlowPath runs the suite with every revocation on the slow path, which resets the
+// TestContractBySlowPath runs the suite with every revocation on the slow path, which destroys the
 // queue pair that the peer writes to.
 func TestContractBySlowPath(t *testing.T) { runContract(t, func(c *Config) { c.AlwaysCycle = true }) }
 

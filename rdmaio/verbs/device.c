@@ -28,7 +28,7 @@ int x_query_gid(struct ibv_context *context, int port, int index, struct ibv_gid
 	return ibv_query_gid_ex(context, port, index, entry, 0);
 }
 
-static int open_port(struct x_port *p, int port, int gid_index)
+static int open_port(struct x_port *p, int port)
 {
 	struct ibv_device_attr device;
 	struct ibv_port_attr attr;
@@ -38,35 +38,21 @@ static int open_port(struct x_port *p, int port, int gid_index)
 		return fail(p, "query the device", error);
 	if ((error = ibv_query_port(p->context, port, &attr)))
 		return fail(p, "query the port", error);
-	// The port may have gone down since it was chosen. This context was not open then, so it gets
-	// no event for that.
-	if (attr.state != IBV_PORT_ACTIVE)
-		return fail(p, "use the port", ENETDOWN);
 	p->port = port;
 	p->infiniband = attr.link_layer == IBV_LINK_LAYER_INFINIBAND;
-	p->lid = attr.lid;
-	p->mtu = attr.active_mtu;
 	p->vendor = device.vendor_id;
 	p->reads = device.max_qp_rd_atom < 16 ? device.max_qp_rd_atom : 16;
 	p->initiates = device.max_qp_init_rd_atom < 16 ? device.max_qp_init_rd_atom : 16;
 	p->longest = attr.max_msg_sz;
 	p->max_cqe = device.max_cqe;
 	p->max_wr = device.max_qp_wr;
-	p->needs_grh = !!(attr.flags & IBV_QPF_GRH_REQUIRED);
-	if (gid_index >= attr.gid_tbl_len)
-		return fail(p, "find the GID index in the port's table", ERANGE);
-	p->gid_index = gid_index;
-	union ibv_gid g;
-	if (ibv_query_gid(p->context, port, gid_index, &g))
-		return fail(p, "query the GID", errno);
-	memcpy(p->gid, g.raw, 16);
 	int flags = fcntl(p->context->async_fd, F_GETFL);
 	if (flags < 0 || fcntl(p->context->async_fd, F_SETFL, flags | O_NONBLOCK) < 0)
 		return fail(p, "set up the device's events", errno);
 	return 0;
 }
 
-int x_open(struct x_port *p, const char *name, int port, int gid_index)
+int x_open(struct x_port *p, const char *name, int port)
 {
 	int count = 0, result = -1;
 	struct ibv_device **list = ibv_get_device_list(&count);
@@ -79,7 +65,7 @@ int x_open(struct x_port *p, const char *name, int port, int gid_index)
 		if (strcmp(name, ibv_get_device_name(list[i])))
 			continue;
 		p->context = ibv_open_device(list[i]);
-		result = p->context ? open_port(p, port, gid_index) : fail(p, "open the device", errno);
+		result = p->context ? open_port(p, port) : fail(p, "open the device", errno);
 	}
 	ibv_free_device_list(list);
 	return result;
@@ -112,20 +98,21 @@ struct ibv_qp *x_create(struct ibv_pd *pd, struct ibv_cq *cq, int slots, int *er
 	return qp;
 }
 
-int x_to_init(struct ibv_qp *qp, const struct x_port *p, int access)
+int x_to_init(struct ibv_qp *qp, const struct x_port *p, int pkey_index, int access)
 {
 	struct ibv_qp_attr attr = {
-		.qp_state = IBV_QPS_INIT, .port_num = p->port, .pkey_index = p->pkey_index, .qp_access_flags = access,
+		.qp_state = IBV_QPS_INIT, .port_num = p->port, .pkey_index = pkey_index,
+		.qp_access_flags = access,
 	};
 	return ibv_modify_qp(qp, &attr, IBV_QP_STATE | IBV_QP_PKEY_INDEX | IBV_QP_PORT | IBV_QP_ACCESS_FLAGS);
 }
 
-int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *remote, uint32_t psn,
-		int access, int timeout, int retries, int rnr)
+int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_path *local,
+		const struct x_end *remote, uint32_t psn, int access, int timeout, int retries, int rnr)
 {
 	struct ibv_qp_attr attr = {
 		.qp_state = IBV_QPS_RTR,
-		.path_mtu = remote->mtu < p->mtu ? remote->mtu : p->mtu,
+		.path_mtu = remote->mtu < local->mtu ? remote->mtu : local->mtu,
 		.dest_qp_num = remote->qpn,
 		.rq_psn = remote->psn,
 		.max_dest_rd_atomic = p->reads,
@@ -133,10 +120,10 @@ int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *re
 		.qp_access_flags = access,
 		.ah_attr = {.dlid = remote->lid, .sl = p->service_level, .port_num = p->port},
 	};
-	if (!p->infiniband || p->gid_index || p->needs_grh || remote->needs_grh) {
+	if (!p->infiniband || local->gid_index || local->needs_grh || remote->needs_grh) {
 		attr.ah_attr.is_global = 1;
 		memcpy(attr.ah_attr.grh.dgid.raw, remote->gid, 16);
-		attr.ah_attr.grh.sgid_index = p->gid_index;
+		attr.ah_attr.grh.sgid_index = local->gid_index;
 		attr.ah_attr.grh.hop_limit = 64;
 		attr.ah_attr.grh.traffic_class = p->traffic_class;
 	}
@@ -156,14 +143,11 @@ int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *re
 			IBV_QP_MAX_QP_RD_ATOMIC);
 }
 
-static int to_state(struct ibv_qp *qp, enum ibv_qp_state state)
+int x_to_error(struct ibv_qp *qp)
 {
-	struct ibv_qp_attr attr = {.qp_state = state};
+	struct ibv_qp_attr attr = {.qp_state = IBV_QPS_ERR};
 	return ibv_modify_qp(qp, &attr, IBV_QP_STATE);
 }
-
-int x_to_error(struct ibv_qp *qp) { return to_state(qp, IBV_QPS_ERR); }
-int x_to_reset(struct ibv_qp *qp) { return to_state(qp, IBV_QPS_RESET); }
 
 int x_set_access(struct ibv_qp *qp, int access)
 {

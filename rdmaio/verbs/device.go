@@ -12,7 +12,7 @@ import "C"
 import (
 	"errors"
 	"fmt"
-	"net/netip"
+	"sync/atomic"
 	"syscall"
 	"unsafe"
 
@@ -34,6 +34,10 @@ type port struct {
 	// longest is the port's maximum message size in bytes, rounded down to whole 8-byte words and
 	// limited to 1 GiB.
 	longest int
+
+	choice       choice
+	partitionKey int                  // from Config.PartitionKey
+	latest       atomic.Pointer[path] // what findPath has found last; never nil after openPort
 }
 
 // openPort chooses a port by the configuration and the process's own address, and opens it.
@@ -55,7 +59,7 @@ func openChosenPort(cfg *Config, own ownAddress) (*port, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &port{name: fmt.Sprintf("%s port %d", chosen.device, chosen.port), reason: chosen.reason}
+	p := &port{name: chosen.name(), reason: chosen.reason, choice: chosen}
 	switch {
 	case cfg.Device != "":
 		p.reason = "the configuration names the device"
@@ -68,14 +72,19 @@ func openChosenPort(cfg *Config, own ownAddress) (*port, error) {
 	device := C.CString(chosen.device)
 	defer C.free(unsafe.Pointer(device))
 	p.c = (*C.struct_x_port)(C.calloc(1, C.sizeof_struct_x_port))
-	if C.x_open(p.c, device, C.int(chosen.port), C.int(chosen.gidIndex)) != 0 {
+	if C.x_open(p.c, device, C.int(chosen.port)) != 0 {
 		err := fmt.Errorf("%s: %s: %w", p.name, C.GoString(p.c.failed), syscall.Errno(p.c.error))
 		C.free(unsafe.Pointer(p.c))
 		return nil, err
 	}
-	if err := p.configure(cfg); err != nil {
+	p.c.traffic_class, p.c.service_level = C.int(cfg.TrafficClass), C.int(cfg.ServiceLevel)
+	p.partitionKey = cfg.PartitionKey
+	p.latest.Store(&path{source: gidEntry{index: chosen.gidIndex}})
+	// The port may have gone down since it was chosen. The device was not open then, so there is no
+	// event for that, but findPath notices it.
+	if _, err := p.findPath(); err != nil {
 		p.close()
-		return nil, fmt.Errorf("%s: %w", p.name, err)
+		return nil, err
 	}
 	p.soft = p.c.vendor == softVendor
 	const most = 1 << 30 // the length of a work request must fit into 32 bits
@@ -86,27 +95,8 @@ func openChosenPort(cfg *Config, own ownAddress) (*port, error) {
 	return p, nil
 }
 
-// configure checks the configured GID index, if any, and sets the partition and the priorities.
-func (p *port) configure(cfg *Config) error {
-	if cfg.GIDIndex != 0 && p.gid() == (gid{}) {
-		return fmt.Errorf("the GID index %d names an empty entry", cfg.GIDIndex)
-	}
-	p.c.traffic_class, p.c.service_level = C.int(cfg.TrafficClass), C.int(cfg.ServiceLevel)
-	if cfg.PartitionKey == 0 {
-		return nil
-	}
-	// Limited members of a partition cannot reach each other, so the port must be a full member.
-	const fullMember = 0x8000
-	key := cfg.PartitionKey | fullMember
-	p.c.pkey_index = C.x_find_partition(p.c, C.uint16_t(key))
-	if p.c.pkey_index < 0 {
-		return fmt.Errorf("the port lacks the partition key %#x: make it a full member in the subnet manager", key)
-	}
-	return nil
-}
-
-// Probe returns nil if the system has an RDMA device that can be opened with the default settings.
-// Otherwise its error says what to do.
+// Probe returns nil if the system has an RDMA device that can be opened. Otherwise its error says
+// what to do. The device's ports need not have a link.
 func Probe() error {
 	switch n := int(C.x_devices()); {
 	case n < 0:
@@ -115,11 +105,10 @@ func Probe() error {
 		return errors.New("verbs: no RDMA device: install a card, " +
 			"or add Soft-RoCE with `rdma link add rxe0 type rxe netdev DEVICE`")
 	}
-	p, err := openPort(&Config{}, ownAddress{})
-	if err == nil {
-		p.close()
+	if all, skipped := surveyPorts(&Config{}); len(all) == 0 {
+		return fmt.Errorf("verbs: %w: ibv_devinfo -v lists the devices", skipped)
 	}
-	return err
+	return nil
 }
 
 func (p *port) close() {
@@ -135,38 +124,19 @@ func (p *port) describe() string {
 	if p.c.infiniband != 0 {
 		layer = "InfiniBand"
 	}
-	return fmt.Sprintf("%s GID %d (%s, %s)", p.name, int(p.c.gid_index), layer, gidText(p.gid()))
+	source := p.latest.Load().source
+	return fmt.Sprintf("%s GID %d (%s, %s)", p.name, source.index, layer, gidText(source.gid))
 }
 
-// gidText formats a GID as an IP address. On RoCE, a GID is an IP address.
-func gidText(g gid) string { return netip.AddrFrom16(g).Unmap().String() }
-
-func (p *port) gid() (g gid) {
-	for i := range g {
-		g[i] = byte(p.c.gid[i])
-	}
-	return g
-}
-
-// end returns the endpoint that a peer needs to connect to a queue pair on this port.
-func (p *port) end(qpn, psn uint32) endpoint {
-	e := endpoint{qpn: qpn, psn: psn, lid: uint16(p.c.lid), mtu: uint8(p.c.mtu), reads: uint8(p.c.reads)}
-	e.gid, e.needsGRH = p.gid(), p.c.needs_grh != 0
-	return e
-}
-
-// rcPair is one of the card's queue pairs, of the type RC (reliable connection).
+// rcPair is one of the card's queue pairs, of the type RC (reliable connection). A queue pair
+// serves one connection, and is then destroyed. It is never reset, because some drivers report
+// success for RESET and move the queue pair to ERROR.
 type rcPair struct {
-	c    *C.struct_ibv_qp
+	c    *C.struct_ibv_qp // nil until create, and after destroy
 	port *port
 	pd   *C.struct_ibv_pd
 	cq   *C.struct_ibv_cq
 	size int
-}
-
-func newRCPair(p *port, pd *C.struct_ibv_pd, cq *C.struct_ibv_cq, slots int) (*rcPair, error) {
-	q := &rcPair{port: p, pd: pd, cq: cq, size: slots}
-	return q, q.create()
 }
 
 func (q *rcPair) create() error {
@@ -178,25 +148,21 @@ func (q *rcPair) create() error {
 	return nil
 }
 
+// destroy stops the queue pair and removes it from the card, if it exists.
 func (q *rcPair) destroy() error {
 	if q.c == nil {
 		return nil
 	}
-	if e := C.ibv_destroy_qp(q.c); e != 0 {
-		return syscall.Errno(e)
+	_ = q.toError() // an error does not matter, because only the destruction is relied on
+	if err := result("destroy a queue pair", C.ibv_destroy_qp(q.c)); err != nil {
+		return err
 	}
 	q.c = nil
 	return nil
 }
 
-// number returns the card's number for the queue pair. It returns 0, which is not a valid number,
-// if the queue pair was destroyed and could not be created again.
-func (q *rcPair) number() uint32 {
-	if q.c == nil {
-		return 0
-	}
-	return uint32(q.c.qp_num)
-}
+// number returns the card's number for the queue pair, which must exist.
+func (q *rcPair) number() uint32 { return uint32(q.c.qp_num) }
 
 func accessFlags(a rdmaio.Access) C.int {
 	flags := C.int(0)
@@ -216,18 +182,19 @@ func result(what string, errno C.int) error {
 	return fmt.Errorf("%s: %w", what, syscall.Errno(errno))
 }
 
-func (q *rcPair) toInit(a rdmaio.Access) error {
-	if q.c == nil {
-		if err := q.create(); err != nil {
-			return err
-		}
+// connect connects a new queue pair to the remote endpoint. It moves the queue pair through INIT
+// and RTR to RTS.
+func (q *rcPair) connect(
+	from *path, remote endpoint, psn uint32, a rdmaio.Access, timeout uint8,
+) error {
+	errno := C.x_to_init(q.c, q.port.c, C.int(from.partitionIndex), accessFlags(a))
+	if errno != 0 {
+		return result("queue pair to INIT", errno)
 	}
-	return result("queue pair to INIT", C.x_to_init(q.c, q.port.c, accessFlags(a)))
-}
-
-// toReady connects the queue pair to the remote endpoint, and moves it from INIT through RTR to
-// RTS.
-func (q *rcPair) toReady(remote endpoint, psn uint32, a rdmaio.Access, timeout uint8) error {
+	local := C.struct_x_path{gid_index: C.int(from.source.index), mtu: C.int(from.mtu)}
+	if from.needsGRH {
+		local.needs_grh = 1
+	}
 	r := C.struct_x_end{
 		qpn: C.uint32_t(remote.qpn), psn: C.uint32_t(remote.psn), lid: C.uint16_t(remote.lid),
 		mtu: C.int(remote.mtu), reads: C.int(remote.reads),
@@ -238,16 +205,16 @@ func (q *rcPair) toReady(remote endpoint, psn uint32, a rdmaio.Access, timeout u
 	if remote.needsGRH {
 		r.needs_grh = 1
 	}
-	errno := C.x_to_ready(q.c, q.port.c, &r, C.uint32_t(psn), accessFlags(a), C.int(timeout), retryCount, rnrRetries)
+	errno = C.x_to_ready(q.c, q.port.c, &local, &r, C.uint32_t(psn), accessFlags(a),
+		C.int(timeout), retryCount, rnrRetries)
 	if errno != 0 {
 		return fmt.Errorf("%s cannot connect GID %s to GID %s: queue pair to RTR and RTS: %w",
-			q.port.name, gidText(q.port.gid()), gidText(remote.gid), syscall.Errno(errno))
+			q.port.name, gidText(from.source.gid), gidText(remote.gid), syscall.Errno(errno))
 	}
 	return nil
 }
 
 func (q *rcPair) toError() error { return result("queue pair to ERROR", C.x_to_error(q.c)) }
-func (q *rcPair) toReset() error { return result("queue pair to RESET", C.x_to_reset(q.c)) }
 
 func (q *rcPair) setAccess(a rdmaio.Access) error {
 	return result("access flags", C.x_set_access(q.c, accessFlags(a)))
@@ -262,6 +229,9 @@ type block struct {
 	mem  []byte // rounded up to whole pages
 	size int
 	mrs  [rdmaio.MaxPDs]*C.struct_ibv_mr
+	// readOnly is a second registration of a region, whose key allows no WRITE. It exists only on a
+	// card whose access flags are not trusted.
+	readOnly *C.struct_ibv_mr
 }
 
 func newBlock(size int) (*block, error) {
@@ -276,18 +246,29 @@ func newBlock(size int) (*block, error) {
 
 // register registers the block with the card in a protection domain. If reachable is true, peers
 // may access the block. That is allowed only for the domain's own region.
-func (r *block) register(pd rdmaio.PD, domain *C.struct_ibv_pd, reachable bool) error {
+func (r *block) register(pd rdmaio.PD, domain *C.struct_ibv_pd, reachable bool) (err error) {
 	access := C.int(C.IBV_ACCESS_LOCAL_WRITE)
 	if reachable {
 		access |= C.IBV_ACCESS_REMOTE_READ | C.IBV_ACCESS_REMOTE_WRITE
 	}
+	r.mrs[pd], err = r.pin(domain, access)
+	return err
+}
+
+// registerReadOnly gives a region its read-only key.
+func (r *block) registerReadOnly(domain *C.struct_ibv_pd) (err error) {
+	r.readOnly, err = r.pin(domain, C.IBV_ACCESS_LOCAL_WRITE|C.IBV_ACCESS_REMOTE_READ)
+	return err
+}
+
+// pin registers the block once more. Each registration counts against the limit of locked memory.
+func (r *block) pin(domain *C.struct_ibv_pd, access C.int) (*C.struct_ibv_mr, error) {
 	mr, err := C.x_register(domain, C.uint64_t(r.address()), C.uint64_t(r.size), access)
 	if mr == nil {
-		return fmt.Errorf("pin %d bytes for the card: %w: raise the limit of locked memory (ulimit -l) or register less",
-			r.size, err)
+		return nil, fmt.Errorf("pin %d bytes for the card: %w: raise the limit of locked memory "+
+			"(ulimit -l, or LimitMEMLOCK in systemd) or register less", r.size, err)
 	}
-	r.mrs[pd] = mr
-	return nil
+	return mr, nil
 }
 
 func (r *block) address() uint64 { return uint64(uintptr(unsafe.Pointer(unsafe.SliceData(r.mem)))) }
@@ -302,6 +283,10 @@ func (r *block) unregister(pd rdmaio.PD) {
 func (r *block) free() {
 	for pd := range r.mrs {
 		r.unregister(rdmaio.PD(pd))
+	}
+	if r.readOnly != nil {
+		C.ibv_dereg_mr(r.readOnly)
+		r.readOnly = nil
 	}
 	if r.mem != nil {
 		_ = unix.Munmap(r.mem)

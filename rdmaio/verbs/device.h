@@ -9,19 +9,16 @@
 
 enum { X_STAGE = 96, X_INLINE = 64, X_DONE = 64 };
 
-// x_port is an open device, with the port and the source address to use.
+// x_port is an open device, with the port to use.
 struct x_port {
 	struct ibv_context *context;
 	uint32_t vendor;
-	int port, gid_index, infiniband;
-	int needs_grh; // every packet to or from the port needs a global route header, which carries the GIDs
-	int pkey_index, traffic_class, service_level; // Go sets these after x_open
-	int mtu, max_cqe, max_wr;
+	int port, infiniband;
+	int traffic_class, service_level; // Go sets these after x_open
+	int max_cqe, max_wr;
 	int reads; // how many of a peer's READs a queue pair can serve at once
 	int initiates; // how many READs a queue pair can have in flight
 	uint64_t longest; // the maximum message size, in bytes
-	uint16_t lid;
-	uint8_t gid[16];
 	int error; // errno of the call that failed
 	const char *failed; // a description of that call
 };
@@ -30,11 +27,17 @@ struct x_port {
 int x_query_port(struct ibv_context *context, int port, struct ibv_port_attr *attr);
 int x_query_gid(struct ibv_context *context, int port, int index, struct ibv_gid_entry *entry);
 
-// x_open opens the named device for one port and one entry of its GID table.
-int x_open(struct x_port *p, const char *name, int port, int gid_index);
+// x_open opens the named device for one port.
+int x_open(struct x_port *p, const char *name, int port);
 // x_find_partition returns the index of the key in the port's partition table, or -1.
 int x_find_partition(const struct x_port *p, uint16_t key);
 int x_devices(void); // returns the number of devices, or -errno
+
+// x_path has the properties of the local port that may change while the device is open.
+struct x_path {
+	int gid_index, mtu;
+	int needs_grh; // every packet needs a global route header, which carries the GIDs
+};
 
 struct x_end {
 	uint32_t qpn, psn;
@@ -46,11 +49,10 @@ struct x_end {
 // These functions create a queue pair and change its state. x_create returns NULL and sets *error
 // if it fails. The others return 0 or an errno.
 struct ibv_qp *x_create(struct ibv_pd *pd, struct ibv_cq *cq, int slots, int *error);
-int x_to_init(struct ibv_qp *qp, const struct x_port *p, int access);
-int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *remote, uint32_t psn,
-		int access, int timeout, int retries, int rnr);
+int x_to_init(struct ibv_qp *qp, const struct x_port *p, int pkey_index, int access);
+int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_path *local,
+		const struct x_end *remote, uint32_t psn, int access, int timeout, int retries, int rnr);
 int x_to_error(struct ibv_qp *qp);
-int x_to_reset(struct ibv_qp *qp);
 int x_set_access(struct ibv_qp *qp, int access);
 
 // x_post is one work request, filled in by Go.

@@ -11,6 +11,9 @@
 // ports that Open considers, and Config.GIDIndex overrides its choice of the GID. Config.Notice
 // receives the result.
 //
+// The port stays the same until Close. But each new connection looks up the port's LID, MTU,
+// partition and GID index again, and waits while the port is down or lacks its address.
+//
 // The package has been tested on Soft-RoCE and on a fake card, and never on a real card.
 //
 // # Two connections for each pair
@@ -20,7 +23,7 @@
 // pair sends this process's requests. The incoming queue pair, called the gate, receives the peer's
 // requests and never sends any. ModifyAccess sets the gate's access flags.
 //
-// Reset moves the outgoing queue pair to ERROR, drains it, and moves it through RESET to INIT. It
+// Reset moves the outgoing queue pair to ERROR, drains it, and replaces it with a new one. It
 // then asks the peer over TCP to connect its gate again. The peer answers in a background
 // goroutine, not in its owner loop. So a busy owner delays no peer, and a stopped owner delays only
 // the peers that need a new connection.
@@ -31,10 +34,19 @@
 //
 // # Fencing
 //
-// A revocation normally changes the gate's flags while the gate stays in RTS (the fast path). If
-// the card refuses that, or with Config.AlwaysCycle, the gate is closed: it goes to ERROR and RESET
-// (the slow path). It is connected again when the peer asks. If the slow path fails too, the gate's
-// queue pair is destroyed. If even that fails, the result is ErrNotFenced.
+// Some drivers report success for a change of access flags, and still let WRITEs through. So Open
+// connects two queue pairs of the port to each other, and tries WRITEs that the flags forbid.
+//
+// If the card has refused them all, a revocation changes the gate's flags while the gate stays in
+// RTS (the fast path). On any other card, with Config.AlwaysCycle, or if the change fails, the gate
+// is closed: its queue pair is destroyed (the slow path). A new one is connected when the peer
+// asks. If the queue pair cannot be destroyed, the result is ErrNotFenced.
+//
+// On a card that has not passed the test, the new gate's flags may allow WRITEs too. So each region
+// has a second, read-only key there, and a peer without RemoteWrite gets only that key. A grant
+// sends the other key over TCP. The peer holds its WRITEs back until that key arrives, for at most
+// Config.UnreachableAfter. Open fails if a WRITE passes with a read-only key. Only the flags guard
+// READs, so such a card may allow a READ that was not granted.
 //
 // Once a card has confirmed the change, it writes no more data from that peer. But Soft-RoCE
 // confirms the change while another CPU may still be copying a packet. So the transport then runs
@@ -89,6 +101,7 @@
 //	caller   the goroutine that connects to one peer over TCP, asks for gates, and detects its death
 //	block    memory that the transport has allocated and registered with the card
 //	piece    a part of a request that is posted to the card as one work request
+//	path     the addresses and settings with which a connection sends from the local port
 //	lane     the buffer for a pair's work requests that will be posted in one call
 //	staged   waiting in a lane
 package verbs

@@ -64,6 +64,14 @@ static int held; // if set, posted requests are not executed
 static int refused = -1; // how many more requests are accepted before one is refused, or -1
 
 static int stuck; // if set, no queue pair can be reset or destroyed
+static int driver; // the driver's faults
+
+void fakecard_set_driver(int faults)
+{
+	pthread_mutex_lock(&lock);
+	driver = faults;
+	pthread_mutex_unlock(&lock);
+}
 
 void fakecard_stick(int on) { pthread_mutex_lock(&lock); stuck = on; pthread_mutex_unlock(&lock); }
 void fakecard_hold(int on) { pthread_mutex_lock(&lock); held = on; pthread_mutex_unlock(&lock); }
@@ -153,6 +161,8 @@ static int carry_out(struct pair *p, struct work *w)
 		return UNANSWERED;
 	if (!fakecard_connects(p->qp.context, &p->path, peer->qp.context, &peer->path))
 		return UNANSWERED;
+	if (driver & NO_LOOPBACK && p->qp.context == peer->qp.context)
+		return IBV_WC_RETRY_EXC_ERR;
 	if (!n)
 		return IBV_WC_SUCCESS;
 	if (n > LONGEST)
@@ -294,7 +304,7 @@ struct ibv_mr *ibv_reg_mr(struct ibv_pd *pd, void *address, size_t length, int a
 	numbers++;
 	m->mr = (struct ibv_mr){.context = pd->context, .pd = pd, .addr = address, .length = length,
 			.lkey = numbers, .rkey = numbers};
-	m->access = access;
+	m->access = driver & IGNORES_KEYS ? access | IBV_ACCESS_REMOTE_WRITE : access;
 	m->next = memories;
 	memories = m;
 	pthread_mutex_unlock(&lock);
@@ -333,8 +343,13 @@ int ibv_destroy_cq(struct ibv_cq *cq) { free(((struct queue *)cq)->done); free(c
 
 struct ibv_qp *ibv_create_qp(struct ibv_pd *pd, struct ibv_qp_init_attr *a)
 {
-	struct pair *p = calloc(1, sizeof *p);
 	pthread_mutex_lock(&lock);
+	if (driver & NO_QUEUE_PAIRS) {
+		pthread_mutex_unlock(&lock);
+		errno = EOPNOTSUPP;
+		return NULL;
+	}
+	struct pair *p = calloc(1, sizeof *p);
 	p->qp.context = pd->context;
 	p->qp.pd = pd;
 	p->qp.send_cq = a->send_cq;
@@ -387,6 +402,18 @@ static int allowed(enum ibv_qp_state from, const struct ibv_qp_attr *a, int mask
 	}
 }
 
+// flags_after returns the access flags that the driver really sets when it is asked for wanted.
+static int flags_after(int before, int wanted)
+{
+	if (driver & FORCES_WRITE)
+		return wanted | IBV_ACCESS_REMOTE_WRITE;
+	if (driver & KEEPS_WRITE)
+		return wanted | (before & IBV_ACCESS_REMOTE_WRITE);
+	if (driver & IGNORES_NO_FLAGS && !wanted)
+		return before;
+	return wanted;
+}
+
 int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 {
 	struct pair *p = (struct pair *)qp;
@@ -400,7 +427,7 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 		return error;
 	}
 	if (mask & IBV_QP_ACCESS_FLAGS)
-		p->access = a->qp_access_flags;
+		p->access = flags_after(p->access, a->qp_access_flags);
 	if (mask & IBV_QP_DEST_QPN)
 		p->peer = a->dest_qp_num;
 	if (mask & IBV_QP_RQ_PSN)
@@ -411,6 +438,8 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 	}
 	if (mask & IBV_QP_STATE) {
 		qp->state = a->qp_state;
+		if (qp->state == IBV_QPS_RESET && driver & RESET_IS_ERROR)
+			qp->state = IBV_QPS_ERR;
 		if (qp->state == IBV_QPS_RESET)
 			reset(p);
 		if (qp->state == IBV_QPS_ERR)

@@ -32,6 +32,22 @@ func flag(on bool) C.int {
 // that request's list. The argument number says which request, counted from 0.
 func refusePost(number int) { C.fakecard_refuse(C.int(number)) }
 
+// fakeDriver is a set of faults of the card's driver. The driver reports success unless the fault
+// says otherwise.
+type fakeDriver int
+
+const (
+	forcesWrite    fakeDriver = C.FORCES_WRITE     // every queue pair allows WRITEs
+	keepsWrite     fakeDriver = C.KEEPS_WRITE      // a queue pair that has allowed WRITEs always does
+	ignoresNoFlags fakeDriver = C.IGNORES_NO_FLAGS // empty access flags change nothing
+	resetIsError   fakeDriver = C.RESET_IS_ERROR   // RESET moves a queue pair to ERROR
+	ignoresKeys    fakeDriver = C.IGNORES_KEYS     // every key allows WRITEs
+	noLoopback     fakeDriver = C.NO_LOOPBACK      // a process's requests to itself fail
+	noQueuePairs   fakeDriver = C.NO_QUEUE_PAIRS   // the creation of a queue pair fails
+)
+
+func setFakeDriver(faults fakeDriver) { C.fakecard_set_driver(C.int(faults)) }
+
 // fakePort describes a port of the fake devices fakecard0 and fakecard1, which have two ports each.
 type fakePort struct {
 	network    int // ports can reach each other only if this value is equal
@@ -39,12 +55,15 @@ type fakePort struct {
 	infiniband bool
 	needsGRH   bool
 	address    string // the address in GID 1; GID 0 is link-local, and GID 2 is empty
+	moved      bool   // the address is in GID 2, and GID 1 is empty
+	lid        int
 }
 
 // setFakePort sets the properties of a port. It sends no event.
 func setFakePort(device, port int, p fakePort) {
 	c := C.struct_fakecard_port{
 		network: C.int(p.network), down: flag(p.down), infiniband: flag(p.infiniband), needs_grh: flag(p.needsGRH),
+		moved: flag(p.moved), lid: C.int(p.lid),
 	}
 	if p.address != "" {
 		for i, b := range netip.MustParseAddr(p.address).As16() {

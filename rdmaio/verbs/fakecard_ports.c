@@ -57,6 +57,9 @@ int fakecard_set_path(struct ibv_context *c, struct fakecard_path *path, const s
 	// GID 0 is an IPv6 address, and a RoCE packet cannot go from there to an IPv4 address.
 	if (!p.infiniband && a->ah_attr.grh.sgid_index == 0 && a->ah_attr.grh.dgid.raw[0] == 0)
 		return ENETUNREACH;
+	struct ibv_gid_entry source;
+	if (ibv_query_gid_ex(c, path->port, a->ah_attr.grh.sgid_index, &source, 0))
+		return ENODATA;
 	path->ah = a->ah_attr;
 	return 0;
 }
@@ -65,6 +68,8 @@ int fakecard_connects(struct ibv_context *from, const struct fakecard_path *out,
 		struct ibv_context *to, const struct fakecard_path *in)
 {
 	struct fakecard_port sender = port_of(from, out->port), receiver = port_of(to, in->port);
+	if (receiver.infiniband && out->ah.dlid != receiver.lid)
+		return 0;
 	if (receiver.needs_grh && !out->ah.is_global)
 		return 0;
 	return !sender.down && !receiver.down && sender.network == receiver.network && out->pkey_index == in->pkey_index;
@@ -146,6 +151,7 @@ int ibv_query_port(struct ibv_context *c, uint8_t port, struct _compat_ibv_port_
 		return EINVAL;
 	struct fakecard_port p = port_of(c, port);
 	a->state = p.down ? IBV_PORT_DOWN : IBV_PORT_ACTIVE;
+	a->lid = p.lid;
 	a->active_mtu = IBV_MTU_4096;
 	a->link_layer = p.infiniband ? IBV_LINK_LAYER_INFINIBAND : IBV_LINK_LAYER_ETHERNET;
 	a->flags = p.needs_grh ? IBV_QPF_GRH_REQUIRED : 0;
@@ -159,7 +165,7 @@ int ibv_query_gid(struct ibv_context *c, uint8_t port, int index, union ibv_gid 
 	*g = (union ibv_gid){0};
 	if (index == 0)
 		*g = (union ibv_gid){.raw = {0xfe, 0x80, [14] = c->device - devices, [15] = port}};
-	if (index == 1)
+	if (index == 1 + port_of(c, port).moved)
 		memcpy(g->raw, port_of(c, port).address, sizeof g->raw);
 	return 0;
 }

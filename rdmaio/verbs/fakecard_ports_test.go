@@ -3,9 +3,11 @@
 package verbs
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -41,7 +43,7 @@ func openTwo(t *testing.T, first, second Config) (writer, owner *end, log *notic
 func expectWrite(t *testing.T, writer, owner *end, want rdmaio.Status) {
 	t.Helper()
 	meet(t, writer, owner)
-	owner.set(t, rdmaio.RemoteWrite)
+	owner.set(t, readWrite)
 	writer.post(t, 1, 0, "a word..")
 	if got := writer.outcomes(t, 1); got != fmt.Sprintf("1:%d ", want) {
 		t.Fatalf("outcome %q, want status %d", got, want)
@@ -186,5 +188,64 @@ func TestPriorityAndPartitionReachTheCard(t *testing.T) {
 	want := fakePath{partitionIndex: 2, trafficClass: 104, serviceLevel: 3}
 	if way, gate := q.rc.path(), q.gate.rc.path(); way != want || gate != want {
 		t.Errorf("way %+v, gate %+v, want %+v", way, gate, want)
+	}
+}
+
+// resetAll makes the first pair of each process connect again.
+func resetAll(t *testing.T, ends ...*end) {
+	t.Helper()
+	for _, e := range ends {
+		if err := e.pairs[0].Reset(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TestAddressThatReturns removes a port's address, and adds it again at another index.
+func TestAddressThatReturns(t *testing.T) {
+	describePort(t, 0, 1, fakePort{address: "10.0.0.1"})
+	describePort(t, 1, 1, fakePort{address: "10.0.0.2"})
+	first, second, log := openTwo(t, Config{GIDIndex: 1}, Config{Device: "fakecard1"})
+	meet(t, first, second)
+	setFakePort(0, 1, fakePort{})
+	resetAll(t, first, second)
+	const lost = "fakecard0 port 1 has lost the address 10.0.0.1"
+	await(t, "the loss is shown", func() bool { return log.count(lost) > 0 && first.ownProblemHas(lost) })
+	setFakePort(1, 1, fakePort{address: "10.0.0.2", moved: true})
+	setFakePort(0, 1, fakePort{address: "10.0.0.1", moved: true})
+	expectWrite(t, first, second, rdmaio.Success)
+	expectWrite(t, second, first, rdmaio.Success)
+	if got := first.Device(); got != "fakecard0 port 1 GID 2 (RoCE, 10.0.0.1)" {
+		t.Errorf("the device is %s", got)
+	}
+}
+
+// TestPortThatGetsAnotherLID connects again while an InfiniBand port is down. The port then comes
+// back with another LID.
+func TestPortThatGetsAnotherLID(t *testing.T) {
+	describePort(t, 0, 1, fakePort{infiniband: true, lid: 1})
+	describePort(t, 1, 1, fakePort{infiniband: true, lid: 2})
+	first, second, log := openTwo(t, Config{}, Config{Device: "fakecard1"})
+	meet(t, first, second)
+	setFakePort(0, 1, fakePort{infiniband: true, down: true})
+	resetAll(t, first, second)
+	await(t, "the port is down", func() bool { return log.count("port 1 is down") > 0 })
+	setFakePort(0, 1, fakePort{infiniband: true, lid: 7})
+	expectWrite(t, first, second, rdmaio.Success)
+	expectWrite(t, second, first, rdmaio.Success)
+}
+
+// TestStartWithoutALink checks the errors by which a caller of Open knows that it should wait.
+func TestStartWithoutALink(t *testing.T) {
+	for device := range 2 {
+		describePort(t, device, 1, fakePort{down: true})
+		describePort(t, device, 2, fakePort{down: true})
+	}
+	if err := Probe(); err != nil {
+		t.Errorf("Probe: %v", err)
+	}
+	_, err := Open(Config{Cluster: t.Name(), Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
+	if !errors.Is(err, syscall.ENETDOWN) {
+		t.Errorf("Open: %v", err)
 	}
 }

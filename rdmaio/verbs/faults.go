@@ -94,7 +94,7 @@ func (q *queuePair) reportFailure(done *C.struct_x_done) {
 		return // These are the ordinary results of fencing.
 	}
 	err := fmt.Errorf("%s failed a request from GID %s to GID %s: %s (status %d, vendor error %#x)",
-		q.owner.port.name, gidText(q.owner.port.gid()), gidText(q.remote.end.gid),
+		q.owner.port.name, gidText(q.from.source.gid), gidText(q.remote.end.gid),
 		C.GoString(C.ibv_wc_status_str(C.enum_ibv_wc_status(done.status))), int(done.status), uint32(done.vendor))
 	q.peer.fault.Store(&err)
 	if q.peer.reported[q.pd] != uint32(done.status) {

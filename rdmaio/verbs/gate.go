@@ -15,8 +15,8 @@ import (
 // peer.mu guards the gate. The owner loop sets the permissions, and the goroutine of the peer's TCP
 // connection connects the gate.
 //
-// Invariant: while live is false, the queue pair is in RESET or does not exist, and the peer cannot
-// write.
+// Invariant: while live is false, the queue pair is not connected or does not exist, and the peer
+// cannot write.
 type gate struct {
 	rc     *rcPair
 	region *block
@@ -36,43 +36,50 @@ type gate struct {
 
 // admit accepts the peer's request m for a new connection. It closes the gate's old connection,
 // connects the gate to the peer's queue pair that m describes, and returns the answer for the peer.
-func (g *gate) admit(m *message, timeout uint8) (answer message, err error) {
+func (g *gate) admit(m *message, from *path, timeout uint8) (answer message, err error) {
 	if err := g.close(); err != nil {
 		return answer, err
 	}
-	psn := rand.Uint32() & 0xffffff
-	if err := g.rc.toInit(g.access); err != nil {
+	if err := g.rc.create(); err != nil {
 		return answer, err
 	}
-	if err := g.rc.toReady(m.end, psn, g.access, timeout); err != nil {
+	psn := rand.Uint32() & 0xffffff
+	if err := g.rc.connect(from, m.end, psn, g.access, timeout); err != nil {
 		_ = g.close()
 		return answer, err
 	}
 	g.live, g.attempt = true, m.attempt
-	return message{
-		kind: kindAdmitted, pd: m.pd, attempt: m.attempt, generation: g.generation, end: g.rc.port.end(g.rc.number(), psn),
-		rkey: uint32(g.region.mrs[m.pd].rkey), address: g.region.address(), size: uint64(g.region.size),
-	}, nil
+	answer = g.notice(m.pd)
+	answer.kind, answer.attempt, answer.end = kindAdmitted, m.attempt, from.end(g.rc.number(), psn)
+	answer.address, answer.size = g.region.address(), uint64(g.region.size)
+	return answer, nil
 }
 
+// notice returns the kindGate message with the gate's generation, and with the key that the peer
+// may use now.
+func (g *gate) notice(pd rdmaio.PD) message {
+	m := message{kind: kindGate, pd: pd, generation: g.generation}
+	m.rkey = uint32(g.region.mrs[pd].rkey)
+	if g.fencesByKey() && g.access&rdmaio.RemoteWrite == 0 {
+		m.rkey, m.readOnly = uint32(g.region.readOnly.rkey), true
+	}
+	return m
+}
+
+// fencesByKey reports whether the card's access flags are not trusted to stop a WRITE. A peer
+// without RemoteWrite then gets the region's read-only key.
+func (g *gate) fencesByKey() bool { return g.region.readOnly != nil }
+
 // close ends the connection on which the peer's requests arrive, so that no request that was posted
-// on it can take effect any more. This is the slow path of a revocation. It moves the queue pair to
-// ERROR, waits for copies in progress, and moves the queue pair to RESET. The peer must then ask
-// for a new connection.
+// on it can take effect any more. This is the slow path of a revocation. It destroys the queue
+// pair, and waits for copies in progress. The peer must then ask for a new connection.
 func (g *gate) close() error {
 	g.generation++
-	if g.rc.c == nil {
-		g.markClosed()
-		return nil
+	if err := g.rc.destroy(); err != nil {
+		return err
 	}
 	if g.live {
-		_ = g.rc.toError() // an error does not matter, because RESET follows
 		if err := g.rc.port.quiesce(); err != nil {
-			return err
-		}
-	}
-	if g.rc.toReset() != nil {
-		if err := g.rc.destroy(); err != nil {
 			return err
 		}
 	}
@@ -90,9 +97,9 @@ func (g *gate) markClosed() {
 }
 
 // setAccess sets the peer's permissions. It changes the queue pair's flags if that is enough, and
-// otherwise closes the connection. It returns true if it closed the peer's current connection, in
-// which case the peer must be notified.
-func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (closed bool, err error) {
+// otherwise closes the connection. It returns true if the peer must be notified, because its
+// connection was closed or it may get another key.
+func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (notify bool, err error) {
 	if g.orphaned {
 		if err := g.close(); err != nil {
 			return false, err
@@ -107,7 +114,8 @@ func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (closed bool, err er
 	// The flags cannot tell grants apart. A WRITE of the old grant that the card retransmits would
 	// succeed under the new grant. So granting RemoteWrite again needs a new connection.
 	again := g.stale && given&rdmaio.RemoteWrite != 0
-	if !again && (taken == 0 || !alwaysCycle) {
+	mustClose := again || taken != 0 && (alwaysCycle || g.fencesByKey())
+	if !mustClose && g.rc.c != nil { // A failed close may have destroyed the queue pair.
 		err := g.rc.setAccess(a)
 		if err == nil && taken != 0 {
 			err = g.rc.port.quiesce()
@@ -115,7 +123,7 @@ func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (closed bool, err er
 		if err == nil {
 			g.access = a
 			g.stale = g.stale || taken&rdmaio.RemoteWrite != 0
-			return false, nil
+			return g.fencesByKey(), nil
 		}
 	}
 	if err := g.close(); err != nil {

@@ -20,7 +20,7 @@ type inbound struct {
 	conn        net.Conn
 	peer        *peer
 	incarnation uint64
-	wake        chan struct{} // signals that a queue pair for the peer was closed, so the peer must be notified
+	wake        chan struct{} // signals that the peer must be notified of a closed gate or a new key
 	left        chan struct{}
 	write       sync.Mutex
 }
@@ -110,8 +110,8 @@ func (v *inbound) recognize(g *greeting) error {
 
 // sendGenerations notifies the peer whenever ModifyAccess has closed one of the queue pairs that
 // receive the peer's requests. It sends each such queue pair's generation, which is a counter that
-// rises at each close. It also sends them at the start, because a notice on the previous connection
-// may have been lost.
+// rises at each close. The same message carries the key of a new grant. It also sends them at the
+// start, because a notice on the previous connection may have been lost.
 func (v *inbound) sendGenerations() {
 	for {
 		for _, m := range v.peer.generations() {

@@ -18,6 +18,8 @@ import (
 //     kindAdmitted or kindNotYet.
 //  3. If the peer changes a permission by closing the queue pair that receives that process's
 //     requests (its gate), it sends kindGate with the gate's new generation.
+//  4. The peer also sends kindGate if a grant replaces a read-only key. Older programs ignore the
+//     key in that message. Their next WRITE is refused, and they get the key by connecting again.
 //
 // Every message is a little-endian frame of frameSize bytes:
 //
@@ -32,6 +34,7 @@ import (
 //	    16     4  packet sequence number to start from
 //	    20     2  local identifier of the port (InfiniBand)
 //	    22     1  1 if the port needs a global route header; older programs send 0 and ignore it
+//	    23     1  1 if the key allows no WRITE; older programs send 0 and ignore it
 //	    24     4  remote key of the region
 //	    32     8  address of the region
 //	    40     8  size of the region
@@ -87,6 +90,7 @@ type message struct {
 	generation uint32
 	end        endpoint
 	rkey       uint32
+	readOnly   bool // rkey allows no WRITE, and a grant will replace it
 	address    uint64
 	size       uint64
 }
@@ -118,6 +122,9 @@ func (m *message) encode() (f frame) {
 	if m.end.needsGRH {
 		f[22] = 1
 	}
+	if m.readOnly {
+		f[23] = 1
+	}
 	le.PutUint32(f[24:], m.rkey)
 	le.PutUint64(f[32:], m.address)
 	le.PutUint64(f[40:], m.size)
@@ -135,6 +142,7 @@ func (f *frame) message() (m message, err error) {
 		rkey: le.Uint32(f[24:]), address: le.Uint64(f[32:]), size: le.Uint64(f[40:]),
 	}
 	m.end.needsGRH = f[22] != 0
+	m.readOnly = f[23] != 0
 	switch {
 	case m.kind < kindConnect || m.kind > kindGate:
 		return m, fmt.Errorf("message of unknown kind %d", m.kind)

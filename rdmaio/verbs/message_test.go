@@ -19,6 +19,7 @@ func TestMessagesSurviveTheWire(t *testing.T) {
 			attempt: rnd.Uint32(), generation: rnd.Uint32(), rkey: rnd.Uint32(), address: rnd.Uint64() >> 1, size: 1 + rnd.Uint64N(MaxRegion),
 			end: endpoint{qpn: rnd.Uint32() >> 8, psn: rnd.Uint32() >> 8, lid: uint16(rnd.Uint32()),
 				mtu: uint8(1 + rnd.IntN(5)), reads: uint8(rnd.Uint32()), needsGRH: rnd.IntN(2) == 1},
+			readOnly: rnd.IntN(2) == 1,
 		}
 		for i := range m.end.gid {
 			m.end.gid[i] = byte(rnd.Uint32())

@@ -43,21 +43,23 @@ type queuePair struct {
 	rc          *rcPair
 	psn         uint32
 	attempt     uint32
+	from        *path   // the local path of the connection
 	remote      message // the peer's kindAdmitted answer, with its region's address and key
 	refuseNext  bool    // the peer closed its receiving queue pair while q was idle; the next request fails
 
-	lane    *C.struct_x_lane
-	staged  int // how many work requests in q.lane are not yet posted to the card
-	inDirty bool
-	slots   [slotRing]slot
-	first   uint32 // the position of the oldest slot in use
-	next    uint32
-	readEnd uint32        // the position after the last READ
-	waiting int           // the number of requests that still have slots
-	cause   rdmaio.Status // the status for the first request that the card flushes
-	epoch   uint16        // rises at each failure and reconnection, to identify old completions
-	late    int           // how many work requests from before the last failure the card has not flushed yet
-	drained bool
+	lane      *C.struct_x_lane
+	staged    int // how many work requests in q.lane are not yet posted to the card
+	inDirty   bool
+	heldUntil time.Time // if not zero, the staged requests wait for a key: see queuePair.hold
+	slots     [slotRing]slot
+	first     uint32 // the position of the oldest slot in use
+	next      uint32
+	readEnd   uint32        // the position after the last READ
+	waiting   int           // the number of requests that still have slots
+	cause     rdmaio.Status // the status for the first request that the card flushes
+	epoch     uint16        // rises at each failure and reconnection, to identify old completions
+	late      int           // how many work requests from before the last failure the card has not flushed yet
+	drained   bool
 
 	block *block // the block of local memory that a request used last; it saves a search
 }
@@ -75,27 +77,19 @@ const (
 	// marker is a bit in a work request's id. It identifies the extra request that abort posts to
 	// learn when the card has flushed all earlier requests.
 	marker   = 1 << 15
-	drainFor = 50 * time.Millisecond // the timeout of drain; renew then replaces the card's queue pair
+	drainFor = 50 * time.Millisecond // the timeout of drain
 )
 
-func newQueuePair(p *Provider, r *peer, pd rdmaio.PD, cq *completionQueue) (*queuePair, error) {
+func newQueuePair(p *Provider, r *peer, pd rdmaio.PD, cq *completionQueue) *queuePair {
 	q := &queuePair{
 		owner: p, peer: r, pd: pd, cq: cq,
 		index: int(r.id)*rdmaio.MaxPDs + int(pd), cause: rdmaio.RetryExceeded,
 	}
 	q.gate = &gate{region: p.regions[pd], open: true}
-	var err error
-	q.gate.rc, err = newRCPair(p.port, p.domains[pd], p.unused, 1)
-	if err != nil {
-		return nil, err
-	}
-	q.rc, err = newRCPair(p.port, p.domains[pd], cq.c, sendSlots+1)
-	if err != nil {
-		_ = q.gate.rc.destroy()
-		return nil, err
-	}
+	q.gate.rc = &rcPair{port: p.port, pd: p.domains[pd], cq: p.unused, size: 1}
+	q.rc = &rcPair{port: p.port, pd: p.domains[pd], cq: cq.c, size: sendSlots + 1}
 	q.lane = (*C.struct_x_lane)(C.calloc(1, C.sizeof_struct_x_lane))
-	return q, nil
+	return q
 }
 
 // Peer returns the id of the process at the other end.
@@ -137,6 +131,10 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		return rdmaio.ErrClosed
 	}
 	p.takeNews()
+	needsKey := q.remote.readOnly && wr.Opcode == rdmaio.Write
+	if needsKey && q.inDirty {
+		q.cq.round() // takes the pair off the list of lanes that the next Poll posts
+	}
 	if q.state != rdmaio.StateReady {
 		return rdmaio.ErrNotReady
 	}
@@ -186,9 +184,14 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		return nil
 	}
 	q.stage(wr, inline, lengths[:pieces], true)
-	if !p.cfg.Batch || q.staged+maxPieces > stageSlots {
+	switch {
+	case q.staged+maxPieces > stageSlots:
 		q.flush()
-	} else if !q.inDirty {
+	case needsKey || q.holds():
+		q.hold()
+	case !p.cfg.Batch:
+		q.flush()
+	case !q.inDirty:
 		q.inDirty = true
 		q.cq.dirty[q.cq.count], q.cq.lanes[q.cq.count] = q, q.lane
 		q.cq.count++
@@ -274,7 +277,7 @@ func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, wh
 // the pair fails.
 func (q *queuePair) flush() {
 	C.x_flush(q.lane)
-	q.staged = 0
+	q.staged, q.heldUntil = 0, time.Time{}
 	if q.lane.refused != 0 {
 		q.restageRefused()
 		q.abort(rdmaio.RetryExceeded)
@@ -341,7 +344,7 @@ func (q *queuePair) flushFrom(status rdmaio.Status) {
 	}
 	q.waiting = 0
 	q.epoch++
-	q.staged, q.lane.staged = 0, 0
+	q.staged, q.lane.staged, q.heldUntil = 0, 0, time.Time{}
 }
 
 // abort puts a ready pair into StateError, and makes the card flush the requests in flight. The
@@ -412,51 +415,51 @@ func (q *queuePair) Reset() error {
 	return q.seek(0)
 }
 
-// seek resets the outgoing queue pair. After the given delay, a background goroutine then asks the
-// peer for a receiving queue pair (a gate) to connect to.
+// seek replaces the outgoing queue pair. After the given delay, a background goroutine then asks
+// the peer for a receiving queue pair (a gate) to connect to. If the card refuses, the pair is in
+// StateError, so that the next Reset tries again.
 func (q *queuePair) seek(after time.Duration) error {
-	err := q.renew()
 	q.attempt++
-	q.psn = rand.Uint32() & 0xffffff
 	r := q.peer
+	if err := q.renew(); err != nil {
+		q.state = rdmaio.StateError
+		r.connectFailed(err)
+		return err
+	}
+	q.psn = rand.Uint32() & 0xffffff
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	q.gate.open = true
-	r.asks[q.pd] = ask{active: err == nil, due: time.Now().Add(after), question: message{
-		kind: kindConnect, pd: q.pd, attempt: q.attempt, end: q.owner.port.end(q.rc.number(), q.psn),
+	r.asks[q.pd] = ask{active: true, due: time.Now().Add(after), question: message{
+		kind: kindConnect, pd: q.pd, attempt: q.attempt, end: endpoint{qpn: q.rc.number(), psn: q.psn},
 	}}
 	poke(r.wake)
-	return err
+	return nil
 }
 
-// renew moves the outgoing queue pair to INIT. It replaces the card's queue pair if the old one
-// could not be drained or reset.
+// renew replaces the card's outgoing queue pair with a new one.
 func (q *queuePair) renew() error {
-	_ = q.owner.port.quiesce() // Soft-RoCE may still be copying the data of abandoned READs
-	if q.late > 0 || q.rc.toReset() != nil {
-		if err := q.rc.destroy(); err != nil {
-			return err
-		}
-		q.cq.reserved -= q.late
-		q.late = 0
-	}
-	q.epoch++ // so that late completions of the old connection are ignored
-	if err := q.rc.toInit(0); err != nil {
+	if err := q.rc.destroy(); err != nil {
 		return err
 	}
+	_ = q.owner.port.quiesce() // Soft-RoCE may still be copying the data of abandoned READs
+	q.cq.reserved -= q.late
+	q.late = 0
+	q.epoch++ // so that late completions of the old connection are ignored
+	err := q.rc.create()
 	q.lane.qp = q.rc.c
-	return nil
+	return err
 }
 
 // join connects the outgoing queue pair to the peer's receiving queue pair, which the answer names,
 // and makes the pair ready. If the card refuses, it tries again after a pause.
-func (q *queuePair) join(answer *message, incarnation uint64) {
-	if err := q.rc.toReady(answer.end, q.psn, 0, q.owner.timeout); err != nil {
+func (q *queuePair) join(a *ask, incarnation uint64) {
+	if err := q.rc.connect(a.from, a.answer.end, q.psn, 0, q.owner.timeout); err != nil {
 		q.peer.connectFailed(err)
 		_ = q.seek(maxPause)
 		return
 	}
-	q.remote = *answer
+	q.from, q.remote = a.from, a.answer
 	q.incarnation = incarnation
 	q.refuseNext = false
 	q.state = rdmaio.StateReady
@@ -495,12 +498,12 @@ func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	if a != 0 && (r.dead || q.incarnation == 0 || q.incarnation != r.incarnation) {
 		return rdmaio.ErrNotReady
 	}
-	closed, err := q.gate.setAccess(a, p.cfg.AlwaysCycle)
+	notify, err := q.gate.setAccess(a, p.cfg.AlwaysCycle)
 	if err != nil {
 		r.problem = err
 		return rdmaio.ErrNotFenced
 	}
-	if closed && r.inbound != nil {
+	if notify && r.inbound != nil {
 		poke(r.inbound.wake)
 	}
 	return nil

@@ -4,6 +4,7 @@ package verbs
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,14 +38,14 @@ type peer struct {
 	// goroutine that uses the Provider accesses it.
 	reported [rdmaio.MaxPDs]uint32
 
-	mu             sync.Mutex
-	incarnation    uint64 // the newest incarnation seen so far, or 0
-	dead           bool   // that incarnation is known to be dead
-	gates          [rdmaio.MaxPDs]*gate
-	asks           [rdmaio.MaxPDs]ask
-	peerGeneration [rdmaio.MaxPDs]uint32 // how often the peer has closed each gate, as last reported
-	inbound        *inbound              // the peer's newest TCP connection to this process
-	problem        error
+	mu          sync.Mutex
+	incarnation uint64 // the newest incarnation seen so far, or 0
+	dead        bool   // that incarnation is known to be dead
+	gates       [rdmaio.MaxPDs]*gate
+	asks        [rdmaio.MaxPDs]ask
+	peerGates   [rdmaio.MaxPDs]message // the peer's newest kindGate message for each of its gates
+	inbound     *inbound               // the peer's newest TCP connection to this process
+	problem     error
 }
 
 // ask is one pair's request to connect to the peer's gate, the queue pair through which this
@@ -56,6 +57,7 @@ type ask struct {
 	sent     bool
 	due      time.Time // the question is not sent before this time
 	question message
+	from     *path // the local path that the question had when it was last sent
 	answer   message
 }
 
@@ -101,7 +103,7 @@ func (r *peer) recordIncarnation(incarnation uint64) error {
 	if r.incarnation != 0 && !r.dead {
 		r.closeGates()
 	}
-	clear(r.peerGeneration[:])
+	clear(r.peerGates[:])
 	for _, g := range r.gates {
 		if g != nil {
 			g.attempt = 0
@@ -158,6 +160,7 @@ func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, e
 			r.connectFailed(refused)
 		}
 	}()
+	from, noPath := r.owner.port.findPath()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.incarnation != incarnation || r.dead {
@@ -171,7 +174,10 @@ func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, e
 	if m.attempt < g.attempt {
 		return answer, false, nil
 	}
-	answer, refused = g.admit(m, r.owner.timeout)
+	refused = noPath
+	if refused == nil {
+		answer, refused = g.admit(m, from, r.owner.timeout)
+	}
 	if refused != nil {
 		return notYet, true, nil
 	}
@@ -186,28 +192,47 @@ func (r *peer) generations() (notices []message) {
 	defer r.mu.Unlock()
 	for pd, g := range r.gates {
 		if g != nil {
-			notices = append(notices, message{kind: kindGate, pd: rdmaio.PD(pd), generation: g.generation})
+			notices = append(notices, g.notice(rdmaio.PD(pd)))
 		}
 	}
 	return notices
 }
 
-// due returns the kindConnect messages that are due, and marks them as sent. It also returns the
-// time until the next message is due.
+// asking reports whether a kindConnect message waits to be sent.
+func (r *peer) asking() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.asks[:], ask.unsent)
+}
+
+func (a ask) unsent() bool { return a.active && !a.answered && !a.sent }
+
+// due returns the kindConnect messages that are due, with the port's present path, and marks them
+// as sent. It also returns the time until the next message is due. While the port has no path, no
+// message is due.
 func (r *peer) due(now time.Time) (questions []message, wait time.Duration) {
+	if !r.asking() {
+		return nil, time.Hour
+	}
+	from, err := r.owner.port.findPath()
+	if err != nil {
+		r.connectFailed(err)
+		return nil, maxPause
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	wait = time.Hour
 	for pd := range r.asks {
 		a := &r.asks[pd]
-		if !a.active || a.answered || a.sent {
+		if !a.unsent() {
 			continue
 		}
 		if left := a.due.Sub(now); left > 0 {
 			wait = min(wait, left)
 			continue
 		}
-		a.sent = true
+		a.sent, a.from = true, from
+		a.question.end = from.end(a.question.end.qpn, a.question.end.psn)
 		questions = append(questions, a.question)
 	}
 	return questions, wait
@@ -233,14 +258,14 @@ func (r *peer) handleMessage(incarnation uint64, m *message) {
 		return
 	}
 	if m.kind == kindGate {
-		if m.generation > r.peerGeneration[m.pd] {
-			r.peerGeneration[m.pd] = m.generation
+		if m.generation >= r.peerGates[m.pd].generation {
+			r.peerGates[m.pd] = *m
 			r.owner.news.Store(true)
 		}
 		return
 	}
 	a := &r.asks[m.pd]
-	if !a.active || a.answered || m.attempt != a.question.attempt {
+	if !a.active || !a.sent || a.answered || m.attempt != a.question.attempt {
 		return
 	}
 	switch m.kind {

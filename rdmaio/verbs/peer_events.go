@@ -24,7 +24,7 @@ func (p *Provider) takeNews() {
 		}
 		r.mu.Lock()
 		now := life{r.incarnation, r.dead}
-		asks, peerGeneration := r.asks, r.peerGeneration
+		asks, peerGates := r.asks, r.peerGates
 		for pd := range r.asks {
 			if asks[pd].answered {
 				r.asks[pd] = ask{}
@@ -39,7 +39,7 @@ func (p *Provider) takeNews() {
 		}
 		for pd := range rdmaio.PD(rdmaio.MaxPDs) {
 			if q := p.byIndex[id*rdmaio.MaxPDs+int(pd)]; q != nil {
-				q.applyNews(&asks[pd], peerGeneration[pd], now.incarnation)
+				q.applyNews(&asks[pd], &peerGates[pd], now.incarnation)
 			}
 		}
 	}
@@ -60,23 +60,24 @@ func (p *Provider) follow(id rdmaio.NodeID, now life) {
 		case q.state == rdmaio.StateReady:
 			q.abort(rdmaio.RetryExceeded)
 		case q.state == rdmaio.StateInit:
-			if err := q.seek(0); err != nil {
-				q.peer.setProblem(err)
-			}
+			_ = q.seek(0)
 		}
 	}
 }
 
 // applyNews updates the pair with what the background goroutines have heard from the peer. It
 // connects the pair if the peer has answered the pair's current request for a connection. It also
-// notices if the peer has closed that connection since: peerGeneration counts how often the peer
-// has closed its receiving queue pair, so it is then higher than when the pair connected.
-func (q *queuePair) applyNews(a *ask, peerGeneration uint32, incarnation uint64) {
+// notices if the peer has closed that connection since: the generation in the peer's notice is then
+// higher than when the pair connected.
+func (q *queuePair) applyNews(a *ask, notice *message, incarnation uint64) {
 	if a.answered && q.state == rdmaio.StateInit && a.question.attempt == q.attempt {
-		q.join(&a.answer, incarnation)
+		q.join(a, incarnation)
 	}
-	if q.state == rdmaio.StateReady && !q.refuseNext && peerGeneration > q.remote.generation {
+	if q.state == rdmaio.StateReady && !q.refuseNext && notice.generation > q.remote.generation {
 		q.refuse()
+	}
+	if q.state == rdmaio.StateReady && q.remote.readOnly {
+		q.takeKey(notice)
 	}
 }
 

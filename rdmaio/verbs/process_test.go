@@ -419,6 +419,13 @@ func TestStrangersAreToldWhy(t *testing.T) {
 	}
 }
 
+// TestSoftRoCEPassesTheFenceTest makes sure that the other tests cover the fast path.
+func TestSoftRoCEPassesTheFenceTest(t *testing.T) {
+	if err := newPlay(t, nil).owner.FlagsProblem(); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestNoSuchDevice(t *testing.T) {
 	if err := Probe(); err != nil {
 		t.Errorf("with a device there: %v", err)

@@ -33,6 +33,7 @@ type Provider struct {
 	cluster  [clusterLen]byte
 	timeout  uint8 // the queue pairs' timeout field, from timeoutCode
 	port     *port
+	distrust error            // why the card's access flags are not trusted, or nil
 	unused   *C.struct_ibv_cq // the completion queue that each gate (incoming queue pair) must have; always empty
 	stopped  int              // an eventfd that tells watchDevice to return
 	dialer   net.Dialer
@@ -61,9 +62,10 @@ type Provider struct {
 	unreported bool
 }
 
-// Open starts the transport, and begins to connect to the peers. It fails if no device has an
-// active port, if the port with the address of Config.Listen is down, or if it cannot listen on
-// that address.
+// Open tests the card's fence, starts the transport, and begins to connect to the peers. It fails
+// if it finds no usable port, or cannot listen on Config.Listen. The error matches syscall.ENETDOWN
+// if the port has no link, and syscall.EADDRNOTAVAIL if the host lacks the address. In these two
+// cases a later call may succeed.
 func Open(cfg Config) (*Provider, error) {
 	if err := checkConfig(&cfg); err != nil {
 		return nil, err
@@ -83,6 +85,9 @@ func Open(cfg Config) (*Provider, error) {
 		return nil, err
 	}
 	p.notice(cfg.Local, fmt.Sprintf("verbs: using %s, because %s", p.Device(), p.port.reason))
+	if p.distrust != nil {
+		p.notice(cfg.Local, fmt.Sprintf("verbs: fencing by %s, because %v", p.Fencing(), p.distrust))
+	}
 	p.watching.Go(p.watchDevice)
 	for id, address := range cfg.Peers {
 		p.readdress(p.peers[id], address)
@@ -102,6 +107,9 @@ func (p *Provider) open() (err error) {
 	}
 	if err := errors.Join(p.port.checkKernel(), p.port.quiesce()); err != nil {
 		return fmt.Errorf("verbs: %w", err)
+	}
+	if err := p.testFence(); err != nil {
+		return fmt.Errorf("verbs: %s: test of the fence: %w", p.port.name, err)
 	}
 	var cerr error
 	p.unused, cerr = C.ibv_create_cq(p.port.c.context, 16, nil, nil, 0)
@@ -132,7 +140,11 @@ func (p *Provider) listen() (ownAddress, error) {
 		p.listener, err = listen.Listen(p.ctx, "tcp", address)
 	}
 	if err != nil {
-		return ownAddress{}, fmt.Errorf("verbs: listen on %s: %w: is this process already running?", p.cfg.Listen, err)
+		advice := "is this process already running?"
+		if errors.Is(err, syscall.EADDRNOTAVAIL) {
+			advice = "no network interface has this address: check the address and the link"
+		}
+		return ownAddress{}, fmt.Errorf("verbs: listen on %s: %w: %s", p.cfg.Listen, err, advice)
 	}
 	return findOwnAddress(p.listener.Addr().(*net.TCPAddr).AddrPort()), nil
 }
@@ -156,6 +168,21 @@ func (p *Provider) Local() rdmaio.NodeID { return p.cfg.Local }
 
 // Device returns a description of the device, port and GID that this process uses.
 func (p *Provider) Device() string { return p.port.describe() }
+
+// Fencing describes the method by which write access is revoked, for logs and the status.
+func (p *Provider) Fencing() string {
+	switch {
+	case p.distrust != nil:
+		return "destroyed queue pairs and read-only keys"
+	case p.cfg.AlwaysCycle:
+		return "destroyed queue pairs"
+	}
+	return "queue pair access flags"
+}
+
+// FlagsProblem returns nil if Open has seen that the card's access flags stop a WRITE. Otherwise it
+// returns what Open saw instead, and the transport fences without relying on the flags.
+func (p *Provider) FlagsProblem() error { return p.distrust }
 
 // Problem returns the error of the last attempt to reach or serve the peer, or nil. If the local
 // port is down or the device has failed, it returns that error instead.
@@ -198,6 +225,9 @@ func (p *Provider) addRegion(pd rdmaio.PD, size int) ([]byte, error) {
 	}
 	p.domains[pd] = domain
 	err = r.register(pd, domain, true)
+	if err == nil && p.distrust != nil {
+		err = r.registerReadOnly(domain)
+	}
 	all := append(p.blocks, r)
 	for i := 0; i < len(all) && err == nil; i++ {
 		err = p.registerInAllDomains(all[i])
@@ -276,18 +306,16 @@ func (p *Provider) Connect(id rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQ
 	if err := p.setup.CheckConnect(id, pd, ok && queue.owner == p); err != nil {
 		return nil, err
 	}
-	q, err := newQueuePair(p, p.peers[id], pd, queue)
-	if err != nil {
-		return nil, err
+	q := newQueuePair(p, p.peers[id], pd, queue)
+	if err := q.seek(0); err != nil {
+		q.freeLane()
+		return nil, fmt.Errorf("verbs: connect: %w", err)
 	}
 	q.peer.mu.Lock()
 	q.peer.gates[pd] = q.gate
 	q.peer.mu.Unlock()
 	p.byIndex[q.index] = q
 	p.setup.AddPair(id, pd)
-	if err := q.seek(0); err != nil {
-		return nil, fmt.Errorf("verbs: connect: %w", err)
-	}
 	return q, nil
 }
 

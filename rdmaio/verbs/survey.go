@@ -74,13 +74,19 @@ func surveyDevice(device *C.struct_ibv_device, name string, only int) (ports []c
 // readGIDs returns the entries of a port's GID table that are in use. The table may have gaps.
 func readGIDs(context *C.struct_ibv_context, port, length int) (entries []gidEntry) {
 	for index := range length {
-		var e C.struct_ibv_gid_entry
-		if C.x_query_gid(context, C.int(port), C.int(index), &e) != 0 {
-			continue
+		if e, used := readGID(context, port, index); used {
+			entries = append(entries, e)
 		}
-		entries = append(entries, gidEntry{
-			index: index, gid: gid(e.gid), roceV2: e.gid_type == C.IBV_GID_TYPE_ROCE_V2, netdev: int(e.ndev_ifindex),
-		})
 	}
 	return entries
+}
+
+// readGID returns one entry of a port's GID table, and reports whether the entry is in use.
+func readGID(context *C.struct_ibv_context, port, index int) (entry gidEntry, used bool) {
+	var e C.struct_ibv_gid_entry
+	if C.x_query_gid(context, C.int(port), C.int(index), &e) != 0 {
+		return entry, false
+	}
+	roceV2 := e.gid_type == C.IBV_GID_TYPE_ROCE_V2
+	return gidEntry{index: index, gid: gid(e.gid), roceV2: roceV2, netdev: int(e.ndev_ifindex)}, true
 }
