@@ -72,6 +72,9 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 			Unreachable: cfg.Provider.Unreachable, TLS: cfg.Provider.TLS, Notice: cfg.Connection,
 		})
 	case "verbs":
+		if cfg.Provider.TLS != nil && cfg.Connection != nil {
+			cfg.Connection(local, "verbs: replication is not encrypted, because this transport has no TLS")
+		}
 		p, err = verbs.Open(verbs.Config{
 			Cluster: cfg.memoryName(), ClusterID: cfg.clusterID,
 			Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
@@ -152,6 +155,9 @@ func (r *Replica) reservePort() error {
 		return nil
 	}
 	l, err := names.Listen(self.Replication)
+	if r.lacksLink(err) {
+		return nil // openProvider waits for the address
+	}
 	if err != nil {
 		return fmt.Errorf("transport %s: %w; stop what uses this port, or choose another one for replication",
 			r.cfg.Provider.Name, err)
@@ -178,7 +184,11 @@ func (r *Replica) openProvider() (err error) {
 	listed := r.cfg
 	own, _ := r.cfg.member(r.cfg.ID)
 	listed.Members = append(r.others(), own)
-	r.provider, err = OpenProvider(&listed, r.start.number, &thread.Watch{Turns: &r.turns, Clock: Now, Wake: r.Wake})
+	watch := &thread.Watch{Turns: &r.turns, Clock: Now, Wake: r.Wake}
+	err = r.awaitLink(func() (err error) {
+		r.provider, err = OpenProvider(&listed, r.start.number, watch)
+		return err
+	})
 	r.serveTransport()
 	return err
 }
