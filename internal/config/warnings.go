@@ -155,7 +155,14 @@ func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 	if g.TLSCertificate != "" && !g.TLSAlways && m.FIXTLS+m.OUCHTLS+m.ITCHTLS+m.GlimpseTLS+m.HTTPTLS == "" {
 		warn("gateway.tls_certificate: no port uses it; set tls_always, or a port like fix_tls in [[members]]")
 	}
-	if r.TLSCertificate != "" && c.Provider != "tcp" && m.Admin == "" {
+	const exposed = "whoever reaches the RDMA network can read orders and take a replica's place; " +
+		"keep that network private, or set provider = 'tcp'"
+	switch {
+	case c.Provider == "verbs" && r.TLSCertificate != "":
+		warn("replication.tls_certificate: the transport verbs does not use it and has no TLS: %s", exposed)
+	case c.Provider == "verbs" && !loopback(m.Replication):
+		warn("replication: the transport verbs has no TLS: %s", exposed)
+	case c.Provider != "tcp" && r.TLSCertificate != "" && m.Admin == "":
 		warn("replication.tls_certificate: the transport %s does not use it", c.Provider)
 	}
 	if r.AllowPlain && r.TLSCertificate == "" && c.Provider == "tcp" && !loopback(m.Replication) {

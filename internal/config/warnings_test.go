@@ -19,6 +19,24 @@ func TestPlainReplicationBetweenHostsIsWarnedOf(t *testing.T) {
 	}
 }
 
+func TestVerbsWithoutTLSIsWarnedOf(t *testing.T) {
+	for _, c := range []struct{ provider, address, certificate, want string }{
+		{"verbs", "10.0.0.1:9171", "r.pem", "replication.tls_certificate: the transport verbs does not use it"},
+		{"verbs", "127.0.0.1:9171", "r.pem", "replication.tls_certificate: the transport verbs does not use it"},
+		{"verbs", "10.0.0.1:9171", "", "replication: the transport verbs has no TLS"},
+		{"verbs", "127.0.0.1:9171", "", ""},
+		{"tcp", "10.0.0.1:9171", "r.pem", ""},
+	} {
+		cfg := Default()
+		cfg.Provider, cfg.Replication.TLSCertificate = c.provider, c.certificate
+		cfg.Members[0].Replication, cfg.Members[0].Admin = c.address, "10.0.0.1:9191"
+		all := strings.Join(cfg.Warnings(""), "\n")
+		if !strings.Contains(all, c.want) || strings.Contains(all, "has no TLS") != (c.want != "") {
+			t.Errorf("%+v: %s", c, all)
+		}
+	}
+}
+
 func TestAFollowerNapWithoutEffectIsWarnedOf(t *testing.T) {
 	for _, provider := range []string{"tcp", "shm"} {
 		for _, nap := range []Duration{defaultFollowerNap, 2 * defaultFollowerNap} {
