@@ -38,7 +38,7 @@ func Diagnose(file string) ([]Check, error) {
 		return nil, err
 	}
 	cluster.MeanLoaded(cfg)
-	all := append(hostChecks("/", cfg, false), diskChecks(cfg)...)
+	all := slices.Concat(hostChecks("/", cfg, false), cardChecks(cfg), diskChecks(cfg))
 	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	running, others := Cluster(cfg)
 	others = append(append(others, referenceChecks(cfg, file)...), assetChecks(cfg)...)

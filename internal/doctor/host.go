@@ -22,7 +22,7 @@ import (
 // "/", but for tests. A demo works with all of them, only slower.
 func hostChecks(root string, cfg *config.Config, demo bool) []Check {
 	h := hostFiles(root)
-	all := []Check{h.fencing(cfg, demo), h.overcommit(), h.memory(cfg, demo), lockedMemory(cfg), h.largePages()}
+	all := []Check{h.fencing(cfg, demo), h.overcommit(), h.memory(cfg, demo), h.lockedMemory(cfg), h.largePages()}
 	return append(all, h.governor(), h.idleStates(), h.isolated())
 }
 
@@ -78,23 +78,6 @@ func (h hostFiles) memory(cfg *config.Config, demo bool) Check {
 
 // GiB writes a number of bytes for people.
 func GiB(n int64) string { return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30)) }
-
-// lockedMemory is what RDMA cards access.
-func lockedMemory(cfg *config.Config) Check {
-	var limit unix.Rlimit
-	err := unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit)
-	may := "any size"
-	if limit.Cur < 1<<60 {
-		may = fmt.Sprintf("at most %d KiB", limit.Cur>>10)
-	}
-	switch {
-	case err != nil:
-		return Check{"locked memory", OK, errNotKnown.Error(), ""}
-	case cfg.Provider == "verbs" && limit.Cur < uint64(2*cfg.Limits.LogBytes):
-		return Check{"locked memory", Problem, may + ", and an RDMA card needs the log in it", "use: ulimit -l unlimited (LimitMEMLOCK=infinity in systemd)"}
-	}
-	return Check{"locked memory", OK, may + "; transport " + cfg.Provider + " needs no more", ""}
-}
 
 func (h hostFiles) largePages() Check {
 	mode, err := h.read("sys/kernel/mm/transparent_hugepage/enabled")
