@@ -73,7 +73,7 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 		})
 	case "verbs":
 		if cfg.Provider.TLS != nil && cfg.Connection != nil {
-			cfg.Connection(local, "verbs: replication is not encrypted, because this transport has no TLS")
+			cfg.Connection(local, "verbs: replication is not encrypted: the transport has no TLS")
 		}
 		p, err = verbs.Open(verbs.Config{
 			Cluster: cfg.memoryName(), ClusterID: cfg.clusterID,

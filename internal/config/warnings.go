@@ -159,7 +159,8 @@ func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 		"keep that network private, or set provider = 'tcp'"
 	switch {
 	case c.Provider == "verbs" && r.TLSCertificate != "":
-		warn("replication.tls_certificate: the transport verbs does not use it and has no TLS: %s", exposed)
+		warn("replication.tls_certificate: the transport verbs does not use it and has no TLS: %s",
+			exposed)
 	case c.Provider == "verbs" && !loopback(m.Replication):
 		warn("replication: the transport verbs has no TLS: %s", exposed)
 	case c.Provider != "tcp" && r.TLSCertificate != "" && m.Admin == "":

@@ -20,9 +20,10 @@ func TestPlainReplicationBetweenHostsIsWarnedOf(t *testing.T) {
 }
 
 func TestVerbsWithoutTLSIsWarnedOf(t *testing.T) {
+	const unused = "replication.tls_certificate: the transport verbs does not use it"
 	for _, c := range []struct{ provider, address, certificate, want string }{
-		{"verbs", "10.0.0.1:9171", "r.pem", "replication.tls_certificate: the transport verbs does not use it"},
-		{"verbs", "127.0.0.1:9171", "r.pem", "replication.tls_certificate: the transport verbs does not use it"},
+		{"verbs", "10.0.0.1:9171", "r.pem", unused},
+		{"verbs", "127.0.0.1:9171", "r.pem", unused},
 		{"verbs", "10.0.0.1:9171", "", "replication: the transport verbs has no TLS"},
 		{"verbs", "127.0.0.1:9171", "", ""},
 		{"tcp", "10.0.0.1:9171", "r.pem", ""},

@@ -31,7 +31,8 @@ func TestLockedMemoryForVerbs(t *testing.T) {
 			t.Fatal(err)
 		}
 		status := "Name:\texchange\nCapEff:\t" + c.capabilities + "\nCapBnd:\t" + root + "\n"
-		if err := os.WriteFile(filepath.Join(dir, "proc/self/status"), []byte(status), 0o600); err != nil {
+		file := filepath.Join(dir, "proc/self/status")
+		if err := os.WriteFile(file, []byte(status), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		cfg := config.Default()

@@ -22,8 +22,8 @@ import (
 // "/", but for tests. A demo works with all of them, only slower.
 func hostChecks(root string, cfg *config.Config, demo bool) []Check {
 	h := hostFiles(root)
-	all := []Check{h.fencing(cfg, demo), h.overcommit(), h.memory(cfg, demo), h.lockedMemory(cfg), h.largePages()}
-	return append(all, h.governor(), h.idleStates(), h.isolated())
+	all := []Check{h.fencing(cfg, demo), h.overcommit(), h.memory(cfg, demo), h.lockedMemory(cfg)}
+	return append(all, h.largePages(), h.governor(), h.idleStates(), h.isolated())
 }
 
 // hostFiles reads what the kernel says in files.

@@ -85,7 +85,8 @@ func choosePort(all []candidate, own ownAddress, gidIndex int) (choice, error) {
 	}
 	at = slices.IndexFunc(chosen.gids, func(e gidEntry) bool { return e.index == chosen.gidIndex })
 	if at < 0 && gidIndex != 0 {
-		return choice{}, fmt.Errorf("%s: the GID index %d names an empty entry", chosen.name(), gidIndex)
+		return choice{}, fmt.Errorf("%s: the GID index %d names an empty entry",
+			chosen.name(), gidIndex)
 	}
 	if at >= 0 && (gidIndex != 0 || chosen.has(own)) {
 		chosen.address = &chosen.gids[at]

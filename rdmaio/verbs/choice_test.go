@@ -80,22 +80,26 @@ func TestChoosePort(t *testing.T) {
 // TestGIDIsFoundAgain changes a port's GID table after the choice.
 func TestGIDIsFoundAgain(t *testing.T) {
 	linkLocal, other := entry(0, "fe80::1", true, 2), entry(1, "10.9.0.1", true, 2)
+	own, onVLAN := entry(2, "10.0.0.1", true, 2), entry(3, "fe80::1", true, 4)
+	moved, movedV1 := entry(5, "10.0.0.1", true, 2), entry(4, "10.0.0.1", false, 2)
+	newcomer := entry(2, "10.8.0.1", true, 2)
 	port := candidate{device: "card", port: 1, active: true}
-	port.gids = []gidEntry{linkLocal, other, entry(2, "10.0.0.1", true, 2), entry(3, "fe80::1", true, 4)}
+	port.gids = []gidEntry{linkLocal, other, own, onVLAN}
 	for _, c := range []struct {
 		name, ip string
 		netdev   int
 		table    []gidEntry
 		want     string
 	}{
-		{"moved", "10.0.0.1", 0, []gidEntry{other, entry(4, "10.0.0.1", false, 2), entry(5, "10.0.0.1", true, 2)}, "5"},
-		{"replaced", "10.0.0.1", 0, []gidEntry{other, entry(2, "10.8.0.1", true, 2)}, "has lost the address 10.0.0.1"},
+		{"moved", "10.0.0.1", 0, []gidEntry{other, movedV1, moved}, "5"},
+		{"replaced", "10.0.0.1", 0, []gidEntry{other, newcomer}, "has lost the address 10.0.0.1"},
 		{"VLAN is gone", "fe80::1%vlan", 4, []gidEntry{linkLocal}, "has lost the address fe80::1"},
-		{"any GID, with IPv4", "127.0.0.1", 0, []gidEntry{linkLocal, entry(6, "10.8.0.1", true, 2)}, "6"},
+		{"any GID, with IPv4", "127.0.0.1", 0, []gidEntry{linkLocal, newcomer}, "2"},
 		{"any GID, without IPv4", "127.0.0.1", 0, []gidEntry{linkLocal}, "0"},
 		{"no GID", "127.0.0.1", 0, nil, "has no address"},
 	} {
-		chosen, err := choosePort([]candidate{port}, ownAddress{ip: netip.MustParseAddr(c.ip), netdev: c.netdev}, 0)
+		listening := ownAddress{ip: netip.MustParseAddr(c.ip), netdev: c.netdev}
+		chosen, err := choosePort([]candidate{port}, listening, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -38,7 +38,7 @@ type fakeDriver int
 
 const (
 	forcesWrite    fakeDriver = C.FORCES_WRITE     // every queue pair allows WRITEs
-	keepsWrite     fakeDriver = C.KEEPS_WRITE      // a queue pair that has allowed WRITEs always does
+	keepsWrite     fakeDriver = C.KEEPS_WRITE      // no change of flags removes WRITEs
 	ignoresNoFlags fakeDriver = C.IGNORES_NO_FLAGS // empty access flags change nothing
 	resetIsError   fakeDriver = C.RESET_IS_ERROR   // RESET moves a queue pair to ERROR
 	ignoresKeys    fakeDriver = C.IGNORES_KEYS     // every key allows WRITEs

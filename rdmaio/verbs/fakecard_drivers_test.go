@@ -54,12 +54,13 @@ func expectRefusal(t *testing.T, writer, owner *end, when string) {
 
 func TestOpenTestsTheFence(t *testing.T) {
 	const byKey = "destroyed queue pairs and read-only keys: "
+	const written = byKey + "the card executed a WRITE that the access flags had revoked"
 	for faults, want := range map[fakeDriver]string{
 		0:                         "queue pair access flags: <nil>",
 		resetIsError:              "queue pair access flags: <nil>",
-		forcesWrite:               byKey + "the card executed a WRITE that the access flags had revoked",
-		keepsWrite:                byKey + "the card executed a WRITE that the access flags had revoked",
-		ignoresNoFlags:            byKey + "the card executed a WRITE that the access flags had revoked",
+		forcesWrite:               written,
+		keepsWrite:                written,
+		ignoresNoFlags:            written,
 		noLoopback:                byKey + "an allowed WRITE from the port to itself failed",
 		forcesWrite | ignoresKeys: "a read-only key, so it cannot stop a deposed leader",
 		noQueuePairs:              "the card must support reliable connections",
@@ -116,7 +117,8 @@ func (e *end) awaitKey(t *testing.T) {
 // TestWriteWaitsForItsKey posts WRITEs before the key of their grant has arrived. They must succeed
 // in their order among the READs, because a refusal would depose a new leader.
 func TestWriteWaitsForItsKey(t *testing.T) {
-	onFaultyDrivers(t, Config{UnreachableAfter: time.Minute}, func(t *testing.T, writer, owner *end) {
+	cfg := Config{UnreachableAfter: time.Minute}
+	onFaultyDrivers(t, cfg, func(t *testing.T, writer, owner *end) {
 		read := func(id uint64, into []byte) {
 			wr := rdmaio.WorkRequest{ID: id, Opcode: rdmaio.Read, Local: into}
 			if err := writer.pairs[0].PostSend(&wr); err != nil {
@@ -140,7 +142,8 @@ func TestWriteWaitsForItsKey(t *testing.T) {
 // TestHeldWriteEndsWithItsGrant revokes and grants again before the writer has taken the key of the
 // first grant. The WRITE that waited for that key must not land under the second grant.
 func TestHeldWriteEndsWithItsGrant(t *testing.T) {
-	onFaultyDrivers(t, Config{UnreachableAfter: time.Minute}, func(t *testing.T, writer, owner *end) {
+	cfg := Config{UnreachableAfter: time.Minute}
+	onFaultyDrivers(t, cfg, func(t *testing.T, writer, owner *end) {
 		writer.post(t, 1, 64, "too late")
 		owner.set(t, readWrite)
 		owner.set(t, rdmaio.RemoteRead)

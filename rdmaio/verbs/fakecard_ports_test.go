@@ -210,7 +210,9 @@ func TestAddressThatReturns(t *testing.T) {
 	setFakePort(0, 1, fakePort{})
 	resetAll(t, first, second)
 	const lost = "fakecard0 port 1 has lost the address 10.0.0.1"
-	await(t, "the loss is shown", func() bool { return log.count(lost) > 0 && first.ownProblemHas(lost) })
+	await(t, "the loss is shown", func() bool {
+		return log.count(lost) > 0 && first.ownProblemHas(lost)
+	})
 	setFakePort(1, 1, fakePort{address: "10.0.0.2", moved: true})
 	setFakePort(0, 1, fakePort{address: "10.0.0.1", moved: true})
 	expectWrite(t, first, second, rdmaio.Success)

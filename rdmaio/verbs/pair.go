@@ -58,7 +58,7 @@ type queuePair struct {
 	waiting   int           // the number of requests that still have slots
 	cause     rdmaio.Status // the status for the first request that the card flushes
 	epoch     uint16        // rises at each failure and reconnection, to identify old completions
-	late      int           // how many work requests from before the last failure the card has not flushed yet
+	late      int           // work requests from before the last failure that are not flushed yet
 	drained   bool
 
 	block *block // the block of local memory that a request used last; it saves a search
@@ -431,7 +431,8 @@ func (q *queuePair) seek(after time.Duration) error {
 	defer r.mu.Unlock()
 	q.gate.open = true
 	r.asks[q.pd] = ask{active: true, due: time.Now().Add(after), question: message{
-		kind: kindConnect, pd: q.pd, attempt: q.attempt, end: endpoint{qpn: q.rc.number(), psn: q.psn},
+		kind: kindConnect, pd: q.pd, attempt: q.attempt,
+		end: endpoint{qpn: q.rc.number(), psn: q.psn},
 	}}
 	poke(r.wake)
 	return nil
