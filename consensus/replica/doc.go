@@ -21,6 +21,7 @@
 //	config.go                  Config; config_directories.go checks its two directories
 //	config_advice.go           adds what to do to an error about a directory
 //	config_transport.go        access to the memory of other replicas
+//	config_transport_link.go   waits for an RDMA port that has no link yet
 //	loop.go                    the loop: its work, and where it waits
 //	loop_sockets.go            over TCP the loop sleeps in one wait, and what arrives wakes it
 //	loop_prompt.go             a leader handles the clients' commands before other work

@@ -57,7 +57,7 @@ func TestTwoDevices(t *testing.T) {
 		})
 		setLink(t, "veth0", "down")
 		p.until("the port is down", func() bool {
-			return log.count("rxe0 port 1 is down") == 1 && p.owner.ownProblemHas("is down")
+			return log.count("1 verbs: rxe0 port 1 is down") == 1 && p.owner.ownProblemHas("is down")
 		})
 		_, err := Open(Config{Cluster: "c", Local: 1, Incarnation: 1, Listen: "10.9.0.1:6995"})
 		if !strings.Contains(fmt.Sprint(err), "rxe0 port 1 is down") {
