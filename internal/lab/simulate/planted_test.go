@@ -60,7 +60,7 @@ const plantedSeeds = 1000
 // firstSeeds are tried before all others, for bugs that few seeds show: with FIX clients on one
 // day, first without habits and then with them, then with all but gateways, then with all.
 var firstSeeds = map[string]uint64{
-	"number not at a majority": 413, "request served twice": 63, "joining number ignored": 3283, "kept entries have a gap": 284,
+	"number not at a majority": 211, "request served twice": 66, "joining number ignored": 3283, "kept entries have a gap": 284,
 	"reports before a reset are dropped": 27, "sent again before it was sent": 210,
 	"participants without funds pay nothing": 59, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
 	"pieces trade before what is overdue": 409,
