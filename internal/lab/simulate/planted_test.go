@@ -21,7 +21,7 @@ var plantedBugs = []string{
 	"elected by a minority", "proposal number reused", "followers not updated", "tails not read", "lowest number adopted", "one entry of a tail",
 	"acknowledge before majority", "failed write counts", "apply above commit",
 	"commit offset learnt elsewhere", "canary ignored", "purged too early", "restarted replica votes", "learner counts",
-	"commit word believed at once", "number not at a majority", "request served twice", "joining number ignored", "kept entries have a gap",
+	"commit word believed at once", "number not at a majority", "request served twice", "kept entries have a gap",
 	"promise of a dead incarnation", "all have to let it in", "the dead hold the log",
 	// book
 	"wall clock in apply", "map order in matching", "last come first served", "replacement keeps its price", "fill or kill fills in part",
@@ -60,8 +60,8 @@ const plantedSeeds = 1000
 // firstSeeds are tried before all others, for bugs that few seeds show: with FIX clients on one
 // day, first without habits and then with them, then with all but gateways, then with all.
 var firstSeeds = map[string]uint64{
-	"number not at a majority": 211, "request served twice": 66, "joining number ignored": 3283, "kept entries have a gap": 284,
-	"reports before a reset are dropped": 27, "sent again before it was sent": 210,
+	"number not at a majority": 211, "request served twice": 66, "kept entries have a gap": 24,
+	"reports before a reset are dropped": 27, "sent again before it was sent": 20,
 	"participants without funds pay nothing": 59, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
 	"pieces trade before what is overdue": 409,
 	// These were real faults.
@@ -152,6 +152,19 @@ func TestPlantedBugBehindLaggards(t *testing.T) {
 	if found.Violation == "" {
 		found = firstFound(plantedSeeds, o)
 	}
+	if found.Violation == "" {
+		t.Fatalf("not found in %d seeds", plantedSeeds)
+	}
+	t.Logf("seed %d: %s", found.Seed, found.Violation)
+}
+
+// A follower has a higher number than its leader if it has promised the offer of a candidate that
+// then failed. That takes five replicas, of which two are cut off from the leader. So only seeds
+// with such cuts are played.
+func TestPlantedBugOfAJoiningFollower(t *testing.T) {
+	defer planted.Plant("")
+	planted.Plant("joining number ignored")
+	found := firstFound(plantedSeeds, Options{Replicas: 5, only: []fault{ambushCut, heal}})
 	if found.Violation == "" {
 		t.Fatalf("not found in %d seeds", plantedSeeds)
 	}
