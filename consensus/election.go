@@ -32,7 +32,7 @@ func (n *Node) heartbeat() {
 // handleRecord decodes a peer's published status (its record) after a successful READ, and reacts
 // to what it shows.
 func (n *Node) handleRecord(p *peer) {
-	oldFlags := p.published.flags
+	oldFlags, oldHolder := p.published.flags, p.published.holder
 	p.seenAt = p.readAt
 	if trip := max(n.now-p.readAt, 1); p.roundTrip == 0 || trip < p.roundTrip {
 		p.roundTrip = trip
@@ -76,6 +76,9 @@ func (n *Node) handleRecord(p *peer) {
 		n.awaited = awaited{from: p.id, until: n.now + n.handOverTime()}
 	}
 	n.watchHolder(p)
+	if oldHolder == uint64(n.cfg.Local) && p.published.holder != oldHolder {
+		n.renewRevokedPair(p)
+	}
 	if p.id == n.holder && p.published.flags&flagEstablished == 0 {
 		// A candidate may not have written its commit offset to this log, so use the one that it
 		// publishes.

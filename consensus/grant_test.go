@@ -182,3 +182,55 @@ func TestAVoterThatHasCaughtUpStands(t *testing.T) {
 	s.crash(1)
 	s.must("a leader", 200*time.Microsecond, func() bool { return s.runningLeader() != 0 })
 }
+
+// card wraps a transport under the name of verbs, which ends a connection at its second grant. It
+// records the connections that have served a grant.
+type card struct {
+	rdmaio.Provider
+	used map[[2]rdmaio.NodeID]bool // by owner and writer: the connection has served a revoked grant
+}
+
+func (c card) Name() string { return "verbs" }
+
+func (c card) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQueue) (rdmaio.QueuePair, error) {
+	q, err := c.Provider.Connect(peer, pd, cq)
+	if pd == logPD {
+		return cardPair{q, c}, err
+	}
+	return q, err
+}
+
+type cardPair struct {
+	rdmaio.QueuePair
+	card card
+}
+
+func (q cardPair) ModifyAccess(a rdmaio.Access) error {
+	if q.Access()&^a&rdmaio.RemoteWrite != 0 {
+		q.card.used[[2]rdmaio.NodeID{q.card.Local(), q.Peer()}] = true
+	}
+	return q.QueuePair.ModifyAccess(a)
+}
+
+func (q cardPair) Reset() error {
+	delete(q.card.used, [2]rdmaio.NodeID{q.Peer(), q.card.Local()})
+	return q.QueuePair.Reset()
+}
+
+// An idle leader that hands over has no WRITE that could fail. It must still renew its connections
+// long before it stands again.
+func TestAFormerLeaderRenewsItsConnectionsOnACard(t *testing.T) {
+	used := map[[2]rdmaio.NodeID]bool{}
+	s := newStage(t, 3, calmFabric(), func(int) Config { return smallConfig() })
+	s.wrap = func(_ int, p rdmaio.Provider) rdmaio.Provider { return card{p, used} }
+	s.startAll()
+	s.must("1 leads", 20*time.Millisecond, func() bool { return s.leads(1, 2) })
+	s.run(time.Millisecond)
+	if err := s.nodes[1].HandOver(2); err != nil {
+		t.Fatal(err)
+	}
+	s.run(time.Millisecond)
+	if !s.leads(2, 2) || len(used) > 0 {
+		t.Errorf("connections of a revoked grant remain: %v\n%s", used, s.statuses())
+	}
+}

@@ -151,6 +151,16 @@ func (n *Node) watchHolder(p *peer) {
 	}
 }
 
+// renewRevokedPair connects to a peer's log again after this node has lost the permission for it.
+// An RDMA card cannot tell two grants apart, so the transport verbs ends a connection that has
+// served an earlier grant. If it did that only at the next grant, this node's next election would
+// fail.
+func (n *Node) renewRevokedPair(p *peer) {
+	if p.state == unknown && p.asked == 0 && n.provider.Name() == "verbs" {
+		_ = p.log.Reset()
+	}
+}
+
 // revoke takes write permission from the current holder, so that the given replica can get it. It
 // does nothing if that replica is already the holder. It returns false if the transport cannot
 // guarantee that the holder's WRITEs have stopped.

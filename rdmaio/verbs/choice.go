@@ -85,8 +85,8 @@ func choosePort(all []candidate, own ownAddress, gidIndex int) (choice, error) {
 	}
 	at = slices.IndexFunc(chosen.gids, func(e gidEntry) bool { return e.index == chosen.gidIndex })
 	if at < 0 && gidIndex != 0 {
-		return choice{}, fmt.Errorf("%s: the GID index %d names an empty entry",
-			chosen.name(), gidIndex)
+		const format = "%s: the GID index %d names an empty entry" // its address may still come
+		return choice{}, linkError(fmt.Sprintf(format, chosen.name(), gidIndex))
 	}
 	if at >= 0 && (gidIndex != 0 || chosen.has(own)) {
 		chosen.address = &chosen.gids[at]

@@ -20,7 +20,7 @@ import "time"
 // holds reports whether the staged requests wait for a key.
 func (q *queuePair) holds() bool { return !q.heldUntil.IsZero() }
 
-// hold keeps the staged requests from the card until the key arrives, the lane is full, or
+// hold keeps the staged requests from the card until the key arrives, or
 // Config.UnreachableAfter has passed.
 func (q *queuePair) hold() {
 	if q.holds() {

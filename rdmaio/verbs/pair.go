@@ -171,6 +171,9 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	if q.waiting == SendQueueDepth || int(q.next-q.first)+all > sendSlots || q.cq.full(all, signaled) {
 		return rdmaio.ErrQueueFull
 	}
+	if q.holds() && q.staged+2*maxPieces > stageSlots {
+		return rdmaio.ErrQueueFull // a full lane would have to be posted with the read-only key
+	}
 	if signaled {
 		q.cq.owed++
 	}

@@ -62,7 +62,7 @@ const plantedSeeds = 1000
 var firstSeeds = map[string]uint64{
 	"number not at a majority": 211, "request served twice": 66, "kept entries have a gap": 24,
 	"reports before a reset are dropped": 27, "sent again before it was sent": 20,
-	"participants without funds pay nothing": 59, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
+	"participants without funds pay nothing": 152, "a repeated transfer is booked again": 32, "a sell needs no cover": 92,
 	"pieces trade before what is overdue": 409,
 	// These were real faults.
 	"a late Logon dates the reset back": 119, "a lost Logout lets old numbers in": 7,
