@@ -2,9 +2,11 @@ package replica
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
+	"exchange/consensus"
 	"exchange/rdmaio"
 )
 
@@ -53,6 +55,8 @@ type diskWatch struct {
 	checkedAt int64
 	syncs     stall // of this replica's journal
 	releases  stall // of the output, which depends on the other replicas' disks too
+	// members has, on the leader, the stall of each member's disk by its id.
+	members [rdmaio.MaxNodes + 1]stall
 	// goal is the last entry that this leader had applied when it chose to hand over. The other
 	// disks must store that entry first. It is 0 if no handover is wanted.
 	goal uint64
@@ -73,6 +77,10 @@ func (r *Replica) watchDisk(now int64) {
 	passed := time.Duration(now - w.checkedAt)
 	w.checkedAt = now
 	w.releases.check(g.released, g.released < r.applied.Index || g.full, passed)
+	for _, m := range r.members.voting.Members {
+		stored := r.node.Stored(rdmaio.NodeID(m.ID))
+		w.members[m.ID].check(stored, r.lead.active && stored < r.applied.Index, passed)
+	}
 	if g.journal == nil {
 		return
 	}
@@ -88,6 +96,22 @@ func (r *Replica) watchDisk(now int64) {
 	} else if r.node.Durable() >= w.goal {
 		r.handOverToDiskWith(w.goal)
 	}
+}
+
+// checkDisks returns an error if too few of the given voters have a working disk to meet the
+// durability policy. Only the leader knows that.
+func (g *gate) checkDisks(voters consensus.Seats) error {
+	var hung consensus.Seats
+	for id := 1; id <= rdmaio.MaxNodes; id++ {
+		if voters.Has(id) && g.watch.members[id].lasted >= hungAfter {
+			hung = hung.With(id)
+		}
+	}
+	if g.policy <= policyMemory || voters.Count()-hung.Count() >= g.policy.diskCopies(voters) {
+		return nil
+	}
+	return fmt.Errorf("the cluster would acknowledge nothing, because the disk of replica %v stores no "+
+		"entries: repair it or remove that replica first", hung)
 }
 
 // stuck reports whether the journal has stalled for so long that this replica should not lead.

@@ -3,6 +3,7 @@ package replica
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -138,4 +139,18 @@ func TestAPauseIsNoHungDisk(t *testing.T) {
 	w.tick(1)
 	w.services[1].replica.watchDisk(w.net.Now() + int64(time.Minute))
 	w.wantHung()
+}
+
+// While the disk of replica 3 hangs, the other two are needed. Only replica 3 may give up its vote.
+func TestAChangeOfMembersNeedsEnoughWorkingDisks(t *testing.T) {
+	w := newWatched(t, DurabilityDisk)
+	w.tick(1)
+	w.disks = []int{1, 2}
+	w.tick(6)
+	for id, refused := range map[int]bool{2: true, 3: false} {
+		_, _, err := w.services[1].replica.planStep(Change{Kind: DemoteMember, Member: Member{ID: id}})
+		if hung := err != nil && strings.Contains(err.Error(), "disk of replica 3"); hung != refused {
+			t.Errorf("demote %d: %v", id, err)
+		}
+	}
 }

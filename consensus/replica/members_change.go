@@ -186,6 +186,9 @@ func (r *Replica) planStep(c Change) (next Membership, entry []byte, err error) 
 	if err := r.node.CheckChange(next.Seats()); err != nil {
 		return next, nil, followersRefusal{fmt.Errorf("%w: %w", ErrRefused, err)}
 	}
+	if err := r.gate.checkDisks(next.Seats()); err != nil {
+		return next, nil, fmt.Errorf("%w: %w", ErrRefused, err)
+	}
 	return next, entry, nil
 }
 

@@ -61,7 +61,7 @@ func (o *Operation) describe(types schemas) node {
 	}
 	described := node{"operationId": strings.Join(words, ""), "summary": o.Short, "responses": responses,
 		"description": strings.TrimSpace(o.Long + "\n\nIt needs the role " + string(o.Role()) + "."),
-		"x-role":      o.Role(), "x-repeatable": o.RepeatableAsJSON()}
+		"x-role":      o.Role(), "x-repeatable": o.repeatableAsJSON()}
 	if o.ReadOnly {
 		parameters := []node{}
 		for _, p := range o.Parameters {
@@ -84,9 +84,9 @@ func (o *Operation) describe(types schemas) node {
 	return described
 }
 
-// RepeatableAsJSON is false where a replica may generate a secret: a second request makes another
+// repeatableAsJSON is false where a replica may generate a secret: a second request makes another
 // one. The command line generates it once, before its first request.
-func (o *Operation) RepeatableAsJSON() bool { return o.ReadOnly || o.Repeatable && o.Hash == nil }
+func (o *Operation) repeatableAsJSON() bool { return o.ReadOnly || o.Repeatable && o.Hash == nil }
 
 func (p *Parameter) schema() node {
 	schema := node{"type": "string"}

@@ -34,6 +34,14 @@ func (o *Operation) MarkRepeated(request url.Values) {
 	}
 }
 
+// RepeatableUnnoticed reports whether a replica may repeat a JSON request after a lost answer,
+// without its client's knowledge. The second answer must mean what the first would have meant. That
+// is not so for a new participant, whose name may be in use by the first request or by another
+// customer.
+func (o *Operation) RepeatableUnnoticed() bool {
+	return o.repeatableAsJSON() && !o.Takes(sameCustomerKey)
+}
+
 // addParticipant is put for a new participant. A back office must never take another customer's
 // account for the one that it has just opened.
 func addParticipant(s *reference.State, a *Changes, key reference.Key, settings map[string]string,

@@ -32,7 +32,7 @@ func TestGeneratedRoutesPage(t *testing.T) {
 			t.Errorf("%s has no description", o.Path())
 		}
 		repeatable := "no"
-		if o.RepeatableAsJSON() {
+		if o.repeatableAsJSON() {
 			repeatable = "yes"
 		}
 		page += fmt.Sprintf("| %s [`%s`](commands.md#admin-%s) | %s | `%s` | %s | %s |\n", o.Method(), o.Path(),

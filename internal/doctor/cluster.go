@@ -65,6 +65,10 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 			all = append(all, Check{name + " vote", Problem, fmt.Sprintf("it runs with voter = %v, and this file says %v", !s.NonVoter, m.Votes()),
 				"give all replicas the same [[members]]"})
 		}
+		if s.DiskHung > 0 {
+			all = append(all, Check{hungDiskCheck(m.ID), Problem, replicaapi.HungDiskText(s.DiskHung),
+				"repair or replace that disk, and stop no other voter meanwhile"})
+		}
 		all = append(all, recordsChecks(name, s.Records)...)
 		if r := s.Reference; r.Differences > 0 {
 			all = append(all, Check{name + " reference data", Warning, "its file differs: " + named(r.First, r.Differences), r.Advice})
@@ -82,6 +86,9 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 	}
 	return running, all
 }
+
+// hungDiskCheck returns the name of the check that reports a replica's hung disk.
+func hungDiskCheck(id int) string { return fmt.Sprintf("replica %d disk", id) }
 
 // membersCheck compares the members of the file with those in force.
 func membersCheck(cfg *config.Config) Check {

@@ -38,9 +38,13 @@ func Diagnose(file string) ([]Check, error) {
 		return nil, err
 	}
 	cluster.MeanLoaded(cfg)
-	all := slices.Concat(hostChecks("/", cfg, false), cardChecks(cfg), diskChecks(cfg))
-	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	running, others := Cluster(cfg)
+	all := append(hostChecks("/", cfg, false), cardChecks(cfg)...)
+	// A write to a hung disk would block this process until the disk continues.
+	if !slices.ContainsFunc(others, func(c Check) bool { return c.Name == hungDiskCheck(cfg.ID) }) {
+		all = append(all, diskChecks(cfg)...)
+	}
+	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	others = append(append(others, referenceChecks(cfg, file)...), assetChecks(cfg)...)
 	return slices.Concat(all, portChecks(cfg, running), ringChecks(cfg, running), others), nil
 }

@@ -24,6 +24,13 @@ type State struct {
 	Reset bool
 }
 
+// LeftWhileWaiting reports whether the client has closed or reset the connection, and its request
+// had waited in the socket before this process read it at the given time. A client that has merely
+// finished sending closes its side too, so a closed connection alone proves nothing.
+func (s State) LeftWhileWaiting(readAt time.Time) bool {
+	return (s.Closed || s.Reset) && s.Age > time.Since(readAt)
+}
+
 // Of returns the state of a connection, which may be wrapped by TLS or by an HTTP port.
 func Of(conn net.Conn) (s State) {
 	switch c := conn.(type) {

@@ -14,6 +14,7 @@ import (
 	"exchange/internal/ledger"
 	"exchange/internal/rate"
 	"exchange/internal/store/reports"
+	"exchange/internal/tcpstate"
 	public "exchange/marketdata/web"
 
 	"github.com/fasthttp/websocket"
@@ -153,6 +154,13 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	public.Identify(http, c.key.Participant)
 	if !http.IsGet() && !c.key.Trade {
 		return errReadOnly
+	}
+	// A late cancel of one order does no harm. Any other change could undo what its client has done
+	// at another replica since.
+	harmless := http.IsGet() || http.IsDelete() && id != ""
+	if !harmless && tcpstate.Of(http.Conn()).LeftWhileWaiting(http.Time()) {
+		return refuse(fasthttp.StatusServiceUnavailable, "the request was not executed, because the client "+
+			"closed the connection while it waited; keep the connection open until the answer has come")
 	}
 	c.params, bad = paramsOf(http.QueryArgs(), body)
 	if bad != nil {

@@ -10,12 +10,10 @@ import (
 // whether it did. Such a request has typically been in the socket of a frozen replica. Its operator
 // has since been told that the outcome is unknown, and may have done something else.
 //
-// Replicas and commands reset the connection when they give up. Other clients just close it, but so
-// does a client that has finished sending and still reads. So a closed connection counts only if
-// the request has also waited.
+// Replicas and commands reset the connection when they give up. Other clients just close it.
 func (h *Server) refuseGivenUp(c *fasthttp.RequestCtx) bool {
 	s := tcpstate.Of(c.Conn())
-	givenUp := s.Reset || s.Closed && s.Age > 0
+	givenUp := s.Reset || s.LeftWhileWaiting(c.Time())
 	if givenUp {
 		h.r.Log.Warn().Str("request", forLog(c)).Msg("an action was not carried out, because its client had given up")
 		c.Error("the action was not carried out, because the client closed the connection while the request "+

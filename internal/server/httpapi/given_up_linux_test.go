@@ -48,7 +48,7 @@ func TestAnActionThatWasGivenUpIsNotExecuted(t *testing.T) {
 			close(accepted)
 			wait.Until(t.Context(), func() bool {
 				s := tcpstate.Of(conn)
-				return s.Reset || s.Closed && s.Age > 0
+				return s.Reset || s.Closed && s.Age > 100*time.Millisecond
 			})
 			h, served := backOffice()
 			c := new(fasthttp.RequestCtx)

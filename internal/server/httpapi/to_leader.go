@@ -60,7 +60,7 @@ func (h *Server) whileLeading(id int, grace time.Duration) (_ context.Context, s
 // passOn sends an operator's request to the leader, and copies the leader's answer to the client.
 func (h *Server) passOn(c *fasthttp.RequestCtx, to config.Member, o *admin.Operation, request url.Values) {
 	err := h.askLeader(c, to, o, request)
-	if err == nil || errors.Is(err, replicaapi.ErrLeaderChanged) && o.RepeatableAsJSON() && h.repeat(c, o, request) {
+	if err == nil || errors.Is(err, replicaapi.ErrLeaderChanged) && o.RepeatableUnnoticed() && h.repeat(c, o, request) {
 		return
 	}
 	h.r.Log.Warn().Err(err).Int("leader", to.ID).Msg("the leader did not answer an operator's action")
@@ -72,7 +72,6 @@ func (h *Server) passOn(c *fasthttp.RequestCtx, to config.Member, o *admin.Opera
 // repeat has the next leader, which may be this replica, execute a repeatable request. It returns
 // false if no leader has taken the request within successorTimeout.
 func (h *Server) repeat(c *fasthttp.RequestCtx, o *admin.Operation, request url.Values) bool {
-	o.MarkRepeated(request)
 	for until := time.Now().Add(successorTimeout); time.Now().Before(until); time.Sleep(leaderEvery) {
 		c.Response.ResetBody()
 		c.SetStatusCode(fasthttp.StatusOK)
