@@ -99,11 +99,12 @@ func (r *Replica) watchDisk(now int64) {
 }
 
 // checkDisks returns an error if too few of the given voters have a working disk to meet the
-// durability policy. Only the leader knows that.
-func (g *gate) checkDisks(voters consensus.Seats) error {
+// durability policy. A disk does not work if it has stalled for the given time. Only the leader
+// knows that, and only for its own leadership.
+func (g *gate) checkDisks(voters consensus.Seats, stalled time.Duration) error {
 	var hung consensus.Seats
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
-		if voters.Has(id) && g.watch.members[id].lasted >= hungAfter {
+		if voters.Has(id) && g.watch.members[id].lasted >= stalled {
 			hung = hung.With(id)
 		}
 	}

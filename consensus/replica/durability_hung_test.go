@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -146,7 +147,11 @@ func TestAChangeOfMembersNeedsEnoughWorkingDisks(t *testing.T) {
 	w := newWatched(t, DurabilityDisk)
 	w.tick(1)
 	w.disks = []int{1, 2}
-	w.tick(6)
+	w.tick(1)
+	if err := w.services[1].replica.StepChange(Change{Kind: DemoteMember, Member: Member{ID: 2}}); !errors.Is(err, ErrPending) {
+		t.Errorf("demote 2 beside a slow disk: %v", err)
+	}
+	w.tick(5)
 	for id, refused := range map[int]bool{2: true, 3: false} {
 		_, _, err := w.services[1].replica.planStep(Change{Kind: DemoteMember, Member: Member{ID: id}})
 		if hung := err != nil && strings.Contains(err.Error(), "disk of replica 3"); hung != refused {

@@ -156,6 +156,9 @@ func (r *Replica) StepChange(c Change) error {
 	if err != nil {
 		return err
 	}
+	if err := r.gate.checkDisks(next.Seats(), stuckAfter); err != nil {
+		return fmt.Errorf("%w: %w", ErrPending, err) // the disk may only be slow
+	}
 	if !next.votes(r.cfg.ID) {
 		r.giveUpLead(r.now)
 		return fmt.Errorf("%w: the leader hands over", ErrPending)
@@ -186,7 +189,7 @@ func (r *Replica) planStep(c Change) (next Membership, entry []byte, err error) 
 	if err := r.node.CheckChange(next.Seats()); err != nil {
 		return next, nil, followersRefusal{fmt.Errorf("%w: %w", ErrRefused, err)}
 	}
-	if err := r.gate.checkDisks(next.Seats()); err != nil {
+	if err := r.gate.checkDisks(next.Seats(), hungAfter); err != nil {
 		return next, nil, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	return next, entry, nil
