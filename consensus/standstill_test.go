@@ -154,6 +154,7 @@ func TestAnEntryWrittenAgainIsNeverTorn(t *testing.T) {
 		r := newRig(t, 5, sc, func(c *Config) {
 			c.LogBytes, c.MaxPayload, c.WindowBytes = 1<<14, 512, 4096
 			c.CommitPush = 1 << 40
+			c.HeartbeatInterval = 400_000 // replica 2 must not regard 4 and 5 as failed, or it would not stand
 		})
 		r.until("lead", 1000, func() bool { return r.nodes[1].Leading() && len(r.nodes[1].Status().Confirmed) == 4 })
 		for _, far := range []rdmaio.NodeID{4, 5} {

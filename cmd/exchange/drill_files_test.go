@@ -42,7 +42,7 @@ func TestDrill(t *testing.T) {
 		}
 	}
 	text, err := os.ReadFile(page)
-	if err != nil || strings.Count(string(text), "<svg") != 3 ||
+	if err != nil || strings.Count(string(text), "<svg") != 4 ||
 		!strings.Contains(string(text), "exchange drill leader-kill --rate=500 --receivers=true --runs=3 --seed=") {
 		t.Errorf("the page: %v\n%s", err, text)
 	}
