@@ -32,16 +32,23 @@ func (s State) LeftWhileWaiting(readAt time.Time) bool {
 }
 
 // Of returns the state of a connection, which may be wrapped by TLS or by an HTTP port.
-func Of(conn net.Conn) (s State) {
+func Of(conn net.Conn) State {
 	switch c := conn.(type) {
 	case interface{ UnsafeConn() net.Conn }:
 		return Of(c.UnsafeConn())
 	case interface{ NetConn() net.Conn }:
 		return Of(c.NetConn())
 	case syscall.Conn:
-		if raw, err := c.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) { s = OfDescriptor(int(fd)) })
-		}
+		return ofSocket(c)
+	}
+	return State{}
+}
+
+// ofSocket is separate from Of because its result is allocated, which would otherwise happen once
+// for each wrapper of the connection.
+func ofSocket(c syscall.Conn) (s State) {
+	if raw, err := c.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { s = OfDescriptor(int(fd)) })
 	}
 	return s
 }
