@@ -138,6 +138,7 @@ func (n *Node) progress(p *peer, lookedAt int64) {
 		n.detector.delays.note(silence-n.cfg.HeartbeatInterval-p.trip(), n.now, n.cfg.HeartbeatInterval)
 	}
 	n.endSuspicion(p, silence, lookedAt)
+	n.confirmBreak(p, silence)
 	// A holder that runs is trusted at once. Otherwise a replica whose link has just returned would
 	// take its log back from a healthy leader, and depose that leader.
 	if p.id == n.holder && !p.died {

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -36,6 +37,29 @@ func TestALeaderWhoseLinkFlapsHandsOver(t *testing.T) {
 	s.flap(1)
 	if leader := s.runningLeader(); leader < 2 || s.nodes[1].stats.HandedOver != 1 {
 		t.Errorf("replica %d leads after %d hand-overs", leader, s.nodes[1].stats.HandedOver)
+	}
+	if reason := s.nodes[1].Status().Reason; !strings.HasSuffix(reason, "because its network link fails repeatedly") {
+		t.Errorf("the old leader gives the reason %q", reason)
+	}
+}
+
+// Over TCP, a paused follower answers no READ. Both followers of a busy cluster often pause
+// together, because they apply the same entries.
+func TestFollowersThatPauseTogetherAreNoFlappingLink(t *testing.T) {
+	const pause = 150 * time.Millisecond
+	s := patient(t)
+	for range 3 {
+		for left := pause; left >= 0; left -= time.Millisecond {
+			s.net.SetDelay(2, 1, int64(left))
+			s.net.SetDelay(3, 1, int64(left))
+			s.pause(time.Millisecond, 2, 3)
+		}
+		s.run(200 * time.Millisecond)
+		s.pause(pause, 1)
+		s.run(200 * time.Millisecond)
+	}
+	if handedOver := s.nodes[1].stats.HandedOver; handedOver != 0 || s.runningLeader() != 1 {
+		t.Errorf("replica %d leads after %d handovers", s.runningLeader(), handedOver)
 	}
 }
 

@@ -32,7 +32,12 @@ var ErrNoSuccessor = errors.New("consensus: no successor: choose a confirmed fol
 // handover is complete when this node is no longer the leader. If the handover fails after it has
 // begun, the event HandOverGivenUp reports that. A repeated call for the same member does not
 // extend the timeout.
-func (n *Node) HandOver(to rdmaio.NodeID) error {
+func (n *Node) HandOver(to rdmaio.NodeID) error { return n.HandOverBecause(to, "") }
+
+// HandOverBecause is HandOver for a leader that steps down although no operator has asked for it.
+// The cause is a clause such as "its disk has stalled". It becomes part of the Reason in the Status
+// and in the Event that reports the change of role.
+func (n *Node) HandOverBecause(to rdmaio.NodeID, cause string) error {
 	if n.role != Leader {
 		return ErrNotLeader
 	}
@@ -49,6 +54,7 @@ func (n *Node) HandOver(to rdmaio.NodeID) error {
 		return ErrNoSuccessor
 	}
 	n.lead.successor, n.lead.successorUntil = best, n.now+n.handOverTime()
+	n.lead.handOverCause = cause
 	return nil
 }
 
@@ -90,7 +96,11 @@ func (n *Node) handOver() {
 		n.stats.HandedOver++
 		n.handedOver = true
 		n.awaited = awaited{from: n.cfg.Local, successor: p, until: n.now + n.handOverTime()}
-		n.stepDown(fmt.Sprintf("handed over to replica %d", p.id))
+		reason := fmt.Sprintf("handed over to replica %d", p.id)
+		if l.handOverCause != "" {
+			reason += ", because " + l.handOverCause
+		}
+		n.stepDown(reason)
 		n.publish()
 		n.writeBackgroundWord(p, wordSummons, number, op{kind: opSmall})
 	case n.now >= l.successorUntil: // checked last: on a loaded host, one Poll may outlast the timeout

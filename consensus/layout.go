@@ -57,6 +57,9 @@ const (
 	// (disks.go).
 	wordDurable  = 464
 	wordReleased = 472 // written by the leader: the index whose results may be sent (SetReleased)
+	// wordMissed is set to 1 by a follower that was running while it heard nothing from this node
+	// (flapping.go). This node clears it.
+	wordMissed = 480
 	// storedArray has one word for each member: the index up to which its disk has the log. Each
 	// member writes its own word. This node clears the word of a peer that may have lost its disk.
 	storedArray = 512

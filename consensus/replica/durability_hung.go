@@ -31,6 +31,8 @@ const (
 	// longestStallStep is the most that one check adds to a stall. A longer time between two checks
 	// means that the whole process has paused, which says nothing about the disk.
 	longestStallStep = 250 * time.Millisecond
+	// diskStalled is the cause that the log gives for such a handover.
+	diskStalled = "its disk has stalled"
 )
 
 // stall measures for how long an index has not risen although work was waiting.
@@ -92,7 +94,7 @@ func (r *Replica) watchDisk(now int64) {
 	}
 	w.goal = cmp.Or(w.goal, r.applied.Index)
 	if g.policy == policyNone {
-		r.giveUpLead(now) // the other replicas may have no journals, and need none
+		r.giveUpLead(now, diskStalled) // the other replicas may have no journals, and need none
 	} else if r.node.Durable() >= w.goal {
 		r.handOverToDiskWith(w.goal)
 	}
@@ -135,7 +137,7 @@ func (r *Replica) handOverToDiskWith(entry uint64) {
 		if d.Stored < entry {
 			return
 		}
-		if err := r.node.HandOver(rdmaio.NodeID(d.ID)); err == nil {
+		if err := r.node.HandOverBecause(rdmaio.NodeID(d.ID), diskStalled); err == nil {
 			return
 		}
 	}

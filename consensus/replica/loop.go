@@ -337,7 +337,7 @@ func (r *Replica) apply(now int64) (worked bool) {
 // an entry without a payload. After that, the payloads come from the application.
 func (r *Replica) propose(now int64) bool {
 	if !r.haveState {
-		r.giveUpLead(now)
+		r.giveUpLead(now, "it has not loaded the replicated state")
 		return false
 	}
 	if !r.lead.current {
@@ -382,9 +382,9 @@ func (r *Replica) propose(now int64) bool {
 
 // giveUpLead begins a handover, and repeats it at intervals until another replica leads. A leader
 // cannot answer clients if it has not loaded the replicated state, or if its disk has stalled.
-func (r *Replica) giveUpLead(now int64) {
+func (r *Replica) giveUpLead(now int64, cause string) {
 	if now-r.lead.handover >= handoverEvery {
 		r.lead.handover = now
-		_ = r.node.HandOver(0) // if this fails, a later call tries again
+		_ = r.node.HandOverBecause(0, cause) // if this fails, a later call tries again
 	}
 }

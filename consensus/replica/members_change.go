@@ -160,7 +160,7 @@ func (r *Replica) StepChange(c Change) error {
 		return fmt.Errorf("%w: %w", ErrPending, err) // the disk may only be slow
 	}
 	if !next.votes(r.cfg.ID) {
-		r.giveUpLead(r.now)
+		r.giveUpLead(r.now, "it is about to lose its vote")
 		return fmt.Errorf("%w: the leader hands over", ErrPending)
 	}
 	if _, err = r.node.ProposeChange(entry, next.Seats()); err == consensus.ErrBusy {
