@@ -146,7 +146,7 @@ func (all idChunks) appendSection(dst []byte) []byte {
 	}
 	const headAndChecksum = 64
 	count := (len(all)-1)*idsInChunk + len(all[len(all)-1])
-	c := state.Codec{Bytes: slices.Grow(dst, count*bookedBytes+headAndChecksum)}
+	c := state.Codec{Bytes: state.Grow(dst, count*bookedBytes+headAndChecksum)}
 	c.Sections(state.Section{Name: lastingSection, Code: func(c *state.Codec) {
 		state.Count[uint32](c, count)
 		for position := range uint32(count) {

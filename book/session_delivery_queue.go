@@ -120,7 +120,7 @@ func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 		if i%state.ReadAtOnce == 0 && c.Stop != nil && c.Stop() {
 			return
 		}
-		c.Bytes = r.AppendTo(c.Bytes)
+		c.Bytes = r.AppendTo(state.Grow(c.Bytes, MaxEventLen))
 		state.Value(c, &r.number)
 		state.Value(c, &r.made)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
@@ -248,7 +247,7 @@ func (m *Market) CopyUnless(stop func() bool) (c StateCopy, ok bool) {
 func (c StateCopy) Snapshot() []byte { return appendChecksum(c.transfers.appendSection(c.state), 0) }
 
 func appendChecksum(dst []byte, start int) []byte {
-	return binary.LittleEndian.AppendUint64(dst, state.HashBytes(state.Seed, dst[start:]))
+	return binary.LittleEndian.AppendUint64(state.Grow(dst, 8), state.HashBytes(state.Seed, dst[start:]))
 }
 
 // appendState appends a snapshot without the ids of the money transfers, and without the checksum.
@@ -256,7 +255,7 @@ func appendChecksum(dst []byte, start int) []byte {
 func (m *Market) appendState(dst []byte, stop func() bool) []byte {
 	// Reserve most of the space in advance, because growing a large buffer costs as much as writing
 	// it. The estimate leaves out the terms and details of orders.
-	dst = slices.Grow(dst, 1<<16+m.Resting()*int(levels.StoredBytes)+m.ids.SnapshotBytes()+
+	dst = state.Grow(dst, 1<<16+m.Resting()*int(levels.StoredBytes)+m.ids.SnapshotBytes()+
 		m.blotters.snapshotBytes()+m.past.SnapshotBytes()+m.delivery.reports.len*storedReportBytes+
 		m.venue.trades.Len()*trades.StoredBytes)
 	format := m.rules.snapshotFormat()

@@ -51,7 +51,7 @@ func (n NoRoom) Error() string { return string(n) }
 func (c *Codec) Raw(b []byte) {
 	switch {
 	case !c.Reading:
-		c.Bytes = append(c.Bytes, b...)
+		c.Bytes = append(Grow(c.Bytes, len(b)), b...)
 	case c.Err != nil || len(b) > len(c.Bytes):
 		c.Fail("cut short")
 		clear(b)
