@@ -42,8 +42,10 @@ func (n *Node) NextPoll(now int64) time.Duration {
 	if pushAt := n.lead.proposed + n.cfg.CommitPush; n.role == Leader && n.now < pushAt && n.owesCommit() {
 		due = min(due, pushAt)
 	}
-	r.until = max(due, now)
-	return time.Duration(r.until - now)
+	// If the timers are already overdue, the caller has paused since the last Poll. That pause must
+	// not count as an allowed sleep.
+	r.until = max(due, n.now)
+	return time.Duration(max(due-now, 0))
 }
 
 // owesCommit reports whether every entry is committed, and a follower has not been sent that news.

@@ -155,3 +155,20 @@ func TestASleepingLeaderPushesItsCommitOffset(t *testing.T) {
 		t.Errorf("the followers applied the entry after %v", took)
 	}
 }
+
+// A host may pause after a Poll, and before its caller asks how long it may sleep. That time is a
+// pause of the node itself, and not an allowed sleep in which its peers were silent.
+func TestAPauseBeforeNextPollIsNoSilenceOfThePeers(t *testing.T) {
+	s := newSleepers(t)
+	s.sleepUntil(testSilentAfter, nil)
+	for id, n := range s.nodes[1:] {
+		clock, resumed := n.detector.clock, n.now+2*int64(testSilentAfter)
+		if sleep := n.NextPoll(resumed); sleep != 0 {
+			t.Errorf("replica %d may sleep for %v, although its timers are overdue", id+1, sleep)
+		}
+		n.Poll(resumed)
+		if counted := n.detector.clock - clock; counted > (quietHeartbeats+1)*DefaultHeartbeatInterval {
+			t.Errorf("replica %d counts %v of its own pause as silence", id+1, time.Duration(counted))
+		}
+	}
+}
