@@ -33,4 +33,4 @@ tests='TestTwoDevices|TestBetweenProcesses|TestStaleWriter|TestRevocations|TestK
 		EXCHANGE_VERBS_STAGE=10.0.0.2:6999 EXCHANGE_VERBS_HERE=10.0.0.1 $name -test.v -test.timeout 840s -test.run '${TESTS:-$tests}'
 	else
 		EXCHANGE_VERBS_ROLE='stage 10.0.0.2:6999' $name
-	fi" | { grep -v '=== RUN' || true; }
+	fi" | { grep --line-buffered -v '=== RUN' || true; }
