@@ -35,10 +35,14 @@ At the end, each client's reports, the drop copies, the feed, the figures of RES
 All firms are pre-funded and pay fees, and each day a trade is cancelled. After a restore from a backup, the rows of
 ` + "`exchange ledger`" + ` must give every balance. Exit status 3 if they disagree; 1 if the week could not be played to its end.
 
+With --drawn, the seed draws five days from the operators' actions and from failures of processes and disks.
+Market makers and a REST customer take part, and all views are compared at each replica on each day.
+
 Stock QuickFIX clients play the FIX parts too, if ` + strings.Join(week.StockPrograms, " or ") + ` is in PATH.
 fix/peers/install.sh in the source tree builds them. The report says which took part.`,
 		Example: `  exchange drill week
   exchange drill week --durability disk --requests 500 --json
+  exchange drill week --drawn --seed 7 --program /usr/bin/exchange
   exchange drill week --stock ~/bin/exchange-quickfixgo
   exchange drill week --stock none --keep --dir /tmp/week`,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -53,7 +57,10 @@ fix/peers/install.sh in the source tree builds them. The report says which took 
 	f := c.Flags()
 	f.IntVar(&o.Requests, "requests", 40, "orders, cancels and replacements of each client on each day")
 	f.StringSliceVar(&stock, "stock", nil, "programs of stock FIX clients, or none (default: those in PATH)")
-	f.Uint64Var(&o.Seed, "seed", 0, "seed of the clients' orders (default: a new one)")
+	f.Uint64Var(&o.Seed, "seed", 0, "seed of the clients' orders, and of a drawn plan (default: a new one)")
+	f.BoolVar(&o.Drawn, "drawn", false, "let the seed draw the plan, in place of the fixed one")
+	f.StringVar(&o.Cluster.Binary, "program", "", "the exchange program to test (default: this one)")
+	f.StringVar(&o.From, "from", "", "an older exchange program that a drawn plan begins with, and upgrades")
 	testClusterFlags(f, &o.Cluster)
 	serveFlag(f, &o.Cluster.Serve)
 	f.StringVar(&o.Cluster.Durability, "durability", replica.DurabilityMemory, "memory, one-disk or disk")
@@ -89,7 +96,7 @@ func runWeek(out io.Writer, o week.Options, stock []string, asJSON bool) error {
 		o.Seed = rand.Uint64()
 	}
 	o.Progress = func(done int, d week.Day) {
-		onStandardError(fmt.Sprintf("day %d of %d, %s: %s", done, week.Days, d.Weekday, d.What))
+		onStandardError(fmt.Sprintf("day %d of %d, %s: %s", done, o.Days(), d.Weekday, d.What))
 	}
 	report, err := week.Run(ctx, o)
 	err = unlessStopped(ctx, err)

@@ -26,5 +26,6 @@ var flagRules = []usage.FlagRule{
 	{Command: "bridge", Flags: "password-file", Needs: "operator"},
 
 	{Command: "demo", Flags: "fresh", Needs: "dir"},
+	{Command: "drill week", Flags: "from", Needs: "drawn"},
 	{Command: "simulate", Flags: "parallel", Excludes: "seed"},
 }

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"os/exec"
 	"strconv"
 	"strings"
 	"time"
@@ -18,8 +18,8 @@ import (
 	"exchange/internal/wait"
 )
 
-// collect gathers the facts when all trading has ended.
-func (w *week) collect(ctx context.Context) (*facts, error) {
+// gather returns the facts without the exports, while nobody trades.
+func (w *week) gather(ctx context.Context) (*facts, error) {
 	if err := w.everybody(ctx, (*trader).settle); err != nil {
 		return nil, err
 	}
@@ -57,10 +57,21 @@ func (w *week) collect(ctx context.Context) (*facts, error) {
 			}
 			f.figures = append(f.figures, figures)
 		}
-		if rows, err := w.export(ctx, id); err != nil {
+	}
+	return f, nil
+}
+
+// collect returns all facts at the end of the fixed plan.
+func (w *week) collect(ctx context.Context) (*facts, error) {
+	f, err := w.gather(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for id := 1; id <= w.o.Cluster.Replicas; id++ {
+		if rows, err := w.exportAll(ctx, "trades", "-c", w.cluster.Config(id)); err != nil {
 			w.incident(checkExport, "replica %d: %v", id, err)
 		} else {
-			f.exports = append(f.exports, export{id, rows})
+			f.exports = append(f.exports, exportOf(id, rows))
 		}
 	}
 	f.incidents = w.incidentsSoFar()
@@ -140,7 +151,7 @@ func (w *week) operate(ctx context.Context, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, w.o.Patience)
 	defer cancel()
 	var complaint bytes.Buffer
-	command := w.cluster.Command(ctx, args...)
+	command := exec.CommandContext(ctx, w.program, args...)
 	command.Stderr = &complaint
 	text, err := command.Output()
 	if err != nil {
@@ -149,35 +160,24 @@ func (w *week) operate(ctx context.Context, args ...string) ([]byte, error) {
 	return text, err
 }
 
-// export has `exchange trades` write the week from a replica's records.
-func (w *week) export(ctx context.Context, replica int) ([]row, error) {
-	text, err := w.operate(ctx, "trades", "-c", w.cluster.Config(replica), "--day", "all", "--format", "csv", "--full-speed")
-	if err != nil {
-		return nil, err
-	}
-	return readExport(text)
-}
-
-// readExport finds the columns of a CSV file by their names.
-func readExport(text []byte) (rows []row, err error) {
-	records, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
-	if err != nil || len(records) == 0 {
-		return nil, fmt.Errorf("the export is no CSV file with a header: %v", err)
-	}
-	for _, record := range records[1:] {
-		value := map[string]string{}
-		for i, name := range records[0] {
-			value[name] = record[i]
+// exportOf reads what `exchange trades` has written from a replica's records.
+func exportOf(replica int, table []csvRow) export {
+	e := export{replica: replica}
+	for _, value := range table {
+		match := uint64(shares(value["trade_id"]))
+		if value["event"] == "cancel" {
+			e.busted = append(e.busted, match)
+			continue
 		}
 		side := func(prefix string) party {
 			client, _, _ := strings.Cut(value[prefix+"session"], ">")
 			return party{value[prefix+"participant"], client, uint64(shares(value[prefix+"order_id"])),
 				value[prefix+"account"], value[prefix+"exec_id"]}
 		}
-		rows = append(rows, row{
-			trade{uint64(shares(value["trade_id"])), value["symbol"], shares(value["quantity"]), units(value["price"])},
+		e.rows = append(e.rows, row{
+			trade{match, value["symbol"], shares(value["quantity"]), units(value["price"])},
 			value["feed_session"], side("buy_"), side("sell_"),
 		})
 	}
-	return rows, nil
+	return e
 }

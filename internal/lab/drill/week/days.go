@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"exchange/book"
 	"exchange/internal/cluster"
 	"exchange/internal/replicaapi"
 	"exchange/internal/wait"
@@ -19,7 +18,7 @@ type step func(*week, context.Context) error
 
 // plan has the seven days. On each, the clients trade first. Then comes the evening, and then the
 // night, which ends with the next day.
-var plan = []struct {
+var plan = [fixedDays]struct {
 	what           string
 	evening, night step
 }{
@@ -32,8 +31,15 @@ var plan = []struct {
 	{"an operator begins the next day", nil, (*week).operatorsNewDay},
 }
 
-// Days is how many are played.
-var Days = len(plan)
+// Days returns how many days are played.
+func (o *Options) Days() int {
+	if o.Drawn {
+		return drawnDays
+	}
+	return fixedDays
+}
+
+const fixedDays, drawnDays = 7, 5
 
 const (
 	// marketZone is west of Greenwich, so that its evening has another date than UTC.
@@ -71,11 +77,16 @@ func (w *week) setClocks(to time.Time) error {
 	return w.cluster.SetClocks(time.Duration(w.ahead.Load()))
 }
 
-// play plays the plan.
-func (w *week) play(ctx context.Context, report *Report) error {
-	leader, err := w.awaitLeader(ctx, "the newest cluster version", func(s *replicaapi.Status, v cluster.Survey) bool {
-		return s.Behaviour == int(book.KnownBehaviour()) && v.Voters() == w.o.Cluster.Replicas
+// awaitVersion waits until all replicas vote, under the newest rules that their program knows.
+func (w *week) awaitVersion(ctx context.Context) (*replicaapi.Status, error) {
+	return w.awaitLeader(ctx, "the newest cluster version", func(s *replicaapi.Status, v cluster.Survey) bool {
+		return s.Behaviour == s.Build.Behaviour && v.Voters() == w.o.Cluster.Replicas
 	})
+}
+
+// playFixed plays the fixed plan, and judges it.
+func (w *week) playFixed(ctx context.Context, report *Report) error {
+	leader, err := w.awaitVersion(ctx)
 	if err != nil {
 		return err
 	}
@@ -96,13 +107,21 @@ func (w *week) play(ctx context.Context, report *Report) error {
 				return err
 			}
 		}
-		report.Days = append(report.Days, Day{
-			Weekday: w.begins(i).Weekday().String(), Date: w.begins(i).Format(time.DateOnly),
-			Session: w.days[i].session, What: day.what,
-		})
-		w.o.Progress(i+1, report.Days[i])
+		w.reportDay(report, i, day.what)
 	}
-	return nil
+	all, err := w.collect(ctx)
+	if err == nil {
+		report.judge(all)
+	}
+	return err
+}
+
+func (w *week) reportDay(report *Report, day int, what string) {
+	report.Days = append(report.Days, Day{
+		Weekday: w.begins(day).Weekday().String(), Date: w.begins(day).Format(time.DateOnly),
+		Session: w.days[day].session, What: what,
+	})
+	w.o.Progress(day+1, report.Days[day])
 }
 
 func (w *week) trade(ctx context.Context) error { return w.everybody(ctx, (*trader).trade) }
@@ -138,7 +157,7 @@ const (
 	nightOrders = 100
 )
 
-// midnight lets the schedule change the day. Meanwhile the clients whose numbers go on trade.
+// midnight lets the schedule change the day.
 func (w *week) midnight(ctx context.Context) error {
 	late := w.begins(w.today + 1).Add(-lastMoments)
 	if err := w.setClocks(late); err != nil {
@@ -149,23 +168,34 @@ func (w *week) midnight(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+	return w.overnight(ctx, func() {})
+}
+
+// overnight calls change, and waits for the next day. Meanwhile the clients whose numbers go on
+// trade.
+func (w *week) overnight(ctx context.Context, change func()) error {
+	w.night = true
 	night, dawn := context.WithCancel(ctx)
 	var trading sync.WaitGroup
 	for _, t := range w.traders {
 		if t.resets == never && t.habit == staysOn && !t.dropCopy {
 			trading.Go(func() {
 				for n := 0; n < nightOrders && night.Err() == nil; n++ {
-					o := t.randomOrder()
-					o.lastDay = w.today + 1
-					t.send(o)
+					if t.maker != nil {
+						t.maker.quoteAtNight(night)
+					} else {
+						t.send(t.randomOrder())
+					}
 					wait.Sleep(night, nightEvery)
 				}
 			})
 		}
 	}
+	change()
 	leader, err := w.awaitNextDay(ctx)
 	dawn()
 	trading.Wait()
+	w.night = false
 	if err == nil {
 		w.dayBegan(leader)
 	}
@@ -176,9 +206,11 @@ func (w *week) midnight(ctx context.Context) error {
 const ballastOrders = 10_000
 
 // fillBook enters day orders that cannot trade.
-func (w *week) fillBook(ctx context.Context) error {
-	t := w.traders[0]
-	for n := 1; n <= ballastOrders; n++ {
+func (w *week) fillBook(ctx context.Context) error { return w.traders[0].rest(ctx, ballastOrders) }
+
+// rest enters low bids in the quiet instrument.
+func (t *trader) rest(ctx context.Context, orders int) error {
+	for n := 1; n <= orders; n++ {
 		t.send(order{symbol: quiet.symbol, side: buy, timeInForce: forDay, quantity: 1, price: quiet.tick * int64(1+n%50)})
 		if n%100 == 0 {
 			if err := t.answered(ctx); err != nil {
@@ -359,12 +391,12 @@ func (t *trader) beginMorning(ctx context.Context) (err error) {
 		return t.renumber(ctx)
 	case t.away:
 		return t.arrive(ctx)
-	case isFIX && reset && t.w.today < Days:
+	case isFIX && reset && t.w.today < fixedDays:
 		err = c.afterReset(ctx, day == time.Thursday || day == time.Monday)
 	default:
 		err = t.settle(ctx)
 	}
-	if err != nil || !isFIX || t.dropCopy {
+	if err != nil || !isFIX || t.dropCopy || t.maker != nil {
 		return err
 	}
 	return c.askYesterday(ctx)

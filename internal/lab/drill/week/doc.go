@@ -19,4 +19,20 @@
 //	facts.go        all that was seen, as plain data
 //	judge.go        the checks, trade by trade; judge_orders.go order by order
 //	report.go       the result, as JSON and as text
+//
+// In place of the fixed plan of days.go, a seed can draw the plan. The views are then compared on
+// each day, and further rules apply:
+//
+//	plan.go           the table of actions, and how a seed draws a venue and a plan from it
+//	life.go           plays a drawn plan, and keeps its findings
+//	maker.go          market makers
+//	judge_answers.go  every request is answered, and every cancel works
+//	customer.go       a REST customer who pages and polls
+//	operator.go       the operator's requests, and the audit log
+//	http.go           HTTP requests that are repeated at the next replica
+//	logins.go         logins that are given and revoked
+//	hosts.go          what happens to the replicas' processes and disks
+//	evening.go        the comparison of all views
+//	readers.go        GLIMPSE, the books of REST, and WebSocket
+//	bridge.go         the stream in NATS
 package week

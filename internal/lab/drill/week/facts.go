@@ -17,6 +17,10 @@ type facts struct {
 	figures []figures
 	// counted is the number of trades by the replicas' state.
 	counted uint64
+	// busted has the match numbers of the trades that an operator has cancelled or corrected.
+	busted []uint64
+	// overREST has the open orders of the REST customer, who gets no reports.
+	overREST map[level]int64
 	// incidents are the findings that were made while the week ran.
 	incidents []Finding
 }
@@ -40,6 +44,8 @@ const (
 const (
 	buy  = '1'
 	sell = '2'
+	// sellShort is only on the wire. The facts have such an order as a sell order.
+	sellShort = '5'
 )
 
 // order is what a client has asked for.
@@ -47,14 +53,19 @@ type order struct {
 	client, id, account, symbol string
 	side, timeInForce           byte
 	quantity, price             int64
-	hidden                      bool
+	hidden, postOnly, short     bool
 	// firstDay and lastDay bound the day on which the exchange took it. They differ for an order
 	// that was sent while the day changed.
 	firstDay, lastDay int
 	// goodDays is how many days it may outlive its first one, if it is good till a date.
 	goodDays int
 	// refused: the session rejected the message, because the clocks had just been set.
+	// In a drawn plan it marks every rejected order, and judgeAnswers judges the reason.
 	refused bool
+	// resent: the client has sent the order again, so it has a status report from that time.
+	resent bool
+	// closed: an operator has closed the market after the order was sent, which ends any order.
+	closed bool
 }
 
 // Values of ExecType (150). OUCH messages are translated to them.
@@ -65,6 +76,8 @@ const (
 	execRejected  = '8'
 	execExpired   = 'C'
 	execTrade     = 'F'
+	execCorrected = 'G'
+	execBusted    = 'H'
 	execStatus    = 'I'
 )
 
@@ -85,6 +98,9 @@ type report struct {
 	match               uint64
 	lastQty, lastPrice  int64
 	text                string
+	// undoes is the match number of the trade that this report cancels or corrects. A correction
+	// has the kind execTrade.
+	undoes uint64
 	// again: the exchange has marked it as possibly sent before, under another sequence number.
 	again bool
 }
@@ -117,6 +133,8 @@ func (t trade) String() string {
 type feedSession struct {
 	messages int
 	trades   []trade
+	busted   []uint64
+	auctions []string // the symbols
 }
 
 // level is a price of one side of a book.
@@ -130,6 +148,7 @@ type level struct {
 type export struct {
 	replica int
 	rows    []row
+	busted  []uint64
 }
 
 // row is an exported trade.

@@ -131,8 +131,13 @@ type resting struct {
 func (s *subscribers) replay(name string) (session feedSession, book map[level]int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	orders := map[uint64]resting{}
-	for i, raw := range s.sessions[name] {
+	return s.replayMessages(name, s.sessions[name])
+}
+
+// replayMessages is replay for any messages, such as those of a snapshot.
+func (s *subscribers) replayMessages(name string, messages [][]byte) (session feedSession, book map[level]int64) {
+	orders, crosses := map[uint64]resting{}, map[uint64]bool{}
+	for i, raw := range messages {
 		var m itch.Message
 		if err := itch.Decode(raw, &m); err != nil {
 			s.w.incident(checkFeed, "message %d of session %s: %v", i+1, name, err)
@@ -149,6 +154,19 @@ func (s *subscribers) replay(name string) (session feedSession, book map[level]i
 		case itch.OrderExecuted:
 			session.trades = append(session.trades, trade{m.Match, o.symbol, shares, o.price})
 			o.shares -= shares
+		case itch.ExecutedWithPrice: // An auction has this message for both orders of a fill.
+			if o.side == buy {
+				session.trades = append(session.trades, trade{m.Match, o.symbol, shares, int64(m.Price)})
+			}
+			o.shares -= shares
+		case itch.CrossTrade:
+			crosses[m.Match], session.auctions = true, append(session.auctions, m.Stock.String())
+			continue
+		case itch.BrokenTrade:
+			if !crosses[m.Match] {
+				session.busted = append(session.busted, m.Match)
+			}
+			continue
 		case itch.OrderCancel:
 			o.shares -= shares
 		case itch.OrderReplace:
@@ -166,7 +184,7 @@ func (s *subscribers) replay(name string) (session feedSession, book map[level]i
 			delete(orders, m.Ref)
 		}
 	}
-	session.messages, book = len(s.sessions[name]), map[level]int64{}
+	session.messages, book = len(messages), map[level]int64{}
 	for _, o := range orders {
 		book[o.level] += o.shares
 	}

@@ -1,6 +1,7 @@
 package week
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,9 +19,9 @@ type engine interface {
 	disconnect()
 	up() bool
 	resetNumbers() error
-	// send takes the fields of the body, each with its SOH. It returns the MsgSeqNum, or 0 if the
-	// engine passes the message to fixClient.sent instead.
-	send(msgType, body string) uint64
+	// send takes the fields of the body, each with its SOH. The engine passes the numbered message
+	// to fixClient.sent.
+	send(msgType, body string)
 	clockWasSet()
 }
 
@@ -30,7 +31,11 @@ type fixClient struct {
 	t *trader
 
 	// The trader's lock guards the rest.
-	numbered map[uint64]string // ClOrdIDs by the MsgSeqNum of their orders
+	numbered map[uint64]string // ClOrdIDs by the MsgSeqNum of their requests
+	requests int               // cancels, replacements and mass cancels so far
+	newest   map[string]string // the ClOrdID of the last of those, by the order's id
+	asked    map[string]bool   // the ClOrdIDs of those that have no answer yet
+	matches  map[string]uint64 // of the fills, by ExecID
 	attempts int               // to log on
 	answered time.Time         // the exchange's time in its last Logon
 	loggedOn time.Time         // the same, of the last one that the engine has accepted
@@ -39,7 +44,8 @@ type fixClient struct {
 }
 
 func newFIXClient(t *trader, newEngine func(*fixClient) engine) *fixClient {
-	c := &fixClient{t: t, numbered: map[uint64]string{}}
+	c := &fixClient{t: t, numbered: map[uint64]string{}, newest: map[string]string{},
+		asked: map[string]bool{}, matches: map[string]uint64{}}
 	c.engine = newEngine(c)
 	return c
 }
@@ -92,7 +98,7 @@ func (c *fixClient) sent(frame string) {
 		switch m[35] {
 		case "A":
 			c.attempts++
-		case "D":
+		case "D", "F", "G", "q":
 			c.numbered[m.number(34)] = m[11]
 		}
 	})
@@ -104,6 +110,9 @@ func (c *fixClient) received(frame string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c.highest = max(c.highest, m.number(34))
+	clOrdID := cmp.Or(m[11], c.numbered[m.number(45)])
+	id, _, _ := strings.Cut(clOrdID, changed)
+	delete(c.asked, clOrdID)
 	switch m[35] {
 	case "0":
 		t.pongs = max(t.pongs, int(m.number(112)))
@@ -113,9 +122,17 @@ func (c *fixClient) received(frame string) {
 		t.trouble = "Logout: " + m[58]
 		c.logouts++
 	case "3", "j":
-		if o := t.waiting[c.numbered[m.number(45)]]; o != nil {
+		t.refuse(id, m[58])
+		t.unsure = t.unsure || m[373] == badSendingTime
+		if o := t.waiting[clOrdID]; o != nil {
 			o.refused = m[373] == badSendingTime
 			t.received(report{kind: execRejected, order: o.id, text: m[58]})
+		}
+	case "9":
+		t.refuse(id, m[58])
+	case "r":
+		if m[531] == "0" {
+			t.refuse(id, m[58])
 		}
 	case "8":
 		t.received(c.reportOf(m))
@@ -131,6 +148,13 @@ func (c *fixClient) reportOf(m message) report {
 		symbol: m[55], side: m.char(54), price: m.price(44), filled: int64(m.number(14)), open: int64(m.number(151)),
 		match: m.number(527), lastQty: int64(m.number(32)), lastPrice: m.price(31), text: m[58], again: m[97] == "Y",
 	}
+	if r.side == sellShort {
+		r.side = sell
+	}
+	r.undoes = c.matches[m[19]]
+	if r.kind == execTrade || r.kind == execCorrected {
+		r.kind, c.matches[r.execID] = execTrade, r.match
+	}
 	if !c.t.dropCopy {
 		r.order, _, _ = strings.Cut(m[11], changed)
 	}
@@ -142,7 +166,11 @@ const changed = "+"
 
 // terms are the fields that all requests about an order have.
 func (c *fixClient) terms(clOrdID string, o *order) string {
-	return fmt.Sprintf("11=%s|55=%s|54=%c|", clOrdID, o.symbol, o.side)
+	side := o.side
+	if o.short {
+		side = sellShort
+	}
+	return fmt.Sprintf("11=%s|55=%s|54=%c|", clOrdID, o.symbol, side)
 }
 
 // body is that of a NewOrderSingle, or of a replacement without its OrigClOrdID.
@@ -150,6 +178,9 @@ func (c *fixClient) body(clOrdID string, o *order, limit int64) string {
 	w := c.t.w
 	text := c.terms(clOrdID, o) + fmt.Sprintf("1=%s|21=1|38=%d|40=2|44=%s|59=%c|60=%s|",
 		o.account, o.quantity, price(limit), o.timeInForce, w.now().UTC().Format(timeLayout))
+	if o.postOnly {
+		text += "18=6|"
+	}
 	if o.hidden {
 		text += "111=0|"
 	}
@@ -160,23 +191,68 @@ func (c *fixClient) body(clOrdID string, o *order, limit int64) string {
 }
 
 // request sends a message whose fields end with |.
-func (c *fixClient) request(msgType, body string) uint64 {
-	return c.send(msgType, strings.ReplaceAll(body, "|", soh))
+func (c *fixClient) request(msgType, body string) {
+	c.send(msgType, strings.ReplaceAll(body, "|", soh))
 }
 
-func (c *fixClient) enter(o *order) {
-	if number := c.request("D", c.body(o.id, o, o.price)); number > 0 {
-		c.t.locked(func() { c.numbered[number] = o.id })
+func (c *fixClient) enter(o *order) { c.request("D", c.body(o.id, o, o.price)) }
+
+// nextID returns the ClOrdID for a request about an order, and that of the request before it.
+func (c *fixClient) nextID(id string) (next, previous string) {
+	c.t.locked(func() {
+		c.requests++
+		next, previous = fmt.Sprint(id, changed, c.requests), cmp.Or(c.newest[id], id)
+		c.newest[id], c.asked[next] = next, true
+	})
+	return next, previous
+}
+
+func (c *fixClient) cancel(o *order, byNewest bool) {
+	id, named := c.nextID(o.id)
+	if !byNewest {
+		named = o.id
 	}
-}
-
-func (c *fixClient) cancel(o *order) {
-	c.request("F", c.terms(o.id+changed, o)+
-		fmt.Sprintf("38=%d|41=%s|60=%s|", o.quantity, o.id, c.t.w.now().UTC().Format(timeLayout)))
+	c.request("F", c.terms(id, o)+
+		fmt.Sprintf("38=%d|41=%s|60=%s|", o.quantity, named, c.t.w.now().UTC().Format(timeLayout)))
 }
 
 func (c *fixClient) replace(o *order, limit int64) {
-	c.request("G", c.body(o.id+changed, o, limit)+"41="+o.id+"|")
+	id, _ := c.nextID(o.id)
+	c.request("G", c.body(id, o, limit)+"41="+o.id+"|")
+}
+
+func (c *fixClient) reduce(o *order, limit, quantity int64) {
+	smaller := *o
+	smaller.quantity = quantity
+	c.replace(&smaller, limit)
+}
+
+func (c *fixClient) cancelAll(symbol string, side byte) {
+	id, _ := c.nextID(massCancel)
+	selection := "530=7|"
+	if symbol != "" {
+		selection = "530=1|55=" + symbol + "|"
+	}
+	if side != 0 {
+		selection += fmt.Sprintf("54=%c|", side)
+	}
+	c.request("q", fmt.Sprintf("11=%s|%s60=%s|", id, selection, c.t.w.now().UTC().Format(timeLayout)))
+}
+
+func (c *fixClient) unanswered() (n int) {
+	c.t.locked(func() { n = len(c.asked) })
+	return n
+}
+
+// resend sends the orders of yesterday and today again with PossResend, as a program does that
+// recovers from its own store. The client must have settled.
+func (c *fixClient) resend() {
+	for _, o := range c.t.orders {
+		if o.firstDay >= c.t.w.today-1 && !o.refused {
+			o.resent = true
+			c.request("D", "97=Y|"+c.body(o.id, o, o.price))
+		}
+	}
 }
 
 func (c *fixClient) ping(n int) { c.request("1", fmt.Sprintf("112=%d|", n)) }

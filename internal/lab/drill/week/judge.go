@@ -20,6 +20,15 @@ const (
 	checkExport   = "export"
 	checkReplicas = "replicas"
 	checkLedger   = "ledger"
+
+	checkAnswers = "answers"
+	checkCancels = "cancels"
+	checkBooks   = "books"
+	checkResumed = "resumed"
+	checkLists   = "lists"
+	checkBridge  = "bridge"
+	checkAudit   = "audit_log"
+	checkLogins  = "logins"
 )
 
 // checks are in the order of the report.
@@ -36,6 +45,19 @@ var checks = []Check{
 	{Name: checkReplicas, What: "the replicas have the same state, and count the same trades"},
 	{Name: checkLedger, What: "after a restore, the ledger's exported and paged rows give every balance"},
 }
+
+// drawnChecks are those of a drawn plan. It checks the ledger on each day.
+var drawnChecks = append(slices.Clone(checks[:len(checks)-1]), []Check{
+	{Name: checkLedger, What: "the ledger gives every balance on each replica, and no booking hides a block"},
+	{Name: checkAnswers, What: "every request was answered, and refused only for a reason that applied"},
+	{Name: checkCancels, What: "every cancel, reduction and mass cancel took effect"},
+	{Name: checkBooks, What: "GLIMPSE, REST and WebSocket agree with the feed on each replica"},
+	{Name: checkResumed, What: "a reader that resumed has what an uninterrupted one has"},
+	{Name: checkLists, What: "a customer's paged lists are whole on each replica"},
+	{Name: checkBridge, What: "the bridge has published every trade and ledger row once"},
+	{Name: checkAudit, What: "the audit log has every action with its values, and no secret"},
+	{Name: checkLogins, What: "every revoked login still fails"},
+}...)
 
 // recentTrades is how many trades REST lists of an instrument.
 const recentTrades = 1000
@@ -82,6 +104,7 @@ func (f *facts) verdict() []Finding {
 	}
 	j.judgeOrders(views)
 	j.judgeCopies(views)
+	j.judgeBusts(views)
 	for _, rest := range f.figures {
 		j.judgeFigures(rest)
 	}
@@ -215,7 +238,7 @@ func (j *judge) judgeTrade(a *agreed, inFeed bool, inExports []map[uint64]row) {
 		}
 	}
 	for _, side := range []byte{buy, sell} {
-		if _, told := a.fills[side]; !told {
+		if _, told := a.fills[side]; !told && exported.party(side).firm != customerName {
 			who := strings.TrimSpace(role(side) + " " + exported.party(side).client)
 			j.find(checkClients, "the %s has no report of trade %d (%v)", who, a.match, a.trade)
 		}
@@ -291,12 +314,64 @@ func (j *judge) judgeCopies(views []view) {
 	}
 }
 
+// judgeBusts checks that each source which has a cancelled trade has its cancel too.
+func (j *judge) judgeBusts(views []view) {
+	compare := func(check, source string, has, want []uint64) {
+		if text := difference(source, has, "the operator's trade cancels", want); text != "" {
+			j.find(check, "%s", text)
+		}
+	}
+	var inFeed []uint64
+	for _, session := range j.feed {
+		inFeed = append(inFeed, session.busted...)
+	}
+	compare(checkFeed, "the feed", inFeed, j.busted)
+	for _, e := range j.exports {
+		compare(checkExport, fmt.Sprint("the export of replica ", e.replica), e.busted, j.busted)
+	}
+	for _, v := range views {
+		var has, want []uint64
+		for _, r := range v.reports {
+			if r.undoes != 0 {
+				has = append(has, r.undoes)
+			}
+			if r.kind == execTrade && slices.Contains(j.busted, r.match) {
+				want = append(want, r.match)
+			}
+		}
+		compare(v.check(), v.name, has, want)
+	}
+}
+
+// difference says how the items of a view differ from those of another one, in whichever sequence.
+// It returns an empty text if both have the same.
+func difference[T comparable](view string, has []T, other string, want []T) string {
+	count := map[T]int{}
+	for _, item := range has {
+		count[item]++
+	}
+	for _, item := range want {
+		count[item]--
+	}
+	for _, item := range slices.Concat(want, has) {
+		if n := count[item]; n != 0 {
+			how := map[bool]string{true: "missing", false: "too many"}[n < 0]
+			return fmt.Sprintf("%s: %d items; %s: %d; %s: [%v]", view, len(has), other, len(want), how, item)
+		}
+	}
+	return ""
+}
+
 // judgeFigures compares what REST says of an instrument with its trades.
 func (j *judge) judgeFigures(f figures) {
 	var volume, last int64
 	var recent []trade
+	// REST lists an auction as one trade, and a correction sets no last price.
+	plain := !slices.ContainsFunc(j.feed, func(s feedSession) bool { return slices.Contains(s.auctions, f.symbol) })
 	for _, match := range slices.Backward(j.matches) {
-		if t := j.trades[match].trade; t.symbol == f.symbol {
+		if t := j.trades[match].trade; t.symbol == f.symbol && slices.Contains(j.busted, match) {
+			plain = false
+		} else if t.symbol == f.symbol {
 			t.match = 0
 			volume, recent = volume+t.quantity, append(recent, t)
 		}
@@ -312,11 +387,11 @@ func (j *judge) judgeFigures(f figures) {
 	if f.candleVolume != volume {
 		j.find(checkREST, "%s: the daily candles have a volume of %d, but %d were traded", where, f.candleVolume, volume)
 	}
-	if f.lastPrice != last {
+	if plain && f.lastPrice != last {
 		j.find(checkREST, "%s: the last price is %s, but the last trade was at %s",
 			where, price(f.lastPrice), price(last))
 	}
-	if !slices.Equal(f.recent, recent) {
+	if plain && !slices.Equal(f.recent, recent) {
 		j.find(checkREST, "%s: the %d recent trades are not the last %d of the week", where, len(f.recent), len(recent))
 	}
 }

@@ -1,6 +1,7 @@
 package week
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -79,7 +80,8 @@ func (b *books) followTrades() map[account]int64 {
 		move(movement{buyer, seller, b.currency, value})
 		for _, side := range []string{"buy", "sell"} {
 			firm := t[side+"_participant"]
-			move(movement{firm, house, b.currency, feeOf(firm, aggressors[t["trade_id"]] == side, value)})
+			taker := cmp.Or(aggressors[t["trade_id"]], side) == side // In an auction, both sides are.
+			move(movement{firm, house, b.currency, feeOf(firm, taker, value)})
 		}
 	}
 	maps.DeleteFunc(balances, func(a account, _ int64) bool { return a.firm == "" })

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -24,8 +25,9 @@ func (j *judge) judgeOrders(views []view) {
 		}
 	}
 	open := map[level]int64{}
+	maps.Copy(open, j.overREST)
 	for _, o := range j.orders {
-		if last, taken := j.judgeOrder(o, lives[o.id]); taken && last.open > 0 {
+		if last, taken := j.judgeOrder(o, lives[o.id]); taken && last.open > 0 && !o.hidden {
 			open[level{o.symbol, o.side, last.price}] += last.open
 		}
 	}
@@ -47,12 +49,19 @@ func (j *judge) judgeOrder(o *order, reports []report) (last report, taken bool)
 	var statuses []report
 	why := "it has no answer"
 	for _, r := range reports {
+		if undone := j.trades[r.undoes]; undone != nil {
+			filled -= undone.quantity
+		}
 		switch r.kind {
 		case execRejected: // also the answer to a resent order that must not be carried out
 			why = "it was rejected: " + r.text
 			continue
 		case execStatus:
-			statuses = append(statuses, r)
+			if !o.resent {
+				statuses = append(statuses, r)
+			} else if r.orderID != last.orderID || r.filled != last.filled || r.open != last.open {
+				j.find(checkClients, "order %s has the status %v after the report %v", o.id, r, last)
+			}
 			continue
 		case execNew:
 			entered++
@@ -64,6 +73,9 @@ func (j *judge) judgeOrder(o *order, reports []report) (last report, taken bool)
 		if r.account != o.account || r.symbol != o.symbol || r.side != o.side {
 			j.find(checkClients, "order %s has Account %q, Symbol %s and Side %c, but its report (150=%c) %q, %s and %c",
 				o.id, o.account, o.symbol, o.side, r.kind, r.account, r.symbol, r.side)
+		}
+		if r.undoes != 0 && strings.Contains(r.text, "no longer known") {
+			r.filled = filled
 		}
 		last = r
 	}
@@ -91,6 +103,9 @@ func (j *judge) judgeOrder(o *order, reports []report) (last report, taken bool)
 
 // judgeExpiry checks the time at which an order expired; it is zero over OUCH.
 func (j *judge) judgeExpiry(o *order, at time.Time) {
+	if o.closed {
+		return
+	}
 	day := o.firstDay + o.goodDays
 	if o.timeInForce == tillCancelled || day >= len(j.days)-1 {
 		j.find(checkEarly, "order %s expired, though it is good beyond the week", o.id)

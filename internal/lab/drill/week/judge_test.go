@@ -30,7 +30,7 @@ func agreeing() *facts {
 			{client: "O", id: "o", symbol: "ABC", side: sell, timeInForce: forDay, quantity: 5},
 			{client: "S", id: "stays", account: "OWN", symbol: "ABC", side: sell, timeInForce: tillCancelled, quantity: 7},
 		},
-		feed:    []feedSession{{9, []trade{first, second}}, {3, nil}, {3, nil}},
+		feed:    []feedSession{{messages: 9, trades: []trade{first, second}}, {messages: 3}, {messages: 3}},
 		book:    map[level]int64{{"ABC", sell, price}: 7},
 		counted: 2,
 		figures: []figures{{1, "ABC", 15, 15, price, []trade{{0, "ABC", 5, price}, {0, "ABC", 10, price}}}},
@@ -63,7 +63,7 @@ func agreeing() *facts {
 		f.views[copyView].reports = append(f.views[copyView].reports, r)
 	}
 	for replica := 1; replica <= 2; replica++ {
-		f.exports = append(f.exports, export{replica, []row{
+		f.exports = append(f.exports, export{replica: replica, rows: []row{
 			{first, "D1", party{"ALPHA", "B", 100, "FUND", "b2"}, party{"BETA", "S", 101, "OWN", "s2"}},
 			{second, "D1", party{"ALPHA", "B", 100, "FUND", "b3"}, party{"ALPHA", "O", 102, "", "o2"}},
 		}})

@@ -74,12 +74,17 @@ func (w *week) move(ctx context.Context, m movement) error {
 	return err
 }
 
-// fundFirms gives each firm more than its clients can spend in the week.
-func (w *week) fundFirms(ctx context.Context) (err error) {
-	if err := w.wait(ctx, "the fees", func() bool {
+// awaitFees waits until the cluster has taken the fees from its files.
+func (w *week) awaitFees(ctx context.Context) error {
+	return w.wait(ctx, "the fees", func() bool {
 		said, _ := w.admin(ctx, "instrument", "list")
 		return bytes.Count(said, []byte(house)) > len(instruments())
-	}); err != nil {
+	})
+}
+
+// fundFirms gives each firm more than its clients can spend in the week.
+func (w *week) fundFirms(ctx context.Context) (err error) {
+	if err := w.awaitFees(ctx); err != nil {
 		return err
 	}
 	for _, firm := range firms {
@@ -126,9 +131,11 @@ func (f *facts) withoutMistaken() {
 		all := len(f.feed[i].trades)
 		f.feed[i].trades = slices.DeleteFunc(f.feed[i].trades,
 			func(t trade) bool { return t.symbol == mistaken.symbol })
+		f.feed[i].busted = nil
 		f.counted -= uint64(all - len(f.feed[i].trades))
 	}
 	for i := range f.exports {
+		f.exports[i].busted = nil
 		f.exports[i].rows = slices.DeleteFunc(f.exports[i].rows,
 			func(r row) bool { return r.symbol == mistaken.symbol })
 	}
@@ -184,14 +191,9 @@ func (w *week) audit(ctx context.Context) ([]Finding, error) {
 	if err := w.move(ctx, movement{from: house, currency: w.currency, amount: 1}); err != nil {
 		return nil, err
 	}
-	var shown admin.Balances
-	said, err := w.admin(ctx, "balances", "--json")
-	if err = errors.Join(err, json.Unmarshal(said, &shown)); err != nil {
+	b, err := w.openBooks(ctx)
+	if err != nil {
 		return nil, err
-	}
-	b := books{currency: w.currency, moved: w.moved, shown: map[account]int64{}}
-	for _, s := range shown.Balances {
-		b.shown[account{s.Participant, s.Currency}] = amount(s.Balance)
 	}
 	for command, rows := range map[string]*[]csvRow{"trades": &b.trades, "ledger": &b.ledger} {
 		*rows, err = w.table(ctx, command)
@@ -210,14 +212,31 @@ func (w *week) audit(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
+// openBooks returns books with the movements and the present balances, but without the exports.
+func (w *week) openBooks(ctx context.Context) (books, error) {
+	var shown admin.Balances
+	said, err := w.admin(ctx, "balances", "--json")
+	err = errors.Join(err, json.Unmarshal(said, &shown))
+	b := books{currency: w.currency, moved: w.moved, shown: map[account]int64{}}
+	for _, s := range shown.Balances {
+		b.shown[account{s.Participant, s.Currency}] = amount(s.Balance)
+	}
+	return b, err
+}
+
 // table has a command export all days from the records of all replicas. One alone may have a gap:
 // if it starts last after the restore, it takes the state of another one.
-func (w *week) table(ctx context.Context, command string) (rows []csvRow, _ error) {
-	args := []string{command, "-c", w.cluster.Config(1), "--day", "all", "--format", "csv", "--full-speed"}
+func (w *week) table(ctx context.Context, command string) ([]csvRow, error) {
+	args := []string{command, "-c", w.cluster.Config(1)}
 	for id := 2; id <= w.o.Cluster.Replicas; id++ {
 		args = append(args, "--dir", w.cluster.Journal(id))
 	}
-	text, err := w.operate(ctx, args...)
+	return w.exportAll(ctx, args...)
+}
+
+// exportAll has a command export all days.
+func (w *week) exportAll(ctx context.Context, args ...string) (rows []csvRow, _ error) {
+	text, err := w.operate(ctx, append(args, "--day", "all", "--format", "csv", "--full-speed")...)
 	if err != nil {
 		return nil, err
 	}

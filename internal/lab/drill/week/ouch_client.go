@@ -14,9 +14,11 @@ type ouchClient struct {
 	session *client.OUCHClient // nil before the first connect
 
 	// The session's lock guards the rest.
-	orders  map[uint32]*ouchOrder // by each UserRefNum that they had
-	numbers map[*order]uint32     // the first of these
-	pings   map[uint32]int
+	orders      map[uint32]*ouchOrder // by each UserRefNum that they had
+	numbers     map[*order]uint32     // the last of these that the exchange has confirmed
+	newest      map[*order]uint32     // the last of these that was sent
+	massCancels map[uint32]bool
+	pings       map[uint32]int
 	// carried: the stream has not reached its start of day, and may repeat reports of the last one.
 	carried bool
 }
@@ -25,7 +27,7 @@ type ouchClient struct {
 type ouchOrder struct {
 	*order
 	price, filled, open int64
-	matches             map[uint64]bool
+	matches             map[uint64]int64 // the quantity of each fill; 0 after its cancel
 }
 
 func (c *ouchClient) connect() error {
@@ -34,6 +36,7 @@ func (c *ouchClient) connect() error {
 		o.Number, o.OnReport = 1, c.received
 		c.session = client.NewOUCH(o)
 		c.orders, c.numbers, c.pings = map[uint32]*ouchOrder{}, map[*order]uint32{}, map[uint32]int{}
+		c.newest, c.massCancels = map[*order]uint32{}, map[uint32]bool{}
 	}
 	c.start(c.session.Run)
 	return nil
@@ -60,6 +63,12 @@ func ouchRequest(kind ouch.RequestType, o *order, limit int64) *ouch.Request {
 	if o.side == sell {
 		q.Side = ouch.SideSell
 	}
+	if o.short {
+		q.Side = ouch.SideSellShort
+	}
+	if o.postOnly {
+		q.Tags.Set(ouch.TagPostOnly, 'P')
+	}
 	if o.timeInForce == immediate {
 		q.TimeInForce = ouch.TIFImmediate
 	}
@@ -71,7 +80,7 @@ func ouchRequest(kind ouch.RequestType, o *order, limit int64) *ouch.Request {
 
 func (c *ouchClient) enter(o *order) {
 	c.send(ouchRequest(ouch.EnterOrder, o, o.price), func(number uint32) {
-		c.orders[number], c.numbers[o] = &ouchOrder{order: o, matches: map[uint64]bool{}}, number
+		c.orders[number], c.numbers[o] = &ouchOrder{order: o, matches: map[uint64]int64{}}, number
 	})
 }
 
@@ -80,14 +89,35 @@ func (c *ouchClient) numberOf(o *order) (number uint32) {
 	return number
 }
 
-func (c *ouchClient) cancel(o *order) {
-	c.send(&ouch.Request{Type: ouch.CancelOrder, UserRefNum: c.numberOf(o)}, func(uint32) {})
+func (c *ouchClient) cancel(o *order, byNewest bool) {
+	number := c.numberOf(o)
+	if byNewest {
+		c.session.Locked(func(int64) { number = c.newest[o] })
+	}
+	c.send(&ouch.Request{Type: ouch.CancelOrder, UserRefNum: number}, func(uint32) {})
+}
+
+func (c *ouchClient) reduce(o *order, _, quantity int64) {
+	c.send(&ouch.Request{Type: ouch.CancelOrder, UserRefNum: c.numberOf(o), Quantity: uint32(quantity)}, func(uint32) {})
+}
+
+func (c *ouchClient) cancelAll(symbol string, side byte) {
+	q := &ouch.Request{Type: ouch.MassCancel, Symbol: ouch.MakeSymbol(symbol), Firm: ouch.MakeFirm("")}
+	if side != 0 {
+		q.Tags.Set(ouch.TagSide, map[byte]uint64{buy: ouch.SideBuy, sell: ouch.SideSell}[side])
+	}
+	c.send(q, func(number uint32) { c.massCancels[number] = true })
+}
+
+func (c *ouchClient) unanswered() (n int) {
+	c.session.Do(func(i *ouch.Initiator, _ int64) { n = i.Unanswered() })
+	return n
 }
 
 func (c *ouchClient) replace(o *order, limit int64) {
 	q := ouchRequest(ouch.ReplaceOrder, o, limit)
 	q.OrigUserRefNum = c.numberOf(o)
-	c.send(q, func(number uint32) { c.orders[number] = c.orders[q.OrigUserRefNum] })
+	c.send(q, func(number uint32) { c.orders[number], c.newest[o] = c.orders[q.OrigUserRefNum], number })
 }
 
 // ping enters an order for an unknown symbol. Unlike the answer to an Account Query, its rejection
@@ -103,22 +133,31 @@ func (c *ouchClient) received(_ *ouch.Initiator, number uint64, m *ouch.Report, 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c.carried = (c.carried || number == 1) && m.Type != ouch.SystemEvent
-	if m.Type == ouch.SystemEvent {
+	if m.Type == ouch.SystemEvent || m.Type == ouch.QueryAnswer {
 		return
 	}
 	o := c.orders[m.UserRefNum]
 	if n := c.pings[m.UserRefNum]; n > 0 {
 		t.pongs = max(t.pongs, n)
+	} else if c.massCancels[m.UserRefNum] {
+		if m.Type == ouch.Rejected {
+			t.refusals[massCancel] = m.RejectReason.String()
+		}
 	} else if o == nil {
 		t.w.incident(checkClients, "%s got a message %c for UserRefNum %d, which it did not use", t.name, m.Type, m.UserRefNum)
 	} else if !c.carried || !o.has(m) {
 		t.received(o.take(m))
+		if m.Type == ouch.Replaced {
+			c.numbers[o.order] = m.UserRefNum
+		}
 	}
 }
 
 // has tells whether the order's totals include the message.
 func (o *ouchOrder) has(m *ouch.Report) bool {
-	return m.Type == ouch.Executed && o.matches[m.Match] || m.Type == ouch.Canceled && o.open == 0
+	quantity, filled := o.matches[m.Match]
+	return m.Type == ouch.Executed && filled || m.Type == ouch.BrokenTrade && quantity == 0 ||
+		m.Type == ouch.Canceled && o.open == 0
 }
 
 // take adds a message to the order's totals.
@@ -136,7 +175,13 @@ func (o *ouchOrder) take(m *ouch.Report) report {
 		}
 	case ouch.Executed:
 		r.kind, r.match, r.lastQty, r.lastPrice = execTrade, m.Match, int64(m.Quantity), int64(m.Price)
-		o.filled, o.open, o.matches[m.Match] = o.filled+r.lastQty, o.open-r.lastQty, true
+		o.filled, o.matches[m.Match] = o.filled+r.lastQty, r.lastQty
+		if m.Liquidity != ouch.CorrectedTrade {
+			o.open -= r.lastQty
+		}
+	case ouch.BrokenTrade:
+		r.kind, r.undoes = execBusted, m.Match
+		o.filled, o.matches[m.Match] = o.filled-o.matches[m.Match], 0
 	case ouch.Canceled:
 		r.kind, o.open = execCancelled, o.open-int64(m.Quantity)
 		if m.Reason == byte(ouch.CanceledClosed) {

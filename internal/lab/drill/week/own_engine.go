@@ -2,6 +2,7 @@ package week
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"exchange/fix"
@@ -41,7 +42,10 @@ func (t *trader) sessionOptions(address func(cluster.Replica) string) client.Opt
 	return client.Options{
 		Credentials: client.Credentials{Sender: t.name, Target: cluster.Target, Username: t.name, Password: t.password},
 		Addresses:   file.Addresses(address), Clock: t.w.now,
-		OnDown: func(reason string) { t.locked(func() { t.trouble = reason }) },
+		OnDown: func(reason string) {
+			// The OUCH initiator does not resend a Cancel that names an order's former UserRefNum.
+			t.locked(func() { t.trouble, t.unsure = reason, t.unsure || t.ouch })
+		},
 	}
 }
 
@@ -92,14 +96,14 @@ func (e *ownEngine) resetNumbers() error {
 	return nil
 }
 
-func (e *ownEngine) send(msgType, body string) (number uint64) {
+func (e *ownEngine) send(msgType, body string) {
 	e.session.Do(func(i *fix.Initiator, now int64) {
-		number = i.Send(now, msgType, []byte(body))
+		number := i.Send(now, msgType, []byte(body))
+		e.c.sent(fmt.Sprint("35=", msgType, soh, "34=", number, soh, body))
 		if e.c.t.habit == replays && msgType == "D" {
 			e.stored = append(e.stored, stored{time.Unix(0, now), msgType, body})
 		}
 	})
-	return number
 }
 
 // forgetReceived makes the engine expect number 1. Its store keeps the orders, with their times.

@@ -41,6 +41,17 @@ type Report struct {
 	Checks  []Check  `json:"checks"`
 	// Findings has the first findingsKept of each check.
 	Findings []Finding `json:"findings"`
+	// Venue says what the seed has chosen for a drawn plan, and Steps lists what was played of it.
+	// A finding of such a plan begins with the number of the step after which it was made.
+	Venue string `json:"venue,omitempty"`
+	Steps []Step `json:"steps,omitempty"`
+}
+
+// Step is something that was done to the venue while the clients traded.
+type Step struct {
+	Number  int    `json:"number"`
+	Weekday string `json:"weekday"`
+	What    string `json:"what"`
 }
 
 // Day is a day that was played. Trades and Volume (shares) are the feed's.
@@ -106,10 +117,13 @@ func (r *Report) giveUp(why error, incidents []Finding) {
 	r.Findings = append(r.Findings, incidents[:min(len(incidents), findingsKept)]...)
 }
 
-// judge completes the report. The views are in the order of r.Clients.
-func (r *Report) judge(f *facts) {
+// judge completes the report of the fixed plan.
+func (r *Report) judge(f *facts) { r.complete(f, checks, f.verdict()) }
+
+// complete adds the findings and the counts. The views are in the order of r.Clients.
+func (r *Report) complete(f *facts, checks []Check, findings []Finding) {
 	r.Verdict, r.Checks = Passed, slices.Clone(checks)
-	for _, finding := range f.verdict() {
+	for _, finding := range findings {
 		c := &r.Checks[slices.IndexFunc(r.Checks, func(c Check) bool { return c.Name == finding.Check })]
 		c.Findings++
 		if c.Findings <= findingsKept {
@@ -117,7 +131,7 @@ func (r *Report) judge(f *facts) {
 		}
 	}
 	for _, o := range f.orders {
-		r.Days[o.firstDay].Orders++
+		r.Days[min(o.firstDay, len(r.Days)-1)].Orders++
 	}
 	for i := range r.Days {
 		for _, t := range f.feed[i].trades {
@@ -145,6 +159,7 @@ func (r *Report) Print(out io.Writer) {
 		engines = append(engines, fmt.Sprintf("%s as NAME-%d", s.Name, i+1))
 	}
 	fmt.Fprintf(out, "stock FIX clients: %s\n", cmp.Or(strings.Join(engines, ", "), "none took part; see --stock"))
+	r.printSteps(out)
 	if r.Verdict == Unfinished {
 		for _, f := range r.Findings {
 			fmt.Fprintf(out, "  ! %s\n", textfile.Printable(f.Text))
@@ -152,7 +167,7 @@ func (r *Report) Print(out io.Writer) {
 		fmt.Fprintf(out, "\nUNFINISHED, so the records were not compared. %s\n", textfile.Printable(r.Error))
 		return
 	}
-	if !r.KilledMidway {
+	if !r.KilledMidway && r.Venue == "" {
 		fmt.Fprintln(out, "in this run the leader had finished the change of day before it was killed")
 	}
 	r.printTables(out)
@@ -160,6 +175,18 @@ func (r *Report) Print(out io.Writer) {
 		r.printCheck(out, c)
 	}
 	fmt.Fprintf(out, "\n%s\n", strings.ToUpper(r.Verdict))
+}
+
+// printSteps writes the venue of a drawn plan, and after a failure the steps that led there.
+func (r *Report) printSteps(out io.Writer) {
+	if r.Venue != "" {
+		fmt.Fprintf(out, "drawn plan of %d steps: %s\n", len(r.Steps), r.Venue)
+	}
+	if r.Verdict != Passed {
+		for _, s := range r.Steps {
+			fmt.Fprintf(out, "%5d  %.3s  %s\n", s.Number, s.Weekday, s.What)
+		}
+	}
 }
 
 // printTables writes the days, and the clients. Those of one part on several engines share a row.
@@ -194,7 +221,7 @@ func (r *Report) printCheck(out io.Writer, c Check) {
 	fmt.Fprintf(out, "FAIL  %s\n", c.What)
 	shown := 0
 	for _, f := range r.Findings {
-		if f.Check == c.Name && shown < findingsShown {
+		if f.Check == c.Name && (shown < findingsShown || r.Venue != "") {
 			shown++
 			fmt.Fprintf(out, "        %s\n", textfile.Printable(f.Text))
 		}

@@ -136,9 +136,8 @@ func (e *stockEngine) say(line string) {
 	}
 }
 
-func (e *stockEngine) send(msgType, body string) uint64 {
+func (e *stockEngine) send(msgType, body string) {
 	e.say("send 35=" + msgType + soh + body)
-	return 0
 }
 
 func (e *stockEngine) clockWasSet() { e.say(fmt.Sprint("clock ", e.c.t.w.ahead.Load())) }

@@ -23,8 +23,15 @@ type line interface {
 	clockWasSet()
 	// enter, cancel and replace also work while the session is down: the request waits.
 	enter(o *order)
-	cancel(o *order)
+	// With byNewest, cancel names the order by its last replacement, which may be unanswered.
+	cancel(o *order, byNewest bool)
 	replace(o *order, price int64)
+	// reduce lowers the total quantity of an order that has this price.
+	reduce(o *order, price, quantity int64)
+	// cancelAll sends a mass cancel. An empty symbol and the side 0 select all orders.
+	cancelAll(symbol string, side byte)
+	// unanswered counts the requests to which the exchange owes an answer.
+	unanswered() int
 	// ping asks for an answer that follows all reports so far, and that raises trader.pongs to n.
 	ping(n int)
 }
@@ -37,6 +44,7 @@ type trader struct {
 	password       string
 	ouch, dropCopy bool
 	line           line
+	maker          *maker // nil: the client sends random orders
 
 	// The drill's goroutine for this trader owns these.
 	rng     *rand.Rand
@@ -48,13 +56,20 @@ type trader struct {
 	orders  []*order
 	waiting map[string]*order // without an answer, by id
 	reports []report
+	last    map[string]report // that changed an order, by the order's id
+	// refusals has the last reason for which a request about an order was refused, by the order's
+	// id. That of a mass cancel has the id massCancel.
+	refusals map[string]string
+	// unsure: a cancel may have been lost with an OUCH connection, or to a jump of the clocks.
+	unsure  bool
 	pongs   int
 	trouble string // why the session ended or was refused last
 }
 
 func newTrader(w *week, p part, firm, engine string) *trader {
 	rng := rand.New(rand.NewPCG(w.o.Seed, uint64(len(w.traders))))
-	return &trader{part: p, w: w, firm: firm, engine: engine, rng: rng, waiting: map[string]*order{}}
+	return &trader{part: p, w: w, firm: firm, engine: engine, rng: rng, waiting: map[string]*order{},
+		last: map[string]report{}, refusals: map[string]string{}}
 }
 
 func price(units int64) string { return fix.FormatPrice(units) }
@@ -69,15 +84,34 @@ func (t *trader) locked(f func()) {
 // received notes a report. Under mu.
 func (t *trader) received(r report) {
 	t.reports = append(t.reports, r)
+	if r.kind == execRejected {
+		t.refuse(r.order, r.text)
+		if o := t.waiting[r.order]; o != nil && t.w.o.Drawn {
+			o.refused = true
+		}
+	} else if r.kind != execStatus && (!r.again || r.open < t.last[r.order].open) {
+		t.last[r.order] = r
+	}
 	if r.kind == execNew || r.kind == execRejected {
 		delete(t.waiting, r.order)
 	}
 }
 
-// send enters an order, which is of today unless it names later days.
+// refuse notes why a request about an order was refused. If the order itself was rejected, that
+// reason stays: later requests about it can only fail. Under mu.
+func (t *trader) refuse(id, why string) {
+	if _, entered := t.last[id]; entered || t.refusals[id] == "" {
+		t.refusals[id] = why
+	}
+}
+
+// send enters an order, which is of today unless it names a later day.
 func (t *trader) send(o order) *order {
 	o.client, o.firstDay = t.name, max(o.firstDay, t.w.today)
-	o.lastDay = max(o.lastDay, o.firstDay)
+	o.lastDay = o.firstDay
+	if t.w.night {
+		o.lastDay++
+	}
 	if !t.ouch {
 		o.account = fmt.Sprintf("%s-FUND-%d", t.firm, 1+t.rng.IntN(9))
 	}
@@ -108,13 +142,13 @@ func (t *trader) request() {
 	case kind < 30:
 		o.timeInForce = immediate
 	case kind < 35:
-		o.hidden = true
+		o.hidden = o.symbol != t.w.venue.auctioned // The feed lacks an auction's hidden fills.
 	case t.ouch: // its orders all end with the day
-	case kind < 45:
+	case kind < 45, kind < 55 && t.w.venue.unscheduled:
 		o.timeInForce = tillCancelled
 	case kind < 55:
 		o.timeInForce, o.goodDays = tillDate, t.rng.IntN(3)
-		if t.w.today+o.goodDays == Days-1 {
+		if t.w.today+o.goodDays == fixedDays-1 {
 			o.goodDays++ // an operator ends the last day, before its date is over
 		}
 	}
@@ -129,7 +163,7 @@ func (t *trader) change() {
 	o := t.changes[at]
 	t.changes = slices.Delete(t.changes, at, at+1)
 	if t.rng.IntN(2) == 0 {
-		t.line.cancel(o)
+		t.line.cancel(o, false)
 		return
 	}
 	in := busy[slices.IndexFunc(busy, func(in instrument) bool { return in.symbol == o.symbol })]
@@ -149,6 +183,9 @@ const (
 func (t *trader) trade(ctx context.Context) error {
 	if t.dropCopy {
 		return nil
+	}
+	if t.maker != nil {
+		return t.maker.work(ctx)
 	}
 	requests := t.w.o.Requests
 	if t.habit == insists {

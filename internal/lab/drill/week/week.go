@@ -1,6 +1,7 @@
 package week
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -21,6 +22,10 @@ const Short = "seven trading days with resets, a restart and a killed leader: al
 type Options struct {
 	Cluster cluster.Options
 	Stock   []Stock
+	// Drawn lets the seed draw the plan. Otherwise the fixed plan is played.
+	Drawn bool
+	// From is an older program with which a drawn plan begins. The plan then has an upgrade.
+	From string
 	// Requests is how many each client sends on a day.
 	Requests int
 	Seed     uint64
@@ -33,6 +38,8 @@ type Options struct {
 // week is one run of the drill.
 type week struct {
 	o         Options
+	venue     venue
+	program   string // runs the operator's commands
 	cluster   *cluster.Cluster
 	traders   []*trader
 	feed      subscribers
@@ -45,6 +52,7 @@ type week struct {
 
 	// These change only while no trader's goroutine runs.
 	today   int
+	night   bool      // the day is changing
 	morning time.Time // the market's time when the drill saw that today had begun
 	days    []tradingDay
 	moved   []movement
@@ -64,10 +72,22 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	defer abandon()
 	w := &week{o: o, first: nextWednesday(began), abandoned: playing.Done()}
 	w.feed = subscribers{w: w, sessions: map[string][][]byte{}}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, cluster.StartError{Err: err}
+	}
+	w.o.Cluster.Binary = cmp.Or(o.Cluster.Binary, self)
+	w.program = cmp.Or(o.From, w.o.Cluster.Binary)
 	w.cast()
+	configure, play := w.configure, w.playFixed
+	if o.Drawn {
+		l := newLife(w)
+		configure, play = l.configure, l.play
+		o.Cluster.Heartbeat = cmp.Or(o.Cluster.Heartbeat, calmHeartbeat)
+	}
 	w.ahead.Store(int64(time.Until(w.first.Add(opening))))
-	o.Cluster.Market, o.Cluster.ClocksAhead = w.configure, time.Duration(w.ahead.Load())
-	o.Cluster.OwnAddresses = true
+	o.Cluster.Market, o.Cluster.ClocksAhead = configure, time.Duration(w.ahead.Load())
+	o.Cluster.OwnAddresses, o.Cluster.Binary = true, w.program
 	w.cluster, err = cluster.Start(o.Cluster)
 	if err != nil {
 		return nil, err
@@ -85,10 +105,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		running.Go(func() { w.feed.follow(playing, m.ITCH) })
 	}
 	report := w.newReport()
-	var all *facts
-	if err = w.play(playing, report); err == nil {
-		all, err = w.collect(playing)
-	}
+	err = play(playing, report)
 	abandon()
 	for _, t := range w.traders {
 		running.Go(t.line.disconnect)
@@ -99,8 +116,6 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	}
 	if err != nil {
 		report.giveUp(fmt.Errorf("%s: %w", w.weekday(), err), w.incidentsSoFar())
-	} else {
-		report.judge(all)
 	}
 	report.Took, report.KilledMidway = int64(time.Since(began)), w.killedMidway
 	return report, nil

@@ -1,0 +1,83 @@
+package week
+
+import (
+	"slices"
+	"testing"
+)
+
+func checksOf(findings []Finding) (names []string) {
+	for _, f := range findings {
+		names = append(names, f.Check)
+	}
+	return names
+}
+
+func TestAnswersOfAStep(t *testing.T) {
+	for _, c := range []struct {
+		name, refusal, excuses string
+		open, demanded         int64
+		want                   []string
+	}{
+		{"a cancel works", "", "", 0, 0, nil},
+		{"a cancel is ignored", "", "", 20, 0, []string{checkCancels}},
+		{"a cancel comes after the fill", "too late to cancel", "", 0, 0, nil},
+		{"a halt refuses a replacement", "instrument is halted", "halted", 20, 20, nil},
+		{"a halt refuses a reduction", "instrument is halted", "halted", 20, 1, []string{checkCancels}},
+		{"there is no halt", "instrument is halted", "", 20, 20, []string{checkAnswers}},
+		{"there is no rate limit", "Message rate exceeded", "halted", 20, 20, []string{checkAnswers}},
+	} {
+		m := lifeOf(1).makers()[1]
+		m.received(report{kind: execNew, order: "q", open: c.open})
+		m.demands = []demand{{&order{id: "q"}, c.demanded, "a request"}}
+		if c.refusal != "" {
+			m.refuse("q", c.refusal)
+		}
+		if got := m.judgeStep(c.excuses); !slices.Equal(checksOf(got), c.want) {
+			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		}
+		if again := m.judgeStep(""); again != nil {
+			t.Errorf("%s: the next step has %v", c.name, again)
+		}
+	}
+}
+
+func TestEachViewMustHaveATradeCancel(t *testing.T) {
+	f := agreeing()
+	f.busted = []uint64{2}
+	got := checksOf(f.verdict())
+	for _, check := range []string{checkFeed, checkExport, checkClients, checkCopies, checkREST} {
+		if !slices.Contains(got, check) {
+			t.Errorf("no view has the cancel, but %s is not among %v", check, got)
+		}
+	}
+}
+
+func TestAuditLogNeedsValuesAndNoSecret(t *testing.T) {
+	o := office{done: []audited{{"op1", "apply", []string{"ANN", "0.2%"}}}, secrets: []string{"WORD"}}
+	for _, c := range []struct {
+		operator, text string
+		findings       int
+	}{{"op1", "ANN 0.2%", 0}, {"op1", "ANN", 1}, {"op2", "ANN 0.2%", 1}, {"op1", "ANN 0.2% WORD", 1}} {
+		if got := o.judgeAudit([]csvRow{{"operator": c.operator, "text": c.text}}); len(got) != c.findings {
+			t.Errorf("%v: got %q", c, got)
+		}
+	}
+}
+
+func TestTheFirstFindingOfEachShapeIsKept(t *testing.T) {
+	l := lifeOf(1)
+	l.beginStep("halt")
+	l.agree(checkLists, "replica 1", []string{"b", "a"}, "the export", []string{"a", "b"})
+	l.agree(checkLists, "replica 2", []string{"a"}, "the export", []string{"a", "b"})
+	l.beginStep("resume")
+	l.agree(checkLists, "replica 3", nil, "the export", []string{"a"})
+	l.agree(checkLists, "replica 3", []string{"a", "a"}, "the export", []string{"a"})
+	l.keepFindings()
+	want := []Finding{
+		{checkLists, "step 1: replica 2: 1 items; the export: 2; missing: [b]"},
+		{checkLists, "step 2: replica 3: 2 items; the export: 1; too many: [a]"},
+	}
+	if !slices.Equal(l.findings, want) {
+		t.Errorf("got %v", l.findings)
+	}
+}

@@ -1,0 +1,202 @@
+package week
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"exchange/fix"
+	"exchange/internal/client/rest"
+	"exchange/internal/cluster"
+	"exchange/internal/config"
+	"exchange/internal/logon"
+	"exchange/internal/wait"
+	"exchange/ouch"
+)
+
+// login is a way in that is given out only to be revoked.
+type login struct {
+	kind           string // session, account, operator or key
+	name, password string
+	key            rest.Key
+	revokedBy      string
+}
+
+type logins struct {
+	given   login   // by the present action
+	inFiles []login // that the replicas' files still have
+	revoked []login
+}
+
+const (
+	guest = "GUEST"
+	// loginTimeout bounds an attempt with a revoked login, because replicas delay their refusals.
+	// A slow machine can so miss a finding, but cannot cause one.
+	loginTimeout = 500 * time.Millisecond
+)
+
+func newLogin(kind, name string) login {
+	return login{kind: kind, name: name, password: rand.Text()[:logon.OUCHPasswordLen]}
+}
+
+func (g login) hash() string { return logon.HashPassword(g.password, logon.PassingHashCost) }
+
+func (s *logins) configure(c *config.Config) {
+	c.Participants = append(c.Participants, guest)
+	for n := range 2 {
+		session, operator := newLogin("session", fmt.Sprint("FILED", n)), newLogin("operator", fmt.Sprint("filed", n))
+		s.inFiles = append(s.inFiles, session, operator)
+		c.FIXSessions = append(c.FIXSessions, config.FIXSession{Sender: session.name, Target: cluster.Target,
+			Participant: guest, PasswordHash: session.hash(), MayReset: true})
+		c.Operators = append(c.Operators, config.Operator{Name: operator.name, PasswordHash: operator.hash()})
+	}
+}
+
+// changeLogin adds a login, gives it a new password, or removes it. A new login must work: that
+// shows that the attempts with revoked ones could succeed.
+func (l *life) changeLogin(ctx context.Context, r request) error {
+	kind, change, _ := strings.Cut(r.verb, "/")
+	old, next := l.logins.given, newLogin(kind, r.values["name"])
+	if r.verb == "key/remove" {
+		r.values["key"] = old.key.Key
+	} else if kind != "key" && change != "remove" {
+		r.values["password_hash"] = next.hash()
+	}
+	said, err := l.post(ctx, r)
+	if err != nil {
+		return err
+	}
+	if change != "add" {
+		old.revokedBy = r.verb
+		l.logins.revoked = append(l.logins.revoked, old)
+	}
+	if change == "remove" {
+		return nil
+	}
+	_ = json.Unmarshal(said, &next.key) // Only the answer to key/add has a key.
+	l.logins.given = next
+	l.office.secrets = append(l.office.secrets, cmp.Or(next.key.Passphrase, r.values["password_hash"], next.password))
+	return cmp.Or(l.wait(ctx, "the new login to work", func() bool {
+		return l.works(ctx, next, l.cluster.Describe().Leader, l.o.Patience)
+	}), l.saveFile(ctx))
+}
+
+// reload deletes one login of a kind from the files, or all of that kind, and reloads the replicas.
+// Such a login is revoked, unless a log says that it stays.
+func (l *life) reload(ctx context.Context, r request) error {
+	kind, all := strings.CutSuffix(r.values["without"], "s")
+	var deleted []login
+	l.logins.inFiles = slices.DeleteFunc(l.logins.inFiles, func(g login) bool {
+		goes := g.kind == kind && (all || deleted == nil)
+		if goes {
+			deleted = append(deleted, g)
+		}
+		return goes
+	})
+	gone := func(name string) bool {
+		return !slices.ContainsFunc(l.logins.inFiles, func(g login) bool { return g.name == name })
+	}
+	for _, id := range l.running() {
+		if err := cmp.Or(l.cluster.Configure(id, func(c *config.Config) {
+			c.Operators = slices.DeleteFunc(slices.Clone(c.Operators), func(o config.Operator) bool { return gone(o.Name) })
+			c.FIXSessions = slices.DeleteFunc(slices.Clone(c.FIXSessions), func(s config.FIXSession) bool {
+				return s.Participant == guest && gone(s.Sender)
+			})
+		}), l.cluster.Process(id).Signal(syscall.SIGHUP)); err != nil {
+			return err
+		}
+	}
+	for _, g := range deleted {
+		stays := false
+		if l.wait(ctx, "the reload", func() bool {
+			wait.Sleep(ctx, retryEvery)
+			log, _ := os.ReadFile(l.cluster.Log(1))
+			stays = regexp.MustCompile(g.name + ".*stay|stay.*" + g.name).Match(log)
+			return stays || !l.listed(ctx, g, 1)
+		}) != nil {
+			l.incident(checkLogins, "the files have lost %d %ss, but %s is listed after the reload, and no log says so",
+				len(deleted), kind, g.name)
+			break
+		}
+		if !stays {
+			g.revokedBy = r.verb
+			l.logins.revoked = append(l.logins.revoked, g)
+		}
+	}
+	return nil
+}
+
+// judgeLogins tries each revoked login at each replica.
+func (l *life) judgeLogins(ctx context.Context) {
+	var attempts sync.WaitGroup
+	for _, g := range l.logins.revoked {
+		for _, id := range l.running() {
+			attempts.Go(func() {
+				if l.works(ctx, g, id, loginTimeout) {
+					l.incident(checkLogins, "replica %d accepts the %s %s, which %s has revoked", id, g.kind, g.name, g.revokedBy)
+				}
+			})
+		}
+	}
+	attempts.Wait()
+}
+
+func (l *life) listed(ctx context.Context, g login, replica int) bool {
+	said, _, _ := l.call(ctx, replica, http.MethodGet, "/v1/"+g.kind+"/list", nil, nil)
+	return bytes.Contains(said, []byte(g.name))
+}
+
+// works reports whether a replica accepts a login. A test cluster has no port for operators'
+// logins, so the list of operators stands in for it.
+func (l *life) works(ctx context.Context, g login, replica int, timeout time.Duration) bool {
+	member, now := l.cluster.Members()[max(replica, 1)-1], l.now().UnixNano()
+	switch g.kind {
+	case "operator":
+		return l.listed(ctx, g, replica)
+	case "key":
+		_, _, err := l.call(ctx, replica, http.MethodGet, "/orders", g.key.Headers(l.now(), http.MethodGet, "/orders", ""), nil)
+		return err == nil
+	case "account":
+		i := ouch.NewInitiator(ouch.InitiatorConfig{Username: g.name, Password: g.password, Number: 1})
+		i.Connected(now)
+		return converse(member.OUCH, i.Bytes(), timeout, func(b []byte) bool { return i.Receive(now, b) == nil && i.Ready() })
+	}
+	i := fix.NewInitiator(fix.InitiatorConfig{Sender: g.name, Target: cluster.Target, Password: g.password,
+		ResetOnLogon: true, SentMessages: 1, SentBytes: 256})
+	i.Connect(now)
+	return converse(member.FIX, i.Bytes(), timeout, func(b []byte) bool {
+		i.Receive(now, b)
+		return i.Active()
+	})
+}
+
+// converse sends a login, and passes on what it reads until done returns true. It reports whether
+// that happened before the connection or the time ended.
+func converse(address string, login []byte, timeout time.Duration, done func([]byte) bool) bool {
+	conn, err := net.DialTimeout("tcp", address, timeout)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(timeout))
+	_, err = conn.Write(login)
+	for buf, n := make([]byte, 16<<10), 0; err == nil; {
+		n, err = conn.Read(buf)
+		if done(buf[:n]) {
+			return true
+		}
+	}
+	return false
+}

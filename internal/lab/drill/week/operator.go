@@ -1,0 +1,227 @@
+package week
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"exchange/internal/admin"
+
+	"github.com/pelletier/go-toml/v2"
+)
+
+// office is what the operator knows.
+type office struct {
+	requests int
+	done     []audited
+	secrets  []string
+	busted   []uint64
+	// standing has the word "block" or "remove" for a participant that is not in good standing.
+	standing map[string]string
+}
+
+// audited is an action that the audit log must have. Each action has an operator's name of its own.
+type audited struct {
+	operator, verb string
+	words          []string
+}
+
+// unaudited are the keys whose values the audit log need not have as they were sent.
+var unaudited = []string{"operator", "yes", "file", "password_hash", "may_reset"}
+
+// post sends a request to the operator's route of its verb. The audit log must then have its values
+// and the further words. A repeatable request is sent twice, which must change no view.
+func (l *life) post(ctx context.Context, r request, words ...string) (said []byte, err error) {
+	l.office.requests++
+	r.values["operator"] = fmt.Sprint("op", l.office.requests)
+	body, _ := json.Marshal(r.values)
+	send := func(replica int) ([]byte, error) {
+		said, _, err := l.call(ctx, replica, http.MethodPost, "/v1/"+r.verb,
+			http.Header{"Content-Type": {"application/json"}}, body)
+		return said, err
+	}
+	attempts := 0
+	err = l.anyReplica(ctx, l.office.requests, func(replica int) (err error) {
+		attempts++
+		said, err = send(replica)
+		if err == nil && admin.At("/v1/"+r.verb).Repeatable {
+			_, _ = send(replica) // The repetition may be refused.
+		}
+		return err
+	})
+	if refused, _ := errors.AsType[refusal](err); refused.status == http.StatusConflict && attempts > 1 {
+		return said, nil // The attempt whose answer was lost has done it.
+	}
+	if err != nil || bytes.Contains(said, []byte(`"changes":[]`)) {
+		return said, err
+	}
+	for _, key := range slices.Sorted(maps.Keys(r.values)) {
+		// The line of a new day has the session's id as it is served, which a restore changes.
+		if !slices.Contains(unaudited, key) && r.verb != "new-day" {
+			words = append(words, r.values[key])
+		}
+	}
+	l.office.done = append(l.office.done, audited{r.values["operator"], r.verb, words})
+	return said, nil
+}
+
+// judgeAudit compares an exported audit log with what the operator has done.
+func (o *office) judgeAudit(rows []csvRow) (findings []string) {
+	texts := map[string]string{}
+	for _, r := range rows {
+		texts[r["operator"]] += r["text"] + " "
+		if slices.ContainsFunc(o.secrets, func(s string) bool { return strings.Contains(r["text"], s) }) {
+			findings = append(findings, "has a secret of "+r["action"])
+		}
+	}
+	for _, a := range o.done {
+		text, has := texts[a.operator]
+		lacks := slices.DeleteFunc(slices.Clone(a.words), func(word string) bool { return strings.Contains(text, word) })
+		if !has {
+			findings = append(findings, fmt.Sprintf("lacks an action [%s %v]", a.verb, a.words))
+		} else if len(lacks) > 0 {
+			findings = append(findings, fmt.Sprintf("lacks values of %s: %v are not in [%s]", a.verb, lacks, text))
+		}
+	}
+	return findings
+}
+
+// fund gives a participant more of a currency than it can spend.
+func (l *life) fund(ctx context.Context, firm, currency string) error {
+	return l.book(ctx, parseStep("deposit amount=1000000000 participant="+firm+" currency="+currency))
+}
+
+// book moves money. The cashier must learn it if the participant is blocked or removed.
+func (l *life) book(ctx context.Context, r request) error {
+	v := r.values
+	if v["amount"] == "" {
+		v["amount"], v["currency"] = "1234.56", l.currency
+	}
+	v[admin.TransferIDKey] = fmt.Sprint("M", len(l.moved)+1)
+	said, err := l.post(ctx, r)
+	if err != nil {
+		return err
+	}
+	m := movement{v["from"], v["to"], v["currency"], amount(v["amount"])}
+	switch r.verb {
+	case "deposit":
+		m.to = v["participant"]
+	case "withdraw":
+		m.from = v["participant"]
+	}
+	l.moved = append(l.moved, m)
+	if word := l.office.standing[v["participant"]]; !bytes.Contains(said, []byte(word)) {
+		l.incident(checkLedger, "%s after %s was booked without a word of that [%s]", r.verb, word, bytes.TrimSpace(said))
+	}
+	return nil
+}
+
+func (l *life) changeStanding(ctx context.Context, r request) error {
+	words := map[string]string{"block": "block", "participant/remove": "remove"}
+	l.office.standing[r.values["participant"]+r.values["name"]] = words[r.verb]
+	_, err := l.post(ctx, r)
+	return err
+}
+
+// bust cancels one of today's trades in an instrument, or corrects it to one lot.
+func (l *life) bust(ctx context.Context, r request) error {
+	in := busy[slices.IndexFunc(busy, func(in instrument) bool { return in.symbol == r.values["symbol"] })]
+	today, _ := l.feed.replay(l.days[l.today].session)
+	trades := slices.DeleteFunc(today.trades, func(t trade) bool {
+		return t.symbol != in.symbol || t.quantity == in.lot || slices.Contains(l.office.busted, t.match)
+	})
+	if len(trades) == 0 {
+		return errNothingToDo
+	}
+	match := trades[l.office.requests%len(trades)].match
+	r.values = map[string]string{"match": fmt.Sprint(match)}
+	if r.verb == "trade/correct" {
+		r.values["qty"] = fmt.Sprint(in.lot)
+	}
+	_, err := l.post(ctx, r)
+	if err == nil {
+		l.office.busted = append(l.office.busted, match)
+	}
+	return err
+}
+
+func (l *life) importInstrument(ctx context.Context, r request) error {
+	symbol := r.values["symbol"]
+	r.values = map[string]string{"file": "symbol,max_qty\n" + symbol + ",7770\n"}
+	_, err := l.post(ctx, r, symbol, "7770")
+	return err
+}
+
+// idleCustomers do not trade, so that their fees may change.
+const idleCustomers = 12
+
+func idleCustomer(n int) string { return fmt.Sprintf("CUSTOMER%02d", n) }
+
+// applyFees sets the fees of some customers in the exported reference data, and applies that file.
+func (l *life) applyFees(ctx context.Context, r request) error {
+	var file map[string]any
+	text, err := l.admin(ctx, "export")
+	if err = errors.Join(err, toml.Unmarshal(text, &file)); err != nil {
+		return err
+	}
+	limits, has := file["participant_limits"].(map[string]any)
+	if !has {
+		return errors.New("the exported reference data lacks participant_limits")
+	}
+	words := []string{r.values["rate"]}
+	for n := range int(shares(r.values["customers"])) {
+		limits[idleCustomer(n)] = map[string]string{"taker_fee": r.values["rate"]}
+		words = append(words, idleCustomer(n))
+	}
+	text, err = toml.Marshal(file)
+	if err == nil {
+		_, err = l.post(ctx, request{r.verb, map[string]string{"file": string(text), "yes": "true"}}, words...)
+	}
+	return err
+}
+
+func (l *life) savedFile() string { return filepath.Join(l.scratch, "reference.toml") }
+
+// saveFile exports the reference data, as the operator does after giving out a login.
+func (l *life) saveFile(ctx context.Context) error {
+	text, err := l.admin(ctx, "export")
+	return errors.Join(err, os.WriteFile(l.savedFile(), text, 0o600))
+}
+
+// applyOldFile applies the last saved file without --yes. The exchange may refuse it.
+func (l *life) applyOldFile(ctx context.Context, _ request) error {
+	_, _ = l.operate(ctx, "admin", "apply", l.savedFile(), "-c", l.cluster.Config(1))
+	l.judgeLogins(ctx)
+	return nil
+}
+
+// newDay lets the operator begin the next day while the clients trade.
+func (l *life) newDay(ctx context.Context) error {
+	return l.overnight(ctx, func() { l.askForNewDay(ctx, "") })
+}
+
+// askForNewDay names the next session, so that a repeated request begins no second day.
+func (l *life) askForNewDay(ctx context.Context, values string) {
+	l.days[l.today].ends = l.morning
+	if _, err := l.post(ctx, parseStep(fmt.Sprintf("new-day session=DAY%07d %s", l.today+2, values))); err != nil {
+		l.incident(checkAnswers, "the operator was refused: %v", err)
+	}
+}
+
+func (l *life) endDay(ctx context.Context) error {
+	for _, t := range l.traders {
+		for _, o := range t.orders {
+			o.closed = true
+		}
+	}
+	_, err := l.post(ctx, parseStep("end-day"))
+	return err
+}
