@@ -12,7 +12,7 @@ import "fmt"
 // depends on a rule should call its named method instead of comparing versions.
 const (
 	firstBehaviour = 1
-	knownBehaviour = 15
+	knownBehaviour = 16
 	// NewestBehaviour was the newest cluster version when it was introduced. It stays 9, because an
 	// exported constant must never change its value.
 	//
@@ -56,6 +56,9 @@ const (
 	// TurnsBehaviour is the first version in which a request waits, unanswered, while an earlier
 	// order in its instrument is still being matched.
 	TurnsBehaviour = 15
+	// MakersBehaviour is the first version in which a mass cancel takes effect at once, and in
+	// which quoting uses up nothing that only a new day frees.
+	MakersBehaviour = 16
 )
 
 // rulesVersion is a cluster version. Its methods report which rules the version has.
