@@ -21,7 +21,7 @@ func (m *Market) tradingAction() {
 	case c.Code == StateTrading:
 		m.resume(c.Instrument)
 	default:
-		m.tradingState(c.Instrument, StateHalted)
+		m.stateWithPriceBand(c.Instrument, StateHalted)
 	}
 }
 
@@ -31,7 +31,7 @@ func (m *Market) haltMarket(halt bool) {
 		switch e := &m.ref.Entries[number]; {
 		case halt && m.ref.Instruments[number].State == StateTrading:
 			e.HaltedWithMarket = true
-			m.tradingState(uint16(number), StateHalted)
+			m.stateWithPriceBand(uint16(number), StateHalted)
 		case !halt && e.HaltedWithMarket:
 			e.HaltedWithMarket = false
 			m.resume(uint16(number))

@@ -70,7 +70,7 @@ func (m *Market) announce(number uint16, symbol ClientID) {
 	}
 	e.setListed(&l)
 	m.onOpenFeed(e, feedDirectory)
-	m.tradingState(number, in.State)
+	m.stateWithPriceBand(number, in.State)
 }
 
 // onOpenFeed makes the event a feed message, as onFeed does. From the cluster version
@@ -205,6 +205,7 @@ func (m *Market) takeOver(slot uint32) {
 	m.chargeCarriedID(o.Session)
 	if o.Marks&levels.HasTerms != 0 {
 		t, next := m.orders.Terms(slot), m.details.next
+		m.details.refresh(slot, t)
 		m.details.takeOver(&t.Details, m.opening.kept)
 		m.chargeCarriedDetails(o.Session, next)
 		if m.rules.anchorsTrailingStops() {

@@ -278,7 +278,7 @@ func (m *Market) resume(number uint16) {
 		m.beginCall(number, PhaseIntradayCall, m.counters.time+v.callLength())
 		return
 	}
-	m.tradingState(number, StateTrading)
+	m.stateWithPriceBand(number, StateTrading)
 	// During the halt, an all-or-none order may have entered the book without an attempt to fill
 	// it.
 	if m.rules.retriesAfterHaltOrReplace() {

@@ -35,6 +35,7 @@
 //	market_depth.go              queries about prices, depth and open orders
 //	market_capacity.go           the sizes of all tables; market_memory.go computes their memory
 //	market_bounds.go             the bounds that are part of the replicated state
+//	market_limit_use.go          how near the market is to its limits
 //	market_lookahead.go          prefetching for the next commands
 //	rules_version.go             cluster versions, and the change to a newer version
 //	rules_names.go               the name of each rule, from version 14 on
@@ -64,6 +65,7 @@
 //	session.go                   FIX logons and sequence numbers
 //	session_gateway.go           one session at several gateways
 //	session_ouch*.go             OUCH: UserRefNums, channels, replacements and sequence periods
+//	session_rate.go              reductions above a session's rate
 //	session_web.go               REST: orders and their lists
 //	session_blotter*.go          the orders and fills that REST lists, and how far back they reach
 //	session_api_keys.go          API keys

@@ -187,6 +187,7 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	}
 	m.chargedDetails = m.details.next
 	switch {
+	case c.Conditions&OverRate != 0 && m.skipsOverRate():
 	case len(m.matching.busy) != 0 && m.waitsForTurn():
 	case c.Protocol != OUCH && c.Protocol != Web: // fast path for FIX, which saves the call of dispatch
 		m.executeKind(c.Kind)
@@ -194,6 +195,9 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 		m.dispatch()
 	}
 	m.chargeDetails()
+	if m.details.batchDue {
+		m.closeBatch(c)
+	}
 	if c.Kind != Recall {
 		m.endRecall()
 	}

@@ -67,6 +67,8 @@ func (m *Market) applyBounds() {
 	if m.rules.hasHigherBounds() {
 		m.details.limit = min(b.ClientIDs, maxDetails)
 	}
+	m.details.spills = m.rules.spillsDetails()
+	m.details.batchLen = uint32(max(m.details.limit/batchesInMemory, shortestBatch))
 	m.ids.Places = m.limits.ids()
 	if decided {
 		m.ids.Places = b.ClientIDs + b.Orders

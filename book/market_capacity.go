@@ -70,9 +70,10 @@ const (
 	MaxIcebergParts = 1000
 	// MaxSymbol is the longest symbol in bytes.
 	MaxSymbol = 8
-	// maxDetails limits how many distinct sets of optional order fields (details) the market stores
-	// in a day. Each set takes up to a kilobyte. Bounds.ClientIDs is a second limit on that number,
-	// and the only one under cluster versions 1 and 2.
+	// maxDetails limits how many distinct sets of optional order fields (details) the market keeps
+	// in memory. Before cluster version 16, it limits the sets of a day. Each set takes up to a
+	// kilobyte. Bounds.ClientIDs is a second limit on that number, and the only one under cluster
+	// versions 1 and 2.
 	maxDetails = 1 << 21
 )
 

@@ -57,6 +57,7 @@ func (m *Market) orderEvent(kind EventKind, slot uint32) *Event {
 		if o.Marks&levels.HasTerms != 0 {
 			t := m.orders.Terms(slot)
 			e.StopPrice = t.Stop
+			m.details.refresh(slot, t)
 			e.SetDetails(t.Details)
 			t.ToldStop, t.ToldPrice = t.Stop, o.Price
 		}
@@ -180,7 +181,8 @@ func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 func (m *Market) giveTerms(slot uint32) {
 	c := m.cmd
 	t := m.orders.termsOf(slot)
-	t.Stop, t.Trail, t.Display, t.Details = m.cmd.firstStop(&m.ref), c.Trail, uint32(c.Display), m.detailsOf(c)
+	t.Stop, t.Trail, t.Display = m.cmd.firstStop(&m.ref), c.Trail, uint32(c.Display)
+	m.details.assign(slot, t, m.detailsOf(c))
 	if c.TIF == GoodTillDate {
 		m.orders.SetExpire(slot, c.Expire)
 	}

@@ -169,3 +169,15 @@ func (m *Market) publishPriceBand(number uint16, reference int64, band risk.Band
 		Extensions: int64(v.extended.count()), EndsAt: v.endsAt})
 	m.onFeed(e, feedAuctionCollar)
 }
+
+// stateWithPriceBand publishes an instrument's trading state within one phase. A Trading Action
+// makes subscribers forget the price band, so a call phase that has published a band publishes its
+// current band again.
+func (m *Market) stateWithPriceBand(number uint16, state byte) {
+	m.tradingState(number, state)
+	v := m.venue.of[number]
+	published := v.phase == PhaseVolatilityCall || v.phase.IsCall() && v.extended != 0
+	if published && m.phase != EndOfMessages && m.rules.repeatsPriceBand() {
+		m.publishPriceBand(number, m.ref.referencePrice(number), m.venue.priceBand(&m.ref, number))
+	}
+}

@@ -139,13 +139,14 @@ func TestOracle(t *testing.T) {
 
 // oracle applies the same commands to a real market and a naive market, and compares the results.
 type oracle struct {
-	limits Limits
-	market *Market
-	naive  *naive
-	flow   *flow
-	feed   *feedBook
-	played []playedCommand
-	out    []Event
+	archive savedBatches
+	limits  Limits
+	market  *Market
+	naive   *naive
+	flow    *flow
+	feed    *feedBook
+	played  []playedCommand
+	out     []Event
 	// If often is true, the oracle runs its checks after every command that allows them, instead of
 	// after every 50th. It also restores the market from a snapshot after every command.
 	often bool
@@ -214,6 +215,7 @@ func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 	o.played = append(o.played, playedCommand{c, c.InSeq != 0 && c.InSeq == o.naive.nextIn[c.Session], c.Session != 0 && c.Epoch == o.naive.epoch[c.Session]})
 	o.out = o.market.Apply(&c, o.out[:0])
 	o.market.details.limit = math.MaxInt32 // lift the limit again, because RaiseBehaviour resets it
+	o.market.details.batchLen = 16         // details leave memory all the time
 	want := o.naive.apply(&c)
 	if err := o.compareDetails(want); err != nil {
 		return nil, fmt.Errorf("command %d %s: %w", len(o.played), brief(c), err)
@@ -248,11 +250,12 @@ func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 // compareDetails compares the optional order fields that the events of both markets refer to. It
 // then clears the references, because the naive market numbers these fields differently.
 func (o *oracle) compareDetails(want []Event) error {
+	o.archive.save(o.market)
 	for i := range min(len(o.out), len(want)) {
 		if want[i].Kind == TradingStateChanged { // this event has no details, and uses their bytes for another value
 			continue
 		}
-		got, _ := o.market.details.Get(o.out[i].Details())
+		got := o.archive.details(o.market, o.out[i].Details())
 		var should Details
 		if n := want[i].Details(); n != 0 {
 			should = o.naive.says[n-1]
@@ -291,6 +294,7 @@ func comeBack(l Limits, m *Market) (*Market, error) {
 	if err == nil {
 		again.details.limit, again.sweeps.sizes, again.work.workSizes = m.details.limit, m.sweeps.sizes, m.work.workSizes
 		again.shares = m.shares
+		again.details.batchLen = m.details.batchLen
 	}
 	switch {
 	case err != nil:

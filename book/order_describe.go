@@ -91,17 +91,20 @@ func (m *Market) describedFields() []byte {
 	return m.details.fields(m.sessions.All[m.cmd.Session].Details)
 }
 
-// detailsReason returns the reject reason if the table has no room for the command's optional
-// fields.
+// detailsReason returns the reject reason if the command's optional fields are too long. Before
+// cluster version 16, the table may also have no room for them.
 func (m *Market) detailsReason() Reason {
 	c := m.cmd
 	if !detailed(c) {
 		return NoReason
 	}
+	lost := c.Conditions&Described != 0 && m.sessions.All[c.Session].Details == noDetails
 	switch full := m.details.isFullFor(m.rules, &m.sessions, c.Session); {
 	case full && m.details.left() > 0:
 		return ShareOfIDsFull
-	case full, c.Conditions&Described != 0 && m.sessions.All[c.Session].Details == noDetails:
+	case lost && m.details.spills:
+		return UnsupportedOrder
+	case full, lost:
 		return ClientIDsFull
 	}
 	return NoReason
@@ -122,7 +125,7 @@ func (m *Market) detailsOf(c *Command) uint32 {
 	t := m.details
 	if !detailed(c) {
 		return 0
-	} else if said := m.sessions.All[c.Session].Details; !hasOwnDetails(c) && t.ofToday(said) {
+	} else if said := m.sessions.All[c.Session].Details; !hasOwnDetails(c) && t.isReusable(said) {
 		return said
 	}
 	d := c.details()
@@ -140,8 +143,8 @@ func (m *Market) describeIncoming(e *Event) {
 
 // ofOrder returns the details of an open order. They are empty if the order has none.
 func (t *DetailsTable) ofOrder(orders *openOrders, slot uint32) (d Details) {
-	if orders.order(slot).Marks&levels.HasTerms != 0 {
-		d, _ = t.Get(orders.Terms(slot).Details)
+	if b := t.encodedOfOrder(orders, slot); b != nil {
+		d = decodeDetails(b)
 	}
 	return d
 }
@@ -155,6 +158,7 @@ func (m *Market) updateDetails(slot uint32) {
 		return
 	}
 	t := m.orders.termsOf(slot)
+	m.details.refresh(slot, t)
 	same := Details{Expire: t.Expire, Trail: t.Trail, Display: int64(t.Display)}
 	m.details.key = same.appendTo(m.details.key[:0], said)
 	if m.details.has(t.Details, m.details.key) {
@@ -166,7 +170,7 @@ func (m *Market) updateDetails(slot uint32) {
 		m.keepFormerFields(m.order(slot), t.Details)
 		d.Fields = fields
 	}
-	t.Details = m.details.number(&d, nil)
+	m.details.assign(slot, t, m.details.number(&d, nil))
 }
 
 // fieldsAfterRequest returns an order's optional client fields, such as its account, as they will
@@ -202,10 +206,7 @@ func (m *Market) describeAnswer(e *Event) {
 // fieldsOfOrder returns the Fields of an open order without copying them. The caller must not
 // change the bytes.
 func (t *DetailsTable) fieldsOfOrder(orders *openOrders, slot uint32) []byte {
-	if orders.order(slot).Marks&levels.HasTerms == 0 {
-		return nil
-	}
-	return t.fields(orders.Terms(slot).Details)
+	return fieldsIn(t.encodedOfOrder(orders, slot))
 }
 
 // selectsAccount reports whether a mass cancel or a mass status request is limited to one account.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -17,6 +18,11 @@ import (
 //  2. Orders and events carry only that number. Other goroutines call Get to encode reports.
 //  3. A new day removes old details (beginDay, takeOver, endDay). Today's and yesterday's details
 //     always stay readable.
+//  4. On a busy day, the oldest details leave memory earlier, and reports get them from the disk
+//     (order_details_batches.go). Open orders keep their own (order_details_held.go).
+//
+// Details numbers have 32 bits, and begin again at 1 when they are used up. So the table compares
+// them by their age, and not by their value.
 
 // Details are an order's optional fields, for which an Event has no room. An order and its events
 // refer to them by a details number (Event.Details). This saves memory, because most orders have no
@@ -83,17 +89,22 @@ type DetailsTable struct {
 	//
 	//   - next is the next unused details number.
 	//   - today is the first details number of this day.
-	//   - limit is how many details numbers a day may use.
+	//   - reusable is the first number that a request may share: that of this day, or of the open
+	//     batch if that began later.
+	//   - limit is how many details numbers a day may use, unless the table spills.
 	//   - key is a buffer for the encoded details that are being looked up.
-	index detailsIndex
-	next  uint32
-	today uint32
-	limit int
-	key   []byte
+	index    detailsIndex
+	next     uint32
+	today    uint32
+	reusable uint32
+	limit    int
+	key      []byte
 	// renews is true if details from an earlier day are stored again, under a new number, when an
 	// order uses them today. A change of day may drop the old number, but the new number stays
 	// readable for that order's reports until the next day ends.
 	renews bool
+	batching
+	held heldDetails
 }
 
 // detailsView is the list of chunks that hold the encoded details. Readers use it without a lock.
@@ -101,6 +112,11 @@ type DetailsTable struct {
 type detailsView struct {
 	first  uint32 // the lowest details number still stored; its details are in chunks[0]
 	chunks []*detailsChunk
+	// batches has the closed batches that reports may still need, oldest first. The first spilled
+	// of them have left memory. The field expired counts the batches before them.
+	batches []DetailsBatch
+	spilled int
+	expired uint64
 }
 
 const detailsChunkLen = 256
@@ -108,13 +124,13 @@ const detailsChunkLen = 256
 type detailsChunk [detailsChunkLen][]byte
 
 func newDetailsTable(limit int) *DetailsTable {
-	t := &DetailsTable{next: 1, today: 1, limit: limit}
+	t := &DetailsTable{next: 1, today: 1, reusable: 1, limit: limit}
 	t.view.Store(&detailsView{})
 	return t
 }
 
 // Get returns the details for a number from an event. It returns false if the number is 0, or if
-// the details are so old that the table has dropped them.
+// the details are so old that they have left memory (see Spilled).
 func (t *DetailsTable) Get(number uint32) (Details, bool) {
 	b := t.view.Load().at(number)
 	if b == nil {
@@ -125,10 +141,34 @@ func (t *DetailsTable) Get(number uint32) (Details, bool) {
 
 // at returns the encoded details for a number, or nil if the view does not have them.
 func (v *detailsView) at(number uint32) []byte {
-	if number == 0 || number < v.first || int(number/detailsChunkLen-v.first/detailsChunkLen) >= len(v.chunks) {
+	chunk := v.chunkOf(number)
+	if number == 0 || chunk >= len(v.chunks) {
 		return nil
 	}
-	return v.chunks[number/detailsChunkLen-v.first/detailsChunkLen][number%detailsChunkLen]
+	return v.chunks[chunk][number%detailsChunkLen]
+}
+
+// chunkOf returns the index in v.chunks for a details number. The index is out of range for a
+// number from before v.first.
+func (v *detailsView) chunkOf(number uint32) int {
+	return int((uint64(number-v.first) + uint64(v.first%detailsChunkLen)) / detailsChunkLen)
+}
+
+// dropBefore removes the details before a number from a view that is not published yet.
+func (v *detailsView) dropBefore(number uint32) {
+	v.chunks = slices.Clone(v.chunks[min(v.chunkOf(number), len(v.chunks)):])
+	v.first = number
+}
+
+// age returns how many details numbers have been assigned from the given number on.
+func (t *DetailsTable) age(number uint32) uint32 { return t.next - number }
+
+// later returns the details number that was assigned later.
+func (t *DetailsTable) later(a, b uint32) uint32 {
+	if t.age(a) < t.age(b) {
+		return a
+	}
+	return b
 }
 
 // detailsFixed is the length in bytes of encoded details without Fields.
@@ -140,10 +180,15 @@ var noDetailsKey [detailsFixed]byte
 // fields returns the Fields for a details number without copying them, or nil if the number is
 // unknown.
 func (t *DetailsTable) fields(number uint32) []byte {
-	if b := t.view.Load().at(number); b != nil {
-		return b[detailsFixed:fieldsEnd(b)]
+	return fieldsIn(t.view.Load().at(number))
+}
+
+// fieldsIn returns the Fields of encoded details, which may be nil.
+func fieldsIn(b []byte) []byte {
+	if b == nil {
+		return nil
 	}
-	return nil
+	return b[detailsFixed:fieldsEnd(b)]
 }
 
 // fieldsEnd returns the offset at which the client's own fields (Details.Fields) end in encoded
@@ -187,14 +232,14 @@ func decodeDetails(b []byte) Details {
 // left returns how many details numbers can still be assigned today.
 func (t *DetailsTable) left() int { return t.limit - int(t.next-t.today) }
 
-// ofToday reports whether a details number was assigned today. A new order can use such a number as
-// it is, without a lookup in the index.
-func (t *DetailsTable) ofToday(number uint32) bool { return number >= t.today && number < t.next }
+// isReusable reports whether a details number is so recent that a new order can use it as it is,
+// without a lookup in the index.
+func (t *DetailsTable) isReusable(number uint32) bool { return number-t.reusable < t.age(t.reusable) }
 
-// has reports whether number was assigned today and belongs to the encoded details in key. It is a
+// has reports whether number can be used again, and belongs to the encoded details in key. It is a
 // fast check that saves a lookup in the index.
 func (t *DetailsTable) has(number uint32, key []byte) bool {
-	return t.ofToday(number) && bytes.Equal(t.view.Load().at(number), key)
+	return t.isReusable(number) && bytes.Equal(t.view.Load().at(number), key)
 }
 
 // renewBelow returns the lowest details number that a lookup may return. Equal details with a lower
@@ -212,25 +257,40 @@ func (t *DetailsTable) number(d *Details, more []byte) uint32 {
 // add stores encoded details under the next number, and returns that number. It needs no lock: no
 // event has the number before add returns, so no reader looks at the new entry.
 func (t *DetailsTable) add(b []byte) uint32 {
-	v, number := t.view.Load(), t.next
-	if len(v.chunks) == 0 {
-		v = &detailsView{first: number, chunks: []*detailsChunk{{}}}
-		t.view.Store(v)
-	} else if int(number/detailsChunkLen-v.first/detailsChunkLen) == len(v.chunks) {
+	number := t.next
+	t.store(b)
+	if t.next == noDetails { // This number and the next, which is 0, have other meanings.
+		t.store(noDetailsKey[:])
+		t.store(noDetailsKey[:])
+		t.wrapped = true
+		t.followBatches()
+	}
+	t.batchDue = t.spills && t.age(t.view.Load().openFrom()) >= t.batchLen
+	return number
+}
+
+// store puts encoded details into the place of the next number.
+func (t *DetailsTable) store(b []byte) {
+	v := t.view.Load()
+	if len(v.chunks) == 0 || t.next%detailsChunkLen == 0 {
+		v = new(*v)
+		if len(v.chunks) == 0 {
+			v.first = t.next
+		}
 		// This append is safe, because older views do not include the new element.
-		v = &detailsView{first: v.first, chunks: append(v.chunks, &detailsChunk{})}
+		v.chunks = append(v.chunks, &detailsChunk{})
 		t.view.Store(v)
 	}
-	v.chunks[len(v.chunks)-1][number%detailsChunkLen] = b
+	v.chunks[len(v.chunks)-1][t.next%detailsChunkLen] = b
 	t.next++
-	return number
 }
 
 // beginDay starts a new day, and returns the first details number of the day that ended. Details
 // from that number on stay readable, because clients may ask for that day's reports again. The
 // caller must then call takeOver for each number that is still in use, and finally endDay.
 func (t *DetailsTable) beginDay() (kept uint32) {
-	kept, t.today = t.today, t.next
+	kept = t.today
+	t.today, t.reusable = t.next, t.next
 	t.index.beginDay()
 	return kept
 }
@@ -239,7 +299,7 @@ func (t *DetailsTable) beginDay() (kept uint32) {
 // kept is the first details number of the day that ended, and details with a lower number may be
 // dropped. So if *number is lower, takeOver replaces it with a newer number for the same details.
 func (t *DetailsTable) takeOver(number *uint32, kept uint32) {
-	if *number != 0 && *number < kept {
+	if *number != 0 && *number != noDetails && t.age(*number) > t.age(kept) {
 		d, _ := t.Get(*number)
 		t.key = d.appendTo(t.key[:0], nil)
 		*number = t.numberOfKey(kept)
@@ -259,17 +319,27 @@ const (
 // between inUse and kept stay too, newest first, as far as maxOlderDetails and maxOlderDetailsBytes
 // allow.
 func (t *DetailsTable) endDay(kept, inUse uint32) {
-	v, size := t.view.Load(), 0
+	v, size := *t.view.Load(), 0
 	t.index.endDay(kept)
-	for yesterday := kept; kept > max(inUse, v.first, 1) && yesterday-kept < maxOlderDetails; kept-- {
+	oldest := v.oldest()
+	kept = t.later(kept, oldest)
+	for yesterday := kept; kept != oldest && kept > max(inUse, 1) && yesterday-kept < maxOlderDetails; kept-- {
 		size += len(v.at(kept - 1))
 		if size > maxOlderDetailsBytes {
 			break
 		}
 	}
-	if drop := int(kept/detailsChunkLen - v.first/detailsChunkLen); kept > v.first && len(v.chunks) > 0 {
-		t.view.Store(&detailsView{first: kept, chunks: append([]*detailsChunk(nil), v.chunks[min(drop, len(v.chunks)):]...)})
+	for len(v.batches) > 0 && t.age(v.batches[0].end()) >= t.age(kept) {
+		v.expireBatch()
 	}
+	if len(v.batches) > 0 {
+		kept = v.batches[0].First // A batch is in memory as a whole, or not at all.
+	}
+	if t.age(kept) < t.age(v.first) && len(v.chunks) > 0 {
+		v.dropBefore(kept)
+	}
+	t.view.Store(&v)
+	t.followBatches()
 }
 
 // code writes or reads the table's section of a snapshot.
@@ -279,21 +349,25 @@ func (t *DetailsTable) code(c *state.Codec) {
 		first = v.first
 	}
 	c.Values(&first, &t.today, &next)
-	if first == 0 || first > next || t.today > next {
+	if first == 0 || !t.spills && (first > next || t.today > next) {
 		c.Fail("details %d to %d", first, next)
 	} else if c.Reading && first > 1 { // The state hash covers t.next, so restore it even if the table is empty.
 		t.next = first
 		t.view.Store(&detailsView{first: first})
 	}
-	for number := first; number < next && c.Err == nil; number++ {
+	for number := first; number != next && c.Err == nil; number++ {
 		// Only the length is checked. Rejected orders have details too, so any values can occur.
-		if b := state.Sized[uint16](c, t.view.Load().at(number)); len(b) < detailsFixed {
+		if b := state.Sized[uint16](c, t.view.Load().stored(number)); len(b) < detailsFixed {
 			c.Fail("details %d", number)
 		} else if c.Reading {
-			t.add(b)
+			t.store(b)
 		}
 	}
-	if c.Reading {
+	if t.spills {
+		t.codeBatches(c)
+	}
+	if c.Reading && c.Err == nil {
+		t.followBatches()
 		t.reindex()
 	}
 }
@@ -301,8 +375,11 @@ func (t *DetailsTable) code(c *state.Codec) {
 // hash adds all details that the table keeps to the hash h.
 func (t *DetailsTable) hash(h uint64) uint64 {
 	v := t.view.Load()
-	for number := v.first; number < t.next; number++ {
+	for number := v.first; number != t.next; number++ {
 		h = state.HashWords(state.HashBytes(h, v.at(number)), uint64(number))
+	}
+	if t.spills {
+		h = state.HashOf(h, t.codeBatches)
 	}
 	return state.HashWords(h, uint64(t.next), uint64(t.today))
 }

@@ -8,7 +8,7 @@ import (
 // detailsIndex finds the number under which a DetailsTable already stores a set of optional order
 // fields (details). No command takes time in proportion to the size of the index. Each day has its
 // own map, so a change of day moves no entries. And a Go map grows in parts of at most 1,024
-// entries. The index is not in snapshots or hashes.
+// entries. The index has no details of closed batches, and is not in snapshots or hashes.
 type detailsIndex struct {
 	// days[0] is today's map and days[1] is yesterday's. days[2] holds the day before yesterday,
 	// but only during a change of day.
@@ -63,10 +63,10 @@ func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 	}
 	v, x, hash := t.view.Load(), &t.index, hashOfDetails(t.key)
 	number, place := x.days[0].find(v, t.key, hash)
-	for day := 1; number == 0 && lowest < t.today && day < len(x.days); day++ {
+	for day := 1; number == 0 && lowest != t.today && day < len(x.days); day++ {
 		number, _ = x.days[day].find(v, t.key, hash)
 	}
-	if number == 0 || number < max(lowest, x.lowest) {
+	if number == 0 || t.age(number) > t.age(lowest) || !t.renews && number < x.lowest {
 		number = t.add(bytes.Clone(t.key))
 		x.days[0].put(place, number)
 	}
@@ -78,9 +78,9 @@ func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 func (t *DetailsTable) reindex() {
 	v := t.view.Load()
 	t.index = detailsIndex{}
-	for number := v.first; number < t.next; number++ {
+	for number := v.openFrom(); number != t.next; number++ {
 		day := &t.index.days[0]
-		if number < t.today {
+		if t.age(number) > t.age(t.today) {
 			day = &t.index.days[1]
 		}
 		if key := v.at(number); key != nil {

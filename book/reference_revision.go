@@ -152,7 +152,7 @@ func (m *Market) refit(slot uint32) bool {
 	o.Core, o.Instrument = r.Core, current
 	if o.Marks&levels.HasTerms != 0 {
 		next := m.details.next
-		r.terms.Details = m.details.number(&r.details, nil)
+		m.details.assign(slot, &r.terms, m.details.number(&r.details, nil))
 		m.chargeCarriedDetails(o.Session, next)
 		*m.orders.Terms(slot) = r.terms
 	}

@@ -73,8 +73,12 @@ func (m *Market) keepsUserRefNum(session uint16) bool {
 }
 
 // isFullFor reports whether a session may not store more optional order fields (Details) today,
-// because the table is full or the session has used its share.
+// because the table is full or the session has used its share. A table that spills is never full.
 func (t *DetailsTable) isFullFor(rules rulesVersion, sessions *session.Table, session uint16) bool {
+	return !t.spills && t.shareUsed(rules, sessions, session)
+}
+
+func (t *DetailsTable) shareUsed(rules rulesVersion, sessions *session.Table, session uint16) bool {
 	left := t.left()
 	return left <= 0 || rules.sharesClientIDs() && int(sessions.All[session].Said) > left ||
 		2*left <= t.limit && rules.sharesIDsByFirm() && sessions.Used(session).Details > uint64(left)

@@ -77,7 +77,11 @@ func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
 			l := Limits{Orders: 8 * places, ClientIDs: test.ids, PriceNodes: 1000,
 				Instruments: 3, Participants: 3, Sessions: 4}
 			m, _ := openMarket(t, l, 3, 4)
-			m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY1")}, nil)
+			version := byte(knownBehaviour)
+			if test.name == "details" { // Later versions have no share of the details.
+				version = TurnsBehaviour
+			}
+			m.Apply(&Command{Kind: RaiseBehaviour, Code: version, ClientID: name("DAY1")}, nil)
 			id := int64(0)
 			// This function enters icebergs until one is rejected or the given number is reached.
 			// Their display sizes differ, so that each needs its own entry in the table of optional
@@ -97,7 +101,11 @@ func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
 			for round := range 6 {
 				m.details.limit = places // limits the table of optional order fields, also when ids are plentiful
 				uses(1, GoodTillCancel, places)
-				if left := min(m.ids.Left(), m.details.left()); left < places/2-2 {
+				left := m.ids.Left()
+				if !m.details.spills {
+					left = min(left, m.details.left())
+				}
+				if left < places/2-2 {
 					t.Fatalf("round %d: one firm leaves %d of %d places, want half", round, left, places)
 				}
 				renew := test.renew(round)

@@ -207,7 +207,7 @@ func (m *Market) setChainTerms(slot uint32) {
 		d.MinQty = c.MinQty
 	}
 	t.Display, d.Display, d.Expire = uint32(c.Display), c.Display, t.Expire
-	t.Details = m.details.number(&d, nil)
+	m.details.assign(slot, t, m.details.number(&d, nil))
 }
 
 // isLetterOf reports whether letter is a valid OUCH Side for a buy or a sell order, as given by

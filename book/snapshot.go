@@ -78,6 +78,7 @@ func (m *Market) code(c *state.Codec) {
 		m.details.code(c)
 	}
 	m.orders.Code(c, &m.ids, int(min(n.resting, math.MaxInt32/2)), n.index)
+	m.details.codeHeld(c, &m.orders)
 	if c.Format >= 7 {
 		m.codeWork(c)
 	}
@@ -168,6 +169,10 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 		h = state.HashWords(h, uint64(b.Orders), uint64(b.ClientIDs), uint64(b.PriceNodes))
 	}
 	h = m.details.hash(m.sessions.Hash(m.ref.Hash(h), m.rules >= shareBehaviour))
+	h, ok = m.details.hashHeld(h, &m.orders, stop)
+	if !ok {
+		return 0, false
+	}
 	h, ok = m.orders.Hash(h, &m.ids, stop)
 	if !ok {
 		return 0, false

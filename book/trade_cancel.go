@@ -85,6 +85,11 @@ type StoredTrade struct {
 	// TurnsBehaviour.
 	BuyDetails  uint64 `record:"buy_details"`
 	SellDetails uint64 `record:"sell_details"`
+	// If HasFields is true, BuyFields and SellFields are the Fields for those numbers, which
+	// may have left the market's memory. All three must be empty before MakersBehaviour.
+	HasFields  bool   `record:"has_fields"`
+	BuyFields  string `record:"buy_fields"`
+	SellFields string `record:"sell_fields"`
 }
 
 // trade returns the trade that r refers to, or the reason to refuse r. It rebuilds a trade that is
@@ -95,7 +100,9 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	switch original, _ := s.Origin(r.Match); {
 	case r.TradeTime != 0 && !m.rules.hasTradeTime(), r.BuyDetails|r.SellDetails != 0 && !m.rules.keepsTradeFields():
 		return nil, UnknownRecord
-	case max(r.BuyDetails, r.SellDetails) >= uint64(m.details.next):
+	case (r.HasFields || r.BuyFields != "" || r.SellFields != "") && !m.rules.dropsFormerFields():
+		return nil, UnknownRecord
+	case max(r.BuyDetails, r.SellDetails) >= uint64(m.details.next) && !m.details.wrapped:
 		return nil, MalformedRecord
 	case slices.Contains(s.Cancels, r.Match):
 		return nil, TradeCancelledAlready
@@ -200,7 +207,10 @@ func (r TradeCancel) apply(m *Market) Reason {
 	if inAuction {
 		m.venue.of[t.Instrument].static = m.venue.staticPrice(&m.ref, t.Instrument)
 	}
-	details := [2]uint32{Buy: uint32(r.BuyDetails), Sell: uint32(r.SellDetails)}
+	details := [2]storedFields{
+		Buy:  {uint32(r.BuyDetails), r.HasFields, r.BuyFields},
+		Sell: {uint32(r.SellDetails), r.HasFields, r.SellFields},
+	}
 	m.reportTrade(TradeCancelled, feedBrokenTrade, &t, details, code, -1)
 	if code == Correction {
 		m.retrade(&t, details, change.Price, uint32(change.Qty))
@@ -267,7 +277,7 @@ func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
 }
 
 // retrade makes and reports the new trade of a correction. The trade triggers no stop.
-func (m *Market) retrade(old *trades.Trade, details [2]uint32, price int64, qty uint32) {
+func (m *Market) retrade(old *trades.Trade, details [2]storedFields, price int64, qty uint32) {
 	var pair [2]order
 	for side := range pair {
 		o := &pair[side]
@@ -302,8 +312,8 @@ func (e *Event) precedesCorrection() bool { return e.Kind == TradeCancelled && e
 // reportTrade applies a trade (sign 1) or its cancel (sign -1) to both orders, and reports it to
 // their owners. An order's filled quantity and total quantity change by the same amount, so no
 // quantity returns to the book. For each side, the argument details identifies the optional fields
-// that the order had at the time of the trade (TradeCancel.BuyDetails and SellDetails), or is 0.
-func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, details [2]uint32, code byte, sign int64) {
+// that the order had at the time of the trade, if the TradeCancel names them.
+func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, details [2]storedFields, code byte, sign int64) {
 	qty := sign * int64(t.Qty)
 	for _, side := range [2]uint8{t.Resting, 1 - t.Resting} {
 		e := m.amend(kind, t, side, qty)

@@ -12,11 +12,20 @@ import (
 // finds a trade's fields in these steps:
 //
 //  1. Before a request changes the fields of an order that has traded, keepFormerFields adds their
-//     details number to the day's trades.FieldHistory. Details numbers stay valid during a day.
+//     details number to the day's trades.FieldHistory.
 //  2. restoreTradeFields looks the trade up in that history. If there is no entry, the order still
 //     has the trade's fields. A correction is looked up as the original trade.
-//  3. The market may have forgotten an order that has ended (RemembersOrders). The sender of the
-//     TradeCancel then reads the details numbers from the stored events, as for an old trade.
+//  3. The market may have forgotten an ended order, the history's entry or the details themselves
+//     (RemembersOrders). The sender of the TradeCancel then reads the fields from the stored
+//     events, as for an old trade.
+
+// storedFields is what a TradeCancel says about the fields that one order had in the trade.
+type storedFields struct {
+	number uint32 // the details number of the fill, or 0
+	// If known is true, text has the fields themselves, and may be empty.
+	known bool
+	text  string
+}
 
 // formerFields returns the entry for the day's trades.FieldHistory that must be added before an
 // open order's fields, such as its account, change. The caller fills in the entry's Details. The
@@ -32,10 +41,11 @@ func (m *Market) formerFields(o *order) (f trades.FormerFields, needed bool) {
 }
 
 // fieldChangeReason returns the reject reason if the request would change the fields of an order
-// that has traded, and the participant has no room left to keep the former fields.
+// that has traded, and the participant has no room left to keep the former fields. From cluster
+// version 16 on, there is always room.
 func (m *Market) fieldChangeReason(slot uint32) Reason {
 	f, needed := m.formerFields(m.order(slot))
-	if !needed || m.venue.trades.Fields.HasRoom(f.Participant) {
+	if !needed || m.rules.dropsFormerFields() || m.venue.trades.Fields.HasRoom(f.Participant) {
 		return NoReason
 	}
 	if fields := m.details.ofOrder(&m.orders, slot).Fields; m.fieldsAfterRequest(fields) == fields {
@@ -56,9 +66,8 @@ func (m *Market) keepFormerFields(o *order, details uint32) {
 
 // restoreTradeFields gives the event of a trade cancel or correction the fields, such as the
 // account, that its order had at the time of the trade. The other details, such as the expiry time,
-// are terms of the order and stay as they are now. The argument stored is the number under which
-// the market keeps those former fields, if the TradeCancel names one. Otherwise it is 0.
-func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored uint32) {
+// are terms of the order and stay as they are now.
+func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored storedFields) {
 	if !m.rules.keepsTradeFields() {
 		return
 	}
@@ -66,7 +75,11 @@ func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored uint32) {
 		e.ClientID[SideLetter] = id[SideLetter]
 		return
 	}
-	number := stored
+	if stored.known {
+		m.setFields(e, stored.text)
+		return
+	}
+	number := stored.number
 	if number == 0 {
 		original, _ := m.venue.trades.Origin(t.Match)
 		former, changed := m.venue.trades.Fields.At(e.OrderID, original)
@@ -75,9 +88,19 @@ func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored uint32) {
 		}
 		number = former
 	}
-	now, _ := m.details.Get(e.Details())
-	if then, _ := m.details.Get(number); then.Fields != now.Fields {
-		now.Fields = then.Fields
+	if _, spilled := m.details.Spilled(number); spilled {
+		e.SetDetails(number) // The gateway reads these details from the disk.
+		return
+	}
+	then, _ := m.details.Get(number)
+	m.setFields(e, then.Fields)
+}
+
+// setFields replaces the client's own fields in the details of an event.
+func (m *Market) setFields(e *Event, fields string) {
+	_, spilled := m.details.Spilled(e.Details())
+	if now, _ := m.details.Get(e.Details()); spilled || fields != now.Fields {
+		now.Fields = fields
 		e.SetDetails(m.details.number(&now, nil))
 	}
 }
@@ -87,13 +110,30 @@ func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored uint32) {
 // sender fills in TradeCancel.StoredTrade. An OUCH order always counts as remembered, because its
 // fields are encoded in its client order id, which the trade stores.
 func (m *Market) RemembersOrders(t *Trade) bool {
+	original, _ := m.venue.trades.Origin(t.Match)
 	for side, id := range t.OrderIDs {
-		isOpen := m.orders.FindID(t.Sessions[side], id) != 0
-		if t.ClientIDs[side][0] != NumberedID && !isOpen && m.ids.OfOrder(id) == nil {
+		if t.ClientIDs[side][0] != NumberedID && !m.remembersFields(t.Sessions[side], id, original) {
 			return false
 		}
 	}
 	return true
+}
+
+// remembersFields reports whether memory has the fields that an order had in a trade.
+func (m *Market) remembersFields(session uint16, order, match uint64) bool {
+	history := &m.venue.trades.Fields
+	number, changed := history.At(order, match)
+	if m.orders.FindID(session, order) == 0 {
+		over := m.ids.OfOrder(order)
+		if over == nil {
+			return false
+		}
+		if !changed {
+			number = over.Details
+		}
+	}
+	_, spilled := m.details.Spilled(number)
+	return !spilled && history.Reaches(match)
 }
 
 func (ve *venue) formerFieldsSection() state.Section {

@@ -11,6 +11,10 @@ import (
 // The state keeps only the day's newest trades. To cancel an older one, the leader replays the
 // day's records, and puts into the request what the book has forgotten (book.StoredTrade).
 
+// fieldsRoom is how many bytes of a request are left for the fields of both orders. Longer fields
+// are named only by their details numbers.
+const fieldsRoom = book.MaxRecordLen - 1024
+
 // tradeSearch finds a trade in a day's events, and sums up the other trades of each instrument.
 type tradeSearch struct {
 	// leftOut has the trade and those that are cancelled.
@@ -18,6 +22,7 @@ type tradeSearch struct {
 	trade   book.Trade
 	stored  book.StoredTrade // without the sums
 	details [2]uint64        // the details numbers of the fills, by side
+	fields  [2]string        // the clients' own fields in those details
 	sums    []tradeSum
 	// firstOf has, by the match number of a correction, that of its chain's first trade.
 	firstOf map[uint64]uint64
@@ -51,6 +56,9 @@ func (s *tradeSearch) record(m *book.Market, r *book.TradeCancel) book.StoredTra
 	}
 	if m.Behaviour() >= book.TurnsBehaviour {
 		stored.BuyDetails, stored.SellDetails = s.details[book.Buy], s.details[book.Sell]
+	}
+	if m.Behaviour() >= book.MakersBehaviour && len(s.fields[book.Buy])+len(s.fields[book.Sell]) <= fieldsRoom {
+		stored.HasFields, stored.BuyFields, stored.SellFields = true, s.fields[book.Buy], s.fields[book.Sell]
 	}
 	stored.Through, stored.Open, stored.High, stored.Low = sum.Through, sum.Open, sum.High, sum.Low
 	stored.Last, stored.LastQty = sum.Last, sum.LastQty
@@ -100,8 +108,8 @@ func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 			continue
 		}
 		if e.Match == s.trade.Match {
-			s.found(t.First)
-			s.found(t.Second)
+			s.found(m, t.First)
+			s.found(m, t.Second)
 			if kept, _ := m.TradesFrom(nil, e.Match, 1); len(kept) == 1 {
 				s.stored.TradeFees = kept[0].Fees
 			}
@@ -118,11 +126,13 @@ func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 }
 
 // found takes one of the trade's two fills.
-func (s *tradeSearch) found(e *book.Event) {
+func (s *tradeSearch) found(m *book.Market, e *book.Event) {
 	t, stored := &s.trade, &s.stored
 	t.Time, t.Instrument, t.Price, t.Qty = e.Time, e.Instrument, e.LastPrice, e.LastQty
 	t.OrderIDs[e.Side], t.Sessions[e.Side] = e.OrderID, e.Session
 	s.details[e.Side] = uint64(e.Details())
+	details, _ := m.Details().Get(e.Details())
+	s.fields[e.Side] = details.Fields
 	stored.Instrument, stored.TradePrice, stored.TradeQty, stored.Index = e.Instrument, e.LastPrice, e.LastQty, e.Index
 	if id := strings.TrimRight(string(e.ClientID[:]), "\x00"); e.Side == book.Buy {
 		stored.BuyOrder, stored.BuySession, stored.BuyClientID, stored.BuyReport = e.OrderID, e.Session, id, e.OutSeq

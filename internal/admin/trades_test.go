@@ -74,6 +74,23 @@ func TestTradesThatTheStateHasDropped(t *testing.T) {
 
 // A trade cancel has the account of its trade, although the order's id has moved to disk.
 func TestTradesOfOrdersThatTheStateHasDropped(t *testing.T) {
+	cancelHasTheAccount(t, func(s *story, _ uint16) {
+		s.r.apply(book.Command{Kind: book.SealIDs})
+		s.r.apply(book.Command{Kind: book.ForgetIDs, InSeq: s.r.Sealed().Mark()})
+	})
+}
+
+func TestTradesWhoseFieldsHaveLeftMemory(t *testing.T) {
+	cancelHasTheAccount(t, func(s *story, seller uint16) {
+		for spilled := false; !spilled; _, spilled = s.r.Details().Spilled(1) {
+			s.r.apply(book.Command{Kind: book.Describe, Session: seller, Epoch: s.r.Session(seller).Epoch,
+				ClientID: book.MakeClientID(fmt.Sprintf("526=%d\x01", s.r.Index()))})
+		}
+	})
+}
+
+// cancelHasTheAccount makes a trade, calls forget, and then corrects and cancels the trade.
+func cancelHasTheAccount(t *testing.T, forget func(s *story, seller uint16)) {
 	r := emptyMarket(book.KnownBehaviour())
 	if _, err := Follow(r, reference.File{Replica: 1, Data: reference.OfConfig(new(config.Default()))}); err != nil {
 		t.Fatal(err)
@@ -89,8 +106,8 @@ func TestTradesOfOrdersThatTheStateHasDropped(t *testing.T) {
 	r.apply(c)
 	c.Kind, c.Conditions, c.ClientID, c.InSeq = book.Enter, book.Described, book.MakeClientID("sold"), r.Session(seller).NextIn
 	c.Instrument, c.Side, c.Price, c.Qty = 1, book.Sell, 900, 2
-	r.apply(c, book.Command{Kind: book.SealIDs})
-	r.apply(book.Command{Kind: book.ForgetIDs, InSeq: r.Sealed().Mark()})
+	r.apply(c)
+	forget(s, seller)
 	for _, request := range []string{"trade/correct?match=1&qty=1", "trade/cancel?match=2"} {
 		s.ask(request, nil)
 	}

@@ -6,7 +6,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// MaxFormerFields is how many FormerFields a day can have.
+// MaxFormerFields is how many FormerFields the history keeps.
 const MaxFormerFields = 1 << 18
 
 // FormerFields records the optional fields that an order had in its earlier trades, before a
@@ -24,9 +24,11 @@ type FormerFields struct {
 	Participant     uint32
 }
 
-// FieldHistory has the FormerFields of one day, oldest first.
+// FieldHistory has the newest FormerFields of one day.
 type FieldHistory struct {
-	all []FormerFields
+	// The slice all is a ring once it is full. The field oldest is the index of its oldest entry.
+	all    []FormerFields
+	oldest int
 	// ofOrder has the indexes in all for each order id, and used counts the entries of each
 	// participant. Both maps are derived from all, and are not stored.
 	ofOrder map[uint64][]uint32
@@ -54,14 +56,41 @@ func (h *FieldHistory) Covers(f FormerFields) bool {
 	return newest.Filled == f.Filled && newest.Cancels == f.Cancels
 }
 
-// Add appends an entry. The caller must have checked HasRoom.
+// at returns the entry with the index i, where 0 is the oldest entry.
+func (h *FieldHistory) at(i int) *FormerFields { return &h.all[(h.oldest+i)%MaxFormerFields] }
+
+// Reaches reports whether the history has all changes since the trade with the given match number.
+func (h *FieldHistory) Reaches(match uint64) bool {
+	return len(h.all) < MaxFormerFields || match > h.at(0).Through
+}
+
+// Add appends an entry. If the history is full, the entry takes the place of the oldest.
 func (h *FieldHistory) Add(f FormerFields) {
 	if h.ofOrder == nil {
 		h.ofOrder, h.used = map[uint64][]uint32{}, map[uint32]int{}
 	}
-	h.ofOrder[f.Order] = append(h.ofOrder[f.Order], uint32(len(h.all)))
+	place := len(h.all)
+	if place < MaxFormerFields {
+		h.all = append(h.all, f)
+	} else {
+		place = h.dropOldest()
+		h.all[place] = f
+	}
+	h.ofOrder[f.Order] = append(h.ofOrder[f.Order], uint32(place))
 	h.used[f.Participant]++
-	h.all = append(h.all, f)
+}
+
+// dropOldest forgets the oldest entry, and returns its index in h.all.
+func (h *FieldHistory) dropOldest() (place int) {
+	place = h.oldest
+	h.oldest = (place + 1) % MaxFormerFields
+	old := &h.all[place]
+	h.used[old.Participant]--
+	h.ofOrder[old.Order] = h.ofOrder[old.Order][1:]
+	if len(h.ofOrder[old.Order]) == 0 {
+		delete(h.ofOrder, old.Order)
+	}
+	return place
 }
 
 // At looks up the optional fields that an order had at the time of the trade with the given match
@@ -84,7 +113,7 @@ func (h *FieldHistory) Code(c *state.Codec) {
 			state.Value(c, &read)
 			h.Add(read)
 		} else {
-			state.Value(c, &h.all[i-1])
+			state.Value(c, h.at(i-1))
 		}
 	}
 }
@@ -96,7 +125,7 @@ func (h *FieldHistory) hash(sum uint64, stop func() bool) (_ uint64, ok bool) {
 		if i%state.ReadAtOnce == 0 && stop() {
 			return 0, false
 		}
-		sum = state.HashWords(sum, state.Words(&h.all[i])...)
+		sum = state.HashWords(sum, state.Words(h.at(i))...)
 	}
 	return sum, true
 }

@@ -1,0 +1,89 @@
+package book
+
+// A gateway rejects the requests above a session's rate, except those that lower risk. It cannot
+// tell whether a Replace only lowers a quantity, because it does not know the order. So from
+// cluster version 16 on, it leaves that decision to the market:
+//
+//   - An OUCH Replace has the condition OverRate, and the gateway's reject. The market removes the
+//     reject if the request is a reduction.
+//   - A FIX Replace has the condition OverRate, and the market skips it unless it is a reduction.
+//     Its reject follows as a SessionMessage with the same condition and sequence number. The
+//     market skips that reject if the Replace has consumed the sequence number.
+
+// OverRate is a bit in a command's Conditions. It marks a Replace above its session's rate, and the
+// FIX reject for such a Replace. It needs the cluster version MakersBehaviour.
+const OverRate Conditions = 1 << 7
+
+// skipsOverRate reports whether a command with the condition OverRate must have no effect. If not,
+// it may replace m.cmd with the command to execute.
+func (m *Market) skipsOverRate() bool {
+	s, kind := m.connection(), m.cmd.Kind
+	if !m.rules.reducesOverRate() || s == nil || kind != Replace && kind != SessionMessage {
+		return false
+	}
+	c := m.copyCommandAs(kind)
+	c.Conditions &^= OverRate
+	switch {
+	case kind == SessionMessage:
+		return c.InSeq+1 == s.NextIn
+	case c.Protocol != OUCH:
+		return !m.isFIXReduction()
+	case c.Reason == NotAuthorized && m.isOUCHReduction():
+		c.RefuseOverOUCH(NoReason, 0)
+	}
+	return false
+}
+
+// isFIXReduction reports whether the Replace in m.request lowers an order's quantity, and keeps its
+// prices and its display size.
+func (m *Market) isFIXReduction() bool {
+	c, sent := &m.request, m.request
+	if r := m.waiting.named(c.Session, &c.OrigID); r != nil {
+		return c.Reason == NoReason && c.lowers(&r.Command)
+	}
+	slot, _ := m.lookUpClientID(c.Session, &c.OrigID)
+	if c.namesByOrderID() {
+		slot = m.orders.FindID(c.Session, c.OrderID())
+	}
+	if slot == 0 {
+		return false
+	}
+	m.completeRequest(slot, nil)
+	is := m.orders.currentTerms(slot)
+	w, why := m.wanted(slot, is)
+	is.tif, is.expire = w.tif, w.expire
+	reduces := c.Reason == NoReason && why == NoReason && w == is && c.Qty < int64(m.order(slot).Qty)
+	m.request = sent
+	return reduces
+}
+
+// isOUCHReduction is like isFIXReduction, for the OUCH Replace in m.cmd.
+func (m *Market) isOUCHReduction() bool {
+	c := *m.cmd
+	c.Reason = NoReason
+	if r := m.waiting.named(c.Session, &c.OrigID); r != nil {
+		earlier := r.Command
+		if in := m.Instrument(r.instrument); earlier.Kind == Enter { // Only an Enter has ticks and lots.
+			earlier.Price *= in.Tick
+			earlier.Qty *= in.Lot
+			earlier.Display *= in.Lot
+		}
+		return c.lowers(&earlier)
+	}
+	slot, _ := m.lookUpClientID(c.Session, &c.OrigID)
+	if slot == 0 {
+		return false
+	}
+	o := m.order(slot)
+	c.inheritOptions(&m.ref, &m.orders, m.counters.time, slot)
+	return c.toLotsAndTicks(m.rules, &m.ref, &m.orders, slot) == NoReason &&
+		c.Price == o.Price && c.Display == m.orders.currentTerms(slot).display && c.Conditions == o.conditions() &&
+		c.Qty-m.orders.preventedOf(slot) < int64(o.Qty)
+}
+
+// lowers reports whether a Replace only lowers the quantity of an earlier request that still waits.
+func (c *Command) lowers(earlier *Command) bool {
+	keeps := func(now, before int64) bool { return now == 0 || now == before }
+	return c.Qty > 0 && c.Qty < earlier.Qty && keeps(c.Price, earlier.Price) && keeps(c.Display, earlier.Display) &&
+		keeps(c.StopPrice, earlier.StopPrice) && keeps(c.Trail, earlier.Trail)
+}
