@@ -201,5 +201,6 @@ func (c *Config) IDsDue(orders, limit int) int {
 	if !c.movesIDs() {
 		return 0
 	}
-	return max(c.Journal.IDsInMemory, min(orders, limit/4))
+	// A firm may use half of the table, so the ids must move before that.
+	return max(min(c.Journal.IDsInMemory, (limit+2)/3), min(orders, limit/4))
 }

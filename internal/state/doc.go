@@ -26,7 +26,7 @@
 //	figures.go        trades and candles that outlive a day
 //	history.go        the marks of restores in the log
 //	rejections.go     counts of rejected requests
-//	archived_feed.go  the feed's blocks in the archive
+//	archived_*.go     the feed and the orders' optional fields in the archive
 //	snapshot.go       the layout of a snapshot: how it is written and read
 //	copy.go           a state at one moment, for the disk or for another replica
 //	since.go          what the other replica has already

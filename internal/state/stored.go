@@ -54,5 +54,7 @@ func (s *Stored) Archived() []archive.Source {
 	if o.Feed.First() > 1 {
 		all = append(all, ArchivedFeed{Store: o.Feed})
 	}
-	return all
+	details := &ArchivedDetails{Table: s.staged.Market.Details}
+	_, spilled, _ := details.Table().Batches()
+	return append(all, details.Sources()[:spilled]...)
 }

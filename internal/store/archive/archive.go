@@ -19,6 +19,8 @@ type Options struct {
 	Dir string
 	// Sources lists the streams that are to be saved now.
 	Sources func() []Source
+	// ExpiredParts, if not nil, returns the serial number below which no part is needed (parts.go).
+	ExpiredParts func() uint64
 	// MaxBytes is how much all streams may take at present. Beyond it the largest one is removed.
 	MaxBytes func() int64
 	Peers    iter.Seq[Peer] // nil: there are none
@@ -139,19 +141,17 @@ func (a *Archive) forgetEnded() {
 // makeRoom removes streams if all take too much: those that have ended, or else the largest. So a
 // session that floods the archive loses its own reports, not those of others.
 func (a *Archive) makeRoom() {
-	all, total, largest := sizes(a.o.Dir), int64(0), ""
-	for name, size := range all {
+	all, total := sizes(a.o.Dir), int64(0)
+	a.removeExpired(all)
+	for _, size := range all {
 		total += size
-		if size > all[largest] {
-			largest = name
-		}
 	}
 	a.bytes.Store(total)
 	most := a.o.MaxBytes()
 	if total <= most {
 		return
 	}
-	current := a.current()
+	current, largest := a.current(), toRemove(all)
 	maps.DeleteFunc(all, func(name string, _ int64) bool { return current[name] })
 	for ended := range all {
 		a.warn(a.stream(ended).drop())

@@ -29,8 +29,8 @@ const (
 	indexSuffix   = ".index1"
 	removedSuffix = ".removed1"
 	entryBytes    = 36
-	// maxBlockBytes is far above any block: a longer one is damage.
-	maxBlockBytes = 1 << 20
+	// maxBlockBytes is above any block: a longer one is damage.
+	maxBlockBytes = 17 << 20
 )
 
 var (

@@ -29,7 +29,7 @@ func (a *Archive) Answer(stream string, before, count uint64) (answer []byte, er
 	entries, err := f.entries(first, before)
 	for i, e := range slices.Backward(entries) {
 		data, err := f.read(nil, first+uint64(i), e)
-		if err != nil {
+		if err != nil || len(answer) >= maxBlockBytes {
 			break
 		}
 		answer = append(e.appendTo(answer), data...)

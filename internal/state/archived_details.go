@@ -1,0 +1,99 @@
+package state
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"exchange/book"
+	"exchange/internal/store/archive"
+)
+
+// ArchivedDetails keeps the optional fields of orders in the archive, for the reports that need
+// them after they have left the market's memory (book/order_details_batches.go). Each batch is one
+// part of the archive. Any goroutine may call the methods.
+type ArchivedDetails struct {
+	// Table returns the table of the replica's current market.
+	Table   func() *book.DetailsTable
+	Archive *archive.Archive
+	// recent has blocks that were read, because the reports of a resend have neighbouring numbers.
+	recent [64]atomic.Pointer[detailsBlock]
+}
+
+// detailsBlock has the details of a batch from an offset on.
+type detailsBlock struct {
+	batch   book.DetailsBatch
+	offset  uint32
+	details []book.Details
+}
+
+// Sources lists the batches that the archive must have.
+func (a *ArchivedDetails) Sources() (all []archive.Source) {
+	batches, _, _ := a.Table().Batches()
+	for _, b := range batches {
+		all = append(all, detailsSource{a, b})
+	}
+	return all
+}
+
+// Expired returns the serial number of the first batch that the archive must keep.
+func (a *ArchivedDetails) Expired() uint64 {
+	_, _, expired := a.Table().Batches()
+	return expired
+}
+
+// Get returns details that have left memory, or false if no replica has them. It may wait for the
+// disk and for other replicas.
+func (a *ArchivedDetails) Get(number uint32) (book.Details, bool) {
+	batch, spilled := a.Table().Spilled(number)
+	if !spilled {
+		return book.Details{}, false
+	}
+	place := (number - batch.First) % archive.BlockMessages
+	details := a.block(batch, number-batch.First-place)
+	if int(place) >= len(details) {
+		return book.Details{}, false
+	}
+	return details[place], true
+}
+
+// block returns the details of the block that begins at an offset in a batch.
+func (a *ArchivedDetails) block(batch book.DetailsBatch, offset uint32) []book.Details {
+	recent := &a.recent[int((batch.First+offset)/archive.BlockMessages)%len(a.recent)]
+	if b := recent.Load(); b != nil && b.batch == batch && b.offset == offset {
+		return b.details
+	}
+	source, message := detailsSource{a, batch}, uint64(offset)+1
+	a.Archive.Fetch(source, message)
+	data, _ := a.Archive.Read(source, message)
+	details := book.DetailsInBlock(data)
+	if len(details) > 0 {
+		recent.Store(&detailsBlock{batch, offset, details})
+	}
+	return details
+}
+
+// detailsSource is one batch as the archive's source. Message 1 is the first details of the batch.
+type detailsSource struct {
+	of    *ArchivedDetails
+	batch book.DetailsBatch
+}
+
+func (s detailsSource) Name() string { return archive.PartName(s.batch.Serial) }
+func (detailsSource) Saved(uint64)   {} // A batch stays in memory while seven more are filled.
+
+// Kept counts the last block as full, because the archive saves only full blocks. A batch that has
+// left memory still offers its last message, to whose mark the archive links the blocks.
+func (s detailsSource) Kept() (first, next uint64) {
+	const each = archive.BlockMessages
+	last := (uint64(s.batch.Len) + each - 1) / each * each
+	if batches, spilled, _ := s.of.Table().Batches(); slices.Contains(batches[spilled:], s.batch) {
+		return 1, last + 1
+	}
+	return last, last + 1
+}
+
+func (s detailsSource) Mark(number uint64) (uint64, bool) { return s.batch.Mark + number, true }
+
+func (s detailsSource) AppendBlock(dst []byte, first uint64) ([]byte, bool) {
+	return s.of.Table().AppendBlock(dst, s.batch, uint32(first-1), archive.BlockMessages)
+}
