@@ -104,6 +104,10 @@ const (
 // marketData has the subscriptions of one connection. They end when the connection ends.
 type marketData struct {
 	subscriptions []*subscription
+	// answered has the newest requests for a single snapshot or status that were answered, oldest
+	// first. A resend may have to answer them again (market_resend.go).
+	answered      []*subscription
+	missedAnswers bool // a GapFill may have covered some of those answers
 	lists         []*listSubscription
 	revision      uint64 // the last ListingRevision that all subscriptions were updated to
 }
@@ -334,7 +338,7 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 	switch {
 	case a.follows(s.id, s.topic):
 		a.refuseText(in, businessOther, idInUse)
-	case len(a.market.subscriptions) == MaxSubscriptions:
+	case len(a.market.subscriptions) >= MaxSubscriptions:
 		a.refuseText(in, businessOther, "too many subscriptions")
 	default:
 		s.once = in.m.is(tagSubscriptionRequestType, '0')
@@ -348,6 +352,7 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 // one. With a TradeView, trades are never skipped: if a trade is no longer stored, the request is
 // ended.
 func (a *Acceptor) followMarket() {
+	a.answerAgain()
 	a.followRevisions()
 	for _, s := range a.market.subscriptions {
 		if s.inProgress || s.once {
@@ -521,6 +526,7 @@ func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 		}
 		if s.once {
 			a.market.subscriptions = append(a.market.subscriptions[:i], a.market.subscriptions[i+1:]...)
+			a.market.noteAnswered(s)
 		}
 		return
 	}

@@ -1,6 +1,11 @@
 package fix
 
-import "exchange/book"
+import (
+	"cmp"
+	"slices"
+
+	"exchange/book"
+)
 
 // A resend does not repeat market data, but sends a GapFill in its place. The client's application
 // may then never see that data, even if it has arrived. The reason is that a FIX engine queues the
@@ -9,7 +14,10 @@ import "exchange/book"
 //
 // So a subscription must not build on messages that a GapFill has covered. It sends its whole state
 // again. If those messages may have contained trades, which no snapshot can make up for, the
-// subscription ends with a reject.
+// subscription ends with a reject. A request for a single snapshot or status is answered again.
+
+// maxAnswered is how many answers to single requests a connection can repeat.
+const maxAnswered = 16 * MaxSubscriptions
 
 // afterGapFill is a flag for a MarketDataRequestReject. It gives the reason why the subscription
 // ends: a resend may have replaced some of its messages with a GapFill, and the client may so have
@@ -41,7 +49,8 @@ func (t *marketTrail) add(seq uint64, hasTrades bool) {
 
 // noteResend marks the subscriptions that may have messages in the range of a resend.
 func (m *marketData) noteResend(from, to uint64) {
-	for _, s := range m.subscriptions {
+	m.missedAnswers = len(m.answered) > 0
+	for _, s := range slices.Concat(m.subscriptions, m.answered) {
 		if t := &s.trail; t.first <= to && t.last >= from {
 			t.missed = true
 			t.missedTrades = t.missedTrades || t.lastTrades >= from
@@ -49,8 +58,50 @@ func (m *marketData) noteResend(from, to uint64) {
 	}
 }
 
+// noteAnswered remembers a request for a single snapshot or status, without the data of its answer.
+func (m *marketData) noteAnswered(s *subscription) {
+	s.sent = marketState{}
+	if len(m.answered) == maxAnswered {
+		m.answered = m.answered[1:]
+	}
+	m.answered = append(m.answered, s)
+}
+
+// answerAgain repeats the single requests whose answers a GapFill has covered, as far as there is
+// room among the subscriptions. It drops a request if the client has already repeated it.
+func (a *Acceptor) answerAgain() {
+	m := &a.market
+	if !m.missedAnswers {
+		return
+	}
+	m.missedAnswers = false
+	room := max(MaxSubscriptions-len(m.subscriptions), 1)
+	m.answered = slices.DeleteFunc(m.answered, func(s *subscription) bool {
+		if !s.trail.missed {
+			return false
+		}
+		if room == 0 {
+			m.missedAnswers = true
+			return false
+		}
+		s.instrument = cmp.Or(a.currentInstrument(s.instrument).Number, s.instrument)
+		if !slices.ContainsFunc(m.subscriptions, s.sameRequest) {
+			room--
+			s.trail = marketTrail{}
+			m.subscriptions = append(m.subscriptions, s)
+			a.askUpdate(s)
+		}
+		return true
+	})
+}
+
+func (s *subscription) sameRequest(other *subscription) bool {
+	return s.id == other.id && s.topic == other.topic && s.instrument == other.instrument
+}
+
 // noteReset forgets the sequence numbers from before a reset, which no resend can reach.
 func (m *marketData) noteReset() {
+	m.answered = nil
 	for _, s := range m.subscriptions {
 		s.trail.first, s.trail.last, s.trail.lastTrades = 0, 0, 0
 	}
