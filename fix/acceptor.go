@@ -122,6 +122,7 @@ type Acceptor struct {
 	market    marketData
 	captures  captures
 	throttle  throttle
+	overRate  overRate
 	// The field contested holds this connection's Logon, while that Logon waits because the session
 	// has another connection.
 	contested contested
@@ -255,6 +256,15 @@ func (a *Acceptor) Tick(now int64) {
 	}
 }
 
+// SilenceLimit returns for how long the client may send nothing, in ns, or 0 if there is no limit
+// now. Tick enforces the limit. A caller that pauses Tick must enforce the limit itself.
+func (a *Acceptor) SilenceLimit() int64 {
+	if a.state != stateActive {
+		return 0
+	}
+	return a.timers.heartbeat * 12 / 5
+}
+
 func (a *Acceptor) tickSession(now int64) {
 	t := &a.timers
 	if a.resend.active || a.answering != 0 {
@@ -270,7 +280,7 @@ func (a *Acceptor) tickSession(now int64) {
 	t.lastOut = min(t.lastOut, now)
 	silent := now - t.lastIn
 	switch {
-	case silent >= t.heartbeat*12/5:
+	case silent >= a.SilenceLimit():
 		a.close("nothing received for 2.4 x HeartBtInt")
 		return
 	case silent >= t.heartbeat*6/5 && !t.testing:

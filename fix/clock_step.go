@@ -15,6 +15,9 @@ func (a *Acceptor) ClockStepped(by int64) {
 		}
 	}
 	a.clientClock.behind += by
+	a.overRate.cancels.ClockStepped(by)
+	a.overRate.massCancels.ClockStepped(by)
+	a.overRate.replaces.ClockStepped(by)
 	a.throttle.rate.ClockStepped(by)
 	a.throttle.allowance.ClockStepped(by)
 }

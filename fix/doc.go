@@ -23,6 +23,7 @@
 //	client_dictionary.go  the differences between the dictionaries of clients' engines
 //	acceptor.go           the states and timers of a connection
 //	throttle.go           the limit on the message rate
+//	over_rate.go          cancels and reductions above that rate
 //	clock_step.go         adjusts the timers when the clock steps
 //	logon.go              checks a Logon, and sends the session's events to the client
 //	logon_duplicate.go    a Logon for a session that already has a connection

@@ -122,6 +122,10 @@ func (f tradingFloor) Instrument(symbol []byte) (Instrument, bool) {
 	return Instrument{}, false
 }
 
+func (f tradingFloor) ReducesOverRate() bool {
+	return f.hall.market.Behaviour() >= book.MakersBehaviour
+}
+
 func (f tradingFloor) ListingRevision() uint64 { return f.hall.market.ReferenceRevision() }
 
 func (f tradingFloor) Listing(n uint16) Listing {

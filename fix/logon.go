@@ -69,6 +69,7 @@ func (a *Acceptor) firstMessage(now int64, m *Message) {
 		a.close("wrong Username or Password")
 		return
 	}
+	a.resumeRate(now)
 	if !a.dir.Claim(session.Number) {
 		a.contest(now, m)
 		return
@@ -159,6 +160,9 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 		// ResendRequest.
 	case a.state == stateLogonPending, a.state == stateActive, a.state == stateLogoutPending:
 		a.send(now, ev)
+		if a.throttle.replaced {
+			a.countRejectedReplace(now, ev)
+		}
 		a.resumeAfterAnswer(now, ev)
 	}
 }

@@ -14,6 +14,7 @@ type throttle struct {
 	allowance rate.Limiter
 	refused   int
 	counted   bool // the current frame has already been counted
+	replaced  bool // replaceOverRate was called since the last message within the rate
 }
 
 // allowanceSeconds sets the size of throttle.allowance. A client can resend at least as many
@@ -61,7 +62,7 @@ func (a *Acceptor) countFrame(now int64) {
 
 // admitted reports whether the rate limit lets the message be processed. Session messages always
 // pass. If the message does not pass, admitted submits a BusinessMessageReject, or a Logout if too
-// many messages in a row were above the rate.
+// many messages in a row were above the rate. over_rate.go has the exceptions.
 func (a *Acceptor) admitted(now int64, in *inbound) bool {
 	if !in.kept {
 		in.refused = a.tooMany(now, in)
@@ -69,14 +70,39 @@ func (a *Acceptor) admitted(now int64, in *inbound) bool {
 	if !in.refused {
 		return true
 	}
-	s := &a.session
-	if s.MaxRefused > 0 && a.throttle.refused > s.MaxRefused {
-		a.logoutAndClose(now, "Message rate exceeded")
-		return false
+	if a.mayLowerRisk(now, in) {
+		a.throttle.refused = max(a.throttle.refused-1, 0) // This message has not been rejected.
+		if !in.m.is(tagMsgType, 'G') {
+			return true
+		}
+		a.replaceOverRate(in)
+	} else if !a.endsFlood(now) {
+		a.refuseForRate(in)
 	}
-	a.refuseText(in, businessOther, "Message rate exceeded: at most "+
-		string(appendUint(nil, uint64(s.MessagesPerSecond)))+" a second")
 	return false
+}
+
+// endsFlood logs the client out if too many messages in a row were rejected for their rate, and
+// reports whether it did.
+func (a *Acceptor) endsFlood(now int64) bool {
+	floods := a.session.MaxRefused > 0 && a.throttle.refused > a.session.MaxRefused
+	if floods {
+		a.logoutAndClose(now, "Message rate exceeded")
+	}
+	return floods
+}
+
+func (a *Acceptor) refuseForRate(in *inbound) {
+	a.refuseText(in, businessOther, "Message rate exceeded: at most "+
+		string(appendUint(nil, uint64(a.session.MessagesPerSecond)))+" a second")
+}
+
+// resumeRate counts the session's requests over earlier connections, if the directory knows them.
+func (a *Acceptor) resumeRate(now int64) {
+	if history, knows := a.dir.(rate.History); knows {
+		s := &a.session
+		a.throttle.rate.Resume(history, s.Number, now, s.MessagesPerSecond, s.MessageBurst)
+	}
 }
 
 // take counts one message, and reports whether it is within the rate. It also keeps t.refused, the
@@ -87,6 +113,6 @@ func (t *throttle) take(now int64, perSecond, burst int) bool {
 		t.refused++
 		return false
 	}
-	t.refused = 0
+	t.refused, t.replaced = 0, false
 	return true
 }

@@ -107,6 +107,7 @@ type Acceptor struct {
 	// cannot be rejected: heartbeats, and requests such as cancels that exceed MaxRate. See
 	// throttle.go.
 	throttle, excess rate.Limiter
+	reductions       rate.Limiter
 	counted          bool   // true if the current request has already been counted against MaxRate
 	in               []byte // unprocessed input, at most maxInput bytes
 	out              []byte
@@ -256,6 +257,7 @@ func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
 	}
 	a.dir.Claim(account.Session)
 	a.account, a.wanted = account, l.Number
+	a.resumeRate(now)
 	a.nonce = max(uint64(now), 1)
 	a.state = stateLoginPending
 	a.logon = book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: account.Session, InSeq: a.nonce}

@@ -5,6 +5,7 @@ package ouch
 // ClockStepped before it passes the new time to any other method.
 func (a *Acceptor) ClockStepped(by int64) {
 	a.soup.ClockStepped(by)
+	a.reductions.ClockStepped(by)
 	a.throttle.ClockStepped(by)
 	a.excess.ClockStepped(by)
 	a.receipts.markedAt += by

@@ -4,19 +4,14 @@ import (
 	"errors"
 
 	"exchange/book"
+	"exchange/internal/rate"
 )
 
 // Every request counts against an account's MaxRate. An order or a replacement that exceeds the
 // rate is rejected. Other requests above the rate are not rejected, because a cancel must always
 // get through. They use up an extra allowance instead, as do all heartbeats and debug packets. The
-// acceptor closes the connection when that allowance is exhausted.
-
-// The allowance for packets that are not rejected for their rate is excessAtOnce + excessSeconds *
-// MaxRate packets. It refills at MaxRate packets a second.
-const (
-	excessAtOnce  = 10_000
-	excessSeconds = 60
-)
+// acceptor closes the connection when that allowance is exhausted. A replacement that only lowers
+// the quantity gets through too, within an allowance of its own (book/session_rate.go).
 
 var errTooManyMessages = errors.New("far more messages than the account's max_rate: send fewer, or use Mass Cancel")
 
@@ -25,8 +20,25 @@ var errTooManyMessages = errors.New("far more messages than the account's max_ra
 // existing order open.
 func (a *Acceptor) limitRate(now int64, c *book.Command) {
 	a.counted = true
-	if !a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
-		c.RefuseOverOUCH(book.NotAuthorized, uint16(RejectTooManyMessages))
+	if a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
+		return
+	}
+	if c.Kind == book.Replace && c.Reason == book.NoReason && a.mayReduce(now) {
+		c.Conditions |= book.OverRate
+	}
+	c.RefuseOverOUCH(book.NotAuthorized, uint16(RejectTooManyMessages))
+}
+
+// mayReduce reports whether the market may execute a Replace above the rate if it is a reduction.
+func (a *Acceptor) mayReduce(now int64) bool {
+	market, knows := a.dir.(interface{ ReducesOverRate() bool })
+	return knows && market.ReducesOverRate() && a.reductions.TakeExtra(now, a.account.MaxRate)
+}
+
+// resumeRate counts the account's requests over earlier connections, if the directory knows them.
+func (a *Acceptor) resumeRate(now int64) {
+	if history, knows := a.dir.(rate.History); knows {
+		a.throttle.Resume(history, a.account.Session, now, a.account.MaxRate, a.account.MaxRate)
 	}
 }
 
@@ -40,7 +52,7 @@ func (a *Acceptor) countOtherRequest(now int64) {
 }
 
 func (a *Acceptor) countExcess(now int64) {
-	if rate := a.account.MaxRate; a.state == stateActive && !a.excess.Take(now, 1, rate, excessAtOnce+excessSeconds*rate) {
+	if a.state == stateActive && !a.excess.TakeExtra(now, a.account.MaxRate) {
 		a.refuse(now, errTooManyMessages)
 	}
 }

@@ -26,6 +26,7 @@ func TestEveryRequestCountsAgainstTheRate(t *testing.T) {
 func TestRequestsWithoutARejectHaveAnAllowance(t *testing.T) {
 	a := Acceptor{state: stateActive, account: Account{MaxRate: 3}}
 	passed := 0
+	const excessAtOnce, excessSeconds = 10_000, 60
 	for ; a.state == stateActive && passed < 2*excessAtOnce; passed++ {
 		a.countOtherRequest(0)
 	}

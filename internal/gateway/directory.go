@@ -23,6 +23,10 @@ type Directory struct {
 	checker *logonChecker
 	serving atomic.Bool                       // this replica leads and takes orders
 	details atomic.Pointer[book.DetailsTable] // what owners said of their orders
+	// archivedDetails reads details that have left that table. It is nil without an archive.
+	archivedDetails func(number uint32) (book.Details, bool)
+	// reducesOverRate is true if the market's rules know book.OverRate.
+	reducesOverRate atomic.Bool
 	// tradeLogAfter is that of the market; nil: its rules have no log of trades.
 	tradeLogAfter atomic.Pointer[uint64]
 	// earliest is a recent time of the state machine, in ns since the Unix epoch. This replica's
@@ -73,6 +77,7 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 // table, which connections may read while the loop goes on. It is called again for new rules.
 func (d *Directory) DescribedBy(m *book.Market) {
 	d.details.Store(m.Details())
+	d.reducesOverRate.Store(m.Behaviour() >= book.MakersBehaviour)
 	if after, logs := m.TradeLogAfter(); logs {
 		d.tradeLogAfter.Store(&after)
 	} else {
@@ -101,14 +106,53 @@ func (d *Directory) OwnerReplaced(session uint16) bool {
 	return l != nil && l.ownerReplaced
 }
 
-// Details gives what the owner said of an order, by the number that an event has.
+// Details gives what the owner said of an order, by the number that an event has. It may wait for
+// the disk, unless NeedsDisk has just returned false for that event.
 func (d *Directory) Details(number uint32) (book.Details, bool) {
 	table := d.details.Load()
 	if table == nil { // a gateway without a replica
 		return book.Details{}, false
 	}
-	return table.Get(number)
+	details, kept := table.Get(number)
+	if !kept && d.archivedDetails != nil {
+		return d.archivedDetails(number)
+	}
+	return details, kept
 }
+
+// DetailsTable returns the table of the market that was last passed to DescribedBy.
+func (d *Directory) DetailsTable() *book.DetailsTable { return d.details.Load() }
+
+// UseArchive sets the function that reads the details which have left the market's memory. It must
+// be called before the first connection.
+func (d *Directory) UseArchive(read func(number uint32) (book.Details, bool)) {
+	d.archivedDetails = read
+}
+
+// NeedsDisk reports whether the details of any of the reports have left the market's memory.
+func (d *Directory) NeedsDisk(reports []book.Event) bool {
+	if d.archivedDetails == nil {
+		return false
+	}
+	table := d.details.Load()
+	if _, spilled, _ := table.Batches(); spilled == 0 {
+		return false
+	}
+	for i := range reports {
+		number := reports[i].Details()
+		if reports[i].Kind == book.SessionMessageSent && reports[i].Code == book.CaptureReports {
+			trade, _, _ := reports[i].TradeReport()
+			number = trade.Details
+		}
+		if _, spilled := table.Spilled(number); spilled {
+			return true
+		}
+	}
+	return false
+}
+
+// ReducesOverRate reports whether the market executes a reduction above its session's rate.
+func (d *Directory) ReducesOverRate() bool { return d.reducesOverRate.Load() }
 
 // Keys are the API keys of the state.
 func (d *Directory) Keys() *apikey.Table { return &d.keys }

@@ -28,6 +28,7 @@
 //	passwords     password.go (proofs), hashing.go (when and where hashes are computed),
 //	              turns.go (how many at once), failed_logons.go, operators.go (operators' logins)
 //	connections   gateway.go (both protocols), cancel_on_disconnect.go (sessions that stay away)
+//	rates         request_times.go: what a session has sent over earlier connections
 //	mass status   mass_status.go: a participant's share of them
 //	market data   fix_market_data.go: the book for FIX requests; fix_trade_tape.go: the trades
 //	settings      config.go; package logon has their keys and checks

@@ -36,6 +36,7 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 		c.Claims = claims
 		return c
 	})
+	adapter.NeedsDisk = e.directory.NeedsDisk
 	if e.cfg.ResetAt != 0 {
 		adapter.Farewell = c.numbersWereReset
 	}

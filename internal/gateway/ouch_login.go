@@ -60,10 +60,12 @@ type ouchClient struct {
 
 func newOUCHClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 	c := &ouchClient{client: of, d: of.g.e.directory}
-	return ouchadapter.New(c.Conn, c.g.e.on.Reports, func(claims ouchadapter.Claims) ouch.Directory {
+	adapter := ouchadapter.New(c.Conn, c.g.e.on.Reports, func(claims ouchadapter.Claims) ouch.Directory {
 		c.Claims = claims
 		return c
-	}), c
+	})
+	adapter.NeedsDisk = c.d.NeedsDisk
+	return adapter, c
 }
 
 // Account finds the account of a login, and checks its credentials.
@@ -102,6 +104,9 @@ func (c *ouchClient) awaitOpening() bool {
 
 // Earliest returns the current value of ouch.Account.Earliest.
 func (c *ouchClient) Earliest() int64 { return c.d.earliest.Load() }
+
+// ReducesOverRate reports whether the market executes a reduction above the account's rate.
+func (c *ouchClient) ReducesOverRate() bool { return c.d.ReducesOverRate() }
 
 // StreamName is that of ouch.StreamNames.
 func (c *ouchClient) StreamName(session uint16) soupbin.Session { return c.d.logons.stream(session) }

@@ -2,11 +2,13 @@ package gateway
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"strings"
 	"testing"
 
 	"exchange/internal/ringlink"
+	"exchange/ouch/soupbin"
 	"exchange/ring"
 )
 
@@ -67,4 +69,20 @@ func TestAReplicaThatDoesNotServeSaysSoToARing(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), errNotServing.Error()) {
 		t.Errorf("got %v", err)
 	}
+}
+
+// The reports fill the ring of a client that hangs. Its heartbeats must be missed all the same.
+func TestAHungClientOfARingIsDisconnected(t *testing.T) {
+	overRings = true
+	defer func() { overRings = false }()
+	v := openVenue(t, nil, func(c *Config) { c.Gateway.WriteTimeout = math.MaxInt64 })
+	session, _ := v.market.SessionByName("OUCH1")
+	hung := &reader{t: t, soup: soupbin.MakeClient(soupbin.Session{}, 1)}
+	hung.login(v.dial())
+	hung.letIn()
+	hung.conn.Write(orderPackets(1, 5000))
+	await(t, "the hung client is disconnected", func() bool {
+		v.pass(soupbin.DeadAfter)
+		return !v.e.connected(session)
+	})
 }

@@ -2,6 +2,8 @@
 // times a second in the long run, and so many at once. It reads no clock.
 package rate
 
+import "iter"
+
 const second = 1_000_000_000
 
 // Limiter is the state of one limit. The zero value has its whole burst left.
@@ -29,3 +31,28 @@ func (l *Limiter) Rested(now int64) bool { return l.due <= now }
 
 // ClockStepped keeps what is left of the burst when the caller's clock steps by so many ns.
 func (l *Limiter) ClockStepped(by int64) { l.due += by }
+
+// TakeExtra counts one request that exceeds a client's rate but must not be rejected, such as a
+// cancel. It reports whether the request is within the allowance for such requests. That allowance
+// is 10,000 requests and a minute's worth at once, and refills at the client's rate.
+func (l *Limiter) TakeExtra(now int64, perSecond int) bool {
+	return l.Take(now, 1, perSecond, 10_000+60*perSecond)
+}
+
+// History knows when a session has sent its recent requests, also over earlier connections.
+type History interface {
+	// RequestTimes yields the times of the session's requests since a time, oldest first.
+	RequestTimes(session uint16, since int64) iter.Seq[int64]
+}
+
+// Resume counts a session's recent requests, so that a new connection gets no new burst. It looks
+// back for ten times as long as a burst takes to refill.
+func (l *Limiter) Resume(h History, session uint16, now int64, perSecond, burst int) {
+	if perSecond <= 0 {
+		return
+	}
+	refill := second / int64(perSecond) * int64(max(burst, 1))
+	for at := range h.RequestTimes(session, now-10*refill) {
+		l.Take(min(at, now), 1, perSecond, burst)
+	}
+}

@@ -28,18 +28,20 @@ const (
 	archiveAnswer  = 64 << 20
 )
 
-// openArchive creates the archive, which keeps on disk the reports and feed messages that no longer
-// fit in memory. There is no archive if the replica has no journal, or if journal.archive_bytes is
-// 0.
+// openArchive creates the archive, which keeps on disk the reports, feed messages and optional
+// order fields that no longer fit in memory. There is no archive if the replica has no journal, or
+// if journal.archive_bytes is 0.
 func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
 	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
 		return
 	}
+	details := &state.ArchivedDetails{Table: r.entry.Directory().DetailsTable}
 	r.archive = archive.New(archive.Options{
 		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsReconnecting,
+		ExpiredParts: details.Expired,
 		Sources: func() []archive.Source {
-			all := messages.Sources()
+			all := append(details.Sources(), messages.Sources()...)
 			// A short feed fits in memory and in a snapshot, so it need not be archived.
 			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages {
 				all = append(all, state.ArchivedFeed{Store: store, Archive: r.archive})
@@ -59,6 +61,8 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 		},
 	})
 	messages.UseArchive(r.archive)
+	details.Archive = r.archive
+	r.entry.Directory().UseArchive(details.Get)
 }
 
 // archivePeers returns, for each other member, a function that downloads blocks from that member's

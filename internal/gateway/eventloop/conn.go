@@ -28,6 +28,9 @@ type Adapter interface {
 	Behind() bool
 	// Tick runs the timers. It is called only when Follow has no more.
 	Tick()
+	// SilenceLimit returns for how long the client may send nothing, in ns, or 0 if there is no
+	// limit. The connection enforces it while unsent output keeps Tick from being called.
+	SilenceLimit() int64
 	// ClockStepped says that Conn.Wall has stepped by so many ns. No timer may notice the step.
 	ClockStepped(by int64)
 	// Hangup closes the session because the socket has ended.
@@ -89,7 +92,10 @@ const (
 	cut
 )
 
-var errWriteTimeout = errors.New("the client has read nothing for gateway.write_timeout")
+var (
+	errWriteTimeout = errors.New("the client has read nothing for gateway.write_timeout")
+	errSilent       = errors.New("the client's heartbeats have stopped")
+)
 
 // Conn is one client's connection. Abandon, Abandoned, Reset, Cut and Visit may be called by any
 // goroutine. Its other methods and fields are for the adapter.
@@ -323,8 +329,17 @@ func (c *Conn) flush() bool {
 		c.blockedAt = c.group.cfg.Monotonic()
 	case c.now-c.blockedAt >= int64(c.group.cfg.WriteTimeout):
 		c.fail(errWriteTimeout)
+	case c.isSilent():
+		c.fail(errSilent)
 	}
 	return len(c.socket.unsent) == 0
+}
+
+// isSilent reports whether the client has sent nothing for longer than its protocol allows. Input
+// that the connection has not taken yet is a sign of life.
+func (c *Conn) isSilent() bool {
+	limit := c.adapter.SilenceLimit()
+	return limit > 0 && c.now-c.readAt >= limit && len(c.input) == 0 && !c.socket.hasInput
 }
 
 // fail gives up the output. The client asks for it again when it comes back.

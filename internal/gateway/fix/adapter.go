@@ -28,6 +28,9 @@ type Adapter struct {
 	store *reports.Store
 	log   *zerolog.Logger
 
+	// NeedsDisk reports whether the optional fields of any of the reports must be read from the
+	// disk. It must be set before the first step of the connection.
+	NeedsDisk func(reports []book.Event) bool
 	// Farewell, unless nil, returns what to send if the leader has dropped the client's Logon as
 	// outdated. The acceptor itself closes the connection without a message.
 	Farewell func() []byte
@@ -136,6 +139,9 @@ func (a *Adapter) followReports() bool {
 	n, first, generation := a.store.Follow(a.session, a.generation, a.cursor+1, a.reports[:])
 	if n == 0 {
 		return false
+	}
+	if a.NeedsDisk(a.reports[:n]) && !a.conn.MayWait() {
+		return true
 	}
 	if generation != a.generation {
 		a.cursor, a.generation = 0, generation // the sequence numbers were reset: they start at 1 again

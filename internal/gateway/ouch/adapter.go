@@ -11,6 +11,7 @@ import (
 	"exchange/internal/gateway/eventloop"
 	"exchange/internal/store/reports"
 	"exchange/ouch"
+	"exchange/ouch/soupbin"
 )
 
 const (
@@ -33,6 +34,10 @@ type Claims interface {
 // Adapter is an eventloop.Adapter.
 type Adapter struct {
 	*ouch.Acceptor
+	// NeedsDisk reports whether the optional fields of any of the reports must be read from the
+	// disk. It must be set before the first step of the connection.
+	NeedsDisk func(reports []book.Event) bool
+
 	conn   *eventloop.Conn
 	store  *reports.Store
 	stream *reports.Reader // nil until the login is answered
@@ -96,6 +101,9 @@ func (a *Adapter) Follow() (more bool) {
 	if n == 0 {
 		return false
 	}
+	if a.NeedsDisk(a.reports[:n]) && !a.conn.MayWait() {
+		return true
+	}
 	now := a.conn.Wall()
 	for i := range n {
 		a.deliver(now, &a.reports[i]) // if the next one is no longer kept, this closes the session
@@ -114,6 +122,14 @@ func (a *Adapter) deliver(now int64, e *book.Event) {
 
 // Behind tells whether the client's next reports may not be kept.
 func (a *Adapter) Behind() bool { return a.Next() != 0 && a.store.Behind(a.Session(), a.Next()) }
+
+// SilenceLimit returns for how long the client may send nothing, in ns.
+func (a *Adapter) SilenceLimit() int64 {
+	if !a.Active() {
+		return 0
+	}
+	return int64(soupbin.DeadAfter)
+}
 
 // Tick runs the timers.
 func (a *Adapter) Tick() {

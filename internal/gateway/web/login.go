@@ -79,7 +79,7 @@ func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 	switch {
 	case !right:
 		return login{}, errPassphrase
-	case !g.withinRate(key.ID, key.MaxRate):
+	case !g.withinRate(key.ID, key.MaxRate) && !g.cancelsOverRate(s, key):
 		return login{}, errRate
 	case status > fixedpoint.Inexact:
 		return login{}, errTimestamp
@@ -114,9 +114,25 @@ func (g *Gateway) findKey(id string) (key *apikey.Key, bad *refusal) {
 func (g *Gateway) valid(l login) bool { return g.on.Directory.Keys().Find(l.key.ID) == l.key }
 
 func (g *Gateway) withinRate(key string, perSecond int) bool {
-	if perSecond == 0 {
-		return true
-	}
+	return perSecond == 0 ||
+		g.count(key, func(l rate.Limiter, now int64) (rate.Limiter, bool) {
+			within := l.Take(now, 1, perSecond, perSecond)
+			return l, within
+		})
+}
+
+// cancelsOverRate reports whether a request above its key's rate is a cancel, and is within the
+// extra allowance for cancels.
+func (g *Gateway) cancelsOverRate(s *signed, key *apikey.Key) bool {
+	return s.method == fasthttp.MethodDelete && key.Trade &&
+		g.count("cancels of "+key.ID, func(l rate.Limiter, now int64) (rate.Limiter, bool) {
+			within := l.TakeExtra(now, key.MaxRate)
+			return l, within
+		})
+}
+
+// count passes the limiter with the given key to take, and stores the limiter that take returns.
+func (g *Gateway) count(key string, take func(l rate.Limiter, now int64) (rate.Limiter, bool)) bool {
 	g.limiting.Lock()
 	defer g.limiting.Unlock()
 	now := g.on.Monotonic()
@@ -124,7 +140,7 @@ func (g *Gateway) withinRate(key string, perSecond int) bool {
 	if !known && len(g.rates) >= ratesKept {
 		maps.DeleteFunc(g.rates, func(_ string, l rate.Limiter) bool { return l.Rested(now) })
 	}
-	within := limiter.Take(now, 1, perSecond, perSecond)
+	limiter, within := take(limiter, now)
 	g.rates[key] = limiter
 	return within
 }

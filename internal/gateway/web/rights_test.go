@@ -63,6 +63,22 @@ func TestRefusedRequestsCountAgainstTheRate(t *testing.T) {
 	r.expect(key, "GET /orders", 429)
 }
 
+func TestCancelsPassTheRate(t *testing.T) {
+	r := newReplica(t)
+	key := r.addKey("ANN", true, 1) // the replica's clock stands still
+	r.expect(key, "GET /orders", 200)
+	r.expect(key, "GET /orders", 429)
+	r.expect(key, "DELETE /orders", 200)
+	passed := 1
+	for all := r.directory.Keys(); passed < 20_000 && r.g.cancelsOverRate(&signed{method: "DELETE"}, all.Find(key.Key)); {
+		passed++
+	}
+	if passed != 10_060 {
+		t.Errorf("%d cancels pass, want 10,060", passed)
+	}
+	r.expect(key, "DELETE /orders", 429)
+}
+
 func TestReadersGiveWayToAFirm(t *testing.T) {
 	r := newReplica(t, func(s *public.Settings) { s.MaxConnections = 2 })
 	read := func() subscriber { return r.subscribe(r.ann, map[string]any{"channels": []string{"status"}}) }

@@ -1,0 +1,43 @@
+package gateway
+
+import (
+	"iter"
+	"sort"
+
+	"exchange/book"
+)
+
+// reportsRecounted bounds the reports that one logon reads for its session's rate.
+const reportsRecounted = 1 << 16
+
+// RequestTimes implements rate.History. It takes the times from the answers in the report store,
+// which every replica has. So a session's rate also holds if its client moves to another replica.
+func (c *client) RequestTimes(session uint16, since int64) iter.Seq[int64] {
+	return func(yield func(int64) bool) {
+		store := c.g.e.on.Reports
+		var report [1]book.Event
+		e := &report[0]
+		read := func(number uint64) bool {
+			n, first := store.Read(session, number, report[:])
+			return n == 1 && first == number
+		}
+		first, next := store.Kept(session)
+		first = next - min(next-first, reportsRecounted)
+		older := sort.Search(int(next-first), func(i int) bool { return read(first+uint64(i)) && e.Time >= since })
+		request := uint64(0)
+		for number := first + uint64(older); number < next; number++ {
+			if !read(number) || !answersRequest(e) || e.InSeq == request {
+				continue
+			}
+			request = e.InSeq
+			if !yield(e.Time) {
+				return
+			}
+		}
+	}
+}
+
+// answersRequest reports whether a report answers its own session's request about orders.
+func answersRequest(e *book.Event) bool {
+	return e.InSeq != 0 && e.Flags&book.DropCopy == 0 && e.Kind != book.CarriedOver && e.Kind != book.SessionMessageSent
+}
