@@ -91,6 +91,9 @@ func (w *world) ordersCancelled(session uint16) {
 	// A grace that has run out before a leader served does not begin anew, nor does any after an
 	// outage. Both go by the true time.
 	left, ahead := r.v.Market().Session(session).LeftAt, w.wall()-w.net.Now()
+	if c.goneAt+ahead >= w.outageEnded && c.goneAt+ahead < w.outageEnded+int64(w.plan.grace) {
+		left = w.outageBegan // the outage has ended the connection
+	}
 	end := left + int64(w.plan.grace/2)
 	if left != 0 && (w.outageEnded >= left || r.servesFrom+ahead >= end) && since+ahead >= end {
 		return

@@ -52,7 +52,7 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 	r.w.mix(index, hash)
 	r.w.checkTime(c)
 	if r.w.wall()-r.w.lastAppliedWall > int64(leaderless) {
-		r.w.outageEnded = r.w.wall()
+		r.w.outageBegan, r.w.outageEnded = r.w.lastAppliedWall, r.w.wall()
 	}
 	r.w.lastApplied, r.w.lastAppliedWall = r.w.net.Now(), r.w.wall()
 	if c.Kind == book.CancelSession && int(c.Session) <= len(r.w.clients) && stillAway(r, c) {

@@ -44,6 +44,7 @@ type world struct {
 	// lastAppliedWall is the same as a true time of day, and outageEnded that of the first command
 	// after the last outage.
 	lastAppliedWall, outageEnded int64
+	outageBegan                  int64 // lastAppliedWall before that outage
 	settling                     bool
 	round                        int // how many of the plan's faults have begun
 	quota                        int // how many requests each client may have made by now

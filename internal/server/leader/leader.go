@@ -139,6 +139,7 @@ func New(r Replica) *Leader { return &Leader{r: r, started: r.Monotonic()} }
 func (l *Leader) Begin(first ...book.Command) {
 	l.leadership = leadership{active: true, queue: append(l.queue[:0], first...)}
 	l.outage.happened = l.followsOutage()
+	l.outage.began, l.outage.ended = l.r.Market().Time(), l.r.Wall()
 	if len(first) > 0 {
 		l.asked = l.r.Market().Index() + uint64(len(first))
 	}
@@ -267,7 +268,11 @@ func (l *Leader) Applied(c *book.Command, events []book.Event) {
 			l.FollowSchedule()
 			// setting the time voids the due times of these cancels on disconnect; leave them to
 			// the gateways
-			l.outage.cancels = nil
+			l.outage.cancels, l.outage.doubted = nil, nil
+		}
+	case book.Gateway:
+		if len(l.outage.doubted) > 0 {
+			l.followGateway(c)
 		}
 	case book.NewDay:
 		l.changesDay = false

@@ -12,12 +12,17 @@ import (
 // overdue. So before a new leader accepts the first order, it cancels the orders of the sessions
 // whose grace period for cancel-on-disconnect has ended. After an outage, it also delays all
 // auctions until clients have had time to reconnect.
+//
+// From cluster version 16 on, a session that has lost its connection in the outage counts as
+// disconnected since the outage began. Its grace period has been running since then.
 
 const (
 	// outageAfter is how long the log must have had no command, in ns, for a new leader to assume
 	// that the cluster had an outage. The leader also assumes an outage if the last command is
 	// older than the start of its own replica.
 	outageAfter = int64(5 * time.Second)
+	// leaderlessAfter is the silence, in ns, that an idle market with a leader never has.
+	leaderlessAfter = 2 * timeMarkEvery
 	// shortestHold and longestHold bound how long auctions are delayed after an outage, so that
 	// clients can reconnect. The delay ends earlier if the next day begins. A leader that is late
 	// in closing a day also delays auctions, by shortestHold.
@@ -34,6 +39,12 @@ type outageWatch struct {
 	// disconnected before the outage, the earliest first. The leader proposes them itself, because
 	// the gateways restart all grace periods and so would cancel too late.
 	cancels []dueCommand
+	// The field began is the time of the last command before this leadership, and ended is the
+	// start of this leadership. Both are in ns since the Unix epoch.
+	began, ended int64
+	// The slice doubted has the cancels for the sessions that were connected when the outage began,
+	// as long as their replicas may have kept the connections.
+	doubted []dueCommand
 }
 
 // dueCommand is a command with the time at which it is due, in ns since the Unix epoch.
@@ -68,11 +79,14 @@ func (l *Leader) returnFromOutage() bool {
 		}
 		if cancel, grace, applies := l.r.CancelOnDisconnect(uint16(number)); s.Connected {
 			hold = max(hold, reconnect+grace+time.Second)
+			if applies && o.happened && m.Behaviour() >= book.MakersBehaviour {
+				o.doubted = append(o.doubted, dueCommand{o.began + int64(grace), cancel})
+			}
 		} else if applies && s.LeftAt != 0 {
 			o.cancels = append(o.cancels, dueCommand{s.LeftAt + int64(grace), cancel})
 		}
 	}
-	slices.SortStableFunc(o.cancels, func(a, b dueCommand) int { return cmp.Compare(a.at, b.at) })
+	l.disconnectLost()
 	o.checked = true
 	l.queueDueCancels(l.r.Wall())
 	if o.happened {
@@ -82,6 +96,36 @@ func (l *Leader) returnFromOutage() bool {
 	}
 	l.asked = m.Index() + uint64(len(l.queue))
 	return len(l.queue) > 0
+}
+
+// disconnectLost queues a Disconnect for each doubted session that has lost its connection, and
+// schedules its cancel. It does not wait for that proof if the cluster was without a leader for the
+// whole grace period, because another replica may take orders first.
+func (l *Leader) disconnectLost() {
+	m, o := l.r.Market(), &l.outage
+	o.doubted = slices.DeleteFunc(o.doubted, func(c dueCommand) bool {
+		if s := m.Session(c.Session); !s.Connected || s.Epoch != c.Epoch {
+			return true
+		}
+		overdue := c.at <= o.ended && o.ended-o.began > leaderlessAfter
+		if m.GatewayOf(c.Session) != 0 && !overdue {
+			return false
+		}
+		l.queue = append(l.queue, book.Command{Kind: book.Disconnect, Session: c.Session, Epoch: c.Epoch})
+		o.cancels = append(o.cancels, c)
+		return true
+	})
+	slices.SortStableFunc(o.cancels, func(a, b dueCommand) int { return cmp.Compare(a.at, b.at) })
+}
+
+// followGateway is called for an applied Gateway command while sessions are doubted. A replica that
+// keeps its stream for a while after the outage has kept its connections too.
+func (l *Leader) followGateway(c *book.Command) {
+	if c.Time-l.outage.ended > int64(shortestHold) {
+		l.outage.doubted = nil
+	} else if c.Code == book.GatewayOpens || c.Code == book.GatewayCloses {
+		l.disconnectLost()
+	}
 }
 
 // queueDueCancels queues the cancel-on-disconnect commands that are due at the given time of day.

@@ -48,7 +48,7 @@ const cancelGrace = 3 * time.Second
 func inCall(t *testing.T, k book.Calendar) *alone {
 	a := newAlone(func(*book.Limits) {})
 	a.r.CancelOnDisconnect = func(session uint16) (book.Command, time.Duration, bool) {
-		return book.Command{Kind: book.CancelSession, Session: session, Epoch: a.market.Session(session).Epoch}, cancelGrace, true
+		return book.Command{Kind: book.CancelSession, Session: session, Epoch: a.market.Session(session).Epoch}, cancelGrace, session == 1
 	}
 	a.r.TakeOverCancel = func(*book.Command, int64) bool { return false }
 	a.await(t, "the market opens", a.Ready)
@@ -70,6 +70,7 @@ var opensAt20 = book.Calendar{OpeningCall: 1, Continuous: 20, ClosingCall: 900, 
 
 func TestAnOverdueAuctionWaitsForClients(t *testing.T) {
 	a := inCall(t, opensAt20)
+	a.enter(2, book.Command{Side: book.Buy, Price: 1000, Qty: 1}) // The outage ends the first bid.
 	a.now = int64(30 * time.Second)
 	a.Begin()
 	waits := int64((a.r.Config.Gateway.ReconnectGrace.D() + cancelGrace) / time.Second)
@@ -101,6 +102,42 @@ func TestAnOverdueCancelComesBeforeTheFirstOrder(t *testing.T) {
 	a.await(t, "the market opens", a.Ready)
 	if a.market.Session(1).OpenOrders != 0 {
 		t.Error("the absent session's order is open")
+	}
+}
+
+func TestTheGraceOfAConnectedSessionRunsDuringAnOutage(t *testing.T) {
+	gateway := func(a *alone, code byte) { a.apply(book.GatewayCommand(code, 2, book.GatewayStream{Open: true})) }
+	nothing := func(*alone) {}
+	for _, test := range []struct {
+		name           string
+		outage         time.Duration
+		atGateway      bool
+		then           func(*alone)
+		atFirst, later int // open orders
+	}{
+		{"long", cancelGrace, false, nothing, 0, 0},
+		{"long, at another replica", cancelGrace, true, nothing, 0, 0},
+		{"short", time.Second, false, nothing, 1, 0},
+		{"short, and the client returns", time.Second, false, func(a *alone) {
+			a.apply(book.Command{Kind: book.Logon, Session: 1, InSeq: a.market.Session(1).NextIn})
+		}, 1, 1},
+		{"short, and its replica has kept the connection", time.Second, true, nothing, 1, 1},
+		{"short, and its replica has restarted", time.Second, true, func(a *alone) { gateway(a, book.GatewayOpens) }, 1, 0},
+	} {
+		a := inCall(t, opensAt20)
+		if test.atGateway {
+			gateway(a, book.GatewayAdopts)
+		}
+		a.now += int64(test.outage)
+		a.started = a.now
+		a.Begin()
+		a.await(t, "the market opens", a.Ready)
+		atFirst := a.market.Session(1).OpenOrders
+		test.then(a)
+		a.runUntil(6)
+		if later := a.market.Session(1).OpenOrders; atFirst != test.atFirst || later != test.later {
+			t.Errorf("%s: %d orders are open at first, and %d after the grace", test.name, atFirst, later)
+		}
 	}
 }
 
