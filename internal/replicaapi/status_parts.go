@@ -154,3 +154,10 @@ type Unbacked struct {
 	Currency string `json:"currency"`
 	Amount   string `json:"amount"`
 }
+
+// LimitUse is a book.LimitUse: it says how near the market is to one of its limits.
+type LimitUse struct {
+	Name        string
+	Used, Most  int
+	Participant string
+}

@@ -88,6 +88,7 @@ type Replica struct {
 	orderTimes metrics.OrderTimes
 	lastHour   metrics.LastHour
 	phases     countedPhases
+	limits     limitWatch
 
 	// The loop shares the following fields with other goroutines.
 	clock             *peers.Clock // nil in a test or a simulation that does not model the hosts' clocks

@@ -33,6 +33,7 @@ func (r *Replica) freshStatus() *replicaapi.Status {
 // calls it.
 func (r *Replica) publishStatus(now int64) {
 	r.phases.update(r.market, now, r.statusWanted.Swap(false))
+	r.limits.update(r.market, now, &r.log)
 	n, on, kept := r.loop.Node().Status(), r.loop.Progress(), r.loop.Status()
 	incarnation, _ := r.loop.Incarnation()
 	m, sessions, connected := r.market, 0, 0
@@ -69,7 +70,7 @@ func (r *Replica) publishStatus(now int64) {
 		FeedSession: r.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
 		ContinuedAt: r.continuedAt(), Schedule: r.leader.ScheduleStatus(), Phases: r.phases.PhasesStatus,
-		Busy: busyStatus(m),
+		Busy: busyStatus(m), Limits: r.limits.uses,
 	}
 	for _, member := range r.cfg.Current() {
 		if !member.Votes() {

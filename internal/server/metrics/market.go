@@ -101,10 +101,11 @@ func portCounts(port string, d *admission.Door) (p struct {
 func (r *Replica) limitMetrics(s *replicaapi.Status, webClients int) (all []metric) {
 	fix, ouch := r.Entry.Connections()
 	most := r.Config.Limits
-	for _, l := range []struct {
+	type limit struct {
 		name       string
 		used, most int
-	}{
+	}
+	limits := []limit{
 		{"limits.orders", s.Resting, s.OrdersLimit},
 		{"limits.client_ids", s.ClientIDs, s.ClientIDsLimit},
 		{"journal.ids_on_disk", s.ClientIDsOnDisk, r.Config.Journal.IDsOnDisk},
@@ -115,9 +116,13 @@ func (r *Replica) limitMetrics(s *replicaapi.Status, webClients int) (all []metr
 		{"feed.max_connections", r.Ports.Limits.ITCH.Connections(), r.Config.Feed.MaxConnection},
 		{"feed.max_snapshots", r.Ports.Limits.Glimpse.Connections(), r.Config.Feed.MaxSnapshots},
 		{"web.max_connections", webClients, r.Config.Web.MaxConnections},
-	} {
+	}
+	for _, u := range s.Limits {
+		limits = append(limits, limit{u.Name, u.Used, u.Most})
+	}
+	for _, l := range limits {
 		if l.most > 0 {
-			all = append(all, gauge("exchange_limit", "Limits of the configuration, by the setting's name.", l.most,
+			all = append(all, gauge("exchange_limit", "Limits, by the name of the setting, share or table.", l.most,
 				"limit", l.name),
 				gauge("exchange_limit_used", "How much of each limit is used.", l.used, "limit", l.name))
 		}
