@@ -22,3 +22,10 @@ func OfDescriptor(fd int) State {
 		Reset:  info.State == unix.BPF_TCP_CLOSE,
 	}
 }
+
+// Unacknowledged reports whether the peer's host has not acknowledged all data that was written to
+// the file descriptor.
+func Unacknowledged(fd int) bool {
+	queued, err := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
+	return err == nil && queued > 1 // the end of the output counts as one byte
+}

@@ -9,7 +9,7 @@
 //  2. If none is left, one piece of input is read and given to the adapter. Its commands go into
 //     the inbox (inbox.go), from which the replica's loop takes them.
 //  3. If the socket has taken all earlier output, the adapter encodes the session's new reports,
-//     and they are written (socket.go).
+//     and they are written (socket.go). delivered.go tells whether they have arrived.
 //  4. A closed connection stays until the state machine has answered its end, so that no answer
 //     meant for it is taken for one to the session's next connection.
 //

@@ -164,7 +164,7 @@ func (a *Adapter) Closed() (bool, string) {
 // Hangup closes the session.
 func (a *Adapter) Hangup(why error) {
 	a.released = true
-	if why == io.EOF { // with unread data the client's system would have reset it
+	if why == io.EOF && !a.conn.OutputLost() { // with unread data the client's system would have reset it
 		a.HangupInOrder("connection closed by the client")
 	} else {
 		a.Acceptor.Hangup(why.Error())
