@@ -63,8 +63,10 @@ func (m *Market) carryIntoDay(slot uint32) {
 		m.dropMisfit(slot)
 	case retired && m.refit(slot):
 	case retired || !m.orders.visible(slot):
+		m.noteStaysOpen(slot)
 		m.takeOver(slot)
 	default:
+		m.noteStaysOpen(slot)
 		m.takeOver(slot)
 		e := m.orderEvent(Rested, slot)
 		m.orders.show(e, slot)

@@ -187,6 +187,7 @@ func (m *Market) newDay() {
 	m.carrying = pass{}
 	m.sessions.RenewShares(true)
 	m.sessions.RenewNumbers()
+	m.former = formerNumbers{}
 	m.ref.NewDay()
 	m.renewVenue()
 	if m.opening.busy {

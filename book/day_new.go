@@ -69,6 +69,9 @@ func (m *Market) nextDay() {
 			m.pointOfNewDay(EndOfMarketHours)
 		}
 	}
+	if m.rules.knowsPastRequests() && m.ids.Uncarried() > 0 {
+		return // noteStaysOpen needs the ids of all open orders in one table
+	}
 	if len(m.sweeps.asked) == 0 && (!m.rules.hasWorkBudget() || len(m.venue.working)+len(m.matching.busy) == 0) {
 		if m.rules.copiesExpiriesAtNewDay() {
 			from = m.copied // the orders that expired at the start of this command need drop copies too

@@ -39,6 +39,7 @@
 //	market_lookahead.go          prefetching for the next commands
 //	rules_version.go             cluster versions, and the change to a newer version
 //	rules_names.go               the name of each rule, from version 14 on
+//	rules_names_16_ouch.go       the rules of version 16 for sessions and their days
 //	rules_names_to_13.go         the name of each rule of the earlier versions
 //	old_rules_*.go               code that only journals of earlier versions reach
 //
@@ -127,6 +128,7 @@
 //	day_instrument.go            the state of each instrument's day
 //	day_phase.go, day_halt.go    changes of phase; halts
 //	day_new.go                   the next day; day_carry_over.go keeps the good-till orders
+//	day_past_requests.go         requests with client order ids of earlier days
 //	day_set_time.go              an operator sets the market's time
 //
 // Reference data and operators:

@@ -29,6 +29,7 @@ type Market struct {
 	blotters blotters
 	delivery delivery
 	capture  capture
+	former   formerNumbers
 
 	// The field copied is the index in m.out of the first event that still needs its drop copies.
 	copied     int
@@ -187,6 +188,7 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	}
 	m.chargedDetails = m.details.next
 	switch {
+	case c.Protocol == OUCH && c.InSeq != 0 && m.stopsResend(c):
 	case c.Conditions&OverRate != 0 && m.skipsOverRate():
 	case len(m.matching.busy) != 0 && m.waitsForTurn():
 	case c.Protocol != OUCH && c.Protocol != Web: // fast path for FIX, which saves the call of dispatch

@@ -137,5 +137,6 @@ func (m *Market) forget(slot uint32, why Reason) {
 	if o := m.order(slot); trailing.has(o.typ()) {
 		delete(m.anchors, o.ID)
 	}
+	m.former.forget(slot)
 	m.orders.Release(slot)
 }

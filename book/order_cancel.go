@@ -24,7 +24,7 @@ func (m *Market) findTarget() (slot uint32, request clientid.Place) {
 	case reason != NoReason:
 	case request.Numbered && !m.isOUCHRequest():
 		reason = UnsupportedOrder
-	case request.State != clientid.NeverSeen:
+	case request.State != clientid.NeverSeen, c.Flags&PossResend != 0 && m.repeatsPastReplace(slot):
 		reason = DuplicateClientID
 	case c.ClientID[0] != 0 && !request.Numbered && c.Kind != Cancel && m.idQuotaReason() != NoReason:
 		// A Cancel is exempt, so that an order can be cancelled even when the table of ids is full.
@@ -163,17 +163,15 @@ func (m *Market) reduce() {
 
 // rename gives an order the client order id of the request, and returns the previous id. If the
 // request has no id, the order keeps its id and the result is empty. Later requests can still find
-// the order by the previous id, unless that is an OUCH UserRefNum that the table of ids does not
-// keep. If the order has an entry in that table, rename also marks the order as amended.
+// the order by the previous id. If the order has an entry in the table of ids, rename also
+// marks the order as amended.
 func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	o := m.order(slot)
 	if m.cmd.ClientID[0] != 0 {
 		before = o.Name
 		if p.Numbered {
 			clear(before[NumberedLen:])
-			if m.keepsUserRefNum(o.Session) {
-				m.ids.AddNumber(o.Session, &o.Entry, slot, m.maxOpenOrders)
-			}
+			m.keepFormerNumber(slot)
 		} else {
 			m.ids.AddName(p, o.Number)
 			m.ids.Locate(&o.Entry, slot)

@@ -15,7 +15,7 @@ func (m *Market) massCancel() {
 		return
 	}
 	request := m.ids.Look(c.Session, c.ClientID.raw())
-	if request.State != clientid.NeverSeen && c.Flags&PossResend != 0 && m.reportAgain() {
+	if c.Flags&PossResend != 0 && m.reportAgain(request.State != clientid.NeverSeen) {
 		return
 	}
 	why := c.Reason
@@ -85,14 +85,17 @@ func (m *Market) keepReport(e *Event) {
 // earlier mass cancel. If the earlier mass cancel has finished, reportAgain repeats its answer. If
 // it is still in progress, reportAgain sends nothing, because the answer follows when it finishes.
 // Before cluster version 6, the result is always false.
-func (m *Market) reportAgain() bool {
+func (m *Market) reportAgain(usedToday bool) bool {
 	c := m.cmd
 	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; s.session == c.Session && s.id == c.ClientID {
+		if s := &m.sweeps.asked[i]; usedToday && s.session == c.Session && s.id == c.ClientID {
 			return m.rules.repeatsMassCancelReport()
 		}
 	}
 	_, r := m.ids.Lead(c.Session, c.ClientID.raw())
+	if !usedToday {
+		r = m.pastMassCancel()
+	}
 	r = m.rules.ownOutcome(c.Session, r)
 	if r == nil || r.Number != 0 {
 		return false

@@ -88,6 +88,11 @@ func (m *Market) lookUpClientID(session uint16, id *ClientID) (slot uint32, over
 	if slot != 0 || id[0] == 0 {
 		return slot, nil
 	}
+	if id[0] == NumberedID {
+		if slot := m.former.find(&m.orders, session, id); slot != 0 {
+			return slot, nil
+		}
+	}
 	slot, over = m.ids.Lead(session, id.raw())
 	if over != nil && over.Number == 0 { // The id belongs to a mass cancel, not to an order.
 		return 0, nil

@@ -57,7 +57,11 @@ func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
 	if c := m.cmd; c.namesByOrderID() && m.rules.findsByOrderID() {
 		return m.findByOrderID(c.Session, c.OrderID())
 	}
-	return m.findOrder(&m.cmd.OrigID)
+	slot, over = m.findOrder(&m.cmd.OrigID)
+	if slot == 0 && over == nil {
+		return m.findByPastID(&m.cmd.OrigID)
+	}
+	return slot, over
 }
 
 // findByOrderID is like findSessionOrder, but finds a session's order by its order id. It also

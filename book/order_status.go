@@ -71,6 +71,9 @@ func (m *Market) statusOfOne() {
 func (m *Market) sendStatus(id *ClientID) {
 	slot, over := m.findOrder(id)
 	if slot == 0 && over == nil {
+		slot, over = m.findByPastID(id)
+	}
+	if slot == 0 && over == nil {
 		over = m.pastOutcome(id)
 	}
 	m.sendStatusOf(id, slot, over)
@@ -124,7 +127,10 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 // If the client has amended the earlier order, neither quantity nor price is compared.
 func (m *Market) repeatsPastOrder() bool {
 	c, r := m.cmd, m.pastOutcome(&m.cmd.ClientID)
-	if r == nil || r.ID == 0 {
+	if r == nil {
+		r = new(m.stayedOpen(&c.ClientID))
+	}
+	if r.ID == 0 {
 		return false
 	}
 	k := levels.KindOf(r.Kind)

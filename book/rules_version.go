@@ -97,6 +97,9 @@ func (m *Market) raiseBehaviour() {
 			m.beginHorizons()
 			m.anchorWaiting()
 		}
+		if !m.rules.remembersEarlierNumbers() && to.remembersEarlierNumbers() {
+			m.sessions.BeginDays()
+		}
 		m.rules = to
 		m.details.renews = to.renewsDetails()
 		m.applyBounds()

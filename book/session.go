@@ -160,16 +160,19 @@ func (m *Market) resetNumbers(s *session.State) uint8 {
 // InSeq, so that the connection can match it to its login.
 func (m *Market) acceptOUCHLogin(s *session.State) {
 	p, carried := &m.delivery.periods[m.cmd.Session], 0
-	if p.waiting && p.len() > 0 {
+	afterReset := p.waiting
+	if afterReset && p.len() > 0 {
 		m.delivery.beginPeriod(m.cmd, s, p)
 		carried = m.carryOver(m.cmd.Session)
 		m.resendSystemEvents(m.cmd.Session)
 	}
+	m.noteOUCHLogin(s, afterReset)
 	p.waiting = false
 	s.Connected = true
 	p.noteOffer(m.rules, m.counters.index)
 	e := m.event(SessionMessageSent)
 	e.setOUCHLogin(OUCHLogin{Carried: carried, DayStart: p.dayStart})
+	e.setStopsResends(s.Days != nil && !s.Days.Incomplete)
 	e.Code, e.InSeq, e.Session, e.Epoch = MsgLogon, m.cmd.InSeq, m.cmd.Session, s.Epoch
 	e.setNextInbound(s.NextIn)
 }

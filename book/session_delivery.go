@@ -15,7 +15,7 @@ import (
 //  1. delivery.keep stores a copy of each fill, cancel, expiry and drop copy, and of the other
 //     reports that outlivesReset selects.
 //  2. The gateway sends receipts for the messages that its client has received, and
-//     delivery.confirm drops those reports.
+//     delivery.confirm drops those reports. It may keep fills (session_delivery_presumed.go).
 //  3. At the first Logon of a new period, takeMissed yields the remaining reports. The market sends
 //     them as CarriedOver events, and keeps those too until they are confirmed.
 
@@ -32,8 +32,9 @@ const (
 // its sequence numbers. It also tracks these resets (session_delivery_period.go). The market passes
 // it reports, receipts and Logons, in session_reset.go and session.go.
 type delivery struct {
-	periods []period // indexed by session number
-	reports reportPool
+	periods  []period // indexed by session number
+	reports  reportPool
+	presumed int // the sum of undelivered.presumed over all sessions
 }
 
 func newDelivery(sessions int) delivery { return delivery{periods: make([]period, sessions+1)} }
@@ -44,6 +45,8 @@ type undelivered struct {
 	// queue missed has older reports that will never be confirmed. They stay until they are
 	// repeated after the next reset of sequence numbers.
 	missed, pending reportQueue
+	// presumed counts the fills in the queue missed that the client has probably read.
+	presumed int
 	// offered is the command Index of the session's last accepted Logon, or of the last restore,
 	// forced recovery or takeover. The client may have received any report up to that Index through
 	// a resend.
@@ -65,6 +68,7 @@ const (
 	madeAway      madeWhen = iota // the session was disconnected, so the client must ask for the report
 	madeConnected                 // the session was connected, so the report may have been sent
 	madeWaiting                   // no Logon had come since a reset, so no resend can reach the report
+	presumedRead                  // the report is a fill that the client has probably read since
 )
 
 // outlivesReset reports whether a report must be repeated after a reset. Most answers to requests
@@ -114,10 +118,15 @@ func (p *period) noteDetails(number uint32) {
 }
 
 // makeRoom drops the oldest reports of p if p has reached the limit for one session. Otherwise it
-// drops the oldest reports of the session that has the most.
+// drops the oldest reports of the session that has the most. Fills that the client has probably
+// read go first.
 func (d *delivery) makeRoom(p *period, sessions int) {
 	if p.len() < maxUndelivered {
 		p = fullest(d.periods[:sessions])
+	}
+	if p.presumed > 0 {
+		d.dropPresumed(p, func(*keptReport) bool { return true })
+		return
 	}
 	d.loseOldest(p)
 }
@@ -154,8 +163,13 @@ func (d *delivery) loseOldest(p *period) {
 // confirm drops the pending reports that a receipt confirms. There is one exception: a report that
 // was created while the session was disconnected, and whose sequence number is below receipt.From.
 // The client has never asked for such a report, so it moves to the queue of missed reports instead.
-func (d *delivery) confirm(session uint16, receipt Receipt) {
+//
+// A fill with a sequence number below provenFrom is only presumed to be read.
+func (d *delivery) confirm(session uint16, receipt Receipt, provenFrom uint64) {
 	p := &d.periods[session]
+	if provenFrom <= receipt.To {
+		d.dropPresumed(p, func(r *keptReport) bool { return provenFrom <= r.number && r.number <= receipt.To })
+	}
 	for p.pending.len > 0 {
 		r := p.pending.first()
 		if r.made == madeWaiting || r.number > receipt.To {
@@ -163,6 +177,8 @@ func (d *delivery) confirm(session uint16, receipt Receipt) {
 		}
 		if r.made == madeAway && r.number < receipt.From {
 			*d.reports.push(&p.missed) = *r
+		} else if r.number < provenFrom && r.changesPosition() {
+			d.presumeRead(p, r)
 		}
 		d.reports.pop(&p.pending)
 	}
@@ -175,7 +191,7 @@ func (d *delivery) confirm(session uint16, receipt Receipt) {
 func (d *delivery) drop(session uint16) {
 	for _, q := range d.periods[session].queues() {
 		for q.len > 0 {
-			d.reports.pop(q)
+			d.pop(&d.periods[session], q)
 		}
 	}
 }
@@ -188,13 +204,16 @@ func (d *delivery) drop(session uint16) {
 // sequence number 1, and a receipt for that message confirms them. The parameter follows is the
 // lowest sequence number that was sent on that connection, or 0 for any other reset.
 func (d *delivery) markMissed(p *period, follows uint64) {
-	for range p.pending.len {
+	unconfirmed := p.pending.len
+	if follows != 0 {
+		d.dropPresumed(p, func(r *keptReport) bool {
+			d.keepAsFirst(p, *r)
+			return true
+		})
+	}
+	for range unconfirmed {
 		if r := *p.pending.first(); follows != 0 && r.number >= follows {
-			r.number, r.made = 1, madeConnected
-			if !planted.Bug("a reset inside a session drops details") {
-				p.noteDetails(r.Details())
-			}
-			*d.reports.push(&p.pending) = r
+			d.keepAsFirst(p, r)
 		} else {
 			*d.reports.push(&p.missed) = r
 		}
@@ -203,6 +222,15 @@ func (d *delivery) markMissed(p *period, follows uint64) {
 	if follows != 0 && p.lostUpTo != math.MaxUint64 {
 		p.lost, p.lostUpTo = 0, 0
 	}
+}
+
+// keepAsFirst keeps a report from before a reset until the new message 1 is confirmed.
+func (d *delivery) keepAsFirst(p *period, r keptReport) {
+	r.number, r.made = 1, madeConnected
+	if !planted.Bug("a reset inside a session drops details") {
+		p.noteDetails(r.Details())
+	}
+	*d.reports.push(&p.pending) = r
 }
 
 // noteOffer records that the client can now ask for a resend of all reports up to the command with
@@ -235,12 +263,13 @@ func (u *undelivered) takeLost() (lost uint64) {
 // removes it from the queue. The second value is true if the client may already have the report.
 func (d *delivery) takeMissed(session uint16) iter.Seq2[Event, bool] {
 	return func(yield func(Event, bool) bool) {
-		for p := &d.periods[session]; p.missed.len > 0; d.reports.pop(&p.missed) {
+		for p := &d.periods[session]; p.missed.len > 0; d.pop(p, &p.missed) {
 			r := p.missed.first()
 			if planted.Bug("reports made while away are forgotten") && r.made == madeAway {
 				continue
 			}
-			if !yield(r.Original(), r.made == madeConnected || r.Index <= p.offered || r.Flags&PossResend != 0) {
+			sent := r.made == madeConnected || r.made == presumedRead
+			if !yield(r.Original(), sent || r.Index <= p.offered || r.Flags&PossResend != 0) {
 				return
 			}
 		}
@@ -254,6 +283,9 @@ func (d *delivery) reportsSection(sessions int) state.Section {
 		for number := range state.Each[uint16](c, sessions, sessions, "sessions with reports") {
 			for _, q := range d.periods[number].queues() {
 				d.reports.code(c, q)
+			}
+			if c.Reading {
+				d.countPresumed(&d.periods[number])
 			}
 		}
 	}}

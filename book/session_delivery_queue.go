@@ -109,7 +109,7 @@ func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 			n, err := DecodeEvent(c.Bytes, &r.Event)
 			c.Bytes = c.Bytes[n:]
 			c.Values(&r.number, &r.made)
-			if err != nil || r.made > madeWaiting {
+			if err != nil || r.made > presumedRead {
 				c.Fail("an undelivered report: %v", err)
 			}
 		}

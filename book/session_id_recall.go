@@ -76,7 +76,7 @@ func (c *Command) PastIDToRecall() (id *ClientID) {
 	switch {
 	case c.Kind == Status && c.Code != StatusOfAll:
 		id = &c.OrigID
-	case c.Kind == Enter && c.Flags&PossResend != 0:
+	case (c.Kind == Enter || c.Kind == MassCancel) && c.Flags&PossResend != 0:
 		id = &c.ClientID
 	}
 	if id == nil || id[0] <= NumberedID {

@@ -15,7 +15,8 @@ import (
 //     effect and gets no answer. The market also ignores a request whose InSeq differs from the
 //     UserRefNum in its ClientID.
 //   - The client order id of an order is its UserRefNum (NumberID), so finding duplicates needs no
-//     table of ids. UserRefNums and orders are valid for one day.
+//     table of ids. Orders are valid for one day, and UserRefNums may begin again each day
+//     (session_ouch_days.go).
 //   - A session may have several channels, each with its own UserRefNums
 //     (session_ouch_channels.go). The ids in a command say which channel it belongs to.
 //   - Replace, Cancel and Reduce name no instrument, so the gateway cannot convert them to ticks
@@ -102,6 +103,9 @@ func (m *Market) dispatchOUCH() CommandKind {
 		return Tick
 	} else if s == nil || !s.IsOUCH() {
 		return c.Kind
+	}
+	if m.turn.request != nil && c.InSeq != 0 && s.Days != nil {
+		s.Days.NoteAnswer(c.ClientID.Channel(), c.ClientID.Number(), s.NextOut)
 	}
 	switch {
 	case c.Kind == Cancel:
@@ -206,16 +210,18 @@ func (m *Market) answerAccountQuery() {
 // There is one exception, which makes resending safe. Suppose that a partial Cancel or a Modify has
 // already named the order by its current UserRefNum, or has come before the order's latest Replace.
 // A later request with a former UserRefNum is then ignored, unless its Qty is 0. That request may
-// be a resend from before the Replace, and would reduce the replacement to the old quantity.
+// be a resend from before the Replace, and would reduce the replacement to the old quantity. The
+// exception does not apply to a request that cannot be a resend (lowersFurther).
 func (m *Market) orderToReduce() uint32 {
 	c := m.cmd
 	slot := m.open(&c.OrigID)
 	if slot == 0 || c.Qty == 0 || !m.isSpecOUCH(c.Session) {
 		return slot
 	}
+	isNew := m.former.lowersFurther(m.order(slot), &c.OrigID, m.ref.lotsLeft(m.order(slot), max(c.Qty, 0)))
 	if name := &m.order(slot).Name; clientid.Same(name, c.OrigID.raw()) {
 		name[marksAt] |= trimmed
-	} else if name[marksAt]&trimmed != 0 {
+	} else if name[marksAt]&trimmed != 0 && !isNew {
 		return 0
 	} else if m.rules.marksFormerNumberCancels() {
 		name[marksAt] |= trimmedAsFormer
@@ -330,6 +336,7 @@ func (m *Market) replaceOUCH(s *session.State) {
 // refuseNumber rejects an OUCH request, and consumes its UserRefNum.
 func (m *Market) refuseNumber(s *session.State, why Reason) {
 	*m.cmd.nextNumber(s) = m.cmd.InSeq + 1
+	m.keepRejectedNumber()
 	m.refuse(why)
 }
 
@@ -367,6 +374,10 @@ func (m *Market) entryControl(s *session.State) {
 		w := sweep{whose: ofSession, of: c.Session, why: UserRequest, instrument: c.Instrument, pattern: c.OrigID}
 		if c.saysOverOUCH(SaidGroup) && m.isSpecOUCH(c.Session) {
 			w.flags = oneGroup
+		}
+		if w.pattern[SideLetter] == 'S' && m.rules.sellsIncludeShortSales() {
+			w.pattern[SideLetter], w.side = 0, Sell
+			w.flags |= OneSide
 		}
 		if m.hasOrdersOrRequests(c.Session) {
 			m.sweep(w)

@@ -36,13 +36,7 @@ func (id *ClientID) Channel() uint8 {
 
 // NextNumber returns the lowest UserRefNum that an OUCH session may use in a channel.
 func (m *Market) NextNumber(session uint16, channel uint8) uint64 {
-	s := &m.sessions.All[session]
-	if channel == 0 {
-		return s.NextIn
-	} else if ch := s.Channel(channel); ch != nil {
-		return ch.Next
-	}
-	return 1
+	return m.sessions.All[session].NextNumber(channel)
 }
 
 // nextNumber returns a pointer to the next inbound sequence number of the session s. For an OUCH

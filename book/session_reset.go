@@ -57,7 +57,10 @@ func (m *Market) takeReceipt() {
 		return
 	}
 	m.keepReports()
-	m.delivery.confirm(c.Session, c.receipt())
+	m.delivery.confirm(c.Session, c.receipt(), c.provenFrom(m.rules))
+	if s.Days != nil {
+		s.Days.Confirm(c.receipt().To)
+	}
 }
 
 // carryOver repeats a session's undelivered reports after a reset of its sequence numbers, and

@@ -121,6 +121,8 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.operations.routineSection(),
 		m.venue.trades.EarlierSection(),
 		m.venue.formerFieldsSection(),
+		m.sessions.DaysSection(),
+		m.former.section(&m.orders, sessions),
 		m.ledger.lasting.section(), // must stay last: AppendSnapshot writes this section separately, after all others
 	)
 }
@@ -181,6 +183,10 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 		h = m.ledger.lasting.hash(state.HashOf(h, m.codeNamed))
 	}
 	h, ok = m.delivery.hashReports(h, m.NumSessions(), stop)
+	if !ok {
+		return 0, false
+	}
+	h, ok = m.former.hash(h, &m.orders, stop)
 	if !ok {
 		return 0, false
 	}

@@ -1,5 +1,7 @@
 package book
 
+import "exchange/book/internal/state"
+
 // Some fields of Command and Event have a different meaning in each kind, and a view is a method
 // that gives such a field its proper name. This file has the views for a Logon, for its answer, and
 // for a Gateway command.
@@ -101,3 +103,9 @@ func (e *Event) setOUCHLogin(l OUCHLogin) { e.Qty, e.LastQty = int64(l.Carried),
 
 // OUCHLogin returns the content of a MsgLogon event for an OUCH session.
 func (e *Event) OUCHLogin() OUCHLogin { return OUCHLogin{int(e.Qty), uint64(e.LastQty)} }
+
+func (e *Event) setStopsResends(stops bool) { e.Cum = int64(state.Flag(stops)) }
+
+// StopsResends reports, for the MsgLogon event of an OUCH session, whether the market recognizes
+// the session's resent requests of earlier days. If not, the gateway must do that.
+func (e *Event) StopsResends() bool { return e.Cum != 0 }

@@ -45,7 +45,8 @@ type Receipt struct{ From, To uint64 }
 // Confirm adds a receipt for delivered messages to a Disconnect or a SessionMessage. The market
 // accepts the receipt until the session's next Logon, even if the connection has ended. A Logon
 // that resets the sequence numbers within a connection may also have a receipt, of which only From
-// is used. Cluster versions before 11 ignore receipts.
+// is used. The Logon of an OUCH client that resumes its session has a receipt from 1 up to the last
+// message that the client has read. Cluster versions before 11 ignore receipts.
 func (c *Command) Confirm(r Receipt) { c.Qty, c.Price = int64(r.From), int64(r.To) }
 
 func (c *Command) receipt() Receipt { return Receipt{From: uint64(c.Qty), To: uint64(c.Price)} }

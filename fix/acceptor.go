@@ -314,7 +314,7 @@ func (a *Acceptor) Logout(now int64, text string) {
 // Hangup notifies the acceptor that the connection is lost. The client may not have read all the
 // bytes that were sent.
 func (a *Acceptor) Hangup(now int64) {
-	a.receipts.final = false
+	a.receipts.final, a.receipts.submitted = false, book.Receipt{}
 	a.EndOfInput(now)
 }
 
@@ -323,6 +323,7 @@ func (a *Acceptor) Hangup(now int64) {
 func (a *Acceptor) EndOfInput(now int64) {
 	a.start(now)
 	if a.state != stateClosed {
+		a.receipts.proven = a.receipts.submitted
 		a.close(ClosedByClient)
 	}
 }
@@ -416,10 +417,11 @@ func (a *Acceptor) close(reason string) {
 // The command needs the epoch, which the book gives the connection in its answer to the Logon. So
 // while our Logon command is unanswered, disconnect does nothing, and onAnswer calls it again.
 func (a *Acceptor) disconnect() {
-	if a.epoch == 0 || a.sessionClosed && !a.receipts.final || a.logon.inSeq != 0 {
+	if a.epoch == 0 || a.sessionClosed && !a.receipts.final && a.receipts.proven.To == 0 || a.logon.inSeq != 0 {
 		return
 	}
 	c := a.command(book.Disconnect, 0)
+	c.Confirm(a.receipts.proven)
 	if a.receipts.final {
 		c.Confirm(book.Receipt{From: a.receipts.from, To: a.lastOut})
 	}

@@ -15,6 +15,10 @@ import (
 //     have written receiptWindow further messages.
 //   - The client answers a Logout that we sent after the message.
 //   - The client logs out, we answer, and the connection then ends without an error.
+//
+// The first case is no proof, so the state machine still keeps the fills. If the client then closes
+// the connection without an error, it has left nothing unread, and the Disconnect command repeats
+// the last receipt as a proof.
 
 // receiptWindow limits how many messages stay unconfirmed on a busy connection. Normally one of our
 // messages counts as received when the client sends something at least HeartBtInt later. Once we
@@ -38,6 +42,9 @@ type receipts struct {
 	// not say that our sequence number was too low. The field final is set if the client is known
 	// to have received every message.
 	loggedOut, final bool
+	// The field submitted is the last receipt that the method confirm has submitted. The field
+	// proven is the same receipt once the client has closed the connection without an error.
+	submitted, proven book.Receipt
 }
 
 // clientClock estimates when the client sent its last message, by our clock. The time of arrival is
@@ -91,6 +98,7 @@ func (a *Acceptor) confirm(now int64) {
 		r.next.To, r.more = a.lastOut, false
 	}
 	a.sessionMessage(0, 0).Confirm(r.next)
+	r.submitted = r.next
 	r.next.To = 0
 	if r.more {
 		r.written(r.lastAt, a.lastOut)

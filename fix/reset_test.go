@@ -192,6 +192,12 @@ func (v *visit) drop() *visit {
 	return v
 }
 
+// close ends the connection without a Logout, and with nothing unread.
+func (v *visit) close() {
+	v.acceptor.EndOfInput(v.d.now)
+	v.d.settle()
+}
+
 // read returns the messages that the client has received since the last call, each in the form
 // |tag=value|...|.
 func (v *visit) read() (all []string) {
@@ -437,7 +443,17 @@ func TestReportsInDoubtComeMarked(t *testing.T) {
 		"it lives a moment":     {func(_ *days, v *visit) { v.send("0").drop() }, true},
 		"it lives for HeartBtInt": {func(d *days, v *visit) {
 			d.wait(30 * time.Second)
+			v.send("0").close()
+		}, false},
+		"it sends, and does not read": {func(d *days, v *visit) {
+			d.wait(30 * time.Second)
 			v.send("0").drop()
+		}, true},
+		"it resets inside the session later": {func(d *days, v *visit) {
+			d.wait(30 * time.Second)
+			v.send("0").seq = 1
+			v.logon("141=Y").gets("35=A|34=1")
+			v.leave()
 		}, false},
 		"it ignores the day's Logout": {func(d *days, v *visit) {
 			d.newDay(book.ResetNumbers)
@@ -513,7 +529,7 @@ func TestABusyClientLeavesFewReportsInDoubt(t *testing.T) {
 		v.send("D", fmt.Sprintf("11=b%d|55=ABC|54=1|38=1000|111=1|40=2|44=10|60=<now>", v.seq))
 		d.sell(1000)
 	}
-	v.send("0").drop()
+	v.send("0").close()
 	if n := len(d.logon(owner, 1, "141=Y").read()); n < receiptWindow || n > 2*receiptWindow {
 		t.Errorf("%d of 10,000 fills came again", n)
 	}
@@ -534,7 +550,7 @@ func TestAMessageThatHasWaitedIsNoReceipt(t *testing.T) {
 			d.sell(10)
 			d.wait(time.Minute)
 			v.ahead -= waited
-			v.send("0").drop()
+			v.send("0").close()
 			d.logon(owner, 1, "141=Y").gets(want...)
 		}
 	}

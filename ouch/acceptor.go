@@ -211,11 +211,18 @@ func (a *Acceptor) readRequest(now int64, message []byte) {
 	}
 	if err := a.request.Parse(message); err != nil {
 		a.refuse(now, err)
-	} else if a.repeats.has(now, &a.request) {
+		return
+	}
+	if a.repeats.has(now, &a.request) {
 		if a.repeats.dayStart != 0 {
 			a.Say(fmt.Sprintf("UserRefNum %d is ignored: it repeats a request of an earlier day", a.request.UserRefNum))
 		}
-	} else if c := a.commandOf(now, &a.request); c.Expire != 0 {
+		return
+	}
+	if a.request.UserRefNum == 1 && a.request.Type.Numbered() {
+		a.confirmQuery()
+	}
+	if c := a.commandOf(now, &a.request); c.Expire != 0 {
 		c.Expire += max(a.earliest()-now, 0)
 	}
 }
@@ -265,6 +272,9 @@ func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
 		// The client named no session. Only the state machine can tell whether the sequence number
 		// belongs to the current stream or to a stream that has ended.
 		a.logon.SetLogonTerms(book.LogonTerms{NextExpected: l.Number})
+	}
+	if !l.Session.Blank() || l.Number > 1 {
+		a.logon.Confirm(book.Receipt{From: 1, To: max(l.Number, 1) - 1})
 	}
 	a.cmds = append(a.cmds, a.logon)
 }
@@ -442,13 +452,16 @@ func (a *Acceptor) logonAccepted(now int64, e *book.Event) {
 		a.refuse(now, errors.New("a new session has begun during the login: log in again"))
 		return
 	}
-	a.repeats.begin(now, a.wanted, e.OUCHLogin().DayStart, next)
+	if !e.StopsResends() {
+		a.repeats.begin(now, a.wanted, e.OUCHLogin().DayStart, next)
+	}
 	// A SoupBinTCP session may begin with reports that the client did not receive in the previous
 	// one. The client gets them even if it asked for new messages only.
 	if a.wanted == 0 && e.OUCHLogin().Carried > 0 {
 		a.wanted = 1
 	}
 	a.receipts = makeReceipts(now, a.wanted, cmp.Or(a.wanted, next))
+	a.receipts.firstNew = next
 	a.wanted = cmp.Or(a.wanted, next)
 	a.out = a.soup.Accept(a.out, a.account.Stream, a.wanted, now)
 	a.state = stateActive
@@ -505,8 +518,8 @@ func (a *Acceptor) close(reason string) {
 // state machine has already closed the session, the command is needed only to confirm which reports
 // the client has received.
 func (a *Acceptor) disconnect() {
-	if a.epoch != 0 && (!a.sessionClosed || a.receipts.To != 0) {
-		a.submitWithReceipt(book.Disconnect)
+	if a.epoch != 0 && (!a.sessionClosed || a.receipts.final.To != 0) {
+		a.submitWithReceipt(book.Disconnect, a.receipts.final)
 	}
 }
 

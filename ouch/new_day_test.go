@@ -98,10 +98,9 @@ func TestHeartbeatsConfirmReports(t *testing.T) {
 	}
 }
 
-// After receiptMessages further reports, a packet from the client confirms a report. Writing the
-// reports must not be enough, because the sockets' buffers can hold far more than that for a client
-// that hangs. Such a client must get all reports again after a reset of sequence numbers.
-func TestManyReportsAreConfirmedOnlyByAPacket(t *testing.T) {
+// The sockets' buffers can hold thousands of reports for a client that does not read. Such a client
+// must get all fills again after a reset of sequence numbers, even if it has sent heartbeats.
+func TestHeartbeatsDoNotProveThatFillsWereRead(t *testing.T) {
 	const batch, fills = 64, 2*receiptMessages + 64
 	for _, hangs := range []bool{true, false} {
 		v := newVenue(t, "alice", "bob")
@@ -126,7 +125,7 @@ func TestManyReportsAreConfirmedOnlyByAPacket(t *testing.T) {
 		a = newClient(v, "alice", 1)
 		a.connect()
 		a.talk()
-		if again := strings.Count(a.heard(), " E 1 "); again == 0 || (again == fills) != hangs {
+		if again := strings.Count(a.heard(), " E 1 "); again != fills {
 			t.Errorf("hangs: %v; %d of %d fills come in the next session", hangs, again, fills)
 		}
 	}
@@ -204,4 +203,54 @@ func TestARejectedOrderEndsTheRequestsAboutIt(t *testing.T) {
 	if a.Unanswered() != 0 {
 		t.Errorf("%d requests are unanswered", a.Unanswered())
 	}
+}
+
+// A client has missed the answer to yesterday's first order, and sends the same order today. That
+// may be a resend, so it is rejected, unless an Account Query has told the client to begin at 1.
+func TestAnAccountQueryLetsAClientBeginAgain(t *testing.T) {
+	for asks, want := range map[bool]string{false: " J 1 ", true: " A 1 "} {
+		v := newVenue(t, "alice")
+		a := newClient(v, "alice", 1)
+		a.connect()
+		a.send(Request{Type: AccountQuery})
+		a.talk()
+		first := order('B', 10, 100)
+		first.UserRefNum = a.send(first)
+		a.talk()
+		v.decide(book.Command{Kind: book.NewDay, ClientID: id("DAY2")})
+
+		a = newClient(v, "alice", 2)
+		if asks {
+			a.send(Request{Type: AccountQuery})
+		}
+		a.connect()
+		a.talk()
+		a.heard()
+		a.write(v.now, &first)
+		a.talk()
+		if got := a.heard(); !strings.Contains(got, want) {
+			t.Errorf("asks: %v; the answer is %q", asks, got)
+		}
+	}
+}
+
+// The Cancel behind a rejected Replace stays unanswered, so the client resends it.
+func TestACancelOutlivesARejectedReplace(t *testing.T) {
+	v := newVenue(t, "alice")
+	a := newClient(v, "alice", 1)
+	a.connect()
+	a.talk()
+	replace := order('B', 10, 100)
+	replace.OrigUserRefNum = a.send(replace)
+	replace.Type = ReplaceOrder
+	a.send(Request{Type: DisableEntry})
+	number := a.send(replace)
+	a.l.a.Receive(v.now, a.Bytes())
+	a.send(Request{Type: CancelOrder, UserRefNum: number})
+	a.Sent(len(a.Bytes())) // the Cancel is lost
+	a.talk()
+	a.heard()
+	a.connect()
+	a.talk()
+	expect(t, a.heard(), "4 C 1 10 U")
 }

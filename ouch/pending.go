@@ -123,6 +123,24 @@ func (p *pending) endOrder(order orderKey) {
 	}
 }
 
+// skipReplace is called for a rejected request. If that is a Replace, the exchange applies later
+// requests with its UserRefNum to the unchanged order. So each such Replace and whole Cancel gets
+// the order's UserRefNum, and stays unanswered.
+func (p *pending) skipReplace(rejected orderKey) {
+	var order uint32
+	for i := range p.requests {
+		switch q := &p.requests[i]; {
+		case q.Type == ReplaceOrder && q.key() == rejected:
+			order = q.OrigUserRefNum
+		case order == 0 || q.targetOrder() != rejected:
+		case q.Type == ReplaceOrder:
+			q.OrigUserRefNum = order
+		case q.Type == CancelOrder && q.Quantity == 0:
+			q.UserRefNum = order
+		}
+	}
+}
+
 // applyReport updates the open orders and the unanswered requests for one report.
 func (p *pending) applyReport(r *Report) {
 	key := r.key()
@@ -141,6 +159,7 @@ func (p *pending) applyReport(r *Report) {
 	case Replaced:
 		p.replaced(r, numbered)
 	case Rejected:
+		p.skipReplace(key)
 		p.settle(numbered)
 		if p.orders[key] == nil && key.number != 0 {
 			p.endOrder(key) // requests about a rejected order get no answer

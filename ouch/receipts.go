@@ -9,10 +9,14 @@ import "exchange/book"
 //   - A login with a sequence number confirms all messages before that sequence number.
 //   - A packet from the client confirms the messages that were written at least receiptAfter
 //     earlier. It does so sooner if receiptMessages further messages have been written since.
+//   - UserRefNum 1 confirms the answer to an Account Query that has named this UserRefNum.
 //   - A logout or an orderly close by the client confirms all written messages.
 //
 // Writing confirms nothing, because the sockets' buffers can hold megabytes for a client that is
 // stuck or unreachable. A close by the exchange confirms nothing either.
+//
+// Only the first and the last case prove that the client has read the messages. In the other cases,
+// the state machine still keeps the executions.
 
 const (
 	receiptAfter    = second
@@ -28,6 +32,12 @@ type receipts struct {
 	// since then, the client's next packet confirms the messages up to mark.
 	due, mark uint64
 	markedAt  int64
+	// firstNew is the first sequence number that was made after the login. The field query is that
+	// of the latest such message that has told the client to use UserRefNum 1.
+	firstNew, query uint64
+	// The field final is the receipt of the Disconnect command. It is empty unless the client has
+	// left in an orderly way.
+	final book.Receipt
 }
 
 // makeReceipts returns the initial state after a login. asked is the sequence number in the login,
@@ -41,15 +51,19 @@ func makeReceipts(now int64, asked, first uint64) receipts {
 }
 
 // needsReceipt marks the types of reports that the state machine keeps until it learns that the
-// client has received them.
-var needsReceipt = [256]bool{Executed: true, BrokenTrade: true, Canceled: true, AIQCanceled: true}
+// client has received them. It also marks the answers to requests with a UserRefNum, because a
+// client that has received an answer will not resend the request on a later day.
+var needsReceipt = [256]bool{Executed: true, BrokenTrade: true, Canceled: true, AIQCanceled: true,
+	Accepted: true, Replaced: true, Rejected: true, MassCancelAnswer: true, DisableAnswer: true, EnableAnswer: true}
 
 // written records that a report was written with the given sequence number. A busy session should
 // not wait for receiptAfter. So once receiptMessages messages have been written after p.mark,
 // written backdates p.markedAt, and the client's next packet confirms the messages up to p.mark.
 func (p *receipts) written(now int64, number uint64, r *Report) {
-	if needsReceipt[r.Type] || r.Type == Replaced && r.State == StateDead {
+	if needsReceipt[r.Type] {
 		p.due = number
+	} else if r.Type == QueryAnswer && r.UserRefNum == 1 && number >= p.firstNew {
+		p.query = number
 	}
 	if number-p.mark >= receiptMessages {
 		p.markedAt = now - receiptAfter
@@ -62,9 +76,18 @@ func (a *Acceptor) confirm(now int64) {
 	p := &a.receipts
 	if p.due > p.To && p.mark > p.To {
 		p.To = p.mark
-		a.submitWithReceipt(book.SessionMessage)
+		a.submitWithReceipt(book.SessionMessage, p.Receipt)
 	}
 	p.mark, p.markedAt = a.soup.NextNumber()-1, now
+}
+
+// confirmQuery tells the state machine that the client has received the answer to its Account
+// Query. The client's UserRefNum 1 then counts as new, and not as a resend from an earlier day.
+func (a *Acceptor) confirmQuery() {
+	if p := &a.receipts; p.query > p.To {
+		p.To = p.query
+		a.submitWithReceipt(book.SessionMessage, p.Receipt)
+	}
 }
 
 // confirmAll makes the connection's Disconnect command confirm that the client has received all
@@ -72,14 +95,14 @@ func (a *Acceptor) confirm(now int64) {
 // report still needs that confirmation. It reports whether it did.
 func (a *Acceptor) confirmAll() bool {
 	p := &a.receipts
-	if a.state != stateActive && !a.ended || p.due <= p.To {
+	if a.state != stateActive && !a.ended || p.due <= p.final.To {
 		return false
 	}
-	p.To = a.soup.NextNumber() - 1
+	p.final = book.Receipt{From: p.From, To: a.soup.NextNumber() - 1}
 	return true
 }
 
-func (a *Acceptor) submitWithReceipt(kind book.CommandKind) {
+func (a *Acceptor) submitWithReceipt(kind book.CommandKind, receipt book.Receipt) {
 	a.cmds = append(a.cmds, book.Command{Kind: kind, Protocol: book.OUCH, Session: a.account.Session, Epoch: a.epoch})
-	a.cmds[len(a.cmds)-1].Confirm(a.receipts.Receipt)
+	a.cmds[len(a.cmds)-1].Confirm(receipt)
 }

@@ -2,6 +2,9 @@ package ouch
 
 import "bytes"
 
+// This file applies only to requests that a cluster version below 16 has executed. From then on,
+// the state machine recognizes resends itself (book.Event.StopsResends).
+//
 // UserRefNums start again each day, but an account's stream of messages may continue for many days.
 // A client that lost its connection resends its unanswered requests before it learns that a new day
 // has begun. The state machine would execute them again, as new requests.

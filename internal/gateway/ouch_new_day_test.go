@@ -297,7 +297,8 @@ func TestOUCHLoginOfTheOldSessionIsRejected(t *testing.T) {
 }
 
 // If the sequence numbers are kept, UserRefNums begin anew all the same. Requests that are resent
-// because their answers were lost are not executed again, and new ones may begin at 1.
+// because their answers were lost are not executed again, and new ones may begin at 1. A resent
+// UserRefNum 1 is rejected, because it might be new.
 func TestOUCHResendsOfYesterdayAreNotExecuted(t *testing.T) {
 	v := openDays(t)
 	session, _ := v.market.SessionByName("OUCH1")
@@ -315,14 +316,14 @@ func TestOUCHResendsOfYesterdayAreNotExecuted(t *testing.T) {
 	l.enter(0, 1, 2)
 	l.send([]byte("\x00\x02UQ"))
 	l.expect("A DAY0000001 3", "A 0/2", "A 0/3", "A 7/1", "C 0/1 E", "C 0/2 E", "C 0/3 E", "C 7/1 E", "day E", "day S",
-		"A 0/1", "A 0/2", "Q 0/3")
+		"J 7/1", "A 0/1", "A 0/2", "Q 0/3")
 
 	// A client that has all its answers, or reads the stream from its start, begins at 1 at once.
 	l.Close()
 	v.beginDay("DAY3", 0)
-	l = v.logIn("", 15)
+	l = v.logIn("", 16)
 	l.enter(0, 1, 1)
-	l.expect("A DAY0000001 15", "C 0/1 E", "C 0/2 E", "day E", "day S", "A 0/1")
+	l.expect("A DAY0000001 16", "C 0/1 E", "C 0/2 E", "day E", "day S", "A 0/1")
 	v.beginDay("DAY4", 0)
 	l = v.logIn("", 1)
 	l.enter(0, 1, 1)

@@ -99,6 +99,49 @@ func (p *Past) Len() int { return len(p.days) }
 // Outcome returns the outcome of the newest order of a past day that had the client order id. It
 // returns nil if that outcome is not known. The result is valid until the next call.
 func (p *Past) Outcome(session uint16, id *ID) *Outcome {
+	if r := p.newest(session, id); r != nil && r.Why != stayedOpen {
+		return r
+	}
+	return nil
+}
+
+// stayedOpen is a special value of Outcome.Why, for an order that was open when its day ended. Such
+// an Outcome has the order id in Notional, so that a search by order id does not find it.
+const stayedOpen = 0xff
+
+// StaysOpen records that an order was open at the end of the newest past day. r.Number must refer
+// to the table that took that day's last ids.
+func (p *Past) StaysOpen(r Outcome) {
+	r.Why, r.Notional, r.ID = stayedOpen, int64(r.ID), 0
+	t := p.days[0].present
+	*t.addOutcome(r.Number) = r
+	t.keepIndexed()
+}
+
+// StayedOpen returns what StaysOpen has recorded of the newest order that had the client order id.
+// The result is zero if there is no such record.
+func (p *Past) StayedOpen(session uint16, id *ID) Outcome {
+	r := p.newest(session, id)
+	if r == nil || r.Why != stayedOpen {
+		return Outcome{}
+	}
+	return Outcome{ID: uint64(r.Notional), Number: r.Number, Kind: r.Kind, Price: r.Price, Qty: r.Qty}
+}
+
+// Report returns the stored answer if the id's newest use was a mass cancel, and otherwise nil.
+func (p *Past) Report(session uint16, id *ID) *Outcome {
+	for i := range p.days {
+		if _, r := p.days[i].Lead(session, id); r != nil && r.Number == 0 {
+			return r
+		} else if r != nil {
+			break
+		}
+	}
+	return nil
+}
+
+// newest returns the record of the newest order of a past day that had the client order id, or nil.
+func (p *Past) newest(session uint16, id *ID) *Outcome {
 	for i := range p.days {
 		d := &p.days[i]
 		if _, r := d.Lead(session, id); r != nil && r.Number != 0 {

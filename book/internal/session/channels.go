@@ -29,6 +29,16 @@ func (s *State) Channel(index uint8) *Channel {
 	return &s.channels[index]
 }
 
+// NextNumber returns the lowest UserRefNum that an OUCH session may use in a channel.
+func (s *State) NextNumber(channel uint8) uint64 {
+	if channel == 0 {
+		return s.NextIn
+	} else if ch := s.Channel(channel); ch != nil {
+		return ch.Next
+	}
+	return 1
+}
+
 // OpenChannels allocates channels for a session that has none yet. It returns false if the table
 // has no room for them.
 func (t *Table) OpenChannels(s *State) (ok bool) {
@@ -47,6 +57,9 @@ func (t *Table) OpenChannels(s *State) (ok bool) {
 func (t *Table) RenewNumbers() {
 	for i := range t.All {
 		s := &t.All[i]
+		if s.Days != nil {
+			s.endDay()
+		}
 		if s.Protocol == OUCH {
 			s.NextIn = 1
 		}

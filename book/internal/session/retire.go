@@ -50,4 +50,5 @@ func (t *Table) Reuse(number uint16, name string, participant uint16, protocol, 
 func (s *State) TakeNumbers(old *State) {
 	s.Expect(old.NextIn)
 	s.channels, old.channels = old.channels, s.channels
+	s.Days, old.Days = old.Days, nil
 }

@@ -43,6 +43,8 @@ type State struct {
 	// Proof is evidence of a checked password. It comes from the ClientID of an accepted Logon
 	// command. With it, a new leader need not check the same password again.
 	Proof clientid.ID
+	// Days is set for an OUCH session from cluster version 16 on, at the latest by its first login.
+	Days *Days
 }
 
 // IsFIX reports whether the session uses FIX.

@@ -1,0 +1,68 @@
+package book
+
+import (
+	"exchange/book/internal/clientid"
+	"exchange/book/internal/levels"
+)
+
+// A good-till order brings only its current client order id into a new day. But a request that is
+// in flight or resent may have one of its other ids. So the old day's table of ids records the
+// order id of each order that stays open. This file finds orders and requests by those ids.
+
+// noteStaysOpen records in yesterday's table of ids that an order stays open. It must be called
+// before takeOver gives the order its place in the new table.
+func (m *Market) noteStaysOpen(slot uint32) {
+	if o := m.order(slot); m.rules.knowsPastRequests() && o.Number != 0 && m.past.Len() > 0 {
+		m.past.StaysOpen(clientid.Outcome{ID: o.ID, Number: o.Number, Kind: o.Word(), Price: o.Price, Qty: o.Qty})
+	}
+}
+
+// stayedOpen returns the order that had this client order id on an earlier day, as it was when that
+// day ended. The result's ID is 0 if no such order stayed open, or if the id was used again today.
+func (m *Market) stayedOpen(id *ClientID) clientid.Outcome {
+	session := m.cmd.Session
+	if id[0] <= NumberedID || m.past.Len() == 0 || m.ids.Look(session, id.raw()).State != clientid.NeverSeen {
+		return clientid.Outcome{}
+	}
+	r := m.past.StayedOpen(session, id.raw())
+	if levels.KindOf(r.Kind).Session != session {
+		return clientid.Outcome{}
+	}
+	return r
+}
+
+// findByPastID is like findOrder, for an id that a good-till order had on an earlier day. It finds
+// nothing for a Replace whose own id the order has had too, because that Replace is a resend.
+func (m *Market) findByPastID(id *ClientID) (slot uint32, over *clientid.Outcome) {
+	c, order := m.cmd, m.stayedOpen(id).ID
+	if order == 0 || c.Kind == Replace && *id != c.ClientID && m.stayedOpen(&c.ClientID).ID == order {
+		return 0, nil
+	}
+	return m.findByOrderID(c.Session, order)
+}
+
+// repeatsPastReplace reports whether a request with PossResend repeats an earlier day's Replace of
+// a good-till order. The argument is the slot of the order that the request has found, or 0.
+func (m *Market) repeatsPastReplace(slot uint32) bool {
+	order := m.stayedOpen(&m.cmd.ClientID).ID
+	return m.cmd.Kind == Replace && order != 0 && (slot == 0 || m.order(slot).ID == order)
+}
+
+// pastMassCancel returns the stored answer to the earlier day's mass cancel that the command
+// repeats, or nil. A client may reuse its ids, so the instrument and the side must match too.
+func (m *Market) pastMassCancel() *clientid.Outcome {
+	c := m.cmd
+	if !m.rules.knowsPastRequests() || c.ClientID[0] == 0 {
+		return nil
+	}
+	r := m.past.Report(c.Session, c.ClientID.raw())
+	if r == nil {
+		return nil
+	}
+	was := repeatedMassCancel(r)
+	if was.why != NoReason || !m.ref.Succeeds(c.Instrument, was.instrument) || was.side != c.Side ||
+		(was.flags^c.Flags)&OneSide != 0 {
+		return nil
+	}
+	return r
+}

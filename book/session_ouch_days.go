@@ -1,0 +1,106 @@
+package book
+
+import (
+	"exchange/book/internal/session"
+	"exchange/book/internal/state"
+	"exchange/internal/planted"
+)
+
+// An OUCH request may cross a change of day: it is in flight at that time, or the client resends it
+// afterwards. The type session.Days decides whether such a request is new. This file passes it the
+// logins and the requests, and carries out its verdicts.
+
+// noteOUCHLogin passes an accepted login to the session's Days. A login that resumes the session
+// also proves that the client has read the earlier messages.
+func (m *Market) noteOUCHLogin(s *session.State, afterReset bool) {
+	if !m.rules.remembersEarlierNumbers() {
+		return
+	}
+	if s.Days == nil {
+		s.Days = new(session.Days)
+	}
+	receipt := m.cmd.receipt()
+	if afterReset {
+		s.Days.Reset()
+		receipt = Receipt{}
+	}
+	s.Days.Login(receipt.From != 0, receipt.To, m.delivery.periods[m.cmd.Session].dayStart)
+	if receipt.To != 0 {
+		m.delivery.confirm(m.cmd.Session, receipt, 0)
+	}
+}
+
+// stopsResend checks the UserRefNum of an OUCH command when the command arrives. It returns true if
+// the market must not execute the command. The argument is the command as the log has it.
+func (m *Market) stopsResend(c *Command) bool {
+	s, channel, number := m.connection(), c.ClientID.Channel(), c.ClientID.Number()
+	numbered := c.Kind == Enter || c.Kind == Replace || c.Kind == SessionMessage && c.Code != OUCHQuery
+	if s == nil || s.Days == nil || !numbered || c.InSeq != uint64(number) {
+		return false
+	}
+	next := s.NextNumber(channel)
+	if c.InSeq >= next && s.Days.Continue(channel, number, s.NextOut) {
+		return false
+	}
+	if m.replacesNothing() || channel != 0 && !m.sessions.OpenChannels(s) {
+		return false // the request will not use up its UserRefNum
+	}
+	contents := c.contents(&m.ref)
+	switch s.Days.Judge(channel, number, contents, next) {
+	case session.Ignore:
+		return !planted.Bug("a UserRefNum counts twice")
+	case session.Reject:
+		m.refuse(DuplicateClientID)
+		return true
+	case session.BeginAgain:
+		m.refuseSession(c.Session) // a waiting request could share its UserRefNum with a new one
+		s.Days.BeginAgain(channel, next)
+		*c.nextNumber(s) = c.InSeq
+	}
+	free := !s.Days.IsLate(channel, number) || m.endLateOrder()
+	s.Days.Note(channel, number, contents)
+	s.Days.NoteAnswer(channel, number, s.NextOut)
+	if !free {
+		m.refuseNumber(s, AuctionUnderWay)
+	}
+	return !free
+}
+
+// replacesNothing reports whether the command is a Replace that names no open or waiting order.
+func (m *Market) replacesNothing() bool {
+	c := m.cmd
+	if c.Kind != Replace {
+		return false
+	}
+	slot, _ := m.lookUpClientID(c.Session, &c.OrigID)
+	return slot == 0 && m.waiting.named(c.Session, &c.OrigID) == nil
+}
+
+// endLateOrder cancels the order that got the command's UserRefNum before the client began its
+// UserRefNums again, if that order is still open. Otherwise one UserRefNum would name two orders.
+// It returns false if the order must stay, because an auction is about to fill it.
+func (m *Market) endLateOrder() bool {
+	slot := m.open(&m.cmd.ClientID)
+	if slot == 0 {
+		return true
+	}
+	if m.venue.allocated(&m.orders, slot) {
+		return false
+	}
+	m.end(slot, DayEnded, nil)
+	return true
+}
+
+// contents returns a hash of an OUCH request that is the same for its resend, even if the tick or
+// lot size has changed meanwhile. It returns 0 if the gateway has refused the request, because the
+// command may then lack the request's values.
+func (c *Command) contents(ref *catalog) uint32 {
+	if c.Reason != NoReason || int(c.Instrument) >= len(ref.Instruments) {
+		return 0
+	}
+	h := state.HashBytes(state.Seed+uint64(c.Kind), c.ClientID[:DisplayLetter])
+	if in := &ref.Instruments[c.Instrument]; c.Kind == Enter {
+		h = state.HashWords(state.HashBytes(h, []byte(in.Symbol)), uint64(c.Price*in.Tick), uint64(c.Qty*in.Lot))
+	}
+	return uint32(h) | 1
+}
