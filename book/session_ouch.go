@@ -229,9 +229,13 @@ func (m *Market) orderToReduce() uint32 {
 	return slot
 }
 
+// alreadyExecuted is a kind for which Market.executeKind does nothing. Unlike Tick, it does not
+// continue unfinished work.
+const alreadyExecuted = ^CommandKind(0)
+
 // convertOUCHCancel converts an OUCH Cancel, whose Qty is the order's new total quantity, into a
 // general command. It returns Cancel if nothing would stay open, Reduce if the quantity falls, and
-// Tick if nothing changes.
+// Tick if nothing changes. It executes a plain Cancel itself, and then returns alreadyExecuted.
 func (m *Market) convertOUCHCancel() CommandKind {
 	c := m.cmd
 	slot := m.orderToReduce()
@@ -241,6 +245,9 @@ func (m *Market) convertOUCHCancel() CommandKind {
 	o := m.order(slot)
 	left := m.ref.lotsLeft(o, c.Qty)
 	switch {
+	case left <= int64(o.cum()) && c.namesOnlyItsOrder() && !m.venue.allocated(&m.orders, slot):
+		m.end(slot, UserRequest, &c.ClientID) // fast path: Market.cancel would find the order again
+		return alreadyExecuted
 	case left <= int64(o.cum()):
 		return Cancel
 	case left >= int64(o.Qty):
@@ -248,6 +255,12 @@ func (m *Market) convertOUCHCancel() CommandKind {
 	}
 	m.copyCommandAs(Reduce).Qty = int64(o.Qty) - left
 	return Reduce
+}
+
+// namesOnlyItsOrder reports whether a Cancel has nothing that Market.cancel must check or store.
+func (c *Command) namesOnlyItsOrder() bool {
+	return c.InSeq == 0 && c.ClientID[0] == 0 && c.Reason == NoReason && c.Instrument == 0 && c.OrderID() == 0 &&
+		c.Conditions&Described == 0
 }
 
 // modify applies an OUCH Modify, which changes an order's side letter and lowers its total
