@@ -37,6 +37,9 @@ type operation struct {
 	refusedOUCH bool
 	// halted: it was executed while its instrument was halted.
 	halted bool
+	// pastIDCounts: an id from an earlier day may lead to the order. Under the newest rules it does
+	// unless the id has moved to disk, which only the answer shows.
+	pastIDCounts bool
 	// void: the request had no effect and gets no answer.
 	void bool
 	// abandoned: the client has given the request up with a reset. It may still learn the answer.

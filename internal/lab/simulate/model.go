@@ -15,7 +15,7 @@ type model struct {
 	// of one symbol and side: best price first, at one price whoever came first
 	resting []modelOrder
 	used    map[ownID]bool // nil: ids are known to be used once
-	// names are the ids that lead to an order today; nil: all do.
+	// names are the ids that have led to an order, with true for today's; nil: all do.
 	names  map[ownID]bool
 	closed bool // between two days
 }
@@ -60,7 +60,7 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 		return m.arrive(modelOrder{owner: own, order: o.order, symbol: o.symbol, side: o.side, price: o.price, total: o.qty}, o.tif, append(reports, answer))
 	}
 	at := slices.IndexFunc(m.resting, func(r modelOrder) bool { return r.owner.session == o.client && r.order == o.order })
-	if m.names != nil && !m.names[ownID{o.client, o.orig}] {
+	if today, ever := m.names[ownID{o.client, o.orig}]; m.names != nil && !today && !(ever && o.pastIDCounts) {
 		at = -1
 	}
 	if at >= 0 && m.resting[at].condemned { // what is asked of it comes too late
@@ -222,7 +222,7 @@ func (m *model) cancelSome(reports []clientReport, most int, expected []clientRe
 }
 
 // followDays goes through the changes of day up to a command, and returns the others. Day orders
-// end while the market is closed, and the next day knows only the present ids of the orders that
+// end while the market is closed, and the next day takes over the present ids of the orders that
 // stay.
 func (m *model) followDays(days []dayChange, index uint64) ([]dayChange, error) {
 	for ; len(days) > 0 && days[0].closes <= index; days = days[1:] {
@@ -233,7 +233,9 @@ func (m *model) followDays(days []dayChange, index uint64) ([]dayChange, error) 
 		if m.closed {
 			break
 		}
-		clear(m.names)
+		for id := range m.names {
+			m.names[id] = false
+		}
 		for _, r := range m.resting {
 			m.name(r.owner)
 			if r.tif == book.Day {
