@@ -39,9 +39,11 @@ func (ve *venue) collects(instrument uint16, tif TimeInForce) bool {
 //
 // A change of phase has to wait while a large order is being matched over several commands. While
 // it waits, new requests are rejected with AuctionUnderWay. That does not apply to the requests
-// that were already queued for the instrument (match_turn.go).
+// that were already queued for the instrument (match_turn.go). From cluster version 16 on, new
+// requests wait too, and are checked after the auction.
 func (m *Market) phaseReason(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
 	switch v := m.venue.of[instrument]; {
+	case v.frozen() && m.turn.unmatched && m.rules.waitsForAuctions(): // the order is about to be cancelled
 	case v.frozen() || v.deferred.due && m.turn.request == nil:
 		return AuctionUnderWay
 	case v.phase == PhaseClosed:

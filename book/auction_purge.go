@@ -17,7 +17,7 @@ import (
 //   - A client's mass cancel may select only some of its orders, so the next one may find more.
 //     From cluster version 15 on, the auction therefore waits for each mass cancel. After
 //     sweepsPerSession mass cancels, a participant with orders in the instrument gets further ones
-//     rejected.
+//     rejected. From version 16 on, that applies only to long searches (refusesMassCancel).
 
 // sweptSessions records the finished sweeps for the two rules that keep a firm from delaying an
 // auction. It is filled only while an auction is in progress, and has two kinds of key:

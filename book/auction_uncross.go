@@ -22,7 +22,8 @@ import (
 //     triggered stops enter. At the close, the day orders end.
 //
 // During these steps the instrument is frozen: it accepts no order and no replacement. During step
-// 1, no request can cancel or change an order that may get a fill.
+// 1, no request can cancel or change an order that may get a fill. From cluster version 16 on, such
+// requests wait (match_turn_lines.go).
 
 // step is the stage that an instrument's auction has reached. It is noStep if no work for an
 // auction is in progress.
@@ -149,7 +150,11 @@ func (m *Market) continueStep(number uint16) (done bool) {
 				m.endFills(number)
 			}
 		case releasing:
-			m.releaseNext(number)
+			if r := v.behindFills.first; r != nil {
+				m.execute(r, false)
+			} else {
+				m.releaseNext(number)
+			}
 			left -= m.sweeps.end
 		case clearing:
 			if m.sweeps.clears(number) {
@@ -264,6 +269,7 @@ func (m *Market) endFills(number uint16) {
 	m.counters.match++
 	m.auctionEvent(Uncrossed, feedCross, number, v.fixed).Match = m.counters.match
 	v.step = releasing
+	m.sweeps.resumeWalks(number)
 	if v.fixed.Volume > 0 && v.fixedTerms != (fixedTerms{}) {
 		m.venue.keepPrint(crossPrint{after: v.fixedTerms.lastMatch, before: m.counters.match, match: m.counters.match,
 			price: v.fixed.Price, volume: v.fixed.Volume, instrument: number, code: v.cross()})

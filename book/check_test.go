@@ -87,7 +87,28 @@ func (m *Market) check() error {
 			return fmt.Errorf("session %d has %d open orders, counted are %d", n, open[n], m.sessions.All[n].OpenOrders)
 		}
 	}
-	return errors.Join(m.checkExposure(), m.checkFunds(), m.checkWaiting())
+	return errors.Join(m.checkExposure(), m.checkFunds(), m.checkWaiting(), m.checkLists())
+}
+
+// checkLists checks that each session's lists have exactly its open orders, sorted by order id.
+func (m *Market) checkLists() error {
+	for session := range uint16(len(m.sessions.All)) {
+		listed := 0
+		for list, slot := m.lists.First(session, 0, lastList); slot != 0; list, slot = m.lists.First(session, list+1, lastList) {
+			for older := uint64(0); slot != 0; slot = m.lists.Newer(slot) {
+				o := m.order(slot)
+				if o.ID <= older || m.orders.Find(session, &o.Name) != slot || m.venue.listOf(o.Instrument, o.side()) != list {
+					return fmt.Errorf("order %d is wrong in list %d of session %d", o.ID, list, session)
+				}
+				older = o.ID
+				listed++
+			}
+		}
+		if open := m.sessions.All[session].OpenOrders; listed != open {
+			return fmt.Errorf("session %d has %d open orders, and %d in its lists", session, open, listed)
+		}
+	}
+	return nil
 }
 
 // lastWasCorrected reports whether a trade cancel or correction may have changed a last price. Such

@@ -39,6 +39,10 @@ type tradingDay struct {
 	positions  risk.Positions
 	backlog    backlog
 	fixedTerms fixedTerms
+	// firstNumber is the number of the instrument's first revision.
+	firstNumber uint16
+	// These lines have the requests that wait for the instrument's auction (match_turn_lines.go).
+	behindAuction, behindFills line
 	// The field deferred is a change of phase that must wait until the instrument has finished its
 	// auction, or the matching that earlier commands have left unfinished.
 	deferred phaseChange

@@ -142,10 +142,10 @@ func (m *Market) systemEvent() {
 	// it does not do so for EndOfMarketHours, but only for a later system event. The leader
 	// normally waits for the work to finish before it proposes such an event.
 	if !m.rules.hasWorkBudget() || newDay || next > max(now, end) {
-		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
+		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy)+m.waiting.len > 0 {
 			m.atOnce(m.sweepOn)
 		}
-		for now >= end && len(m.sweeps.asked) > 0 {
+		for now >= end && m.sweeps.inProgress() {
 			m.atOnce(m.sweepOn)
 		}
 	}

@@ -72,7 +72,7 @@ func (m *Market) nextDay() {
 	if m.rules.knowsPastRequests() && m.ids.Uncarried() > 0 {
 		return // noteStaysOpen needs the ids of all open orders in one table
 	}
-	if len(m.sweeps.asked) == 0 && (!m.rules.hasWorkBudget() || len(m.venue.working)+len(m.matching.busy) == 0) {
+	if !m.hasWork() || !m.rules.hasWorkBudget() && !m.sweeps.inProgress() {
 		if m.rules.copiesExpiriesAtNewDay() {
 			from = m.copied // the orders that expired at the start of this command need drop copies too
 		}

@@ -19,6 +19,7 @@
 //	revision    the new instrument number after a change of the tick or lot size
 //	units       the smallest amounts of an instrument's Decimals, as opposed to ticks and lots
 //	sweep       a request to cancel many orders, such as a mass cancel
+//	walk        a sweep of one firm's orders
 //	void order  an open order that has expired or that a sweep selects, and so cannot trade
 //	piece       the batch of a large job that one command does; Tick commands do the later pieces
 //	backlog     an instrument's unfinished matching; an instrument with a backlog is busy
@@ -38,8 +39,8 @@
 //	market_limit_use.go          how near the market is to its limits
 //	market_lookahead.go          prefetching for the next commands
 //	rules_version.go             cluster versions, and the change to a newer version
-//	rules_names.go               the name of each rule, from version 14 on
-//	rules_names_16_ouch.go       the rules of version 16 for sessions and their days
+//	rules_names.go               the name of each rule of versions 14 and 15
+//	rules_names_16.go            the name of each rule of version 16
 //	rules_names_to_13.go         the name of each rule of the earlier versions
 //	old_rules_*.go               code that only journals of earlier versions reach
 //
@@ -80,6 +81,7 @@
 // Orders, before and after matching:
 //
 //	order.go, order_open.go      an open order; queries about the open orders
+//	order_lists.go               each session's lists of open orders
 //	order_describe.go            an order's optional fields; order_details*.go store them
 //	order_limits.go              checks against limits; order_value_limits.go for each fill
 //	order_funds.go               checks against funds; order_fees.go has the fees
@@ -104,6 +106,7 @@
 //	match_stop.go                stops; match_trailing.go has trailing stops
 //	match_price_band.go          price bands and collars
 //	match_displayed.go           what answers may reveal of the book
+//	match_void.go                void orders in the way of an incoming order
 //	match_budget.go              the budget of work for one command
 //	match_backlog.go             matching that continues in later commands
 //	match_turn*.go               requests that wait for a busy instrument; see match_waiting.go

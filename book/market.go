@@ -20,6 +20,7 @@ type Market struct {
 	ids      clientid.Store
 	past     clientid.Past
 	orders   openOrders
+	lists    levels.SessionLists
 	trails   []trails // the trailing stops, indexed by instrument
 	anchors  anchors
 	gateways gateways
@@ -129,6 +130,7 @@ func makeMarket(l Limits, old *Market) *Market {
 		sessions: session.NewTable(l.Sessions, l.Participants, l.Channels),
 		ids:      clientid.NewStore(l.ids(), &old.ids),
 		orders:   openOrders{levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders.Store)},
+		lists:    levels.NewSessionLists(l.Orders, l.Sessions, &old.lists),
 		trails:   make([]trails, 1),
 		details:  newDetailsTable(l.ClientIDs),
 		sweeps:   newSweeps(&l),
@@ -177,7 +179,8 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	if m.opening.busy && c.Kind != Tick {
 		m.atOnce(m.continueOpening)
 	}
-	if m.orders.overdue(m.counters.time) && !m.opening.busy {
+	expires := m.orders.overdue(m.counters.time)
+	if expires && !m.opening.busy {
 		m.expire()
 	}
 	if (c.Kind == SessionMessage || c.Kind == Disconnect) && c.receipt().To != 0 {
@@ -190,7 +193,7 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	switch {
 	case c.Protocol == OUCH && c.InSeq != 0 && m.stopsResend(c):
 	case c.Conditions&OverRate != 0 && m.skipsOverRate():
-	case len(m.matching.busy) != 0 && m.waitsForTurn():
+	case (expires || m.hasWork()) && m.waitsForTurn():
 	case c.Protocol != OUCH && c.Protocol != Web: // fast path for FIX, which saves the call of dispatch
 		m.executeKind(c.Kind)
 	default:
@@ -219,7 +222,9 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 func (m *Market) dispatch() {
 	switch c := m.cmd; {
 	case c.Protocol == OUCH:
-		m.executeKind(m.dispatchOUCH())
+		if kind := m.dispatchOUCH(); kind != Tick || m.rules.ticksAfterOUCHRequest() {
+			m.executeKind(kind)
+		}
 	case c.Protocol == Web && m.rules.hasWebSessions():
 		m.webRequest()
 	default:

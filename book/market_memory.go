@@ -27,7 +27,7 @@ func (m *Market) Touch(orders, ids int) {
 // thousand orders, so that commands rarely wait for a page fault. Another goroutine may run the
 // function while the market applies commands. No two calls of Prefault cover the same page.
 func Prefault(m *Market) func() {
-	pages := m.ids.Ahead(m.orders.Ahead(nil))
+	pages := m.ids.Ahead(m.lists.Ahead(m.orders.Ahead(nil), m.orders.Len()))
 	if len(pages) == 0 {
 		return func() {} // the usual case, which allocates nothing
 	}

@@ -167,6 +167,7 @@ func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 	m.orders.SetID(slot, o, c.Session, m.counters.order)
 	o.Ref, o.Price, o.Notional, o.Kind = m.counters.ref, price, 0, c.kind()
 	o.Qty, o.Open = uint32(c.Qty), uint32(c.Qty)
+	m.lists.Add(c.Session, m.venue.listOf(c.Instrument, c.Side), slot)
 	if m.ledger.charges {
 		o.FeeBound = m.feeBoundOf(c.Session, c.Instrument)
 	}

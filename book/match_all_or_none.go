@@ -113,6 +113,9 @@ func (m *Market) tryAgain(slot uint32) Reason {
 	if m.mayHaveVoid() && m.isVoid(slot) || m.mustGiveWay(o) {
 		return NotFillable
 	}
+	if !m.clearWayOfOpen(slot) {
+		return paused
+	}
 	m.matching.retrying = true
 	why := m.fillable(o, o.Open, NotFillable, true)
 	m.matching.retrying = false

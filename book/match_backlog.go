@@ -387,6 +387,9 @@ func (m *Market) nextTurn(number uint16, queue uint8) bool {
 	}
 	ladders := m.orders.Of(number)
 	slot := m.orders.First(&ladders[queue])
+	if !m.clearWayOfOpen(slot) {
+		return false
+	}
 	a := m.matching.arrivalOf(m.order(slot))
 	m.work.looked++
 	m.withdraw(slot)

@@ -134,9 +134,16 @@ func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 // keepOutcome, which may store the order's final state for later requests about the order.
 func (m *Market) forget(slot uint32, why Reason) {
 	m.keepOutcome(slot, why)
-	if o := m.order(slot); trailing.has(o.typ()) {
+	if len(m.sweeps.walkers) != 0 {
+		m.skipInWalks(slot)
+	}
+	o := m.order(slot)
+	if trailing.has(o.typ()) {
 		delete(m.anchors, o.ID)
 	}
 	m.former.forget(slot)
+	if m.lists.Unlink(slot) {
+		m.lists.MoveEnds(o.Session, m.venue.listOf(o.Instrument, o.side()), slot)
+	}
 	m.orders.Release(slot)
 }

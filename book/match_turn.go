@@ -25,6 +25,9 @@ import (
 //   - A cancel, a mass cancel or a similar command accepts the order at once without matching it,
 //     and then cancels it.
 //   - A reduction joins the line. It is executed between the order's acceptance and its matching.
+//
+// match_turn_lines.go has the other work that a request may wait for. match_turn_reduction.go says
+// how a waiting reduction protects its order.
 
 // turn describes the request that the market is executing now, if that request had to wait for
 // earlier matching work.
@@ -66,29 +69,48 @@ func (m *Market) waitsForTurn() bool {
 	if !m.rules.takesTurns() || !mayWaitInLine(c.Kind) || planted.Bug("a new order passes the backlog") {
 		return false
 	}
+	if len(m.matching.busy) == 0 && !m.rules.hasSeveralLines() {
+		return false
+	}
 	m.freeNumber()
 	if !m.isNextRequest() {
 		return false
 	}
-	r := waitingRequest{Command: *c, index: m.counters.index, details: m.sessionOf().Details}
+	if f := m.walksOf(c.Session); f != nil && f.line.len != 0 && m.waiting.shareUsed(f.participant, &m.shares) {
+		m.releaseFirst(f) // a check against limits that still count void orders is better than a reject
+	}
 	if named := m.waiting.named(c.Session, &c.OrigID); named != nil && m.mayCancel(named) {
 		m.cancelAtOnce(named)
 		return true
 	}
-	if !m.findPlace(&r) {
-		return false
+	r := m.newWaiting()
+	return m.findPlace(&r) && m.letWait(&r)
+}
+
+func (m *Market) newWaiting() waitingRequest {
+	return waitingRequest{Command: *m.cmd, index: m.counters.index, details: m.sessionOf().Details}
+}
+
+// letWait stores the command as the waiting request r, unless its participant has too many waiting
+// requests. Its result is that of waitsForTurn.
+func (m *Market) letWait(r *waitingRequest) bool {
+	c := m.cmd
+	r.place = m.firstPlace(r)
+	if m.waitsForFills(r) {
+		r.place = behindFills
 	}
+	m.cutAtOnce(r)
 	if m.waiting.shareUsed(m.sessionOf().Participant, &m.shares) {
-		return m.refuseToWait(&r)
+		return m.refuseToWait(r)
 	}
 	m.consumeNumber()
 	if m.hasRate(c.Session) && (c.Kind == Enter || c.Kind == Replace) {
 		why, _ := m.accountOf(c.Session).countRate(m.counters.time)
 		r.overRate = why != NoReason
 	}
-	kept := r // this copy escapes to the heap, so r itself needs no allocation
+	kept := *r // this copy escapes to the heap, so r itself needs no allocation
 	m.addWaiting(&kept)
-	m.shortenLine(r.instrument)
+	m.helpLine(&kept)
 	return true
 }
 
@@ -183,20 +205,18 @@ func (m *Market) requestBefore() *waitingRequest {
 // and the market then knows it only during this command.
 func (m *Market) orderWaits(r *waitingRequest) bool {
 	c := m.cmd
-	if c.Reason != NoReason || !m.ref.Has(c.Instrument) || !m.hasLine(c.Instrument) {
+	if c.Reason != NoReason || !m.ref.Has(c.Instrument) {
 		return false
 	}
 	r.instrument, r.chain = c.Instrument, chainOfWaiting(r.index)
-	return m.hasNewID() && !m.repeatsEarlierDay()
+	return m.hasNewID() && !m.repeatsEarlierDay() && m.mustWait(r)
 }
 
 // hasLine reports whether new requests for an instrument have to queue, because the instrument has
 // unfinished matching work. It returns false while an auction is executed, and once the end of a
-// call phase is due. New orders are then rejected instead, because a queue that keeps growing could
-// delay the auction for ever.
+// call phase is due, because a queue that keeps growing could delay the auction for ever.
 func (m *Market) hasLine(instrument uint16) bool {
-	v := m.venue.of[instrument]
-	return m.busy(instrument) && !v.frozen() && !v.deferred.due
+	return m.busy(instrument) && !m.venue.of[instrument].inAuction()
 }
 
 // hasNewID reports whether the command's client order id is unused in the book. Unless the id is an
@@ -219,10 +239,13 @@ func (m *Market) repeatsEarlierDay() bool {
 // requestWaits reports whether a request about an open order has to wait for earlier matching work.
 // If so, it sets r.instrument, and r.chain unless the request is a Status. The requests about one
 // order are executed in the sequence of their arrival, except that a cancel of the whole order
-// never waits here.
+// waits only for the fills of an auction.
 func (m *Market) requestWaits(r *waitingRequest) bool {
 	c := m.cmd
-	if c.cancelsWhole() || c.Kind == Status && c.Code == StatusOfAll || c.Kind != Status && !m.hasNewID() ||
+	if c.cancelsWhole() && (len(m.venue.working) == 0 || !m.rules.waitsForAuctions()) {
+		return false
+	}
+	if c.Kind == Status && c.Code == StatusOfAll || c.Kind != Status && !m.hasNewID() ||
 		c.Reason != NoReason && c.Protocol != OUCH {
 		return false
 	}
@@ -237,10 +260,14 @@ func (m *Market) requestWaits(r *waitingRequest) bool {
 		return follows && len(m.Forgotten()) == 0
 	}
 	r.chain = o.ID
-	if c.Kind == Replace && len(m.Forgotten()) != 0 {
+	forFills := m.waitsForFills(r)
+	if (c.Kind == Replace || forFills) && len(m.Forgotten()) != 0 {
 		r.OrigID = o.Name // the id in the request may be on disk, out of reach when its turn comes
 	}
-	return follows || m.hasLine(o.Instrument) && (!m.reduces(c, slot) || m.mayMakeFillable(c, o))
+	if forFills || c.cancelsWhole() {
+		return forFills
+	}
+	return follows || (!m.reduces(c, slot) || m.mayMakeFillable(c, o)) && m.mustWait(r)
 }
 
 // mayMakeFillable reports whether the request c, which lowers an order's quantity, leaves a smaller
@@ -311,25 +338,17 @@ func (m *Market) cancelAtOnce(named *waitingRequest) {
 	default:
 		c.OrigID = first.OrigID
 	}
-	m.dispatch()
+	if r := m.newWaiting(); !m.requestWaits(&r) || !m.letWait(&r) {
+		m.dispatch()
+	}
 }
 
-// shortenLine lets a new request help to empty the queue that it has just joined. It executes the
-// instrument's waiting requests, if the instrument has no other matching work left. It spends no
-// more of the work budget than one command adds. That is enough for several simple requests, so
-// their queue gets shorter however fast they arrive.
-func (m *Market) shortenLine(number uint16) {
+// shortenLine executes an instrument's waiting requests, as far as the work budget allows, if the
+// instrument has no other matching work left. If it returns true, no request is left, and the
+// caller must call endBacklog.
+func (m *Market) shortenLine(number uint16) (done bool) {
 	b := &m.venue.of[number].backlog
-	if b.prices > 0 || b.retry != [2]bool{} || m.orders.firstQueued(number) != 0 {
-		return
-	}
-	saved := max(m.work.left-m.work.command, 0)
-	m.work.left -= saved
-	done := m.workOff(number)
-	m.work.left += saved
-	if done {
-		m.endBacklog(number)
-	}
+	return b.prices == 0 && b.retry == [2]bool{} && m.orders.firstQueued(number) == 0 && m.workOff(number)
 }
 
 // serve executes the first request that waits for a busy instrument. It returns false if the work
@@ -343,10 +362,15 @@ func (m *Market) serve(number uint16, r *waitingRequest) bool {
 		m.removeWaiting(r)
 		return true
 	}
+	if !m.clearWayOfRequest(r) {
+		return false
+	}
 	chain := m.waiting.byChain[r.chain]
-	mayBeReduced := r.givesID() && len(chain) > 1 && (chain[1].Kind != Replace || r.Protocol != OUCH)
-	if slot := m.execute(r, mayBeReduced); slot != 0 {
-		m.reduceAndMatch(slot)
+	mayBeReduced := r.isCut || r.givesID() && len(chain) > 1 && (chain[1].Kind != Replace || r.Protocol != OUCH)
+	if r.isSpared && m.venue.collects(number, r.TIF) { // a market order would now stay open after all
+		m.acceptAndEnd(r, UserRequest)
+	} else if slot := m.execute(r, mayBeReduced); slot != 0 {
+		m.reduceAndMatch(r, slot)
 	}
 	m.work.complete(m.work.fill)
 	return m.orders.Of(number)[levels.Paused].Best == 0
@@ -355,8 +379,8 @@ func (m *Market) serve(number uint16, r *waitingRequest) bool {
 // reduceAndMatch executes the queued quantity decreases of a new order that was accepted but not
 // yet matched. It also answers the queued requests about that order that are known to be invalid,
 // and stops at any other request. If the order is then still open and unmatched, reduceAndMatch
-// matches it.
-func (m *Market) reduceAndMatch(slot uint32) {
+// matches it. The argument r is the request that has entered or replaced the order.
+func (m *Market) reduceAndMatch(r *waitingRequest, slot uint32) {
 	o := m.order(slot)
 	id, session := o.ID, o.Session
 	for {
@@ -370,6 +394,9 @@ func (m *Market) reduceAndMatch(slot uint32) {
 		if !isOpen || !m.orders.queued(o) {
 			return
 		}
+	}
+	if r.isCut && !m.cut(slot, r.cutTo) {
+		return
 	}
 	a := m.matching.arrivalOf(o)
 	m.withdraw(slot)

@@ -16,8 +16,21 @@ import (
 // It returns an error if the lists and their indexes are inconsistent.
 func (m *Market) checkWaiting() error {
 	all, inLines, ofFirms, named, chained := &m.waiting, 0, 0, 0, 0
+	var lines []*line
 	for _, b := range m.Backlogs(nil) {
-		for r := m.venue.of[b.Instrument].backlog.line.first; r != nil; r = r.links[ofInstrument].behind {
+		lines = append(lines, &m.venue.of[b.Instrument].backlog.line)
+	}
+	for _, f := range m.sweeps.walkers {
+		lines = append(lines, &f.line)
+	}
+	for _, number := range all.auctions {
+		lines = append(lines, &m.venue.of[number].behindAuction)
+	}
+	for _, number := range m.venue.working {
+		lines = append(lines, &m.venue.of[number].behindFills)
+	}
+	for _, l := range lines {
+		for r := l.first; r != nil && m.lineOf(r) == l; r = r.links[ofInstrument].behind {
 			inLines++
 			if r.givesID() && all.named(r.Session, &r.ClientID) == r {
 				named++
@@ -61,11 +74,11 @@ type turnFlow struct {
 	do func(Command)
 }
 
-func newTurnFlow(t *testing.T, seed uint64) *turnFlow {
+func newTurnFlow(t *testing.T, seed uint64, behaviour int) *turnFlow {
 	limits := Limits{Orders: 4000, ClientIDs: 1 << 14, PriceNodes: 4000, Instruments: 4, Participants: 3, Sessions: 8, Channels: 2}
 	f := &turnFlow{story: &story{t: t, limits: limits, m: NewMarket(limits)}, r: rand.New(rand.NewPCG(seed, 78)),
 		ids: map[string][]string{}, symbols: []string{"ABC"}, hasFunds: seed%4 == 1 || seed%4 == 2, hasRate: seed%4 == 3}
-	f.say("behaviour 15", "list ABC tick=1 lot=1", "list XYZ tick=1 lot=1", "participant FIRM", "participant OTHER",
+	f.say(fmt.Sprint("behaviour ", behaviour), "list ABC tick=1 lot=1", "list XYZ tick=1 lot=1", "participant FIRM", "participant OTHER",
 		"participant THIRD", "session A of=FIRM", "session B of=OTHER", "session C of=THIRD", "session O of=OTHER ouch",
 		"session D of=FIRM drop", "system Q", "A logon", "B logon", "C logon", "O logon",
 		"calendar DAY opening_call=5 continuous=15 closing_call=40 close=48 every=50",
@@ -246,7 +259,7 @@ func (all reportsByOrder) note(m *Market, events []Event) {
 func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 	waited, seen := map[string]int{}, map[Reason]bool{}
 	for seed := range testnet.Share(uint64(120)) {
-		f := newTurnFlow(t, seed)
+		f := newTurnFlow(t, seed, knownBehaviour-int(seed%3/2))
 		quiet := restored(t, f.limits, f.m)
 		quiet.work.left, quiet.work.command, quiet.work.saved = 1<<30, 1<<30, 1<<30
 		got, want := reportsByOrder{}, reportsByOrder{}
@@ -340,10 +353,11 @@ func (p *promises) sent(m *Market, c *Command) {
 		if slot, _ := m.lookUpClientID(c.Session, &c.OrigID); slot != 0 && !m.venue.allocated(&m.orders, slot) || p.unanswered[key] {
 			p.withdrawn[key] = true
 		}
-	case c.Kind == MassCancel && !m.refusesMassCancel(c.Session) && len(m.venue.working) == 0:
+	case c.Kind == MassCancel && (m.rules.walksOwnOrders() || !m.refusesMassCancel(c.Session)) && len(m.venue.working) == 0:
 		for key, o := range p.entered {
 			isOwn := o.Session == c.Session || c.Code == CancelOfParticipant && m.Session(o.Session).Participant == m.Session(c.Session).Participant
-			if isOwn && (c.Instrument == 0 || c.Instrument == o.Instrument) && (c.Flags&OneSide == 0 || c.Side == o.Side) {
+			isSpared := m.rules.sparesImmediateOrders() && !mayWait(o.Type, o.TIF) && !forAuction(o.TIF)
+			if isOwn && !isSpared && (c.Instrument == 0 || c.Instrument == o.Instrument) && (c.Flags&OneSide == 0 || c.Side == o.Side) {
 				p.withdrawn[key] = true
 			}
 		}
@@ -366,9 +380,9 @@ func (p *promises) follow(events []Event) error {
 
 // playWithdrawals sends cancels, reductions, halts, changes of phase and new days while instruments
 // have unfinished matching. Each firm has small limits. A second market is restored from a snapshot
-// now and then, and must behave the same.
+// now and then, and must behave the same. The cluster version rises in the middle of such work.
 func playWithdrawals(t *testing.T, seed uint64) error {
-	f := newTurnFlow(t, seed)
+	f := newTurnFlow(t, seed, TurnsBehaviour)
 	f.m.shares = shareSizes{stops: 20, charged: 6, parts: 3, waiting: 40, waitingPerFirm: 15}
 	f.m.sweeps.sizes = sizes{piece: 2 + int(seed%5), look: 1, end: 1}
 	twin := restored(t, f.limits, f.m)
@@ -386,6 +400,9 @@ func playWithdrawals(t *testing.T, seed uint64) error {
 		}
 	}
 	for f.step = range 1500 {
+		if f.step >= int(seed%3)*500 && f.m.rules == TurnsBehaviour && f.m.hasWork() {
+			f.line(fmt.Sprint("behaviour ", knownBehaviour))
+		}
 		switch k := f.r.IntN(100); {
 		case k < 40:
 			f.request()

@@ -26,7 +26,7 @@ func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
 	case len(m.waiting.byChain[chain]) != 0:
 		m.refuseChain(chain, ShareOfWaitingFull)
 		return m.waitsForTurn()
-	case c.Kind == Status:
+	case c.Kind == Status, r.place == behindFills:
 	case c.Protocol == OUCH:
 		m.refuseNumber(m.sessionOf(), ShareOfWaitingFull)
 		return true
@@ -71,10 +71,13 @@ func (m *Market) refuseSession(session uint16) {
 // busy instrument. It accepts the selected ones without matching them, so that s can cancel them.
 // It skips the cancels for a change of phase or the end of the day, because a queued order is
 // checked against the new phase when it leaves the queue.
-func (m *Market) acceptSwept(s *sweep) {
+//
+// An order that waits for its firm's earlier sweep cannot be checked yet. It is accepted and
+// cancelled at its turn (releaseFirst). acceptSwept returns the index of the last such order, or 0.
+func (m *Market) acceptSwept(s *sweep) (lastRequest uint64) {
 	firms := m.waiting.ofFirm
 	if s.whose > ofAll || planted.Bug("a waiting order outlives its mass cancel") {
-		return
+		return 0
 	} else if s.whose != ofAll {
 		firms = firms[m.firmOf(s):][:1]
 	}
@@ -90,12 +93,38 @@ func (m *Market) acceptSwept(s *sweep) {
 	for _, r := range meant {
 		switch {
 		case m.waiting.named(r.Session, &r.ClientID) != r: // refuseChain has already answered r
-		case r.Kind == Enter:
-			m.execute(r, true)
-		default:
+		case r.Kind != Enter:
 			m.refuseChain(r.chain, s.why)
+		case !m.rules.endsWithdrawnAtOnce():
+			m.execute(r, true)
+		case !m.withdraws(s, r):
+			r.isSpared = true
+		case r.place == behindWalks && s.whose != ofAll:
+			lastRequest = r.index
+		case m.acceptAndEnd(r, s.why):
+			s.count++
 		}
 	}
+	return lastRequest
+}
+
+// withdraws reports whether the sweep s cancels the order of a waiting Enter.
+func (m *Market) withdraws(s *sweep, r *waitingRequest) bool {
+	return r.givesID() && m.selectsWaiting(s, r) && !m.spares(s, r.Type, r.TIF)
+}
+
+// acceptAndEnd accepts a waiting order and cancels it. It returns false if the order was rejected,
+// or if its session was removed and so can get no answer.
+func (m *Market) acceptAndEnd(r *waitingRequest, why Reason) bool {
+	if m.reference.sessions[r.Session].closed {
+		m.removeWaiting(r)
+		return false
+	}
+	slot := m.execute(r, true)
+	if slot != 0 {
+		m.end(slot, why, nil)
+	}
+	return slot != 0
 }
 
 // selectsWaiting reports whether the bulk cancel s selects the order of a queued Enter. It is also

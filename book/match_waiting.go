@@ -9,7 +9,8 @@ import (
 
 // This file stores the requests that wait because their instrument is busy, which means that it has
 // unfinished matching from an earlier command (match_turn.go). Each request is in two queues of the
-// type line, in the order of arrival: its instrument's and its participant's.
+// type line, in the order of arrival: its instrument's and its participant's. A request that waits
+// for other work is in another line instead of its instrument's (match_turn_lines.go).
 
 const (
 	// mostWaiting is how many requests may wait in the whole market because their instruments have
@@ -36,6 +37,12 @@ type waitingRequest struct {
 	// overRate is true if the request exceeded its participant's max_orders_per_second when it
 	// arrived.
 	overRate bool
+	place    place
+	// isSpared is true if a mass cancel has left this order alone, because it cannot rest.
+	isSpared bool
+	// isCut is true if a later reduction limits the order's total quantity to cutTo lots.
+	isCut bool
+	cutTo int64
 
 	participant uint16
 	links       [lineKinds]struct{ before, behind *waitingRequest }
@@ -60,15 +67,27 @@ type line struct {
 	len         int
 }
 
-func (l *line) add(kind int, r *waitingRequest) {
-	r.links[kind].before = l.last
-	if l.last == nil {
+// add inserts a request by its time of arrival, and returns how many requests it has passed. That
+// is 0 unless the request comes from another line.
+func (l *line) add(kind int, r *waitingRequest) (passed int) {
+	var behind *waitingRequest
+	before := l.last
+	for ; before != nil && before.index > r.index; passed++ {
+		before, behind = before.links[kind].before, before
+	}
+	r.links[kind].before, r.links[kind].behind = before, behind
+	if before == nil {
 		l.first = r
 	} else {
-		l.last.links[kind].behind = r
+		before.links[kind].behind = r
 	}
-	l.last = r
+	if behind == nil {
+		l.last = r
+	} else {
+		behind.links[kind].before = r
+	}
 	l.len++
+	return passed
 }
 
 func (l *line) remove(kind int, r *waitingRequest) {
@@ -112,6 +131,8 @@ type waitingRequests struct {
 	// is empty or a duplicate.
 	byID    map[requestKey]*waitingRequest
 	byChain map[uint64][]*waitingRequest
+	// auctions has the firstNumber of each instrument with requests behindAuction, in rising order.
+	auctions []uint16
 }
 
 func newWaitingRequests(l *Limits) waitingRequests {
@@ -151,7 +172,7 @@ func (r *waitingRequest) givesID() bool {
 func (m *Market) addWaiting(r *waitingRequest) {
 	all := &m.waiting
 	r.participant = m.sessions.All[r.Session].Participant
-	m.venue.of[r.instrument].backlog.line.add(ofInstrument, r)
+	m.joinLine(r)
 	all.ofFirm[r.participant].add(ofFirm, r)
 	all.len++
 	all.ofSession[r.Session]++
@@ -167,7 +188,7 @@ func (m *Market) addWaiting(r *waitingRequest) {
 // indexes.
 func (m *Market) removeWaiting(r *waitingRequest) {
 	all := &m.waiting
-	m.venue.of[r.instrument].backlog.line.remove(ofInstrument, r)
+	m.leaveLine(r)
 	all.ofFirm[r.participant].remove(ofFirm, r)
 	all.len--
 	all.ofSession[r.Session]--
@@ -214,14 +235,17 @@ func (m *Market) waitingSection() state.Section {
 			if c.Reading {
 				m.readWaiting(c)
 			} else {
-				all[i-1].code(c)
+				all[i-1].code(c, m.rules)
 			}
 		}
 	}}
 }
 
-func (r *waitingRequest) code(c *state.Codec) {
+func (r *waitingRequest) code(c *state.Codec, rules rulesVersion) {
 	c.Values(&r.index, &r.chain, &r.details, &r.instrument, &r.overRate)
+	if rules.hasSeveralLines() {
+		c.Values(&r.place, &r.isSpared, &r.isCut, &r.cutTo)
+	}
 	var room [2 * MaxCommandLen]byte
 	encoded := state.Sized[uint16](c, r.AppendTo(room[:0]))
 	if !c.Reading {
@@ -234,9 +258,9 @@ func (r *waitingRequest) code(c *state.Codec) {
 
 func (m *Market) readWaiting(c *state.Codec) {
 	r := new(waitingRequest)
-	r.code(c)
+	r.code(c, m.rules)
 	known := r.Session != 0 && int(r.Session) <= m.NumSessions() && m.ref.Has(r.instrument)
-	if !known || !m.busy(r.instrument) || !mayWaitInLine(r.Kind) {
+	if !known || !m.canWait(r) || !mayWaitInLine(r.Kind) {
 		c.Fail("the waiting request of command %d", r.index)
 		return
 	}

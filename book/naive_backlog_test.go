@@ -146,6 +146,9 @@ func (n *naive) workOff(i uint16) (done bool) {
 		} else if !w.affords(1) {
 			return false
 		}
+		if !n.void(next) && !n.collects(next) {
+			n.clearWay(next, next.open())
+		}
 		n.takeTurn(next)
 		w.spend()
 		if n.firstIn(i, inPaused) != nil {
@@ -191,6 +194,7 @@ func (n *naive) retryFirst(i uint16, side Side) Reason {
 		} else if n.void(o) {
 			continue
 		}
+		n.clearWay(o, o.open())
 		if why := n.fillable(o, o.open(), NotFillable); why == paused {
 			return why
 		} else if why == NoReason {

@@ -83,6 +83,9 @@ func (n *naive) post(o *naiveOrder, price int64) (int64, Reason) {
 func (n *naive) enter(c *Command) {
 	o := &naiveOrder{Command: *c}
 	why := c.Reason
+	if n.fromVersion16 && why == NoReason && !n.seen[naiveID{c.Session, c.ClientID}] {
+		n.clearWayOfRequest(naiveOrder{Command: *c, waits: o.isStop() && (c.StopPrice == 0 || !n.reached(o))})
+	}
 	if why == NoReason {
 		why = n.noMoreIDs(c.Session)
 	}

@@ -145,6 +145,42 @@ func (n *naive) void(o *naiveOrder) bool {
 		func(s *naiveSweep) bool { return s.why != UserRequest && o.id <= s.last && s.means(o) }))
 }
 
+// clearWay ends the void orders before the given lots of displayed orders that o could trade with.
+func (n *naive) clearWay(o *naiveOrder, lots int64) {
+	if !n.fromVersion16 || !slices.ContainsFunc(n.orders, n.void) {
+		return
+	}
+	book, _ := n.opposite(o)
+	for _, r := range book {
+		switch {
+		case lots <= 0:
+		case n.void(r):
+			n.flow.saw("a void order ends before the checks")
+			n.takenOut(r, n.ending(r))
+		case !r.secret() && (o.SelfTrade == SelfTradeAllowed || n.group[o.Session] != n.group[r.Session]):
+			lots -= r.slice()
+		}
+	}
+}
+
+// clearWayOfRequest is clearWay for the order that an Enter or a Replace asks for.
+func (n *naive) clearWayOfRequest(o naiveOrder) {
+	n.nextIn[o.Session]-- // the void orders end before the request's sequence number is consumed
+	defer func() { n.nextIn[o.Session]++ }()
+	f, trades := n.firmOf(&o), !o.waits && !n.collects(&o)
+	hasLimits := f.funded || f.ParticipantLimits != ParticipantLimits{} || n.listings[o.Instrument].InstrumentLimits != InstrumentLimits{}
+	switch {
+	case !n.live(o.Instrument) || o.Qty < 1, !trades && (n.reference(o.Instrument) != 0 || !hasLimits):
+	case !trades, o.Type == MarketToLimit && o.Price == 0:
+		o.Type = MarketOrder
+		n.clearWay(&o, 1)
+	case o.Conditions&(PostOnly|PostOnlySlide) != 0:
+		n.clearWay(&o, 1)
+	default:
+		n.clearWay(&o, o.Qty)
+	}
+}
+
 // purge cancels one expired order before an auction, if there is any. It returns how much that
 // counts against the batch size, and whether the auction has to wait for a later command.
 func (n *naive) purge(i uint16) (steps int, waits bool) {

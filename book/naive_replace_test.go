@@ -108,11 +108,17 @@ func (n *naive) replace(c *Command) {
 		return
 	}
 	lowers := c.Qty < o.Qty && r.Price == o.Price && r.StopPrice == o.StopPrice && r.Trail == o.Trail && r.Display == o.Display
+	if asked := *o; !lowers || why != NoReason || c.Flags&Requeue != 0 || o.whole() {
+		asked.Price, asked.Qty = c.Price, c.Qty
+		n.clearWayOfRequest(asked)
+	}
 	if n.work.on && (!lowers || why != NoReason) && (c.Qty < 1 || c.Qty > o.cum) {
 		why = cmp.Or(why, n.rateFault(o))
 	}
-	price := int64(0)
-	if why == NoReason {
+	price := r.Price
+	keepsLifetime := r.TIF == o.TIF && r.Expire == o.Expire
+	isReduction := n.fromVersion16 && lowers && c.Qty >= 1 && c.Flags&Requeue == 0 && (keepsLifetime || n.phase == 'Q')
+	if why == NoReason && !isReduction {
 		price, why = n.newPrice(o, &r, c)
 	}
 	r.Price, r.Qty = price, c.Qty

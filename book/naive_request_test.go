@@ -253,7 +253,7 @@ func (n *naive) lowered(o *naiveOrder) {
 
 func (n *naive) massCancel(c *Command) {
 	m := *c
-	s := &naiveSweep{why: UserRequest, of: naiveID{c.Session, c.ClientID},
+	s := &naiveSweep{why: UserRequest, of: naiveID{c.Session, c.ClientID}, ofOneFirm: true,
 		means: func(o *naiveOrder) bool {
 			return o.listed(&m) && (m.Code == 'S' && o.Session == m.Session || m.Code == 'P' && n.firm[o.Session] == n.firm[m.Session])
 		},

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -46,6 +47,7 @@ type naiveSweep struct {
 	// The field instrument is set if a change of phase has started this bulk cancel.
 	instrument uint16
 	only       uint16 // the instrument of a mass cancel by the exchange, or 0
+	ofOneFirm  bool
 }
 
 func (p *naivePieces) expiring(kind CommandKind) int {
@@ -80,10 +82,32 @@ func (n *naive) sweep(s *naiveSweep) {
 		}
 	}
 	s.last = n.lastOrder
+	if s.ofOneFirm && n.fromVersion16 {
+		n.endAtOnce(s)
+		return
+	}
 	p.sweeps = append(p.sweeps, s)
 	if k := slices.Index(p.busy[:], false); k >= 0 {
 		n.join(k)
 		n.endSome(k, p.most)
+	}
+}
+
+// endAtOnce does a bulk cancel of one firm's orders in one batch. order_sweep_flow_test.go compares
+// smaller batches with one batch.
+func (n *naive) endAtOnce(s *naiveSweep) {
+	orders := slices.DeleteFunc(n.all(), func(o *naiveOrder) bool { return !s.means(o) })
+	slices.SortFunc(orders, func(a, b *naiveOrder) int {
+		return cmp.Or(cmp.Compare(a.Session, b.Session), cmp.Compare(a.Instrument, b.Instrument), cmp.Compare(a.Side, b.Side),
+			cmp.Compare(a.id, b.id))
+	})
+	for _, o := range orders {
+		s.count++
+		n.flow.saw(s.saw(o))
+		n.takenOut(o, s.why)
+	}
+	if s.answer != nil {
+		s.answer(NoReason)
 	}
 }
 

@@ -47,6 +47,7 @@ type naive struct {
 
 	maxOrders, maxIDs int
 	shared            bool              // true if each session has only a share of the day's ids
+	fromVersion16     bool              // true from the cluster version MakersBehaviour on
 	fromVersion15     bool              // true from the cluster version TurnsBehaviour on
 	newest            bool              // true if the test has raised the cluster version to 13 or higher
 	reports           map[naiveID]Event // the answers to mass cancels of the day
@@ -251,6 +252,10 @@ func (n *naive) apply(c *Command) []Event {
 		e.Session, e.Epoch, e.InSeq, e.NextIn = c.Session, c.Epoch, c.InSeq, n.nextIn[c.Session]
 		return n.events
 	}
+	changes := (c.Kind == Replace || c.Kind == Reduce) && !n.seen[naiveID{c.Session, c.ClientID}]
+	if n.fromVersion16 && c.Reason == NoReason && (changes || c.Kind == Status) {
+		n.lead(c.Session, c.OrigID) // a void order ends before the sequence number is consumed
+	}
 	n.nextIn[c.Session]++
 	n.requests[c.Session]++
 	completed := *c
@@ -296,7 +301,7 @@ func (n *naive) connection(c *Command) {
 		n.flow.saw("session is back before its orders are cancelled")
 	case c.Kind == CancelSession:
 		spares := n.newest && c.Code == DayOrdersOnly
-		n.sweep(&naiveSweep{why: SessionDisconnected, of: naiveID{session: c.Session}, epoch: c.Epoch,
+		n.sweep(&naiveSweep{why: SessionDisconnected, of: naiveID{session: c.Session}, epoch: c.Epoch, ofOneFirm: true,
 			absent: naiveAbsence{c.Session, spares},
 			means: func(o *naiveOrder) bool {
 				return o.Session == c.Session && !(spares && o.lasting())
@@ -311,7 +316,7 @@ func (n *naive) exchangeCancels(c *Command) {
 	if n.work.on {
 		why = CancelledByExchange
 	}
-	n.sweep(&naiveSweep{why: why, only: c.Instrument,
+	n.sweep(&naiveSweep{why: why, only: c.Instrument, ofOneFirm: firm != 0,
 		means: func(o *naiveOrder) bool { return (firm == 0 || n.firm[o.Session] == firm) && o.listed(&m) },
 		saw: func(*naiveOrder) string {
 			return fmt.Sprintf("mass cancel by the exchange: one participant %v, one instrument %v, one side %v", firm != 0, m.Instrument != 0, m.Flags&OneSide != 0)

@@ -191,7 +191,7 @@ func (o *oracle) endInPieces(most int) {
 		rules := byte(IsolationBehaviour)
 		if most > 5 {
 			rules = knownBehaviour
-			o.naive.fromVersion15 = true
+			o.naive.fromVersion15, o.naive.fromVersion16 = true, true
 		}
 		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: rules}, nil)
 		w := naiveWork{on: true, left: most, earned: 1, saved: most, atOnce: 3 + most}

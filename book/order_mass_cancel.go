@@ -50,6 +50,25 @@ func (m *Market) massCancel() {
 	m.sweep(s)
 }
 
+// refusesMassCancel reports whether the command, a session's mass cancel, must be rejected. That is
+// so if the firm floods the market with mass cancels.
+//
+// An auction and the end of the day wait for mass cancels. A firm could delay them for ever with
+// mass cancels that search many of its orders and cancel none, such as those for an unused account.
+// So such a search is rejected while the day ends, or if the firm has already delayed an auction.
+func (m *Market) refusesMassCancel(session uint16) bool {
+	delaysAuction := m.delaysAuction(m.sessions.All[session].Participant)
+	dayEnds := m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}
+	if !m.rules.walksOwnOrders() {
+		return m.sweeps.countOf(session) >= sweepsPerSession || delaysAuction ||
+			m.rules.refusesMassCancelAtDayEnd() && dayEnds && m.Resting() > pieceSteps
+	}
+	c := m.cmd
+	filters := c.OrigID != ClientID{} || c.Flags&OneSide != 0 || c.Protocol == OUCH && c.saysOverOUCH(SaidGroup)
+	searches := filters && m.accountOf(session).orders > pieceSteps
+	return m.floods(session, c.Instrument) || searches && (delaysAuction || dayEnds)
+}
+
 // exchangeCancels executes a MassCancel that comes from the exchange itself, and not from a
 // session. It cancels the orders of the participant that OrigID names, or of all participants if
 // OrigID is empty. No MassCancelled answer is sent.
@@ -87,8 +106,8 @@ func (m *Market) keepReport(e *Event) {
 // Before cluster version 6, the result is always false.
 func (m *Market) reportAgain(usedToday bool) bool {
 	c := m.cmd
-	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; usedToday && s.session == c.Session && s.id == c.ClientID {
+	for s := range m.sweeps.all {
+		if usedToday && s.session == c.Session && s.id == c.ClientID {
 			return m.rules.repeatsMassCancelReport()
 		}
 	}

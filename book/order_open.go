@@ -1,11 +1,6 @@
 package book
 
-import (
-	"slices"
-
-	"exchange/book/internal/levels"
-	"exchange/book/internal/session"
-)
+import "exchange/book/internal/levels"
 
 // openOrders holds all open orders. Each order has a slot, which is its index in the table, and is
 // in a ladder unless it is being matched. A ladder is one of an instrument's lists of orders, such
@@ -204,15 +199,4 @@ func (orders *openOrders) postPrice(ref *catalog, instrument uint16, side Side, 
 func (orders *openOrders) overdue(now int64) bool {
 	slot, at := orders.NextDue()
 	return slot != 0 && at <= now
-}
-
-// ofParticipant returns the slots of all open orders of a participant, oldest first. The second
-// argument is the number of any session of that participant. The result reuses the memory of dst.
-func (orders *openOrders) ofParticipant(sessions *session.Table, of uint16, dst []uint32) []uint32 {
-	dst = slices.Grow(dst[:0], sessions.OpenOrders(of))
-	for _, session := range sessions.Siblings(of) {
-		dst = append(dst, orders.OfSession(session, sessions.All[session].OpenOrders, dst[len(dst):])...)
-	}
-	slices.SortFunc(dst, orders.OlderFirst)
-	return dst
 }

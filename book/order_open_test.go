@@ -17,7 +17,7 @@ func TestOpenOrders(t *testing.T) {
 			}
 			session := uint16(1 + o.flow.r.IntN(len(o.market.sessions.All)-1))
 			var got, want []uint64
-			for _, slot := range o.market.orders.OfSession(session, o.market.Session(session).OpenOrders, nil) {
+			for _, slot := range o.market.ordersOf(nil, session) {
 				got = append(got, o.market.orders.At(slot).ID)
 			}
 			for _, order := range o.naive.orders {

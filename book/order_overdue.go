@@ -22,7 +22,7 @@ import (
 // mayHaveVoid reports whether any open order may be void, which means expired or due to be
 // cancelled. It takes constant time, so matching uses it to skip isVoid.
 func (m *Market) mayHaveVoid() bool {
-	return (len(m.sweeps.asked) != 0 || m.orders.overdue(m.counters.time)) && m.rules.hasVoidOrders()
+	return (m.sweeps.inProgress() || m.orders.overdue(m.counters.time)) && m.rules.hasVoidOrders()
 }
 
 // isVoid reports whether an open order must not trade. That is so if it has expired, or if a sweep
@@ -44,7 +44,8 @@ func (m *Market) isVoid(slot uint32) bool {
 			return true
 		}
 	}
-	return false
+	w := m.walkOf(slot)
+	return w != nil && !(w.why == UserRequest && planted.Bug("orders trade after their mass cancel"))
 }
 
 // purge keeps an instrument's auction from trading orders that have expired, or that a mass cancel
@@ -62,6 +63,11 @@ func (m *Market) purge(number uint16) (ended, waits bool) {
 		}
 		m.end(slot, Expired, nil)
 		return true, false
+	}
+	for _, f := range m.sweeps.walkers {
+		if m.oldestWalk(f, number, func(w *walk) bool { return m.mayWalkIn(w, number) && m.waitsFor(number, &w.sweep) }) != nil {
+			return false, true
+		}
 	}
 	return false, slices.ContainsFunc(m.sweeps.asked, func(s sweep) bool { return m.waitsFor(number, &s) })
 }

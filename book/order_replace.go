@@ -45,7 +45,11 @@ func (m *Market) replace() {
 	if why == NoReason && o.cum() != 0 {
 		why = m.fieldChangeReason(slot)
 	}
-	if why == NoReason && !filled {
+	switch {
+	case why != NoReason || filled:
+	case m.rules.reducesInEveryPhase() && m.onlyLowers(o, is, w):
+		why = m.detailsReason()
+	default:
 		w.price, why = m.replaceable(slot, &w)
 	}
 	if why != NoReason {
@@ -68,6 +72,17 @@ func (m *Market) replace() {
 		m.reenter(slot, w.price, before, m.takeOutForReplace(slot))
 		m.followUp()
 	}
+}
+
+// onlyLowers reports whether the Replace lowers an order's quantity and keeps its time priority.
+// The arguments are the order's current and requested terms. During market hours, the time in force
+// may change too. After them, such a change could leave a day order open overnight.
+func (m *Market) onlyLowers(o *order, is, w wanted) bool {
+	if m.phase == StartOfMarketHours {
+		w.tif, w.expire = is.tif, is.expire
+	}
+	c := m.cmd
+	return w == is && c.Qty >= 1 && c.Qty < int64(o.Qty) && c.Flags&Requeue == 0 && o.typ() != Budget
 }
 
 // wanted returns the terms that the order would have after the Replace, or the reject reason. The

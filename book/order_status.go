@@ -25,13 +25,14 @@ func (m *Market) status() {
 	case !m.rules.listsOldestFirst():
 		m.statusSlots = m.appendBookByBook(m.statusSlots, c.Session)
 	case m.asksForParticipant(c.Session):
-		m.statusSlots = m.orders.ofParticipant(&m.sessions, c.Session, m.statusSlots)
+		m.statusSlots = m.ordersOf(m.statusSlots, m.sessions.Siblings(c.Session)...)
 	default:
-		m.statusSlots = m.orders.OfSession(c.Session, m.sessions.All[c.Session].OpenOrders, m.statusSlots)
+		m.statusSlots = m.ordersOf(m.statusSlots, c.Session)
 	}
 	m.statusSlots = slices.DeleteFunc(m.statusSlots, func(slot uint32) bool {
 		o := m.order(slot)
 		return c.Instrument != 0 && o.Instrument != c.Instrument || c.Flags&OneSide != 0 && o.side() != c.Side ||
+			m.walkOf(slot) != nil && !m.venue.allocated(&m.orders, slot) ||
 			m.cmd.selectsAccount(m.rules) && !hasAccount(m.details.fieldsOfOrder(&m.orders, slot), &c.OrigID)
 	})
 	if len(m.statusSlots) == 0 {

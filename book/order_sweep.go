@@ -33,6 +33,7 @@ import (
 // order can move to a position that the pass has already visited. A sweep never selects orders that
 // were entered after it began.
 //
+// From cluster version 16 on, a sweep of one firm's orders needs no pass (order_sweep_walk.go).
 // Before cluster version 4, the first piece is always the whole sweep.
 
 // sweep is one request to end many orders. It has the criteria that select the orders, and says who
@@ -110,8 +111,8 @@ const (
 	// below a millisecond.
 	pieceSteps = 2048
 	endSteps   = 16
-	// sweepsPerSession is how many mass cancels one session may have in progress. It also limits
-	// how many mass cancels of one participant may delay an auction (delaysAuction).
+	// sweepsPerSession is how many mass cancels one session may always have in progress. It also
+	// limits how many mass cancels of one participant may delay an auction (delaysAuction).
 	sweepsPerSession = 16
 )
 
@@ -129,6 +130,28 @@ type sweeps struct {
 	pieces uint64
 	sizes
 	firms []uint16 // scratch buffer for startPass
+	// The field walkers has the firms with unfinished walks, in the order of their turns. ofFirm
+	// has the same firms by participant, and nil for the other participants.
+	walkers, ofFirm []*firmWalks
+}
+
+// inProgress reports whether any sweep is unfinished.
+func (t *sweeps) inProgress() bool { return len(t.asked)|len(t.walkers) != 0 }
+
+// all yields every unfinished sweep.
+func (t *sweeps) all(yield func(*sweep) bool) {
+	for i := range t.asked {
+		if !yield(&t.asked[i]) {
+			return
+		}
+	}
+	for _, f := range t.walkers {
+		for _, w := range f.walks {
+			if !yield(&w.sweep) {
+				return
+			}
+		}
+	}
 }
 
 // sizes has the amount of work in one batch (piece), the cost of looking at an order (look), and
@@ -153,28 +176,38 @@ type pass struct {
 const beforeFirst = levels.AtMarket - 1
 
 func newSweeps(l *Limits) sweeps {
-	return sweeps{of: make([]uint8, l.Sessions+1), sizes: sizes{l.EndAtOnce * endSteps, 1, endSteps}}
+	return sweeps{of: make([]uint8, l.Sessions+1), ofFirm: make([]*firmWalks, l.Participants+1),
+		sizes: sizes{l.EndAtOnce * endSteps, 1, endSteps}}
 }
 
 // Unfinished returns 0 if the market has no work left that needs a Tick. Otherwise it returns a
 // value that changes after each batch of that work. The leader proposes one Tick for each new
 // value.
 func (m *Market) Unfinished() (piece uint64) {
-	if len(m.sweeps.asked) == 0 && !m.orders.overdue(m.counters.time) && !m.opening.busy &&
-		m.ids.Uncarried() == 0 && len(m.venue.working) == 0 && len(m.matching.busy) == 0 {
+	if !m.hasWork() && !m.orders.overdue(m.counters.time) && !m.opening.busy && m.ids.Uncarried() == 0 {
 		return 0
 	}
 	return m.sweeps.pieces + 1
+}
+
+// hasWork reports whether a sweep, an auction, matching or a waiting request is unfinished.
+func (m *Market) hasWork() bool {
+	return len(m.sweeps.asked)|len(m.sweeps.walkers)|len(m.venue.working)|len(m.matching.busy)|m.waiting.len != 0
 }
 
 // sweep starts to end the orders that s selects. If a scan over the open orders can
 // start for s at once (see startPass), this call also does the first batch. From cluster version 15
 // on, a request that cannot find any order is answered at once.
 func (m *Market) sweep(s sweep) {
+	var lastRequest uint64
 	if m.waiting.len != 0 {
-		m.acceptSwept(&s)
+		lastRequest = m.acceptSwept(&s)
 	}
 	s.last = m.counters.order
+	if s.whose < ofAll && m.rules.walksOwnOrders() {
+		m.beginWalk(&s, lastRequest)
+		return
+	}
 	if m.rules.skipsEmptySweeps() && !m.mayFind(&s, s.instrument) {
 		m.finishSweep(&s)
 		return
@@ -209,6 +242,8 @@ func (m *Market) pieceOfAll(mayTrade bool) {
 			break
 		}
 	}
+	m.continueWalks(mayTrade)
+	m.releaseAfterAuctions()
 	m.continueAuctions()
 	m.continueBacklog(mayTrade)
 }
@@ -396,25 +431,16 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	return e
 }
 
-// refusesMassCancel reports whether a session's new mass cancel must be rejected. There are three
-// cases:
-//   - The session has too many mass cancels in progress.
-//   - Its participant has already delayed an auction with too many mass cancels.
-//   - The day is ending, and many orders are open. The end of the day waits for all mass cancels,
-//     so a participant could otherwise delay it for ever. This case applies only if the cluster
-//     version has the rule refusesMassCancelAtDayEnd.
-func (m *Market) refusesMassCancel(session uint16) bool {
-	return m.sweeps.countOf(session) >= sweepsPerSession || m.delaysAuction(m.sessions.All[session].Participant) ||
-		m.rules.refusesMassCancelAtDayEnd() &&
-			(m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) &&
-			m.Resting() > pieceSteps
+// belongsTo reports whether a session has requested the sweep, or the sweep ends only that
+// session's orders.
+func (s *sweep) belongsTo(session uint16) bool {
+	return s.session == session || s.whose == ofSession && s.of == session
 }
 
-// countOf counts the unfinished requests to end many orders that the session has made, or that end
-// only that session's orders.
+// countOf counts the sweeps that belong to a session, and have or wait for a pass.
 func (t *sweeps) countOf(session uint16) (n int) {
 	for i := range t.asked {
-		if s := &t.asked[i]; s.session == session || s.whose == ofSession && s.of == session {
+		if t.asked[i].belongsTo(session) {
 			n++
 		}
 	}
@@ -464,7 +490,7 @@ func (m *Market) endingReason(slot uint32) Reason {
 
 // mayEnd reports whether an order could have expired, or be selected by an unfinished request such
 // as a mass cancel. It is a cheap check that saves the full check for most orders.
-func (t *sweeps) mayEnd(o *order) bool { return len(t.asked) > 0 || o.Marks&levels.HasTerms != 0 }
+func (t *sweeps) mayEnd(o *order) bool { return t.inProgress() || o.Marks&levels.HasTerms != 0 }
 
 // codeSweeps writes or reads the snapshot section for work that is done in batches. The section has
 // the counters, the unfinished requests to end many orders, their scans, and the state of a change
@@ -474,11 +500,7 @@ func (m *Market) codeSweeps(c *state.Codec) {
 	c.Values(&t.pieces, &t.turn)
 	for i := range state.Each[uint32](c, len(t.asked), math.MaxInt32, "sweeps") {
 		s := state.Element(c, &t.asked, i-1)
-		c.Values(&s.whose, &s.why, &s.pass, &s.flags, &s.side, &s.code, &s.of, &s.instrument, &s.session,
-			&s.last, &s.count, &s.inSeq, &s.action, &s.pattern, &s.id)
-		if m.rules.storesSweepDetails() {
-			c.Values(&s.only, &s.details)
-		}
+		s.codeFields(c, m.rules)
 		if s.whose >= sweepScopes || s.pass > passes || int(s.instrument) >= len(m.ref.Instruments) ||
 			int(s.session) >= len(m.sessions.All) {
 			c.Fail("sweep %d", i)
@@ -493,6 +515,14 @@ func (m *Market) codeSweeps(c *state.Codec) {
 	c.Values(&m.day.reset, &m.opening.busy)
 	m.orders.codePass(c, &m.opening.pass)
 	c.Values(&m.opening.kept)
+}
+
+func (s *sweep) codeFields(c *state.Codec, rules rulesVersion) {
+	c.Values(&s.whose, &s.why, &s.pass, &s.flags, &s.side, &s.code, &s.of, &s.instrument, &s.session,
+		&s.last, &s.count, &s.inSeq, &s.action, &s.pattern, &s.id)
+	if rules.storesSweepDetails() {
+		c.Values(&s.only, &s.details)
+	}
 }
 
 // codePass writes or reads a cursor over the open orders. Slots differ after a restore, so the

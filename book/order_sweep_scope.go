@@ -100,13 +100,18 @@ func (m *Market) skipOthers(k int) (goesOn bool) {
 }
 
 // sweepOf returns the oldest sweep in progress, such as a mass cancel, that has to end an order. It
-// returns nil if there is none. If the argument pass is not 0, it considers only the sweeps whose
-// field pass has that value.
+// returns nil if there is none. If the argument pass is not 0, it ignores the sweeps of other
+// passes.
 func (m *Market) sweepOf(slot uint32, pass uint8) *sweep {
+	w := m.walkOf(slot)
 	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.isSweptBy(s, slot) {
+		s := &m.sweeps.asked[i]
+		if (pass == 0 || s.pass == pass) && (w == nil || s.last < w.last) && m.isSweptBy(s, slot) {
 			return s
 		}
 	}
-	return nil
+	if w == nil {
+		return nil
+	}
+	return &w.sweep
 }

@@ -188,7 +188,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	// Finish cancelling the orders of a removed instrument with this symbol. They must leave the
 	// feed before the symbol is listed again.
 	previous := m.ref.LastWithSymbol(s.Symbol)
-	for m.orders.hasOrders(previous) && len(m.sweeps.asked) > 0 {
+	for m.orders.hasOrders(previous) && m.sweeps.inProgress() {
 		m.atOnce(m.sweepOn)
 	}
 	needsNewNumber := old == 0 || m.rules.relistsWithoutPast() && m.ref.hasPast(old) || old != previous ||
@@ -220,7 +220,7 @@ func (m *Market) newInstrument(in refdata.Instrument, name string, decimals Deci
 func (m *Market) addBook() {
 	m.orders.AddInstrument()
 	m.trails = append(m.trails, trails{})
-	m.venue.of = append(m.venue.of, new(tradingDay))
+	m.venue.of = append(m.venue.of, &tradingDay{firstNumber: uint16(len(m.venue.of))})
 	m.venue.trades.Older = append(m.venue.trades.Older, trades.Prices{})
 }
 

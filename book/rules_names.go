@@ -1,6 +1,6 @@
 package book
 
-// This file lists what each cluster version from 14 on has changed (rules_version.go). The earlier
+// This file lists what cluster versions 14 and 15 have changed (rules_version.go). The earlier
 // versions are in rules_names_to_13.go. Each rule has a method, which returns true from the rule's
 // version on. Other files should call these methods instead of comparing versions. A method must
 // stay a single comparison, so that the compiler inlines it.

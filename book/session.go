@@ -358,8 +358,8 @@ func (m *Market) cancelSession() {
 	if s == nil || s.Epoch != m.cmd.Epoch || s.Connected || !m.hasOrdersOrRequests(m.cmd.Session) {
 		return
 	}
-	for i := range m.sweeps.asked {
-		if w := &m.sweeps.asked[i]; w.why == SessionDisconnected && w.of == m.cmd.Session && w.inSeq == uint64(s.Epoch) {
+	for w := range m.sweeps.all {
+		if w.why == SessionDisconnected && w.of == m.cmd.Session && w.inSeq == uint64(s.Epoch) {
 			return
 		}
 	}

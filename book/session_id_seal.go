@@ -81,8 +81,8 @@ func (m *Market) sealIDs() {
 	}
 	n := &m.counters
 	m.ids.Seal(state.HashWords(state.Seed, n.index, uint64(n.time))|1, n.order, int(n.resting))
-	for i := range m.sweeps.asked { // mass cancels in progress will store their answers under their ids
-		m.ids.CarryRequest(m.sweeps.asked[i].session, m.sweeps.asked[i].id.raw())
+	for s := range m.sweeps.all { // mass cancels in progress will store their answers under their ids
+		m.ids.CarryRequest(s.session, s.id.raw())
 	}
 	m.sessions.RenewShares(false) // a session's quota of ids counts only the ids in the new table
 	m.continueCarrying()

@@ -115,6 +115,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.ref.MinValuesSection(),
 		state.Section{Name: "prices", Empty: m.rules < IsolationBehaviour, Code: func(c *state.Codec) { m.codePrices(c) }},
 		m.venue.purgesSection(),
+		m.walksSection(),
 		m.waitingSection(),
 		m.sharesSection(),
 		m.ref.PersonsSection(),

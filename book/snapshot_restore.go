@@ -121,6 +121,7 @@ func (m *Market) relink(c *state.Codec) {
 			}
 		}
 	}
+	m.listRestored()
 	if slices.ContainsFunc(inProgress, func(p *pass) bool { return p.nextID != 0 && p != &m.carrying }) {
 		c.Fail("a pass is at an order that is not open")
 	}

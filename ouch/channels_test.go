@@ -48,7 +48,7 @@ func TestChannels(t *testing.T) {
 	a.talk()
 	expect(t, a.heard(), `14 A 1 S 20@210000 ABC 0YPL ref=6 "x" 5:5 28:9`, `15 A 2 B 5@210000 ABC 0YPL ref=7 "x" 28:9`, "16 E 1 5@210000 A match=2 28:9",
 		"17 E 2 5@210000 R match=2 28:9", "18 R 1 1:8 22:5 28:9", "19 G 4 28:7", `20 J 5 0x0C "x" 28:7`, `21 A 3 B 1@100 ABC 0YPL ref=9 "x" 28:9`, "22 K 6 28:7",
-		"23 X 4 28:9", "24 C 3 1 U 28:9", "25 C 1 15 U 28:9", "26 X 2 ABC", "27 C 3 9 U 28:7", "28 C 1 5 U")
+		"23 X 4 28:9", "24 C 3 1 U 28:9", "25 C 1 15 U 28:9", "26 X 2 ABC", "27 C 1 5 U", "28 C 3 9 U 28:7")
 	if a.Unanswered() != 0 {
 		t.Errorf("%d unanswered", a.Unanswered())
 	}

@@ -26,6 +26,10 @@ type venue struct {
 const venueLimits = 64
 
 func newVenue(t testing.TB, users ...string) *venue {
+	return newVenueOfVersion(t, book.KnownBehaviour(), users...)
+}
+
+func newVenueOfVersion(t testing.TB, behaviour byte, users ...string) *venue {
 	v := &venue{t: t, live: map[uint16]*line{}, now: 1_000_000_000, accounts: map[string]Account{}}
 	for i := range v.markets {
 		v.markets[i] = book.NewMarket(book.Limits{Orders: venueLimits, ClientIDs: 100, PriceNodes: 2000, Instruments: 3, Participants: 4, Sessions: 8, Channels: 2, MaxQty: 1 << 30})
@@ -35,7 +39,7 @@ func newVenue(t testing.TB, users ...string) *venue {
 	v.decide(book.Command{Kind: book.ListInstrument, ClientID: id("LOTS"), Price: 1, Qty: 10})
 	v.decide(book.Command{Kind: book.AddParticipant, ClientID: id("FIRM")})
 	v.decide(book.Command{Kind: book.SystemEvent, Code: 'Q'})
-	v.decide(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()})
+	v.decide(book.Command{Kind: book.RaiseBehaviour, Code: behaviour})
 	for _, u := range users {
 		v.addAccount(u)
 	}

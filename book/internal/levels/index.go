@@ -2,7 +2,6 @@ package levels
 
 import (
 	"cmp"
-	"slices"
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/table"
@@ -88,29 +87,6 @@ func (s *Store) linkNames(slots []uint32) (duplicate *Order) {
 		s.linkName(slot, o, o.Session, &o.Name)
 	}
 	return nil
-}
-
-// OfSession overwrites dst with the slots of a session's open orders, oldest first, and returns it.
-// The argument open must be the number of those orders.
-//
-// A separate list for each session would slow down every order. So OfSession scans Store.owners,
-// which is only 1/64 of the size of the table of orders.
-func (s *Store) OfSession(session uint16, open int, dst []uint32) []uint32 {
-	dst = dst[:0]
-	for slot := 0; len(dst) < open; slot++ {
-		next := slices.Index(s.owners[slot:s.linked+1], session)
-		if next < 0 {
-			panic("book: a session has fewer open orders than it counts")
-		}
-		slot += next
-		if s.Find(session, &s.orders[slot].Name) == uint32(slot) {
-			dst = append(dst, uint32(slot))
-		} else {
-			s.owners[slot] = 0 // the slot is free, so later scans can skip it
-		}
-	}
-	slices.SortFunc(dst, s.OlderFirst)
-	return dst
 }
 
 // OlderFirst compares the orders in two slots by order id, so that the older order sorts first.

@@ -38,9 +38,9 @@ type Store struct {
 }
 
 // OrderBytes is how much memory one order needs. It includes the order's level, and its entries in
-// the indexes, in the expiry heap and in Store.owners.
+// the indexes, in the expiry heap, in Store.owners and in SessionLists.
 const OrderBytes = int64(unsafe.Sizeof(Order{})+unsafe.Sizeof(Terms{})+unsafe.Sizeof(Level{})) +
-	4*(chainsPerOrder+2) + 2
+	4*(chainsPerOrder+2) + 2 + int64(unsafe.Sizeof(neighbours{}))
 
 // NewStore returns an empty store for the given numbers of resting orders, nodes of the price
 // trees, and instruments. It has one extra slot for the incoming order. It reuses each table of the

@@ -110,16 +110,15 @@ func (s *Store) checkPools(open int) error {
 	return nil
 }
 
-// checkIndexes checks the methods Find and OfSession, and the expiry heap. The argument open must
+// checkIndexes checks the method Find and the expiry heap. The argument open must
 // have the slots of all open orders, oldest first.
 func (s *Store) checkIndexes(open []uint32) error {
-	first, expiring, of := uint32(0), 0, map[uint16][]uint32{}
+	first, expiring := uint32(0), 0
 	for _, slot := range open {
 		o, t := s.At(slot), s.Terms(slot)
 		if s.Find(o.Session, &o.Name) != slot || t.Expire != 0 && s.due[t.due] != slot {
 			return fmt.Errorf("order %d is not found by its id, or in the heap", o.ID)
 		}
-		of[o.Session] = append(of[o.Session], slot)
 		if t.Expire != 0 {
 			expiring++
 			if first == 0 || t.Expire < s.Terms(first).Expire {
@@ -129,11 +128,6 @@ func (s *Store) checkIndexes(open []uint32) error {
 	}
 	if due, _ := s.NextDue(); due != first || expiring != len(s.due) {
 		return fmt.Errorf("slot %d is due, want %d; %d expire, the heap has %d", due, first, expiring, len(s.due))
-	}
-	for session, want := range of {
-		if got := s.OfSession(session, len(want), nil); !slices.Equal(got, want) {
-			return fmt.Errorf("session %d has the slots %d, want %d", session, got, want)
-		}
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ func BenchmarkInstructions(b *testing.B) {
 		b.Run(w.name, func(b *testing.B) {
 			var c counts
 			var err error
-			switch count := func() counts { return countInstructions(b, w.name) }; {
+			switch count := func() counts { return countInstructions(b, "TestAllocationsPerRequest", w.name) }; {
 			case *storeBudgets:
 				c = count()
 				err = os.WriteFile(budgetsFile, []byte(withBudget(readPage(b), w.name, c)), 0o644)
@@ -122,8 +122,8 @@ func BenchmarkInstructions(b *testing.B) {
 	}
 }
 
-// countInstructions runs a workload under callgrind.
-func countInstructions(b *testing.B, workload string) counts {
+// countInstructions runs a workload, which is a subtest of the given test, under callgrind.
+func countInstructions(b *testing.B, test, workload string) counts {
 	dir := os.Getenv("CALLGRIND_DIR")
 	if dir == "" {
 		dir = b.TempDir()
@@ -134,7 +134,7 @@ func countInstructions(b *testing.B, workload string) counts {
 	}
 	c := exec.Command("valgrind", "--tool=callgrind", "--instr-atstart="+atStart, "--zero-before=*/bench.startCount",
 		"--dump-before=*/bench.stopCount", "--callgrind-out-file="+profile,
-		os.Args[0], "-test.v", "-test.run=^TestAllocationsPerRequest$/^"+workload+"$")
+		os.Args[0], "-test.v", "-test.run=^"+test+"$/^"+workload+"$")
 	c.Env = append(os.Environ(), "GODEBUG=asyncpreemptoff=1", "GOMAXPROCS=1")
 	out, err := c.CombinedOutput()
 	dump, _ := os.ReadFile(profile + ".1")

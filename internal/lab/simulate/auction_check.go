@@ -100,7 +100,10 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 		if cancel, is := record.(book.TradeCancel); is && (e.Kind == book.RecordDone || e.Kind == book.RecordRefused) {
 			a.answered(cancel, e)
 		} else if int(e.Session) > len(a.w.clients) || int(e.Instrument) > len(a.w.plan.symbols) {
-			a.take(e, reference)
+			if e.Kind == book.Accepted { // a command may execute several orders that have waited
+				reference = a.reference()
+			}
+			a.take(e, reference, isWithdrawn(events[i:]))
 		} else {
 			a.others = append(a.others, *e)
 			if e.Feed == 'S' && e.Code == book.StartOfMessages {
@@ -175,8 +178,15 @@ func (a *auctions) checkInTime(e *book.Event) {
 	}
 }
 
-// take follows an event. reference is the last price before the command.
-func (a *auctions) take(e *book.Event, reference int64) {
+// isWithdrawn reports whether the first event's order is cancelled on request in the second event.
+// An order that waits for an auction is accepted early for that.
+func isWithdrawn(events []book.Event) bool {
+	return len(events) > 1 && events[1].Kind == book.Cancelled && events[1].OrderID == events[0].OrderID &&
+		events[1].Reason == book.UserRequest
+}
+
+// take follows an event. reference is the last price before the event's order or auction.
+func (a *auctions) take(e *book.Event, reference int64, withdrawn bool) {
 	w, o := a.w, a.orders[e.OrderID]
 	switch e.Kind {
 	case book.TradingStateChanged:
@@ -188,13 +198,17 @@ func (a *auctions) take(e *book.Event, reference int64) {
 		}
 	case book.Accepted:
 		a.checkInTime(e)
-		if a.halted || a.phase == book.PhaseClosed || a.uncross != nil {
+		if a.halted || !withdrawn && (a.phase == book.PhaseClosed || a.uncross != nil) {
 			w.violated("command %d: order %d is accepted in the phase %v; halted: %v", e.Index, e.OrderID, a.phase, a.halted)
 		}
 		o = &bid{id: e.OrderID, side: e.Side, price: e.Price, open: e.Leaves}
 		a.orders[e.OrderID] = o
 		if e.TIF != book.OnClose || a.phase == book.PhaseClosingCall {
 			a.place(o)
+		}
+	case book.Rejected, book.CancelRejected:
+		if e.Reason == book.AuctionUnderWay {
+			w.violated("command %d: a request is rejected instead of waiting for the auction", e.Index)
 		}
 	case book.Rested:
 		a.place(o)

@@ -193,7 +193,7 @@ func (c *client) answered(o *operation, r *report) {
 	}
 	o.halted = c.w.halted(o.symbol, r.Index)
 	o.pastIDCounts = c.w.plan.pieces > 0 && r.Reason != book.UnknownOrder
-	o.returned, o.index, o.day = c.w.net.Now(), r.Index, r.day
+	o.returned, o.index, o.position, o.day = c.w.net.Now(), r.Index, r.position, r.day
 	if !o.abandoned {
 		c.waiting--
 	}

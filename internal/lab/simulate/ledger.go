@@ -38,6 +38,7 @@ type report struct {
 	book.Event
 	execID                  string
 	generation, resets, day int
+	position                int // among the events of its command
 
 	// How the client first received it: a checksum of its contents (0: not yet), and its place.
 	sum       uint64
@@ -73,9 +74,9 @@ func (l *ledger) resetByDay() {
 }
 
 // file takes an event of the session, on a day and with or without a connection.
-func (l *ledger) file(e *book.Event, day int) error {
+func (l *ledger) file(e *book.Event, day, position int) error {
 	if e.OutSeq != 0 {
-		if err := l.number(e, day); err != nil {
+		if err := l.number(e, day, position); err != nil {
 			return err
 		}
 	}
@@ -88,7 +89,7 @@ func (l *ledger) file(e *book.Event, day int) error {
 	return nil
 }
 
-func (l *ledger) number(e *book.Event, day int) error {
+func (l *ledger) number(e *book.Event, day, position int) error {
 	asked := e.OutSeq == 1 && e.Kind == book.SessionMessageSent && e.Flags&book.ResetNumbers != 0
 	if asked {
 		l.resets++
@@ -109,7 +110,7 @@ func (l *ledger) number(e *book.Event, day int) error {
 		if l.byExecID == nil {
 			l.byExecID = map[string]int{}
 		}
-		r := report{Event: *e, execID: execID(e), generation: l.generation(), resets: l.resets, day: day}
+		r := report{Event: *e, execID: execID(e), generation: l.generation(), resets: l.resets, day: day, position: position}
 		m.report, l.byExecID[r.execID] = len(l.reports), len(l.reports)
 		l.reports = append(l.reports, r)
 	case book.CarriedOver:

@@ -29,12 +29,10 @@ type operation struct {
 	price, qty       int64
 	called, returned int64 // virtual ns; returned 0: not answered
 	index            uint64
+	position         int // of its answer among the command's events
 	answers          int
 	// requeues: a replacement always loses the order's place, as over OUCH.
 	requeues bool
-	// refusedOUCH is set for an OUCH order that the gateway refuses. The book executes it as a
-	// Tick.
-	refusedOUCH bool
 	// halted: it was executed while its instrument was halted.
 	halted bool
 	// pastIDCounts: an id from an earlier day may lead to the order. Under the newest rules it does
@@ -105,7 +103,9 @@ func (h *clientReport) same(m *clientReport) bool {
 // are the sessions whose orders the exchange cancelled, by the command, days the changes of day,
 // and pieces how many orders end at a time; 0: all.
 func witness(operations []operation, reports []clientReport, canceled map[uint64]int, days []dayChange, pieces int) error {
-	slices.SortStableFunc(operations, func(a, b operation) int { return cmp.Compare(a.index, b.index) })
+	slices.SortStableFunc(operations, func(a, b operation) int {
+		return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.position, b.position))
+	})
 	if err := realTime(operations); err != nil {
 		return err
 	}
@@ -113,6 +113,7 @@ func witness(operations []operation, reports []clientReport, canceled map[uint64
 		return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.session, b.session))
 	})
 	m := newModel()
+	m.newest = pieces > 0
 	var expected []clientReport
 	for len(reports) > 0 || len(operations) > 0 {
 		index := ^uint64(0)
@@ -141,13 +142,21 @@ func witness(operations []operation, reports []clientReport, canceled map[uint64
 		switch {
 		case len(operations) > 0 && operations[0].index == index:
 			what = operations[0].text()
-			expected = m.apply(&operations[0], expected)
-			// An OUCH Replace also ends a piece, as do a refused OUCH order and each command while
-			// the market is closed.
-			if m.closed || operations[0].requeues || operations[0].refusedOUCH {
+			answered := 1
+			for answered < len(operations) && operations[answered].index == index {
+				answered++
+			}
+			if answered > 1 && !m.hasCondemned() {
+				return fmt.Errorf("command %d answered two requests: %s and %s", index, what, operations[1].text())
+			}
+			if m.waitsForCancels(&operations[0]) {
 				expected = m.cancelSome(reports[:n], pieces, expected)
 			}
-			operations = operations[1:]
+			expected = m.applyInTurn(operations[:answered], expected)
+			operations = operations[answered:]
+			if m.closed { // each command may end a piece while the market is closed
+				expected = m.cancelSome(reports[:n], pieces, expected)
+			}
 		case m.closed: // also an OUCH request that only ends its own order
 			expected = m.cancelSome(reports[:n], pieces+1, expected)
 		case pieces > 0:
@@ -181,9 +190,6 @@ func realTime(operations []operation) error {
 	latest := 0
 	for k := range operations {
 		o, before := &operations[k], &operations[latest]
-		if k > 0 && o.index == operations[k-1].index {
-			return fmt.Errorf("command %d answered two requests: %s and %s", o.index, operations[k-1].text(), o.text())
-		}
 		if o.returned < before.called {
 			return fmt.Errorf("%s was command %d and answered at %d ns; %s, sent later, at %d ns, was command %d", o.text(), o.index, o.returned,
 				before.text(), before.called, before.index)

@@ -18,6 +18,9 @@ type model struct {
 	// names are the ids that have led to an order, with true for today's; nil: all do.
 	names  map[ownID]bool
 	closed bool // between two days
+	newest bool // the exchange has the newest cluster version, and not the first
+	// defersMatching is true while an order is accepted without being matched (applyInTurn).
+	defersMatching bool
 }
 
 // ownID is a client's id for an order or a request.
@@ -59,7 +62,7 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 		answer.exec, answer.left = '0', o.qty
 		return m.arrive(modelOrder{owner: own, order: o.order, symbol: o.symbol, side: o.side, price: o.price, total: o.qty}, o.tif, append(reports, answer))
 	}
-	at := slices.IndexFunc(m.resting, func(r modelOrder) bool { return r.owner.session == o.client && r.order == o.order })
+	at := m.find(o)
 	if today, ever := m.names[ownID{o.client, o.orig}]; m.names != nil && !today && !(ever && o.pastIDCounts) {
 		at = -1
 	}
@@ -82,7 +85,8 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 		}
 		return append(reports, answer)
 	}
-	if m.closed || o.halted {
+	inAnyPhase := m.newest && !o.requeues && o.price == r.price && o.qty < r.total && (!m.closed || o.tif == r.tif)
+	if (m.closed || o.halted) && !inAnyPhase {
 		answer.exec = 'R'
 		return append(reports, answer)
 	}
@@ -97,6 +101,41 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 	m.resting = slices.Delete(m.resting, at, at+1)
 	r.price, r.total = o.price, o.qty
 	return m.arrive(r, o.tif, reports)
+}
+
+func (m *model) hasCondemned() bool {
+	return slices.ContainsFunc(m.resting, func(r modelOrder) bool { return r.condemned })
+}
+
+// waitsForCancels reports whether a request is executed only after a piece of a cancel on
+// disconnect. All clients belong to one firm, so the orders and replacements of all of them wait.
+func (m *model) waitsForCancels(o *operation) bool {
+	at := m.find(o)
+	return !m.closed && m.hasCondemned() && (o.kind == 'D' || o.kind == 'G' && (at < 0 || !m.resting[at].condemned))
+}
+
+// find returns the place of a request's order in m.resting, or -1.
+func (m *model) find(o *operation) int {
+	return slices.IndexFunc(m.resting, func(r modelOrder) bool { return r.owner.session == o.client && r.order == o.order })
+}
+
+// applyInTurn carries out the requests that one command has answered. If a request has waited, and
+// the next one cancels or reduces its order, the order is matched only after that.
+func (m *model) applyInTurn(all []operation, reports []clientReport) []clientReport {
+	unmatched := false
+	for i := range all {
+		o, next := &all[i], &all[min(i+1, len(all)-1)]
+		lowers := next.kind == 'F' || next.kind == 'G' && !next.requeues && next.price == o.price && next.qty < o.qty
+		m.defersMatching = next != o && next.client == o.client && next.order == o.order && lowers
+		reports = m.apply(o, reports)
+		if at := m.find(o); at >= 0 && unmatched && !m.defersMatching {
+			r := m.resting[at]
+			m.resting = slices.Delete(m.resting, at, at+1)
+			reports = m.arrive(r, r.tif, reports)
+		}
+		unmatched = m.defersMatching
+	}
+	return reports
 }
 
 func (m *model) name(id ownID) {
@@ -118,6 +157,11 @@ func (o *modelOrder) crosses(r *modelOrder) bool {
 
 // arrive lets an order trade with what rests, and rest or end.
 func (m *model) arrive(o modelOrder, tif book.TimeInForce, reports []clientReport) []clientReport {
+	if m.defersMatching {
+		o.tif = tif
+		m.rest(o)
+		return reports
+	}
 	if tif == book.FillOrKill {
 		available := int64(0)
 		for i := range m.resting {

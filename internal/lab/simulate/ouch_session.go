@@ -126,7 +126,6 @@ func (s *ouchSession) request(o *operation) {
 		o.kind, o.order, o.orig = 'D', o.id, book.ClientID{}
 	}
 	r := ouchRequest(o)
-	o.refusedOUCH = o.kind == 'D' && o.symbol == "NONE"
 	if o.kind != 'D' {
 		r.UserRefNum, r.OrigUserRefNum = order.number, order.number
 		o.orig, o.requeues, o.void = order.id, true, order.over

@@ -102,7 +102,7 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 		if e.Session == 0 {
 			continue
 		}
-		if err := t.ledgers[e.Session].file(e, r.w.days.begun); err != nil {
+		if err := t.ledgers[e.Session].file(e, r.w.days.begun, i); err != nil {
 			r.w.violated("%v", err)
 			return
 		}

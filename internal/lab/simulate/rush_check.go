@@ -29,6 +29,7 @@ type rushOrder struct {
 	id                  book.ClientID
 	session, instrument uint16
 	expire              int64
+	canRest             bool
 	// ended says what has ended the order; empty: nothing has.
 	ended string
 }
@@ -98,7 +99,8 @@ func (r *rushRules) followSeller(c *book.Command, number uint16, s book.Session)
 func (r *rushes) followRequest(m *book.Market, c *book.Command, events []book.Event) {
 	switch c.Kind {
 	case book.Enter:
-		r.waiting[c.ClientID] = &rushOrder{id: c.ClientID, session: c.Session, instrument: c.Instrument, expire: c.Expire}
+		r.waiting[c.ClientID] = &rushOrder{id: c.ClientID, session: c.Session, instrument: c.Instrument, expire: c.Expire,
+			canRest: c.TIF != book.ImmediateOrCancel}
 	case book.Cancel:
 		r.end("its cancel was sequenced", func(o *rushOrder) bool { return o.session == c.Session && o.id == c.OrigID })
 		if !slices.ContainsFunc(events, func(e book.Event) bool { return e.ClientID == c.ClientID }) {
@@ -107,7 +109,7 @@ func (r *rushes) followRequest(m *book.Market, c *book.Command, events []book.Ev
 	case book.MassCancel:
 		refused := slices.ContainsFunc(events, func(e book.Event) bool { return e.Kind == book.MassCancelled && e.Reason != 0 })
 		r.end("its mass cancel was sequenced", func(o *rushOrder) bool {
-			return o.session == c.Session && o.instrument == c.Instrument && !refused
+			return o.session == c.Session && o.instrument == c.Instrument && o.canRest && !refused
 		})
 	}
 }
@@ -123,6 +125,9 @@ func (r *rushes) take(e *book.Event, hourly uint16) {
 	case book.Rejected:
 		delete(r.waiting, e.ClientID)
 	case book.Cancelled:
+		if o := r.orders[e.OrderID]; o != nil && o.ended == "" && e.Reason == book.UserRequest {
+			r.w.violated("command %d: order %d is cancelled, although no request was meant for it", e.Index, e.OrderID)
+		}
 		delete(r.orders, e.OrderID)
 	case book.Filled:
 		if why := r.whyNoTrade(e, hourly); why != "" {
@@ -172,6 +177,12 @@ func (r *rushes) countMeeting(c *book.Command, events []book.Event) {
 		}
 	}
 	switch {
+	case c.Kind == book.MassCancel:
+		for _, o := range r.orders {
+			if o != nil && o.session == c.Session && !o.canRest { // the mass cancel has spared this order
+				r.w.came[rushesMassCancelled]++
+			}
+		}
 	case c.Kind == book.SetPhase:
 		r.w.came[rushesClosed]++
 	case c.Kind == book.NewDay:

@@ -146,14 +146,15 @@ func (r *rushes) begin(o obstacle) {
 }
 
 // buy sends the large order, and a small one that waits behind it. A seller that is to meet its
-// cancel on disconnect leaves first.
+// cancel on disconnect leaves first. Only the small order can rest, so a mass cancel ends only that
+// order.
 func (r *rushes) buy() {
 	r.bought = true
 	if r.obstacle == disconnect && r.seller.link != nil {
 		r.seller.link.sever(r.w.net.Now(), r.w.net.Now())
 	}
 	r.send(r.buyer, "D", "11=b%d|54=1|38=%d|40=2|44=10.00|59=3", r.begun, rushIcebergs*rushLots-1)
-	r.send(r.buyer, "D", "11=w%d|54=1|38=1|40=2|44=10.00|59=3", r.begun)
+	r.send(r.buyer, "D", "11=w%d|54=1|38=1|40=2|44=10.00|59=0", r.begun)
 }
 
 // obstruct makes something due while the large order is being matched. A request has to leave right

@@ -1,0 +1,133 @@
+package book
+
+import "slices"
+
+// The requests about one order are answered in the sequence of their arrival. So a reduction waits
+// if a Replace of its order is waiting, although the order can still trade at its old price. From
+// cluster version 16 on, such a reduction protects the order at once:
+//
+//  1. The open order is cut to the new total quantity, with a report that answers no request.
+//  2. Each earlier Replace is executed at its turn, and may raise the quantity. The order is then
+//     cut again before it is matched.
+//  3. The reduction itself is answered at its turn.
+
+// orderOfChain returns the slot of the open order that a request is about, or 0 if the order has
+// ended, is about to end, or is itself waiting.
+func (m *Market) orderOfChain(r *waitingRequest) uint32 {
+	slot := m.orders.Find(r.Session, r.OrigID.raw())
+	if m.order(slot).ID != r.chain {
+		slot = m.orders.FindID(r.Session, r.chain)
+	}
+	if slot == 0 || m.isVoid(slot) && !m.venue.allocated(&m.orders, slot) {
+		return 0
+	}
+	return slot
+}
+
+// inTicksAndLots returns a request about an open order with its price in ticks and its total
+// quantity in lots, whatever the request's protocol has left out.
+func (m *Market) inTicksAndLots(c Command, slot uint32) Command {
+	if o := m.order(slot); c.Protocol == OUCH {
+		c.Price /= m.ref.Instruments[o.Instrument].Tick
+		c.Qty = m.ref.lotsLeft(o, c.Qty)
+		return c
+	}
+	command, copied := m.cmd, m.request
+	m.cmd, m.request = &m.request, c
+	m.completeRequest(slot, nil)
+	c = m.request
+	m.cmd, m.request = command, copied
+	return c
+}
+
+// waitsForFills reports whether the command, which has to wait as r, cancels or reduces an order
+// that a running auction may fill. A reduction does not pass the order's other waiting requests.
+func (m *Market) waitsForFills(r *waitingRequest) bool {
+	if !m.rules.waitsForAuctions() || m.venue.of[r.instrument].step != filling || r.Kind == Enter {
+		return false
+	}
+	slot, chain := m.orderOfChain(r), m.waiting.byChain[r.chain]
+	if slot == 0 || !m.venue.allocated(&m.orders, slot) {
+		return false
+	}
+	return r.cancelsWhole() || m.reduces(m.cmd, slot) && (len(chain) == 0 || chain[len(chain)-1].place == behindFills)
+}
+
+// cutAtOnce does step 1 if the command, which has to wait as r, is a reduction.
+func (m *Market) cutAtOnce(r *waitingRequest) {
+	earlier := m.waiting.byChain[r.chain]
+	if !m.rules.reducesBehindReplace() || len(earlier) == 0 || r.Reason != NoReason || r.Kind == Enter {
+		return
+	}
+	slot := m.orderOfChain(r)
+	if slot == 0 {
+		return
+	}
+	named := m.waiting.named(r.Session, &r.OrigID)
+	total, reduces := m.reducedTotal(slot, named)
+	if !reduces {
+		return
+	}
+	if named != nil { // an OUCH request may be a resend, which is not meant for later replacements
+		earlier = earlier[:slices.Index(earlier, named)+1]
+	}
+	for _, before := range earlier {
+		m.work.step()
+		if !before.isCut || total < before.cutTo {
+			before.isCut, before.cutTo = true, total
+		}
+	}
+	o := m.order(slot)
+	mayBecomeFillable := o.conditions()&AllOrNone != 0 && total > int64(o.cum())
+	if !mayBecomeFillable && !m.venue.allocated(&m.orders, slot) {
+		m.cut(slot, total)
+	}
+}
+
+// reducedTotal reports whether the command only lowers the quantity of an open order, or the
+// quantity that the waiting Replace in the argument named asks for. That argument is nil if the
+// command names the order by an id that the book knows. The result total is in lots.
+func (m *Market) reducedTotal(slot uint32, named *waitingRequest) (total int64, reduces bool) {
+	c, o := m.inTicksAndLots(*m.cmd, slot), m.order(slot)
+	switch {
+	case c.Protocol == OUCH:
+		valid := m.cmd.Qty >= 0 && (c.Kind == Cancel || c.Kind == Reduce && isLetterOf(c.Code, o.side()))
+		return c.Qty, valid && (named != nil || c.Qty < int64(o.Qty) && m.isNoResend(slot))
+	case c.Kind != Replace || c.Qty < 1 || c.Reason != NoReason || c.differs(&m.ref, o.Kind, o.ID):
+		return 0, false
+	case m.reduces(m.cmd, slot):
+		return c.Qty, true
+	}
+	if chain := m.waiting.byChain[o.ID]; named == nil {
+		named = chain[len(chain)-1]
+	}
+	before := m.inTicksAndLots(named.Command, slot)
+	return c.Qty, before.Kind == Replace && c.Qty < before.Qty && c.Price == before.Price &&
+		c.StopPrice == before.StopPrice && c.Trail == before.Trail && c.Display == before.Display
+}
+
+// isNoResend reports whether the command, an OUCH Cancel or Modify, would reduce the order now. It
+// undoes the mark that orderToReduce leaves, because the command is executed later.
+func (m *Market) isNoResend(slot uint32) bool {
+	name := m.order(slot).Name
+	found := m.orderToReduce()
+	m.order(slot).Name = name
+	return found == slot
+}
+
+// cut lowers an order's total quantity if it is above the given lots, and reports whether the order
+// is still open.
+func (m *Market) cut(slot uint32, total int64) (isOpen bool) {
+	switch o := m.order(slot); {
+	case total <= int64(o.cum()):
+		m.end(slot, UserRequest, nil)
+		return false
+	case total < int64(o.Qty):
+		m.markResized(o)
+		e := m.shrink(slot, o.Qty-uint32(total))
+		e.Reason = UserRequest
+		m.orders.flagIfAmended(m.rules, e, slot)
+		m.send(e, o.Session)
+	}
+	return true
+}

@@ -1,0 +1,160 @@
+package book
+
+import (
+	"strings"
+	"testing"
+)
+
+// makersStory returns a market whose sweeps and auctions handle one order in each piece. OTHER has
+// the FIX session B and the OUCH account O.
+func makersStory(t *testing.T, behaviour int, lines string) webStory {
+	s := backlogStory(t, behaviour)
+	s.m.sweeps.sizes = sizes{piece: 1, end: 1}
+	s.say(strings.Split("session O of=OTHER ouch; O logon; "+lines, ";")...)
+	return s
+}
+
+// Each case has the lines that prepare the market, the lines under test, and the reports that the
+// firm OTHER must get. Cluster version 15 must give other reports.
+func TestWhatAMarketMakerMeets(t *testing.T) {
+	const (
+		quotes = "B enter a sell 1@100 ABC; B enter b sell 1@100 ABC; B enter c sell 1@100 ABC; B enter d sell 1@100 ABC"
+		gone   = " cancelled 0/1 cancelled on request"
+		pulled = "a" + gone + ", b" + gone + ", then, c" + gone + ", d" + gone + ", m mass-cancelled 0/4"
+		offers = "A enter a sell 1@100 ABC; A enter b sell 1@100 ABC; A enter c sell 1@100 ABC; A enter far buy 1@1 XYZ; " +
+			"B enter live sell 1@105 ABC; A mass-cancel m session"
+		large   = "A enter bid buy 9@90 ABC; A enter s sell 1000@100 ABC show=1; A enter large buy 2000@120 ABC ioc"
+		auction = "phase ABC intraday; B enter big buy 9@100 ABC; A enter s sell 1@100 ABC; A enter t sell 1@100 ABC; " +
+			"A enter stop sell 5@market ABC stop=100; phase ABC continuous"
+		cut = " reduced 10/10 cancelled on request"
+	)
+	for _, c := range [][3]string{
+		// The firm's own cancelled orders.
+		{quotes, "B mass-cancel m session; B enter n buy 1@100 ABC post", pulled + ", n accepted 1/1"},
+		{quotes + "; limits OTHER max_open_orders=1", "B mass-cancel m session; O enter 1 buy 1@1 XYZ", pulled + ", 1 accepted 1/1"},
+		{quotes, "B mass-cancel m session; B enter n buy 1@100 ABC post; B mass-cancel again session buy",
+			pulled + ", n accepted 1/1, n" + gone + ", again mass-cancelled 0/1"},
+		{quotes, "B mass-cancel m session; B status-all q",
+			"a" + gone + ", told 0/0 unknown order, then, b" + gone + ", c" + gone + ", d" + gone + ", m mass-cancelled 0/4"},
+		// Another firm's cancelled orders.
+		{offers, "B enter n buy 1@102 ABC post", "n accepted 1/1, then"},
+		{offers, "B enter n buy 1@best ABC", "n accepted 1/1, live filled 0/1, n filled 0/1, then"},
+		{"O enter 1 buy 1@90 ABC post; " + offers, "O replace 2 1 1@102 post", "2 replaced 1/1, then"},
+		// Orders that cannot rest.
+		{large, "B enter h sell 1@90 ABC ioc; B mass-cancel m session", "m mass-cancelled 0/0, then, h accepted 1/1, h filled 0/1"},
+		{large, "B enter h sell 1@market ABC; B mass-cancel m session; phase ABC intraday",
+			"m mass-cancelled 0/0, then, h accepted 1/1, h" + gone},
+		// A reduction behind a waiting Replace.
+		{"O enter 1 sell 99@110 ABC; " + large, "O replace 2 1 99@130; O cancel 2 10", "1" + cut + ", then, 1 filled 0/10"},
+		{"O enter 1 sell 99@110 ABC; " + large, "O replace 2 1 99@130; O modify 1 0 code=S", "1 cancelled 0/99 cancelled on request, then"},
+		{"B enter q sell 99@125 ABC; " + large, "B replace r q 99@130; B replace less r 10@130",
+			"q" + cut + ", then, r replaced 99/99, less reduced 10/10"},
+		{"O enter 1 sell 99@125 ABC; " + large, "O replace 2 1 99@90; O replace 3 2 99@130; O cancel 3 5",
+			"1 reduced 5/5 cancelled on request, then, 2 replaced 99/99, 2 reduced 5/5 cancelled on request, 2 filled 0/5"},
+		// A reduction while the instrument does not trade.
+		{"B enter q buy 9@90 ABC; halt ABC", "B replace less q 2@90; B replace moved less 1@91",
+			"less reduced 2/2, moved cancel-rejected 2/2 instrument is halted, then"},
+		{"B enter q buy 9@90 ABC gtc; phase ABC closed", "B replace less q 2@90", "less reduced 2/2, then"},
+		{"B enter q buy 9@90 ABC aon; phase ABC intraday", "B replace less q 2@90", "less reduced 2/2, then"},
+		// A running auction. The stop enters when continuous trading begins.
+		{auction, "B enter n sell 1@102 ABC post", "then, big filled 7/9, big filled 2/9, n accepted 1/1"},
+		{auction, "B enter n sell 1@102 ABC; B cancel c n", "n accepted 1/1, c" + gone + ", then, big filled 7/9, big filled 2/9"},
+		{auction, "B cancel c big", "then, big filled 7/9, c cancelled 0/9 cancelled on request"},
+		{auction, "B replace less big 3@100", "then, big filled 7/9, less reduced 1/3, less filled 0/3"},
+		{"B enter x buy 1@1 XYZ; " + auction, "B mass-cancel m session; B enter y buy 1@1 XYZ",
+			"x" + gone + ", y accepted 1/1, then, big filled 7/9, big cancelled 0/9 cancelled on request, m mass-cancelled 0/2"},
+	} {
+		if got := makersStory(t, MakersBehaviour, c[0]).reportsOfOther(c[1]); got != c[2] {
+			t.Errorf("%s:\n%s\nshould be\n%s", c[1], got, c[2])
+		}
+		if makersStory(t, TurnsBehaviour, c[0]).reportsOfOther(c[1]) == c[2] {
+			t.Errorf("%s: cluster version 15 has the new result", c[1])
+		}
+	}
+}
+
+func TestAMassCancelLooksOnlyAtWhatItCancels(t *testing.T) {
+	s := backlogStory(t, MakersBehaviour)
+	s.many(3000, "A enter a# buy 1@9 ABC gtc; B enter x# buy 1@9 XYZ gtc")
+	s.many(10, "B enter b# buy 1@1 ABC gtc")
+	s.play("system M") // the end of the day is no reason for a refusal
+	before := s.m.work.looked
+	s.play("B mass-cancel m session ABC")
+	if looked := s.m.work.looked - before; looked != 10 || s.m.Resting() != 6000 {
+		t.Errorf("the mass cancel has looked at %d orders, and %d rest", looked, s.m.Resting())
+	}
+}
+
+func TestOnlyAFloodOfMassCancelsIsRefused(t *testing.T) {
+	s := makersStory(t, MakersBehaviour, "B enter b buy 1@1 ABC")
+	s.many(2*walksPerScope, "A enter a# buy 1@9 ABC")
+	s.many(walksPerScope-1, "A mass-cancel m# session ABC")
+	for i, line := range []string{"A mass-cancel last session ABC", "A mass-cancel more session ABC", "A mass-cancel x session XYZ",
+		"A mass-cancel all session", "B mass-cancel m session ABC"} {
+		if why := s.refusal(line); (why == TooManyMassCancels) != (i == 1) {
+			t.Errorf("%s: %q", line, why)
+		}
+	}
+}
+
+// An order waits only if it reaches more cancelled orders than one command may end.
+func TestCancelledOrdersDelayOnlyOrdersThatReachThem(t *testing.T) {
+	s := backlogStory(t, MakersBehaviour)
+	s.many(2000, "A enter a# sell 1@100 ABC")
+	s.play("A mass-cancel m session; A enter own buy 1@100 ABC post")
+	got := s.reportsOfOther("B enter below buy 1@99 ABC; B enter ask sell 1@103 ABC; B enter above buy 1@102 ABC post")
+	if want := "below accepted 1/1, ask accepted 1/1, then, above accepted 1/1"; got != want || s.m.Resting() != 4 {
+		t.Errorf("%d orders rest after: %s", s.m.Resting(), got)
+	}
+}
+
+func TestMoreQuotesThanMayWaitFollowAMassCancel(t *testing.T) {
+	s := makersStory(t, MakersBehaviour, "tick")
+	s.m.shares.waitingPerFirm = 4
+	s.many(40, "B enter a# sell 1@100 ABC")
+	s.play("B mass-cancel m session")
+	s.many(20, "B enter n# sell 1@101 ABC")
+	s.drain()
+	if s.m.Resting() != 20 {
+		t.Errorf("%d of 20 new quotes rest", s.m.Resting())
+	}
+}
+
+func TestAnOUCHRequestDoesNoPieceOfOtherWork(t *testing.T) {
+	for behaviour, wantPiece := range map[int]bool{TurnsBehaviour: true, MakersBehaviour: false} {
+		s := makersStory(t, behaviour, "O enter 1 buy 1@1 XYZ; A enter s sell 1000@100 ABC show=1; A enter b buy 1000@100 ABC")
+		before := s.m.Volume()
+		s.play("O replace 2 1 1@2")
+		if traded := s.m.Volume() - before; (traded != 0) != wantPiece {
+			t.Errorf("cluster version %d: %d have traded in another instrument", behaviour, traded)
+		}
+	}
+}
+
+// More orders expire at the same time than the next command ends at its start.
+func TestExpiredOrdersAreNotInTheWay(t *testing.T) {
+	for _, request := range []Command{
+		{Kind: Enter, Price: 102, Conditions: PostOnly}, {Kind: Enter, Type: MarketToLimit},
+		{Kind: Replace, OrigID: name("bid"), Price: 102},
+	} {
+		o := &oracle{limits: oracleLimits, feed: newFeedBook()}
+		o.market, o.naive = openMarket(t, o.limits, 3, 4)
+		o.endInPieces(1 << 20)
+		play := func(id string, c Command) {
+			c.Session, c.Epoch, c.InSeq, c.Instrument, c.Qty, c.ClientID = 1, 1, o.naive.nextIn[1], 1, 1, name(id)
+			if _, err := o.play(c, false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		play("bid", Command{Kind: Enter, Price: 90, Conditions: PostOnly})
+		play("live", Command{Kind: Enter, Side: Sell, Price: 105})
+		for i := range 2 * expireByAny {
+			play(strings.Repeat("x", i+1), Command{Kind: Enter, Side: Sell, Price: 100, TIF: GoodTillDate, Expire: second})
+		}
+		request.Time = second
+		play("new", request)
+		if bid, _ := o.market.Best(1, Buy); bid != 102 && o.market.Statistics(1).Last != 105 {
+			t.Errorf("%s: the order neither rests nor trades", brief(request))
+		}
+	}
+}
