@@ -36,7 +36,7 @@ func (m *Market) findTarget() (slot uint32, request clientid.Place) {
 		reason = TooLateToCancel
 	case slot == 0:
 		reason = m.unknownOrderReason(&c.OrigID)
-	case m.venue.allocated(&m.orders, slot):
+	case m.venue.of[o.Instrument].frozen() && m.venue.allocated(&m.orders, slot):
 		reason = AuctionUnderWay
 	}
 	switch {

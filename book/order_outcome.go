@@ -59,14 +59,14 @@ func (m *Market) findOrder(id *ClientID) (slot uint32, over *clientid.Outcome) {
 // or to be cancelled (see endingNow).
 func (m *Market) findSessionOrder(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
 	slot, over = m.lookUpClientID(session, id)
-	if slot != 0 {
+	if slot != 0 && m.sweeps.mayEnd(m.order(slot)) { // the cheap test saves a call for most requests
 		if why := m.endingNow(slot); why != NoReason {
 			m.end(slot, why, nil)
 			return m.lookUpClientID(session, id)
 		}
-		if m.ids.Uncarried() > 0 {
-			m.carry(slot)
-		}
+	}
+	if slot != 0 && m.ids.Uncarried() > 0 {
+		m.carry(slot)
 	}
 	return slot, over
 }
@@ -75,7 +75,7 @@ func (m *Market) findSessionOrder(session uint16, id *ClientID) (slot uint32, ov
 // cancel in progress has selected it. It returns NoReason for an order that may still get a fill in
 // an auction in progress, because such an order ends after the fills.
 func (m *Market) endingNow(slot uint32) Reason {
-	if !m.sweeps.mayEnd(m.order(slot)) || m.venue.allocated(&m.orders, slot) {
+	if m.venue.allocated(&m.orders, slot) {
 		return NoReason
 	}
 	return m.endingReason(slot)
