@@ -183,7 +183,7 @@ func (n *naive) halt(i uint16, halt bool) {
 		return
 	}
 	n.showState(i)
-	if n.fromVersion15 && (l.phase == PhaseVolatilityCall || l.phase.IsCall() && len(l.extended) > 0) {
+	if n.fromVersion16 && (l.phase == PhaseVolatilityCall || l.phase.IsCall() && len(l.extended) > 0) {
 		n.showCorridor(i, n.reference(i), n.corridor(i))
 	}
 	if n.work.on {
