@@ -226,6 +226,8 @@ func (i *Initiator) Send(now int64, r *Request) (number uint32, err error) {
 	// cannot expect an answer.
 	if about := r.targetOrder(); about.number == 0 || i.pending.orders[about] != nil || i.awaited(about) {
 		i.pending.add(r)
+	} else if r.Type == CancelOrder && r.Quantity == 0 {
+		i.pending.addByFormer(r)
 	}
 	i.write(now, r)
 	return r.UserRefNum, nil

@@ -254,3 +254,28 @@ func TestACancelOutlivesARejectedReplace(t *testing.T) {
 	a.talk()
 	expect(t, a.heard(), "4 C 1 10 U")
 }
+
+// A Cancel by a former UserRefNum is resent, whether or not the client had read the Replaced.
+func TestACancelByAFormerNumberIsResent(t *testing.T) {
+	for _, hasRead := range []bool{false, true} {
+		v := newVenue(t, "alice")
+		a := newClient(v, "alice", 1)
+		a.connect()
+		a.talk()
+		replace := order('B', 10, 100)
+		replace.OrigUserRefNum = a.send(replace)
+		replace.Type = ReplaceOrder
+		a.send(replace)
+		if hasRead {
+			a.talk()
+		}
+		a.l.a.Receive(v.now, a.Bytes())
+		a.send(Request{Type: CancelOrder, UserRefNum: replace.OrigUserRefNum})
+		a.Sent(len(a.Bytes())) // the Cancel is lost
+		a.talk()
+		a.heard()
+		a.connect()
+		a.talk()
+		expect(t, a.heard(), "3 C 2 10 U")
+	}
+}

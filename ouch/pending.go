@@ -34,6 +34,18 @@ type pending struct {
 	// quantity, so undoExecution looks the quantity up here.
 	executions []execution
 	executed   int
+	// former is a ring buffer of the latest UserRefNums that still name an order at the exchange,
+	// although a Replace has taken them from the order, or was rejected.
+	former  []formerNumber
+	renamed int
+}
+
+// keptFormer is the size of the ring buffer pending.former.
+const keptFormer = 1 << 10
+
+type formerNumber struct {
+	key   orderKey
+	order *ClientOrder
 }
 
 // keptExecutions is the size of the ring buffer pending.executions. If an older execution is
@@ -132,11 +144,37 @@ func (p *pending) skipReplace(rejected orderKey) {
 		switch q := &p.requests[i]; {
 		case q.Type == ReplaceOrder && q.key() == rejected:
 			order = q.OrigUserRefNum
+			p.keepFormer(rejected, p.orders[q.targetOrder()])
 		case order == 0 || q.targetOrder() != rejected:
 		case q.Type == ReplaceOrder:
 			q.OrigUserRefNum = order
 		case q.Type == CancelOrder && q.Quantity == 0:
 			q.UserRefNum = order
+		}
+	}
+}
+
+// keepFormer remembers another UserRefNum of an order. It does nothing if o is nil.
+func (p *pending) keepFormer(key orderKey, o *ClientOrder) {
+	if o == nil {
+		return
+	}
+	if len(p.former) < keptFormer {
+		p.former = append(p.former, formerNumber{})
+	}
+	p.former[p.renamed%keptFormer] = formerNumber{key, o}
+	p.renamed++
+}
+
+// addByFormer keeps a whole Cancel that names an open order by a former UserRefNum. The kept
+// request has the order's current UserRefNum, as its answer will.
+func (p *pending) addByFormer(cancel *Request) {
+	key := cancel.key()
+	for _, f := range p.former {
+		if f.key == key && p.orders[f.order.key()] == f.order {
+			p.add(cancel)
+			p.requests[len(p.requests)-1].UserRefNum = f.order.UserRefNum
+			return
 		}
 	}
 }
@@ -261,6 +299,12 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 	}
 	total := p.total(o, r, numbered)
 	p.settle(numbered)
+	for i := range p.requests { // the exchange applies a whole Cancel to the replacement
+		if q := &p.requests[i]; q.Type == CancelOrder && q.Quantity == 0 && q.key() == was {
+			q.UserRefNum = key.number
+		}
+	}
+	p.keepFormer(was, o)
 	p.endOrder(was)
 	o.UserRefNum, o.OrderRef, o.ClOrdID = r.UserRefNum, r.OrderRef, r.ClOrdID
 	o.Symbol, o.Side, o.Price = r.Symbol, r.Side, r.Price
