@@ -51,6 +51,14 @@ func (d *delivery) presumeRead(p *period, r *keptReport) {
 	d.presumed++
 }
 
+// acceptPresumed is called when a session's connection was lost with its replica. The client had no
+// chance to end it in order, and nothing suggests that it was stuck. So that connection's presumed
+// fills count as read. Otherwise each restart of a replica could repeat a day's fills.
+func (d *delivery) acceptPresumed(session uint16) {
+	p := &d.periods[session]
+	d.dropPresumed(p, func(r *keptReport) bool { return r.Index >= p.offered })
+}
+
 // dropOldestPresumed drops the session's oldest presumed fill. If other reports stand before that
 // fill, the whole queue has to be copied. It then drops half of the fills, to make that rare.
 func (d *delivery) dropOldestPresumed(p *period) {

@@ -10,7 +10,9 @@ func TestAFillIsRepeatedUnlessItWasRead(t *testing.T) {
 		{"the clients die", filled + "; O disconnect; A disconnect", next, "", "again:1 again:a"},
 		{"the clients close", filled + "; O closes; A closes", next, "", ""},
 		{"a login after the fill", filled + "; O resume 3; A closes", next, "", ""},
-		{"a login before the fill", filled + "; O resume 2; A closes", next, "", "again:1"},
+		{"a login before the fill", filled + "; O disconnect; O resume 2; A closes", next, "", "again:1"},
+		{"the replica fails", filled + "; O logon; A logon", next, "", ""},
+		{"the clients die, and later the replica", filled + "; O disconnect; O logon; O logon; A closes", next, "", "again:1"},
 		{"the clients hang twice", filled + ";" + next + "; O heartbeats; A heartbeats", next, "", "again:1 again:a"},
 	})
 }

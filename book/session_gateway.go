@@ -130,6 +130,7 @@ func (m *Market) moveSessions(gateway uint16, adopts bool) {
 		s, l := &m.sessions.All[number], &m.gateways.links[number]
 		if l.gateway == gateway {
 			l.gateway = 0
+			m.delivery.acceptPresumed(uint16(number))
 			if l.unanswered(s) {
 				// This event makes the second connection repeat its Logon at once.
 				m.sessionClosed(uint16(number), s.Epoch)
@@ -148,6 +149,9 @@ func (m *Market) logon() {
 	c, s := m.cmd, m.sessionOf()
 	if s == nil {
 		return
+	}
+	if s.Connected && m.GatewayOf(c.Session) == 0 { // a running replica would have sent a Disconnect
+		m.delivery.acceptPresumed(c.Session)
 	}
 	at := uint16(c.Gateway())
 	if at == 0 || at > MaxGateway || !m.gateways.streams[at].Open {

@@ -100,7 +100,8 @@ func TestUserRefNumsAcrossAChangeOfDay(t *testing.T) {
 		{"the new numbers reach a late order", low + bids(3), bids(1, 2, 3), "", "A:1 A:2 C:3 A:3"},
 		{"a late request is resent", high + bids(503, 1) + "; O resume 7", bids(503, 1, 2), "", "A:2"},
 		{"counting on", low + bids(3), bids(3, 4), "A:4", "A:4"},
-		{"two days are replayed", low + bids(3) + "; O logon", bids(1, 2, 3, 4), "A:4", "J:1 J:2 A:4"},
+		{"a late request, a login, then 1", low + bids(3) + "; O logon", bids(1, 2, 3, 4), "A:4", "A:1 A:2 C:3 A:3 A:4"},
+		{"two days are replayed", low + bids(3) + "; O resume 0", bids(1, 2, 3, 4), "A:4", "J:1 J:2 A:4"},
 		{"a resend whose answer is replayed", low + "O resume 2", bids(2, 3, 1), "A:2 A:3", "A:3 A:1"},
 		{"a resend from the start", high + "O resume 0", bids(501, 502, 503), "A:501 A:502 A:503", "J:501 J:502 A:503"},
 		{"a resend without a session", high + "O logon", bids(502), "A:502", "J:502"},
@@ -111,7 +112,10 @@ func TestUserRefNumsAcrossAChangeOfDay(t *testing.T) {
 		{"a fresh start", low + "O logon", bids(1, 2), "A:1 A:2", "A:1 A:2"},
 		{"a start after reading", low + "O resume 1; O heartbeats", bids(1, 2), "A:1 A:2", "A:1 A:2"},
 		{"a daily start at 501", bids(501) + "; O closes; day; O logon", bids(501), "A:501", "A:501"},
-		{"an upgrade in between", bids(501) + "; behaviour 16; day; O resume 1", bids(501, 502, 1), "A:502 A:1", "A:502 A:1"},
+		{"the same in the old session", bids(501) + "; O closes; day; O resume 0", bids(501), "A:501", "A:501"},
+		{"a late request after an upgrade", bids(501) + "; behaviour 16; day", bids(502, 1), "A:502 A:1", "A:502 A:1"},
+		{"the morning after an upgrade", bids(1, 2) + "; A enter a sell 5@10; behaviour 16; day; O resume 3", bids(1, 2),
+			"A:1 A:2", "A:1 A:2"},
 	})
 }
 

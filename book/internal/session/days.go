@@ -1,6 +1,10 @@
 package session
 
-import "exchange/book/internal/state"
+import (
+	"slices"
+
+	"exchange/book/internal/state"
+)
 
 // An OUCH client may continue its UserRefNums on a new day, or begin them again. So a UserRefNum of
 // an earlier day may be a new request, or the resend of a request whose answer the client lacks.
@@ -53,6 +57,10 @@ type series struct {
 }
 
 func (s *series) has(number uint32) bool { return s.first <= number && number <= s.last }
+
+// isEstimated reports whether an older cluster version has begun the series, so that its answers
+// are not known. The result counts only while Days.Incomplete is true.
+func (s *series) isEstimated() bool { return s.first != 0 && s.firstAnswer == 0 }
 
 // answerTo returns an upper bound for the sequence number of the answer to a request.
 func (s *series) answerTo(number uint32) uint64 {
@@ -148,12 +156,17 @@ func (d *Days) mayBeResend(n *numbering, number, contents uint32) bool {
 	switch {
 	case !n.earlier.has(number), d.read >= answer, n.earlier.differs(number, contents):
 		return false
+	case d.Incomplete && n.earlier.isEstimated():
+		return false // the gateway has compared the request with the stored answers
 	case n.resentTo != 0:
 		return number > n.resentTo || number != n.earlier.first
 	}
 	recovers, unconfirmed := d.resumes && !n.sentNew, d.confirmed < answer
-	if number == 1 { // most clients begin again here, so one sign of a resend is not enough
+	switch {
+	case number == 1: // most clients begin again here, so one sign of a resend is not enough
 		return recovers && unconfirmed
+	case number == n.earlier.first && d.read == 0: // the client may begin here each day
+		return unconfirmed
 	}
 	return recovers || unconfirmed
 }
@@ -212,9 +225,11 @@ func (n *numbering) endSeries(next uint64) {
 func (s *State) endDay() {
 	d := s.Days
 	d.changed, d.seesStart = true, true
+	used := slices.ContainsFunc(d.channels, func(n numbering) bool { return n.today.first != 0 })
+	estimated := slices.ContainsFunc(d.channels, func(n numbering) bool { return n.today.isEstimated() })
+	d.Incomplete = d.Incomplete && (estimated || !used)
 	for i := range d.channels {
 		n := &d.channels[i]
-		d.Incomplete = d.Incomplete && n.today.first == 0
 		if d.confirmed >= n.late.lastAnswer {
 			n.late = series{}
 		}
@@ -233,7 +248,6 @@ func (d *Days) Login(resumes bool, read, dayStart uint64) {
 	for i := range d.channels {
 		n := &d.channels[i]
 		n.sentNew, n.resentFrom, n.resentTo = false, 0, 0
-		n.mayBeginAgain = n.mayBeginAgain && d.seesStart && read != 0
 	}
 }
 
@@ -264,7 +278,7 @@ func (t *Table) BeginDays() {
 		s.Days = &Days{Incomplete: s.Logons != 0, confirmed: last}
 		for _, index := range append(s.usedChannels(), 0) {
 			if s.NextNumber(index) > 1 {
-				s.Days.channel(index).today = series{first: 1, firstAnswer: last, lastAnswer: last}
+				s.Days.channel(index).today = series{first: 1}
 			}
 		}
 	}
