@@ -151,7 +151,7 @@ func (m *Market) continueStep(number uint16) (done bool) {
 			}
 		case releasing:
 			if r := v.behindFills.first; r != nil {
-				m.execute(r, false)
+				m.serveAfterFills(r)
 			} else {
 				m.releaseNext(number)
 			}

@@ -73,6 +73,7 @@ func (m *Market) waitsForTurn() bool {
 		return false
 	}
 	m.freeNumber()
+	m.refuseDisabledChain()
 	if !m.isNextRequest() {
 		return false
 	}

@@ -68,7 +68,7 @@ func (m *Market) cutAtOnce(r *waitingRequest) {
 	if !reduces {
 		return
 	}
-	if named != nil { // an OUCH request may be a resend, which is not meant for later replacements
+	if named != nil && !m.isNewCut(named, slot, total) { // a resend is not meant for later replacements
 		earlier = earlier[:slices.Index(earlier, named)+1]
 	}
 	for _, before := range earlier {
@@ -78,10 +78,35 @@ func (m *Market) cutAtOnce(r *waitingRequest) {
 		}
 	}
 	o := m.order(slot)
-	mayBecomeFillable := o.conditions()&AllOrNone != 0 && total > int64(o.cum())
-	if !mayBecomeFillable && !m.venue.allocated(&m.orders, slot) {
+	switch {
+	case o.conditions()&AllOrNone != 0 && total > int64(o.cum()): // the cut could make it fillable
+	case !m.venue.allocated(&m.orders, slot):
 		m.cut(slot, total)
+	case m.venue.of[r.instrument].step == filling:
+		r.place = behindFills
 	}
+}
+
+// isNewCut reports whether the command is an OUCH request that cannot be a resend, because no
+// request with the UserRefNum of the waiting Replace has asked for so little.
+func (m *Market) isNewCut(named *waitingRequest, slot uint32, total int64) bool {
+	return m.cmd.Protocol == OUCH && (!named.isCut || total < named.cutTo) &&
+		total < m.inTicksAndLots(named.Command, slot).Qty
+}
+
+// serveAfterFills executes a request that has waited for the fills of an auction. A reduction
+// behind a waiting Replace only does step 1 now, and then joins the line of that Replace.
+func (m *Market) serveAfterFills(r *waitingRequest) {
+	chain := m.waiting.byChain[r.chain]
+	at := slices.Index(chain, r)
+	if at <= 0 || r.cancelsWhole() {
+		m.execute(r, false)
+		return
+	}
+	if slot := m.orderOfChain(r); slot != 0 && chain[0].isCut {
+		m.cut(slot, chain[0].cutTo)
+	}
+	m.changeLine(r, chain[at-1].place)
 }
 
 // reducedTotal reports whether the command only lowers the quantity of an open order, or the
@@ -107,8 +132,11 @@ func (m *Market) reducedTotal(slot uint32, named *waitingRequest) (total int64, 
 }
 
 // isNoResend reports whether the command, an OUCH Cancel or Modify, would reduce the order now. It
-// undoes the mark that orderToReduce leaves, because the command is executed later.
+// undoes the marks that orderToReduce leaves, because the command is executed later.
 func (m *Market) isNoResend(slot uint32) bool {
+	if e := m.former.inRing(m.cmd.Session, &m.cmd.OrigID); e != nil {
+		defer func(lowest uint32) { e.lowest = lowest }(e.lowest)
+	}
 	name := m.order(slot).Name
 	found := m.orderToReduce()
 	m.order(slot).Name = name

@@ -36,6 +36,19 @@ func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
 	return false
 }
 
+// refuseDisabledChain prepares an OUCH Replace that will be rejected at once, because order entry
+// is disabled. If it names a waiting request, that request is rejected first. The book then knows
+// both UserRefNums, so a Cancel can use either.
+func (m *Market) refuseDisabledChain() {
+	c, s := m.cmd, m.connection()
+	if c.Kind != Replace || s == nil || !s.IsOUCH() || !m.rules.refusesDisabledChains() || !c.entryDisabled(s) {
+		return
+	}
+	if r := m.waiting.named(c.Session, &c.OrigID); r != nil {
+		m.refuseChain(r.chain, NotAuthorized)
+	}
+}
+
 // refuseChain answers at once all requests about one order that are queued for a busy instrument.
 func (m *Market) refuseChain(chain uint64, why Reason) {
 	for _, r := range slices.Clone(m.waiting.byChain[chain]) {

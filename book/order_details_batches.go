@@ -132,6 +132,9 @@ func (m *Market) renewRequestDetails() {
 	for i := range m.sessions.All {
 		renew(&m.sessions.All[i].Details)
 	}
+	for s := range m.sweeps.all {
+		renew(&s.details)
+	}
 	for _, firm := range m.waiting.ofFirm {
 		for r := firm.first; r != nil; r = r.links[ofFirm].behind {
 			renew(&r.details)

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"os"
 	"strings"
 	"testing"
 )
@@ -51,6 +52,10 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 			"q" + cut + ", then, r replaced 99/99, less reduced 10/10"},
 		{"O enter 1 sell 99@125 ABC; " + large, "O replace 2 1 99@90; O replace 3 2 99@130; O cancel 3 5",
 			"1 reduced 5/5 cancelled on request, then, 2 replaced 99/99, 2 reduced 5/5 cancelled on request, 2 filled 0/5"},
+		{"O enter 1 sell 100@125 ABC; O cancel 1 99; " + large, "O replace 2 1 99@130; O replace 3 2 99@131; O cancel 2 10",
+			"1" + cut + ", then, 2 replaced 99/99, 2" + cut + ", 3 replaced 99/99, 3" + cut},
+		{"O enter 1 sell 1@125 ABC; " + large, "O replace 2 1 1@130; O control 3 code=D; O replace 4 2 1@131; O cancel 4 0",
+			"3 message 0/0, 2 rejected 0/1 not authorized, 4 rejected 0/1 not authorized, 1" + gone + ", then"},
 		// A reduction while the instrument does not trade.
 		{"B enter q buy 9@90 ABC; halt ABC", "B replace less q 2@90; B replace moved less 1@91",
 			"less reduced 2/2, moved cancel-rejected 2/2 instrument is halted, then"},
@@ -61,6 +66,8 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 		{auction, "B enter n sell 1@102 ABC; B cancel c n", "n accepted 1/1, c" + gone + ", then, big filled 7/9, big filled 2/9"},
 		{auction, "B cancel c big", "then, big filled 7/9, c cancelled 0/9 cancelled on request"},
 		{auction, "B replace less big 3@100", "then, big filled 7/9, less reduced 1/3, less filled 0/3"},
+		{auction, "B replace r big 9@99; B replace less r 3@99", "then, big filled 7/9, big reduced 1/3 cancelled on request, " +
+			"big filled 0/3, r cancel-rejected 0/3 too late to cancel, less cancel-rejected 0/3 too late to cancel"},
 		{"B enter x buy 1@1 XYZ; " + auction, "B mass-cancel m session; B enter y buy 1@1 XYZ",
 			"x" + gone + ", y accepted 1/1, then, big filled 7/9, big cancelled 0/9 cancelled on request, m mass-cancelled 0/2"},
 	} {
@@ -156,5 +163,28 @@ func TestExpiredOrdersAreNotInTheWay(t *testing.T) {
 		if bid, _ := o.market.Best(1, Buy); bid != 102 && o.market.Statistics(1).Last != 105 {
 			t.Errorf("%s: the order neither rests nor trades", brief(request))
 		}
+	}
+}
+
+// The stored snapshot of cluster version 16 has an unfinished mass cancel, an order that waits for
+// it, and a former UserRefNum. Set KEEP_VERSION=testdata/v16 to write the file again.
+func TestReadsWhatTheSixteenthVersionWrote(t *testing.T) {
+	s := makersStory(t, MakersBehaviour, "O enter 1 buy 1@1 XYZ; O replace 2 1 1@2; O replace 3 2 1@3")
+	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
+		s.play("B enter a sell 1@100 ABC; B enter b sell 1@100 ABC; B enter c sell 1@100 ABC")
+		s.play("B mass-cancel m session; B enter n buy 1@100 ABC post")
+		if err := os.WriteFile(dir+"/snapshot.bin", s.m.AppendSnapshot(nil), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var err error
+	s.m, err = RestoreMarket(s.limits, kept(t, "v16/snapshot"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const gone = " cancelled 0/1 cancelled on request"
+	const want = "3" + gone + ", then, c" + gone + ", m mass-cancelled 0/3, n accepted 1/1"
+	if got := s.reportsOfOther("O cancel 2 0"); got != want || s.m.Resting() != 1 {
+		t.Errorf("%d orders rest after\n%s", s.m.Resting(), got)
 	}
 }

@@ -28,6 +28,10 @@ func (rules rulesVersion) hasSeveralLines() bool { return rules >= MakersBehavio
 // order is waiting.
 func (rules rulesVersion) reducesBehindReplace() bool { return rules >= MakersBehaviour }
 
+// refusesDisabledChains reports whether an OUCH Replace of a waiting request is rejected while
+// order entry is disabled. In earlier versions, it gets no answer.
+func (rules rulesVersion) refusesDisabledChains() bool { return rules >= MakersBehaviour }
+
 // reducesInEveryPhase reports whether a Replace that only lowers the quantity is accepted in a
 // halt and in every phase.
 func (rules rulesVersion) reducesInEveryPhase() bool { return rules >= MakersBehaviour }

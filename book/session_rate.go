@@ -38,12 +38,15 @@ func (m *Market) skipsOverRate() bool {
 // prices and its display size.
 func (m *Market) isFIXReduction() bool {
 	c, sent := &m.request, m.request
-	if r := m.waiting.named(c.Session, &c.OrigID); r != nil {
-		return c.Reason == NoReason && c.lowers(&r.Command)
-	}
 	slot, _ := m.lookUpClientID(c.Session, &c.OrigID)
 	if c.namesByOrderID() {
 		slot = m.orders.FindID(c.Session, c.OrderID())
+	}
+	if r := m.waiting.named(c.Session, &c.OrigID); r != nil {
+		if c.lowers(&r.Command) {
+			return true
+		}
+		slot = m.orderOfChain(r)
 	}
 	if slot == 0 {
 		return false
@@ -61,6 +64,7 @@ func (m *Market) isFIXReduction() bool {
 func (m *Market) isOUCHReduction() bool {
 	c := *m.cmd
 	c.Reason = NoReason
+	slot, _ := m.lookUpClientID(c.Session, &c.OrigID)
 	if r := m.waiting.named(c.Session, &c.OrigID); r != nil {
 		earlier := r.Command
 		if in := m.Instrument(r.instrument); earlier.Kind == Enter { // Only an Enter has ticks and lots.
@@ -68,9 +72,11 @@ func (m *Market) isOUCHReduction() bool {
 			earlier.Qty *= in.Lot
 			earlier.Display *= in.Lot
 		}
-		return c.lowers(&earlier)
+		if c.lowers(&earlier) {
+			return true
+		}
+		slot = m.orderOfChain(r)
 	}
-	slot, _ := m.lookUpClientID(c.Session, &c.OrigID)
 	if slot == 0 {
 		return false
 	}
@@ -82,7 +88,11 @@ func (m *Market) isOUCHReduction() bool {
 }
 
 // lowers reports whether a Replace only lowers the quantity of an earlier request that still waits.
+// An earlier request that will be rejected does not count.
 func (c *Command) lowers(earlier *Command) bool {
+	if c.Reason != NoReason || earlier.Reason != NoReason {
+		return false
+	}
 	keeps := func(now, before int64) bool { return now == 0 || now == before }
 	return c.Qty > 0 && c.Qty < earlier.Qty && keeps(c.Price, earlier.Price) && keeps(c.Display, earlier.Display) &&
 		keeps(c.StopPrice, earlier.StopPrice) && keeps(c.Trail, earlier.Trail)
