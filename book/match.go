@@ -225,7 +225,7 @@ func (m *Market) entryReason(own *clientid.Place) Reason {
 		return why
 	}
 	switch {
-	case m.barredReason(c.Session) != NoReason:
+	case m.mayBeBarred(c.Session) && m.barredReason(c.Session) != NoReason:
 		return m.barredReason(c.Session)
 	case needsRoom && m.orderShareUsed(c.Session):
 		return ShareOfOrdersFull
@@ -241,6 +241,9 @@ func (m *Market) entryReason(own *clientid.Place) Reason {
 	}
 	if why := m.entryPhaseReason(); why != NoReason {
 		return why
+	}
+	if m.takesDetails() {
+		return NoReason
 	}
 	return m.detailsReason()
 }

@@ -116,7 +116,7 @@ func (m *Market) cancel() {
 		return
 	}
 	m.remember(request, m.order(slot).Number)
-	if m.requestDetails() != 0 && m.detailsReason() == NoReason &&
+	if m.requestDetails() != 0 && (m.takesDetails() || m.detailsReason() == NoReason) &&
 		!hasFields(m.details.fieldsOfOrder(&m.orders, slot), m.describedFields()) &&
 		m.fieldChangeReason(slot) == NoReason {
 		m.updateDetails(slot)

@@ -91,6 +91,12 @@ func (m *Market) describedFields() []byte {
 	return m.details.fields(m.sessions.All[m.cmd.Session].Details)
 }
 
+// takesDetails reports whether the command's optional fields are certain to be stored. It is a
+// cheap check that saves the call of detailsReason for most requests.
+func (m *Market) takesDetails() bool {
+	return m.details.spills && m.sessions.All[m.cmd.Session].Details != noDetails
+}
+
 // detailsReason returns the reject reason if the command's optional fields are too long. Before
 // cluster version 16, the table may also have no room for them.
 func (m *Market) detailsReason() Reason {

@@ -58,7 +58,10 @@ func (m *Market) findOrder(id *ClientID) (slot uint32, over *clientid.Outcome) {
 // order, or the final state of the ended order. It first ends an open order that is due to expire
 // or to be cancelled (see endingNow).
 func (m *Market) findSessionOrder(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
-	slot, over = m.lookUpClientID(session, id)
+	slot = m.orders.Find(session, id.raw()) // fast path: most requests use the order's current id
+	if slot == 0 {
+		slot, over = m.lookUpClientID(session, id)
+	}
 	if slot != 0 && m.sweeps.mayEnd(m.order(slot)) { // the cheap test saves a call for most requests
 		if why := m.endingNow(slot); why != NoReason {
 			m.end(slot, why, nil)

@@ -452,6 +452,11 @@ func (m *Market) closeRetired(s *sweep) {
 	}
 }
 
+// mayBeBarred is a cheap check that saves the call of barredReason for most orders.
+func (m *Market) mayBeBarred(session uint16) bool {
+	return m.reference.sessions[session].retired != NoReason || len(m.operations.blocked) != 0
+}
+
 // barredReason returns the reject reason if a session may not enter orders, because it is retired
 // or its participant is blocked.
 func (m *Market) barredReason(session uint16) Reason {
