@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -51,10 +52,16 @@ func TestFromAnOrderToACancelledTrade(t *testing.T) {
 	seller("", "filled 60@10.00 in an auction")
 
 	do("admin switchover")
-	_, corrected, _ := strings.Cut(do("admin trade correct 1 --qty 50"), "as trade ")
+	// The demo's own calendar holds auctions too, and each of them takes a match number.
+	listed := do("admin trade list --symbol XYZ1")
+	trade := regexp.MustCompile(`(?m)^\s*(\d+)\s.*XYZ1`).FindStringSubmatch(listed)
+	if trade == nil {
+		t.Fatalf("no trade is listed:\n%s", listed)
+	}
+	_, corrected, _ := strings.Cut(do("admin trade correct "+trade[1]+" --qty 50"), "as trade ")
 	corrected, _, _ = strings.Cut(corrected, "\n")
 	buyer("", "filled 50@10.00 as the correction of a trade, 50 done, 40 open")
-	seller("", "the exchange has cancelled trade 1")
+	seller("", "the exchange has cancelled trade "+trade[1])
 	seller("", "filled 50@10.00 as the correction of a trade")
 	do("admin trade cancel " + corrected)
 	buyer("", "the exchange has cancelled trade "+corrected+" of 50@10.00, 0 done, 40 open")
