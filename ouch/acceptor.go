@@ -452,8 +452,8 @@ func (a *Acceptor) logonAccepted(now int64, e *book.Event) {
 		a.refuse(now, errors.New("a new session has begun during the login: log in again"))
 		return
 	}
-	if !e.StopsResends() {
-		a.repeats.begin(now, a.wanted, e.OUCHLogin().DayStart, next)
+	if dayStart := e.OUCHLogin().DayStart; !e.StopsResends() || a.wanted >= dayStart {
+		a.repeats.begin(now, a.wanted, dayStart, next)
 	}
 	// A SoupBinTCP session may begin with reports that the client did not receive in the previous
 	// one. The client gets them even if it asked for new messages only.

@@ -24,7 +24,7 @@
 //	directory.go   how an Acceptor looks up accounts
 //	instrument.go  how an Acceptor looks up instruments
 //	acceptor.go    the exchange's end of a connection
-//	repeated.go    detects resent requests of an earlier day, below cluster version 16
+//	repeated.go    detects resent requests that have been answered
 //	clock_step.go  corrects an Acceptor's timers when the clock is set
 //	throttle.go    limits an account's rate of requests
 //	receipts.go    tracks which reports the client has received

@@ -2,8 +2,9 @@ package ouch
 
 import "bytes"
 
-// This file applies only to requests that a cluster version below 16 has executed. From then on,
-// the state machine recognizes resends itself (book.Event.StopsResends).
+// From cluster version 16 on, the state machine recognizes the resends of earlier days itself
+// (book.Event.StopsResends). This file then only keeps today's answered requests out of the log, so
+// that a request which an operator has set aside does not reach the replicas again.
 //
 // UserRefNums start again each day, but an account's stream of messages may continue for many days.
 // A client that lost its connection resends its unanswered requests before it learns that a new day
@@ -78,6 +79,9 @@ func (p *repeats) noteOld(r *Report) {
 	if a.last == 0 || r.UserRefNum < a.first {
 		a.first = r.UserRefNum
 		a.lowest = new(*r)
+		if p.dayStart == 0 { // the client may have begun again, so higher numbers may still be new
+			a.last = 0
+		}
 	}
 	a.last = max(a.last, r.UserRefNum)
 }
