@@ -268,7 +268,11 @@ func (m *Market) requestWaits(r *waitingRequest) bool {
 	if forFills || c.cancelsWhole() {
 		return forFills
 	}
-	return follows || (!m.reduces(c, slot) || m.mayMakeFillable(c, o)) && m.mustWait(r)
+	if follows {
+		return true
+	}
+	movesInAuction := c.isOUCHReplace() && m.venue.of[o.Instrument].frozen()
+	return (!m.reduces(c, slot) || m.mayMakeFillable(c, o) || movesInAuction) && m.mustWait(r)
 }
 
 // mayMakeFillable reports whether the request c, which lowers an order's quantity, leaves a smaller
@@ -287,10 +291,12 @@ func (c *Command) cancelsWhole() bool {
 
 // reduces reports whether the request c cannot add risk to an open order. That is true for any
 // request other than a Replace, and for a Replace that only lowers the quantity or ends the order.
-// It is never true for an OUCH Replace.
 func (m *Market) reduces(c *Command, slot uint32) bool {
-	if c.Kind != Replace || c.Protocol == OUCH {
-		return c.Kind != Replace
+	if c.Kind != Replace {
+		return true
+	}
+	if c.Protocol == OUCH {
+		return m.reducesChain(*c, slot)
 	}
 	command, copied := m.cmd, m.request
 	defer func() { m.cmd, m.request = command, copied }()
@@ -367,7 +373,8 @@ func (m *Market) serve(number uint16, r *waitingRequest) bool {
 		return false
 	}
 	chain := m.waiting.byChain[r.chain]
-	mayBeReduced := r.isCut || r.givesID() && len(chain) > 1 && (chain[1].Kind != Replace || r.Protocol != OUCH)
+	mayBeReduced := r.isCut || r.givesID() && len(chain) > 1 &&
+		(!chain[1].isOUCHReplace() || m.rules.reducesByOUCHReplace())
 	if r.isSpared && m.venue.collects(number, r.TIF) { // a market order would now stay open after all
 		m.acceptAndEnd(r, UserRequest)
 	} else if slot := m.execute(r, mayBeReduced); slot != 0 {

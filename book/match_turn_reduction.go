@@ -56,7 +56,10 @@ func (m *Market) waitsForFills(r *waitingRequest) bool {
 // cutAtOnce does step 1 if the command, which has to wait as r, is a reduction.
 func (m *Market) cutAtOnce(r *waitingRequest) {
 	earlier := m.waiting.byChain[r.chain]
-	if !m.rules.reducesBehindReplace() || len(earlier) == 0 || r.Reason != NoReason || r.Kind == Enter {
+	if !m.rules.reducesBehindReplace() || r.Reason != NoReason || r.Kind == Enter {
+		return
+	}
+	if len(earlier) == 0 && !r.isOUCHReplace() {
 		return
 	}
 	slot := m.orderOfChain(r)
@@ -90,15 +93,26 @@ func (m *Market) cutAtOnce(r *waitingRequest) {
 // isNewCut reports whether the command is an OUCH request that cannot be a resend, because no
 // request with the UserRefNum of the waiting Replace has asked for so little.
 func (m *Market) isNewCut(named *waitingRequest, slot uint32, total int64) bool {
+	if m.cmd.isOUCHReplace() { // it has a new UserRefNum of its own
+		return true
+	}
 	return m.cmd.Protocol == OUCH && (!named.isCut || total < named.cutTo) &&
 		total < m.inTicksAndLots(named.Command, slot).Qty
 }
 
 // serveAfterFills executes a request that has waited for the fills of an auction. A reduction
-// behind a waiting Replace only does step 1 now, and then joins the line of that Replace.
+// behind a waiting Replace only does step 1 now, and then joins the line of that Replace. An OUCH
+// Replace does the same, and then waits for the end of the auction.
 func (m *Market) serveAfterFills(r *waitingRequest) {
 	chain := m.waiting.byChain[r.chain]
 	at := slices.Index(chain, r)
+	if at == 0 && r.isOUCHReplace() {
+		if slot := m.orderOfChain(r); slot != 0 {
+			m.cut(slot, m.inTicksAndLots(r.Command, slot).Qty)
+		}
+		m.changeLine(r, behindAuction)
+		return
+	}
 	if at <= 0 || r.cancelsWhole() {
 		m.execute(r, false)
 		return
@@ -115,6 +129,8 @@ func (m *Market) serveAfterFills(r *waitingRequest) {
 func (m *Market) reducedTotal(slot uint32, named *waitingRequest) (total int64, reduces bool) {
 	c, o := m.inTicksAndLots(*m.cmd, slot), m.order(slot)
 	switch {
+	case c.isOUCHReplace():
+		return c.Qty, m.reduces(m.cmd, slot) || named != nil && m.lowersWaiting(m.cmd, named)
 	case c.Protocol == OUCH:
 		valid := m.cmd.Qty >= 0 && (c.Kind == Cancel || c.Kind == Reduce && isLetterOf(c.Code, o.side()))
 		return c.Qty, valid && (named != nil || c.Qty < int64(o.Qty) && m.isNoResend(slot))

@@ -256,6 +256,9 @@ type requeued struct {
 	// begins.
 	asNew   bool
 	minimum uint32
+	// The field reduced is true if only the quantity falls. The order then returns to the list that
+	// it has left, without being matched. The field queued says that it was waiting for its matching.
+	reduced, queued bool
 }
 
 // takeOutForReplace takes an order out of the book, and returns what Market.reenter needs to enter
@@ -286,6 +289,9 @@ func (m *Market) reenter(slot uint32, price int64, before ClientID, r requeued) 
 	e.OldRef, e.InSeq, e.OrigID = old, c.InSeq, before
 	busy := m.queues(o.Instrument)
 	arrives := r.asNew || busy || !r.waiting && (m.levelsUsed(o) || !m.venue.collects(o.Instrument, o.tif()) && m.meets(o))
+	if r.reduced {
+		busy, arrives = r.queued, r.asNew
+	}
 	switch {
 	case r.visible && arrives:
 		m.onFeed(e, feedDelete)
@@ -303,7 +309,7 @@ func (m *Market) reenter(slot uint32, price int64, before ClientID, r requeued) 
 		m.arrive(slot, r.minimum)
 	default:
 		m.rest(slot)
-		if m.rules.retriesAfterHaltOrReplace() {
+		if m.rules.retriesAfterHaltOrReplace() && !r.reduced {
 			m.retryAfter(o)
 		}
 	}

@@ -29,6 +29,7 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 			"A enter stop sell 5@market ABC stop=100; phase ABC continuous"
 		cut = " reduced 10/10 cancelled on request"
 	)
+	ouchAuction := strings.Replace(auction, "B enter big", "O enter 1", 1)
 	for _, c := range [][3]string{
 		// The firm's own cancelled orders.
 		{quotes, "B mass-cancel m session; B enter n buy 1@100 ABC post", pulled + ", n accepted 1/1"},
@@ -61,11 +62,23 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 			"less reduced 2/2, moved cancel-rejected 2/2 instrument is halted, then"},
 		{"B enter q buy 9@90 ABC gtc; phase ABC closed", "B replace less q 2@90", "less reduced 2/2, then"},
 		{"B enter q buy 9@90 ABC aon; phase ABC intraday", "B replace less q 2@90", "less reduced 2/2, then"},
+		// An OUCH Replace that only lowers the quantity. It costs the time priority.
+		{"O enter 1 buy 9@90 ABC; B enter q buy 1@90 ABC; halt ABC",
+			"O replace 2 1 2@90; O replace 3 2 1@91; resume ABC; A enter s sell 1@90 ABC",
+			"2 replaced 2/2, 3 rejected 0/1 instrument is halted, q filled 0/1, then"},
+		{"O enter 1 sell 99@110 ABC; " + large, "O replace 2 1 10@110", "2 replaced 10/10, then, 2 filled 0/10"},
+		{"O enter 1 sell 99@110 ABC; " + large, "O replace 2 1 99@130; O replace 3 2 10@130", "1" + cut + ", then, 1 filled 0/10"},
+		{large, "O enter 1 sell 99@90 ABC; O replace 2 1 5@90; O replace 3 2 2@90",
+			"then, 1 accepted 99/99, 2 replaced 5/5, 3 replaced 2/2, 3 filled 0/2"},
+		{"O enter 1 buy 99@50 ABC; " + auction, "O replace 2 1 10@50",
+			"1" + cut + ", then, big filled 7/9, big filled 2/9, 2 replaced 10/10"},
+		{ouchAuction, "O replace 2 1 3@100", "then, 1 filled 7/9, 1 reduced 1/3 cancelled on request, 1 filled 0/3"},
 		// A running auction. The stop enters when continuous trading begins.
 		{auction, "B enter n sell 1@102 ABC post", "then, big filled 7/9, big filled 2/9, n accepted 1/1"},
 		{auction, "B enter n sell 1@102 ABC; B cancel c n", "n accepted 1/1, c" + gone + ", then, big filled 7/9, big filled 2/9"},
 		{auction, "B cancel c big", "then, big filled 7/9, c cancelled 0/9 cancelled on request"},
 		{auction, "B replace less big 3@100", "then, big filled 7/9, less reduced 1/3, less filled 0/3"},
+		{ouchAuction, "O cancel 1 8; O cancel 1 3", "then, 1 filled 7/9, 1 reduced 6/8, 1 reduced 1/3, 1 filled 0/3"},
 		{auction, "B replace r big 9@99; B replace less r 3@99", "then, big filled 7/9, big reduced 1/3 cancelled on request, " +
 			"big filled 0/3, r cancel-rejected 0/3 too late to cancel, less cancel-rejected 0/3 too late to cancel"},
 		{"B enter x buy 1@1 XYZ; " + auction, "B mass-cancel m session; B enter y buy 1@1 XYZ",

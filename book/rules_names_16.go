@@ -36,6 +36,10 @@ func (rules rulesVersion) refusesDisabledChains() bool { return rules >= MakersB
 // halt and in every phase.
 func (rules rulesVersion) reducesInEveryPhase() bool { return rules >= MakersBehaviour }
 
+// reducesByOUCHReplace reports whether an OUCH Replace that only lowers the quantity counts as a
+// reduction (session_ouch_reduction.go).
+func (rules rulesVersion) reducesByOUCHReplace() bool { return rules >= MakersBehaviour }
+
 // ticksAfterOUCHRequest reports whether an OUCH request that needs nothing more, such as a Replace,
 // also does a Tick's piece of all unfinished work. A waiting request then does that in the middle
 // of another piece, so that the work of a command has no bound.

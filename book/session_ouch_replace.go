@@ -76,7 +76,9 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		return why
 	}
 	total := c.Qty - m.orders.preventedOf(slot)
-	if total > int64(o.cum()) {
+	reduces := total < int64(o.Qty) && c.Price == o.Price && m.rules.reducesByOUCHReplace() &&
+		!m.venue.of[o.Instrument].frozen() && m.keepsChainTerms(c, slot)
+	if total > int64(o.cum()) && !reduces {
 		sameTerms := c.Price == o.Price && c.Display == m.orders.currentTerms(slot).display && c.Conditions == o.conditions()
 		if why := m.changeRateReason(o, total, sameTerms); why != NoReason {
 			return why
@@ -95,7 +97,9 @@ func (m *Market) replaceChain(slot uint32) Reason {
 	if o.Name[marksAt]&(trimmed|trimmedAsFormer) != 0 && m.rules.marksFormerNumberCancels() {
 		c.ClientID[marksAt] |= trimmed
 	}
+	queued := reduces && m.orders.queued(o)
 	again := m.takeOutForReplace(slot)
+	again.reduced, again.queued = reduces, queued
 	again.minimum = 0
 	if c.MinQty > int64(o.cum()) {
 		again.minimum = uint32(c.MinQty)

@@ -66,25 +66,12 @@ func (m *Market) isOUCHReduction() bool {
 	c.Reason = NoReason
 	slot, _ := m.lookUpClientID(c.Session, &c.OrigID)
 	if r := m.waiting.named(c.Session, &c.OrigID); r != nil {
-		earlier := r.Command
-		if in := m.Instrument(r.instrument); earlier.Kind == Enter { // Only an Enter has ticks and lots.
-			earlier.Price *= in.Tick
-			earlier.Qty *= in.Lot
-			earlier.Display *= in.Lot
-		}
-		if c.lowers(&earlier) {
+		if m.lowersWaiting(&c, r) {
 			return true
 		}
 		slot = m.orderOfChain(r)
 	}
-	if slot == 0 {
-		return false
-	}
-	o := m.order(slot)
-	c.inheritOptions(&m.ref, &m.orders, m.counters.time, slot)
-	return c.toLotsAndTicks(m.rules, &m.ref, &m.orders, slot) == NoReason &&
-		c.Price == o.Price && c.Display == m.orders.currentTerms(slot).display && c.Conditions == o.conditions() &&
-		c.Qty-m.orders.preventedOf(slot) < int64(o.Qty)
+	return slot != 0 && m.reducesChain(c, slot)
 }
 
 // lowers reports whether a Replace only lowers the quantity of an earlier request that still waits.

@@ -26,3 +26,17 @@ func TestOnlyAnOUCHReductionPassesTheRate(t *testing.T) {
 		}
 	}
 }
+
+func TestAReductionOfAWaitingOrderPassesTheRate(t *testing.T) {
+	for line, passes := range map[string]bool{"O replace 2 1 5@130": true, "O replace 2 1 5@131": false} {
+		s := makersStory(t, MakersBehaviour,
+			"A enter s sell 1000@100 ABC show=1; A enter large buy 2000@120 ABC ioc; O enter 1 sell 9@130 ABC")
+		c := s.command(strings.Fields(line))
+		c.Conditions |= OverRate
+		c.RefuseOverOUCH(NotAuthorized, 0x29)
+		s.apply(c)
+		if got := s.reportsOfOther("tick"); strings.Contains(got, "2 replaced 5/5") != passes {
+			t.Errorf("%s: %s", line, got)
+		}
+	}
+}

@@ -85,7 +85,7 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 		}
 		return append(reports, answer)
 	}
-	inAnyPhase := m.newest && !o.requeues && o.price == r.price && o.qty < r.total && (!m.closed || o.tif == r.tif)
+	inAnyPhase := m.newest && o.price == r.price && o.qty < r.total && (!m.closed || o.tif == r.tif)
 	if (m.closed || o.halted) && !inAnyPhase {
 		answer.exec = 'R'
 		return append(reports, answer)
@@ -125,7 +125,7 @@ func (m *model) applyInTurn(all []operation, reports []clientReport) []clientRep
 	unmatched := false
 	for i := range all {
 		o, next := &all[i], &all[min(i+1, len(all)-1)]
-		lowers := next.kind == 'F' || next.kind == 'G' && !next.requeues && next.price == o.price && next.qty < o.qty
+		lowers := next.kind == 'F' || next.kind == 'G' && next.price == o.price && next.qty < o.qty
 		m.defersMatching = next != o && next.client == o.client && next.order == o.order && lowers
 		reports = m.apply(o, reports)
 		if at := m.find(o); at >= 0 && unmatched && !m.defersMatching {
