@@ -39,7 +39,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"a later epoch wins without what was released", "TestALaterEpochOfAnAbandonedBranchDoesNotWin", "FINDING"},
 		{"cut without setting aside", "TestContinueFromAReplicaFarBehind", "have set their entries aside"},
 		{"record freed when it is written", "TestStreamsOutlastTheLeader", "is taken twice"},
-		{"streams continue before Lead", "TestStreamsOutlastTheLeader", "wrong record"},
+		{"streams continue before Lead", "TestStreamsOutlastTheLeader", "is taken twice"},
 		{"record taken unchecked", "TestStreamsUnderFaults", "wrong record"},
 		{"record of any lap or stream", "TestStreamsUnderFaults", "wrong record"},
 		{"records of an ended stream are taken", "TestASilentMemberLosesItsStream", "which has ended"},
