@@ -5,6 +5,10 @@
 // Market.Apply executes a committed Command, and appends the resulting Events to the caller's
 // slice. The example shows a first use, and docs/reference/book has the matching rules.
 //
+// The caller has two duties. A new market has the rules of cluster version 1, so its first command
+// should be a RaiseBehaviour. And one command does a bounded amount of work, so the caller must
+// apply Tick commands while Market.Unfinished is not 0.
+//
 // The package starts no goroutine, reads no clock and logs nothing. From this project it imports
 // only its own sub-packages, internal/fixedpoint, internal/localtime and internal/planted.
 //
@@ -24,6 +28,32 @@
 //	piece       the batch of a large job that one command does; Tick commands do the later pieces
 //	backlog     an instrument's unfinished matching; an instrument with a backlog is busy
 //	share       the part of a common limit that one participant or session may use
+//
+// # Parts of the state
+//
+// The types ledger, blotters, delivery and capture have their own data, rules, snapshot sections
+// and hashes. They take values and return results, and do not refer to Market. Five more parts of
+// the state are packages, each with its own snapshot section and hash:
+//
+//	internal/refdata   instruments and participants
+//	internal/session   sessions, their sequence numbers, channels and drop copies
+//	internal/clientid  the client order ids of the day, and the outcomes of their orders
+//	internal/levels    open orders, price levels and ladders
+//	internal/trades    the day's newest trades
+//
+// Each matching rule has one implementation, in Go. Assembly is used only for the rolling hash and
+// for prefetching.
+//
+// # Hashes
+//
+// A market has three hashes:
+//
+//   - StreamHash is a rolling hash over every command and event. If two markets have the same
+//     StreamHash at the same Index, they have had the same history.
+//   - Hash covers the whole state. A market that is restored from a snapshot has the same Hash as
+//     the original.
+//   - BookHash leaves out sessions, ids and times. It is equal for the same orders, even if they
+//     were entered through other sessions or protocols.
 //
 // # Files
 //
@@ -156,30 +186,4 @@
 //	snapshot.go                  the whole state as bytes, and its hash
 //	snapshot_head.go             a snapshot's first bytes; snapshot_restore.go reads a snapshot
 //	snapshot_stream_hash*.go     the rolling hash
-//
-// # Parts of the state
-//
-// The types ledger, blotters, delivery and capture have their own data, rules, snapshot sections
-// and hashes. They take values and return results, and do not refer to Market. Five more parts of
-// the state are packages, each with its own snapshot section and hash:
-//
-//	internal/refdata   instruments and participants
-//	internal/session   sessions, their sequence numbers, channels and drop copies
-//	internal/clientid  the client order ids of the day, and the outcomes of their orders
-//	internal/levels    open orders, price levels and ladders
-//	internal/trades    the day's newest trades
-//
-// Each matching rule has one implementation, in Go. Assembly is used only for the rolling hash and
-// for prefetching.
-//
-// # Hashes
-//
-// A market has three hashes:
-//
-//   - StreamHash is a rolling hash over every command and event. If two markets have the same
-//     StreamHash at the same Index, they have had the same history.
-//   - Hash covers the whole state. A market that is restored from a snapshot has the same Hash as
-//     the original.
-//   - BookHash leaves out sessions, ids and times. It is equal for the same orders, even if they
-//     were entered through other sessions or protocols.
 package book

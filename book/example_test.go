@@ -6,11 +6,21 @@ import (
 	"exchange/book"
 )
 
-// This example lists an instrument, enters a sell order and a buy order, and prints their trade.
+// This example lists an instrument, and enters 1,000 sell orders and a buy order that fills them
+// all. That is too much work for one command, so Tick commands do the rest.
 func Example() {
 	id := book.MakeClientID
 	market := book.NewMarket(book.DefaultLimits())
-	commands := []book.Command{
+	// apply executes a command and all the work that it leaves, and returns the events.
+	apply := func(command book.Command) []book.Event {
+		events := market.Apply(&command, nil)
+		for market.Unfinished() != 0 {
+			events = market.Apply(&book.Command{Kind: book.Tick}, events)
+		}
+		return events
+	}
+	opening := []book.Command{
+		// A new market has the rules of version 1. This command selects the newest rules.
 		{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()},
 		// Instrument 1 has a tick of 0.01 (100/10,000) and a lot of one share.
 		{Kind: book.ListInstrument, ClientID: id("ABC"), Price: 100, Qty: 1},
@@ -19,18 +29,30 @@ func Example() {
 		{Kind: book.SystemEvent, Code: book.StartOfMarketHours},
 		// Epoch counts a session's connections, and InSeq is the inbound sequence number.
 		{Kind: book.Logon, Session: 1, InSeq: 1},
-		{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: 2, ClientID: id("sell-1"),
-			Instrument: 1, Side: book.Sell, Qty: 100, Price: 1001},
-		{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: 3, ClientID: id("buy-1"),
-			Instrument: 1, Side: book.Buy, Qty: 60, Price: 1003},
 	}
-	for _, command := range commands {
-		for trade := range book.TradesIn(market.Apply(&command, nil)) {
-			buy, sell := trade.Of(book.Buy), trade.Of(book.Sell)
-			fmt.Printf("%s trades with %s: %d lots at %d ticks\n",
-				buy.ClientID.Text(), sell.ClientID.Text(), buy.LastQty, buy.LastPrice)
-		}
+	for _, command := range opening {
+		apply(command)
 	}
+	inSeq := uint64(1)
+	enter := func(name string, side book.Side, lots, ticks int64) []book.Event {
+		inSeq++
+		return apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: inSeq,
+			ClientID: id(name), Instrument: 1, Side: side, Qty: lots, Price: ticks})
+	}
+	for n := range 1000 {
+		enter(fmt.Sprint("sell-", n+1), book.Sell, 60, 1001)
+	}
+	var trades []string
+	for trade := range book.TradesIn(enter("buy-1", book.Buy, 60_000, 1003)) {
+		buy, sell := trade.Of(book.Buy), trade.Of(book.Sell)
+		trades = append(trades, fmt.Sprintf("%s trades with %s: %d lots at %d ticks",
+			buy.ClientID.Text(), sell.ClientID.Text(), buy.LastQty, buy.LastPrice))
+	}
+	fmt.Println(len(trades), "trades")
+	fmt.Println(trades[0])
+	fmt.Println(trades[len(trades)-1])
 	// Output:
+	// 1000 trades
 	// buy-1 trades with sell-1: 60 lots at 1001 ticks
+	// buy-1 trades with sell-1000: 60 lots at 1001 ticks
 }

@@ -112,6 +112,9 @@ type Instrument refdata.Instrument
 
 // NewMarket returns an empty market. It writes once to the memory for the first orders and ids, so
 // that the first commands cause no page faults.
+//
+// The market begins under the rules of cluster version 1, so that old journals replay unchanged. To
+// get the newest rules, first apply Command{Kind: RaiseBehaviour, Code: KnownBehaviour()}.
 func NewMarket(l Limits) *Market { return makeMarket(l.clamp(), new(Market)) }
 
 // Renewed returns an empty market that has m's limits and reuses m's tables. The caller must not
@@ -171,6 +174,10 @@ func (n *counters) begin(c *Command) {
 
 // Apply executes the next committed command, appends the resulting events to out, and returns the
 // extended slice. An ordinary order seldom allocates memory if out has enough capacity.
+//
+// A command may leave work undone, such as the later fills of a large order. The caller must apply
+// Tick commands while Unfinished is not 0, as the package's example does. Until then, later orders
+// in that instrument wait without an answer.
 func (m *Market) Apply(c *Command, out []Event) []Event {
 	first := len(out)
 	m.counters.begin(c)

@@ -9,90 +9,6 @@
 //   - Application: it runs on the replica's loop. The loop gives it the committed payloads and asks
 //     it for new ones, without another goroutine between them.
 //
-// # Files
-//
-// The first word of a file's name is its group.
-//
-// The replica and its loop:
-//
-//	replica.go                 Open, Run, Stop and Do; status.go has Status
-//	application.go             Application and its state
-//	application_machine.go     Machine and Service
-//	config.go                  Config; config_directories.go checks its two directories
-//	config_advice.go           adds what to do to an error about a directory
-//	config_transport.go        access to the memory of other replicas
-//	config_transport_link.go   waits for an RDMA port that has no link yet
-//	loop.go                    the loop: its work, and where it waits
-//	loop_sockets.go            over TCP the loop sleeps in one wait, and what arrives wakes it
-//	loop_prompt.go             a leader handles the clients' commands before other work
-//	loop_freeze.go             other goroutines read the state while the loop applies nothing
-//	loop_suspicion.go          how soon a silent leader is replaced
-//	loop_keep_awake.go         keeps processors awake for clients that wait for each answer
-//	loop_turn_times.go         times the loop's iterations; loop_clock_*.go have its clock
-//
-// Clients, and requests of other replicas:
-//
-//	clients.go                 clients of the leader; clients_limit.go bounds the connections
-//	clients_forwarded.go       when a forwarded client has to connect again
-//	http.go                    clients of a follower, and requests of other replicas
-//	http_requests.go           the table of the requests about members, epochs and recovery
-//	http_secret.go             the secret that guards those requests
-//	http_frozen.go             members that freeze before they answer
-//	http_timeout.go            longer timeouts for members that are far away
-//	stream.go                  clients at every member: their commands pass to the leader by WRITEs
-//	stream_*.go                a stream's ring, both ends, how they wake each other, signs of life
-//
-// The cluster and its members:
-//
-//	identity_join.go           whether a cluster exists
-//	identity_incarnation.go    which start of the replica this is
-//	identity_first_state.go    whether the founders began with the same state
-//	identity*.go               which cluster it is, who belongs to it, when a new one may begin
-//	members*.go                changes of members; how they are stored and spread; non-voters
-//
-// State transfer:
-//
-//	state_fetch.go             a returning replica fetches its state from another one
-//	state_continue.go          it fetches only the entries that its journal lacks
-//	state_source.go            the source copies its state; state_rebuild.go uses its journal
-//	state_entries.go           the source keeps the entries that are committed meanwhile
-//	state_buffered_entries.go  entries that wait to be applied until the copy is made
-//	state_timeout.go           members that do not answer
-//
-// The journal:
-//
-//	journal.go                 the replica's journal
-//	journal_history.go         whether two journals have the same entries
-//	journal_set_aside.go       saves the entries that the cluster has given up
-//	journal_stored_mark.go     whether the journal was cut short
-//	journal_repair.go          damaged records
-//	journal_keeper.go          Keeper, which keeps entries for longer than the journal does
-//	journal_lasting.go         which entries may go to a system that cannot take them back
-//	journal_pace.go            pauses in long work on the disk
-//	snapshot*.go               snapshots: saved, copied from a follower, or a journal's beginning
-//
-// Recovery:
-//
-//	resume*.go                 a start with a journal, and what follows when a majority has ended
-//	resume_choices.go          what each of an operator's choices would lose
-//	epoch_members.go           the agreement on where the cluster continues (package epoch)
-//	epoch_file.go              what a replica has promised in that agreement
-//	epoch_without_journal.go   the epoch of a replica without a journal
-//	takeover*.go               other members replace voters that are lost
-//	poison*.go                 entries whose execution ends the process
-//
-// Durability:
-//
-//	durability.go              which copies of an entry exist before an answer
-//	durability_policy.go       which policy is in effect
-//	durability_voters.go       the voters' configurations choose the policy
-//	durability_release.go      answers wait for the disks
-//	durability_backlog.go      how long they have waited
-//	durability_hung.go         a disk that hangs, and the handover that follows
-//
-// Package thread sets up the loop's thread, package pages gets large pages, and package ending
-// resets the connections of a killed process.
-//
 // # What the package does for an application
 //
 //   - It counts every start of a replica. A replica that has lost its memory is a learner: it does
@@ -213,4 +129,88 @@
 // Without a journal the state is only in memory: when a majority of the replicas has ended, the
 // cluster cannot continue. While a replica copies its state for another one it applies nothing, but
 // it still votes and receives the log. A Rebuilder can avoid that pause. Member ids are 1 to 16.
+//
+// # Files
+//
+// The first word of a file's name is its group.
+//
+// The replica and its loop:
+//
+//	replica.go                 Open, Run, Stop and Do; status.go has Status
+//	application.go             Application and its state
+//	application_machine.go     Machine and Service
+//	config.go                  Config; config_directories.go checks its two directories
+//	config_advice.go           adds what to do to an error about a directory
+//	config_transport.go        access to the memory of other replicas
+//	config_transport_link.go   waits for an RDMA port that has no link yet
+//	loop.go                    the loop: its work, and where it waits
+//	loop_sockets.go            over TCP the loop sleeps in one wait, and what arrives wakes it
+//	loop_prompt.go             a leader handles the clients' commands before other work
+//	loop_freeze.go             other goroutines read the state while the loop applies nothing
+//	loop_suspicion.go          how soon a silent leader is replaced
+//	loop_keep_awake.go         keeps processors awake for clients that wait for each answer
+//	loop_turn_times.go         times the loop's iterations; loop_clock_*.go have its clock
+//
+// Clients, and requests of other replicas:
+//
+//	clients.go                 clients of the leader; clients_limit.go bounds the connections
+//	clients_forwarded.go       when a forwarded client has to connect again
+//	http.go                    clients of a follower, and requests of other replicas
+//	http_requests.go           the table of the requests about members, epochs and recovery
+//	http_secret.go             the secret that guards those requests
+//	http_frozen.go             members that freeze before they answer
+//	http_timeout.go            longer timeouts for members that are far away
+//	stream.go                  clients at every member: their commands pass to the leader by WRITEs
+//	stream_*.go                a stream's ring, both ends, how they wake each other, signs of life
+//
+// The cluster and its members:
+//
+//	identity_join.go           whether a cluster exists
+//	identity_incarnation.go    which start of the replica this is
+//	identity_first_state.go    whether the founders began with the same state
+//	identity*.go               which cluster it is, who belongs to it, when a new one may begin
+//	members*.go                changes of members; how they are stored and spread; non-voters
+//
+// State transfer:
+//
+//	state_fetch.go             a returning replica fetches its state from another one
+//	state_continue.go          it fetches only the entries that its journal lacks
+//	state_source.go            the source copies its state; state_rebuild.go uses its journal
+//	state_entries.go           the source keeps the entries that are committed meanwhile
+//	state_buffered_entries.go  entries that wait to be applied until the copy is made
+//	state_timeout.go           members that do not answer
+//
+// The journal:
+//
+//	journal.go                 the replica's journal
+//	journal_history.go         whether two journals have the same entries
+//	journal_set_aside.go       saves the entries that the cluster has given up
+//	journal_stored_mark.go     whether the journal was cut short
+//	journal_repair.go          damaged records
+//	journal_keeper.go          Keeper, which keeps entries for longer than the journal does
+//	journal_lasting.go         which entries may go to a system that cannot take them back
+//	journal_pace.go            pauses in long work on the disk
+//	snapshot*.go               snapshots: saved, copied from a follower, or a journal's beginning
+//
+// Recovery:
+//
+//	resume*.go                 a start with a journal, and what follows when a majority has ended
+//	resume_choices.go          what each of an operator's choices would lose
+//	epoch_members.go           the agreement on where the cluster continues (package epoch)
+//	epoch_file.go              what a replica has promised in that agreement
+//	epoch_without_journal.go   the epoch of a replica without a journal
+//	takeover*.go               other members replace voters that are lost
+//	poison*.go                 entries whose execution ends the process
+//
+// Durability:
+//
+//	durability.go              which copies of an entry exist before an answer
+//	durability_policy.go       which policy is in effect
+//	durability_voters.go       the voters' configurations choose the policy
+//	durability_release.go      answers wait for the disks
+//	durability_backlog.go      how long they have waited
+//	durability_hung.go         a disk that hangs, and the handover that follows
+//
+// Package thread sets up the loop's thread, package pages gets large pages, and package ending
+// resets the connections of a killed process.
 package replica
