@@ -335,6 +335,10 @@ func explainSyntax(whole string, line []byte, what string) string {
 		return fmt.Sprintf("%s = %s: text needs quotation marks; write %s = '%s'", key, value, key, value)
 	case !isValue && !strings.HasPrefix(key, "["):
 		return fmt.Sprintf("%q is neither KEY = VALUE nor [TABLE]", shownLine(key))
+	case isValue && strings.ContainsAny(value[:1], `"'`) && !strings.Contains(what, "does not end"):
+		return fmt.Sprintf("%s: the quotation marks do not enclose one text; write %s = '…' in one line", key, key)
+	case !isValue:
+		return fmt.Sprintf("%q is not a table header; write [TABLE] or [[TABLE]]", shownLine(key))
 	}
 	return what
 }

@@ -212,9 +212,7 @@ func (f *File) decode(text []byte) error {
 			line, strings.Join(strict.Errors[0].Key(), "."))
 	}
 	if wrong, is := errors.AsType[*toml.DecodeError](err); is {
-		line, _ := wrong.Position()
-		return fmt.Errorf("line %d: %s; write texts and times in quotation marks, and each table of a list as [[NAME]]",
-			line, strings.TrimPrefix(wrong.Error(), "toml: "))
+		return explain(text, wrong)
 	}
 	return err
 }

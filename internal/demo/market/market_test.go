@@ -100,7 +100,7 @@ func TestMistakesAreNamed(t *testing.T) {
 	for text, says := range map[string]string{
 		"[[firms]]\nname = 'A'\ncuont = 2":                          `line 7: unknown key "firms.cuont"`,
 		"[[firms]]\nname = 'A'\n[[instruments]]\nsymbl = 'B'":       `line 8: unknown key "instruments.symbl"`,
-		"[[firms]]\nname = 'A'\ncount = 'two'":                      "line 7:",
+		"[[firms]]\nname = 'A'\ncount = 'two'":                      "line 7: count needs a whole number",
 		"[[firms]]\nname = '../A'":                                  "[[firms]] number 1: name",
 		"[[firms]]\nname = 'A1'\n[[firms]]\nname = 'A'\ncount = 2":  "A1 appears twice",
 		"[[firms]]\nname = 'PLAY'":                                  "uses the name PLAY itself",
@@ -120,6 +120,29 @@ func TestMistakesAreNamed(t *testing.T) {
 		"[[actions]]\nat = '1s'\nleader = 'stall'":                  "needs its length",
 		"[[actions]]\nat = '1s'\nadmin = \"halt 'ABC\"":             "not closed",
 		"[gateway]\nserve = 'all'":                                  "gateway: the demo and its flags set it",
+	} {
+		if _, err := load(t, listed+text); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%s\ngives %v, and should say %s", text, err, says)
+		}
+	}
+}
+
+func TestAMistakeOfSyntaxOrTypeSaysWhatToWrite(t *testing.T) {
+	for text, says := range map[string]string{
+		"[firms]\nname = 'A'\n[firms]":      "firms needs the header [[firms]]",
+		"[[demo]]\nseed = 'A'":              "line 5: demo needs the header [demo]",
+		"[[firms]]\nname = A":               "line 6: name needs a text",
+		"[[firms]]\nname = 'A":              "line 6: name needs a text",
+		"[[firms]]\nname 'A'":               "line 6: write KEY = VALUE",
+		"[[firms]]\nname = 'A'\nname = 'B'": "line 7: name is set twice",
+		"[[firms]]\nfunds = 100":            "line 6: funds needs amounts by name",
+		"[[firms]]\nfunds = {USD = 1,000}":  "line 6: USD needs a number like 100_000",
+		"base = 'A":                         "line 5: base: the quotation marks do not enclose",
+		"[[firm]":                           "is not a table header",
+		"[[flows]]\nloop = 'yes'":           "line 6: loop needs true or false",
+		"[[flows]]\nfrom = 09:30:00":        "line 6: from needs a text",
+		"[[traders]]\nsymbols = 'ABC'":      "line 6: symbols needs a list of texts",
+		"[[actions]]\nfor = 'long'":         "line 6: for needs a duration",
 	} {
 		if _, err := load(t, listed+text); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s\ngives %v, and should say %s", text, err, says)
