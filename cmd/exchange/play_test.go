@@ -86,7 +86,7 @@ func TestPlay(t *testing.T) {
 		succeeds(t, "buy ABC 30@10.00", "client", "--dir", dir)
 		const orders = "action,id,side,quantity,price\nadd,a,buy,100,10\nexecute,a,,50\nadd,b,sell,50,10\ncancel,b\nadd,c,buy,1,9.999\n"
 		r := decoded[play.Result](t, succeeds(t, orders, "play", "-", "--symbol", "ABC", "--json", "--dir", dir))
-		if r.Trades != 3 || r.WithOthers != 1 || r.Volume != 100 || r.Gone != 1 || r.Rejected != 1 || r.Resting != 1 {
+		if r.Trades != 3 || r.WithOthers != 1 || r.Volume != 100 || r.Gone != 1 || r.Rejected != 1 || r.Resting != 0 {
 			t.Errorf("%+v", r)
 		}
 	})

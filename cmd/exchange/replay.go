@@ -11,6 +11,7 @@ import (
 	"exchange/internal/inspect"
 	"exchange/internal/lab/drill"
 	"exchange/internal/lab/orderflow"
+	"exchange/internal/play"
 
 	"github.com/spf13/cobra"
 )
@@ -47,7 +48,7 @@ The feed and the engine's books can be saved. marketdata/testdata/decode.py comp
 			if err := outfile.CheckAll(force, "--feed-to", keep.Feed, "--lines-to", keep.Lines, "--books-to", keep.Books); err != nil {
 				return err
 			}
-			f, err := orderflow.Read(args[0])
+			f, err := play.ReadWhole(args[0])
 			if err != nil {
 				return err
 			}

@@ -205,7 +205,7 @@ func (r *databentoReader) parse(line *record, instrument int, flags uint64) (l d
 	if size := line.at(r.column.size); r.in.Comma != ',' && likeThousands.MatchString(size) {
 		return l, fmt.Errorf("size %q has a thousands separator; save the file without those", size)
 	}
-	l.qty, err = r.amount(line, r.column.size, units.Quantity())
+	l.qty, l.unfitQty, err = r.amount(line, r.column.size, units.Quantity())
 	return l, err
 }
 
@@ -289,7 +289,7 @@ func (r *databentoReader) fill(feed *databentoFeed, l *databentoLine) {
 	case feed.auction:
 		b.reduce(l.key, l.qty)
 	case o == nil && l.letter == "N":
-		b.execute(l.key, step{instrument: l.instrument, qty: l.qty})
+		b.execute(l.key, step{instrument: l.instrument, qty: l.qty, unfitQty: l.unfitQty})
 	default:
 		if o != nil && !b.fits(&l.step) {
 			l.price = 0 // a price between two ticks becomes the order's price

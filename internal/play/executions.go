@@ -17,7 +17,7 @@ func (b *recordedBook[K]) execute(key K, s step) {
 		b.reduce(key, s.qty)
 		return
 	}
-	b.send(step{op: opRecorded, instrument: s.instrument, qty: s.qty})
+	b.send(step{op: opRecorded, instrument: s.instrument, qty: s.qty, unfitQty: s.unfitQty})
 	o := b.open[key]
 	if b.coverage == requests && (o == nil || o.state == matched) {
 		b.coverage = allOrders // the file is a recording that lacks lines
@@ -52,7 +52,7 @@ func (b *recordedBook[K]) executeOpen(key K, o *recordedOrder, s step) {
 		o.lower(s.qty)
 		b.tradeAside(s)
 		if o.qty == 0 {
-			b.end(key, o, opSweep)
+			b.usedUp(key, o)
 		} else if o.state != shown {
 			b.pass(o)
 		}
@@ -66,9 +66,19 @@ func (b *recordedBook[K]) executeOpen(key K, o *recordedOrder, s step) {
 			b.pass(first) // not every market fills the oldest order first
 		}
 	}
-	b.takeFrom(o, s.qty)
+	b.takeFrom(o, &s)
 	o.lower(s.qty)
 	if o.qty == 0 {
+		b.usedUp(key, o)
+	}
+}
+
+// usedUp ends an order that executions have filled. A level only leaves the market, because the
+// file of levels may still have it, and what other traders took from it must stay taken.
+func (b *recordedBook[K]) usedUp(key K, o *recordedOrder) {
+	if b.coverage == levelTotals {
+		b.withdraw(o, stale, opSweep)
+	} else {
 		b.end(key, o, opSweep)
 	}
 }
@@ -101,7 +111,7 @@ func (b *recordedBook[K]) dropCrossingTrade(resting *step) {
 func (b *recordedBook[K]) tradeAside(s step) {
 	o := b.newOrder(s)
 	if !b.fits(&o.step) {
-		b.takeFrom(o, s.qty) // which the player rejects, with the reason
+		b.takeFrom(o, &s) // which the player rejects, with the reason
 		return
 	}
 	for other := b.crossing(&s); other != nil; other = b.crossing(&s) {
@@ -114,16 +124,14 @@ func (b *recordedBook[K]) tradeAside(s step) {
 		}
 		b.pass(first)
 	}
-	b.show(o)
-	b.takeFrom(o, s.qty)
-	b.withdraw(o, ended, opSweep)
+	b.takeFrom(o, &s)
 }
 
-// takeFrom sends the order that takes a quantity from the first order of its side.
-func (b *recordedBook[K]) takeFrom(o *recordedOrder, qty int64) {
+// takeFrom sends the order that takes an execution's quantity from the first order of its side.
+func (b *recordedBook[K]) takeFrom(o *recordedOrder, execution *step) {
 	b.lastID++
 	b.send(step{op: orderflow.IOC, instrument: o.instrument, id: b.lastID, side: opposite(o.side), price: o.price,
-		qty: qty, target: o.id, queued: o.behind != nil})
+		qty: execution.qty, unfitQty: execution.unfitQty, target: o.id, queued: o.behind != nil, aside: !o.sent})
 }
 
 // hiddenTrade counts a trade that no displayed order took part in. In a file with gaps, the trade

@@ -35,6 +35,9 @@ type Flow struct {
 	notice func(string)
 	// hasBackstops is set if the flow has steps with opBackstop.
 	hasBackstops bool
+	// renews is set if the flow replaces all its orders within seconds, so that the player need not
+	// enter lost orders again.
+	renews bool
 }
 
 // Close releases the flow's file.
@@ -51,12 +54,49 @@ type step struct {
 	instrument int // index in Flow.instruments
 	time       time.Duration
 	id, newID  uint64
+	// turn is a recorded order's time priority, the lowest first, and its id in the trade hash. It
+	// equals id until the order grows.
+	turn uint64
 	// price and qty are in the instrument's units, or tooFine or tooLarge.
 	price, qty int64
+	// unfitQty is the quantity in those units if qty is tooFine or tooLarge, and otherwise 0.
+	unfitQty float64
 	// target is the id of the order whose execution an IOC stands for, or 0. queued is set if
 	// further recorded orders are behind the target, at the same price.
 	target uint64
 	queued bool
+	// aside is set if the target is not in the market, and is entered just for this execution.
+	aside bool
+	// kept is set if the recorded book has the order after this step. A later Add may then have the
+	// same id, and a later step without kept ends the order.
+	kept bool
+	// crossing is set if the recorded book has orders that this Add trades with.
+	crossing bool
+}
+
+// matches reports whether the step enters an order that may trade with any of the flow's orders.
+func (s *step) matches() bool {
+	switch s.op {
+	case orderflow.Add:
+		return s.crossing || !s.kept
+	case orderflow.IOC, orderflow.Market, orderflow.Replace:
+		return s.target == 0
+	}
+	return false
+}
+
+// resting returns the step that would add the target of an execution, with the executed quantity.
+func (s *step) resting() *step {
+	return &step{op: orderflow.Add, id: s.target, instrument: s.instrument, side: opposite(s.side), price: s.price,
+		qty: s.qty}
+}
+
+// setQuantity takes a file's quantity, and converts it from the file's decimals to others.
+func (s *step) setQuantity(units uint64, from, to int) {
+	s.qty = rescale(int64(units), from, to)
+	if s.qty < 0 {
+		s.unfitQty = float64(units) * math.Pow10(to-from)
+	}
 }
 
 // The further ops of steps.
@@ -75,7 +115,7 @@ const (
 	opStale
 	opNotStale
 	// opLevel gives the order that stands for a price level its open quantity, which is not above
-	// the recorded one. If other traders have taken too much of the order, it is entered again.
+	// the recorded one.
 	opLevel
 	// opBackstop gives the backstop of a side its price and quantity; see backstops.go.
 	opBackstop

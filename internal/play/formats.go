@@ -64,10 +64,30 @@ func detect(r io.Reader) (content, error) {
 	case len(first) > 3 && string(first[:3]) == "DBN" && first[3] < ' ':
 		return content{}, otherFormat("it is in Databento's binary encoding DBN; convert it with `dbn --csv`")
 	}
-	if err := orderflow.Mistaken(first); err != nil {
-		return content{}, otherFormat(strings.TrimPrefix(err.Error(), orderflow.ErrFormat.Error()+": "))
+	if why := mistaken(first); why != "" {
+		return content{}, otherFormat(why)
 	}
 	return detectText(bufio.NewReaderSize(textfile.NewReader(in), readBuffer))
+}
+
+const byteOrderMark = "\xEF\xBB\xBF"
+
+// mistaken says why a file with these first bytes cannot be read, or returns "" if it may be text.
+func mistaken(first []byte) string {
+	is := func(mark string) bool { return bytes.HasPrefix(first, []byte(mark)) }
+	switch {
+	case len(first) == 0:
+		return "it is empty"
+	case is(byteOrderMark) && orderflow.Begins(first[len(byteOrderMark):]):
+		return "an editor has saved it as text, which damages it; take the original"
+	case is("\x1f\x8b"), is("BZh"), is("\xfd7zXZ"), isZstd(first), is("7z\xbc\xaf"):
+		return "it is compressed; unpack it first"
+	case is("PK\x03\x04"):
+		return "it is a ZIP archive or a workbook; unpack it, or save the sheet as CSV"
+	case is("\xd0\xcf\x11\xe0"):
+		return "it is a workbook; save the sheet as CSV"
+	}
+	return ""
 }
 
 func otherFormat(why string) error { return errors.New(why + ". " + whatPlayReads) }
@@ -79,7 +99,7 @@ func unpack(in *bufio.Reader) (*bufio.Reader, error) {
 	switch first, _ := in.Peek(4); {
 	case bytes.HasPrefix(first, []byte("\x1f\x8b")):
 		unpacked, err = gzip.NewReader(in)
-	case string(first) == "\x28\xb5\x2f\xfd":
+	case isZstd(first):
 		// With a concurrency of 1 the decoder starts no goroutine, so it need not be closed.
 		unpacked, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(largestWindow))
 	default:
@@ -91,8 +111,15 @@ func unpack(in *bufio.Reader) (*bufio.Reader, error) {
 	return bufio.NewReaderSize(unpacked, readBuffer), nil
 }
 
-// lobsterLine matches a time, a type, an id, a size, a price and a direction.
-var lobsterLine = regexp.MustCompile(strings.ReplaceAll(
+// isZstd reports whether a file begins with a frame of zstd. That may be one of the 16 kinds of
+// skippable frames, as in the files of pzstd.
+func isZstd(first []byte) bool {
+	return bytes.HasPrefix(first, []byte("\x28\xb5\x2f\xfd")) ||
+		len(first) >= 4 && first[0]&0xf0 == 0x50 && string(first[1:4]) == "\x2a\x4d\x18"
+}
+
+// lobsterPattern matches a time, a type, an id, a size, a price and a direction.
+var lobsterPattern = regexp.MustCompile(strings.ReplaceAll(
 	`^[ "]*\d{1,5}([.,]\d+)?~[1-7]~[-−]?\d+~\d+~[-−]?\d[\d.,E+]*~[-−]?[01][ "]*([,;\t\n]|$)`,
 	"~", `[ "]*[,;\t][ "]*`))
 
@@ -146,7 +173,7 @@ func formatOf(line []byte) format {
 	databento := has("ts_recv") || has("ts_event")
 	tardis := all("side", "price", "amount") && (has("local_timestamp") || all("exchange", "timestamp"))
 	switch {
-	case lobsterLine.Match(line):
+	case lobsterPattern.Match(line):
 		return lobsterFormat
 	case databento && all("action", "side", "price", "size", "order_id"):
 		return databentoFormat

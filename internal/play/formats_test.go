@@ -33,6 +33,8 @@ func TestVendorsFilesAsPeopleHaveThem(t *testing.T) {
 	}{
 		"fixed-point prices": {File{}, fixed, first},
 		"zstd":               {File{}, string(writer.EncodeAll([]byte(fixed), nil)), first},
+		"pzstd": {File{}, "\x50\x2a\x4d\x18\x04\x00\x00\x00size" + string(writer.EncodeAll([]byte(fixed), nil)),
+			first},
 		"joined files": {File{},
 			fixed + mbo + "1715175000000000001,1,160,2,11,C,B,13000000000,5,1,130,MSFT\n", first + "; cancel 1"},
 		"a symbol":            {File{Recorded: []string{"AAPL"}}, two, second},

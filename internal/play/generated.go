@@ -48,7 +48,7 @@ func GenerateWithBackstops(in Instrument, price int64, seed uint64, quantity int
 	read := func(emit func(step) error) error {
 		var key [32]byte
 		binary.LittleEndian.PutUint64(key[:], seed)
-		g := generator{random: rand.New(rand.NewChaCha8(key)), size: 10 * in.Lot, backstop: quantity,
+		g := generator{random: rand.New(rand.NewChaCha8(key)), size: smallestQuote(in), backstop: quantity,
 			stepInUnits: max(price/generatedStepsInPrice/in.Tick, 1) * in.Tick}
 		g.start = max(price/g.stepInUnits, 1)
 		g.mid = g.start
@@ -63,7 +63,13 @@ func GenerateWithBackstops(in Instrument, price int64, seed uint64, quantity int
 			}
 		}
 	}
-	return &Flow{instruments: []Instrument{in}, read: read, hasBackstops: quantity != 0}
+	return &Flow{instruments: []Instrument{in}, read: read, hasBackstops: quantity != 0, renews: true}
+}
+
+// smallestQuote returns 10 lots, or 0.001 if that is more, so that a fine lot does not make the
+// book thin.
+func smallestQuote(in Instrument) int64 {
+	return max(10, rescale(1, 3, in.Decimals.Quantity())/in.Lot) * in.Lot
 }
 
 // next returns the flow's next order or cancel. Time passes only while the book is full.

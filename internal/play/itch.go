@@ -129,8 +129,8 @@ func (r *itchReader) locate(code uint16, symbol string) {
 
 func (r *itchReader) follow(instrument int, m *itch.Message) {
 	b, from, to := r.book, r.units[instrument], r.Instruments[instrument].Decimals
-	s := step{instrument: instrument, price: rescale(int64(m.Price), from.Price(), to.Price()),
-		qty: rescale(int64(m.Shares), from.Quantity(), to.Quantity())}
+	s := step{instrument: instrument, price: rescale(int64(m.Price), from.Price(), to.Price())}
+	s.setQuantity(m.Shares, from.Quantity(), to.Quantity())
 	switch m.Type {
 	case itch.StockDirectory:
 		r.units[instrument] = m.Directory.Decimals()

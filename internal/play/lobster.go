@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/lab/orderflow"
 )
 
 // lobster reads a message file of LOBSTER.
@@ -16,7 +15,7 @@ func (f *File) lobster(in io.Reader) (reader, error) {
 	}
 	return func(emit func(step) error) error {
 		b := newRecordedBook[uint64](f, emit, bestLevels)
-		for line, err := range orderflow.LobsterLines(in) {
+		for line, err := range lobsterLines(in) {
 			if err != nil {
 				return err
 			}
@@ -30,31 +29,31 @@ func (f *File) lobster(in io.Reader) (reader, error) {
 	}, nil
 }
 
-func followLobster(b *recordedBook[uint64], line *orderflow.LobsterLine) {
+func followLobster(b *recordedBook[uint64], line *lobsterLine) {
 	const priceDecimals = 4
 	in := &b.books[0]
-	s := step{side: book.Buy, price: rescale(line.Price, priceDecimals, in.Decimals.Price()),
-		qty: rescale(int64(line.Size), 0, in.Decimals.Quantity())}
+	s := step{side: book.Buy, price: rescale(line.Price, priceDecimals, in.Decimals.Price())}
+	s.setQuantity(line.Size, 0, in.Decimals.Quantity())
 	if line.Direction < 0 {
 		s.side = book.Sell
 	}
-	ends := line.Type == orderflow.LobsterReduce || line.Type == orderflow.LobsterDelete
+	ends := line.Type == lobsterReduce || line.Type == lobsterDelete
 	if ends && b.open[line.ID] == nil && !in.paused {
 		b.settle()
 		b.dropCrossing(&s) // the unknown order has rested at this price until now
 	}
 	switch line.Type {
-	case orderflow.LobsterAdd:
+	case lobsterAdd:
 		b.add(line.ID, s)
-	case orderflow.LobsterReduce:
+	case lobsterReduce:
 		b.reduce(line.ID, s.qty)
-	case orderflow.LobsterDelete:
+	case lobsterDelete:
 		b.cancel(line.ID)
-	case orderflow.LobsterVisible:
+	case lobsterVisible:
 		b.execute(line.ID, s)
-	case orderflow.LobsterHidden:
+	case lobsterHidden:
 		b.hiddenTrade(0, s.price)
-	case orderflow.LobsterHalt:
+	case lobsterHalt:
 		b.pause(0, line.Price != 1)
 	default:
 		b.send(step{op: opHidden})

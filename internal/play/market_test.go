@@ -3,9 +3,11 @@ package play
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -27,11 +29,17 @@ type market struct {
 	book    *book.Market
 	reports map[uint16][]book.Event // by session
 	trades  []playtest.Order        // between two orders of the flow
+	// taken has, by side and price, what others have traded with the flow's limit orders.
+	taken map[playtest.Order]int64
+	inSeq uint64 // of the FIX session
+	// before is called before each command of a player, and opened after a file's first moment.
+	before func(next *book.Command)
+	opened func()
 }
 
 var accounts = []string{"FLOW", "BOT"}
 
-const flowSession = 1
+const flowSession, fixSession = 1, 3
 
 func clientID(text string) (id book.ClientID) {
 	copy(id[:], text)
@@ -40,7 +48,7 @@ func clientID(text string) (id book.ClientID) {
 
 func newMarket(t *testing.T) *market {
 	m := &market{t: t, reports: map[uint16][]book.Event{}, book: book.NewMarket(book.Limits{Orders: 10_000,
-		ClientIDs: 40_000, PriceNodes: 2000, Instruments: 1, Participants: 2, Sessions: 2, Channels: 1,
+		ClientIDs: 40_000, PriceNodes: 2000, Instruments: 1, Participants: 2, Sessions: 3, Channels: 1,
 		MaxQty: 1 << 30})}
 	m.apply(book.Command{Kind: book.ListInstrument, ClientID: clientID(share.Symbol), Price: share.Tick,
 		Qty: share.Lot})
@@ -51,6 +59,11 @@ func newMarket(t *testing.T) *market {
 		m.apply(book.Command{Kind: book.AddSession, ClientID: clientID(name), OrigID: clientID(name),
 			Protocol: book.OUCH})
 	}
+	m.apply(book.Command{Kind: book.AddSession, ClientID: clientID("BOT>EXCHANGE"), OrigID: clientID("BOT"),
+		Protocol: book.FIX})
+	m.apply(book.Command{Kind: book.Logon, Session: fixSession, InSeq: 1})
+	m.inSeq, m.taken = 1, map[playtest.Order]int64{}
+	m.before, m.opened = func(*book.Command) {}, func() {}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +105,32 @@ func (m *market) apply(c book.Command) (unnumbered []book.Event) {
 				Price: e.LastPrice, Qty: e.LastQty})
 		}
 	}
+	for i, e := range fills {
+		if e.Session == flowSession && fills[i^1].Session != flowSession && e.TIF == book.Day {
+			m.taken[playtest.Order{Buy: e.Side == book.Buy, Price: e.Price}] += e.LastQty
+		}
+	}
 	return unnumbered
+}
+
+// finish does the work that earlier commands have left.
+func (m *market) finish() {
+	for m.book.Unfinished() != 0 {
+		m.apply(book.Command{Kind: book.Tick})
+	}
+}
+
+// request applies a request of the bot's FIX session.
+func (m *market) request(c book.Command) {
+	m.inSeq++
+	c.Session, c.Epoch, c.InSeq = fixSession, 1, m.inSeq
+	m.apply(c)
+}
+
+func (m *market) enter(side book.Side, qty, cents int64, tif book.TimeInForce) book.ClientID {
+	id := clientID(fmt.Sprint("o", m.inSeq))
+	m.request(book.Command{Kind: book.Enter, ClientID: id, Instrument: 1, Side: side, Qty: qty, Price: cents, TIF: tif})
+	return id
 }
 
 func (m *market) serve(c net.Conn) {
@@ -115,11 +153,16 @@ func (m *market) answer(a *ouch.Acceptor, input []byte) (output []byte) {
 		input = input[a.Receive(marketTime, input):]
 		commands := append([]book.Command(nil), a.Commands()...)
 		for _, command := range commands {
+			m.before(&command)
 			for _, e := range m.apply(command) {
 				if e.Session == a.Session() {
 					a.Deliver(marketTime, &e)
 				}
 			}
+		}
+		// A mass cancel stays unfinished until the next orders have come, as in a slow market.
+		if slices.ContainsFunc(commands, func(c book.Command) bool { return c.Kind == book.Enter }) {
+			m.finish()
 		}
 		reports := m.reports[a.Session()]
 		for next := a.Next(); next != 0 && next <= uint64(len(reports)) && !a.Full(); next = a.Next() {
@@ -176,7 +219,12 @@ func (m *market) play(account string, contents ...[]byte) (result Result, notice
 	defer flow.Close()
 	session := client.Options{Addresses: []string{m.address}}
 	session.Username, session.Password = account, "secret"
-	result, err = Run(context.Background(), flow, Options{Session: session, Speed: 1e6, Opened: func() {}})
+	opened := func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.opened()
+	}
+	result, err = Run(context.Background(), flow, Options{Session: session, Speed: 1e6, Opened: opened})
 	if err != nil {
 		m.t.Fatal(err)
 	}

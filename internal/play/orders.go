@@ -1,199 +1,196 @@
 package play
 
 import (
-	"maps"
 	"slices"
 
-	"exchange/book"
 	"exchange/internal/lab/orderflow"
 	"exchange/ouch"
 )
 
-// Result counts what a player has done. Without other traders, the first six fields equal those of
-// `exchange replay`, whose rejected requests are Gone and Rejected together.
-type Result struct {
-	// Orders counts the flow's orders, cancels and replacements.
-	Orders   int `json:"orders"`
-	Accepted int `json:"accepted"`
-	Trades   int `json:"trades"`
-	// Volume is in lots.
-	Volume  uint64 `json:"volume"`
-	Resting int    `json:"resting"`
-	// TradeHash covers the trades in which the flow has both sides.
-	TradeHash string `json:"trade_hash"`
-	// WithOthers counts those of the Trades that have another trader on one side.
-	WithOthers       int    `json:"trades_with_others"`
-	VolumeWithOthers uint64 `json:"volume_with_others"`
-	// RecordedTrades and RecordedVolume are the file's trades of displayed orders outside auctions,
-	// as far as it was played. An order-flow file has none.
-	RecordedTrades int    `json:"recorded_trades"`
-	RecordedVolume uint64 `json:"recorded_volume"`
-	// Stale counts the orders that were cancelled because a later line proved them gone.
-	Stale int `json:"stale"`
-	// Gone counts the cancels, reductions and replacements of orders that had ended.
-	Gone        int            `json:"gone"`
-	Rejected    int            `json:"rejected"`
-	RejectedFor map[string]int `json:"rejected_for"`
-	// Unknown counts the file's messages about orders that it has not added, and Hidden its trades
-	// of hidden orders and auctions. Neither is played.
-	Unknown int `json:"unknown"`
-	Hidden  int `json:"hidden"`
-	// Loops counts the times that the file has begun again.
-	Loops       int     `json:"loops"`
-	Reconnected int     `json:"reconnected"`
-	Seconds     float64 `json:"seconds"`
-	// Warnings has a sentence for each large difference between the replay and its file.
-	Warnings []string `json:"warnings"`
-}
+// The methods in this file apply the market's reports to the player's book, under the session's
+// lock. They send nothing: reconcile does that for the offers that they have changed.
 
-// order is an order that was sent and has not ended.
+// order is an OUCH order that was sent and has not ended.
 type order struct {
-	id         uint64
-	number     uint32 // UserRefNum
-	instrument int
-	side       book.Side
-	market     bool
-	price      int64
-	// total is the quantity less the reductions that were sent. open and executed follow the
-	// reports.
+	offer *offer
+	// number is the order's UserRefNum, and replacement that of its unanswered Replace, or 0.
+	number, replacement uint32
+	// total is the quantity in the order's last request. open and executed follow the reports.
 	total, open, executed int64
-	// aimed is the quantity of the recorded executions of the order that were sent.
-	aimed int64
-	// asked counts the flow's cancels and reductions that are under way.
-	asked int
+	// asked counts the file's cancels and reductions that are in flight.
+	asked    int
+	accepted bool
+	// counted is set if Result.Orders has the order's last Enter or Replace.
+	counted bool
 }
 
-// crosses reports whether an order that comes in could trade with a resting one.
-func (o *order) crosses(resting *order) bool {
-	return o.instrument == resting.instrument && o.side != resting.side &&
-		(o.market || o.price == resting.price || o.price > resting.price == (o.side == book.Buy))
-}
+// left returns the open quantity after the requests in flight.
+func (o *order) left() int64 { return max(o.total-o.executed, 0) }
 
-// orders follows the reports of a player's account.
-type orders struct {
-	instruments []Instrument
-	byID        map[uint64]*order
-	byNumber    map[uint32]*order
-	// entering has the orders whose executions may still be on the way, the oldest first.
-	entering []*order
-	result   Result
-	hash     orderflow.TradeHash
-	// half is the last execution, until the report of the trade's other side has come.
-	half struct {
-		match uint64
-		id    uint64
+func (p *player) sent(o *order) {
+	f := o.offer
+	p.result.Resting++
+	p.byNumber[o.number] = o
+	f.orders = append(f.orders, o)
+	if f.matches {
+		p.matching = append(p.matching, o)
+	}
+	if f.target != nil {
+		f.target.aimed++
 	}
 }
 
-func newOrders(instruments []Instrument) orders {
-	return orders{instruments: instruments, byID: map[uint64]*order{}, byNumber: map[uint32]*order{},
-		hash: orderflow.NewTradeHash(), result: Result{RejectedFor: map[string]int{}}}
-}
-
-func (b *orders) sent(o *order) {
-	b.byID[o.id], b.byNumber[o.number], b.entering = o, o, append(b.entering, o)
-}
-
-// live returns the order with an id, unless it is known to have ended when the next request comes.
-func (b *orders) live(id uint64) *order {
-	if o := b.byID[id]; o != nil && o.total > o.executed {
-		return o
-	}
-	return nil
-}
-
-// inDoubt reports whether a request that is under way may execute the order.
-func (b *orders) inDoubt(o *order) bool {
-	return slices.ContainsFunc(b.entering, func(other *order) bool { return other == o || other.crosses(o) })
-}
-
-// filled returns how much of an order is executed when the next request reaches the market. If
-// nothing has disturbed the replay, the file says so. Otherwise only the reports do, and known is
-// false while some may be on the way.
-func (b *orders) filled(o *order) (qty int64, known bool) {
-	if b.result.WithOthers == 0 && b.result.Rejected == 0 {
-		return max(o.aimed, o.executed), true
-	}
-	return o.executed, !b.inDoubt(o)
-}
-
-func (b *orders) reject(reason string) {
-	b.result.Rejected++
-	b.result.RejectedFor[reason]++
-}
-
-func (b *orders) take(r *ouch.Report) {
-	o := b.byNumber[r.UserRefNum]
+func (p *player) take(r *ouch.Report) {
+	o := p.byNumber[r.UserRefNum]
 	if o == nil {
 		return
 	}
-	switch r.Type {
-	case ouch.Accepted:
-		b.result.Accepted++
-		b.answered(o)
-	case ouch.Rejected:
-		b.reject(marketReason(r.RejectReason))
-		b.answered(o)
-		o.open = 0
-	case ouch.Executed:
-		if r.Liquidity != ouch.CorrectedTrade {
-			o.open, o.executed = o.open-int64(r.Quantity), o.executed+int64(r.Quantity)
-			b.executed(o, r)
-		}
-	case ouch.Canceled, ouch.AIQCanceled:
-		o.open -= int64(r.Quantity)
-		if r.Reason == byte(ouch.CanceledByUser) {
-			o.asked = max(o.asked-1, 0)
-		}
-	case ouch.CancelReject:
-		o.asked = max(o.asked-1, 0)
-		b.reject("the order cannot be cancelled while the instrument's auction is in progress")
+	switch {
+	case r.Type == ouch.Accepted:
+		p.accepted(o)
+	case r.Type == ouch.Replaced:
+		delete(p.byNumber, o.number)
+		o.number, o.replacement, o.open = r.UserRefNum, 0, int64(r.Quantity)
+		p.accepted(o)
+	case r.Type == ouch.Rejected:
+		p.rejected(o, r)
+	case r.Type == ouch.Executed && r.Liquidity != ouch.CorrectedTrade:
+		p.executed(o, r)
+	case r.Type == ouch.Canceled, r.Type == ouch.AIQCanceled:
+		p.canceled(o, r)
+	case r.Type == ouch.CancelReject:
+		o.total = o.executed + o.open
+		p.changeOf(o)
+	case r.Type == ouch.BrokenTrade, r.Type == ouch.Executed:
+		p.corrected(o)
 	}
 	if o.open <= 0 {
-		b.end(o)
+		p.end(o)
 	}
 }
 
-// answered notes that all reports of the orders before this one have come.
-func (b *orders) answered(o *order) {
-	for len(b.entering) > 0 && b.entering[0].number < o.number {
-		b.entering = b.entering[1:]
+// changeOf makes reconcile look at the offer of a limit order.
+func (p *player) changeOf(o *order) {
+	if o.offer.op == orderflow.Add {
+		p.noteChange(o.offer)
 	}
 }
 
-// end forgets an order. The exchange does not answer the requests about it that are under way.
-func (b *orders) end(o *order) {
-	b.result.Gone += o.asked
-	delete(b.byNumber, o.number)
-	if b.byID[o.id] == o {
-		delete(b.byID, o.id)
+func (p *player) accepted(o *order) {
+	p.endMatching()
+	o.accepted = true
+	p.result.Accepted++
+	if !o.counted {
+		p.result.Orders++
 	}
+}
+
+// endMatching is called at the answer to a request. The orders that were accepted before it have
+// had the executions of their entry. An immediate-or-cancel order counts as matching until it ends.
+func (p *player) endMatching() {
+	p.matching = slices.DeleteFunc(p.matching, func(o *order) bool { return o.accepted && o.offer.op != orderflow.IOC })
+}
+
+func (p *player) rejected(o *order, r *ouch.Report) {
+	f, temporary := o.offer, isTemporary(r.RejectReason)
+	lots := float64(o.left() / f.lot)
+	switch {
+	case f.postOnly && r.RejectReason == ouch.RejectCrossed:
+		p.result.Gone++
+	case o.counted:
+		p.result.reject(marketReason(r.RejectReason), lots)
+	case !temporary:
+		p.result.Orders++
+		p.result.reject(marketReason(r.RejectReason), lots)
+	}
+	if temporary {
+		p.lose(f)
+	} else {
+		f.refused = true
+	}
+	if r.UserRefNum == o.number {
+		o.open = 0
+		return
+	}
+	delete(p.byNumber, o.replacement)
+	o.replacement, o.total = 0, o.executed+o.open
+	p.changeOf(o)
+}
+
+func (p *player) canceled(o *order, r *ouch.Report) {
+	qty, reason := int64(r.Quantity), ouch.CancelReason(r.Reason)
+	o.open -= qty
+	if reason == ouch.CanceledByUser {
+		o.asked = max(o.asked-1, 0)
+	}
+	switch {
+	case r.Type == ouch.AIQCanceled, reason == ouch.CanceledSelfMatch, reason == ouch.CanceledImmediate,
+		reason == ouch.CanceledCollar:
+		// Matching has used the quantity up, and would do so again.
+		o.offer.taken += qty
+		o.total = min(o.total, o.executed+o.open)
+	case o.open <= 0 && o.left() > 0:
+		p.lose(o.offer)
+	}
+}
+
+// corrected follows an operator's cancel or correction of a trade, which changes the order's total
+// and leaves its open quantity. Only the initiator knows the quantity of a cancelled trade.
+func (p *player) corrected(o *order) {
+	if known := p.session.Initiator.Order(o.number); known != nil && o.total > 0 {
+		o.executed = int64(known.Executed)
+		if o.replacement == 0 {
+			o.total = o.executed + o.open
+		}
+		p.changeOf(o)
+	}
+}
+
+// end forgets an order. The exchange does not answer the requests about it that are in flight.
+func (p *player) end(o *order) {
+	f, isOrder := o.offer, func(other *order) bool { return other == o }
+	p.result.Resting--
+	p.result.Gone += o.asked
+	delete(p.byNumber, o.number)
+	delete(p.byNumber, o.replacement)
+	f.orders = slices.DeleteFunc(f.orders, isOrder)
+	p.matching = slices.DeleteFunc(p.matching, isOrder)
+	if f.target != nil {
+		f.target.aimed--
+	}
+	p.changeOf(o)
 }
 
 // executed counts a trade at its first report, as one with another trader. If the flow has both
 // sides, the next report has the same match number.
-func (b *orders) executed(o *order, r *ouch.Report) {
-	in := &b.instruments[o.instrument]
-	lots := uint64(r.Quantity) / uint64(in.Lot)
-	if r.Match != b.half.match {
-		b.result.Trades++
-		b.result.WithOthers++
-		b.result.Volume += lots
-		b.result.VolumeWithOthers += lots
-		b.half.match, b.half.id = r.Match, o.id
+func (p *player) executed(o *order, r *ouch.Report) {
+	f, qty := o.offer, int64(r.Quantity)
+	lots := uint64(qty / f.lot)
+	o.open -= qty
+	o.executed += qty
+	f.taken += qty
+	if r.Match != p.half.match {
+		p.result.Trades++
+		p.result.WithOthers++
+		p.result.Volume += lots
+		p.result.VolumeWithOthers += lots
+		p.half.match, p.half.offer = r.Match, f
 		return
 	}
-	resting, incoming := b.half.id, o.id
+	resting, incoming := p.half.offer, f
 	if r.Liquidity == ouch.AddedLiquidity {
 		resting, incoming = incoming, resting
 	}
-	b.result.WithOthers--
-	b.result.VolumeWithOthers -= lots
-	b.hash.Add(resting, incoming, r.Price/uint64(in.Tick), lots)
-}
-
-func (b *orders) snapshot() Result {
-	r := b.result
-	r.Resting, r.TradeHash, r.RejectedFor = len(b.byNumber), b.hash.String(), maps.Clone(r.RejectedFor)
-	return r
+	p.result.WithOthers--
+	p.result.VolumeWithOthers -= lots
+	p.hash.Add(resting.turn, incoming.turn, r.Price/uint64(p.instruments[f.instrument].Tick), lots)
+	switch {
+	case incoming.target == resting: // the step has lowered the file's quantity
+		resting.taken -= qty
+	case incoming.matches:
+		for _, side := range []*offer{resting, incoming} {
+			side.taken -= qty
+			side.recorded -= qty
+		}
+	}
 }

@@ -35,8 +35,10 @@ func (b *recordedBook[K]) place(o *recordedOrder) {
 		o.state = crossed
 		in.crossed[o.side].push(o)
 	case b.coverage == requests && b.crossing(&o.step) != nil && b.fits(&o.step):
-		b.send(o.step)
-		o.qty, o.state = b.match(o.step), matched
+		incoming := o.step
+		incoming.crossing = true
+		b.send(incoming)
+		o.qty, o.state, o.sent = b.match(o.step), matched, true
 		if o.qty > 0 {
 			o.state = shown
 			in.shown[o.side].push(o)
@@ -52,7 +54,7 @@ func (b *recordedBook[K]) place(o *recordedOrder) {
 // show sends an order. No shown order may cross it. The player rejects an order that does not fit.
 func (b *recordedBook[K]) show(o *recordedOrder) {
 	b.uncount(o)
-	o.state = shown
+	o.state, o.sent = shown, true
 	if b.fits(&o.step) {
 		b.books[o.instrument].shown[o.side].push(o)
 	}
@@ -63,7 +65,9 @@ func (b *recordedBook[K]) show(o *recordedOrder) {
 // kind cancels it.
 func (b *recordedBook[K]) withdraw(o *recordedOrder, state orderState, op orderflow.Op) {
 	if o.state == shown || o.state == matched {
-		b.send(step{op: op, id: o.id})
+		b.send(step{op: op, id: o.id, kept: state != ended})
+	} else if o.sent && state == ended {
+		b.send(step{op: opSweep, id: o.id})
 	}
 	o.unlink()
 	o.state = state
@@ -147,7 +151,7 @@ func (b *recordedBook[K]) settle() {
 		queues := &b.books[o.instrument].shown[o.side]
 		for o.state == passed {
 			last := queues.lastAt(&o.step)
-			if last == nil || last.id < o.id {
+			if last == nil || last.turn < o.turn {
 				break
 			}
 			b.pass(last)
@@ -172,6 +176,6 @@ func (b *recordedBook[K]) inState(state orderState) (found []*recordedOrder) {
 }
 
 func oldestFirst(orders []*recordedOrder) []*recordedOrder {
-	slices.SortFunc(orders, func(x, y *recordedOrder) int { return cmp.Compare(x.id, y.id) })
+	slices.SortFunc(orders, func(x, y *recordedOrder) int { return cmp.Compare(x.turn, y.turn) })
 	return orders
 }

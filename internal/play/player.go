@@ -2,16 +2,16 @@ package play
 
 import (
 	"cmp"
+	"container/list"
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"exchange/internal/client"
+	"exchange/internal/lab/orderflow"
 	"exchange/ouch"
 )
 
@@ -59,10 +59,11 @@ const (
 
 type player struct {
 	Options
-	flow    *Flow
-	session *client.OUCHClient
-	fail    context.CancelCauseFunc
-	wake    chan struct{} // a report has come
+	flow        *Flow
+	instruments []Instrument
+	session     *client.OUCHClient
+	fail        context.CancelCauseFunc
+	wake        chan struct{} // a report has come
 	// mark is the ClOrdID of all orders of this run.
 	mark    ouch.ClOrdID
 	refusal atomic.Pointer[error] // of the last connection that failed
@@ -71,13 +72,31 @@ type player struct {
 	origin time.Duration
 	// Only Run's goroutine uses the backstops.
 	backstops backstops
+	// retryAt is the time of the next attempt to enter the missing offers. retried is set if there
+	// was an attempt for the step that waits. Only Run's goroutine uses them.
+	retryAt time.Time
+	retried bool
 
 	// The session's lock guards the rest.
-	orders
-	// settled is the next UserRefNum by the last Account Query: the orders below it have all their
-	// reports. asking: a query is under way.
-	settled uint32
-	asking  bool
+	now      int64 // the session's time, for requests
+	offers   map[uint64]*offer
+	byNumber map[uint32]*order
+	// changed has the offers whose orders may differ from their due quantity. missing has, by
+	// instrument, the offers that wait for the market to accept orders again.
+	changed []*offer
+	missing []list.List
+	// matching has the orders that may still trade with any of the flow's orders on their entry.
+	matching []*order
+	result   Result
+	hash     orderflow.TradeHash
+	// half is the last execution, until the report of the trade's other side has come.
+	half struct {
+		match uint64
+		offer *offer
+	}
+	// asking is set while an Account Query is in flight, and unasked if a request has followed the
+	// last query.
+	asking, unasked bool
 	// cleared is the UserRefNum of this run's last Mass Cancel; 0: none was sent yet.
 	cleared uint32
 	alone   bool          // all reports from now on answer this run
@@ -93,7 +112,9 @@ func Run(ctx context.Context, flow *Flow, o Options) (result Result, err error) 
 		return result, errors.New("a loop needs a file: standard input and pipes cannot be read again")
 	}
 	ctx, fail := context.WithCancelCause(ctx)
-	p := &player{Options: o, flow: flow, fail: fail, wake: make(chan struct{}, 1), orders: newOrders(flow.instruments),
+	p := &player{Options: o, flow: flow, fail: fail, wake: make(chan struct{}, 1), instruments: flow.instruments,
+		offers: map[uint64]*offer{}, byNumber: map[uint32]*order{}, missing: make([]list.List, len(flow.instruments)),
+		hash: orderflow.NewTradeHash(), result: Result{RejectedFor: map[string]int{}},
 		mark: ouch.MakeClOrdID("play " + rand.Text())}
 	o.Session.OnReport, o.Session.OnRefused, o.Session.OnSessionEnd = p.report, p.refused, p.sessionEnded
 	o.Session.OnUp = func(string) { p.notify() }
@@ -120,7 +141,7 @@ func Run(ctx context.Context, flow *Flow, o Options) (result Result, err error) 
 }
 
 func (p *player) run(ctx context.Context) error {
-	if err := p.await(ctx, func(i *ouch.Initiator, _ int64) bool { return i.Ready() }); err != nil {
+	if err := p.await(ctx, p.session.Initiator.Ready); err != nil {
 		return err
 	}
 	if err := p.clear(ctx); err != nil {
@@ -135,7 +156,7 @@ func (p *player) run(ctx context.Context) error {
 	if err := p.play(ctx, steps); err != nil {
 		return err
 	}
-	if err := cmp.Or(p.settle(ctx), readErr); err != nil {
+	if err := cmp.Or(p.restore(ctx), readErr); err != nil {
 		return err
 	}
 	return p.open(ctx)
@@ -166,18 +187,11 @@ const shortestLoop = time.Second
 // play sends each step when it is due.
 func (p *player) play(ctx context.Context, steps <-chan step) error {
 	for {
-		var s step
-		var more bool
-		select {
-		case s, more = <-steps:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
+		s, more, err := p.nextStep(ctx, steps)
 		if !more {
-			return nil
+			return err
 		}
 		for next := true; next; {
-			var err error
 			if s.op == opRewind {
 				next, err = false, p.rewind(ctx)
 			} else if err = p.awaitTime(ctx, &s); err == nil {
@@ -204,7 +218,7 @@ func (p *player) playDue(ctx context.Context, s *step, steps <-chan step) (next 
 func (p *player) rewind(ctx context.Context) error {
 	err := p.open(ctx)
 	if err == nil && p.Speed != Max {
-		err = sleepUntil(ctx, p.began.Add(shortestLoop))
+		err = p.idleUntil(ctx, p.began.Add(shortestLoop))
 	}
 	err = cmp.Or(err, p.clear(ctx))
 	p.began = time.Time{}
@@ -226,7 +240,7 @@ func (p *player) awaitTime(ctx context.Context, s *step) error {
 			return err
 		}
 	}
-	return sleepUntil(ctx, p.due(s))
+	return p.idleUntil(ctx, p.due(s))
 }
 
 // opens reports whether Opened has to be called before a step.
@@ -246,26 +260,18 @@ func (p *player) open(ctx context.Context) error {
 	return nil
 }
 
-func sleepUntil(ctx context.Context, t time.Time) error {
-	if wait := time.Until(t); wait > 0 {
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
-	}
-	return context.Cause(ctx)
-}
-
 // sendBatch sends a step, and those after it that are read and due. It returns true if it has left
-// a further step in s.
+// a step in s that is still to be sent.
 func (p *player) sendBatch(ctx context.Context, s *step, steps <-chan step) (next bool, err error) {
-	err = p.await(ctx, func(i *ouch.Initiator, now int64) bool {
+	restores := false
+	err = p.await(ctx, func() bool {
 		for clock, batch := time.Now(), 0; ; batch++ {
-			if i.Unanswered() >= window || !p.send(i, now, s) {
+			restores = p.restoresBefore(s, clock)
+			if restores || !p.hasRoom() || !p.send(s) {
 				p.overdue = p.due(s)
-				return false
+				return restores
 			}
-			p.last, p.lag, p.overdue = s.time, clock.Sub(p.due(s)), time.Time{}
+			p.last, p.lag, p.overdue, p.retried = s.time, clock.Sub(p.due(s)), time.Time{}, false
 			select {
 			case *s, next = <-steps:
 			default:
@@ -276,71 +282,39 @@ func (p *player) sendBatch(ctx context.Context, s *step, steps <-chan step) (nex
 			}
 		}
 	})
+	if err == nil && restores {
+		p.retried = true
+		return true, p.restore(ctx)
+	}
 	return next, err
 }
 
-// clear cancels the account's orders in the flow's instruments.
+// clear cancels the account's orders in the flow's instruments. The market may still be removing
+// them afterwards. The flow's orders then wait there, and inDoubt keeps its cancels behind them.
 func (p *player) clear(ctx context.Context) error {
+	if err := p.settle(ctx); err != nil {
+		return err
+	}
+	p.locked(func() {
+		for _, f := range p.offers {
+			f.shown = false
+			p.unlist(f)
+		}
+		clear(p.offers)
+		for _, o := range p.byNumber {
+			o.total, o.offer.shown = 0, false
+		}
+	})
 	for _, in := range p.instruments {
-		p.session.Do(func(i *ouch.Initiator, now int64) {
-			p.cleared = p.request(i, now, &ouch.Request{Type: ouch.MassCancel, Firm: ouch.MakeFirm(""),
+		p.locked(func() {
+			p.cleared = p.request(&ouch.Request{Type: ouch.MassCancel, Firm: ouch.MakeFirm(""),
 				Symbol: ouch.MakeSymbol(in.FeedSymbol)})
-			clear(p.byID)
 		})
 		if err := p.settle(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// ask sends an Account Query, whose answer comes after the reports of all earlier requests.
-func (p *player) ask(i *ouch.Initiator, now int64) {
-	if !p.asking {
-		p.asking = true
-		p.request(i, now, &ouch.Request{Type: ouch.AccountQuery})
-	}
-}
-
-// settle waits for all reports.
-func (p *player) settle(ctx context.Context) error {
-	return p.await(ctx, func(i *ouch.Initiator, now int64) bool {
-		if p.settled < i.NextUserRefNum() {
-			p.ask(i, now)
-			return false
-		}
-		return i.Unanswered() == 0
-	})
-}
-
-// await calls done under the session's lock, and again after each report, until it returns true.
-func (p *player) await(ctx context.Context, done func(*ouch.Initiator, int64) bool) error {
-	for finished := false; ; {
-		p.session.Do(func(i *ouch.Initiator, now int64) { finished = done(i, now) })
-		if finished {
-			return context.Cause(ctx)
-		}
-		var timeout <-chan time.Time
-		if p.Timeout > 0 {
-			timeout = time.After(p.Timeout)
-		}
-		select {
-		case <-p.wake:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-timeout:
-			return p.timedOut()
-		}
-	}
-}
-
-func (p *player) timedOut() error {
-	why := ""
-	if refusal := p.refusal.Load(); refusal != nil && !p.session.Up() {
-		why = fmt.Sprintf(" (%v)", *refusal)
-	}
-	return fmt.Errorf("no answer within %v from %s%s; `exchange status` shows whether there is a leader",
-		p.Timeout, strings.Join(p.Session.Addresses, ", "), why)
 }
 
 func (p *player) showProgress(ctx context.Context) {

@@ -215,3 +215,9 @@ func TestGeneratedFlowRepeatsAndMoves(t *testing.T) {
 		t.Error("the seed alone should decide the flow")
 	}
 }
+
+func TestAFineLotDoesNotThinGeneratedFlow(t *testing.T) {
+	if shares, coins := smallestQuote(share), smallestQuote(bitcoin); shares != 10 || coins != 100 {
+		t.Errorf("the smallest quotes have %d and %d units", shares, coins)
+	}
+}

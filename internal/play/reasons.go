@@ -26,10 +26,23 @@ func (in *Instrument) fault(s *step) string {
 	return in.quantityFault(s.qty)
 }
 
+// mostParts bounds the OUCH orders into which the player splits one quantity of a file.
+const mostParts = 256
+
+// largestOrder returns the largest quantity of one OUCH order.
+func (in *Instrument) largestOrder() int64 {
+	largest := int64(math.MaxUint32)
+	if in.Decimals.WithFee(0) == 0 {
+		largest = ouch.MaxQuantity
+	}
+	return largest - largest%in.Lot
+}
+
 func (in *Instrument) quantityFault(qty int64) string {
 	switch {
-	case qty == tooLarge || qty > math.MaxUint32:
-		return fmt.Sprintf("the quantity is above %s, the largest order in %s", in.quantity(math.MaxUint32), in.Symbol)
+	case qty == tooLarge || qty > mostParts*in.largestOrder():
+		return fmt.Sprintf("the quantity is above %s, which is %d of the largest orders in %s",
+			in.quantity(mostParts*in.largestOrder()), mostParts, in.Symbol)
 	case qty == tooFine || qty > 0 && qty%in.Lot != 0:
 		return fmt.Sprintf("the quantity is not a multiple of %s, the lot of %s", in.quantity(in.Lot), in.Symbol)
 	case qty <= 0:
@@ -59,7 +72,7 @@ var marketReasons = map[ouch.RejectReason]string{
 	ouch.RejectNotAuthorized:   "the flow's account is disabled, or its participant is blocked",
 	ouch.RejectProcessing:      "the market has no room for more orders of the flow, or an auction is in progress",
 	ouch.RejectSymbol:          "the market no longer lists the instrument",
-	ouch.RejectQuantity:        "the quantity is above the market's largest order, which is 999,999 for shares",
+	ouch.RejectQuantity:        "the quantity is above the market's largest order",
 	ouch.RejectOther:           "the order breaks another rule of the instrument, such as its minimum value",
 }
 
@@ -70,6 +83,12 @@ func marketReason(r ouch.RejectReason) string {
 	return "the market refuses the order: " + r.String()
 }
 
+// isTemporary reports whether the market rejects all of the flow's orders in an instrument for the
+// reason, until its schedule or an operator changes that.
+func isTemporary(r ouch.RejectReason) bool {
+	return r == ouch.RejectClosed || r == ouch.RejectHalted || r == ouch.RejectNotAuthorized
+}
+
 // LastingReasons returns the reasons of the rejects, in order. It leaves out halts and call phases
 // once an order was accepted, because they are then a normal part of the trading day.
 func (r *Result) LastingReasons() []string {
@@ -77,48 +96,4 @@ func (r *Result) LastingReasons() []string {
 		passes := reason == marketReasons[ouch.RejectHalted] || reason == marketReasons[ouch.RejectCross]
 		return passes && r.Accepted > 0
 	})
-}
-
-// toleratedPercent is the difference between a replay and its file that needs no warning.
-const toleratedPercent = 5
-
-func differs(made, recorded uint64) bool {
-	return float64(max(made, recorded)-min(made, recorded)) > float64(recorded)*toleratedPercent/100
-}
-
-// warnings says how far a replay is from its file, if that is far.
-func (r *Result) warnings() []string {
-	all := []string{}
-	made := r.Trades - r.WithOthers
-	if r.RecordedTrades > 0 &&
-		(differs(uint64(made), uint64(r.RecordedTrades)) || differs(r.Volume-r.VolumeWithOthers, r.RecordedVolume)) {
-		text := fmt.Sprintf("the replay differs from the file: the file has %d trades of %d lots, and its orders "+
-			"made %d trades of %d lots with each other", r.RecordedTrades, r.RecordedVolume, made,
-			r.Volume-r.VolumeWithOthers)
-		if r.WithOthers > 0 {
-			text += fmt.Sprintf("; %d more trades were with other traders", r.WithOthers)
-		}
-		if r.Rejected > 0 {
-			text += fmt.Sprintf("; %d orders were rejected", r.Rejected)
-		}
-		if r.Unknown > 0 {
-			text += fmt.Sprintf("; %d messages are about orders that the file has not added", r.Unknown)
-		}
-		all = append(all, text)
-	}
-	if r.Rejected*100 > (r.Accepted+r.Rejected)*toleratedPercent {
-		all = append(all, fmt.Sprintf(
-			"the book differs from the file's: %d of %d orders were rejected, mostly because %s",
-			r.Rejected, r.Accepted+r.Rejected, r.commonestReason()))
-	}
-	return all
-}
-
-func (r *Result) commonestReason() (commonest string) {
-	for reason, count := range r.RejectedFor {
-		if most := r.RejectedFor[commonest]; count > most || count == most && reason < commonest {
-			commonest = reason
-		}
-	}
-	return commonest
 }

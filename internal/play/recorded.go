@@ -30,7 +30,8 @@ const (
 
 // recordedBook follows the open orders of a file, and emits the steps that lead a market to the
 // same book and the same trades. K is the type of the file's order ids. Steps have ids of their
-// own, counted from 1 as `exchange replay` counts them.
+// own, counted from 1. This book knows only the file. What the market has of its orders, and what
+// other traders took, is in the player's book (offers.go).
 //
 // Invariant: every order of the flow that rests in the market is in a ladder "shown", in the same
 // order, and those ladders never cross. So the book knows what a step would trade with, and takes
@@ -91,10 +92,12 @@ const (
 )
 
 type recordedOrder struct {
-	step  // the one that adds it, with the open quantity. A lower id has the higher time priority.
+	step  // the one that adds it, with the open quantity
 	state orderState
 	// counted is set while the player counts the order as stale.
 	counted bool
+	// sent is set once the order has been shown, so that the player must learn of its end.
+	sent bool
 
 	level         *level
 	ahead, behind *recordedOrder
@@ -169,7 +172,7 @@ func (b *recordedBook[K]) add(key K, s step) {
 
 func (b *recordedBook[K]) newOrder(s step) *recordedOrder {
 	b.lastID++
-	s.op, s.id = orderflow.Add, b.lastID
+	s.op, s.id, s.turn, s.kept = orderflow.Add, b.lastID, b.lastID, true
 	return &recordedOrder{step: s}
 }
 
@@ -231,11 +234,26 @@ func (b *recordedBook[K]) modify(key K, s step) {
 	switch {
 	case s.qty == 0:
 		b.cancel(key)
-	case o == nil || o.state == stale || s.side != o.side || s.price != o.price || s.qty > o.qty || s.qty < 0:
+	case o == nil || s.side != o.side || s.price != o.price:
 		b.add(key, s)
+	case o.state == stale || s.qty > o.qty || s.qty < 0:
+		b.requeue(o, s)
 	case s.qty < o.qty:
 		b.reduce(key, o.qty-s.qty)
 	}
+}
+
+// requeue gives an order the step's quantity, at the end of its queue. The order keeps its id, so
+// that what other traders took from it stays taken.
+func (b *recordedBook[K]) requeue(o *recordedOrder, s step) {
+	b.settle()
+	if !b.fits(&s) {
+		b.withdraw(o, stale, orderflow.Cancel)
+	}
+	o.unlink()
+	b.lastID++
+	o.turn, o.qty, o.unfitQty, o.counted = b.lastID, s.qty, s.unfitQty, false
+	b.place(o)
 }
 
 // setLevel gives the order that stands for a price level the level's quantity.
@@ -246,11 +264,14 @@ func (b *recordedBook[K]) setLevel(key K, s step) {
 	case s.qty == 0 && o == nil:
 	case s.qty == 0:
 		b.end(key, o, orderflow.Cancel)
-	case o == nil || o.level == nil || s.qty > o.qty || !b.fits(&s):
+	case o == nil:
 		b.add(key, s)
+	case o.level == nil || s.qty > o.qty || !b.fits(&s):
+		b.requeue(o, s)
 	default:
 		o.qty = s.qty
-		s.op, s.id = opLevel, o.id
+		s = o.step
+		s.op = opLevel
 		b.send(s)
 	}
 }

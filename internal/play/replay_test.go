@@ -1,11 +1,14 @@
 package play
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"exchange/book"
+	"exchange/internal/lab/orderflow"
 	"exchange/internal/play/playtest"
 )
 
@@ -124,6 +127,9 @@ func TestWhatALineProves(t *testing.T) {
 
 		"a snapshot replaces the levels": {levelsHeader, "1,true,bid,0.1,5 1,true,bid,0.09,6 2,false,ask,0.12,1 " +
 			"3,true,bid,0.09,7 3,true,ask,0.13,0 3,false,ask,0.14,2 3,false,ask,0.2,0", "", "", "bid 7@9, ask 2@14"},
+		"a level is larger than an OUCH order": {levelsHeader,
+			"1,true,bid,0.1,1500000 2,false,bid,0.1,2100000 3,false,bid,0.1,1200000", "", "",
+			"bid 999999@10, bid 200001@10"},
 		"a snapshot follows a snapshot": {levelsHeader,
 			"1,true,bid,0.1,5 1,true,bid,0.09,6 2,true,bid,0.08,1 2,true,bid,0.09,2", "", "", "bid 2@9, bid 1@8"},
 		"a trade is taken off once, whether it is early or late": {levelsHeader,
@@ -163,8 +169,20 @@ func TestAnotherTraderInTheSameBook(t *testing.T) {
 			"", "1,1,1,100,1000,-1 1,1,2,50,1000,-1 2,4,1,100,1000,-1", "", "ask 50@10", 1},
 		"an order whose fill it got ends as recorded": {"1,add,x,B,30,0.1",
 			"", "1,1,1,100,1000,1 2,4,1,100,1000,1 3,1,2,5,1000,-1", "bid 70@10", "ask 5@10", 1},
-		"a level that it has taken from follows the file again": {"1,add,x,B,7,0.1",
-			levelsHeader, "1,true,ask,0.1,9 2,false,ask,0.1,8", "", "ask 8@10", 1},
+		"a level that it has taken from stays lower": {"1,add,x,B,7,0.1",
+			levelsHeader, "1,true,ask,0.1,9 2,false,ask,0.1,8", "", "ask 1@10", 1},
+		"a level that grows stays lower": {"1,add,x,B,7,0.1",
+			levelsHeader, "1,true,ask,0.1,10 2,false,ask,0.1,6 3,false,ask,0.1,15", "", "ask 8@10", 1},
+		"a level that was removed begins anew": {"1,add,x,B,7,0.1",
+			levelsHeader, "1,true,ask,0.1,9 2,false,ask,0.1,0 3,false,ask,0.1,8", "", "ask 8@10", 1},
+		"an order that grows gives only its growth": {"1,add,x,B,100,0.1",
+			mboHeader, "1,A,A,0.1,9,1 1,M,A,0.1,12,1", "", "bid 88@10", 2},
+		"an order that makes way returns without what it took": {"1,add,x,B,7,0.1",
+			mboHeader, "1,A,A,0.1,9,1 1,A,A,0.1,5,2 1,F,A,0.1,1,2", "ask 1@10", "ask 2@10, ask 4@10", 1},
+		"an order whose fill it got is reduced as recorded": {"1,add,x,B,30,0.1",
+			"", "1,1,1,100,1000,1 2,4,1,50,1000,1", "bid 20@10", "bid 50@10", 1},
+		"the next execution does not meet the order whose fill it got": {"1,add,x,B,30,0.1",
+			"", "1,1,1,50,1000,1 1,1,2,50,900,1 2,4,1,50,1000,1 2,4,2,40,900,1", "bid 20@10, bid 40@9", "bid 10@9", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMarket(t)
@@ -174,7 +192,8 @@ func TestAnotherTraderInTheSameBook(t *testing.T) {
 			if describe(trades) != c.trades || describe(resting) != c.book || result.WithOthers != c.withOthers {
 				t.Errorf("trades %q, book %q, %+v", describe(trades), describe(resting), result)
 			}
-			if result.RecordedTrades > 0 && !strings.Contains(fmt.Sprint(result.Warnings), "were with other traders") {
+			differs := result.RecordedVolume != result.Volume-result.VolumeWithOthers
+			if differs && !strings.Contains(fmt.Sprint(result.Warnings), "were with other traders") {
 				t.Errorf("the warnings are %q", result.Warnings)
 			}
 		})
@@ -183,10 +202,10 @@ func TestAnotherTraderInTheSameBook(t *testing.T) {
 
 func TestRejectsHaveReasonsAndALargeDifferenceIsAWarning(t *testing.T) {
 	result, notices := newMarket(t).play("FLOW", lines(mboHeader, "1,A,B,0.1,5,1 1,A,B,0.105,5,2 1,A,B,0.1000001,5,3 "+
-		"1,A,B,0.1,0.5,4 1,A,A,300000,1,5 1,A,B,-2,1,6 1,A,B,0.1,1000000,7 2,F,B,0.105,5,2 2,F,B,0.1,5,1"))
+		"1,A,B,0.1,0.5,4 1,A,A,300000,1,5 1,A,B,-2,1,6 1,A,B,0.1,300000000,7 2,F,B,0.105,5,2 2,F,B,0.1,5,1"))
 	want := "map[the price is above 199999.99, the highest price of ABC:1 the price is not a multiple of " +
-		"0.01, the tick of ABC:3 the price is not above 0:1 the quantity is above the market's largest " +
-		"order, which is 999,999 for shares:1 the quantity is not a multiple of 1, the lot of ABC:1]"
+		"0.01, the tick of ABC:3 the price is not above 0:1 the quantity is above 255999744, which is 256 " +
+		"of the largest orders in ABC:1 the quantity is not a multiple of 1, the lot of ABC:1]"
 	if got := fmt.Sprint(result.RejectedFor); got != want {
 		t.Errorf("the reasons are\n%s\nand should be\n%s", got, want)
 	}
@@ -195,5 +214,49 @@ func TestRejectsHaveReasonsAndALargeDifferenceIsAWarning(t *testing.T) {
 		"warning: the book differs from the file's: 7 of 9 orders were rejected, mostly because the price is not a " +
 			"multiple of 0.01, the tick of ABC"}) {
 		t.Errorf("%q", notices)
+	}
+}
+
+func TestALevelIsTakenOnceWhateverTradesTheFileHas(t *testing.T) {
+	for name, trades := range map[string]string{
+		"behind the level":      "2,sell,0.05,1 3,sell,0.05,1 4,sell,0.05,1",
+		"of the whole level":    "2,sell,0.1,10 2000000,sell,0.1,10",
+		"larger than the level": "2,sell,0.1,15",
+		"after the level's end": "5000001,sell,0.1,10",
+	} {
+		m := newMarket(t)
+		m.enter(book.Sell, 1000, 10, book.Day)
+		result, _ := m.play("FLOW", lines(levelsHeader, "1,true,bid,0.1,10 1,true,bid,0.05,50 5000000,false,bid,0.1,0"),
+			lines(tradesHeader, trades))
+		if result.VolumeWithOthers != 10 || result.Rejected > 0 {
+			t.Errorf("trades %s: %+v", name, result)
+		}
+	}
+}
+
+func TestTheSummaryCountsWhatTheLotCannotExpress(t *testing.T) {
+	result, _ := newMarket(t).play("FLOW", lines(levelsHeader, "1,true,bid,0.1,900"),
+		lines(tradesHeader, strings.Repeat("2,sell,0.1,1 ", 80)+"3,sell,0.1,500.5 4,sell,0.1,0.5"))
+	if result.RecordedTrades != 82 || result.RecordedVolume != 581 || result.Volume != 80 ||
+		!strings.Contains(fmt.Sprint(result.Warnings), "orders for 501 of") {
+		t.Errorf("%+v", result)
+	}
+}
+
+func TestAnOrderFlowFileMakesTheTradesOfOneBook(t *testing.T) {
+	f, err := orderflow.Generate(orderflow.Options{Seed: 3, Records: 3000, Prefill: 100, Symbols: 1, Span: 2048,
+		Depth: 20}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var content bytes.Buffer
+	if err := f.Encode(&content); err != nil {
+		t.Fatal(err)
+	}
+	want := orderflow.Play(f, nil)
+	got, _ := newMarket(t).play("FLOW", content.Bytes())
+	if got.TradeHash != want.TradeHash || got.Orders != want.Orders || got.Accepted != want.Accepted ||
+		got.Resting != want.Resting || got.Gone != want.Rejected {
+		t.Errorf("got %+v\nwant %+v", got, want)
 	}
 }

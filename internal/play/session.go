@@ -17,14 +17,16 @@ func (p *player) notify() {
 	}
 }
 
-func (p *player) report(i *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
+func (p *player) report(_ *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
 	defer p.notify()
 	switch {
 	case r.Type == ouch.QueryAnswer:
 		p.asking = false
-		p.settleBelow(r.UserRefNum)
-	case r.Type == ouch.SystemEvent: // a new day's query would be answered with 1
-		p.settleBelow(i.NextUserRefNum())
+		p.endMatching()
+	case r.Type == ouch.SystemEvent:
+		if r.Event == ouch.DayStarts {
+			p.dayStarted()
+		}
 	case r.Type == ouch.Rejected && r.UserRefNum == p.cleared:
 		p.fail(fmt.Errorf("the market refuses the instrument: %v; see `exchange admin instrument list`",
 			r.RejectReason))
@@ -37,20 +39,27 @@ func (p *player) report(i *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
 	}
 }
 
-func (p *player) settleBelow(number uint32) {
-	p.settled = max(p.settled, number)
-	p.answered(&order{number: number})
-}
-
-// sessionEnded gives up the orders of a day that has ended. The flow goes on in the next day.
-func (p *player) sessionEnded(unanswered []ouch.Request) {
-	for _, q := range unanswered {
-		if o := p.byNumber[q.UserRefNum]; o != nil && q.Type == ouch.EnterOrder {
-			p.reject("the trading day ended before the market took the order")
+// dayStarted ends the orders of the day before whose cancels the player has missed.
+func (p *player) dayStarted() {
+	for _, o := range p.byNumber {
+		if o.accepted {
+			p.lose(o.offer)
 			p.end(o)
 		}
 	}
-	p.settleBelow(p.session.Initiator.NextUserRefNum())
+}
+
+// sessionEnded gives up the requests of a day that has ended. The flow goes on in the next day.
+func (p *player) sessionEnded(unanswered []ouch.Request) {
+	for _, q := range unanswered {
+		if o := p.byNumber[q.UserRefNum]; o != nil && q.Type == ouch.EnterOrder {
+			if o.counted {
+				p.result.reject("the trading day ended before the market took the order", 0)
+			}
+			p.lose(o.offer)
+			p.end(o)
+		}
+	}
 	p.notify()
 }
 

@@ -181,10 +181,16 @@ func (t *table) number(r *record, column, places int) (int64, error) {
 	return units, nil
 }
 
-// amount is number for a quantity, which must not be negative.
-func (t *table) amount(r *record, column, places int) (int64, error) {
-	if strings.HasPrefix(r.at(column), "-") {
-		return 0, fmt.Errorf("%s %q is below 0", t.names[column], r.at(column))
+// amount is number for a quantity, which must not be negative. It returns a step's qty and
+// unfitQty.
+func (t *table) amount(r *record, column, places int) (qty int64, unfit float64, err error) {
+	text := r.at(column)
+	if strings.HasPrefix(text, "-") {
+		return 0, 0, fmt.Errorf("%s %q is below 0", t.names[column], text)
 	}
-	return t.number(r, column, places)
+	qty, err = t.number(r, column, places)
+	if qty < 0 {
+		unfit, _ = strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+	}
+	return qty, unfit * math.Pow10(places), err
 }

@@ -227,7 +227,7 @@ func (r *tardisReader) parse(f *tardisFile, line *record) (instrument int, err e
 	l.sent, errs[0] = f.timestamp(line, f.column.sent, time.Microsecond)
 	l.received, errs[1] = f.timestamp(line, f.column.received, time.Microsecond)
 	l.price, errs[2] = f.number(line, f.column.price, units.Price())
-	l.qty, errs[3] = f.amount(line, f.column.amount, units.Quantity())
+	l.qty, l.unfitQty, errs[3] = f.amount(line, f.column.amount, units.Quantity())
 	errs[4] = f.parseWords(line)
 	l.key = levelKey{instrument: instrument, side: l.side, price: l.price}
 	if l.price <= 0 {
@@ -344,7 +344,7 @@ func (r *tardisReader) restore(due func(trade *tardisLine) bool) {
 		if !stated.traded.Equal(trade.received) {
 			continue
 		}
-		stated.traded, trade.qty = time.Time{}, stated.qty
+		stated.traded, trade.qty, trade.unfitQty = time.Time{}, stated.qty, 0
 		r.stated[trade.key] = stated
 		r.book.settle()
 		if r.book.crossing(&trade.step) == nil {

@@ -10,6 +10,7 @@ import (
 	"exchange/consensus/replica/pages"
 	"exchange/internal/lab/bench/baseline"
 	"exchange/internal/lab/orderflow"
+	"exchange/internal/play"
 )
 
 // BookOptions says what to measure of the order book.
@@ -88,7 +89,7 @@ func Book(o BookOptions) (*Report, error) {
 
 func openRegimes(o BookOptions) (all []*regime, err error) {
 	for _, path := range o.Files {
-		f, err := orderflow.Read(path)
+		f, err := play.ReadWhole(path)
 		if err != nil {
 			return nil, err
 		}

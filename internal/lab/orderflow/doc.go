@@ -11,10 +11,8 @@
 // level. A reduce lowers the quantity and keeps the priority; if it takes the whole open quantity
 // or more, it cancels the order. A request for an order that is no longer open is rejected.
 //
-//	format.go     the header and the records; Read, Encode
-//	stream.go     both formats record by record, for files of any size
-//	lobster.go    LOBSTER message files as order flow
-//	columns.go    tables as spreadsheets and editors save them
+//	format.go     the header and the records; Decode, Encode
+//	stream.go     reads a file of any size record by record
 //	commands.go   records as commands of the state machine
 //	sender.go     sequence numbers; Account, parties and a drop copy, as real clients have them
 //	player.go     plays a file through one market and collects the results

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"strings"
 )
 
 // Op is what a record asks for.
@@ -52,55 +50,6 @@ type File struct {
 
 // ErrFormat: not a file of this format, or a damaged one.
 var ErrFormat = errors.New("not an order-flow file")
-
-// Read reads a whole file, of this format or one of LOBSTER's messages.
-func Read(path string) (*File, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	in := bufio.NewReaderSize(f, 1<<20)
-	var flow *File
-	if begin, _ := in.Peek(len(magic) + len(byteOrderMark)); string(begin[:min(len(begin), len(magic))]) == magic {
-		flow, err = Decode(in)
-	} else if err = Mistaken(begin); err == nil {
-		var l *Lobster
-		if l, err = DecodeLobster(in); err == nil {
-			flow = l.File
-		} else if errors.Is(err, ErrLobster) && (begin[0] < '0' || begin[0] > '9') {
-			err = fmt.Errorf("%w (it does not begin with %s), and %w", ErrFormat, magic, err)
-		}
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return flow, nil
-}
-
-const byteOrderMark = "\xEF\xBB\xBF"
-
-// Mistaken names what a file is that begins in a way that neither format does; nil: it may be
-// LOBSTER's.
-func Mistaken(begin []byte) error {
-	is := func(mark string) bool { return strings.HasPrefix(string(begin), mark) }
-	why := ""
-	switch {
-	case len(begin) == 0:
-		why = "it is empty"
-	case is(byteOrderMark + magic):
-		why = "an editor has saved it as text, which damages it; take the original"
-	case is("\x1f\x8b"), is("BZh"), is("\xfd7zXZ"), is("\x28\xb5\x2f\xfd"), is("7z\xbc\xaf"):
-		why = "it is compressed; unpack it first"
-	case is("PK\x03\x04"):
-		why = "it is a ZIP archive or a workbook; unpack it, or save the sheet as CSV"
-	case is("\xd0\xcf\x11\xe0"):
-		why = "it is a workbook; save the sheet as CSV"
-	default:
-		return nil
-	}
-	return fmt.Errorf("%w: %s", ErrFormat, why)
-}
 
 // Decode reads a file from r.
 func Decode(r io.Reader) (*File, error) {

@@ -3,8 +3,6 @@ package orderflow
 import (
 	"bytes"
 	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -57,9 +55,6 @@ func TestHeaderMustFit(t *testing.T) {
 		if _, err := Decode(bytes.NewReader(change(bytes.Clone(good.Bytes())))); !errors.Is(err, ErrFormat) {
 			t.Errorf("%s: %v", what, err)
 		}
-	}
-	if _, err := Read(filepath.Join(t.TempDir(), "nothing")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a file that is not there: %v", err)
 	}
 }
 

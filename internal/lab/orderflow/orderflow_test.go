@@ -125,7 +125,12 @@ func TestBookAgreesWithTheRules(t *testing.T) {
 
 // The file that is kept gives what is written beside it, from the book and from the rules.
 func TestKeptFile(t *testing.T) {
-	f, err := Read("../../../testdata/orderflow/small.bin")
+	file, err := os.Open("../../../testdata/orderflow/small.bin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	f, err := Decode(file)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,10 +2,8 @@ package orderflow
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
-	"iter"
 )
 
 // Stream reads an order-flow file record by record.
@@ -58,29 +56,5 @@ func (s *Stream) Records(yield func(Record, error) bool) {
 		yield(Record{}, fmt.Errorf("%w: bytes after record %d, the last one by the header", ErrFormat, s.count))
 	} else if err != io.EOF { // gzip compares its checksum only here
 		yield(Record{}, fmt.Errorf("%w: it is damaged: %w", ErrFormat, err))
-	}
-}
-
-// LobsterLines yields the lines of a LOBSTER message file. An error is the last value.
-func LobsterLines(r io.Reader) iter.Seq2[LobsterLine, error] {
-	return func(yield func(LobsterLine, error) bool) {
-		in, last := newColumns(r), 0.0
-		for in.next() {
-			line, seconds, err := readLobsterLine(in.fields)
-			if err == nil && seconds < last {
-				err = errors.New("the time is earlier than in the line before")
-			}
-			if err != nil {
-				yield(line, fmt.Errorf("%w: line %d: %w", ErrLobster, in.line, err))
-				return
-			}
-			line.Number, line.Time, last = in.line, seconds, seconds
-			if !yield(line, nil) {
-				return
-			}
-		}
-		if err := in.in.Err(); err != nil {
-			yield(LobsterLine{}, fmt.Errorf("%w: line %d: %w", ErrLobster, in.line+1, err))
-		}
 	}
 }

@@ -28,6 +28,8 @@ type Files struct {
 	// Book has the orders that must be open at the end, by priority. Doubtful has the orders of
 	// which the files lack a line. A replay may still have them, with at most that quantity.
 	Book, Doubtful []Order
+	// Put has, by side and price, the sum of all quantities that the files add to a level.
+	Put map[Order]int64
 }
 
 // Write records the market. With levels above 0, the files have only what happens at so many of
@@ -36,7 +38,7 @@ func (m *Market) Write(format string, levels int) Files {
 	if format == "Tardis" {
 		return m.tardis(levels)
 	}
-	var f Files
+	f := Files{Put: map[Order]int64{}}
 	var seen []event
 	known, doubtful := map[uint64]Order{}, map[uint64]bool{}
 	for _, e := range m.events {
@@ -55,6 +57,7 @@ func (m *Market) Write(format string, levels int) Files {
 		switch {
 		case e.kind == added:
 			known[e.ID] = e.Order
+			f.Put[e.level()] += e.Qty
 		case e.kind == executed && format == "ITCH" && !isKnown:
 			f.Unplayable++
 		case e.kind == executed:
@@ -74,6 +77,8 @@ func (m *Market) Write(format string, levels int) Files {
 	}
 	return f
 }
+
+func (o Order) level() Order { return Order{Buy: o.Buy, Price: o.Price} }
 
 var midnight = time.Date(2024, 5, 8, 0, 0, 0, 0, time.UTC)
 
@@ -185,7 +190,7 @@ func databento(events []event, known map[uint64]Order, decimals bool) []byte {
 func (m *Market) tardis(most int) Files {
 	levels := []byte("exchange,symbol,timestamp,local_timestamp,is_snapshot,side,price,amount\n")
 	trades := []byte("exchange,symbol,timestamp,local_timestamp,id,side,price,amount\n")
-	f := Files{Book: Levels(m.Book, most)}
+	f := Files{Book: Levels(m.Book, most), Put: map[Order]int64{}}
 	var before []Order
 	for i, e := range m.events {
 		at := midnight.Add(e.time()).UnixMicro()
@@ -205,6 +210,11 @@ func (m *Market) tardis(most int) Files {
 				pick(o.Buy, "bid", "ask"), dollars(o.Price), amount)
 		}
 		for _, o := range now {
+			growth := o.Qty
+			if at := slices.IndexFunc(before, func(b Order) bool { return b.rank() == o.rank() }); at >= 0 {
+				growth -= before[at].Qty
+			}
+			f.Put[o.level()] += max(growth, 0)
 			if snapshot || !slices.Contains(before, o) {
 				write(o, o.Qty)
 			}

@@ -1,4 +1,4 @@
-package orderflow
+package play
 
 import (
 	"bufio"
@@ -34,7 +34,7 @@ func (c *columns) next() bool {
 		}
 		separator := c.separator
 		if separator == "" {
-			separator = separatorOf(text)
+			separator = lobsterSeparator(text)
 		}
 		c.fields = c.fields[:0]
 		for more := true; more; {
@@ -51,8 +51,9 @@ func (c *columns) next() bool {
 	return false
 }
 
-// separatorOf a line: where it is not the comma, the comma is the decimal sign.
-func separatorOf(text string) string {
+// lobsterSeparator returns the separator of a line. If it is not the comma, the comma is the
+// decimal sign.
+func lobsterSeparator(text string) string {
 	for _, s := range []string{"\t", ";"} {
 		if strings.Contains(text, s) {
 			return s
