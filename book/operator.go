@@ -41,6 +41,7 @@ const (
 type operations struct {
 	actions []Action               // the newest actions, oldest first
 	routine [routineKinds][]Action // the same for transfers and sign-ups (operator_audit_routine.go)
+	changes []Action               // the same for the single changes of an action such as apply
 	count   uint64
 	blocked []uint16 // participant numbers, sorted
 }

@@ -11,6 +11,9 @@ import (
 // these two kinds of routine action has its own list in the audit log. So routine actions cannot
 // push a halt or a trade cancel out of the log. The actions of all lists share one sequence of
 // numbers.
+//
+// From cluster version 16 on, a further list has the single changes of an action such as apply,
+// which may change thousands of entries.
 
 const (
 	routineTransfers = iota
@@ -28,6 +31,9 @@ func (o *operations) listFor(rules rulesVersion, verb string) *[]Action {
 	if !rules.keepsRoutineApart() {
 		return &o.actions
 	}
+	if changesEntry(verb) && rules.keepsEntryChangesApart() {
+		return &o.changes
+	}
 	switch verb {
 	case "deposit", "withdraw", "transfer":
 		return &o.routine[routineTransfers]
@@ -35,6 +41,12 @@ func (o *operations) listFor(rules rulesVersion, verb string) *[]Action {
 		return &o.routine[routineSignUps]
 	}
 	return &o.actions
+}
+
+// changesEntry reports whether a verb names one change that is part of another action.
+func changesEntry(verb string) bool {
+	op := Op(verb)
+	return op == OpAdd || op == OpChange || op == OpRemove
 }
 
 // subjectRoom returns the maximum length of the Subject for an action with the given verb.
@@ -45,14 +57,14 @@ func (o *operations) subjectRoom(rules rulesVersion, verb string) int {
 	return maxActionText
 }
 
-func (o *operations) lists() [1 + routineKinds][]Action {
-	return [...][]Action{o.actions, o.routine[routineTransfers], o.routine[routineSignUps]}
+func (o *operations) lists() [2 + routineKinds][]Action {
+	return [...][]Action{o.changes, o.actions, o.routine[routineTransfers], o.routine[routineSignUps]}
 }
 
 // appendAll appends the actions of all lists to dst, sorted by Number.
 func (o *operations) appendAll(dst []Action) []Action {
 	lists := o.lists()
-	dst = slices.Grow(dst, len(lists[0])+len(lists[1])+len(lists[2]))
+	dst = slices.Grow(dst, len(lists[0])+len(lists[1])+len(lists[2])+len(lists[3]))
 	for {
 		var oldest *[]Action
 		for i := range lists {
@@ -83,7 +95,7 @@ func (o *operations) byNumber(number uint64) *Action {
 }
 
 func (o *operations) hasRoutine() bool {
-	return len(o.routine[routineTransfers])+len(o.routine[routineSignUps]) > 0
+	return len(o.routine[routineTransfers])+len(o.routine[routineSignUps])+len(o.changes) > 0
 }
 
 // routineSection returns the snapshot section with the audit log's routine actions, which are
@@ -95,12 +107,22 @@ func (o *operations) routineSection() state.Section {
 			state.Value(c, &o.actions[i].Number)
 		}
 		for kind := range o.routine {
-			for i := range state.Each[uint16](c, len(o.routine[kind]), actionsKept, "routine actions") {
-				a := state.Element(c, &o.routine[kind], i-1)
-				a.code(c)
-				c.Values(&a.Number, &a.Verb, &a.Result, &a.Refused)
-				c.LongText(&a.Subject)
-			}
+			codeSeparateActions(c, &o.routine[kind])
 		}
 	}}
+}
+
+// changesSection is like routineSection, for the audit log's single changes of reference data.
+func (o *operations) changesSection() state.Section {
+	return state.Section{Name: "entry changes", Empty: len(o.changes) == 0, Large: true,
+		Code: func(c *state.Codec) { codeSeparateActions(c, &o.changes) }}
+}
+
+func codeSeparateActions(c *state.Codec, list *[]Action) {
+	for i := range state.Each[uint16](c, len(*list), actionsKept, "routine actions") {
+		a := state.Element(c, list, i-1)
+		a.code(c)
+		c.Values(&a.Number, &a.Verb, &a.Result, &a.Refused)
+		c.LongText(&a.Subject)
+	}
 }

@@ -151,6 +151,9 @@ func (m *Market) explainBacklog(number uint16) string {
 // that action, so explainAuthor names the action's operator.
 func (o *operations) explainAuthor() string {
 	a := o.byNumber(o.count)
+	for a != nil && changesEntry(a.Verb) {
+		a = o.byNumber(a.Number - 1)
+	}
 	if a != nil && !a.Done && a.Code == OperateNote {
 		return fmt.Sprintf("while operator %q asks for %s", a.Operator.Text(), a.Verb)
 	}

@@ -154,6 +154,21 @@ func TestRoutineActionsPushNoOthersOutOfTheAuditLog(t *testing.T) {
 	}
 }
 
+func TestTheChangesOfALargeFilePushNoActionOutOfTheAuditLog(t *testing.T) {
+	for rules, oldest := range map[byte]string{TurnsBehaviour: "change", MakersBehaviour: "halt"} {
+		o := newBackOffice(t, rules)
+		o.do(NoReason, ActionNote{Verb: "halt", Result: "done"})
+		for range actionsKept + 1 {
+			answer(t, o.Market, ActionNote{Verb: "change", Subject: "participant ANN", Result: "group A -> B"}, 0)
+		}
+		o.do(NoReason, ActionNote{Verb: "resume", Result: "done"})
+		all := o.Actions(nil)
+		if last := all[len(all)-2]; all[0].Verb != oldest || last.Result != "group A -> B" || last.Number != actionsKept+2 {
+			t.Errorf("version %d: %d actions, from %+v to %+v", rules, len(all), all[0], last)
+		}
+	}
+}
+
 // BenchmarkLastingIDs measures how long it takes to hash, copy and restore a market that remembers
 // the ids of a million transfers.
 func BenchmarkLastingIDs(b *testing.B) {
