@@ -45,7 +45,7 @@ func (s *served) differences(id, want int) {
 }
 
 // Commands and a SIGHUP at a follower change the whole cluster. A restart with the old file and
-// another leader undo nothing, and the differences are named until they are resolved.
+// another leader undo nothing, and only the differences that no command explains are named.
 func TestReferenceDataOfACluster(t *testing.T) {
 	t.Parallel()
 	s := newServed(t, nil)
@@ -81,8 +81,8 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	_ = s.wait(follower)
 	s.start(follower)
 	s.whole()
-	s.differences(follower, 4)
-	s.log[follower].wait(t, "instrument DEF is in the file only", 1)
+	s.differences(follower, 1)
+	s.log[follower].wait(t, "account OUCH1: the file has another password", 1)
 	leader = s.leader(0)
 	if leader == follower {
 		leader = follower%3 + 1 // any other replica may stop
@@ -100,9 +100,12 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	}
 	for _, command := range []string{"status", "doctor"} {
 		out, _, _ := run(t, "", command, "-c", s.file[follower])
-		for _, want := range []string{"account NEW is in the cluster only", "instrument DEF is in the file only", "exchange admin apply"} {
-			if !strings.Contains(out, want) || strings.Contains(out, "different settings") {
-				t.Errorf("%s should say %q, and nothing of different settings:\n%s", command, want, out)
+		if !strings.Contains(out, "account OUCH1") {
+			t.Errorf("%s does not name the account in which the files disagree:\n%s", command, out)
+		}
+		for _, unwanted := range []string{"account NEW", "instrument DEF", "admin apply", "different settings"} {
+			if strings.Contains(out, unwanted) {
+				t.Errorf("%s says %q:\n%s", command, unwanted, out)
 			}
 		}
 	}
@@ -112,11 +115,19 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	s.write(follower, bare)
 	s.signal(follower, syscall.SIGHUP)
 	s.differences(follower, 0)
+	s.log[follower].wait(t, "deleted from the file, but stay valid", 1)
+	if out, _, _ := run(t, "", "status", "-c", s.file[follower]); !strings.Contains(out, "logins that stay valid") {
+		t.Errorf("status does not name the deleted logins:\n%s", out)
+	}
 	if out := s.admin(s.admin("", "export"), "apply", "-"); !strings.Contains(out, "nothing to change") || !s.logsIn("NEW", added.Password) {
 		t.Errorf("after a file without reference data, applying an export says: %s", out)
 	}
 	third := 6 - leader - follower
-	s.admin("", "apply", s.file[third])
+	if _, errs, status := run(t, "", "admin", "apply", s.file[third], "-c", s.file[third]); status != 1 ||
+		!strings.Contains(errs, "revoked access (account OUCH1, account OUCH2)") {
+		t.Errorf("an old file without --yes: status %d: %s", status, errs)
+	}
+	s.admin("", "apply", s.file[third], "--yes")
 	s.differences(third, 0)
 }
 

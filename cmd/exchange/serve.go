@@ -24,7 +24,7 @@ func serveCommand() *cobra.Command {
 		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. On SIGTERM a leader hands over to another
 replica before it stops. SIGHUP reads the configuration again. The log level and certificates change at once. Added,
 changed or removed sessions, accounts and operators, and new instruments and participants, take effect at once in the
-whole cluster. The log names the changes that need a restart or exchange admin apply.
+whole cluster. The log names the changes that need a restart or an exchange admin command.
 
 A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. If all
 voters answer and no member has any state, a new cluster begins. --found begins one without the missing voters. Use it only if the

@@ -131,6 +131,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	printFullDisks(out, s)
 	printHungDisks(out, s)
 	printReference(out, s)
+	printUnfiledLogins(out, s)
 	printUnbacked(out, s)
 	printDay(out, s)
 	printRecords(out, s)

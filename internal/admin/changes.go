@@ -158,6 +158,8 @@ type plan struct {
 	data *reference.Data
 	// setsPrice: the subject is an instrument whose reference price is to hold at once.
 	setsPrice bool
+	// wholeFile: data is the file of an apply, which may be outdated or for another cluster.
+	wholeFile bool
 	// changes gives the changes. It may add warnings to the answer, and set NeedsYes.
 	changes func(*reference.State, *Changes) ([]reference.Change, error)
 }
@@ -204,6 +206,8 @@ type edit struct {
 	answer      Changes
 	// loss says how the new fee rates let a firm earn without risk; empty: they do not.
 	loss string
+	// itemized is true if each change gets its own lines in the audit log (record_changes.go).
+	itemized bool
 }
 
 // readOptions refuses a parameter that the operation does not have.
@@ -222,6 +226,7 @@ func readOptions(o *Operation, request url.Values) (e *edit, err error) {
 			if err != nil {
 				err = fmt.Errorf("%q is not a whole number", value)
 			}
+		case key == OnlyEditsKey && o.Name == "apply":
 		case key == againKey && o.Takes(sameCustomerKey):
 		case key != "operator" && !o.Takes(key):
 			err = fmt.Errorf("there is no such parameter; see exchange admin %s --help", o.Name)
@@ -281,7 +286,7 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 	if e.note.Subject == "" {
 		e.note.Subject = brief(a.Overview())
 	}
-	if err := e.begin(); err != nil {
+	if err := e.beginChanges(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUndecided, err)
 	}
 	if err := e.decide(planned); err != nil {
@@ -295,11 +300,7 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 			return nil, err
 		}
 	}
-	result := a.Summary()
-	if a.Done == 1 && a.Left == 0 {
-		result = a.Changes[0].text("done")
-	}
-	e.complete(result, int64(a.Orders))
+	e.completeChanges(len(planned))
 	return a, nil
 }
 
@@ -323,10 +324,16 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 		}
 		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)), e.warnOfLeftPhases(planned))
 	}
+	if err == nil && p.wholeFile {
+		err = e.guardAgainstFile(state, p.data, planned)
+	}
+	if err != nil {
+		return nil, err
+	}
 	if n := int64(e.answer.Orders); n > 0 {
 		e.answer.NeedsYes = strings.TrimSuffix(orders(n)+" would end, and "+e.answer.NeedsYes, ", and ")
 	}
-	return state.Commanded(planned), err
+	return state.Commanded(planned)
 }
 
 // preview describes the changes, each with the orders that it would end.
@@ -367,6 +374,9 @@ func (e *edit) decide(planned []reference.Change) error {
 		var records []book.Record
 		var ofChanges []int // indexes in records
 		for _, c := range batch {
+			if e.itemized && c.Action() != "" {
+				records = append(records, a.Changes[next+len(ofChanges)].notes(e.note.Operator)...)
+			}
 			for _, record := range c.Records() {
 				records = append(records, record)
 				if record == c.Record() {
@@ -383,6 +393,9 @@ func (e *edit) decide(planned []reference.Change) error {
 			next++
 			if at := slices.IndexFunc(own, func(e book.Event) bool { return e.Kind == book.RecordRefused }); at >= 0 {
 				c.Refused = own[at].Reason.String()
+				if e.itemized {
+					e.itemize(*c)
+				}
 				continue
 			}
 			a.Done++
@@ -408,7 +421,7 @@ func (a *Changes) refusal() error {
 func (a *Changes) Overview() string {
 	var parts []string
 	for i, length := 0, 0; i < len(a.Changes); i++ {
-		part := a.Changes[i].title()
+		part := withoutSecrets(a.Changes[i].title())
 		length += len(part) + 2
 		if length > briefLen-20 {
 			parts = append(parts, fmt.Sprint(len(a.Changes)-i, " more"))

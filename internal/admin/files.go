@@ -1,13 +1,11 @@
 package admin
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"exchange/internal/cli/textfile"
@@ -22,6 +20,9 @@ const (
 	MaxBody = 32 << 20
 	// FileName stands in errors for the name of a request's file.
 	FileName = config.FileName
+	// OnlyEditsKey makes apply leave out the entries in which the file is merely older than a
+	// command. The doctor uses it in a dry run.
+	OnlyEditsKey = "only_edits"
 )
 
 // Apply makes the state equal to a file.
@@ -35,10 +36,13 @@ calendars removes all calendars. --yes is needed if orders would end, or if the
 file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section. It is also
 needed to remove a participant with balances or API keys, and to list an instrument whose currencies or product id disagree.
 
+--yes is also needed if the file is another cluster's, or if it brings back a revoked login or password. If the file undoes any other command,
+apply warns, and with the setting strict it needs --yes. So edit a fresh export.
+
 If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing,
 demoting or moving a member needs --yes. After any change of members, a file may be out of date, so one run may change
 the members or the reference data, but not both.`,
-	Example:    "  exchange admin apply venue.toml --dry-run\n  exchange admin apply replica-1.toml -c replica-1.toml --yes",
+	Example:    "  exchange admin apply venue.toml --dry-run\n  exchange admin apply venue.toml -c replica-1.toml",
 	Parameters: []Parameter{{Key: FileKey}},
 }, planApply)
 
@@ -51,7 +55,10 @@ func planApply(request url.Values) (plan, error) {
 	if err != nil {
 		return plan{}, err
 	}
-	return plan{data: file, changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
+	if request.Has(OnlyEditsKey) {
+		return planEdits(file, request)
+	}
+	return plan{data: file, wholeFile: true, changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		changes := s.Differences(file)
 		var lacks []string
 		removes := false
@@ -81,6 +88,39 @@ func planApply(request url.Values) (plan, error) {
 		}
 		return changes, nil
 	}}, nil
+}
+
+func planEdits(file *reference.Data, request url.Values) (plan, error) {
+	if request.Get("dry_run") != "true" {
+		return plan{}, errors.New(OnlyEditsKey + " needs dry_run=true")
+	}
+	return plan{data: file, changes: func(s *reference.State, _ *Changes) ([]reference.Change, error) {
+		c, err := s.Compare(reference.File{Data: file})
+		return c.Edits, err
+	}}, nil
+}
+
+// guardAgainstFile warns if a file is another cluster's or undoes later changes, and asks for a
+// confirmation.
+func (e *edit) guardAgainstFile(s *reference.State, file *reference.Data, planned []reference.Change) error {
+	a, cfg := &e.answer, e.Config()
+	object := func(why string, needsYes bool) {
+		a.Warnings = append(a.Warnings, why)
+		if needsYes {
+			a.NeedsYes = strings.TrimPrefix(a.NeedsYes+", and "+why, ", and ")
+		}
+	}
+	if file.Cluster != "" && file.Cluster != cfg.Cluster && len(planned) > 0 {
+		object(fmt.Sprintf("the file belongs to the cluster %q, but this cluster is %q", file.Cluster, cfg.Cluster), true)
+	}
+	revived, undone, err := s.Undone(planned)
+	if len(revived) > 0 {
+		object("the file brings back revoked access ("+someOf(revived)+")", true)
+	}
+	if len(undone) > 0 {
+		object("the file undoes what commands have done ("+someOf(undone)+")", cfg.Strict)
+	}
+	return err
 }
 
 var importInstruments = changing(Operation{
@@ -130,74 +170,7 @@ the passwords: keep it as secret as a configuration.`,
 		if err != nil {
 			return nil, err
 		}
+		s.Cluster = r.Config().Cluster
 		return &Export{string(s.Export())}, nil
 	},
-}
-
-// FollowFile is no command: with it a replica has the leader follow its file. Its request is made
-// by FileRequest.
-var FollowFile = &Operation{Name: "follow-file", Serve: func(r Replica, request url.Values) (_ any, err error) {
-	if request.Has("operator") {
-		return nil, BadRequest{errors.New("this route is for replicas; an operator uses /v1/apply")}
-	}
-	f := reference.File{RolledOut: request.Has("rolled_out")}
-	f.Replica, _ = strconv.Atoi(request.Get("replica"))
-	if _, known := r.Config().Member(f.Replica); !known {
-		return nil, BadRequest{fmt.Errorf("replica: %q is not a replica of this cluster", request.Get("replica"))}
-	}
-	f.Data, err = reference.Parse("now", []byte(request.Get("now")))
-	if err == nil && request.Has("before") {
-		f.Before, err = reference.Parse("before", []byte(request.Get("before")))
-	}
-	if err != nil {
-		return nil, BadRequest{err}
-	}
-	return Follow(r, f)
-}}
-
-// FileRequest makes the request of FollowFile.
-func FileRequest(f reference.File) url.Values {
-	request := url.Values{"replica": {strconv.Itoa(f.Replica)}, "now": {string(f.Data.Export())}}
-	if f.RolledOut {
-		request.Set("rolled_out", "true")
-	}
-	if f.Before != nil {
-		request.Set("before", string(f.Before.Export()))
-	}
-	return request
-}
-
-// Follow makes the changes that a replica's file makes. The answer has the refused ones too. What a
-// start only adds is not on record: that is how a cluster is founded.
-func Follow(r Replica, f reference.File) (_ *Changes, err error) {
-	verb := "start"
-	if f.Before != nil {
-		verb = "SIGHUP"
-	}
-	e := new(edit)
-	e.line, _ = newLine(r, url.Values{"operator": {fmt.Sprint("file of replica ", f.Replica)}}, verb, "")
-	e.editor, err = r.Edit()
-	if err != nil {
-		return nil, err
-	}
-	defer e.editor.Close()
-	state, err := readState(r, e.editor.Look, f.Data)
-	if err != nil {
-		return nil, err
-	}
-	planned, a, onRecord := state.Follow(f, r.Config()), &e.answer, false
-	if err := e.preview(planned); err != nil {
-		return nil, err
-	}
-	for _, c := range a.Changes {
-		onRecord = onRecord || f.Before != nil || c.Action != "add"
-	}
-	e.note.Subject = brief(a.Overview())
-	if onRecord {
-		err = e.begin()
-	}
-	if err = cmp.Or(err, e.decide(planned)); err == nil && onRecord {
-		e.complete(a.Summary(), int64(a.Orders))
-	}
-	return a, err
 }

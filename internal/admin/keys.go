@@ -148,8 +148,12 @@ func serveKeyAdd(r Replica, request url.Values) (any, error) {
 	}
 	answer := &NewKey{Key: describeKey(key)}
 	answer.Reveal(generated)
+	result := fmt.Sprintf("done: key %s, rights %s, rate limit %s", key.ID, answer.Rights, answer.rate())
+	if key.Label != "" {
+		result += ", label " + key.Label
+	}
 	return answer, enact(r, "key add", request, &enactment{
-		subject: key.Participant, result: fmt.Sprintf("done: key %s, rights %s, rate limit %s", key.ID, answer.Rights, answer.rate()),
+		subject: key.Participant, result: result,
 		record: func(m *book.Market) (book.Record, error) {
 			if present, _ := m.APIKey(key.ID); present == stored {
 				return nil, nil

@@ -26,6 +26,8 @@ var (
 	// passphraseForm matches what may be the passphrase of an API key, or else a hash in a
 	// transfer's id.
 	passphraseForm = regexp.MustCompile(`\b[0-9a-f]{40}\b`)
+	// hashForm matches the hash of a password.
+	hashForm = regexp.MustCompile(`\$argon2\S+`)
 	// plainValue matches numbers, times and dates.
 	plainValue = regexp.MustCompile(`^[-+]?\d{0,18}([-.:T]\d{1,18})+Z?$|^(true|false)$`)
 )
@@ -75,6 +77,18 @@ func CheckSecrets(request url.Values, keys *apikey.Table, ownPassword string) er
 		return BadRequest{errSecret}
 	}
 	return nil
+}
+
+// withoutSecrets replaces everything in a text that has the form of a secret.
+func withoutSecrets(text string) string {
+	text = hashForm.ReplaceAllString(text, concealed)
+	text = secretForm.ReplaceAllString(text, concealed)
+	return passwordForm.ReplaceAllStringFunc(text, func(word string) string {
+		if strings.ContainsAny(word, "234567") {
+			return concealed
+		}
+		return word
+	})
 }
 
 // conceal replaces each value of a request in a text, unless it is short, a number or a name that

@@ -28,6 +28,7 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 //	$ trade SESSION SYMBOL TICKS LOTS  an order to sell that need not rest
 //	$ old SESSION PARTICIPANT      a FIX session as older rules have added it, without settings
 //	$ members N …                  the cluster has these members now
+//	$ strict true|false            the setting strict
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
 type story struct {
@@ -111,6 +112,8 @@ func (s *story) step(verb string, args []string) string {
 			book.Command{Kind: book.AddSession, ClientID: book.MakeClientID(args[0]), OrigID: book.MakeClientID(args[1]), Protocol: book.FIX})
 	case "members":
 		s.members(args)
+	case "strict":
+		s.r.cfg.Strict = args[0] == "true"
 	case "die":
 		s.r.recordsLeft = s.number(args[0])
 	default:
@@ -229,10 +232,19 @@ func (s *story) read(replica int, name string, signal bool) string {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	for _, c := range state.Differences(file.Data) {
-		if c.Kind != reference.Schedule {
-			fmt.Fprintln(&out, "differs:", c.Difference())
+	compared, err := state.Compare(*file)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	list := func(label string, changes []reference.Change) {
+		for _, c := range changes {
+			if c.Kind != reference.Schedule {
+				fmt.Fprintln(&out, label, c.Difference())
+			}
 		}
 	}
+	list("differs:", compared.Edits)
+	list("older:", compared.Outdated)
+	list("stays:", compared.Unfiled)
 	return out.String()
 }

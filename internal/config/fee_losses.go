@@ -124,7 +124,7 @@ func (c *Config) FeeLosses() (all []string) {
 // FeeWarnings says which of the file's rates take effect only if an operator confirms them.
 func (c *Config) FeeWarnings() (all []string) {
 	for _, why := range c.FeeLosses() {
-		all = append(all, why+"; a file alone does not set such rates: confirm them with exchange admin apply --yes")
+		all = append(all, why+"; a file alone does not set such rates: set them with an exchange admin command and --yes")
 	}
 	return all
 }

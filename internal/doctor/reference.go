@@ -22,14 +22,18 @@ func referenceChecks(cfg *config.Config, file string) []Check {
 	const name = "reference data"
 	addresses := cluster.Addresses(cfg)
 	survey := cluster.Look(addresses, false)
-	if s := survey.Status(survey.Leader); s == nil || s.Cluster != cfg.Cluster || s.Behaviour < book.ReferenceBehaviour {
+	s := survey.Status(survey.Leader)
+	if s == nil || s.Cluster != cfg.Cluster || s.Behaviour < book.ReferenceBehaviour {
 		return nil
 	}
 	if !cfg.HasSchedule() && len(cfg.Operators) == 0 {
 		return []Check{{name, OK, "the file has none: exchange admin manages it", ""}}
 	}
-	answer, err := cluster.Perform(addresses, admin.Apply,
-		url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"}})
+	request := url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"}}
+	if s.Behaviour >= book.MakersBehaviour { // An older leader would refuse the parameter.
+		request.Set(admin.OnlyEditsKey, "true")
+	}
+	answer, err := cluster.Perform(addresses, admin.Apply, request)
 	if err != nil {
 		return []Check{{name, Warning, "the file could not be applied: " + brief(err), "correct it; exchange admin " +
 			"export prints what is in effect"}}
@@ -39,7 +43,7 @@ func referenceChecks(cfg *config.Config, file string) []Check {
 		differences = append(differences, c.Difference)
 	}
 	if len(differences) == 0 {
-		return []Check{{name, OK, "the file agrees with the cluster", ""}}
+		return []Check{{name, OK, "the file agrees with the cluster, apart from what commands have changed", ""}}
 	}
 	return []Check{{name, Warning, "the file differs from what is in effect: " + named(differences, len(differences)),
 		replicaapi.ReferenceAdvice(file)}}

@@ -32,7 +32,8 @@ var actionColumns = []column[action]{
 	{"number", table.Integer, func(a *action) table.Value { return id(a.Number) }},
 	// The operator's name.
 	{"operator", table.Text, func(a *action) table.Value { return table.String(a.Operator) }},
-	// The command, such as `block` or `instrument add`.
+	// The command, such as `block` or `instrument add`. A row `add`, `change` or `remove` has one
+	// change that an action such as `apply` has made.
 	{"action", table.Name, func(a *action) table.Value { return table.String(a.What) }},
 	// Whether the exchange refused the action: `true` or `false`.
 	{"refused", table.Name, func(a *action) table.Value { return table.String(strconv.FormatBool(a.Refused)) }},

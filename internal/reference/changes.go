@@ -20,8 +20,9 @@ type Change struct {
 	// From is nil for an entry that is added, To for one that is removed.
 	From, To *Entry
 	// Problem says why the change cannot be made; nil: it can.
-	Problem error
-	history *history // nil: it stays
+	Problem    error
+	history    *history   // nil: it stays
+	pastValues pastValues // nil: they stay
 	// sameCustomer: a removed participant comes back. saysSame: the record has to say so.
 	sameCustomer, saysSame bool
 }
@@ -115,6 +116,9 @@ func (c *Change) Record() book.Record {
 func (c *Change) Records() (all []book.Record) {
 	if c.history != nil {
 		all = append(all, book.Note{Name: c.Key.String(), Text: c.history.note()})
+	}
+	if c.pastValues != nil {
+		all = append(all, book.Note{Name: pastValuesNote(c.Key), Text: strings.Join(c.pastValues, " ")})
 	}
 	if r := c.Record(); r != nil {
 		all = append(all, r)
@@ -259,14 +263,19 @@ func (s *State) Removal(key Key) (changes []Change) {
 }
 
 // Commanded gives changes the histories that keep files from undoing them.
-func (s *State) Commanded(changes []Change) []Change {
+func (s *State) Commanded(changes []Change) ([]Change, error) {
+	if err := s.recall(changes); err != nil {
+		return nil, err
+	}
 	for i := range changes {
-		if c := &changes[i]; c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil ||
+		c := &changes[i]
+		c.pastValues = s.pastValues[c.Key].after(byCommand, c.From, c.To)
+		if c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil ||
 			(c.changesRules() || c.moneyRecord() != nil) && !c.To.hasRules() {
 			c.history = new(s.histories[c.Key].after(byCommand, c.From, c.To))
 		}
 	}
-	return changes
+	return changes, nil
 }
 
 // Logons returns the sessions and accounts that changes add or change.

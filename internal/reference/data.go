@@ -14,6 +14,9 @@ import (
 
 // Data is reference data in the shape of a file.
 type Data struct {
+	// Cluster is the name of the cluster that the data is from or for, if that is known.
+	Cluster string
+
 	entries [numKinds][]*Entry // in the order of the file
 	byKey   map[Key]*Entry
 	// has tells of which kinds the data says anything. With a kind that it has and no entries, it
@@ -87,6 +90,10 @@ const (
 	exportEnds   = "# End of the export."
 )
 
+// exportCluster begins the line of an export that names its cluster. The line is a comment, so that
+// the export can be pasted into a configuration.
+const exportCluster = "# From the cluster: "
+
 // Parse reads a replica's whole file or an export. The data has the kinds whose sections are in the
 // text. name is for errors.
 func Parse(name string, text []byte) (*Data, error) {
@@ -101,7 +108,14 @@ func Parse(name string, text []byte) (*Data, error) {
 	if exported && keys[Instrument.Section()] {
 		keys[Calendar.Section()] = true // see Export
 	}
-	return dataOf(c, func(k Kind) bool { return keys[k.Section()] }), nil
+	d := dataOf(c, func(k Kind) bool { return keys[k.Section()] })
+	if keys["cluster"] || keys["id"] && keys["members"] { // A replica's file may use the default name.
+		d.Cluster = c.Cluster
+	} else if _, rest, named := bytes.Cut(text, []byte(exportCluster)); named {
+		line, _, _ := bytes.Cut(rest, []byte("\n"))
+		d.Cluster = string(bytes.TrimSpace(line))
+	}
+	return d, nil
 }
 
 // Empty tells whether the file has no section of reference data.
@@ -111,6 +125,9 @@ func (d *Data) Empty() bool { return !slices.Contains(d.has[:], true) }
 // It has no empty list of calendars, because programs from before calendars would refuse the key.
 func (d *Data) Export() []byte {
 	b := bytes.NewBufferString(exportBegins)
+	if d.Cluster != "" {
+		b.WriteString(exportCluster + d.Cluster + "\n")
+	}
 	encoder := toml.NewEncoder(b)
 	line := func(key string, value any) {
 		if err := encoder.Encode(map[string]any{key: value}); err != nil {

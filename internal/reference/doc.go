@@ -10,7 +10,7 @@
 //	}
 //
 // An Entry is one instrument, session or the like. Data holds entries in the shape of a
-// configuration file, and State those of a market. files.go has the rule by which a replica's file
-// changes the state without a command, fee_losses.go the fee rates that need a confirmation, and
-// persons.go the rule for the name of a removed participant.
+// configuration file, and State those of a market. undoing.go judges what a file would undo, and
+// files.go says what a replica's file changes without a command. fee_losses.go has the fee rates
+// that need a confirmation, and persons.go the rule for the name of a removed participant.
 package reference

@@ -2,6 +2,7 @@ package reference
 
 import (
 	"math/bits"
+	"strings"
 
 	"exchange/book"
 	"exchange/internal/config"
@@ -14,8 +15,8 @@ import (
 //  2. At SIGHUP, the edits of sessions, accounts and operators since the replica read the file last
 //     take effect at once.
 //  3. At a start, such an edit takes effect when no majority of the files has the entry as it was.
-//  4. A start never undoes a SIGHUP or a command, and a SIGHUP never undoes a command.
-//  5. A start never brings back an entry that was removed, or a password that was replaced.
+//  4. A start never undoes a SIGHUP or a command, and a SIGHUP never undoes a command (undoing.go).
+//  5. Neither revives a login or a password, and a start brings back no removed entry at all.
 //  6. But a file that is rolled out takes back what it has changed at an earlier start.
 //  7. No file brings an earlier login back to a participant that has the name of a removed one.
 //
@@ -30,6 +31,11 @@ type File struct {
 	// RolledOut: a tool writes the files. One that returns to an old entry is a rollback, and no
 	// forgotten copy.
 	RolledOut bool
+	// Reload is a random id of the SIGHUP, if Before is set. LastReload is the id of the replica's
+	// last reload that the leader has followed, as far as the replica knows. Older programs send
+	// neither, and LastReload is then nil.
+	Reload     string
+	LastReload *string
 }
 
 // following is the work of Follow.
@@ -55,7 +61,7 @@ func (s *State) Follow(file File, cfg *config.Config) []Change {
 	f.members |= f.bit // the list of a new member may be old
 	listed := s.listed(func(*Entry) bool { return true })
 	for k := range Schedule {
-		if k.followsFiles() && file.Data.has[k] {
+		if k.followsFiles() {
 			f.dropped(k)
 		}
 		for _, wanted := range file.Data.entries[k] {
@@ -163,13 +169,13 @@ func (f *following) bringsBack(by source, h history, wanted *Entry) bool {
 	if by == byStart && !(f.file.RolledOut && (h.files == 0 || f.tips(h.files))) {
 		return false
 	}
-	return h.removedBy() <= by && !f.forbids(by, h, nil, wanted)
+	return !f.forbids(by, h, nil, wanted)
 }
 
 // forbids reports whether the file would undo too much if it replaced an entry.
 func (f *following) forbids(by source, h history, have, wanted *Entry) bool {
-	return h.outranks(by, have, wanted) || f.mayMeanRemoved(h, have, wanted) ||
-		by == byStart && !f.file.RolledOut && h.hadPassword(have, wanted)
+	u := f.undoes(have, wanted)
+	return u.by > by || u.revives && !f.file.RolledOut || f.mayMeanRemoved(h, have, wanted)
 }
 
 func (f *following) edit(have, wanted *Entry) {
@@ -190,13 +196,15 @@ func (f *following) edit(have, wanted *Entry) {
 		}
 	}
 	edited, err := have.With(edits)
-	if err != nil || equal(edited, have) || f.forbids(bySIGHUP, h, have, wanted) || !f.replace(bySIGHUP, have, edited) {
+	oldCopy := h.replacedBy(wanted.version()) == byCommand
+	if err != nil || equal(edited, have) || oldCopy || !f.replace(bySIGHUP, have, edited) {
 		f.agree(have.Key, h.files&^f.bit)
 	}
 }
 
-// dropped follows the entries that the file has had and has no more, unless the file seems to be
-// cut short.
+// dropped follows the entries that the file has had and has no more, unless the file lacks their
+// section or seems to be cut short. A login that a command has added stays. It keeps the file's bit,
+// so that the replica still reports it after a restart.
 func (f *following) dropped(k Kind) {
 	var gone []*Entry
 	for _, have := range f.entries[k] {
@@ -205,14 +213,17 @@ func (f *following) dropped(k Kind) {
 			gone = append(gone, have)
 		}
 	}
-	if left := len(f.file.Data.entries[k]); len(gone) > 1 && left == 0 || len(gone) > max(10, left) {
-		return
-	}
+	left := len(f.file.Data.entries[k])
+	cutShort := !f.file.Data.has[k] || len(gone) > 1 && left == 0 || len(gone) > max(10, left)
 	for _, have := range gone {
-		if old, _ := f.before(have.Key); old == nil {
+		switch old, _ := f.before(have.Key); {
+		case f.addedBy(have.Key) == byCommand:
+			f.agree(have.Key, f.history(have.Key).files|f.bit)
+		case cutShort:
+		case old == nil:
 			f.leave(have, nil)
-		} else if !f.replace(bySIGHUP, have, nil) {
-			f.agree(have.Key, f.history(have.Key).files&^f.bit)
+		default:
+			f.replace(bySIGHUP, have, nil)
 		}
 	}
 }
@@ -248,7 +259,8 @@ func (f *following) replace(by source, have, wanted *Entry) (done bool) {
 	if by == byStart { // with its bit the file tries again, if the leader dies after the history
 		h.files = f.bit
 	}
-	f.changes = append(f.changes, Change{Key: have.Key, From: have, To: wanted, history: &h})
+	f.changes = append(f.changes, Change{Key: have.Key, From: have, To: wanted, history: &h,
+		pastValues: f.pastValues[have.Key].after(by, have, wanted)})
 	return true
 }
 
@@ -267,4 +279,15 @@ func FollowSchedule(m *book.Market, ofFiles book.Schedule) book.Record {
 		return nil
 	}
 	return ofFiles
+}
+
+// ScheduleIsCommanded reports whether a command has set the schedule, and the files have not agreed
+// with it since. The history's note then begins with no bit of a file.
+func ScheduleIsCommanded(m *book.Market) bool {
+	return strings.HasPrefix(m.Note(Schedule.String()), "0 ")
+}
+
+// ScheduleChange describes the change from one schedule to another.
+func ScheduleChange(from, to book.Schedule) Change {
+	return Change{Key: Key{Kind: Schedule}, From: newEntry(config.DayOf(from)), To: newEntry(config.DayOf(to))}
 }

@@ -19,7 +19,8 @@ const (
 // history is what the state remembers of an entry, so that an old file cannot undo a change. The
 // book keeps it as a note, also after the entry is removed.
 type history struct {
-	// files has a bit for each replica whose file has had the entry as it is now.
+	// files has a bit for each replica whose file has had the entry as it is now. A login that
+	// was deleted from a file, but has to stay, has that file's bit too.
 	files uint64
 	// past has the versions that were replaced, the oldest first: each is a source and a version.
 	// A replaced password has a version of its own, in front of its entry's.
@@ -52,12 +53,6 @@ func (h history) replacedBy(version string) source {
 		return source(h.past[i][0])
 	}
 	return 0
-}
-
-// outranks reports whether a source would undo the change of a higher one if it replaced an entry.
-// The password counts by itself, because an old file may have been edited in another setting.
-func (h history) outranks(by source, have, wanted *Entry) bool {
-	return max(h.replacedBy(wanted.version()), h.replacedBy(wanted.passwordNotIn(have))) > by
 }
 
 // hadPassword reports whether an entry would bring back a password that was replaced.

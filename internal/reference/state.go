@@ -31,6 +31,8 @@ type State struct {
 	currency  string
 	look      Look
 
+	// pastValues is read only for the entries that may change.
+	pastValues map[Key]pastValues
 	// removedNames has the names of the participants that were removed, and can come back.
 	removedNames map[string]bool
 	// inherited has the names that have gone from a removed participant to a new person.
@@ -114,6 +116,9 @@ func Read(look Look, currency string, other *Data) (*State, error) {
 	}
 	if err == nil {
 		err = s.ReadHistories(s.keysWithHistory(other)...)
+	}
+	if err == nil {
+		err = s.readPastValues(s.differingLogins(other))
 	}
 	return s, err
 }
@@ -219,13 +224,21 @@ func (s *State) keysWithHistory(other *Data) []Key {
 
 // ReadHistories reads the histories of further entries.
 func (s *State) ReadHistories(keys ...Key) error {
-	notes := make([]string, len(keys))
-	err := s.look.Pieces(func(*book.Market) int { return len(keys) },
-		func(m *book.Market, i int) { notes[i] = m.Note(keys[i].String()) })
+	notes, err := s.readNotes(keys, Key.String)
 	for i, note := range notes {
 		s.histories[keys[i]] = parseHistory(note)
 	}
 	return err
+}
+
+func (s *State) readNotes(keys []Key, name func(Key) string) ([]string, error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	notes := make([]string, len(keys))
+	err := s.look.Pieces(func(*book.Market) int { return len(keys) },
+		func(m *book.Market, i int) { notes[i] = m.Note(name(keys[i])) })
+	return notes, err
 }
 
 // WasRemoved tells whether an entry that does not exist has existed. Its history must have been

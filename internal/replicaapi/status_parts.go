@@ -50,19 +50,24 @@ type ScheduleStatus struct {
 	FileDiffers bool `json:"file_differs"`
 }
 
-// ReferenceStatus says how the reference data in a replica's file differs from the state.
+// ReferenceStatus says how the reference data in a replica's file differs from the state. An entry
+// in which the file is merely older than a command is no difference.
 type ReferenceStatus struct {
 	// Revision rises with each change of the state's reference data.
 	Revision    uint64   `json:"revision"`
 	Differences int      `json:"differences"`
 	First       []string `json:"first,omitempty"`
 	Advice      string   `json:"advice,omitempty"`
+	// Unfiled counts the logins that stay valid although the file has lost their whole section.
+	Unfiled      int      `json:"unfiled,omitempty"`
+	FirstUnfiled []string `json:"first_unfiled,omitempty"`
 }
 
-// ReferenceAdvice returns advice on how to resolve the differences of a file.
+// ReferenceAdvice returns advice on how to resolve the differences of a file. It does not suggest
+// applying the file, whose other entries may be outdated.
 func ReferenceAdvice(file string) string {
-	return fmt.Sprintf("if the file is right, run exchange admin apply %s -c %[1]s. If the cluster is right, replace the file's "+
-		"reference data by the output of exchange admin export, or delete it from the file, and send SIGHUP", file)
+	return fmt.Sprintf("if the file is right, make these changes with the admin commands for each entry. If the cluster is right, "+
+		"replace the file's reference data by the output of exchange admin export -c %s, and reload", file)
 }
 
 // PhasesStatus counts the listed instruments. A halted instrument counts as "halted" only.

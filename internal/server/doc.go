@@ -50,7 +50,8 @@
 //	background work        prefault.go statements.go sources.go
 //	after a restore        history.go history_exec_ids.go
 //	operators              operate.go mandate.go event_log.go resign.go
-//	configuration          own_file.go reload.go members.go own_names.go provider.go
+//	configuration          own_file.go own_file_report.go reload.go members.go own_names.go
+//	                       provider.go
 //	status and reads       status.go status_phases.go status_disk.go status_limits.go read_index.go
 //	simulation             virtual.go virtual_journal.go host.go
 //

@@ -32,7 +32,8 @@ func (r *Replica) warnOfStuckCall(events []book.Event) {
 // actionRecord is the value of Event.Code in the events of a book.ActionNote record.
 const actionRecord = 9
 
-// logActions logs each operator's action that the events report as completed.
+// logActions logs each operator's action that the events report as completed. It leaves out the
+// single changes of an action such as apply, because there may be thousands.
 func (r *Replica) logActions(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.Operated {
@@ -42,7 +43,8 @@ func (r *Replica) logActions(events []book.Event) {
 				a.Participant).Str("session", a.Session).
 				Str("symbol", a.Symbol).Int64("orders", e.Qty).Msg("an operator has acted")
 		} else if e.Kind == book.RecordDone && e.InSeq != 0 && e.Code == actionRecord {
-			if done, _ := r.market.ActionByRequest(e.InSeq); done.Done {
+			done, _ := r.market.ActionByRequest(e.InSeq)
+			if op := book.Op(done.Verb); done.Done && op != book.OpAdd && op != book.OpChange && op != book.OpRemove {
 				a := admin.Describe(r.market, &done)
 				r.log.Info().Str("operator", a.Operator).Str("action", a.What).
 					Str("subject", a.Subject).Str("result", a.Result).Bool("refused", a.Refused).Msg("an operator has acted")

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -23,9 +24,9 @@ import (
 // whenever either of them changes. To follow a file means to make the changes that the file is
 // allowed to make (reference.State.Follow).
 //
-//  1. If the file would change something, the replica sends the file to the leader. The leader
+//  1. If the file was reloaded or would change something, the replica sends it to the leader, which
 //     compares the file with its own state, and proposes the changes.
-//  2. The remaining differences appear in the server log, the status and the metrics.
+//  2. The remaining differences are reported (own_file_report.go).
 //
 // Before cluster version 12 (book.ReferenceBehaviour), some settings were not part of the
 // replicated state. A leader tries to follow its own file before it opens the market, and before it
@@ -56,6 +57,8 @@ const (
 	// differencesNamed is how many items the server log and the status show of a long list, such as
 	// the list of differences.
 	differencesNamed = 10
+	// unansweredKept bounds ownFile.unanswered.
+	unansweredKept = 8
 )
 
 // ownFile has the reference data in this replica's configuration file, and the state of its
@@ -71,9 +74,14 @@ type ownFile struct {
 	// then on, only the state decides which sessions and accounts may log on.
 	superseded atomic.Bool
 	status     atomic.Pointer[replicaapi.ReferenceStatus]
-	// mu is held while the value of file is replaced.
-	mu     sync.Mutex
-	client *replicaapi.Client
+	// mu is held while the value of file is replaced. It also guards unchanged, which has the kinds
+	// of entries in which the last reload has made none of its edits.
+	mu        sync.Mutex
+	unchanged []reference.Kind
+	// Only watchFile uses the remaining fields. The list unanswered has the reloads that were
+	// offered to a leader, which may or may not have followed one of them.
+	unanswered []*reference.File
+	client     *replicaapi.Client
 }
 
 func (f *ownFile) read(cfg *config.Config) {
@@ -84,30 +92,59 @@ func (f *ownFile) read(cfg *config.Config) {
 // reloaded stores the file's new content after a SIGHUP. It then waits up to reloadTimeout for the
 // changes to take effect.
 func (f *ownFile) reloaded(cfg *config.Config) {
-	data := reference.OfConfig(cfg)
-	f.mu.Lock()
-	next := *f.file.Load()
-	if next.Before == nil { // otherwise the edits of an earlier SIGHUP are still pending
-		next.Before = next.Data
-	}
-	next.Data = data
-	f.file.Store(&next)
-	f.mu.Unlock()
-	for until := time.Now().Add(reloadTimeout); f.file.Load() == &next && time.Now().Before(until); {
+	f.replace(reference.OfConfig(cfg))
+	for until := time.Now().Add(reloadTimeout); f.file.Load().Before != nil && time.Now().Before(until); {
 		time.Sleep(fileEvery)
 	}
 }
 
+func (f *ownFile) replace(data *reference.Data) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	next := *f.file.Load()
+	if next.Before == nil { // otherwise the edits of an earlier SIGHUP are still pending
+		next.Before = next.Data
+	}
+	next.Data, next.Reload = data, fmt.Sprint(rand.Uint64())
+	f.file.Store(&next)
+	f.unchanged = nil
+}
+
 // done is called when the changes from the given file have been made. After a SIGHUP, the field
 // Before holds the file's previous content, which is not needed any more. So done returns a copy of
-// the file without that field. It also stores that copy, unless a reload has replaced the file
-// meanwhile.
+// the file without that field, and stores it. If a reload has replaced the file meanwhile, that
+// reload's edits now count from the given file.
 func (f *ownFile) done(file *reference.File) *reference.File {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.unanswered = nil
 	next := &reference.File{Replica: file.Replica, Data: file.Data, RolledOut: file.RolledOut}
-	f.file.CompareAndSwap(file, next)
+	if !f.file.CompareAndSwap(file, next) {
+		newer := *f.file.Load()
+		newer.Before = file.Data
+		f.file.Store(&newer)
+	}
 	return next
+}
+
+// offer returns what to send to the leader, given the id of the last reload that the state has. If
+// that reload is the file's own, its edits are not made a second time, because they could undo a
+// newer change. If it is an earlier reload whose answer was lost, offer returns nil, and the caller
+// must load the file again.
+func (f *ownFile) offer(file *reference.File, lastReload string) *reference.File {
+	offer := *file
+	offer.LastReload = &lastReload
+	earlier := slices.IndexFunc(f.unanswered, func(sent *reference.File) bool { return sent.Reload == lastReload })
+	switch {
+	case file.Before == nil || file.Reload == lastReload:
+		offer.Before, offer.Reload = nil, ""
+	case earlier >= 0:
+		f.done(f.unanswered[earlier])
+		return nil
+	case !slices.Contains(f.unanswered, file):
+		f.unanswered = append(f.unanswered[max(0, len(f.unanswered)+1-unansweredKept):], file)
+	}
+	return &offer
 }
 
 // watchFile keeps comparing the configuration file with the state until the channel ended is
@@ -153,7 +190,7 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 		}
 		retryAt = time.Now().Add(min(max(rest, fileRetry), time.Second))
 		failedUnder = s.Leader
-		if errors.Is(err, errTryAgain) {
+		if errors.Is(err, errTryAgain) || errors.Is(err, admin.ErrStopping) {
 			continue
 		}
 		if !logged {
@@ -174,19 +211,25 @@ var errTryAgain = errors.New("the leader cannot take the file now")
 // compareFile compares the configuration file with the replicated state once. It asks the leader to
 // make the changes that the file may make, and then publishes the remaining differences.
 func (r *Replica) compareFile(file *reference.File, leader int) error {
-	state, err := reference.Read(r.look, r.cfg.Web.Quote, file.Data)
-	if errors.Is(err, admin.ErrStopping) {
+	lastReload, err := admin.LastReload(r.look, file.Replica)
+	if err != nil {
+		return err
+	}
+	offer := r.file.offer(file, lastReload)
+	if offer == nil {
 		return errTryAgain
-	} else if err != nil {
+	}
+	state, err := reference.Read(r.look, r.cfg.Web.Quote, file.Data)
+	if err != nil {
 		return err
 	}
 	var planned []reference.Change
 	answer := new(admin.Changes)
 	if state.Managed {
-		planned = state.Follow(*file, r.cfg)
+		planned = state.Follow(*offer, r.cfg)
 	}
-	if len(planned) > 0 {
-		if answer, err = r.offerFile(file, leader); err != nil {
+	if len(planned) > 0 || state.Managed && offer.Before != nil {
+		if answer, err = r.offerFile(offer, leader); err != nil {
 			return err
 		}
 	}
@@ -199,7 +242,7 @@ func (r *Replica) compareFile(file *reference.File, leader int) error {
 	}
 	r.file.followed.Store(state.Managed)
 	if state.Managed || state.Opened {
-		r.publishDifferences(differencesOf(state, file.Data, planned, answer))
+		return r.reportFile(state, file, planned, answer)
 	}
 	return nil
 }
@@ -237,61 +280,13 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 
 // sendFile sends the file to the leader, and waits for the answer. It returns errTryAgain as soon
 // as that replica is no longer the leader, because a leader that stalls or is cut off closes no
-// connection. That replica does not take the abandoned file later, when it may be out of date.
+// connection. No leader follows the abandoned offer after a newer reload (admin.Follow).
 func (r *Replica) sendFile(file *reference.File, leader int) (*fasthttp.Response, error) {
 	m, _ := r.cfg.Member(leader)
 	ctx, stop := wait.While(fileEvery, 0, errTryAgain, func() bool { return r.status.Load().Leader == leader })
 	defer stop()
 	return r.file.client.DoOnce(ctx, admin.FollowFile.Method(), r.cfg.Inner(m), admin.FollowFile.Path(),
 		admin.FileRequest(*file).Encode(), fileTimeout)
-}
-
-// differencesOf describes the differences between the state and the file, except for those that the
-// leader has just resolved. Before cluster version 12 (book.ReferenceBehaviour), the state does not
-// have all settings of a session. Under those versions, the participant is the only setting of a
-// session that is compared.
-func differencesOf(state *reference.State, file *reference.Data, planned []reference.Change,
-	answer *admin.Changes) (all []string) {
-	followed := map[reference.Key]bool{}
-	for _, c := range planned {
-		followed[c.Key] = c.Action() != ""
-	}
-	for _, c := range answer.Changes {
-		if c.Refused != "" {
-			all = append(all, fmt.Sprintf("%s (refused: %s)", c.Difference, c.Refused))
-		}
-	}
-	for _, c := range state.Differences(file) {
-		// A missing first schedule is no difference, because the leader is about to propose it.
-		firstSchedule := c.Kind == reference.Schedule && c.From == nil
-		counts := state.Managed || c.Kind == reference.Instrument || c.To == nil || c.Problem != nil
-		if !followed[c.Key] && !firstSchedule && counts {
-			all = append(all, c.Difference())
-		}
-	}
-	for _, have := range state.ShutOut {
-		e := file.Entry(have.Key)
-		if !state.Managed && e != nil && e.Settings["participant"] != have.Settings["participant"] {
-			all = append(all, fmt.Sprintf("%v: participant is %s, in the file %s",
-				e.Key, have.Settings["participant"], e.Settings["participant"]))
-		}
-	}
-	return all
-}
-
-func (r *Replica) publishDifferences(all []string) {
-	s := &replicaapi.ReferenceStatus{Differences: len(all), First: all[:min(len(all), differencesNamed)]}
-	if len(all) > 0 {
-		s.Advice = replicaapi.ReferenceAdvice("FILE")
-	}
-	switch old := r.file.status.Swap(s); {
-	case old.Differences == s.Differences && slices.Equal(old.First, s.First):
-	case len(all) == 0:
-		r.log.Info().Msg("this replica's file agrees with the cluster's reference data again")
-	default:
-		r.log.Warn().Int("differences", s.Differences).Strs("first", s.First).
-			Msg("this replica's file differs from the cluster's reference data, which is in effect; " + s.Advice)
-	}
 }
 
 // managed reports whether the cluster version in effect keeps the reference data in the replicated

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
+	"exchange/internal/reference"
 	"exchange/internal/replicaapi"
 )
 
@@ -32,5 +33,28 @@ func TestAnOfferedFileDoesNotWaitForAReplacedLeader(t *testing.T) {
 				t.Errorf("the offer ended with %q, want %q", err, errTryAgain)
 			}
 		})
+	}
+}
+
+// The leader has followed a reload, and its answer was lost.
+func TestAReloadIsFollowedOnlyOnce(t *testing.T) {
+	var f ownFile
+	f.read(transferConfig())
+	started, edited := f.file.Load().Data, reference.NewData()
+	f.replace(edited)
+	first := f.offer(f.file.Load(), "")
+	if first.Before != started {
+		t.Fatal("the offer lacks the edits")
+	}
+	if again := f.offer(f.file.Load(), first.Reload); again.Before != nil {
+		t.Error("the edits are offered again")
+	}
+
+	f.replace(started)
+	if f.offer(f.file.Load(), first.Reload) != nil {
+		t.Error("a second reload is offered as if the first had had no effect")
+	}
+	if second := f.offer(f.file.Load(), first.Reload); second.Before != edited || second.Data != started {
+		t.Error("the second reload does not take the edits of the first back")
 	}
 }

@@ -106,7 +106,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 			*moved.now = *moved.fresh
 		}
 	}
-	changed = append(changed, config.Differing(old, &next)...)
+	changed = append(changed, slices.DeleteFunc(config.Differing(old, &next), r.file.hadNoEffect)...)
 	r.reloads.now = &next
 	slices.Sort(changed)
 	return slices.Compact(changed), config.Differing(&next, fresh), nil

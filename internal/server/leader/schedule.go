@@ -2,6 +2,7 @@ package leader
 
 import (
 	"exchange/book"
+	"exchange/internal/admin"
 	"exchange/internal/reference"
 	"exchange/internal/replicaapi"
 	"exchange/internal/schedule"
@@ -22,8 +23,10 @@ func (l *Leader) watchPlan() {
 				l.day.looked = 0 // run again as soon as the time zone is stored, to propose the schedule
 				l.asked = l.r.Market().Index() + 1
 			}
-			changes, _ = l.r.Market().AppendRecord(nil, record, 0)
-			_, fresh = record.(book.Schedule)
+			if next, is := record.(book.Schedule); is {
+				changes, fresh = admin.AppendScheduleNote(nil, l.r.Market(), next), true
+			}
+			changes, _ = l.r.Market().AppendRecord(changes, record, 0)
 		}
 	case plan.Hash != l.day.plan:
 		var err error
@@ -90,7 +93,7 @@ func (l *Leader) clocksReached(at int64) bool {
 }
 
 // ScheduleStatus returns the schedule in effect, and whether this replica's configuration file
-// differs from it.
+// differs from it. A file that is merely older than a command does not count.
 func (l *Leader) ScheduleStatus() replicaapi.ScheduleStatus {
 	c, file := &l.shown, l.r.Plan()
 	c.update(l)
@@ -100,5 +103,5 @@ func (l *Leader) ScheduleStatus() replicaapi.ScheduleStatus {
 	}
 	return replicaapi.ScheduleStatus{BeginsAt: c.of.BeginsAt, TimeZone: c.of.TimeZone, NextDay: c.nextDay,
 		Waits:       !c.of.committed && (file.BeginsAt != "" || len(file.Rules) > 0),
-		FileDiffers: !file.Silent && wanted != c.of.Schedule}
+		FileDiffers: !file.Silent && wanted != c.of.Schedule && !reference.ScheduleIsCommanded(l.r.Market())}
 }

@@ -54,7 +54,8 @@ func clusterMetrics(s *replicaapi.Status) (all []metric) {
 		gauge("exchange_commit_index", "Entries committed.", s.CommitIndex),
 		gauge("exchange_applied_index", "Last entry applied.", s.AppliedIndex),
 		gauge("exchange_lag_entries", "Entries committed and not yet applied.", s.LagEntries),
-		gauge("exchange_file_differences", "Entries of reference data in which this replica's file differs from the state.",
+		gauge("exchange_file_differences", "Entries of reference data in which this replica's file differs from the state, "+
+			"unless the file is merely older than a command.",
 			s.Reference.Differences),
 		counter("exchange_commands_total", "Commands applied.", s.Commands),
 	)

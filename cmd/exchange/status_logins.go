@@ -1,0 +1,31 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"exchange/internal/cluster"
+	"exchange/internal/replicaapi"
+)
+
+// printUnfiledLogins names the logins that stay although a file has lost their whole section. That
+// is no alarm, because a venue may keep its reference data by commands alone.
+func printUnfiledLogins(out io.Writer, s cluster.Survey) {
+	var most replicaapi.ReferenceStatus
+	replica := 0
+	for id, st := range s.Answers() {
+		if st.Reference.Unfiled > most.Unfiled {
+			replica, most = id, st.Reference
+		}
+	}
+	if most.Unfiled == 0 {
+		return
+	}
+	names := strings.Join(most.FirstUnfiled, ", ")
+	if more := most.Unfiled - len(most.FirstUnfiled); more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	fmt.Fprintln(out, folded(out, fmt.Sprintf("logins that stay valid, although the file of replica %d no longer has them: %s",
+		replica, names)))
+}

@@ -1,0 +1,127 @@
+package reference
+
+import (
+	"cmp"
+
+	"exchange/internal/logon"
+)
+
+// The cluster owns its reference data, and any file may be outdated. So each change that a file
+// asks for is judged by what it would undo. State.undoes is the only judge:
+//
+//   - A start or a reload leaves out a change that undoes a command or revives a login (files.go).
+//   - The command apply names such a change, and may need a confirmation (State.Undone).
+//   - A difference that only undoes commands is no alarm (comparison.go).
+
+// undoing says what a change would undo.
+type undoing struct {
+	// by is the highest source whose work the change would undo, or 0 if there is none.
+	by source
+	// outdated is true if the change does nothing but undo commands.
+	outdated bool
+	// revives is true if the change brings back access that was revoked.
+	revives bool
+}
+
+// undoes judges the change from one entry to another. One of the two may be nil.
+func (s *State) undoes(have, wanted *Entry) undoing {
+	switch {
+	case wanted == nil:
+		by := s.addedBy(have.Key)
+		return undoing{by: by, outdated: by == byCommand}
+	case have == nil:
+		return s.additionUndoes(wanted)
+	}
+	u := undoing{outdated: true}
+	change := Change{Key: have.Key, From: have, To: wanted}
+	for _, setting := range change.Settings() {
+		by := s.valueReplacedBy(wanted, setting.Key)
+		u.by = max(u.by, by)
+		u.outdated = u.outdated && by == byCommand
+		u.revives = u.revives || returnsAccess(have, wanted, setting.Key, by)
+	}
+	return u
+}
+
+// additionUndoes judges an entry that the state lacks. A login that a file has removed may come
+// back with a new password, because that gives the former holder no access.
+func (s *State) additionUndoes(wanted *Entry) undoing {
+	h := s.histories[wanted.Key]
+	removedBy := h.removedBy()
+	if removedBy == 0 {
+		_, shutOut := s.orders[wanted.Key]
+		return undoing{revives: shutOut && h.files != 0}
+	}
+	passwordBy := s.valueReplacedBy(wanted, PasswordKey)
+	renewed := removedBy != byCommand && wanted.Settings[PasswordKey] != "" && passwordBy == 0
+	return undoing{by: max(removedBy, passwordBy), outdated: removedBy == byCommand,
+		revives: wanted.Kind.followsFiles() && !renewed}
+}
+
+// addedBy returns the source that has added an entry of the state, or 0 for a start. A login's
+// history names the source. Any other entry comes from a command unless a file has marked it
+// (MarkFiled). So signing up a customer needs no note, and entries from releases without these
+// marks are protected too.
+func (s *State) addedBy(key Key) source {
+	switch h := s.histories[key]; {
+	case key.Kind.followsFiles():
+		return h.replacedBy(absent)
+	case s.Managed && key.Kind != Schedule && h.files == 0:
+		return byCommand
+	}
+	return 0
+}
+
+// MarkFiled marks the calendars, instruments and participants that a replica's file adds.
+func MarkFiled(changes []Change, replica int) {
+	for i := range changes {
+		if c := &changes[i]; c.Action() == "add" && !c.Kind.followsFiles() {
+			c.history = &history{files: 1 << replica}
+		}
+	}
+}
+
+// valueReplacedBy returns the source that has replaced the value which an entry has for a setting,
+// or 0 if none has. Removals and older releases note only whole versions and passwords.
+func (s *State) valueReplacedBy(e *Entry, setting string) source {
+	h, value := s.histories[e.Key], e.Settings[setting]
+	by := s.pastValues[e.Key].replacedBy(setting, value)
+	switch {
+	case setting == PasswordKey && value != "":
+		by = max(by, h.replacedBy(shortHash(value)))
+	case value == "" && !e.Kind.followsFiles():
+		by = cmp.Or(by, s.addedBy(e.Key)) // The entry may have been added with the setting.
+	}
+	return cmp.Or(by, h.replacedBy(e.version()))
+}
+
+// returnsAccess reports whether a login regains access if one setting returns to its wanted value.
+// The argument by is the source that has replaced that value.
+func returnsAccess(have, wanted *Entry, setting string, by source) bool {
+	switch setting {
+	case PasswordKey:
+		return by != 0 && (wanted.Settings[PasswordKey] != "" || wanted.Settings["certificate"] == "")
+	case "certificate":
+		return by == byCommand
+	case "role":
+		return by == byCommand && !logon.Role(have.Settings[setting]).Includes(logon.Role(wanted.Settings[setting]))
+	}
+	return false
+}
+
+// Undone names the logins whose revoked access the changes would bring back, and the other entries
+// in which they would undo a command.
+func (s *State) Undone(changes []Change) (revived, undone []string, err error) {
+	if err := s.recall(changes); err != nil {
+		return nil, nil, err
+	}
+	for _, c := range changes {
+		switch u := s.undoes(c.From, c.To); {
+		case u.revives:
+			revived = append(revived, c.Key.String())
+		case u.by == byCommand:
+			undone = append(undone, c.Key.String())
+		}
+	}
+	return revived, undone, nil
+}
