@@ -156,7 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The file of replica {{ $labels.replica }} differs in {{ $value }} entries from the reference data in effect.
-          action: "`exchange status` names them. If the file is right, run `exchange admin apply FILE`. Otherwise put the output of `exchange admin export` into the file, or delete its reference data, and reload."
+          action: "`exchange status` names them. If the file is right, make these changes with `exchange admin` commands. Otherwise put the output of `exchange admin export` into the file, and reload."
       - alert: ExchangeCallNeedsOperator
         expr: exchange_calls_needing_operator > 0
         labels: {severity: critical}
