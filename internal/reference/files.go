@@ -203,8 +203,8 @@ func (f *following) edit(have, wanted *Entry) {
 }
 
 // dropped follows the entries that the file has had and has no more, unless the file lacks their
-// section or seems to be cut short. A login that a command has added stays. It keeps the file's bit,
-// so that the replica still reports it after a restart.
+// section or seems to be cut short. A login that a command has added stays. It keeps the file's
+// bit, so that the replica still reports it after a restart.
 func (f *following) dropped(k Kind) {
 	var gone []*Entry
 	for _, have := range f.entries[k] {
