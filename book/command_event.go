@@ -338,6 +338,9 @@ const (
 	// ShareOfFieldChangesFull means that the participant has used its quota of the day's changes to
 	// the optional fields of orders that have traded (trade_fields.go).
 	ShareOfFieldChangesFull
+	// ParticipantFrozen refuses a withdrawal or a transfer of a frozen participant. Its orders are
+	// rejected with ParticipantBlocked.
+	ParticipantFrozen
 	reasons
 )
 

@@ -107,6 +107,7 @@ var reasonTexts = [reasons]string{
 	InsufficientFunds: "insufficient funds",
 	FundsNeedLimit:    "insufficient funds for a buy at any auction price: give a limit",
 	AmountInvalid:     "an amount is above 0, with up to 18 digits before the point and 18 after it, like 1000 or 0.25",
+	ParticipantFrozen: "the participant is frozen",
 	TransfersFull:     "the market has booked 67,108,864 deposits, withdrawals and transfers, and takes no more",
 
 	ShareOfFieldChangesFull: "too many changes to fields of partly filled orders today: keep the fields, or cancel",

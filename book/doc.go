@@ -143,6 +143,7 @@
 //	reference_participants.go    participants and sessions
 //	reference_persons.go         a participant's name goes to a new person
 //	operator.go                  operators' actions; operator_audit_*.go keep the audit log
+//	operator_freeze.go           blocked and frozen participants
 //	operator_history.go          new ids and sequence numbers after a restore or a takeover
 //	operator_set_aside.go        commands that the replicas could not execute
 //

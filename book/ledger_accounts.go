@@ -42,6 +42,10 @@ func (a Accounts) Terms(participant uint16) AccountTerms {
 	return a.m.ledger.accounts[participant].terms
 }
 
+// Holder returns the number of the participant that has a name, or 0 if there is none. It also
+// finds a removed participant, unless the name has gone to a new customer.
+func (a Accounts) Holder(name string) uint16 { return a.m.ref.LastParticipant(name) }
+
 // Since returns the index of the command that added a participant, or 0 if that was before cluster
 // version 15. The name of a removed participant can be given to a new customer, who gets a new
 // participant number and a higher index. The index does not change when a removed participant

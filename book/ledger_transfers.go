@@ -69,8 +69,8 @@ func (rules rulesVersion) isTransferID(id string) bool {
 // holder describes a participant that a transfer names. The field number is 0 if the name is
 // unknown. The field retired is true if the participant was removed.
 type holder struct {
-	number             uint16
-	retired, hasOrders bool
+	number                     uint16
+	retired, frozen, hasOrders bool
 }
 
 // transferReason returns the reject reason if a transfer cannot be booked. The argument h describes
@@ -101,6 +101,8 @@ func (l *ledger) transferReason(r *Transfer, h, to holder, rules rulesVersion) R
 		return MalformedRecord
 	case h.number == 0 || r.To != "" && to.number == 0 || gets.retired && !hasFunds:
 		return UnknownParticipant
+	case r.Withdraw && (h.frozen || to.frozen):
+		return ParticipantFrozen
 	case !isCurrency(r.Currency) || l.funded == 0 && !r.Withdraw && !isCurrency(r.MarketCurrency):
 		return CurrencyInvalid
 	case r.Withdraw && !w.covers(r.Currency, amount):

@@ -1,11 +1,6 @@
 package book
 
-import (
-	"math"
-	"slices"
-
-	"exchange/book/internal/state"
-)
+import "exchange/book/internal/state"
 
 // This file has the actions with which operators cancel orders, block participants and disconnect
 // sessions:
@@ -31,24 +26,23 @@ const (
 	OperateBlock byte = 'B'
 	// OperateUnblock ends a block, so that the participant can enter orders again.
 	OperateUnblock byte = 'U'
+	// OperateFreeze stops a participant's orders like OperateBlock, and also its withdrawals and
+	// transfers. The participant may be a removed one. OperateUnfreeze ends that. Both need the
+	// cluster version MakersBehaviour.
+	OperateFreeze   byte = 'F'
+	OperateUnfreeze byte = 'T'
 	// OperateDisconnect ends the connection of the session that OrigID names. The session may log
 	// on again.
 	OperateDisconnect byte = 'D'
 )
 
-// operations holds the audit log and the blocked participants. The field count is the number of
+// operations holds the audit log and the restricted participants. The field count is the number of
 // actions so far, and so also the Number of the newest action.
 type operations struct {
 	actions []Action               // the newest actions, oldest first
 	routine [routineKinds][]Action // the same for transfers and sign-ups (operator_audit_routine.go)
 	count   uint64
-	blocked []uint16 // participant numbers, sorted
-}
-
-// Blocked reports whether an operator has blocked a participant, so that its orders are rejected.
-func (m *Market) Blocked(participant uint16) bool {
-	_, blocked := slices.BinarySearch(m.operations.blocked, participant)
-	return blocked
+	restrictions
 }
 
 // operate executes an Operate command. It does nothing if the command has an unknown code,
@@ -62,6 +56,9 @@ func (m *Market) operate() {
 	switch c.Code {
 	case OperateParticipant, OperateBlock, OperateUnblock:
 		s.whose, s.of = ofParticipant, participant
+	case OperateFreeze, OperateUnfreeze:
+		participant = m.ref.LastParticipant(c.OrigID.Text())
+		s.whose, s.of, known = ofParticipant, participant, participant != 0 && m.rules.freezesAccounts()
 	case OperateSession, OperateDisconnect:
 		s.whose, s.of, known = ofSession, session, isSession
 	case OperateAll:
@@ -74,15 +71,12 @@ func (m *Market) operate() {
 	}
 	m.operations.newAction(m.rules, m.counters.time,
 		Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})
+	o.restrict(c.Code, participant)
 	switch c.Code {
-	case OperateUnblock:
-		o.unblock(participant)
+	case OperateUnblock, OperateUnfreeze:
 	case OperateDisconnect:
 		m.closeSession(session, "the exchange has ended the connection", false)
 	default:
-		if at, is := slices.BinarySearch(o.blocked, participant); c.Code == OperateBlock && !is {
-			o.blocked = slices.Insert(o.blocked, at, participant)
-		}
 		s.action = o.count
 		m.sweep(s)
 		return
@@ -111,7 +105,5 @@ func (o *operations) code(c *state.Codec, withActions bool) {
 	if withActions {
 		o.codeFewActions(c)
 	}
-	for i := range state.Each[uint16](c, len(o.blocked), math.MaxUint16, "blocked participants") {
-		c.Values(state.Element(c, &o.blocked, i-1))
-	}
+	o.codeSet(c, &o.blocked, "blocked participants")
 }

@@ -1,7 +1,6 @@
 package book
 
 import (
-	"slices"
 	"strings"
 
 	"exchange/book/internal/clientid"
@@ -153,8 +152,4 @@ func (a *Action) hash(h uint64) uint64 {
 	h = clientid.Hash(clientid.Hash(state.HashTexts(h, a.Verb, a.Subject, a.Result), a.Operator.raw()), a.About.raw())
 	return state.HashWords(h, a.Request, uint64(a.Time), uint64(a.Orders),
 		uint64(a.Instrument)<<16|uint64(a.Code)<<8|state.Flag(a.Done)<<1|state.Flag(a.Refused))
-}
-
-func (o *operations) unblock(participant uint16) {
-	o.blocked = slices.DeleteFunc(o.blocked, func(p uint16) bool { return p == participant })
 }

@@ -161,7 +161,7 @@ func (r Transfer) check(m *Market) Preview {
 	named := func(name string) holder {
 		number := m.ref.LastParticipant(name)
 		return holder{number: number, retired: m.ref.Participants[number].Retired,
-			hasOrders: m.sessions.OpenOrdersOf(number) > 0}
+			frozen: m.operations.frozen.has(number), hasOrders: m.sessions.OpenOrdersOf(number) > 0}
 	}
 	return Preview{Reason: m.ledger.transferReason(&r, named(r.Participant), named(r.To), m.rules)}
 }

@@ -454,14 +454,14 @@ func (m *Market) closeRetired(s *sweep) {
 
 // mayBeBarred is a cheap check that saves the call of barredReason for most orders.
 func (m *Market) mayBeBarred(session uint16) bool {
-	return m.reference.sessions[session].retired != NoReason || len(m.operations.blocked) != 0
+	return m.reference.sessions[session].retired != NoReason || m.operations.restrictsAny
 }
 
 // barredReason returns the reject reason if a session may not enter orders, because it is retired
-// or its participant is blocked.
+// or its participant is blocked or frozen.
 func (m *Market) barredReason(session uint16) Reason {
 	why := m.reference.sessions[session].retired
-	if why == NoReason && len(m.operations.blocked) != 0 && m.Blocked(m.sessions.All[session].Participant) {
+	if why == NoReason && m.operations.restrictsAny && m.operations.stopsOrdersOf(m.sessions.All[session].Participant) {
 		return ParticipantBlocked
 	}
 	return why

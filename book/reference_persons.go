@@ -47,7 +47,8 @@ func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
 		m.disownSessions(number)
 		m.ref.ReuseParticipant(number, name.raw())
 		m.renewAccount(number)
-		m.operations.unblock(number)
+		m.operations.restrict(OperateUnblock, number)
+		m.operations.restrict(OperateUnfreeze, number)
 	}
 	m.personAdded(number, name)
 	return number

@@ -120,6 +120,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.sharesSection(),
 		m.ref.PersonsSection(),
 		m.operations.routineSection(),
+		m.operations.frozenSection(),
 		m.venue.trades.EarlierSection(),
 		m.venue.formerFieldsSection(),
 		m.sessions.DaysSection(),

@@ -47,7 +47,7 @@ func (s *story) command(words []string) Command {
 		c = Command{Kind: Tick}
 	case "operate":
 		code := map[string]byte{"cancel-participant": OperateParticipant, "cancel-session": OperateSession, "cancel-all": OperateAll, "block": OperateBlock,
-			"unblock": OperateUnblock, "disconnect": OperateDisconnect}
+			"unblock": OperateUnblock, "freeze": OperateFreeze, "unfreeze": OperateUnfreeze, "disconnect": OperateDisconnect}
 		c = Command{Kind: Operate, ClientID: name("ann"), Code: code[take()], OrigID: name(take())}
 	case "exchange-cancel":
 		c = Command{Kind: MassCancel, Code: 'P'}

@@ -27,19 +27,23 @@ type Action struct {
 	Symbol      string `json:"symbol,omitempty"`
 	Orders      int64  `json:"orders"` // that were cancelled
 	Done        bool   `json:"done"`   // false: more are being cancelled, or the result is not known
-	// Subject and Result are set for the actions that are none of cancel-orders, block, unblock and
-	// disconnect, and for those that were refused.
+	// Subject and Result are set for the actions that are none of cancel-orders, block, unblock,
+	// freeze, unfreeze and disconnect, and for those that were refused.
 	Subject string `json:"subject,omitempty"`
 	Result  string `json:"result,omitempty"`
 	Refused bool   `json:"refused,omitempty"`
 	// Text says all this in one line, without time and operator.
 	Text string `json:"text"`
+	// Warnings says, in the answer to unblock or unfreeze, what still stops the participant.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Actions is the answer to /v1/actions.
 type Actions struct {
 	Actions []Action `json:"actions"` // the oldest first
 	Blocked []string `json:"blocked"` // participants
+	// Frozen also has removed participants, because they may still have balances.
+	Frozen []string `json:"frozen,omitempty"`
 }
 
 // Describe says what an action in the state means.
@@ -54,13 +58,17 @@ func Describe(m *book.Market, a *book.Action) Action {
 		s.What = "block"
 	case book.OperateUnblock:
 		s.What = "unblock"
+	case book.OperateFreeze:
+		s.What = "freeze"
+	case book.OperateUnfreeze:
+		s.What = "unfreeze"
 	case book.OperateDisconnect:
 		s.What = "disconnect"
 	}
 	switch a.Code {
 	case book.OperateSession, book.OperateDisconnect:
 		s.Session = a.About.Text()
-	case book.OperateParticipant, book.OperateBlock, book.OperateUnblock:
+	case book.OperateParticipant, book.OperateBlock, book.OperateUnblock, book.OperateFreeze, book.OperateUnfreeze:
 		s.Participant = a.About.Text()
 	}
 	s.Text = s.text()
@@ -80,7 +88,13 @@ func Describe(m *book.Market, a *book.Action) Action {
 	return s
 }
 
-func (a *Action) Print(out io.Writer) { fmt.Fprintln(out, a.text()) }
+func (a *Action) Print(out io.Writer) {
+	if len(a.Warnings) == 0 {
+		fmt.Fprintln(out, a.text())
+		return
+	}
+	fmt.Fprintf(out, "%s is done, but %s\n", a.What, strings.Join(a.Warnings, ", and "))
+}
 
 // text says what an action did.
 func (a *Action) text() string {
@@ -94,6 +108,10 @@ func (a *Action) text() string {
 		return fmt.Sprintf("%s is blocked; %s cancelled", who, orders(a.Orders))
 	case "unblock":
 		return who + " may enter orders"
+	case "freeze":
+		return fmt.Sprintf("%s is frozen; %s cancelled", who, orders(a.Orders))
+	case "unfreeze":
+		return who + " is not frozen now"
 	case "disconnect":
 		return who + " has no connection now"
 	}
@@ -124,6 +142,9 @@ func (all *Actions) Print(out io.Writer) {
 	if len(all.Blocked) > 0 {
 		fmt.Fprintf(out, "blocked: %s\n", strings.Join(all.Blocked, ", "))
 	}
+	if len(all.Frozen) > 0 {
+		fmt.Fprintf(out, "frozen: %s\n", strings.Join(all.Frozen, ", "))
+	}
 }
 
 func serveActions(r Replica, _ url.Values) (any, error) {
@@ -136,6 +157,9 @@ func serveActions(r Replica, _ url.Values) (any, error) {
 			if m.Blocked(number) && !m.ParticipantEntry(number).Retired {
 				a.Blocked = append(a.Blocked, m.Participant(number))
 			}
+			if book.AccountsOf(m).Frozen(number) && !m.ParticipantEntry(number).Replaced {
+				a.Frozen = append(a.Frozen, m.Participant(number))
+			}
 		}
 	})
 }
@@ -145,21 +169,25 @@ type actionCommand func(*book.Market, url.Values) (book.Command, error)
 
 // recorded completes an operation that is an action.
 func recorded(o Operation, command actionCommand) *Operation {
+	return recordedFrom(book.OperateBehaviour, o, command)
+}
+
+// recordedFrom is recorded for an action that needs the given cluster version.
+func recordedFrom(behaviour int, o Operation, command actionCommand) *Operation {
 	o.Recorded, o.Schema, o.NewAnswer = true, "exchange.action/v1", func() Answer { return new(Action) }
-	o.Serve = func(r Replica, request url.Values) (any, error) { return act(r, o.Name, request, command) }
+	o.Serve = func(r Replica, request url.Values) (any, error) { return act(r, o.Name, behaviour, request, command) }
 	return strict(o)
 }
 
 // act proposes an action, and answers when all orders that it cancels have ended.
-func act(r Replica, verb string, request url.Values, command actionCommand) (done Action, err error) {
+func act(r Replica, verb string, behaviour int, request url.Values, command actionCommand) (done Action, err error) {
 	id, operator, leads := r.NewRequest(), request.Get("operator"), false
 	if err := checkOperator(operator); err != nil {
 		return done, err
 	}
 	if err := r.Propose(func(m *book.Market) ([]book.Command, error) {
-		if m.Behaviour() < book.OperateBehaviour {
-			return nil, fmt.Errorf("%s: operators' actions need cluster version %d (`behaviour`) on all replicas; "+
-				"try again when exchange status shows it", r.Outdated(), book.OperateBehaviour)
+		if m.Behaviour() < behaviour {
+			return nil, tooOldFor(r, "this command", behaviour)
 		}
 		c, err := command(m, request)
 		c.Kind, c.ClientID, c.InSeq = book.Operate, book.MakeClientID(operator), id
@@ -171,6 +199,9 @@ func act(r Replica, verb string, request url.Values, command actionCommand) (don
 	err = await(r, func(m *book.Market, leader bool) bool {
 		if a, found := m.ActionByRequest(id); found {
 			done = Describe(m, &a)
+			if a.Code == book.OperateUnblock || a.Code == book.OperateUnfreeze {
+				done.Warnings = restrictionsOf(m, done.Participant)
+			}
 		}
 		leads = leader
 		return done.Done || !leads && done.Number == 0

@@ -56,7 +56,7 @@ var groups = []group{
 			"exchange admin block.",
 		removal: "Its sessions, accounts and API keys are removed too, and its open orders are cancelled with " +
 			"reports. Its balances stay until you withdraw them.",
-		columns: []string{"name", "group", "sessions", "blocked",
+		columns: []string{"name", "group", "sessions", "blocked", "frozen",
 			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second",
 			"maker_fee", "taker_fee", "without_cover"}},
 	{kind: reference.Session, short: "Add, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",

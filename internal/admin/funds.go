@@ -45,7 +45,7 @@ deposits.`,
 		Example:    "  exchange admin transfer FIRM1 FIRM2 USD 250 --id move-17\n  exchange admin transfer HOUSE FIRM1 USD 12.50 --json",
 		Parameters: []Parameter{{Key: "from"}, {Key: "to"}},
 	}),
-	listTransfers, listLedger, requireCover,
+	listTransfers, listLedger, requireCover, freeze, unfreeze,
 	strict(Operation{
 		Name: "balances", Short: "List the balances of all pre-funded participants, or of one",
 		Long: `Without a participant, a second table accounts for each currency: all deposits less withdrawals, and how much of that
@@ -155,6 +155,7 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 	}
 	return a, r.Read(func(m *book.Market, _ bool) {
 		a.Balance = balanceOf(m, t.Participant, t.Currency)
+		a.Warnings = restrictionsOf(m, t.Participant, t.To)
 		if t.To != "" {
 			a.To = new(balanceOf(m, t.To, t.Currency))
 		} else if !t.Withdraw {
@@ -180,6 +181,8 @@ func explainTransfer(m *book.Market, t *book.Transfer, why book.Reason) string {
 		b := balanceOf(m, t.Participant, t.Currency)
 		return fmt.Sprintf(": %s has %s %s available, and open orders hold %s", t.Participant, b.Available, b.Currency,
 			b.Hold)
+	case book.ParticipantFrozen:
+		return explainFrozen(m, t)
 	case book.NotDeposited:
 		var left book.Amount
 		for _, s := range m.Supplies() {
@@ -198,10 +201,8 @@ func holder(m *book.Market, name string) (uint16, error) {
 	if number, known := m.ParticipantByName(name); known {
 		return number, nil
 	}
-	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
-		if holdsFunds(m, number) && m.Participant(number) == name {
-			return number, nil
-		}
+	if number := book.AccountsOf(m).Holder(name); m.HasFunds(number) {
+		return number, nil
 	}
 	_, err := knownParticipant(m, name)
 	return 0, err
@@ -276,6 +277,8 @@ type Transferred struct {
 	To *Balance `json:"to,omitempty"`
 	// WithoutCover names, after a deposit, the participants that still trade without cover.
 	WithoutCover []string `json:"without_cover,omitempty"`
+	// Warnings says if a participant is removed, blocked or frozen. The amount is booked anyway.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 func (a *Transferred) Print(out io.Writer) {
@@ -295,6 +298,9 @@ func (a *Transferred) Print(out io.Writer) {
 	}
 	if a.First {
 		fmt.Fprintf(out, "from now on, all orders of %s need buying power\n", cmp.Or(a.To, &a.Balance).Participant)
+	}
+	for _, warning := range a.Warnings {
+		fmt.Fprintln(out, "warning:", warning)
 	}
 	if len(a.WithoutCover) > 0 {
 		fmt.Fprintf(out, "warning: still trading without a check of buying power: %s; see exchange admin "+

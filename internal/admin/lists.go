@@ -141,6 +141,9 @@ func (r row) addMarket(m *book.Market, key reference.Key) {
 	case reference.Participant:
 		n, _ := m.ParticipantByName(key.Name)
 		r["blocked"] = m.Blocked(n)
+		if book.AccountsOf(m).Frozen(n) {
+			r["frozen"] = true
+		}
 	case reference.Session, reference.Account:
 		if n, known := m.SessionByName(key.Name); known {
 			s := m.Session(n)

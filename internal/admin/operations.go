@@ -69,7 +69,7 @@ last order is cancelled, and prints their number.`,
 		Name: "block", Short: "Refuse a participant's orders, and cancel those that are open",
 		Long: `New orders of the participant are refused in all its sessions, and its open orders are cancelled. Its
 sessions stay connected, and get the reports. The block lasts until exchange admin unblock, also after a restart of
-the cluster.`,
+the cluster. To stop withdrawals and transfers too, use exchange admin freeze.`,
 		Example:    "  exchange admin block FIRM1 --operator ann\n  exchange admin block OUTSIDE1    # in the demo: the participant of CLIENT1",
 		Parameters: []Parameter{{Key: "participant"}},
 	}, onParticipant(book.OperateBlock)),
@@ -91,7 +91,7 @@ the FIX session as 'SENDER>TARGET'.`,
 		Parameters: []Parameter{{Key: "session"}},
 	}, onSession(book.OperateDisconnect)),
 	{
-		Name: "actions", Short: "Show the newest actions of the audit log, and the blocked participants",
+		Name: "actions", Short: "Show the newest actions of the audit log, and the blocked and frozen participants",
 		Example:  "  exchange admin actions\n  exchange admin actions --json",
 		ReadOnly: true, Schema: "exchange.actions/v1", NewAnswer: func() Answer { return new(Actions) }, Serve: serveActions,
 	},

@@ -17,6 +17,8 @@ func (o *Operation) Role() logon.Role {
 		return logon.Admin
 	case o == requireCover, o.Name == "end-funds": // Both can let a participant trade without money.
 		return logon.Admin
+	case o == unfreeze: // The role that pays money out must not end what stops it.
+		return logon.Admin
 	case o.ReadOnly:
 		return logon.Viewer
 	case slices.Contains(marketOperations, o), slices.Contains(tradingDayOperations, o):

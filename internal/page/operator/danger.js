@@ -13,6 +13,7 @@ const stakes = {
   'phase': { warning: 'A change of phase can run an auction, and a close ends the day orders.' },
   'cancel-orders': { warning: 'The open orders end. This cannot be undone.' },
   'block': { warning: 'The open orders of the participant end, and its new ones are refused.' },
+  'freeze': { warning: 'The open orders of the participant end. Its orders, withdrawals and transfers are refused until an admin ends the freeze.' },
   'disconnect': { warning: 'The connection ends. With cancel_on_disconnect, the open orders of the session end too.' },
   'trade/cancel': { warning: 'The trade is reversed for both parties. This cannot be undone.' },
   'trade/correct': { warning: 'The trade changes for both parties.' },

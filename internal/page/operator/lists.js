@@ -29,10 +29,11 @@ const lists = {
   accounts: sessions('OUCH accounts', 'account'),
   participants: {
     title: 'Participants', path: 'participant/list', rows: (answer) => answer.participants, actions: [['Add', 'participant/add']],
-    columns: [setting('Name', 'name'), setting('Group', 'group'), ['State', (p) => (p.blocked ? 'blocked' : 'may trade')], figure('Sessions', 'sessions'),
+    columns: [setting('Name', 'name'), setting('Group', 'group'), ['State', (p) => (p.frozen ? 'frozen' : p.blocked ? 'blocked' : 'may trade')], figure('Sessions', 'sessions'),
       ['Limits', limits, 'long']],
     buttons: (p) => [
       p.blocked ? act('Unblock', 'unblock', { participant: p.name }) : act('Block', 'block', { participant: p.name }),
+      p.frozen ? act('Unfreeze', 'unfreeze', { participant: p.name }) : act('Freeze', 'freeze', { participant: p.name }),
       act('Cancel orders', 'cancel-orders', { participant: p.name }), ...edits('participant', 'name', p),
     ],
   },

@@ -52,7 +52,7 @@ func (l *life) upgrade(ctx context.Context, r request) error {
 // frozenFor is long enough for another leader, and for OUCH clients to leave the replica.
 const frozenFor = 2 * time.Second
 
-func (l *life) freeze(ctx context.Context, r request) error {
+func (l *life) stall(ctx context.Context, r request) error {
 	_, err := l.cluster.Pause(r.replica())
 	wait.Sleep(ctx, frozenFor)
 	return errors.Join(err, l.cluster.Resume(r.replica()))

@@ -13,7 +13,10 @@ import (
 	"slices"
 	"strings"
 
+	"exchange/book"
 	"exchange/internal/admin"
+	"exchange/internal/cluster"
+	"exchange/internal/replicaapi"
 
 	"github.com/pelletier/go-toml/v2"
 )
@@ -26,6 +29,8 @@ type office struct {
 	busted   []uint64
 	// standing has the word "block" or "remove" for a participant that is not in good standing.
 	standing map[string]string
+	// frozen is the participant whose money must stay, or is empty.
+	frozen string
 }
 
 // audited is an action that the audit log must have. Each action has an operator's name of its own.
@@ -57,7 +62,7 @@ func (l *life) post(ctx context.Context, r request, words ...string) (said []byt
 		}
 		return err
 	})
-	if refused, _ := errors.AsType[refusal](err); refused.status == http.StatusConflict && attempts > 1 {
+	if refused, _ := errors.AsType[refusal](err); refused.status == http.StatusConflict && attempts > 1 && !isFrozen(err) {
 		return said, nil // The attempt whose answer was lost has done it.
 	}
 	if err != nil || bytes.Contains(said, []byte(`"changes":[]`)) {
@@ -107,8 +112,14 @@ func (l *life) book(ctx context.Context, r request) error {
 	}
 	v[admin.TransferIDKey] = fmt.Sprint("M", len(l.moved)+1)
 	said, err := l.post(ctx, r)
-	if err != nil {
+	mustStay := r.verb != "deposit" && v["participant"]+v["from"] == l.office.frozen
+	switch {
+	case mustStay && isFrozen(err):
+		return nil
+	case err != nil:
 		return err
+	case mustStay:
+		l.incident(checkLedger, "%s after freeze was booked [%s]", r.verb, bytes.TrimSpace(said))
 	}
 	m := movement{v["from"], v["to"], v["currency"], amount(v["amount"])}
 	switch r.verb {
@@ -128,6 +139,25 @@ func (l *life) changeStanding(ctx context.Context, r request) error {
 	words := map[string]string{"block": "block", "participant/remove": "remove"}
 	l.office.standing[r.values["participant"]+r.values["name"]] = words[r.verb]
 	_, err := l.post(ctx, r)
+	return err
+}
+
+func isFrozen(err error) bool { return err != nil && strings.Contains(err.Error(), "is frozen") }
+
+// changeFreeze begins or ends a freeze, unless the cluster still has the rules of an older release.
+func (l *life) changeFreeze(ctx context.Context, r request) error {
+	leader, err := l.awaitLeader(ctx, "a leader", func(*replicaapi.Status, cluster.Survey) bool { return true })
+	if err != nil {
+		return err
+	}
+	if leader.Behaviour < book.MakersBehaviour {
+		return errNothingToDo
+	}
+	l.office.frozen = ""
+	if r.verb == "freeze" {
+		l.office.frozen = r.values["participant"]
+	}
+	_, err = l.post(ctx, r)
 	return err
 }
 

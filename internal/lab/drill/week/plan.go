@@ -23,7 +23,9 @@ var actions = []action{
 	{"halt", "halt symbol=$SYMBOL; trade; trade; resume symbol=$SYMBOL", "halted"},
 	{"market halt", "halt; trade; trade; resume", "halted"},
 	{"auction", "phase symbol=DEF phase=call; trade; phase symbol=DEF phase=continuous", "during a call|in this phase"},
-	{"block", "block participant=$FIRM; withdraw participant=$FIRM; unblock participant=$FIRM", "blocked|disabled"},
+	{"block", "block participant=$FIRM; withdraw participant=$FIRM; freeze participant=$FIRM; " +
+		"unblock participant=$FIRM; withdraw participant=$FIRM; transfer from=$FIRM to=ANN; " +
+		"unfreeze participant=$FIRM", "blocked|disabled"},
 	{"cancel", "cancel-orders participant=$FIRM; cancel-orders symbol=$SYMBOL", ""},
 	{"disconnect", "disconnect session=$CLIENT", ""},
 	{"bust", "trade/cancel symbol=$SYMBOL; trade/correct symbol=$SYMBOL", ""},
@@ -53,7 +55,7 @@ var actions = []action{
 	{"switchover", "switchover", ""},
 	{"vote", "member/demote id=$REPLICA; member/promote id=$REPLICA", ""},
 	{"kill", "kill id=$REPLICA; start id=$REPLICA", ""},
-	{"freeze", "freeze id=$REPLICA", ""},
+	{"stall", "stall id=$REPLICA", ""},
 	{"stop", "stop id=$REPLICA; trade; backup id=$REPLICA; start id=$REPLICA", ""},
 	{"backup", "backup id=$REPLICA", ""},
 	{"new disk", "kill id=$WEAK; erase id=$WEAK; start id=$WEAK", ""},
@@ -102,6 +104,7 @@ var verbs = map[string]verb{
 	"trade":   func(*life, context.Context, request) error { return nil },
 	"deposit": (*life).book, "withdraw": (*life).book, "transfer": (*life).book,
 	"block": (*life).changeStanding, "unblock": (*life).changeStanding, "participant/remove": (*life).changeStanding,
+	"freeze": (*life).changeFreeze, "unfreeze": (*life).changeFreeze,
 	"trade/cancel": (*life).bust, "trade/correct": (*life).bust,
 	"instrument/import": (*life).importInstrument, "apply": (*life).applyFees, "apply-old-file": (*life).applyOldFile,
 	"session/add": (*life).changeLogin, "session/change": (*life).changeLogin, "session/remove": (*life).changeLogin,
@@ -109,7 +112,7 @@ var verbs = map[string]verb{
 	"operator/add": (*life).changeLogin, "operator/remove": (*life).changeLogin,
 	"key/add": (*life).changeLogin, "key/remove": (*life).changeLogin, "reload": (*life).reload,
 	"switchover": (*life).switchover, "member/demote": (*life).changeVote, "member/promote": (*life).changeVote,
-	"kill": (*life).takeDown, "stop": (*life).takeDown, "start": (*life).start, "freeze": (*life).freeze,
+	"kill": (*life).takeDown, "stop": (*life).takeDown, "start": (*life).start, "stall": (*life).stall,
 	"erase": (*life).erase, "damage": (*life).damageDay, "unmount": (*life).unmount, "backup": (*life).backup,
 	"upgrade": (*life).upgrade,
 }
