@@ -15,7 +15,8 @@ import (
 //  1. On entry, an order gets a fee bound: the higher of its maker and taker rates (feeBound). No
 //     fill pays a higher rate than the order's bound. A replacement may set a new bound. The money
 //     that is reserved for a buy includes the fee at that rate.
-//  2. The fee of each fill is rounded once, in the venue's favour (units.fee).
+//  2. The fee of each fill is rounded once, in the venue's favour (units.fee). The fills of a
+//     buy for an amount of money share one rounding (units.addedFee).
 //  3. Rounding never takes more than a buyer has, and a rebate never takes more than the payee has
 //     available.
 //  4. The trade stores the fees that were charged, so that a trade cancel returns exactly those.
@@ -104,6 +105,13 @@ func (u units) fee(sum uint64, rate int32) int64 {
 	return int64(min(fee, maxFee) + min(rest, 1))
 }
 
+// addedFee returns by how much a fill of the value sum raises the fee on an order's whole value, at
+// the order's fee bound. These differences add up to one fee that is rounded once. An order's funds
+// pay for that fee (spendable), but not for a rounding of each fill.
+func (u units) addedFee(o *order, sum int64) int64 {
+	return max(u.fee(uint64(o.Notional+sum), o.FeeBound)-u.fee(uint64(o.Notional), o.FeeBound), 0)
+}
+
 // feeAmount converts a fee in the units of Decimals.Fee to an Amount.
 func (u units) feeAmount(fee int64) Amount {
 	return amountOf(uint64(max(fee, -fee)), u.decimals.Fee()).times(fee)
@@ -159,6 +167,8 @@ type fill struct {
 	// resting is the side of the resting order. In an auction, both orders were resting.
 	resting Side
 	auction bool
+	// forAmount is true if the buy and its fees must stay within an amount of money.
+	forAmount bool
 	// index is the index of the command that makes the trade.
 	index uint64
 }
@@ -179,6 +189,9 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 		fees.Rates = withoutNewLoss(fees.Rates, inForce)
 	}
 	fees = p.feesAt(fees, f.price, f.lots)
+	if f.forAmount {
+		fees.Amounts[Buy] = min(fees.Amounts[Buy], p.addedFee(f.orders[Buy], f.price*f.lots))
+	}
 	if w := &l.accounts[f.parties[Buy]].wallet; w.funded && fees.Amounts[Buy] > 0 {
 		fees.Amounts[Buy] = p.capFee(fees.Amounts[Buy], w.roomForFee(p, f))
 	}

@@ -123,6 +123,7 @@ func (m *Market) chargeFees(t *trades.Trade, resting, other *order, corrected *t
 		p, f := m.product(t.Instrument), fill{settlement: m.settlementOf(t), resting: resting.side(),
 			auction: t.Code != 0, index: t.Index}
 		f.orders[resting.Side&1], f.orders[other.Side&1] = resting, other
+		f.forAmount = other.Price == 0 && other.side() == Buy && m.rules.keepsFeesWithinFunds() && m.fundsOf(other) != 0
 		t.Fees = m.ledger.feesOf(&p, s, &f, m.rules)
 	}
 }

@@ -167,8 +167,8 @@ func (m *Market) enterWeb() {
 }
 
 // fundsOf returns the amount that an incoming order may trade for, if its client has limited that
-// amount (SetFunds). The result is in ticks times lots, and is at least 1. For an order without
-// such a limit, fundsOf returns 0.
+// amount (SetFunds). The result is in ticks times lots, and is negative for a buy that can pay for
+// nothing. Only for an order without such a limit, fundsOf returns 0.
 func (m *Market) fundsOf(o *order) int64 {
 	if t := o.typ(); t != MarketOrder && t != Stop || !m.has(o.Session, ordersByFunds) {
 		return 0
@@ -181,7 +181,11 @@ func (m *Market) fundsOf(o *order) int64 {
 		}
 		funds = entered.Funds
 	}
-	return max(m.ref.units(o.Instrument).spendable(funds, o.side(), o.FeeBound), 1)
+	sum := m.ref.units(o.Instrument).spendable(funds, o.side(), o.FeeBound)
+	if sum == 0 && o.side() == Buy && m.rules.keepsFeesWithinFunds() {
+		return -1
+	}
+	return max(sum, 1)
 }
 
 // WebOrder looks up an order among the open and recently ended orders of a web (REST) session. It

@@ -44,6 +44,8 @@ func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 		return BelowMinValue
 	case price > s.price && !m.buyerAllows(t, price, lots):
 		return BeyondOrderLimit
+	case lots != 0 && m.rules.keepsFeesWithinFunds() && m.exceedsFunds(t, price*lots):
+		return BeyondOrderLimit
 	case lots != 0 && price < s.price && !m.sellerAllows(t, price):
 		return BeyondOrderLimit
 	case m.isReplacedWithFunds(s.parties[Buy]) || m.isReplacedWithFunds(s.parties[Sell]):
@@ -102,6 +104,20 @@ func (m *Market) buyerAllows(t *trades.Trade, price, lots int64) bool {
 		}
 	}
 	return m.withinSlack(t, price)
+}
+
+// exceedsFunds reports whether a correction to the value sum, in ticks times lots, raises the cost
+// of a buy for an amount of money above that amount. It counts the fees as they were charged.
+func (m *Market) exceedsFunds(t *trades.Trade, sum int64) bool {
+	o := m.WebOrder(t.Sessions[Buy], t.Orders[Buy], &ClientID{})
+	if o == nil || o.Funds == 0 {
+		return false
+	}
+	u := m.ref.units(t.Instrument)
+	before := u.value(uint64(t.Price) * uint64(t.Qty)).Add(u.feeAmount(t.Fees.Amounts[Buy]))
+	saved := before.Sub(u.cost(uint64(sum), t.Fees.Rates[Buy]))
+	left := amountOf(uint64(max(o.Funds-o.Value, 0)), u.decimals.Value()).Sub(u.feeAmount(o.Fee))
+	return saved.IsNegative() && left.Add(saved).IsNegative()
 }
 
 // sellerAllows reports whether the sell order allows a correction that lowers the trade's price.
