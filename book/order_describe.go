@@ -209,6 +209,23 @@ func (m *Market) describeAnswer(e *Event) {
 	}
 }
 
+// OrderDetails returns the optional fields of a session's order, which is open or has recently
+// ended. They are empty if they have left memory. For an open order, it also returns the client
+// order id, in which an OUCH order has its fields.
+func (m *Market) OrderDetails(session uint16, order uint64) (d Details, id ClientID) {
+	if slot := m.orders.FindID(session, order); slot != 0 {
+		return m.details.ofOrder(&m.orders, slot), m.order(slot).Name
+	}
+	over := m.ids.OfOrder(order)
+	if over == nil {
+		over = m.past.OfOrder(order)
+	}
+	if over != nil {
+		d, _ = m.details.Get(over.Details)
+	}
+	return d, id
+}
+
 // fieldsOfOrder returns the Fields of an open order without copying them. The caller must not
 // change the bytes.
 func (t *DetailsTable) fieldsOfOrder(orders *openOrders, slot uint32) []byte {

@@ -44,9 +44,9 @@ const (
 	cancelled = "cancelled"
 	// The order's time or its day has ended, as `reason` says.
 	expired = "expired"
-	// A request to cancel changed nothing. The row may lack the order's account and details.
+	// A request to cancel changed nothing. The row has the order's account and details.
 	cancelRejected = "cancel-rejected"
-	// A request to replace changed nothing. The row has the request's account, not the order's.
+	// A request to replace changed nothing. The row has the order's account and details.
 	replaceRejected = "replace-rejected"
 	// A FIX mass cancel was answered.
 	massCancelled = "mass-cancelled"
@@ -367,7 +367,7 @@ func (s *step) describe(row *event, e *book.Event, in instrument) {
 	case e.Kind == book.Rejected: // of an OUCH replacement: the order lives, and the event lacks it
 		row.origClientID = s.parties.clientID(&e.OrigID)
 		if o, open := s.Market.OrderByClientID(e.Session, &e.OrigID); open {
-			row.orderID = o.OrderID
+			row.orderID, row.carried = o.OrderID, s.parties.carriedBy(e.Session, o.OrderID)
 			row.setState(&book.Event{Side: o.Side, Type: o.Type, TIF: o.TIF, Conditions: o.Conditions, Price: o.Price,
 				Qty: o.Qty, Cum: o.Qty - o.Open, Leaves: o.Open, Ref: o.Ref}, in)
 			row.filledValue = unknownValue
@@ -376,10 +376,21 @@ func (s *step) describe(row *event, e *book.Event, in instrument) {
 		if e.Kind != book.Accepted { // where OUCH keeps something else in OrigID
 			row.origClientID = s.parties.clientID(&e.OrigID)
 		}
+		if s.lacksOrdersFields(e) {
+			row.carried = s.parties.carriedBy(e.Session, e.OrderID)
+		}
 		if e.OrderID != 0 {
 			row.setState(e, in)
 		}
 	}
+}
+
+// lacksOrdersFields reports whether an event rejects a request about an order, and may have the
+// request's optional fields instead of the order's. It has the order's only if that order has ended
+// and the request has no such fields.
+func (s *step) lacksOrdersFields(e *book.Event) bool {
+	return e.Kind == book.CancelRejected && e.OrderID != 0 &&
+		(e.Leaves != 0 || !answers(e, s.Command) || s.Command.Conditions&book.Described != 0)
 }
 
 // setTerms adds what the order asks for.

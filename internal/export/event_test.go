@@ -24,6 +24,41 @@ DAY3 cancelled ALICE ACC-7 1 a3 a2 20.10 600 350 0 7030.00
 DAY3 cancel-rejected ALICE ACC-7 1 a4 a2 20.10 600 350 0 7030.00`)
 }
 
+func TestARejectedRequestHasItsOrdersAccount(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	replace := func(id, orig book.ClientID) book.Command {
+		return book.Command{Kind: book.Replace, ClientID: id, OrigID: orig, Qty: 20, Price: 1000}
+	}
+	v.send(alice, order(name("open"), book.Sell, abc, 10, 1000, book.Day), "1=OWN|54=5|")
+	v.send(alice, order(name("bare"), book.Sell, abc, 10, 1000, book.Day))
+	v.send(alice, order(name("ended"), book.Sell, abc, 10, 1000, book.ImmediateOrCancel), "1=PAST|")
+	v.send(olga, order(ouchID(1, 'T', "", "ACME"), book.Sell, abc, 10, 1000, book.Day))
+	v.decide(book.Command{Kind: book.TradingAction, Instrument: abc, Code: 'H'})
+	for _, orig := range []string{"open", "bare", "ended", "none"} {
+		v.send(alice, replace(name(orig+"1"), name(orig)), "1=ASKED|")
+		v.send(alice, replace(name(orig+"2"), name(orig)))
+	}
+	v.send(alice, book.Command{Kind: book.Cancel, ClientID: name("late"), OrigID: name("ended")}, "1=ASKED|")
+	v.send(olga, replace(book.NumberID(2), book.NumberID(1)))
+	got, _ := v.orders(Selection{}, "event client_order_id account side")
+	expect(t, got, `
+accepted open OWN sell_short
+accepted bare - sell
+accepted ended PAST sell
+cancelled ended PAST sell
+accepted 1 ACME sell_short
+replace-rejected open1 OWN sell_short
+replace-rejected open2 OWN sell_short
+replace-rejected bare1 - sell
+replace-rejected bare2 - sell
+replace-rejected ended1 PAST sell
+replace-rejected ended2 PAST sell
+replace-rejected none1 ASKED -
+replace-rejected none2 - -
+cancel-rejected late PAST sell
+replace-rejected 2 ACME sell_short`)
+}
+
 func TestShortSalesKeepTheirSide(t *testing.T) {
 	v := newVenue(t, t.TempDir())
 	v.send(alice, order(name("long"), book.Sell, 1, 10, 1000, book.Day))

@@ -77,21 +77,17 @@ func (p *parties) owner(session uint16) owner {
 // of gives the party of an event about an order of the session. suffix ends the ExecIDs.
 func (p *parties) of(e *book.Event, session uint16, suffix string) party {
 	who := party{owner: p.owner(session), orderID: e.OrderID, clientID: p.clientID(&e.ClientID)}
-	key := carriedKey{details: e.Details()}
-	if e.ClientID[0] == book.NumberedID {
-		r := &p.report
-		r.FromEvent(&book.Event{Kind: book.Accepted, ClientID: e.ClientID}, noInstruments{})
-		who.ouchClOrdID = strings.TrimRight(string(r.ClOrdID[:]), " \x00")
-		key.side, key.capacity, key.customer = r.Side, r.Capacity, r.Tags.Letter(ouch.TagCustomerType)
-		key.firm, key.group = r.Tags.Text(ouch.TagFirm), uint16(r.Tags.Number(ouch.TagGroupID))
-	}
+	var key carriedKey
+	key, who.ouchClOrdID = p.ouchFields(&e.ClientID)
+	key.details = e.Details()
 	var known bool
 	who.carried, known = p.carried[key]
 	if !known {
 		if len(p.carried) == mostCarried {
 			clear(p.carried)
 		}
-		who.carried = p.read(key)
+		terms, _ := p.market.Details().Get(key.details)
+		who.carried = key.read(terms)
 		p.carried[key] = who.carried
 	}
 	if hasExecutionReport(e) {
@@ -99,6 +95,25 @@ func (p *parties) of(e *book.Event, session uint16, suffix string) party {
 		who.execID = string(p.text)
 	}
 	return who
+}
+
+// ouchFields returns the fields in the id of an OUCH order. They are empty for any other id.
+func (p *parties) ouchFields(id *book.ClientID) (key carriedKey, clOrdID string) {
+	if id[0] != book.NumberedID {
+		return key, ""
+	}
+	r := &p.report
+	r.FromEvent(&book.Event{Kind: book.Accepted, ClientID: *id}, noInstruments{})
+	key.side, key.capacity, key.customer = r.Side, r.Capacity, r.Tags.Letter(ouch.TagCustomerType)
+	key.firm, key.group = r.Tags.Text(ouch.TagFirm), uint16(r.Tags.Number(ouch.TagGroupID))
+	return key, strings.TrimRight(string(r.ClOrdID[:]), " \x00")
+}
+
+// carriedBy returns the fields of an order, for a reject whose event has those of the request.
+func (p *parties) carriedBy(session uint16, order uint64) carried {
+	terms, id := p.market.OrderDetails(session, order)
+	key, _ := p.ouchFields(&id)
+	return key.read(terms)
 }
 
 func hasExecutionReport(e *book.Event) bool {
@@ -120,10 +135,10 @@ func (p *parties) clientID(id *book.ClientID) string {
 }
 
 // read gives Account (1) of FIX or Firm of OUCH as the account, and the other fields as a list.
-func (p *parties) read(key carriedKey) (c carried) {
+func (key carriedKey) read(terms book.Details) (c carried) {
 	const groupSeparator = "\x02" // between the fields of a FIX group
 	var fields []string
-	c.terms, _ = p.market.Details().Get(key.details)
+	c.terms = terms
 	for field := range strings.SplitSeq(c.terms.Fields, string(rune(book.FieldEnd))) {
 		if account, is := strings.CutPrefix(field, book.AccountField); is {
 			c.account = account
