@@ -137,6 +137,29 @@ func TestWrongClocksDoNotMoveTheMarket(t *testing.T) {
 	c.trade("10.04")
 }
 
+func TestADoubtedTimeKeepsTheMarketClosed(t *testing.T) {
+	t.Parallel()
+	const outage = 50 * time.Hour
+	c := newClocked(t)
+	c.boot(1, 2, 3)
+	c.says(0, "admin schedule change --time-zone UTC --begins-at "+time.Now().UTC().Add(12*time.Hour).Format("15:04"))
+	c.trade("10.00")
+	c.stop()
+	c.setClocks(outage, 1, 3)
+	c.boot(1, 2) // The second clock has stood still.
+	c.says(1, "status", "orders may have expired, so the market stays closed", "Start all voters")
+	if v := cluster.Look(c.addresses, false); v.Status(1).Serving || v.Status(2).Serving || v.Status(v.Leader).Resting != 1 {
+		t.Errorf("the market is open, or has ended the order: %+v", v.Status(v.Leader))
+	}
+	c.boot(3)
+	c.until("the day order has ended", func() bool {
+		v := cluster.Look(c.addresses, false)
+		return v.Leader != 0 && v.Status(v.Leader).Resting == 0
+	})
+	c.trade("10.01")
+	c.expectAhead(outage)
+}
+
 func TestTheMarketReturnsFromAWrongTime(t *testing.T) {
 	t.Parallel()
 	const holiday = 30 * 24 * time.Hour

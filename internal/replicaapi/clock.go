@@ -14,7 +14,7 @@ type ClockStatus struct {
 	// With NoMajority, it is compared with this host's clock.
 	MarketAhead int64 `json:"market_ahead_ns"`
 	NoMajority  bool  `json:"no_majority,omitempty"`
-	// Closed: the clocks were so far ahead at the start that the market has not opened.
+	// Closed: the market has not opened, because the clocks are far ahead or the time is in doubt.
 	Closed bool `json:"closed,omitempty"`
 }
 
@@ -34,6 +34,8 @@ func (c ClockStatus) Problem() string {
 	}
 	difference := fmt.Sprintf("the market's time is %s %s", roughly(ahead.Abs()), side)
 	switch {
+	case c.Closed && c.NoMajority:
+		return "no majority of the voters' clocks agrees, and orders may have expired, so the market stays closed"
 	case c.Closed:
 		return difference + " the clocks, so the market stays closed"
 	case ahead.Abs() <= marketTimeTolerance && c.NoMajority:

@@ -6,6 +6,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/planted"
+	"exchange/internal/replicaapi"
 	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
 )
@@ -63,6 +64,8 @@ type awaitedLead struct {
 	// propose.
 	due   bool
 	since int64 // when Lead was called, in monotonic ns
+	// inDoubt is true while the market stays closed because its time is in doubt.
+	inDoubt bool
 	// rulesKnown is set up if a new leader asks the other replicas which cluster versions they
 	// support (awaitsVersionsForMark), and is nil otherwise. It becomes true when they have
 	// answered, or the request has timed out.
@@ -79,7 +82,7 @@ const readingsTimeout = int64(10 * time.Second)
 func (r *Replica) beginToLead() {
 	if r.clock != nil {
 		r.clock.Review(r.marketTime(), r.host.monotonic()-r.lead.since > readingsTimeout)
-		if !r.clock.Known() {
+		if !r.clock.Known() || r.awaitsSureTime() {
 			return
 		}
 	}
@@ -89,6 +92,20 @@ func (r *Replica) beginToLead() {
 	r.lead = awaitedLead{}
 	r.lastTime = r.market.Time()
 	r.leader.Begin(r.missingHistoryMark()...)
+}
+
+// awaitsSureTime reports whether the market must stay closed, because orders may have expired by a
+// time that the leader cannot rule out.
+func (r *Replica) awaitsSureTime() bool {
+	switch {
+	case !r.clock.InDoubt(r.marketTime()):
+		r.lead.inDoubt = false
+	case !r.lead.inDoubt && leader.EndsOrdersByTime(r.market):
+		r.lead.inDoubt = true
+		r.log.Error().Msg("the time is in doubt and orders may have expired, so the market stays closed. " +
+			"Start all voters. " + replicaapi.TimeAdvice)
+	}
+	return r.lead.inDoubt
 }
 
 func (r *Replica) marketTime() peers.MarketTime {

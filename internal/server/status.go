@@ -70,7 +70,7 @@ func (r *Replica) publishStatus(now int64) {
 		FeedSession: r.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
 		ContinuedAt: r.continuedAt(), Schedule: r.leader.ScheduleStatus(), Phases: r.phases.PhasesStatus,
-		Busy: busyStatus(m), Limits: r.limits.uses,
+		Busy: busyStatus(m), Limits: r.limits.uses, Clock: replicaapi.ClockStatus{Closed: r.lead.inDoubt},
 	}
 	for _, member := range r.cfg.Current() {
 		if !member.Votes() {
@@ -120,7 +120,9 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 		space := r.journalSpace()
 		s.DiskFree, s.DiskSize = space.free, space.size
 	}
+	inDoubt := s.Clock.Closed
 	s.Clock = r.peers.ClockStatus(s.Time)
+	s.Clock.Closed = s.Clock.Closed || inDoubt
 	s.MonoNow = monotonic()
 	s.Wall = peers.HostTime(r.cfg).UnixNano()
 	s.Build = replicaapi.ThisBuild()

@@ -16,6 +16,7 @@
 //	next_day.go  beginning trading days by that schedule
 //	phases.go    following calendars, and ending call phases
 //	outage.go    what comes first after an outage of the whole cluster
+//	expiry.go    which markets stay closed while the time is in doubt
 //	ticks.go     advancing the market's time when no orders arrive
 //	pieces.go    pacing large work, which the market does in pieces
 //	editor.go    an operator's changes of reference data

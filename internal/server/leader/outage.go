@@ -74,7 +74,7 @@ func (l *Leader) returnFromOutage() bool {
 	hold := max(shortestHold, reconnect)
 	for number := 1; number <= m.NumSessions(); number++ {
 		s := m.Session(uint16(number))
-		if s.Flags&book.CancelOnDisconnect == 0 || s.OpenOrders+s.Waiting == 0 {
+		if !losesOrdersIfAbsent(s) {
 			continue
 		}
 		if cancel, grace, applies := l.r.CancelOnDisconnect(uint16(number)); s.Connected {

@@ -24,6 +24,8 @@ import (
 //   - A clock that is far behind the market's time is not plausible. While a majority agrees on
 //     such a time, the market's time stands still. When the clocks are corrected, the Clock chooses
 //     again as at a start.
+//   - While the true time may be much later than the chosen one, the time is InDoubt. A market
+//     whose orders may have expired then stays closed.
 //   - After the start, it follows the majority of the clocks, unless they jump by more than
 //     largestJump.
 //
@@ -57,6 +59,9 @@ const (
 const (
 	// clocksAgree is the largest difference at which two clocks still count as agreeing.
 	clocksAgree = int64(time.Second)
+	// largestDrift is how far clocks may have drifted apart without putting the time in doubt. So
+	// hosts that have only lost their time service still open the market.
+	largestDrift = int64(2 * time.Minute)
 	// largestJump is the largest jump of the clocks that a running market follows without an
 	// operator. It is also the tolerance with which clocks are compared with the time of the
 	// market's last command.
@@ -113,6 +118,29 @@ func (c *Clock) Agreed() bool { return c.has(agreed) }
 // AwaitsOperator reports whether the market must stay closed until an operator corrects or confirms
 // the clocks.
 func (c *Clock) AwaitsOperator() bool { return c.has(tooFar) }
+
+// InDoubt reports whether the true time may be much later than the Clock's. That is so if too few
+// clocks are plausible, or if a plausible clock is far ahead and no majority contradicts it. It is
+// never so unless m.LimitsStop is set, because under older cluster versions an operator cannot set
+// the time back.
+func (c *Clock) InDoubt(m MarketTime) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.Agreed() || !m.Begun || !m.LimitsStop {
+		return false
+	}
+	near, later := 0, 0
+	for _, clock := range c.readings.Voters {
+		switch {
+		case m.isFarAfter(clock), m.isFarBefore(clock):
+		case clock > c.Ahead()+largestDrift:
+			later++
+		default:
+			near++
+		}
+	}
+	return c.has(doubted) || later > 0 && near < c.readings.Majority
+}
 
 func (c *Clock) has(t trust) bool { return trust(c.trust.Load()) == t }
 
@@ -207,7 +235,7 @@ func (c *Clock) takeEarliest(m MarketTime) {
 	switch {
 	case backed && !tooLate:
 		c.set(earliest, possible)
-	case c.has(doubted): // the market is already open, so the Clock keeps its time
+	case c.has(doubted): // the market may be open already, so the Clock keeps its time
 	case tooLate:
 		c.set(m.Last, tooFar)
 	default:

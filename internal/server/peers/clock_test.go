@@ -92,6 +92,37 @@ func TestTheTimeAtAStart(t *testing.T) {
 	}
 }
 
+// The true time is 0, and the market has stopped two days before.
+func TestWhenTheTimeIsInDoubt(t *testing.T) {
+	const stop, minute = -2 * day, int64(time.Minute)
+	for name, c := range map[string]struct {
+		clocks Readings
+		want   bool
+	}{
+		"one of two is lost":               {readingsOf(3, 0, -year), true},
+		"one of two goes on from the stop": {readingsOf(3, stop, 0), true},
+		"one of two is an hour behind":     {readingsOf(3, 0, -hour), true},
+		"two of three are lost":            {readingsOf(3, 0, -year, -year), true},
+		"the only one is lost":             {readingsOf(1, -year), true},
+		"the earliest of three is wrong":   {readingsOf(3, -day, 0, minute), true},
+		"the latest of three is wrong":     {readingsOf(3, day, 0, minute), false},
+		"one of three is lost":             {readingsOf(3, -year, 0, 0), false},
+		"one of two is a year ahead":       {readingsOf(3, year, 0), false},
+		"two have drifted":                 {readingsOf(3, 0, minute), false},
+	} {
+		clock, market := NewClock(c.clocks.Own), stoppedAt(stop)
+		clock.Follow(c.clocks, market)
+		clock.Review(market, true)
+		if clock.InDoubt(market) != c.want {
+			t.Errorf("%s: in doubt is %t", name, !c.want)
+		}
+		clock.Follow(readingsOf(3, 0, 0), market)
+		if clock.InDoubt(market) || clock.Ahead() != 0 {
+			t.Errorf("%s: right clocks do not end the doubt", name)
+		}
+	}
+}
+
 func TestClocksThatDisagreeWaitForTheOthers(t *testing.T) {
 	clock := NewClock(50 * day)
 	clock.Follow(readingsOf(3, 50*day, 40*day), stoppedAt(-hour))
