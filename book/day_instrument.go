@@ -28,6 +28,9 @@ type venue struct {
 	breached int64
 	// curves has reusable buffers for computing an auction price, indexed by Side.
 	curves [2][]auction.Level
+	// payees has every participant that receives fees, and may have former ones. It only saves a
+	// search of all instruments, so snapshots leave it out.
+	payees participantSet
 }
 
 // tradingDay holds an instrument's phase, its limits and fees, and the participants' positions in

@@ -46,6 +46,7 @@ func (r InstrumentFees) apply(m *Market) Reason {
 	payee, _ := m.ref.ByName(r.FeesTo)
 	if payee != 0 {
 		m.ledger.charges = true
+		m.venue.payees.set(payee, true)
 		m.ledger.giveFunds(payee, r.MarketCurrency, m.counters.match)
 	}
 	if v, fees := m.venue.of[number], (feeSchedule{r.FeeRates, payee}); v.fees != fees {
@@ -83,6 +84,9 @@ func (r ParticipantTerms) apply(m *Market) Reason {
 
 // paysFeesTo reports whether the participant receives the fees of any instrument.
 func (ve *venue) paysFeesTo(participant uint16) bool {
+	if !ve.payees.has(participant) {
+		return false
+	}
 	for _, v := range ve.of {
 		if v.fees.payee == participant {
 			return participant != 0
@@ -173,6 +177,7 @@ func (m *Market) termsSection() state.Section {
 				c.Fail("the fees of instrument %d", number)
 			}
 			if c.Reading {
+				m.venue.payees.set(s.payee, true)
 				m.noteValueLimits(uint16(number))
 			}
 		}

@@ -156,6 +156,8 @@ type plan struct {
 	subject string
 	// data has the entries that may be missing in the state.
 	data *reference.Data
+	// part selects the entries that the plan needs. If it is nil, the plan gets them all.
+	part reference.Part
 	// setsPrice: the subject is an instrument whose reference price is to hold at once.
 	setsPrice bool
 	// changes gives the changes. It may add warnings to the answer, and set NeedsYes.
@@ -243,7 +245,11 @@ func trueOrFalse(value string) (bool, error) {
 
 // readState reads the reference data, if the rules in force have it.
 func readState(r Replica, look reference.Look, other *reference.Data) (*reference.State, error) {
-	s, err := reference.Read(look, r.Config().Web.Quote, other)
+	return readPart(r, look, other, nil)
+}
+
+func readPart(r Replica, look reference.Look, other *reference.Data, part reference.Part) (*reference.State, error) {
+	s, err := reference.ReadPart(look, r.Config().Web.Quote, other, part)
 	if err == nil && !s.Managed {
 		err = tooOld(r, "this command")
 	}
@@ -305,7 +311,7 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 
 // prepare takes the steps 1 to 3.
 func (e *edit) prepare(p plan) ([]reference.Change, error) {
-	state, err := readState(e, e.editor.Look, p.data)
+	state, err := readPart(e, e.editor.Look, p.data, p.part)
 	if err != nil {
 		return nil, err
 	}
@@ -331,7 +337,7 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 
 // preview describes the changes, each with the orders that it would end.
 func (e *edit) preview(planned []reference.Change) error {
-	counted := map[string]int{} // by participant: the orders that end with its sessions and accounts
+	var touched []touchedEntry
 	for _, c := range planned {
 		if c.Action() == "" {
 			continue
@@ -339,22 +345,11 @@ func (e *edit) preview(planned []reference.Change) error {
 		change := Change{Action: c.Action(), Kind: c.Kind.String(), Name: c.Name, Settings: c.Settings(),
 			Difference: c.Difference(), Understood: c.Understood(), returns: bringsBack(&c)}
 		if c.From != nil && (c.Kind != reference.Participant || c.To == nil) {
-			record := c.Record()
-			err := e.editor.Look(func(m *book.Market) {
-				p := m.Preview(record)
-				change.Orders, change.NextDay = p.Orders+p.OrdersNextDay, p.Pending
-				if c.Kind == reference.Participant {
-					change.describeRemoval(m, counted[c.Name])
-				}
-			})
-			if err != nil {
-				return err
-			}
-			counted[c.From.Settings["participant"]] += change.Orders
+			touched = append(touched, touchedEntry{len(e.answer.Changes), c.From, c.Record()})
 		}
-		e.answer.Changes, e.answer.Orders = append(e.answer.Changes, change), e.answer.Orders+change.Orders
+		e.answer.Changes = append(e.answer.Changes, change)
 	}
-	return nil
+	return e.previewEffects(touched)
 }
 
 // changesInBatch is how many changes the leader proposes before the next orders.

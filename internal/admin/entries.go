@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"exchange/book"
 	"exchange/internal/cli/spelling"
 	"exchange/internal/logon"
 	"exchange/internal/reference"
@@ -220,6 +221,7 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 		return plan{}, fmt.Errorf("no change was given; see exchange admin %v change --help", g.kind)
 	}
 	p := plan{subject: typed, data: reference.NewData()}
+	p.part = reference.PartFor(book.Op(verb), reference.Key{Kind: g.kind, Name: typed}, settings)
 	p.setsPrice = verb == "change" && settings["reference_price"] != ""
 	p.changes = func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		key, err := keyOf(s, g.kind, typed, verb == "add")

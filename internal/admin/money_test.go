@@ -21,6 +21,9 @@ func printed(t *testing.T, r Replica, request string) string {
 	if err != nil {
 		return err.Error()
 	}
+	if action, is := answer.(Action); is {
+		answer = &action
+	}
 	var out strings.Builder
 	answer.(Answer).Print(&out)
 	return strings.Join(strings.Fields(out.String()), " ")

@@ -81,14 +81,10 @@ func bringsBack(c *reference.Change) bool {
 
 // describeRemoval adds what the removal of a participant touches. counted is how many of its orders
 // end with the changes of its sessions and accounts.
-func (c *Change) describeRemoval(m *book.Market, counted int) {
+func (c *Change) describeRemoval(m *book.Market, counted int, keys []string) {
 	number, _ := m.ParticipantByName(c.Name)
 	c.Orders = max(c.Orders-counted, 0)
-	for _, key := range m.APIKeys() {
-		if key.Participant == c.Name {
-			c.Keys = append(c.Keys, key.ID)
-		}
-	}
+	c.Keys = keys
 	for _, b := range m.Balances(number) {
 		c.Balances = append(c.Balances, describeBalance(c.Name, b))
 	}

@@ -13,4 +13,6 @@
 // configuration file, and State those of a market. files.go has the rule by which a replica's file
 // changes the state without a command, fee_losses.go the fee rates that need a confirmation, and
 // persons.go the rule for the name of a removed participant.
+//
+// A command about one entry reads only the Part of the state that it needs (part.go).
 package reference

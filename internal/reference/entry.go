@@ -234,6 +234,9 @@ func check(value any) error {
 
 // textOf writes a setting; empty: it is not set. A list has commas between its values.
 func textOf(v reflect.Value) string {
+	if v.Type() == reflect.TypeFor[string]() {
+		return v.String()
+	}
 	if v.Kind() == reflect.Slice {
 		texts := make([]string, v.Len())
 		for i := range texts {

@@ -76,37 +76,47 @@ type copied struct {
 // be compared with. currency is the market's. If the market changes meanwhile, the state has parts
 // of both revisions.
 func Read(look Look, currency string, other *Data) (*State, error) {
+	return ReadPart(look, currency, other, nil)
+}
+
+// ReadPart is Read for a command that needs only a part of the entries. A nil part has them all.
+func ReadPart(look Look, currency string, other *Data, part Part) (*State, error) {
 	s := &State{Data: NewData(), orders: map[Key]int{}, histories: map[Key]history{},
 		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look,
 		removedNames: map[string]bool{}, inherited: map[string]bool{}}
 	var c copied
+	var only selection
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
 		s.Behaviour, c.calendars = m.Behaviour(), m.Calendars()
 		s.Opened = m.Phase() != 0 && m.Phase() != book.StartOfMessages
-		for _, key := range m.APIKeys() {
-			s.held.keys[key.Participant] = true
+		if part != nil {
+			only = part(m)
+		} else {
+			for _, key := range m.APIKeys() {
+				s.held.keys[key.Participant] = true
+			}
 		}
 		c.operators = append(c.operators, m.Operators()...)
 		if schedule, _, decided := m.Schedule(); decided {
 			c.schedule = append(c.schedule, schedule)
 		}
 	})
-	pieces := func(count func(*book.Market) int, each func(*book.Market, uint16)) {
+	pieces := func(k Kind, count func(*book.Market) int, each func(*book.Market, uint16)) {
 		if err == nil {
-			err = look.Pieces(count, func(m *book.Market, i int) { each(m, uint16(i+1)) })
+			err = only.visit(look, k, count, each)
 		}
 	}
-	pieces((*book.Market).NumInstruments, func(m *book.Market, n uint16) {
+	pieces(Instrument, (*book.Market).NumInstruments, func(m *book.Market, n uint16) {
 		c.instruments, c.rules = append(c.instruments, m.InstrumentEntry(n)), append(c.rules, m.InstrumentRules(n))
 		c.fees = append(c.fees, book.AccountsOf(m).Fees(n))
 	})
-	pieces((*book.Market).NumParticipants, func(m *book.Market, n uint16) {
+	pieces(Participant, (*book.Market).NumParticipants, func(m *book.Market, n uint16) {
 		c.participants, c.limits = append(c.participants, m.ParticipantEntry(n)), append(c.limits, m.Exposure(n).ParticipantLimits)
 		c.terms = append(c.terms, book.AccountsOf(m).Terms(n))
 		s.held.readParticipant(m, n)
 	})
-	pieces((*book.Market).NumSessions, func(m *book.Market, n uint16) {
+	pieces(Session, (*book.Market).NumSessions, func(m *book.Market, n uint16) {
 		c.sessions, c.orders = append(c.sessions, m.SessionEntry(n)), append(c.orders, int(m.Session(n).OpenOrders))
 	})
 	if err == nil {

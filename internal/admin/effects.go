@@ -1,0 +1,53 @@
+package admin
+
+import (
+	"exchange/book"
+	"exchange/internal/reference"
+)
+
+// touchedEntry is an existing entry whose change or removal may end orders.
+type touchedEntry struct {
+	change int // the index in the answer's changes
+	entry  *reference.Entry
+	record book.Record
+}
+
+// previewsInLook bounds the previews in one look at the market, while orders wait.
+const previewsInLook = 64
+
+// previewEffects adds to the answer the orders, keys and balances that the changes would touch.
+func (e *edit) previewEffects(touched []touchedEntry) (err error) {
+	counted := map[string]int{} // by participant: the orders that end with its sessions and accounts
+	var keys map[string][]string
+	preview := func(m *book.Market, t touchedEntry) (hasOrders bool) {
+		change, p := &e.answer.Changes[t.change], m.Preview(t.record)
+		change.Orders, change.NextDay = p.Orders+p.OrdersNextDay, p.Pending
+		if t.entry.Kind == reference.Participant {
+			if keys == nil {
+				keys = keysByParticipant(m)
+			}
+			change.describeRemoval(m, counted[change.Name], keys[change.Name])
+		}
+		counted[t.entry.Settings["participant"]] += change.Orders
+		e.answer.Orders += change.Orders
+		return p.Orders > 0 || p.Pending
+	}
+	for len(touched) > 0 && err == nil {
+		err = e.editor.Look(func(m *book.Market) {
+			// The preview of an entry with orders may visit them all, so it ends the look.
+			for n, long := 0, false; n < previewsInLook && len(touched) > 0 && !long; n++ {
+				long = preview(m, touched[0])
+				touched = touched[1:]
+			}
+		})
+	}
+	return err
+}
+
+func keysByParticipant(m *book.Market) map[string][]string {
+	keys := map[string][]string{}
+	for _, key := range m.APIKeys() {
+		keys[key.Participant] = append(keys[key.Participant], key.ID)
+	}
+	return keys
+}
