@@ -58,6 +58,21 @@ var recordKinds = [...]recordKind{
 	19: {IsolationBehaviour, reflect.TypeFor[CoverRule]()},
 }
 
+// OnlyAboutCustomers reports whether c is a part of a Record that a back office sends all day. Such
+// a Record changes a participant, its keys, its money or the audit log, but no instrument, calendar
+// or schedule.
+func OnlyAboutCustomers(c *Command) bool {
+	if c.Kind != RecordPart || int(c.Code) >= len(recordKinds) {
+		return false
+	}
+	switch recordKinds[c.Code].typ {
+	case reflect.TypeFor[ParticipantChange](), reflect.TypeFor[ParticipantRules](), reflect.TypeFor[ParticipantTerms](),
+		reflect.TypeFor[APIKeyChange](), reflect.TypeFor[Transfer](), reflect.TypeFor[ActionNote]():
+		return true
+	}
+	return false
+}
+
 // recordFields lists the struct fields of each Record type, indexed like recordKinds.
 var recordFields = func() (all [len(recordKinds)][]reflect.StructField) {
 	for kind := 1; kind < len(all); kind++ {

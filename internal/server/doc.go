@@ -51,7 +51,9 @@
 //	after a restore        history.go history_exec_ids.go
 //	operators              operate.go mandate.go event_log.go resign.go
 //	configuration          own_file.go reload.go members.go own_names.go provider.go
+//	                       own_file_revision.go
 //	status and reads       status.go status_phases.go status_disk.go status_limits.go read_index.go
+//	                       status_customers.go
 //	simulation             virtual.go virtual_journal.go host.go
 //
 // # Threads

@@ -13,6 +13,7 @@ func (r *Replica) logEvents(c *book.Command, events []book.Event) {
 		r.warnOfStuckCall(events)
 	case book.Operate, book.Tick, book.RecordPart:
 		r.logActions(events)
+		r.phases.follow(r.market, c, events) // Here it costs an order nothing.
 	case book.Logon:
 		r.warnOfLostReports(events)
 	}

@@ -27,8 +27,8 @@ func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 	if c.Kind != book.RecordPart && c.Kind != book.AddSession {
 		return
 	}
-	keysChanged := false
 	for i := range events {
+		r.file.noteChange(&events[i])
 		switch e := &events[i]; {
 		case e.Kind == book.SessionAdded:
 			r.entry.Directory().FollowLogon(r.market, e.Session)
@@ -39,11 +39,8 @@ func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 		case changesOperator(*e):
 			r.operators.follow(r.market)
 		case e.Kind == book.ReferenceChanged && e.Code == book.OfAPIKey:
-			keysChanged = true
+			r.entry.Directory().Keys().FollowKey(r.market, e.ClientID.Text())
 		}
-	}
-	if keysChanged {
-		r.entry.Directory().Keys().Follow(r.market)
 	}
 }
 

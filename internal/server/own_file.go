@@ -62,6 +62,8 @@ const (
 // comparison with the market.
 type ownFile struct {
 	file atomic.Pointer[reference.File]
+	// The field revision changes when the file must be compared with the state again.
+	revision fileRevision
 	// The flag watched is true if watchFile runs. It is set before the replica's main loop starts.
 	watched bool
 	// The flag followed is true once the changes from the file have been made since the replica
@@ -137,7 +139,8 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 		if s.Leader == failedUnder && time.Now().Before(retryAt) {
 			continue
 		}
-		due := s.Reference.Revision != revision || f.status.Load().Differences > 0 && time.Since(at) > differencesEvery
+		current := f.revision.published.Load()
+		due := current != revision || f.status.Load().Differences > 0 && time.Since(at) > differencesEvery
 		if file == compared && (!due || f.followed.Load() && time.Now().Before(rested)) {
 			continue
 		}
@@ -146,7 +149,7 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 		rest := min(fileRest*time.Since(at), longestRest)
 		if err == nil {
 			compared = f.done(file)
-			revision = s.Reference.Revision
+			revision = current
 			rested = time.Now().Add(rest)
 			logged = false
 			continue

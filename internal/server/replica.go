@@ -88,6 +88,7 @@ type Replica struct {
 	orderTimes metrics.OrderTimes
 	lastHour   metrics.LastHour
 	phases     countedPhases
+	customers  countedCustomers
 	limits     limitWatch
 
 	// The loop shares the following fields with other goroutines.

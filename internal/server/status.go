@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/admin"
 	"exchange/internal/logon"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/peers"
@@ -32,21 +31,14 @@ func (r *Replica) freshStatus() *replicaapi.Status {
 // publishStatus builds the replica's status, and publishes it for other goroutines. Only the loop
 // calls it.
 func (r *Replica) publishStatus(now int64) {
-	r.phases.update(r.market, now, r.statusWanted.Swap(false))
+	wanted := r.statusWanted.Swap(false)
+	r.phases.update(r.market, now, wanted)
+	r.customers.update(r.market, r.cfg, now, wanted)
 	r.limits.update(r.market, now, &r.log)
 	n, on, kept := r.loop.Node().Status(), r.loop.Progress(), r.loop.Status()
 	incarnation, _ := r.loop.Incarnation()
-	m, sessions, connected := r.market, 0, 0
+	m := r.market
 	bounds, _ := m.Bounds()
-	for i := 1; i <= m.NumSessions(); i++ {
-		if m.SessionRetired(uint16(i)) || m.Session(uint16(i)).Protocol == book.Web {
-			continue
-		}
-		sessions++
-		if m.Session(uint16(i)).Connected {
-			connected++
-		}
-	}
 	s := &replicaapi.Status{
 		Schema: "exchange.replica/v1", Cluster: r.cfg.Cluster, ID: r.cfg.ID, PID: os.Getpid(), Provider: r.cfg.Provider,
 		Durability: r.cfg.Durability, Fencing: r.loop.Fencing(),
@@ -66,8 +58,8 @@ func (r *Replica) publishStatus(now int64) {
 		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: replicaapi.HashText(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(), Halted: m.Halted(),
 		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),
-		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.Feed.Next() - 1,
-		FeedSession: r.feedSession(), Time: m.Time(),
+		ClientIDs: m.ClientIDs(), Sessions: r.customers.sessions, Connected: r.customers.connected,
+		Unbacked: r.customers.unbacked, FeedNumber: r.outbox.Feed.Next() - 1, FeedSession: r.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
 		ContinuedAt: r.continuedAt(), Schedule: r.leader.ScheduleStatus(), Phases: r.phases.PhasesStatus,
 		Busy: busyStatus(m), Limits: r.limits.uses, Clock: replicaapi.ClockStatus{Closed: r.lead.inDoubt},
@@ -77,10 +69,6 @@ func (r *Replica) publishStatus(now int64) {
 			s.NonVoters = append(s.NonVoters, member.ID)
 		}
 	}
-	for _, u := range admin.Unbacked(m, r.cfg) {
-		s.Unbacked = append(s.Unbacked, replicaapi.Unbacked{Currency: u.Currency,
-			Amount: book.Amount{}.Sub(u.Unfunded).String()})
-	}
 	r.standby.Note(on.Applied.Index, now)
 	if kept.Current {
 		s.Standby = r.standby.Sites(r.cfg.Current(), r.cfg.ID, kept.Disks)
@@ -88,6 +76,7 @@ func (r *Replica) publishStatus(now int64) {
 	s.Card, s.CardProblems = r.loop.Card()
 	s.Reference = *r.file.status.Load()
 	s.Reference.Revision = m.ReferenceRevision()
+	r.file.revision.publish(m)
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))
 	}

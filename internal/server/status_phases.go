@@ -8,19 +8,32 @@ import (
 	"exchange/internal/replicaapi"
 )
 
+// restPerEntry is the pause between two counts that nobody has asked for, in ns for each entry that
+// a count visits. So counting takes the same small share of the time in a market of any size.
+const restPerEntry = int64(100 * time.Microsecond)
+
 // countedPhases has the number of instruments in each phase. Counting visits all instruments. So it
-// is done when a fresh status is requested, and otherwise at an interval that grows with the number
-// of instruments.
+// is done when a fresh status is requested after a command that may change a phase, and otherwise
+// at an interval that grows with the number of instruments.
 type countedPhases struct {
 	replicaapi.PhasesStatus
 	at int64 // time of the last count, in monotonic ns
+	// validAt is the index of the last command after which the count is known to be right.
+	validAt uint64
+}
+
+// follow keeps the count valid across the Ticks of an idle market and a back office's commands.
+func (c *countedPhases) follow(m *book.Market, cmd *book.Command, events []book.Event) {
+	if c.validAt+1 == m.Index() && (cmd.Kind == book.Tick && len(events) == 0 || book.OnlyAboutCustomers(cmd)) {
+		c.validAt++
+	}
 }
 
 func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
-	if now-c.at < int64(m.NumInstruments())*int64(50*time.Microsecond) && !wanted {
+	if now-c.at < int64(m.NumInstruments())*restPerEntry && (!wanted || c.validAt == m.Index()) {
 		return
 	}
-	*c = countedPhases{replicaapi.PhasesStatus{Instruments: map[string]int{}}, now}
+	*c = countedPhases{replicaapi.PhasesStatus{Instruments: map[string]int{}}, now, m.Index()}
 	var counts [len(replicaapi.PhaseNames)]int
 	for i := range m.NumInstruments() {
 		number := uint16(i + 1)

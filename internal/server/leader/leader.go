@@ -284,6 +284,8 @@ func (l *Leader) Applied(c *book.Command, events []book.Event) {
 			l.FollowSchedule() // the new schedule may make a day due before the next Tend
 		}
 		l.followListing(c, events)
-		l.phases.looked = 0 // check the calendars again before the next order
+		if !book.OnlyAboutCustomers(c) {
+			l.phases.looked = 0 // check the calendars again before the next order
+		}
 	}
 }
