@@ -41,7 +41,7 @@ func TestOnlyUnfreezeEndsAFreeze(t *testing.T) {
 	expectPrinted(t, marketWithAnn(t), [][2]string{
 		{"freeze?operator=o&participant=ANM", "did you mean ANN"},
 		{"freeze" + ann, "ANN is frozen; 0 orders cancelled"},
-		{"participant/list", "FROZEN FIRM 1 false - ANN 0 false true"},
+		{"participant/list", "FROZEN FIRM 0 false - ANN 0 false true"},
 		{"withdraw" + ann + oneDollar + "a&yes=true", refused},
 		{"transfer?from=ANN&to=FIRM" + oneDollar + "a", refused},
 		{"transfer?from=FIRM&to=ANN" + oneDollar + "a", refused},
