@@ -46,6 +46,7 @@ func (r InstrumentFees) apply(m *Market) Reason {
 	payee, _ := m.ref.ByName(r.FeesTo)
 	if payee != 0 {
 		m.ledger.charges = true
+		m.venue.payees.set(payee, true)
 		m.ledger.giveFunds(payee, r.MarketCurrency, m.counters.match)
 	}
 	if v, fees := m.venue.of[number], (feeSchedule{r.FeeRates, payee}); v.fees != fees {
@@ -83,6 +84,9 @@ func (r ParticipantTerms) apply(m *Market) Reason {
 
 // paysFeesTo reports whether the participant receives the fees of any instrument.
 func (ve *venue) paysFeesTo(participant uint16) bool {
+	if !ve.payees.has(participant) {
+		return false
+	}
 	for _, v := range ve.of {
 		if v.fees.payee == participant {
 			return participant != 0
@@ -123,6 +127,7 @@ func (m *Market) chargeFees(t *trades.Trade, resting, other *order, corrected *t
 		p, f := m.product(t.Instrument), fill{settlement: m.settlementOf(t), resting: resting.side(),
 			auction: t.Code != 0, index: t.Index}
 		f.orders[resting.Side&1], f.orders[other.Side&1] = resting, other
+		f.forAmount = other.Price == 0 && other.side() == Buy && m.rules.keepsFeesWithinFunds() && m.fundsOf(other) != 0
 		t.Fees = m.ledger.feesOf(&p, s, &f, m.rules)
 	}
 }
@@ -172,6 +177,7 @@ func (m *Market) termsSection() state.Section {
 				c.Fail("the fees of instrument %d", number)
 			}
 			if c.Reading {
+				m.venue.payees.set(s.payee, true)
 				m.noteValueLimits(uint16(number))
 			}
 		}

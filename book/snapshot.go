@@ -121,6 +121,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.ref.PersonsSection(),
 		m.operations.routineSection(),
 		m.operations.changesSection(),
+		m.operations.frozenSection(),
 		m.venue.trades.EarlierSection(),
 		m.venue.formerFieldsSection(),
 		m.sessions.DaysSection(),

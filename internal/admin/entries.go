@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"exchange/book"
 	"exchange/internal/cli/spelling"
 	"exchange/internal/logon"
 	"exchange/internal/reference"
@@ -56,7 +57,7 @@ var groups = []group{
 			"exchange admin block.",
 		removal: "Its sessions, accounts and API keys are removed too, and its open orders are cancelled with " +
 			"reports. Its balances stay until you withdraw them.",
-		columns: []string{"name", "group", "sessions", "blocked",
+		columns: []string{"name", "group", "sessions", "blocked", "frozen",
 			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second",
 			"maker_fee", "taker_fee", "without_cover"}},
 	{kind: reference.Session, short: "Add, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",
@@ -220,6 +221,7 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 		return plan{}, fmt.Errorf("no change was given; see exchange admin %v change --help", g.kind)
 	}
 	p := plan{subject: typed, data: reference.NewData()}
+	p.part = reference.PartFor(book.Op(verb), reference.Key{Kind: g.kind, Name: typed}, settings)
 	p.setsPrice = verb == "change" && settings["reference_price"] != ""
 	p.changes = func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		key, err := keyOf(s, g.kind, typed, verb == "add")

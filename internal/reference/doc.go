@@ -13,4 +13,6 @@
 // configuration file, and State those of a market. undoing.go judges what a file would undo, and
 // files.go says what a replica's file changes without a command. fee_losses.go has the fee rates
 // that need a confirmation, and persons.go the rule for the name of a removed participant.
+//
+// A command about one entry reads only the Part of the state that it needs (part.go).
 package reference
