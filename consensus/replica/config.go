@@ -183,6 +183,13 @@ type Config struct {
 	// without a journal may also use Found after they have run before. For that, all voters must
 	// answer and must set Found.
 	Found bool
+	// FoundOnRequest keeps a replica with an empty directory from beginning a new cluster by
+	// itself, because its disk may just not be mounted. The replica waits until an operator calls
+	// RequestFounding, or starts a voter with Found or with a restored backup.
+	FoundOnRequest bool
+	// Tool is the name of a program with the commands status, found, recover, backup and restore.
+	// Messages for the operator then name these commands. If Tool is empty, they name none.
+	Tool string
 	// Waits is called with the reason every 10 s while the replica waits for other members, for
 	// example because its directory is empty or its journal needs a repair.
 	Waits func(why string)

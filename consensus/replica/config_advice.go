@@ -20,3 +20,12 @@ func withAdvice(err error) error {
 	}
 	return err
 }
+
+// hint names a command of Config.Tool in parentheses, for the end of a piece of advice. It returns
+// "" if there is no such program.
+func (c *Config) hint(command string) string {
+	if c.Tool == "" {
+		return ""
+	}
+	return " (" + c.Tool + " " + command + ")"
+}

@@ -19,7 +19,7 @@
 //	application.go             Application and its state
 //	application_machine.go     Machine and Service
 //	config.go                  Config; config_directories.go checks its two directories
-//	config_advice.go           adds what to do to an error about a directory
+//	config_advice.go           adds what to do to errors
 //	config_transport.go        access to the memory of other replicas
 //	config_transport_link.go   waits for an RDMA port that has no link yet
 //	loop.go                    the loop: its work, and where it waits

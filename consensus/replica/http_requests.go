@@ -43,6 +43,8 @@ const (
 	queryWithdraw = "withdraw"
 	// ContinueFrom tells a member to continue the cluster from its journal. The answer is empty.
 	queryContinue = "continue"
+	// RequestFounding permits an empty member to begin a cluster. The answer is empty.
+	queryFound = "found"
 	// A starting member asks for the receiver's id, and whether the cluster has begun. The method
 	// answerAsks builds the answer.
 	queryAsks = "asks"
@@ -79,6 +81,8 @@ func (r *Replica) answerMembersRequest(q url.Values) (io.WriterTo, error) {
 		return r.answerTakeOver(q)
 	case q.Has(queryWithdraw):
 		return r.answerWithdrawal()
+	case q.Has(queryFound):
+		return r.takeFoundingRequest()
 	case q.Has(queryContinue):
 		return r.takeOrder(q.Get(queryContinue))
 	}

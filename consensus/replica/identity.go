@@ -61,6 +61,11 @@ type identity struct {
 	foundingNumber uint64                   // the secret number to use if this process founds a cluster
 	foreign        atomic.Pointer[[]string] // see Status.Foreign
 
+	// requested is when an operator last asked this replica to found a cluster. peerRequested is
+	// when another voter last reported such a request (identity_founding_request.go).
+	requested, peerRequested atomic.Pointer[time.Time]
+	ranBefore                atomic.Bool // the value of epoch.Config.Ran
+
 	storing sync.Mutex // guards stored and its file
 	stored  uint64     // the secret number that is stored in Config.Dir
 

@@ -204,6 +204,9 @@ func (r *Replica) takeAnswer(from int, address string, asked time.Time, a listAn
 	if from != 0 && a.Cluster == r.cfg.Cluster {
 		r.noteProgram(from, !a.Numbers)
 		r.noteCalling(from, &a)
+		if a.Founds {
+			r.identity.peerRequested.Store(new(time.Now()))
+		}
 	}
 	if err == nil && r.isOwnCluster(from, address, &a) {
 		r.adoptAnswer(cmp.Or(from, a.List.idAt(address)), &a)

@@ -105,6 +105,9 @@ func (r *Replica) mayFound() (may bool, why string) {
 		return false, fmt.Sprintf("this replica has an empty directory, and is a member of the cluster with the id %s. "+
 			"Start the other members. If all have lost their journals, start all with --found", idOf(number))
 	}
+	if r.awaitsFoundingRequest() {
+		return false, r.whyNoFoundingRequest()
+	}
 	return !listens.IsZero() && !time.Now().Before(listens), ""
 }
 

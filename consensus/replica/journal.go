@@ -220,9 +220,9 @@ func (c *Config) checkVoters(r *epoch.Record) error {
 	return fmt.Errorf("the cluster also has replica %s, which the configuration leaves out, "+
 		"and others may lack orders that it has. "+
 		"Start with all members, and then remove one (member remove); "+
-		"if that is not possible, take a backup there (exchange backup), "+
-		"and restore it on each replica of the new cluster (exchange restore)",
-		strings.Join(gone, " and "))
+		"if that is not possible, take a backup there%s, "+
+		"and restore it on each replica of the new cluster%s",
+		strings.Join(gone, " and "), c.hint("backup"), c.hint("restore"))
 }
 
 // errOtherSeat returns the error for a member that is a voter in the journal and a non-voter in the
@@ -235,9 +235,9 @@ func (c *Config) errOtherSeat(id int) error {
 	return fmt.Errorf("replica %d %s in this cluster, and the configuration makes it %s: "+
 		"the new voters may lack orders that the old ones have. "+
 		"Set it back, and change the voters while the cluster runs (member promote, member demote); "+
-		"or take a backup (exchange backup), "+
-		"and restore it on each replica of the new cluster (exchange restore)",
-		id, was, is)
+		"or take a backup%s, "+
+		"and restore it on each replica of the new cluster%s",
+		id, was, is, c.hint("backup"), c.hint("restore"))
 }
 
 // open opens the journal for writing, and creates the epoch.Member.
@@ -250,7 +250,9 @@ func (s *storage) open() (err error) {
 	on := epoch.Config{
 		ID: cfg.ID, Found: cfg.Found, Policy: policyNamed(cfg.Durability).ofEpoch(), Stale: stale,
 		Directory: uint64(max(time.Now().Unix(), 1)), Ran: s.r.start.used || cfg.othersRanHere(),
+		Tool: cfg.Tool,
 	}
+	s.r.identity.ranBefore.Store(on.Ran)
 	for _, m := range cfg.Members {
 		on.Members = append(on.Members, m.ID)
 		if m.NonVoter {

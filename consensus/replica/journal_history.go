@@ -100,7 +100,7 @@ func (s *storage) beganAnew(why string) error {
 	return fmt.Errorf("%s the journal %s: a new cluster was started without this replica. "+
 		"To join it, move this journal away. "+
 		"To go back to the orders in it, move those of the others away instead, "+
-		"while all are stopped, and see exchange recover", why, s.dir)
+		"while all are stopped, and continue from this replica%s", why, s.dir, s.r.cfg.hint("recover"))
 }
 
 // positionAt returns the position after the entry with the given index in this journal. It returns

@@ -141,7 +141,7 @@ func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(j
 		if time.Since(began) >= timeout && !(away && s.journal == nil) || failed == nil {
 			return errors.Join(fmt.Errorf("%w. No other replica has sent the records. "+
 				"If the others run, move this journal away, and this replica takes their state; "+
-				"otherwise see exchange recover", d), failed)
+				"otherwise keep it, and look at what the others have%s", d, s.r.cfg.hint("recover")), failed)
 		}
 		why := fmt.Sprintf("%v. This replica waits for another one that has the records: %v", d, failed)
 		if s.journal == nil {

@@ -55,6 +55,8 @@ type listAnswer struct {
 	// FirstState is the checksum of the application's state before the first entry. It is sent only
 	// while the field History is false.
 	FirstState uint64 `json:"first_state,omitempty"`
+	// Founds is true if an operator has asked this voter to begin a cluster, and it has none yet.
+	Founds bool `json:"founds,omitempty"`
 }
 
 var errEarlierProgram = errors.New("its program does not know changes of members: upgrade it")
@@ -72,6 +74,7 @@ func (r *Replica) answerList(q url.Values) (io.WriterTo, error) {
 	}
 	if !a.History {
 		a.FirstState = r.firstState
+		a.Founds = a.Votes && r.askedToFound()
 	}
 	b, err := json.Marshal(a)
 	return bytes.NewReader(b), err

@@ -199,7 +199,7 @@ func (s *storage) hold(entry journal.Record) *heldEntry {
 	standing.Running, standing.Poison = true, p
 	standing.Time = s.r.cfg.lastTime(s.view, standing.Last.Index)
 	standing.Waits = fmt.Sprintf("this replica has died twice at %v. It does not execute that entry. ", p) +
-		"Stop and start it to try again, or see exchange recover"
+		"Stop and start it to try again, or set the command aside" + s.r.cfg.hint("recover")
 	return &heldEntry{standing: standing, amend: func(decision Poison) ([]byte, error) {
 		amended, err := state.Amend(payload, decision)
 		if err != nil {

@@ -59,7 +59,7 @@ func (s Survivors) membersToCheck(entry uint64) []Standing {
 func maySetAside(all []Standing, entry uint64, without []int) (held Standing, err error) {
 	first := slices.IndexFunc(all, func(s Standing) bool { return s.Poison != nil && s.Poison.Entry == entry })
 	if first < 0 {
-		return held, fmt.Errorf("no replica waits before entry %d; exchange recover shows what they wait for", entry)
+		return held, fmt.Errorf("no replica waits before entry %d; look again at what they wait for", entry)
 	}
 	held = all[first]
 	for _, id := range without {

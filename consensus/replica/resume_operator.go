@@ -276,7 +276,7 @@ func (r *Replica) takeOrder(given string) (io.WriterTo, error) {
 		case !s.HasJournal():
 			return errors.New("this replica has no journal to continue from")
 		case given != order(s):
-			return errors.New("this replica has changed since it was inspected: run exchange recover again")
+			return errors.New("this replica has changed since it was inspected: look at the choices again" + r.cfg.hint("recover"))
 		}
 		m.Continue()
 		return nil

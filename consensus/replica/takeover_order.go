@@ -268,7 +268,7 @@ func withdrawTakeOver(ctx context.Context, client *http.Client, members []Member
 			unsure = unsure.With(m.ID)
 		} else if answers[i].TookOver > before {
 			return fmt.Sprintf("The takeover has begun at replica %d, and cannot be withdrawn. Keep the old site "+
-				"fenced, start all new voters, and look at exchange status", m.ID)
+				"fenced, start all new voters, and look at their status", m.ID)
 		}
 	}
 	if unsure != 0 {

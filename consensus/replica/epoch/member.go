@@ -68,6 +68,8 @@ type Config struct {
 	NonVoters []int
 	// Found lets a majority of the members begin a new cluster although the others do not answer.
 	Found bool
+	// Tool is the program whose commands Member.Why names. If it is empty, Why names no command.
+	Tool string
 	// Ran is set if this member has run before, but its journal is gone. If all journals are gone,
 	// no new cluster begins automatically, because the disks may just not be mounted. Found
 	// overrides that.

@@ -60,7 +60,7 @@ func (m *Member) Why() string {
 	if m.allGone() {
 		return "this replica ran before, its journal is gone or it had none, and no other one that answers has any. " +
 			"Mount the disk with the journals or correct journal.dir, " +
-			"restore a backup (exchange restore), or start the replicas that have theirs. " +
+			"restore a backup" + m.hint("restore") + ", or start the replicas that have theirs. " +
 			"To begin a new cluster without the orders, start all with --found"
 	}
 	if m.record.Begun.Number == 0 {
@@ -73,10 +73,18 @@ func (m *Member) Why() string {
 		OneDisk: "the journals of all replicas (durability one-disk)",
 		Disk:    "the journals of a majority (durability disk)",
 	}
-	choice := "choose the replica to continue from (exchange recover)"
+	choice := "choose the replica to continue from" + m.hint("recover")
 	if !majorityOf(voters, idsOf(answering)) {
-		choice = "if they are lost for good, let the others take over (exchange recover)"
+		choice = "if they are lost for good, let the others take over" + m.hint("recover")
 	}
 	return fmt.Sprintf("no majority runs. To continue without losing anything, the cluster needs %s, but %s. "+
 		"Start or repair these replicas, or %s", need[policy], text, choice)
+}
+
+// hint names a command of Config.Tool in parentheses. It returns "" if there is no such program.
+func (m *Member) hint(command string) string {
+	if m.cfg.Tool == "" {
+		return ""
+	}
+	return " (" + m.cfg.Tool + " " + command + ")"
 }
