@@ -1,11 +1,14 @@
 package daemon
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
 	"time"
 
+	"exchange/internal/advice"
+	"exchange/internal/cli/shell"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
@@ -35,8 +38,15 @@ func openLog(o *Options, level string) (log zerolog.Logger, end func(), err erro
 	}
 	zerolog.TimeFieldFormat = time.RFC3339Nano
 	setLogLevel(level)
-	lines := newLogQueue(out, logLines)
+	lines := newLogQueue(adviceFor(o.File).Writer(out), logLines)
 	return zerolog.New(lines).With().Timestamp().Logger(), lines.close, nil
+}
+
+// adviceFor returns the flag that the commands in the log need. A line is JSON when it gets the
+// flag, so the flag is escaped.
+func adviceFor(file string) advice.Target {
+	quoted, _ := json.Marshal("-c " + shell.Path(file)) // encoding a string cannot fail
+	return advice.Target{Config: string(quoted[1 : len(quoted)-1])}
 }
 
 // textLog writes lines for people. What came from others cannot control the terminal.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/cli/shell"
 )
 
 // Replica is what a Host needs of a replica.Replica.
@@ -243,7 +244,10 @@ func (h *Host) progress() *Progress {
 		case m.Leads:
 			row.Role = "leader"
 		case !m.Reachable && m.Since > 0 && m.NonVoter:
-			row.Role, row.Note = down, fmt.Sprintf("does not answer; start it on its host: %s --id %d --join %s", h.Serve, m.ID, joinAt)
+			row.Role, row.Note = down, fmt.Sprintf("does not answer; start it on its host: %s --id %d --join %s", h.Serve, m.ID, shell.Word(joinAt))
+			if h.JoinFlags != nil {
+				row.Note += " " + h.JoinFlags(m.ID)
+			}
 		case !m.Reachable:
 			row.Role, row.Note = down, "does not answer"
 		case !m.CaughtUp:

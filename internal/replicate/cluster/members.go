@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/cli/shell"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/membership"
 	"exchange/internal/wait"
@@ -36,10 +37,20 @@ var MemberKeys = []string{"clients", "state", "replication"}
 // Program describes an application for package membership.
 func (c *Config) Program(application string) *membership.Program {
 	return &membership.Program{
-		Serve: "replicate " + application + " serve", Keys: MemberKeys, ReadFile: readMembers,
+		Serve: "replicate " + application + " serve", JoinFlags: c.joinFlags, Keys: MemberKeys, ReadFile: readMembers,
 		State: func(m membership.Member) string { return m.Addresses["state"] },
 		Check: func(all []membership.Member, _ membership.Member) error { return c.checkAddresses(membersOf(all)) },
 	}
+}
+
+// joinFlags returns the flags of serve --join for a new member whose host is laid out like this
+// one. The secret itself is never printed.
+func (c *Config) joinFlags(int) string {
+	flags := "--dir " + shell.Path(c.Dir)
+	if len(c.secrets()) > 0 {
+		flags += " --cluster " + shell.Word(c.Cluster) + " --secret-file FILE"
+	}
+	return flags
 }
 
 // Votes tells whether the member may lead, and counts for majorities.
