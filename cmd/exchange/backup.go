@@ -114,6 +114,7 @@ or damaged backup is refused (exit status 1).`,
 			err = copyAndSay(c.OutOrStdout(), restoreJournal, args[0], to, o, asJSON)
 			if err == nil && !asJSON {
 				fmt.Fprint(c.OutOrStdout(), afterRestore)
+				fmt.Fprintln(c.OutOrStdout(), afterLoss(o.Config.Strict))
 			}
 			return err
 		},

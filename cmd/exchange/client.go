@@ -208,7 +208,7 @@ func trade(in io.Reader, out io.Writer, o clientOptions) error {
 	if err != nil {
 		return err
 	}
-	d.Session.TLS, err = o.secure.Config()
+	d.Session.TLS, err = o.sessionTLS()
 	if err != nil {
 		return err
 	}

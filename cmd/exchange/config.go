@@ -54,7 +54,7 @@ func configCommand() *cobra.Command {
 func printDefaultsCommand() *cobra.Command {
 	var hosts, gateways []string
 	var dir string
-	var short bool
+	var short, strict bool
 	id := 1
 	c := &cobra.Command{
 		Use: "print-defaults", Short: "Print a configuration with comments", Args: cobra.NoArgs,
@@ -65,12 +65,13 @@ separate network. Otherwise see the comment of gateway.allow_plain.
 --short prints only what a first cluster needs, in 25 lines: three hosts, a journal on disk, two instruments and two FIX sessions.
 Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you can try it on one Linux machine.`,
 		Example: `  exchange config print-defaults > replica-1.toml
-  exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 > replica-1.toml
+  exchange config print-defaults --short --strict --hosts 10.0.0.1,10.0.0.2,10.0.0.3 > replica-1.toml
   exchange config print-defaults --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 2 > replica-2.toml
   exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --gateways 10.0.0.4 --id 4`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg := config.Default()
 			cfg.ID, cfg.Gateway.Serve = id, logon.ServeAll
+			cfg.Strict = strict
 			encode := cfg.EncodeWithFunds
 			if short {
 				encode = cfg.EncodeShort
@@ -122,6 +123,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 	c.Flags().StringSliceVar(&hosts, "hosts", nil, "the replicas' hosts, ADDRESS[,ADDRESS…]")
 	c.Flags().StringSliceVar(&gateways, "gateways", nil, "hosts of non-voters that serve clients, ADDRESS[,ADDRESS…]")
 	c.Flags().BoolVar(&short, "short", false, "print only the settings that a first cluster needs")
+	c.Flags().BoolVar(&strict, "strict", false, "write strict = true, which turns dangerous defaults into refusals; recommended")
 	c.Flags().IntVar(&id, "id", id, "the replica that the configuration is for, from 1")
 	c.Flags().StringVar(&dir, "dir", "", "directory for the replica's files (default: exchange-data in the working directory)")
 	return c

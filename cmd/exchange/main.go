@@ -55,7 +55,7 @@ var commands = map[string]func() *cobra.Command{
 	"ledger": ledgerCommand, "orders": ordersCommand, "play": playCommand, "records": recordsCommand,
 	"recover": recoverCommand, "replay": replayCommand, "restore": restoreCommand, "serve": serveCommand,
 	"simulate": simulateCommand, "status": statusCommand, "top": topCommand, "trades": tradesCommand,
-	"version": versionCommand, "watch": watchCommand,
+	"version": versionCommand, "watch": watchCommand, "found": foundCommand,
 }
 
 // rootFor returns the program for its arguments. If they begin with a command, the program has only
@@ -90,5 +90,6 @@ and when the leader is killed, another one takes over within milliseconds withou
 	root.AddCommand(commands...)
 	usage.RefuseIdleFlags(root, flagRules)
 	addUpLists(root)
+	completeAdvice(root)
 	return cli.Program(root)
 }

@@ -85,7 +85,11 @@ non-voter has more than they have, and while a member loads its journal. After a
 			if asJSON {
 				return printJSON(c.OutOrStdout(), r)
 			}
-			return printRecovery(c.OutOrStdout(), r, from != 0, aside.entry != 0)
+			err = printRecovery(c.OutOrStdout(), r, from != 0, aside.entry != 0)
+			if r.Accepted != nil {
+				fmt.Fprintln(c.OutOrStdout(), afterLoss(cfg.Strict))
+			}
+			return err
 		},
 	}
 	c.Flags().StringVarP(&configFile, "config", "c", "", "the configuration file of any replica")
@@ -97,6 +101,14 @@ non-voter has more than they have, and while a member loads its journal. After a
 	c.MarkFlagsMutuallyExclusive("dir", "config")
 	c.MarkFlagsMutuallyExclusive("continue-from", "set-aside", "take-over", "lost")
 	return c
+}
+
+// afterLoss says whether the market trades after a restore or a forced recovery.
+func afterLoss(strict bool) string {
+	if strict {
+		return "the market begins halted: reconcile it, and then run exchange admin resume"
+	}
+	return "warning: the market opens at once, with the orders and logins of that moment; with strict = true it begins halted"
 }
 
 // printRecovery prints what the members have; ordered: --continue-from was given, amended:
@@ -191,6 +203,10 @@ func printChoices(out io.Writer, r *cluster.Recovery) {
 func printBest(out io.Writer, r *cluster.Recovery) {
 	if m, loads := r.Survivors.Loading(); loads {
 		fmt.Fprintf(out, "recommended: wait until replica %d has loaded its journal, and run this command again\n", m.ID)
+		return
+	}
+	if r.Best == nil && !slices.ContainsFunc(r.All(), func(m replica.Standing) bool { return m.Running }) {
+		fmt.Fprintln(out, "there is no choice yet: start the replicas that have a journal. If they run, repair the network")
 		return
 	}
 	if r.Best == nil {

@@ -22,12 +22,13 @@ func serveCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica, from a configuration file or as a new member", Args: cobra.NoArgs,
 		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. On SIGTERM a leader hands over to another
-replica before it stops. SIGHUP reads the configuration again. The log level and certificates change at once. Added,
+replica before it stops. SIGHUP reads the configuration again. The log level, certificates and their authorities change at once. Added,
 changed or removed sessions, accounts and operators, and new instruments and participants, take effect at once in the
 whole cluster. The log names the changes that need a restart or exchange admin apply.
 
 A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. If all
-voters answer and no member has any state, a new cluster begins. --found begins one without the missing voters. Use it only if the
+voters answer and no member has any state, a new cluster begins; with strict = true, only after exchange found.
+--found begins one also with strict, and without the missing voters. Use it only if the
 cluster has never run, or if its orders are lost. With durability none, start all voters with --found after all have ended.
 
 A new host of a running cluster needs no file: give it --id and --join, and add it with exchange admin member add. It gets the

@@ -30,7 +30,8 @@ leader, or if the leader has acknowledged nothing for 3 s because it waits for d
 
   PID         the replica's process id
   ROLE        leader, follower, candidate, non-voter, or catching up;
-              without a status: starting, waiting or down
+              without a status: starting, waiting, down, or unknown if
+              it could not be asked
   TERM        the last leader's proposal number. It rises with each new
               leader, in steps of any size, and begins low again after a
               majority of the replicas has restarted. In JSON: epoch
@@ -88,14 +89,14 @@ func (t *target) leaderless(s cluster.Survey) string {
 	why, lost := s.NoQuorum()
 	switch {
 	case why == "":
-		return "there is no leader: see the replicas' reasons above"
+		return cmp.Or(s.CouldNotAsk(), "there is no leader: see the replicas' reasons above")
 	case lost && t.config == "" && t.http == "":
 		return why + ". Stop the demo with Ctrl-C and start it again"
 	case lost:
 		return why + ". Start the replicas that are not running. If they had journals before, restore the earlier " +
 			"durability setting to continue from those journals. " +
-			"If they had no journals and have stopped, the day's orders are lost: stop all replicas, run `exchange " +
-			"clean --dir` for the directory of each, and start them again"
+			"If they had no journals and have stopped, the day's orders are lost: stop all replicas, and start " +
+			"each voter once with --found"
 	}
 	return why
 }
@@ -112,6 +113,8 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	}
 	if s.Leader != 0 {
 		fmt.Fprintln(out, "\nleader: "+p.green(fmt.Sprintf("replica %d", s.Leader)))
+	} else if s.CouldNotAsk() != "" {
+		fmt.Fprintln(out, "\nleader: "+p.red("unknown"))
 	} else {
 		fmt.Fprintln(out, "\nleader: "+p.red("none"))
 	}
@@ -130,6 +133,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	printTime(out, s)
 	printFullDisks(out, s)
 	printHungDisks(out, s)
+	printCertificates(out, s)
 	printReference(out, s)
 	printUnbacked(out, s)
 	printDay(out, s)
@@ -181,6 +185,9 @@ func absent(r *cluster.ReplicaStatus) string {
 	}
 	if r.Starting {
 		return "starting"
+	}
+	if r.Unknown {
+		return "unknown"
 	}
 	return "down"
 }

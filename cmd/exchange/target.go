@@ -9,6 +9,7 @@ import (
 
 	"exchange/internal/cli/login"
 	"exchange/internal/cluster"
+	"exchange/internal/config"
 
 	"github.com/spf13/cobra"
 )
@@ -60,22 +61,19 @@ func (t *target) replicas() (map[int]string, error) {
 			return nil, err
 		}
 		s, err := cluster.Ask(t.http, false)
-		if err != nil {
+		if cluster.IsRefusal(err) || cluster.NotJoined(err) {
+			return nil, err
+		} else if err != nil {
 			return nil, fmt.Errorf("%w; is a replica running there?", err)
 		}
 		addresses[s.ID] = t.http
 		cluster.Mean(s.Cluster, s.ClusterID)
 		t.is = "replica at " + t.http
 	case t.config != "":
-		cfg, err := cluster.Load(t.config)
+		cfg, err := t.logInWithFile(password)
 		if err != nil {
 			return nil, err
 		}
-		if secure, err = cfg.InnerTLS(); err != nil {
-			return nil, err
-		}
-		cluster.LogIn(t.operator, password, secure)
-		cluster.MeanLoaded(cfg)
 		addresses = cluster.Addresses(cfg)
 		t.is = "cluster " + cfg.Cluster + " of " + t.config
 	default:
@@ -90,6 +88,22 @@ func (t *target) replicas() (map[int]string, error) {
 		t.is = "demo in " + dir
 	}
 	return addresses, nil
+}
+
+// logInWithFile loads the configuration that -c names. Later requests are meant for its cluster,
+// and use its replica's certificate and token.
+func (t *target) logInWithFile(password string) (*config.Config, error) {
+	cfg, err := cluster.Load(t.config)
+	if err != nil {
+		return nil, err
+	}
+	secure, err := cfg.InnerTLS()
+	if err != nil {
+		return nil, err
+	}
+	cluster.LogIn(t.operator, password, secure)
+	cluster.MeanLoaded(cfg)
+	return cfg, nil
 }
 
 // configFlag lets a command take the cluster of a replica's configuration instead of a demo.

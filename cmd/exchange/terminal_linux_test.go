@@ -161,7 +161,7 @@ func TestNoQuorumIsSaid(t *testing.T) {
 	for _, pid := range two {
 		syscall.Kill(pid, syscall.SIGSTOP)
 	}
-	said.wait(t, fmt.Sprintf("no quorum: 1 of 3 replicas can vote, and 2 are needed; no orders are accepted. No answer from replica 2 and 3. To continue a stopped process, run: kill -CONT %d %d", two[0], two[1]), 1)
+	said.wait(t, fmt.Sprintf("no quorum: 1 of 3 replicas can vote, and 2 are needed; the others may trade if only the network has failed. No answer from replica 2 and 3. To continue a stopped process, run: kill -CONT %d %d", two[0], two[1]), 1)
 	for _, pid := range two {
 		syscall.Kill(pid, syscall.SIGCONT)
 	}

@@ -107,6 +107,9 @@ func replicaLines(before, s cluster.Survey, between time.Duration, p paint) []pa
 		lines = append(lines, line)
 	}
 	why, _ := s.NoQuorum()
+	if why == "" {
+		why = s.CouldNotAsk()
+	}
 	switch {
 	case !s.Agree || s.FeedAlarm():
 		lines = append(lines, painted{"ALARM: the replicas differ; see `exchange status`", p.red})

@@ -50,7 +50,7 @@ type source struct {
 func newSource(o *Options, n *notices) *source {
 	s := &source{Options: o, notices: n, addresses: slices.Clone(o.Replicas), body: bufio.NewReaderSize(nil, 256<<10),
 		client: replicaapi.NewClient(replicaapi.Options{TLS: anyMember(o.TLS), Operator: o.Operator, Password: o.Password,
-			Dial: dialPresent})}
+			Token: o.Token, Dial: dialPresent})}
 	s.clusterID.Store(&o.ClusterID)
 	return s
 }

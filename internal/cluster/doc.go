@@ -37,6 +37,8 @@
 //	query.go       questions to replicas; operate.go sends the operations of package admin
 //	leader.go      finds the leader, and notices that it was replaced
 //	quorum.go      whether a majority can decide
+//	could_not_ask.go  replicas that a command cannot ask may be trading; refusal.go its errors
+//	found.go       the operator's request to create a cluster
 //	members.go     the members in force, and changes of them
 //	products.go    the instruments that are listed now
 //	journals.go    where a demo's journals are, and how far the replicas have got

@@ -39,6 +39,7 @@ func Mean(name, id string) {
 func MeanLoaded(cfg *config.Config) {
 	Mean(cfg.Cluster, cfg.ClusterID())
 	meant.voters, meant.rivals = cfg.Seats(), cfg.Rivals()
+	changeClient(func(o *replicaapi.Options) { o.Token = cfg.Token() })
 	if on, err := cfg.Host(); err == nil {
 		meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}
 		meant.history = replica.StoredHistory(&on)

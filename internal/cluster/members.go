@@ -86,7 +86,7 @@ func ListMembers(addresses map[int]string) (*membership.Progress, error) {
 		}
 	}
 	if at == 0 {
-		return nil, errors.New("no replica answers; see exchange status" + s.foreign())
+		return nil, noLeader(s, "no replica answers")
 	}
 	answer, _, err := requestOnce(addresses, addresses[at], listMembers, url.Values{})
 	if errors.Is(err, replicaapi.ErrLeaderChanged) {
@@ -116,6 +116,9 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 				}
 				if s.foreign() != "" {
 					return nil, fmt.Errorf("%w%s", membership.ErrNoLeader, s.foreign())
+				}
+				if why := s.CouldNotAsk(); why != "" && len(s.Replicas) > 1 {
+					return nil, leaderUnknown(why)
 				}
 				if why, _ := s.NoQuorum(); why != "" && len(addresses) == len(s.Replicas) {
 					return nil, fmt.Errorf("%w: %s", membership.ErrNoLeader, why)

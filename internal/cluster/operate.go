@@ -51,7 +51,7 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 				return nil, fmt.Errorf("replica %d does not lead; the leader is replica %d: give its address, or -c FILE", id, s.Leader)
 			}
 		}
-		return nil, errors.New("there is no leader, so nothing can be committed; see exchange status" + foreign)
+		return nil, noLeader(survey, "there is no leader, so nothing can be committed")
 	}
 	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
 		answer, answered, err := requestOnce(addresses, address, o, request)
@@ -182,7 +182,7 @@ func changeLeader(addresses map[int]string, to int, operator string) (admin.Answ
 	leader := survey.Status(survey.Leader)
 	switch {
 	case leader == nil:
-		return nil, fmt.Errorf("there is no leader that could hand over; see exchange status%s", survey.foreign())
+		return nil, noLeader(survey, "there is no leader that could hand over")
 	case to == survey.Leader:
 		return nil, fmt.Errorf("replica %d is already the leader", to)
 	case to != 0 && len(addresses) > 1 && addresses[to] == "":

@@ -39,6 +39,8 @@ func get(address, path string, timeout time.Duration, into any) error {
 			return errStarting
 		case resp.StatusCode() == fasthttp.StatusConflict:
 			return otherCluster{fmt.Errorf("%s: %s", address, textfile.Printable(string(resp.Body())))}
+		case resp.StatusCode() == fasthttp.StatusUnauthorized || resp.StatusCode() == fasthttp.StatusForbidden:
+			return refusal{fmt.Errorf("ask %s%s: %d %s", address, path, resp.StatusCode(), resp.Body())}
 		case resp.StatusCode() != fasthttp.StatusOK:
 			return fmt.Errorf("ask %s%s: %d %s", address, path, resp.StatusCode(), resp.Body())
 		}
@@ -103,6 +105,10 @@ type ReplicaStatus struct {
 	Error string `json:"error,omitempty"`
 	// nobody listens at its address: the process has ended
 	Down bool `json:"down,omitempty"`
+	// it could not be asked, and may be running
+	Unknown bool `json:"unknown,omitempty"`
+	// the reason for Unknown is a certificate or a login
+	Refused bool `json:"refused,omitempty"`
 	// it is a member without a vote, as it says itself or the others say
 	NonVoter bool `json:"non_voter,omitempty"`
 	// another cluster answers at its address
@@ -175,7 +181,7 @@ func askAll(addresses map[int]string, full bool, patience time.Duration) []Repli
 
 // silentAt describes a replica that has not answered in time.
 func silentAt(id int, address string) ReplicaStatus {
-	return ReplicaStatus{ID: id, Error: "no answer in time from " + address +
+	return ReplicaStatus{ID: id, Unknown: true, Error: "no answer in time from " + address +
 		"; its process is stopped or overloaded, or the network has failed"}
 }
 
@@ -207,6 +213,9 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 		return ReplicaStatus{ID: id, Error: "no process answers at " + address, Down: true}
 	case errors.Is(err, fasthttp.ErrTimeout):
 		return silentAt(id, address)
+	}
+	if !NotJoined(err) && !errors.As(err, new(otherCluster)) {
+		return ReplicaStatus{ID: id, Error: err.Error(), Unknown: true, Refused: IsRefusal(err)}
 	}
 	why, _ := err.(waits)
 	return ReplicaStatus{ID: id, Error: err.Error(), Starting: err == errStarting, Waits: string(why), Foreign: errors.As(err, new(otherCluster))}

@@ -39,6 +39,14 @@ func (s *Survey) NoQuorum() (why string, lost bool) {
 	if journals {
 		takeOver = ". If they are lost for good, the others can take over: exchange recover -c FILE"
 	}
+	if unasked := s.CouldNotAsk(); unasked != "" {
+		if s.Refused() || s.followsLeader() || have == 0 && waits == "" {
+			return unasked, false
+		}
+		// The replicas that answer may be the minority of a partition.
+		why = fmt.Sprintf("no quorum: %d of %d replicas can vote, and %d are needed; the others may trade "+
+			"if only the network has failed", have, len(voters), need)
+	}
 	switch over := have+hung < need; {
 	case waits != "":
 		return why + ". A replica waits: " + waits, false

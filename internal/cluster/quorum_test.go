@@ -38,3 +38,32 @@ func TestAStoppedReplicaIsDescribed(t *testing.T) {
 		t.Errorf("its status is %+v", r)
 	}
 }
+
+// Replicas that could not be asked may be trading.
+func TestTheMarketIsDownOnlyIfThatIsKnown(t *testing.T) {
+	silent, down := silentAt(0, "there"), ReplicaStatus{Down: true}
+	refusing := ReplicaStatus{Unknown: true, Refused: true, Error: "tls: expired certificate"}
+	alone := ReplicaStatus{Status: &replicaapi.Status{Voter: true}}
+	following := ReplicaStatus{Status: &replicaapi.Status{Voter: true, Leader: 2, Majority: true}}
+	const stopped = "no orders are accepted"
+	for _, c := range []struct {
+		replicas []ReplicaStatus
+		says     string
+	}{
+		{[]ReplicaStatus{refusing, refusing, down}, "Restart no replica"},
+		{[]ReplicaStatus{silent, silent, silent}, "may be trading"},
+		{[]ReplicaStatus{alone, silent, silent}, "the others may trade"},
+		{[]ReplicaStatus{following, refusing, down}, "leads according to replica 1"},
+		{[]ReplicaStatus{following, silent, silent}, "leads according to replica 1"},
+		{[]ReplicaStatus{alone, silent, down}, stopped},
+		{[]ReplicaStatus{refusing, down, down}, stopped},
+	} {
+		s := Survey{Replicas: c.replicas}
+		for i := range s.Replicas {
+			s.Replicas[i].ID = i + 1
+		}
+		if why, _ := s.NoQuorum(); !strings.Contains(why, c.says) || c.says != stopped && strings.Contains(why, stopped) {
+			t.Errorf("want %q, got: %s", c.says, why)
+		}
+	}
+}

@@ -119,7 +119,8 @@ func SurveyDisks(ctx context.Context, cfg *config.Config) (*Recovery, error) {
 	if err != nil {
 		return nil, err
 	}
-	return surveyMembers(ctx, &on, cfg)
+	r, err := surveyMembers(ctx, &on, cfg)
+	return r, cmp.Or(err, r.couldNotAsk())
 }
 
 func surveyMembers(ctx context.Context, on *replica.Config, cfg *config.Config) (*Recovery, error) {

@@ -39,3 +39,23 @@ func TestOpenAdministrationIsWarnedOf(t *testing.T) {
 		}
 	}
 }
+
+// Clients with rings have accounts on the replica's host.
+func TestRingsAreWarnedOf(t *testing.T) {
+	c := Default()
+	c.Gateway.Rings = "/run/exchange"
+	expect := func(want string) {
+		t.Helper()
+		if _, advice := c.OpenAdministration(); !strings.Contains(advice, want) || want == "" && advice != "" {
+			t.Errorf("the advice is %q, want %q", advice, want)
+		}
+	}
+	expect("strict = true")
+	c.Strict = true
+	expect("replication.tls_*")
+	c.Replication.TLSCertificate = "own.pem"
+	for i := range c.Members {
+		c.Members[i].Admin = "127.0.0.1:9191"
+	}
+	expect("")
+}

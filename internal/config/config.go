@@ -75,6 +75,7 @@ type Config struct {
 
 	inForce  *inForce // nil: Members are in force
 	included []string // the paths of the files that its file includes
+	token    string   // of a running replica; see token.go
 
 	// Of a host that has joined: its membership.SettingsFile, and whether its own file leaves the
 	// durability to the cluster.
@@ -117,7 +118,7 @@ type Replication struct {
 	TrafficClass   int      `toml:"traffic_class,omitempty" comment:"verbs: traffic class of all packets, 0 to 255. On RoCEv2 it is the DSCP times 4."`
 	ServiceLevel   int      `toml:"service_level,omitempty" comment:"verbs: service level of all packets, 0 to 15. On RoCE it sets the VLAN priority, 0 to 7."`
 	PartitionKey   int      `toml:"partition_key,omitempty" comment:"verbs: key of the InfiniBand partition, such as 0x8005; 0: the first in the port's table."`
-	// Shown is the certificate of a running replica; nil: it stays as it is.
+	// Shown has the certificate and the authority of a running replica; nil: they never change.
 	Shown *logon.Certificate `toml:"-"`
 }
 

@@ -141,7 +141,7 @@ func MemberKeys() (keys []string) {
 // Program describes the exchange for package membership.
 func (c *Config) Program() *membership.Program {
 	return &membership.Program{
-		Serve: "exchange serve", Keys: MemberKeys(), ReadFile: ReadMembers, Check: c.checkMember,
+		Serve: "exchange serve", JoinFlags: c.joinFlags, Keys: MemberKeys(), ReadFile: ReadMembers, Check: c.checkMember,
 		State: func(m membership.Member) string { return c.Inner(MemberOf(m)) },
 	}
 }

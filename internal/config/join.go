@@ -12,7 +12,9 @@ import (
 	"strings"
 
 	"exchange/consensus/replica"
+	"exchange/internal/cli/shell"
 	"exchange/internal/cli/textfile"
+	"exchange/internal/logon"
 	"exchange/internal/membership"
 )
 
@@ -58,6 +60,19 @@ func overSettings(own *Config, text, settings []byte) *configFile {
 		f.config.Journal.Dir, f.config.Dir = f.config.journalDir(), cluster.Dir
 	}
 	return f
+}
+
+// joinFlags returns the flags of serve --join for a new member whose host is laid out like this
+// one. In the name of a certificate or key, the new member's id replaces this replica's.
+func (c *Config) joinFlags(id int) string {
+	flags := "--dir " + shell.Path(c.Dir)
+	if shown, _ := c.Replication.shown(); shown != nil { // an error keeps the replica from starting
+		f := shown.InUse.Load()
+		renamed := strings.NewReplacer(fmt.Sprintf("replica-%d.", c.ID), fmt.Sprintf("replica-%d.", id))
+		flags += renamed.Replace(" --tls-certificate " + shell.Path(f.CertificatePath) + " --tls-key " + shell.Path(f.KeyPath))
+		flags += " --tls-authority " + shell.Path(f.AuthorityPath)
+	}
+	return flags
 }
 
 // joinProblems checks what a file with the key join needs before it has the cluster's settings.
@@ -114,7 +129,7 @@ func Join(ctx context.Context, path string, waits func(why string)) error {
 		return err
 	}
 	if secure != nil { // the host's own certificate names the cluster
-		pair, _ := LoadCertificate(own.Replication.TLSCertificate, own.Replication.TLSKey)
+		pair, _ := logon.LoadCertificate(own.Replication.TLSCertificate, own.Replication.TLSKey)
 		for _, name := range pair.Leaf.DNSNames {
 			if cluster, is := strings.CutPrefix(name, fmt.Sprintf("replica-%d.", own.ID)); is {
 				own.Cluster = cluster

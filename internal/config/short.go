@@ -10,6 +10,9 @@ var shortFile = template.Must(template.New("").Parse(
 	`# Use this file on every host, and change only id. More settings: exchange config print-defaults
 id = {{.ID}}
 dir = {{printf "%q" .Dir}} # holds the journal
+{{- if .Strict}}
+strict = true # refuses dangerous defaults; create the market once with: exchange found
+{{- end}}
 provider = "tcp"
 durability = "disk" # an order is acknowledged when a majority has synced it to disk
 gateway.serve = "all" # every replica takes orders over FIX, OUCH and REST
@@ -34,8 +37,8 @@ feed.allow_plain = true
 web.allow_plain = true
 `))
 
-// EncodeShort writes a short file to start from. It takes only the id, the directory and the
-// members from the configuration.
+// EncodeShort writes a short file to start from. It takes only the id, the directory, strict and
+// the members from the configuration.
 func (c *Config) EncodeShort() ([]byte, error) {
 	var b bytes.Buffer
 	err := shortFile.Execute(&b, c)

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/rdmaio"
 	"exchange/rdmaio/tcp"
@@ -16,75 +17,95 @@ import (
 
 // MarketTLS is what the ports with market data speak TLS with: the gateway's certificate, and
 // nobody is asked for one; nil: there is none.
-func (c *Config) MarketTLS() (*tls.Config, error) {
-	t, err := c.Gateway.TLS()
-	if t != nil {
-		t.ClientCAs, t.ClientAuth = nil, tls.NoClientCert
-	}
-	return t, err
-}
+func (c *Config) MarketTLS() (*tls.Config, error) { return c.Gateway.ServerTLS(tls.NoClientCert) }
 
 var errHalfReplicationTLS = errors.New("replication: tls_certificate, tls_key and tls_authority belong together; set all three or none")
 
-// replicationTLS reads the certificates; nil without any.
-func (c *Config) replicationTLS() (*tls.Config, error) {
-	r := &c.Replication
-	if r.TLSCertificate == "" && r.TLSKey == "" && r.TLSAuthority == "" {
-		return nil, nil
-	}
+// LoadTLS reads the files with which the replicas authenticate each other.
+func (r *Replication) LoadTLS() (*logon.TLSFiles, error) {
 	if r.TLSCertificate == "" || r.TLSKey == "" || r.TLSAuthority == "" {
 		return nil, errHalfReplicationTLS
 	}
-	own, err := LoadCertificate(r.TLSCertificate, r.TLSKey)
+	own, err := logon.LoadCertificate(r.TLSCertificate, r.TLSKey)
 	if err != nil {
 		return nil, fmt.Errorf("replication: tls_certificate, tls_key: %w", err)
 	}
-	authority, err := LoadAuthority(r.TLSAuthority)
+	authority, err := logon.LoadAuthority(r.TLSAuthority)
 	if err != nil {
 		return nil, fmt.Errorf("replication: tls_authority: %w", err)
 	}
-	t := &tls.Config{
-		Certificates: []tls.Certificate{own}, RootCAs: authority, ClientCAs: authority,
-		ClientAuth: tls.RequireAndVerifyClientCert, MinVersion: tls.VersionTLS13,
+	return &logon.TLSFiles{Pair: own, Authority: authority,
+		CertificatePath: r.TLSCertificate, KeyPath: r.TLSKey, AuthorityPath: r.TLSAuthority}, nil
+}
+
+// shown returns the holder of the replica's certificate; nil without one.
+func (r *Replication) shown() (*logon.Certificate, error) {
+	if r.TLSCertificate+r.TLSKey+r.TLSAuthority == "" {
+		return nil, nil
 	}
-	r.Shown.Show(t)
+	return r.Shown.Filled(r.LoadTLS)
+}
+
+// replicationTLS is for both ends of the transport's connections; nil without certificates.
+func (c *Config) replicationTLS() (*tls.Config, error) {
+	shown, err := c.Replication.shown()
+	if shown == nil {
+		return nil, err
+	}
+	t := shown.Server(tls.RequireAndVerifyClientCert, tls.VersionTLS13)
+	t.RootCAs = t.ClientCAs // the transport insists on the field
+	dialWith(t, shown.InUse.Load, func(s tls.ConnectionState) error {
+		return s.PeerCertificates[0].VerifyHostname(s.ServerName)
+	})
 	return t, nil
+}
+
+// dialWith makes a client use the current files at each handshake. The field RootCAs cannot change,
+// so VerifyConnection verifies the server's chain instead, and then calls checkName.
+func dialWith(t *tls.Config, files func() *logon.TLSFiles, checkName func(tls.ConnectionState) error) {
+	t.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &files().Pair, nil }
+	t.InsecureSkipVerify = true
+	t.VerifyConnection = func(s tls.ConnectionState) error {
+		if err := files().Authority.Verify(s.PeerCertificates, "", x509.ExtKeyUsageServerAuth); err != nil {
+			return err
+		}
+		if err := checkName(s); err != nil {
+			return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
+		}
+		return nil
+	}
 }
 
 // AdminTLS is what the port admin speaks TLS with: the replicas' certificates. Others than replicas
 // need none.
 func (c *Config) AdminTLS() (*tls.Config, error) {
-	t, err := c.replicationTLS()
-	if t != nil {
-		t.ClientAuth, t.MinVersion = tls.VerifyClientCertIfGiven, tls.VersionTLS12 // for proxies such as nginx 1.22
+	shown, err := c.Replication.shown()
+	if shown == nil {
+		return nil, err
 	}
-	return t, err
+	return shown.Server(tls.VerifyClientCertIfGiven, tls.VersionTLS12), nil // for proxies such as nginx 1.22
 }
 
 // InnerTLS is what replicas ask each other with, and commands that have a replica's configuration:
 // the other side has to be a member of the cluster. nil: without certificates.
 func (c *Config) InnerTLS() (*tls.Config, error) {
-	t, err := c.replicationTLS()
-	if t == nil {
+	shown, err := c.Replication.shown()
+	if shown == nil {
 		return nil, err
 	}
-	// the names are checked here: one of the members', not that in the address
-	t.InsecureSkipVerify = true
-	t.VerifyConnection = func(s tls.ConnectionState) error {
-		chain := x509.NewCertPool()
-		for _, more := range s.PeerCertificates[1:] {
-			chain.AddCert(more)
-		}
-		if _, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: t.RootCAs,
-			Intermediates: chain}); err != nil {
-			return err
-		}
+	return c.InnerTLSWith(shown.InUse.Load), nil
+}
+
+// InnerTLSWith is InnerTLS with other files than those in use.
+func (c *Config) InnerTLSWith(files func() *logon.TLSFiles) *tls.Config {
+	t := &tls.Config{MinVersion: tls.VersionTLS13}
+	dialWith(t, files, func(s tls.ConnectionState) error {
 		if c.IsReplica(s.PeerCertificates[0]) {
 			return nil
 		}
 		return fmt.Errorf("the certificate is of no member of cluster %s", c.Cluster)
-	}
-	return t, nil
+	})
+	return t
 }
 
 // IsReplica tells whether a certificate is for a replica of this cluster. That need not be in the

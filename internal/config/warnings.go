@@ -1,7 +1,6 @@
 package config
 
 import (
-	"crypto/x509"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,15 +18,14 @@ func (c *Config) Warnings(file string) (all []string) {
 	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
 	for _, file := range append([]string{file}, c.included...) {
 		if mode, open := readableByOthers(file); open && c.hasSecrets() {
-			warn("%s has passwords, and others on this host can read it (mode %04o); use: chmod 600 %s", file, mode,
-				file)
+			warn("%s has passwords, and others on this host can read it (mode %04o); use: %s", file, mode, closingCommand(file))
 		}
 	}
 	for _, key := range []struct{ setting, path string }{{"gateway.tls_key", c.Gateway.TLSKey},
 		{"replication.tls_key", c.Replication.TLSKey}} {
 		if mode, open := readableByOthers(key.path); key.path != "" && open {
-			warn("%s: others on this host can read %s (mode %04o); use: chmod 600 %s", key.setting, key.path, mode,
-				key.path)
+			warn("%s: others on this host can read %s (mode %04o); use: %s", key.setting, key.path, mode,
+				closingCommand(key.path))
 		}
 	}
 	for _, a := range c.OUCHAccounts {
@@ -95,6 +93,21 @@ func readableByOthers(path string) (mode os.FileMode, open bool) {
 	return mode, mode&others != 0
 }
 
+// closingCommand returns the command that hides a file from other users. A replica may read root's
+// file only through its group, or as one of these other users, and must not lose its access.
+func closingCommand(path string) string {
+	if info, err := os.Stat(path); err == nil {
+		switch owner, known := info.Sys().(*syscall.Stat_t); {
+		case !known || owner.Uid != 0:
+		case os.Getuid() != 0:
+			return fmt.Sprintf("chgrp %d %s && chmod 640 %[2]s", os.Getgid(), path)
+		case owner.Gid != 0:
+			return "chmod 640 " + path
+		}
+	}
+	return "chmod 600 " + path
+}
+
 // LogonWarnings lists what this replica's ports and certificates mean for sessions and accounts,
 // which may be the file's or a command's.
 func (c *Config) LogonWarnings(sessions []FIXSession, accounts []OUCHAccount) (all []string) {
@@ -146,9 +159,6 @@ func (c *Config) warnOfSessions(warn func(string, ...any), sessions []FIXSession
 	}
 }
 
-// certificateEndsSoon is from when on the end of a certificate is announced.
-const certificateEndsSoon = 14 * 24 * time.Hour
-
 func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 	g, r := &c.Gateway, &c.Replication
 	m, _ := c.Member(c.ID)
@@ -170,30 +180,8 @@ func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 		warn("replication.allow_plain: whoever reaches %s can take a replica's place; set replication.tls_*",
 			m.Replication)
 	}
-	for _, pair := range []struct{ setting, certificate, key string }{
-		{"gateway.tls_certificate", g.TLSCertificate, g.TLSKey},
-		{"replication.tls_certificate", r.TLSCertificate, r.TLSKey},
-	} {
-		if pair.certificate == "" || pair.key == "" {
-			continue
-		}
-		loaded, err := LoadCertificate(pair.certificate, pair.key)
-		if err != nil {
-			warn("%s: %v", pair.setting, err)
-			continue
-		}
-		leaf, err := x509.ParseCertificate(loaded.Certificate[0])
-		switch {
-		case err != nil:
-			warn("%s: %v", pair.setting, err)
-		case now.After(leaf.NotAfter):
-			warn("%s: %s has expired at %s; clients will refuse it", pair.setting, pair.certificate,
-				leaf.NotAfter.UTC().Format(time.DateTime))
-		case now.Before(leaf.NotBefore):
-			warn("%s: %s is not valid before %s; clients will refuse it", pair.setting, pair.certificate,
-				leaf.NotBefore.UTC().Format(time.DateTime))
-		case leaf.NotAfter.Sub(now) < certificateEndsSoon:
-			warn("%s: %s expires at %s", pair.setting, pair.certificate, leaf.NotAfter.UTC().Format(time.DateTime))
-		}
+	faults, expiries := c.CheckCertificates()
+	for _, text := range append(faults, expiries.Warnings(now)...) {
+		warn("%s", text)
 	}
 }

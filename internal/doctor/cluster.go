@@ -45,6 +45,11 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 			all = append(all, Check{name, state, "it runs, but does not serve: " + brief(err),
 				"if that lasts, see exchange status and exchange recover"})
 			continue
+		case cluster.IsRefusal(err):
+			running = running || m.ID == cfg.ID
+			all = append(all, Check{name, Problem, "it runs, but could not be asked: " + brief(err),
+				"do not restart it; if the cause is TLS, " + replicaapi.CertificateAdvice})
+			continue
 		case err != nil && m.ID == cfg.ID:
 			all = append(all, Check{name, OK, "this one does not run: " + brief(err), ""})
 			continue
@@ -61,6 +66,7 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		}
 		running = running || m.ID == cfg.ID
 		all = append(all, clockCheck(name, s.Wall, asked, answered), versionCheck(name, s, this), settingsCheck(name, s))
+		all = append(all, runningSafetyChecks(cfg, name, s)...)
 		if s.NonVoter == m.Votes() {
 			all = append(all, Check{name + " vote", Problem, fmt.Sprintf("it runs with voter = %v, and this file says %v", !s.NonVoter, m.Votes()),
 				"give all replicas the same [[members]]"})
@@ -183,6 +189,9 @@ func accessCheck(cfg *config.Config) Check {
 	}
 	if cfg.Access.HTTPAdministration == config.AdministrationNone {
 		return Check{name, OK, "the port http serves no administration", ""}
+	}
+	if cfg.Strict {
+		return Check{name, OK, "an account on a member's host gives no right to administer", ""}
 	}
 	return Check{name, OK, "only this host reaches the port http; a proxy belongs in front of http_public", ""}
 }

@@ -44,6 +44,7 @@ func Diagnose(file string) ([]Check, error) {
 	if !slices.ContainsFunc(others, func(c Check) bool { return c.Name == hungDiskCheck(cfg.ID) }) {
 		all = append(all, diskChecks(cfg)...)
 	}
+	all = append(all, safetyChecks(cfg)...)
 	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	others = append(append(others, referenceChecks(cfg, file)...), assetChecks(cfg)...)
 	return slices.Concat(all, portChecks(cfg, running), ringChecks(cfg, running), others), nil

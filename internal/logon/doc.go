@@ -9,5 +9,6 @@
 //	operator.go         an operator, and its checks
 //	stored_settings.go  the form of these settings in the replicated state
 //	password.go         argon2id hashes
-//	tls.go              the certificate of the ports for orders
+//	tls.go              the certificate of the ports for orders, and how a reload replaces it
+//	tls_files.go        reading and verifying certificates and authorities
 package logon

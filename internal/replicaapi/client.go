@@ -38,6 +38,8 @@ type Options struct {
 	// Operator and Password are the login at the port admin. Without a password, the certificate in
 	// TLS is the login.
 	Operator, Password string
+	// Token is a replica's token (config.Config.Token), which is the login at the port http.
+	Token string
 	// ClusterID returns the id of the cluster that requests are meant for, or "" while it is not
 	// known. A replica of another cluster refuses them.
 	ClusterID func() string
@@ -50,7 +52,7 @@ type Options struct {
 // MemberOptions returns the options with which a replica asks the other members of its cluster.
 func MemberOptions(c *config.Config) Options {
 	secure, _ := c.InnerTLS() // an error keeps the replica from starting
-	return Options{TLS: secure, ClusterID: c.ClusterID}
+	return Options{TLS: secure, Token: c.Token(), ClusterID: c.ClusterID}
 }
 
 // Client sends requests to the HTTP ports of replicas. An address is HOST:PORT, or has https://
@@ -106,6 +108,9 @@ func (c *Client) setHeaders(set func(name, value string)) {
 		if id := o.ClusterID(); id != "" {
 			set(replica.ClusterHeader, id)
 		}
+	}
+	if o.Token != "" {
+		set(config.TokenHeader, o.Token)
 	}
 	if c.hasPassword() {
 		set(fasthttp.HeaderAuthorization, "Basic "+base64.StdEncoding.EncodeToString([]byte(o.Operator+":"+o.Password)))

@@ -14,6 +14,7 @@
 //	status_parts.go  its sections
 //	standby.go       what a takeover by another site would lose
 //	clock.go         the market's time against the clocks
+//	certificates.go  when certificates expire, and failures of TLS
 //	build.go         which program runs
 //	answers.go       the answers by which replicas compare their states and confirm reads
 //	books.go         the books as text

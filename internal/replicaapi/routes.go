@@ -23,6 +23,8 @@ const (
 	BooksPath = "/v1/books"
 	// LastHourPath answers with the replica's rates and latencies, for the operator's page.
 	LastHourPath = "/v1/last-hour"
+	// TokenHashPath answers with the SHA-256 of the replica's token, as a JSON string.
+	TokenHashPath = "/v1/token-hash"
 	// LogPath is where a bridge reads the log (records.Sender). The answer is made from files, so
 	// the replica's loop takes no part in it.
 	LogPath = "/v1/log"
@@ -46,6 +48,9 @@ const WaitsHeader = "Waits"
 
 // StartingText is the answer about the status of a replica that has none yet.
 const StartingText = "the replica is starting"
+
+// NoRightText begins the refusal of a request that lacks a member's token.
+const NoRightText = "with strict = true, an account on a member's host gives no right to administer"
 
 // FeedNumberHeader is the header of an answer to /v1/books that has the number of the feed's last
 // message before them.

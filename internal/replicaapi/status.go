@@ -76,6 +76,10 @@ type Status struct {
 	HeldFor time.Duration `json:"held_ns,omitempty"`
 	// DiskHung is how long the replica's journal has synced nothing. It is 0 unless the disk hangs.
 	DiskHung time.Duration `json:"disk_hung_ns,omitempty"`
+	// Strict is the replica's setting strict.
+	Strict bool `json:"strict,omitempty"`
+	// Certificates describes the certificates in use.
+	Certificates CertificateStatus `json:"certificates,omitzero"`
 	// DiskFree and DiskSize are those of the journal's disk.
 	DiskFree uint64 `json:"disk_free_bytes,omitempty"`
 	DiskSize uint64 `json:"disk_size_bytes,omitempty"`

@@ -51,6 +51,7 @@
 //	after a restore        history.go history_exec_ids.go
 //	operators              operate.go mandate.go event_log.go resign.go
 //	configuration          own_file.go reload.go members.go own_names.go provider.go
+//	certificates           reload_certificates.go
 //	status and reads       status.go status_phases.go status_disk.go status_limits.go read_index.go
 //	simulation             virtual.go virtual_journal.go host.go
 //

@@ -1,6 +1,10 @@
 package server
 
-import "time"
+import (
+	"time"
+
+	"exchange/book"
+)
 
 // continuedAt returns when the current history began, in ns since the Unix epoch. A restore, a
 // forced recovery or a takeover begins a new history. It returns 0 in the cluster's first history.
@@ -29,4 +33,25 @@ func (r *Replica) continueHistory(history time.Time) {
 		r.outbox.FeedBegun()
 		r.feed.Await()
 	}
+}
+
+// haltIfStrict takes the commands with which a new leader records a restore or a forced recovery,
+// if there are any. With the setting strict, it appends a halt of the whole market. The halt is
+// also due if the last leader failed between the two.
+func (r *Replica) haltIfStrict(first []book.Command) []book.Command {
+	marks := r.outbox.HistoryMarks()
+	endsWithMark := len(marks) > 0 && marks[len(marks)-1].Index == r.market.Index()
+	switch {
+	case len(first) == 0 && !endsWithMark:
+	case r.market.Phase() == 0: // an empty market has nothing to reconcile
+	case r.market.Halted() || r.followsTakeOver(): // a takeover halts the market by itself
+	case r.cfg.Strict:
+		r.log.Warn().Msg("the market is halted, because it may lack orders, cancels and changes of logins. " +
+			"Reconcile it, and then run exchange admin resume")
+		return append(first, book.Command{Kind: book.TradingAction, Code: book.StateHalted})
+	default:
+		r.log.Warn().Msg("the market opens, although it may lack orders, cancels and changes of logins. " +
+			"To reconcile it first, run exchange admin halt. With strict = true, it begins halted")
+	}
+	return first
 }

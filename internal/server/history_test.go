@@ -111,3 +111,30 @@ func TestARestoreSkipsIDsUnderThePreviousRules(t *testing.T) {
 		t.Errorf("the audit log: %+v", all)
 	}
 }
+
+// With strict, a restored market is halted even if its first leader fails right after the mark.
+func TestAStrictMarketIsHaltedAfterARestore(t *testing.T) {
+	r := bareReplica(transferConfig())
+	r.loop = restoredLoop{}
+	apply := func(commands ...book.Command) {
+		for i := range commands {
+			r.Apply(commands[i].AppendTo(nil))
+		}
+	}
+	apply(book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
+	apply(r.raiseTo(book.TurnsBehaviour)...)
+	mark := []book.Command{state.MarkCommand(uint64(taggedHistory.UnixNano()))}
+	if len(r.haltIfStrict(mark)) != 1 {
+		t.Error("the market is halted without strict")
+	}
+	r.cfg.Strict = true
+	apply(r.haltIfStrict(mark)[0])
+	apply(r.haltIfStrict(nil)...)
+	if !r.market.Halted() {
+		t.Error("the second leader does not halt the market")
+	}
+	apply(book.Command{Kind: book.TradingAction, Code: book.StateTrading})
+	if len(r.haltIfStrict(nil)) > 0 {
+		t.Error("a later leader halts the resumed market")
+	}
+}

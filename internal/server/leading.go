@@ -88,7 +88,7 @@ func (r *Replica) beginToLead() {
 	}
 	r.lead = awaitedLead{}
 	r.lastTime = r.market.Time()
-	r.leader.Begin(r.missingHistoryMark()...)
+	r.leader.Begin(r.haltIfStrict(r.missingHistoryMark())...)
 }
 
 func (r *Replica) marketTime() peers.MarketTime {

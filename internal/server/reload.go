@@ -19,6 +19,8 @@ import (
 type reloads struct {
 	mu  sync.Mutex
 	now *config.Config // nil until the first reload
+
+	renewal renewal
 }
 
 // Reload applies a new configuration, which the caller must have checked. It returns the settings
@@ -37,32 +39,9 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 		old = r.cfg
 	}
 	// Load the certificates before anything is changed, because loading may fail.
-	wanted, replication := fresh.Gateway, fresh.Replication
-	pairs := []struct {
-		setting          string
-		certificate, key string
-		used             bool
-		shown            *logon.Certificate
-	}{
-		{"gateway.tls_certificate", wanted.TLSCertificate, wanted.TLSKey, old.Gateway.TLSCertificate != "",
-			r.cfg.Gateway.Shown},
-		{"replication.tls_certificate", replication.TLSCertificate, replication.TLSKey,
-			old.Replication.TLSCertificate != "", r.cfg.Replication.Shown},
-	}
-	var take []func()
-	for _, p := range pairs {
-		if !p.used || p.certificate == "" {
-			continue
-		}
-		pair, err := config.LoadCertificate(p.certificate, p.key)
-		if err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", p.setting, err)
-		}
-		take = append(take, func() {
-			if p.shown.Replace(pair) {
-				changed = append(changed, p.setting)
-			}
-		})
+	certificates, err := r.loadCertificates(fresh)
+	if err != nil {
+		return nil, nil, err
 	}
 	next := *old
 	next.LogLevel, next.Operators = fresh.LogLevel, fresh.Operators // the caller applies the log level
@@ -94,18 +73,8 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	}
 	r.file.reloaded(fresh)
 	r.peers.Reloaded(next.SharedSettings())
-	for _, f := range take {
-		f()
-	}
-	for _, moved := range []struct{ now, fresh *string }{
-		{&next.Gateway.TLSCertificate, &wanted.TLSCertificate}, {&next.Gateway.TLSKey, &wanted.TLSKey},
-		{&next.Replication.TLSCertificate, &replication.TLSCertificate},
-		{&next.Replication.TLSKey, &replication.TLSKey},
-	} {
-		if *moved.now != "" && *moved.fresh != "" {
-			*moved.now = *moved.fresh
-		}
-	}
+	changed = r.takeCertificates(certificates)
+	followCertificatePaths(&next, fresh)
 	changed = append(changed, config.Differing(old, &next)...)
 	r.reloads.now = &next
 	slices.Sort(changed)

@@ -158,6 +158,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	r := &Replica{cfg: cfg, log: logOf(cfg, log), hashes: peers.NewHashes(peers.HashesKept)}
 	r.host = r.system()
 	cfg.Gateway.Shown, cfg.Replication.Shown = new(logon.Certificate), new(logon.Certificate)
+	cfg.DrawToken()
 	if err := r.prepareMembers(); err != nil {
 		return nil, err
 	}
@@ -244,6 +245,9 @@ func (r *Replica) openPorts() (err error) {
 		return err
 	}
 	r.peers.OpenSecret()
+	if err := r.cfg.StoreToken(); err != nil {
+		r.log.Warn().Err(err).Msg("cannot save the token, which commands on this host need with strict = true; check dir")
+	}
 	// Moving memory into large pages pauses the process. Do it before the other replicas can see
 	// the heartbeat counter, so that they do not take the pause for a failure.
 	r.gathered = pages.Gather()
@@ -287,6 +291,7 @@ func (r *Replica) Run() error {
 	defer close(ended)
 	r.file.watched = true
 	go r.watchFile(ended)
+	go r.watchRenewal(ended)
 	go pages.KeepAhead(ended, r.clientsReconnecting)
 	r.prefaulter.start(ended)
 	return r.loop.Run()

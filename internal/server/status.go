@@ -113,6 +113,7 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.StateEqualAt, s.StateDiffer, _ = r.peers.States()
 	s.SettingsDiffer = r.peers.SettingsDiffer()
 	s.Members = r.members.status.Load()
+	s.Strict, s.Certificates = r.cfg.Strict, r.certificateStatus()
 	s.ClusterID = r.loop.ClusterID()
 	s.Foreign = r.loop.Status().Foreign
 	s.Records = r.records.status()

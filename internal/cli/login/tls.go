@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"exchange/internal/config"
+	"exchange/internal/logon"
 
 	"github.com/spf13/cobra"
 )
@@ -34,17 +34,17 @@ func (o *TLS) Config() (*tls.Config, error) {
 	}
 	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.name}
 	if o.authority != "" {
-		authority, err := config.LoadAuthority(o.authority)
+		authority, err := logon.LoadAuthority(o.authority)
 		if err != nil {
 			return nil, fmt.Errorf("--tls-authority: %w", err)
 		}
-		c.RootCAs = authority
+		c.RootCAs = authority.Pool()
 	}
 	if (o.certificate == "") != (o.key == "") {
 		return nil, errors.New("--tls-certificate and --tls-key: give both")
 	}
 	if o.certificate != "" {
-		own, err := config.LoadCertificate(o.certificate, o.key)
+		own, err := logon.LoadCertificate(o.certificate, o.key)
 		if err != nil {
 			return nil, fmt.Errorf("--tls-certificate, --tls-key: %w", err)
 		}

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -20,7 +19,6 @@ func whyNoAnswer(err error, address string) string {
 	var (
 		name    *net.DNSError
 		timeout interface{ Timeout() bool }
-		call    *net.OpError
 	)
 	address = strings.TrimPrefix(address, "https://")
 	switch {
@@ -35,8 +33,7 @@ func whyNoAnswer(err error, address string) string {
 	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, fasthttp.ErrTLSHandshakeTimeout),
 		errors.Is(err, fasthttp.ErrNoFreeConns):
 		return "nothing came from " + address + " in time. Check the host's load, the network and the firewall"
-	case errors.As(err, new(*tls.CertificateVerificationError)), errors.As(err, new(tls.RecordHeaderError)),
-		errors.As(err, &call) && call.Op == "remote error": // the other side sent a TLS alert
+	case replicaapi.FailedInTLS(err):
 		return "TLS with " + address + " has failed. Check the certificates of both replicas with exchange doctor"
 	case errors.Is(err, fasthttp.ErrConnectionClosed), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):

@@ -30,7 +30,11 @@ func (h *Server) handle(c *fasthttp.RequestCtx) {
 		return
 	}
 	defer errorAsJSON(c)
-	if err := h.access.atPlainPort(c); err != nil {
+	err := h.access.atPlainPort(c)
+	if err == nil {
+		err = h.checkToken(c)
+	}
+	if err != nil {
 		c.Error(err.Error(), fasthttp.StatusForbidden)
 		return
 	}
@@ -65,6 +69,8 @@ func (h *Server) own(c *fasthttp.RequestCtx, path string) {
 		h.state(c)
 	case replicaapi.ReadIndexPath:
 		h.answerReadIndex(c)
+	case replicaapi.TokenHashPath:
+		answer(c, h.tokens.own)
 	case replicaapi.LogPath:
 		h.log(c)
 	case replicaapi.FeedHashPath:

@@ -110,6 +110,7 @@ type Server struct {
 	queries *queries
 	ports   []*web.Port
 	access  access
+	tokens  *tokens
 	// members is the client for requests to the other replicas.
 	members *replicaapi.Client
 	// calls limits the rate of requests to /page/call.
@@ -117,7 +118,7 @@ type Server struct {
 }
 
 func newServer(r *Replica, lookup names.LookupFunc) *Server {
-	return &Server{r: r, queries: newQueries(r), access: newAccess(r.Config, lookup),
+	return &Server{r: r, queries: newQueries(r), access: newAccess(r.Config, lookup), tokens: newTokens(r.Config),
 		members: replicaapi.NewClient(replicaapi.MemberOptions(r.Config))}
 }
 

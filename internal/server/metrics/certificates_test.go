@@ -5,10 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"maps"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -32,28 +29,20 @@ func TestTheCertificatesInUseExpire(t *testing.T) {
 	if all := certificateFigures(&cfg)(); len(all) > 0 {
 		t.Errorf("without TLS there is %v", all)
 	}
-	cfg.Gateway.Shown, cfg.Replication.TLSAuthority = new(logon.Certificate), filepath.Join(t.TempDir(), "ca.pem")
-	writeAuthority := func(at int64) {
-		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificateUntil(t, at)})
-		if err := os.WriteFile(cfg.Replication.TLSAuthority, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	writeAuthority(5000)
+	cfg.Replication.Shown = new(logon.Certificate)
 	read := certificateFigures(&cfg)
-	expect := func(gateway float64) {
+	expect := func(own float64, authority int64, chain ...[]byte) {
 		t.Helper()
+		cfg.Replication.Shown.InUse.Store(&logon.TLSFiles{Pair: tls.Certificate{Certificate: chain},
+			Authority: logon.Certificates{{NotAfter: time.Unix(authority, 0)}}})
 		got := map[string]float64{}
 		for _, m := range read() {
 			got[m.labels[1]] = m.value
 		}
-		if !maps.Equal(got, map[string]float64{"gateway.tls_certificate": gateway, "replication.tls_authority": 5000}) {
+		if !maps.Equal(got, map[string]float64{"replication.tls_certificate": own, "replication.tls_authority": float64(authority)}) {
 			t.Errorf("the certificates expire at %v", got)
 		}
 	}
-	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{certificateUntil(t, 2000), certificateUntil(t, 1000)}})
-	expect(1000) // the intermediate certificate expires first
-	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{certificateUntil(t, 3000)}})
-	writeAuthority(9000) // a new CA certificate is not used until a restart
-	expect(3000)
+	expect(1000, 5000, certificateUntil(t, 2000), certificateUntil(t, 1000)) // the intermediate certificate expires first
+	expect(3000, 9000, certificateUntil(t, 3000))
 }

@@ -109,7 +109,7 @@ func startingReplica(t *testing.T) *Replica {
 		t.Fatal(err)
 	}
 	cfg.Gateway.Shown = new(logon.Certificate)
-	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{certificateUntil(t, 1000)}})
+	cfg.Gateway.Shown.InUse.Store(&logon.TLSFiles{Pair: tls.Certificate{Certificate: [][]byte{certificateUntil(t, 1000)}}})
 	days := &records.Status{NextRemoval: time.Unix(1000, 0), LedgerLoss: new(records.LedgerLoss)}
 	return &Replica{
 		Config:            &cfg,

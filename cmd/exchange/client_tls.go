@@ -1,0 +1,39 @@
+package main
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+
+	"exchange/internal/config"
+	"exchange/internal/logon"
+)
+
+// sessionTLS returns what the client speaks TLS with; nil: it speaks none. If the addresses come
+// from a file with gateway.tls_always, and no flag says otherwise, the client accepts exactly the
+// certificate that this file names.
+func (o *clientOptions) sessionTLS() (*tls.Config, error) {
+	given, err := o.secure.Config()
+	fromFile := o.config != "" && o.fix == "" && (o.ouch == "" || o.ouch == demoAddresses)
+	if given != nil || err != nil || !fromFile {
+		return given, err
+	}
+	cfg, err := config.Load(o.config)
+	if err != nil || !cfg.Gateway.TLSAlways {
+		return nil, err
+	}
+	chain, err := logon.LoadAuthority(cfg.Gateway.TLSCertificate)
+	if err != nil {
+		return nil, fmt.Errorf("gateway.tls_certificate: %w; add --tls or --tls-authority", err)
+	}
+	return &tls.Config{
+		MinVersion:         tls.VersionTLS12,
+		InsecureSkipVerify: true, // VerifyConnection verifies instead
+		VerifyConnection: func(s tls.ConnectionState) error {
+			if err := chain[:1].Verify(s.PeerCertificates, "", x509.ExtKeyUsageServerAuth); err != nil {
+				return fmt.Errorf("%w; if the replicas have different certificates, add --tls or --tls-authority", err)
+			}
+			return nil
+		},
+	}, nil
+}

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"exchange/internal/cluster"
+
+	"github.com/spf13/cobra"
+)
+
+func foundCommand() *cobra.Command {
+	var t target
+	c := &cobra.Command{
+		Use: "found -c FILE", Short: "Create a new, empty market from replicas that wait", Args: cobra.NoArgs,
+		Long: `With strict = true, replicas with empty directories wait, because their disks may just not be mounted. Start all
+voters, and run this command once, on a voter's host. It waits up to 30 s for the first leader. It creates nothing if a voter does
+not answer, or if a member has data. Do not put it into a script that runs at each start.`,
+		Example: "  exchange found -c replica-1.toml",
+		RunE: func(c *cobra.Command, _ []string) error {
+			if t.config == "" {
+				return errors.New("--config is missing; name the file of this host's replica with -c FILE")
+			}
+			cfg, err := t.logInWithFile("")
+			if err != nil {
+				return err
+			}
+			ctx, stop := untilInterrupted()
+			defer stop()
+			s, created, err := cluster.Found(ctx, cfg)
+			if err != nil {
+				return failed(unlessStopped(ctx, err))
+			}
+			result := "runs already, so nothing was changed"
+			if created {
+				result = "runs now"
+			}
+			fmt.Fprintf(c.OutOrStdout(), "the cluster %s %s; replica %d leads\n", cfg.Cluster, result, s.Leader)
+			return nil
+		},
+	}
+	c.Flags().StringVarP(&t.config, "config", "c", "", "the configuration file of a voter on this host")
+	return c
+}

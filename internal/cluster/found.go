@@ -1,0 +1,42 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+)
+
+// foundTimeout is how long Found waits for the voters and for their first leader.
+const foundTimeout = 30 * time.Second
+
+// Found asks the empty replicas of a configuration to create a cluster, and waits for its leader.
+// If a cluster runs already, nothing changes, and created is false. The caller has called
+// MeanLoaded.
+func Found(ctx context.Context, cfg *config.Config) (s Survey, created bool, err error) {
+	on, err := cfg.Host()
+	if err != nil {
+		return s, false, err
+	}
+	for until := time.Now().Add(foundTimeout); ctx.Err() == nil; time.Sleep(repeatPause) {
+		s = Look(Addresses(cfg), false)
+		if s.Leader != 0 {
+			return s, created, nil
+		}
+		if s.Refused() {
+			return s, false, errors.New(s.stands())
+		}
+		err = replica.RequestFounding(ctx, &on)
+		created = created || err == nil
+		if IsRefusal(err) {
+			return s, false, err
+		}
+		if time.Now().After(until) {
+			return s, false, errors.Join(fmt.Errorf("no cluster has begun within %v: %s", foundTimeout, s.stands()), err)
+		}
+	}
+	return s, false, ctx.Err()
+}

@@ -1,0 +1,142 @@
+package httpapi
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/membership"
+	"exchange/internal/replicaapi"
+	"exchange/marketdata/web"
+	"exchange/rdmaio"
+
+	"github.com/valyala/fasthttp"
+)
+
+// With the setting strict, a request on the port http gains no rights by its source address:
+//
+//  1. The routes for monitoring stay open to the members' hosts.
+//  2. If the members use certificates, all other routes are served only on the port admin.
+//  3. Otherwise they need the token of a member (internal/config/token.go). A replica learns the
+//     hash of a member's token by asking at that member's address, so operators copy no secret. It
+//     remembers the hash, so commands keep working on a host whose replica has stopped.
+//  4. A host that joins has no port yet. So the settings and the list of members need no token.
+
+// tokenHashTimeout bounds the request for the hash of a member's token.
+const tokenHashTimeout = 2 * time.Second
+
+// monitored lists the routes that change nothing, and show no participant's orders or logins.
+var monitored = []string{replicaapi.StatusPath, replicaapi.BooksPath, replicaapi.FeedHashPath,
+	replicaapi.LastHourPath, replicaapi.TokenHashPath, web.MetricsPath, admin.OpenAPIPath}
+
+var errNoToken = errors.New(replicaapi.NoRightText + "; run the command as the replica's user, and give --config " +
+	"the file of a running replica on this host, or log in at the port admin with --operator")
+
+// tokens knows the hashes of the members' tokens.
+type tokens struct {
+	cfg     *config.Config
+	own     string // the hash of this replica's token
+	client  *replicaapi.Client
+	members [rdmaio.MaxNodes + 1]memberToken // by member id
+	warned  sync.Once
+}
+
+// memberToken is what a replica has learned about one member's token.
+type memberToken struct {
+	known  atomic.Pointer[hashAt]
+	asking sync.Mutex // permits one request at a time, and guards asked
+	asked  time.Time  // when the last request began
+}
+
+// hashAt is the hash that was read at an address. It does not count after the member has moved.
+type hashAt struct{ hash, address string }
+
+func newTokens(cfg *config.Config) *tokens {
+	// The requests name no cluster, because a member may have another cluster id after a restore.
+	o := replicaapi.Options{TLS: replicaapi.MemberOptions(cfg).TLS, MaxAnswerBytes: 1 << 10}
+	return &tokens{cfg: cfg, own: hashOfToken([]byte(cfg.Token())), client: replicaapi.NewClient(o)}
+}
+
+func hashOfToken(token []byte) string { return fmt.Sprintf("%x", sha256.Sum256(token)) }
+
+// checkToken applies the setting strict to a request that access.atPlainPort has admitted.
+func (h *Server) checkToken(c *fasthttp.RequestCtx) error {
+	cfg, path, query := h.r.Config, string(c.Path()), c.QueryArgs()
+	token := c.Request.Header.Peek(config.TokenHeader)
+	switch {
+	case !cfg.Strict:
+		if len(token) == 0 && c.IsPost() && !cfg.TestMarket {
+			h.tokens.warned.Do(func() {
+				h.r.Log.Warn().Stringer("address", c.RemoteAddr()).Str("request", forLog(c)).
+					Msg("a program administers the market without a login; strict = true refuses that")
+			})
+		}
+		return nil
+	case slices.Contains(monitored, path) && !query.Has("full"):
+		return nil
+	case cfg.AsksOverTLS():
+		return errNoToken
+	case path == membership.SettingsPath || asksForList(c):
+		return nil
+	case len(token) == 0 || !h.tokens.isOfMember(hashOfToken(token)):
+		return errNoToken
+	}
+	return nil
+}
+
+// asksForList reports whether a request is for the list of members. The same route also takes the
+// requests of a recovery. So the query is parsed exactly as package replica does it, where only the
+// key "message" takes precedence over "list".
+func asksForList(c *fasthttp.RequestCtx) bool {
+	u, err := url.ParseRequestURI(string(c.RequestURI()))
+	return err == nil && u.Path == replicaapi.MembersPath && string(c.Path()) == u.Path &&
+		u.Query().Has("list") && !u.Query().Has("message")
+}
+
+// isOfMember reports whether a member in effect has the token with this hash. If the hash is
+// unknown, it asks all other members, and waits for the first answer that has it.
+func (t *tokens) isOfMember(hash string) bool {
+	members := t.cfg.Current()
+	has := func(m config.Member) bool {
+		known := t.members[m.ID].known.Load()
+		return known != nil && *known == hashAt{hash, t.cfg.Inner(m)}
+	}
+	if hash == t.own || slices.ContainsFunc(members, has) {
+		return true
+	}
+	now, answers := time.Now(), make(chan bool, len(members))
+	for _, m := range members {
+		go func() {
+			t.refresh(m, now)
+			answers <- has(m)
+		}()
+	}
+	for range members {
+		if <-answers {
+			return true
+		}
+	}
+	return false
+}
+
+// refresh asks a member for the hash of its token, unless that was done after the given time.
+func (t *tokens) refresh(m config.Member, after time.Time) {
+	of := &t.members[m.ID]
+	of.asking.Lock()
+	defer of.asking.Unlock()
+	if m.ID == t.cfg.ID || of.asked.After(after) {
+		return
+	}
+	of.asked = time.Now()
+	read := hashAt{address: t.cfg.Inner(m)}
+	if _, err := t.client.Get(read.address, replicaapi.TokenHashPath, tokenHashTimeout, &read.hash); err == nil {
+		of.known.Store(&read)
+	}
+}

@@ -1,0 +1,235 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"exchange/consensus"
+	"exchange/internal/config"
+	"exchange/internal/logon"
+	"exchange/internal/names"
+	"exchange/internal/replicaapi"
+)
+
+// A reload renews certificates and their authorities. Open connections outlive a wrong certificate,
+// so it would show only at the next failure of the network. Therefore:
+//
+//  1. The reload fails if changed files do not pass the checks that the other side would make.
+//  2. The files for clients take effect at once.
+//  3. The files for replicas become the next ones (logon.Certificate.Next). The replica tries them
+//     in a handshake with each other member: with that member's next files, and with those in use.
+//  4. The next files take effect when no member refuses them. Until then, step 3 is repeated.
+//
+// So with a new authority, all replicas keep their old files until the last one has been reloaded.
+
+const (
+	// renewalEvery is how often a replica tries files again that another member has refused.
+	renewalEvery = time.Second
+	// handshakeTimeout bounds one handshake with another member.
+	handshakeTimeout = 2 * time.Second
+)
+
+// renewal is the progress of the certificates of the last reload.
+type renewal struct {
+	// refusing has the members that have refused the next files. A member stays in the set while it
+	// does not answer, so that a failure of the network ends no wait. reloads.mu guards the set.
+	refusing consensus.Seats
+	// why is replicaapi.CertificateStatus.NotRenewed.
+	why atomic.Pointer[string]
+}
+
+// renewedFiles has the files that differ from those in use. The others are nil.
+type renewedFiles struct{ clients, members *logon.TLSFiles }
+
+// loadCertificates reads and checks the files that a reloaded configuration names.
+func (r *Replica) loadCertificates(fresh *config.Config) (renewedFiles, error) {
+	clients, clientsErr := loadRenewed(r.cfg.ClientsTLS(), fresh.ClientsTLS())
+	members, membersErr := loadRenewed(r.cfg.MembersTLS(), fresh.MembersTLS())
+	err := errors.Join(clientsErr, membersErr)
+	if err != nil {
+		r.reloads.renewal.why.Store(new(err.Error()))
+	}
+	return renewedFiles{clients, members}, err
+}
+
+// loadRenewed returns nil if the files are those in use. These are not checked, so that an expired
+// certificate does not keep a reload from changing a password.
+func loadRenewed(running, fresh config.TLSUse) (*logon.TLSFiles, error) {
+	if !running.Configured || !fresh.Configured {
+		return nil, nil // turning TLS on or off needs a restart
+	}
+	files, err := fresh.Load()
+	if err != nil {
+		return nil, err
+	}
+	old := running.Shown.InUse.Load()
+	if len(old.Authority) == 0 || len(files.Authority) == 0 {
+		files.Authority = old.Authority // so does turning clients' certificates on or off
+	}
+	if files.SameChain(old) && files.SameAuthority(old) {
+		return nil, nil
+	}
+	return files, fresh.Check(files)
+}
+
+// takeCertificates returns the settings whose files it has taken into use. The caller holds
+// reloads.mu.
+func (r *Replica) takeCertificates(renewed renewedFiles) (changed []string) {
+	progress := &r.reloads.renewal
+	progress.refusing = 0
+	progress.why.Store(nil)
+	if renewed.clients != nil {
+		changed = useFiles(r.cfg.ClientsTLS(), renewed.clients)
+	}
+	if use := r.cfg.MembersTLS(); use.Configured {
+		use.Shown.Next.Store(renewed.members)
+		changed = append(changed, r.tryNextFiles()...)
+	}
+	if why := progress.why.Load(); why != nil {
+		r.log.Warn().Msgf("the old certificates stay in use for now: %s; %s", *why, replicaapi.CertificateAdvice)
+	}
+	return changed
+}
+
+// useFiles takes files into use, and returns the settings that this has changed.
+func useFiles(use config.TLSUse, files *logon.TLSFiles) (changed []string) {
+	old := use.Shown.InUse.Swap(files)
+	use.Shown.Next.Store(nil)
+	if !files.SameChain(old) {
+		changed = append(changed, use.Certificate)
+	}
+	if !files.SameAuthority(old) {
+		changed = append(changed, use.Authority)
+	}
+	return changed
+}
+
+// tryNextFiles takes the next files for replicas into use, unless a member refuses them. It returns
+// the settings that it has changed. The caller holds reloads.mu.
+func (r *Replica) tryNextFiles() []string {
+	use, progress := r.cfg.MembersTLS(), &r.reloads.renewal
+	next := use.Shown.Next.Load()
+	if next == nil {
+		return nil
+	}
+	members := r.cfg.Current()
+	outcomes := make([]handshakeOutcome, len(members))
+	var trying sync.WaitGroup
+	for i, m := range members {
+		if m.ID != r.cfg.ID {
+			trying.Go(func() { outcomes[i] = r.tryWith(m, next, use.Shown.InUse.Load()) })
+		}
+	}
+	trying.Wait()
+	var refusing consensus.Seats
+	for i, m := range members {
+		if outcomes[i] == handshakeRefused || outcomes[i] == handshakeUnanswered && progress.refusing.Has(m.ID) {
+			refusing = refusing.With(m.ID)
+		}
+	}
+	progress.refusing = refusing
+	if refusing != 0 {
+		progress.why.Store(new(fmt.Sprintf("with the new certificate and authority, TLS with replica %v fails", refusing)))
+		return nil
+	}
+	progress.why.Store(nil)
+	return useFiles(use, next)
+}
+
+type handshakeOutcome int
+
+const (
+	handshakeUnanswered handshakeOutcome = iota
+	handshakeAccepted
+	handshakeRefused
+)
+
+// tryWith finds out whether the next files would cut this replica off from a member.
+func (r *Replica) tryWith(m config.Member, next, inUse *logon.TLSFiles) handshakeOutcome {
+	outcome := r.handshake(m, next, logon.RenewalName)
+	if outcome == handshakeRefused && r.handshake(m, next, "") == handshakeAccepted {
+		return handshakeAccepted
+	}
+	if outcome == handshakeRefused && r.handshake(m, inUse, "") == handshakeRefused {
+		return handshakeAccepted // nothing can be lost, for example because the old files have expired
+	}
+	return outcome
+}
+
+// handshake connects to a member with the given files, and sends nothing.
+func (r *Replica) handshake(m config.Member, files *logon.TLSFiles, serverName string) handshakeOutcome {
+	address := m.Admin
+	if address == "" && r.cfg.Provider == "tcp" {
+		address = m.Replication
+	}
+	plain, err := names.Dial(context.Background(), &net.Dialer{Timeout: handshakeTimeout}, address)
+	if err != nil {
+		return handshakeUnanswered
+	}
+	defer plain.Close()
+	_ = plain.SetDeadline(time.Now().Add(handshakeTimeout)) // if this fails, the handshake fails too
+	secure := r.cfg.InnerTLSWith(func() *logon.TLSFiles { return files })
+	secure.ServerName = serverName
+	conn := tls.Client(plain, secure)
+	err = conn.Handshake()
+	if err == nil {
+		// In TLS 1.3, a client learns only by reading that its certificate was refused.
+		_ = conn.CloseWrite()
+		_, err = conn.Read(make([]byte, 1))
+	}
+	switch {
+	case replicaapi.FailedInTLS(err):
+		return handshakeRefused
+	case conn.ConnectionState().HandshakeComplete && (err == nil || errors.Is(err, io.EOF)):
+		return handshakeAccepted
+	}
+	return handshakeUnanswered
+}
+
+// watchRenewal repeats tryNextFiles until the replica ends.
+func (r *Replica) watchRenewal(ended <-chan struct{}) {
+	for r.cfg.MembersTLS().Configured {
+		select {
+		case <-ended:
+			return
+		case <-time.After(renewalEvery):
+		}
+		r.reloads.mu.Lock()
+		changed := r.tryNextFiles()
+		r.reloads.mu.Unlock()
+		if len(changed) > 0 {
+			r.log.Info().Strs("changed", changed).Msg("the new certificates are in use")
+		}
+	}
+}
+
+// followCertificatePaths copies the paths of the reloaded files into the configuration in effect.
+func followCertificatePaths(now, fresh *config.Config) {
+	paths := func(c *config.Config) []*string {
+		return []*string{&c.Gateway.TLSCertificate, &c.Gateway.TLSKey, &c.Gateway.TLSClientAuthority,
+			&c.Replication.TLSCertificate, &c.Replication.TLSKey, &c.Replication.TLSAuthority}
+	}
+	wanted := paths(fresh)
+	for i, path := range paths(now) {
+		if *path != "" && *wanted[i] != "" {
+			*path = *wanted[i]
+		}
+	}
+}
+
+func (r *Replica) certificateStatus() (s replicaapi.CertificateStatus) {
+	if expiries := r.cfg.ExpiriesInUse(); len(expiries) > 0 {
+		s.Expiries = expiries
+	}
+	if why := r.reloads.renewal.why.Load(); why != nil {
+		s.NotRenewed = *why
+	}
+	return s
+}
