@@ -122,6 +122,7 @@ func refusesWrongValues(k *controlPlane) {
 		"config.dir=/data":                  "config.dir is set by the chart",
 		"voters.podAnnotations.port=9151":   "podAnnotations",
 		"voter.count=5":                     "voter",
+		"strict=true,config.strict=false":   "config.strict is set by the chart",
 		"config.provider=shm":               "config.provider is set by the chart",
 		"config.gateway.serve=leader":       "config.gateway.serve is set by the chart",
 		"services.orders.type=LoadBalancer": "without TLS",

@@ -12,6 +12,10 @@ image:
 # Kubernetes 1.30. manual, and on older versions: you delete the pods, one at a time.
 updates: automatic
 
+# true turns dangerous defaults into refusals (docs/operate/strict.md), and is recommended. A new
+# release then waits until you create its market with the command that Helm prints.
+strict: false
+
 # The voters have the ids 1, 2, 3 and so on.
 voters:
   count: 3
