@@ -174,7 +174,7 @@ func (term *terminal) startDemo(line string) {
 
 // serve starts `exchange serve -c FILE` on this terminal's ports, and waits until it leads.
 func (term *terminal) serve(line string) error {
-	file := strings.TrimPrefix(line, "exchange serve -c ")
+	file, _, _ := strings.Cut(strings.TrimPrefix(line, "exchange serve -c "), " ")
 	text, err := os.ReadFile(term.path(file))
 	if err != nil {
 		return err
