@@ -91,7 +91,7 @@ func (r *Replica) beginToLead() {
 	}
 	r.lead = awaitedLead{}
 	r.lastTime = r.market.Time()
-	r.leader.Begin(r.missingHistoryMark()...)
+	r.leader.Begin(r.haltIfStrict(r.missingHistoryMark())...)
 }
 
 // awaitsSureTime reports whether the market must stay closed, because orders may have expired by a
