@@ -103,6 +103,7 @@ func (m *maker) review(ctx context.Context) error {
 	asked := m.asked.Load()
 	all, err := m.Open()
 	if err == nil && !m.loaded {
+		m.shelf.loadEnds()
 		err = m.shelf.load()
 	}
 	if err != nil {
@@ -117,6 +118,9 @@ func (m *maker) review(ctx context.Context) error {
 		m.shelf.remove(g)
 	}
 	m.shelf.removeVanished()
+	if err := m.shelf.noteEnds(all.Reaches); err != nil {
+		m.Warn(err)
+	}
 	m.shelf.follow(all)
 	m.reviewed.Store(asked)
 	for _, h := range m.shelf.holes() {

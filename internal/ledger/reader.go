@@ -44,6 +44,8 @@ type Page struct {
 	Rows []Row // the newest first
 	// Missing says which rows the page may lack because the records do; empty: none.
 	Missing string
+	// Next is a higher Low for the next poll, if this one has found no row; zero: Low stays.
+	Next ID
 }
 
 // Reader answers queries at one replica. Any goroutine may call it.
@@ -94,6 +96,7 @@ type newest struct {
 	// wholeAfter.
 	after      uint64
 	wholeAfter int64
+	through    uint64 // the last command
 }
 
 // List answers a query. look calls a function with the live market, once.
@@ -124,6 +127,9 @@ func (r *Reader) List(look func(func(*book.Market)) error, q Query) (p Page, err
 	for i := range p.Rows { // they may be from before a takeover
 		p.Rows[i].skipped = live.jumps.at(p.Rows[i].Index)
 	}
+	if len(p.Rows) == 0 && p.Missing == "" {
+		p.Next = r.nextCursor(&q, &live)
+	}
 	return p, err
 }
 
@@ -148,7 +154,7 @@ func numberOf(m *book.Market, name string) (uint16, bool) {
 
 // read runs on the replica's loop. It takes only the rows that the store does not have yet.
 func (n *newest) read(m *book.Market, q *Query) {
-	n.wholeAfter = m.Time()
+	n.wholeAfter, n.through = m.Time(), m.Index()
 	number, known := numberOf(m, q.Participant)
 	if !known {
 		n.after = m.Index() // its number has gone to another participant

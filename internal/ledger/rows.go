@@ -15,6 +15,7 @@
 //	web.go        queries for fills and ended orders
 //	store.go      a query waits until the files have come far enough
 //	search.go     the first items of a list in one direction
+//	polls.go      a poll whose cursor is older than the records
 //
 // The files:
 //

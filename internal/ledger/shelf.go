@@ -24,6 +24,7 @@ type shelf struct {
 	segments []*segment // ordered by their entries
 	keys     map[owner][]*keyState
 	slots    int
+	ends     ends
 }
 
 // keyState has a bit for the slot of each segment that has items of the key.
@@ -127,7 +128,7 @@ func (h *shelf) load() error {
 		return err
 	}
 	for _, e := range entries {
-		if filepath.Ext(e.Name()) != config.StatementsSuffix {
+		if filepath.Ext(e.Name()) != config.StatementsSuffix || e.Name() == endsFile {
 			continue
 		}
 		path := filepath.Join(h.dir, e.Name())

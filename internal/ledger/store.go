@@ -127,7 +127,7 @@ func (s *store) try(wanted search, command uint64) (r result, _ error) {
 	}
 	r.items = wanted.found
 	for _, h := range s.shelf.holes() {
-		if wanted.needs(&h.from, &h.to) {
+		if wanted.needs(&h.from, &h.to) && !s.shelf.rulesOut(&h, &wanted) {
 			r.lacks = &h
 		}
 	}
