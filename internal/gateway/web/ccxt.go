@@ -4,7 +4,20 @@ import (
 	"regexp"
 
 	"exchange/book"
+
+	"github.com/valyala/fasthttp"
 )
+
+// ccxtAgent matches the old browser that ccxt names as its User-Agent, and the word by which a bot
+// with its own User-Agent asks for the same pages (paging.go).
+var ccxtAgent = regexp.MustCompile(`Chrome/62\.0\.3202\.94|(?i:ccxt)`)
+
+// hintsAtCCXT reports whether a request for a list is from ccxt, and whether it may be. ccxt names
+// a content type although it sends no body, but so do some other clients.
+func hintsAtCCXT(h *fasthttp.RequestHeader) (is, mayBe bool) {
+	is = ccxtAgent.Match(h.UserAgent())
+	return is, is || string(h.ContentType()) == "application/json"
+}
 
 // On the channel user, ccxt ignores the messages change and trade_cancel, and must know an order
 // before its match. So it also gets the state of an open order as a further message received. That

@@ -1,6 +1,6 @@
 // Package web is order entry over REST and WebSocket, in the format of Coinbase Exchange.
 // docs/reference/rest.md is the manual, and openapi.json describes the routes. The package keeps
-// nothing that another replica lacks: orders and fills are in the book, and the messages of the
+// no data that another replica lacks: orders and fills are in the book, and the messages of the
 // channel user are made of the session's reports.
 //
 // # The way of one order
@@ -17,8 +17,9 @@
 // products.go the names of instruments. user.go is the WebSocket channel, and user_messages.go
 // makes its messages. A read first waits until the replica has applied all that was decided
 // (sequencing.go), and a list takes turns with other lists (list_turns.go). paging.go says where
-// a page ends. ids.go has the ids of accounts and those in paths, ccxt.go the further messages that
-// ccxt needs on the channel user, and counts.go the figures for /metrics. fees.go has the fee
-// rates, and ledger.go the ledger and the transfers. dropped.go has the orders and fills that have
-// left the book, and horizon.go the limits of a replica that has no records of them.
+// a page ends, and paging_trail.go notices a client that drops a part of a page. ids.go has the ids
+// of accounts and those in paths, ccxt.go what ccxt alone needs, and counts.go the figures for
+// /metrics. fees.go has the fee rates, and ledger.go the ledger and the transfers. dropped.go has
+// the orders and fills that have left the book, and horizon.go the limits of a replica that has no
+// records of them.
 package web

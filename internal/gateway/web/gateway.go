@@ -58,6 +58,8 @@ type Gateway struct {
 	users    users
 	lists    listTurns
 	counts   counts
+	// pageMarks has the *marks of each web session that has read a list.
+	pageMarks sync.Map
 
 	limiting sync.Mutex
 	rates    map[string]rate.Limiter // by key

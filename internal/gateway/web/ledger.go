@@ -146,7 +146,7 @@ func (g *Gateway) collectRows(c *call, p *page, q ledger.Query) (rows []ledger.R
 	if to != math.MaxInt64 {
 		q.To = min(to, cmp.Or(q.To, math.MaxInt64))
 	}
-	for q.Limit = p.limit + 1; ; q.Limit = min(4*q.Limit, maxWhole+1) {
+	for q.Limit = p.limit + 1; ; q.Limit = min(4*q.Limit, maxItems+1) {
 		rows, bad = g.readRows(c, q)
 		if p.rising {
 			slices.Reverse(rows)
@@ -173,6 +173,8 @@ func (g *Gateway) readRows(c *call, q ledger.Query) (_ []ledger.Row, bad *refusa
 		return nil, invalid("%s: ask for a later time, or ask the exchange for a statement", found.Missing)
 	case found.Missing != "":
 		c.http.Response.Header.Set(missingHeader, found.Missing)
+	case found.Next != ledger.ID{}:
+		c.http.Response.Header.Set("CB-BEFORE", found.Next.String())
 	}
 	return found.Rows, nil
 }

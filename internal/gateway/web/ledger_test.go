@@ -26,7 +26,8 @@ func TestTooManyTransfersForOneAnswerAreAnError(t *testing.T) {
 	for i := range maxWhole {
 		r.propose(book.Transfer{ID: fmt.Sprint("more-", i), Participant: "BOB", Currency: "USD", Amount: "1"})
 	}
-	r.expect(r.bob, "GET /transfers?limit=5", 400, "more than 10000 items: give start_date")
+	r.send(r.bob, "GET /transfers?limit=5", jsonClient).expect(t, "ccxt", 400, "more than 10000 items: give start_date")
+	r.readList("GET /transfers?limit=5", "", byHeader).expect(t, "another client", maxWhole+1, false)
 	r.expect(r.bob, "GET /transfers?limit=5&after=2030-01-01", 200)
 }
 
@@ -40,7 +41,7 @@ func TestCCXTPagesTheLedgerByTime(t *testing.T) {
 	for limit := 2; limit <= 9; limit++ {
 		for _, forward := range []bool{true, false} {
 			list := fmt.Sprint("GET /accounts/USD/ledger?limit=", limit)
-			if got := r.pageAsCCXT(list, limit, forward); got.items != 9 || got.last.status != 200 {
+			if got := r.pageAsCCXT(list, limit, forward, stockCCXT); got.items != 9 || got.last.status != 200 {
 				t.Errorf("limit %d, forward %v: %d rows of 9, and %s", limit, forward, got.items, got.last.text)
 			}
 		}
@@ -87,5 +88,20 @@ func TestAnswersAreCounted(t *testing.T) {
 	})
 	if got != "GET 404: 1. POST 200: 1. POST 400: 1. " {
 		t.Error(got)
+	}
+}
+
+// A loop that follows CB-BEFORE until the header is missing must end.
+func TestAnEmptyPollAdvancesItsCursorOnce(t *testing.T) {
+	r := withFees(t)
+	old := r.send(r.bob, "GET /transfers").header.Get("CB-BEFORE")
+	for range 2000 {
+		r.apply(book.Command{Kind: book.Tick})
+	}
+	next := r.expect(r.bob, "GET /transfers?before="+old, 200, "[]").header.Get("CB-BEFORE")
+	again := r.expect(r.bob, "GET /transfers?before="+next, 200, "[]").header.Get("CB-BEFORE")
+	r.propose(book.Transfer{ID: "later", Participant: "BOB", Currency: "USD", Amount: "7"})
+	if got := r.send(r.bob, "GET /transfers?before="+next).column("amount"); got != "7" || next == old || again != "" {
+		t.Errorf("the cursors %q, %q and %q bring %q", old, next, again, got)
 	}
 }

@@ -17,6 +17,8 @@ const (
 	maxPage = 1000
 	// maxWhole bounds an answer that goes beyond its limit to be whole (paging.go).
 	maxWhole = 10_000
+	// maxItems bounds an answer together with the rest of its last millisecond.
+	maxItems = 2 * maxWhole
 	// lookedAtOnce is how many orders or fills a list looks at between two turns of the loop.
 	lookedAtOnce = 2048
 )
@@ -47,6 +49,10 @@ type page struct {
 	numbers []bool
 	// order is the id of the order whose fills are wanted; 0: those of all orders are.
 	order uint64
+	// ccxt and mayBeCCXT are the results of hintsAtCCXT. otherTimeFormat is set if the request has
+	// a time that ccxt would write differently.
+	ccxt, mayBeCCXT, otherTimeFormat bool
+	trail                            trail
 }
 
 // cursorParser gives the lowest and the highest position of a cursor's item.
@@ -80,11 +86,12 @@ func (p *page) takeCursors(from *params, parse cursorParser) *refusal {
 
 // takeTime takes a time as whole ms, and leaves ms as it is if the request has no such time. It
 // also returns the exact time.
-func takeTime(from *params, name string, ms *int64) (ns int64, found bool, _ *refusal) {
+func (p *page) takeTime(from *params, name string, ms *int64) (ns int64, found bool, _ *refusal) {
 	text := from.takeSet(name)
 	ns, valid := parseTime(text)
 	if valid {
 		*ms = millisecond(ns)
+		p.otherTimeFormat = p.otherTimeFormat || text != timeText(*ms)
 	} else if text != "" {
 		return 0, false, invalid("%s must be a time like 2026-03-09T14:30:00.000Z", name)
 	}
@@ -99,7 +106,8 @@ var listFormats = [...]param{{"sortedBy", "created_at"}, {"sorted_by", "created_
 // pageOf takes the parameters that all lists have. bounded says that the route's own parameters
 // select a set with an end.
 func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, bad *refusal) {
-	p = page{limit: maxPage, high: math.MaxUint64, end: math.MaxInt64}
+	p = page{limit: maxPage, high: math.MaxUint64, end: math.MaxInt64, trail: g.trailOf(c)}
+	p.ccxt, p.mayBeCCXT = hintsAtCCXT(&c.http.Request.Header)
 	c.params.dropUnset("after", "product_id")
 	if limit := c.params.takeSet("limit"); limit != "" {
 		p.limit, _ = strconv.Atoi(limit)
@@ -109,8 +117,8 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 		return p, invalid("limit must be a number from 1 to %d", maxPage)
 	}
 	badCursor := p.takeCursors(&c.params, cursor)
-	_, hasStart, badStart := takeTime(&c.params, "start_date", &p.start)
-	end, hasEnd, badEnd := takeTime(&c.params, "end_date", &p.end)
+	_, hasStart, badStart := p.takeTime(&c.params, "start_date", &p.start)
+	end, hasEnd, badEnd := p.takeTime(&c.params, "end_date", &p.end)
 	p.exactEnd = hasEnd && end%int64(time.Millisecond) != 0
 	bad = cmp.Or(badCursor, badStart, badEnd)
 	if bad != nil {
@@ -327,7 +335,7 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 	// In an auction a participant may trade with itself. Its two fills must be on one page.
 	if n := len(fills); more && fills[:n+1][n].Match == fills[n-1].Match {
 		fills = fills[:n+1]
-		if n > 1 {
+		if n > 1 && p.truncated() {
 			fills = fills[:n-1]
 		}
 	}

@@ -122,11 +122,11 @@ func TestTheLedgerIsNotCutInSilence(t *testing.T) {
 			t.Errorf("%d rows of %s, want %d", got, request, want)
 		}
 	}
-	first := r.send(r.bob, "GET /accounts/USD/ledger?limit=2&"+since)
+	first := r.send(r.bob, "GET /accounts/USD/ledger?limit=2&"+since, stockCCXT)
 	if got := first.column("balance"); got != "1003.5 1002.5" {
 		t.Errorf("the first rows since a time have the balances %s", got)
 	}
-	last := r.expect(r.bob, "GET /accounts/USD/ledger?limit=1", 200)
+	last := r.send(r.bob, "GET /accounts/USD/ledger?limit=1", stockCCXT)
 	if got := last.column("type"); got != "fee match fee match fee match" {
 		t.Errorf("a page ends inside a millisecond: %s", got)
 	}

@@ -32,12 +32,28 @@ func millisecondOf(item any) int64 {
 	return millisecond(ns)
 }
 
-// readList reads one of BOB's lists until an answer is empty or an error. use returns the items
-// that the client keeps of a page, and the end of its next query. No item may come twice.
-func (r *replica) readList(list, first string, use func(a answer, items []any) (kept []any, next string)) reading {
+// A client is what a program adds to its requests.
+type client = func(*http.Request)
+
+func plainClient(*http.Request) {}
+
+// jsonClient is ccxt with another User-Agent, or any other program with the same headers.
+func jsonClient(q *http.Request) { q.Header.Set("Content-Type", "application/json") }
+
+func stockCCXT(q *http.Request) {
+	jsonClient(q)
+	q.Header.Set("User-Agent", "Mozilla/5.0 Chrome/62.0.3202.94 Safari/537.36")
+}
+
+// pager returns the items that a client keeps of a page, and the end of its next query. An empty
+// query stops the client.
+type pager func(a answer, items []any) (kept []any, next string)
+
+// readList reads one of BOB's lists until an answer is empty or an error. No item may come twice.
+func (r *replica) readList(list, first string, use pager, as ...client) reading {
 	found := map[string]bool{}
 	for query := first; ; {
-		a := r.send(r.bob, list+query)
+		a := r.send(r.bob, list+query, as...)
 		items, _ := a.value.([]any)
 		if len(items) == 0 {
 			return reading{len(found), a}
@@ -49,22 +65,33 @@ func (r *replica) readList(list, first string, use func(a answer, items []any) (
 			}
 			found[fmt.Sprint(item)] = true
 		}
+		if query == "" {
+			return reading{len(found), a}
+		}
 	}
 }
 
 // pageAsCCXT keeps limit items of each answer, and continues a millisecond beyond them. Forward it
 // begins with since = 0.
-func (r *replica) pageAsCCXT(list string, limit int, forward bool) reading {
+func (r *replica) pageAsCCXT(list string, limit int, forward bool, as client) reading {
 	if forward {
-		return r.readList(list, "&start_date="+timeText(0), func(_ answer, items []any) ([]any, string) {
-			items = items[max(len(items)-limit, 0):]
-			return items, "&start_date=" + timeText(millisecondOf(items[0])+1)
-		})
+		return r.readList(list, "&start_date="+timeText(0), func(a answer, items []any) ([]any, string) {
+			return byStartDate(a, items[max(len(items)-limit, 0):])
+		}, as)
 	}
-	return r.readList(list, "", func(_ answer, items []any) ([]any, string) {
-		items = items[:min(len(items), limit)]
-		return items, "&end_date=" + timeText(millisecondOf(items[len(items)-1])-1)
-	})
+	return r.readList(list, "", func(a answer, items []any) ([]any, string) {
+		return byEndDate(a, items[:min(len(items), limit)])
+	}, as)
+}
+
+// untilShort stops a client at the first page with fewer items than the limit.
+func untilShort(limit int, use pager) pager {
+	return func(a answer, items []any) ([]any, string) {
+		if len(items) < limit {
+			return items, ""
+		}
+		return use(a, items)
+	}
 }
 
 // These are the ways in which other clients ask for the next page of fills.
@@ -80,74 +107,119 @@ func byEndDate(_ answer, items []any) ([]any, string) {
 	return items, "&end_date=" + timeText(millisecondOf(items[len(items)-1])-1)
 }
 
-// Every client gets every fill once, or an error. The test also says where an error is allowed.
+func byStartDate(_ answer, items []any) ([]any, string) {
+	return items, "&start_date=" + timeText(millisecondOf(items[0])+1)
+}
+
+// expect requires all items, or with mayFail an error that says why they are missing.
+func (got reading) expect(t *testing.T, what string, all int, mayFail bool) {
+	t.Helper()
+	failed := got.last.status == 400 && strings.Contains(got.last.text, "would leave some out")
+	if !(mayFail && failed) && (got.items != all || got.last.status != 200) {
+		t.Errorf("%s: %d of %d items, and %.200s", what, got.items, all, got.last.text)
+	}
+}
+
+// All clients use one API key, so each meets the marks that the others have left.
 func TestNoWayOfPagingLosesAnItem(t *testing.T) {
-	for _, sweeps := range [][]int{{1, 1, 1, 1, 1, 1, 1}, {7, 7, 1, 10, 4}, {2, 25, 3}} {
+	for _, sweeps := range [][]int{{1, 1, 1, 1, 1, 1, 1}, {7, 7, 1, 10, 4}, {2, 25, 3}, {3, 3, 3, 3, 3, 3, 3}, {12}} {
 		r, all := newReplica(t), 0
-		boundaries := map[int]bool{}
 		for _, fills := range sweeps {
 			r.sweep(fills)
 			all += fills
-			boundaries[all] = true
 		}
-		for _, limit := range []int{1, 3, 7, 10, 25, 1000} {
-			list := fmt.Sprint("GET /fills?limit=", limit)
-			since := list + "&start_date=2026-01-01"
-			crowded := slices.Max(sweeps) > limit
-			oldestFirst := all > limit && sweeps[0] < limit && !boundaries[limit]
-			for name, c := range map[string]struct {
-				reading
-				mayFail bool
+		for _, limit := range []int{1, 2, 3, 7, 10, 25, 1000} {
+			list, since := fmt.Sprint("GET /fills?limit=", limit), "&start_date="+timeText(0)
+			for _, way := range []struct {
+				name, list, first string
+				use               pager
 			}{
-				"ccxt forward":      {r.pageAsCCXT(list, limit, true), crowded},
-				"ccxt backward":     {r.pageAsCCXT(list, limit, false), crowded},
-				"header":            {r.readList(list, "", byHeader), false},
-				"header since":      {r.readList(since, "", byHeader), false},
-				"header from an id": {r.readList(since, "&after=99999", byHeader), false},
-				"last id":           {r.readList(list, "", byLastID), false},
-				"last id since":     {r.readList(since, "", byLastID), oldestFirst},
-				"end_date":          {r.readList(list, "", byEndDate), crowded},
-				"end_date since":    {r.readList(since, "", byEndDate), oldestFirst},
+				{"header", list, "", byHeader},
+				{"header since", list + since, "", byHeader},
+				{"header from an id", list + since, "&after=99999", byHeader},
+				{"last id", list, "", byLastID},
+				{"last id since", list + since, "", byLastID},
+				{"end_date", list, "", byEndDate},
+				{"end_date since", list + since, "", byEndDate},
+				{"start_date", list, since, byStartDate},
 			} {
-				failed := c.last.status == 400 && strings.Contains(c.last.text, "would leave some out")
-				if !(c.mayFail && failed) && (c.items != all || c.last.status != 200) {
-					t.Errorf("%v, limit %d, %s: %d fills, and %s", sweeps, limit, name, c.items, c.last.text)
-				}
+				what := fmt.Sprint(sweeps, ", limit ", limit, ", ", way.name)
+				r.readList(way.list, way.first, way.use).expect(t, what, all, false)
+				r.readList(way.list, way.first, untilShort(limit, way.use)).expect(t, what+" until short", all, false)
+				// Only behind the end of the list can this client be taken for ccxt.
+				got := r.readList(way.list, way.first, untilShort(limit, way.use), jsonClient)
+				got.expect(t, what+" with ccxt's headers", all, got.items == all && strings.HasSuffix(way.name, "_date"))
+			}
+			for _, forward := range []bool{true, false} {
+				what := fmt.Sprint(sweeps, ", limit ", limit, ", forward ", forward)
+				r.pageAsCCXT(list, limit, forward, stockCCXT).expect(t, what+", ccxt", all, slices.Max(sweeps) > limit)
+				r.pageAsCCXT(list, limit, forward, jsonClient).expect(t, what+", renamed ccxt", all,
+					slices.Max(sweeps) > 1 && all > limit)
 			}
 		}
 	}
 }
 
-// A range of more than maxPage items never comes whole if the request names a limit.
-func TestALongRangeBeginsWithItsOldestItems(t *testing.T) {
+func TestAClientThatKeepsWholePagesIsNotTakenForCCXT(t *testing.T) {
 	r := newReplica(t)
+	for range 5 {
+		r.sweep(3)
+	}
+	r.readList("GET /fills?limit=2", "", byEndDate, jsonClient).expect(t, "by end_date", 15, false)
+	r.pageAsCCXT("GET /fills?limit=2", 2, false, plainClient).last.expect(t, "truncating", 400, "put the word ccxt")
+}
+
+func TestARefusalOutlastsRetriesAndThenEnds(t *testing.T) {
+	r := newReplica(t)
+	var waited atomic.Int64
+	r.g.on.Monotonic = func() int64 { return now.UnixNano() + waited.Load() }
+	r.sweep(3)
+	const list = "GET /fills?limit=2"
+	first := r.send(r.bob, list+"&start_date="+timeText(0), jsonClient)
+	_, next := byStartDate(first, first.value.([]any))
+	waited.Add(int64(time.Hour))
+	for range 4 {
+		r.send(r.bob, list+next, jsonClient).expect(t, "a retry", 400, "would leave some out")
+	}
+	waited.Add(int64(refusalLasts))
+	r.send(r.bob, list+next, jsonClient).expect(t, "a later poll", 200, "[]")
+}
+
+func TestMarksAreBounded(t *testing.T) {
+	var m marks
+	for ms := range int64(5 * marksKept) {
+		m.set(spot{ms: ms}, mark{kind: splitByLimit})
+		if m.get(spot{ms: max(ms-marksKept, 0)}).kind == unmarked || len(m.newer)+len(m.older) > 2*marksKept {
+			t.Fatalf("after %d marks, %d and %d are kept", ms+1, len(m.newer), len(m.older))
+		}
+	}
+}
+
+func TestOnlyAVeryLongRangeBeginsWithItsOldestItems(t *testing.T) {
+	r := newReplica(t)
+	const since = "GET /fills?limit=100&start_date=2026-01-01"
 	for range 21 {
 		r.sweep(50)
 	}
-	const since = "GET /fills?limit=100&start_date=2026-01-01"
+	window := "&end_date=" + timeText(millisecond(r.time))
+	r.readList(since, "", byLastID).expect(t, "by the last id", 1050, false)
+	for range 150 {
+		r.sweep(60)
+	}
+	r.readList(since, window, byEndDate).expect(t, "a short range of a long list", 1050, false)
 	first := r.send(r.bob, since)
 	if n, next := len(first.value.([]any)), first.header.Get("CB-AFTER"); n != 100 || next != "newer-100" {
 		t.Errorf("the first page has %d fills, and the cursor %s", n, next)
 	}
-	if got := r.readList(since, "", byHeader); got.items != 1050 || got.last.status != 200 {
-		t.Errorf("%d fills, and %s", got.items, got.last.text)
-	}
+	r.readList(since, "", untilShort(100, byHeader)).expect(t, "by the header", 10_050, false)
+	r.readList("GET /fills?", "&start_date=2026-01-01", byStartDate).expect(t, "without a limit", 10_050, false)
 	r.readList(since, "", byLastID).last.expect(t, "by the last id", 400, "paging backward")
 	r.readList(since, "", byEndDate).last.expect(t, "by end_date", 400, "paging backward")
-}
 
-// Some clients page backward with the oldest item's own time as end_date, and drop repeated items.
-func TestAnItemsTimeAsEndDateLosesNoItem(t *testing.T) {
-	r := newReplica(t)
-	r.sweep(3)
-	r.sweep(3)
-	const since = "GET /fills?start_date=2026-01-01&limit="
-	first := r.send(r.bob, since+"4").value.([]any)
-	oldest := timeText(millisecondOf(first[len(first)-1]))
-	exact := strings.TrimSuffix(oldest, "Z") + "250Z"
-	r.expect(r.bob, since+"4&end_date="+exact, 400, "paging backward")
-	r.expect(r.bob, since+"6&end_date="+exact, 200, `"trade_id":1,`)  // the first page had all fills
-	r.expect(r.bob, since+"4&end_date="+oldest, 200, `"trade_id":1,`) // ccxt's until
+	// Some clients page backward with the oldest item's own time, and drop repeated items.
+	oldest := timeText(millisecondOf(first.value.([]any)[99]))
+	r.expect(r.bob, since+"&end_date="+strings.TrimSuffix(oldest, "Z")+"250Z", 400, "paging backward")
+	r.expect(r.bob, since+"&end_date="+oldest, 200, `"trade_id":1,`) // ccxt's until
 }
 
 // BOB trades three times. The market's time is two hours ahead at the second trade, and is then set
@@ -201,18 +273,15 @@ func TestACursorWithoutAnIDGivesAFullPage(t *testing.T) {
 	}
 }
 
-func TestAListDoesNotDependOnTheUserAgent(t *testing.T) {
+func TestOnlyAPageForCCXTEndsEarly(t *testing.T) {
 	r := newReplica(t)
 	for range 4 {
 		r.sweep(3)
 	}
-	for query, want := range map[string]string{"limit=4": "12 11 10", "limit=2": "12 11 10",
-		"limit=4&start_date=2026-01-01": "3 2 1", "limit=3&start_date=2026-01-01": "12 11 10 9 8 7 6 5 4 3 2 1"} {
-		for _, agent := range []string{"my-bot/1.0", "Mozilla/5.0 Chrome/62.0.3202.94 Safari/537.36"} {
-			a := r.send(r.bob, "GET /fills?"+query, func(q *http.Request) { q.Header.Set("User-Agent", agent) })
-			if got := a.column("trade_id"); got != want {
-				t.Errorf("%s as %s: %s, want %s", query, agent, got, want)
-			}
+	for agent, want := range map[string]int{"my-bot/1.0": 9, "Chrome/120.0.1": 9, "my-bot/1.0 (CCXT)": 3} {
+		a := r.send(r.bob, "GET /fills?limit=4", func(q *http.Request) { q.Header.Set("User-Agent", agent) })
+		if got := len(a.value.([]any)); got != want {
+			t.Errorf("%s gets %d fills, want %d", agent, got, want)
 		}
 	}
 }
