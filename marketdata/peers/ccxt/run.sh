@@ -33,6 +33,7 @@ timeout 200 node "$out/read.js" "$out/demo/cluster.json" "$out/exchange" marketd
 timeout 120 node "$out/trade.js" "$out/demo/cluster.json"
 timeout 120 node "$out/money.js" "$out/demo/cluster.json" "$out/exchange"
 timeout 120 node "$out/calls.js" "$out/demo/cluster.json"
+timeout 120 node "$out/paging.js" "$out/demo/cluster.json"
 
 leader=$(node -p 'const c = require(process.argv[1]); c.replicas.find(r => r.id === c.leader).pid' "$out/demo/cluster.json")
 timeout 120 node "$out/bot.mjs" "$out/demo/cluster.json" 20 >"$out/bot.log" 2>&1 &
