@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -201,6 +202,7 @@ func (b *bridge) read(ctx context.Context, from start, queue chan<- []message) e
 	messages := newEncoder(b.Subject, b.kinds, from)
 	var follower *records.Follower
 	err := b.source.ask(ctx, records.AskMarket, from.entry, func(h *records.Head, body *bufio.Reader) (err error) {
+		messages.cluster, _ = json.Marshal(h.Cluster) // a string always has an encoding
 		follower, err = records.NewFollower(h, body, messages.addStep)
 		return err
 	})

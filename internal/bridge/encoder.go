@@ -54,6 +54,8 @@ type encoder struct {
 	from   start
 	begun  bool
 	rows   *export.Rows
+	// cluster is the name of the cluster, as a JSON string.
+	cluster []byte
 
 	// The present step, and how many events its command had in an earlier step.
 	*records.Step
@@ -151,7 +153,8 @@ func (e *encoder) add(t *topic, name string, event, part int, fields []byte) {
 	if cap(e.bodies) < bodyRoom {
 		e.bodies = make([]byte, 0, bodyChunk)
 	}
-	b := append(append(append(e.bodies, `{"schema":"`...), t.schema...), `","key":"`...)
+	b := append(append(e.bodies, `{"schema":"`...), t.schema...)
+	b = append(append(append(b, `","cluster":`...), e.cluster...), `,"key":"`...)
 	key := len(b)
 	b = strconv.AppendUint(b, m.command, 10)
 	b = strconv.AppendInt(append(b, '.'), int64(m.event), 10)

@@ -177,7 +177,7 @@ func (p *publisher) send(ctx context.Context, pending []message) error {
 			out.Reply = flow + strconv.Itoa(i+1) + "." + operation + ".$FI"
 		}
 		text = m.appendHeader(text[:0], p.kinds)
-		key[0], expected[0], position[0] = m.key, strconv.FormatUint(p.sequence+uint64(i), 10), string(text)
+		key[0], expected[0], position[0] = p.messageID(m), strconv.FormatUint(p.sequence+uint64(i), 10), string(text)
 		if err := p.conn.PublishMsg(&out); err != nil {
 			return err
 		}
@@ -187,6 +187,16 @@ func (p *publisher) send(ctx context.Context, pending []message) error {
 	}
 	p.sequence, p.last = p.sequence+uint64(len(batch)), p.sent
 	return nil
+}
+
+// messageID returns the id by which NATS drops duplicates, also in a stream that merges several
+// clusters. Those have the same keys, but their own subjects. At most one has the default subject,
+// whose readers keep the plain key.
+func (p *publisher) messageID(m *message) string {
+	if p.Subject == DefaultSubject {
+		return m.key
+	}
+	return p.Subject + ":" + m.key
 }
 
 var errPartly = errors.New("NATS has stored only a part, or has seen the keys before")

@@ -46,7 +46,8 @@ know. Every message begins with these fields:
 | field | type | meaning |
 |---|---|---|
 | ~schema~ | string | The name of the schema. |
-| ~key~ | string | The id of the event, which is unique across days and restores. Compare keys only for equality. |
+| ~cluster~ | string | The name of the cluster. |
+| ~key~ | string | The id of the event in its cluster, which is unique across days and restores. Compare keys only for equality. |
 | ~time~ | string | The time of the command in the log, in UTC with nine decimals. |
 | ~feed_session~ | string | The trading day. |
 
@@ -57,7 +58,7 @@ This is a whole message of the subject ~%s~, with line breaks added:
 `
 
 // commonFields are those that schemasIntroduction explains.
-var commonFields = []string{"schema", "key", "time", "feed_session"}
+var commonFields = []string{"schema", "cluster", "key", "time", "feed_session"}
 
 // documentedTopic is a section of the page.
 type documentedTopic struct {
@@ -221,7 +222,7 @@ func checkExportColumns(t *testing.T, all []natstest.Message) {
 		s := published[d.schema]
 		_, section, _ := strings.Cut(page, "\n## "+d.title+"\n")
 		section, _, _ = strings.Cut(section, "\n#")
-		names := []string{"schema", "key"}
+		names := []string{"schema", "cluster", "key"}
 		for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) ").FindAllStringSubmatch(section, -1) {
 			name, want := row[1], "string"
 			if row[2] == "integer" || row[2] == "quantity" {

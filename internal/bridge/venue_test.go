@@ -206,7 +206,8 @@ type replica struct {
 	// served counts the requests that were not refused for the role.
 	served  atomic.Int64
 	members []string
-	// clusterID, history and histories are set before the first request.
+	// The following fields are set before the first request.
+	name      string
 	clusterID string
 	history   time.Time
 	histories []records.History
@@ -236,7 +237,7 @@ func (r *replica) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		r.served.Add(1)
 	}
 	s := records.Sender{JournalDir: v.dir, Journal: v.journal.Read, Leads: r.leads.Load,
-		Head: records.Head{Cluster: "test", ClusterID: r.clusterID, Replica: 1, Members: r.members, Limits: testLimits, Histories: r.histories,
+		Head: records.Head{Cluster: cmp.Or(r.name, "test"), ClusterID: r.clusterID, Replica: 1, Members: r.members, Limits: testLimits, Histories: r.histories,
 			History: r.history, Time: v.time.Load(), Applied: uint64(v.applied.Load())},
 		Lasting: func() uint64 {
 			if r.venue.Load() != v || request.Context().Err() != nil {

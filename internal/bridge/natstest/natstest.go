@@ -156,7 +156,8 @@ func Rows(all []Message, subject string) string {
 	var rows strings.Builder
 	for _, m := range all {
 		if strings.HasPrefix(m.Subject, subject+".") {
-			_, fields, _ := strings.Cut(m.Body, `,"key":"`+m.Key) // a repeated message may lack the header
+			key := m.Key[strings.IndexByte(m.Key, ':')+1:]
+			_, fields, _ := strings.Cut(m.Body, `,"key":"`+key) // a repeated message may lack the header
 			_, fields, _ = strings.Cut(fields, `",`)
 			rows.WriteString("{" + fields + "\n")
 		}
