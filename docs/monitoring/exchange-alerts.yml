@@ -1,5 +1,6 @@
-# Alerts for a cluster of the exchange. Prometheus scrapes /metrics of every replica; the rules
-# expect one cluster in the job "exchange". They aggregate by job, so give each cluster its own.
+# Alerts for clusters of the exchange. Prometheus scrapes /metrics of every replica. Give each
+# cluster its own job. The rules know a job by its metrics. If it is named "exchange" or
+# "exchange-NAME", they also notice a cluster that has never answered.
 #
 #   scrape_configs:
 #     - job_name: exchange
@@ -11,14 +12,24 @@ groups:
     rules:
       - alert: ExchangeNoLeader
         # With service discovery, a replica that is gone has no `up` either.
-        expr: max by (job) (exchange_serving) != 1 or (count by (job) (max_over_time(up{job="exchange"}[1d])) unless on (job) max by (job) (exchange_serving))
+        # ALERTS keeps the alert for a cluster that has been down for more than a day.
+        expr: >-
+          max by (job) (exchange_serving) != 1
+          or (
+            count by (job) (max_over_time(exchange_serving[1d]))
+            or count by (job) (max_over_time(up{job="exchange"}[1d]))
+            or max by (job) (up{job=~"exchange-.+"}) == 0
+            or max by (job) (up) == 0 and on (job) ALERTS{alertname="ExchangeNoLeader"}
+          ) unless on (job) exchange_serving
         for: 10s
         labels: {severity: critical}
         annotations:
           summary: No replica takes orders.
           action: Run `exchange status` to see what each replica waits for. Start the replicas that are down.
       - alert: ExchangeReplicaAway
-        expr: up{job="exchange"} == 0 or exchange_peer_answers == 0
+        expr: >-
+          up == 0 and on (job) (exchange_serving or ALERTS{alertname="ExchangeNoLeader"})
+          or exchange_peer_answers == 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -19,6 +19,31 @@ tests:
       - {series: 'exchange_market_time_offset_seconds{job="exchange",instance="a",replica="1"}', values: '0.5x60'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 4m, exp_samples: [{labels: '{}', value: 0}]}
+  - name: each cluster has its own alerts, and other jobs have none
+    interval: 1m
+    input_series:
+      - {series: 'up{job="exchange",instance="a"}', values: '1x9'}
+      - {series: 'exchange_serving{job="exchange",instance="a"}', values: '1x9'}
+      - {series: 'up{job="down",instance="b"}', values: '1 1 0x7'}
+      - {series: 'exchange_serving{job="down",instance="b"}', values: '1 1 stale'}
+      - {series: 'up{job="gone",instance="c"}', values: '1 1 stale'}
+      - {series: 'exchange_serving{job="gone",instance="c"}', values: '1 1 stale'}
+      - {series: 'up{job="back",instance="d"}', values: '1 0 0 1x6'}
+      - {series: 'exchange_serving{job="back",instance="d"}', values: '1 stale _ 1x6'}
+      - {series: 'up{job="back",instance="e"}', values: '0x9'}
+      - {series: 'up{job="exchange-new",instance="f"}', values: '0x9'}
+      - {series: 'up{job="exchange-hosts",instance="g"}', values: '1x9'}
+      - {series: 'up{job="database",instance="h"}', values: '0x9'}
+    promql_expr_test:
+      - expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})'
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="ExchangeNoLeader",job="down"}', value: 1}
+          - {labels: '{alertname="ExchangeNoLeader",job="gone"}', value: 1}
+          - {labels: '{alertname="ExchangeNoLeader",job="exchange-new"}', value: 1}
+          - {labels: '{alertname="ExchangeReplicaAway",job="down"}', value: 1}
+          - {labels: '{alertname="ExchangeReplicaAway",job="back"}', value: 1}
+          - {labels: '{alertname="ExchangeReplicaAway",job="exchange-new"}', value: 1}
   - name: a replica waits before a poisoned entry
     interval: 5s
     input_series:
