@@ -369,7 +369,8 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 // allowsPrice reports whether a trade may be corrected to the given price. It checks only the order
 // for which the new price is worse. A buy order must stay within its budget or limit price. A sell
 // order may accept any price down to its limit price. A sell order, or a buy order with no budget
-// or limit price, also accepts a price within 10% of the original trade's price.
+// or limit price, also accepts a price within 10% of the original trade's price. From version 16
+// on, an order with no budget or limit price accepts any price.
 func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
 	day := n.day[t.orders[0].Instrument]
 	first := day[slices.IndexFunc(day, func(other *naiveTrade) bool { return other.match == t.place })]
@@ -377,6 +378,7 @@ func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
 	for _, o := range t.orders {
 		switch {
 		case o.sign()*(price-t.price) <= 0:
+		case o.Price == 0 && n.fromVersion16:
 		case o.Side == Sell:
 			return near || !o.anyPrice() && o.Price != 0 && price >= o.Price
 		case o.Type == Budget:

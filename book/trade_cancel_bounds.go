@@ -10,12 +10,13 @@ import (
 // A trade cancel or a correction must not move money in a way that no order could. These rules
 // apply:
 //
-//  1. A correction must not lower a trade's value below the instrument's MinValue, unless the value
-//     was already below it.
+//  1. Under cluster version 15, a correction must not lower a trade's value below the instrument's
+//     MinValue, unless the value was already below it.
 //  2. A correction must not make a buyer pay more than its limit price, its budget or its funds.
 //  3. A correction may lower the price by at most slackPercent from that of the original trade,
 //     unless the seller's limit price allows more. The same bound applies to raising the price for
-//     a buyer with neither a limit price nor a budget.
+//     a buyer with neither a limit price nor a budget. From cluster version 16 on, such a buyer or
+//     seller takes any price, unless its fee could then reach the cap (maxOrderFees).
 //  4. If buying power is required, the change must not move money that would not be booked to a
 //     participant's balances. An example is a participant that is no longer pre-funded.
 //     ledger.coverReason lists the exceptions.
@@ -40,7 +41,7 @@ func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 	least := m.ref.Entries[t.Instrument].MinValue
 	wasBelow := u.isBelow(u.value(uint64(s.price*s.lots)), least)
 	switch {
-	case lots != 0 && !wasBelow && u.isBelow(u.value(uint64(price*lots)), least):
+	case lots != 0 && !wasBelow && !m.rules.boundsCorrectionsByOrders() && u.isBelow(u.value(uint64(price*lots)), least):
 		return BelowMinValue
 	case price > s.price && !m.buyerAllows(t, price, lots):
 		return BeyondOrderLimit
@@ -101,12 +102,15 @@ func (m *Market) buyerAllows(t *trades.Trade, price, lots int64) bool {
 			return false
 		}
 	}
-	return m.withinSlack(t, price)
+	return m.rules.boundsCorrectionsByOrders() && !m.feesLimitValue(t.Instrument) || m.withinSlack(t, price)
 }
 
 // sellerAllows reports whether the sell order allows a correction that lowers the trade's price.
 func (m *Market) sellerAllows(t *trades.Trade, price int64) bool {
-	b, _ := m.boundOf(t, Sell)
+	b, known := m.boundOf(t, Sell)
+	if known && b.price == 0 && m.rules.boundsCorrectionsByOrders() {
+		return true
+	}
 	return b.typ != Budget && b.price != 0 && price >= b.price || m.withinSlack(t, price)
 }
 

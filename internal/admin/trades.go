@@ -262,8 +262,8 @@ func (r refusal) Error() string {
 		book.TradeOfOldRevision: "; it can be cancelled, but not corrected",
 		book.MarketClosed:       "; the day has ended, and its trades are final",
 		book.TradeNotKept:       "; the instrument trades faster than its records are read: halt it, and try again",
-		book.BeyondOrderLimit: "; a buyer pays at most its limit or its funds, and other prices stay within 10 % " +
-			"of the first trade: cancel the trade instead",
+		book.BeyondOrderLimit: "; a buyer pays at most its limit or its funds, and a seller gets at least its " +
+			"limit or 90 % of the first trade's price: cancel the trade instead",
 		book.BelowMinValue: "; cancel the trade instead",
 		book.NotCovered: "; its funds were ended, or began after the trade, so the money would not be backed by " +
 			"deposits: settle with exchange admin transfer instead",
