@@ -165,8 +165,7 @@ type plan struct {
 // changeOptions are the parameters of every change.
 var changeOptions = []Parameter{
 	{Key: "dry_run", Flag: "dry-run", Bool: true, Usage: "show what would change, and change nothing"},
-	{Key: "yes", Flag: "yes", Bool: true, Usage: "confirm a change that cancels open orders, removes many " +
-		"entries or sets rebates above the fees"},
+	{Key: "yes", Flag: "yes", Bool: true, Usage: "confirm a change that cancels open orders or removes many entries"},
 }
 
 // LimitKey bounds the changes of one request, so that a client can show progress.
@@ -202,8 +201,6 @@ type edit struct {
 	dryRun, yes bool
 	limit       int
 	answer      Changes
-	// loss says how the new fee rates let a firm earn without risk; empty: they do not.
-	loss string
 }
 
 // readOptions refuses a parameter that the operation does not have.
@@ -271,9 +268,6 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 	if err != nil {
 		return nil, e.refused(err)
 	}
-	if e.loss != "" {
-		a.Warnings = append(a.Warnings, e.loss)
-	}
 	a.NeedsYes = ""
 	if e.limit > 0 && len(planned) > e.limit {
 		a.Left, a.Changes, planned = len(planned)-e.limit, a.Changes[:e.limit], planned[:e.limit]
@@ -318,8 +312,7 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 		e.answer.Warnings = append(e.answer.Warnings, state.NameWarnings(planned)...)
 		e.answer.Warnings = append(e.answer.Warnings, state.FeeWarnings(planned)...)
 		if loss := state.FeeLoss(planned); loss != "" {
-			e.answer.NeedsYes = strings.TrimPrefix(e.answer.NeedsYes+", and "+loss, ", and ")
-			e.loss = loss
+			e.answer.Warnings = append(e.answer.Warnings, loss)
 		}
 		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)), e.warnOfLeftPhases(planned))
 	}

@@ -234,6 +234,7 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 		case verb == "add" && g.kind == reference.Participant:
 			return addParticipant(s, a, key, settings, request)
 		}
+		a.Warnings = append(a.Warnings, typedWarnings(settings)...)
 		return put(s, key, settings, verb == "add")
 	}
 	return p, checkTyped(settings)

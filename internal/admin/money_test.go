@@ -96,25 +96,29 @@ func expectAnswers(t *testing.T, r Replica, steps [][2]string) {
 	}
 }
 
-func TestRatesThatEarnWithoutRiskNeedAYes(t *testing.T) {
-	const made, needsYes = "1 change made", "or a friend; to confirm, repeat the command with --yes"
-	expectAnswers(t, openMarket(), [][2]string{
-		{"participant/add?name=HOUSE&taker_fee=0%", made},
-		{"instrument/change?symbol=ABC&maker_fee=-0.2%&taker_fee=0.1%&fees_to=HOUSE", needsYes},
-		{"instrument/change?symbol=ABC&maker_fee=0.2%&taker_fee=-0.1%&fees_to=HOUSE", "both sides of an auction"},
-		{"instrument/change?symbol=ABC&maker_fee=-0.1%&taker_fee=0.1%&fees_to=HOUSE", made},
+func TestRatesThatEarnWithoutRiskAreSetWithAWarning(t *testing.T) {
+	r := openMarket()
+	for _, step := range [][2]string{
+		{"participant/add?name=HOUSE&taker_fee=0%", ""},
+		{"instrument/change?symbol=ABC&maker_fee=-0.2%&taker_fee=0.1%&fees_to=HOUSE", "warning: in ABC"},
+		{"instrument/change?symbol=ABC&maker_fee=0.2%&taker_fee=-0.1%", "both sides of an auction"},
+		{"instrument/change?symbol=ABC&maker_fee=-0.1%&taker_fee=0.1%", ""},
 		{"instrument/change?symbol=ABC&fees_to=FIRM", "the taker fee 0% of HOUSE"},
-		{"instrument/change?symbol=ABC&maker_fee=0.1%", made},
-		{"participant/add?name=MM&maker_fee=-0.1001%", needsYes},
-		{"participant/add?name=MM&maker_fee=-0.02%", made},
-		{"participant/add?name=VIP&taker_fee=0.01%", "the maker fee -0.02% of MM and the taker fee 0.01% of VIP"},
-		{"instrument/add?symbol=DEF&tick=0.01&taker_fee=0.01%&fees_to=HOUSE", needsYes},
-		{"instrument/add?symbol=DEF&tick=0.01&taker_fee=0.01%&fees_to=HOUSE&dry_run=true", "needs --yes"},
+		{"instrument/change?symbol=ABC&maker_fee=0.1%&fees_to=HOUSE", ""},
+		{"participant/add?name=MM&maker_fee=-0.1001%", "warning: in ABC"},
+		{"participant/change?name=MM&maker_fee=-0.02%", ""},
 		{"instrument/add?symbol=DEF&tick=0.01&taker_fee=0.01%&fees_to=HOUSE&yes=true", "warning: in DEF, HOUSE pays"},
-		{"participant/change?name=MM&without_cover=true", made},
-		{"participant/change?name=FIRM&taker_fee=0.3%", made},
-		{"participant/change?name=FIRM&taker_fee=", needsYes},
-	})
+		{"participant/change?name=MM&without_cover=true", ""},
+		{"participant/change?name=FIRM&taker_fee=0.3%", ""},
+		{"participant/change?name=FIRM&taker_fee=", "warning: in DEF"},
+		{"participant/add?name=VIP&taker_fee=0.01%", "the maker fee -0.02% of MM and the taker fee 0.01% of VIP"},
+	} {
+		got := printed(t, r, step[0])
+		warns := strings.Contains(got, "or a friend")
+		if !strings.Contains(got, "1 change made") || !strings.Contains(got, step[1]) || warns != (step[1] != "") {
+			t.Errorf("%s: %s; want the change, and the warning %q", step[0], got, step[1])
+		}
+	}
 }
 
 func TestAListingGetsTheFeeUnitOfItsQuote(t *testing.T) {

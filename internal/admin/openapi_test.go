@@ -136,11 +136,12 @@ func TestAnswersFitTheDescription(t *testing.T) {
 
 func TestRolesOfOperations(t *testing.T) {
 	for role, names := range map[logon.Role]string{
-		logon.Viewer:   "actions balances key/list trade/list operator/list member/list",
-		logon.Market:   "halt resume phase trade/cancel trade/correct cancel-orders block new-day",
-		logon.Treasury: "deposit withdraw participant/add participant/change participant/remove key/add key/remove",
+		logon.Viewer: "actions balances key/list trade/list operator/list member/list",
+		logon.Market: "halt resume phase trade/cancel trade/correct cancel-orders block new-day",
+		logon.Treasury: "deposit withdraw participant/add participant/change participant/remove key/add key/remove " +
+			"end-funds require-cover",
 		logon.Admin: "operator/add operator/change apply export switchover member/add instrument/add session/add " +
-			"account/change follow-file end-funds require-cover",
+			"account/change follow-file",
 	} {
 		for name := range strings.FieldsSeq(names) {
 			if got := At("/v1/" + name).Role(); got != role {

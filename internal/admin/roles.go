@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"net/url"
 	"slices"
 	"strings"
 
@@ -15,8 +14,6 @@ func (o *Operation) Role() logon.Role {
 	switch {
 	case o == export, o == Switchover, o == setTime: // the export has the hashes of passwords
 		return logon.Admin
-	case o == requireCover, o.Name == "end-funds": // Both can let a participant trade without money.
-		return logon.Admin
 	case o.ReadOnly:
 		return logon.Viewer
 	case slices.Contains(marketOperations, o), slices.Contains(tradingDayOperations, o):
@@ -26,21 +23,4 @@ func (o *Operation) Role() logon.Role {
 		return logon.Treasury
 	}
 	return logon.Admin
-}
-
-// withoutCoverKey is the setting that exempts a participant from required buying power.
-const withoutCoverKey = "without_cover"
-
-// RoleFor returns the role that an operator needs for one request of the operation. An exemption
-// from required buying power lets a participant trade without money, as require-cover can. So a
-// request that gives the exemption needs an admin.
-func (o *Operation) RoleFor(request url.Values) logon.Role {
-	exempts := func(value string) bool {
-		set, err := trueOrFalse(value)
-		return set || err != nil && value != ""
-	}
-	if o.Takes(withoutCoverKey) && slices.ContainsFunc(request[withoutCoverKey], exempts) {
-		return logon.Admin
-	}
-	return o.Role()
 }

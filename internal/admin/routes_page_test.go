@@ -22,8 +22,8 @@ See also [requests and errors](../commands.md#http-routes-for-operators), the
 `
 
 const routesRoles = "\n## Roles\n" +
-	"Every role may use the routes of a `viewer`, and an `admin` may use all routes. A request that turns\n" +
-	"on `" + withoutCoverKey + "` needs an `admin`. [Give an operator a role](../../connect/back-office.md#roles).\n"
+	"Every role may use the routes of a `viewer`, and an `admin` may use all routes.\n" +
+	"[Give an operator a role](../../connect/back-office.md#roles).\n"
 
 func TestGeneratedRoutesPage(t *testing.T) {
 	page := routesIntroduction

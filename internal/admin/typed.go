@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"time"
@@ -19,9 +18,6 @@ var oneDigitHour = regexp.MustCompile(`^\d:`)
 func checkTyped(settings map[string]string) error {
 	if zone := settings["time_zone"]; schedule.IsLocal(zone) {
 		return fmt.Errorf("time_zone: %s means another zone on each host; use a name like Europe/Berlin, or UTC", zone)
-	}
-	if role, given := settings["role"]; given && role == "" {
-		return errors.New("role is empty, which would give all rights; use viewer, market, treasury or admin")
 	}
 	var before time.Time
 	for _, key := range []string{"opening_call", "continuous", "closing_call", "close"} {
@@ -81,5 +77,13 @@ func (e *edit) setPrice(symbol string) error {
 		e.answer.Done++
 	}
 	e.answer.Changes = append(e.answer.Changes, change)
+	return nil
+}
+
+// typedWarnings warns of an empty role, which may be a script's variable that was not set.
+func typedWarnings(settings map[string]string) []string {
+	if role, given := settings["role"]; given && role == "" {
+		return []string{"role is empty, so this operator is an admin; for fewer rights, use viewer, market or treasury"}
+	}
 	return nil
 }

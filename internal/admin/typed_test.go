@@ -51,8 +51,7 @@ func TestTypedSettingsThatMeanSomethingElse(t *testing.T) {
 		"calendar/add?name=A&continuous=9:30&close=4:00":  "write 16:00 for the afternoon, or 04:00",
 		"calendar/add?name=B&continuous=9:30&close=04:00": "1 change made",
 		"calendar/add?name=C&continuous=18:00&close=3:00": "1 change made",
-		"operator/add?name=ann&role=":                     "role is empty",
-		"operator/change?name=ann&role=":                  "role is empty",
+		"operator/add?name=ann&role=&password=secret12":   "warning: role is empty",
 		"phase?symbol=ABC&phase=closing-call":             "ABC: closing call",
 	} {
 		if said := s.ask(request, nil); !strings.Contains(said, says) {

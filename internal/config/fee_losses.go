@@ -120,11 +120,3 @@ func (c *Config) FeeLosses() (all []string) {
 	}
 	return all
 }
-
-// FeeWarnings says which of the file's rates take effect only if an operator confirms them.
-func (c *Config) FeeWarnings() (all []string) {
-	for _, why := range c.FeeLosses() {
-		all = append(all, why+"; a file alone does not set such rates: confirm them with exchange admin apply --yes")
-	}
-	return all
-}

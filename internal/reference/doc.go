@@ -11,6 +11,6 @@
 //
 // An Entry is one instrument, session or the like. Data holds entries in the shape of a
 // configuration file, and State those of a market. files.go has the rule by which a replica's file
-// changes the state without a command, fee_losses.go the fee rates that need a confirmation, and
+// changes the state without a command, fee_losses.go the fee rates that cause a warning, and
 // persons.go the rule for the name of a removed participant.
 package reference

@@ -9,8 +9,7 @@ import (
 	"exchange/internal/config"
 )
 
-// Rates by which a firm earns without risk (config.OwnRates) need an operator's confirmation. So a
-// command asks for it, and a replica's file never sets them.
+// A command warns of rates by which a firm earns without risk (config.OwnRates).
 
 // feeTable has the rates of all instruments and participants.
 type feeTable struct {
@@ -86,37 +85,4 @@ func (s *State) FeeLoss(changes []Change) string {
 		return all[0]
 	}
 	return fmt.Sprintf("%s (one of %d such cases)", all[0], len(all))
-}
-
-// withoutLosses takes such rates out of the changes that a file makes. The instruments are checked
-// first, so that a participant's rebate does not keep a new instrument from getting its fees.
-func (s *State) withoutLosses(changes []Change) []Change {
-	if !slices.ContainsFunc(changes, setsMoney) {
-		return changes
-	}
-	strip := func(kind Kind, table feeTable) {
-		for i := range changes {
-			if c := &changes[i]; c.Kind == kind && table.lossBy(c) != "" {
-				c.To = c.To.withoutRates()
-			}
-		}
-	}
-	strip(Instrument, s.feesAfter(nil))
-	strip(Participant, s.feesAfter(changes))
-	return slices.DeleteFunc(changes, func(c Change) bool {
-		return c.Action() == "change" && c.history == nil && equal(c.From, c.To)
-	})
-}
-
-// withoutRates returns an instrument without fees, or a participant without rates of its own.
-func (e *Entry) withoutRates() *Entry {
-	switch v := e.value.(type) {
-	case config.Instrument:
-		v.InstrumentRules = v.WithFees(book.InstrumentFees{})
-		return e.withRulesOf(newEntry(v))
-	case participant:
-		v.MakerFee, v.TakerFee = "", ""
-		return newEntry(v)
-	}
-	return e
 }

@@ -68,8 +68,8 @@ func (f *File) Configure(c *config.Config, seed string) Logons {
 	return a.Logons
 }
 
-// FeeWarnings names the rates by which firms could earn without risk. The demo does not set them.
-func (f *File) FeeWarnings() []string { return f.reference.FeeWarnings() }
+// FeeWarnings names the rates by which firms could earn without risk.
+func (f *File) FeeWarnings() []string { return f.reference.FeeLosses() }
 
 // CurrencyWarnings names the instruments whose currencies are not what their names suggest.
 func (f *File) CurrencyWarnings() []string { return f.reference.Disagreements(f.reference.Web.Quote) }

@@ -114,16 +114,13 @@ func TestJSONRequests(t *testing.T) {
 	}
 }
 
-func TestOnlyAnAdminExemptsFromBuyingPower(t *testing.T) {
+func TestTheTreasuryExemptsFromBuyingPower(t *testing.T) {
 	h, served := backOffice()
 	for request, allowed := range map[string]bool{
-		`admin participant/change {"name":"A","without_cover":true}`:     true,
-		`treasury participant/change {"name":"A","without_cover":true}`:  false,
-		`treasury participant/add {"name":"A","without_cover":"1"}`:      false,
-		`treasury participant/add name=A&without_cover=true`:             false,
-		`treasury participant/change?without_cover=true {"name":"A"}`:    false,
-		`treasury participant/change {"name":"A","without_cover":false}`: true,
-		`treasury participant/change {"name":"A","max_position":5}`:      true,
+		`admin participant/change {"name":"A","without_cover":true}`:    true,
+		`treasury participant/change {"name":"A","without_cover":true}`: true,
+		`treasury participant/add name=A&without_cover=true`:            true,
+		`market participant/change {"name":"A","without_cover":true}`:   false,
 	} {
 		*served = nil
 		words := strings.Fields(request)
@@ -200,9 +197,9 @@ func TestThePageLearnsWhatARoleMayNotDo(t *testing.T) {
 		h.adminHandler(c)
 		var all map[string]pageOperation
 		err := json.Unmarshal(c.Response.Body(), &all)
-		got := [3]bool{all["/v1/halt"].Forbidden, all["/v1/deposit"].Forbidden, all["/v1/end-funds"].Forbidden}
+		got := [3]bool{all["/v1/halt"].Forbidden, all["/v1/deposit"].Forbidden, all["/v1/instrument/add"].Forbidden}
 		if err != nil || got != want {
-			t.Errorf("%s: halt, deposit and end-funds are forbidden: %v, want %v (%v)", operator, got, want, err)
+			t.Errorf("%s: halt, deposit and instrument add are forbidden: %v, want %v (%v)", operator, got, want, err)
 		}
 	}
 }

@@ -22,9 +22,6 @@ import (
 func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	var result any
 	request, isJSON, err := requestOf(c, o)
-	if err == nil && o.RoleFor(request) != o.Role() && !h.admitRole(c, o.RoleFor(request)) {
-		return
-	}
 	if err == nil && o == admin.FollowFile && !h.r.FileFollowed() {
 		err = leader.ErrNotLeader
 	}
