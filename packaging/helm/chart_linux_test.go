@@ -101,6 +101,9 @@ config: # the timers are for a busy machine
 	t.Log("they fit into the Secrets with 16 members, and with several versions of the settings")
 	r.upgrade("config.log_level=error")
 	r.upgrade("voters.count=5,gateways.count=11,config.log_level=debug")
+
+	t.Log("a second release gets its own name, and both keep their names")
+	namesEachCluster(k)
 }
 
 // largeMarket writes values with 5,000 instruments.

@@ -44,6 +44,9 @@ would write a lot of 1 as 1.0. */}}
     {{- end -}}
   {{- end -}}
 {{- end -}}
+{{- if not .Values.config.cluster -}}
+  {{- with include "exchange.chosenCluster" . }}{{ $_ = set $own "cluster" . }}{{ end -}}
+{{- end -}}
 {{- range $key, $value := mergeOverwrite (deepCopy .Values.config) $own }}
 {{ $key }} = {{ include "exchange.toml" $value }}
 {{- end }}

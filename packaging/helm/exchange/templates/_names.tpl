@@ -56,3 +56,26 @@ true
   "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 -}}
 {{ mulf $number (get $units (trimPrefix $number .) | default 1) | ceil | int64 }}
 {{- end }}
+
+{{/* exchange.chosenCluster is the name that the chart gives a cluster without config.cluster. Empty:
+the program's default. A name can never change, so only a new release beside another one gets the
+release's name. The members' Secret remembers it, and outlives the release as the volumes do. */}}
+{{- define "exchange.chosenCluster" -}}
+{{- $made := lookup "v1" "Secret" .Release.Namespace (print .Release.Name "-members-tls") -}}
+{{- if $made -}}
+  {{- dig "metadata" "annotations" "exchange/cluster" "" $made -}}
+{{- else if and .Release.IsInstall (not .Values.config.cluster) (not .Values.tls.membersSecret)
+  (not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-voter-0" .Release.Name))) -}}
+  {{- $name := "" -}}
+  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
+    {{- if eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "exchange" -}}
+      {{- $name = $.Release.Name -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $name -}}
+{{- end -}}
+{{- end }}
+
+{{- define "exchange.cluster" -}}
+{{ .Values.config.cluster | default (include "exchange.chosenCluster" .) | default "exchange" }}
+{{- end }}

@@ -13,13 +13,17 @@ metadata:
   labels: {{- include "exchange.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
+    {{- with include "exchange.chosenCluster" . }}
+    exchange/cluster: {{ quote . }}
+    {{- end }}
 data:
   {{- with $made }}
   {{- toYaml .data | nindent 2 }}
   {{- else }}
   {{- $names := list }}
+  {{- $cluster := include "exchange.cluster" $ }}
   {{- range untilStep 1 17 1 }}
-    {{- $names = append $names (printf "replica-%d.%s" . ($.Values.config.cluster | default "exchange")) }}
+    {{- $names = append $names (printf "replica-%d.%s" . $cluster) }}
   {{- end }}
   {{- /* A replica that returns makes many handshakes at once, and those with RSA cost more. */}}
   {{- $authority := genCAWithKey "authority" 3650 (genPrivateKey "ecdsa") }}
