@@ -118,15 +118,15 @@ func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 	}
 	if len(text) > 0 {
 		cluster, number, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
-		if cluster != cfg.Cluster {
-			return fmt.Errorf("dir %s: this directory belongs to replica %d of cluster %q, not of %q; "+
-				"choose another dir, or remove that cluster's files",
-				cfg.Dir, cfg.ID, cluster, cfg.Cluster)
-		}
 		in.number, err = strconv.ParseUint(number, 10, 64)
 		if err != nil {
-			return fmt.Errorf("%s: %q is not an incarnation; "+
-				"remove the cluster's files if all its replicas are stopped", path, text)
+			return fmt.Errorf("%s is damaged. It only counts this replica's starts: "+
+				"remove this one file, keep all others, and start the replica again", path)
+		}
+		if cluster != cfg.Cluster {
+			return fmt.Errorf("dir %s: this directory belongs to replica %d of cluster %q, not of %q; "+
+				"correct the cluster's name, or choose another dir. If there is no such cluster, remove only %s",
+				cfg.Dir, cfg.ID, cluster, cfg.Cluster, path)
 		}
 		in.learner = true
 	}

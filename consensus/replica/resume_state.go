@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"exchange/consensus"
@@ -124,6 +126,7 @@ func payloadsBetween(from, to consensus.Position) uint64 {
 // environment. restore then fails, because such a problem must not lead to a loss of data.
 func (s *storage) restore(l *loaded, until uint64) (err error) {
 	damaged := error(nil)
+	s.reportDamagedHeaders()
 	for _, snapshot := range s.files().Snapshots() {
 		// Skip a snapshot whose index is within the journal's range, but whose position the journal
 		// does not have. It belongs to other entries: this replica fetched it from another one, and
@@ -142,6 +145,7 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 		} else if !planted.Bug("any error of a snapshot is damage") {
 			return fmt.Errorf("%w. The snapshot is not damaged, and stays as it is", err)
 		}
+		s.damaged(fmt.Errorf("%s is skipped: %w", snapshot.File(), journal.ErrSnapshotDamaged), 0)
 		damaged = errors.Join(damaged, err)
 		discard(l.staged)
 		l.staged = s.r.app.Stage()
@@ -159,6 +163,22 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 		return err
 	}
 	return l.staged.Restore(own)
+}
+
+// reportDamagedHeaders reports the snapshots that the journal omits from its list. It does so only
+// before the journal is open, because no file comes or goes then.
+func (s *storage) reportDamagedHeaders() {
+	if s.journal != nil {
+		return
+	}
+	names, _ := s.options.Disk.List(s.dir) // inspecting the journal has reported any error
+	listed := s.view.Snapshots()
+	for _, name := range names {
+		isIt := func(snapshot journal.Snapshot) bool { return filepath.Base(snapshot.File()) == name }
+		if filepath.Ext(name) == ".snapshot" && !slices.ContainsFunc(listed, isIt) {
+			s.damaged(fmt.Errorf("%s is skipped: %w", filepath.Join(s.dir, name), journal.ErrSnapshotDamaged), 0)
+		}
+	}
 }
 
 // errNoBeginning means that all snapshots from which the journal could be replayed are lost or
