@@ -117,13 +117,19 @@ groups:
         annotations:
           summary: The trade history of replica {{ $labels.replica }} is near its size limit. At the limit, the oldest days are removed.
           action: Run `exchange records move`, free space on the journal's disk, or raise `records.max_bytes`.
+      - alert: ExchangeRecordsDiskShort
+        expr: exchange_records_disk_short == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of replica {{ $labels.replica }} is short. Within an hour it may remove days that no other replica has.
+          action: Free the disk of `journal.dir`, or run `exchange records move`.
       - alert: ExchangeRecordsGap
         expr: exchange_records_gaps > 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: The trade history of replica {{ $labels.replica }} has a gap that no other replica has filled.
-          action: Run `exchange records` to see the gap. Read those days at another replica, or from a backup.
+          action: Run `exchange records` to see the gap. Mount a missing archive, free the disk, or copy those days from a backup.
       - alert: ExchangeRecordsFailing
         expr: exchange_records_failing == 1
         for: 1m

@@ -113,6 +113,7 @@ func (m *maker) review(ctx context.Context) error {
 	}
 	m.loaded, m.answered, m.reviewedAt = true, asked, time.Now()
 	m.filling.Store(true)
+	m.shelf.loadMoved()
 	for _, g := range m.takeDamaged() {
 		m.shelf.remove(g)
 	}
@@ -135,7 +136,7 @@ func (m *maker) review(ctx context.Context) error {
 
 // fill makes the segments of a hole, as far as the records have its entries.
 func (m *maker) fill(ctx context.Context, all *records.Reader, after, last uint64) error {
-	for after < last && m.start(all, after, last) {
+	for after < last && m.mayFill() && m.start(all, after, last) {
 		if err := m.advance(ctx, last); err != nil {
 			return err
 		}

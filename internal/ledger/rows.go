@@ -23,6 +23,7 @@
 //	file.go       a segment on the disk
 //	shelf.go      all segments, and which of them have a key
 //	maker.go      the goroutine that replays the records
+//	gaps.go       holes that wait for the records, for an archive or for room
 //	collector.go  the items of a replayed command
 package ledger
 

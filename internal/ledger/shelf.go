@@ -94,6 +94,7 @@ func (h *shelf) write(g *segment) error {
 	if err := os.MkdirAll(h.dir, 0o700); err != nil {
 		return err
 	}
+	os.Remove(written.path(h.dir)) // it may be a link into an archive that is missing
 	if err := os.WriteFile(written.path(h.dir), encoded, 0o600); err != nil {
 		return errors.Join(err, os.Remove(written.path(h.dir)))
 	}
@@ -107,7 +108,8 @@ func (h *shelf) remove(g *segment) {
 	h.mu.Lock()
 	h.segments = slices.DeleteFunc(h.segments, func(other *segment) bool { return other == g })
 	h.mu.Unlock()
-	if g.draft == nil {
+	// A link into an archive that is missing stays, so that its file counts again when that is back.
+	if _, err := os.Stat(g.path(h.dir)); err == nil && g.draft == nil {
 		os.Remove(g.path(h.dir)) // one that stays is removed at the next start
 	}
 }
@@ -132,7 +134,9 @@ func (h *shelf) load() error {
 		}
 		path := filepath.Join(h.dir, e.Name())
 		f, err := h.open(path)
-		if err != nil {
+		if err != nil && e.Type() == fs.ModeSymlink {
+			continue // loadMoved tries again
+		} else if err != nil {
 			return err
 		}
 		c, err := f.contents()

@@ -24,6 +24,8 @@ type Source struct {
 	Needed func() bool
 	// Warn gets what keeps the files from being made or read.
 	Warn func(error)
+	// Keeper says why entries or files are missing. Without daily records, it is or returns nil.
+	Keeper func() *records.Keeper
 }
 
 // ErrMaking says that the files have not come as far as a query needs. That happens after an
@@ -133,6 +135,9 @@ func (s *store) try(wanted search, command uint64) (r result, _ error) {
 	}
 	if r.lacks != nil && s.filling.Load() {
 		return result{}, ErrMaking
+	}
+	if err := s.refusalFor(r.lacks); err != nil {
+		return result{}, err
 	}
 	return r, nil
 }

@@ -41,6 +41,8 @@ type venue struct {
 	// applied, unless nil, is called after each command.
 	applied func()
 
+	// watching is the keeper, if the test lets it look for gaps.
+	watching *records.Keeper
 	reader   *Reader
 	stop     func()
 	warnings atomic.Int64
@@ -189,6 +191,7 @@ func (v *venue) start(draftBytes int) {
 		Open: func() (*records.Reader, error) {
 			return records.Open([]string{v.dir}, records.Options{Limits: &v.limits})
 		},
+		Keeper: func() *records.Keeper { return v.watching },
 		Needed: func() bool { return true },
 		Warn: func(err error) {
 			v.t.Log(err)

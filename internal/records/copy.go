@@ -46,6 +46,9 @@ const copyTries = 4
 //  3. The files that the notes name are copied. They never change.
 //  4. The copy is read, which compares its checksums.
 func (c Copy) Run(ctx context.Context) (result Copied, err error) {
+	if result.Gaps, err = Missing(c.From); err != nil {
+		return result, err
+	}
 	var parts []*part
 	var unfiled error
 	for try := 1; try == 1 || hasVanished(unfiled) && try <= copyTries; try++ {
@@ -57,6 +60,9 @@ func (c Copy) Run(ctx context.Context) (result Copied, err error) {
 	}
 	if unfiled != nil {
 		result.Faults = append(result.Faults, fmt.Errorf("the journal's entries up to %d: %w", c.Snapshot, unfiled))
+	}
+	if c.Days > 0 && len(parts) > 0 {
+		result.Gaps = slices.DeleteFunc(result.Gaps, func(g Gap) bool { return g.Last < parts[0].First && parts[0].Begins })
 	}
 	m := &meter{ctx: ctx, progress: c.Progress, total: 2 * bytesOf(parts)}
 	for _, p := range parts {
@@ -140,9 +146,6 @@ func (c *Copy) check(result *Copied, m *meter) error {
 	for i, p := range parts {
 		if i == 0 || p.day() != parts[i-1].day() {
 			result.Days++
-		}
-		if i > 0 && p.Lacks != nil {
-			result.Gaps = append(result.Gaps, *p.Lacks)
 		}
 		if fault := p.verify(m); fault != nil && m.ctx.Err() == nil {
 			result.Faults = append(result.Faults, fault)

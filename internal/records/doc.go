@@ -9,12 +9,17 @@
 // A process on another host follows a running replica with a Follower (follower.go), which reads
 // what the replica's Sender writes (sender.go). The replica follows itself with a Tail.
 //
+// A replica finds its gaps (survey.go, scrub.go), and fills them from its archives (archives.go)
+// or from other replicas (fill.go).
+//
 // # Terms
 //
 //	day     the entries of one session of the feed
 //	base    a snapshot of the market, from which entries can be replayed
 //	part    a base and the entries behind it, without a gap, in a folder of their own
 //	place   a directory to read: a replica's, a backup, or any folder with days or parts
+//	archive a directory to which an operator has moved days; they stay part of the records
+//	gap     entries that should be there, and are missing or damaged
 //
 // # Files
 //
@@ -24,6 +29,7 @@
 //	        market                            the base: book.Market.AppendSnapshot
 //	        1001-52000.segment                entries, as a segment of the journal
 //	JOURNAL/records/gone                      the parts that were removed or moved    gone.go
+//	JOURNAL/records/scope                     what the records should have            scope.go
 //	*.new, *.old                              is being written, or removed; readers pass over it
 //
 // A day has several parts only after a gap, or if it is large. Its first base is the journal's last

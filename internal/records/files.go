@@ -38,6 +38,36 @@ func lock(dir string) (unlock func(), err error) {
 	}, nil
 }
 
+// withLock calls a function while it holds the lock of a journal's records.
+func withLock(journalDir string, do func() error) error {
+	unlock, err := lock(filepath.Join(journalDir, Dir))
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return do()
+}
+
+// giveToOwnerOf gives files to the owner of another one. An administrator may move the days of
+// another user, whose replica must still read them. For anybody else, it changes nothing.
+func giveToOwnerOf(owned string, names ...string) {
+	info, err := os.Stat(owned)
+	if err != nil || isOwn(owned) {
+		return
+	}
+	owner := info.Sys().(*syscall.Stat_t)
+	for _, name := range names {
+		_ = os.Lchown(name, int(owner.Uid), int(owner.Gid))
+	}
+}
+
+// writeList replaces one of the small files beside the days' folders.
+func writeList(dir, name string, list any) error {
+	err := writeChecked(filepath.Join(dir, name), list)
+	giveToOwnerOf(dir, filepath.Join(dir, name))
+	return err
+}
+
 // rename gives a file or a folder another name, so that it outlasts a power cut.
 func rename(from, to string) error {
 	if err := errors.Join(disk.MakeDir(filepath.Dir(to)), os.Rename(from, to)); err != nil {

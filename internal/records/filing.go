@@ -54,6 +54,8 @@ type filing struct {
 	// reserve fails if so many bytes are not to be written.
 	reserve  func(bytes int64) error
 	setAside func(journal.Aside)
+	// leftGap is set when a part is begun that does not continue the one before it.
+	leftGap bool
 }
 
 func (f *filing) dir() string { return filepath.Join(f.journalDir, Dir) }
@@ -83,6 +85,7 @@ func (f *filing) file(last uint64, all bool) (*part, error) {
 		days, err = f.continuePart(p, days, last, all)
 	} else if len(days) > 0 {
 		lacks = f.gapBefore(days[0].base, p)
+		f.leftGap = lacks != nil
 	}
 	for ; err == nil && len(days) > 0; days, lacks = days[1:], nil {
 		var next *part
@@ -123,10 +126,25 @@ func (f *filing) continuePart(p *part, days []journalDay, last uint64, all bool)
 	if i >= 0 {
 		return days[i+1:], f.extend(p, days[i].stretch, all || i+1 < len(days))
 	}
+	if len(days) > 0 && p.Ends {
+		return days, f.bridge(p, days[0].base.at.Index)
+	}
 	if len(days) > 0 { // the day has changed before the oldest snapshot
 		last, all = days[0].base.at.Index, true
 	}
 	return days, f.extend(p, stretch{Last: last}, all)
+}
+
+// bridge keeps the entries up to last in a part whose day has ended, because the next day's part is
+// lost. They do not count as entries of this day, but a replay can go on through them.
+func (f *filing) bridge(p *part, last uint64) error {
+	if err := p.removeLeftovers(); err != nil {
+		return err
+	}
+	if err := f.copyEntries(p, last); err != nil {
+		return err
+	}
+	return f.extend(p, p.stretch, true)
 }
 
 // gapBefore describes the entries between a part, which may be nil, and the journal's oldest base.
@@ -180,16 +198,14 @@ func (f *filing) beginPart(d journalDay, before *part, lacks *Gap) (*part, error
 	return p, err
 }
 
-// install gives a new part its name.
+// install gives a new part its name. The journal has all entries of a damaged part with that name.
 func (f *filing) install(p *part, dir string) error {
-	if other, err := readPart(dir); err == nil {
+	if other, err := readPart(dir); err == nil && other.unreadable == nil {
 		if err := f.setPartAside(other, "a new part has its name"); err != nil {
 			return err
 		}
 	}
-	from := p.dir
-	p.dir = dir
-	return rename(from, dir)
+	return p.takePlace(dir)
 }
 
 // folderOf is the folder of a day: that of its other part, or one named by its date and session.

@@ -43,13 +43,21 @@ func (g Gap) String() string {
 // Reasons for gaps.
 const (
 	readTogether = "read another replica's directory with this one: exchange records --dir DIR --dir OTHER"
+	giveArchive  = "if they were moved, give the replica that directory (exchange records move --to DIR)"
 
 	whyAway     = "this replica was down, and got the state of another one; " + readTogether
-	whyNew      = "this replica began after them, with another replica's state or a backup; " + readTogether
+	whyNew      = "this replica began after them, with another replica's state or a backup; " + giveArchive + ", or " + readTogether
+	whyNotThere = "this replica has no folder with them; " + giveArchive + ", or also name the folder that has them with --dir"
 	whyNotKept  = "the journal dropped them while no records were kept; " + readTogether
 	whyNotFound = "they are not in the directories that were named; also name the folder that they were moved to, " +
 		"a backup, or another replica's directory"
 )
+
+// asGap describes a part that has a fault.
+func (p *part) asGap() Gap {
+	return Gap{First: p.First, Last: max(p.First, p.reach()), Why: p.fault + "; a running replica fetches such a day " +
+		"from another one. Otherwise replace the day's folder from a backup, or " + readTogether}
+}
 
 // maxReasons bounds the reasons that one gap gives.
 const maxReasons = 3
@@ -66,16 +74,23 @@ func (s *shelf) explain(g Gap, failure error) Gap {
 		add(g.First, g.First, fmt.Sprintf("%v; %s", failure, readTogether))
 	}
 	for _, p := range s.parts {
-		if p.unreadable != nil {
-			add(p.Base.Index+1, p.Base.Index+1, fmt.Sprintf("%v; %s", p.unreadable, readTogether))
-		} else if p.Lacks != nil {
+		if p.fault != "" && (failure == nil || p.unreadable != nil) {
+			damage := p.asGap()
+			add(damage.First, damage.Last, damage.Why)
+		}
+		if p.Lacks != nil {
 			add(p.Lacks.First, p.Lacks.Last, p.Lacks.Why)
 		}
 	}
-	for _, part := range slices.Backward(s.gone) {
-		add(part.First, part.Last, part.String())
+	for _, left := range slices.Backward(s.gone) {
+		isThere := func(p *part) bool { return p.day() == left.MovedTo && (p.unreadable != nil || left.describes(p)) }
+		if len(reasons) < maxReasons && left.Last >= g.First && !slices.ContainsFunc(s.parts, isThere) {
+			add(left.First, left.Last, left.String())
+		}
 	}
-	if len(reasons) == 0 {
+	if len(reasons) == 0 && s.replica {
+		reasons = []string{whyNotThere}
+	} else if len(reasons) == 0 {
 		reasons = []string{whyNotFound}
 	}
 	g.Why = strings.Join(reasons[:min(len(reasons), maxReasons)], ". Also, ")

@@ -1,15 +1,13 @@
 package records
 
 import (
-	"math"
 	"path/filepath"
-	"slices"
 	"time"
 )
 
 const (
 	goneName = "gone"
-	// maxGone bounds the list: ten years of days.
+	// maxGone bounds the removed parts on the list: ten years of days. Moved parts stay on it.
 	maxGone = 4096
 )
 
@@ -30,8 +28,8 @@ type goneList struct {
 	Parts  []gone `json:"parts"`
 }
 
-// readGone returns the list in a directory of records. The list only explains gaps and finds moved
-// days, so a damaged one counts as empty.
+// readGone returns the list in a directory of records. A damaged one counts as empty, and the
+// replica then finds its moved days again (archives.go).
 func readGone(dir string) []gone {
 	var list goneList
 	if readChecked(filepath.Join(dir, goneName), &list, &list.Format) != nil {
@@ -46,48 +44,37 @@ func noteGone(dir string, parts ...gone) error {
 }
 
 func writeGone(dir string, all []gone) error {
-	return writeChecked(filepath.Join(dir, goneName), goneList{noteFormat, all[max(len(all)-maxGone, 0):]})
+	excess := -maxGone
+	for _, g := range all {
+		if g.MovedTo == "" {
+			excess++
+		}
+	}
+	var kept []gone
+	for _, g := range all {
+		if g.MovedTo == "" && excess > 0 {
+			excess--
+		} else {
+			kept = append(kept, g)
+		}
+	}
+	return writeList(dir, goneName, goneList{noteFormat, kept})
 }
 
 // uncut reports whether the moved part may still have entries that the cluster has given up.
 func (g gone) uncut() bool { return g.MovedTo != "" && g.GivenUp && !g.Cut }
 
-// movedParts returns what a moved day has of the present history.
-func (s *shelf) movedParts(folder string) []*part {
-	last := uint64(math.MaxUint64)
-	for _, g := range s.gone {
-		if g.MovedTo == folder && g.GivenUp {
-			last = min(last, g.Last)
-		}
-	}
-	parts, _ := findParts(folder) // if the day is needed, the gap says where it was
-	return slices.DeleteFunc(parts, func(p *part) bool {
-		if p.unreadable != nil {
-			return false
-		}
-		// An earlier program has not noted what was given up.
-		return p.First > last || p.endAt(last) != nil || sameHistory(s.runs, p.runs()) != nil
-	})
-}
-
-// unreachable returns the parts that a replica has moved to the directory of its last move, if that
-// directory has no day now: its disk is probably not mounted. If only the oldest days have left it,
-// the operator has removed them, and the records begin later.
-func (s *shelf) unreachable() (parts []gone) {
-	if !s.replica || len(s.gone) == 0 || s.gone[len(s.gone)-1].MovedTo == "" {
-		return nil
-	}
-	dir := filepath.Dir(s.gone[len(s.gone)-1].MovedTo)
-	if slices.ContainsFunc(s.parts, func(p *part) bool { return filepath.Dir(p.day()) == dir }) {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(s.gone), func(g gone) bool { return filepath.Dir(g.MovedTo) != dir || g.Last < g.First })
-}
+// retired reports whether the part was removed because the operator's settings do not keep it.
+func (g gone) retired() bool { return g.Why != "" && g.Why != whyDiskShort }
 
 func (g *gone) String() string {
 	when := g.When.UTC().Format(time.DateOnly)
 	if g.MovedTo != "" {
 		return "day " + g.Session + " was moved to " + g.MovedTo + " on " + when + ", and is not there now; mount its disk, or add the folder that has it with --dir"
 	}
-	return "day " + g.Session + " was removed on " + when + " (" + g.Why + "); read a backup that has it"
+	advice := "read a backup that has it"
+	if !g.retired() {
+		advice = "free the disk, so that the replica can fetch the day from another one, or " + advice
+	}
+	return "day " + g.Session + " was removed on " + when + " (" + g.Why + "); " + advice
 }

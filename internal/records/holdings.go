@@ -5,7 +5,11 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 )
+
+// HoldingsKey is the query parameter that asks Keeper.Answer for the Holdings, as JSON.
+const HoldingsKey = "holdings"
 
 // Holdings says which entries a replica can give, so that no member leaves with the only copy of a
 // day.
@@ -15,6 +19,10 @@ type Holdings struct {
 	Moved []Entries `json:"moved"`
 	// Removed were too old, or did not fit. No other replica has to keep them.
 	Removed []Entries `json:"removed,omitempty"`
+	// Gaps are damaged or missing at present, even if they are among the moved entries.
+	Gaps []Entries `json:"gaps,omitempty"`
+	// Short says that the replica may soon remove some of its own entries for lack of space.
+	Short bool `json:"short,omitempty"`
 }
 
 // Entries are those from First to Last. The entries of a journal have no end.
@@ -22,28 +30,61 @@ type Entries struct {
 	Session string `json:"session"`
 	First   uint64 `json:"first_entry"`
 	Last    uint64 `json:"last_entry"`
+	// Until is the time of the last one. It is zero for a journal, and from an earlier release.
+	Until time.Time `json:"until,omitzero"`
+}
+
+// coveredUpTo returns the entry up to which a list has all entries from first on.
+func coveredUpTo(all []Entries, first uint64) uint64 {
+	covered := first - 1
+	for _, e := range slices.SortedFunc(slices.Values(all), byFirst) {
+		if e.First-1 <= covered {
+			covered = max(covered, e.Last)
+		}
+	}
+	return covered
+}
+
+func covers(all []Entries, first, last uint64) bool { return coveredUpTo(all, first) >= last }
+
+func byFirst(a, b Entries) int { return cmp.Compare(a.First, b.First) }
+
+// readable returns the entries that the replica can send now. An earlier release sends no moved
+// days.
+func (h Holdings) readable() []Entries {
+	moved := slices.DeleteFunc(slices.Clone(h.Moved), func(e Entries) bool {
+		return e.Until.IsZero() || slices.ContainsFunc(h.Gaps, func(g Entries) bool { return g.First <= e.Last && e.First <= g.Last })
+	})
+	return append(moved, h.Own...)
 }
 
 // Holdings looks at the disk. It reads the journal before the parts, as a Reader does.
 func (k *Keeper) Holdings() (h Holdings, err error) {
 	if view, unread := inspect(k.o.JournalDir); unread == nil {
 		if bases := basesOf(view); len(bases) > 0 {
-			h.Own = append(h.Own, Entries{bases[0].session, bases[0].at.Index + 1, math.MaxUint64})
+			h.Own = append(h.Own, Entries{Session: bases[0].session, First: bases[0].at.Index + 1, Last: math.MaxUint64})
 		}
 	}
-	parts, err := findParts(k.dir())
-	for _, p := range parts {
-		if p.unreadable == nil && p.First <= p.Last {
-			h.Own = append(h.Own, Entries{p.name(), p.First, p.Last})
+	s, err := beginSurvey(k.o.JournalDir)
+	s.scope.markDamaged(s.parts)
+	for _, p := range s.sound() {
+		if p.First <= p.Last {
+			h.Own = append(h.Own, Entries{p.name(), p.First, p.Last, p.Until})
 		}
 	}
-	for _, g := range readGone(k.dir()) {
-		switch {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	h.Short = k.status.NearlyFull || !k.shortage.since.IsZero()
+	for _, g := range k.gaps.shown {
+		h.Gaps = append(h.Gaps, Entries{First: g.First, Last: g.Last})
+	}
+	for _, g := range s.gone {
+		switch e := (Entries{g.Session, g.First, g.Last, g.Until}); {
 		case g.First > g.Last:
-		case g.MovedTo != "":
-			h.Moved = append(h.Moved, Entries{g.Session, g.First, g.Last})
+		case g.MovedTo != "" && g.First >= k.gaps.first: // the operator has deleted the earlier ones
+			h.Moved = append(h.Moved, e)
 		default:
-			h.Removed = append(h.Removed, Entries{g.Session, g.First, g.Last})
+			h.Removed = append(h.Removed, e)
 		}
 	}
 	return h, err
@@ -55,17 +96,10 @@ func (h Holdings) OnlyHere(others []Holdings) (only Entries, found bool) {
 	for _, other := range others {
 		elsewhere = slices.Concat(elsewhere, other.Own, other.Moved)
 	}
-	byFirst := func(a, b Entries) int { return cmp.Compare(a.First, b.First) }
-	slices.SortFunc(elsewhere, byFirst)
 	for _, own := range slices.SortedFunc(slices.Values(h.Own), byFirst) {
-		covered := own.First - 1
-		for _, e := range elsewhere {
-			if e.First <= covered+1 && covered < own.Last {
-				covered = max(covered, e.Last)
-			}
-		}
-		if covered < own.Last {
-			return Entries{own.Session, covered + 1, own.Last}, true
+		if covered := coveredUpTo(elsewhere, own.First); covered < own.Last {
+			own.First = covered + 1
+			return own, true
 		}
 	}
 	return Entries{}, false
@@ -77,7 +111,7 @@ func Lacking(replicas []Holdings) (gaps []string) {
 	for _, h := range replicas {
 		all = slices.Concat(all, h.Own, h.Moved, h.Removed)
 	}
-	slices.SortFunc(all, func(a, b Entries) int { return cmp.Compare(a.First, b.First) })
+	slices.SortFunc(all, byFirst)
 	var before Entries
 	for _, e := range all {
 		if e.First-1 > before.Last {

@@ -21,7 +21,7 @@ type Policy struct {
 	KeepFree int64 // and if the disk has fewer bytes free
 }
 
-// KeeperOptions are those of a Keeper. All functions are required, and any goroutine calls them.
+// KeeperOptions are those of a Keeper. Any goroutine calls the functions. Only Changed may be nil.
 type KeeperOptions struct {
 	JournalDir string
 	Venue
@@ -34,13 +34,25 @@ type KeeperOptions struct {
 	// Removed is told of a part that is removed, SetAside of entries that are no records any more.
 	Removed  func(Removal)
 	SetAside func(journal.Aside)
+	// Changed is called when a gap or the room for statements has come or gone. It must not wait.
+	Changed func()
 }
 
-// Keeper files the entries of a replica's journal by day, and removes old days. It implements
-// replica.Keeper. All that it knows is on the disk, so an operator may move days at any time.
+// Keeper files the entries of a replica's journal by day, repairs the days, and removes old ones.
+// It implements replica.Keeper. It reads the disk for each step, so an operator may move days at
+// any time.
 type Keeper struct {
 	o        KeeperOptions
 	hasFunds atomic.Bool
+	// droppedStatements is the size of the files for statements that wait for room.
+	droppedStatements atomic.Int64
+	// looking keeps an older survey from replacing a newer one.
+	looking sync.Mutex
+
+	scrubbed map[string]scrubbed // by stamp; only Scrub uses it
+	// agreed says that the scope was compared with all other replicas. Only Fill uses these fields.
+	agreed       bool
+	triedToAgree time.Time
 
 	mu      sync.Mutex // what follows
 	status  Status
@@ -49,11 +61,15 @@ type Keeper struct {
 	// started is the time of the first Trim, and startBytes the size of the records then.
 	started    time.Time
 	startBytes int64
+	shortage   shortage
+	gaps       knownGaps
+	lost       []uint64 // the last entries of the gaps that no replica can fill
 }
 
 // NewKeeper touches no file.
 func NewKeeper(o KeeperOptions) *Keeper {
-	return &Keeper{o: o, said: map[string]time.Time{}, status: Status{KeepDays: o.Days, RoomBytes: o.MaxBytes}}
+	return &Keeper{o: o, said: map[string]time.Time{}, scrubbed: map[string]scrubbed{},
+		status: Status{KeepDays: o.Days, RoomBytes: o.MaxBytes}}
 }
 
 func (k *Keeper) dir() string { return filepath.Join(k.o.JournalDir, Dir) }
@@ -80,28 +96,25 @@ func (k *Keeper) reserve(bytes int64) error {
 	return nil
 }
 
-func (k *Keeper) locked(do func() error) error {
-	unlock, err := lock(k.dir())
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	return do()
-}
+func (k *Keeper) locked(do func() error) error { return withLock(k.o.JournalDir, do) }
 
 // Keep files the entries up to the journal's newest snapshot. The journal must keep those behind
 // needed. After a failure it must keep everything, as long as its disk has room.
 func (k *Keeper) Keep(j *journal.Journal) (needed uint64, prune bool) {
 	var p *part
+	f := k.filing(j)
 	err := k.locked(func() (err error) {
 		if bases := basesOf(j); len(bases) > 0 && !planted.Bug("the journal is pruned without keeping its entries") {
-			p, err = k.filing(j).file(bases[len(bases)-1].at.Index, false)
+			p, err = f.file(bases[len(bases)-1].at.Index, false)
 		}
 		return err
 	})
+	if f.leftGap {
+		_, _ = k.look() // Scrub looks again, and reports an error
+	}
 	k.filed(err)
 	if err != nil {
-		return math.MaxUint64, k.o.Free() < k.o.KeepFree
+		return math.MaxUint64, k.o.Free() < k.o.journalReserve()
 	}
 	if p == nil {
 		return math.MaxUint64, true

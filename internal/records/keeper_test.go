@@ -135,7 +135,7 @@ func TestNothingIsPrunedWhileTheRecordsCannotBeWritten(t *testing.T) {
 	if !r.keeper.Status().Failing || len(r.logged("cannot be updated")) == 0 {
 		t.Errorf("%+v, %v", r.keeper.Status(), r.log)
 	}
-	r.diskSize = 1 << 30
+	r.diskSize = r.policy.KeepFree / 8
 	if _, prune := r.keeper.Keep(r.journal); !prune {
 		t.Error("the journal is to fill its disk")
 	}
@@ -279,6 +279,10 @@ func TestTheOldestRecordsGoForSpaceAfterAWarning(t *testing.T) {
 		r.restart()
 		for warnedAt := -1; len(r.logged("removed: DAY1 by "+setting)) < 2; {
 			v.fill()
+			if r.keeper.Status().DiskShort {
+				v.now = v.now.Add(leastAlarm)
+				r.keeper.Trim()
+			}
 			if size := sizeOf(t, filepath.Join(r.dir, Dir)); size > 20<<20+4096 || v.at.Index > 20_000 {
 				t.Fatalf("%s: the records take %d bytes", setting, size)
 			}

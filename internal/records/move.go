@@ -67,8 +67,15 @@ func Move(ctx context.Context, day Folder, into string, progress func(done, tota
 	}
 	folder = filepath.Join(into, filepath.Base(day.Dir))
 	m := &meter{ctx: ctx, progress: progress, total: 2 * bytesOf(parts)}
+	var created []string
+	for dir := folder; isAbsent(dir); dir = filepath.Dir(dir) {
+		created = append(created, dir)
+	}
+	copies := map[string]*part{}
 	for _, p := range parts {
-		if err := p.copyChecked(filepath.Join(folder, filepath.Base(p.dir)), m); err != nil {
+		copies[p.dir], err = p.copyChecked(folder, m)
+		giveToOwnerOf(records, created...)
+		if err != nil {
 			_ = syscall.Rmdir(folder) // if it is empty
 			return "", fmt.Errorf("day %s stays where it is: %w", day.Session, err)
 		}
@@ -76,7 +83,7 @@ func Move(ctx context.Context, day Folder, into string, progress func(done, tota
 	if err := m.add(int(max(m.total-m.done, 0))); err != nil {
 		return "", err
 	}
-	return folder, leave(records, parts, folder)
+	return folder, leave(records, parts, copies)
 }
 
 // outside returns the absolute name of a directory, unless the journal's directory contains it.
@@ -89,23 +96,32 @@ func outside(dir, journalDir string) (string, error) {
 	return abs, errors.Join(err, ownErr)
 }
 
-// copyChecked is steps 1 and 2 for one part. An equal part may be there already.
-func (p *part) copyChecked(dir string, m *meter) error {
+func errOtherEntries(dir string) error {
+	return fmt.Errorf("%s exists, and has other entries; give each replica a directory of its own, "+
+		"and take a new one after a restore or a recovery", dir)
+}
+
+// copyChecked is steps 1 and 2 for one part. It returns the part in the folder that has the
+// entries. That part may be there already, from an interrupted move or from an earlier disk.
+func (p *part) copyChecked(folder string, m *meter) (*part, error) {
 	if p.unreadable != nil {
-		return p.unreadable
+		return nil, p.unreadable
 	}
-	if there, err := readPart(dir); err == nil {
-		if there.unreadable == nil && (there.Base != p.Base || there.End != p.End) {
-			return fmt.Errorf("%s exists, and has other entries; give each replica a directory of its own, "+
-				"and take a new one after a restore or a recovery", dir)
+	dir := filepath.Join(folder, filepath.Base(p.dir))
+	present, _ := findParts(folder) // the copy fails too if the folder cannot be read
+	for _, there := range present {
+		if there.dir == dir && there.contradicts(p) {
+			return nil, errOtherEntries(dir)
 		}
-		if err := there.verify(m); err != nil {
-			return err
+		if at, err := there.positionAt(p.End.Index); err != nil || at != p.End || there.First > p.First {
+			continue
 		}
-		return there.sync()
+		if there.verify(m) == nil {
+			return there, there.sync()
+		}
 	}
 	if err := os.RemoveAll(dir + newSuffix); err != nil {
-		return err
+		return nil, err
 	}
 	copied, err := p.copyTo(dir+newSuffix, true, m)
 	if err == nil {
@@ -114,9 +130,12 @@ func (p *part) copyChecked(dir string, m *meter) error {
 		}
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(dir+newSuffix))
+		return nil, errors.Join(err, os.RemoveAll(dir+newSuffix))
 	}
-	return rename(copied.dir, dir)
+	for _, name := range append(copied.dataFiles(), noteName, ".") {
+		giveToOwnerOf(p.dir, filepath.Join(copied.dir, name))
+	}
+	return copied, copied.takePlace(dir)
 }
 
 // sync makes a part outlast a power cut. A part that was copied by hand, or by a move that was
@@ -130,8 +149,9 @@ func (p *part) sync() error {
 	return disk.SyncPath(p.dir)
 }
 
-// leave is steps 3 and 4. A part that has changed meanwhile stays.
-func leave(records string, copied []*part, folder string) error {
+// leave is steps 3 and 4. A part that has changed meanwhile stays. The copies are by the folders of
+// their originals.
+func leave(records string, copied []*part, copies map[string]*part) error {
 	unlock, err := lock(records)
 	if err != nil {
 		return err
@@ -147,18 +167,15 @@ func leave(records string, copied []*part, folder string) error {
 	parts = slices.DeleteFunc(parts, func(p *part) bool {
 		i := slices.IndexFunc(copied, func(c *part) bool { return c.dir == p.dir })
 		if i >= 0 && (p == open || p.End != copied[i].End) {
-			i, changed = -1, fmt.Errorf("%s has changed while it was copied, and stays; remove %s, and move the day again", p.dir, folder)
+			i, changed = -1, fmt.Errorf("%s has changed while it was copied, and stays; remove %s, and move the day again",
+				p.dir, copies[p.dir].dir)
 		} else if i >= 0 {
-			left = append(left, gone{stretch: p.stretch, When: time.Now().UTC(), MovedTo: folder})
+			left = append(left, copies[p.dir].asMoved())
 		}
 		return i < 0
 	})
 	if err := noteGone(records, left...); err != nil {
 		return err
-	}
-	if info, err := os.Stat(records); err == nil { // an administrator may move the days of another user
-		owner := info.Sys().(*syscall.Stat_t)
-		_ = os.Chown(filepath.Join(records, goneName), int(owner.Uid), int(owner.Gid))
 	}
 	for _, p := range parts {
 		changed = errors.Join(changed, removePart(p))

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
-	"time"
 )
 
 // A day that was moved may have entries that the cluster gives up later. Its disk may be away or
@@ -55,7 +54,7 @@ func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error
 	var later []gone
 	for _, p := range parts {
 		if p.unreadable == nil && p.Last > last {
-			g := gone{stretch: p.stretch, When: time.Now().UTC(), MovedTo: p.day()}
+			g := p.asMoved()
 			g.giveUpAfter(last)
 			later = append(later, g)
 		}
@@ -91,7 +90,7 @@ func (f *filing) cutMoved() error {
 // also have parts of the new history, which stay as they are.
 func (f *filing) cutMovedPart(g gone) bool {
 	parts, _ := findParts(g.MovedTo)
-	i := slices.IndexFunc(parts, func(p *part) bool { return p.First == g.First && p.Until.Equal(g.Until) })
+	i := slices.IndexFunc(parts, g.describes)
 	if i < 0 {
 		renamed, _ := filepath.Glob(filepath.Join(g.MovedTo, "*"+givenUpSuffix))
 		return len(renamed) > 0 // an earlier try was not noted

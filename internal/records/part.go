@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"exchange/book"
@@ -51,7 +52,7 @@ type note struct {
 	// Limits are the largest that the replica's market had while the part was written.
 	Limits    book.Limits `json:"limits"`
 	Histories []History   `json:"histories,omitempty"`
-	// Lacks is the gap before Base, if this replica never had those entries.
+	// Lacks explains the gap before Base, if this replica never had those entries.
 	Lacks *Gap `json:"lacks,omitempty"`
 	// Warned is when the operator was first told that the part will be removed for its age.
 	Warned time.Time `json:"warned,omitzero"`
@@ -82,6 +83,10 @@ type part struct {
 	bytes int64
 	// unreadable says why the note cannot be read. Its fields are guesses or zero then.
 	unreadable error
+	// fault says which file is damaged or missing. It is empty if no fault is known.
+	fault string
+	infos map[string]fs.FileInfo // of its files, by name
+	moved bool                   // it is in an archive
 }
 
 // segmentFile has the entries behind after, up to last.
@@ -109,10 +114,14 @@ func parseSegmentName(name string) (f segmentFile, ok bool) {
 // directory only the last one still gets entries.
 func findParts(dir string) ([]*part, error) {
 	all, err := appendParts(nil, dir, placeDepth)
+	sortParts(all)
+	return all, err
+}
+
+func sortParts(all []*part) {
 	slices.SortStableFunc(all, func(a, b *part) int {
 		return cmp.Or(cmp.Compare(a.First, b.First), a.Began.Compare(b.Began))
 	})
-	return all, err
 }
 
 func appendParts(all []*part, dir string, depth int) ([]*part, error) {
@@ -151,7 +160,7 @@ func ignoreMissing(err error) error {
 
 // readPart reads the note first: a running replica adds files before it names them there.
 func readPart(dir string) (*part, error) {
-	p := &part{dir: dir}
+	p := &part{dir: dir, infos: map[string]fs.FileInfo{}}
 	unreadable := readChecked(filepath.Join(dir, noteName), &p.note, &p.Format)
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -167,6 +176,7 @@ func readPart(dir string) (*part, error) {
 		if err != nil {
 			continue // an unfinished file has got its name
 		}
+		p.infos[e.Name()] = info
 		p.bytes += info.Size()
 		if unreadable != nil && info.ModTime().After(p.Until) {
 			p.Until = info.ModTime()
@@ -176,7 +186,32 @@ func readPart(dir string) (*part, error) {
 		}
 	}
 	p.boundFiles()
+	if err := p.lacksFile(); err != nil {
+		p.fault = err.Error()
+	}
 	return p, nil
+}
+
+// reach is the last entry that the part has in its files, or had.
+func (p *part) reach() uint64 {
+	last := p.End.Index
+	if p.unreadable == nil {
+		return last
+	}
+	for name := range p.infos {
+		if f, is := parseSegmentName(name); is {
+			last = max(last, f.last)
+		}
+	}
+	return last
+}
+
+// isOfDay reports whether the part has the day of another one. Its own note may be unreadable.
+func (p *part) isOfDay(other *part) bool {
+	if p.unreadable == nil {
+		return p.Session == other.Session
+	}
+	return strings.HasSuffix(p.day(), "-"+strings.Map(letterOrDigit, other.Session))
 }
 
 // boundFiles lets each file count up to where the next one starts, and the last one up to End.
@@ -221,6 +256,9 @@ func (p *part) read(f segmentFile, after uint64) (*journal.Reader, error) {
 func (p *part) positionAt(index uint64) (consensus.Position, error) {
 	if index == p.Base.Index {
 		return p.Base, nil
+	}
+	if index == p.End.Index {
+		return p.End, nil
 	}
 	for _, f := range p.files {
 		if f.after < index && index <= f.last {

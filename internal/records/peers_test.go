@@ -20,7 +20,7 @@ func (r *member) peer(harm func([]byte) []byte) Peer {
 		}
 		var b bytes.Buffer
 		_, err = answer.WriteTo(&b)
-		if harm != nil {
+		if harm != nil && !query.Has(HoldingsKey) {
 			return io.NopCloser(bytes.NewReader(harm(b.Bytes()))), err
 		}
 		return io.NopCloser(&b), err
@@ -114,9 +114,7 @@ func TestAReplicaWithANewDiskGetsTheKeptDays(t *testing.T) {
 		t.Errorf("%v", two.log)
 	}
 	v.snapshot()
-	if err := two.fillFrom(one.peer(nil)); err == nil { // the first two days are too old
-		t.Error("no gap remains")
-	}
+	must(t, two.fillFrom(one.peer(nil))) // the first two days are too old to be a gap
 	v.expectWhole(v.open(two.dir), Span{}, v.tradesOf(3, 5))
 	if s := two.keeper.Status(); s.Gaps != 0 || s.Days != 3 {
 		t.Errorf("%+v", s)

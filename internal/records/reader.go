@@ -38,7 +38,7 @@ type Day struct {
 	Last    uint64   `json:"last_entry"`
 	Bytes   int64    `json:"bytes"`
 	Folders []string `json:"folders"`
-	// Missing is empty if the day is whole. Damage inside a file shows only when it is read.
+	// Missing is empty if the day is whole. Damage in a file shows once its replica has found it.
 	Missing []Gap `json:"missing"`
 
 	begins bool      // at First
@@ -108,7 +108,21 @@ func (r *Reader) missingOf(day int) []Gap {
 	if d.Ended.IsZero() && day+1 < len(r.days) {
 		last = max(last, r.days[day+1].First-1)
 	}
-	return r.gapsBetween(r.firstOf(day), last)
+	return r.withDamage(r.gapsBetween(r.firstOf(day), last), func(p *part) bool { return p.Session == d.Session })
+}
+
+// withDamage adds a gap for each wanted part that is damaged, unless other parts have its entries.
+func (r *Reader) withDamage(gaps []Gap, wanted func(*part) bool) []Gap {
+	for _, p := range r.shelf.parts {
+		if p.fault == "" || p.unreadable != nil || !wanted(p) {
+			continue
+		}
+		named := slices.ContainsFunc(gaps, func(g Gap) bool { return g.First <= p.reach() && p.First <= g.Last })
+		if !named && !covers(filedIn(r.shelf.parts), p.First, p.reach()) {
+			gaps = append(gaps, p.asGap())
+		}
+	}
+	return gaps
 }
 
 // gapsBetween returns the entries that no base leads to.
@@ -141,7 +155,10 @@ func (r *Reader) timeBefore(entry uint64) time.Time {
 }
 
 // Gaps returns what is missing between the first day and the last entry, also between days.
-func (r *Reader) Gaps() []Gap { return append(r.gapsBetween(r.start(), r.end), r.brokenEnds()...) }
+func (r *Reader) Gaps() []Gap {
+	gaps := r.withDamage(r.gapsBetween(r.start(), r.end), func(*part) bool { return true })
+	return append(gaps, r.brokenEnds()...)
+}
 
 // brokenEnds has a gap for each journal that may have had entries behind the last one.
 func (r *Reader) brokenEnds() (gaps []Gap) {
@@ -157,8 +174,8 @@ func (r *Reader) GapBefore(d Day) (Gap, bool) {
 	return Gap{Last: g.Last, To: d.Began, Why: g.Why}, d.First > 1
 }
 
-// start is the first entry of all days, also of those whose notes cannot be read, and of those in a
-// directory of moved days that is not there now.
+// start is the first entry of all days, also of those whose notes cannot be read, and of those that
+// a replica should have.
 func (r *Reader) start() uint64 {
 	first := uint64(1)
 	if len(r.days) > 0 {
@@ -169,8 +186,5 @@ func (r *Reader) start() uint64 {
 			first = min(first, p.Base.Index+1)
 		}
 	}
-	for _, g := range r.shelf.unreachable() {
-		first = min(first, g.First)
-	}
-	return first
+	return min(first, cmp.Or(r.shelf.expected, first))
 }

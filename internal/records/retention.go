@@ -26,6 +26,8 @@ const (
 	startGrace = time.Hour
 	// leastRoom is the size up to which records stay on a full disk: they would free nothing.
 	leastRoom = 16 << 20
+
+	whyMaxBytes = "records.max_bytes"
 )
 
 // Status describes the records of a replica.
@@ -41,9 +43,11 @@ type Status struct {
 	// Expiring says that a day is soon removed for its age, NearlyFull the same for space.
 	Expiring   bool `json:"expiring"`
 	NearlyFull bool `json:"nearly_full"`
+	// DiskShort says that the disk is so full that lists are refused, or that a day may be lost.
+	DiskShort bool `json:"disk_short,omitempty"`
 	// LedgerLoss is set if the market has funds, and a day is soon removed for either reason.
 	LedgerLoss *LedgerLoss `json:"ledger_loss,omitempty"`
-	// Gaps counts the places at which this replica lacks entries.
+	// Gaps counts the places at which this replica lacks entries, or has damaged ones.
 	Gaps int `json:"gaps"`
 	// Failing says that entries cannot be filed, or days not be removed.
 	Failing bool `json:"failing"`
@@ -98,12 +102,12 @@ func (r *review) trim() (err error) {
 	for _, dir := range old {
 		err = errors.Join(err, os.RemoveAll(dir))
 	}
-	err = errors.Join(err, r.filing(nil).cutMoved())
-	allowed := r.findRoom()
+	err = errors.Join(err, r.filing(nil).cutMoved(), r.trimStatements())
+	allowed, onDisk := r.findRoom()
 	err = errors.Join(err, r.noteWarned())
 	r.publish(err)
 	for len(r.parts) > 0 && r.parts[0] != newest(r.parts) {
-		p, why := r.parts[0], r.limit
+		p, why := r.parts[0], whyMaxBytes
 		if !r.now.Before(r.removalOf(p)) {
 			why = fmt.Sprintf("records.days = %d", r.o.Days)
 		} else if bytesOf(r.parts) <= allowed {
@@ -113,11 +117,11 @@ func (r *review) trim() (err error) {
 			return errors.Join(err, failed)
 		}
 	}
-	return err
+	return errors.Join(err, r.freeDisk(onDisk))
 }
 
-// findRoom returns how large the records may be at present.
-func (r *review) findRoom() (allowed int64) {
+// findRoom returns how large the records may be at present, by Policy.MaxBytes and by the disk.
+func (r *review) findRoom() (allowed, onDisk int64) {
 	used := bytesOf(r.parts)
 	r.mu.Lock()
 	if r.started.IsZero() {
@@ -128,12 +132,12 @@ func (r *review) findRoom() (allowed int64) {
 		allowed = max(allowed, r.startBytes)
 	}
 	r.mu.Unlock()
-	r.limit = "records.max_bytes"
-	onDisk := max(used+r.o.Free()-r.o.KeepFree, leastRoom)
+	r.limit = whyMaxBytes
+	onDisk = max(used+r.o.Free()-r.o.KeepFree, leastRoom)
 	if onDisk < r.room {
-		r.room, r.limit, r.diskFull = onDisk, "records.keep_free_bytes", onDisk == leastRoom
+		r.room, r.limit, r.diskFull = onDisk, whyDiskShort, onDisk == leastRoom
 	}
-	return min(allowed, onDisk)
+	return allowed, onDisk
 }
 
 // expiry is when a part is Days old. The parts of a day that has ended expire together.
@@ -143,6 +147,9 @@ func (r *review) expiry(p *part) time.Time {
 		if other.day() == p.day() && (open == nil || open.day() != p.day()) && other.Until.After(until) {
 			until = other.Until
 		}
+	}
+	if i := slices.Index(r.parts, p) + 1; p.unreadable != nil && i < len(r.parts) && r.parts[i].Began.After(until) {
+		until = r.parts[i].Began // the times of its files are only a guess
 	}
 	return until.Add(time.Duration(r.o.Days) * oneDay)
 }
@@ -176,14 +183,24 @@ func (r *review) noteWarned() (err error) {
 	return err
 }
 
-// remove removes the oldest part. It is noted afterwards: the disk may be full.
+// remove lists a part as removed before it goes, so that a crash leaves no gap. A full disk may
+// take the list only afterwards.
 func (r *review) remove(p *part, why string) error {
-	r.o.Removed(Removal{p.name(), p.dir, p.First, p.Last, p.bytes, why})
+	left := gone{stretch: p.stretch, When: r.now.UTC(), Why: why}
+	if p.unreadable != nil {
+		left.Last = p.reach()
+	}
+	unlisted := noteGone(r.dir(), left)
 	if err := removePart(p); err != nil {
 		return err
 	}
-	r.parts, r.removed = r.parts[1:], r.removed+1
-	return noteGone(r.dir(), gone{stretch: p.stretch, When: r.now.UTC(), Why: why})
+	r.o.Removed(Removal{p.name(), p.dir, p.First, p.Last, p.bytes, why})
+	r.parts = slices.DeleteFunc(r.parts, func(other *part) bool { return other == p })
+	r.removed++
+	if unlisted != nil {
+		return noteGone(r.dir(), left)
+	}
+	return nil
 }
 
 // publish makes the Status, and passes new warnings on.
@@ -194,6 +211,7 @@ func (r *review) publish(failed error) {
 		topics, s.Warnings = append(topics, topic), append(s.Warnings, fmt.Sprintf(format, values...))
 	}
 	r.describeParts(&s, warn)
+	r.warnOfDisk(&s, warn)
 	s.NearlyFull = r.nearlyFull()
 	if s.NearlyFull && r.diskFull {
 		warn("space", "the journal's disk has less free than records.keep_free_bytes (%s), so the records get only %s; beyond that the oldest "+
@@ -204,6 +222,10 @@ func (r *review) publish(failed error) {
 	}
 	r.warnOfLedger(&s, warn)
 	r.mu.Lock()
+	s.Gaps = len(r.gaps.shown)
+	for _, g := range r.gaps.shown[:min(s.Gaps, maxNamed)] {
+		warn(fmt.Sprint("gap at ", g.First), "the daily records have a gap: %s", g)
+	}
 	if err := errors.Join(r.failure, failed); err != nil {
 		s.Failing = true
 		warn("failure", "the daily records cannot be updated: %v; check the journal's disk. Its entries stay in the "+
@@ -264,15 +286,6 @@ func (r *review) describeParts(s *Status, warn func(topic, format string, values
 				warn(p.day(), "the daily records of %s will be removed at %s (records.days = %d); to keep them, "+
 					"move them elsewhere: exchange records move",
 					p.name(), r.removalOf(p).UTC().Format(time.RFC3339), r.o.Days)
-			}
-		}
-		// Records begin somewhere: before the oldest part, only a fresh gap gets a warning.
-		if p.unreadable != nil || p.Lacks != nil && (i > 0 || p.Lacks.Why == whyNew && r.now.Sub(p.Lacks.To) < oneDay) {
-			s.Gaps++
-			if s.Gaps <= maxNamed && p.unreadable != nil {
-				warn(p.dir, "a part of the daily records cannot be read: %v; %s", p.unreadable, readTogether)
-			} else if s.Gaps <= maxNamed {
-				warn(p.dir, "the daily records have a gap: %s", p.Lacks)
 			}
 		}
 	}

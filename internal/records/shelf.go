@@ -23,6 +23,10 @@ type shelf struct {
 	named     *part // the first one that has given the name of its cluster
 	// replica: one of the places is the directory of a replica, and no copy.
 	replica bool
+	// scopes are those of the replicas. expected is the first entry that any of them should have, or
+	// 0 if none knows that.
+	scopes   []scope
+	expected uint64
 	// histories are the marks that the first place has filed, if that is a replica's directory.
 	histories []History
 	// broken says why journals cannot be read.
@@ -72,10 +76,13 @@ func loadShelf(places []string) (*shelf, error) {
 			return nil, fmt.Errorf("read the records in %s: %w", place, err)
 		}
 	}
-	for _, g := range s.gone {
-		if g.MovedTo != "" {
-			s.addParts(s.movedParts(g.MovedTo))
-		}
+	for _, folder := range movedFolders(s.gone) {
+		// An earlier program has not noted what was given up.
+		isGivenUp := func(p *part) bool { return sameHistory(s.runs, p.runs()) != nil }
+		s.addParts(slices.DeleteFunc(movedParts(s.gone, folder), isGivenUp))
+	}
+	for _, known := range s.scopes {
+		known.markDamaged(s.parts)
 	}
 	slices.SortStableFunc(s.bases, func(a, b *base) int { return cmp.Compare(a.at.Index, b.at.Index) })
 	slices.SortStableFunc(s.stretches, func(a, b storedStretch) int {
@@ -118,6 +125,9 @@ func (s *shelf) addPlace(dir string) error {
 	}
 	s.addParts(parts)
 	s.gone = slices.Concat(s.gone, readGone(dir), readGone(filepath.Join(dir, Dir)))
+	if isReplica(dir) {
+		s.addScope(filepath.Join(dir, Dir))
+	}
 	s.journal, s.unread = nil, unread
 	if unread == nil {
 		s.journal = view
@@ -126,6 +136,14 @@ func (s *shelf) addPlace(dir string) error {
 		s.broken = append(s.broken, unread)
 	}
 	return nil
+}
+
+func (s *shelf) addScope(dir string) {
+	known := readScope(dir)
+	s.scopes = append(s.scopes, known)
+	if first, _ := known.beginning(readGone(dir)); first != 0 {
+		s.expected = min(cmp.Or(s.expected, first), first)
+	}
 }
 
 func inspect(dir string) (view *journal.View, err error) {

@@ -197,9 +197,10 @@ func (r *Reader) Has(at consensus.Position) bool {
 	return false
 }
 
-// Reaches reports whether the records begin no later than behind an entry.
+// Reaches reports whether the records begin no later than after an entry, or should begin there.
 func (r *Reader) Reaches(entry uint64) bool {
-	return len(r.shelf.bases) > 0 && r.shelf.bases[0].at.Index <= entry
+	s := r.shelf
+	return len(s.bases) > 0 && s.bases[0].at.Index <= entry || s.expected != 0 && s.expected <= entry
 }
 
 // execute is apply, with a panic of the market as an error.

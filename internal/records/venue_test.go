@@ -132,11 +132,15 @@ func (r *member) start() {
 	r.keeper = NewKeeper(KeeperOptions{
 		JournalDir: r.dir, Venue: Venue{Cluster: "test", Limits: r.limits}, Policy: r.policy,
 		Now:      func() time.Time { return r.now },
-		Free:     func() int64 { return r.diskSize - sizeOf(r.t, filepath.Join(r.dir, Dir)) },
+		Free:     func() int64 { return r.diskSize - r.used() },
 		Warn:     func(warning string) { r.log = append(r.log, "warning: "+warning) },
 		Removed:  func(p Removal) { r.log = append(r.log, "removed: "+p.Session+" by "+p.Why) },
 		SetAside: func(a journal.Aside) { r.log = append(r.log, "set aside: "+a.Folder) },
 	})
+}
+
+func (r *member) used() int64 {
+	return sizeOf(r.t, filepath.Join(r.dir, Dir)) + sizeOf(r.t, filepath.Join(r.dir, config.StatementsDir))
 }
 
 func (r *member) restart() {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"os"
 	"path/filepath"
 
 	"exchange/consensus/journal"
@@ -33,39 +32,75 @@ func verifyAll(ctx context.Context, parts []*part, progress func(done, total int
 }
 
 // hasLeft tells whether the part was removed or moved since it was found.
-func (p *part) hasLeft() bool {
-	_, err := os.Stat(p.dir)
-	return errors.Is(err, os.ErrNotExist)
-}
+func (p *part) hasLeft() bool { return isAbsent(p.dir) }
 
 // verify checks the base, and that the entries lead from there to End. It returns the first fault.
 func (p *part) verify(m *meter) error {
-	if p.unreadable != nil {
-		return p.unreadable
-	}
-	if err := p.verifyMarket(m); err != nil {
+	if err := p.lacksEntries(); err != nil {
 		return err
 	}
 	c := cursor{at: p.Base, exact: true}
-	for _, f := range p.files {
-		if f.after != c.at.Index {
-			return fmt.Errorf("%s: the file with entries %d to %d is missing", p.dir, c.at.Index+1, f.after)
-		}
-		bytes := 0
-		failure, err := p.run(f).follow(m.ctx, &c, f.last, func(e *journal.Record) (err error) {
-			bytes += entryHeader + len(e.Payload)
-			if bytes >= 1<<20 {
-				bytes, err = 0, m.add(bytes)
-			}
-			return err
-		})
-		if err = errors.Join(failure, err, m.add(bytes)); err != nil {
+	for _, name := range p.dataFiles() {
+		if err := p.verifyFile(name, &c, m); err != nil {
 			return err
 		}
 	}
-	if c.at.Index != p.End.Index {
-		return fmt.Errorf("%s: the file with entries %d to %d is missing", p.dir, c.at.Index+1, p.End.Index)
-	} else if c.at != p.End {
+	return nil
+}
+
+// lacksFile returns the fault that shows without reading the base or the entries.
+func (p *part) lacksFile() error {
+	if p.unreadable == nil && p.Base.Index > 0 && p.infos[marketName] == nil {
+		return fmt.Errorf("%s is missing", filepath.Join(p.dir, marketName))
+	}
+	return p.lacksEntries()
+}
+
+func (p *part) lacksEntries() error {
+	if p.unreadable != nil {
+		return p.unreadable
+	}
+	at, next := p.Base.Index, p.End.Index
+	for _, f := range p.files {
+		if f.after != at {
+			next = f.after
+			break
+		}
+		at = f.last
+	}
+	if at != next {
+		return fmt.Errorf("%s: the file with entries %d to %d is missing", p.dir, at+1, next)
+	}
+	return nil
+}
+
+// lastIn returns the entry up to which one of the part's files leads.
+func (p *part) lastIn(name string) uint64 {
+	for _, f := range p.files {
+		if f.name == name {
+			return f.last
+		}
+	}
+	return p.Base.Index
+}
+
+// verifyFile reads one of the part's files, and moves the cursor from its beginning to its end.
+func (p *part) verifyFile(name string, c *cursor, m *meter) error {
+	if name == marketName {
+		return p.verifyMarket(m)
+	}
+	f, bytes := segmentFile{name, c.at.Index, p.lastIn(name)}, 0
+	failure, err := p.run(f).follow(m.ctx, c, f.last, func(e *journal.Record) (err error) {
+		bytes += entryHeader + len(e.Payload)
+		if bytes >= 1<<20 {
+			bytes, err = 0, m.add(bytes)
+		}
+		return err
+	})
+	if err = errors.Join(failure, err, m.add(bytes)); err != nil {
+		return err
+	}
+	if c.at.Index == p.End.Index && c.at != p.End {
 		return fmt.Errorf("%s: entry %d does not match the folder's description", p.dir, c.at.Index)
 	}
 	return nil
@@ -75,9 +110,6 @@ func (p *part) verify(m *meter) error {
 const entryHeader = 48
 
 func (p *part) verifyMarket(m *meter) error {
-	if p.Base.Index == 0 {
-		return nil
-	}
 	name := filepath.Join(p.dir, marketName)
 	f, _, err := openFile(name)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"math"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -27,9 +28,12 @@ const (
 	// trimEvery is how often the daily records, the archive of each day's log entries, are checked
 	// for days that must be removed because of their age or size.
 	trimEvery = 5 * time.Second
-	// longestFillPause is the longest pause between two attempts to fetch entries that are missing
+	// longestFillPause bounds the pause between two attempts to fetch entries that are missing
 	// from the daily records. The pause starts at trimEvery, and doubles after each failure.
-	longestFillPause = 5 * time.Minute
+	longestFillPause = 20 * time.Second
+	// recordsRest is how many times longer than a check or a failed attempt the next pause is at
+	// least, so that large records do not keep a disk or the network busy.
+	recordsRest = 5
 )
 
 // keptRecords has the replica's state for its daily records, the archive of each day's log entries
@@ -68,20 +72,32 @@ func (r *Replica) openRecords(on *replica.Config) {
 				Uint64("last_entry", p.Last).Int64("bytes", p.Bytes).Str("by", p.Why).Msg("daily records are removed")
 			r.ledger.Review()
 		},
+		Changed: func() {
+			r.ledger.Review()
+			r.records.fillNow()
+		},
 	})
 	on.Keeper = r.records.keeper
 }
 
-// watchRecords starts two goroutines, if the replica keeps daily records (package records). One
-// removes old days, and the other fetches missing entries from other replicas. The returned
-// function stops both, and waits for them.
+// fillNow starts the next attempt to fetch missing entries immediately.
+func (k *keptRecords) fillNow() {
+	select {
+	case k.wanted <- struct{}{}:
+	default:
+	}
+}
+
+// watchRecords starts three goroutines, if the replica keeps daily records (package records). They
+// remove old days, look for damage, and fetch missing entries from other replicas. The returned
+// function stops them, and waits for them.
 func (r *Replica) watchRecords() (stop func()) {
 	k := r.records.keeper
 	if k == nil {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	trimmed, filled := make(chan struct{}), make(chan struct{})
+	trimmed, scrubbed, filled := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	// The function "every" calls its argument "do" repeatedly, but only while the replica has
 	// loaded the replicated state. Each call returns the pause before the next call. A value on the
 	// channel wanted ends the pause early.
@@ -103,20 +119,36 @@ func (r *Replica) watchRecords() (stop func()) {
 		k.Trim()
 		return trimEvery
 	})
-	pause := trimEvery
-	go every(filled, r.records.wanted, func() time.Duration {
-		err := k.Fill(ctx, recordsPeers(r.cfg), r.recordsFilled)
-		pause = min(2*pause, longestFillPause)
-		if err == nil {
-			pause = trimEvery
-		} else {
-			r.log.Debug().Err(err).Msg("a gap in the daily records is not filled yet")
+	go every(scrubbed, nil, func() time.Duration {
+		began := time.Now()
+		if err := k.Scrub(ctx); err != nil && ctx.Err() == nil {
+			r.log.Warn().Err(err).Msg("the daily records cannot be checked; check the journal's disk")
+			return time.Minute
 		}
-		return pause
+		return min(max(trimEvery, recordsRest*time.Since(began)), time.Minute)
+	})
+	pause := trimEvery
+	var warned time.Time
+	go every(filled, r.records.wanted, func() time.Duration {
+		began := time.Now()
+		client := replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
+		defer client.CloseIdleConnections()
+		err := k.Fill(ctx, recordsPeers(r.cfg, client), r.recordsFilled)
+		if err == nil || ctx.Err() != nil {
+			pause = trimEvery
+			return pause
+		}
+		if pause == longestFillPause && time.Since(warned) >= time.Hour {
+			warned = time.Now()
+			r.log.Warn().Err(err).Msg("a gap in the daily records is not filled yet")
+		}
+		pause = min(2*pause, longestFillPause)
+		return min(max(pause, recordsRest*time.Since(began)), 5*time.Minute)
 	})
 	return func() {
 		cancel()
 		<-trimmed
+		<-scrubbed
 		<-filled
 	}
 }
@@ -129,8 +161,7 @@ func (r *Replica) recordsFilled(session string, first, last uint64) {
 
 // recordsPeers returns, for each other member, a function that downloads from that member's daily
 // records.
-func recordsPeers(c *config.Config) iter.Seq[records.Peer] {
-	client := replicaapi.NewClient(replicaapi.MemberOptions(c))
+func recordsPeers(c *config.Config, client *replicaapi.Client) iter.Seq[records.Peer] {
 	return eachSource(c, client, func(m config.Member) records.Peer {
 		return func(ctx context.Context, query url.Values) (io.ReadCloser, error) {
 			body, err := client.Download(ctx, c.Inner(m), replicaapi.RecordsPath+"?"+query.Encode())
@@ -146,6 +177,9 @@ func recordsPeers(c *config.Config) iter.Seq[records.Peer] {
 // for a part of the records (see recordsPeers), or for a list of the records that this replica has
 // (see mayLeave).
 func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
+	if r.records.keeper == nil && q.Has(records.HoldingsKey) {
+		return strings.NewReader("{}"), nil
+	}
 	if r.records.keeper == nil {
 		return nil, fmt.Errorf("%w: this replica keeps no daily records", replica.ErrGone)
 	}
@@ -153,8 +187,8 @@ func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", replica.ErrRequest, err)
 	}
-	if query.Has(holdingsKey) {
-		return r.answerHoldings()
+	if q.String() == records.HoldingsKey {
+		r.records.fillNow() // mayLeave asks in this way, and a member's removal may wait for the days
 	}
 	part, err := r.records.keeper.Answer(context.Background(), query)
 	if errors.Is(err, records.ErrNoPart) {

@@ -1,10 +1,7 @@
 package server
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
-	"io"
 	"strings"
 	"sync"
 	"time"
@@ -18,25 +15,8 @@ import (
 // background, which takes time. To avoid losing records, a running member may be removed only when
 // the other members have all of its daily records.
 
-// holdingsKey is the query parameter of replicaapi.RecordsPath that asks a replica which daily
-// records (journal entries of past days) it has. The answer is a records.Holdings.
-const holdingsKey = "holdings"
-
-// holdingsTimeout is how long a member may take to answer a request with holdingsKey.
+// holdingsTimeout is how long a member may take to say which daily records it has.
 const holdingsTimeout = 2 * time.Second
-
-// answerHoldings returns a JSON list of this replica's daily records (the journal entries of past
-// days). It also starts an attempt to fetch the missing ones, because the removal of a member may
-// be waiting for that.
-func (r *Replica) answerHoldings() (io.WriterTo, error) {
-	select {
-	case r.records.wanted <- struct{}{}:
-	default:
-	}
-	h, err := r.records.keeper.Holdings()
-	text, _ := json.Marshal(h) // encoding this type cannot fail
-	return bytes.NewReader(text), err
-}
 
 // mayLeave implements membership.Host.MayLeave. It returns an error if the member with the given id
 // has daily records (journal entries of past days) that no other member has. A member that does not
@@ -53,7 +33,7 @@ func (r *Replica) mayLeave(id int, down bool) (warning string, err error) {
 			continue
 		}
 		asking.Go(func() {
-			_, _ = client.Get(r.cfg.Inner(m), replicaapi.RecordsPath+"?"+holdingsKey, holdingsTimeout, &all[i])
+			_, _ = client.Get(r.cfg.Inner(m), replicaapi.RecordsPath+"?"+records.HoldingsKey, holdingsTimeout, &all[i])
 		})
 	}
 	asking.Wait()

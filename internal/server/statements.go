@@ -45,6 +45,7 @@ func (r *Replica) newLedgerReader() *ledger.Reader {
 		},
 		Journal: func(after uint64) (*journal.Reader, error) { return r.loop.ReadJournal(after) },
 		Lasting: func() uint64 { return r.loop.Lasting() },
+		Keeper:  func() *records.Keeper { return r.records.keeper },
 		Needed: func() (needed bool) {
 			if time.Since(asked) >= needEvery && r.loop.Lasting() != 0 {
 				asked = time.Now()

@@ -117,7 +117,7 @@ func recordsRefusal(err error) *refusal {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, ledger.ErrMaking):
+	case errors.Is(err, ledger.ErrMaking), errors.Is(err, ledger.ErrGap):
 		return refuse(fasthttp.StatusServiceUnavailable, "%v", err)
 	}
 	return refuse(fasthttp.StatusServiceUnavailable, "this replica cannot read its records: try another replica")

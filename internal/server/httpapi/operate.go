@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/internal/admin"
+	"exchange/internal/ledger"
 	"exchange/internal/membership"
 	"exchange/internal/server/leader"
 
@@ -64,6 +65,8 @@ func answerOperation(c *fasthttp.RequestCtx, result any, err error) {
 	case errors.As(err, new(admin.BadRequest)):
 		c.Error(err.Error(), fasthttp.StatusBadRequest)
 	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided), errors.Is(err, membership.ErrAgain):
+		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
+	case errors.Is(err, ledger.ErrGap):
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
 	default:
 		c.Error(err.Error(), fasthttp.StatusConflict)

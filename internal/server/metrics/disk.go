@@ -76,6 +76,8 @@ func recordsMetrics(s *records.Status) []metric {
 		flag("exchange_records_expiring", "1: the oldest day of the daily records expires within three days.", s.Expiring),
 		flag("exchange_records_nearly_full", "1: the oldest daily records will soon be removed "+
 			"for lack of space.", s.NearlyFull),
+		flag("exchange_records_disk_short", "1: the journal's disk is so full that older lists are refused, "+
+			"or that a day's only copy may be removed.", s.DiskShort),
 		gauge("exchange_records_gaps", "Gaps in this replica's daily records.", s.Gaps),
 		flag("exchange_records_failing", "1: entries cannot be added to the daily records, or old days "+
 			"cannot be removed.", s.Failing),

@@ -121,9 +121,12 @@ func (l *life) mount() error {
 	l.unmounted = 0
 	entries, err := os.ReadDir(dir + ".away")
 	for _, e := range entries {
-		err = errors.Join(err, os.Rename(filepath.Join(dir+".away", e.Name()), filepath.Join(dir, e.Name())))
+		failed := os.Rename(filepath.Join(dir+".away", e.Name()), filepath.Join(dir, e.Name()))
+		if !errors.Is(failed, fs.ErrExist) { // A replica with a new disk fetches the day, and moves it again.
+			err = errors.Join(err, failed)
+		}
 	}
-	return errors.Join(err, os.Remove(dir+".away"))
+	return errors.Join(err, os.RemoveAll(dir+".away"))
 }
 
 // backup takes a backup at a replica. Unless it fails or warns, it must have the newest trade. A

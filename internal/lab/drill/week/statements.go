@@ -8,9 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/ledger"
 	"exchange/internal/wait"
 )
 
@@ -88,7 +90,7 @@ func (w *week) pagedRows(ctx context.Context, firm string) (rows []admin.LedgerE
 			said, err = w.admin(ctx, args...)
 			page = admin.LedgerPage{}
 			err = errors.Join(err, json.Unmarshal(said, &page))
-			if err == nil && page.Missing != "" {
+			if err == nil && page.Missing != "" || err != nil && strings.Contains(err.Error(), ledger.ErrGap.Error()) {
 				wait.Sleep(ctx, surveyEvery)
 				return false
 			}

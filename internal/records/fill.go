@@ -1,0 +1,169 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"time"
+)
+
+// A replica fills its gaps in these steps:
+//
+//  1. It asks the other replicas what they have (holdings.go).
+//  2. After each start it widens its scope to the days that it should have too. That is how a
+//     replica with a new disk learns where the history begins.
+//  3. It fetches the part before the end of each gap, the newest gap first (fetch.go).
+//  4. A gap before the oldest part leaves the scope when it is older than Policy.Days, or when the
+//     last replica that had it has removed it.
+//  5. It removes the damaged parts that others have replaced.
+
+// agreeEvery is how often step 2 is repeated while another replica is down or has a gap.
+const agreeEvery = time.Minute
+
+// Fill fills the gaps as far as the peers have the entries. filled is told of each new part. The
+// error says why a gap remains. One goroutine at a time calls it.
+func (k *Keeper) Fill(ctx context.Context, peers iter.Seq[Peer], filled func(session string, first, last uint64)) error {
+	if !k.needsOthers() {
+		return nil
+	}
+	others := k.askOthers(ctx, peers)
+	s, remains := k.look()
+	if s != nil && (!k.agreed || s.first == 0) {
+		remains = k.agree(s, others)
+	}
+	var lost []uint64
+	for below := uint64(math.MaxUint64); ctx.Err() == nil; {
+		s, err := k.look()
+		if s == nil {
+			return errors.Join(remains, err)
+		}
+		g := s.gapBelow(below)
+		if g == nil {
+			k.mu.Lock()
+			k.lost = lost
+			k.mu.Unlock()
+			return errors.Join(remains, err, k.removeReplaced(s))
+		}
+		below = g.Last
+		switch {
+		case k.hasLapsed(s, g, others):
+			err = k.changeScope(func(s *scope) { s.First = g.Last + 1 })
+		case others.allLack(g.Last) && len(g.damaged) == 0:
+			lost = append(lost, g.Last)
+			err = fmt.Errorf("no other replica has entry %d", g.Last)
+		default:
+			err = k.fetchFromAny(ctx, peers, s, g, filled)
+		}
+		remains = errors.Join(remains, err)
+	}
+	return ctx.Err()
+}
+
+// needsOthers reports whether Fill has a reason to ask the other replicas.
+func (k *Keeper) needsOthers() bool {
+	if !hasBegun(k.o.JournalDir) {
+		return false
+	}
+	due := !k.agreed && k.o.Now().Sub(k.triedToAgree).Abs() >= agreeEvery
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return due && k.gaps.first > 1 || k.gaps.first == 0 || len(k.gaps.shown) > 0 || !k.shortage.since.IsZero()
+}
+
+// gapBelow returns the newest gap that ends before an entry and should be fetched, or nil.
+func (s *survey) gapBelow(entry uint64) *lack {
+	for _, g := range slices.Backward(s.gaps) {
+		if g.Last < entry && !g.left.retired() && !s.isUnmounted(&g) {
+			return &g
+		}
+	}
+	return nil
+}
+
+// agree is step 2. It needs the answers of half of the other replicas.
+func (k *Keeper) agree(s *survey, o others) error {
+	k.triedToAgree = k.o.Now()
+	first := s.first
+	if p := s.oldest(); p != nil {
+		first = cmp.Or(first, p.First)
+	} else if len(s.gaps) > 0 {
+		first = cmp.Or(first, s.gaps[0].Last+1)
+	}
+	if first == 0 || len(o.answers) < o.silent {
+		return nil
+	}
+	wanted, whole := o.archivedFrom(s), o.silent == 0
+	for _, h := range o.answers {
+		whole = whole && len(h.Gaps) == 0
+		for _, e := range h.readable() {
+			if e.Until.IsZero() || !k.isOld(e.Until) {
+				wanted = min(wanted, e.First)
+			}
+		}
+	}
+	first = min(first, max(wanted, s.floor))
+	err := k.changeScope(func(s *scope) { s.First = first })
+	k.agreed = whole && err == nil
+	return err
+}
+
+func (k *Keeper) isOld(until time.Time) bool {
+	return k.o.Now().Sub(until) > time.Duration(k.o.Days)*oneDay
+}
+
+// hasLapsed is the condition of step 4.
+func (k *Keeper) hasLapsed(s *survey, g *lack, o others) bool {
+	if !g.leading || g.next == nil || len(g.damaged) > 0 || len(archivesBefore(s.gone, g.Last)) > 0 {
+		return false
+	}
+	if k.isOld(g.To) && len(o.answers) >= o.silent && g.Last < o.archivedFrom(s) {
+		return true
+	}
+	return o.allLack(g.Last) && (g.left.Why != "" || o.anyRemoved(g.Last))
+}
+
+// fetchFromAny is step 3 for one part.
+func (k *Keeper) fetchFromAny(ctx context.Context, peers iter.Seq[Peer], s *survey, g *lack,
+	filled func(session string, first, last uint64)) (failed error) {
+	for peer := range peers {
+		p, err := k.fetch(ctx, peer, s, g)
+		if err == nil {
+			filled(p.name(), p.First, p.Last)
+			k.Trim()
+			return nil
+		}
+		failed = errors.Join(failed, err)
+	}
+	return cmp.Or(failed, errors.New("there is no other replica"))
+}
+
+// removeReplaced is step 5.
+func (k *Keeper) removeReplaced(s *survey) (err error) {
+	replaced := slices.DeleteFunc(slices.Clone(s.parts), func(p *part) bool { return !s.isReplaced(p) })
+	if len(replaced) == 0 {
+		return nil
+	}
+	for _, p := range replaced {
+		err = errors.Join(err, k.locked(func() error {
+			now, err := readPart(p.dir)
+			if err != nil || now.reach() != p.reach() || now.bytes != p.bytes {
+				return ignoreMissing(err) // the next survey decides again
+			}
+			return removePart(p)
+		}))
+	}
+	_, unseen := k.look()
+	return errors.Join(err, unseen)
+}
+
+// isReplaced reports whether a part is damaged, and sound parts of its day have all its entries.
+func (s *survey) isReplaced(p *part) bool {
+	if p.fault == "" || !slices.ContainsFunc(s.sound(), p.isOfDay) {
+		return false
+	}
+	return p.reach() == p.Base.Index || covers(filedIn(s.parts), min(max(p.First, s.first), p.reach()), p.reach())
+}

@@ -1,0 +1,348 @@
+package records
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"exchange/internal/config"
+	"exchange/testnet"
+)
+
+// tend does once what a replica does in the background, and returns why a gap remains.
+func (r *member) tend() error {
+	r.t.Helper()
+	var peers []Peer
+	for _, other := range r.replicas {
+		if other != r {
+			peers = append(peers, other.peer(nil))
+		}
+	}
+	r.keeper.Trim()
+	must(r.t, r.keeper.Scrub(r.t.Context()))
+	defer r.keeper.Trim()
+	return r.fillFrom(peers...)
+}
+
+// moveDays is exchange records move.
+func (r *member) moveDays(archive string, leave int) {
+	r.t.Helper()
+	closed, err := Closed(r.dir)
+	must(r.t, err)
+	_, err = UseArchive(r.dir, archive, false)
+	must(r.t, err)
+	for _, day := range closed[:max(len(closed)-leave, 0)] {
+		_, err := Move(r.t.Context(), day, archive, nil)
+		must(r.t, err)
+	}
+	must(r.t, MoveStatements(r.t.Context(), r.dir, archive))
+}
+
+// expectSound checks that the replica has every day, and shows neither a gap nor damage.
+func (r *member) expectSound() {
+	r.t.Helper()
+	all := r.open(r.dir)
+	r.expectWhole(all, Span{}, r.trades)
+	for day := 1; day <= r.day; day++ {
+		r.expectWhole(all, Span{Session: session(day)}, r.tradesOf(day, day))
+	}
+	faults, err := all.Verify(r.t.Context(), nil)
+	if s := r.keeper.Status(); err != nil || len(faults)+len(all.Gaps())+s.Gaps+len(r.logged("set aside")) > 0 {
+		r.t.Fatalf("%v, %v; gaps: %v; %+v; %v", faults, err, all.Gaps(), s, r.logged("set aside"))
+	}
+}
+
+// expectNoSilentLoss checks that each read is whole, or names a gap.
+func (r *member) expectNoSilentLoss() {
+	r.t.Helper()
+	all := r.open(r.dir)
+	for span, want := range map[Span][]trade{{}: r.trades, {Session: session(r.day)}: r.tradesOf(r.day, r.day)} {
+		if got, result := r.replay(all, span); len(result.Missing) == 0 && !slices.Equal(got, want) {
+			r.t.Fatalf("%+v: %d of %d trades, and no gap", span, len(got), len(want))
+		}
+	}
+}
+
+func (r *member) newDisk() {
+	must(r.t, r.journal.Close())
+	r.dir = scratch(r.t)
+	must(r.t, os.WriteFile(filepath.Join(r.dir, "epoch"), nil, 0o600))
+	r.start()
+	r.takeState()
+}
+
+// unevenDays plays days in which each replica takes its snapshots at other entries.
+func (v *venue) unevenDays(random *rand.Rand, days int) {
+	for day := range days {
+		if day > 0 {
+			v.newDay()
+		}
+		for range 2 + random.IntN(3) {
+			for _, r := range v.replicas {
+				v.trade(1 + random.IntN(30))
+				must(v.t, r.journal.SaveSnapshot(v.at, 1, 0, v.state()))
+				needed, _ := r.keeper.Keep(r.journal)
+				must(v.t, r.journal.Prune(2, needed))
+			}
+		}
+	}
+}
+
+// harmOne damages or deletes one file or folder. A seed takes the next kind, and draws the rest.
+func harmOne(t *testing.T, seed int, random *rand.Rand, dirs ...string) {
+	kinds := []string{noteName, marketName, "*.segment", "*-DAY*", "000*", goneName, scopeName, Dir, noteName, "*.segment"}
+	var names []string
+	for _, dir := range dirs {
+		must(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+			isKind, _ := filepath.Match(kinds[seed%len(kinds)], filepath.Base(path))
+			mayGo, _ := filepath.Match(filepath.Join(dirs[1], "*-DAY1"), path) // the oldest moved day
+			if isKind && !mayGo {
+				names = append(names, path)
+			}
+			return err
+		}))
+	}
+	if len(names) == 0 {
+		return // only a replica that has moved days has a list of them
+	}
+	name := names[random.IntN(len(names))]
+	content, isFolder := os.ReadFile(name)
+	must(t, os.RemoveAll(name))
+	how := random.IntN(3)
+	t.Log(name, how)
+	if isFolder != nil || how == 0 {
+		return
+	}
+	at := random.IntN(len(content))
+	content[at] ^= 1 << random.IntN(8)
+	if how == 1 {
+		content = content[:at]
+	}
+	must(t, os.WriteFile(name, content, 0o600))
+}
+
+func TestAnyOneFileOfTheRecordsIsRepaired(t *testing.T) {
+	t.Parallel()
+	seeds := 10
+	if testnet.Long {
+		seeds = 60 // Seed 40 found that a day with a damaged note was removed for its age.
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(uint64(seed), 1))
+			v := newVenue(t, 2, smallSegments)
+			weak, archives := v.replicas[0], []string{scratch(t), scratch(t)}
+			v.unevenDays(random, 4)
+			for i, r := range v.replicas {
+				r.moveDays(archives[i], random.IntN(4))
+				must(t, r.tend())
+			}
+			harmOne(t, seed, random, filepath.Join(weak.dir, Dir), archives[0])
+			if random.IntN(2) == 0 {
+				weak.restart()
+			}
+			weak.expectNoSilentLoss()
+			if random.IntN(2) == 0 { // the replica files more entries before it notices
+				v.unevenDays(random, 1+random.IntN(2))
+				weak.expectNoSilentLoss()
+			}
+			must(t, weak.tend())
+			weak.expectSound()
+			v.unevenDays(random, 2)
+			weak.moveDays(archives[0], 0)
+			must(t, weak.tend())
+			weak.expectSound()
+		})
+	}
+}
+
+func TestDamageThatChangesNoTimeIsFoundAndShown(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 1, smallSegments)
+	r := v.replicas[0]
+	v.days(4, 60)
+	must(t, r.tend())
+	files, _ := filepath.Glob(filepath.Join(r.folder(2), "*", marketName))
+	whole, _ := os.ReadFile(files[0])
+	before, _ := os.Stat(files[0])
+	flip(t, files[0])
+	must(t, os.Chtimes(files[0], before.ModTime(), before.ModTime()))
+	v.now = v.now.Add(scrubEvery)
+	err, day := r.tend(), v.open(r.dir).Days()[1]
+	awaits, _ := r.keeper.Awaits(day.First, day.Last)
+	if err == nil || r.keeper.Status().Gaps != 1 || len(day.Missing) != 1 || !awaits || len(r.logged("is damaged")) != 1 {
+		t.Fatalf("%v; %+v; %v", err, day, r.log)
+	}
+	must(t, os.WriteFile(files[0], whole, 0o600)) // from a backup
+	must(t, os.Chtimes(files[0], firstMorning, firstMorning))
+	must(t, r.tend())
+	r.expectSound()
+}
+
+func TestANewDiskGetsDaysOfAnyAge(t *testing.T) {
+	t.Parallel()
+	for _, hasArchive := range []bool{true, false} {
+		v := newVenue(t, 2, smallSegments)
+		one, two, archive := v.replicas[0], v.replicas[1], scratch(t)
+		v.unevenDays(rand.New(rand.NewPCG(1, 1)), 6)
+		one.moveDays(scratch(t), 1)
+		two.moveDays(archive, 1)
+		two.policy.Days = 2
+		two.newDisk()
+		err := two.tend()
+		if awaits, _ := two.keeper.Awaits(1, 2); err == nil || !awaits {
+			t.Fatalf("the old days are no gap: %v", err)
+		}
+		v.expectGap(v.open(two.dir), Span{}, "exchange records move")
+		if !hasArchive {
+			archive = scratch(t)
+		}
+		two.moveDays(archive, 1)
+		if hasArchive {
+			v.expectWhole(v.open(two.dir), Span{}, v.trades)
+		}
+		must(t, two.tend())
+		two.expectSound()
+	}
+}
+
+func TestAMissingArchiveIsAnError(t *testing.T) {
+	t.Parallel()
+	v, stranger := newVenue(t, 1, smallSegments), newVenue(t, 1, smallSegments)
+	r, archive, foreign := v.replicas[0], filepath.Join(scratch(t), "archive"), scratch(t)
+	stranger.now = stranger.now.Add(1)
+	stranger.days(4, 60)
+	stranger.replicas[0].moveDays(foreign, 0)
+	v.days(5, 60)
+	r.moveDays(archive, 2)
+	must(t, errors.Join(os.Rename(archive, archive+"-2"), os.Mkdir(archive, 0o700)))
+	if _, err := UseArchive(r.dir, archive, false); !errors.Is(err, ErrMissingArchive) {
+		t.Errorf("an empty mount point: %v", err)
+	}
+	if a, err := UseArchive(r.dir, foreign, false); err != nil || a.Found > 0 || len(a.Missing) != 1 {
+		t.Errorf("another cluster's archive: %+v, %v", a, err)
+	}
+	r.moveDays(scratch(t), 1)
+	must(t, r.tend())
+	v.expectGap(v.open(r.dir), Span{}, "mount its disk")
+	if _, copied := r.copyOf(0, func() {}); r.keeper.Status().Gaps != 1 || len(copied.Gaps) != 1 {
+		t.Errorf("%+v; a backup: %+v", r.keeper.Status(), copied)
+	}
+	if a, err := UseArchive(r.dir, archive+"-2", false); err != nil || a.Found != 2 || len(a.Missing) > 0 {
+		t.Errorf("the archive at another path: %+v, %v", a, err)
+	}
+	must(t, r.tend())
+	r.expectSound()
+
+	must(t, os.RemoveAll(archive+"-2"))
+	_, err := UseArchive(r.dir, archive+"-2", true)
+	must(t, errors.Join(err, r.tend()))
+	v.expectWhole(v.open(r.dir), Span{}, v.tradesOf(3, v.day))
+}
+
+// addFile adds a file that counts with its size, and takes no memory.
+func addFile(t *testing.T, name string, size int64) string {
+	must(t, os.MkdirAll(filepath.Dir(name), 0o700))
+	must(t, errors.Join(os.WriteFile(name, nil, 0o600), os.Truncate(name, size)))
+	return name
+}
+
+func (r *member) addStatements(t *testing.T, first uint64) string {
+	name := fmt.Sprint(partName(first), "-", first, config.StatementsSuffix)
+	return addFile(t, filepath.Join(r.dir, config.StatementsDir, name), leastRoom)
+}
+
+// largeDays makes each of three finished days count as leastRoom at each replica.
+func largeDays(t *testing.T) (v *venue, one, two *member) {
+	v = newVenue(t, 2, smallSegments)
+	v.days(4, 60)
+	for _, r := range v.replicas {
+		for day := 1; day <= 3; day++ {
+			parts, _ := findParts(r.folder(day))
+			addFile(t, filepath.Join(parts[0].dir, "ballast"), leastRoom)
+		}
+		must(t, r.tend())
+	}
+	return v, v.replicas[0], v.replicas[1]
+}
+
+func (r *member) leaveFree(bytes int64) { r.diskSize = r.used() + bytes }
+
+func (r *member) expectRemoved(days ...int) {
+	r.t.Helper()
+	var want []string
+	for _, day := range days {
+		want = append(want, "removed: "+session(day)+" by "+whyDiskShort)
+	}
+	if got := r.logged("removed: "); !slices.Equal(got, want) {
+		r.t.Fatalf("%q, want %q", got, want)
+	}
+}
+
+func TestAShortDiskLosesFirstWhatComesBack(t *testing.T) {
+	t.Parallel()
+	v, one, two := largeDays(t)
+	must(t, os.RemoveAll(two.folder(1)))
+	older, newer := one.addStatements(t, 1), one.addStatements(t, 2)
+	one.leaveFree(one.policy.KeepFree - 1<<20)
+	must(t, one.tend())
+	one.expectRemoved()
+	if !isAbsent(older) || isAbsent(newer) || !one.keeper.LacksRoomForStatements() {
+		t.Errorf("the older file for statements has not gone first: %v", one.log)
+	}
+	one.leaveFree(one.policy.KeepFree / 2)
+	must(t, one.tend())
+	one.expectRemoved(2, 3)
+	if err := one.tend(); err == nil || !one.keeper.Status().DiskShort || one.keeper.Status().Gaps != 1 {
+		t.Errorf("%v; %+v", err, one.keeper.Status())
+	}
+	v.expectGap(v.open(one.dir), Span{}, "free the disk")
+	one.leaveFree(2 * one.policy.KeepFree)
+	must(t, one.tend())
+	one.expectSound()
+	if one.keeper.Status().DiskShort {
+		t.Errorf("%+v", one.keeper.Status())
+	}
+}
+
+func TestTheLastCopyGoesOnlyAfterAnAlarm(t *testing.T) {
+	t.Parallel()
+	v, one, two := largeDays(t)
+	for _, r := range v.replicas {
+		r.leaveFree(r.policy.KeepFree - 1<<20)
+		r.keeper.Trim()
+	}
+	for _, r := range v.replicas {
+		must(t, r.tend())
+		r.expectRemoved()
+		if len(r.logged("free the disk now")) != 1 {
+			t.Errorf("%v", r.log)
+		}
+	}
+	two.leaveFree(two.policy.journalReserve() - 1<<20)
+	two.keeper.Trim()
+	two.expectRemoved(1)
+	v.now = v.now.Add(leastAlarm)
+	must(t, one.tend())
+	one.expectRemoved(1)
+	v.expectWhole(v.open(one.dir), Span{}, v.tradesOf(2, v.day))
+}
+
+func TestStatementsFollowTheirDays(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 1, smallSegments)
+	r := v.replicas[0]
+	v.days(3, 5)
+	moved, stays := r.addStatements(t, 1), r.addStatements(t, v.at.Index-1)
+	r.addStatements(t, v.at.Index)
+	r.moveDays(scratch(t), 0)
+	if left := olderStatements(r.dir); isAbsent(moved) || len(left) != 1 || left[0].path != stays {
+		t.Errorf("the journal's disk has %+v", left)
+	}
+	r.expectSound()
+}
