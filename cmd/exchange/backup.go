@@ -27,6 +27,10 @@ type copied struct {
 	Bytes    int64    `json:"snapshot_bytes"`
 	Warnings []string `json:"warnings"`
 	Days     int      `json:"record_days"` // in the folder records
+	// Time is that of the last entry. ClusterIndex is the last entry of the running cluster when the
+	// backup began; it is absent if no replica has answered.
+	Time         time.Time `json:"time,omitzero"`
+	ClusterIndex uint64    `json:"cluster_index,omitempty"`
 }
 
 const allowGapsHelp = "continue even if older reports, feed messages or daily records are missing or damaged"
@@ -40,7 +44,9 @@ func backupCommand() *cobra.Command {
 		Long: `Writes a self-contained journal: the newest snapshot, all later entries that are on disk now, the
 archive, the older client order ids, the daily records, and a manifest with their checksums. If anything that a
 replica needs to start is missing or damaged, the command reports it and writes nothing (exit status 1). exchange
-journal verify checks a backup, exchange replay --journal shows what is in it, and exchange restore puts it back.`,
+journal verify checks a backup, exchange replay --journal shows what is in it, and exchange restore puts it back.
+
+The command prints the time of the last entry. With -c, it warns if the replica is behind a running cluster.`,
 		Example: "  exchange backup -c replica-2.toml -o /backup/2027-01-31\n  exchange backup -c replica-2.toml -o /backup/noon --records 2",
 		RunE: func(c *cobra.Command, _ []string) error {
 			from, err := journalOf(dir, config)
@@ -57,6 +63,9 @@ journal verify checks a backup, exchange replay --journal shows what is in it, a
 			o.Config, err = configIfNamed(config)
 			if err != nil {
 				return err
+			}
+			if o.Config != nil {
+				o.Present = presentForBackup(*o.Config)
 			}
 			return copyAndSay(c.OutOrStdout(), backup.Write, from, to, o, asJSON)
 		},
@@ -194,9 +203,11 @@ func copyAndSay(out io.Writer, do copier, from, to string, o backup.Options, asJ
 		return damaged(err)
 	}
 	if asJSON {
-		return printJSON(out, copied{"exchange.backup/v1", from, to, r.Snapshot, r.Index, r.SnapshotBytes, append([]string{}, r.Warnings...), r.RecordDays})
+		return printJSON(out, copied{"exchange.backup/v1", from, to, r.Snapshot, r.Index, r.SnapshotBytes, append([]string{}, r.Warnings...), r.RecordDays,
+			r.Time, o.Present.Applied})
 	}
 	fmt.Fprintf(out, "%s has the state up to entry %d\n", to, r.Index)
+	printBackupTime(out, r.Time)
 	printWarnings(out, r.Warnings)
 	return nil
 }

@@ -4,10 +4,15 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
+	"strings"
+	"time"
 
 	"exchange/internal/backup"
+	"exchange/internal/config"
 	"exchange/internal/inspect"
+	"exchange/internal/records"
 
 	"github.com/spf13/cobra"
 )
@@ -22,6 +27,7 @@ type journalFindings struct {
 	Damage    []journalDamage `json:"damage"`
 	Kind      backup.Kind     `json:"kind"`
 	Warnings  []string        `json:"warnings"`
+	Time      time.Time       `json:"time,omitzero"` // of a backup's last entry
 }
 
 type journalDamage struct {
@@ -39,8 +45,8 @@ func journalVerifyCommand() *cobra.Command {
 		Use: "verify", Short: "Check every byte of a journal or a backup", Args: cobra.NoArgs,
 		Long: `Reads all segments and snapshots, the archive and the older client order ids, and verifies their
 checksums. It loads the state to see whether a file that it needs is missing. A backup is compared with its manifest.
-Each damaged place is printed with the entries that are affected. A replica repairs its journal from the other
-replicas when it starts. Exit status 1 if anything is damaged or missing.`,
+Each damaged place is printed with the entries that are affected. A replica repairs its journal and its daily
+records from the other replicas. Exit status 1 if anything is damaged or missing.`,
 		Example: "  exchange journal verify -c replica-1.toml\n  exchange journal verify --dir /backup/2027-01-31",
 		RunE: func(c *cobra.Command, _ []string) error {
 			dir, err := journalOf(place.dir, place.config)
@@ -77,15 +83,22 @@ func notSound(dir string, r *backup.Report) error {
 		return fmt.Errorf("the backup in %s is damaged in %d places; copy it again from its source, or use another backup", dir, len(r.Faults))
 	}
 	advice := "start its replica while the others run: it takes the entries from them"
-	if slices.ContainsFunc(r.Faults, func(f backup.Fault) bool { return !f.InSegment }) {
+	isIn := func(folder string) bool {
+		return slices.ContainsFunc(r.Faults, func(f backup.Fault) bool { return strings.HasPrefix(f.File, filepath.Join(dir, folder)) })
+	}
+	if isIn(config.ArchiveDir) || isIn(config.IDsDir) {
 		advice += ". Before that, move damaged files of the archive and the ids away: it fetches those too"
+	}
+	if isIn(records.Dir) {
+		advice += ". It replaces damaged daily records in the background, and exchange status shows a gap until then. " +
+			"If no other replica has the day, replace its folder from a backup"
 	}
 	return fmt.Errorf("the journal in %s is damaged in %d places; %s", dir, len(r.Faults), advice)
 }
 
 func findingsOf(dir string, r *backup.Report) *journalFindings {
 	f := &journalFindings{Schema: "exchange.journal-verify/v1", Journal: dir, First: r.First, Last: r.Last, Snapshots: r.Snapshots,
-		Damage: []journalDamage{}, Kind: r.Kind, Warnings: append([]string{}, r.Warnings...)}
+		Damage: []journalDamage{}, Kind: r.Kind, Warnings: append([]string{}, r.Warnings...), Time: r.Time}
 	for _, d := range r.Faults {
 		f.Damage = append(f.Damage, journalDamage{d.First, d.Last, d.File, d.Offset, d.Found})
 	}
@@ -109,5 +122,6 @@ func printFindings(out io.Writer, dir string, r *backup.Report) {
 	} else if len(r.Faults) == 0 {
 		fmt.Fprintln(out, "  no damage")
 	}
+	printBackupTime(out, r.Time)
 	printWarnings(out, r.Warnings)
 }

@@ -35,14 +35,16 @@ import (
 type Copied struct {
 	Snapshot      uint64 // entry of the snapshot that it begins with; 0: none
 	SnapshotBytes int64
-	Index         uint64 // last entry
-	RecordDays    int    // days in its records
+	Index         uint64    // last entry
+	Time          time.Time // of the market after that entry; zero: not known
+	RecordDays    int       // days in its records
 	Warnings      []string
 }
 
 // Write makes a backup in a new directory. The replica may run. The error is a *NotWhole if the
 // source lacks something.
 func Write(ctx context.Context, from, to string, o Options) (*Copied, error) {
+	awaitPresent(ctx, from, o.Present.Applied)
 	return copyDir(ctx, from, to, o, Backup)
 }
 
@@ -139,6 +141,11 @@ func (s *source) copyAll(ctx context.Context, j *journal.Journal, to string) (*C
 	} else if c.Index != s.manifest.Index {
 		s.fault(s.dir, "the entries end at %d, and the manifest has %d", c.Index, s.manifest.Index)
 	}
+	c.Time = n.time
+	if s.manifest != nil {
+		c.Time = s.manifest.Time
+	}
+	s.comparePresent(c)
 	if err := s.copyBeside(ctx, to); err != nil {
 		return nil, err
 	}
@@ -238,6 +245,6 @@ func (s *source) seal(ctx context.Context, j *journal.Journal, to string, c *Cop
 		return err
 	}
 	m := manifest{Format: manifestFormat, Cluster: s.cluster, ClusterID: s.clusterID, Written: time.Now().UTC().Truncate(time.Second),
-		Snapshot: c.Snapshot, Index: c.Index, Warnings: c.Warnings}
+		Snapshot: c.Snapshot, Index: c.Index, Time: c.Time, Warnings: c.Warnings}
 	return errors.Join(m.write(ctx, to, s.progress("bytes listed in the manifest")), unlock())
 }

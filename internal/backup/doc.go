@@ -14,6 +14,7 @@
 //	copy.go      Write and Restore
 //	verify.go    Verify, and the checks of a journal
 //	needs.go     whether the archive and the ids have what the state needs
+//	present.go   warns if the replica is behind its running cluster
 //	records.go   the days of orders and trades
 //	identity.go  which cluster a backup belongs to, and the ids of restored clusters
 //	members.go   warns if the backup's members are not those of the configuration

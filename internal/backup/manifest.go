@@ -37,6 +37,8 @@ type manifest struct {
 	Written   time.Time `json:"written"`
 	Snapshot  uint64    `json:"snapshot_index"`
 	Index     uint64    `json:"index"`
+	// Time is that of the market after the last entry.
+	Time time.Time `json:"time,omitzero"`
 	// Warnings are those of Write. Verify and Restore repeat them.
 	Warnings []string `json:"warnings,omitempty"`
 	Files    []file   `json:"files"`

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"exchange/book"
 	"exchange/consensus"
@@ -79,6 +80,7 @@ func (s *source) checkNeeds(ctx context.Context) error {
 type needs struct {
 	archived []archive.Source
 	ids      []uint64
+	time     time.Time // of the state's last command
 }
 
 // needsOf loads the state at the end of a journal. The snapshot alone does not tell what is needed:
@@ -120,7 +122,7 @@ func (s *source) replay(ctx context.Context, cfg *config.Config, snapshot *journ
 	err = s.eachRecord(ctx, j, after, "entries executed", func(r journal.Record) error {
 		return cannotLoad(stored.Apply(r.Payload))
 	})
-	return needs{stored.Archived(), stored.IDFiles()}, err
+	return needs{stored.Archived(), stored.IDFiles(), stored.Time()}, err
 }
 
 // load gives the state of a snapshot, and its entry; nil: it is that of another application.

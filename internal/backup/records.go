@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"strings"
@@ -26,10 +27,14 @@ func (s *source) copyRecords(ctx context.Context, to string, snapshot uint64) (d
 	for _, fault := range copied.Faults {
 		s.noteInRecords(strings.ReplaceAll(fault.Error(), filepath.Join(to, records.Dir), filepath.Join(s.dir, records.Dir)))
 	}
-	for _, gap := range copied.Gaps {
+	s.warnOfGaps(copied.Gaps)
+	return copied.Days, err
+}
+
+func (s *source) warnOfGaps(gaps []records.Gap) {
+	for _, gap := range gaps {
 		s.warnOnce("the daily records have a gap: " + gap.String())
 	}
-	return copied.Days, err
 }
 
 // checkRecords reads the records of a directory without a manifest.
@@ -38,7 +43,9 @@ func (s *source) checkRecords(ctx context.Context) error {
 	for _, fault := range faults {
 		s.noteInRecords(fault.Error())
 	}
-	return err
+	gaps, unread := records.Missing(s.dir)
+	s.warnOfGaps(gaps)
+	return cmp.Or(err, unread)
 }
 
 // noteInRecords decides whether damage in the records is a fault. A backup that agrees with its

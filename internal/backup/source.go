@@ -24,6 +24,8 @@ type Options struct {
 	AllowGaps bool
 	// RecordDays is how many of the newest days of records are copied. 0: all; NoRecords: none.
 	RecordDays int
+	// Present lets Write warn of a replica that is behind its cluster.
+	Present Present
 	// FromCluster lets Restore take a backup of the cluster with that name or id.
 	FromCluster string
 	// Progress, if not nil, is told how far a step is.

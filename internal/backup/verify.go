@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"exchange/consensus/journal"
 )
@@ -17,6 +18,7 @@ type Report struct {
 	Kind        Kind
 	First, Last uint64 // entries; Last below First: there are none
 	Snapshots   int
+	Time        time.Time // of a backup's last entry; zero: not known
 }
 
 // Verify reads every byte of a replica's directory or of a backup. Faults are in the report; an
@@ -36,6 +38,9 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 			s.checkEmpty()
 		}
 		r.Findings, r.Kind = s.Findings, s.kind
+		if s.manifest != nil {
+			r.Time = s.manifest.Time
+		}
 		if s.view != nil {
 			r.First, r.Last, r.Snapshots = s.view.First().Index+1, s.view.Last().Index, len(s.view.Snapshots())
 		}

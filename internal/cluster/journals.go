@@ -45,6 +45,8 @@ type Present struct {
 	// History is when the history of the replicas that have a leader began, ns since the Unix
 	// epoch; 0: it is the first one.
 	History int64
+	// Quorum says that one of the replicas reaches a majority of the voters.
+	Quorum bool
 }
 
 // AskPresent asks the replicas of a configuration how far they are.
@@ -65,6 +67,7 @@ func AskPresent(cfg *config.Config) (p Present) {
 	for range members {
 		a := <-answers
 		p.History = max(p.History, a.History)
+		p.Quorum = p.Quorum || a.Quorum
 		if a.Applied > p.Applied {
 			p.Applied, p.FeedSession = a.Applied, a.FeedSession
 		}
@@ -82,6 +85,7 @@ func presentAt(cfg *config.Config, m config.Member) (p Present) {
 	}
 	if s.ClusterID == "" || s.ClusterID == cfg.ClusterID() {
 		p.Applied, p.FeedSession = s.AppliedIndex, s.FeedSession
+		p.Quorum = s.Majority
 	}
 	return p
 }

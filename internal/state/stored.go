@@ -4,6 +4,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/config"
@@ -36,6 +37,14 @@ func LoadStored(cfg *config.Config, snapshot io.Reader) (_ *Stored, err error) {
 func (s *Stored) Apply(entry []byte) (err error) {
 	defer PanicAsError(&err)
 	return s.staged.Replay(Payload(entry), math.MaxUint64)
+}
+
+// Time returns the time of the last command, or the zero time if there was none.
+func (s *Stored) Time() time.Time {
+	if s.staged.Market.Time() == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, s.staged.Market.Time()).UTC()
 }
 
 // IDFiles returns the marks of the files of older ids that the state needs. Those that were sealed
