@@ -27,8 +27,8 @@ type copied struct {
 	Bytes    int64    `json:"snapshot_bytes"`
 	Warnings []string `json:"warnings"`
 	Days     int      `json:"record_days"` // in the folder records
-	// Time is that of the last entry. ClusterIndex is the last entry of the running cluster when the
-	// backup began; it is absent if no replica has answered.
+	// Time is that of the last entry. ClusterIndex is the last entry of the running cluster when
+	// the backup began; it is absent if no replica has answered.
 	Time         time.Time `json:"time,omitzero"`
 	ClusterIndex uint64    `json:"cluster_index,omitempty"`
 }

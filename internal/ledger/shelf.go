@@ -108,7 +108,7 @@ func (h *shelf) remove(g *segment) {
 	h.mu.Lock()
 	h.segments = slices.DeleteFunc(h.segments, func(other *segment) bool { return other == g })
 	h.mu.Unlock()
-	// A link into an archive that is missing stays, so that its file counts again when that is back.
+	// A link into a missing archive stays, so that its file counts again when that is back.
 	if _, err := os.Stat(g.path(h.dir)); err == nil && g.draft == nil {
 		os.Remove(g.path(h.dir)) // one that stays is removed at the next start
 	}

@@ -9,8 +9,7 @@
 // A process on another host follows a running replica with a Follower (follower.go), which reads
 // what the replica's Sender writes (sender.go). The replica follows itself with a Tail.
 //
-// A replica finds its gaps (survey.go, scrub.go), and fills them from its archives (archives.go)
-// or from other replicas (fill.go).
+// A replica finds its gaps with Keeper.Scrub, and fills them from other replicas with Keeper.Fill.
 //
 // # Terms
 //
@@ -29,7 +28,7 @@
 //	        market                            the base: book.Market.AppendSnapshot
 //	        1001-52000.segment                entries, as a segment of the journal
 //	JOURNAL/records/gone                      the parts that were removed or moved    gone.go
-//	JOURNAL/records/scope                     what the records should have            scope.go
+//	JOURNAL/records/scope                     what the records should have
 //	*.new, *.old                              is being written, or removed; readers pass over it
 //
 // A day has several parts only after a gap, or if it is large. Its first base is the journal's last

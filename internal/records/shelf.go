@@ -23,8 +23,8 @@ type shelf struct {
 	named     *part // the first one that has given the name of its cluster
 	// replica: one of the places is the directory of a replica, and no copy.
 	replica bool
-	// scopes are those of the replicas. expected is the first entry that any of them should have, or
-	// 0 if none knows that.
+	// scopes are those of the replicas. expected is the first entry that any of them should have,
+	// or 0 if none knows that.
 	scopes   []scope
 	expected uint64
 	// histories are the marks that the first place has filed, if that is a replica's directory.
