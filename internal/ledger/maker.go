@@ -114,6 +114,7 @@ func (m *maker) review(ctx context.Context) error {
 	}
 	m.loaded, m.answered, m.reviewedAt = true, asked, time.Now()
 	m.filling.Store(true)
+	m.shelf.loadMoved()
 	for _, g := range m.takeDamaged() {
 		m.shelf.remove(g)
 	}
@@ -139,7 +140,7 @@ func (m *maker) review(ctx context.Context) error {
 
 // fill makes the segments of a hole, as far as the records have its entries.
 func (m *maker) fill(ctx context.Context, all *records.Reader, after, last uint64) error {
-	for after < last && m.start(all, after, last) {
+	for after < last && m.mayFill() && m.start(all, after, last) {
 		if err := m.advance(ctx, last); err != nil {
 			return err
 		}
