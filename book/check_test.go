@@ -87,7 +87,7 @@ func (m *Market) check() error {
 			return fmt.Errorf("session %d has %d open orders, counted are %d", n, open[n], m.sessions.All[n].OpenOrders)
 		}
 	}
-	return errors.Join(m.checkExposure(), m.checkFunds(), m.checkWaiting(), m.checkLists())
+	return errors.Join(m.checkExposure(), m.checkFunds(), m.checkWaiting(), m.checkLists(), m.checkCustomers())
 }
 
 // checkLists checks that each session's lists have exactly its open orders, sorted by order id.

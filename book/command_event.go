@@ -338,6 +338,12 @@ const (
 	// ShareOfFieldChangesFull means that the participant has used its quota of the day's changes to
 	// the optional fields of orders that have traded (trade_fields.go).
 	ShareOfFieldChangesFull
+	// AccountInvalid means that an order's account does not pass IsAccount. AccountFixed refuses a
+	// request that would give an omnibus participant's order to another customer.
+	AccountInvalid
+	AccountFixed
+	// OmnibusWithOrders refuses a change of AccountTerms.Omnibus while orders are open.
+	OmnibusWithOrders
 	reasons
 )
 

@@ -133,6 +133,10 @@ var reasonTexts = [reasons]string{
 	NoAuction:      "its auction does not take place",
 	InstrumentBusy: "a large order is being executed: try again, or halt the instrument",
 
+	AccountInvalid:    "account must have 1 to 40 printable ASCII characters",
+	AccountFixed:      "the account of an omnibus participant's order cannot change",
+	OmnibusWithOrders: "omnibus cannot change while the participant has open orders: cancel them first",
+
 	BeyondOrderLimit: "the price is beyond what an order of the trade allows",
 	NotCovered:       "cover is required, and the trade no longer moves the balances of a participant",
 }

@@ -40,7 +40,7 @@
 //	market_lookahead.go          prefetching for the next commands
 //	rules_version.go             cluster versions, and the change to a newer version
 //	rules_names.go               the name of each rule of versions 14 and 15
-//	rules_names_16.go            the name of each rule of version 16
+//	rules_names_16*.go           the name of each rule of version 16
 //	rules_names_to_13.go         the name of each rule of the earlier versions
 //	old_rules_*.go               code that only journals of earlier versions reach
 //
@@ -82,6 +82,8 @@
 //
 //	order.go, order_open.go      an open order; queries about the open orders
 //	order_lists.go               each session's lists of open orders
+//	order_customers.go           the lists of an omnibus participant's customers
+//	order_account.go             an order's account
 //	order_describe.go            an order's optional fields; order_details*.go store them
 //	order_limits.go              checks against limits; order_value_limits.go for each fill
 //	order_funds.go               checks against funds; order_fees.go has the fees
@@ -142,6 +144,7 @@
 //	reference_decimals.go        an instrument's decimals; reference_currencies.go its currencies
 //	reference_participants.go    participants and sessions
 //	reference_persons.go         a participant's name goes to a new person
+//	reference_omnibus.go         a participant whose accounts are different customers
 //	operator.go                  operators' actions; operator_audit_*.go keep the audit log
 //	operator_history.go          new ids and sequence numbers after a restore or a takeover
 //	operator_set_aside.go        commands that the replicas could not execute

@@ -50,7 +50,7 @@ type feeSchedule struct {
 }
 
 // AccountTerms has the exceptions that an operator has made for a participant: its own fee rates,
-// and an exemption from required buying power.
+// an exemption from required buying power, and the meaning of its orders' accounts.
 type AccountTerms struct {
 	// Maker applies only if OwnMaker is true, and Taker only if OwnTaker is true. Such a rate
 	// replaces the instrument's rate in every instrument that has fees.
@@ -60,6 +60,9 @@ type AccountTerms struct {
 	// WithoutCover lets the participant trade without being pre-funded, even if the market requires
 	// buying power.
 	WithoutCover bool `record:"without_cover"`
+	// Omnibus says that the accounts of the participant's orders are different customers
+	// (reference_omnibus.go). It needs cluster version 16.
+	Omnibus bool `record:"omnibus"`
 }
 
 // rates returns the fee rates that the participant pays in an instrument with the schedule s.

@@ -92,6 +92,7 @@ type Market struct {
 	// (market_lookahead.go).
 	ahead       [aheadRing]levels.Ahead
 	statusSlots []uint32 // reusable memory for the orders in the answer to a mass status
+	customers   customerLists
 }
 
 // counters holds the market's time, the last ids and numbers that it has assigned, and its totals.

@@ -32,13 +32,19 @@ func (m *Market) LimitUses() []LimitUse {
 
 // largestShare returns the use of the participant with the most entries in a table. A participant
 // is refused when it has as many entries as there are places left, so it can take half of the sum.
+// A participant that is alone can take the whole sum.
 func (m *Market) largestShare(name string, used []int, left int) LimitUse {
 	u := LimitUse{Name: name}
+	var sessions []uint16
 	for participant, n := range used {
 		if n > u.Used {
 			u.Used, u.Participant = n, m.Participant(uint16(participant))
+			sessions = m.sessions.Of(uint16(participant))
 		}
 	}
 	u.Most = max((u.Used+left)/2, 1)
+	if len(sessions) != 0 && m.isAlone(sessions[0]) {
+		u.Most = max(u.Used+left, 1)
+	}
 	return u
 }

@@ -184,6 +184,9 @@ func (m *Market) giveTerms(slot uint32) {
 	t := m.orders.termsOf(slot)
 	t.Stop, t.Trail, t.Display = m.cmd.firstStop(&m.ref), c.Trail, uint32(c.Display)
 	m.details.assign(slot, t, m.detailsOf(c))
+	if m.isOmnibus(c.Session) {
+		m.listForCustomer(slot)
+	}
 	if c.TIF == GoodTillDate {
 		m.orders.SetExpire(slot, c.Expire)
 	}
@@ -242,7 +245,12 @@ func (m *Market) entryReason(own *clientid.Place) Reason {
 	if why := m.entryPhaseReason(); why != NoReason {
 		return why
 	}
-	if m.takesDetails() {
+	switch {
+	case c.Conditions&Described == 0 && m.details.spills: // fast path: the client has sent no fields
+		return NoReason
+	case m.customers.inUse && m.hasInvalidCustomer():
+		return AccountInvalid
+	case m.takesDetails():
 		return NoReason
 	}
 	return m.detailsReason()

@@ -138,8 +138,13 @@ func (m *Market) forget(slot uint32, why Reason) {
 		m.skipInWalks(slot)
 	}
 	o := m.order(slot)
-	if trailing.has(o.typ()) {
-		delete(m.anchors, o.ID)
+	if o.Marks&levels.HasTerms != 0 {
+		if trailing.has(o.typ()) {
+			delete(m.anchors, o.ID)
+		}
+		if m.customers.has(slot) {
+			m.unlistForCustomer(slot)
+		}
 	}
 	m.former.forget(slot)
 	if m.lists.Unlink(slot) {

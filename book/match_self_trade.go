@@ -1,9 +1,32 @@
 package book
 
+import (
+	"bytes"
+
+	"exchange/internal/planted"
+)
+
 // preventsSelfTrade reports whether self-trade prevention applies: the incoming order has a
-// prevention mode, and the owners of both orders are in the same group.
+// prevention mode, and both orders have the same owner. The incoming order must have a slot.
 func (m *Market) preventsSelfTrade(in *order, resting uint32) bool {
-	return in.Marks >= 1<<selfTradeShift && m.sameGroup(in.Session, m.order(resting).Session)
+	return in.Marks >= 1<<selfTradeShift && m.hasSameOwner(in, resting)
+}
+
+func (m *Market) hasSameOwner(in *order, resting uint32) bool {
+	return m.owns(in.Session, m.customerOf(in), resting)
+}
+
+// preventsFor is preventsSelfTrade for an order that need not have a slot, with its customer.
+func (m *Market) preventsFor(in *order, customer []byte, resting uint32) bool {
+	return in.selfTrade() != SelfTradeAllowed && m.owns(in.Session, customer, resting)
+}
+
+// owns reports whether a resting order is of the same group as a session, and of the given
+// customer. The customer is empty for a participant's own order (reference_omnibus.go).
+func (m *Market) owns(session uint16, customer []byte, resting uint32) bool {
+	o := m.order(resting)
+	return m.sameGroup(session, o.Session) &&
+		(bytes.Equal(customer, m.customerOf(o)) || planted.Bug("customers count as one"))
 }
 
 func (m *Market) sameGroup(session, other uint16) bool {

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -47,7 +48,8 @@ var usualShares = shareSizes{stopsPerFirm, chargedSteps, singleParts, mostWaitin
 // in an instrument. Before TurnsBehaviour, the result is always false.
 func (m *Market) stopsUsed(instrument, session uint16) bool {
 	own := m.venue.of[instrument].positions.Get(m.sessions.All[session].Participant).Stops
-	return m.rules.sharesStops() && int(own) >= m.shares.stops && !planted.Bug("a firm has any number of stops")
+	return m.rules.sharesStops() && int(own) >= m.shares.stops && !m.isAlone(session) &&
+		!planted.Bug("a firm has any number of stops")
 }
 
 // charge is the work that one participant's orders have caused while requests or triggered stops
@@ -199,8 +201,11 @@ func (m *Market) furtherLots(o *order, iceberg uint32) uint32 {
 	return uint32(min(int64(reserve), further))
 }
 
+// sameFirm reports whether a trade of two orders would be a firm's trade with itself. Two customers
+// of an omnibus participant count as two firms.
 func (m *Market) sameFirm(a, b *order) bool {
-	return m.sessions.All[a.Session].Participant == m.sessions.All[b.Session].Participant
+	return m.sessions.All[a.Session].Participant == m.sessions.All[b.Session].Participant &&
+		bytes.Equal(m.customerOf(a), m.customerOf(b))
 }
 
 // sharesSection returns the snapshot section for the limits that keep one firm from delaying or

@@ -50,7 +50,8 @@ func (m *Market) trailingUsed(instrument, session uint16) bool {
 	if participant < len(b.of) {
 		own = int(b.of[participant])
 	}
-	return m.rules.sharesTrailingStops() && own >= mostTrailing-b.all
+	return m.rules.sharesTrailingStops() && own >= mostTrailing-b.all &&
+		(b.all >= mostTrailing || !m.isAlone(session))
 }
 
 // trailFrom returns the stop price at the given distance from the last price: above it for a buy,

@@ -77,7 +77,7 @@ func (m *Market) waitsForTurn() bool {
 	if !m.isNextRequest() {
 		return false
 	}
-	if f := m.walksOf(c.Session); f != nil && f.line.len != 0 && m.waiting.shareUsed(f.participant, &m.shares) {
+	if f := m.walksOf(c.Session); f != nil && f.line.len != 0 && m.waitingShareUsed(c.Session) {
 		m.releaseFirst(f) // a check against limits that still count void orders is better than a reject
 	}
 	if named := m.waiting.named(c.Session, &c.OrigID); named != nil && m.mayCancel(named) {
@@ -101,7 +101,7 @@ func (m *Market) letWait(r *waitingRequest) bool {
 		r.place = behindFills
 	}
 	m.cutAtOnce(r)
-	if m.waiting.shareUsed(m.sessionOf().Participant, &m.shares) {
+	if m.waitingShareUsed(c.Session) {
 		return m.refuseToWait(r)
 	}
 	m.consumeNumber()

@@ -85,6 +85,9 @@ func newTurnFlow(t *testing.T, seed uint64, behaviour int) *turnFlow {
 		"rules ABC collar=900 dynamic_corridor=600 wide_corridor=900 call_seconds=2 calendar="+oneOf(f.r, "", "", "DAY"))
 	webStory{f.story}.propose(APIKeyChange{APIKey: APIKey{"k1", "FIRM", "{}"}})
 	webStory{f.story}.propose(APIKeyChange{APIKey: APIKey{"k2", "OTHER", "{}"}})
+	if behaviour >= MakersBehaviour && seed%5 < 2 {
+		webStory{f.story}.propose(omnibus("FIRM", true))
+	}
 	switch {
 	case f.hasFunds:
 		f.say("deposit a FIRM 300 ABC", "deposit b FIRM 3 USD", "limits THIRD max_open_orders=6 max_position=60",
@@ -169,6 +172,10 @@ func (f *turnFlow) webOrder(symbol string) Command {
 	r := f.r
 	c := Command{Kind: Enter, Protocol: Web, Session: oneOf[uint16](r, firmsWeb, othersWeb), InSeq: uint64(f.step),
 		ClientID: name(f.newID("W")), Instrument: f.instrument(symbol), Side: Side(r.IntN(2)), Qty: 1 + r.Int64N(20)}
+	if f.m.isOmnibus(c.Session) {
+		c.SetAccount(name(fmt.Sprint("a", f.step%3)))
+		c.SelfTrade = SelfTrade(f.step % int(selfTrades))
+	}
 	switch r.IntN(4) {
 	case 0:
 		c.Price = 96 + r.Int64N(9)

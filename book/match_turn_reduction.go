@@ -134,7 +134,8 @@ func (m *Market) reducedTotal(slot uint32, named *waitingRequest) (total int64, 
 	case c.Protocol == OUCH:
 		valid := m.cmd.Qty >= 0 && (c.Kind == Cancel || c.Kind == Reduce && isLetterOf(c.Code, o.side()))
 		return c.Qty, valid && (named != nil || c.Qty < int64(o.Qty) && m.isNoResend(slot))
-	case c.Kind != Replace || c.Qty < 1 || c.Reason != NoReason || c.differs(&m.ref, o.Kind, o.ID):
+	case c.Kind != Replace || c.Qty < 1 || c.Reason != NoReason || c.differs(&m.ref, o.Kind, o.ID),
+		m.changesCustomer(slot):
 		return 0, false
 	case m.reduces(m.cmd, slot):
 		return c.Qty, true

@@ -1,8 +1,10 @@
 package book
 
 import (
+	"bytes"
 	"slices"
 
+	"exchange/book/internal/clientid"
 	"exchange/internal/planted"
 )
 
@@ -146,8 +148,8 @@ func (m *Market) selectsWaiting(s *sweep, r *waitingRequest) bool {
 	var o order
 	o.Kind, o.Name = r.kind(), *r.ClientID.raw()
 	o.Instrument = m.ref.Current(r.instrument)
-	if r.Kind == Replace && s.only != onlyAccount || !m.selects(s, &o) {
+	if r.Kind == Replace && (s.only != onlyAccount || m.isOmnibus(r.Session)) || !m.selects(s, &o) {
 		return false
 	}
-	return s.only != onlyAccount || r.Conditions&Described != 0 && hasAccount(m.details.fields(r.details), &s.pattern)
+	return s.only != onlyAccount || bytes.Equal(m.accountOfWaiting(r), clientid.Bytes(s.pattern.raw()))
 }

@@ -18,7 +18,7 @@ func (m *Market) mustClearWay() bool { return m.mayHaveVoid() && m.rules.endsVoi
 //
 // The checks of an order read only the front of the book. So clearWay stops after maxKnownLevels
 // live orders, and matching ends the void orders behind those.
-func (m *Market) clearWay(o *order, funds int64) bool {
+func (m *Market) clearWay(o *order, customer []byte, funds int64) bool {
 	lots, value := int64(0), int64(0)
 	slot := m.orders.First(&m.orders.Of(o.Instrument)[1-o.Side])
 	for live := 0; slot != 0 && live < maxKnownLevels && lots < int64(o.Open) && (funds == 0 || value < funds); {
@@ -29,7 +29,7 @@ func (m *Market) clearWay(o *order, funds int64) bool {
 			return true
 		case !m.isVoid(slot):
 			live++
-			if met.Marks&levels.Unseen == 0 && !m.preventsSelfTrade(o, slot) {
+			if met.Marks&levels.Unseen == 0 && !m.preventsFor(o, customer, slot) {
 				lots += int64(m.orders.Slice(slot))
 				value += int64(m.orders.Slice(slot)) * met.Price
 			}
@@ -48,7 +48,8 @@ func (m *Market) clearWay(o *order, funds int64) bool {
 // stop.
 func (m *Market) clearWayOfOpen(slot uint32) bool {
 	o := m.order(slot)
-	return !m.mustClearWay() || m.isVoid(slot) || m.venue.collects(o.Instrument, o.tif()) || m.clearWay(o, 0)
+	return !m.mustClearWay() || m.isVoid(slot) || m.venue.collects(o.Instrument, o.tif()) ||
+		m.clearWay(o, m.customerOf(o), 0)
 }
 
 // clearWayOfRequest is clearWay for the order that a request would enter or move.
@@ -73,7 +74,7 @@ func (m *Market) clearWayOfRequest(r *waitingRequest) bool {
 	case o.conditions()&(PostOnly|PostOnlySlide) != 0:
 		o.Open = 1
 	}
-	return m.clearWay(&o, funds)
+	return m.clearWay(&o, m.customerOfWaiting(r), funds)
 }
 
 // requestedOrder returns the kind, price and quantity that an Enter or a Replace asks for, without

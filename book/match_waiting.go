@@ -142,9 +142,11 @@ func newWaitingRequests(l *Limits) waitingRequests {
 	}
 }
 
-// shareUsed reports whether a participant already has as many waiting requests as it may have.
-func (all *waitingRequests) shareUsed(participant uint16, shares *shareSizes) bool {
-	return all.ofFirm[participant].len >= min(shares.waitingPerFirm, shares.waiting-all.len)
+// waitingShareUsed reports whether a session's participant already has as many waiting requests as
+// it may have.
+func (m *Market) waitingShareUsed(session uint16) bool {
+	own, left := m.waiting.ofFirm[m.sessions.All[session].Participant].len, m.shares.waiting-m.waiting.len
+	return own >= min(m.shares.waitingPerFirm, left) && (left <= 0 || !m.isAlone(session))
 }
 
 // named returns the session's waiting order or replacement with the given client order id, or nil.

@@ -81,10 +81,10 @@ func (n *naive) post(o *naiveOrder, price int64) (int64, Reason) {
 }
 
 func (n *naive) enter(c *Command) {
-	o := &naiveOrder{Command: *c}
+	o := &naiveOrder{Command: *c, account: n.customers.stated}
 	why := c.Reason
 	if n.fromVersion16 && why == NoReason && !n.seen[naiveID{c.Session, c.ClientID}] {
-		n.clearWayOfRequest(naiveOrder{Command: *c, waits: o.isStop() && (c.StopPrice == 0 || !n.reached(o))})
+		n.clearWayOfRequest(naiveOrder{Command: *c, account: o.account, waits: o.isStop() && (c.StopPrice == 0 || !n.reached(o))})
 	}
 	if why == NoReason {
 		why = n.noMoreIDs(c.Session)
@@ -106,6 +106,7 @@ func (n *naive) enter(c *Command) {
 	} else if why == NoReason && n.collects(o) && n.placesUsed(c.Session) {
 		why = ShareOfOrdersFull
 	}
+	why = cmp.Or(why, n.accountFault(o))
 	if n.work.on {
 		why = cmp.Or(why, n.rateFault(o))
 	}
@@ -140,14 +141,17 @@ func (n *naive) enter(c *Command) {
 	}
 	n.remember(c, o)
 	if why != NoReason {
-		*o = naiveOrder{Command: *c, over: true, why: why}
+		*o = naiveOrder{Command: *c, account: o.account, over: true, why: why}
 		if c.Qty < 1 || c.Qty > MaxShares { // an invalid quantity is remembered as 0
 			o.Qty = 0
 		}
 		e := n.event(Rejected)
-		n.describe(e, c)
+		n.describe(e, c, o.account)
 		e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty, e.ClientID, e.InSeq, e.Reason = c.Instrument, c.Side, c.Type, c.TIF, c.Price, c.Qty, c.ClientID, c.InSeq, why
 		e.Conditions, e.StopPrice = c.Conditions, c.StopPrice
+		if o.account != "" {
+			e.Conditions |= Described
+		}
 		n.because(e, why)
 		n.send(e, c.Session)
 		return

@@ -117,7 +117,8 @@ func (n *naive) tried(o *naiveOrder) *naiveOrder {
 // is the number of resting orders that the trial match has visited.
 func (n *naive) triedFor(o *naiveOrder, lots int64) (filled *naiveOrder, met int) {
 	try := &naive{dry: true, halted: n.halted, group: n.group, firm: n.firm, last: maps.Clone(n.last), nextIn: n.nextIn, epoch: n.epoch,
-		nextOut: slices.Clone(n.nextOut), places: n.places, time: n.time, pieces: n.pieces, listings: n.listings, work: naiveWork{on: n.work.on, goal: o.cum + lots}}
+		customers: n.customers,
+		nextOut:   slices.Clone(n.nextOut), places: n.places, time: n.time, pieces: n.pieces, listings: n.listings, work: naiveWork{on: n.work.on, goal: o.cum + lots}}
 	for _, r := range n.orders {
 		if r != o {
 			copied := *r
@@ -149,7 +150,7 @@ func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 	}
 	for atOnce += o.cum; o.open() > 0 && !(n.dry && o.cum >= n.work.goal); {
 		r := n.next(o, reach)
-		own := r != nil && o.SelfTrade != SelfTradeAllowed && n.group[o.Session] == n.group[r.Session]
+		own := r != nil && o.SelfTrade != SelfTradeAllowed && n.sameOwner(o, r)
 		void := r != nil && n.void(r)
 		switch {
 		case r == nil:

@@ -157,7 +157,7 @@ func (n *naive) clearWay(o *naiveOrder, lots int64) {
 		case n.void(r):
 			n.flow.saw("a void order ends before the checks")
 			n.takenOut(r, n.ending(r))
-		case !r.secret() && (o.SelfTrade == SelfTradeAllowed || n.group[o.Session] != n.group[r.Session]):
+		case !r.secret() && (o.SelfTrade == SelfTradeAllowed || !n.sameOwner(o, r)):
 			lots -= r.slice()
 		}
 	}

@@ -93,7 +93,7 @@ func (n *naive) replace(c *Command) {
 		return
 	}
 	r, why := n.renewed(o, c)
-	if why == NoReason && c.Qty >= 1 && c.Qty <= o.cum {
+	if why == NoReason && n.moveFault(o) == NoReason && c.Qty >= 1 && c.Qty <= o.cum {
 		n.flow.saw("replace: nothing would be left")
 		oldID, off := n.rename(o, c), o.open()
 		n.remove(o)
@@ -115,6 +115,7 @@ func (n *naive) replace(c *Command) {
 	if n.work.on && (!lowers || why != NoReason) && (c.Qty < 1 || c.Qty > o.cum) {
 		why = cmp.Or(why, n.rateFault(o))
 	}
+	why = cmp.Or(why, n.moveFault(o))
 	price := r.Price
 	keepsLifetime := r.TIF == o.TIF && r.Expire == o.Expire
 	isReduction := n.fromVersion16 && lowers && c.Qty >= 1 && c.Flags&Requeue == 0 && (keepsLifetime || n.phase == 'Q')

@@ -61,6 +61,7 @@ func (n *naive) tell(c *Command, id, request ClientID) {
 	case o == nil || c.Kind == Status && o.differs(c):
 		e = n.event(Told)
 		e.Instrument, e.Side, e.Reason = c.Instrument, c.Side, UnknownOrder
+		n.describe(e, &Command{}, n.customers.stated)
 		if o != nil {
 			e.Reason = OrderDiffers
 		}
@@ -182,6 +183,7 @@ func (n *naive) refuse(c *Command, o *naiveOrder, why Reason) {
 	if c.Kind == Replace {
 		e.Code = 'G'
 	}
+	n.describe(e, &Command{}, n.customers.stated)
 	n.send(e, c.Session)
 }
 
@@ -254,8 +256,10 @@ func (n *naive) lowered(o *naiveOrder) {
 func (n *naive) massCancel(c *Command) {
 	m := *c
 	s := &naiveSweep{why: UserRequest, of: naiveID{c.Session, c.ClientID}, ofOneFirm: true,
+		ofCustomer: c.OrigID[0] != 0 && n.customers.omnibus[n.firm[c.Session]],
 		means: func(o *naiveOrder) bool {
-			return o.listed(&m) && (m.Code == 'S' && o.Session == m.Session || m.Code == 'P' && n.firm[o.Session] == n.firm[m.Session])
+			return o.listed(&m) && (m.OrigID[0] == 0 || o.account == m.OrigID.Text()) &&
+				(m.Code == 'S' && o.Session == m.Session || m.Code == 'P' && n.firm[o.Session] == n.firm[m.Session])
 		},
 		saw: func(o *naiveOrder) string {
 			return fmt.Sprintf("mass cancel %c, one instrument %v, one side %v: %s", m.Code, m.Instrument != 0, m.Flags&OneSide != 0, o.where())

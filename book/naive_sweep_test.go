@@ -48,6 +48,7 @@ type naiveSweep struct {
 	instrument uint16
 	only       uint16 // the instrument of a mass cancel by the exchange, or 0
 	ofOneFirm  bool
+	ofCustomer bool
 }
 
 func (p *naivePieces) expiring(kind CommandKind) int {
@@ -98,6 +99,9 @@ func (n *naive) sweep(s *naiveSweep) {
 func (n *naive) endAtOnce(s *naiveSweep) {
 	orders := slices.DeleteFunc(n.all(), func(o *naiveOrder) bool { return !s.means(o) })
 	slices.SortFunc(orders, func(a, b *naiveOrder) int {
+		if s.ofCustomer && a.Session == b.Session {
+			return cmp.Compare(a.id, b.id)
+		}
 		return cmp.Or(cmp.Compare(a.Session, b.Session), cmp.Compare(a.Instrument, b.Instrument), cmp.Compare(a.Side, b.Side),
 			cmp.Compare(a.id, b.id))
 	})

@@ -45,6 +45,8 @@ type naive struct {
 	heldUntil   int64
 	fault       error // an invariant that the naive market found violated
 
+	customers naiveCustomers
+
 	maxOrders, maxIDs int
 	shared            bool              // true if each session has only a share of the day's ids
 	fromVersion16     bool              // true from the cluster version MakersBehaviour on
@@ -68,6 +70,7 @@ type naiveID struct {
 
 type naiveOrder struct {
 	Command   // the Enter command, updated when the order's terms or ClientID change
+	account   string
 	id, ref   uint64
 	cum       int64
 	notional  int64
@@ -143,14 +146,15 @@ func (n *naive) of(kind EventKind, o *naiveOrder) *Event {
 	e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty = o.Instrument, o.Side, o.Type, o.TIF, o.Price, o.Qty
 	e.OrderID, e.Ref, e.Cum, e.Leaves, e.ClientID, e.Notional = o.id, o.ref, o.cum, o.open(), o.ClientID, o.notional
 	e.Conditions, e.StopPrice = o.Conditions, o.StopPrice
-	n.describe(e, &o.Command)
+	n.describe(e, &o.Command, o.account)
 	o.toldStop, o.toldPrice = o.StopPrice, o.Price
 	return e
 }
 
 // describe attaches the order's optional fields to an event.
-func (n *naive) describe(e *Event, c *Command) {
-	if d := (Details{Expire: c.Expire, Trail: c.Trail, MinQty: c.MinQty, Display: c.Display, SelfTrade: c.SelfTrade}); d != (Details{}) {
+func (n *naive) describe(e *Event, c *Command, account string) {
+	if d := (Details{Expire: c.Expire, Trail: c.Trail, MinQty: c.MinQty, Display: c.Display, SelfTrade: c.SelfTrade,
+		Fields: fieldOfAccount(account)}); d != (Details{}) {
 		n.says = append(n.says, d)
 		e.SetDetails(uint32(len(n.says)))
 	}
@@ -230,6 +234,9 @@ func (n *naive) apply(c *Command) []Event {
 		}
 		n.sweepOn()
 		return n.events
+	case Describe:
+		n.customers.describe(c)
+		return n.events
 	case SetBounds:
 		n.maxOrders, n.maxIDs = int(c.Qty), int(c.Price)
 		return n.events
@@ -260,6 +267,7 @@ func (n *naive) apply(c *Command) []Event {
 	n.requests[c.Session]++
 	completed := *c
 	c = &completed
+	n.customers.take(c)
 	switch c.Kind {
 	case Enter:
 		n.enter(c)

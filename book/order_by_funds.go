@@ -80,15 +80,15 @@ func (m *Market) sizeByFunds() Reason {
 // tradesAtOnce reports whether the command's order, which is limited by an amount of money, is
 // certain to get at least one fill.
 func (m *Market) tradesAtOnce() bool {
-	c := m.cmd
+	c, customer := m.cmd, m.customerOfCommand()
 	var o order
 	o.Kind, o.Open = c.kind(), 1
 	o.FeeBound = m.feeBoundOf(c.Session, c.Instrument)
 	first := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side])
-	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.preventsSelfTrade(&o, first) && n < maxKnownLevels; n++ {
+	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.preventsFor(&o, customer, first) && n < maxKnownLevels; n++ {
 		first = m.orders.After(first)
 	}
-	if first == 0 || m.preventsSelfTrade(&o, first) || m.busy(c.Instrument) && !m.rules.takesTurns() {
+	if first == 0 || m.preventsFor(&o, customer, first) || m.busy(c.Instrument) && !m.rules.takesTurns() {
 		return false
 	}
 	r, price := m.venue.reachOf(&m.ref, &o), m.order(first).Price
@@ -100,13 +100,13 @@ func (m *Market) tradesAtOnce() bool {
 // orders or price levels are examined. wholeSize skips all-or-none orders, as matching does,
 // because a fill with such an order could make a sell exceed its funds.
 func (m *Market) wholeSize(most int64, steps int) int64 {
-	c, s := m.cmd, m.newPurse(most)
+	c, s, customer := m.cmd, m.newPurse(most), m.customerOfCommand()
 	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
 		o := m.order(slot)
 		qty := int64(o.Open)
 		m.work.step()
 		switch {
-		case c.SelfTrade == CancelOldest && m.sameGroup(c.Session, o.Session):
+		case c.SelfTrade == CancelOldest && m.owns(c.Session, customer, slot):
 			slot = m.orders.After(slot)
 			continue
 		case c.SelfTrade != CancelOldest && m.rules.hasWorkBudget():

@@ -64,18 +64,22 @@ type ParticipantTerms struct {
 }
 
 func (r ParticipantTerms) check(m *Market) Preview {
-	if _, known := m.ref.ByName(r.Name); !known {
+	number, known := m.ref.ByName(r.Name)
+	switch {
+	case r.Omnibus && !m.rules.knowsOmnibus():
+		return Preview{Reason: UnknownRecord}
+	case !known:
 		return Preview{Reason: UnknownParticipant}
-	} else if !r.valid() {
+	case !r.valid():
 		return Preview{Reason: FeesInvalid}
 	}
-	return Preview{}
+	return Preview{Reason: m.omnibusReason(number, r.Omnibus)}
 }
 
 func (r ParticipantTerms) apply(m *Market) Reason {
 	number, _ := m.ref.ByName(r.Name)
-	if a := &m.ledger.accounts[number]; a.terms != r.AccountTerms {
-		a.terms = r.AccountTerms
+	if m.ledger.accounts[number].terms != r.AccountTerms {
+		m.setAccountTerms(number, r.AccountTerms)
 		m.changed(OfParticipant, number, r.Name)
 	}
 	return NoReason

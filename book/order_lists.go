@@ -19,7 +19,7 @@ func (ve *venue) listOf(instrument uint16, side Side) uint32 {
 	return 2*uint32(ve.of[instrument].firstNumber) + uint32(side)
 }
 
-// listRestored puts all orders of a restored market into their sessions' lists.
+// listRestored puts all orders of a restored market into their sessions' and customers' lists.
 func (m *Market) listRestored() {
 	type restored struct {
 		id         uint64
@@ -37,6 +37,9 @@ func (m *Market) listRestored() {
 		slices.SortFunc(orders, func(a, b restored) int { return cmp.Compare(a.id, b.id) })
 		for _, o := range orders {
 			m.lists.Add(uint16(session), o.list, o.slot)
+			if m.isOmnibus(uint16(session)) {
+				m.listForCustomer(o.slot)
+			}
 		}
 	}
 }

@@ -66,6 +66,9 @@ func (m *Market) refusesMassCancel(session uint16) bool {
 	c := m.cmd
 	filters := c.OrigID != ClientID{} || c.Flags&OneSide != 0 || c.Protocol == OUCH && c.saysOverOUCH(SaidGroup)
 	searches := filters && m.accountOf(session).orders > pieceSteps
+	if open, ofCustomer := m.CustomerCost(c); ofCustomer {
+		searches = (c.Instrument != 0 || c.Flags&OneSide != 0) && open > pieceSteps
+	}
 	return m.floods(session, c.Instrument) || searches && (delaysAuction || dayEnds)
 }
 

@@ -6,14 +6,18 @@ import "exchange/internal/planted"
 // so lock out the others. An order that can rest is accepted only while its participant has fewer
 // open orders than the table has free places. So a single participant gets at most half of the
 // table, and two that grow together get a third each. A participant with few orders is not affected
-// until the table is nearly full.
+// until the table is nearly full. No share applies to a participant that is alone (isAlone).
 
 // orderShareUsed reports whether a session's participant has used up its share of the table of open
 // orders. Before cluster version 4, the result is always false.
 func (m *Market) orderShareUsed(session uint16) bool {
-	resting := int(m.counters.resting)
-	left := m.maxOpenOrders - resting
-	return m.rules.sharesOpenOrders() && resting >= left && m.sessions.OpenOrders(session) >= left
+	return 2*int(m.counters.resting) >= m.maxOpenOrders && m.fillsOrderShare(session)
+}
+
+// fillsOrderShare is the part of orderShareUsed that is needed only once half of the table is used.
+func (m *Market) fillsOrderShare(session uint16) bool {
+	left := m.maxOpenOrders - m.Resting()
+	return m.rules.sharesOpenOrders() && m.sessions.OpenOrders(session) >= left && !m.isAlone(session)
 }
 
 // The time to compute an auction price grows with the number of price levels that cross. So from
@@ -44,7 +48,7 @@ func (m *Market) levelsUsed(o *order) bool {
 func (m *Market) nodesUsed(session uint16) bool {
 	left := m.orders.NodesLeft()
 	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.sharesPriceNodes() &&
-		!planted.Bug("price nodes have no shares")
+		!(m.orders.HasRoom() && m.isAlone(session)) && !planted.Bug("price nodes have no shares")
 }
 
 // addsNode reports whether an order may need a new node in the index of price levels, although its
@@ -62,5 +66,5 @@ func (m *Market) addsNode(o *order) bool {
 func (m *Market) addsLevel(o *order) bool {
 	own := m.venue.of[o.Instrument].positions.Get(m.sessions.All[o.Session].Participant).Orders
 	return m.rules.sharesLevels() && own >= fewOrders && restingLadder(o) == o.Side &&
-		m.orders.Level(m.orders.LevelAt(o.Instrument, o.Side, o.Price)).Seen == 0
+		m.orders.Level(m.orders.LevelAt(o.Instrument, o.Side, o.Price)).Seen == 0 && !m.isAlone(o.Session)
 }

@@ -42,7 +42,7 @@ func (m *Market) replace() {
 		sameTerms := w.price == is.price && w.stop == is.stop && w.trail == is.trail && w.display == is.display
 		why = cmp.Or(why, m.changeRateReason(o, c.Qty, why == NoReason && sameTerms))
 	}
-	if why == NoReason && o.cum() != 0 {
+	if why == NoReason && (c.Conditions&Described != 0 || o.cum() != 0) {
 		why = m.fieldChangeReason(slot)
 	}
 	switch {

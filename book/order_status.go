@@ -24,6 +24,8 @@ func (m *Market) status() {
 	case c.Reason != NoReason:
 	case !m.rules.listsOldestFirst():
 		m.statusSlots = m.appendBookByBook(m.statusSlots, c.Session)
+	case m.selectsCustomer(c):
+		m.statusSlots = m.ordersOfCustomer(m.statusSlots)
 	case m.asksForParticipant(c.Session):
 		m.statusSlots = m.ordersOf(m.statusSlots, m.sessions.Siblings(c.Session)...)
 	default:

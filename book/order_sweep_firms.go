@@ -88,10 +88,14 @@ func (m *Market) walkOf(slot uint32) *walk {
 func (m *Market) skipInWalks(slot uint32) {
 	o := m.order(slot)
 	for _, walks := range m.walksIn(m.walksOf(o.Session), o.Instrument) {
-		for _, w := range walks {
-			if w.next == slot {
-				w.next = m.lists.Newer(slot)
-			}
+		m.skipIn(walks, slot)
+	}
+}
+
+func (m *Market) skipIn(walks []*walk, slot uint32) {
+	for _, w := range walks {
+		if w.next == slot {
+			m.advance(w)
 		}
 	}
 }

@@ -4,7 +4,8 @@ import "slices"
 
 // From cluster version 16 on, a sweep of one firm's orders is a walk. A walk visits only the lists
 // of the sessions, instruments and sides that it selects (order_lists.go), so its cost does not
-// depend on other firms. It takes these steps:
+// depend on other firms. A walk for one customer visits only her lists (order_customers.go). A walk
+// takes these steps:
 //
 //  1. The command that requests the sweep does the first piece. Most walks end there.
 //  2. Otherwise the walk is stored with its firm (order_sweep_firms.go), and Ticks do the other
@@ -66,9 +67,9 @@ func (m *Market) walkOn(w *walk, left int) int {
 		left -= t.look
 		m.work.looked++
 		slot := w.next
-		w.next = m.lists.Newer(slot)
+		m.advance(w)
 		switch o := m.order(slot); {
-		case o.ID > w.last || w.flags&OneSide != 0 && o.side() != w.side:
+		case o.ID > w.last || w.flags&OneSide != 0 && o.side() != w.side && !m.followsCustomer(w):
 			w.next = 0 // the same is true for the rest of the list
 		case !m.isWalkedBy(w, slot):
 		case m.venue.allocated(&m.orders, slot):
@@ -86,6 +87,15 @@ func (m *Market) walkOn(w *walk, left int) int {
 	return left
 }
 
+// advance moves a walk to the next order of its list.
+func (m *Market) advance(w *walk) {
+	if m.followsCustomer(w) {
+		w.next = m.customers.link(w.next).newer
+	} else {
+		w.next = m.lists.Newer(w.next)
+	}
+}
+
 // enterNextList moves a walk to the oldest order of its next list. It returns false if no list is
 // left.
 func (m *Market) enterNextList(w *walk) bool {
@@ -101,6 +111,12 @@ func (m *Market) enterNextList(w *walk) bool {
 		w.atSession, w.nextList = m.nextSession(w), 0
 		if w.atSession == 0 {
 			return false
+		}
+		if m.followsCustomer(w) { // her list takes the place of all the session's lists
+			w.next, w.nextList = m.customers.of(w.atSession, &w.pattern).oldest, lastList+1
+		}
+		if w.next != 0 {
+			return true
 		}
 	}
 }

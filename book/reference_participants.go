@@ -112,7 +112,7 @@ func (r ParticipantChange) apply(m *Market) Reason {
 	if p.Retired {
 		m.removeAPIKeys(r.Name)
 		m.ledger.accounts[number].ParticipantLimits = ParticipantLimits{}
-		m.ledger.accounts[number].terms = AccountTerms{}
+		m.setAccountTerms(number, AccountTerms{})
 		m.retire(sweep{whose: ofParticipant, of: number, why: ParticipantRemoved})
 	}
 	return NoReason

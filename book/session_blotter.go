@@ -49,6 +49,8 @@ type WebOrder struct {
 	Reason Reason
 	// Fee is the total fee of the order's fills, in the units of Decimals.Fee.
 	Fee int64
+	// Account is empty if the order has none.
+	Account ClientID
 }
 
 // WebFill is a fill as the market keeps it for the queries of a REST session. It has the same units
@@ -61,6 +63,7 @@ type WebFill struct {
 	Resting          bool
 	spare            uint32 // always 0; replaces padding, whose bytes would be undefined in a snapshot
 	Fee              int64
+	Account          ClientID
 }
 
 // key returns the fill's sort key, which WebFills calls its position. The match number alone is not
@@ -82,6 +85,7 @@ type blotters struct {
 	of                 []*blotter     // indexed by session number; nil if the session has no blotter
 	open, ended, fills int            // the counts in all blotters together
 	watcher            BlotterWatcher // may be nil
+	hasAccounts        bool           // true once any REST order has had an account
 }
 
 // noBlotter is the empty list of orders and fills that blotters.read returns for a session that has
@@ -155,19 +159,25 @@ func changesBlotter(k EventKind) bool { return isDropCopied(k) && k != Rejected 
 
 // note updates a REST session's list of orders and fills with the report e. c is the command that
 // caused the report, and u has the units of the report's instrument.
-func (all *blotters) note(e *Event, c *Command, u units) {
+func (all *blotters) note(e *Event, c *Command, u units, details *DetailsTable) {
 	b := all.write(e.Session)
 	if e.Kind == Accepted {
 		b.open.Insert(e.OrderID, &WebOrder{ID: e.OrderID, Created: e.Time, Expire: c.Expire, Price: e.Price * u.tick,
 			StopPrice: e.StopPrice * u.tick, Qty: e.Qty * u.lot, Display: c.Display * u.lot, Funds: int64(c.Funds()),
 			ClientID: e.ClientID, Instrument: e.Instrument, Side: e.Side, Type: e.Type, TIF: e.TIF, Conditions: e.Conditions,
-			SelfTrade: c.SelfTrade})
+			SelfTrade: c.SelfTrade, Account: details.accountOfReport(e)})
 		b.named[e.ClientID] = e.OrderID
 		all.open++
 		return
 	}
 	fill := WebFill{Match: e.Match, OrderID: e.OrderID, Time: e.Time, Instrument: e.Instrument, Side: e.Side,
 		Resting: e.Resting}
+	o := b.find(e.OrderID)
+	if o != nil {
+		fill.Account = o.Account
+	} else {
+		fill.Account = details.accountOfReport(e)
+	}
 	switch e.Kind {
 	case Filled:
 		fill.Price, fill.Qty = e.LastPrice*u.tick, e.LastQty*u.lot
@@ -178,7 +188,6 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 		fill.Fee = -e.Fee
 		all.removeFill(b, fill)
 	}
-	o := b.find(e.OrderID)
 	if all.watcher != nil && fill.Qty != 0 {
 		all.notifyFill(e.Session, fill, o)
 	}
@@ -319,11 +328,26 @@ func (all *blotters) code(c *state.Codec, sessions, instruments int) {
 func (all *blotters) codeFees(c *state.Codec) {
 	for _, b := range all.of {
 		if b != nil {
-			b.open.CodeLastWords(c)
-			b.ended.CodeLastWords(c)
-			b.fills.CodeLastWords(c)
+			b.open.CodeAddedWords(c)
+			b.ended.CodeAddedWords(c)
+			b.fills.CodeAddedWords(c)
 		}
 	}
+}
+
+// accountsSection returns the snapshot section with the Account of each order and fill. It must
+// come after the blotters' own section. The method hash covers the accounts.
+func (all *blotters) accountsSection() state.Section {
+	return state.Section{Name: "web accounts", Empty: !all.hasAccounts, Large: true, Code: func(c *state.Codec) {
+		c.Values(&all.hasAccounts)
+		for _, b := range all.of {
+			if b != nil {
+				b.open.CodeLabels(c)
+				b.ended.CodeLabels(c)
+				b.fills.CodeLabels(c)
+			}
+		}
+	}}
 }
 
 // hash adds the blotters to the hash h. If stop returns true, it gives up, and ok is false.

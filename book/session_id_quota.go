@@ -28,6 +28,18 @@ func (m *Market) idQuotaReason() Reason {
 	if left <= 0 {
 		return ClientIDsFull
 	}
+	if 2*left > m.ids.Limit && m.sessions.All[m.cmd.Session].Requests() <= uint64(left) {
+		return NoReason // fast path: no share can be used up
+	}
+	return m.idShareReason(left)
+}
+
+// idShareReason returns ShareOfIDsFull if the command's session or its participant has used more
+// client order ids than are left.
+func (m *Market) idShareReason(left int) Reason {
+	if m.isAlone(m.cmd.Session) {
+		return NoReason
+	}
 	s := &m.sessions.All[m.cmd.Session]
 	if s.Requests() > uint64(left) && m.rules.sharesClientIDs() && (s.IsFIX() || s.IsWeb()) {
 		return ShareOfIDsFull

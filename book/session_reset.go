@@ -44,7 +44,7 @@ func (m *Market) keepReports() {
 		case !s.IsWeb():
 			m.delivery.keep(e, s.Connected, len(m.sessions.All))
 		case changesBlotter(e.Kind):
-			m.blotters.note(e, m.cmd, m.ref.units(e.Instrument))
+			m.blotters.note(e, m.cmd, m.ref.units(e.Instrument), m.details)
 		}
 	}
 }

@@ -19,7 +19,8 @@ import (
 //   - Enter. The flag PossResend means that the client has chosen the ClientID itself. If the
 //     ClientID was used before, the answer is a status report (the event Told) about the first
 //     order. SetFunds limits the value of a MarketOrder, whose Qty may then be 0. From
-//     IsolationBehaviour on, it can also limit a Stop, which keeps its Qty.
+//     IsolationBehaviour on, it can also limit a Stop, which keeps its Qty. From MakersBehaviour
+//     on, SetAccount gives the order an account.
 //   - Cancel. OrigID or SetOrderID names the order.
 //   - MassCancel, as in a FIX session.
 //
@@ -146,6 +147,9 @@ func (m *Market) cancelWeb() {
 // amount of money (SetFunds), it gets the quantity that this amount can pay for
 // (order_by_funds.go).
 func (m *Market) enterWeb() {
+	if m.cmd.Account()[0] != 0 && m.rules.takesWebAccounts() {
+		m.describeWebOrder()
+	}
 	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
 		c = m.copyCommandAs(Enter)
 		switch {

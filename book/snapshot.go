@@ -124,6 +124,8 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.venue.formerFieldsSection(),
 		m.sessions.DaysSection(),
 		m.former.section(&m.orders, sessions),
+		m.omnibusSection(),
+		m.blotters.accountsSection(),
 		m.ledger.lasting.section(), // must stay last: AppendSnapshot writes this section separately, after all others
 	)
 }

@@ -17,6 +17,13 @@ func (c *Command) SetFunds(funds uint64) { c.NextIn = funds }
 // Funds returns the value that SetFunds has stored, or 0 if the order has no such bound.
 func (c *Command) Funds() uint64 { return c.NextIn }
 
+// SetAccount stores the account of a REST order, or the account whose orders a MassCancel or a
+// Status of all orders selects.
+func (c *Command) SetAccount(account ClientID) { c.OrigID = account }
+
+// Account returns the value that SetAccount has stored. It is empty if there is no account.
+func (c *Command) Account() *ClientID { return &c.OrigID }
+
 // Say sets bits such as SaidTIF and KeepsQty. They record which terms of the order a Cancel,
 // Replace or Status states or omits. For an OUCH request, use SayOverOUCH instead.
 func (c *Command) Say(bits uint16) { c.RefTag |= bits }

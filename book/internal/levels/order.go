@@ -94,6 +94,11 @@ func (s *Store) TermsOf(o *Order) *Terms {
 	return &s.terms[(uintptr(unsafe.Pointer(o))-uintptr(unsafe.Pointer(&s.orders[0])))/unsafe.Sizeof(*o)]
 }
 
+// SlotOf returns the slot of an order. o must point into this store.
+func (s *Store) SlotOf(o *Order) uint32 {
+	return uint32((uintptr(unsafe.Pointer(o)) - uintptr(unsafe.Pointer(&s.orders[0]))) / unsafe.Sizeof(*o))
+}
+
 // Take allocates a slot for an incoming order, and sets the order's session and client order id.
 // The other fields may hold old values, so the caller must set them.
 func (s *Store) Take(session uint16, id *clientid.ID) (slot uint32, o *Order) {

@@ -10,6 +10,7 @@ import (
 	"sort"
 	"unsafe"
 
+	"exchange/book/internal/clientid"
 	"exchange/book/internal/state"
 )
 
@@ -124,28 +125,51 @@ func (l *List[T]) Below(key uint64) iter.Seq2[uint64, *T] {
 	}
 }
 
-// split divides a value into its last 8-byte word and the bytes before that word. T must be a
-// struct of whole words. The last word was added after the snapshot format that List.Code writes
-// was fixed. So List.CodeLastWords stores that word separately, and List.Hash includes it only if
-// it is not 0.
-func split[T any](value *T) (stored []byte, last *uint64) {
-	words := state.Words(value)
-	return unsafe.Slice((*byte)(unsafe.Pointer(value)), 8*(len(words)-1)), &words[len(words)-1]
+// tail is the end of each value that is stored or hashed. Its fields were added after the snapshot
+// format that List.Code writes was fixed. So CodeAddedWords and CodeLabels store them separately,
+// and List.Hash includes each field only if it is set.
+type tail struct {
+	word  uint64
+	label clientid.ID
 }
 
-// CodeLastWords writes the last 8 bytes of each value to a snapshot, or reads them from one. It
-// must be called after List.Code, which leaves those bytes out.
-func (l *List[T]) CodeLastWords(c *state.Codec) {
+// split divides a value into its tail and the bytes before it. T must be a struct of whole words.
+func split[T any](value *T) (stored []byte, added *tail) {
+	n := unsafe.Sizeof(*value) - unsafe.Sizeof(tail{})
+	return unsafe.Slice((*byte)(unsafe.Pointer(value)), n), (*tail)(unsafe.Add(unsafe.Pointer(value), n))
+}
+
+// CodeAddedWords writes the word in each value's tail to a snapshot, or reads it from one. It must
+// be called after List.Code.
+func (l *List[T]) CodeAddedWords(c *state.Codec) {
 	for _, value := range l.Above(0) {
-		_, last := split(value)
-		state.Value(c, last)
+		_, added := split(value)
+		state.Value(c, &added.word)
 	}
 }
 
-// Code writes the values to a snapshot, or reads them from one, without their last 8 bytes. The
-// keys are not stored. When Code reads, it computes each value's key with the function key, which
-// must return 0 for an invalid value. The parameter what is the name of the values in error
-// messages.
+// CodeLabels is like CodeAddedWords, for the text with which each value ends.
+func (l *List[T]) CodeLabels(c *state.Codec) {
+	for _, k := range l.chunks {
+		if c.Stop != nil && c.Stop() {
+			c.Fail("stopped")
+			return
+		}
+		for i := range k.values {
+			_, added := split(&k.values[i])
+			n := state.Count[uint8](c, len(clientid.Bytes(&added.label)))
+			if n > len(added.label) {
+				c.Fail("a label of %d bytes", n)
+				return
+			}
+			c.Raw(added.label[:n])
+		}
+	}
+}
+
+// Code writes the values to a snapshot, or reads them from one, without their tails. The keys are
+// not stored. When Code reads, it computes each value's key with the function key, which must
+// return 0 for an invalid value. The parameter what is the name of the values in error messages.
 func (l *List[T]) Code(c *state.Codec, what string, key func(*T) uint64) {
 	var value T
 	chunk, at, last := 0, 0, uint64(0)
@@ -179,8 +203,8 @@ func (l *List[T]) Hash(h *uint64, stop func() bool) bool {
 		}
 		for i := range k.values {
 			words := state.Words(&k.values[i])
-			if words[len(words)-1] == 0 {
-				words = words[:len(words)-1]
+			if stored, added := split(&k.values[i]); added.label[0] == 0 {
+				words = words[:len(stored)/8+int(state.Flag(added.word != 0))]
 			}
 			*h = state.HashWords(*h, words...)
 		}

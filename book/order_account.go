@@ -1,0 +1,78 @@
+package book
+
+import (
+	"bytes"
+	"slices"
+
+	"exchange/book/internal/clientid"
+)
+
+// An order's account is one of its optional fields (AccountField). A FIX gateway sends it in a
+// Describe command. That is not possible for REST, because all replicas share a web session, and
+// another order could come between the two commands. So a REST order has the account in its own
+// command (Command.SetAccount).
+
+// Account returns the order's account, which is empty if the order has none.
+func (d Details) Account() string { return string(accountIn([]byte(d.Fields))) }
+
+// accountIn returns the account in an order's fields without copying it, or nil if there is none.
+func accountIn(fields []byte) []byte {
+	for {
+		field, rest, found := bytes.Cut(fields, []byte{FieldEnd})
+		if !found {
+			return nil
+		}
+		if account, is := bytes.CutPrefix(field, []byte(AccountField)); is {
+			return account
+		}
+		fields = rest
+	}
+}
+
+// IsAccount reports whether a text can be the account of a REST order, or of an omnibus
+// participant's order. Every protocol can return such an account, and can select orders by it.
+func IsAccount(text []byte) bool {
+	return len(text) >= 1 && len(text) <= ClientIDLen &&
+		!slices.ContainsFunc(text, func(b byte) bool { return b < ' ' || b > '~' })
+}
+
+// accountOfOrder returns the account of an open order. The caller must not change the bytes.
+func (m *Market) accountOfOrder(slot uint32) []byte {
+	return accountIn(m.details.fieldsOfOrder(&m.orders, slot))
+}
+
+// accountOfWaiting returns the account that a waiting Enter or Replace states.
+func (m *Market) accountOfWaiting(r *waitingRequest) []byte {
+	switch {
+	case r.Protocol == Web && m.rules.takesWebAccounts():
+		return clientid.Bytes(r.Account().raw())
+	case r.Conditions&Described != 0:
+		return accountIn(m.details.fields(r.details))
+	}
+	return nil
+}
+
+// accountOfReport returns the account in a new report of a web session.
+func (t *DetailsTable) accountOfReport(e *Event) (account ClientID) {
+	if fields := t.fields(e.Details()); len(fields) != 0 {
+		copy(account[:], accountIn(fields))
+	}
+	return account
+}
+
+// describeWebOrder turns the account of a REST order into an optional field, as if a Describe
+// command had come before the order.
+func (m *Market) describeWebOrder() {
+	c := m.copyCommandAs(Enter)
+	if account := clientid.Bytes(c.Account().raw()); IsAccount(account) {
+		var room [len(AccountField) + ClientIDLen + 1]byte
+		field := append(append(append(room[:0], AccountField...), account...), FieldEnd)
+		own := c.details() // With these terms, the order needs no second details number.
+		m.sessionOf().Details = m.details.number(&own, field)
+		c.Conditions |= Described
+		m.blotters.hasAccounts = true
+	} else if c.Reason == NoReason {
+		c.Reason = AccountInvalid
+	}
+	c.SetAccount(ClientID{})
+}
