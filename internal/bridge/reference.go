@@ -196,7 +196,9 @@ func (e *encoder) addParticipant(event, part int, number uint16) {
 		// The limit on the position in each instrument.
 		field{"max_position", orNull(limits.MaxPosition)},
 		// The limit on the orders in each second.
-		field{"max_orders_per_second", orNull(limits.MaxOrdersPerSecond)})
+		field{"max_orders_per_second", orNull(limits.MaxOrdersPerSecond)},
+		// Whether the accounts of the participant's orders are different customers.
+		field{"omnibus", book.AccountsOf(e.Market).Terms(number).Omnibus})
 }
 
 func (e *encoder) addSession(event, part int, number uint16) {

@@ -44,6 +44,7 @@ type ParticipantLimits struct {
 	MakerFee     string `toml:"maker_fee,omitempty" comment:"The participant's own maker fee in all instruments that have fees, like 0.05%. A negative one is a rebate."`
 	TakerFee     string `toml:"taker_fee,omitempty" comment:"The participant's own taker fee in all instruments that have fees."`
 	WithoutCover bool   `toml:"without_cover,omitempty" comment:"The participant may trade before its first deposit, even if the market requires buying power."`
+	Omnibus      bool   `toml:"omnibus,omitempty" comment:"The accounts of the participant's orders are different customers, who may trade with each other. It can change only while the participant has no open orders."`
 }
 
 // limit joins a written limit with the integer that the book keeps.

@@ -180,7 +180,7 @@ func partyColumns[T any](prefix string, of func(*T) *party) []column[T] {
 		// The session's name: `SENDER>TARGET` for FIX, the user name for OUCH, and
 		// `web:PARTICIPANT` for REST.
 		{prefix + "session", table.Name, func(r *T) table.Value { return table.String(of(r).session) }},
-		// Account (1) of FIX, or Firm of OUCH.
+		// Account (1) of FIX, `account` of REST, or Firm of OUCH.
 		{prefix + "account", table.Name, func(r *T) table.Value { return table.String(of(r).account) }},
 		// The exchange's order id, which never changes. FIX reports and drop copies show it as
 		// OrderID (37).

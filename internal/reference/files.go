@@ -112,6 +112,9 @@ func (f *following) possible(e *Entry) bool {
 
 // hasRulesFor tells whether the behaviour in force takes the rules of an entry.
 func (f *following) hasRulesFor(e *Entry) bool {
+	if e.isOmnibus() {
+		return f.Behaviour >= book.MakersBehaviour
+	}
 	return f.Behaviour >= book.IsolationBehaviour || f.Behaviour >= book.VenueBehaviour && !e.hasMoney()
 }
 

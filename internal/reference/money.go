@@ -60,6 +60,7 @@ type holdings struct {
 	// By the name of a participant: it has balances; keys; open orders without cover.
 	balances, keys, uncovered map[string]bool
 	currencies                map[string]bool // of which anybody has a balance
+	trading                   map[string]bool // the participants that have open orders
 	removed                   []listing.Terms
 	// assets has the instruments so far, once a command has listed one.
 	assets *listing.Assets
@@ -67,13 +68,16 @@ type holdings struct {
 
 func newHoldings() holdings {
 	return holdings{balances: map[string]bool{}, keys: map[string]bool{}, uncovered: map[string]bool{},
-		currencies: map[string]bool{}}
+		currencies: map[string]bool{}, trading: map[string]bool{}}
 }
 
 func (h *holdings) readParticipant(m *book.Market, number uint16) {
 	name := m.Participant(number)
 	for _, b := range m.Balances(number) {
 		h.balances[name], h.currencies[b.Currency] = true, true
+	}
+	if m.Exposure(number).OpenOrders > 0 {
+		h.trading[name] = true
 	}
 	if !m.HasFunds(number) && m.Exposure(number).OpenOrders > 0 {
 		h.uncovered[name] = true

@@ -9,6 +9,9 @@ import (
 // checkStorable refuses an entry with a setting that older programs cannot read from the state, as
 // long as one of them may be a member. The entry may be nil.
 func (s *State) checkStorable(e *Entry) error {
+	if err := s.checkOmnibus(e); err != nil {
+		return err
+	}
 	if e == nil || s.Behaviour >= book.IsolationBehaviour {
 		return nil
 	}

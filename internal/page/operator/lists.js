@@ -11,7 +11,7 @@ const edits = (kind, key, row) => [act('Change', `${kind}/change`, { [key]: row[
 const setting = (title, key, className) => [title, (row) => row[key], className];
 const figure = (title, key) => [title, (row) => count(row[key]), 'number'];
 const limitName = (key) => key.replace('corridor', 'price band').replace('without_cover', 'without a check of buying power').replaceAll('_', ' ');
-const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_|min_|fees_to|without_cover)|_(corridor|fee)$/.test(key))
+const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_|min_|fees_to|without_cover|omnibus)|_(corridor|fee)$/.test(key))
   .map(([key, value]) => `${limitName(key)} ${value}`).join(', ');
 
 const sessions = (title, kind) => ({
