@@ -38,7 +38,9 @@ type Directory struct {
 	histories   atomic.Pointer[[]History]
 	logons      logons
 	keys        apikey.Table
-	webSessions sync.Map // their numbers, by participant
+	webSessions sync.Map    // their numbers, by participant
+	webAccounts atomic.Bool // the market's rules know the accounts of REST orders
+	omnibus     sync.Map    // whether a web session is of an omnibus participant, by its number
 	log         *zerolog.Logger
 	instruments instruments
 	originals   fix.Originals // the latest FIX reports, for their drop copies
@@ -77,6 +79,7 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 // table, which connections may read while the loop goes on. It is called again for new rules.
 func (d *Directory) DescribedBy(m *book.Market) {
 	d.details.Store(m.Details())
+	d.webAccounts.Store(m.Behaviour() >= book.MakersBehaviour)
 	d.reducesOverRate.Store(m.Behaviour() >= book.MakersBehaviour)
 	if after, logs := m.TradeLogAfter(); logs {
 		d.tradeLogAfter.Store(&after)
@@ -162,6 +165,15 @@ func (d *Directory) WebSession(participant string) uint16 {
 	number, _ := d.webSessions.Load(participant)
 	session, _ := number.(uint16)
 	return session
+}
+
+// TakesWebAccounts reports whether a REST order can have an account.
+func (d *Directory) TakesWebAccounts() bool { return d.webAccounts.Load() }
+
+// IsOmnibus reports whether a web session belongs to an omnibus participant.
+func (d *Directory) IsOmnibus(session uint16) bool {
+	is, _ := d.omnibus.Load(session)
+	return is == true
 }
 
 // Currency is that of all prices.

@@ -81,6 +81,7 @@ func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 	if e.Protocol == book.Web && e.Retired {
 		d.webSessions.CompareAndDelete(e.Participant, number)
 	} else if e.Protocol == book.Web {
+		d.omnibus.Store(number, book.AccountsOf(m).Terms(m.Session(number).Participant).Omnibus)
 		d.webSessions.Store(e.Participant, number)
 	}
 	owner := m.ParticipantEntry(m.Session(number).Participant)

@@ -43,7 +43,11 @@ func (e *Entry) admitStatus(c *book.Command) {
 		fix.RefuseMassStatus(c, notUpgraded)
 	case c.Code == book.StatusOfAll && c.Reason == book.NoReason:
 		open, sessions := m.StatusCost(c.Session)
-		if !e.statuses.take(m.Session(c.Session).Participant, open, sessions*m.Resting(), e.on.Monotonic()) {
+		passed := sessions * m.Resting()
+		if own, ofCustomer := m.CustomerCost(c); ofCustomer {
+			open, passed = own, 0
+		}
+		if !e.statuses.take(m.Session(c.Session).Participant, open, passed, e.on.Monotonic()) {
 			fix.RefuseMassStatus(c, beyondShare)
 		}
 	}

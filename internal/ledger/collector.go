@@ -69,7 +69,7 @@ func (c *collector) Ended(session uint16, o *book.WebOrder) {
 		return
 	}
 	who := c.ownerOf(endedOrders, c.market.Session(session).Participant)
-	c.add(key{who, class{Instrument: o.Instrument, Late: o.ID <= c.earlierOrders}}, place{o.ID, 0}, o.Created, bytesOf(o))
+	c.add(key{who, class{Instrument: o.Instrument, Late: o.ID <= c.earlierOrders}}, place{o.ID, 0}, o.Created, orderBytes(o))
 }
 
 // Filled is that of book.BlotterWatcher.
@@ -80,7 +80,7 @@ func (c *collector) Filled(session uint16, f *book.WebFill, amends bool) {
 	who := c.ownerOf(fills, c.market.Session(session).Participant)
 	add := func(l list, of class, at place) {
 		who.List = l
-		c.add(key{who, of}, at, f.Time, bytesOf(f))
+		c.add(key{who, of}, at, f.Time, fillBytes(f))
 	}
 	position := FillPosition(f)
 	if f.Qty < 0 {

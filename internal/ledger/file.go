@@ -15,7 +15,6 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"exchange/book"
 	"exchange/internal/config"
 
 	"github.com/klauspost/compress/s2"
@@ -35,7 +34,7 @@ const (
 	blockBytes = 4096
 	// layout changes with the meaning of the bytes, and with the types that are written as they lie
 	// in memory.
-	layout = 1<<32 | uint64(unsafe.Sizeof(book.WebOrder{}))<<16 | uint64(unsafe.Sizeof(book.WebFill{}))
+	layout = 1<<32 | uint64(orderAccountAt)<<16 | uint64(fillAccountAt)
 )
 
 type blockEntry struct {

@@ -144,13 +144,15 @@ func (s *story) checkWeb() {
 	if r.IntN(3) == 0 {
 		q.To = moment()
 	}
+	q.Account = perhaps(r, book.MakeClientID("eve"))
+	isHers := func(account book.ClientID) bool { return q.Account[0] == 0 || account == q.Account }
 	wanted := func(position uint64, instrument uint16, at int64) bool {
 		return position > q.Low && position < q.High && (q.Instruments == nil || instrument == 2) && at >= q.From && at < q.To
 	}
 	from := map[bool]uint64{false: 1<<64 - 1}[q.Rising]
 	var orders []book.WebOrder
 	for id, o := range s.market.WebOrders(session(n), true, q.Rising, from) {
-		if wanted(id, o.Instrument, o.Created) {
+		if wanted(id, o.Instrument, o.Created) && isHers(o.Account) {
 			orders = append(orders, *o)
 		}
 	}
@@ -160,7 +162,7 @@ func (s *story) checkWeb() {
 	}
 	var fills []book.WebFill
 	for position, f := range s.market.WebFills(session(n), q.Rising, from) {
-		if wanted(position, f.Instrument, f.Time) && (q.Order == 0 || f.OrderID == q.Order) {
+		if wanted(position, f.Instrument, f.Time) && isHers(f.Account) && (q.Order == 0 || f.OrderID == q.Order) {
 			fills = append(fills, *f)
 		}
 	}

@@ -20,6 +20,10 @@ type search struct {
 	// changed has the earliest and the latest time of the trades that cancels or amendments are
 	// wanted of.
 	changed [2]int64
+	// If account is not empty, only its orders or fills are wanted.
+	// The field passed counts those of other accounts.
+	account []byte
+	passed  int
 
 	found []item
 	// earlier is how many of them are from earlier runs.
@@ -40,7 +44,7 @@ func inOrder[T any](all []T, rising bool) iter.Seq2[int, T] {
 
 // meets reports whether items in a range can be wanted.
 func (s *search) meets(r *itemRange) bool {
-	return s.low.before(r.Last) && r.First.before(s.high) && r.Ended >= s.from && r.Began < s.to
+	return s.low.before(r.Last) && r.First.before(s.high) && r.Ended >= s.from && r.Began < s.to && s.passed <= maxPassed
 }
 
 // beginsAbove reports whether the search begins at a higher place than that of an item. byTime says
@@ -57,6 +61,9 @@ func (s *search) offer(it item, byTime bool) (more bool) {
 	at, time := it.place(), it.time()
 	aboveLow, belowHigh := s.low.before(at), at.before(s.high)
 	if aboveLow && belowHigh && time >= s.from && time < s.to {
+		if s.passesOver(it) {
+			return s.passed <= maxPassed
+		}
 		s.found = append(s.found, it)
 		return len(s.found)-s.earlier < s.limit
 	}

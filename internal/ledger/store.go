@@ -125,6 +125,9 @@ func (s *store) try(wanted search, command uint64) (r result, _ error) {
 	} else if err != nil {
 		return r, err
 	}
+	if wanted.passed > maxPassed {
+		return r, ErrTooWide
+	}
 	r.items = wanted.found
 	for _, h := range s.shelf.holes() {
 		if wanted.needs(&h.from, &h.to) {

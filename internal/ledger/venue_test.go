@@ -122,6 +122,7 @@ func (v *venue) request(n int, c book.Command) book.Command {
 	c.Session, c.Protocol, c.InSeq, c.Credentials = session(n), book.Web, v.requests, keyOf(n).Credentials()
 	if c.Kind == book.Enter {
 		c.ClientID = book.MakeClientID(fmt.Sprint("o", v.requests))
+		c.SetAccount(book.MakeClientID([]string{"", "eve", "evelyn"}[v.requests%3]))
 	}
 	return c
 }

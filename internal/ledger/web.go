@@ -16,6 +16,8 @@ type WebQuery struct {
 	// fills of one order.
 	Instruments []bool
 	Order       uint64
+	// Account selects the items of one account, unless it is empty.
+	Account book.ClientID
 	// The items lie between the ids or positions Low and High, and from the time From to before To,
 	// ns. The answer has the highest Limit ones, falling, or the lowest ones, Rising.
 	Low, High uint64
@@ -36,7 +38,7 @@ func (q *WebQuery) owner(l list) owner { return owner{l, q.Participant, q.Since}
 
 func (q *WebQuery) search(l list) search {
 	s := search{owner: q.owner(l), low: place{q.Low, 0}, high: place{q.High, 0}, from: q.From, to: q.To,
-		limit: q.Limit, rising: q.Rising}
+		limit: q.Limit, rising: q.Rising, account: unpadded(&q.Account)}
 	if q.Instruments != nil {
 		s.wants = func(c *class) bool { return int(c.Instrument) < len(q.Instruments) && q.Instruments[c.Instrument] }
 	}

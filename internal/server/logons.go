@@ -34,6 +34,10 @@ func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 			r.entry.Directory().FollowLogon(r.market, e.Session)
 		case e.Kind == book.ReferenceChanged && e.Code == book.OfSession:
 			r.entry.Directory().FollowLogon(r.market, uint16(e.Qty))
+		case e.Kind == book.ReferenceChanged && e.Code == book.OfParticipant:
+			if session := r.entry.Directory().WebSession(e.ClientID.Text()); session != 0 {
+				r.entry.Directory().FollowLogon(r.market, session)
+			}
 		case e.Kind == book.ParticipantAdded:
 			r.followReplacedOwners()
 		case changesOperator(*e):

@@ -21,6 +21,7 @@ type NewOrder struct {
 	PostOnly    bool   `json:"post_only,omitempty"`
 	STP         string `json:"stp,omitempty"`
 	ClientOID   string `json:"client_oid,omitempty"`
+	Account     string `json:"account,omitempty"`
 }
 
 // Order is an order as the exchange has it.

@@ -48,6 +48,9 @@ func (g *Gateway) listAccounts(dst []byte, c *call) ([]byte, *refusal) {
 }
 
 func (g *Gateway) getAccount(dst []byte, c *call) ([]byte, *refusal) {
+	if bad := g.checkIgnored(c); bad != nil {
+		return dst, bad
+	}
 	all, bad := g.balances(c)
 	at := slices.IndexFunc(all, func(b book.Balance) bool { return c.namesAccount(b.Currency) })
 	if bad == nil && at < 0 && strings.Contains(c.id, "/") {

@@ -20,5 +20,6 @@
 // a page ends. ids.go has the ids of accounts and those in paths, ccxt.go the further messages that
 // ccxt needs on the channel user, and counts.go the figures for /metrics. fees.go has the fee
 // rates, and ledger.go the ledger and the transfers. dropped.go has the orders and fills that have
-// left the book, and horizon.go the limits of a replica that has no records of them.
+// left the book, and horizon.go the limits of a replica that has no records of them. customers.go
+// has the accounts of orders.
 package web

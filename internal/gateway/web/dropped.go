@@ -41,6 +41,7 @@ func (g *Gateway) storedQuery(c *call) (q ledger.WebQuery, h book.WebHorizon, ba
 		q.Since, q.Through = book.AccountsOf(m).Since(m.Session(c.session).Participant), m.Index()
 	})
 	q.Participant, q.High, q.To = c.key.Participant, math.MaxUint64, math.MaxInt64
+	q.Account = c.account
 	return q, h, bad
 }
 
@@ -117,6 +118,8 @@ func recordsRefusal(err error) *refusal {
 	switch {
 	case err == nil:
 		return nil
+	case errors.Is(err, ledger.ErrTooWide):
+		return invalid("%v", err)
 	case errors.Is(err, ledger.ErrMaking):
 		return refuse(fasthttp.StatusServiceUnavailable, "%v", err)
 	}

@@ -76,6 +76,8 @@ type call struct {
 	http   *fasthttp.RequestCtx
 	id     string // what the path has in the place of {id}
 	params params
+	// account is that of a new order, or the one that the request selects. It may be empty.
+	account book.ClientID
 }
 
 // route appends the answer to a call.
@@ -166,8 +168,11 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	if bad != nil {
 		return bad
 	}
-	// A participant has one profile, and all products are of the type spot.
-	c.params.take("profile_id")
+	bad = g.takeOwner(c)
+	if bad != nil {
+		return bad
+	}
+	// All products are of the type spot.
 	c.params = slices.DeleteFunc(c.params, func(p param) bool { return p == param{"market_type", "spot"} })
 	c.id = id
 	if strings.Contains(id, "%") {

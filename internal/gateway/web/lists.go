@@ -264,9 +264,9 @@ func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOr
 		}
 		var found []book.WebOrder
 		found, bad = collect(g, c, p, createdAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebOrder] {
-			return m.WebOrders(c.session, ended, p.rising, from)
+			return m.WebOrdersOf(c.session, &c.account, ended, p.rising, from)
 		}, func(o *book.WebOrder) bool {
-			return p.has(o.Instrument, o.Created) && slices.Contains(wanted, statusOf(o))
+			return c.selects(&o.Account) && p.has(o.Instrument, o.Created) && slices.Contains(wanted, statusOf(o))
 		})
 		if ended && bad == nil {
 			found, bad = orderHistory.complete(g, c, p, found)
@@ -351,7 +351,7 @@ func (g *Gateway) fills(c *call, p *page) ([]book.WebFill, *refusal) {
 	found, bad := collect(g, c, p, filledAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
 		return m.WebFills(c.session, p.rising, from)
 	}, func(f *book.WebFill) bool {
-		return p.has(f.Instrument, f.Time) && (p.order == 0 || f.OrderID == p.order)
+		return c.selects(&f.Account) && p.has(f.Instrument, f.Time) && (p.order == 0 || f.OrderID == p.order)
 	})
 	if bad != nil || p.order != 0 && g.hasAllFills(c, p.order, found) {
 		return found, bad

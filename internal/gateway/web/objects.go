@@ -147,6 +147,7 @@ func (g *Gateway) appendOrder(dst []byte, order *book.WebOrder, participant stri
 	o := openObject(dst, g.product(order.Instrument))
 	o.id("id", order.ID)
 	o.clientOID(&order.ClientID)
+	o.account(&order.Account)
 	o.owner(participant)
 	o.text("side", sides[order.Side])
 	o.text("type", typeOf(order.Type))
@@ -194,6 +195,7 @@ func (g *Gateway) appendFill(dst []byte, f *book.WebFill, participant string) []
 	}
 	o.number("trade_id", f.Match)
 	o.id("order_id", f.OrderID)
+	o.account(&f.Account)
 	o.owner(participant)
 	o.text("side", sides[f.Side])
 	o.price("price", f.Price)

@@ -38,7 +38,7 @@ func (r *replica) useAllFields() {
 	r.propose(book.Transfer{ID: "internal", Participant: "BOB", Withdraw: true, To: "ANN", Currency: "USD", Amount: "1"})
 	setPhase(book.PhaseIntradayCall)
 	r.expect(r.ann, post(`"side":"sell","price":"10","size":"50"`), 200)
-	r.expect(r.bob, post(`"side":"buy","price":"10","size":"5","client_oid":"first"`), 200)
+	r.expect(r.bob, post(`"side":"buy","price":"10","size":"5","client_oid":"first","account":"eve"`), 200)
 	setPhase(book.PhaseContinuous)
 	r.expect(r.bob, post(`"side":"buy","type":"market","funds":"20"`), 200)
 	r.expect(r.bob, post(`"side":"buy","price":"9","size":"9","max_floor":"3","time_in_force":"GTT","cancel_after":"day"`), 200)

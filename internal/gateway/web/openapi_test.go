@@ -128,7 +128,7 @@ func TestEveryDescribedOperationWorks(t *testing.T) {
 	for path := range described.at("paths") {
 		for method := range described.at("paths", path) {
 			r, operation := newReplica(t), described.at("paths", path, method)
-			r.send(r.ann, post(`"side":"sell","price":"10","size":"50"`))
+			r.send(r.ann, post(`"side":"sell","price":"10","size":"50","account":"eve"`))
 			r.send(r.bob, post(`"side":"buy","price":"10","size":"5"`))
 			target, query := path, url.Values{}
 			for _, p := range operation.list("parameters") {

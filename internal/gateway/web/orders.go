@@ -11,6 +11,7 @@ import (
 func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 	undirected := !slices.ContainsFunc(c.params, func(p param) bool { return p.name == "stop" && p.value != "" })
 	command, bad := g.newOrder(&c.params)
+	command.SetAccount(c.account)
 	if bad == nil && command.StopPrice != 0 && undirected {
 		bad = g.checkStopWaits(c, &command)
 	}
@@ -31,6 +32,9 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 		return dst, bad
 	}
 	if r.answer.Kind == book.Told {
+		if r.order.Account[0] == 0 { // The order may have left the blotter.
+			r.order.Account = g.accountOf(&r.answer)
+		}
 		return g.appendRepeated(dst, c, &command, &r.order)
 	}
 	return g.appendOrder(dst, &r.order, c.key.Participant), nil
@@ -45,6 +49,8 @@ func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, fir
 	sameTick := command.Instrument == first.Instrument
 	var field string
 	switch {
+	case c.account != first.Account:
+		field = "account"
 	case asked.id != g.product(first.Instrument).id:
 		field = "product_id"
 	case command.Side != first.Side:
@@ -104,9 +110,10 @@ func orderNamed(text string) (id uint64, name book.ClientID, bad *refusal) {
 	return id, name, bad
 }
 
-// getOrder ignores all parameters, because none can change which order the path names.
+// getOrder ignores unknown parameters, because none can change which order the path names.
 func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
 	id, name, bad := orderNamed(c.id)
+	bad = cmp.Or(bad, g.checkIgnored(c))
 	if bad != nil {
 		return dst, bad
 	}
@@ -114,7 +121,7 @@ func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
 	if bad == nil && order.ID == 0 {
 		order, bad = g.droppedOrder(c, id)
 	}
-	if bad == nil && order.ID == 0 {
+	if bad == nil && (order.ID == 0 || !c.selects(&order.Account)) {
 		bad = errNotFound
 		if h, _ := g.horizon(c); id != 0 && id <= h.Order {
 			bad = refuse(errNotFound.status, "order not found: orders from before %s may be no longer kept",
@@ -152,6 +159,9 @@ func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book
 func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
 	id, name, bad := orderNamed(c.id)
 	if bad == nil {
+		bad = g.checkCancel(c, id, &name)
+	}
+	if bad == nil {
 		c.params.keepOnly("product_id")
 		c.params.dropUnset("product_id")
 		cancel := book.Command{Kind: book.Cancel, OrigID: name}
@@ -163,6 +173,7 @@ func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
 
 func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
 	command := book.Command{Kind: book.MassCancel, Code: book.CancelOfSession}
+	command.SetAccount(c.account)
 	switch c.params.take("all_sessions") {
 	case "true":
 		command.Code = book.CancelOfParticipant

@@ -159,6 +159,7 @@ func (r *replica) applyUnreleased(c book.Command) []book.Event {
 		r.directory.Keys().Follow(r.m)
 	}
 	r.directory.FollowInstruments(r.m)
+	r.directory.DescribedBy(r.m)
 	r.g.Applied(r.m, &c, events)
 	for i := range events {
 		e := &events[i]

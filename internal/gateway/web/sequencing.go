@@ -37,6 +37,7 @@ const (
 type request struct {
 	token               uint64
 	session, instrument uint16
+	account             book.ClientID // that a mass cancel selects
 	done                chan bool
 	entry               uint64 // of the log, with the result
 
@@ -59,6 +60,9 @@ type requests struct {
 // execute has a command of a web session applied, and returns when the result is released.
 func (g *Gateway) execute(c *book.Command) (*request, *refusal) {
 	r := &request{session: c.Session, instrument: c.Instrument, done: make(chan bool, 1)}
+	if c.Kind == book.MassCancel {
+		r.account = *c.Account()
+	}
 	place := g.requests.add(r)
 	if place == nil {
 		return nil, errBusy
@@ -192,7 +196,7 @@ func (r *request) noteCancels(m *book.Market, events []book.Event) {
 		case e.Kind == book.MassCancelled && e.InSeq == r.token:
 			r.answer = *e
 			return
-		case e.Kind == book.Cancelled && e.Reason == book.UserRequest && e.InSeq == 0 &&
+		case e.Kind == book.Cancelled && e.Reason == book.UserRequest && e.InSeq == 0 && r.selects(m, e) &&
 			(r.instrument == 0 || m.Current(r.instrument) == m.Current(e.Instrument)):
 			r.cancelled = append(r.cancelled, e.OrderID)
 		}

@@ -90,7 +90,16 @@ type subscription struct {
 	Passphrase   string            `json:"passphrase"`
 	Signature    string            `json:"signature"`
 	Timestamp    json.RawMessage   `json:"timestamp,omitempty"` // a number or a string
+	userFilter
 }
+
+// userFilter has the keys with which a client may try to subscribe to one customer's orders.
+type userFilter struct {
+	Account json.RawMessage `json:"account,omitempty"`
+	Profile json.RawMessage `json:"profile_id,omitempty"`
+}
+
+func (f *userFilter) isSet() bool { return f.Account != nil || f.Profile != nil }
 
 // cutUser removes the channel user from the message, and returns its products.
 func (s *subscription) cutUser() (products []string, found bool) {
@@ -99,9 +108,13 @@ func (s *subscription) cutUser() (products []string, found bool) {
 		var channel struct {
 			Name       string   `json:"name"`
 			ProductIDs []string `json:"product_ids"`
+			userFilter
 		}
 		if json.Unmarshal(raw, &channel.Name) != nil && json.Unmarshal(raw, &channel) != nil || channel.Name != "user" {
 			return false
+		}
+		if channel.isSet() {
+			s.userFilter = channel.userFilter
 		}
 		if channel.ProductIDs == nil { // the message's products count once, however often it names the channel
 			channel.ProductIDs, common = common, nil
@@ -137,6 +150,7 @@ func (u *user) Request(message []byte) (rest []byte, subscribed bool) {
 		}
 	}
 	if len(s.Channels) > 0 {
+		s.userFilter = userFilter{}
 		rest, _ = json.Marshal(s) // it was JSON before
 	}
 	return rest, u.stop != nil
@@ -158,6 +172,8 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 		return "Authentication Failed", bad.message
 	case u.stop != nil && l.session != u.session:
 		return "Authentication Failed", "this connection has the channel user of another participant"
+	case s.isSet() && u.g.isOmnibus(l):
+		return "request not understood", noUserFilter
 	case s.FromSequence != nil && len(s.Channels) > 0:
 		return "request not understood", "the channel user has a sequence of its own: resume it in a message without other channels"
 	}
@@ -353,6 +369,7 @@ func (u *user) frames(events []book.Event) []byte {
 		e := &events[i]
 		u.base = u.g.on.Directory.SequenceBase(e.Index)
 		out.product, out.first = u.g.product(e.Instrument), u.base+2*e.OutSeq-1
+		out.account = u.g.accountOf(e)
 		switch {
 		case !u.all && !u.products[out.product.id] || messagesOf(e)[0] == "":
 		case u.ccxt != nil:

@@ -45,7 +45,9 @@ func amends(e *book.Event) bool {
 type messages struct {
 	frames, text []byte
 	participant  string
-	// product is that of the present report, and first the sequence of its first message.
+	// product and account are those of the present report, and first is the sequence of its first
+	// message.
+	account book.ClientID
 	product *product
 	first   uint64
 }
@@ -59,6 +61,7 @@ func (out *messages) open(kind string, sequence uint64, e *book.Event) object {
 		o.number("sequence", sequence)
 	}
 	o.owner(out.participant)
+	o.account(&out.account)
 	o.clientOID(&e.ClientID)
 	if e.ClientID[0] == generatedID && kind == "received" {
 		o.text("client_oid", "") // typed libraries need the key

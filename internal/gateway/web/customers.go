@@ -1,0 +1,121 @@
+package web
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"exchange/book"
+)
+
+// An order may have an account, and the routes for orders and fills can select by it. For an
+// omnibus participant, each account is another customer. An ignored filter would then show or
+// cancel the orders of other customers. So such a participant is refused wherever the gateway
+// ignores a parameter for the sake of Coinbase's libraries.
+
+var (
+	errAccount        = invalid("%v", book.AccountInvalid)
+	errAccountTooNew  = invalid("account is not supported until all replicas are upgraded")
+	errAccountNotHere = invalid("account is only for /orders and /fills, and only once: " +
+		"the exchange keeps no balances of customers")
+	errProfile = invalid("profile_id selects no customer: use account")
+)
+
+const noUserFilter = "the channel user has the orders of all accounts: leave out account and profile_id, " +
+	"and read the field account of each message"
+
+// isOmnibus reports whether the caller is an omnibus participant.
+func (g *Gateway) isOmnibus(l login) bool { return g.on.Directory.IsOmnibus(l.session) }
+
+// refuseOmnibus returns the given refusal if the caller is an omnibus participant.
+func (g *Gateway) refuseOmnibus(l login, why *refusal) *refusal {
+	if g.isOmnibus(l) {
+		return why
+	}
+	return nil
+}
+
+// takeOwner takes the parameters that say whose orders a request is about. A participant has one
+// profile, so only the account has an effect.
+func (g *Gateway) takeOwner(c *call) *refusal {
+	profile, found := c.params.cut("profile_id")
+	unset := !c.http.IsDelete() && (profile == "" || profile == nobody)
+	if found && !unset && g.isOmnibus(c.login) && profile != profileID(c.key.Participant) {
+		return errProfile
+	}
+	isAccount := func(p param) bool { return p.name == "account" }
+	at := slices.IndexFunc(c.params, isAccount)
+	if at < 0 {
+		return nil
+	}
+	path := c.http.URI().PathOriginal()
+	hasOrders := bytes.HasPrefix(path, []byte("/orders")) || bytes.HasPrefix(path, []byte("/fills"))
+	switch account := c.params[at].value; {
+	case !hasOrders || slices.ContainsFunc(c.params[at+1:], isAccount):
+		return g.refuseOmnibus(c.login, errAccountNotHere)
+	case account == "":
+		return g.refuseOmnibus(c.login, errAccount)
+	case !book.IsAccount([]byte(account)):
+		return errAccount
+	case !g.on.Directory.TakesWebAccounts():
+		return errAccountTooNew
+	}
+	c.account = book.MakeClientID(c.params.take("account"))
+	return nil
+}
+
+// selects reports whether an order or a fill with the given account belongs into the answer.
+func (c *call) selects(account *book.ClientID) bool {
+	return c.account[0] == 0 || c.account == *account
+}
+
+// checkIgnored refuses an omnibus participant's parameters at a route whose path names one item.
+// It lets pass the known names, and a parameter that only repeats the id in the path.
+func (g *Gateway) checkIgnored(c *call, known ...string) *refusal {
+	at := slices.IndexFunc(c.params, func(p param) bool {
+		return !slices.Contains(known, p.name) && p.value != "" && p.value != c.id &&
+			p.value != strings.TrimPrefix(c.id, "client:")
+	})
+	if at < 0 {
+		return nil
+	}
+	return g.refuseOmnibus(c.login, c.params[at:].anyLeft())
+}
+
+// checkCancel refuses the cancel of one order if the request names another account. An order's
+// account never changes, so the check holds until the cancel is executed.
+func (g *Gateway) checkCancel(c *call, id uint64, name *book.ClientID) *refusal {
+	if bad := g.checkIgnored(c, "product_id"); bad != nil || c.account[0] == 0 {
+		return bad
+	}
+	order, bad := g.findOrder(c, id, name)
+	if bad == nil && !c.selects(&order.Account) {
+		return errNotFound
+	}
+	return bad
+}
+
+// accountOf returns the account of a report's order. It may wait for the disk.
+func (g *Gateway) accountOf(e *book.Event) book.ClientID {
+	if e.Details() == 0 {
+		return book.ClientID{}
+	}
+	details, _ := g.on.Directory.Details(e.Details())
+	return book.MakeClientID(details.Account())
+}
+
+// selects reports whether a new report is about an order of the account that a mass cancel names.
+func (r *request) selects(m *book.Market, e *book.Event) bool {
+	if r.account[0] == 0 {
+		return true
+	}
+	details, _ := m.Details().Get(e.Details())
+	return book.MakeClientID(details.Account()) == r.account
+}
+
+// account leaves out an empty account.
+func (o *object) account(account *book.ClientID) {
+	if account[0] != 0 {
+		o.b = append(o.key("account"), quoted(account.Text())...)
+	}
+}
