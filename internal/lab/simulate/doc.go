@@ -43,6 +43,7 @@
 //	protection_check.go  what must hold of each of its trades
 //	rushes.go            large orders that meet a cancel, an expiry, a close or the end of the day
 //	rush_check.go        what must not trade after that
+//	broker.go            an omnibus participant, and what must happen to its customers' orders
 //	bidder.go            a FIX client of those instruments
 //	funds.go             deposits and withdrawals of the newcomers' firms, and the expected balances
 //	members.go           an operator who adds, removes, promotes, demotes and moves members

@@ -178,7 +178,8 @@ func (w *world) checkEnd() {
 	first := w.replicas[0].v
 	hash := first.Market().Hash()
 	w.mix(hash, hash)
-	listed, listsMore := first.Market().NumInstruments(), w.plan.changes || w.plan.auctions || w.plan.backlogs || w.plan.rushes
+	listed, listsMore := first.Market().NumInstruments(), w.plan.changes || w.plan.auctions || w.plan.backlogs || w.plan.rushes ||
+		w.plan.broker
 	if listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !listsMore {
 		w.violated("%d of %d instruments are listed", listed, len(w.plan.symbols))
 	}

@@ -39,6 +39,7 @@ type plan struct {
 	auctions bool      // one more instrument has phases
 	rushes   bool      // two more instruments have large orders that meet what is due
 	backlogs bool      // one more instrument has orders whose fills take several entries
+	broker   bool      // one more instrument has the customers of an omnibus participant
 	disks    bool      // the consensus nodes count disks, so three voters commit early
 	habits   *habits   // of the clients; nil: none
 	// pieces is how many orders of an absent client end at a time, under the newest rules; 0: all,
@@ -127,7 +128,7 @@ func (p *plan) marketLimits() book.Limits {
 		l.Participants, l.PriceNodes, l.ClientIDs = l.Participants+2, 2*l.PriceNodes, 2*l.ClientIDs
 	}
 	l.EndAtOnce = p.pieces
-	if p.changes || p.auctions || p.backlogs || p.rushes {
+	if p.changes || p.auctions || p.backlogs || p.rushes || p.broker {
 		return roomForChanges(l)
 	}
 	return l

@@ -43,6 +43,8 @@ var plantedBugs = []string{
 	// large orders
 	"orders trade after their mass cancel", "a waiting order outlives its mass cancel",
 	"pieces trade before what is overdue", "pieces trade while a day is due",
+	// omnibus participants
+	"customers count as one",
 	// clocks
 	"a leader goes by its own clock at a start", "the market follows any jump of the clocks",
 	"a point that is due undoes an operator's phase",
@@ -64,6 +66,8 @@ var firstSeeds = map[string]uint64{
 	"reports before a reset are dropped": 27, "sent again before it was sent": 20,
 	"participants without funds pay nothing": 152, "a repeated transfer is booked again": 32, "a sell needs no cover": 92,
 	"pieces trade before what is overdue": 409,
+	// Few seeds have an omnibus participant.
+	"customers count as one": 312,
 	// These were real faults.
 	"a late Logon dates the reset back": 119, "a lost Logout lets old numbers in": 7,
 }

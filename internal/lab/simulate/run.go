@@ -22,6 +22,7 @@ type world struct {
 	days        days
 	changes     *changes     // of reference data; nil: there are none
 	auctions    *auctions    // nil: no instrument has phases
+	broker      *broker      // nil: there is no omnibus participant
 	rushes      *rushes      // nil: no large order meets what is due
 	backlogs    *backlogs    // nil: no instrument has large orders
 	protections *protections // nil: no instrument has limits
@@ -115,6 +116,7 @@ func Run(seed uint64, o Options) Result {
 	}
 	w.plan.drawBacklogs(seed, &w.o)
 	w.plan.drawRushes()
+	w.plan.drawBroker(seed)
 	w.plan.habits, w.poison = &w.habits, newPoison(&w.plan, &w.o)
 	w.net = sim.New(w.plan.fabric)
 	w.pace, w.think, w.quota = w.plan.heartbeat/10, 10*w.plan.heartbeat, w.plan.requests-w.plan.later
@@ -133,6 +135,7 @@ func Run(seed uint64, o Options) Result {
 	w.changes = w.newChanges(seed)
 	w.auctions, w.backlogs = w.newAuctions(seed), w.newBacklogs(seed)
 	w.protections, w.rushes = w.newProtections(seed), w.newRushes(seed)
+	w.broker = w.newBroker(seed)
 	w.suffer()
 	w.mend()
 	w.roster.finish()
@@ -154,6 +157,7 @@ func Run(seed uint64, o Options) Result {
 	w.protections.finish()
 	w.backlogs.finish()
 	w.rushes.finish()
+	w.broker.finish()
 	if w.fail == nil {
 		w.checkEnd()
 	}
@@ -296,6 +300,7 @@ func (w *world) run(until int64) {
 			w.backlogs.step()
 			w.protections.step()
 			w.rushes.step()
+			w.broker.step()
 			w.roster.step()
 		case first != nil && first.v == nil:
 			w.say(first.id, "starts again, without its memory")
