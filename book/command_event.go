@@ -341,6 +341,12 @@ const (
 	// ParticipantFrozen refuses a withdrawal or a transfer of a frozen participant. Its orders are
 	// rejected with ParticipantBlocked.
 	ParticipantFrozen
+	// AccountInvalid means that an order's account does not pass IsAccount. AccountFixed refuses a
+	// request that would give an omnibus participant's order to another customer.
+	AccountInvalid
+	AccountFixed
+	// OmnibusWithOrders refuses a change of AccountTerms.Omnibus while orders are open.
+	OmnibusWithOrders
 	reasons
 )
 

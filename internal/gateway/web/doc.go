@@ -21,5 +21,5 @@
 // of accounts and those in paths, ccxt.go what ccxt alone needs, and counts.go the figures for
 // /metrics. fees.go has the fee rates, and ledger.go the ledger and the transfers. dropped.go has
 // the orders and fills that have left the book, and horizon.go the limits of a replica that has no
-// records of them.
+// records of them. customers.go has the accounts of orders.
 package web
