@@ -80,7 +80,7 @@ const (
 	// replicaParts leaves out the small packages that libraries share, such as internal/disk.
 	replicaParts = "internal/daemon internal/server internal/state internal/replicaapi internal/gateway " +
 		"internal/logon internal/store internal/records internal/config internal/reference internal/admin " +
-		"internal/ledger internal/listing internal/apikey internal/schedule internal/page"
+		"internal/ledger internal/listing internal/apikey internal/schedule internal/page internal/health"
 	tools = "cmd packaging internal/client internal/cluster internal/localcluster internal/demo internal/doctor " +
 		"internal/inspect internal/backup internal/play internal/export internal/bridge internal/lab " +
 		"internal/replicate"

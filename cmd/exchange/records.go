@@ -9,7 +9,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"exchange/internal/cluster"
 	"exchange/internal/records"
 
 	"github.com/spf13/cobra"
@@ -148,27 +147,4 @@ only in its journal, which exchange journal verify checks.`,
 	places.flags(c)
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
 	return c
-}
-
-// printRecords says how long records are kept, and what the replicas warn of.
-func printRecords(out io.Writer, s cluster.Survey) {
-	var warnings []string
-	replicas := map[string][]string{}
-	for _, r := range s.Replicas {
-		if r.Status == nil || r.Status.Records == nil {
-			continue
-		}
-		if r.ID == s.Leader {
-			fmt.Fprintf(out, "records: %s\n", r.Status.Records)
-		}
-		for _, warning := range r.Status.Records.Warnings {
-			replicas[warning] = append(replicas[warning], fmt.Sprint(r.ID))
-			if len(replicas[warning]) == 1 {
-				warnings = append(warnings, warning)
-			}
-		}
-	}
-	for _, warning := range warnings {
-		fmt.Fprintln(out, colours(out).yellow(folded(out, "replica "+strings.Join(replicas[warning], ", ")+": "+warning)))
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/health"
 	"exchange/internal/replicaapi"
 	"exchange/marketdata/itch"
 )
@@ -57,8 +58,8 @@ func TestReplicasAboveTheLadder(t *testing.T) {
 	status := func(id int, orders uint64) *replicaapi.Status {
 		return &replicaapi.Status{ID: id, PID: 4711, Role: "follower", Incarnation: 1, AppliedIndex: 90, CommitIndex: 100, Orders: orders}
 	}
-	before := cluster.Survey{Replicas: []cluster.ReplicaStatus{{ID: 1, Status: status(1, 1000)}, {ID: 2, Status: status(2, 1000)}}}
-	now := cluster.Survey{Agree: true, Replicas: []cluster.ReplicaStatus{{ID: 1, Status: status(1, 1500)}, {ID: 2, Down: true, Error: "gone"}}}
+	before := cluster.Survey{Survey: health.Survey{Replicas: []cluster.ReplicaStatus{{ID: 1, Status: status(1, 1000)}, {ID: 2, Status: status(2, 1000)}}}}
+	now := cluster.Survey{Survey: health.Survey{Agree: true, Replicas: []cluster.ReplicaStatus{{ID: 1, Status: status(1, 1500)}, {ID: 2, Down: true, Error: "gone"}}}}
 	w := newScreen(nil, "ABC", 10)
 	w.above = replicaLines(before, now, 2*time.Second, false)
 	for _, size := range [][2]int{{80, 24}, {1, 1}, {20, 3}, {40, 8}} {

@@ -36,7 +36,6 @@
 //	identity.go    a command acts only on the cluster that it was given
 //	query.go       questions to replicas; operate.go sends the operations of package admin
 //	leader.go      finds the leader, and notices that it was replaced
-//	quorum.go      whether a majority can decide
 //	members.go     the members in force, and changes of them
 //	products.go    the instruments that are listed now
 //	journals.go    where a demo's journals are, and how far the replicas have got

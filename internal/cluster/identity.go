@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -85,30 +84,6 @@ func checkMeant(address string, s *replicaapi.Status) error {
 			"the others", address, Moment(time.Unix(0, meant.history)))
 	}
 	return nil
-}
-
-// refuseMixed takes all answers out of a survey in which several clusters have answered.
-func (s *Survey) refuseMixed() {
-	var name, id string
-	mixed := false
-	for _, st := range s.Answers() {
-		name, id = cmp.Or(name, st.Cluster), cmp.Or(id, st.ClusterID)
-		mixed = mixed || st.Cluster != name || st.ClusterID != "" && st.ClusterID != id
-	}
-	for i, r := range s.Replicas {
-		if mixed && r.Status != nil {
-			s.Replicas[i] = ReplicaStatus{ID: r.ID, Foreign: true, Error: fmt.Sprintf("it is not clear which cluster is meant: "+
-				"this replica belongs to %q with the id %s, and others do not", r.Status.Cluster, cmp.Or(r.Status.ClusterID, "unknown"))}
-		}
-	}
-}
-
-// ClusterID is the id that the answers of a survey have; empty: none has one.
-func (s *Survey) ClusterID() (id string) {
-	for _, st := range s.Answers() {
-		id = cmp.Or(id, st.ClusterID)
-	}
-	return id
 }
 
 // foreign names the addresses at which another cluster answers, for the end of an error.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -16,6 +15,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/cli/textfile"
+	"exchange/internal/health"
 	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
@@ -86,33 +86,11 @@ func HashAt(address string, index uint64) (string, error) {
 	return answer.Hash, err
 }
 
-// Survey is the whole cluster at one moment.
-type Survey struct {
-	Replicas []ReplicaStatus `json:"replicas"`
-	Leader   int             `json:"leader"` // 0: nobody leads
-	// CommonIndex is the greatest command index that all answering replicas have applied, and
-	// Hashes their state hashes there.
-	CommonIndex uint64         `json:"common_index"`
-	Hashes      map[int]string `json:"hashes"`
-	Agree       bool           `json:"agree"`
-}
+// Survey is the whole cluster at one moment, with the methods that only tools need.
+type Survey struct{ health.Survey }
 
 // ReplicaStatus is one replica's answer, or why there is none.
-type ReplicaStatus struct {
-	ID    int    `json:"id"`
-	Error string `json:"error,omitempty"`
-	// nobody listens at its address: the process has ended
-	Down bool `json:"down,omitempty"`
-	// it is a member without a vote, as it says itself or the others say
-	NonVoter bool `json:"non_voter,omitempty"`
-	// another cluster answers at its address
-	Foreign bool `json:"foreign,omitempty"`
-	// it runs, and has no status yet
-	Starting bool `json:"starting,omitempty"`
-	// it runs, and is not part of a cluster yet: what it waits for
-	Waits  string             `json:"waits,omitempty"`
-	Status *replicaapi.Status `json:"status,omitempty"`
-}
+type ReplicaStatus = health.ReplicaStatus
 
 // Look asks all replicas, and for their state hashes at a common index. addresses: HTTP address by
 // replica id.
@@ -128,19 +106,7 @@ func Look(addresses map[int]string, full bool) Survey {
 
 // survey is Look without the state hashes. patience is that of askAll.
 func survey(addresses map[int]string, full bool, patience time.Duration) Survey {
-	s := Survey{Replicas: askAll(addresses, full, patience), Hashes: map[int]string{}, Agree: true}
-	s.refuseMixed()
-	s.markNonVoters()
-	first := true
-	for id, st := range s.Answers() {
-		if st.Role == "leader" && (st.Serving || st.Clock.Closed) && (s.Leader == 0 || leadsLater(st, s.Status(s.Leader))) {
-			s.Leader = id
-		}
-		if st.Role != "learner" && (first || st.Commands < s.CommonIndex) {
-			s.CommonIndex, first = st.Commands, false
-		}
-	}
-	return s
+	return Survey{health.NewSurvey(askAll(addresses, full, patience))}
 }
 
 // askAll returns the replicas' answers in the order of their ids. Once a majority has answered, the
@@ -179,25 +145,6 @@ func silentAt(id int, address string) ReplicaStatus {
 		"; its process is stopped or overloaded, or the network has failed"}
 }
 
-// leadsLater compares two replicas that both say they lead. Terms begin anew in each history.
-func leadsLater(a, than *replicaapi.Status) bool {
-	return cmp.Or(cmp.Compare(a.ContinuedAt, than.ContinuedAt), cmp.Compare(a.Epoch, than.Epoch)) > 0
-}
-
-// markNonVoters also marks those that do not answer.
-func (s *Survey) markNonVoters() {
-	for i := range s.Replicas {
-		r := &s.Replicas[i]
-		if r.Status != nil {
-			r.NonVoter = r.Status.NonVoter
-			continue
-		}
-		for _, st := range s.Answers() {
-			r.NonVoter = r.NonVoter || slices.Contains(st.NonVoters, r.ID)
-		}
-	}
-}
-
 func lookAt(id int, address string, full bool) ReplicaStatus {
 	status, err := Ask(address, full)
 	switch {
@@ -210,17 +157,6 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 	}
 	why, _ := err.(waits)
 	return ReplicaStatus{ID: id, Error: err.Error(), Starting: err == errStarting, Waits: string(why), Foreign: errors.As(err, new(otherCluster))}
-}
-
-// Answers yields the id and the status of each replica that has answered.
-func (s *Survey) Answers() iter.Seq2[int, *replicaapi.Status] {
-	return func(yield func(int, *replicaapi.Status) bool) {
-		for _, r := range s.Replicas {
-			if r.Status != nil && !yield(r.ID, r.Status) {
-				return
-			}
-		}
-	}
 }
 
 // AllServe tells whether each replica with gateway.serve = 'all' takes connections, as far as the
@@ -238,11 +174,6 @@ func (s *Survey) AllServe() bool {
 	return true
 }
 
-// FeedAlarm tells that a replica saw another one with another feed, or that its own makes no books.
-func (s *Survey) FeedAlarm() bool {
-	return slices.ContainsFunc(s.Replicas, func(r ReplicaStatus) bool { return r.Status != nil && r.Status.Feed.Alarm() })
-}
-
 // Books gives the replica's books as the engine has them (replicaapi.AppendBooks), and the number
 // of the feed's last message before them.
 func Books(address string) (text string, feedNumber uint64, err error) {
@@ -255,16 +186,6 @@ func Books(address string) (text string, feedNumber uint64, err error) {
 		return err
 	})
 	return text, feedNumber, err
-}
-
-// Status is the answer of a replica, nil if there is none.
-func (s *Survey) Status(id int) *replicaapi.Status {
-	for _, r := range s.Replicas {
-		if r.ID == id {
-			return r.Status
-		}
-	}
-	return nil
 }
 
 func (s *Survey) compare(addresses map[int]string) {

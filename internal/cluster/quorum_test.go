@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"exchange/internal/health"
 	"exchange/internal/replicaapi"
 )
 
@@ -20,7 +21,7 @@ func TestOrdersAreLostOnlyWithoutJournals(t *testing.T) {
 		{ReplicaStatus{Status: &replicaapi.Status{Voter: true, Durability: "memory"}}, "they have their state on disk", false},
 		{ReplicaStatus{Status: &replicaapi.Status{Voter: true, Durability: "none"}}, "lost their state", true},
 	} {
-		s := Survey{Replicas: []ReplicaStatus{c.left, {ID: 2, Down: true}, {ID: 3, Down: true}}}
+		s := health.Survey{Replicas: []ReplicaStatus{c.left, {ID: 2, Down: true}, {ID: 3, Down: true}}}
 		if why, lost := s.NoQuorum(); lost != c.lost || !strings.Contains(why, c.says) {
 			t.Errorf("%+v: lost %v: %s", c.left, lost, why)
 		}

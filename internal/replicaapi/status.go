@@ -129,6 +129,10 @@ type Status struct {
 	Clock     ClockStatus     `json:"clock"`
 	Members   *MemberStatus   `json:"members,omitempty"`
 	Unbacked  []Unbacked      `json:"unbacked,omitempty"`
+	// Closed is true while no trading day is open.
+	Closed bool `json:"closed,omitempty"`
+	// Events are the latest changes that this replica has seen since its start, the oldest first.
+	Events []Event `json:"events,omitempty"`
 	// Standby has the other sites. Only the leader knows it.
 	Standby []Standby `json:"standby,omitempty"`
 

@@ -149,6 +149,14 @@ type MemberStatus struct {
 	Pending     string   `json:"pending,omitempty"`
 }
 
+// Event is a change that an operator should know of, such as a new leader.
+type Event struct {
+	Time int64  `json:"time_ns"` // since the Unix epoch, by the replica's clock
+	Text string `json:"text"`
+	// Shared is true if every running replica notes this event, and false if only this one does.
+	Shared bool `json:"shared,omitempty"`
+}
+
 // Unbacked is by how much the balances of a currency exceed its deposits less its withdrawals.
 type Unbacked struct {
 	Currency string `json:"currency"`

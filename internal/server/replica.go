@@ -14,6 +14,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	webgateway "exchange/internal/gateway/web"
+	"exchange/internal/health"
 	"exchange/internal/ledger"
 	"exchange/internal/logon"
 	"exchange/internal/membership"
@@ -87,6 +88,7 @@ type Replica struct {
 	keepAwake  replica.KeepAwake
 	orderTimes metrics.OrderTimes
 	lastHour   metrics.LastHour
+	latest     health.EventLog
 	phases     countedPhases
 	limits     limitWatch
 

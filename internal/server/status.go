@@ -102,6 +102,8 @@ func (r *Replica) publishStatus(now int64) {
 	}
 	r.entry.SetLeader(s.Leader)
 	r.logHungDisk(s)
+	s.Closed = m.Phase() != book.StartOfMarketHours
+	s.Events = r.latest.Note(s, peers.HostTime(r.cfg))
 	r.status.Store(s)
 	r.statusPublishedAt.Store(now)
 }

@@ -1,13 +1,16 @@
 package httpapi
 
 import (
+	"errors"
 	"net/url"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/health"
 	"exchange/internal/membership"
 	"exchange/internal/page"
 	"exchange/internal/replicaapi"
@@ -32,12 +35,17 @@ const (
 	pageAskTimeout = time.Second
 )
 
-// pageOverview is the list of replicas that the operator's page shows.
+// pageOverview is what the operator's page shows of the cluster and its members.
 type pageOverview struct {
 	Cluster  string       `json:"cluster"`
 	Operator string       `json:"operator"`
 	Replica  int          `json:"replica"` // the replica that serves the page
 	Members  []pageMember `json:"members"`
+	Leader   int          `json:"leader"` // 0: nobody leads
+	Verdict  health.Line  `json:"verdict"`
+	// Report has the lines of `exchange status`.
+	Report []health.Line      `json:"report"`
+	Events []replicaapi.Event `json:"events"`
 }
 
 // pageMember has a member's status, or the reason why the status is not available.
@@ -50,6 +58,8 @@ type pageMember struct {
 	// Refuses is true if the member has answered with an error, for example because it is starting.
 	// Error then has the member's own message.
 	Refuses bool `json:"refuses,omitempty"`
+	// down is true if no process listens at the address.
+	down bool
 }
 
 // pageOperation describes one of admin.Operations. The page builds a form from it.
@@ -92,9 +102,17 @@ func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 }
 
 func (h *Server) overview(who string) pageOverview {
-	return pageOverview{h.r.Config.Cluster, who, h.r.Config.ID, askAll(h, func(m config.Member) pageMember {
+	members := askAll(h, func(m config.Member) pageMember {
 		return h.describe(m, pageAskTimeout)
-	})}
+	})
+	var answers []health.ReplicaStatus
+	for _, m := range members {
+		answers = append(answers, health.ReplicaStatus{ID: m.ID, Status: m.Status, Error: m.Error,
+			Down: m.down, NonVoter: !m.Voter})
+	}
+	s := health.NewSurvey(answers)
+	return pageOverview{Cluster: h.r.Config.Cluster, Operator: who, Replica: h.r.Config.ID, Members: members,
+		Leader: s.Leader, Verdict: s.Verdict(), Report: health.Report(s, false), Events: s.Events()}
 }
 
 // describe asks a member for its status, and turns a failure into a message for the operator.
@@ -105,6 +123,7 @@ func (h *Server) describe(m config.Member, timeout time.Duration) pageMember {
 		p.Status = s
 	case code == 0:
 		p.Error = whyNoAnswer(err, p.Address)
+		p.down = errors.Is(err, syscall.ECONNREFUSED)
 	case code == fasthttp.StatusOK, strings.HasPrefix(err.Error(), "<"): // not JSON, or another server's HTML page
 		p.Error = noReplicaAt(p.Address)
 	default:

@@ -1,22 +1,20 @@
-package main
+package health
 
 import (
 	"fmt"
-	"io"
 
 	"exchange/internal/cli/release"
-	"exchange/internal/cluster"
 )
 
 // printVersions names the version and commit of each replica's program, and the cluster version.
-func printVersions(out io.Writer, s cluster.Survey) {
+func printVersions(out *report, s Survey) {
 	programs, inEffect, newest := map[int]string{}, 0, 0
 	for id, st := range s.Answers() {
 		programs[id] = st.Build.String()
 		inEffect, newest = max(inEffect, st.Behaviour), max(newest, st.Build.Behaviour)
 	}
 	for _, line := range release.Members(programs) {
-		fmt.Fprintln(out, folded(out, line))
+		fmt.Fprintln(out, line)
 	}
 	switch {
 	case inEffect == 0: // no replica has a state yet

@@ -1,11 +1,9 @@
-package main
+package health
 
 import (
 	"fmt"
-	"io"
 	"time"
 
-	"exchange/internal/cluster"
 	"exchange/internal/replicaapi"
 )
 
@@ -13,14 +11,18 @@ import (
 // disk that works can take a second or two for one sync.
 const heldTooLong = 3 * time.Second
 
-// errHeld returns the error for a leader that has acknowledged nothing for the given time.
-func errHeld(held time.Duration) error {
+// Held returns an error if the leader has acknowledged nothing for too long.
+func (s *Survey) Held() error {
+	leader := s.Status(s.Leader)
+	if leader == nil || leader.HeldFor < heldTooLong {
+		return nil
+	}
 	return fmt.Errorf("no order has been acknowledged for %v, because too few disks store them: "+
-		"start the replicas that are down, and check the journals' disks", held.Round(time.Second))
+		"start the replicas that are down, and check the journals' disks", leader.HeldFor.Round(time.Second))
 }
 
 // printHungDisks names the replicas whose journal stores nothing.
-func printHungDisks(out io.Writer, s cluster.Survey) {
+func printHungDisks(out *report, s Survey) {
 	for id, st := range s.Answers() {
 		if st.DiskHung == 0 {
 			continue
@@ -30,6 +32,6 @@ func printHungDisks(out io.Writer, s cluster.Survey) {
 		if !st.NonVoter {
 			text += ", and stop no other voter meanwhile"
 		}
-		fmt.Fprintln(out, colours(out).red(folded(out, text)))
+		out.alarm(text)
 	}
 }

@@ -1,16 +1,13 @@
-package main
+package health
 
 import (
 	"fmt"
-	"io"
 	"slices"
-
-	"exchange/internal/cluster"
 )
 
 // printIdentity shows the cluster's id, where its replicas meet another cluster, and their RDMA
 // cards with their problems.
-func printIdentity(out io.Writer, s cluster.Survey) {
+func printIdentity(out *report, s Survey) {
 	if id := s.ClusterID(); id != "" {
 		fmt.Fprintln(out, "cluster id:", id)
 	}
@@ -19,7 +16,7 @@ func printIdentity(out io.Writer, s cluster.Survey) {
 			fmt.Fprintf(out, "replica %d: RDMA card %s\n", id, st.Card)
 		}
 		for _, text := range slices.Concat(st.Foreign, st.CardProblems) {
-			fmt.Fprintln(out, colours(out).red(folded(out, fmt.Sprintf("replica %d: %s", id, text))))
+			out.alarm(fmt.Sprintf("replica %d: %s", id, text))
 		}
 	}
 }

@@ -1,18 +1,16 @@
-package main
+package health
 
 import (
-	"strings"
 	"testing"
 
-	"exchange/internal/cluster"
 	"exchange/internal/replicaapi"
 )
 
 func TestStatusNamesTheProgramOfEachMember(t *testing.T) {
 	newer := replicaapi.Build{Version: "1.1.0", Revision: "0123456789abcdef", Modified: true, Behaviour: 15}
 	older := replicaapi.Build{Version: "1.0.0", Revision: "fedcba9876543210", Behaviour: 14}
-	var out strings.Builder
-	printVersions(&out, cluster.Survey{Replicas: []cluster.ReplicaStatus{
+	var out report
+	printVersions(&out, Survey{Replicas: []ReplicaStatus{
 		{ID: 1, Status: &replicaapi.Status{Build: newer, Behaviour: 14}},
 		{ID: 2, Status: &replicaapi.Status{Build: older, Behaviour: 14}},
 		{ID: 3, Status: &replicaapi.Status{Build: newer, Behaviour: 14}},
@@ -22,7 +20,7 @@ func TestStatusNamesTheProgramOfEachMember(t *testing.T) {
 version 1.0.0 (commit fedcba987654): replica 2
 cluster version: 14; 15 takes effect when all members support it
 `
-	if out.String() != want {
-		t.Errorf("got:\n%swant:\n%s", out.String(), want)
+	if got := textOf(out.lines, Fact); got != want {
+		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
 }

@@ -1,16 +1,14 @@
-package main
+package health
 
 import (
 	"fmt"
-	"io"
 	"time"
 
 	"exchange/consensus"
-	"exchange/internal/cluster"
 )
 
 // printStandby says what a takeover by each other site would lose.
-func printStandby(out io.Writer, s cluster.Survey) {
+func printStandby(out *report, s Survey) {
 	if s.Leader == 0 {
 		return
 	}
@@ -21,7 +19,7 @@ func printStandby(out io.Writer, s cluster.Survey) {
 		}
 		if site.Stored == 0 {
 			text := fmt.Sprintf("site %s: none of the replicas %v has reported its last entry to the leader", site.Site, members)
-			fmt.Fprintln(out, colours(out).red(text))
+			out.alarm(text)
 			continue
 		}
 		age := "of the last"

@@ -1,0 +1,190 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"exchange/internal/cluster"
+	"exchange/internal/health"
+	"exchange/internal/membership"
+
+	"github.com/spf13/cobra"
+)
+
+func statusCommand() *cobra.Command {
+	var t target
+	var asJSON, full bool
+	c := &cobra.Command{
+		Use: "status", Short: "Show the leader, the progress of each replica, and whether their states are equal", Args: cobra.NoArgs,
+		Long: `Asks every replica, and compares their states at the last command that all have executed. The replicas
+compare their feeds among themselves, message by message. Exit status 3 if states or feeds differ, 1 if there is no
+leader, or if the leader has acknowledged nothing for 3 s because it waits for disks.
+
+  PID         the replica's process id
+  ROLE        leader, follower, candidate, non-voter, or catching up;
+              without a status: starting, waiting or down
+  TERM        the last leader's proposal number. It rises with each new
+              leader, in steps of any size, and begins low again after a
+              majority of the replicas has restarted. In JSON: epoch
+  COMMIT      committed log entries: a majority has them
+  APPLIED     log entries that the replica has executed
+  LAG         committed entries that it has not executed yet
+  COMMANDS    orders, logons and other commands in the executed entries
+  FEED        the sequence number of its last market data message
+  SNAPSHOT    a book snapshot continues from this message or a later one
+  SESSIONS    connected sessions / all sessions
+
+Below the table follow the version and commit of each replica's program, and the cluster version: the set of features
+that is in effect. It rises when all members support a newer one.`,
+		Example: "  exchange status\n  exchange status --dir /tmp/my-demo --json\n  exchange status -c replica-1.toml",
+		RunE: func(c *cobra.Command, _ []string) error {
+			addresses, err := t.replicas()
+			if err != nil {
+				return err
+			}
+			s := cluster.Look(addresses, full)
+			if asJSON {
+				err = printJSON(c.OutOrStdout(), struct {
+					Schema string `json:"schema"`
+					Target string `json:"target"`
+					cluster.Survey
+				}{"exchange.status/v1", t.is, s})
+			} else {
+				err = printSurvey(c.OutOrStdout(), t.is, s, full)
+			}
+			switch {
+			case err != nil:
+				return err
+			case !s.Agree:
+				return unsafe(fmt.Errorf("state hashes differ at command %d: replicas have diverged; keep their directories and logs", s.CommonIndex))
+			case s.FeedAlarm():
+				return unsafe(errors.New("the feed is wrong: see above; keep the replicas' directories and logs"))
+			case s.Leader == 0:
+				return failed(errors.New(t.leaderless(s)))
+			case s.Status(s.Leader).Clock.Closed:
+				return failed(errors.New("the market is closed because of its time: see above"))
+			case s.Held() != nil:
+				return failed(s.Held())
+			}
+			return nil
+		},
+	}
+	t.flags(c)
+	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	c.Flags().BoolVar(&full, "full", false, "also hash the whole state (stops each replica's loop for a moment)")
+	return c
+}
+
+// leaderless says why nobody leads, and what to do.
+func (t *target) leaderless(s cluster.Survey) string {
+	why, lost := s.NoQuorum()
+	switch {
+	case why == "":
+		return "there is no leader: see the replicas' reasons above"
+	case lost && t.config == "" && t.http == "":
+		return why + ". Stop the demo with Ctrl-C and start it again"
+	case lost:
+		return why + ". Start the replicas that are not running. If they had journals before, restore the earlier " +
+			"durability setting to continue from those journals. " +
+			"If they had no journals and have stopped, the day's orders are lost: stop all replicas, run `exchange " +
+			"clean --dir` for the directory of each, and start them again"
+	}
+	return why
+}
+
+// wideStatus is how many columns the whole table needs.
+const wideStatus = 125
+
+func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
+	p := colours(out)
+	columns, _ := terminalSize(out)
+	fmt.Fprintln(out, of)
+	if err := printTable(out, s, !onTerminal(out) || columns >= wideStatus); err != nil {
+		return err
+	}
+	if s.Leader != 0 {
+		fmt.Fprintln(out, "\nleader: "+p.green(fmt.Sprintf("replica %d", s.Leader)))
+	} else {
+		fmt.Fprintln(out, "\nleader: "+p.red("none"))
+	}
+	for _, line := range health.Report(s.Survey, full) {
+		text := folded(out, line.Text)
+		switch line.Level {
+		case health.Alarm:
+			text = p.red(text)
+		case health.Warning:
+			text = p.yellow(text)
+		}
+		fmt.Fprintln(out, text)
+	}
+	return nil
+}
+
+// top is the greatest commit index.
+func top(s cluster.Survey) (top uint64) {
+	for _, st := range s.Answers() {
+		top = max(top, st.CommitIndex)
+	}
+	return top
+}
+
+// absent says what a replica without a status does.
+func absent(r *cluster.ReplicaStatus) string {
+	if r.Waits != "" {
+		return "waiting"
+	}
+	if r.Starting {
+		return "starting"
+	}
+	return "down"
+}
+
+// statusColumns are those of the table, after REPLICA. A narrow terminal has no room for the wide
+// ones.
+var statusColumns = []struct {
+	title string
+	wide  bool
+}{
+	{"PID", false}, {"ROLE", false}, {"TERM", false}, {"COMMIT", false}, {"APPLIED", true}, {"LAG", false}, {"COMMANDS", false},
+	{"STATE HASH", true}, {"FEED", false}, {"SNAPSHOT", true}, {"SESSIONS", false}, {"DURABILITY", true},
+}
+
+func printTable(out io.Writer, s cluster.Survey, wide bool) error {
+	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
+	row := func(first any, cell func(column int) any) {
+		fmt.Fprint(w, first)
+		for i, c := range statusColumns {
+			if wide || !c.wide {
+				fmt.Fprintf(w, "\t%v", cell(i))
+			}
+		}
+		fmt.Fprintln(w)
+	}
+	row("REPLICA", func(i int) any { return statusColumns[i].title })
+	var nonVoters []string
+	for _, r := range s.Replicas {
+		cells := slices.Repeat([]any{"-"}, len(statusColumns))
+		cells[1] = absent(&r)
+		if st := r.Status; st != nil {
+			cells = []any{st.PID, membership.RoleText(st.Role, r.NonVoter), st.Epoch, st.CommitIndex, st.AppliedIndex, top(s) - st.AppliedIndex, st.Commands,
+				cmp.Or(s.Hashes[r.ID], "-"), st.FeedNumber, st.Feed.SnapshotNext, fmt.Sprintf("%d/%d", st.Connected, st.Sessions), st.Durability}
+		}
+		if r.NonVoter {
+			nonVoters = append(nonVoters, fmt.Sprint(r.ID))
+		}
+		row(r.ID, func(i int) any { return cells[i] })
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	if len(nonVoters) > 0 {
+		fmt.Fprintf(out, "non-voters: %s (they never lead, and do not count towards a majority)\n",
+			strings.Join(nonVoters, ", "))
+	}
+	return nil
+}
