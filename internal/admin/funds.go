@@ -74,7 +74,8 @@ it the same --id. exchange admin actions shows the ids.`
 	o.Parameters = append(o.Parameters, Parameter{Key: "currency"}, Parameter{Key: "amount"},
 		Parameter{Key: TransferIDKey, Flag: "id",
 			Usage: "your reference of up to 128 characters; a repeated command with the same id is booked only " +
-				"once (default: a new id)"})
+				"once (default: a new id)"},
+		Parameter{Key: "dry_run", Flag: "dry-run", Bool: true, Usage: "show the balances afterwards, and book nothing"})
 	o.Prepare = func(request url.Values) error {
 		if !request.Has(TransferIDKey) {
 			request.Set(TransferIDKey, rand.Text())
@@ -150,6 +151,11 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 		return t, knownCurrency(m, t.Currency, t.MarketCurrency, number)
 	}
 	e.explain = func(m *book.Market, why book.Reason) string { return explainTransfer(m, &t, why) }
+	if dryRun, err := trueOrFalse(cmp.Or(request.Get("dry_run"), "false")); err != nil {
+		return nil, BadRequest{fmt.Errorf("dry_run: %w", err)}
+	} else if dryRun {
+		return a, a.preview(r, e, &t)
+	}
 	if err := enact(r, verb, request, e); err != nil {
 		return nil, err
 	}
@@ -271,6 +277,8 @@ type Transferred struct {
 	// Repeated: an earlier request has booked it. First: it has given a participant funds.
 	Repeated bool `json:"repeated"`
 	First    bool `json:"first"`
+	// DryRun is true if nothing was booked. The balances are then those that would result.
+	DryRun bool `json:"dry_run,omitempty"`
 	Balance
 	// To is the balance of the participant that gets a transfer.
 	To *Balance `json:"to,omitempty"`
@@ -282,6 +290,10 @@ func (a *Transferred) Print(out io.Writer) {
 	what, when := a.Action, ""
 	if a.Action == "withdraw" {
 		what = "withdrawal"
+	}
+	if a.DryRun && !a.Repeated {
+		a.printPreview(out, what)
+		return
 	}
 	if a.Repeated {
 		when = " already, and not again"
