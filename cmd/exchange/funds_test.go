@@ -43,7 +43,7 @@ func TestKeysAndFundsInADemo(t *testing.T) {
 	waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 && s.Leader != survey.Leader && s.Voters() == 3 })
 	say("", "admin deposit OUTSIDE1 USD 1000 --id wire-1", "not again")
 	say("", "admin withdraw OUTSIDE1 USD 400.01", "400 USD available")
-	say("", "admin balances", `(?s)BOT2 +BTC +100 +0 +100.*OFOUCH1 +USD +100 .*OUTSIDE1 +USD +900 +500 +400.*USD +20001000 +20001000 +0`)
+	say("", "admin balances", `(?s)BOT2 +BTC +100 +0 +100.*OFOUCH1 +USD +100 .*OUTSIDE1 +USD +900 +500 +400.*USD +30001000 +30001000 +0`)
 	seen := say("", "admin key list", `(?s)`+file.APIKeys[0].Key+` +BOT1 +trade +none.*`+made.Key+` +OUTSIDE1 +trade +1000/s`) +
 		say("", "admin export", "OUTSIDE1") + say("", "admin actions", made.Key)
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {

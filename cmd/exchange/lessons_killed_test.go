@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +59,9 @@ func (c *course) allHave(teams int, dollars string) {
 
 func TestAKillDuringAChangeOfFundsLosesNoMoney(t *testing.T) {
 	const teams = 40
-	withdrawn := func(a admin.Answer) bool { return a.(*admin.Balances).Balances[0].Balance == "400" }
+	withdrawn := func(a admin.Answer) bool {
+		return slices.ContainsFunc(a.(*admin.Balances).Balances, func(b admin.Balance) bool { return b.Balance == "400" })
+	}
 	c := newCourse(t)
 	c.begin(classOf(teams, 1000))
 	for _, next := range []int{1000, 1100, 400} {

@@ -271,6 +271,7 @@ func (s *school) checkMoney() {
 	for _, b := range answer.Balances {
 		got[b.Participant] = b.Balance
 	}
+	delete(got, "PAGE") // The visitor is no team.
 	for _, firm := range answer.Ranking.Firms {
 		ranked[firm.Participant] = true
 	}

@@ -60,7 +60,8 @@ funds = { ABC = 10_000_000 }`)
 	}
 	newest := transfers("--limit", "1")
 	older := transfers("--after", newest.Transfers[0].Row)
-	if !newest.More || older.More || len(older.Transfers) != 1 || older.Transfers[0].Participant == newest.Transfers[0].Participant {
+	// The two firms have one deposit each, and the visitor has two.
+	if !newest.More || older.More || len(older.Transfers) != 3 || older.Transfers[0].Row == newest.Transfers[0].Row {
 		t.Errorf("the pages of transfers are %+v and %+v", newest, older)
 	}
 	if later := transfers("--from", first.CreatedAt.Format("2006-01-02T15:04:05.000000Z")); len(later.Transfers) != 0 {

@@ -13,6 +13,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/cli/spelling"
+	"exchange/internal/config"
 	"exchange/internal/listing"
 )
 
@@ -87,6 +88,9 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 		})
 		if err != nil {
 			return nil, err
+		}
+		if r.Config().TestMarket { // A demo's visitor does not compete with the firms.
+			delete(held, config.PageFirm)
 		}
 		ranking, err := rank(held, rates, request.Get(ValueInKey))
 		if err != nil {

@@ -20,8 +20,11 @@ type Funds struct {
 }
 
 // DemoFirm matches the participants that the demo of a market file adds for itself: those of its
-// page, flows, counterparties and sample traders. They have no funds.
+// page, flows, counterparties and sample traders. Only the page's firm has funds.
 var DemoFirm = regexp.MustCompile(`^(PAGE|PLAY|COUNTERPARTY|SAMPLE\d+)$`)
+
+// PageFirm is the participant as which a visitor trades on a demo's own page.
+const PageFirm = "PAGE"
 
 // EncodeWithFunds is Encode with the table funds also if it is not set. Encode leaves it out then,
 // because other replicas read its text, and older programs do not know the table.

@@ -93,7 +93,9 @@ func (r *round) plan() (*changes, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.balances = balances.(*admin.Balances).Balances
+	// The visitor's funds are no firm's result, so they stand in the way of no change.
+	c.balances = slices.DeleteFunc(balances.(*admin.Balances).Balances,
+		func(b admin.Balance) bool { return b.Participant == market.PageFirm })
 	return c, nil
 }
 

@@ -6,6 +6,7 @@
 //	prices.go     the seeds of generated flows
 //	backstops.go  the backstops of generated flows
 //	funds.go      the firms' deposits and keys
+//	visitor.go    the funds of the page's firm
 //	setup.go      the market's configuration, and the record that a lasting demo keeps
 //	changes.go    the edits of a file between two starts; merge.go and apply.go are its steps
 //	state.go      what the market has now; operators.go follows what operators revoke

@@ -23,7 +23,7 @@ func (r *round) equipFirms() (err error) {
 	}
 	var firms []market.Firm
 	var changed []string
-	for _, firm := range append(slices.Clone(r.market.Firms), market.Firm{Name: market.PageFirm}) {
+	for _, firm := range append(slices.Clone(r.market.Firms), r.visitor()) {
 		member := r.market.Record.Member(firm.Name)
 		known := member.Standing == market.Present
 		if r.gone[firm.Name] || known && !r.opening.hasFirm(firm.Name, member) {

@@ -63,7 +63,7 @@ func (d *Demo) open() (leader int, err error) {
 		return 0, err
 	}
 	r.file = r.cluster.Describe()
-	for _, step := range []func() error{r.followFile, r.equipFirms, r.checkRanking, r.openCounterparties,
+	for _, step := range []func() error{r.followFile, r.equipFirms, r.fundVisitor, r.checkRanking, r.openCounterparties,
 		r.openFlows, r.doOpeningActions, r.startNATS, r.publishLogins, r.cluster.Open} {
 		if err := cmp.Or(step(), r.ctx.Err()); err != nil {
 			return 0, err

@@ -14,7 +14,7 @@ import (
 var bitcoin = client.SampleInstrument{Symbol: "BTC-USD", Decimals: book.MakeDecimals(2, 5), Price: 65_000_00,
 	Step: 250, Size: 125}
 
-// What each bot begins with: in the market's currency, of each share, and of each coin.
+// What each bot and the visitor begin with: of money, of each share, and of each coin.
 const botMoney, botShares, botCoins = "10000000", "100000", "100"
 
 // sampleMarket returns the market of a demo without a file, and its function that configures it.

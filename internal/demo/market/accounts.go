@@ -13,8 +13,8 @@ import (
 	"exchange/internal/reference"
 )
 
-// PageFirm is the participant of the demo's page. It has an API key, and no funds.
-const PageFirm = "PAGE"
+// PageFirm is the participant of the demo's page. It has an API key, and funds.
+const PageFirm = config.PageFirm
 
 // The participants of the counterparties and, with a number, of the sample traders.
 const (
@@ -106,7 +106,7 @@ func (a *accounts) addParticipant(name string) {
 	}
 }
 
-// addOwnFirm adds a participant of the demo. It has no funds, so it is exempt where cover is
+// addOwnFirm adds a participant of the demo. It may have no funds, so it is exempt where cover is
 // required.
 func (a *accounts) addOwnFirm(name string) {
 	limits := a.ParticipantLimits[name]
