@@ -218,14 +218,25 @@ func teamTrades(t *testing.T, b *browser, dir string) {
 // tap clicks in the middle of an element, so it fails if another element lies over it.
 func (b *browser) tap(element string) {
 	b.t.Helper()
+	x, y := b.middle(element)
+	b.mouse("mousePressed", x, y, 1)
+	b.mouse("mouseReleased", x, y, 1)
+}
+
+// middle scrolls to an element, and returns where it is on the screen.
+func (b *browser) middle(element string) (x, y float64) {
+	b.t.Helper()
 	place := b.eval(fmt.Sprintf(`(e => { e.scrollIntoView({block: 'center'}); const r = e.getBoundingClientRect();
 		return [r.x + r.width / 2, r.y + r.height / 2].join(' ') })(document.querySelector(%q))`, element))
-	var x, y float64
 	if _, err := fmt.Sscan(place, &x, &y); err != nil {
 		b.t.Fatal(place, err)
 	}
-	for _, kind := range []string{"mousePressed", "mouseReleased"} {
-		b.call("Input.dispatchMouseEvent",
-			map[string]any{"type": kind, "x": x, "y": y, "button": "left", "clickCount": 1}, nil)
-	}
+	return x, y
+}
+
+// mouse presses or releases the left button. clicks is 2 for the second click of a double click.
+func (b *browser) mouse(kind string, x, y float64, clicks int) {
+	b.t.Helper()
+	b.call("Input.dispatchMouseEvent",
+		map[string]any{"type": kind, "x": x, "y": y, "button": "left", "clickCount": clicks}, nil)
 }

@@ -81,7 +81,9 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	}
 	b.resize(desktop)
 	b.shows("#member-table", fmt.Sprintf(`%d\s+127.0.0.1:\d+\s+leader\s+%s.*yes.*GiB of`, leader, replicaapi.Version))
-	b.shows("#member-notes", fmt.Sprintf(`^Cluster version %d is in effect.\s+To add`, book.KnownBehaviour()))
+	b.shows("main > :first-child", `^The market trades. The cluster survives 1 more failure: 3 of 3`)
+	b.tap("#facts summary")
+	b.shows("#member-notes", fmt.Sprintf(`Cluster version: %d\n`, book.KnownBehaviour()))
 	mixedMembers(b)
 	b.shows("#list", `CLIENT1>EXCHANGE\s+FIRM1\s+not connected\s+1\s+1\s+0`)
 
@@ -99,7 +101,7 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.open("sessions")
 	b.shows("#list", `CLIENT1>EXCHANGE\s+FIRM1\s+not connected\s+\d+\s+\d+\s+1\s`)
 	b.until(`[...document.querySelectorAll('#list tbody tr:first-child button')].map(b => b.innerText + ':' + b.className).join() ===
-		'Change:,Disconnect:danger,Cancel orders:danger,Remove:danger'`)
+		'Change:,More…:' && !document.querySelector('main .danger')`)
 	b.click("#list", "CLIENT1>", "Remove")
 	b.shows("#action-warning", "is removed")
 	b.submit(`open orders that end: 1`)
@@ -108,9 +110,22 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 
 	b.open("balances")
 	b.click("#list-actions", "", "Deposit")
-	b.fill("participant", "FIRM1", "currency", "BTC", "amount", "1.5")
+	b.fill("participant", "FIRM1", "currency", "BTC", "amount", "15")
+	b.submit(`This would deposit 15 BTC for FIRM1.*\sFIRM1 would have 15 BTC`)
+	x, y := b.middle("#action-submit")
+	b.mouse("mousePressed", x, y, 2) // A double click does not pass the preview.
+	b.mouse("mouseReleased", x, y, 2)
+	b.fill("amount", "1.5")
+	b.submit(`FIRM1 would have 1.5 BTC`)
 	b.finish(`deposit of 1.5 BTC is booked`)
 	b.shows("#list", `FIRM1\s+BTC\s+1.5\s+0\s+1.5`)
+	b.tap("#list a")
+	b.shows("#lists", `(?s)Ledger of FIRM1.*deposit\s+BTC\s+1.5\s+1.5\s+page-`)
+	b.enter("#filter", "nobody")
+	b.shows("#list-note", "^No match. The filter has searched the whole list")
+	b.open("trades")
+	b.enter("#filter", "nobody")
+	b.shows("#list-note", "^No match. The filter has searched only the newest")
 	b.open("transfers")
 	b.shows("#list", `page-\S+\s+deposit\s+FIRM1`)
 	b.open("keys")
@@ -121,7 +136,9 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 
 	// The leader dies, and the page acts through the next one.
 	s.signal(leader, syscall.SIGKILL)
-	b.shows("#alarms", fmt.Sprintf(`Replica %d does not answer: no process listens at 127.0.0.1:\d+. Start the replica`, leader))
+	b.shows("#verdict", `^The market trades. The cluster survives no further failure: 2 of 3`)
+	b.shows("#events", fmt.Sprintf(`Replica \d became the leader after replica %d`, leader))
+	b.shows("#alarms", fmt.Sprintf(`Replica %d: no process listens at 127.0.0.1:\d+. Start the replica`, leader))
 	b.shows("#member-table", `leader\s.*\syes`)
 	b.open("accounts")
 	b.click("#list-actions", "", "Add")
@@ -134,9 +151,11 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.click("#list", markup, "Block")
 	b.finish(`Done`)
 	b.shows("#list", markup+`\s+blocked`)
-	b.click("#danger", "", "Halt trading")
+	b.click("#market-actions", "", "Halt trading")
 	b.finish(`Done`)
 	b.shows("#alarms", "The whole market is halted")
+	b.shows("#verdict", "^The market does not trade: an operator has halted it")
+	s.untilStatus(0, "the whole market is halted")
 
 	list := "symbol;tick;lot\r\n"
 	for i := range 300 {
@@ -167,16 +186,12 @@ func mixedMembers(b operatorBrowser) {
 		if (!url.endsWith('/overview') || !answer.ok) return answer;
 		const overview = await answer.json();
 		for (const m of overview.members.filter(m => m.status)) {
-			m.status.standby = [{site: 'north', stored_index: 9, lag_entries: 1234, lag_ns: 56e6}];
-			m.status.busy = {instruments: 3, longest: [{symbol: 'ABC', participant: 'FIRM1', queued: 4321}]};
 			if (m.id !== 3) continue;
 			Object.assign(m, {site: 'north', voter: false});
 			m.status.build = {version: '9.8.7', revision: '0123456789abcdef', behaviour: 99};
 		}
 		return Response.json(overview) }; 0`)
 	b.shows("#member-table", `3\s+north\s.*, non-voter\s+9.8.7 \(0123456789ab\)`)
-	b.shows("#member-notes", `(?s)Version 99 takes effect when.*different programs.*north would lose at most 1,234 entries, of the last 56 ms`)
-	b.shows("#alarms", `(?s)ABC is busy with orders of FIRM1; 4,321 in its queue.*2 more instruments are busy`)
 	b.eval(`window.fetch = realFetch; 0`)
 }
 
@@ -185,17 +200,19 @@ func operatorOnPhone(b operatorBrowser, cluster string) {
 	b.resize(phone)
 	b.open("participants")
 	b.shows("#list", "FIRM1")
-	b.fits("#member-table td:not(:empty), #danger button, #list button")
+	b.fits("#member-table td:not(:empty), #verdict, #market-actions button, #list button")
 	b.until(`document.querySelector('header .danger') === null`)
-	b.click("#danger", "", "End the day")
+	b.click("#market-actions", "", "End the day")
 	b.shows("#action-warning", "cannot be undone")
 	b.submit("^Nothing was done: type the name of the cluster")
 	b.fits("#action, #action-cluster, #action-submit")
 	b.set("#action-cluster", cluster)
 	b.finish("^Done")
+	b.shows("#verdict", "no trading day is open")
 
 	b.eval(`window.fetch = () => Promise.reject(new TypeError('Failed to fetch')); 0`)
 	b.shows("#source", `^These figures are out of date: the replica cannot be reached. If that lasts, open`)
+	b.shows("#verdict", "^It is not known whether the market trades")
 	b.click("#market-actions", "", "Resume trading")
 	b.finish(`^No answer: the replica cannot be reached. The action may have been carried out.*audit log`)
 	b.until(`!/Failed to fetch|dial tcp/.test(document.body.innerText)`)
@@ -218,12 +235,16 @@ func (b operatorBrowser) open(list string) {
 }
 
 // click presses a button within an element, in the row that has a text, and waits for the dialog.
+// A dangerous action takes one more step.
 func (b operatorBrowser) click(within, row, label string) {
 	b.t.Helper()
-	find := fmt.Sprintf(`[...document.querySelectorAll('%s button')].find(b => b.innerText == %q && (b.closest('tr')?.innerText ?? '').includes(%q))`,
-		within, label, row)
-	b.until(find + ` !== undefined`)
-	b.eval(find + `.click()`)
+	find := func(within, label string) string {
+		return fmt.Sprintf(`[...document.querySelectorAll('%s button')]
+			.find(b => b.innerText.endsWith(%q) && (b.closest('tr')?.innerText.includes(%q) ?? true))`, within, label, row)
+	}
+	first := "(" + find(within, label) + " ?? " + find(within, "…") + ")"
+	b.until(first + ` !== undefined`)
+	b.eval(first + `.click(); ` + find("#choice[open]", label) + `?.click()`)
 	b.until(`document.querySelector('#action').open`)
 }
 

@@ -200,6 +200,12 @@ func (b *browser) choose(product string) {
 	b.until(link + ".ariaCurrent === 'true'")
 }
 
+// insist confirms an order if the page asks, which depends on the book at that moment.
+func (b *browser) insist() {
+	b.t.Helper()
+	b.eval("while (document.querySelector('#doubt').open) document.querySelector('#doubt-send').click()")
+}
+
 // has waits until an element's text matches a regular expression.
 func (b *browser) has(element, pattern string) {
 	b.t.Helper()
@@ -267,6 +273,7 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	// Sellers come down to a price as high as this, if there are none yet.
 	b.eval("document.querySelector('#quantity').value = 7")
 	b.enter("#price", "150.00")
+	b.insist()
 	b.until("/Buy 7 ABC.*filled/s.test(" + newest + ")")
 
 	// An order that rests, until it is cancelled.
@@ -316,6 +323,7 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.until("document.querySelector('#volume').textContent !== '" + volume + "'")
 	b.eval("document.querySelector('#quantity').value = 8")
 	b.enter("#price", "900.00")
+	b.insist()
 	b.until("/Buy 8 ABC.*filled/s.test(" + newest + ")")
 
 	// The demo starts the killed replica again, and nothing is said of it then.
@@ -327,6 +335,7 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.until("/\\d{5}\\.\\d\\d\\s+0\\.\\d+/.test(document.querySelector('#asks').innerText)")
 	b.eval("document.querySelector('#quantity').value = '0.00007'")
 	b.enter("#price", "650000.01")
+	b.insist()
 	b.until("/Buy 0\\.00007 BTC-USD.*650000\\.01.*0\\.00007 at \\d{5}\\..*filled/s.test(" + newest + ")")
 
 	b.resize(phone)

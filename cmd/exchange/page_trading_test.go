@@ -75,6 +75,7 @@ func orderFormInBrowser(b *browser) {
 		b.set(fields...)
 		b.fits("#ticket-form :is(input, select, button):enabled")
 		b.enter("#quantity", quantity)
+		b.insist()
 		b.has("#order-rows", result)
 	}
 	order("sell", "limit", "DAY", "11", `Sell 11 XYZ4\s+20.00\s+–\s+open`, "#price", "20.00")

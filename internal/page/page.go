@@ -8,6 +8,7 @@
 //	assets/main.js       wires the parts together
 //	assets/feed.js       market data of one instrument, from whichever replica answers
 //	assets/answer.js     requests, with errors in plain words
+//	assets/dom.js        redraws that keep a click, the focus and a selection
 //	assets/markets.js    the list of markets
 //	assets/book.js       price levels and their depth; the levels near the indicative price
 //	assets/auction.js    the phase, and the demand and supply of an auction
@@ -19,23 +20,31 @@
 //	assets/login.js      the dialog for an API key
 //	assets/account.js    signed requests, repeated at the next replica
 //	assets/ticket.js     the order form's types and times in force
+//	assets/form.js       the order form, and its question about a doubtful price
+//	assets/estimate.js   what an order costs against the order book
 //	assets/orders.js     order entry, and the participant's orders
-//	assets/money.js      its balances and fills; an order's value and fee
+//	assets/money.js      its balances, fills and fee rates
+//	assets/ledger.js     its deposits and its ledger
 //	assets/afford.js     the largest order that a balance covers
 //	assets/demo.js       a demo's key, and its buttons that end the leader
 //	assets/market.js     a demo's ranking, a firm's rank and profit, and the resets
 //
-// The operator's page, on the port admin, shares the style sheet, the charts and answer.js:
+// The operator's page, on the port admin, shares the style sheet, the charts and some modules:
 //
 //	operator/index.html  the page
 //	operator/main.js     wires the parts together
-//	operator/members.js  members, versions and alarms
+//	operator/health.js   the verdict, the alarms and the latest events
+//	operator/members.js  members and their versions
 //	operator/hour.js     rates and latencies
-//	operator/lists.js    reference data, and the audit log
+//	operator/lists.js    the lists of reference data, trades, money and actions
+//	operator/browse.js   shows a list, with its filter and its pages
+//	operator/buttons.js  the buttons of actions
 //	operator/action.js   the dialog for an action
 //	operator/danger.js   which actions are dangerous, and why
 //	operator/request.js  requests to the replica
-//	operator/table.js    elements and tables
+//	operator/table.js    tables
+//
+// The browser runs these files as they are. check/run.sh checks their JSDoc types, and lints them.
 package page
 
 import (

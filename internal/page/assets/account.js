@@ -17,24 +17,51 @@ export function obstacle() {
     'Open the page at the port http_tls, or through a tunnel to localhost.';
 }
 
-// confidential tells whether the passphrase may be sent to a replica.
+/**
+ * confidential tells whether the passphrase may be sent to a replica.
+ * @param {Replica} replica
+ */
 export const confidential = (replica) => /^(https:|http:\/\/(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$)/.test(replica.url);
 
 export class Account {
-  // open imports a key, as exchange admin key add shows it.
+  at = 0; // index of the replica that is asked
+  firm = ''; // the key's participant, once it is known
+
+  /**
+   * @param {Replica[]} replicas
+   * @param {string} key
+   * @param {CryptoKey} secret
+   * @param {string} passphrase
+   */
+  constructor(replicas, key, secret, passphrase) {
+    this.replicas = replicas;
+    this.key = key;
+    this.secret = secret;
+    this.passphrase = passphrase;
+  }
+
+  /**
+   * open imports a key, as exchange admin key add shows it.
+   * @param {Replica[]} replicas
+   * @param {Key} key
+   */
   static async open(replicas, { key, secret, passphrase }) {
     if (!/^[!-~]+$/.test(key + passphrase)) throw new Refusal('the key or the passphrase has a blank or a foreign character');
-    const account = Object.assign(new Account(), { replicas: replicas.filter(confidential), at: 0, key, passphrase });
-    if (!account.replicas.length) throw new Refusal('no replica has an address with https or on localhost');
+    const safe = replicas.filter(confidential);
+    if (!safe.length) throw new Refusal('no replica has an address with https or on localhost');
     try {
       const bytes = Uint8Array.from(atob(secret), (c) => c.charCodeAt(0));
-      account.secret = await crypto.subtle.importKey('raw', bytes, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
+      const signing = await crypto.subtle.importKey('raw', bytes, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
+      return new Account(safe, key, signing, passphrase);
     } catch {
       throw new Refusal('the secret is not base64');
     }
-    return account;
   }
 
+  /**
+   * @param {string} method
+   * @param {string} target
+   */
   async sign(method, target, body = '') {
     const timestamp = String(Math.floor(Date.now() / 1000));
     const mac = await crypto.subtle.sign('HMAC', this.secret, new TextEncoder().encode(timestamp + method + target + body));
@@ -46,9 +73,25 @@ export class Account {
     return { type: 'subscribe', channels: ['user'], ...(await this.sign('GET', '/users/self/verify')) };
   }
 
-  // request repeats a request, at one replica after the other, until it has an answer. So an order
-  // must have a client_oid. Any other error than a Refusal leaves the outcome unknown.
-  async request(method, target, content, until = Date.now() + patience) {
+  /**
+   * request is exchange for a caller that needs no header of the answer.
+   * @param {string} method
+   * @param {string} target
+   * @param {object} [content]
+   * @param {number} [until]
+   */
+  async request(method, target, content, until) {
+    return (await this.exchange(method, target, content, until)).result;
+  }
+
+  /**
+   * exchange repeats a request, at one replica after the other, until it has an answer. So an order
+   * must have a client_oid. Any other error than a Refusal leaves the outcome unknown.
+   * @param {string} method
+   * @param {string} target
+   * @param {object} [content]
+   */
+  async exchange(method, target, content, until = Date.now() + patience) {
     const body = content && JSON.stringify(content);
     for (let tries = 1; ; tries++) {
       const at = this.at;
@@ -67,7 +110,7 @@ export class Account {
           },
         });
         const result = parse(who, answer);
-        if (answer.ok) return result;
+        if (answer.ok) return { result, headers: answer.headers };
         throw answer.status === 429 || answer.status >= 500 ? new Error(result.message) : new Refusal(result.message);
       } catch (error) {
         if (error instanceof Refusal || Date.now() > until) throw error;

@@ -1,12 +1,13 @@
 // The time at which a call phase ends, with a countdown. The feed does not have it, so the page asks
 // its replica.
 
+import { id, write } from './dom.js';
 import { ask } from './feed.js';
 
-const id = (name) => document.getElementById(name);
 const askEvery = 3000; // ms; an operator or a calendar can move the end without a message
 const drawEvery = 250; // ms
 
+/** @param {number} ms */
 function left(ms) {
   const s = Math.ceil(ms / 1000);
   if (s < 60) return `${s} s`;
@@ -14,17 +15,26 @@ function left(ms) {
 }
 
 export class CallEnd {
+  /** @type {Call | undefined} */
+  call;
+
   constructor() {
     setInterval(() => document.hidden || this.read(), askEvery);
     setInterval(() => this.draw(), drawEvery);
   }
 
-  // follow takes the replica and the product that the page shows, and a message of the channel
-  // auction. Without a message, there is no call phase.
+  /**
+   * follow takes the replica and the product that the page shows, and a message of the channel
+   * auction. Without a message, there is no call phase.
+   * @param {Replica | null} [replica]
+   * @param {Product} [product]
+   * @param {AuctionState} [m]
+   */
   follow(replica, product, m) {
-    const key = m && [replica.id, product.id, m.phase, m.extensions].join();
-    if (key === this.call?.key) return;
-    this.call = m && { key, replica, product };
+    const call = m && replica && product
+      ? { key: [replica.id, product.id, m.phase, m.extensions].join(), replica, product, ahead: 0 } : undefined;
+    if (call?.key === this.call?.key) return;
+    this.call = call;
     this.draw();
     this.read();
   }
@@ -36,8 +46,9 @@ export class CallEnd {
     const query = new URLSearchParams(symbol ? { symbol } : { product: decodeURIComponent(product) });
     call.reading = true;
     try {
-      call.times = await ask(call.replica, `/page/call?${query}`);
-      call.ahead = call.times.now_ms - Date.now(); // of the replica's clock
+      const times = await ask(call.replica, `/page/call?${query}`);
+      call.times = times;
+      call.ahead = times.now_ms - Date.now(); // of the replica's clock
     } catch {
       // The last answer stays. If the replica is lost, the feed goes on at another one.
     }
@@ -47,9 +58,13 @@ export class CallEnd {
 
   draw() {
     const text = this.call?.times?.in_call ? this.words(this.call.times, Date.now() + this.call.ahead) : '';
-    if (id('call-end').textContent !== text) id('call-end').textContent = text;
+    write(id('call-end'), text);
   }
 
+  /**
+   * @param {CallTimes} callTimes
+   * @param {number} now
+   */
   words({ earliest_end_ms: earliest, latest_end_ms: latest }, now) {
     if (!earliest) return 'Call phase ends when an operator ends it';
     const [day, time] = new Date(earliest).toISOString().slice(0, 19).split('T');

@@ -1,13 +1,21 @@
 // Candles and volume bars of one instrument. Those of a minute or more come from the replica, shorter
 // ones are made of the trades that the page knows; what trades later is added to both.
 
-import { createChart, CandlestickSeries, HistogramSeries } from './lightweight-charts.js';
 import { ask } from './feed.js';
+import { createChart, CandlestickSeries, HistogramSeries } from './lightweight-charts.js';
 import { decimalsOf, number } from './numbers.js';
+
+/** @import { UTCTimestamp } from './lightweight-charts.js' */
 
 const shortest = 60; // seconds; the replicas keep none that are shorter
 
 export class Candles {
+  /** @type {Candle[]} */
+  all = [];
+  counted = 0; // the id of the newest trade in the candles
+  loads = 0;
+
+  /** @param {HTMLElement} box */
   constructor(box) {
     this.box = box;
     this.seconds = 5;
@@ -25,6 +33,7 @@ export class Candles {
   // paint takes the colours of the style sheet.
   paint() {
     const style = getComputedStyle(document.documentElement);
+    /** @param {string} name */
     const colour = (name) => style.getPropertyValue(name).trim();
     const lines = { color: colour('--line') };
     this.chart.applyOptions({
@@ -40,9 +49,10 @@ export class Candles {
 
   clear() {
     this.show([]);
-    this.counted = 0; // the id of the newest trade in the candles
+    this.counted = 0;
   }
 
+  /** @param {Candle[]} candles */
   show(candles) {
     this.all = candles;
     this.series.setData(candles.map(prices));
@@ -50,21 +60,31 @@ export class Candles {
     this.describe();
   }
 
-  // load shows the trades known here, newest first, and before them what the replica has. Short candles
-  // from before these trades stay.
+  /**
+   * load shows the trades known here, newest first, and before them what the replica has. Short
+   * candles from before these trades stay.
+   * @param {Replica} replica
+   * @param {string} product
+   * @param {() => Trade[]} trades
+   */
   async load(replica, product, trades) {
     const { seconds } = this;
-    const load = (this.loading = {}); // a later call takes its place
+    const load = ++this.loads; // a later call takes its place
+    /** @type {number[][] | null} */
     const known = seconds < shortest ? null : await ask(replica, `/products/${product}/candles?granularity=${seconds}`);
-    if (this.loading !== load) return;
+    if (this.loads !== load) return;
     const fresh = !this.all.length;
     const all = trades().toReversed();
+    /** @type {Candle[]} */
     const made = [];
     for (const trade of all) this.grow(made, trade);
     const older = (known?.reverse().map(([time, low, high, open, close, volume]) => ({ time, low, high, open, close, volume })) ?? this.all)
       .filter((c) => (made.length ? c.time <= made[0].time : known));
     // The first candle of the trades may lack older ones.
-    if (made.length && older.at(-1)?.time === made[0].time) older.at(-1).volume > made[0].volume ? made.shift() : older.pop();
+    if (made.length && older.at(-1)?.time === made[0].time) {
+      if (older[older.length - 1].volume > made[0].volume) made.shift();
+      else older.pop();
+    }
     const decimals = decimalsOf(all[0]?.price ?? '0.00');
     this.series.applyOptions({ priceFormat: { type: 'price', precision: decimals, minMove: 10 ** -decimals } });
     this.counted = all.at(-1)?.id ?? 0;
@@ -73,23 +93,30 @@ export class Candles {
     if (fresh) this.chart.timeScale().scrollToRealTime();
   }
 
-  // add shows a match, unless the candles have it already.
+  /**
+   * add shows a match, unless the candles have it already.
+   * @param {Match} match
+   */
   add(match) {
     if (match.trade_id <= this.counted) return;
     this.counted = match.trade_id;
-    this.grow(this.all, match);
-    this.series.update(prices(this.all.at(-1)));
-    this.volumes.update(bar(this.all.at(-1)));
+    const candle = this.grow(this.all, match);
+    this.series.update(prices(candle));
+    this.volumes.update(bar(candle));
     this.describe();
   }
 
-  // grow puts a trade into the last of some candles, or into a new one.
+  /**
+   * grow puts a trade into the last of some candles, or into a new one, and returns that candle.
+   * @param {Candle[]} candles
+   * @param {Trade | Match} trade
+   */
   grow(candles, trade) {
     const time = Math.floor(Date.parse(trade.time) / 1000 / this.seconds) * this.seconds;
     const price = Number(trade.price);
-    if (!(candles.at(-1)?.time >= time)) candles.push({ time, open: price, high: price, low: price, volume: 0 });
-    const c = candles.at(-1);
-    Object.assign(c, { high: Math.max(c.high, price), low: Math.min(c.low, price), close: price, volume: c.volume + Number(trade.size) });
+    if ((candles.at(-1)?.time ?? -1) < time) candles.push({ time, open: price, high: price, low: price, close: price, volume: 0 });
+    const c = candles[candles.length - 1];
+    return Object.assign(c, { high: Math.max(c.high, price), low: Math.min(c.low, price), close: price, volume: c.volume + Number(trade.size) });
   }
 
   describe() {
@@ -99,5 +126,7 @@ export class Candles {
   }
 }
 
-const prices = ({ time, open, high, low, close }) => ({ time, open, high, low, close });
-const bar = ({ time, volume }) => ({ time, value: volume });
+/** @param {Candle} candle */
+const prices = ({ time, open, high, low, close }) => ({ time: /** @type {UTCTimestamp} */ (time), open, high, low, close });
+/** @param {Candle} candle */
+const bar = ({ time, volume }) => ({ time: /** @type {UTCTimestamp} */ (time), value: volume });

@@ -1,10 +1,15 @@
 // What only a demo's own page has: a key that it gets by itself, and a leader to kill.
 
-import { parse, send } from './answer.js';
+import { parse, reasonOf, send } from './answer.js';
+import { id, write } from './dom.js';
 
-const id = (name) => document.getElementById(name);
+/** @import { Feed } from './feed.js' */
 
 export class Demo {
+  /**
+   * @param {string} token
+   * @param {Feed} feed
+   */
   constructor(token, feed) {
     this.token = token;
     this.feed = feed;
@@ -13,6 +18,7 @@ export class Demo {
     id('handover').onclick = () => this.change('handover', 'handed over');
   }
 
+  /** @param {string} path */
   async request(path) {
     const answer = await send('the demo', `/demo/${path}`, { method: 'POST', headers: { 'Demo-Token': this.token } });
     const result = parse('the demo', answer);
@@ -20,13 +26,17 @@ export class Demo {
     return result;
   }
 
+  /**
+   * @param {string} how
+   * @param {string} done
+   */
   async change(how, done) {
     const buttons = [id('kill'), id('handover')];
     const pressed = document.activeElement; // a disabled button loses the focus
     const result = id('leader-result');
     const { losses, replica } = this.feed;
-    buttons.forEach((b) => (b.disabled = true));
-    result.textContent = 'Waiting for the next answer to a request…';
+    for (const b of buttons) b.disabled = true;
+    write(result, 'Waiting for the next answer to a request…');
     try {
       const change = await this.request(how);
       const own = this.feed.losses === losses ? `to replica ${replica.id} stayed open` : `was closed; it is now at replica ${this.feed.replica.id}`;
@@ -35,9 +45,9 @@ export class Demo {
         `This page's connection ${own}.` +
         (change.traders ? ` Connections of sample traders closed: ${change.traders_closed} of ${change.traders}.` : '');
     } catch (error) {
-      result.textContent = `The leader stays: ${error.message}`;
+      write(result, `The leader stays: ${reasonOf(error)}`);
     }
-    buttons.forEach((b) => (b.disabled = false));
-    if (document.activeElement === document.body) pressed.focus();
+    for (const b of buttons) b.disabled = false;
+    if (document.activeElement === document.body && pressed instanceof HTMLElement) pressed.focus();
   }
 }

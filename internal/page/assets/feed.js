@@ -6,20 +6,34 @@
 import { confidential } from './account.js';
 import { parse, send } from './answer.js';
 
+/** @import { Account } from './account.js' */
+
 const silence = 3500; // ms without a message until a replica counts as lost; heartbeats: 1 s
 const pause = 300; // ms between two rounds through all replicas
 const channels = ['level2_batch', 'matches', 'ticker', 'heartbeat', 'status', 'auction'];
 
 export class Feed {
-  // on.begin(replica, session) is called when a replica has taken the subscription, on.message(message) for
-  // each message after that, and on.lost(replica, why) when it has ended. on.user() is called when the
-  // account's orders may have changed, and on.refused(why) when its key is not accepted.
+  product = ''; // the id of the instrument
+  /** @type {Account | null} */
+  account = null;
+  /** @type {WebSocket | null} */
+  socket = null;
+
+  /**
+   * on.begin(replica, session) is called when a replica has taken the subscription,
+   * on.message(message) for each message after that, and on.lost(replica, why) when it has ended.
+   * on.user() is called when the account's orders may have changed, and on.refused(why) when its
+   * key is not accepted.
+   * @param {Replica[]} replicas
+   * @param {FeedListener} on
+   */
   constructor(replicas, on) {
     this.replicas = replicas;
     this.on = on;
     this.at = 0; // index of the replica that is asked
     this.failed = 0; // replicas asked in vain, one after the other
     this.losses = 0; // connections that were lost
+    /** @type {string[]} */
     this.followed = []; // ids of the products whose tickers are wanted
     this.products = 0; // how many are listed: their status is one message, and may take a ms for each
   }
@@ -28,22 +42,31 @@ export class Feed {
     return this.replicas[this.at];
   }
 
-  // use follows the orders of an account from now on; null: of none.
+  /**
+   * use follows the orders of an account from now on; null: of none.
+   * @param {Account | null} account
+   */
   use(account) {
     this.account = account;
     if (this.product) this.connect();
   }
 
-  // show begins with another instrument.
+  /**
+   * show begins with another instrument.
+   * @param {string} product
+   */
   show(product) {
     this.product = product;
     this.connect();
   }
 
-  // follow asks for the tickers of these products, in place of the earlier ones.
+  /**
+   * follow asks for the tickers of these products, in place of the earlier ones.
+   * @param {string[]} ids
+   */
   follow(ids) {
     this.followed = ids;
-    if (!this.begun) return;
+    if (!this.begun || !this.socket) return;
     this.socket.send(JSON.stringify({ type: 'unsubscribe', channels: ['ticker_batch'] }));
     if (ids.length) this.socket.send(JSON.stringify({ type: 'subscribe', product_ids: ids, channels: ['ticker_batch'] }));
   }
@@ -53,9 +76,10 @@ export class Feed {
     clearTimeout(this.timer);
     this.socket?.close();
     const { replica, account } = this;
-    const socket = new WebSocket(replica.url.replace(/^http/, 'ws') + '/ws');
+    const socket = new WebSocket(`${replica.url.replace(/^http/, 'ws')}/ws`);
     this.socket = socket;
     this.watch(socket);
+    /** @param {string[]} channels */
     const subscribe = (channels) => socket.send(JSON.stringify({ type: 'subscribe', product_ids: [this.product], channels }));
     socket.onopen = async () => {
       subscribe(channels);
@@ -90,12 +114,17 @@ export class Feed {
     };
   }
 
+  /** @param {WebSocket} socket */
   watch(socket) {
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.lost(socket, 'is silent'), silence + this.products);
   }
 
-  // lost goes on at the next replica.
+  /**
+   * lost goes on at the next replica.
+   * @param {WebSocket} socket
+   * @param {string} why
+   */
   lost(socket, why) {
     if (socket !== this.socket) return;
     clearTimeout(this.timer);
@@ -110,7 +139,11 @@ export class Feed {
   }
 }
 
-// ask gives the answer of a replica to a REST request.
+/**
+ * ask gives the answer of a replica to a REST request.
+ * @param {Replica} replica
+ * @param {string} path
+ */
 export async function ask(replica, path, timeout = silence) {
   const who = `replica ${replica.id}`;
   const answer = await send(who, replica.url + path, { signal: AbortSignal.timeout(timeout) });

@@ -1,45 +1,57 @@
 // The page: one instrument at a time, and the replicas of the cluster.
 
 import { Account } from './account.js';
+import { reasonOf } from './answer.js';
 import { Auction } from './auction.js';
 import { Book } from './book.js';
 import { CallEnd } from './call_end.js';
 import { Candles } from './candles.js';
 import { Demo } from './demo.js';
+import { id, write } from './dom.js';
 import { Feed, ask } from './feed.js';
+import { Form } from './form.js';
 import { Login, showFirm } from './login.js';
 import { Market } from './market.js';
 import { Markets, symbolOf } from './markets.js';
+import { decimalsOf, number } from './numbers.js';
 import { Orders } from './orders.js';
 import { Replicas } from './replicas.js';
 import { Trades } from './trades.js';
-import { decimalsOf, number } from './numbers.js';
 
-const id = (name) => document.getElementById(name);
 const redrawEvery = 100; // ms
+const longestPause = 1000; // ms between two redraws on a slow device
 const balancesEvery = 5000; // ms
 
+/** @type {Cluster} */
 const cluster = await (await fetch('/page/cluster')).json();
 // The browser may know this replica by another name than the cluster does.
 for (const r of cluster.replicas) if (r.id === cluster.replica) r.url = location.origin;
-cluster.replicas.sort((a, b) => (b.id === cluster.replica) - (a.id === cluster.replica));
-id('cluster').textContent = `Exchange ${cluster.cluster}`;
+cluster.replicas.sort((a, b) => Number(b.id === cluster.replica) - Number(a.id === cluster.replica));
+write(id('cluster'), `Exchange ${cluster.cluster}`);
 
-const book = new Book((price) => orders.pick(price));
+/** @type {Book} */
+const book = new Book((price) => form.pick(price));
 const auction = new Auction();
 const callEnd = new CallEnd();
 const markets = new Markets((ids) => feed.follow(ids));
 const trades = new Trades(id('trade-rows'));
 const candles = new Candles(id('candles'));
 new Replicas([...cluster.replicas].sort((a, b) => a.id - b.id));
-let source = null; // the replica that the market data comes from
-let lost = null; // the one before, if it was lost
-let listed = new Map(); // products by id
+// source is the replica that the market data comes from, and lost the one before, if it was lost.
+/** @type {Replica | null} */
+let source = null;
+/** @type {{replica: Replica, why: string} | null} */
+let lost = null;
+/** @type {Map<string, Product>} */
+let listed = new Map();
 let session = ''; // of the feed
+let last = NaN; // the price of the last trade
 let changed = true;
-const orders = new Orders(() => (changed = true), (product) => (listed.has(product) ? symbolOf(listed.get(product)) : product ?? ''),
-  (product) => listed.get(product), () => book.sorted('sell'));
+const orders = new Orders(() => { changed = true; }, symbolById, (product) => listed.get(product));
+const form = new Form(orders, (side) => (
+  { levels: book.sorted(side === 'buy' ? 'sell' : 'buy'), live: book.live, inCall: auction.inCall, last }));
 
+/** @type {Feed} */
 const feed = new Feed(cluster.replicas, {
   async begin(replica, now) {
     if (session !== now) trades.clear(); // a restored backup may have used trade ids again
@@ -81,14 +93,26 @@ const feed = new Feed(cluster.replicas, {
     if (source) lost = { replica, why };
     if (source) say(`Replica ${replica.id} ${why}. Asking the others…`);
     source = null;
+    book.live = false;
+    changed = true;
   },
   user: () => orders.read(),
   refused(why) {
     if (login) login.ask(`The key is no longer accepted: ${why}`);
-    else id('answer').textContent = `The demo's key is no longer accepted: ${why}. Load the page again.`;
+    else write(id('answer'), `The demo's key is no longer accepted: ${why}. Load the page again.`);
   },
 });
 
+/** @param {string} productId */
+function symbolById(productId) {
+  const product = listed.get(productId);
+  return product ? symbolOf(product) : productId;
+}
+
+/**
+ * @param {Account | null} account
+ * @param {object} [fields]
+ */
 function trade(account, fields) {
   orders.use(account, fields);
   feed.use(account);
@@ -104,15 +128,22 @@ if (cluster.token) { // a demo's own page alone has it
   showFirm(key.participant);
 }
 
+/** @param {string} text */
 function say(text) {
-  id('source').textContent = text;
+  write(id('source'), text);
 }
 
+/** @param {Replica} replica */
 function live(replica) {
   say(`Live from replica ${replica.id}`);
 }
 
-// notice says why the market data comes from another replica, until the lost one has some again.
+/**
+ * notice says why the market data comes from another replica, until the lost one has some again.
+ * @param {string} text
+ * @param {Replica} gone
+ * @param {Replica} replica
+ */
 async function notice(text, gone, replica) {
   say(text);
   for (let back = false; !back && id('source').textContent === text; ) {
@@ -122,64 +153,77 @@ async function notice(text, gone, replica) {
   }
 }
 
+/** @param {AuctionState} m */
 function showPhase(m) {
   auction.take(m);
   callEnd.follow(source, listed.get(feed.product), auction.inCall ? m : undefined);
 }
 
-// quote shows the last trade and the day.
+/**
+ * quote shows the last trade and the day.
+ * @param {Ticker} m
+ */
 function quote(m) {
   if (m.price === null) return clearQuote(); // all trades were cancelled
   const change = Number(m.price) - Number(m.open_24h);
-  id('last').textContent = m.price;
-  orders.suggest(m.price);
+  write(id('last'), m.price);
+  last = Number(m.price);
+  form.suggest(m.price);
   const size = Math.abs(change);
-  const text = `${change < 0 ? '−' : change > 0 ? '+' : ''}${size.toFixed(decimalsOf(m.price))} (${((100 * size) / m.open_24h).toFixed(2)} %)`;
-  id('change').textContent = Number(m.open_24h) ? text : ''; // 0: no trade in 24 hours
+  const text = `${change < 0 ? '−' : change > 0 ? '+' : ''}${size.toFixed(decimalsOf(m.price))} (${((100 * size) / Number(m.open_24h)).toFixed(2)} %)`;
+  write(id('change'), Number(m.open_24h) ? text : ''); // 0: no trade in 24 hours
   id('change').className = change < 0 ? 'down' : change > 0 ? 'up' : '';
-  id('high').textContent = m.high_24h;
-  id('low').textContent = m.low_24h;
-  id('volume').textContent = number(m.volume_24h);
+  write(id('high'), m.high_24h);
+  write(id('low'), m.low_24h);
+  write(id('volume'), number(m.volume_24h));
 }
 
 function clearQuote() {
-  for (const name of ['last', 'high', 'low', 'volume']) id(name).textContent = '–';
-  id('change').textContent = '';
+  last = NaN;
+  for (const name of ['last', 'high', 'low', 'volume']) write(id(name), '–');
+  write(id('change'), '');
 }
 
+/** @param {Product[]} products */
 function list(products) {
   listed = new Map(products.map((p) => [p.id, p]));
   feed.products = products.length;
   markets.list(products);
-  if (feed.product && !listed.has(feed.product) && products.length) show(products[0].id); // it was removed
+  form.product = listed.get(feed.product); // Its lot size may have changed.
+  if (feed.product && !listed.has(feed.product) && products.length) show(products[0]); // it was removed
 }
 
+/** @param {Product} product */
 function show(product) {
   book.clear();
   trades.clear();
   candles.clear();
   auction.clear();
   callEnd.follow();
-  markets.choose(listed.get(product));
+  markets.choose(product);
   clearQuote();
-  history.replaceState(null, '', `#${encodeURIComponent(product)}`);
+  history.replaceState(null, '', `#${encodeURIComponent(product.id)}`);
   lost = null;
-  orders.show(product, listed.get(product).base_increment);
-  feed.show(product);
+  orders.show(product.id);
+  form.show(product);
+  feed.show(product.id);
 }
 
 // wanted is the product in the page's address. The links of the list of markets set it.
 function wanted() {
   try {
-    return decodeURIComponent(location.hash.slice(1));
+    return listed.get(decodeURIComponent(location.hash.slice(1)));
   } catch {
-    return '';
+    return undefined;
   }
 }
 
-addEventListener('hashchange', () => listed.has(wanted()) && wanted() !== feed.product && show(wanted()));
-id('interval').onchange = (event) => {
-  candles.seconds = Number(event.target.value);
+addEventListener('hashchange', () => {
+  const product = wanted();
+  if (product && product.id !== feed.product) show(product);
+});
+id('interval').onchange = () => {
+  candles.seconds = Number(id('interval').value);
   reloadCandles();
 };
 
@@ -191,13 +235,21 @@ function reloadCandles() {
 // A deposit or a new fee has no message in the channel user.
 setInterval(() => document.hidden || orders.read(), balancesEvery);
 
-setInterval(() => {
-  if (!changed || document.hidden) return;
+// redraw pauses longer on a slow device, which would otherwise be too busy to read the
+// answers to its orders. The timer runs after the browser has painted the frame.
+function redraw() {
+  const began = performance.now();
+  setTimeout(() => {
+    const pause = Math.min(longestPause, Math.max(redrawEvery, 4 * (performance.now() - began)));
+    setTimeout(() => requestAnimationFrame(redraw), pause);
+  });
+  if (!changed) return;
   changed = false;
   book.draw(auction, orders.resting());
   trades.draw();
-  orders.afford();
-}, redrawEvery);
+  form.draw();
+}
+redraw();
 
 // begin asks the replicas for the instruments until one answers.
 for (let at = 0; !feed.product; at++) {
@@ -205,9 +257,9 @@ for (let at = 0; !feed.product; at++) {
     const products = await ask(cluster.replicas[at % cluster.replicas.length], '/products', 3500 * (at + 1)); // the list may be long
     if (!products.length) throw new Error('no instrument is listed');
     list(products);
-    show(listed.has(wanted()) ? wanted() : products[0].id);
+    show(wanted() ?? products[0]);
   } catch (error) {
-    say(`No market data yet: ${error.message}`);
+    say(`No market data yet: ${reasonOf(error)}`);
     await new Promise((wait) => setTimeout(wait, 500));
   }
 }

@@ -1,11 +1,23 @@
 // What a demo's pages know of its market: the ranking, the own firm's profit, and the resets.
 
-const id = (name) => document.getElementById(name);
+import { drawList, id, write, writeCells } from './dom.js';
+
 const every = 2000; // ms
 
 export class Market {
-  // firm() is the participant that is logged in, whose row stands out. wasReset() is called before
-  // the page loads itself again.
+  /** @type {Ranking} */
+  ranking = { currency: '', firms: [] };
+  /** @type {Record<string, string>} */
+  profits = {};
+  /** @type {number | undefined} */
+  resets;
+
+  /**
+   * firm() is the participant that is logged in, whose row stands out. wasReset() is called before
+   * the page loads itself again.
+   * @param {() => string | undefined} firm
+   * @param {() => void} wasReset
+   */
   constructor(firm, wasReset) {
     this.firm = firm;
     this.wasReset = wasReset;
@@ -16,47 +28,56 @@ export class Market {
     try {
       const state = await (await fetch('/page/market', { signal: AbortSignal.timeout(5 * every) })).json();
       // After a reset the feed's numbers and the orders' ids begin again.
-      if ((this.resets ??= state.resets) !== state.resets) {
+      this.resets ??= state.resets;
+      if (this.resets !== state.resets) {
         this.wasReset();
         location.reload();
       }
-      if (state.ranking) this.draw(state);
+      if (state.ranking) this.draw(state.ranking, state.profits ?? {});
     } catch {
       // The last ranking stays.
     }
     setTimeout(() => this.look(), every);
   }
 
-  draw({ ranking, profits = {} }) {
-    Object.assign(this, { ranking, profits });
+  /**
+   * @param {Ranking} ranking
+   * @param {Record<string, string>} profits
+   */
+  draw(ranking, profits) {
+    this.ranking = ranking;
+    this.profits = profits;
+    document.body.classList.add('ranked');
     id('ranking').hidden = false;
-    id('ranking-value').textContent = `Value in ${ranking.currency}`;
-    id('ranking-rows').replaceChildren(...ranking.firms.map(({ rank, participant, value }) => {
-      const row = document.createElement('tr');
-      if (participant === this.firm()) row.setAttribute('aria-current', 'true');
-      for (const text of [rank, participant, this.money(value)]) row.insertCell().textContent = text;
-      return row;
-    }));
+    write(id('ranking-value'), `Value in ${ranking.currency}`);
+    drawList(id('ranking-rows'), 'tr', ranking.firms, (f) => f.participant, (row, { rank, participant, value }) => {
+      row.ariaCurrent = participant === this.firm() ? 'true' : null;
+      writeCells(row, [String(rank), participant, this.money(value)]);
+    });
     this.drawStanding();
   }
 
   // drawStanding shows the rank, the value and the profit of the participant that is logged in.
   drawStanding() {
-    const own = this.ranking?.firms.find((f) => f.participant === this.firm());
+    const own = this.ranking.firms.find((f) => f.participant === this.firm());
     id('standing').hidden = !own;
     if (!own) return;
     const { currency, firms } = this.ranking;
     const shared = firms.some((f) => f !== own && f.rank === own.rank);
-    id('own-rank').textContent = `${own.rank} of ${firms.length}${shared ? ', shared' : ''}`;
-    id('own-value').textContent = `${this.money(own.value)} ${currency}`;
+    write(id('own-rank'), `${own.rank} of ${firms.length}${shared ? ', shared' : ''}`);
+    write(id('own-value'), `${this.money(own.value)} ${currency}`);
     // A firm that the market file gives no funds has no opening value, and so no profit.
-    id('own-profit').parentElement.hidden = !Object.hasOwn(this.profits, own.participant);
+    id('own-profit').parentElement?.toggleAttribute('hidden', !Object.hasOwn(this.profits, own.participant));
     const profit = this.money(this.profits[own.participant], { signDisplay: 'exceptZero' }).replace('-', '−');
-    id('own-profit').textContent = `${profit} ${currency}`;
+    write(id('own-profit'), `${profit} ${currency}`);
     id('own-profit').className = { '+': 'up', '−': 'down' }[profit[0]] ?? '';
   }
 
-  // money writes a value in the ranking's currency. Small fortunes, as in BTC, get more decimals.
+  /**
+   * money writes a value in the ranking's currency. Small fortunes, as in BTC, get more decimals.
+   * @param {string} value
+   * @param {Intl.NumberFormatOptions} [options]
+   */
   money(value, options) {
     const maximumFractionDigits = Number(this.ranking.firms[0].value) < 1000 ? 8 : 2;
     return Number(value).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits, ...options });

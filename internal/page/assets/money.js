@@ -1,93 +1,117 @@
-// The participant's balances and fills. For the order in the ticket: its value, its fee, and the
-// largest quantity that the participant can afford.
+// The participant's balances, fills and fee rates, and the largest order that it can afford.
 
 import { mostToBuy, mostToSell } from './afford.js';
-import { amount, decimal, number } from './numbers.js';
+import { drawList, id, write, writeCells } from './dom.js';
+import { Ledger } from './ledger.js';
+import { amount, number } from './numbers.js';
 
-const id = (name) => document.getElementById(name);
+/** @import { Account } from './account.js' */
+
 const shownFills = 50;
 
-function drawRows(body, rows) {
-  body.replaceChildren();
-  for (const cells of rows) {
-    const row = body.insertRow();
-    for (const text of cells) row.insertCell().textContent = text;
-  }
-}
-
 export class Money {
-  // productOf(id) gives a listed product, and symbolOf(id) its name.
+  ledger = new Ledger();
+  /** @type {Balance[]} */
+  held = [];
+  /** @type {{product: string, rates: Rates} | undefined} */
+  fees;
+
+  /**
+   * productOf(id) gives a listed product, and symbolOf(id) its name.
+   * @param {(id: string) => Product | undefined} productOf
+   * @param {(id: string) => string} symbolOf
+   */
   constructor(productOf, symbolOf) {
     this.productOf = productOf;
     this.symbolOf = symbolOf;
   }
 
-  // clear shows nothing, and does not say that a list is empty before it has been read.
-  clear() {
-    Object.assign(this, { rates: undefined, ratesOf: undefined, held: [] });
-    id('buying-power').hidden = id('use-most').disabled = true;
-    drawRows(id('balance-rows'), []);
-    drawRows(id('fill-rows'), []);
-    id('no-balances').hidden = true;
-    id('no-fills').hidden = true;
+  /**
+   * use begins with another account. It does not say that a list is empty before it has been read.
+   * @param {Account | null} account
+   */
+  use(account) {
+    this.held = [];
+    this.fees = undefined;
+    this.ledger.use(account);
+    for (const name of ['balance-rows', 'fill-rows']) id(name).replaceChildren();
+    for (const name of ['buying-power', 'no-balances', 'no-fills']) id(name).hidden = true;
   }
 
-  // The next two read and draw a list. current() tells whether the account is still logged in.
-  async readBalances(account, current) {
-    const held = (await account.request('GET', '/accounts')).filter((a) => Number(a.balance) !== 0);
+  /**
+   * readBalances draws the balances, those of a product first. current() reports whether the
+   * account is still logged in.
+   * @param {Account} account
+   * @param {() => boolean} current
+   * @param {string} productId
+   */
+  async readBalances(account, current, productId) {
+    /** @type {Balance[]} */
+    const all = await account.request('GET', '/accounts');
     if (!current()) return;
-    this.held = held;
-    drawRows(id('balance-rows'), held.map((a) => [a.currency, amount(a.balance), amount(a.hold), amount(a.available)]));
-    id('no-balances').hidden = held.length > 0;
+    const product = this.productOf(productId);
+    const first = [product?.base_currency, product?.quote_currency];
+    this.held = all.filter((a) => Number(a.balance) !== 0).sort((a, b) => first.indexOf(b.currency) - first.indexOf(a.currency));
+    drawList(id('balance-rows'), 'tr', this.held, (a) => a.currency,
+      (row, a) => writeCells(row, [a.currency, amount(a.balance), amount(a.hold), amount(a.available)]));
+    id('no-balances').hidden = this.held.length > 0;
+    this.ledger.follow(all);
   }
 
+  /**
+   * @param {Account} account
+   * @param {() => boolean} current
+   */
   async readFills(account, current) {
+    /** @type {Fill[]} */
     const fills = await account.request('GET', `/fills?after=older-&limit=${shownFills}`);
     if (!current()) return;
-    drawRows(id('fill-rows'), fills.map((f) => [
+    drawList(id('fill-rows'), 'tr', fills, (f) => f.side + f.trade_id, (row, f) => writeCells(row, [
       `${f.side === 'buy' ? 'Bought' : 'Sold'} ${number(f.size)} ${this.symbolOf(f.product_id)}`, f.price,
       `${amount(f.fee)} ${this.productOf(f.product_id)?.quote_currency ?? ''}`, f.created_at.slice(11, 19),
     ]));
     id('no-fills').hidden = fills.length > 0;
   }
 
-  async readRates(account, product) {
+  /**
+   * @param {Account} account
+   * @param {() => boolean} current
+   * @param {string} product
+   */
+  async readRates(account, current, product) {
     if (!product) return;
     const rates = await account.request('GET', `/fees?product_id=${encodeURIComponent(product)}`);
-    Object.assign(this, { rates, ratesOf: product });
+    if (current()) this.fees = { product, rates };
   }
 
-  // afford shows how much of a product the available balance buys or sells. offers are what a buy
-  // would pay, as for mostToBuy. A participant without balances may not need any, and sees nothing.
-  afford(productId, side, offers) {
-    const product = this.productOf(productId);
-    id('buying-power').hidden = !product || this.held.length === 0;
-    if (id('buying-power').hidden) {
-      id('use-most').disabled = true;
-      return;
-    }
+  /**
+   * ratesFor returns undefined until the product's rates are read.
+   * @param {Product} product
+   */
+  ratesFor(product) {
+    return this.fees?.product === product.id ? this.fees.rates : undefined;
+  }
+
+  /**
+   * afford shows how much of a product the available balance buys or sells. offers are what a buy
+   * would pay, as for mostToBuy. A participant without balances may not need any, and sees nothing.
+   * @param {Product} product
+   * @param {Side} side
+   * @param {Offer[]} offers
+   * @param {boolean} forAmount
+   */
+  afford(product, side, offers, forAmount) {
+    id('buying-power').hidden = this.held.length === 0;
     const currency = side === 'buy' ? product.quote_currency : product.base_currency;
     const available = this.held.find((a) => a.currency === currency)?.available ?? '0';
+    const rates = this.ratesFor(product);
     let most = '';
     if (side === 'sell') most = mostToSell(product, available);
-    else if (offers.length > 0 && this.ratesOf === productId) most = mostToBuy(product, available, this.rates, offers);
+    else if (offers.length > 0 && rates) most = mostToBuy(product, available, rates, offers);
     const limit = most && `\nYou can ${side} up to ${amount(most)} ${product.base_currency}`;
-    id('afford').textContent = `${amount(available)} ${currency} available${limit}`;
+    write(id('afford'), `${amount(available)} ${currency} available${limit}`);
+    if (forAmount) most = side === 'buy' ? available : '';
     id('use-most').value = most;
-    id('use-most').disabled = !(most > 0);
-  }
-
-  // estimate shows what an order is worth, and its fee if it trades at once and if it rests. A
-  // market order has the last price, or its stop price.
-  estimate(product, quantity, price, market) {
-    const value = decimal(quantity) * decimal(price);
-    const quote = this.productOf(product)?.quote_currency;
-    const money = (n) => `${number(n)} ${quote}`;
-    let text = value > 0 && quote ? `Value${market ? ' about' : ''} ${money(value)}` : '';
-    if (text && this.ratesOf === product) {
-      const [maker, taker] = [this.rates.maker_fee_rate, this.rates.taker_fee_rate].map((rate) => value * rate);
-      text += `, fee ${money(taker)}${market || maker === taker ? '' : `, or ${money(maker)} if it rests`}`;
-    }
-    id('estimate').textContent = text;
+    id('use-most').disabled = !(Number(most) > 0);
   }
 }

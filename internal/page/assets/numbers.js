@@ -1,14 +1,32 @@
 // Numbers as the page shows them.
 
-// number writes a quantity with the decimals that it has: an instrument has up to 8.
-export const number = (n) => Number(n).toLocaleString('en', { maximumFractionDigits: 8 });
+// Making a format takes far longer than using it, and each redraw has hundreds of numbers.
+const quantities = new Intl.NumberFormat('en', { maximumFractionDigits: 8 });
 
-// decimalsOf counts the digits after the point of a price as it came.
+/**
+ * number writes a quantity with the decimals that it has: an instrument has up to 8.
+ * @param {number | string} n
+ */
+export const number = (n) => quantities.format(Number(n));
+
+// count writes a whole number. An answer may leave out a count of 0.
+export const count = (n = 0) => n.toLocaleString('en');
+
+/**
+ * decimalsOf counts the digits after the point of a price as it came.
+ * @param {string} price
+ */
 export const decimalsOf = (price) => price.split('.')[1]?.length ?? 0;
 
-// amount groups the digits of an exact decimal, and loses none of them.
+/**
+ * amount groups the digits of an exact decimal, and loses none of them.
+ * @param {string} text
+ */
 export const amount = (text) => text.replace(/\d+/, (whole) => BigInt(whole).toLocaleString('en'));
 
-// decimal reads what a user has typed; NaN: it has anything but digits and one point. A comma may
-// stand for a point or for thousands, so it is never guessed.
-export const decimal = (text) => (/^(\d+\.?\d*|\.\d+)$/.test(text?.trim()) ? Number(text) : NaN);
+/**
+ * decimal reads what a user has typed; NaN: it has anything but digits and one point. A comma may
+ * stand for a point or for thousands, so it is never guessed.
+ * @param {string} text
+ */
+export const decimal = (text) => (/^(\d+\.?\d*|\.\d+)$/.test(text.trim()) ? Number(text) : NaN);

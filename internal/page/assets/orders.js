@@ -3,64 +3,103 @@
 // replica loses nothing.
 
 import { Refusal } from './account.js';
+import { reasonOf } from './answer.js';
+import { child, drawList, id, write } from './dom.js';
 import { Money } from './money.js';
-import { decimal, number } from './numbers.js';
-import { arrange, inFormWords, orderOf, termsOf } from './ticket.js';
+import { number } from './numbers.js';
+import { inFormWords, termsOf } from './ticket.js';
 
-const id = (name) => document.getElementById(name);
+/** @import { Account } from './account.js' */
+
 const shown = 100; // the newest orders, beside the open ones
 const readEvery = 200; // ms between two readings of the lists, at least
+const longestWait = 30000; // ms that an order may wait for the answers to earlier ones
+const noAnswer = { status: 'unknown', cancel_reason: 'no replica has answered; it may still be executed. Sending it again is safe' };
 
+/** @param {Order} o */
 const stateOf = (o) => ({ done: o.done_reason === 'filled' ? 'filled' : 'cancelled', active: 'waits for its stop' })[o.status] ?? o.status;
-const average = (o) => (o.executed_value / o.filled_size).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits: 8, useGrouping: false });
+/** @param {Order} o */
+const average = (o) => (Number(o.executed_value) / Number(o.filled_size)).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits: 8, useGrouping: false });
+
+/** @param {Order} o */
+const keyOf = (o) => o.client_oid ?? o.id;
+/** @param {Order} o */
+const rank = (o) => (o.status === 'sent' ? Infinity : Date.parse(o.created_at));
+
+/**
+ * post sends an order, and returns what has become of it.
+ * @param {Account} account
+ * @param {Terms} order
+ */
+async function post(account, order) {
+  try {
+    return await account.request('POST', '/orders', order);
+  } catch (error) {
+    return error instanceof Refusal ? { status: 'rejected', cancel_reason: inFormWords(reasonOf(error)) } : noAnswer;
+  }
+}
 
 export class Orders {
-  // changed() is called when an order has changed. symbolOf(id) names a product, and productOf(id)
-  // gives it. asks() gives the order book's offers, the best first.
-  constructor(changed, symbolOf, productOf, asks) {
-    this.asks = asks;
+  /** @type {Account | null} */
+  account = null;
+  /** @type {Order[]} */
+  listed = [];
+  // unlisted were entered here, and are not in the lists: sent, rejected, or without an answer.
+  /** @type {Order[]} */
+  unlisted = [];
+  // unanswered has the orders whose requests have had no answer, by their terms.
+  /** @type {Map<string, Order>} */
+  unanswered = new Map();
+  // told has what was last said of each order. It is null until the lists are read.
+  /** @type {Map<string | undefined, string> | null} */
+  told = null;
+  sending = Promise.resolve();
+  product = '';
+  fields = {};
+  stale = false;
+
+  /**
+   * changed() is called when an order, a balance or a fee may have changed. symbolOf(id) names a
+   * product, and productOf(id) gives it.
+   * @param {() => void} changed
+   * @param {(id: string) => string} symbolOf
+   * @param {(id: string) => Product | undefined} productOf
+   */
+  constructor(changed, symbolOf, productOf) {
     this.money = new Money(productOf, symbolOf);
     this.changed = changed;
     this.symbolOf = symbolOf;
+    this.productOf = productOf;
     this.use(null);
-    const form = id('ticket-form');
-    form.onchange = form.oninput = () => this.label();
-    form.onsubmit = (event) => {
-      event.preventDefault();
-      this.enter(new FormData(form));
-    };
-    id('use-most').onclick = () => {
-      id('quantity').value = id('use-most').value;
-      this.label();
-    };
     id('cancel-all').onclick = () => this.cancelAll();
   }
 
-  // use begins to trade with an account, or with null ends it. Each order gets the further fields.
+  /**
+   * use begins to trade with an account, or with null ends it. Each order gets the further fields.
+   * @param {Account | null} account
+   */
   use(account, fields = {}) {
     this.account = account;
     this.fields = fields;
     this.listed = [];
-    this.unlisted = []; // entered here, and not in the lists: sent, rejected, or without an answer
-    this.told = null; // by order: what was said of it last; null: the lists are not read yet
+    this.unlisted = [];
+    this.unanswered = new Map();
+    this.told = null;
     this.sending = Promise.resolve();
     document.body.classList.toggle('trading', account !== null);
-    for (const name of ['ticket', 'orders', 'balances', 'fills']) id(name).hidden = !account;
-    this.money.clear();
-    id('answer').textContent = id('cancel-result').textContent = '';
+    for (const name of ['ticket', 'orders', 'balances', 'fills', 'ledger']) id(name).hidden = !account;
+    this.money.use(account);
+    for (const name of ['answer', 'cancel-result']) write(id(name), '');
     this.draw();
     this.read();
   }
 
-  // show makes the ticket one of another product, whose quantities are multiples of the lot.
-  show(product, lot) {
-    const quantity = id('quantity');
-    if (this.lot !== Number(lot)) quantity.value = number(100 * lot).replaceAll(',', '');
-    this.lot = Number(lot);
-    this.lastPrice = '';
+  /**
+   * show follows another product.
+   * @param {string} product
+   */
+  show(product) {
     this.product = product;
-    id('price').value = id('stop-price').value = '';
-    this.label();
     this.draw();
     this.read();
   }
@@ -69,76 +108,52 @@ export class Orders {
   resting() {
     return this.listed
       .filter((o) => o.status === 'open' && o.product_id === this.product && o.price)
-      .map((o) => ({ side: o.side, price: Number(o.price), size: o.size - o.filled_size }));
+      .map((o) => ({ side: o.side, price: Number(o.price), size: Number(o.size) - Number(o.filled_size) }));
   }
 
-  // pick takes a price from the order book; suggest does it while there is none.
-  pick(price) {
-    id('price').value = price;
-    this.label();
-  }
-
-  suggest(price) {
-    this.lastPrice = price;
-    if (!id('price').value && document.activeElement !== id('price')) this.pick(price);
-  }
-
-  label() {
-    arrange();
-    const order = new FormData(id('ticket-form'));
-    const market = !order.has('price');
-    id('enter').textContent = `${order.get('side') === 'buy' ? 'Buy' : 'Sell'} ${this.symbolOf(this.product)}`;
-    id('enter').className = order.get('side');
-    this.money.estimate(this.product, order.get('quantity'), order.get('price') ?? order.get('stop_price') ?? this.lastPrice, market);
-    this.afford();
-  }
-
-  // afford shows the largest order of the form's kind. The exchange checks a buy at its limit
-  // price, or else at its stop price, or else against the order book.
-  afford() {
-    const order = new FormData(id('ticket-form'));
-    const price = order.get('price') ?? order.get('stop_price');
-    let offers = [];
-    if (price === null) offers = this.asks().map((level) => ({ price: level.text, size: level.size.toFixed(8) }));
-    else if (decimal(price) > 0) offers = [{ price: price.trim() }];
-    this.money.afford(this.product, order.get('side'), offers);
-  }
-
-  // enter sends an order when the earlier ones are answered, so that they keep their sequence.
-  enter(form) {
-    const { account } = this;
-    let order;
-    try {
-      order = { product_id: this.product, ...orderOf(form), client_oid: crypto.randomUUID(), ...this.fields };
-    } catch (error) {
-      id('answer').textContent = `Not sent: ${error.message}`;
+  /**
+   * enter sends an order when the earlier ones are answered, so that they keep their sequence. A
+   * user who has had no answer presses the button again. So the same terms then mean the same
+   * order, with the same client_oid, which the exchange executes once.
+   * @param {Terms & {product_id: string}} terms
+   */
+  enter(terms) {
+    const { account, unanswered } = this;
+    const key = JSON.stringify(terms);
+    const earlier = unanswered.get(key);
+    if (!account) return;
+    if (earlier?.status === 'sent') {
+      write(id('answer'), 'This order is on its way, and is not sent twice.');
       return;
     }
-    id('cancel-result').textContent = '';
+    const order = { ...terms, client_oid: earlier?.client_oid ?? crypto.randomUUID(), ...this.fields };
     const entered = Date.now();
+    /** @type {Order} */
     const own = { ...order, status: 'sent', filled_size: '0', created_at: new Date(entered).toISOString() };
-    this.unlisted = [own, ...this.unlisted].slice(0, shown);
+    unanswered.set(key, own);
+    const known = this.listed.some((o) => keyOf(o) === keyOf(own));
+    if (!known) this.unlisted = [own, ...this.unlisted.filter((o) => o !== earlier)].slice(0, shown);
+    write(id('cancel-result'), '');
     this.draw();
     this.sending = this.sending.then(async () => {
-      try {
-        // An order that has waited long might meet another market than the user saw.
-        if (account !== this.account || Date.now() - entered > 30000) throw new Refusal('not sent: an earlier order had no answer');
-        Object.assign(own, await account.request('POST', '/orders', order));
-      } catch (error) {
-        if (error instanceof Refusal) Object.assign(own, { status: 'rejected', cancel_reason: inFormWords(error.message) });
-        else Object.assign(own, { status: 'unknown', cancel_reason: 'no replica has answered; it may still be executed' });
-      }
+      // An order that has waited long might meet another market than the user saw.
+      const late = account !== this.account || Date.now() - entered > longestWait;
+      const unsent = earlier ? noAnswer : { status: 'rejected', cancel_reason: 'not sent: an earlier order had no answer' };
+      Object.assign(own, late ? unsent : await post(account, order));
+      if (own.status !== 'unknown') unanswered.delete(key);
       this.draw();
+      if (known && own.id) write(id('answer'), 'This order had arrived before, and was not entered twice. Send it again for a second order.');
       this.read();
     });
   }
 
+  /** @param {Order} order */
   async cancel(order) {
     try {
-      await this.account.request('DELETE', `/orders/${order.id}`);
+      await this.account?.request('DELETE', `/orders/${order.id}`);
     } catch (error) {
       // After a repetition, the first try may have cancelled it. The list shows how it ended.
-      if (error.message !== 'Order already done') id('answer').textContent = `Not cancelled: ${error.message}`;
+      if (reasonOf(error) !== 'Order already done') write(id('answer'), `Not cancelled: ${reasonOf(error)}`);
     }
     this.read();
   }
@@ -147,16 +162,16 @@ export class Orders {
   // the page cannot list. It waits for the orders that are on their way, so it cancels them too.
   cancelAll() {
     const { account } = this;
-    id('cancel-result').textContent = 'Cancelling…';
+    write(id('cancel-result'), 'Cancelling…');
     this.sending = this.sending.then(async () => {
-      if (account !== this.account) return;
+      if (!account || account !== this.account) return;
       let result = 'All your orders are cancelled, in every market, including those sent over FIX or OUCH.';
       try {
         await account.request('DELETE', '/orders?all_sessions=true');
       } catch (error) {
-        result = `${error instanceof Refusal ? 'Not cancelled' : 'Your orders may still be open'}: ${error.message}`;
+        result = `${error instanceof Refusal ? 'Not cancelled' : 'Your orders may still be open'}: ${reasonOf(error)}`;
       }
-      if (account === this.account) id('cancel-result').textContent = result;
+      if (account === this.account) write(id('cancel-result'), result);
       this.read();
     });
   }
@@ -173,25 +188,29 @@ export class Orders {
       // Each list is drawn when it comes, so one that fails or is slow leaves the others as they are.
       const lists = {
         orders: this.readOrders(account, current),
-        balances: this.money.readBalances(account, current).then(() => this.afford()),
+        balances: this.money.readBalances(account, current, this.product).then(this.changed),
         fills: this.money.readFills(account, current),
-        fees: this.money.readRates(account, this.product).then(() => this.label()),
+        fees: this.money.readRates(account, current, this.product).then(this.changed),
       };
       const results = await Promise.allSettled(Object.values(lists));
-      const failed = results.findIndex((r) => r.status === 'rejected');
-      if (current() && failed >= 0) {
-        this.complaint = `The ${Object.keys(lists)[failed]} cannot be read: ${results[failed].reason.message}`;
-        id('answer').textContent = this.complaint;
+      const failed = results.find((r) => r.status === 'rejected');
+      if (current() && failed) {
+        this.complaint = `The ${Object.keys(lists)[results.indexOf(failed)]} cannot be read: ${reasonOf(failed.reason)}`;
+        write(id('answer'), this.complaint);
         this.stale ||= results.some((r) => r.status === 'rejected' && !(r.reason instanceof Refusal));
       } else if (id('answer').textContent === this.complaint) {
-        id('answer').textContent = '';
+        write(id('answer'), '');
       }
       await new Promise((wait) => setTimeout(wait, readEvery));
     }
     this.reading = false;
   }
 
-  // readOrders shows the open orders also if the ended ones cannot be read.
+  /**
+   * readOrders shows the open orders also if the ended ones cannot be read.
+   * @param {Account} account
+   * @param {() => boolean} current
+   */
   async readOrders(account, current) {
     let answered = this.unlisted.filter((o) => o.id);
     const open = await account.request('GET', '/orders');
@@ -213,55 +232,58 @@ export class Orders {
   }
 
   draw() {
-    const rank = (o) => (o.status === 'sent' ? Infinity : Date.parse(o.created_at));
     const orders = [...this.unlisted, ...this.listed].sort((a, b) => rank(b) - rank(a) || 0);
     this.changed();
-    const body = id('order-rows');
-    const focused = document.activeElement?.dataset.order;
-    body.replaceChildren(...orders.map((o) => this.row(o)));
-    body.querySelector(`[data-order="${focused}"]`)?.focus();
+    drawList(id('order-rows'), 'tr', orders, keyOf, (row, o) => this.fill(row, o));
     id('no-orders').hidden = orders.length > 0;
     if (!this.told) return;
     const words = this.wordsOf(orders);
-    const news = [...words].find(([order, text]) => this.told.get(order) !== text);
-    if (news) id('answer').textContent = news[1];
+    const news = [...words].find(([order, text]) => this.told?.get(order) !== text);
+    if (news) write(id('answer'), news[1]);
     this.told = words;
   }
 
-  row(o) {
-    const row = document.createElement('tr');
-    const cell = (text, kind) => {
-      const c = row.insertCell();
-      c.textContent = text;
-      if (kind) c.className = kind;
-      return c;
-    };
-    cell(this.what(o), o.side === 'buy' ? 'up' : 'down');
-    cell(o.price || 'market').appendChild(document.createElement('small')).textContent = termsOf(o);
-    cell(o.filled_size > 0 ? `${number(o.filled_size)} at ${average(o)}` : '–');
-    cell(o.cancel_reason ? `${stateOf(o)}: ${o.cancel_reason}` : stateOf(o), 'state');
-    const last = cell('');
-    if (o.status === 'open' || o.status === 'active') {
-      const button = last.appendChild(document.createElement('button'));
-      button.type = 'button';
-      button.dataset.order = o.id;
-      button.textContent = 'Cancel';
-      button.setAttribute('aria-label', `Cancel ${this.what(o)}`);
-      button.onclick = () => this.cancel(o);
+  /**
+   * @param {HTMLTableRowElement} row
+   * @param {Order} o
+   */
+  fill(row, o) {
+    const [what, price, filled, state, action] = [0, 1, 2, 3, 4].map((i) => child(row, 'td', i));
+    what.className = o.side === 'buy' ? 'up' : 'down';
+    state.className = 'state';
+    write(what, this.what(o));
+    write(child(price, 'span'), o.price || 'market');
+    write(child(price, 'small', 1), termsOf(o));
+    write(filled, Number(o.filled_size) > 0 ? `${number(o.filled_size)} at ${average(o)}` : '–');
+    write(state, o.cancel_reason ? `${stateOf(o)}: ${o.cancel_reason}` : stateOf(o));
+    if (o.status !== 'open' && o.status !== 'active') {
+      action.replaceChildren();
+      return;
     }
-    return row;
+    const button = child(action, 'button');
+    button.type = 'button';
+    button.dataset.order = o.id;
+    button.ariaLabel = `Cancel ${this.what(o)}`;
+    button.onclick = () => this.cancel(o);
+    write(button, 'Cancel');
   }
 
+  /** @param {Order} o */
   what(o) {
-    return `${o.side === 'buy' ? 'Buy' : 'Sell'} ${number(o.size)} ${this.symbolOf(o.product_id)}`;
+    const [verb, symbol] = [o.side === 'buy' ? 'Buy' : 'Sell', this.symbolOf(o.product_id)];
+    if (o.funds) return `${verb} ${symbol} for ${number(o.funds)} ${this.productOf(o.product_id)?.quote_currency ?? ''}`;
+    return `${verb} ${number(o.size ?? 0)} ${symbol}`;
   }
 
-  // wordsOf says what became of each order.
+  /**
+   * wordsOf says what became of each order.
+   * @param {Order[]} orders
+   */
   wordsOf(orders) {
     return new Map(
       orders.map((o) => {
-        const filled = o.filled_size > 0 ? `, ${number(o.filled_size)} filled at ${average(o)}` : '';
-        return [o.client_oid ?? o.id, `${this.what(o)}: ${stateOf(o)}${filled}${o.cancel_reason ? `, ${o.cancel_reason}` : ''}`];
+        const filled = Number(o.filled_size) > 0 ? `, ${number(o.filled_size)} filled at ${average(o)}` : '';
+        return [keyOf(o), `${this.what(o)}: ${stateOf(o)}${filled}${o.cancel_reason ? `, ${o.cancel_reason}` : ''}`];
       }),
     );
   }

@@ -1,67 +1,97 @@
-// The order form: its fields follow the type of the order, and it makes the order for POST /orders.
+// The fields of the order form. They follow the type of the order, and make the order's terms.
 
+import { id, write } from './dom.js';
 import { decimal } from './numbers.js';
 
-const id = (name) => document.getElementById(name);
 const hour = 3600_000; // ms; the expiry that the form suggests
 
 // types are the choices of the form, each with the prices that it needs.
+/** @type {Record<string, {limit?: boolean, stop?: boolean, funds?: boolean}>} */
 const types = {
   limit: { limit: true },
   market: {},
+  funds: { funds: true },
   stop: { stop: true },
   stop_limit: { limit: true, stop: true },
 };
 // resting are the times in force that a market order cannot have.
 const resting = ['GTC', 'GTT'];
 
-// arrange enables the fields that the chosen type and time in force need. A disabled field is not
-// part of the order.
-export function arrange() {
-  const type = id('type').value;
-  const { limit, stop } = types[type];
-  const tif = id('time-in-force');
-  for (const option of tif.options) option.disabled = type === 'market' && resting.includes(option.value);
-  if (tif.selectedOptions[0].disabled) tif.value = 'DAY';
-  id('price').disabled = !limit;
-  id('stop-price').disabled = id('stop-help').hidden = !stop;
-  id('expiry').disabled = id('expiry').parentElement.hidden = tif.value !== 'GTT';
-  if (id('expiry').disabled) id('expiry').value = new Date(Date.now() + hour).toISOString().slice(0, 16);
-  const buys = id('ticket-form').elements.side.value === 'buy';
-  id('stop-help').textContent = `The order waits for a trade at or ${buys ? 'above' : 'below'} the stop price.`;
+/** @returns {Side} */
+export const chosenSide = () => (new FormData(id('ticket-form')).get('side') === 'buy' ? 'buy' : 'sell');
+
+/**
+ * enable shows or hides a field with its label. A hidden field is not part of the order.
+ * @param {HTMLElement} field
+ */
+function enable(field, needed = false) {
+  field.toggleAttribute('disabled', !needed);
+  field.parentElement?.toggleAttribute('hidden', !needed);
 }
 
-// orderOf returns the fields of the order in a form. It throws an error if a number is unreadable.
+// arrange shows the fields that the chosen type and time in force need.
+export function arrange() {
+  const { limit, stop, funds } = types[id('type').value];
+  const tif = id('time-in-force');
+  for (const option of tif.options) option.toggleAttribute('disabled', !limit && !stop && resting.includes(option.value));
+  if (tif.selectedOptions[0].disabled) tif.value = 'DAY';
+  enable(id('quantity'), !funds);
+  enable(id('funds'), funds);
+  enable(tif, !funds);
+  enable(id('price'), limit);
+  enable(id('stop-price'), stop);
+  if (id('expiry').disabled && tif.value === 'GTT') id('expiry').value = new Date(Date.now() + hour).toISOString().slice(0, 16);
+  enable(id('expiry'), tif.value === 'GTT');
+  id('stop-help').hidden = !stop;
+  write(id('stop-help'), `The order waits for a trade at or ${chosenSide() === 'buy' ? 'above' : 'below'} the stop price.`);
+}
+
+/**
+ * numberIn returns the text of an enabled field. It refuses 0, which the exchange takes for no
+ * value.
+ * @param {HTMLInputElement} field
+ * @param {string} name
+ */
+function numberIn(field, name) {
+  if (field.disabled) return undefined;
+  if (Number.isNaN(decimal(field.value))) throw new Error(`write the ${name} with digits and a point, like 0.5 or 1500.`);
+  if (decimal(field.value) === 0) throw new Error(`the ${name} must be above 0.`);
+  return field.value.trim();
+}
+
+// orderOf returns the terms of the order in the form. It throws an error if a number is unreadable.
 // The order names no direction of its stop, so the exchange refuses a stop price that is passed.
-export function orderOf(form) {
-  const unread = ['quantity', 'price', 'stop_price'].find((name) => form.has(name) && Number.isNaN(decimal(form.get(name))));
-  if (unread) throw new Error(`write the ${unread.replace('_', ' ')} with digits and a point, like 0.5 or 1500.`);
-  if (form.has('stop_price') && decimal(form.get('stop_price')) === 0) { // the exchange would take it for no stop
-    throw new Error('the stop price must be above 0.');
-  }
+export function orderOf() {
   return {
-    side: form.get('side'),
-    type: types[form.get('type')].limit ? 'limit' : 'market',
-    size: form.get('quantity').trim(),
-    price: form.get('price')?.trim(),
-    stop_price: form.get('stop_price')?.trim(),
-    time_in_force: form.get('time_in_force'),
-    expire_time: form.has('expiry') ? new Date(`${form.get('expiry')}Z`).toISOString() : undefined,
+    side: chosenSide(),
+    type: id('price').disabled ? 'market' : 'limit',
+    size: numberIn(id('quantity'), 'quantity'),
+    funds: numberIn(id('funds'), 'amount'),
+    price: numberIn(id('price'), 'price'),
+    stop_price: numberIn(id('stop-price'), 'stop price'),
+    time_in_force: id('funds').disabled ? id('time-in-force').value : 'IOC', // as the exchange requires
+    expire_time: id('expiry').disabled ? undefined : new Date(`${id('expiry').value}Z`).toISOString(),
   };
 }
 
-// termsOf describes an order's stop and its time in force, unless that is the day.
+/**
+ * termsOf describes an order's stop and its time in force, unless that is the day.
+ * @param {Terms} o
+ */
 export function termsOf(o) {
   const until = o.expire_time && `until ${o.expire_time.slice(0, 16).replace('T', ' ')} UTC`;
   // The lists call a market order for the day GTC.
-  const usual = o.time_in_force === 'DAY' || (o.time_in_force === 'GTC' && o.type === 'market' && !o.stop_price);
+  const usual = o.funds || o.time_in_force === 'DAY' || (o.time_in_force === 'GTC' && o.type === 'market' && !o.stop_price);
   return [o.stop_price && `stop ${o.stop_price}`, until || (!usual && o.time_in_force)].filter(Boolean).join(', ');
 }
 
-// inFormWords rewrites a refusal that speaks of the fields of the API.
+/**
+ * inFormWords rewrites a refusal that speaks of the fields of the API.
+ * @param {string} message
+ */
 export function inFormWords(message) {
   if (message.startsWith('the last price is beyond stop_price')) {
     return 'the last price has passed the stop price. A buy stop must be above the last price, and a sell stop below it';
   }
-  return message.replace('stop_price', 'stop price').replace(/^size /, 'quantity ');
+  return message.replace('stop_price', 'stop price').replace(/^size /, 'quantity ').replace(/^funds /, 'amount ');
 }

@@ -1,9 +1,11 @@
 // The dialog for one action. Its fields are the operation's parameters, as the replica lists them.
 // An action that has a dry run shows its changes first, and is carried out by a second click.
 
+import { reasonOf } from '../page/answer.js';
+import { element, id, write } from '../page/dom.js';
+import { amount, count } from '../page/numbers.js';
 import { dangerOf } from './danger.js';
 import { get, post } from './request.js';
-import { button, count, element, id } from './table.js';
 
 const shownChanges = 200;
 // unasked are set by the page or the replica. All but the main fields of a long form are folded.
@@ -13,25 +15,25 @@ const main = ['symbol', 'name', 'tick', 'lot', 'reference_price', 'participant',
 const longForm = 7;
 
 // If the list cannot be read now, all buttons are shown, and openAction asks again.
-let operations = await get('/operator/operations').catch(() => undefined);
+/** @type {Record<string, Operation>} */
+let operations = await get('/operator/operations').catch(() => ({}));
+/** @type {OpenAction} */
 let current; // the action that the dialog shows
 let afterwards = () => {};
 
+/** @param {() => void} f */
 export function onAction(f) { afterwards = f; }
 
-// forbidden says whether the operator's role does not allow an action.
-export const forbidden = (name) => Boolean(operations?.[`/v1/${name}`]?.Forbidden);
+/**
+ * forbidden says whether the operator's role does not allow an action.
+ * @param {string} name
+ */
+export const forbidden = (name) => Boolean(operations[`/v1/${name}`]?.Forbidden);
 
-// actionButton makes the button that opens the dialog of an action like "key/remove". The button is
-// hidden if the action is forbidden.
-export function actionButton(label, name, fixed, present) {
-  const properties = { className: dangerOf(name) ? 'danger' : '', hidden: forbidden(name) };
-  return Object.assign(button(label, () => openAction(name, fixed, present)), properties);
-}
-
-// apart puts the dangerous buttons after the others.
-export const apart = (buttons) => buttons.toSorted((a, b) => a.classList.contains('danger') - b.classList.contains('danger'));
-
+/**
+ * @param {Parameter} parameter
+ * @param {string} [value]
+ */
 function field(parameter, value) {
   const { Key: key, Usage: usage } = parameter;
   const type = { file: 'file', password: 'password' }[key] ?? (parameter.Bool ? 'checkbox' : 'text');
@@ -44,36 +46,41 @@ function field(parameter, value) {
   return label;
 }
 
-// openAction shows the dialog. fixed has the parameters that say what the action is about, and
-// present the values that it may change.
-async function openAction(name, fixed = {}, present = {}) {
+/**
+ * openAction shows the dialog.
+ * @param {Action} action
+ */
+export async function openAction({ name, fixed = {}, present = {} }) {
   const path = `/v1/${name}`;
   try {
-    operations ??= await get('/operator/operations');
+    if (!operations[path]) operations = await get('/operator/operations');
   } catch (error) {
-    alert(`The form cannot be opened: ${error.message}. Try again, or open the page of another replica.`);
+    alert(`The form cannot be opened: ${reasonOf(error)}. Try again, or open the page of another replica.`);
     return;
   }
   const operation = operations[path];
   const parameters = operation.Parameters ?? [];
   const danger = dangerOf(name);
   current = { path, fixed, danger, previews: parameters.some((p) => p.Key === 'dry_run') };
-  // Without a dry run, yes is the operator's own to give.
-  const asked = parameters.filter((p) => (!unasked.includes(p.Key) || (p.Key === 'yes' && !current.previews)) && !(p.Key in fixed));
+  const movesMoney = parameters.some((p) => p.Key === 'transfer_id');
+  // The operator gives yes herself, unless a dry run says when it is needed.
+  const asksYes = movesMoney || !current.previews;
+  const asked = parameters.filter((p) => (!unasked.includes(p.Key) || (p.Key === 'yes' && asksYes)) && !(p.Key in fixed));
   // A second click after a lost answer repeats the id, and so books nothing twice.
-  if (parameters.some((p) => p.Key === 'transfer_id')) current.sent = { transfer_id: `page-${crypto.getRandomValues(new Uint32Array(3)).join('-')}` };
+  if (movesMoney) current.sent = { transfer_id: `page-${crypto.getRandomValues(new Uint32Array(3)).join('-')}` };
   const folded = asked.length > longForm ? asked.filter((p) => !main.includes(p.Key)) : [];
+  /** @param {Parameter[]} some */
   const fields = (some) => some.map((p) => field(p, current.sent?.[p.Key] ?? present[p.Key]));
   id('action-fields').replaceChildren(...fields(asked.filter((p) => !folded.includes(p))));
   if (folded.length) id('action-fields').appendChild(element('details')).append(element('summary', 'More settings'), ...fields(folded));
-  id('action-title').textContent = [name[0].toUpperCase() + name.slice(1).replace(/[/-]/g, ' '), ...Object.values(fixed)].join(' ');
-  id('action-warning').textContent = danger?.warning ?? '';
+  write(id('action-title'), [name[0].toUpperCase() + name.slice(1).replace(/[/-]/g, ' '), ...Object.values(fixed)].join(' '));
+  write(id('action-warning'), danger?.warning ?? '');
   id('action-submit').className = danger ? 'danger' : '';
   id('action-confirm').hidden = !danger?.final;
-  id('action-question').textContent = `To confirm, type the name of the cluster: ${id('cluster').textContent}`;
+  write(id('action-question'), `To confirm, type the name of the cluster: ${id('cluster').textContent}`);
   id('action-cluster').value = '';
-  id('action-help').textContent = `${operation.Short}.`;
-  id('action-long').textContent = operation.Long;
+  write(id('action-help'), `${operation.Short}.`);
+  write(id('action-long'), operation.Long);
   Object.assign(id('action-more'), { hidden: !operation.Long, open: false });
   edited();
   id('action').showModal();
@@ -86,7 +93,11 @@ function edited() {
   show('', current.previews ? 'Show the changes' : 'Carry out');
 }
 
-// show writes a result, and labels the button for the next step. Without a label there is none.
+/**
+ * show writes a result, and labels the button for the next step. Without a label there is none.
+ * @param {string} text
+ * @param {string} [next]
+ */
 function show(text, next, failed = false) {
   Object.assign(id('action-result'), { textContent: text, className: failed ? 'failed' : '' });
   Object.assign(id('action-submit'), { textContent: next ?? '', hidden: !next, disabled: false });
@@ -97,7 +108,7 @@ function entered() {
   const values = { ...current.sent, ...current.fixed };
   let file;
   for (const input of id('action-fields').querySelectorAll('input')) {
-    if (input.type === 'file') [file] = input.files;
+    if (input.type === 'file') file = input.files?.[0];
     else if (input.type === 'checkbox' && input.checked !== input.defaultChecked) values[input.name] = input.checked;
     else if (input.type === 'password' && input.value) values[input.name] = input.value;
     else if (input.type === 'text' && input.value !== input.defaultValue) values[input.name] = input.value.trim();
@@ -105,7 +116,9 @@ function entered() {
   return { values, file };
 }
 
+/** @param {Change} c */
 function describeChange(c) {
+  /** @param {{key: string, from: string, to: string}} s */
   const setting = (s) => (c.action === 'add' ? `${s.key} ${s.to}` : `${s.key} ${s.from || '(not set)'} → ${s.to || '(not set)'}`);
   return [
     `${c.action} ${c.kind} ${c.name}`, ...(c.settings ?? []).map(setting),
@@ -116,7 +129,20 @@ function describeChange(c) {
   ].filter(Boolean).join('; ');
 }
 
+/** @param {Fields} t */
+function previewTransfer(t) {
+  const sum = `${amount(t.amount)} ${t.currency}`;
+  const verb = t.action === 'deposit' ? `deposit ${sum} for` : `${t.action} ${sum} from`;
+  return [
+    `This would ${verb} ${t.participant}${t.to ? ` to ${t.to.participant}` : ''}. Nothing is booked yet.`,
+    ...[t, t.to].filter(Boolean).map((b) => `${b.participant} would have ${amount(b.balance)} ${b.currency}, with ${amount(b.available)} available.`),
+    t.first && `From then on, all orders of ${(t.to ?? t).participant} need buying power.`,
+  ].filter(Boolean).join('\n');
+}
+
+/** @param {Fields} t */
 function describeTransfer(t) {
+  if (t.dry_run && !t.repeated) return previewTransfer(t);
   return [
     `The ${t.action === 'withdraw' ? 'withdrawal' : t.action} of ${t.amount} ${t.currency} is booked${t.repeated ? ' already, and not again' : ''} (id ${t.transfer_id}).`,
     ...[t, t.to].filter(Boolean).map((b) => `${b.participant} has ${b.balance} ${b.currency}, of which ${b.available} are available.`),
@@ -124,23 +150,27 @@ function describeTransfer(t) {
   ].filter(Boolean).join('\n');
 }
 
+/** @param {Fields} answer */
 function describe(answer) {
   if ('transfer_id' in answer) return describeTransfer(answer);
   if (answer.secret) return `These are shown only now.\nKey: ${answer.key}\nSecret: ${answer.secret}\nPassphrase: ${answer.passphrase}`;
   if ('repeated' in answer) return answer.text; // of a trade
   if (!('changes' in answer)) return ['Done.', answer.trading_phase && `The phase is: ${answer.trading_phase}`, answer.orders !== undefined && `Cancelled orders: ${count(answer.orders)}`].filter(Boolean).join('\n');
   const changes = answer.changes ?? [];
+  /** @type {string[]} */
+  const warnings = answer.warnings ?? [];
   const more = changes.length - shownChanges;
   return [
     !changes.length ? 'Nothing changes.' : answer.dry_run ? 'This would change:' : 'Done:',
     ...changes.slice(0, shownChanges).map(describeChange),
     more > 0 && `and ${count(more)} more changes`,
     answer.dry_run && answer.needs_yes && `Warning: ${answer.needs_yes}.`,
-    ...(answer.warnings ?? []).map((warning) => `Warning: ${warning}`),
+    ...warnings.map((warning) => `Warning: ${warning}`),
     answer.password && `The password is shown only now: ${answer.password}`,
   ].filter(Boolean).join('\n');
 }
 
+/** @param {Event} event */
 async function submit(event) {
   event.preventDefault();
   const action = current;
@@ -156,18 +186,18 @@ async function submit(event) {
   else if (action.needsYes) values.yes = true; // only to what the preview has shown
   id('action-submit').disabled = true;
   id('action-fields').inert = true;
-  id('action-result').textContent = 'Waiting for the leader…';
+  write(id('action-result'), 'Waiting for the leader…');
   try {
     const answer = await post(action.path, values, file);
     if (action !== current) return;
     Object.assign(action, { previewed: preview, needsYes: Boolean(answer.needs_yes) });
-    show(describe(answer), preview && (answer.changes?.length || (answer.trade && !answer.repeated)) ? 'Carry out' : undefined);
+    show(describe(answer), preview && (answer.changes?.length || ((answer.trade || answer.transfer_id) && !answer.repeated)) ? 'Carry out' : undefined);
     id('action-close').focus();
   } catch (error) {
     if (action !== current) return;
     edited();
     id('action-cluster').value = ''; // the action may have been carried out
-    show(error.message, id('action-submit').textContent, true);
+    show(reasonOf(error), id('action-submit').textContent, true);
   } finally {
     id('action-fields').inert = false;
     afterwards();

@@ -1,19 +1,30 @@
 // Charts of the rates and latencies of the last hour.
 
+import { id } from '../page/dom.js';
 import { createChart, LineSeries } from '../page/lightweight-charts.js';
 import { get } from './request.js';
-import { id } from './table.js';
+
+/** @import { UTCTimestamp } from '../page/lightweight-charts.js' */
 
 const slot = 10; // seconds
 const hour = 3600;
 
+/** @param {number} n */
 const rate = (n) => n.toLocaleString('en', { maximumFractionDigits: 2 });
+/** @param {number} us */
 const duration = (us) => (us >= 1000 ? `${rate(us / 1000)} ms` : `${rate(us)} µs`);
 
 class Chart {
-  // lines has two of [name, point => value]; a value is undefined where it is not known.
+  /**
+   * lines has two of [name, point => value]; a value is undefined where it is not known.
+   * @param {HTMLElement} box
+   * @param {(value: number) => string} format
+   * @param {Curve[]} lines
+   */
   constructor(box, format, lines) {
-    Object.assign(this, { box, format, lines });
+    this.box = box;
+    this.format = format;
+    this.lines = lines;
     this.chart = createChart(box, {
       autoSize: true, handleScroll: false, handleScale: false, layout: { attributionLogo: false }, // the page's foot has it
       localization: { priceFormatter: format }, timeScale: { timeVisible: true, lockVisibleTimeRangeOnResize: true },
@@ -26,6 +37,7 @@ class Chart {
   // paint takes the colours of the style sheet.
   paint() {
     const style = getComputedStyle(document.documentElement);
+    /** @param {string} name */
     const colour = (name) => style.getPropertyValue(name).trim();
     const line = { color: colour('--line') };
     this.chart.applyOptions({
@@ -33,26 +45,32 @@ class Chart {
       grid: { vertLines: line, horzLines: line },
       rightPriceScale: { borderColor: line.color }, timeScale: { borderColor: line.color },
     });
-    this.series.forEach((series, i) => series.applyOptions({ color: colour(i ? '--sell' : '--accent') }));
+    for (const [i, series] of this.series.entries()) series.applyOptions({ color: colour(i ? '--sell' : '--accent') });
   }
 
+  /** @param {Sample[]} points */
   draw(points) {
     const last = points.at(-1);
     if (!last) return;
     const known = new Map(points.map((point) => [point.time, point]));
-    const times = Array.from({ length: hour / slot }, (_, i) => last.time - hour + slot * (i + 1));
+    const times = Array.from({ length: hour / slot }, (_, i) => /** @type {UTCTimestamp} */ (last.time - hour + slot * (i + 1)));
     this.lines.forEach(([, value], i) => {
-      const at = (time) => value(known.get(time) ?? {});
-      // The library joins the points on both sides of a gap, unless that piece has no colour.
+      /** @param {number} time */
+      const at = (time) => value(known.get(time) ?? { time });
+      /**
+       * The library joins the points on both sides of a gap, unless that piece has no colour.
+       * @param {UTCTimestamp} time
+       */
       const point = (time) => ({ time, value: at(time), ...(at(time + slot) === undefined && time < last.time && { color: 'transparent' }) });
       this.series[i].setData(times.map((time) => (at(time) === undefined ? { time } : point(time))));
     });
     this.chart.timeScale().setVisibleLogicalRange({ from: 0, to: times.length });
-    const newest = this.lines.map(([name, value]) => `${name} ${value(last) === undefined ? 'none' : this.format(value(last))}`);
+    const newest = this.lines.map(([name, value]) => `${name} ${value(last) === undefined ? 'none' : this.format(value(last) ?? 0)}`);
     this.box.setAttribute('aria-label', `The last ${slot} seconds: ${newest.join(', ')}`);
   }
 }
 
+/** @param {number} [seconds] */
 const micro = (seconds) => seconds && seconds * 1e6;
 const charts = [
   new Chart(id('rates'), rate, [['orders', (p) => p.orders_per_second], ['trades', (p) => p.trades_per_second]]),

@@ -1,35 +1,44 @@
-// The lists of reference data, trades, money, and the audit log. One is shown at a time; the page's address
-// says which.
+// The lists of reference data, trades, money and the audit log: their routes, columns and actions.
 
-import { actionButton as act, apart } from './action.js';
-import { get } from './request.js';
-import { count, drawTable, element, id, time } from './table.js';
+import { count } from '../page/numbers.js';
+import { time } from './table.js';
 
-const shownRows = 200;
-
+/** @type {(label: string, name: string, fixed?: Fields, present?: Fields) => Action} */
+const act = (label, name, fixed, present) => ({ label, name, fixed, present });
+/**
+ * @param {string} kind
+ * @param {string} key
+ * @param {Fields} row
+ */
 const edits = (kind, key, row) => [act('Change', `${kind}/change`, { [key]: row[key] }, row), act('Remove', `${kind}/remove`, { [key]: row[key] })];
+/** @type {(title: string, key: string, className?: string) => Column<Fields>} */
 const setting = (title, key, className) => [title, (row) => row[key], className];
+/** @type {(title: string, key: string) => Column<Fields>} */
 const figure = (title, key) => [title, (row) => count(row[key]), 'number'];
+/** @param {string} key */
 const limitName = (key) => key.replace('corridor', 'price band').replace('without_cover', 'without a check of buying power').replaceAll('_', ' ');
+/** @param {Fields} row */
 const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_|min_|fees_to|without_cover)|_(corridor|fee)$/.test(key))
   .map(([key, value]) => `${limitName(key)} ${value}`).join(', ');
 
+/** @type {(title: string, kind: string) => List} */
 const sessions = (title, kind) => ({
-  title, path: `${kind}/list`, rows: (answer) => answer[`${kind}s`], actions: [['Add', `${kind}/add`]],
+  title, path: `${kind}/list`, rows: (answer) => answer[`${kind}s`], actions: [act('Add', `${kind}/add`)],
   columns: [
-    setting('Name', 'name'), setting('Participant', 'participant'),
+    setting('Name', 'name'), setting('Participant', 'participant', 'participant'),
     ['State', (s) => (s.shut_out ? 'shut out' : s.connected ? 'connected' : 'not connected') + (s.drop_copy ? ', drop copy' : '')],
     figure('Next in', 'next_in'), figure('Next out', 'next_out'), figure('Open orders', 'orders'),
   ],
   buttons: (s) => [act('Disconnect', 'disconnect', { session: s.name }), act('Cancel orders', 'cancel-orders', { session: s.name }), ...edits(kind, 'name', s)],
 });
 
-const lists = {
+/** @type {Record<string, List>} */
+export const lists = {
   sessions: sessions('FIX sessions', 'session'),
   accounts: sessions('OUCH accounts', 'account'),
   participants: {
-    title: 'Participants', path: 'participant/list', rows: (answer) => answer.participants, actions: [['Add', 'participant/add']],
-    columns: [setting('Name', 'name'), setting('Group', 'group'), ['State', (p) => (p.blocked ? 'blocked' : 'may trade')], figure('Sessions', 'sessions'),
+    title: 'Participants', path: 'participant/list', rows: (answer) => answer.participants, actions: [act('Add', 'participant/add')],
+    columns: [setting('Name', 'name', 'participant'), setting('Group', 'group'), ['State', (p) => (p.blocked ? 'blocked' : 'may trade')], figure('Sessions', 'sessions'),
       ['Limits', limits, 'long']],
     buttons: (p) => [
       p.blocked ? act('Unblock', 'unblock', { participant: p.name }) : act('Block', 'block', { participant: p.name }),
@@ -38,7 +47,7 @@ const lists = {
   },
   instruments: {
     title: 'Instruments', path: 'instrument/list', rows: (answer) => answer.instruments,
-    actions: [['Add', 'instrument/add'], ['Import CSV', 'instrument/import']],
+    actions: [act('Add', 'instrument/add'), act('Import CSV', 'instrument/import')],
     columns: [
       setting('Symbol', 'symbol'), setting('Tick', 'tick', 'number'), setting('Lot', 'lot', 'number'), setting('Reference price', 'reference_price', 'number'),
       figure('Open orders', 'orders'), ['State', (i) => [i.state === 'H' ? 'halted' : !i.phase && 'trading', i.phase, i.pending].filter(Boolean).join('; '), 'long'],
@@ -50,7 +59,7 @@ const lists = {
     ],
   },
   calendars: {
-    title: 'Calendars', path: 'calendar/list', rows: (answer) => answer.calendars, actions: [['Add', 'calendar/add']],
+    title: 'Calendars', path: 'calendar/list', rows: (answer) => answer.calendars, actions: [act('Add', 'calendar/add')],
     columns: [
       setting('Name', 'name'), setting('Opening auction', 'opening_call'), setting('Continuous', 'continuous'), setting('Closing auction', 'closing_call'),
       setting('Close', 'close'), ['Days', (c) => (c.every ? `every ${c.every}` : c.weekdays ?? 'all')], ['Holidays', (c) => c.holidays?.replaceAll(',', ', '), 'long'],
@@ -58,19 +67,20 @@ const lists = {
     buttons: (c) => edits('calendar', 'name', c),
   },
   trades: {
-    title: 'Trades', path: 'trade/list', rows: (answer) => answer.trades?.toReversed(),
-    actions: [['Cancel by number', 'trade/cancel'], ['Correct by number', 'trade/correct']],
+    title: 'Trades', path: 'trade/list', rows: (answer) => answer.trades?.toReversed(), key: (t) => `Trade ${t.match}`,
+    scope: (rows) => `the newest ${count(rows)} trades of the day. For older trades, click a name under Participants, or run exchange trades`,
+    actions: [act('Cancel by number', 'trade/cancel'), act('Correct by number', 'trade/correct')],
     columns: [
       setting('Match', 'match', 'number'), ['Time (UTC)', (t) => time(t.time_ns)], setting('Symbol', 'symbol'), setting('Quantity', 'qty', 'number'),
-      setting('Price', 'price', 'number'), setting('Buyer', 'buyer'), setting('Seller', 'seller'), ['State', (t) => (t.cancelled ? 'cancelled' : '')],
+      setting('Price', 'price', 'number'), setting('Buyer', 'buyer', 'participant'), setting('Seller', 'seller', 'participant'), ['State', (t) => (t.cancelled ? 'cancelled' : '')],
     ],
     buttons: (t) => (t.cancelled ? [] : [act('Cancel', 'trade/cancel', { match: t.match }), act('Correct', 'trade/correct', { match: t.match }, t)]),
   },
   balances: {
-    title: 'Balances', path: 'balances', rows: (answer) => answer.balances,
-    actions: [['Deposit', 'deposit'], ['Withdraw', 'withdraw'], ['Transfer', 'transfer'], ['Require buying power', 'require-cover']],
+    title: 'Balances', path: 'balances', rows: (answer) => answer.balances, key: (b) => `${b.currency} of ${b.participant}`,
+    actions: [act('Deposit', 'deposit'), act('Withdraw', 'withdraw'), act('Transfer', 'transfer'), act('Require buying power', 'require-cover')],
     columns: [
-      setting('Participant', 'participant'), setting('Currency', 'currency'), setting('Balance', 'balance', 'number'),
+      setting('Participant', 'participant', 'participant'), setting('Currency', 'currency'), setting('Balance', 'balance', 'number'),
       setting('Hold', 'hold', 'number'), setting('Available', 'available', 'number'),
     ],
     buttons: ({ participant, currency }) => [
@@ -79,21 +89,20 @@ const lists = {
     ],
   },
   transfers: {
-    title: 'Transfers', path: `transfers?limit=${shownRows}`, rows: (answer) => answer.transfers,
-    note: (answer) => answer.missing ?? (answer.more ? `The newest ${shownRows}. The command exchange ledger has all.` : undefined),
-    actions: [['Deposit', 'deposit'], ['Withdraw', 'withdraw'], ['Transfer', 'transfer']],
+    title: 'Transfers', path: 'transfers', paged: true, rows: (answer) => answer.transfers, key: (t) => t.id,
+    actions: [act('Deposit', 'deposit'), act('Withdraw', 'withdraw'), act('Transfer', 'transfer')],
     columns: [
-      ['Time (UTC)', (t) => time(Date.parse(t.time) * 1e6)], setting('Id', 'transfer_id', 'long'), setting('Kind', 'kind'), setting('Participant', 'participant'),
-      setting('Other participant', 'counterparty'), setting('Currency', 'currency'), setting('Amount', 'amount', 'number'), setting('Balance', 'balance', 'number'),
+      ['Time (UTC)', (t) => time(Date.parse(t.time) * 1e6)], setting('Id', 'transfer_id', 'long'), setting('Kind', 'kind'), setting('Participant', 'participant', 'participant'),
+      setting('Other participant', 'counterparty', 'participant'), setting('Currency', 'currency'), setting('Amount', 'amount', 'number'), setting('Balance', 'balance', 'number'),
     ],
   },
   keys: {
-    title: 'API keys', path: 'key/list', rows: (answer) => answer.keys, actions: [['Add', 'key/add']],
-    columns: [setting('Key', 'key'), setting('Participant', 'participant'), setting('Rights', 'rights'), figure('Requests a second', 'max_rate'), setting('Label', 'label', 'long')],
+    title: 'API keys', path: 'key/list', rows: (answer) => answer.keys, actions: [act('Add', 'key/add')],
+    columns: [setting('Key', 'key'), setting('Participant', 'participant', 'participant'), setting('Rights', 'rights'), figure('Requests a second', 'max_rate'), setting('Label', 'label', 'long')],
     buttons: (k) => [act('Remove', 'key/remove', { key: k.key })],
   },
   operators: {
-    title: 'Operators', path: 'operator/list', rows: (answer) => answer.operators, actions: [['Add', 'operator/add']],
+    title: 'Operators', path: 'operator/list', rows: (answer) => answer.operators, actions: [act('Add', 'operator/add')],
     columns: [setting('Name', 'name')], buttons: (o) => edits('operator', 'name', o),
   },
   schedule: {
@@ -102,43 +111,20 @@ const lists = {
     buttons: (day) => [act('Change', 'schedule/change', {}, day)],
   },
   actions: {
-    title: 'Audit log', path: 'actions', rows: (answer) => answer.actions?.toReversed(),
+    title: 'Audit log', path: 'actions', rows: (answer) => answer.actions?.toReversed(), key: (a) => a.number,
+    scope: (rows) => `the newest ${count(rows)} actions. The daily records have any older ones`,
     columns: [['Time (UTC)', (a) => time(a.time_ns)], setting('Operator', 'operator'), setting('Action and result', 'text', 'long')],
   },
 };
 
-const chosen = () => (Object.hasOwn(lists, location.hash.slice(1)) ? location.hash.slice(1) : 'sessions');
-let shown = { rows: [] };
-
-function draw() {
-  const list = lists[chosen()];
-  const wanted = id('filter').value.trim().toLowerCase();
-  const rows = shown.rows.filter((row) => !wanted || list.columns.some(([, value]) => String(value(row) ?? '').toLowerCase().includes(wanted)));
-  drawTable(id('list'), list.columns, rows.slice(0, shownRows), (row) => apart(list.buttons?.(row) ?? []));
-  const cut = `The first ${shownRows} of ${count(rows.length)}. Use the filter to find others.`;
-  id('list-note').textContent = shown.note ?? (rows.length > shownRows ? cut : rows.length ? '' : 'None');
-}
-
-export async function loadList() {
-  const list = lists[chosen()];
-  const loaded = await get(`/v1/${list.path}`).then(
-    (answer) => ({ rows: list.rows(answer) ?? [], note: list.note?.(answer) }),
-    (error) => ({ rows: [], note: `The list cannot be read: ${error.message}` }),
-  );
-  if (list !== lists[chosen()]) return;
-  shown = loaded;
-  draw();
-}
-
-function choose() {
-  for (const tab of id('tabs').children) tab.ariaCurrent = tab.hash === `#${chosen()}` ? 'page' : null;
-  id('list-actions').replaceChildren(...apart((lists[chosen()].actions ?? []).map(([label, path]) => act(label, path))));
-  id('filter').value = '';
-  shown = { rows: [], note: 'Loading…' };
-  draw();
-}
-
-id('tabs').append(...Object.entries(lists).map(([name, list]) => element('a', list.title, { href: `#${name}` })));
-id('filter').addEventListener('input', draw);
-addEventListener('hashchange', () => { choose(); loadList(); });
-choose();
+/** @type {(participant: string) => List} */
+export const ledgerOf = (participant) => ({
+  title: `Ledger of ${participant}`, path: `ledger?participant=${encodeURIComponent(participant)}`, paged: true,
+  rows: (answer) => answer.rows, key: (row) => row.id,
+  actions: [act('Deposit', 'deposit', { participant }), act('Withdraw', 'withdraw', { participant }), act('Transfer', 'transfer', { from: participant })],
+  columns: [
+    ['Time (UTC)', (row) => time(Date.parse(row.time) * 1e6)], setting('Kind', 'kind'), setting('Currency', 'currency'),
+    setting('Amount', 'amount', 'number'), setting('Balance', 'balance', 'number'),
+    ['Reference', (row) => row.transfer_id ?? `trade ${row.trade_id}${row.cancel ? ', cancelled' : ''}`, 'long'],
+  ],
+});

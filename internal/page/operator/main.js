@@ -1,12 +1,13 @@
 // The operator's page: wires the parts together.
 
-import { actionButton, forbidden, onAction } from './action.js';
-import { dangerOf } from './danger.js';
+import { reasonOf } from '../page/answer.js';
+import { element, id } from '../page/dom.js';
+import { forbidden, onAction } from './action.js';
+import { loadList } from './browse.js';
+import { drawActions } from './buttons.js';
+import { drawHealth } from './health.js';
 import { drawHour } from './hour.js';
-import { loadList } from './lists.js';
-import { drawMembers } from './members.js';
 import { get, poll } from './request.js';
-import { button, element, id } from './table.js';
 
 async function saveExport() {
   try {
@@ -14,19 +15,20 @@ async function saveExport() {
     element('a', '', { href, download: 'reference-data.toml' }).click();
     URL.revokeObjectURL(href);
   } catch (error) {
-    alert(`The export failed: ${error.message}`);
+    alert(`The export failed: ${reasonOf(error)}`);
   }
 }
 
-id('market-actions').append(actionButton('Resume trading', 'resume'));
-if (!forbidden('export')) id('market-actions').append(button('Export reference data', saveExport));
-const dangerous = { 'Halt trading': 'halt', 'Begin a new day': 'new-day', 'End the day': 'end-day', 'Apply a file': 'apply' };
-for (const [label, name] of Object.entries(dangerous)) {
-  if (forbidden(name)) continue;
-  id('danger-actions').appendChild(element('p')).append(actionButton(label, name), element('small', dangerOf(name).warning));
-}
-id('danger').hidden = !id('danger-actions').children.length;
+drawActions(id('market-actions'), 'The whole market', [
+  { label: 'Resume trading', name: 'resume' }, { label: 'Halt trading', name: 'halt' },
+  { label: 'Begin a new day', name: 'new-day' }, { label: 'End the day', name: 'end-day' },
+  { label: 'Apply a file', name: 'apply' },
+], 'Halt and more…');
+id('export').hidden = forbidden('export');
+id('export').onclick = saveExport;
 
-const refreshes = [poll(2000, drawMembers), poll(2000, loadList)];
+const refreshes = [poll(2000, drawHealth), poll(2000, loadList)];
 poll(10_000, drawHour);
-onAction(() => refreshes.forEach((refresh) => refresh()));
+onAction(() => {
+  for (const refresh of refreshes) refresh();
+});
