@@ -1,17 +1,15 @@
-package main
+package health
 
 import (
 	"fmt"
-	"io"
 	"strings"
 
-	"exchange/internal/cluster"
 	"exchange/internal/replicaapi"
 )
 
 // printUnfiledLogins names the logins that stay although a file has lost their whole section. That
 // is no alarm, because a venue may keep its reference data by commands alone.
-func printUnfiledLogins(out io.Writer, s cluster.Survey) {
+func printUnfiledLogins(out *report, s Survey) {
 	var most replicaapi.ReferenceStatus
 	replica := 0
 	for id, st := range s.Answers() {
@@ -26,6 +24,5 @@ func printUnfiledLogins(out io.Writer, s cluster.Survey) {
 	if more := most.Unfiled - len(most.FirstUnfiled); more > 0 {
 		names += fmt.Sprintf(" and %d more", more)
 	}
-	fmt.Fprintln(out, folded(out, fmt.Sprintf("logins that stay valid, although the file of replica %d no longer has them: %s",
-		replica, names)))
+	fmt.Fprintf(out, "logins that stay valid, although the file of replica %d no longer has them: %s\n", replica, names)
 }
