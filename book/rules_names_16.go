@@ -80,3 +80,24 @@ func (rules rulesVersion) reducesOverRate() bool { return rules >= MakersBehavio
 // repeatsPriceBand reports whether the feed repeats the price band of a running call phase after a
 // halt, after a resume, and on a new day.
 func (rules rulesVersion) repeatsPriceBand() bool { return rules >= MakersBehaviour }
+
+// boundsCorrectionsByOrders reports whether only the terms of its orders bound a correction. The
+// instrument's minimum value does not count then, and an order without a limit takes any price.
+func (rules rulesVersion) boundsCorrectionsByOrders() bool { return rules >= MakersBehaviour }
+
+// freezesAccounts reports whether an operator can freeze a participant (operator_freeze.go).
+func (rules rulesVersion) freezesAccounts() bool { return rules >= MakersBehaviour }
+
+// keepsFeesWithinFunds reports whether a buy for an amount of money never costs more than that
+// amount. In earlier versions, the fees that are rounded up for each fill can exceed it.
+func (rules rulesVersion) keepsFeesWithinFunds() bool { return rules >= MakersBehaviour }
+
+// knowsOmnibus reports whether a participant can have the setting AccountTerms.Omnibus.
+func (rules rulesVersion) knowsOmnibus() bool { return rules >= MakersBehaviour }
+
+// takesWebAccounts reports whether a REST order can have an account.
+func (rules rulesVersion) takesWebAccounts() bool { return rules >= MakersBehaviour }
+
+// keepsEntryChangesApart reports whether the audit log has a separate list for the single changes
+// of an action that changes several entries of the reference data.
+func (rules rulesVersion) keepsEntryChangesApart() bool { return rules >= MakersBehaviour }

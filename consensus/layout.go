@@ -57,7 +57,7 @@ const (
 	// (disks.go).
 	wordDurable  = 464
 	wordReleased = 472 // written by the leader: the index whose results may be sent (SetReleased)
-	// wordMissed is set to 1 by a follower that was running while it heard nothing from this node
+	// wordMissed is set to 1 by a follower that was running but saw no progress of this node
 	// (flapping.go). This node clears it.
 	wordMissed = 480
 	// storedArray has one word for each member: the index up to which its disk has the log. Each

@@ -12,6 +12,9 @@ import (
 func (s *Survey) Verdict() Line {
 	const stands = "The market does not trade: "
 	leader := s.Status(s.Leader)
+	if why := s.CouldNotAsk(); why != "" && s.followsLeader() {
+		return Line{Alarm, "It is not known whether the market trades: " + why + "."}
+	}
 	if why, _ := s.NoQuorum(); why != "" && leader == nil {
 		return Line{Alarm, stands + why + "."}
 	}

@@ -108,7 +108,7 @@ func (h *Server) overview(who string) pageOverview {
 	var answers []health.ReplicaStatus
 	for _, m := range members {
 		answers = append(answers, health.ReplicaStatus{ID: m.ID, Status: m.Status, Error: m.Error,
-			Down: m.down, NonVoter: !m.Voter})
+			Down: m.down, Unknown: m.Status == nil && !m.down, NonVoter: !m.Voter})
 	}
 	s := health.NewSurvey(answers)
 	return pageOverview{Cluster: h.r.Config.Cluster, Operator: who, Replica: h.r.Config.ID, Members: members,
