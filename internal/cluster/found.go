@@ -17,10 +17,6 @@ const foundTimeout = 30 * time.Second
 // If a cluster runs already, nothing changes, and created is false. The caller has called
 // MeanLoaded.
 func Found(ctx context.Context, cfg *config.Config) (s Survey, created bool, err error) {
-	on, err := cfg.Host()
-	if err != nil {
-		return s, false, err
-	}
 	for until := time.Now().Add(foundTimeout); ctx.Err() == nil; time.Sleep(repeatPause) {
 		s = Look(Addresses(cfg), false)
 		if s.Leader != 0 {
@@ -29,9 +25,15 @@ func Found(ctx context.Context, cfg *config.Config) (s Survey, created bool, err
 		if s.Refused() {
 			return s, false, errors.New(s.stands())
 		}
+		// A replica that has just been started may write its token at any moment.
+		token := cfg.Token()
+		on, err := cfg.Host()
+		if err != nil {
+			return s, false, err
+		}
 		err = replica.RequestFounding(ctx, &on)
 		created = created || err == nil
-		if IsRefusal(err) {
+		if IsRefusal(err) && token == cfg.Token() {
 			return s, false, err
 		}
 		if time.Now().After(until) {
