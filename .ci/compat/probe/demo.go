@@ -24,7 +24,8 @@ const (
 // demo is a running demo without sample traders, so that only the steps change its market.
 type demo struct {
 	program string
-	seen    *lineSet
+	// wanted has the lines of the baseline that is checked, if any.
+	seen, wanted *lineSet
 	// values are the variables of the steps.
 	values map[string]string
 	// last is the last JSON value of the previous step.
@@ -44,7 +45,7 @@ type clusterFile struct {
 
 // probeDemo starts a demo, runs the steps, and returns those that failed. complete reports whether
 // all that is wanted was seen; it is nil for a baseline.
-func probeDemo(program string, seen *lineSet, complete func() bool) (failed []string, err error) {
+func probeDemo(program, steps string, seen, wanted *lineSet, complete func() bool) (failed []string, err error) {
 	work, err := os.MkdirTemp("", "compat")
 	if err != nil {
 		return nil, err
@@ -52,7 +53,7 @@ func probeDemo(program string, seen *lineSet, complete func() bool) (failed []st
 	defer os.RemoveAll(work)
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	d := &demo{program: program, seen: seen, ctx: ctx,
+	d := &demo{program: program, seen: seen, wanted: wanted, ctx: ctx,
 		values: map[string]string{"work": work, "dir": filepath.Join(work, "demo")}}
 
 	// The long heartbeat keeps the leader on a busy host.
@@ -84,7 +85,7 @@ func probeDemo(program string, seen *lineSet, complete func() bool) (failed []st
 	if err := d.awaitStart(output.Name(), ended); err != nil {
 		return nil, err
 	}
-	return d.runSteps(complete), nil
+	return d.runSteps(steps, complete), nil
 }
 
 // readyText is what a demo prints when it is ready: how to end it, or at 224094b what to try.

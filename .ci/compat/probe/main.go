@@ -1,13 +1,13 @@
 // Probe lists the HTTP routes, JSON keys and metrics of a tree, for .ci/compat/run:
 //
-//	probe TREE PROGRAM           prints the lines of a baseline
-//	probe TREE PROGRAM WANTED    prints the lines of the file WANTED that still hold
+//	probe TREE PROGRAM STEPS           prints the lines of a baseline
+//	probe TREE PROGRAM STEPS WANTED    prints the lines of the file WANTED that still hold
 //
 // PROGRAM is the tree's build of cmd/exchange. No line names a Go package or type, so code is free
 // to move.
 //
 //	demo.go     starts a demo of the program
-//	steps.go    runs steps.txt against the demo
+//	steps.go    runs the file STEPS against the demo
 //	streams.go  reads WebSocket and NATS messages
 //	lines.go    turns answers into lines
 //	source.go   lists the JSON objects and metric names in the source, which a demo does not all show
@@ -28,15 +28,19 @@ const demos = 3
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("compat: ")
-	if len(os.Args) != 3 && len(os.Args) != 4 {
-		log.Fatal("usage: probe TREE PROGRAM [WANTED]")
+	if len(os.Args) != 4 && len(os.Args) != 5 {
+		log.Fatal("usage: probe TREE PROGRAM STEPS [WANTED]")
+	}
+	steps, err := os.ReadFile(os.Args[3])
+	if err != nil {
+		log.Fatal(err)
 	}
 	var lines []string
 	source, err := readSource(os.Args[1])
-	if err == nil && len(os.Args) == 3 {
-		lines, err = baseline(source, os.Args[2])
+	if err == nil && len(os.Args) == 4 {
+		lines, err = baseline(source, os.Args[2], string(steps))
 	} else if err == nil {
-		lines, err = check(source, os.Args[2], os.Args[3])
+		lines, err = check(source, os.Args[2], string(steps), os.Args[4])
 	}
 	if err != nil {
 		log.Fatal(err)
@@ -46,11 +50,11 @@ func main() {
 }
 
 // baseline returns the lines of the source, and those that every demo has shown.
-func baseline(source *source, program string) ([]string, error) {
+func baseline(source *source, program, steps string) ([]string, error) {
 	var always, firstFailed []string
 	for i := range demos {
 		seen := new(lineSet)
-		failed, err := probeDemo(program, seen, nil)
+		failed, err := probeDemo(program, steps, seen, new(lineSet), nil)
 		if err != nil {
 			return nil, err
 		}
@@ -67,14 +71,16 @@ func baseline(source *source, program string) ([]string, error) {
 }
 
 // check returns the wanted lines that the source or any demo has shown.
-func check(source *source, program, wantedFile string) ([]string, error) {
+func check(source *source, program, steps, wantedFile string) ([]string, error) {
 	text, err := os.ReadFile(wantedFile)
 	if err != nil {
 		return nil, err
 	}
 	var holding, ofDemo []string
+	wanted := new(lineSet)
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
+		wanted.add(line)
 		if !strings.HasPrefix(line, sourcePrefix) {
 			ofDemo = append(ofDemo, line)
 		} else if source.has(line) {
@@ -90,7 +96,7 @@ func check(source *source, program, wantedFile string) ([]string, error) {
 		if i > 0 {
 			log.Printf("demo %d has not shown all answers of the releases; trying another", i)
 		}
-		failed, err = probeDemo(program, seen, complete)
+		failed, err = probeDemo(program, steps, seen, wanted, complete)
 	}
 	if !complete() && len(failed) > 0 {
 		log.Printf("these steps failed:\n%s", strings.Join(failed, "\n"))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
-	_ "embed"
 	"encoding/base64"
 	"fmt"
 	"io"
@@ -19,8 +18,8 @@ import (
 	"time"
 )
 
-//go:embed steps.txt
-var steps string
+// stepPrefix begins the line which says that a step has succeeded.
+const stepPrefix = "step "
 
 const (
 	// A baseline repeats the last steps baselineRounds times, a check up to checkRounds times.
@@ -28,8 +27,8 @@ const (
 	roundPause                  = 500 * time.Millisecond
 )
 
-// runSteps runs steps.txt, and returns the steps that failed.
-func (d *demo) runSteps(complete func() bool) (failed []string) {
+// runSteps runs the steps, and returns the steps that failed.
+func (d *demo) runSteps(steps string, complete func() bool) (failed []string) {
 	run := func(block string) (failed []string) {
 		for step := range strings.Lines(block) {
 			step = strings.TrimSpace(step)
@@ -38,6 +37,8 @@ func (d *demo) runSteps(complete func() bool) (failed []string) {
 			}
 			if err := d.run(step); err != nil {
 				failed = append(failed, fmt.Sprintf("  %s: %.200s", step, strings.Join(strings.Fields(err.Error()), " ")))
+			} else if complete != nil {
+				d.seen.add(stepPrefix + step)
 			}
 		}
 		return failed
@@ -167,6 +168,9 @@ func (d *demo) requestAt(address, name, method, target, body string) error {
 	switch status := response.StatusCode; status {
 	case http.StatusOK:
 	case http.StatusBadRequest, http.StatusGone: // the route exists
+		if d.wanted.has(name+": is answered") && !d.wanted.has(name+" refused: is answered") {
+			return &refusal{status, text}
+		}
 		name += " refused"
 	default:
 		return &refusal{status, text}
