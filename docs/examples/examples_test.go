@@ -20,7 +20,8 @@ var program string
 
 func TestMain(m *testing.M) { testprogram.Main(m, "exchange", &program) }
 
-func TestExamples(t *testing.T) {
+// buildExamples returns a directory with the example clients and the program.
+func buildExamples(t *testing.T) string {
 	bin := t.TempDir()
 	if out, err := exec.Command("go", "build", "-o", bin, "./go/...").CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
@@ -28,9 +29,14 @@ func TestExamples(t *testing.T) {
 	if err := os.Symlink(program, filepath.Join(bin, "exchange")); err != nil {
 		t.Fatal(err)
 	}
+	return bin
+}
+
+func TestExamples(t *testing.T) {
+	bin := buildExamples(t)
 	t.Run("configuration is the printed one", func(t *testing.T) { checkConfiguration(t, bin) })
 	t.Run("sizes are the printed ones", func(t *testing.T) { checkSizing(t, bin) })
-	t.Run("pages", func(t *testing.T) { checkPages(t, bin) })
+	t.Run("pages", func(t *testing.T) { checkPages(t, bin, false) })
 	t.Run("clients trade and see the trade", func(t *testing.T) { checkClients(t, bin) })
 	t.Run("negative decimals", func(t *testing.T) { checkNegativeDecimals(t, bin) })
 	t.Run("tests in CI", func(t *testing.T) { checkTestsInCI(t, bin) })
@@ -42,14 +48,23 @@ func checkTestsInCI(t *testing.T, bin string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
-	for file, args := range map[string][]string{
-		"ci/orders_test.go":     {"go", "test", "-count=1", "-tags=example", "./ci"},
-		"python/test_orders.py": {"python3", "-B", "python/test_orders.py"},
-	} {
+	for file := range testsInCI {
 		if !strings.Contains(string(page), "](../examples/"+file+")") {
 			t.Errorf("ci.md must link %s", file)
 		}
+	}
+	runTestsInCI(t, bin)
+}
+
+// testsInCI has the command that runs each example.
+var testsInCI = map[string][]string{
+	"ci/orders_test.go":     {"go", "test", "-count=1", "-tags=example", "./ci"},
+	"python/test_orders.py": {"python3", "-B", "python/test_orders.py"},
+}
+
+func runTestsInCI(t *testing.T, bin string) {
+	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	for _, args := range testsInCI {
 		t.Run(args[0], func(t *testing.T) {
 			if _, err := exec.LookPath(args[0]); err != nil && os.Getenv("CI") == "" {
 				t.Skip(err)

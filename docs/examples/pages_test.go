@@ -12,8 +12,9 @@ import (
 )
 
 // checkPages runs the marked examples of each page (marks_test.go) in the page's order, as a reader
-// would: in an empty directory, and with a demo that no other page uses.
-func checkPages(t *testing.T, bin string) {
+// would: in an empty directory, and with a demo that no other page uses. The output that the manual
+// of an earlier release shows is compared only if it is JSON, because text for people may change.
+func checkPages(t *testing.T, bin string, earlier bool) {
 	pages := 0
 	for name, p := range readPages(t) {
 		if !slices.ContainsFunc(p.blocks, func(b block) bool { return b.mark == "run" }) {
@@ -22,7 +23,7 @@ func checkPages(t *testing.T, bin string) {
 		pages++
 		t.Run(strings.ReplaceAll(strings.TrimPrefix(name, "docs/"), "/", "_"), func(t *testing.T) {
 			t.Parallel()
-			runPage(newTerminal(t, bin), name, p)
+			runPage(newTerminal(t, bin), name, p, earlier)
 		})
 	}
 	if pages < 10 {
@@ -32,7 +33,7 @@ func checkPages(t *testing.T, bin string) {
 
 var startsCluster = regexp.MustCompile(`(?m)exchange (serve|demo( +--| *$| +#| +&))`)
 
-func runPage(term *terminal, name string, p page) {
+func runPage(term *terminal, name string, p page, earlier bool) {
 	t, hasCluster := term.t, false
 	for _, b := range p.blocks {
 		hasCluster = hasCluster || b.mark == "run" && startsCluster.MatchString(b.text)
@@ -53,7 +54,7 @@ func runPage(term *terminal, name string, p page) {
 				input = next.text
 				continue
 			}
-			if next.mark == "output" {
+			if next.mark == "output" && (!earlier || strings.HasPrefix(next.text, "{")) {
 				shown = next.text
 			}
 			break
@@ -64,7 +65,11 @@ func runPage(term *terminal, name string, p page) {
 				continue
 			}
 			out, err := term.enter(line, input, shown)
-			if err != nil {
+			if refusal, wrong := wrongResults[line]; earlier && wrong {
+				if err == nil || !strings.Contains(out, refusal) {
+					t.Errorf("%s:%d: %s must be refused, but prints\n%s", name, b.line, line, out)
+				}
+			} else if err != nil {
 				t.Fatalf("%s:%d: %s: %v\n%s", name, b.line, line, err, out)
 			}
 			printed += out

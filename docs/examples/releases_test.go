@@ -1,0 +1,53 @@
+//go:build long
+
+package examples_test
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+var releases = flag.String("releases", "", "commits whose manuals TestEarlierManuals runs, with commas between them")
+
+// wrongResults has the commands of earlier manuals whose results were wrong, with a part of today's
+// refusal. Each needs a row in docs/reference/older-releases.md.
+var wrongResults = map[string]string{
+	"exchange admin trade correct MATCH --price 10.01 --qty 50": "beyond what an order of the trade allows",
+}
+
+// TestEarlierManuals runs the pages and the example clients of releases against today's program.
+func TestEarlierManuals(t *testing.T) {
+	if *releases == "" {
+		t.Skip("it needs -releases and the git history; .ci/run manuals gives that")
+	}
+	for commit := range strings.SplitSeq(*releases, ",") {
+		t.Run(commit, func(t *testing.T) {
+			tree := t.TempDir()
+			unpack := exec.Command("bash", "-o", "pipefail", "-c", `git -C ../.. archive "$0" | tar -x -C "$1"`, commit, tree)
+			if out, err := unpack.CombinedOutput(); err != nil {
+				t.Fatalf("%v\n%s", err, out)
+			}
+			workIn(t, filepath.Join(tree, "docs", "examples"))
+			bin := buildExamples(t)
+			t.Run("pages", func(t *testing.T) { checkPages(t, bin, true) })
+			t.Run("clients", func(t *testing.T) { checkClients(t, bin) })
+			t.Run("tests in CI", func(t *testing.T) { runTestsInCI(t, bin) })
+		})
+	}
+}
+
+// workIn is t.Chdir for a test with parallel subtests, which all want the same directory.
+func workIn(t *testing.T, dir string) {
+	before, err := os.Getwd()
+	if err == nil {
+		err = os.Chdir(dir)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.Chdir(before) })
+}
