@@ -151,7 +151,7 @@ func (v visit) keepsHerClick() {
 		v.until("String(getSelection()).length === 3 && document.activeElement === button")
 	}
 
-	// While the mouse button is down, the order trades, and a new order takes its place in the list.
+	// While the mouse button is down, the order trades, and a new order takes its place.
 	x, y := v.middle("#order-rows button")
 	v.mouse("mousePressed", x, y, 1)
 	v.makerEnters("sell ABC 1@19.00")
