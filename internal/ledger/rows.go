@@ -24,6 +24,8 @@
 //	shelf.go      all segments, and which of them have a key
 //	maker.go      the goroutine that replays the records
 //	collector.go  the items of a replayed command
+//
+// web_accounts.go selects the orders and fills of one account.
 package ledger
 
 import (
