@@ -19,9 +19,10 @@ import (
 type customer struct {
 	rng      *rand.Rand
 	key      rest.Key
-	orders   []string // the ids of those that were accepted
-	refusals []string // of her orders in the present step
-	polled   []string // the ids of the ledger rows that her polls have brought
+	orders   []string          // the ids of those that were accepted
+	accounts map[string]string // by the id of the order
+	refusals []string          // of her orders in the present step
+	polled   []string          // the ids of the ledger rows that her polls have brought
 	cursor   string
 	behind   bool // her last poll was refused
 }
@@ -68,9 +69,11 @@ func (l *life) balanced(ctx context.Context, method, target string, body []byte,
 func (l *life) shop(ctx context.Context) error {
 	c := &l.customer
 	in := pick(c.rng, busy...)
+	account := l.nextAccount()
 	body, _ := json.Marshal(rest.NewOrder{
 		ProductID: in.symbol + "-" + l.currency, Side: pick(c.rng, "buy", "sell"), ClientOID: fmt.Sprint("c", c.rng.Uint64()),
 		Size: fmt.Sprint(in.lot * int64(1+c.rng.IntN(80))), Price: price(in.mid + in.tick*int64(c.rng.IntN(13)-6)),
+		Account: account,
 	})
 	var first, second item
 	_, err := l.balanced(ctx, http.MethodPost, "/orders", body, &first)
@@ -81,6 +84,7 @@ func (l *life) shop(ctx context.Context) error {
 		return err
 	}
 	c.orders = append(c.orders, first.ID)
+	c.accounts[first.ID] = account
 	if _, err := l.balanced(ctx, http.MethodPost, "/orders", body, &second); second.ID != first.ID {
 		l.incident(checkTwice, "REST order %s was repeated, and the answer has the id %q and the error %v", first.ID, second.ID, err)
 	}

@@ -28,6 +28,7 @@
 //	maker.go          market makers
 //	judge_answers.go  every request is answered, and every cancel works
 //	customer.go       a REST customer who pages and polls
+//	omnibus.go        her accounts as an omnibus participant
 //	operator.go       the operator's requests, and the audit log
 //	http.go           HTTP requests that are repeated at the next replica
 //	logins.go         logins that are given and revoked

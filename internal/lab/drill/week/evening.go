@@ -56,8 +56,9 @@ func (l *life) evening(ctx context.Context) error {
 		l.incident(finding.Check, "%s", finding.Text)
 	}
 	l.compareLists(ctx, b)
+	l.compareAccounts(ctx, b)
 	l.judgeLogins(ctx)
-	return cmp.Or(l.compareBridge(ctx, b), l.mount())
+	return cmp.Or(l.compareBridge(ctx, b), l.mount(), l.cancelAccount(ctx))
 }
 
 // compareRecords judges each replica's exports of the ledger and the audit log, and adds that of

@@ -61,8 +61,8 @@ func newLife(w *week) *life {
 	w.castMakers()
 	w.traders = slices.DeleteFunc(w.traders, func(t *trader) bool { return t.habit != staysOn || t.resets == weekly })
 	return &life{week: w, plan: drawPlan(rng, w.venue, w.o.Cluster.Replicas, w.o.From != ""),
-		customer: customer{rng: rng}, office: office{standing: map[string]string{}}, shapes: map[string]bool{},
-		compared: new(facts)}
+		customer: customer{rng: rng, accounts: map[string]string{}}, office: office{standing: map[string]string{}},
+		shapes: map[string]bool{}, compared: new(facts)}
 }
 
 func (l *life) configure(c *config.Config) {
@@ -119,7 +119,7 @@ func (l *life) open(ctx context.Context) error {
 		return err
 	}
 	l.days = []tradingDay{{leader.FeedSession, l.begins(1)}}
-	for _, do := range []func(context.Context) error{l.fundAll, l.admitCustomer, l.saveFile} {
+	for _, do := range []func(context.Context) error{l.fundAll, l.admitCustomer, l.admitOmnibus, l.saveFile} {
 		if err := do(ctx); err != nil {
 			return err
 		}
