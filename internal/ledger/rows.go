@@ -26,6 +26,8 @@
 //	maker.go      the goroutine that replays the records
 //	gaps.go       holes that wait for the records, for an archive or for room
 //	collector.go  the items of a replayed command
+//
+// web_accounts.go selects the orders and fills of one account.
 package ledger
 
 import (
