@@ -70,7 +70,7 @@
 //	market_lookahead.go          prefetching for the next commands
 //	rules_version.go             cluster versions, and the change to a newer version
 //	rules_names.go               the name of each rule of versions 14 and 15
-//	rules_names_16*.go           the name of each rule of version 16
+//	rules_names_16.go            the name of each rule of version 16
 //	rules_names_to_13.go         the name of each rule of the earlier versions
 //	old_rules_*.go               code that only journals of earlier versions reach
 //

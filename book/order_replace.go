@@ -257,7 +257,7 @@ type requeued struct {
 	asNew   bool
 	minimum uint32
 	// The field reduced is true if only the quantity falls. The order then returns to the list that
-	// it has left, without being matched. The field queued says that it was waiting for its matching.
+	// it has left, without being matched. The field queued says that it was not yet matched.
 	reduced, queued bool
 }
 

@@ -14,5 +14,5 @@
 // files.go says what a replica's file changes without a command. fee_losses.go has the fee rates
 // that cause a warning, and persons.go the rule for the name of a removed participant.
 //
-// A command about one entry reads only the Part of the state that it needs (part.go).
+// A command about one entry reads only the Part of the state that it needs.
 package reference
