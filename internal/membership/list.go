@@ -102,9 +102,10 @@ func changedKeys(a, b Member) []string {
 	})
 }
 
-// Advice says how to resolve the Differences of a file.
+// Advice says how to resolve the Differences of a file. It does not suggest applying the file,
+// because that would undo the change of members that has outdated it.
 const Advice = "the cluster's members override the file. To remove the difference, " +
-	"correct the file from admin member list --json, or apply the file's list with admin member apply FILE"
+	"correct the file from admin member list --json. To change the members, see admin member --help"
 
 // Pending says which ports of a running member wait for its next start; empty: none.
 func Pending(started Member, inForce []Member) string {

@@ -103,3 +103,9 @@ func TestDriveRepeats(t *testing.T) {
 		t.Errorf("%+v, %v; shown %q; again %q", p, err, shown, again)
 	}
 }
+
+func TestAdviceDoesNotApplyAnOutdatedFile(t *testing.T) {
+	if strings.Contains(Advice, "apply") {
+		t.Error(Advice)
+	}
+}
