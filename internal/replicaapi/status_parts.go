@@ -64,10 +64,12 @@ type ReferenceStatus struct {
 }
 
 // ReferenceAdvice returns advice on how to resolve the differences of a file. It does not suggest
-// applying the file, whose other entries may be outdated.
+// applying the file, whose other entries may be outdated. An export begins with plain keys and ends
+// with tables, so it fits only between the file's own plain keys and tables.
 func ReferenceAdvice(file string) string {
 	return fmt.Sprintf("if the file is right, make these changes with the admin commands for each entry. If the cluster is right, "+
-		"replace the file's reference data by the output of exchange admin export -c %s, and reload", file)
+		"delete the file's reference data, insert the output of exchange admin export -c %s "+
+		"above the file's first [table] or else at its end, and reload", file)
 }
 
 // PhasesStatus counts the listed instruments. A halted instrument counts as "halted" only.
