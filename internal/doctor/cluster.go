@@ -173,7 +173,7 @@ func recordsChecks(name string, s *records.Status) (all []Check) {
 	}
 	name += " records"
 	for _, warning := range s.Warnings {
-		all = append(all, Check{name, Warning, warning, "exchange records lists the days"})
+		all = append(all, Check{name, Warning, warning, "exchange records -c FILE lists the days"})
 	}
 	if len(all) == 0 {
 		all = append(all, Check{name, OK, s.String(), ""})

@@ -43,7 +43,7 @@ func (g Gap) String() string {
 // Reasons for gaps.
 const (
 	readTogether = "read another replica's directory with this one: exchange records --dir DIR --dir OTHER"
-	giveArchive  = "if they were moved, give the replica that directory (exchange records move --to DIR)"
+	giveArchive  = "if they were moved, give the replica that directory (exchange records move -c FILE --to DIR)"
 
 	whyAway     = "this replica was down, and got the state of another one; " + readTogether
 	whyNew      = "this replica began after them, with another replica's state or a backup; " + giveArchive + ", or " + readTogether

@@ -198,7 +198,7 @@ func TestANewDiskGetsDaysOfAnyAge(t *testing.T) {
 		if awaits, _ := two.keeper.Awaits(1, 2); err == nil || !awaits {
 			t.Fatalf("the old days are no gap: %v", err)
 		}
-		v.expectGap(v.open(two.dir), Span{}, "exchange records move")
+		v.expectGap(v.open(two.dir), Span{}, "exchange records move -c FILE --to DIR")
 		if !hasArchive {
 			archive = scratch(t)
 		}

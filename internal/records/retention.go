@@ -218,7 +218,7 @@ func (r *review) publish(failed error) {
 			"are removed, first those of day %s: free the disk, or lower that setting", Size(r.o.KeepFree), Size(r.room), r.parts[0].name())
 	} else if s.NearlyFull {
 		warn("space", "the daily records take %s of the %s that %s allows; beyond that the oldest are removed, first those of day %s: "+
-			"move days elsewhere (exchange records move), or give them more room", Size(s.Bytes), Size(r.room), r.limit, r.parts[0].name())
+			"move days elsewhere (exchange records move -c FILE --to DIR), or give them more room", Size(s.Bytes), Size(r.room), r.limit, r.parts[0].name())
 	}
 	r.warnOfLedger(&s, warn)
 	r.mu.Lock()
@@ -284,7 +284,7 @@ func (r *review) describeParts(s *Status, warn func(topic, format string, values
 			} else if r.expiring(p) && !planted.Bug("records are removed without a warning") {
 				s.Expiring = true
 				warn(p.day(), "the daily records of %s will be removed at %s (records.days = %d); to keep them, "+
-					"move them elsewhere: exchange records move",
+					"move them elsewhere: exchange records move -c FILE --to DIR",
 					p.name(), r.removalOf(p).UTC().Format(time.RFC3339), r.o.Days)
 			}
 		}

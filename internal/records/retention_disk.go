@@ -102,12 +102,12 @@ func (r *review) warnOfDisk(s *Status, warn func(topic, format string, values ..
 		s.DiskShort = true
 		warn("disk", "the journal's disk has less free than records.keep_free_bytes (%s). Even days that no other replica "+
 			"has will be removed from %s on, or as soon as only %s are free: free the disk now, or move days elsewhere "+
-			"(exchange records move)", Size(r.o.KeepFree), since.Add(leastAlarm).UTC().Format(time.RFC3339), Size(r.o.journalReserve()))
+			"(exchange records move -c FILE --to DIR)", Size(r.o.KeepFree), since.Add(leastAlarm).UTC().Format(time.RFC3339), Size(r.o.journalReserve()))
 	}
 	if dropped := r.droppedStatements.Load(); dropped > 0 {
 		s.DiskShort = true
 		warn("statements", "%s of files for statements were removed, because the journal's disk had less free than "+
 			"records.keep_free_bytes. This replica refuses the lists that need them until they fit again: free the disk, "+
-			"or move days elsewhere (exchange records move)", Size(dropped))
+			"or move days elsewhere (exchange records move -c FILE --to DIR)", Size(dropped))
 	}
 }

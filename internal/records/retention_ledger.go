@@ -37,8 +37,8 @@ func (r *review) warnOfLedger(s *Status, warn func(topic, format string, values 
 	s.LedgerLoss = &LedgerLoss{oldest.name(), at.UTC()}
 	warn("ledger of "+oldest.day(), "the ledger and the audit log of day %[1]s will be removed with its daily "+
 		"records %[2]s, and customers can then no longer read that day. To keep them, raise that limit, or move "+
-		"the day elsewhere (exchange records move), or save them: exchange ledger --day %[1]s -o FILE, and "+
-		"again with --audit-log", oldest.name(), why)
+		"the day elsewhere (exchange records move -c FILE --to DIR), or save them: "+
+		"exchange ledger -c FILE --day %[1]s -o OUTPUT, and again with --audit-log", oldest.name(), why)
 }
 
 // untilFull estimates how long the room lasts. The records grow by their largest day each day, or

@@ -54,6 +54,6 @@ func (r *Replica) mayLeave(id int, down bool) (warning string, err error) {
 	}
 	return "", membership.Again(fmt.Errorf("only member %d has the daily records of day %s, from entry %d on. The others "+
 		"fetch them, unless records.days or their room forbids it: run the command again later. Or move the days "+
-		"elsewhere on that member's host (exchange records move), or stop the member to remove it without them",
+		"elsewhere on that member's host (exchange records move -c FILE --to DIR), or stop the member to remove it without them",
 		id, only.Session, only.First))
 }
