@@ -16,6 +16,7 @@ import (
 //     take effect at once.
 //  3. At a start, such an edit takes effect when no majority of the files has the entry as it was.
 //  4. A start never undoes a SIGHUP or a command, and a SIGHUP never undoes a command (undoing.go).
+//     But a login that was up to date in the file may be edited back to an earlier value.
 //  5. Neither revives a login or a password, and a start brings back no removed entry at all.
 //  6. But a file that is rolled out takes back what it has changed at an earlier start.
 //  7. No file brings an earlier login back to a participant that has the name of a removed one.
@@ -178,7 +179,20 @@ func (f *following) bringsBack(by source, h history, wanted *Entry) bool {
 // forbids reports whether the file would undo too much if it replaced an entry.
 func (f *following) forbids(by source, h history, have, wanted *Entry) bool {
 	u := f.undoes(have, wanted)
+	if by == bySIGHUP && !u.revives && f.editsCurrent(have, wanted) {
+		return f.mayMeanRemoved(h, have, wanted)
+	}
 	return u.by > by || u.revives && !f.file.RolledOut || f.mayMeanRemoved(h, have, wanted)
+}
+
+// editsCurrent reports whether a reload edits a login that was up to date in the file. Such an edit
+// is newer than all commands. But it may come from an edited old copy, so it must not widen access.
+func (f *following) editsCurrent(have, wanted *Entry) bool {
+	if have == nil || wanted == nil {
+		return false
+	}
+	old, _ := f.before(have.Key)
+	return old != nil && equal(old, have) && !widensAccess(have, wanted)
 }
 
 func (f *following) edit(have, wanted *Entry) {

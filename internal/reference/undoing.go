@@ -2,6 +2,8 @@ package reference
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 
 	"exchange/internal/logon"
 )
@@ -107,6 +109,19 @@ func returnsAccess(have, wanted *Entry, setting string, by source) bool {
 		return by == byCommand && !logon.Role(have.Settings[setting]).Includes(logon.Role(wanted.Settings[setting]))
 	}
 	return false
+}
+
+// widensAccess reports whether a login would reach another participant's orders or trades, or may
+// log on from further addresses.
+func widensAccess(have, wanted *Entry) bool {
+	from, to := have.Settings, wanted.Settings
+	grows := func(setting string) bool {
+		listed := strings.Split(from[setting], ",")
+		return slices.ContainsFunc(strings.Split(to[setting], ","),
+			func(item string) bool { return !slices.Contains(listed, item) })
+	}
+	return from["participant"] != to["participant"] || grows("networks") ||
+		to["trade_capture"] != "" && grows("trade_capture")
 }
 
 // Undone names the logins whose revoked access the changes would bring back, and the other entries
