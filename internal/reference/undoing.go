@@ -2,6 +2,7 @@ package reference
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -37,7 +38,7 @@ func (s *State) undoes(have, wanted *Entry) undoing {
 	u := undoing{outdated: true}
 	change := Change{Key: have.Key, From: have, To: wanted}
 	for _, setting := range change.Settings() {
-		by := s.valueReplacedBy(wanted, setting.Key)
+		by := cmp.Or(s.valueReplacedBy(wanted, setting.Key), s.versionReplacedBy(have, wanted, setting.Key))
 		u.by = max(u.by, by)
 		u.outdated = u.outdated && by == byCommand
 		u.revives = u.revives || returnsAccess(have, wanted, setting.Key, by)
@@ -95,6 +96,19 @@ func (s *State) valueReplacedBy(e *Entry, setting string) source {
 		by = cmp.Or(by, s.addedBy(e.Key)) // The entry may have been added with the setting.
 	}
 	return cmp.Or(by, h.replacedBy(e.version()))
+}
+
+// versionReplacedBy returns the source that has replaced the version which an entry would have with
+// just one of the wanted settings, or 0 if none has. So an edit of another setting does not hide a
+// change that was noted only as a whole version.
+func (s *State) versionReplacedBy(have, wanted *Entry, setting string) source {
+	settings := map[string]string{}
+	maps.Copy(settings, have.Settings)
+	delete(settings, setting)
+	if value, set := wanted.Settings[setting]; set {
+		settings[setting] = value
+	}
+	return s.histories[have.Key].replacedBy(shortHash(settings))
 }
 
 // returnsAccess reports whether a login regains access if one setting returns to its wanted value.
