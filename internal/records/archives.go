@@ -175,7 +175,8 @@ var ErrMissingArchive = errors.New("has none of the days that were moved there")
 
 // UseArchive names a directory for a replica's moved days, before days are moved there. The days
 // that it has already become part of the records, now or when the replica has fetched the later
-// ones. With forget, the replica first gives up the days in missing archives. The replica may run.
+// ones. With forget, the replica first gives up the days in missing archives, and the missing days
+// before its oldest one. The replica may run.
 func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) {
 	dir := filepath.Join(journalDir, Dir)
 	if archive, err = outside(archive, journalDir); err != nil {
@@ -193,7 +194,7 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 		a.Found, err = s.adoptMoved()
 	}
 	switch {
-	case err != nil || len(s.missing) == 0:
+	case err != nil:
 		return a, err
 	case forget:
 		return a, withLock(journalDir, func() error { return forgetArchives(dir, s.missing) })

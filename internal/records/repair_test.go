@@ -245,6 +245,24 @@ func TestAMissingArchiveIsAnError(t *testing.T) {
 	v.expectWhole(v.open(r.dir), Span{}, v.tradesOf(3, v.day))
 }
 
+func TestADeletedOldestDayCanBeForgotten(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 1, smallSegments)
+	r := v.replicas[0]
+	v.days(5, 60)
+	must(t, r.tend())
+	must(t, os.RemoveAll(r.folder(1)))
+	if err := r.tend(); err == nil {
+		t.Fatal("the deleted day is no gap")
+	}
+	_, err := UseArchive(r.dir, scratch(t), true)
+	must(t, errors.Join(err, r.tend()))
+	if s := r.keeper.Status(); s.Gaps != 0 {
+		t.Errorf("%+v", s)
+	}
+	v.expectWhole(v.open(r.dir), Span{}, v.tradesOf(2, v.day))
+}
+
 // addFile adds a file that counts with its size, and takes no memory.
 func addFile(t *testing.T, name string, size int64) string {
 	must(t, os.MkdirAll(filepath.Dir(name), 0o700))
