@@ -1,6 +1,7 @@
 package records
 
 import (
+	"os"
 	"path/filepath"
 	"time"
 )
@@ -70,11 +71,19 @@ func (g gone) retired() bool { return g.Why != "" && g.Why != whyDiskShort }
 func (g *gone) String() string {
 	when := g.When.UTC().Format(time.DateOnly)
 	if g.MovedTo != "" {
-		return "day " + g.Session + " was moved to " + g.MovedTo + " on " + when + ", and is not there now; mount its disk, or add the folder that has it with --dir"
+		return "day " + g.Session + " was moved to " + g.MovedTo + " on " + when + ", and " + whyUnread(g.MovedTo)
 	}
 	advice := "read a backup that has it"
 	if !g.retired() {
 		advice = "free the disk, so that the replica can fetch the day from another one, or " + advice
 	}
 	return "day " + g.Session + " was removed on " + when + " (" + g.Why + "); " + advice
+}
+
+// whyUnread says why the folder of a moved day gives no entries, and what to do.
+func whyUnread(folder string) string {
+	if _, err := os.ReadDir(folder); ignoreMissing(err) != nil {
+		return "cannot be read (" + err.Error() + "); check its disk, and give the archive to the replica's user (chown -R)"
+	}
+	return "is not there now; mount its disk, or add the folder that has it with --dir"
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"exchange/internal/config"
@@ -261,6 +262,15 @@ func TestADeletedOldestDayCanBeForgotten(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	v.expectWhole(v.open(r.dir), Span{}, v.tradesOf(2, v.day))
+}
+
+func TestAnUnreadableMovedDayIsNotCalledAbsent(t *testing.T) {
+	t.Parallel()
+	// Even root cannot read a file as a folder.
+	g := gone{MovedTo: addFile(t, filepath.Join(scratch(t), "day"), 0)}
+	if why := g.String(); !strings.Contains(why, "cannot be read") {
+		t.Error(why)
+	}
 }
 
 // addFile adds a file that counts with its size, and takes no memory.
