@@ -52,6 +52,18 @@ func (m *Market) accountOfWaiting(r *waitingRequest) []byte {
 	return nil
 }
 
+// WebAccount returns the account of the REST order that has a client order id. Unlike WebOrder, it
+// also finds an order that waits for its turn. The result is empty if there is no such order.
+func (m *Market) WebAccount(session uint16, name *ClientID) (account ClientID) {
+	if o := m.WebOrder(session, 0, name); o != nil {
+		return o.Account
+	}
+	if r := m.waiting.named(session, name); r != nil {
+		copy(account[:], m.accountOfWaiting(firstOf(m.waiting.byChain[r.chain])))
+	}
+	return account
+}
+
 // accountOfReport returns the account in a new report of a web session.
 func (t *DetailsTable) accountOfReport(e *Event) (account ClientID) {
 	if fields := t.fields(e.Details()); len(fields) != 0 {

@@ -89,6 +89,9 @@ func (g *Gateway) checkCancel(c *call, id uint64, name *book.ClientID) *refusal 
 		return bad
 	}
 	order, bad := g.findOrder(c, id, name)
+	if bad == errMayWait { // The cancel must reach a waiting order before that order can trade.
+		bad = g.read(func(m *book.Market) { order.Account = m.WebAccount(c.session, name) })
+	}
 	if bad == nil && !c.selects(&order.Account) {
 		return errNotFound
 	}

@@ -78,3 +78,25 @@ func TestNoFilterOfAnOmnibusParticipantIsIgnored(t *testing.T) {
 	r.expect(r.bob, "DELETE /orders?profile_id=Q", 200)
 	r.expect(r.bob, "GET /orders?account=", 200)
 }
+
+func TestACancelWithAnAccountReachesAWaitingOrder(t *testing.T) {
+	for account, status := range map[string]int{"eve": 200, "max": 404} {
+		t.Run(account, func(t *testing.T) {
+			r := newReplica(t)
+			r.expect(r.ann, post(`"side":"sell","price":"10","size":"5000"`), 200)
+			r.expect(r.bob, post(`"side":"buy","price":"0.50","size":"1"`), 200)
+			ann, bob := r.directory.WebSession("ANN"), r.directory.WebSession("BOB")
+			waits := book.Command{Session: bob, ClientID: book.MakeClientID("waits")}
+			waits.SetAccount(book.MakeClientID("eve"))
+			for _, c := range []book.Command{
+				{Session: ann, ClientID: book.MakeClientID("iceberg"), Side: book.Sell, Display: 1},
+				{Session: ann, ClientID: book.MakeClientID("large")},
+				waits,
+			} {
+				c.Kind, c.Protocol, c.Instrument, c.Price, c.Qty = book.Enter, book.Web, 1, 100, 1000
+				r.applyUnreleased(c)
+			}
+			r.expect(r.bob, "DELETE /orders/client:waits?account="+account, status)
+		})
+	}
+}
