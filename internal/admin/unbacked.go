@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"regexp"
+
 	"exchange/book"
 	"exchange/internal/config"
 )
@@ -19,9 +21,23 @@ func Unbacked(m *book.Market, cfg *config.Config) []book.Supply {
 	return all
 }
 
+// sampleFirm matches the participants of cluster.SampleMarket, which a demo without a market file
+// runs. A market file may well have a FIRM1 of its own, so these names count only in a market that
+// also has sampleMarketFirm.
+var sampleFirm = regexp.MustCompile(`^(FIRM|OUTSIDE|OFOT|OFOUCH)\d+$`)
+
+const sampleMarketFirm = "OFOT1"
+
+// onlyDemoFirmsLackFunds also looks at removed participants, because they may have traded.
 func onlyDemoFirmsLackFunds(m *book.Market) bool {
+	_, isSample := m.ParticipantByName(sampleMarketFirm)
 	for number := 1; number <= m.NumParticipants(); number++ {
-		if !m.HasFunds(uint16(number)) && !config.DemoFirm.MatchString(m.Participant(uint16(number))) {
+		if m.HasFunds(uint16(number)) {
+			continue
+		}
+		name := m.Participant(uint16(number))
+		ofDemo := config.DemoFirm.MatchString(name) || isSample && sampleFirm.MatchString(name)
+		if !ofDemo {
 			return false
 		}
 	}
