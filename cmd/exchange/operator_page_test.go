@@ -133,6 +133,7 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.fill("participant", "FIRM1")
 	b.finish(`Secret: \S+`)
 	b.shows("#list", `FIRM1\s+trade`)
+	warnsOfRestrictions(b)
 
 	// The leader dies, and the page acts through the next one.
 	s.signal(leader, syscall.SIGKILL)
@@ -177,6 +178,24 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	if images := b.eval(`document.querySelectorAll('img').length`); images != "0" || len(b.faults) > 0 {
 		t.Errorf("%s images; faults in the page: %v", images, b.faults)
 	}
+}
+
+// warnsOfRestrictions books money for a frozen participant, and ends the freeze during a block.
+func warnsOfRestrictions(b operatorBrowser) {
+	b.open("participants")
+	b.click("#list", "FIRM1", "Block")
+	b.finish(`Done`)
+	b.click("#list", "FIRM1", "Freeze")
+	b.finish(`Done`)
+	b.open("balances")
+	b.click("#list-actions", "", "Deposit")
+	b.fill("participant", "FIRM1", "currency", "BTC", "amount", "1")
+	b.submit(`(?s)This would deposit.*Warning: FIRM1 is frozen`)
+	b.finish(`(?s)1 BTC is booked.*Warning: FIRM1 is frozen`)
+	b.open("participants")
+	b.shows("#list", `FIRM1\s+frozen`)
+	b.click("#list", "FIRM1", "Unfreeze")
+	b.finish(`Warning: FIRM1 is blocked`)
 }
 
 // mixedMembers has the page show a cluster with two sites, in the middle of an upgrade.

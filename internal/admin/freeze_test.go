@@ -29,6 +29,7 @@ func TestABookingNamesABlockOrARemoval(t *testing.T) {
 		expectPrinted(t, r, [][2]string{
 			{"deposit?participant=ANN" + id + "1", want},
 			{"deposit?participant=ANN" + id + "1", want},
+			{"withdraw?participant=ANN" + id + "2&dry_run=true", want},
 			{"withdraw?participant=ANN" + id + "2", want},
 			{"transfer?from=ANN&to=FIRM" + id + "3", want},
 			{"transfer?from=FIRM&to=ANN" + id + "4", want},

@@ -34,6 +34,7 @@ func (a *Transferred) preview(r Replica, e *enactment, t *book.Transfer) (refusa
 			change = book.Amount{}.Sub(change)
 		}
 		a.Balance = balanceAfter(m, t.Participant, t.Currency, change)
+		a.Warnings = restrictionsOf(m, t.Participant, t.To)
 	})
 	return cmp.Or(err, refusal)
 }
@@ -61,5 +62,8 @@ func (a *Transferred) printPreview(out io.Writer, what string) {
 	}
 	if a.First {
 		fmt.Fprintf(out, "all orders of %s would then need buying power\n", cmp.Or(a.To, &a.Balance).Participant)
+	}
+	for _, warning := range a.Warnings {
+		fmt.Fprintln(out, "warning:", warning)
 	}
 }

@@ -129,6 +129,9 @@ function describeChange(c) {
   ].filter(Boolean).join('; ');
 }
 
+/** @param {string[]} [warnings] */
+const warningLines = (warnings) => (warnings ?? []).map((warning) => `Warning: ${warning}`);
+
 /** @param {Fields} t */
 function previewTransfer(t) {
   const sum = `${amount(t.amount)} ${t.currency}`;
@@ -137,6 +140,7 @@ function previewTransfer(t) {
     `This would ${verb} ${t.participant}${t.to ? ` to ${t.to.participant}` : ''}. Nothing is booked yet.`,
     ...[t, t.to].filter(Boolean).map((b) => `${b.participant} would have ${amount(b.balance)} ${b.currency}, with ${amount(b.available)} available.`),
     t.first && `From then on, all orders of ${(t.to ?? t).participant} need buying power.`,
+    ...warningLines(t.warnings),
   ].filter(Boolean).join('\n');
 }
 
@@ -146,6 +150,7 @@ function describeTransfer(t) {
   return [
     `The ${t.action === 'withdraw' ? 'withdrawal' : t.action} of ${t.amount} ${t.currency} is booked${t.repeated ? ' already, and not again' : ''} (id ${t.transfer_id}).`,
     ...[t, t.to].filter(Boolean).map((b) => `${b.participant} has ${b.balance} ${b.currency}, of which ${b.available} are available.`),
+    ...warningLines(t.warnings),
     t.without_cover?.length && `Warning: still trading without a check of buying power: ${t.without_cover.join(', ')}`,
   ].filter(Boolean).join('\n');
 }
@@ -155,17 +160,21 @@ function describe(answer) {
   if ('transfer_id' in answer) return describeTransfer(answer);
   if (answer.secret) return `These are shown only now.\nKey: ${answer.key}\nSecret: ${answer.secret}\nPassphrase: ${answer.passphrase}`;
   if ('repeated' in answer) return answer.text; // of a trade
-  if (!('changes' in answer)) return ['Done.', answer.trading_phase && `The phase is: ${answer.trading_phase}`, answer.orders !== undefined && `Cancelled orders: ${count(answer.orders)}`].filter(Boolean).join('\n');
+  if (!('changes' in answer)) {
+    return [
+      'Done.', answer.trading_phase && `The phase is: ${answer.trading_phase}`,
+      answer.orders !== undefined && `Cancelled orders: ${count(answer.orders)}`,
+      ...warningLines(answer.warnings),
+    ].filter(Boolean).join('\n');
+  }
   const changes = answer.changes ?? [];
-  /** @type {string[]} */
-  const warnings = answer.warnings ?? [];
   const more = changes.length - shownChanges;
   return [
     !changes.length ? 'Nothing changes.' : answer.dry_run ? 'This would change:' : 'Done:',
     ...changes.slice(0, shownChanges).map(describeChange),
     more > 0 && `and ${count(more)} more changes`,
     answer.dry_run && answer.needs_yes && `Warning: ${answer.needs_yes}.`,
-    ...warnings.map((warning) => `Warning: ${warning}`),
+    ...warningLines(answer.warnings),
     answer.password && `The password is shown only now: ${answer.password}`,
   ].filter(Boolean).join('\n');
 }
