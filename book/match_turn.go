@@ -105,7 +105,7 @@ func (m *Market) letWait(r *waitingRequest) bool {
 		return m.refuseToWait(r)
 	}
 	m.consumeNumber()
-	if m.hasRate(c.Session) && (c.Kind == Enter || c.Kind == Replace) {
+	if m.hasRate(c.Session) && (c.Kind == Enter || c.Kind == Replace) && !r.isCut {
 		why, _ := m.accountOf(c.Session).countRate(m.counters.time)
 		r.overRate = why != NoReason
 	}

@@ -80,6 +80,9 @@ func (m *Market) cutAtOnce(r *waitingRequest) {
 			before.isCut, before.cutTo = true, total
 		}
 	}
+	if r.isOUCHReplace() { // it stays a reduction at its turn, although the quantity no longer falls
+		r.isCut, r.cutTo = true, total
+	}
 	o := m.order(slot)
 	switch {
 	case o.conditions()&AllOrNone != 0 && total > int64(o.cum()): // the cut could make it fillable

@@ -40,7 +40,7 @@ type waitingRequest struct {
 	place    place
 	// isSpared is true if a mass cancel has left this order alone, because it cannot rest.
 	isSpared bool
-	// isCut is true if a later reduction limits the order's total quantity to cutTo lots.
+	// isCut is true if a reduction limits the order's total quantity to cutTo lots.
 	isCut bool
 	cutTo int64
 

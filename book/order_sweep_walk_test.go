@@ -72,6 +72,8 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 			"then, 1 accepted 99/99, 2 replaced 5/5, 3 replaced 2/2, 3 filled 0/2"},
 		{"O enter 1 buy 99@50 ABC; " + auction, "O replace 2 1 10@50",
 			"1" + cut + ", then, big filled 7/9, big filled 2/9, 2 replaced 10/10"},
+		{"limits OTHER max_orders_per_second=2; O enter 1 buy 99@50 ABC; " + auction, "O replace 2 1 10@50",
+			"1" + cut + ", then, big filled 7/9, big filled 2/9, 2 replaced 10/10"},
 		{ouchAuction, "O replace 2 1 3@100", "then, 1 filled 7/9, 1 reduced 1/3 cancelled on request, 1 filled 0/3"},
 		// A running auction. The stop enters when continuous trading begins.
 		{auction, "B enter n sell 1@102 ABC post", "then, big filled 7/9, big filled 2/9, n accepted 1/1"},

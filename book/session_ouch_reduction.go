@@ -25,6 +25,17 @@ func (m *Market) reducesChain(c Command, slot uint32) bool {
 	return total <= int64(o.cum()) || total < int64(o.Qty) && m.keepsChainTerms(&c, slot)
 }
 
+// reducesInPlace reports whether the OUCH Replace in m.cmd, which is in ticks and lots, is executed
+// as a reduction now. A request that has waited may find its order cut to the new total already.
+func (m *Market) reducesInPlace(slot uint32, total int64) bool {
+	o := m.order(slot)
+	if !m.rules.reducesByOUCHReplace() || m.venue.of[o.Instrument].frozen() {
+		return false
+	}
+	wasCut := m.turn.request != nil && m.turn.request.isCut && total == int64(o.Qty)
+	return (total < int64(o.Qty) || wasCut) && m.keepsChainTerms(m.cmd, slot)
+}
+
 // keepsChainTerms reports whether an OUCH Replace, in ticks and lots, changes nothing that decides
 // how the order trades or is displayed. It may change how long the order rests.
 func (m *Market) keepsChainTerms(c *Command, slot uint32) bool {

@@ -76,8 +76,7 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		return why
 	}
 	total := c.Qty - m.orders.preventedOf(slot)
-	reduces := total < int64(o.Qty) && c.Price == o.Price && m.rules.reducesByOUCHReplace() &&
-		!m.venue.of[o.Instrument].frozen() && m.keepsChainTerms(c, slot)
+	reduces := c.Price == o.Price && m.reducesInPlace(slot, total)
 	if total > int64(o.cum()) && !reduces {
 		sameTerms := c.Price == o.Price && c.Display == m.orders.currentTerms(slot).display && c.Conditions == o.conditions()
 		if why := m.changeRateReason(o, total, sameTerms); why != NoReason {
