@@ -98,8 +98,10 @@ func TestAPartOfTheStateGivesTheSamePlan(t *testing.T) {
 				records = append(records, c.Records()...)
 			}
 			// The loss may name another participant with the same rate.
-			loss, _, _ := strings.Cut(e.loss, " of FIRM")
-			return records, fmt.Sprint(err, e.answer.Changes, e.answer.Warnings, loss)
+			for i, warning := range e.answer.Warnings {
+				e.answer.Warnings[i], _, _ = strings.Cut(warning, " of FIRM")
+			}
+			return records, fmt.Sprint(err, e.answer.Changes, e.answer.Warnings)
 		}
 		records, text := outcome()
 		p.part = nil

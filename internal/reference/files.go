@@ -213,7 +213,9 @@ func (f *following) edit(have, wanted *Entry) {
 		}
 	}
 	edited, err := have.With(edits)
-	oldCopy := h.replacedBy(wanted.version()) == byCommand
+	// A revocation in a file that was up to date counts, even if the file now equals an old copy.
+	revokes := f.editsCurrent(have, wanted) && widensAccess(wanted, have)
+	oldCopy := h.replacedBy(wanted.version()) == byCommand && !revokes
 	if err != nil || equal(edited, have) || oldCopy || !f.replace(bySIGHUP, have, edited) {
 		f.agree(have.Key, h.files&^f.bit)
 	}
