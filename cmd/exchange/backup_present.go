@@ -19,7 +19,7 @@ func presentForBackup(cfg config.Config) backup.Present {
 	case found.CheckJournal(cfg.JournalDir()) != nil:
 		p.Doubt = "the cluster has begun a new history, which this replica has not joined; take a backup at another replica"
 	case found.Applied > 0 && !found.Quorum:
-		p.Doubt = "no replica that this host can reach has a quorum, so the others may have continued; check exchange status"
+		p.Doubt = "no replica that this host can reach has a quorum, so the others may have continued; check exchange status -c FILE"
 	}
 	return p
 }

@@ -374,7 +374,7 @@ func (s *State) checkSession(e *Entry, all map[Key]*Entry, accounts map[string]s
 		return fmt.Errorf("%v would be removed, but %v belongs to it; remove or move that too", firm, e.Key)
 	case !known:
 		return fmt.Errorf("%v: %v is not known%s", e.Key, firm,
-			cmp.Or(spelling.Hint(firm.Name, Names(s.entries[Participant])), "; add it with exchange admin participant add"))
+			cmp.Or(spelling.Hint(firm.Name, Names(s.entries[Participant])), "; add it with exchange admin participant add NAME"))
 	case e.tooLong():
 		return fmt.Errorf("%v: its settings take more than the limit of %d bytes; shorten its lists", e.Key, book.MaxSettings)
 	}

@@ -170,7 +170,7 @@ func (s *State) checkPayee(e *Entry, all map[Key]*Entry) error {
 	case all[payee] == nil:
 		return fmt.Errorf("%v: fees_to: %v is not known%s", e.Key, payee,
 			cmp.Or(spelling.Hint(payee.Name, Names(s.entries[Participant])),
-				"; add it with exchange admin participant add"))
+				"; add it with exchange admin participant add NAME"))
 	case s.held.uncovered[payee.Name]:
 		return fmt.Errorf("%v: fees_to: %v would become pre-funded, but has open orders that were not checked "+
 			"for buying power; cancel them first",

@@ -107,7 +107,7 @@ export const lists = {
     columns: [setting('Name', 'name')], buttons: (o) => edits('operator', 'name', o),
   },
   schedule: {
-    title: 'Schedule', path: 'schedule/show', rows: (answer) => answer.day,
+    title: 'Schedule', path: 'schedule/show', rows: (answer) => answer.day, actions: [act('Set', 'schedule/change')],
     columns: [setting('The day begins at', 'begins_at'), setting('Time zone', 'time_zone'), setting('Reset numbers', 'reset_numbers'), setting('The week begins on', 'week_begins')],
     buttons: (day) => [act('Change', 'schedule/change', {}, day)],
   },
