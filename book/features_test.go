@@ -33,7 +33,7 @@ var shown = map[string]feature{
 	"price bands":                            {"corridors", []string{`(?m)^trading-state P`, `(?m)^call-timed .*Extensions:1`}},
 	"limits of instruments and participants": {"limits", []string{`limit=\d+ because "price is outside the collar"`, `max_position"`}},
 	"funds":                                  {"funds funds_ouch funds_stops funds_all_or_none funds_trade_cancel", []string{`(?m)^rejected .* "insufficient funds"$`, `, held [1-9]`}},
-	"fees": {"fees fees_of_the_payee trade_cancel_bounds",
+	"fees": {"fees fees_of_the_payee trade_cancel_bounds trade_cancel_bounds_16",
 		[]string{`(?m)^filled .* fee=[1-9]`, `(?m)^filled .* fee=-`, `(?m)^trade-cancelled .* fee=`}},
 	"mandatory pre-funding, transfers and minimum order values": {"cover",
 		[]string{`than was ever deposited`, `: transfer t1`, `min_value"`}},

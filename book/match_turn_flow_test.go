@@ -260,6 +260,12 @@ func (all reportsByOrder) note(m *Market, events []Event) {
 	}
 }
 
+// reducesByReplace reports whether a command is an OUCH Replace that may overtake waiting requests.
+func reducesByReplace(m *Market, c Command) bool {
+	m.cmd = &c
+	return c.isOUCHReplace() && m.rules.reducesByOUCHReplace() && m.isOUCHReduction()
+}
+
 // The same requests go to a market that may do very little matching in one command, and to a market
 // without that limit. Each firm must get the same reports from both. Requests that can overtake
 // waiting requests, such as cancels, are sent only when no instrument has unfinished matching.
@@ -278,7 +284,7 @@ func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 		atOnce := false
 		f.do = func(c Command) {
 			c.Time = f.now
-			if atOnce {
+			if atOnce || reducesByReplace(f.m, c) || reducesByReplace(quiet, c) {
 				drain()
 			}
 			before := f.m.waiting.len
