@@ -158,6 +158,9 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.shows("#verdict", "^The market does not trade: an operator has halted it")
 	s.untilStatus(0, "the whole market is halted")
 
+	b.open("actions")
+	b.shows("#list", `(?s)ann\s+halt.*ann\s+`+markup+` is blocked.*ann\s+account add NEW1.*ann\s+session remove CLIENT1`)
+
 	list := "symbol;tick;lot\r\n"
 	for i := range 300 {
 		list += fmt.Sprintf("LIST%d;0,05;10\r\n", i)
@@ -172,7 +175,9 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.shows("#list", `LIST299\s+0.05\s+10`)
 
 	b.open("actions")
-	b.shows("#list", `(?s)ann\s+instrument import.*ann\s+halt.*ann\s+`+markup+` is blocked.*ann\s+account add NEW1.*ann\s+session remove CLIENT1`)
+	b.shows("#list", `ann\s+add instrument LIST299: tick 0.05, lot 10`)
+	b.enter("#filter", "import")
+	b.shows("#list", `ann\s+instrument import`)
 	b.until(`/orders \d/.test(document.querySelector('#rates').ariaLabel)`)
 	operatorOnPhone(b, s.cfg[1].Cluster)
 	if images := b.eval(`document.querySelectorAll('img').length`); images != "0" || len(b.faults) > 0 {

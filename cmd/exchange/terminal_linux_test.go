@@ -161,7 +161,9 @@ func TestNoQuorumIsSaid(t *testing.T) {
 	for _, pid := range two {
 		syscall.Kill(pid, syscall.SIGSTOP)
 	}
-	said.wait(t, fmt.Sprintf("no quorum: 1 of 3 replicas can vote, and 2 are needed; the others may trade if only the network has failed. No answer from replica 2 and 3. To continue a stopped process, run: kill -CONT %d %d", two[0], two[1]), 1)
+	// The words between these two parts depend on whether the replica that answers is the leader.
+	said.wait(t, "no quorum: 1 of 3 replicas can vote, and 2 are needed; ", 1)
+	said.wait(t, fmt.Sprintf("No answer from replica 2 and 3. To continue a stopped process, run: kill -CONT %d %d", two[0], two[1]), 1)
 	for _, pid := range two {
 		syscall.Kill(pid, syscall.SIGCONT)
 	}

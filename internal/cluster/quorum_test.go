@@ -59,7 +59,7 @@ func TestTheMarketIsDownOnlyIfThatIsKnown(t *testing.T) {
 		{[]ReplicaStatus{alone, silent, down}, stopped},
 		{[]ReplicaStatus{refusing, down, down}, stopped},
 	} {
-		s := Survey{Replicas: c.replicas}
+		s := health.Survey{Replicas: c.replicas}
 		for i := range s.Replicas {
 			s.Replicas[i].ID = i + 1
 		}
