@@ -78,7 +78,7 @@ func runTestsInCI(t *testing.T, bin string) {
 }
 
 // shortConfiguration prints the file that the manual shows.
-const shortConfiguration = "config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --dir /var/lib/exchange"
+const shortConfiguration = "config print-defaults --short --strict --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --dir /var/lib/exchange"
 
 func checkConfiguration(t *testing.T, bin string) {
 	const args = shortConfiguration
