@@ -35,6 +35,14 @@ func (n *Node) Alive(id rdmaio.NodeID) (alive, died bool) {
 	return p.alive, !p.alive && p.died
 }
 
+// Silence returns for how long another member has shown no progress, in nanoseconds.
+func (n *Node) Silence(id rdmaio.NodeID) int64 {
+	if p := n.byID[id]; p != nil {
+		return n.silence(p)
+	}
+	return 0
+}
+
 // PushCommit makes a leader write its commit offset to one follower, without waiting for
 // Config.CommitPush. It returns false if this node is not the leader, if it is not replicating to
 // that follower, if it has not yet sent the follower all committed entries, or if the WRITE cannot

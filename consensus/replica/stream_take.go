@@ -213,11 +213,15 @@ func (s *Streams) endReason(m *source, number uint64) string {
 	return ""
 }
 
-// watchMembers measures for how long each member has shown no sign of life.
+// watchMembers measures for how long each member has shown no sign of life. The time until the
+// member counted as failed is part of that, or an unsteady host would delay cancel on disconnect.
+// But a failed member always has half of the timeout left to return.
 func (s *Streams) watchMembers(passed int64) {
 	for _, l := range s.rings.peers {
 		if alive, _ := s.r.node.Alive(l.id); alive {
 			s.all.silent[l.id] = 0
+		} else if s.all.silent[l.id] == 0 {
+			s.all.silent[l.id] = min(max(s.r.node.Silence(l.id), 1), s.silence()/2)
 		} else {
 			s.all.silent[l.id] += min(passed, s.silence()/timeoutParts)
 		}
