@@ -125,7 +125,8 @@ func (v *omnibusVenue) awaitAll(open, trades int) (leader int) {
 // wanted field.
 func (v *omnibusVenue) exchange(n int, wanted string, request func(int) string) {
 	v.t.Helper()
-	field, buffer := []byte(strings.ReplaceAll(wanted, "|", "\x01")), make([]byte, 1<<18)
+	field := []byte(strings.ReplaceAll(wanted, "|", "\x01"))
+	buffer := make([]byte, 32<<10) // A larger read could overwrite fix.Received.Raw.
 	progress := time.Now()
 	for sent, answered := 0, 0; answered < n; {
 		now := time.Now()
