@@ -54,10 +54,22 @@ func Append(dst []byte, id *ID) []byte {
 		dst = slices.Grow(dst, Len)
 	}
 	Set((*ID)(dst[at:at+Len]), id)
-	if a, b, c, d, e := words(id); (nulsIn(a) | nulsIn(b) | nulsIn(c) | nulsIn(d) | nulsIn(e)) == 0 {
+	var last uint64 // the first word that has a NUL
+	switch a, b, c, d, e := words(id); {
+	case nulsIn(a) != 0:
+		last = a
+	case nulsIn(b) != 0:
+		at, last = at+8, b
+	case nulsIn(c) != 0:
+		at, last = at+16, c
+	case nulsIn(d) != 0:
+		at, last = at+24, d
+	case nulsIn(e) != 0:
+		at, last = at+32, e
+	default:
 		return dst[:at+Len]
 	}
-	return dst[:at+len(Bytes(id))]
+	return dst[:at+bits.TrailingZeros64(nulsIn(last))/8]
 }
 
 // nulsIn returns 0 if no byte of w is NUL. Otherwise the lowest set bit of the result lies in the

@@ -44,6 +44,14 @@ func paramsOf(query *fasthttp.Args, body string) (p params, bad *refusal) {
 // maxParams bounds the different parameters of a query.
 const maxParams = 64
 
+// nextToken skips blanks and separators. The text must be the rest of a valid JSON value.
+func nextToken(text string) string {
+	for text != "" && (text[0] <= ' ' || text[0] == ',' || text[0] == ':') {
+		text = text[1:]
+	}
+	return text
+}
+
 // withoutBrackets turns status[] and status[0] into status.
 func withoutBrackets(name string) string {
 	if plain, index, found := strings.Cut(name, "["); found && strings.TrimLeft(index, "0123456789") == "]" {
@@ -64,14 +72,14 @@ func (p params) appendJSON(text string) (params, *refusal) {
 	if !json.Valid([]byte(text)) {
 		return nil, invalid("malformed JSON in the body")
 	}
-	rest, isObject := strings.CutPrefix(strings.TrimLeft(text, blanks), "{")
+	rest, isObject := strings.CutPrefix(nextToken(text), "{")
 	if !isObject {
 		return nil, invalid("the body must be a JSON object")
 	}
-	for rest = strings.TrimLeft(rest, blanks); rest[0] != '}'; rest = strings.TrimLeft(rest, blanks+",") {
+	for rest = nextToken(rest); rest[0] != '}'; rest = nextToken(rest) {
 		var name, value string
 		name, rest = cutString(rest)
-		rest = strings.TrimLeft(rest, blanks+":")
+		rest = nextToken(rest)
 		switch rest[0] {
 		case '{', '[':
 			return nil, invalid("%.40q must be a string, a number or a boolean", name)
