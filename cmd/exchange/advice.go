@@ -52,7 +52,7 @@ func completeAdviceOf(c *cobra.Command, operates bool) {
 	}
 }
 
-// adviceTarget returns the flags with which a command was told its cluster.
+// adviceTarget returns the flags that name the cluster of a command.
 func adviceTarget(c *cobra.Command, operates bool) advice.Target {
 	given := func(names ...string) string {
 		var words []string

@@ -31,7 +31,7 @@ func TestAFirstVisit(t *testing.T) {
 	dir, f, _ := startMarket(t, "--market", writeMarket(t, thinMarket), "--replicas", "1")
 	v := visit{openPage(t, chromium, f.Page), dir}
 	v.seesTheFirstScreen()
-	v.isToldThePrice()
+	v.seesThePrice()
 	v.ordersOnce()
 	v.keepsHerClick()
 	v.readsHerLedger()
@@ -65,7 +65,7 @@ func (v visit) seesTheFirstScreen() {
 	v.has("#market-note", "^No market has this name")
 }
 
-func (v visit) isToldThePrice() {
+func (v visit) seesThePrice() {
 	v.set("#type", "market", "#quantity", "20")
 	v.has("#estimate", "nothing to trade with")
 	v.makerEnters("sell ABC 10@10.00 gtc\nsell ABC 10@15.00 gtc\nsell ABC 1000@20.00 gtc\nbuy ABC 5@9.00 gtc\nbuy ABC 5@6.00 gtc")

@@ -24,7 +24,7 @@ import (
 // agreeEvery is how often step 2 is repeated while another replica is down or has a gap.
 const agreeEvery = time.Minute
 
-// Fill fills the gaps as far as the peers have the entries. filled is told of each new part. The
+// Fill fills the gaps as far as the peers have the entries. It calls filled for each part. The
 // error says why a gap remains. One goroutine at a time calls it.
 func (k *Keeper) Fill(ctx context.Context, peers iter.Seq[Peer], filled func(session string, first, last uint64)) error {
 	if !k.needsOthers() {
