@@ -165,14 +165,18 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 }
 
 // AllServe tells whether each replica with gateway.serve = 'all' takes connections, as far as the
-// rules in force let it.
+// cluster version lets it. A new cluster may serve under a version that it is about to raise. If
+// all replicas have answered, the version that they all know therefore counts.
 func (s *Survey) AllServe() bool {
-	rules := 0
+	rules, able := 0, 0
 	for _, st := range s.Answers() {
 		rules = max(rules, st.Behaviour)
+		if st.Build.Behaviour >= book.GatewayBehaviour {
+			able++
+		}
 	}
 	for _, st := range s.Answers() {
-		if st.ServeWhy != "" && rules >= book.GatewayBehaviour {
+		if st.ServeWhy != "" && (rules >= book.GatewayBehaviour || able == len(s.Replicas)) {
 			return false
 		}
 	}
