@@ -68,6 +68,10 @@ func (c *caller) refusedWhereMet() bool {
 // errNobody means that the peer's host refused the connection, so the peer is not running.
 var errNobody = errors.New("no process listens at this address: it is not running")
 
+// errNoAnswer leaves out the socket's error. That error names another port at each attempt, so the
+// log would repeat it for as long as a starting peer replays its journal.
+var errNoAnswer = errors.New("it accepted the connection but does not answer")
+
 // call connects to the peer, exchanges greetings, and serves the connection until it ends. greeted
 // is true if the greetings succeeded.
 func (c *caller) call() (greeted bool, err error) {
@@ -98,7 +102,7 @@ func (c *caller) greet(conn net.Conn) error {
 	}
 	f, err := readFrame(conn)
 	if err != nil {
-		return fmt.Errorf("it accepted the connection but does not answer: %w", err)
+		return errNoAnswer
 	}
 	g, err := f.greeting()
 	switch {
