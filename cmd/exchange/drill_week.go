@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -64,7 +65,7 @@ fix/peers/install.sh in the source tree builds them. The report says which took 
 	testClusterFlags(f, &o.Cluster)
 	serveFlag(f, &o.Cluster.Serve)
 	f.StringVar(&o.Cluster.Durability, "durability", replica.DurabilityMemory, "memory, one-disk or disk")
-	f.DurationVar(&o.Cluster.Heartbeat, "heartbeat", 0, heartbeatText)
+	f.DurationVar(&o.Cluster.Heartbeat, "heartbeat", 0, heartbeatText+"; a drawn plan takes 50ms")
 	f.DurationVar(&o.Patience, "patience", 2*time.Minute, "how long the drill waits for any one answer")
 	f.BoolVar(&asJSON, "json", false, "one JSON object")
 	return c
@@ -83,6 +84,9 @@ func runWeek(out io.Writer, o week.Options, stock []string, asJSON bool) error {
 	if err := chooseProvider(&o.Cluster.Provider, onStandardError); err != nil {
 		return err
 	}
+	if _, err := exec.LookPath(o.Cluster.Binary); o.Cluster.Binary != "" && err != nil {
+		return fmt.Errorf("--program: %w", err)
+	}
 	ctx, stop := untilInterrupted()
 	defer stop()
 	for _, program := range stock {
@@ -94,6 +98,9 @@ func runWeek(out io.Writer, o week.Options, stock []string, asJSON bool) error {
 	}
 	if o.Seed == 0 {
 		o.Seed = rand.Uint64()
+		if o.Drawn {
+			onStandardError(fmt.Sprint("the seed is ", o.Seed))
+		}
 	}
 	o.Progress = func(done int, d week.Day) {
 		onStandardError(fmt.Sprintf("day %d of %d, %s: %s", done, o.Days(), d.Weekday, d.What))

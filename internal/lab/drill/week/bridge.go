@@ -1,7 +1,6 @@
 package week
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -60,7 +59,11 @@ func (s *stream) fetch() {
 		_ = json.Unmarshal(m.Data, &fields) // The comparison finds a malformed message.
 		row := csvRow{}
 		for name, value := range fields {
-			row[name] = string(bytes.Trim(value, `"`))
+			var text string // It stays empty for null.
+			if json.Unmarshal(value, &text) != nil {
+				text = string(value)
+			}
+			row[name] = text
 		}
 		if strings.HasPrefix(m.Subject, "exchange.trades.") {
 			s.published.trades = append(s.published.trades, row)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,11 +18,16 @@ const retryEvery = 500 * time.Millisecond
 // repairs something. After the last day it has to answer, so the drill then waits for it.
 func (l *life) available(ctx context.Context, check, view string, read func() error) bool {
 	err := read()
-	for err != nil && time.Now().Before(l.repairedBy) && ctx.Err() == nil {
+	if l.today < drawnDays {
+		return err == nil
+	}
+	deadline := time.Now().Add(l.o.Patience)
+	for err != nil && !l.unrepaired && time.Now().Before(deadline) && ctx.Err() == nil {
 		wait.Sleep(ctx, retryEvery)
 		err = read()
 	}
-	if err != nil && !l.repairedBy.IsZero() {
+	if err != nil {
+		l.unrepaired = true
 		l.incident(check, "%s still refuses at the end of the week: %v", view, err)
 	}
 	return err == nil
@@ -41,9 +47,6 @@ func (l *life) evening(ctx context.Context) error {
 	f.overREST, err = l.openOverREST(ctx)
 	if err != nil {
 		return err
-	}
-	if l.today == drawnDays {
-		l.repairedBy = time.Now().Add(l.o.Patience)
 	}
 	for _, id := range l.running() {
 		l.compareBooks(ctx, id, f)
@@ -103,15 +106,31 @@ func (l *life) compareRecords(ctx context.Context, f *facts) (first books, _ err
 	return first, nil
 }
 
+// These columns must be equal in each replica's export and in the bridge's stream.
+var (
+	tradeColumns = strings.Fields(`event trade_id feed_session time symbol quantity price value aggressor corrects
+		buy_participant buy_session buy_account buy_order_id buy_client_order_id buy_exec_id buy_fee
+		sell_participant sell_session sell_account sell_order_id sell_client_order_id sell_exec_id sell_fee`)
+	ledgerColumns = strings.Fields(`kind id feed_session time participant amount currency balance reference
+		symbol order_id counterparty`)
+)
+
+func (r csvRow) line(columns []string) string {
+	values := make([]string, len(columns))
+	for i, name := range columns {
+		values[i] = r[name]
+	}
+	return strings.Join(values, ",")
+}
+
 // rows describes each trade and each change of a balance in a line.
 func (b *books) rows() (lines []string) {
 	for _, t := range b.trades {
-		lines = append(lines, fmt.Sprintf("%s %s of %s: %s buys %s %s at %s from %s", t["event"], t["trade_id"],
-			t["feed_session"], t["buy_participant"], t["quantity"], t["symbol"], t["price"], t["sell_participant"]))
+		lines = append(lines, t.line(tradeColumns))
 	}
 	for _, r := range b.ledger {
 		if r["kind"] != "opening" {
-			lines = append(lines, fmt.Sprintf("%s %s: %s gets %s %s", r["kind"], r["id"], r["participant"], r["amount"], r["currency"]))
+			lines = append(lines, r.line(ledgerColumns))
 		}
 	}
 	return lines

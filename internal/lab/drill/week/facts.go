@@ -134,7 +134,8 @@ type feedSession struct {
 	messages int
 	trades   []trade
 	busted   []uint64
-	auctions []string // the symbols
+	// irregular counts the trades up to the last one that may be a correction, or of an auction.
+	irregular int
 }
 
 // level is a price of one side of a book.

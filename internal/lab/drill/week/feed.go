@@ -143,6 +143,9 @@ func (s *subscribers) replayMessages(name string, messages [][]byte) (session fe
 			s.w.incident(checkFeed, "message %d of session %s: %v", i+1, name, err)
 			continue
 		}
+		if m.Type == itch.ExecutedWithPrice || m.Type == itch.BrokenTrade {
+			session.irregular = len(session.trades) + 1
+		}
 		o, known := orders[m.Ref]
 		switch shares := int64(m.Shares); m.Type {
 		case itch.AddOrder, itch.AddOrderMPID:
@@ -160,7 +163,7 @@ func (s *subscribers) replayMessages(name string, messages [][]byte) (session fe
 			}
 			o.shares -= shares
 		case itch.CrossTrade:
-			crosses[m.Match], session.auctions = true, append(session.auctions, m.Stock.String())
+			crosses[m.Match] = true
 			continue
 		case itch.BrokenTrade:
 			if !crosses[m.Match] {

@@ -98,7 +98,10 @@ func (l *life) archive(replica int) string {
 // moveDays is the evening's job that moves finished days. A move that fails is repeated tomorrow.
 func (l *life) moveDays(ctx context.Context) {
 	for _, id := range l.running() {
-		_, _ = l.operate(ctx, "records", "move", "-c", l.cluster.Config(id), "--to", l.archive(id), "--leave", "1")
+		l.available(ctx, checkExport, fmt.Sprint("records move at replica ", id), func() error {
+			_, err := l.operate(ctx, "records", "move", "-c", l.cluster.Config(id), "--to", l.archive(id), "--leave", "1")
+			return err
+		})
 	}
 }
 
@@ -143,11 +146,17 @@ func (l *life) backup(ctx context.Context, r request) error {
 	ctx, cancel := context.WithTimeout(ctx, l.o.Patience)
 	defer cancel()
 	said, err := exec.CommandContext(ctx, l.program, "backup", "-c", l.cluster.Config(r.replica()), "-o", dir).CombinedOutput()
+	if err != nil && r.replica() == 1 && l.absent != 1 { // The plan never harms that replica's disk.
+		l.incident(checkExport, "the backup of replica 1 fails [%s]", bytes.TrimSpace(said))
+	}
 	if err != nil || bytes.Contains(bytes.ToLower(said), []byte("warning")) || len(known.trades) == 0 {
 		return nil
 	}
 	newest := known.trades[len(known.trades)-1].match
 	rows, err := l.exportAll(ctx, "trades", "--dir", dir)
+	if err != nil && !l.venue.archives {
+		l.incident(checkExport, "the backup of replica %d gave no warning, but is not whole [%v]", r.replica(), err)
+	}
 	if err == nil && !slices.ContainsFunc(exportOf(0, rows).rows, func(r row) bool { return r.match >= newest }) {
 		l.incident(checkExport, "the backup of replica %d ends before trade %d of the feed, without a warning",
 			r.replica(), newest)

@@ -362,23 +362,36 @@ func difference[T comparable](view string, has []T, other string, want []T) stri
 	return ""
 }
 
+// lastIrregular returns the number of the last trade that may be a correction or of an auction, or
+// 0. REST lists an auction as one trade, and a correction sets no last price.
+func (j *judge) lastIrregular() (match uint64) {
+	for _, s := range j.feed {
+		if n := min(s.irregular, len(s.trades)); n > 0 {
+			match = s.trades[n-1].match
+		}
+	}
+	return match
+}
+
 // judgeFigures compares what REST says of an instrument with its trades.
 func (j *judge) judgeFigures(f figures) {
 	var volume, last int64
 	var recent []trade
-	// REST lists an auction as one trade, and a correction sets no last price.
-	plain := !slices.ContainsFunc(j.feed, func(s feedSession) bool { return slices.Contains(s.auctions, f.symbol) })
+	irregular := j.lastIrregular()
 	for _, match := range slices.Backward(j.matches) {
-		if t := j.trades[match].trade; t.symbol == f.symbol && slices.Contains(j.busted, match) {
-			plain = false
-		} else if t.symbol == f.symbol {
+		if t := j.trades[match].trade; t.symbol == f.symbol && !slices.Contains(j.busted, match) {
 			t.match = 0
-			volume, recent = volume+t.quantity, append(recent, t)
+			volume += t.quantity
+			if match > irregular && len(recent) < recentTrades {
+				recent = append(recent, t)
+			}
 		}
 	}
-	recent = recent[:min(len(recent), recentTrades)]
 	if len(recent) > 0 {
 		last = recent[0].price
+	}
+	if irregular != 0 {
+		f.recent = f.recent[:min(len(f.recent), len(recent))]
 	}
 	where := fmt.Sprintf("%s at replica %d", f.symbol, f.replica)
 	if f.volume30Days != volume {
@@ -387,11 +400,11 @@ func (j *judge) judgeFigures(f figures) {
 	if f.candleVolume != volume {
 		j.find(checkREST, "%s: the daily candles have a volume of %d, but %d were traded", where, f.candleVolume, volume)
 	}
-	if plain && f.lastPrice != last {
+	if f.lastPrice != last && (last != 0 || irregular == 0) {
 		j.find(checkREST, "%s: the last price is %s, but the last trade was at %s",
 			where, price(f.lastPrice), price(last))
 	}
-	if plain && !slices.Equal(f.recent, recent) {
+	if !slices.Equal(f.recent, recent) {
 		j.find(checkREST, "%s: the %d recent trades are not the last %d of the week", where, len(f.recent), len(recent))
 	}
 }

@@ -50,12 +50,9 @@ func (l *life) judgeAnswers(ctx context.Context, excuses string) error {
 
 // unmet returns the client's cancels and reductions that have not taken effect.
 func (t *trader) unmet() []demand {
-	if t.maker == nil {
-		return nil
-	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(t.maker.demands), func(d demand) bool { return t.last[d.order.id].open <= d.open })
+	return slices.DeleteFunc(slices.Clone(t.demands), func(d demand) bool { return t.last[d.order.id].open <= d.open })
 }
 
 // judgeStep returns the findings in the client's answers, and forgets those answers. Nothing that
@@ -76,7 +73,7 @@ func (t *trader) judgeStep(excuses string) (findings []Finding) {
 		last, entered := t.last[id]
 		switch {
 		case t.dropCopy: // It has copies of the others' rejects.
-		case entered && last.open == 0: // The request came too late.
+		case entered && last.open == 0 && excused(why, "too late"): // A mass cancel reports in pieces.
 		case excused(why, excuses), t.unsure && excused(why, "SendingTime"):
 		case t.maker != nil && t.maker.throttled && excused(why, "rate"):
 		default:
@@ -86,9 +83,7 @@ func (t *trader) judgeStep(excuses string) (findings []Finding) {
 	}
 	clear(t.refusals)
 	t.unsure = false
-	if t.maker != nil {
-		t.maker.demands = nil
-	}
+	t.demands = nil
 	return findings
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/config"
 )
 
@@ -38,8 +39,8 @@ type life struct {
 	unmounted int
 	// compared has the facts of the last evening.
 	compared *facts
-	// repairedBy is zero until the last evening. Then it ends the wait for views that refuse.
-	repairedBy time.Time
+	// unrepaired is true once a view has refused to the end. The drill then waits for no other.
+	unrepaired bool
 
 	findings []Finding
 	shapes   map[string]bool // of the findings
@@ -119,6 +120,7 @@ func (l *life) open(ctx context.Context) error {
 		return err
 	}
 	l.days = []tradingDay{{leader.FeedSession, l.begins(1)}}
+	l.customer.omnibus = leader.Behaviour >= book.MakersBehaviour
 	for _, do := range []func(context.Context) error{l.fundAll, l.admitCustomer, l.admitOmnibus, l.saveFile} {
 		if err := do(ctx); err != nil {
 			return err

@@ -41,6 +41,17 @@ func TestAnswersOfAStep(t *testing.T) {
 	}
 }
 
+func TestALaterCancelExcusesNoRefusal(t *testing.T) {
+	m := lifeOf(1).makers()[1]
+	m.received(report{kind: execNew, order: "q", open: 20})
+	m.refuse("q", "instrument is halted")
+	m.received(report{kind: execCancelled, order: "q"})
+	m.refuse("q", "too late to cancel")
+	if got := m.judgeStep(""); !slices.Equal(checksOf(got), []string{checkAnswers}) {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestEachViewMustHaveATradeCancel(t *testing.T) {
 	f := agreeing()
 	f.busted = []uint64{2}
@@ -58,8 +69,12 @@ func TestAuditLogNeedsValuesAndNoSecret(t *testing.T) {
 		operator, text string
 		findings       int
 	}{{"op1", "ANN 0.2%", 0}, {"op1", "ANN", 1}, {"op2", "ANN 0.2%", 1}, {"op1", "ANN 0.2% WORD", 1}} {
-		if got := o.judgeAudit([]csvRow{{"operator": c.operator, "text": c.text}}); len(got) != c.findings {
+		row := csvRow{"operator": c.operator, "action": "apply", "refused": "false", "text": c.text}
+		if got := o.judgeAudit([]csvRow{row}); len(got) != c.findings {
 			t.Errorf("%v: got %q", c, got)
+		}
+		if got := o.judgeAudit([]csvRow{row, row}); len(got) <= c.findings {
+			t.Errorf("%v twice: got %q", c, got)
 		}
 	}
 }

@@ -18,8 +18,6 @@ type maker struct {
 	shift int64
 	// throttled: the session has a rate limit, which the maker exceeds.
 	throttled bool
-	// demands are its cancels and reductions of the present step.
-	demands []demand
 }
 
 // quote is one side of an instrument.

@@ -132,6 +132,7 @@ func (f *facts) withoutMistaken() {
 		f.feed[i].trades = slices.DeleteFunc(f.feed[i].trades,
 			func(t trade) bool { return t.symbol == mistaken.symbol })
 		f.feed[i].busted = nil
+		f.feed[i].irregular = 0
 		f.counted -= uint64(all - len(f.feed[i].trades))
 	}
 	for i := range f.exports {

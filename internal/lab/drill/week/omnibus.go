@@ -12,11 +12,9 @@ import (
 // of her orders then has one of these accounts.
 var omnibusAccounts = []string{"eve", "max", `O'Neil, "Jo" <&>`}
 
-func (l *life) hasOmnibus() bool { return l.o.From == "" }
-
 // admitOmnibus must be called before her first order.
 func (l *life) admitOmnibus(ctx context.Context) error {
-	if !l.hasOmnibus() {
+	if !l.customer.omnibus {
 		return nil
 	}
 	_, err := l.post(ctx, parseStep("participant/change omnibus=true name="+customerName))
@@ -25,7 +23,7 @@ func (l *life) admitOmnibus(ctx context.Context) error {
 
 // nextAccount returns the account of her next order.
 func (l *life) nextAccount() string {
-	if !l.hasOmnibus() {
+	if !l.customer.omnibus {
 		return ""
 	}
 	return pick(l.customer.rng, omnibusAccounts...)

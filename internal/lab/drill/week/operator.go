@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"exchange/book"
 	"exchange/internal/admin"
@@ -55,8 +56,10 @@ func (l *life) post(ctx context.Context, r request, words ...string) (said []byt
 	}
 	attempts := 0
 	err = l.anyReplica(ctx, l.office.requests, func(replica int) (err error) {
-		attempts++
 		said, err = send(replica)
+		if !errors.Is(err, syscall.ECONNREFUSED) {
+			attempts++
+		}
 		if err == nil && admin.At("/v1/"+r.verb).Repeatable {
 			_, _ = send(replica) // The repetition may be refused.
 		}
@@ -80,18 +83,26 @@ func (l *life) post(ctx context.Context, r request, words ...string) (said []byt
 
 // judgeAudit compares an exported audit log with what the operator has done.
 func (o *office) judgeAudit(rows []csvRow) (findings []string) {
-	texts := map[string]string{}
+	texts, seen, done := map[string]string{}, map[string]bool{}, map[[2]string]bool{}
 	for _, r := range rows {
+		line := r.line([]string{"feed_session", "number", "text"})
+		if seen[line] {
+			findings = append(findings, fmt.Sprintf("has a row twice [%s]", line))
+		}
+		seen[line] = true
+		if r["refused"] == "false" {
+			done[[2]string{r["operator"], strings.ReplaceAll(r["action"], " ", "/")}] = true
+		}
 		texts[r["operator"]] += r["text"] + " "
 		if slices.ContainsFunc(o.secrets, func(s string) bool { return strings.Contains(r["text"], s) }) {
 			findings = append(findings, "has a secret of "+r["action"])
 		}
 	}
 	for _, a := range o.done {
-		text, has := texts[a.operator]
+		text := texts[a.operator]
 		lacks := slices.DeleteFunc(slices.Clone(a.words), func(word string) bool { return strings.Contains(text, word) })
-		if !has {
-			findings = append(findings, fmt.Sprintf("lacks an action [%s %v]", a.verb, a.words))
+		if !done[[2]string{a.operator, a.verb}] {
+			findings = append(findings, fmt.Sprintf("lacks the action %s %v; its operator has [%s]", a.verb, a.words, text))
 		} else if len(lacks) > 0 {
 			findings = append(findings, fmt.Sprintf("lacks values of %s: %v are not in [%s]", a.verb, lacks, text))
 		}

@@ -43,8 +43,7 @@ func (t *trader) sessionOptions(address func(cluster.Replica) string) client.Opt
 		Credentials: client.Credentials{Sender: t.name, Target: cluster.Target, Username: t.name, Password: t.password},
 		Addresses:   file.Addresses(address), Clock: t.w.now,
 		OnDown: func(reason string) {
-			// The OUCH initiator does not resend a Cancel that names an order's former UserRefNum.
-			t.locked(func() { t.trouble, t.unsure = reason, t.unsure || t.ouch })
+			t.locked(func() { t.trouble = reason })
 		},
 	}
 }

@@ -116,7 +116,10 @@ func (l *life) compareBooks(ctx context.Context, replica int, f *facts) {
 		err := cmp.Or(l.watch(ctx, replica, &whole), l.watch(ctx, replica, &l.watcher))
 		return whole.trades, err
 	})
-	l.agree(checkResumed, "the subscriber that resumed", l.watcher.messages, view, whole.messages)
+	same := l.agree(checkResumed, "the subscriber that resumed", l.watcher.messages, view, whole.messages)
+	if same && !slices.Equal(l.watcher.messages, whole.messages) {
+		l.incident(checkResumed, "the subscriber that resumed and %s have different sequences", view)
+	}
 }
 
 // catchesUp waits until a view has the items of the feed. Market data may lag behind its replica.

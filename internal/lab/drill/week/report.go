@@ -162,7 +162,7 @@ func (r *Report) Print(out io.Writer) {
 	r.printSteps(out)
 	if r.Verdict == Unfinished {
 		for _, f := range r.Findings {
-			fmt.Fprintf(out, "  ! %s\n", textfile.Printable(f.Text))
+			fmt.Fprintf(out, "  ! %s: %s\n", f.Check, textfile.Printable(f.Text))
 		}
 		fmt.Fprintf(out, "\nUNFINISHED, so the records were not compared. %s\n", textfile.Printable(r.Error))
 		return

@@ -51,6 +51,7 @@ type trader struct {
 	away    bool
 	pings   int
 	changes []*order // today's orders that may still be cancelled or replaced
+	demands []demand // the cancels and reductions of the present step
 
 	mu      sync.Mutex // guards the rest, which the line's goroutine writes too
 	orders  []*order
@@ -60,7 +61,7 @@ type trader struct {
 	// refusals has the last reason for which a request about an order was refused, by the order's
 	// id. That of a mass cancel has the id massCancel.
 	refusals map[string]string
-	// unsure: a cancel may have been lost with an OUCH connection, or to a jump of the clocks.
+	// unsure is true if a jump of the clocks has made the exchange refuse a request.
 	unsure  bool
 	pongs   int
 	trouble string // why the session ended or was refused last
@@ -98,9 +99,9 @@ func (t *trader) received(r report) {
 }
 
 // refuse notes why a request about an order was refused. If the order itself was rejected, that
-// reason stays: later requests about it can only fail. Under mu.
+// reason stays. A request about an order that has ended can only fail, and is not noted. Under mu.
 func (t *trader) refuse(id, why string) {
-	if _, entered := t.last[id]; entered || t.refusals[id] == "" {
+	if last, entered := t.last[id]; last.open > 0 || !entered && t.refusals[id] == "" {
 		t.refusals[id] = why
 	}
 }
@@ -164,6 +165,7 @@ func (t *trader) change() {
 	t.changes = slices.Delete(t.changes, at, at+1)
 	if t.rng.IntN(2) == 0 {
 		t.line.cancel(o, false)
+		t.demands = append(t.demands, demand{o, 0, "a cancel"})
 		return
 	}
 	in := busy[slices.IndexFunc(busy, func(in instrument) bool { return in.symbol == o.symbol })]
