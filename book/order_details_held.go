@@ -68,6 +68,30 @@ func (t *DetailsTable) refreshDoubted(slot uint32, terms *levels.Terms) {
 	}
 }
 
+// snapshotBytes estimates the bytes in a snapshot for the table, and for the terms and the held
+// details of so many open orders. It reads only some lengths, because the market waits meanwhile.
+func (t *DetailsTable) snapshotBytes(open int) (n int) {
+	const sampled, lengthBytes = 16, 2
+	for _, chunk := range t.view.Load().chunks {
+		for _, b := range chunk[:sampled] {
+			n += (lengthBytes + len(b)) * (detailsChunkLen / sampled)
+		}
+	}
+	orders, held := 0, 0
+	for _, chunk := range t.held {
+		for i := 0; chunk != nil && i < sampled; i++ {
+			orders++
+			held += lengthBytes + len(chunk[i])
+		}
+	}
+	each := levels.StoredTermsBytes
+	if t.doubtBelow != 0 {
+		each += held / max(orders, 1)
+	}
+	n += each * min(open, orders*(heldChunkLen/sampled))
+	return n + n/16 // The samples may be shorter than the rest.
+}
+
 // codeHeld writes or reads the details of those open orders whose numbers may have left the table.
 // When it reads, it also lets all other orders hold their details. It must come after the orders.
 func (t *DetailsTable) codeHeld(c *state.Codec, orders *openOrders) {

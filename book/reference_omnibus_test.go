@@ -87,6 +87,17 @@ func (s webStory) finishWork() {
 	}
 }
 
+// Each growth of a snapshot's buffer copies the buffer, while the market waits.
+func TestTheSnapshotOfManyCustomersFitsItsBuffer(t *testing.T) {
+	s := newOmnibusStory(t)
+	for i := range 20_000 {
+		s.forCustomer(fmt.Sprintf("customer-%07d", i), fmt.Sprintf("A enter o%d buy 5@900", i))
+	}
+	if size, reserved := len(s.m.AppendSnapshot(nil)), s.m.snapshotBytes(); size > reserved || reserved > size*3/2 {
+		t.Errorf("%d bytes are reserved for a snapshot of %d", reserved, size)
+	}
+}
+
 func TestOmnibusRefusals(t *testing.T) {
 	s := newOmnibusStory(t)
 	longest := strings.Repeat("x", ClientIDLen)

@@ -266,14 +266,18 @@ func appendChecksum(dst []byte, start int) []byte {
 	return binary.LittleEndian.AppendUint64(state.Grow(dst, 8), state.HashBytes(state.Seed, dst[start:]))
 }
 
+// snapshotBytes estimates the size of a snapshot. That space is reserved in advance, because
+// growing a large buffer costs as much as writing it.
+func (m *Market) snapshotBytes() int {
+	return 1<<16 + m.Resting()*int(levels.StoredBytes) + m.ids.SnapshotBytes() +
+		m.blotters.snapshotBytes() + m.past.SnapshotBytes() + m.delivery.reports.len*storedReportBytes +
+		m.venue.trades.Len()*trades.StoredBytes + m.details.snapshotBytes(m.Resting())
+}
+
 // appendState appends a snapshot without the ids of the money transfers, and without the checksum.
 // If stop returns true, the result is incomplete and must be discarded.
 func (m *Market) appendState(dst []byte, stop func() bool) []byte {
-	// Reserve most of the space in advance, because growing a large buffer costs as much as writing
-	// it. The estimate leaves out the terms and details of orders.
-	dst = state.Grow(dst, 1<<16+m.Resting()*int(levels.StoredBytes)+m.ids.SnapshotBytes()+
-		m.blotters.snapshotBytes()+m.past.SnapshotBytes()+m.delivery.reports.len*storedReportBytes+
-		m.venue.trades.Len()*trades.StoredBytes)
+	dst = state.Grow(dst, m.snapshotBytes())
 	format := m.rules.snapshotFormat()
 	c := state.Codec{Format: format, Bytes: fmt.Appendf(dst, "EXBOOK%02d", format), Stop: stop}
 	m.code(&c)

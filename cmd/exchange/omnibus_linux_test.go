@@ -21,24 +21,28 @@ import (
 	"exchange/internal/testprogram"
 )
 
-var omnibusCustomers = flag.Int("customers", 2000, "how many customers trade in TestManyCustomers; a multiple of 2,000")
+var (
+	omnibusCustomers = flag.Int("customers", 2000, "how many customers trade in TestManyCustomers; a multiple of 2,000")
+	omnibusRounds    = flag.Int("customer-trades", 1, "how often each of those customers trades")
+)
 
 // Half of an omnibus participant's customers rest an order, and then each customer trades. The open
 // orders still belong to their customers after the leader is killed, and after all replicas are.
 // With -v, the test prints the figures of docs/operate/sizing.md.
 func TestManyCustomers(t *testing.T) {
 	n := *omnibusCustomers
+	fills := n * *omnibusRounds
 	v := startOmnibusVenue(t)
 	before := v.processorTime()
 	v.exchange(n/2, "|150=0|", func(i int) string {
 		return fmt.Sprintf("D|11=rest%d|1=customer-%07[1]d|54=1|38=1|40=2|44=%d|59=1|2964=1|55=ABC", i, 1+i%90)
 	})
-	v.exchange(n, "|150=F|", func(i int) string {
-		return fmt.Sprintf("D|11=trade%d|1=customer-%07[1]d|54=%d|38=1|40=2|44=100|2964=1|55=ABC", i, 1+i%2)
+	v.exchange(fills, "|150=F|", func(i int) string {
+		return fmt.Sprintf("D|11=trade%d|1=customer-%07d|54=%d|38=1|40=2|44=100|2964=1|55=ABC", i, i%n, 1+i%2)
 	})
-	leader := v.awaitAll(n/2, n/2)
+	leader := v.awaitAll(n/2, fills/2)
 	t.Logf("%d customers: %v of processor time for an order, in three replicas together",
-		n, (v.processorTime()-before)/time.Duration(n+n/2))
+		n, (v.processorTime()-before)/time.Duration(fills+n/2))
 	v.logMemory()
 
 	const sample = 100
@@ -50,7 +54,7 @@ func TestManyCustomers(t *testing.T) {
 		for _, id := range killed {
 			v.check(v.Restart(id))
 		}
-		v.awaitAll(n/2-round*sample, n/2)
+		v.awaitAll(n/2-round*sample, fills/2)
 		customer := func(i int) int { return i*(n/2/sample) + round }
 		v.exchange(sample, "|911=1|", func(i int) string {
 			return fmt.Sprintf("AF|584=list|585=7|1=customer-%07d", customer(i))
@@ -59,7 +63,7 @@ func TestManyCustomers(t *testing.T) {
 			return fmt.Sprintf("q|11=cancel%d|530=7|1=customer-%07[1]d", customer(i))
 		})
 	}
-	v.awaitAll(n/2-2*sample, n/2)
+	v.awaitAll(n/2-2*sample, fills/2)
 	v.logMemory()
 }
 
