@@ -76,6 +76,18 @@ func TestAMemberWhoseRecordsAreNotDecided(t *testing.T) {
 	wantReasons(t, w.apps[3].closed, "has committed no command of this replica for 6ms")
 }
 
+// The leader has had no WRITE from a member that was down. That silence must not end the stream
+// that the member opens when it returns.
+func TestAReturningMemberKeepsItsFirstStream(t *testing.T) {
+	w := openRelays(t, nil)
+	w.crash(3)
+	w.run(2 * w.cfg.StreamSilence)
+	w.start(3)
+	w.settle()
+	wantReasons(t, w.apps[1].ended, "3: it died")
+	w.wantOpen(1, 2, 3)
+}
+
 // lostWrites is a queue pair that is never ready, so no WRITE is posted on it.
 type lostWrites struct{ rdmaio.QueuePair }
 

@@ -157,6 +157,7 @@ func (s *Streams) nextRecord(m *source) bool {
 		return false // the usual case: the leader's own stream has nothing new
 	}
 	if w.open() && w.number() > m.at.Number && s.endReason(m, w.number()) == "" {
+		m.noWriteFor = 0 // The wish may have arrived since watchWrites last looked.
 		t.record = Record{Kind: RecordBegin, Member: int(m.id), After: Stream{Number: w.number(), Open: true}}
 		return true
 	}
