@@ -8,26 +8,35 @@ import (
 	"exchange/internal/planted"
 )
 
-// absences follow the sessions without a connection, by session number: those whose replica has
-// stopped serving and that are to come back, and those that are disconnected and asked for cancel
-// on disconnect. Only an accepted Logon ends an absence. One that is refused changes nothing,
-// however often it comes; one that came in time and is still being checked puts the end off.
+// absences tracks the sessions that have no connection, indexed by session number. A session is
+// absent if its replica has stopped serving and its client has not reconnected. It is also absent
+// if it is disconnected, has orders, and uses cancel on disconnect. Each absence has a grace
+// period, after which the gateway disconnects the session or cancels its orders.
 //
-// Every replica that serves follows them, and the first grace to end counts: the commands that end
-// an absence may come twice. The loop's own.
+// An accepted Logon ends an absence, and a refused Logon changes nothing. A Logon that arrived in
+// time extends the grace period for as long as it is being checked.
+//
+// Every serving replica tracks the absences, and the first grace period to expire takes effect. The
+// resulting command may therefore be in the log twice. Only the replica's loop uses this type.
 type absences []absence
 
-// absence follows one session.
+// absence is the state of one session's grace period.
 type absence struct {
-	// epoch is that of the session's last accepted Logon; here: it was accepted since Entry.Open.
+	// The field epoch is the session's Epoch after its last accepted Logon. The field here is true
+	// if that Logon was accepted after the last call of Entry.RestartGraces.
 	epoch uint32
 	here  bool
-	kind  book.CommandKind // what the end of the grace asks for; 0: the session is not absent
-	until int64            // monotonic ns at which the grace ends
-	asked bool             // that was queued
+	// The field kind is the command to submit when the grace period ends, or 0 if the session is
+	// not absent.
+	kind book.CommandKind
+	// The field until is the end of the grace period, in monotonic ns.
+	until int64
+	// The field asked is true once the end of the grace period has been handled.
+	asked bool
 }
 
-// follow looks at all sessions, and appends what the absence of some of them has led to.
+// follow updates the absence of every session. It appends to q the commands for expired grace
+// periods, and the commands that announce this gateway's logon checks to the other gateways.
 func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command {
 	market := e.on.Market()
 	n, amongGateways := market.NumSessions(), market.GatewayStream(e.cfg.ID).Open
@@ -69,8 +78,9 @@ func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command 
 	return q
 }
 
-// endOfGrace appends the command of a kind that ends a session's absence, unless the session's
-// orders are spared. The book knows how the last connection ended, so every leader decides alike.
+// endOfGrace appends the Disconnect or CancelSession command for an expired grace period. It
+// appends no CancelSession if the client has logged out and the session keeps its orders after a
+// Logout. The Logout is recorded in the replicated state, so every replica decides the same.
 func (e *Entry) endOfGrace(q []book.Command, kind book.CommandKind, number uint16, s *book.Session) []book.Command {
 	command := book.Command{Kind: kind, Session: number, Epoch: s.Epoch}
 	if kind == book.CancelSession {
@@ -85,8 +95,9 @@ func (e *Entry) endOfGrace(q []book.Command, kind book.CommandKind, number uint1
 	return append(q, command)
 }
 
-// CancelOnDisconnect returns the command that ends the orders of a session which stays away, and
-// its grace. applies is false if the session's last connection has ended in a way that spares them.
+// CancelOnDisconnect returns the command that cancels a disconnected session's orders, and the
+// grace period to wait before it. The result applies is false if the client has logged out and the
+// session keeps its orders after a Logout.
 func (e *Entry) CancelOnDisconnect(session uint16) (c book.Command, grace time.Duration, applies bool) {
 	s := e.on.Market().Session(session)
 	if q := e.endOfGrace(nil, book.CancelSession, session, &s); len(q) > 0 {
@@ -95,8 +106,9 @@ func (e *Entry) CancelOnDisconnect(session uint16) (c book.Command, grace time.D
 	return c, e.grace(book.CancelSession, session), applies
 }
 
-// AppendSparedCancels appends the commands that end the orders of the connected sessions which a
-// Logout would spare. They follow a command that loses the connections, but notes a Logout.
+// AppendSparedCancels appends a CancelSession for each connected session that cancels its orders on
+// a disconnect, but keeps them after a Logout. The caller proposes these commands after a takeover
+// command, which records lost connections as Logouts and so would leave the orders open.
 func (e *Entry) AppendSparedCancels(q []book.Command, m *book.Market) []book.Command {
 	for number := uint16(1); int(number) <= m.NumSessions(); number++ {
 		s := m.Session(number)
@@ -107,9 +119,9 @@ func (e *Entry) AppendSparedCancels(q []book.Command, m *book.Market) []book.Com
 	return q
 }
 
-// TakeOverCancel takes over a command of CancelOnDisconnect that is due since an instant, monotonic
-// ns, if a logon from before that instant is under way. It tells whether it did. The orders then
-// end as soon as that logon fails.
+// TakeOverCancel postpones a command from CancelOnDisconnect if the session has a pending logon
+// that arrived before the deadline due, in monotonic ns. It reports whether it has postponed the
+// command. In that case the gateway cancels the orders itself if the logon fails.
 func (e *Entry) TakeOverCancel(c *book.Command, due int64) bool {
 	if int(c.Session) >= len(e.absent) {
 		return false
@@ -122,7 +134,8 @@ func (e *Entry) TakeOverCancel(c *book.Command, due int64) bool {
 	return true
 }
 
-// grace is how long a session may be absent before the kind of command follows; 0 for none.
+// grace returns how long a session may be absent before the gateway submits a command of the given
+// kind. It returns 0 for kinds other than Disconnect and CancelSession.
 func (e *Entry) grace(kind book.CommandKind, session uint16) time.Duration {
 	switch kind {
 	case book.Disconnect:
@@ -133,19 +146,25 @@ func (e *Entry) grace(kind book.CommandKind, session uint16) time.Duration {
 	return 0
 }
 
-// announceCheck is how long before the end of a grace a gateway tells the others that it checks a
-// logon of the session, ns. Most checks are over by then.
+// announceCheck is how long before the end of a grace period a gateway notifies the other gateways
+// that it is still checking a logon of the session, in ns. Most checks finish earlier, and need no
+// announcement.
 const announceCheck = int64(time.Second)
 
-// logonChecks are the logons of absent sessions that gateways have announced in the log.
+// logonChecks records which gateways have announced in the log that they are checking a logon of an
+// absent session. The other gateways extend that session's grace period meanwhile.
 type logonChecks struct {
-	by   map[uint16]uint32 // by session: a bit for each gateway that checks one
-	sent map[uint16]bool   // the sessions that this gateway has announced
-	// again: a gateway has opened, which may have missed these announcements.
+	// The field by maps a session to a bit set of the gateways that are checking its logon.
+	by map[uint16]uint32
+	// The field sent holds the sessions for which this gateway has announced a check.
+	sent map[uint16]bool
+	// The field again is true if the announcements must be repeated, because a gateway has just
+	// opened and may have missed them.
 	again bool
 }
 
-// announce appends the command by which this gateway begins or ends a check, if that is news.
+// announce appends the command that announces the start or the end of this gateway's check of a
+// session's logon. It appends nothing if the other gateways already have that information.
 func (l *logonChecks) announce(q []book.Command, gateway int, session uint16, checking bool) []book.Command {
 	if l.sent[session] == checking && !(checking && l.again) {
 		return q
@@ -163,7 +182,8 @@ func (l *logonChecks) announce(q []book.Command, gateway int, session uint16, ch
 	return append(q, c)
 }
 
-// follow takes an applied Gateway command. own is the id of this gateway.
+// follow updates the announced checks from a Gateway command that the market has applied. The
+// parameter own is the id of this gateway.
 func (l *logonChecks) follow(c *book.Command, own int) {
 	switch bit := uint32(1) << c.Gateway(); c.Code {
 	case book.GatewayAdvances:
@@ -176,46 +196,48 @@ func (l *logonChecks) follow(c *book.Command, own int) {
 		if l.by[c.Session]&bit != 0 {
 			l.by[c.Session] &^= bit
 		}
-	default: // the gateway has lost its connections
+	default: // The command's gateway has lost its connections, so its checks have ended.
 		for session := range l.by {
 			l.by[session] &^= bit
 		}
 		l.again = l.again || c.Code != book.GatewayCloses
 		if c.Gateway() == own {
-			clear(l.by) // it may have taken a state since it saw them
+			clear(l.by) // After a state transfer, the recorded checks may be out of date.
 		}
 	}
 }
 
-// elsewhere tells whether another gateway checks a logon of the session.
+// elsewhere reports whether a gateway other than the given one is checking a logon of the session.
 func (l *logonChecks) elsewhere(gateway int, session uint16) bool {
 	return l.by[session]&^(1<<gateway) != 0 && !planted.Bug("a logon at another replica is an absence")
 }
 
-// logonsUnderWay are the sessions' Logons, and the logins of OUCH accounts, from their coming until
-// the state machine has answered them. A password takes a while to check, and after a change of
-// leader many come at once.
-type logonsUnderWay struct {
+// pendingLogons holds the FIX and OUCH logons that have arrived, but have not been accepted or
+// refused yet. A logon can be pending for seconds, because password checks are slow and many
+// clients log on at once after a failover.
+type pendingLogons struct {
 	mu sync.Mutex
-	of map[*client]int64 // when each came, monotonic ns
+	// This map holds the arrival time of each client's logon, in monotonic ns.
+	of map[*client]int64
 }
 
-// begin notes the Logon of a client, whose session does not change until end.
-func (l *logonsUnderWay) begin(c *client, now int64) {
+// begin records a client's logon as pending. The caller must not change c.session until it has
+// called end.
+func (l *pendingLogons) begin(c *client, now int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.of[c] = now
 }
 
-// end forgets it.
-func (l *logonsUnderWay) end(c *client) {
+// end removes the client's pending logon, if there is one.
+func (l *pendingLogons) end(c *client) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.of, c)
 }
 
-// cameBefore tells whether a Logon of the session is under way that came before an instant.
-func (l *logonsUnderWay) cameBefore(session uint16, at int64) bool {
+// cameBefore reports whether the session has a pending logon that arrived before the given time.
+func (l *pendingLogons) cameBefore(session uint16, at int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if planted.Bug("a Logon that is being checked is an absence") {

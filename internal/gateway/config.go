@@ -6,23 +6,29 @@ import (
 	"exchange/internal/logon"
 )
 
-// Config is what order entry has of a replica's configuration.
+// Config is the part of a replica's configuration that order entry uses.
 type Config struct {
-	// ID is the replica's, by which the book knows this gateway.
+	// ID is the replica's id, which also identifies this gateway in the market.
 	ID int
-	// Addresses of the ports, HOST:PORT; empty: there is none.
+	// These fields are the addresses of the order ports, as HOST:PORT. An empty address disables
+	// its port.
 	FIX, FIXTLS, OUCH, OUCHTLS string
-	// Proxies begin their connections with the PROXY protocol.
+	// Proxies lists the networks whose connections must begin with a PROXY protocol header.
 	Proxies []netip.Prefix
 
 	Gateway      logon.Settings
 	FIXSessions  []logon.FIXSession
 	OUCHAccounts []logon.OUCHAccount
 
-	FeedSession   string // which the streams of OUCH accounts are named after
-	Currency      string // of all prices
-	InboxCommands int    // room for commands that wait to be sequenced; a power of two
-	// ResetAt is when a demo's market took the place of another one, in µs since the Unix epoch.
-	// It is 0 in any other market.
+	// FeedSession is the id of the first feed session. OUCH accounts use it as their first
+	// SoupBinTCP session id.
+	FeedSession string
+	// Currency is the market's default currency for prices.
+	Currency string
+	// InboxCommands is the capacity of the queue of commands that wait to be sequenced. It must be
+	// a power of two.
+	InboxCommands int
+	// ResetAt is the time at which a demo was reset and began this market, in µs since the Unix
+	// epoch. It is 0 in any other market.
 	ResetAt int64
 }

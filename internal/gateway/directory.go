@@ -14,37 +14,50 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Directory is what the gateways may know of the replicated state: who may log on, and what is
-// traded. The loop publishes each change as a new entry; entries are never changed.
+// Directory is a copy of the parts of the replicated state that connections need, such as the
+// sessions and the instruments. Any goroutine may read it. The replica's loop publishes a change by
+// replacing a whole entry, and never modifies an entry in place.
 type Directory struct {
-	// inbox learns the participant of each session; nil: there is none.
+	// FollowLogon passes each session's participant to this inbox, unless the inbox is nil.
 	inbox   *eventloop.Inbox
 	cfg     *Config
 	checker *logonChecker
-	serving atomic.Bool                       // this replica leads and takes orders
-	details atomic.Pointer[book.DetailsTable] // what owners said of their orders
-	// archivedDetails reads details that have left that table. It is nil without an archive.
+	// The field serving is true while this replica accepts orders, whether or not it is the leader.
+	serving atomic.Bool
+	// The field details points to the market's table of the orders' optional fields.
+	details atomic.Pointer[book.DetailsTable]
+	// archivedDetails reads an order's optional fields from the archive once they have left memory.
+	// It is nil if the replica has no archive.
 	archivedDetails func(number uint32) (book.Details, bool)
-	// reducesOverRate is true if the market's rules know book.OverRate.
+	// reducesOverRate is true if the cluster version lets a session reduce an order even while the
+	// session exceeds its rate limit (book.OverRate).
 	reducesOverRate atomic.Bool
-	// tradeLogAfter is that of the market; nil: its rules have no log of trades.
+	// tradeLogAfter points to the last match number before the trade log began. It is nil if the
+	// cluster version has no trade log.
 	tradeLogAfter atomic.Pointer[uint64]
-	// earliest is a recent time of the state machine, in ns since the Unix epoch. This replica's
-	// clock may be behind it. It falls only when an operator sets the market's time back.
+	// The field earliest is a recent value of the market's time, in ns since the Unix epoch. This
+	// replica's clock may be behind it. It decreases only when an operator sets the time back.
 	earliest atomic.Int64
-	// proofs are those of the sessions' last logons before Entry.Refresh, by session.
+	// The field proofs holds each session's password proof (see logonChecker) as of the last
+	// Entry.Refresh, indexed by session number.
 	proofs atomic.Pointer[[]book.ClientID]
-	// histories are those that ExecIDs name, the oldest first; nil: there are none.
-	histories   atomic.Pointer[[]History]
-	logons      logons
-	keys        apikey.Table
-	webSessions sync.Map    // their numbers, by participant
-	webAccounts atomic.Bool // the market's rules know the accounts of REST orders
-	omnibus     sync.Map    // whether a web session is of an omnibus participant, by its number
+	// The field histories holds the list that was last passed to SetHistories, or nil before the
+	// first call.
+	histories atomic.Pointer[[]History]
+	logons    logons
+	keys      apikey.Table
+	// webSessions maps a participant's name to the number of its session for REST orders.
+	webSessions sync.Map
+	// webAccounts is true if the cluster version lets a REST order name an account.
+	webAccounts atomic.Bool
+	// The field omnibus maps the number of a REST session to true if its participant is an omnibus
+	// participant.
+	omnibus     sync.Map
 	log         *zerolog.Logger
 	instruments instruments
-	originals   fix.Originals // the latest FIX reports, for their drop copies
-	zones       atomic.Pointer[[]*time.Location]
+	// The field originals caches the latest FIX reports, from which their drop copies are built.
+	originals fix.Originals
+	zones     atomic.Pointer[[]*time.Location]
 }
 
 func newDirectory(cfg *Config, log *zerolog.Logger) *Directory {
@@ -57,8 +70,9 @@ func newDirectory(cfg *Config, log *zerolog.Logger) *Directory {
 	return d
 }
 
-// takeProofs publishes what the sessions have proven to earlier leaders, so that no logon has to
-// ask the loop when all clients come at once. The checker remembers later ones. The loop's.
+// takeProofs copies the sessions' password proofs from the market. Logons can then be checked
+// without waiting for the replica's loop, even when all clients reconnect at once. Only that loop
+// may call takeProofs.
 func (d *Directory) takeProofs(m *book.Market) {
 	proofs := make([]book.ClientID, m.NumSessions()+1)
 	for session := range proofs {
@@ -67,7 +81,8 @@ func (d *Directory) takeProofs(m *book.Market) {
 	d.proofs.Store(&proofs)
 }
 
-// lastProof is what the session's last accepted logon has proven to an earlier leader.
+// lastProof returns the password proof of the session's last accepted logon, as copied by
+// takeProofs. It returns the zero value if there is no proof.
 func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 	if proofs := *d.proofs.Load(); int(session) < len(proofs) {
 		return proofs[session]
@@ -75,8 +90,9 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 	return proof
 }
 
-// DescribedBy lets reports bring back what owners said of their orders: it lies in the market's
-// table, which connections may read while the loop goes on. It is called again for new rules.
+// DescribedBy gives connections access to the market's table of the orders' optional fields, which
+// they need to encode reports. It also records which features the cluster version has, so it must
+// be called again when that version changes.
 func (d *Directory) DescribedBy(m *book.Market) {
 	d.details.Store(m.Details())
 	d.webAccounts.Store(m.Behaviour() >= book.MakersBehaviour)
@@ -88,7 +104,8 @@ func (d *Directory) DescribedBy(m *book.Market) {
 	}
 }
 
-// TradeLogAfter and Participant are those of a fix.TradeLogSource.
+// TradeLogAfter returns the last match number before the trade log began, or false if the cluster
+// version has no trade log. It is part of fix.TradeLogSource.
 func (d *Directory) TradeLogAfter() (match uint64, logs bool) {
 	if after := d.tradeLogAfter.Load(); after != nil {
 		return *after, true
@@ -103,17 +120,18 @@ func (d *Directory) Participant(session uint16) string {
 	return ""
 }
 
-// OwnerReplaced tells whether the name of a session's participant has gone to a new person.
+// OwnerReplaced reports whether the name of the session's participant has since been given to a
+// different owner.
 func (d *Directory) OwnerReplaced(session uint16) bool {
 	l := d.logons.byNumber[session].Load()
 	return l != nil && l.ownerReplaced
 }
 
-// Details gives what the owner said of an order, by the number that an event has. It may wait for
-// the disk, unless NeedsDisk has just returned false for that event.
+// Details returns an order's optional fields, given the number from book.Event.Details. It may wait
+// for the disk, unless NeedsDisk has just returned false for that event.
 func (d *Directory) Details(number uint32) (book.Details, bool) {
 	table := d.details.Load()
-	if table == nil { // a gateway without a replica
+	if table == nil { // DescribedBy has not been called yet.
 		return book.Details{}, false
 	}
 	details, kept := table.Get(number)
@@ -126,13 +144,14 @@ func (d *Directory) Details(number uint32) (book.Details, bool) {
 // DetailsTable returns the table of the market that was last passed to DescribedBy.
 func (d *Directory) DetailsTable() *book.DetailsTable { return d.details.Load() }
 
-// UseArchive sets the function that reads the details which have left the market's memory. It must
-// be called before the first connection.
+// UseArchive sets the function that reads an order's optional fields once they have left the
+// market's memory. It must be called before the first connection.
 func (d *Directory) UseArchive(read func(number uint32) (book.Details, bool)) {
 	d.archivedDetails = read
 }
 
-// NeedsDisk reports whether the details of any of the reports have left the market's memory.
+// NeedsDisk reports whether the optional fields of any of the reports must be read from the
+// archive.
 func (d *Directory) NeedsDisk(reports []book.Event) bool {
 	if d.archivedDetails == nil {
 		return false
@@ -154,13 +173,14 @@ func (d *Directory) NeedsDisk(reports []book.Event) bool {
 	return false
 }
 
-// ReducesOverRate reports whether the market executes a reduction above its session's rate.
+// ReducesOverRate reports whether a session may reduce an order while it exceeds its rate limit.
 func (d *Directory) ReducesOverRate() bool { return d.reducesOverRate.Load() }
 
-// Keys are the API keys of the state.
+// Keys returns the table of the API keys in the replicated state.
 func (d *Directory) Keys() *apikey.Table { return &d.keys }
 
-// WebSession is the session of a participant's orders over REST; 0: it has none.
+// WebSession returns the number of the session for a participant's REST orders, or 0 if the
+// participant has no such session.
 func (d *Directory) WebSession(participant string) uint16 {
 	number, _ := d.webSessions.Load(participant)
 	session, _ := number.(uint16)
@@ -176,17 +196,18 @@ func (d *Directory) IsOmnibus(session uint16) bool {
 	return is == true
 }
 
-// Currency is that of all prices.
+// Currency returns the market's default currency for prices.
 func (d *Directory) Currency() string { return d.cfg.Currency }
 
-// SetTimeZones publishes what TimeZones returns.
+// SetTimeZones replaces the list of time zones that TimeZones returns.
 func (d *Directory) SetTimeZones(zones []*time.Location) { d.zones.Store(&zones) }
 
-// TimeZones returns the time zones that the market has had, the present one last.
+// TimeZones returns all time zones that the market has used. The last element is the current zone.
 func (d *Directory) TimeZones() []*time.Location { return *d.zones.Load() }
 
-// MissingSessions appends the commands that bring the sessions and accounts into the market that
-// are missing there, or have other settings.
+// MissingSessions appends an AddSession command for each configured FIX session or OUCH account
+// that the market lacks. If the cluster version allows it, sessions whose flags differ from the
+// configuration get such a command too.
 func (c *Config) MissingSessions(m *book.Market, q []book.Command) []book.Command {
 	add := func(name, participant string, protocol book.Protocol, flags uint8) {
 		if number, known := m.SessionByName(name); known {

@@ -1,35 +1,35 @@
-// Package gateway is the order entry of one replica: it turns what clients send over FIX and
-// OUCH into commands of the state machine, and sends the answers. The replica's loop takes the
-// commands and says which sessions have new reports; see Entry. Package web below this one
-// submits the orders that come over REST.
+// Package gateway is the order entry of one replica. It turns clients' FIX and OUCH messages into
+// commands for the market, and sends the market's reports back. The replica's loop uses an Entry to
+// take the commands and to announce new reports. The subpackage web submits the orders that arrive
+// over REST.
 //
-// # The way of one order
+// # The path of an order
 //
-//  1. port*.go: the ports accept connections while the replica serves, and refuse them otherwise.
-//     refused_connections.go limits the connections of one address (package admission). rings.go
-//     adds the clients that come through shared memory.
-//  2. gateway.go: a connection that is let in goes to an event loop (package eventloop), with the
-//     adapter of its protocol (packages fix and ouch below this one).
-//  3. The adapter's acceptor checks the session's messages and turns an order into a book.Command,
-//     which waits in the bounded inbox for the replica's loop. When the inbox is full, the
-//     connections stop reading.
-//  4. entry.go, Answer: the replica's loop has stored the reports on the order. The event loop
-//     reads them from the report store and sends them.
+//  1. The ports accept connections while the replica is serving, and refuse them otherwise
+//     (port*.go). The connections of each address are limited (refused_connections.go). Local
+//     clients may also connect through shared memory (rings.go).
+//  2. An admitted connection gets an adapter for its protocol, and is passed to an event loop
+//     (gateway.go, and the subpackages fix, ouch and eventloop).
+//  3. The adapter's acceptor checks the session's messages, and turns an order into a book.Command.
+//     The command waits for the replica's loop in a bounded queue, the inbox. When the inbox is
+//     full, the connections stop reading.
+//  4. The replica's loop stores the order's reports, and calls Entry.Answer (entry.go). The event
+//     loop reads the reports from the report store, and sends them.
 //
 // # Files by subject
 //
-//	FIX Logon     fix_logon.go (who, from where), fix_session.go (settings of a session),
+//	FIX Logon     fix_logon.go (authentication), fix_session.go (settings of a session),
 //	              silent_holders.go (the old connection is at a frozen replica)
 //	OUCH login    ouch_login.go, barrier.go (a replica that lags)
 //	both          logons.go (sessions and accounts), tls.go, refused_logons.go (their log lines),
-//	              outdated_logons.go and view_logon.go (those that their clients have given up)
+//	              outdated_logons.go and view_logon.go (logons whose clients have left)
 //	look-ups      directory.go (what connections know of the state), instruments.go,
 //	              histories.go (ExecIDs after a restore)
 //	passwords     password.go (proofs), hashing.go (when and where hashes are computed),
-//	              turns.go (how many at once), failed_logons.go, operators.go (operators' logins)
-//	connections   gateway.go (both protocols), cancel_on_disconnect.go (sessions that stay away)
+//	              semaphore.go (parallel checks), failed_logons.go, operators.go (operators' logins)
+//	connections   gateway.go (both protocols), cancel_on_disconnect.go (grace periods)
 //	rates         request_times.go: what a session has sent over earlier connections
-//	mass status   mass_status.go: a participant's share of them
+//	mass status   mass_status.go: each participant's rate limit
 //	market data   fix_market_data.go: the book for FIX requests; fix_trade_tape.go: the trades
 //	settings      config.go; package logon has their keys and checks
 package gateway

@@ -21,77 +21,84 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Exchange is what order entry needs of the replica that it belongs to. Its functions may be called
-// by any goroutine.
+// Exchange holds the parts and functions of a replica that order entry needs. Any goroutine may
+// call the functions, except Market.
 type Exchange struct {
-	Log     zerolog.Logger
-	Reports *reports.Store // what the state machine answers to each session
-	// Monotonic never falls, Wall is the time of day in ns since the Unix epoch and may jump.
+	Log zerolog.Logger
+	// Reports stores the messages that the market has produced for each session.
+	Reports *reports.Store
+	// Monotonic returns a time in ns that never decreases. Wall returns the time of day in ns since
+	// the Unix epoch, and may jump.
 	Monotonic, Wall func() int64
-	// Wall is the sum of Steady, which does not step, and Ahead. Both may be nil: the connections'
-	// timers then take a step of Wall for time that has passed.
+	// Steady and Ahead split Wall into a clock that never jumps and an offset that may jump. Both
+	// may be nil. In that case the connections' timers treat a jump of Wall as elapsed time.
 	Steady, Ahead func() int64
-	// Processors is how many the replica may use.
+	// Processors is the number of processors that the replica may use.
 	Processors int
-	// Pause delays a logon that follows failed ones.
+	// Pause sleeps for the given time. The gateway calls it to delay a logon after failed attempts.
 	Pause func(time.Duration)
-	// Opening holds clients back while a demo builds its market; nil: they need not wait.
+	// Opening makes clients wait while a demo builds its market. It is nil if clients need not
+	// wait.
 	Opening *admission.Opening
-	// Listen opens the port of a setting.
+	// Listen opens a listener at the address. The parameter setting names the configuration key of
+	// that address.
 	Listen func(setting, address string) (net.Listener, error)
-	// Wake wakes the loop: a command has come, or a socket is ready. Stopping tells whether the
-	// loop ends.
+	// Wake wakes the replica's loop when a command has arrived or a socket is ready. Stopping
+	// reports whether the replica is shutting down.
 	Wake     func()
 	Stopping func() bool
-	// Read runs a function on the loop, and waits until what it saw may leave the replica; false:
-	// the loop has ended.
+	// Read runs a function on the replica's loop. It then waits until the state that the function
+	// has read is durable enough to be shown to clients. It returns false if the loop has ended.
 	Read func(func()) bool
-	// Market is the state machine, for functions that run on the loop.
+	// Market returns the replica's market. Only code that runs on the replica's loop may use it.
 	Market func() *book.Market
-	// Check, if not nil, is called before credentials are checked. In virtual time a check takes as
-	// long as this function does. false: the replica has ended.
+	// Check, if not nil, is called before a FIX password is checked. A simulation uses it to make
+	// the check take time. It returns false if the replica has stopped.
 	Check func() bool
-	// WakeFeed wakes those who follow the feed. See Entry.WakeFeed.
+	// WakeFeed wakes the feed's subscribers. Entry.WakeFeed arranges for it to be called.
 	WakeFeed func()
 }
 
-// Entry is the order entry of one replica.
+// Entry is the order entry of one replica. It owns the FIX and OUCH ports and their connections.
 //
-// New, Listen, Serve, Serving and Close may be called by any goroutine, all other methods by the
-// loop alone. None of them waits for a client.
+// Any goroutine may call New, Listen, Serve, Serving and Close. Only the replica's loop may call
+// the other methods, unless their comments say otherwise. No method waits for a client.
 type Entry struct {
 	cfg       Config
 	on        Exchange
 	loops     *eventloop.Group
 	directory *Directory
 	fix, ouch *gateway
-	logons    logonsUnderWay
+	logons    pendingLogons
 	refusals  refusals
 	barriers  barriers
 	tapeBegun sync.Once
-	feed      *eventloop.Relay // nil before Listen
+	// The field feed calls Exchange.WakeFeed in another goroutine. It is nil before Listen.
+	feed *eventloop.Relay
 
-	// Of the loop alone.
-	absent      absences
-	checks      logonChecks
-	accepted    acceptedLogons
-	silent      silentHolders
-	logonCounts [4096]atomic.Uint32 // see decidedLogons
-	proven      bool                // a Logon has changed its session's proof since the directory took the proofs
-	statuses    statusShares
-	tape        tradeTape
+	// Only the replica's loop changes the remaining fields.
+	absent   absences
+	checks   logonChecks
+	accepted acceptedLogons
+	silent   silentHolders
+	// logonCounts holds the counters that appliedLogons returns.
+	logonCounts [4096]atomic.Uint32
+	// The field proven is true if the directory's copy of the password proofs is out of date.
+	proven   bool
+	statuses statusShares
+	tape     tradeTape
 }
 
 const (
-	// InboxShare is which part of the inbox one firm can fill.
+	// InboxShare limits one participant's connections to about 1/InboxShare of the inbox.
 	InboxShare = eventloop.InboxShare
 	// tickEvery is how often connections run their timers, unless market data is due more often.
 	tickEvery = 100 * time.Millisecond
 )
 
-// New makes order entry without ports.
+// New returns an Entry whose ports are not open yet. Call Listen and Serve next.
 func New(cfg Config, on Exchange) *Entry {
-	e := &Entry{cfg: cfg, on: on, statuses: statusShares{}, logons: logonsUnderWay{of: map[*client]int64{}}}
+	e := &Entry{cfg: cfg, on: on, statuses: statusShares{}, logons: pendingLogons{of: map[*client]int64{}}}
 	e.silent = silentHolders{}
 	if on.Ahead == nil {
 		on.Steady = on.Wall
@@ -107,7 +114,8 @@ func New(cfg Config, on Exchange) *Entry {
 	return e
 }
 
-// Listen opens the ports. They refuse connections until Open. Close is due after an error too.
+// Listen binds the ports, which refuse connections until Open is called. The caller must call Close
+// even if Listen fails.
 func (e *Entry) Listen() error {
 	secure, err := e.cfg.Gateway.TLS()
 	if err != nil {
@@ -135,7 +143,7 @@ func (e *Entry) Listen() error {
 	return e.loops.Open()
 }
 
-// Serve begins to accept connections.
+// Serve starts the goroutines that accept connections.
 func (e *Entry) Serve() {
 	for _, g := range []*gateway{e.fix, e.ouch} {
 		for _, p := range g.ports {
@@ -147,7 +155,8 @@ func (e *Entry) Serve() {
 	}
 }
 
-// Connect opens a connection for a simulation, which calls its methods; nil: it was closed at once.
+// Connect opens a connection that a simulation drives by calling its methods. It returns nil if the
+// gateway refuses the connection.
 func (e *Entry) Connect(protocol book.Protocol, socket net.Conn) *eventloop.Virtual {
 	g := e.fix
 	if protocol == book.OUCH {
@@ -159,7 +168,8 @@ func (e *Entry) Connect(protocol book.Protocol, socket net.Conn) *eventloop.Virt
 	return nil
 }
 
-// Close ends everything. The loop has ended, or never turned.
+// Close closes the ports and connections, and stops the event loops. The replica's loop must not be
+// running.
 func (e *Entry) Close() {
 	e.directory.serving.Store(false)
 	e.fix.close()
@@ -170,23 +180,25 @@ func (e *Entry) Close() {
 	}
 }
 
-// Directory is what clients may know of the market. The loop tells it what is new.
+// Directory returns the connections' copy of the replicated state, which the replica's loop must
+// keep up to date.
 func (e *Entry) Directory() *Directory { return e.directory }
 
-// Serving tells whether orders are taken here.
+// Serving reports whether this replica accepts orders.
 func (e *Entry) Serving() bool { return e.directory.serving.Load() }
 
-// Expect lets connections wait for Open, and resets them if that does not come in time: this
-// replica stands for election. Clients of the old leader are on their way already, and one that is
-// refused everywhere pauses before it tries again.
-func (e *Entry) Expect(patience time.Duration) {
+// Expect makes the ports queue new connections until Open is called, and reset them if the timeout
+// passes first. A replica calls it when it tries to become the leader. The old leader's clients are
+// already reconnecting then, and a client that every replica refuses pauses before it tries again.
+func (e *Entry) Expect(timeout time.Duration) {
 	for _, p := range e.ports() {
-		p.queue(patience)
+		p.queue(timeout)
 	}
 }
 
-// Open lets clients come: this replica's state is current, and its commands reach the log. No
-// report is stamped with a time before the one given, ns since the Unix epoch.
+// Open begins to accept clients. The replica calls it once its state is current and its commands
+// can reach the log. The parameter earliest is a lower bound for the timestamps of future reports,
+// in ns since the Unix epoch.
 func (e *Entry) Open(earliest int64) error {
 	e.RestartGraces()
 	e.barriers.reached.Store(0)
@@ -201,8 +213,9 @@ func (e *Entry) Open(earliest int64) error {
 	return nil
 }
 
-// Refresh takes over what other gateways have changed: the time, as in Open, and the proofs of
-// passwords, so that their clients need no new hash when they come here.
+// Refresh updates the directory's copies of the market's time and of the password proofs. With the
+// proofs, a client that has logged on at another replica can move here without a slow password
+// hash.
 func (e *Entry) Refresh(earliest int64) {
 	e.FollowTime(earliest)
 	if e.proven {
@@ -211,29 +224,31 @@ func (e *Entry) Refresh(earliest int64) {
 	}
 }
 
-// FollowTime takes the market's time, from which the lifetimes of OUCH orders count while this
-// replica's clock is behind it.
+// FollowTime records the market's time. While this replica's clock is behind that time, the
+// lifetime of an OUCH order counts from the market's time.
 func (e *Entry) FollowTime(earliest int64) { e.directory.earliest.Store(earliest) }
 
-// Applied takes each Logon and Gateway command after the market has applied it.
+// Applied updates the gateway's records of logons. The replica calls it for each Logon and Gateway
+// command that the market has applied.
 func (e *Entry) Applied(c *book.Command, events []book.Event) {
 	switch m := e.on.Market(); {
 	case c.Kind == book.Gateway:
 		e.checks.follow(c, e.cfg.ID)
 	case c.Kind == book.Logon && int(c.Session) <= m.NumSessions():
-		e.decidedLogons(c.Session).Add(1)
+		e.appliedLogons(c.Session).Add(1)
 		e.accepted.note(c, events, e.on.Wall())
 		e.proven = e.proven || m.Proof(c.Session) != e.directory.lastProof(c.Session)
 	}
 }
 
-// decidedLogons counts a session's Logons at all replicas. Any goroutine may read it.
-func (e *Entry) decidedLogons(session uint16) *atomic.Uint32 {
+// appliedLogons returns the counter of a session's applied Logon commands, from whichever replica
+// they came. Any goroutine may read the counter.
+func (e *Entry) appliedLogons(session uint16) *atomic.Uint32 {
 	return &e.logonCounts[int(session)%len(e.logonCounts)]
 }
 
-// RestartGraces gives all absent sessions their whole graces again. The checks that other
-// gateways have announced since this one's stream began still hold.
+// RestartGraces restarts the grace period of every absent session. If this gateway's command stream
+// to the leader is open, the logon checks that other gateways have announced stay valid.
 func (e *Entry) RestartGraces() {
 	e.absent, e.checks.sent = e.absent[:0], nil
 	if !e.on.Market().GatewayStream(e.cfg.ID).Open {
@@ -241,8 +256,8 @@ func (e *Entry) RestartGraces() {
 	}
 }
 
-// Refuse ends all connections, drops what waits and refuses connections until Open: clients go to
-// another replica.
+// Refuse resets all connections, empties the inbox, and refuses new connections until Open is
+// called. Clients then move to another replica.
 func (e *Entry) Refuse(reason string) {
 	e.directory.serving.Store(false)
 	e.refuse()
@@ -262,21 +277,24 @@ func (e *Entry) refuse() {
 
 func (e *Entry) ports() []*orderPort { return slices.Concat(e.fix.ports, e.ouch.ports) }
 
-// Submit puts a command into the inbox, as a gateway does; false: it is full. Any goroutine may
-// call it.
+// Submit puts a command into the inbox. It returns false if the inbox cannot take the command now
+// (see eventloop.Inbox.Put). Any goroutine may call it.
 func (e *Entry) Submit(c *book.Command) bool { return len(e.loops.Inbox.Put(*c)) == 0 }
 
-// Waiting is how many commands are in the inbox, roughly. Any goroutine may call it.
+// Waiting returns the approximate number of commands in the inbox. Any goroutine may call it.
 func (e *Entry) Waiting() int { return e.loops.Inbox.Waiting() }
 
-// Take gives the next command of the inbox, in which firms take turns; false: there is none.
+// Take moves the next command from the inbox into c, and returns false if the inbox is empty.
+// Participants are served in round-robin order.
 func (e *Entry) Take(c *book.Command) bool { return e.loops.Inbox.Take(c) }
 
-// SitOut has the firm of a session miss so many turns in the inbox, as long as other firms wait.
+// SitOut makes Take skip the session's participant for the given number of turns, as long as other
+// participants have commands in the inbox.
 func (e *Entry) SitOut(session uint16, turns int) { e.loops.Inbox.SitOut(session, turns) }
 
-// Admit has a command of any gateway refused if it exceeds a limit of the whole cluster, or is an
-// outdated Logon. The leader calls it before it proposes the command.
+// Admit marks a command for rejection if it is a status request that is unsupported or over its
+// limit, or an outdated Logon. The leader calls Admit before it proposes a command from any
+// gateway.
 func (e *Entry) Admit(c *book.Command) {
 	switch c.Kind {
 	case book.Status:
@@ -286,52 +304,60 @@ func (e *Entry) Admit(c *book.Command) {
 	}
 }
 
-// Delay says that commands of a session begin or cease to wait after they were taken. Meanwhile its
-// connection waits as for a full inbox.
+// Delay blocks a session's new commands if waits is true, and unblocks them otherwise. The replica
+// blocks a session while commands that it has taken from the inbox wait in a later queue.
 func (e *Entry) Delay(session uint16, waits bool) { e.loops.Inbox.Delay(session, waits) }
 
-// Drop drops all commands that wait: a replica that does not serve has no use for them.
+// Drop discards all commands in the inbox. The replica calls it when it is not serving clients.
 func (e *Entry) Drop() { e.loops.Inbox.Drain() }
 
-// Deliver passes an event without a sequence number on to its session's connection. The others are
-// read from the report store; see Answer.
+// Deliver passes an event without a sequence number to its session's connection. Connections read
+// events with sequence numbers from the report store instead (see Answer).
 func (e *Entry) Deliver(event *book.Event) { e.loops.Deliver(event) }
 
-// Answer has the new reports of sessions sent, by the next Send or Poll, or by another thread.
+// Answer wakes the connections of sessions that have new reports. The reports are sent by the next
+// Send or Poll, or by an event loop that has its own goroutine.
 func (e *Entry) Answer(sessions []uint16) { e.loops.Answer(sessions) }
 
-// Poll serves the connections, unless other threads do. The loop calls it in each turn, also when
-// it takes no commands. now is when that turn began.
+// Poll reads from and writes to the connections that the replica's loop serves itself. The loop
+// calls it in every turn, even when it takes no commands. The parameter now is the start of that
+// turn.
 func (e *Entry) Poll(now int64) { e.loops.Poll(now) }
 
-// Send is Poll for the connections that Answer has named. It does not look for input.
+// Send serves the connections that are already known to be ready, such as those that Answer has
+// woken. Unlike Poll, it does not poll for new input.
 func (e *Entry) Send(now int64) { e.loops.Send(now) }
 
-// Received tells whether commands have come since the last call.
+// Received reports whether commands have entered the inbox since the last call.
 func (e *Entry) Received() bool { return e.loops.Received() }
 
-// RingsBusy tells whether a client has just sent something through shared memory.
+// RingsBusy reports whether a client has just sent something through shared memory.
 func (e *Entry) RingsBusy(now int64) bool { return e.loops.RingsBusy(now) }
 
-// SetLeader tells the clients with rings which replica leads; 0: none.
+// SetLeader publishes the leader's id to the clients that use shared memory. The id 0 means that no
+// leader is known.
 func (e *Entry) SetLeader(id int) { e.loops.SetLeader(id) }
 
-// WaitIn makes the clients' sockets wake the loop, which sleeps in the set. Call it after Listen.
-// It returns the longest sleep that the connections' timers allow.
+// WaitIn adds the clients' sockets to the wait set in which the replica's loop sleeps, so that
+// input wakes the loop. Call it after Listen. It returns the longest sleep that the connections'
+// timers allow.
 func (e *Entry) WaitIn(set *waitset.Set) (time.Duration, error) { return e.loops.WaitIn(set) }
 
 // Polls reports whether the loop should keep polling for a client that uses shared memory.
 func (e *Entry) Polls() bool { return e.loops.Polls() }
 
-// Rest tells whether the loop may sleep. Exchange.Wake is called when there is work again.
+// Rest reports whether the replica's loop may sleep. If so, Exchange.Wake is called when there is
+// new work.
 func (e *Entry) Rest() bool { return e.loops.Rest() }
 
-// Absences appends the commands that follow from sessions that stay away.
+// Absences appends the commands that handle sessions without a connection. When a grace period
+// expires, these commands disconnect the session or cancel its orders.
 func (e *Entry) Absences(now int64, q []book.Command) []book.Command {
 	return e.absent.follow(e, now, q)
 }
 
-// WakeFeed wakes those who follow the feed, from a thread that runs them at once.
+// WakeFeed makes another goroutine wake the feed's subscribers, so that they do not queue for the
+// processor of the replica's loop.
 func (e *Entry) WakeFeed() { e.feed.Raise() }
 
 func (e *Entry) connected(session uint16) bool { return e.loops.Holder(session) != nil }

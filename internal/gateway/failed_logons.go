@@ -8,78 +8,89 @@ import (
 	"time"
 )
 
-// failures delays the logons that follow failed ones: those of the same account from the same
-// address, and, if many accounts fail there, all of that address. A client elsewhere with the right
-// password is not held up.
+// failures slows down password guessing. After failed logons, it delays further logons of the same
+// account from the same address. If many accounts fail at one address, it delays all logons from
+// that address. Logons from other addresses are not delayed.
 type failures struct {
 	mu sync.Mutex
-	of map[failed]*failing // at most maxFailing
+	// This map has at most maxFailureRecords entries.
+	of map[failureKey]*failureRecord
 
-	checks turns[failed]
-	count  atomic.Uint64 // of all failed logons
+	checks keyedSemaphore[failureKey]
+	// The field count is the total number of failed logons.
+	count atomic.Uint64
 }
 
-// guesses counts the failures of accounts that exist apart from those of other names. Behind a
-// proxy all clients have one address, and names that anybody can make up must delay no account.
-type guesses struct{ real, madeUp failures }
+// logonFailures counts the failed logons of existing accounts separately from those of unknown
+// names. Clients behind a proxy may share one address, and attempts with invented names must not
+// delay their logons.
+type logonFailures struct{ known, unknown failures }
 
-// of returns the failures that count for a name.
-func (g *guesses) of(exists bool) *failures {
+// The method of returns the failures of existing accounts if exists is true, and the failures of
+// unknown names otherwise.
+func (g *logonFailures) of(exists bool) *failures {
 	if exists {
-		return &g.real
+		return &g.known
 	}
-	return &g.madeUp
+	return &g.unknown
 }
 
-// count is how many logons have failed.
-func (g *guesses) count() uint64 { return g.real.count.Load() + g.madeUp.count.Load() }
+// count returns the total number of failed logons.
+func (g *logonFailures) count() uint64 { return g.known.count.Load() + g.unknown.count.Load() }
 
-type failed struct {
-	account string // "": all of the address
+type failureKey struct {
+	// An empty account stands for all logons from the address.
+	account string
 	address netip.Addr
 }
 
-// failing is somebody whose logons have failed.
-type failing struct {
+// failureRecord counts the recent failed logons of one account at an address, or of a whole
+// address.
+type failureRecord struct {
 	times int
-	last  int64 // monotonic ns
-	next  int64 // when the next one may be checked
+	// The field last is the time of the latest failure, in monotonic ns.
+	last int64
+	// The field next is the earliest time at which another logon may be checked.
+	next int64
 }
 
 const (
-	// failuresOfAccount and failuresOfAddress are free: a person mistypes, and many share an
-	// address.
+	// Delays begin after failuresOfAccount failures of one account, or failuresOfAddress failures
+	// from one address. Some failures are allowed because people mistype, and many clients may
+	// share an address.
 	failuresOfAccount = 3
 	failuresOfAddress = 30
-	// The pause doubles with each failure from firstDelay to longestDelay. Who would have to wait
-	// longer than patientDelay is refused.
+	// The delay starts at firstDelay, and doubles with each failure up to longestDelay. A logon
+	// that would have to wait longer than maxLogonWait is refused.
 	firstDelay   = 100 * time.Millisecond
 	longestDelay = 5 * time.Second
-	patientDelay = 5 * time.Second
-	// failuresForgotten is how long after the last failure all is forgotten.
-	failuresForgotten = time.Minute
-	maxFailing        = 1 << 14
+	maxLogonWait = 5 * time.Second
+	// failureExpiry is how long a failureRecord stays valid after its latest failure.
+	failureExpiry     = time.Minute
+	maxFailureRecords = 1 << 14
 )
 
 var errFailedOften = errors.New("too many failed logons of this account or from this address; try again in some seconds")
 
-// wait gives how long the logon has to wait until its password is checked.
+// wait reserves a time for a logon's password check, and returns how long the logon must wait until
+// then. It returns errFailedOften if the wait would exceed maxLogonWait.
 func (f *failures) wait(account string, address netip.Addr, now int64) (time.Duration, error) {
 	if !address.IsValid() {
-		return 0, nil // in virtual time
+		return 0, nil // A simulated connection has no address, and is never delayed.
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	until := now
-	for _, who := range []failed{{account, address}, {"", address}} {
-		if g := f.of[who]; g != nil && now-g.last < int64(failuresForgotten) {
+	for _, who := range []failureKey{{account, address}, {"", address}} {
+		if g := f.of[who]; g != nil && now-g.last < int64(failureExpiry) {
 			until = max(until, g.next)
 		}
 	}
-	if until-now > int64(patientDelay) {
+	if until-now > int64(maxLogonWait) {
 		return 0, errFailedOften
 	}
-	for _, who := range []failed{{account, address}, {"", address}} { // one after the other
+	// The next logon must wait until one more delay has passed after this logon's check.
+	for _, who := range []failureKey{{account, address}, {"", address}} {
 		if g := f.of[who]; g != nil {
 			g.next = max(g.next, until) + int64(g.delay(who))
 		}
@@ -87,8 +98,8 @@ func (f *failures) wait(account string, address netip.Addr, now int64) (time.Dur
 	return time.Duration(until - now), nil
 }
 
-// delay is the time between two of its logons.
-func (g *failing) delay(who failed) time.Duration {
+// delay returns the minimum time between two logon checks, given the failures counted so far.
+func (g *failureRecord) delay(who failureKey) time.Duration {
 	free := failuresOfAccount
 	if who.account == "" {
 		free = failuresOfAddress
@@ -99,7 +110,8 @@ func (g *failing) delay(who failed) time.Duration {
 	return min(firstDelay<<min(g.times-free, 10), longestDelay)
 }
 
-// note takes the result of a logon.
+// note records the result of a logon check. A success clears the account's failures at the address,
+// and a failure counts towards the delay of later logons.
 func (f *failures) note(account string, address netip.Addr, right bool, now int64) {
 	if !right {
 		f.count.Add(1)
@@ -110,18 +122,18 @@ func (f *failures) note(account string, address netip.Addr, right bool, now int6
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if right {
-		delete(f.of, failed{account, address})
+		delete(f.of, failureKey{account, address})
 		return
 	}
-	for _, who := range []failed{{account, address}, {"", address}} {
+	for _, who := range []failureKey{{account, address}, {"", address}} {
 		g := f.of[who]
-		if g == nil || now-g.last >= int64(failuresForgotten) {
-			if g == nil && len(f.of) >= maxFailing && !f.forget(now) {
+		if g == nil || now-g.last >= int64(failureExpiry) {
+			if g == nil && len(f.of) >= maxFailureRecords && !f.forget(now) {
 				continue
 			}
-			g = &failing{}
+			g = &failureRecord{}
 			if f.of == nil {
-				f.of = map[failed]*failing{}
+				f.of = map[failureKey]*failureRecord{}
 			}
 			f.of[who] = g
 		}
@@ -129,40 +141,44 @@ func (f *failures) note(account string, address netip.Addr, right bool, now int6
 		g.last = now
 		g.next = max(g.next, now+int64(g.delay(who)))
 		if who.account != "" && g.times > failuresOfAccount {
-			// One client that is set up wrong tries for ever. It waits; others from there do not.
+			// A misconfigured client may retry forever. Its further failures do not count against
+			// its address, so that other clients at that address are not delayed.
 			return
 		}
 	}
 }
 
-// forget drops those whose last failure is long ago; it tells whether there is room now. Under mu.
+// forget deletes the expired records, and reports whether the map has room for a new record. The
+// caller must hold f.mu.
 func (f *failures) forget(now int64) bool {
 	for who, g := range f.of {
-		if now-g.last >= int64(failuresForgotten) {
+		if now-g.last >= int64(failureExpiry) {
 			delete(f.of, who)
 		}
 	}
-	return len(f.of) < maxFailing
+	return len(f.of) < maxFailureRecords
 }
 
-// checked runs the check of an account's credentials when it is its turn. Of many that come at once
-// for one account and address only a few are checked before the first results count, or none would
-// be delayed. Not just one: a password that is known to be right must not wait for a wrong one.
+// checked waits for any delay that earlier failures require, calls check, and records the result.
+//
+// Only a few undelayed checks run at once for one account and address. Otherwise a burst of guesses
+// would all start before the first failure was counted. The limit is above one, so that a cached
+// correct password need not wait while a wrong password is hashed.
 func (f *failures) checked(account string, address netip.Addr, now func() int64, pause func(time.Duration),
 	check func() bool) (right bool, why error) {
 	end := func() {}
-	if address.IsValid() { // in virtual time nothing may block
-		end = f.checks.take(failed{account, address}, failuresOfAccount)
+	if address.IsValid() { // A simulated connection has no address, and must not block.
+		end = f.checks.take(failureKey{account, address}, failuresOfAccount)
 	}
 	wait, why := f.wait(account, address, now())
 	switch {
 	case why != nil:
 		end()
 		f.count.Add(1)
-		pause(firstDelay) // or he is back at once
+		pause(firstDelay) // Without a pause, the client would retry at once.
 		return false, why
 	case wait > 0:
-		end() // those that are delayed have their times already
+		end() // A delayed logon has reserved its time, so it needs the semaphore no longer.
 		pause(wait)
 	default:
 		defer end()
@@ -172,7 +188,7 @@ func (f *failures) checked(account string, address netip.Addr, now func() int64,
 	return right, nil
 }
 
-// FailedLogons is how many logons failed over FIX and OUCH.
+// FailedLogons returns the numbers of failed FIX and OUCH logons. Any goroutine may call it.
 func (e *Entry) FailedLogons() (fix, ouch uint64) {
 	return e.fix.failures.count(), e.ouch.failures.count()
 }

@@ -52,7 +52,7 @@ func TestFailedLogonsAreDelayed(t *testing.T) {
 	if refused < 90 {
 		t.Errorf("%d of 100 that come at once are refused", refused)
 	}
-	now += int64(failuresForgotten) + int64(time.Minute)
+	now += int64(failureExpiry) + int64(time.Minute)
 	f.note("A", bad, true, now)
 	if d := wait("A", bad); d != 0 {
 		t.Errorf("after a right logon one waits %v", d)

@@ -15,13 +15,16 @@ import (
 
 var fixProtocol = protocol{name: "FIX", adapt: newFIXClient, refusal: fixRefusal, answersLogon: true}
 
-// fixClient decides on the Logon of one FIX connection. It is the directory of its acceptor.
+// fixClient authenticates the Logon of one FIX connection. It implements fix.Directory for the
+// connection's acceptor.
 type fixClient struct {
 	*client
 	*Directory
 	fixadapter.Claims
-	sender, target string // as the client gave them, shortened
-	beginString    string // of its session
+	// The fields sender and target are the CompIDs of the client's Logon, cut to compIDShown bytes.
+	sender, target string
+	// beginString is the BeginString (8) of the session's FIX version.
+	beginString string
 }
 
 func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
@@ -43,18 +46,19 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 	return adapter, c
 }
 
-// numbersWereReset returns the Logout for a Logon that continuesOldMarket. A Logon that is outdated
-// for another reason gets it too, but its client has given the connection up.
+// numbersWereReset returns the Logout for a client whose sequence numbers date from before a demo's
+// reset (see continuesOldMarket). Other outdated Logons get the same Logout, which does no harm
+// because their clients have already left.
 func (c *fixClient) numbersWereReset() []byte {
 	c.why = errors.New(book.NumbersWereReset)
 	logon := fmt.Appendf(nil, "8=%s\x0149=%s\x0156=%s\x01", c.beginString, c.sender, c.target)
 	return fixRefusal(c.why, logon, time.Unix(0, c.g.e.on.Wall()))
 }
 
-// Session finds a session by the client's CompIDs, if its client may come from where this
-// connection does.
+// Session returns the settings of the session with the given CompIDs. It returns false if the
+// session is unknown, or does not allow the client's address or certificate.
 func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
-	c.spoke.Store(true)
+	c.sentLogon.Store(true)
 	c.sender, c.target = shortened(sender), shortened(target)
 	entry := c.logons.named(book.FIX, string(sender)+">"+string(target))
 	s := entry.fix
@@ -93,8 +97,9 @@ func (c *fixClient) authenticate(s *fixSession, username, password []byte) bool 
 	})
 }
 
-// fromThisHost tells whether the client runs on the same host. In virtual time all do. A proxy's
-// client never does: "this host" may be the proxy's, or another proxy before it.
+// fromThisHost reports whether the client runs on the replica's host. A simulated client always
+// counts as local. A client behind a proxy never does, because a loopback address in the proxy's
+// header refers to the proxy's host.
 func (c *fixClient) fromThisHost() bool {
 	if c.proxied {
 		return false
@@ -102,18 +107,19 @@ func (c *fixClient) fromThisHost() bool {
 	return !c.from.IsValid() || c.from.IsLoopback() || c.from == admission.AddressOf(c.Socket().LocalAddr())
 }
 
-// compIDShown bounds what is written to the log of a CompID.
+// compIDShown is the maximum number of bytes of a CompID that the server log shows.
 const compIDShown = 64
 
 func shortened(id []byte) string { return string(id[:min(len(id), compIDShown)]) }
 
-// Closed logs a Logon that was refused, unless somebody has only looked whether the port is open.
+// Closed implements eventloop.Owner, and logs a refused Logon. It logs no refusal for a client that
+// only connected and left, as a health check does.
 func (c *fixClient) Closed(reason string, fault error) {
 	c.closed(reason, fault)
 	if fault != nil {
 		c.why = fault
 	}
-	if !c.loggedOn && !c.Abandoned() && (c.spoke.Load() || c.why != nil || reason != fix.ClosedByClient) {
+	if !c.loggedOn && !c.Abandoned() && (c.sentLogon.Load() || c.why != nil || reason != fix.ClosedByClient) {
 		if line := c.refusedLogon(reason); line != nil {
 			line.Str("sender", c.logons.loggedCompID(c.sender)).Str("target", c.logons.loggedCompID(c.target)).
 				Msg("FIX logon refused")

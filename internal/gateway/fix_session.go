@@ -10,18 +10,21 @@ import (
 	"exchange/internal/logon"
 )
 
-// fixSession is a session as its connections need it: the acceptor's settings, and where its client
-// may come from.
+// fixSession holds what a connection needs to know about a FIX session: the acceptor's settings,
+// and the networks and credentials that the session requires.
 type fixSession struct {
 	config      fix.SessionConfig
 	networks    []netip.Prefix
 	certificate string
-	// check tells whether Username and Password are right, and gives the proof of that for the next
-	// leader; last is that of the session's last Logon. nil: everyone is let in.
+	// The function check verifies Username and Password, and returns a password proof (see
+	// logonChecker). The parameter last is the proof of the session's previous Logon. The function
+	// is nil if the session requires neither field.
 	check func(username, password []byte, last book.ClientID, from netip.Addr) (proof book.ClientID, right bool)
 }
 
-// session makes the settings of a session. They have been checked. stored: they are the state's.
+// session builds a fixSession from validated settings and the gateway's defaults. The parameter
+// stored is true if the settings come from the replicated state, and false if they come from the
+// configuration file.
 func (c *Config) session(number uint16, s logon.FIXSession, stored bool, checker *logonChecker) fixSession {
 	g := &c.Gateway
 	version, _ := s.FIXVersion()
@@ -32,7 +35,7 @@ func (c *Config) session(number uint16, s logon.FIXSession, stored bool, checker
 		TradeCapture: s.TradeCapture, Dictionary: s.ClientDictionary(),
 		SendNextExpected: s.NextExpected, MinHeartbeat: heartbeatSeconds(s.HeartbeatMin, g.HeartbeatMin),
 		MaxHeartbeat:      heartbeatSeconds(s.HeartbeatMax, g.HeartbeatMax),
-		SendingTimeWindow: int64(either(s.TimeTolerance, g.SendingTimeTolerance)),
+		SendingTimeWindow: int64(orDefault(s.TimeTolerance, g.SendingTimeTolerance)),
 		MessagesPerSecond: g.MessagesPerSecond, MessageBurst: g.MessageBurst, MaxRefused: g.MaxRefused,
 	}
 	if s.MessagesPerSecond != 0 {
@@ -48,15 +51,15 @@ func (c *Config) session(number uint16, s logon.FIXSession, stored bool, checker
 	return session
 }
 
-// authenticate makes the check of Username and Password. A wrong name costs as much as a wrong
-// password.
+// authenticate returns the function that verifies a session's Username and Password. That function
+// checks the password even if the name is wrong, so that its timing does not reveal the name.
 func authenticate(s logon.FIXSession, stored bool, checker *logonChecker) func(username, password []byte,
 	last book.ClientID, from netip.Addr) (book.ClientID, bool) {
 	username := []byte(s.Username)
 	hash, err := parsePasswordHash(s.PasswordHash, stored)
 	return func(u, p []byte, last book.ClientID, from netip.Addr) (proof book.ClientID, right bool) {
 		named := len(username) == 0 || subtle.ConstantTimeCompare(u, username) == 1
-		if err != nil { // no password is asked for
+		if err != nil { // The session has no password hash, so only the name is checked.
 			return proof, named
 		}
 		proof, right = checker.check(&hash, last, from, p)
@@ -64,7 +67,7 @@ func authenticate(s logon.FIXSession, stored bool, checker *logonChecker) func(u
 	}
 }
 
-// within tells whether the address is in one of the networks; no networks: every address is.
+// within reports whether the address is in one of the networks. An empty list allows every address.
 func within(at netip.Addr, networks []netip.Prefix) bool {
 	if len(networks) == 0 {
 		return true
@@ -77,13 +80,14 @@ func within(at netip.Addr, networks []netip.Prefix) bool {
 	return false
 }
 
-// cancelRule is what cancel on disconnect does to a session's orders.
+// cancelRule holds a session's settings for cancel on disconnect.
 type cancelRule struct {
-	grace                   time.Duration // how long they live without a connection
+	// The field grace is how long the session's orders stay open after a disconnect.
+	grace                   time.Duration
 	sparesGTC, sparesLogout bool
 }
 
-func either(own, general logon.Duration) logon.Duration {
+func orDefault(own, general logon.Duration) logon.Duration {
 	if own != 0 {
 		return own
 	}
@@ -91,5 +95,5 @@ func either(own, general logon.Duration) logon.Duration {
 }
 
 func heartbeatSeconds(own, general logon.Duration) uint16 {
-	return uint16(either(own, general).D().Seconds())
+	return uint16(orDefault(own, general).D().Seconds())
 }

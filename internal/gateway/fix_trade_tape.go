@@ -5,27 +5,34 @@ import (
 	"exchange/fix"
 )
 
-// tapeTrades is how many trades the tape keeps, of all instruments together: 14 MiB.
+// tapeTrades is the number of trades that a tradeTape keeps for all instruments together. They take
+// 14 MiB.
 const tapeTrades = 1 << 18
 
-// tradeTape has the last trades, for FIX subscriptions, which read it with cursors. Trades are
-// numbered from 1, and each instrument's are linked. A cursor is the number of the instrument's
-// last trade that was read, or 0. The loop's own.
+// tradeTape is a ring buffer of the latest trades, which FIX market data subscriptions read. Trades
+// are numbered from 1, and the trades of each instrument form a linked list. A subscription's
+// cursor is the number of the last trade that it has read, or 0. Only the replica's loop uses the
+// tape.
 type tradeTape struct {
-	ring        []tapeEntry
-	count       uint64
-	instruments []instrumentTape // by instrument number
+	ring  []tapeEntry
+	count uint64
+	// This slice is indexed by instrument number.
+	instruments []instrumentTape
 }
 
 type tapeEntry struct {
-	trade      fix.MarketTrade
-	next       uint64 // the instrument's next trade; 0: none yet
+	trade fix.MarketTrade
+	// The field next is the number of the same instrument's next trade, or 0 if there is none yet.
+	next       uint64
 	instrument uint16
 }
 
-// instrumentTape has the numbers of an instrument's trades; 0: there is no such trade.
+// instrumentTape locates one instrument's trades on the tape. Each field is a trade's number, or 0
+// if there is no such trade.
 type instrumentTape struct {
-	dropped, oldest uint64 // the last one that the ring has dropped, and the one after it
+	// The field dropped is the instrument's latest overwritten trade, and oldest is its first trade
+	// that is still stored.
+	dropped, oldest uint64
 	newest          uint64
 }
 
@@ -38,7 +45,7 @@ func (t *tradeTape) of(instrument uint16) *instrumentTape {
 	return &t.instruments[instrument]
 }
 
-// add takes a trade, or its cancel.
+// add appends a trade or a trade cancel. If the tape is full, it overwrites the oldest entry.
 func (t *tradeTape) add(instrument uint16, trade fix.MarketTrade) {
 	t.count++
 	entry := t.at(t.count)
@@ -56,7 +63,8 @@ func (t *tradeTape) add(instrument uint16, trade fix.MarketTrade) {
 	own.newest = t.count
 }
 
-// read is fix.TradeView.Trades.
+// read returns up to n of the instrument's trades after the cursor, and the next cursor. The result
+// kept is false if a trade after the cursor has been overwritten.
 func (t *tradeTape) read(instrument uint16, cursor uint64, n int) (trades []fix.MarketTrade, next uint64, kept bool) {
 	own := t.of(instrument)
 	if cursor < own.dropped {
@@ -72,8 +80,8 @@ func (t *tradeTape) read(instrument uint16, cursor uint64, n int) (trades []fix.
 	return trades, cursor, true
 }
 
-// NoteTrades takes the events of each command that the market has applied. It does nothing before
-// the first FIX subscription to trades.
+// NoteTrades records the trades among an applied command's events, for FIX market data. It does
+// nothing until the first client subscribes to trades.
 func (e *Entry) NoteTrades(events []book.Event) {
 	if e.tape.ring == nil {
 		return
@@ -85,7 +93,10 @@ func (e *Entry) NoteTrades(events []book.Event) {
 		}
 		instrument, trade := ev.Instrument, fix.MarketTradeOf(ev)
 		if m := e.on.Market(); trade.Cancelled && m.Current(instrument) != instrument {
-			old := m.Instrument(instrument) // subscriptions have moved to the new tick and lot
+			// The cancelled trade dates from before a change of the tick or lot size. Subscriptions
+			// now use the instrument's new number, so the values are converted from the old ticks
+			// and lots.
+			old := m.Instrument(instrument)
 			instrument, trade.Price, trade.Qty, trade.InUnits = m.Current(instrument), trade.Price*old.Tick, trade.Qty*old.Lot, true
 		}
 		e.tape.add(instrument, trade)

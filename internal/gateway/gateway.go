@@ -15,39 +15,44 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// protocol is what the FIX and the OUCH gateway differ in.
+// protocol holds the values and functions that differ between the FIX and the OUCH gateway.
 type protocol struct {
-	name string // for the log
-	// adapt makes the adapter of a new client, and the owner of its connection.
+	// The field name is the protocol's name in the server log.
+	name string
+	// The function adapt creates the protocol adapter and the eventloop.Owner for a new client.
 	adapt func(*client) (eventloop.Adapter, eventloop.Owner)
-	// refusal is the answer to a connection that is not let in. With answersLogon it is made of
-	// what the client sent first.
+	// The function refusal builds the message for a refused connection. If answersLogon is true,
+	// the gateway first reads from the client, and passes those bytes as received.
 	refusal      func(why error, received []byte, now time.Time) []byte
 	answersLogon bool
-	// holdsLogins: the protocol itself lets a login wait for a demo's opening, because the demo's
-	// own clients use it. The connections of other protocols wait before they are read.
+	// holdsLogins is true if connections are read even while a demo builds its market, because the
+	// demo's own clients use this protocol. The logins of other clients then wait in awaitOpening.
 	holdsLogins bool
 }
 
-// gateway has the ports of one protocol and the clients that came through them. The ports refuse
-// connections unless this replica serves (port.go).
+// gateway holds the ports and the connected clients of one protocol. The ports refuse connections
+// while this replica is not serving (port.go).
 type gateway struct {
 	protocol
-	e        *Entry
-	ports    []*orderPort // the plain one, then the one with TLS; this member may have none
-	rings    net.Listener // nil: gateway.rings is not set
-	door     *admission.Door
-	failures guesses
+	e *Entry
+	// The field ports holds the plain port and then the TLS port, each only if it is configured.
+	ports []*orderPort
+	// The field rings accepts shared-memory clients. It is nil unless gateway.rings is set.
+	rings    net.Listener
+	limiter  *admission.Door
+	failures logonFailures
 
-	mu      sync.Mutex
-	clients map[*client]struct{} // at most Gateway.MaxConnections, and those that are giving way
+	mu sync.Mutex
+	// The field clients holds at most Gateway.MaxConnections clients, plus evicted clients that are
+	// still closing.
+	clients map[*client]struct{}
 }
 
 func newGateway(e *Entry, p protocol) *gateway {
-	return &gateway{protocol: p, e: e, door: door(&e.cfg.Gateway), clients: map[*client]struct{}{}}
+	return &gateway{protocol: p, e: e, limiter: newLimiter(&e.cfg.Gateway), clients: map[*client]struct{}{}}
 }
 
-// ProxyRefused is the log's message about a proxy's connection without a valid header.
+// ProxyRefused is the log message for a connection from a proxy that lacks a valid PROXY header.
 const ProxyRefused = "connection refused: an address in access.proxy_networks must use the PROXY protocol"
 
 func (g *gateway) accept(p *orderPort) {
@@ -67,7 +72,7 @@ func (g *gateway) acceptFrom(l net.Listener, p *orderPort) {
 				return
 			}
 			g.e.on.Log.Warn().Err(err).Msg(g.name + " port: accept")
-			// out of descriptors, most likely: give some back first
+			// The process has probably run out of file descriptors, so wait for some to be closed.
 			time.Sleep(10 * time.Millisecond)
 			continue
 		}
@@ -81,8 +86,8 @@ func (g *gateway) acceptFrom(l net.Listener, p *orderPort) {
 	}
 }
 
-// admit makes a client of a socket. It closes the socket and returns nil if this replica does not
-// serve, or if there are too many clients.
+// admit creates the client for an accepted socket. It closes the socket and returns nil if this
+// replica is not serving, or if the method enter refuses the connection.
 func (g *gateway) admit(socket net.Conn, p *orderPort) *client {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -100,7 +105,7 @@ func (g *gateway) admit(socket net.Conn, p *orderPort) *client {
 		g.refuse(socket, p, why)
 		return nil
 	}
-	c := &client{g: g, came: g.e.on.Monotonic(), from: admission.AddressOf(socket.RemoteAddr())}
+	c := &client{g: g, acceptedAt: g.e.on.Monotonic(), from: admission.AddressOf(socket.RemoteAddr())}
 	_, c.proxied = socket.(*proxied.Conn)
 	g.e.loops.Connect(socket, p.secure, func(conn *eventloop.Conn) (eventloop.Adapter, eventloop.Owner) {
 		c.Conn = conn
@@ -110,8 +115,9 @@ func (g *gateway) admit(socket net.Conn, p *orderPort) *client {
 	return c
 }
 
-// disconnectAll ends every connection without a message: clients go to another replica and continue
-// in sequence. No Disconnect is submitted: the sessions have gateway.reconnect_grace to come back.
+// disconnectAll resets every connection without sending a message, so that the clients continue
+// their sessions at another replica. It submits no Disconnect commands, because the clients have
+// the time gateway.reconnect_grace to reconnect.
 func (g *gateway) disconnectAll(reason string) { g.endAll(reason, (*client).Reset) }
 
 func (g *gateway) endAll(reason string, end func(*client)) {
@@ -120,7 +126,7 @@ func (g *gateway) endAll(reason string, end func(*client)) {
 	}
 }
 
-// each calls f, which must not wait, for all clients, and returns how many there are.
+// each calls f for every client, and returns the number of clients. The function f must not block.
 func (g *gateway) each(f func(*client)) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -137,43 +143,58 @@ func (g *gateway) close() {
 	if g.rings != nil {
 		g.rings.Close()
 	}
-	g.endAll("the replica stops", (*client).giveWay)
+	g.endAll("the replica stops", (*client).evict)
 }
 
-// client is a connection of either protocol as its gateway knows it.
+// client is the gateway's state for one FIX or OUCH connection.
 type client struct {
 	*eventloop.Conn
-	g       *gateway
-	from    netip.Addr
-	proxied bool         // from is what a proxy has said
-	came    int64        // monotonic ns
-	spoke   atomic.Bool  // its logon has come
-	suspect atomic.Bool  // that logon has failed, or is delayed after failures
-	left    atomic.Bool  // it is not counted at the door any more
-	barrier atomic.Int64 // that its login has sent; 0: none
+	g    *gateway
+	from netip.Addr
+	// The field proxied is true if the client's address was taken from a PROXY header.
+	proxied bool
+	// acceptedAt is the time at which the connection was admitted, in monotonic ns.
+	acceptedAt int64
+	// sentLogon is true once the client's logon has been read.
+	sentLogon atomic.Bool
+	// The field suspect is true if the logon has failed, or is being delayed because of earlier
+	// failures.
+	suspect atomic.Bool
+	// The field left is true once the connection no longer counts towards the connection limits.
+	left atomic.Bool
+	// The field barrier is the send time of the login's barrier (barrier.go), or 0 if it has sent
+	// none.
+	barrier atomic.Int64
 
-	// These change only during the connection's steps.
-	session  uint16 // that its logon is for, 0: none
+	// The remaining fields change only during a step of the connection (see package eventloop).
+
+	// The field session is the number of the session that the logon names, or 0 if that is not
+	// known.
+	session  uint16
 	loggedOn bool
-	// logonsBefore is Entry.decidedLogons when its logon came.
+	// logonsBefore is the value that Entry.appliedLogons had when the client's logon arrived.
 	logonsBefore uint32
-	// logonRead is when its logon was read, monotonic ns. logonAge is how long the logon had been
-	// in the socket by then, ns.
+	// logonRead is the time at which the logon was read, in monotonic ns. logonAge is how long the
+	// logon had waited in the socket by then, in ns.
 	logonRead, logonAge int64
-	stamped             bool  // it has submitted a Logon command
-	why                 error // what the gateway found wrong with the logon; nil: nothing
+	// The field stamped is true once Stamp has been called for a Logon command of this connection.
+	stamped bool
+	// The field why is the gateway's reason for refusing the logon, or nil.
+	why error
 }
 
-// beginLogon notes the session that the logon is for: it is not absent during the check.
+// beginLogon records which session the client's logon names, and marks the logon as pending. The
+// session's grace period then cannot expire while the credentials are being checked.
 func (c *client) beginLogon(entry *logonEntry) {
-	c.session, c.logonsBefore = entry.number, c.g.e.decidedLogons(entry.number).Load()
+	c.session, c.logonsBefore = entry.number, c.g.e.appliedLogons(entry.number).Load()
 	c.Credentials = entry.credentials()
 	c.logonAge = int64(c.InputAge())
 	c.logonRead = c.g.e.on.Monotonic()
 	c.g.e.logons.begin(c, c.logonRead)
 }
 
-// checked runs the check of an account's credentials, which waits after failed logons.
+// checked calls check after any delay that earlier failed logons require. It reports whether the
+// logon may proceed.
 func (c *client) checked(account string, check func() bool) (right bool) {
 	right, c.why = c.g.failures.of(c.session != 0).checked(account, c.from, c.g.e.on.Monotonic, func(delay time.Duration) {
 		c.suspect.Store(true)
@@ -182,27 +203,29 @@ func (c *client) checked(account string, check func() bool) (right bool) {
 	c.suspect.Store(!right)
 	// A check may take seconds. A client that has given up meanwhile and logged on at another
 	// replica must not lose that connection, or its sequence numbers, to its own older logon.
-	if right && c.g.e.decidedLogons(c.session).Load() != c.logonsBefore && c.HungUp() {
+	if right && c.g.e.appliedLogons(c.session).Load() != c.logonsBefore && c.HungUp() {
 		c.Abandon()
 		return false
 	}
 	return right
 }
 
-// LoggedOn is that of an eventloop.Owner.
+// LoggedOn implements eventloop.Owner. It records that the client's logon is no longer pending.
 func (c *client) LoggedOn() {
 	c.loggedOn = true
 	c.g.e.logons.end(c)
 }
 
-// closed is the part of eventloop.Owner.Closed that both protocols have.
+// closed ends the client's pending logon and logs the close. The Closed methods of both protocols
+// call it.
 func (c *client) closed(reason string, fault error) {
 	c.g.e.logons.end(c)
 	c.logRingFault(fault)
 	c.g.e.on.Log.Debug().Uint16("session", c.session).Str("reason", reason).Msg(c.g.name + " connection closed")
 }
 
-// refusedLogon begins the log line about a refused logon.
+// refusedLogon starts the log line for a refused logon, and prefers c.why to the given reason. It
+// returns nil if too many refusals have been logged in this second.
 func (c *client) refusedLogon(reason string) *zerolog.Event {
 	if c.why != nil {
 		reason = c.why.Error()
@@ -210,7 +233,7 @@ func (c *client) refusedLogon(reason string) *zerolog.Event {
 	return c.g.e.logRefusal(c.from, reason)
 }
 
-// Ended is that of an eventloop.Owner.
+// Ended implements eventloop.Owner. It removes the client from the gateway.
 func (c *client) Ended() {
 	c.g.e.logons.end(c)
 	c.leave()
@@ -219,20 +242,20 @@ func (c *client) Ended() {
 	delete(c.g.clients, c)
 }
 
-func (c *client) expendable() (since int64, is bool) {
-	return c.came, (!c.spoke.Load() || c.suspect.Load()) && !c.left.Load()
+func (c *client) mayEvict() (since int64, is bool) {
+	return c.acceptedAt, (!c.sentLogon.Load() || c.suspect.Load()) && !c.left.Load()
 }
 
 func (c *client) remote() net.Addr { return c.Socket().RemoteAddr() }
 
-func (c *client) giveWay() {
+func (c *client) evict() {
 	c.leave()
 	c.Abandon()
 }
 
-// leave counts the connection out, once.
+// leave stops counting the connection towards the connection limits. Further calls do nothing.
 func (c *client) leave() {
 	if !c.left.Swap(true) {
-		c.g.door.Leave(c.remote())
+		c.g.limiter.Leave(c.remote())
 	}
 }

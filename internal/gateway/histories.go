@@ -5,20 +5,24 @@ import (
 	"time"
 )
 
-// History is a part of the log that was written after a restore or a recovery.
+// History describes the part of the log that begins at a restore, a forced recovery or a takeover.
 type History struct {
-	First  uint64 // index of its first command
-	Suffix string // of its ExecIDs
-	// FirstMatch is its first match number; 0: an older program has begun the history, and has
-	// given it no TradeReportIDs and no sequences of its own.
+	// First is the index of the history's first command.
+	First uint64
+	// Suffix is appended to the history's ExecIDs, so that they differ from those of lost commands.
+	Suffix string
+	// FirstMatch is the history's first match number. It is 0 if an older release began the
+	// history. Such a history has no effect on MatchSuffix and SequenceBase.
 	FirstMatch uint64
 	Began      time.Time
 }
 
-// SetHistories publishes the histories of the log, the oldest first. The loop's.
+// SetHistories publishes the log's histories, which must be sorted with the oldest first. Only the
+// replica's loop may call it.
 func (d *Directory) SetHistories(all []History) { d.histories.Store(&all) }
 
-// ExecIDSuffix is that of the history which has the command (fix.HistoryTable).
+// ExecIDSuffix returns the Suffix of the history that contains the command with the given index. It
+// implements fix.HistoryTable.
 func (d *Directory) ExecIDSuffix(index uint64) string {
 	if all := d.histories.Load(); all != nil {
 		for _, h := range slices.Backward(*all) {
@@ -30,18 +34,20 @@ func (d *Directory) ExecIDSuffix(index uint64) string {
 	return ""
 }
 
-// MatchSuffix is the ExecIDSuffix of the history which has a trade.
+// MatchSuffix returns the Suffix of the history that contains the trade with the given match
+// number.
 func (d *Directory) MatchSuffix(match uint64) string {
 	return d.newestHistory(func(h *History) bool { return h.FirstMatch <= match }).Suffix
 }
 
-// SequenceBase is added to the sequences of the channel user that follow from a command. It is the
-// beginning of the command's history in µs, so a sequence of a lost history never comes again.
+// SequenceBase returns the offset that the WebSocket channel "user" adds to the sequence numbers of
+// a command's messages. The offset is the start time of the command's history in µs, so that
+// sequence numbers which were lost in a restore are never reused.
 func (d *Directory) SequenceBase(index uint64) uint64 {
 	return d.newestHistory(func(h *History) bool { return h.First <= index }).sequenceBase()
 }
 
-// BaseOfSequence returns the highest SequenceBase that is not above a sequence.
+// BaseOfSequence returns the highest SequenceBase that does not exceed the given sequence number.
 func (d *Directory) BaseOfSequence(sequence uint64) uint64 {
 	return d.newestHistory(func(h *History) bool { return h.sequenceBase() <= sequence }).sequenceBase()
 }
@@ -53,7 +59,8 @@ func (h History) sequenceBase() uint64 {
 	return uint64(h.Began.UnixMicro()) &^ 1
 }
 
-// newestHistory returns the last history with a FirstMatch that fits; the zero value: none does.
+// newestHistory returns the newest history that has a FirstMatch and for which fits returns true.
+// It returns the zero History if there is none.
 func (d *Directory) newestHistory(fits func(*History) bool) History {
 	if all := d.histories.Load(); all != nil {
 		for i := len(*all) - 1; i >= 0; i-- {
@@ -62,7 +69,7 @@ func (d *Directory) newestHistory(fits func(*History) bool) History {
 			}
 		}
 	}
-	// The market after a demo's reset has no marks in its log, but needs sequences of its own too.
+	// A demo's reset records no history in the log, but must not reuse sequence numbers either.
 	first := History{FirstMatch: 1, Began: time.UnixMicro(d.cfg.ResetAt)}
 	if d.cfg.ResetAt != 0 && fits(&first) {
 		return first

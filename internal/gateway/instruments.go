@@ -10,8 +10,8 @@ import (
 	"exchange/ouch"
 )
 
-// instruments is what the gateways know of the market's instruments. The loop changes one entry at
-// a time, and connections read without a lock.
+// instruments is the connections' copy of the market's instruments. The replica's loop replaces one
+// entry at a time, and connections read the entries without a lock.
 type instruments struct {
 	byNumber             [1 << 16]atomic.Pointer[instrument]
 	byName, byFeedSymbol nameIndex
@@ -19,7 +19,8 @@ type instruments struct {
 	hasDecimals          atomic.Bool
 }
 
-// instrument is one number of the book. It is never changed.
+// instrument describes one instrument in the forms that the protocols need. It is never modified
+// after it has been published.
 type instrument struct {
 	fix     fix.Instrument
 	ouch    ouch.Instrument
@@ -31,8 +32,8 @@ type instrument struct {
 func nameOf(in *instrument) string       { return in.fix.Symbol }
 func feedSymbolOf(in *instrument) string { return in.terms.OnFeed() }
 
-// nameIndex is a hash table of instrument numbers. A change replaces one bucket, so its cost does
-// not grow with the market.
+// nameIndex is a hash table from names to instrument numbers. A change copies only one bucket, so
+// it stays cheap in a market with many instruments.
 type nameIndex [1 << 12]atomic.Pointer[[]uint16]
 
 func (x *nameIndex) bucket(name []byte) *atomic.Pointer[[]uint16] {
@@ -54,7 +55,8 @@ func (t *instruments) find(x *nameIndex, name []byte, of func(*instrument) strin
 	return nil
 }
 
-// index lets a name lead to an instrument, unless a listed one has taken the name of a removed one.
+// index maps the instrument's name to its number in x. It does nothing if the name now belongs to
+// another listed instrument, which can happen after an instrument was removed.
 func (t *instruments) index(x *nameIndex, in *instrument, of func(*instrument) string, m *book.Market) {
 	name, numbers := of(in), []uint16{in.fix.Number}
 	if other, listed := m.InstrumentBySymbol(name); listed && other != in.fix.Number {
@@ -69,7 +71,8 @@ func (t *instruments) index(x *nameIndex, in *instrument, of func(*instrument) s
 	bucket.Store(&numbers)
 }
 
-// FollowInstrument takes over what the market has under a number. The loop's.
+// FollowInstrument copies a new or changed instrument from the market into the directory. Only the
+// replica's loop may call it.
 func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
 	t, entry, newest := &d.instruments, m.InstrumentEntry(number), m.Current(number) == number
 	terms, removed := listing.Of(entry.InstrumentSpec), entry.Retired && newest
@@ -96,14 +99,15 @@ func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
 	t.revision.Add(1)
 }
 
-// FollowInstruments takes over all instruments of a market that was restored. The loop's.
+// FollowInstruments copies all instruments of a restored market into the directory. Only the
+// replica's loop may call it.
 func (d *Directory) FollowInstruments(m *book.Market) {
 	for number := range m.NumInstruments() {
 		d.FollowInstrument(m, uint16(number+1))
 	}
 }
 
-// Instrument finds an instrument by its name, also a removed one.
+// Instrument looks up an instrument by its name. It also finds removed instruments.
 func (d *Directory) Instrument(symbol []byte) (fix.Instrument, bool) {
 	if in := d.instruments.find(&d.instruments.byName, symbol, nameOf); in != nil {
 		return in.fix, true
@@ -111,7 +115,8 @@ func (d *Directory) Instrument(symbol []byte) (fix.Instrument, bool) {
 	return fix.Instrument{}, false
 }
 
-// InstrumentByNumber finds an instrument by its number.
+// InstrumentByNumber returns the FIX description of an instrument, or false if the number is
+// unknown.
 func (d *Directory) InstrumentByNumber(number uint16) (fix.Instrument, bool) {
 	if in := d.instruments.byNumber[number].Load(); in != nil {
 		return in.fix, true
@@ -119,7 +124,8 @@ func (d *Directory) InstrumentByNumber(number uint16) (fix.Instrument, bool) {
 	return fix.Instrument{}, false
 }
 
-// Terms gives the terms of an instrument's number, and whether the instrument was removed.
+// Terms returns an instrument's listing terms, and reports whether the instrument was removed. The
+// result known is false if no instrument has the number.
 func (d *Directory) Terms(number uint16) (_ listing.Terms, removed, known bool) {
 	if in := d.instruments.byNumber[number].Load(); in != nil {
 		return in.terms, in.fix.Removed, true
@@ -127,10 +133,12 @@ func (d *Directory) Terms(number uint16) (_ listing.Terms, removed, known bool) 
 	return listing.Terms{}, false, false
 }
 
-// ListingRevision changes after an instrument was listed, changed or removed.
+// ListingRevision returns a counter that rises whenever an instrument is listed, changed or
+// removed.
 func (d *Directory) ListingRevision() uint64 { return d.instruments.revision.Load() }
 
-// Listing gives the other names of an instrument.
+// Listing returns an instrument's descriptive fields for FIX, such as its currencies. It returns
+// the zero value if the number is unknown.
 func (d *Directory) Listing(number uint16) fix.Listing {
 	if in := d.instruments.byNumber[number].Load(); in != nil {
 		return in.listing
@@ -142,7 +150,8 @@ func (d *Directory) onFeed(symbol []byte) *instrument {
 	return d.instruments.find(&d.instruments.byFeedSymbol, symbol, feedSymbolOf)
 }
 
-// TermsOnFeed gives the present terms of the instrument with a feed symbol; none if it is unknown.
+// TermsOnFeed returns the current listing terms of the instrument with the given feed symbol, or
+// the zero value if the symbol is unknown.
 func (d *Directory) TermsOnFeed(symbol string) listing.Terms {
 	if in := d.onFeed([]byte(symbol)); in != nil {
 		return in.terms
@@ -150,7 +159,8 @@ func (d *Directory) TermsOnFeed(symbol string) listing.Terms {
 	return listing.Terms{}
 }
 
-// MaxQtyOnFeed gives the max_qty of the instrument with a feed symbol; 0 if it has none.
+// MaxQtyOnFeed returns the setting max_qty of the instrument with the given feed symbol. It returns
+// 0 if the symbol is unknown or the instrument has no such limit.
 func (d *Directory) MaxQtyOnFeed(symbol string) int64 {
 	if in := d.onFeed([]byte(symbol)); in != nil {
 		return in.maxQty
@@ -158,7 +168,7 @@ func (d *Directory) MaxQtyOnFeed(symbol string) int64 {
 	return 0
 }
 
-// Instrument finds an instrument by its feed symbol, which may be padded with NULs too.
+// Instrument looks up an instrument by its feed symbol, which may be padded with spaces or NULs.
 func (c *ouchClient) Instrument(symbol ouch.Symbol) (ouch.Instrument, bool) {
 	if in := c.d.onFeed(ouch.Trim(symbol[:])); in != nil {
 		return in.ouch, true
@@ -166,7 +176,8 @@ func (c *ouchClient) Instrument(symbol ouch.Symbol) (ouch.Instrument, bool) {
 	return ouch.Instrument{}, false
 }
 
-// InstrumentByNumber finds an instrument by its number.
+// InstrumentByNumber returns the OUCH description of an instrument, or false if the number is
+// unknown.
 func (c *ouchClient) InstrumentByNumber(number uint16) (ouch.Instrument, bool) {
 	if in := c.d.instruments.byNumber[number].Load(); in != nil {
 		return in.ouch, true
@@ -174,7 +185,8 @@ func (c *ouchClient) InstrumentByNumber(number uint16) (ouch.Instrument, bool) {
 	return ouch.Instrument{}, false
 }
 
-// HasDecimals tells whether an instrument, or for 0 any, has other decimals than shares.
+// HasDecimals reports whether an instrument's prices or quantities use a non-default number of
+// decimal places. For number 0, it reports whether any instrument does.
 func (c *ouchClient) HasDecimals(number uint16) bool {
 	if in := c.d.instruments.byNumber[number].Load(); in != nil {
 		return in.fix.Decimals.WithFee(0) != 0

@@ -12,51 +12,58 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// logons are the FIX sessions and OUCH accounts that may log on. They follow the state that this
-// replica has applied. Where the state has no settings for a session, the replica's file has them.
+// logons holds the FIX sessions and OUCH accounts that may log on. Their settings come from the
+// replicated state, or from the configuration file if the state has no settings for a session.
 //
-// The loop replaces single entries, and any goroutine reads them. A connection keeps the entry of
-// its logon, so a change delays and disconnects nobody.
+// The replica's loop replaces single entries, and any goroutine may read them. A connection keeps
+// the settings with which it logged on, so replacing an entry delays and disconnects no client.
 type logons struct {
 	byNumber [reports.MaxSessions]atomic.Pointer[logonEntry]
-	byName   sync.Map // logonKey to *logonEntry, without those that are refused
+	// byName maps a logonKey to its *logonEntry. It omits the sessions that cannot log on.
+	byName sync.Map
 
-	// streams names the streams of OUCH accounts, except those that have a name in ownStreams.
+	// The field streams is the SoupBinTCP session id of all OUCH accounts that have no id in
+	// ownStreams.
 	streams    atomic.Pointer[soupbin.Session]
 	ownStreams [reports.MaxSessions]atomic.Pointer[soupbin.Session]
 
-	// The file's, by name. Of the loop alone.
+	// These maps hold the sessions and accounts of the configuration file, by name. Only the
+	// replica's loop uses them.
 	sessions map[string]logon.FIXSession
 	accounts map[string]logon.OUCHAccount
 }
 
-// logonEntry is one session or account. It is never changed.
+// logonEntry describes one session or account. It is never modified after it has been published.
 type logonEntry struct {
 	storedLogon
 	number uint16
-	fix    *fixSession // nil unless it may log on over FIX
-	ouch   *ouchLogin  // likewise
+	// The field fix is nil unless the session may log on over FIX.
+	fix *fixSession
+	// The field ouch is nil unless the account may log in over OUCH.
+	ouch   *ouchLogin
 	cancel cancelRule
 }
 
-// storedLogon is what the state has of a session or account.
+// storedLogon holds the values of a session or account that come from the replicated state.
 type storedLogon struct {
-	name        string
-	protocol    book.Protocol
-	flags       uint8
-	settings    string // empty: the file's hold
+	name     string
+	protocol book.Protocol
+	flags    uint8
+	// If settings is empty, the settings in the configuration file apply.
+	settings    string
 	retired     bool
 	participant string
-	// ownerReplaced: the participant's name has gone to a new person.
+	// ownerReplaced is true if the participant's name has since been given to a different owner.
 	ownerReplaced bool
 }
 
-// credentials is the book.Command.Credentials of a client that was checked against this entry.
+// credentials returns a fingerprint of the entry for book.Command.Credentials. The market uses it
+// to detect that a logon was checked against outdated settings.
 func (l *storedLogon) credentials() int64 {
 	return book.SessionSpec{Name: l.name, Participant: l.participant, Settings: l.settings}.Credentials()
 }
 
-// logonKey is a name as it is looked up: the case of an OUCH user name does not count.
+// logonKey returns the key of a name in logons.byName. OUCH user names are case-insensitive.
 func logonKey(protocol book.Protocol, name string) string {
 	if protocol == book.OUCH {
 		return strings.ToUpper(name)
@@ -64,7 +71,8 @@ func logonKey(protocol book.Protocol, name string) string {
 	return name
 }
 
-// named finds a session or account that may log on. The empty logon stands for all others.
+// named returns the session or account with the given name. It returns an empty entry, never nil,
+// if the name is unknown or may not log on.
 func (l *logons) named(protocol book.Protocol, name string) *logonEntry {
 	if found, ok := l.byName.Load(logonKey(protocol, name)); ok {
 		return found.(*logonEntry)
@@ -72,7 +80,8 @@ func (l *logons) named(protocol book.Protocol, name string) *logonEntry {
 	return new(logonEntry)
 }
 
-// FollowLogon takes over a session or account of a market, if it is new or has changed. The loop's.
+// FollowLogon copies a new or changed session or account from the market into the directory. Only
+// the replica's loop may call it.
 func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 	e := m.SessionEntry(number)
 	if d.inbox != nil && !planted.Bug("the inbox is first in, first out") {
@@ -91,8 +100,9 @@ func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 	}
 }
 
-// Readmit takes the sessions and accounts of another file, for those that have no settings in the
-// state. Those that are logged on stay. The loop's.
+// Readmit replaces the sessions and accounts that come from the configuration file. Their settings
+// apply only where the replicated state has none. Clients that are logged on stay connected. Only
+// the replica's loop may call Readmit.
 func (d *Directory) Readmit(sessions []logon.FIXSession, accounts []logon.OUCHAccount) {
 	l := &d.logons
 	l.sessions, l.accounts = map[string]logon.FIXSession{}, map[string]logon.OUCHAccount{}
@@ -109,7 +119,8 @@ func (d *Directory) Readmit(sessions []logon.FIXSession, accounts []logon.OUCHAc
 	}
 }
 
-// publish replaces the entry of a session number. A name that stays can be found all the time.
+// publish replaces the entry of a session number. It adds the new entry before it removes the old
+// entry, so that a concurrent lookup of an unchanged name always succeeds.
 func (d *Directory) publish(number uint16, stored storedLogon) {
 	l, next := &d.logons, &logonEntry{storedLogon: stored, number: number}
 	if err := d.configure(next); err != nil {
@@ -123,8 +134,8 @@ func (d *Directory) publish(number uint16, stored storedLogon) {
 	}
 }
 
-// configure gives an entry the settings of the state, or else those of the file. Without any it
-// cannot log on.
+// configure fills an entry with its settings from the replicated state, or else from the
+// configuration file. A session that has settings in neither place cannot log on.
 func (d *Directory) configure(l *logonEntry) (err error) {
 	l.cancel.grace = d.cfg.Gateway.CancelGrace.D()
 	stored := l.settings != ""
@@ -145,13 +156,13 @@ func (d *Directory) configure(l *logonEntry) (err error) {
 		}
 		if (stored || inFile) && err == nil {
 			l.fix = new(d.cfg.session(l.number, s, stored, d.checker))
-			l.cancel = cancelRule{either(s.CancelGrace, d.cfg.Gateway.CancelGrace).D(), s.CancelSparesGTC, s.CancelSparesLogout}
+			l.cancel = cancelRule{orDefault(s.CancelGrace, d.cfg.Gateway.CancelGrace).D(), s.CancelSparesGTC, s.CancelSparesLogout}
 		}
 	}
 	return err
 }
 
-// cancelRule is that of a session as it is now.
+// cancelRule returns the session's current settings for cancel on disconnect.
 func (d *Directory) cancelRule(number uint16) cancelRule {
 	if l := d.logons.byNumber[number].Load(); l != nil {
 		return l.cancel
@@ -159,12 +170,12 @@ func (d *Directory) cancelRule(number uint16) cancelRule {
 	return cancelRule{grace: d.cfg.Gateway.CancelGrace.D()}
 }
 
-// NameStreams names the streams of all accounts after a session of the feed: their numbers have
-// begun at 1. The loop's.
+// NameStreams sets the SoupBinTCP session id of all OUCH accounts, after their sequence numbers
+// have restarted at 1. Only the replica's loop may call it.
 func (d *Directory) NameStreams(session string) {
 	stream, err := soupbin.MakeSession(session)
 	if err != nil {
-		return // no leader proposes such a name
+		return // A leader never proposes an invalid session id.
 	}
 	d.logons.streams.Store(&stream)
 	for n := range d.logons.ownStreams {
@@ -172,14 +183,14 @@ func (d *Directory) NameStreams(session string) {
 	}
 }
 
-// NameStream is NameStreams for one session.
+// NameStream sets the SoupBinTCP session id of one OUCH account.
 func (d *Directory) NameStream(number uint16, session string) {
 	if stream, err := soupbin.MakeSession(session); err == nil {
 		d.logons.ownStreams[number].Store(&stream)
 	}
 }
 
-// stream is the name of an account's present stream.
+// stream returns the current SoupBinTCP session id of an OUCH account.
 func (l *logons) stream(number uint16) soupbin.Session {
 	if own := l.ownStreams[number].Load(); own != nil {
 		return *own

@@ -7,23 +7,26 @@ import (
 	"exchange/fix"
 )
 
-// A mass status is answered in one turn of the loop, in which all other clients wait. So each
-// participant has a share of reports: statusBurst at once, and one for each statusEvery after that.
-// That is about a hundredth of the loop's time.
+// The market answers a mass status request in one turn of the replica's loop, while all other
+// clients wait. So each participant's status reports are rate-limited, to a burst of statusBurst
+// and then one report per statusEvery. That rate takes about 1 % of the loop's time.
 const (
 	statusBurst = 50_000
 	statusEvery = int64(100 * time.Microsecond)
-	// To pass over so many orders of others takes as long as one report.
+	// ordersPerReport is the number of orders that the market can skip in the time that it needs
+	// for one status report.
 	ordersPerReport = 2_000
 	beyondShare     = "Mass status exceeded: 50,000 orders at once, then 10,000 a second"
 	notUpgraded     = "not supported until all replicas are upgraded"
 )
 
-// statusShares is by participant until when its share is used, monotonic ns. The loop's.
+// statusShares is the rate limiter for mass status requests. It maps a participant to the time at
+// which its full burst is available again, in monotonic ns. Only the replica's loop uses it.
 type statusShares map[uint16]int64
 
-// take counts a request of a session with so many open orders, among so many of all; false: it is
-// beyond the share.
+// take charges a mass status request to the participant, or returns false if the request exceeds
+// the rate limit. The parameter open is the number of orders to report, and all is the number of
+// orders to scan.
 func (s statusShares) take(participant uint16, open, all int, now int64) bool {
 	until := max(s[participant], now) + int64(open)*statusEvery
 	if until-now > statusBurst*statusEvery {
@@ -33,8 +36,8 @@ func (s statusShares) take(participant uint16, open, all int, now int64) bool {
 	return true
 }
 
-// admitStatus has a request for a status refused that the rules in force cannot answer, and a mass
-// status that is beyond its participant's share.
+// admitStatus marks a status request for rejection if the cluster version does not support it, or
+// if it is a mass status request that exceeds its participant's rate limit.
 func (e *Entry) admitStatus(c *book.Command) {
 	m := e.on.Market()
 	switch {

@@ -12,26 +12,31 @@ import (
 	"exchange/internal/logon"
 )
 
-// Operators checks their logins, with the same delays after failures as those of clients.
+// Operators authenticates the exchange's operators. Failed logins cause the same delays as the
+// failed logons of clients.
 type Operators struct {
-	texts     atomic.Pointer[map[string]string] // by name; see Operator.Text
+	// The field texts maps an operator's name to its settings, in the format of
+	// logon.Operator.Text.
+	texts     atomic.Pointer[map[string]string]
 	checker   *logonChecker
-	failures  guesses
+	failures  logonFailures
 	monotonic func() int64
 }
 
-// ErrLogin: name or password is wrong.
+// ErrLogin is the error that Login returns for a wrong name or password.
 var ErrLogin = errors.New("name or password is wrong")
 
-// NewOperators admits operators of a file that were checked.
+// NewOperators returns an Operators that accepts the given operators from the configuration file.
+// The caller must have validated their settings.
 func NewOperators(all []logon.Operator, monotonic func() int64) *Operators {
 	o := &Operators{checker: newLogonChecker(), monotonic: monotonic}
 	o.Admit(nil, all)
 	return o
 }
 
-// Admit replaces the operators with those of the state and of a file. Where both have a name, the
-// state's password counts. Delays after failed logins stay.
+// Admit replaces the set of operators with those of the replicated state and the configuration
+// file. If a name is in both, the state's settings apply. Delays from earlier failed logins stay in
+// effect.
 func (o *Operators) Admit(stored []book.OperatorSpec, file []logon.Operator) {
 	texts := map[string]string{}
 	for _, operator := range file {
@@ -43,8 +48,9 @@ func (o *Operators) Admit(stored []book.OperatorSpec, file []logon.Operator) {
 	o.texts.Store(&texts)
 }
 
-// operatorHash returns the hash of an operator's password. For an unknown name it is another
-// operator's, so that the name costs as much as a wrong password; nil: there is none.
+// operatorHash returns the hash of an operator's password. For an unknown name it returns another
+// operator's hash, so that the time of the check does not reveal which names exist. It returns nil
+// if there are no valid settings to take a hash from.
 func operatorHash(texts map[string]string, name string) (_ *passwordHash, known bool) {
 	text, known := texts[name]
 	if !known {
@@ -60,8 +66,8 @@ func operatorHash(texts map[string]string, name string) (_ *passwordHash, known 
 	return &hash, known
 }
 
-// OperatorCredentials is a fingerprint of an operator's settings, which changes with the password.
-// It is 0 only for empty settings.
+// OperatorCredentials returns a fingerprint of an operator's settings, which changes with the
+// password. It is 0 only for empty settings.
 func OperatorCredentials(settings string) uint64 {
 	if settings == "" {
 		return 0
@@ -70,20 +76,22 @@ func OperatorCredentials(settings string) uint64 {
 	return binary.LittleEndian.Uint64(sum[:]) | 1
 }
 
-// Credentials returns the OperatorCredentials of a name; 0: there is no such operator.
+// Credentials returns the OperatorCredentials of the named operator, or 0 if there is no such
+// operator.
 func (o *Operators) Credentials(name string) uint64 {
 	return OperatorCredentials((*o.texts.Load())[name])
 }
 
-// Role returns the role of a login; false: the operator's settings have changed since.
+// Role returns the role of an operator who has logged in. It returns false if the operator's
+// settings have changed since Login returned the given credentials.
 func (o *Operators) Role(name string, credentials uint64) (logon.Role, bool) {
 	text := (*o.texts.Load())[name]
 	operator, err := logon.ParseOperator(name, text)
 	return operator.Role, err == nil && OperatorCredentials(text) == credentials
 }
 
-// Login checks a name and a password, and returns the OperatorCredentials that it went by. It may
-// take some seconds after failures.
+// Login checks a name and a password, and returns the OperatorCredentials of the settings that it
+// checked them against. After failed logins, it may block for several seconds.
 func (o *Operators) Login(name, password string, from netip.Addr) (credentials uint64, err error) {
 	texts := *o.texts.Load()
 	hash, known := operatorHash(texts, name)
@@ -100,5 +108,5 @@ func (o *Operators) Login(name, password string, from netip.Addr) (credentials u
 	return OperatorCredentials(texts[name]), why
 }
 
-// Failed is how many logins were refused.
+// Failed returns the number of refused logins.
 func (o *Operators) Failed() uint64 { return o.failures.count() }

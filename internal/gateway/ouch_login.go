@@ -14,17 +14,18 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// ouchLogin is an account and what its login must be.
+// ouchLogin holds an OUCH account and the credentials that its login must present.
 type ouchLogin struct {
 	username, password, certificate string
-	hash                            *passwordHash // nil: the password is known
-	account                         ouch.Account
+	// The field hash is nil if the account's password is configured in plain text.
+	hash    *passwordHash
+	account ouch.Account
 }
 
-// is tells whether the login has the account's password, and gives the proof of that for the next
-// leader. A hash is of the password in capitals; one that was made of something else is for
-// those who write it exactly so.
-func (a *ouchLogin) is(l *soupbin.Login, e *Entry, from netip.Addr) (proof book.ClientID, right bool) {
+// authenticate reports whether the login has the account's password, and returns a password proof
+// (see logonChecker). OUCH passwords are case-insensitive, so a hash is normally made from the
+// upper-case password. A hash of any other spelling matches only that exact spelling.
+func (a *ouchLogin) authenticate(l *soupbin.Login, e *Entry, from netip.Addr) (proof book.ClientID, right bool) {
 	if a.hash == nil {
 		return proof, l.Is(a.username, a.password)
 	}
@@ -33,7 +34,8 @@ func (a *ouchLogin) is(l *soupbin.Login, e *Entry, from netip.Addr) (proof book.
 	return e.directory.checker.check(a.hash, e.directory.lastProof(a.account.Session), from, spellings...)
 }
 
-// newOUCHLogin takes an account that has been checked. stored: its settings are the state's.
+// newOUCHLogin builds an ouchLogin from validated settings. The parameter stored is true if the
+// settings come from the replicated state.
 func newOUCHLogin(number uint16, a logon.OUCHAccount, stored bool) *ouchLogin {
 	login := &ouchLogin{username: a.Username, password: a.Password, certificate: a.Certificate, account: ouch.Account{
 		Session: number, Firm: ouch.MakeFirm(a.Firm), Firms: []ouch.Firm{}, MaxRate: a.MaxRate,
@@ -50,12 +52,14 @@ func newOUCHLogin(number uint16, a logon.OUCHAccount, stored bool) *ouchLogin {
 
 var ouchProtocol = protocol{name: "OUCH", adapt: newOUCHClient, refusal: ouchRefusal, holdsLogins: true}
 
-// ouchClient decides on the login of one OUCH connection. It is the directory of its acceptor.
+// ouchClient authenticates the login of one OUCH connection. It implements ouch.Directory for the
+// connection's acceptor.
 type ouchClient struct {
 	*client
 	ouchadapter.Claims
-	d        *Directory
-	username string // that the login gave
+	d *Directory
+	// The field username is the user name that the client sent in its login.
+	username string
 }
 
 func newOUCHClient(of *client) (eventloop.Adapter, eventloop.Owner) {
@@ -70,7 +74,7 @@ func newOUCHClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 
 // Account finds the account of a login, and checks its credentials.
 func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
-	c.spoke.Store(true)
+	c.sentLogon.Store(true)
 	c.username = string(ouch.Trim(l.Username[:]))
 	if !c.awaitOpening() {
 		c.Abandon()
@@ -83,7 +87,7 @@ func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 	}
 	if !c.checked(strings.ToUpper(c.username), func() (right bool) {
 		if a != nil {
-			c.Proof, right = a.is(l, c.g.e, c.from)
+			c.Proof, right = a.authenticate(l, c.g.e, c.from)
 		}
 		return right && certified(c.TLS(), a.certificate)
 	}) {
@@ -95,26 +99,28 @@ func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 	return account, true
 }
 
-// awaitOpening holds a login until a demo's market is whole. It returns false if the client has
-// left meanwhile, or if the replica stops.
+// awaitOpening blocks a login until a demo has finished building its market. It returns false if
+// the client leaves or the replica stops before that.
 func (c *ouchClient) awaitOpening() bool {
 	on := &c.g.e.on
 	return !on.Opening.Holds(c.username) || on.Opening.Await(func() bool { return c.HungUp() || on.Stopping() })
 }
 
-// Earliest returns the current value of ouch.Account.Earliest.
+// Earliest returns a recent value of the market's time, which is a lower bound for the timestamps
+// of future reports (see ouch.Account.Earliest).
 func (c *ouchClient) Earliest() int64 { return c.d.earliest.Load() }
 
-// ReducesOverRate reports whether the market executes a reduction above the account's rate.
+// ReducesOverRate reports whether an account may reduce an order while it exceeds its rate limit.
 func (c *ouchClient) ReducesOverRate() bool { return c.d.ReducesOverRate() }
 
-// StreamName is that of ouch.StreamNames.
+// StreamName returns the account's current SoupBinTCP session id. It implements ouch.StreamNames.
 func (c *ouchClient) StreamName(session uint16) soupbin.Session { return c.d.logons.stream(session) }
 
-// Closed logs a login that was refused.
+// Closed implements eventloop.Owner. If the login was refused, it logs the reason.
 func (c *ouchClient) Closed(reason string, fault error) {
 	if c.username != "" && c.session == 0 {
-		reason = "no such user name" // the acceptor's reason repeats the name
+		// The acceptor's reason quotes the name, which may be a password in the wrong field.
+		reason = "no such user name"
 	}
 	c.closed(reason, fault)
 	if c.Claimed() || c.username == "" {
@@ -125,5 +131,5 @@ func (c *ouchClient) Closed(reason string, fault error) {
 	}
 }
 
-// Details lets OUCH have the same.
+// Details returns an order's optional fields, as Directory.Details does.
 func (c *ouchClient) Details(number uint32) (book.Details, bool) { return c.d.Details(number) }

@@ -2,21 +2,22 @@ package gateway
 
 import "exchange/book"
 
-// A logon can wait for seconds: in the socket of a frozen replica, for its password check, or in
-// its replica's stream. Its client may give up, and log on at another replica. The older logon must
-// then not be accepted. It would end the new connection, or reset the sequence numbers without the
-// client's knowledge, or take one of those after a reset.
+// A logon can wait for seconds: in the socket of a frozen replica, for its password check, or on
+// its way to the leader. Meanwhile its client may give up, and log on at another replica. The older
+// logon must then be dropped. Otherwise it would end the new connection, reset the sequence numbers
+// without the client's knowledge, or use up a sequence number after a reset.
 //
-//  1. The gateway adds to the Logon command how long the logon has waited, and whether its client
-//     has left (client.Stamp).
+//  1. The gateway records in the Logon command how long the logon has waited, and whether its
+//     client has left (client.Stamp).
 //  2. The leader marks an outdated Logon (Entry.admitLogon), and the market drops it.
 //
-// A FIX Logon has the client's SendingTime. An OUCH login has none, so the leader compares the
-// times at which two logins arrived. Only the gateway's clock shows that a login has waited in the
-// stream, but a clock that is behind must not keep a client out. So the acceptor repeats a dropped
-// login once, and the gateway then states only how long that login has waited.
+// A FIX Logon has the client's SendingTime. An OUCH login has no timestamp, so the leader compares
+// the arrival times of two logins. Only the gateway's clock can show that a login was delayed on
+// its way to the leader, but a clock that is behind must not lock a client out. So the acceptor
+// repeats a dropped login once, and the gateway then states only how long that login has waited.
 
-// Stamp is that of an eventloop.Owner.
+// Stamp implements eventloop.Owner. It records in a Logon command when the logon arrived, how long
+// it has waited, and whether the client has closed the connection.
 func (c *client) Stamp(logon *book.Command) {
 	on := &c.g.e.on
 	w := logonWait{waited: on.Monotonic() - c.logonRead + c.logonAge, left: c.HungUp()}
@@ -30,7 +31,7 @@ func (c *client) Stamp(logon *book.Command) {
 	c.stamped = true
 }
 
-// admitLogon marks a Logon command that the market must drop.
+// admitLogon marks an outdated Logon command, so that the market drops it.
 func (e *Entry) admitLogon(c *book.Command) {
 	m, wall := e.on.Market(), e.on.Wall()
 	canDrop := m.Behaviour() >= book.IsolationBehaviour
@@ -38,7 +39,8 @@ func (e *Entry) admitLogon(c *book.Command) {
 	case canDrop && (e.accepted.outdate(c, wall) || isGivenUp(m, c)), e.continuesOldMarket(c):
 		c.Reason = book.LogonOutdated
 	case c.Protocol == book.OUCH:
-		e.accepted.put(c, false, wall) // an older login may follow before this one is applied
+		// The login is recorded now, because an older login may arrive before this one is applied.
+		e.accepted.put(c, false, wall)
 	}
 }
 
@@ -52,19 +54,19 @@ func isGivenUp(m *book.Market, c *book.Command) bool {
 	return holder != 0 && holder != c.Gateway()
 }
 
-// acceptedLogons has each session's last accepted Logon that this replica has applied. The loop's
-// own.
+// acceptedLogons maps each session to its last accepted Logon. Only the replica's loop uses it.
 type acceptedLogons map[uint16]acceptedLogon
 
-// acceptedLogon has a Logon's SendingTime, when it arrived, and when this replica applied it; ns
-// since the Unix epoch.
+// acceptedLogon holds a Logon's SendingTime, its arrival time, and the time at which this replica
+// applied it. All three are in ns since the Unix epoch.
 type acceptedLogon struct {
 	sent, arrived, applied int64
 	gateway                int
-	reset                  bool // it has reset the sequence numbers
+	// The field reset is true if the Logon reset the session's sequence numbers.
+	reset bool
 }
 
-// note takes an applied Logon with its events.
+// note records an applied Logon command if its events show that the market accepted it.
 func (all *acceptedLogons) note(c *book.Command, events []book.Event, wall int64) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon {
@@ -73,7 +75,7 @@ func (all *acceptedLogons) note(c *book.Command, events []book.Event, wall int64
 	}
 }
 
-// put makes a Logon the last one of its session.
+// put records c as the last accepted Logon of its session.
 func (all *acceptedLogons) put(c *book.Command, reset bool, wall int64) {
 	if *all == nil {
 		*all = acceptedLogons{}
@@ -82,8 +84,9 @@ func (all *acceptedLogons) put(c *book.Command, reset bool, wall int64) {
 	(*all)[c.Session] = acceptedLogon{sent, arrivalOf(c, min(c.Time, wall)), wall, c.Gateway(), reset}
 }
 
-// arrivalOf returns when a logon arrived, given the time at which the leader took it. That is the
-// earlier of two estimates: by its wait, and by its gateway's clock if the command has that time.
+// arrivalOf estimates when a logon arrived, by subtracting its wait from the time at which the
+// leader took it. If the command carries an earlier arrival time from its gateway's clock,
+// arrivalOf returns that time instead.
 func arrivalOf(c *book.Command, taken int64) int64 {
 	byWait := taken - logonWaitOf(c).waited
 	if _, byClock := c.SentAndArrived(); byClock != 0 {
@@ -92,23 +95,26 @@ func arrivalOf(c *book.Command, taken int64) int64 {
 	return byWait
 }
 
-// outdate tells whether the session's accepted Logon is later than this one. In FIX, the client's
-// clock and the exchange's must both say so: a clock that was set back must not keep a client out.
+// outdate reports whether the session's last accepted Logon is newer than c. For FIX, the client's
+// clock and the exchange's clock must agree on that, so that a clock that was set back cannot lock
+// a client out.
 func (all acceptedLogons) outdate(c *book.Command, wall int64) bool {
 	last := all[c.Session]
 	if c.Protocol == book.OUCH {
-		// A gateway chooses between two logins of its own.
+		// If both logins came through the same gateway, that gateway chooses between them.
 		return last.gateway != c.Gateway() && arrivalOf(c, wall) < last.arrived && last.applied <= wall
 	}
 	sent, arrived := c.SentAndArrived()
-	// Some clients stamp whole seconds. Then the numbers show that a Logon is from before a reset.
+	// Some clients send times in whole seconds. If the times are equal, a sequence number above 1
+	// shows that the Logon was sent before the reset.
 	older := sent < last.sent || sent == last.sent && last.reset && c.InSeq > 1 && c.Flags&book.ResetNumbers == 0
 	return sent != 0 && c.Epoch == 0 && older && arrived < last.applied && last.applied <= wall
 }
 
-// continuesOldMarket reports whether a session's first FIX Logon after the reset of a demo has a
-// sequence number from before it. The market would ask for the missing messages, and so execute the
-// old market's orders. A drop copy would take the new reports for the continuation of its old ones.
+// continuesOldMarket reports whether a session's first FIX Logon after a demo's reset continues the
+// old sequence numbers. If the market accepted that Logon, it would request the missing messages,
+// and execute the old orders again. A drop copy would mistake the new reports for a continuation of
+// its old reports.
 func (e *Entry) continuesOldMarket(c *book.Command) bool {
 	if e.cfg.ResetAt == 0 || c.Protocol != book.FIX || c.InSeq == 1 || c.Flags&book.ResetNumbers != 0 {
 		return false

@@ -12,14 +12,15 @@ import (
 	"exchange/internal/logon"
 )
 
-// rememberedLogons bounds the credentials known to be right, so that a session that comes back does
-// not pay again.
+// rememberedLogons is the capacity of the cache of correct passwords. The cache saves a slow hash
+// when a client reconnects.
 const rememberedLogons = 4096
 
-// passwordHash is a hash from a configuration or from the state.
+// passwordHash is a password's hash from the configuration file or from the replicated state.
 type passwordHash struct {
 	logon.PasswordHash
-	stored bool // it is in the state
+	// The field stored is true if the hash comes from the replicated state.
+	stored bool
 }
 
 func parsePasswordHash(text string, stored bool) (passwordHash, error) {
@@ -27,23 +28,28 @@ func parsePasswordHash(text string, stored bool) (passwordHash, error) {
 	return passwordHash{hash, stored}, err
 }
 
-// logonChecker checks passwords against hashes, a few at a time. What was right once is known by
-// its proof, a keyed digest, so that after a cut all clients come back without waiting for each
-// other's hashes.
+// logonChecker checks passwords against their slow argon2id hashes, a few at a time. It caches a
+// fast keyed digest of each correct password, so that many clients can reconnect at once without
+// waiting for hashes.
 //
-// A new leader knows them too: an accepted Logon brings the proof into the replicated state
-// (book.Market.Proof). Whoever has the state or the log must not be able to try passwords against
-// a proof, which is much faster than against the hash. So a proof always depends on something that
-// they lack: on the argon2id hash while only configurations have it, and otherwise on a secret of
-// the replicas.
+// A password proof is derived from that digest. An accepted Logon stores the proof in the
+// replicated state (book.Market.Proof), so that other replicas can skip the hash too. Someone who
+// reads the state or the log must not be able to test guesses against a proof. So a proof always
+// depends on a value that is in neither: the argon2id hash if only configuration files have it, and
+// otherwise a secret that the replicas share.
 type logonChecker struct {
-	key    [sha256.Size]byte      // the same everywhere: it sets proofs apart from all other digests
-	secret atomic.Pointer[[]byte] // nil: none was set
-	// An address has one place in the queue for hashing, however many logons it sends.
-	addresses turns[netip.Addr]
+	// The field key is a constant HMAC key, which makes these digests differ from digests for other
+	// purposes.
+	key [sha256.Size]byte
+	// The field secret is nil until SetProofSecret is called.
+	secret atomic.Pointer[[]byte]
+	// The field addresses lets each client address wait for only one hash at a time, however many
+	// logons it sends.
+	addresses keyedSemaphore[netip.Addr]
 
-	mu    sync.Mutex
-	right map[[sha256.Size]byte]struct{} // at most rememberedLogons
+	mu sync.Mutex
+	// The field right caches the digests of at most rememberedLogons correct passwords.
+	right map[[sha256.Size]byte]struct{}
 }
 
 func newLogonChecker() *logonChecker {
@@ -53,7 +59,7 @@ func newLogonChecker() *logonChecker {
 	}
 }
 
-// digest of a password.
+// digest returns a fast HMAC of the stored hash and the password.
 func (c *logonChecker) digest(h *passwordHash, password []byte) [sha256.Size]byte {
 	mac := hmac.New(sha256.New, c.key[:])
 	mac.Write(h.Sum)
@@ -61,11 +67,13 @@ func (c *logonChecker) digest(h *passwordHash, password []byte) [sha256.Size]byt
 	return [sha256.Size]byte(mac.Sum(nil))
 }
 
-// SetProofSecret sets the secret of the proofs. Those that were made with another one no longer
-// count: their passwords are hashed again. Any goroutine may call it.
+// SetProofSecret sets the secret from which password proofs are derived. Proofs that were made with
+// another secret stop matching, so their passwords may have to be hashed again. Any goroutine may
+// call it.
 func (d *Directory) SetProofSecret(secret []byte) { d.checker.secret.Store(&secret) }
 
-// proof is what a Logon carries of a password's digest.
+// proof derives the password proof for a Logon command from a digest. If the password's hash is in
+// the replicated state, the proof also depends on the replicas' secret.
 func (c *logonChecker) proof(h *passwordHash, digest [sha256.Size]byte) book.ClientID {
 	if secret := c.secret.Load(); h.stored && secret != nil {
 		mac := hmac.New(sha256.New, *secret)
@@ -75,9 +83,9 @@ func (c *logonChecker) proof(h *passwordHash, digest [sha256.Size]byte) book.Cli
 	return proofOf(digest)
 }
 
-// proofOf is as much of a digest as a Logon carries.
+// proofOf truncates a digest so that it fits into the ClientID field of a Logon command.
 func proofOf(digest [sha256.Size]byte) (proof book.ClientID) {
-	proof[0] = 1 // the book takes an id that begins with 0 for none
+	proof[0] = 1 // The book treats an id whose first byte is 0 as empty.
 	copy(proof[1:], digest[:])
 	return proof
 }
@@ -98,13 +106,15 @@ func (c *logonChecker) remember(digest [sha256.Size]byte) {
 	c.right[digest] = struct{}{}
 }
 
-// check tells whether the hash was made of one of a password's spellings, and gives the proof of
-// that. last is the proof of the session's last logon at an earlier leader.
+// check reports whether any of the spellings of a password matches the hash, and returns the
+// password proof. It skips the slow hash if the password is cached or matches last, which is the
+// proof of the session's previous logon.
 func (c *logonChecker) check(h *passwordHash, last book.ClientID, from netip.Addr,
 	spellings ...[]byte) (proof book.ClientID, right bool) {
 	for _, password := range spellings {
 		digest := c.digest(h, password)
-		proof, ofFile := c.proof(h, digest), proofOf(digest) // the hash may have entered the state since
+		// The previous proof may date from when only the configuration file had the hash.
+		proof, ofFile := c.proof(h, digest), proofOf(digest)
 		if subtle.ConstantTimeCompare(proof[:], last[:])|subtle.ConstantTimeCompare(ofFile[:], last[:]) == 1 ||
 			c.knows(digest) {
 			return proof, true

@@ -9,25 +9,30 @@ import (
 	"time"
 )
 
-// orderPort is a port for orders. It listens while its replica serves. Otherwise it refuses
-// connections, so that every client goes on to its next address at once: many engines do that only
-// if no connection can be made. The port stays this process's own all the time, and the loop itself
-// opens it, with one system call, at the moment from which orders are taken.
+// orderPort is a TCP port for order entry. It listens while its replica is serving, and refuses
+// connections otherwise, because many FIX engines try their next address only if they cannot
+// connect. The port stays bound all the time, so the replica's loop can reopen it the moment that
+// it accepts orders.
 type orderPort struct {
 	net.Listener
-	gate   gate        // of the system: port_linux.go
-	secure *tls.Config // nil: the port has no TLS
+	// The field gate starts and stops listening, in a way that depends on the operating system.
+	gate gate
+	// The field secure is nil if the port does not use TLS.
+	secure *tls.Config
 
 	mu      sync.Mutex
 	changed sync.Cond
 	refuses bool
-	queues  bool // it listens though it refuses: connections wait in the system, and none is accepted
-	closed  bool
-	turns   atomic.Uint64 // how often it was opened or closed for connections
+	// The field queues is true while new connections wait in the kernel's backlog for the port to
+	// open.
+	queues bool
+	closed bool
+	// The field changes counts how often setState has changed the port's state.
+	changes atomic.Uint64
 }
 
-// listen opens the port of a setting, unless its address is empty. It listens until refuse is
-// called.
+// listen opens an order port at the address, unless the address is empty. The port listens until
+// its method refuse is called.
 func (g *gateway) listen(setting, address string, secure *tls.Config) error {
 	if address == "" {
 		return nil
@@ -42,60 +47,64 @@ func (g *gateway) listen(setting, address string, secure *tls.Config) error {
 	return nil
 }
 
-// Accept waits while the port refuses connections.
+// Accept returns the next connection. It blocks while the port refuses or queues connections.
 func (p *orderPort) Accept() (net.Conn, error) {
 	for {
-		before := p.turns.Load()
+		before := p.changes.Load()
 		c, err := p.Listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return nil, err
 		}
 		p.mu.Lock()
-		// a call that began before the port refused may get a connection that is to wait
+		// An Accept that began while the port was open may return a connection that must be queued.
 		for (p.queues || p.refuses && err != nil) && !p.closed {
 			p.changed.Wait()
 		}
 		p.mu.Unlock()
-		if err == nil || p.turns.Load() == before { // or it fails for a reason of its own
+		// An error is returned only if no change of the port's state can have caused it.
+		if err == nil || p.changes.Load() == before {
 			return c, err
 		}
 	}
 }
 
-// open has the port take connections, refuse has it refuse them.
+// open makes the port accept connections.
 func (p *orderPort) open() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.turn(false, p.gate.open)
+	return p.setState(false, p.gate.open)
 }
 
 func (p *orderPort) refuse() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.turn(true, p.gate.refuse)
+	return p.setState(true, p.gate.refuse)
 }
 
-// queue lets connections to a port that refuses wait for open, so long at most. The time is not the
-// loop's, which may stop turning. If the port cannot listen, it goes on refusing.
-func (p *orderPort) queue(patience time.Duration) {
+// queue makes a refusing port hold new connections in the kernel's backlog until open is called or
+// the timeout passes. The timeout has its own timer, because the replica's loop may hang. If the
+// port cannot listen, it keeps refusing connections.
+func (p *orderPort) queue(timeout time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.refuses || p.queues || p.closed || p.gate.open() != nil {
 		return
 	}
 	p.queues = true
-	began := p.turns.Load()
-	time.AfterFunc(patience, func() {
+	began := p.changes.Load()
+	time.AfterFunc(timeout, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if p.turns.Load() == began {
-			_ = p.turn(true, p.gate.refuse) // or clients give up by their own time limits
+		if p.changes.Load() == began {
+			// If this call fails, the queued clients wait until their own timeouts expire.
+			_ = p.setState(true, p.gate.refuse)
 		}
 	})
 }
 
-// turn changes the port's state. Under mu.
-func (p *orderPort) turn(refuses bool, do func() error) error {
+// setState calls do to open the port or to make it refuse connections, and then wakes Accept. It
+// does nothing if the port is closed or already in that state. The caller must hold p.mu.
+func (p *orderPort) setState(refuses bool, do func() error) error {
 	if p.refuses == refuses && !p.queues || p.closed {
 		return nil
 	}
@@ -103,12 +112,12 @@ func (p *orderPort) turn(refuses bool, do func() error) error {
 		return err
 	}
 	p.refuses, p.queues = refuses, false
-	p.turns.Add(1)
+	p.changes.Add(1)
 	p.changed.Broadcast()
 	return nil
 }
 
-// Close gives the port back.
+// Close releases the port, and unblocks Accept.
 func (p *orderPort) Close() error {
 	p.mu.Lock()
 	p.closed = true

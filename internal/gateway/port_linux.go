@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// gate opens and closes a listening socket for connections without giving its port back. On Linux a
-// socket that was shut down for reading listens no more, and stays bound; it may listen again.
+// gate stops and resumes listening on a socket without releasing its port. On Linux, a listening
+// socket that is shut down for reading stays bound, and can listen again later.
 type gate struct{ raw syscall.RawConn }
 
 func gateOf(l net.Listener) gate {
@@ -17,12 +17,12 @@ func gateOf(l net.Listener) gate {
 	return gate{raw}
 }
 
-// backlog is how many connections may wait to be accepted: after a change of leader all clients
-// come at once. The system has a bound of its own.
+// backlog is the number of connections that may wait to be accepted. It is large because all
+// clients connect at once after a failover. The kernel may apply a lower limit.
 const backlog = 4096
 
-// open listens. Connections of the time before, which still end, do not stand in the way with
-// SO_REUSEADDR.
+// open makes the socket listen again. It sets SO_REUSEADDR, so that earlier connections that are
+// still closing do not block the port.
 func (g gate) open() error {
 	return g.control(func(fd int) error {
 		if err := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1); err != nil {
@@ -32,7 +32,8 @@ func (g gate) open() error {
 	})
 }
 
-// refuse listens no more. Without SO_REUSEADDR no other process can take the port meanwhile.
+// refuse stops listening. It clears SO_REUSEADDR, so that no other process can bind the port
+// meanwhile.
 func (g gate) refuse() error {
 	return g.control(func(fd int) error {
 		if err := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 0); err != nil {

@@ -71,10 +71,10 @@ func TestOrderPort(t *testing.T) {
 // A client that comes during an election is served if the replica wins, and sent on if it does not.
 func TestConnectionsWaitForACandidate(t *testing.T) {
 	v := openVenue(t, nil, func(*Config) {})
-	stand := func(patience time.Duration) {
+	stand := func(timeout time.Duration) {
 		v.do(func() {
 			v.e.Refuse("another replica leads")
-			v.e.Expect(patience)
+			v.e.Expect(timeout)
 		})
 	}
 	stand(time.Hour)

@@ -4,7 +4,8 @@ package gateway
 
 import "net"
 
-// gate does nothing here: a replica that does not lead takes connections and closes them at once.
+// gate does nothing on systems other than Linux. There, a replica that is not serving accepts
+// connections and closes them at once.
 type gate struct{}
 
 func gateOf(net.Listener) gate { return gate{} }

@@ -15,45 +15,49 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// door makes the door of one of the gateways: each has the same limits, and counts by itself.
-func door(s *logon.Settings) *admission.Door {
+// newLimiter returns the connection limiter for one protocol. FIX and OUCH have the same limits,
+// but count their connections separately.
+func newLimiter(s *logon.Settings) *admission.Door {
 	return admission.New(admission.Limits{
 		Connections: s.MaxPerAddress, ConnectionsSetting: "gateway.max_connections_per_address",
 		PerSecond: s.NewPerAddress, PerSecondSetting: "gateway.new_connections_per_second",
 	})
 }
 
-// errNeedsCertificate closes the ports without TLS where clients need certificates.
+// errNeedsCertificate is the reason for refusing a connection without TLS when the configuration
+// requires client certificates.
 var errNeedsCertificate = errors.New("gateway.tls_client_authority: clients need a certificate, and this port has no TLS; use the one with TLS")
 
-// enter lets a new connection in, or says why not.
+// enter counts a new connection towards the limits. It returns an error instead if a limit is
+// reached, or if client certificates are required and the port has no TLS.
 func (g *gateway) enter(socket net.Conn, p *orderPort) error {
 	settings := &g.e.cfg.Gateway
-	if most := settings.MaxConnections; g.door.Connections() >= most {
+	if most := settings.MaxConnections; g.limiter.Connections() >= most {
 		return admission.Full{Reason: fmt.Sprintf("gateway.max_connections: there are %d, the maximum; try "+
 			"again in a moment", most)}
 	}
 	if p.secure == nil && settings.TLSClientAuthority != "" {
 		return errNeedsCertificate
 	}
-	return g.door.Enter(socket.RemoteAddr(), time.Unix(0, g.e.on.Monotonic()))
+	return g.limiter.Enter(socket.RemoteAddr(), time.Unix(0, g.e.on.Monotonic()))
 }
 
-// newcomer is a connection that may not have shown a right yet.
-type newcomer interface {
+// evictable is a connection that makeRoom may close if its client has not authenticated.
+type evictable interface {
 	comparable
-	// expendable tells whether it has sent no logon, or one that has failed or is delayed after
-	// failures; and since when it is there, monotonic ns.
-	expendable() (since int64, is bool)
-	// giveWay closes it and counts it out at the door.
-	giveWay()
+	// mayEvict reports whether the client has sent no logon, or a logon that has failed or is
+	// delayed after failures. It also returns when the client connected, in monotonic ns.
+	mayEvict() (since int64, is bool)
+	// evict closes the connection, and stops counting it towards the connection limits.
+	evict()
 	remote() net.Addr
 }
 
-// makeRoom closes an expendable connection, if that lets in the one that was refused: the oldest of
-// the address that has most, counting the new one. If the limit is that of the address, it is one
-// of the same address. It tells whether there was one.
-func makeRoom[C newcomer](conns map[C]struct{}, address net.Addr, why error) bool {
+// makeRoom closes an unauthenticated connection to make room for a new connection that a limit has
+// refused. It reports whether it closed one. It picks the oldest such connection of the address
+// that has the most, counting the new connection. If the per-address limit was reached, it
+// considers only the new connection's address.
+func makeRoom[C evictable](conns map[C]struct{}, address net.Addr, why error) bool {
 	var full admission.Full
 	if !errors.As(why, &full) {
 		return false
@@ -61,7 +65,7 @@ func makeRoom[C newcomer](conns map[C]struct{}, address net.Addr, why error) boo
 	own := admission.AddressOf(address)
 	counts, candidates := map[netip.Addr]int{own: 1}, []C(nil)
 	for c := range conns {
-		if _, is := c.expendable(); is && (!full.Own || admission.AddressOf(c.remote()) == own) {
+		if _, is := c.mayEvict(); is && (!full.Own || admission.AddressOf(c.remote()) == own) {
 			counts[admission.AddressOf(c.remote())]++
 			candidates = append(candidates, c)
 		}
@@ -70,20 +74,21 @@ func makeRoom[C newcomer](conns map[C]struct{}, address net.Addr, why error) boo
 		return false
 	}
 	slices.MinFunc(candidates, func(a, b C) int {
-		sinceA, _ := a.expendable()
-		sinceB, _ := b.expendable()
+		sinceA, _ := a.mayEvict()
+		sinceB, _ := b.mayEvict()
 		return cmp.Or(counts[admission.AddressOf(b.remote())]-counts[admission.AddressOf(a.remote())], cmp.Compare(sinceA, sinceB))
-	}).giveWay()
+	}).evict()
 	return true
 }
 
-// refuse writes a line about a connection that is not let in, and tells the client why.
+// refuse logs a refused connection and closes it. It first sends the reason to the client, unless
+// the port uses TLS.
 func (g *gateway) refuse(socket net.Conn, p *orderPort, why error) {
 	g.e.logRefusal(admission.AddressOf(socket.RemoteAddr()), why.Error()).Msg(g.name + " connection refused")
 	if refuseRing(socket, why) {
 		return
 	}
-	if p.secure != nil { // a handshake costs more than a refusal is worth
+	if p.secure != nil { // A TLS handshake is too expensive just to send a refusal.
 		socket.Close()
 		return
 	}
@@ -91,8 +96,9 @@ func (g *gateway) refuse(socket net.Conn, p *orderPort, why error) {
 	admission.Refuse(socket, g.answersLogon, func(received []byte) []byte { return g.refusal(why, received, now) })
 }
 
-// fixRefusal is a Logout with the reason, in answer to what is most likely a Logon. Its version and
-// CompIDs are taken from there; without them there is no answer.
+// fixRefusal builds a Logout that carries the reason for a refusal. It takes the FIX version and
+// the CompIDs from the received bytes, which are normally a Logon. It returns nil if any of those
+// fields is missing.
 func fixRefusal(why error, received []byte, now time.Time) []byte {
 	begin, sender, target := fixField(received, "8"), fixField(received, "49"), fixField(received, "56")
 	if begin == nil || sender == nil || target == nil {
@@ -108,7 +114,8 @@ func fixRefusal(why error, received []byte, now time.Time) []byte {
 	return fmt.Appendf(message, "10=%03d\x01", sum)
 }
 
-// fixField is the first value of a tag in a message that nobody has checked.
+// fixField returns the first value of a tag in an unvalidated FIX message. It returns nil if the
+// value is missing, empty or incomplete.
 func fixField(message []byte, tag string) []byte {
 	_, after, found := bytes.Cut(append([]byte{1}, message...), []byte("\x01"+tag+"="))
 	value, _, whole := bytes.Cut(after, []byte{1})
@@ -118,7 +125,7 @@ func fixField(message []byte, tag string) []byte {
 	return value
 }
 
-// ouchRefusal is what a refused OUCH client gets.
+// ouchRefusal builds the SoupBinTCP packets that reject a login and give the reason.
 func ouchRefusal(why error, _ []byte, _ time.Time) []byte {
 	reason := soupbin.SessionNotAvailable
 	if errors.Is(why, errNeedsCertificate) {
@@ -127,10 +134,13 @@ func ouchRefusal(why error, _ []byte, _ time.Time) []byte {
 	return soupbin.AppendRefusal(nil, reason, why.Error())
 }
 
-// Refused is how many connections were refused at the FIX and OUCH ports.
-func (e *Entry) Refused() (fix, ouch uint64) { return e.fix.door.Refused(), e.ouch.door.Refused() }
+// Refused returns how many FIX and OUCH connections the connection limiters have refused. Any
+// goroutine may call it.
+func (e *Entry) Refused() (fix, ouch uint64) {
+	return e.fix.limiter.Refused(), e.ouch.limiter.Refused()
+}
 
-// Connections is how many FIX and OUCH clients are connected. Any goroutine may call it.
+// Connections returns the numbers of open FIX and OUCH connections. Any goroutine may call it.
 func (e *Entry) Connections() (fix, ouch int) {
-	return e.fix.door.Connections(), e.ouch.door.Connections()
+	return e.fix.limiter.Connections(), e.ouch.limiter.Connections()
 }

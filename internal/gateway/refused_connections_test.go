@@ -12,14 +12,14 @@ import (
 
 // waiting is a connection that has said nothing, or something.
 type waiting struct {
-	address string
-	since   int64
-	spoke   bool
-	ended   bool
+	address   string
+	since     int64
+	sentLogon bool
+	ended     bool
 }
 
-func (w *waiting) expendable() (int64, bool) { return w.since, !w.spoke }
-func (w *waiting) giveWay()                  { w.ended = true }
+func (w *waiting) mayEvict() (int64, bool) { return w.since, !w.sentLogon }
+func (w *waiting) evict()                  { w.ended = true }
 func (w *waiting) remote() net.Addr {
 	return &net.TCPAddr{IP: net.ParseIP(w.address), Port: int(w.since)}
 }
@@ -27,14 +27,14 @@ func (w *waiting) remote() net.Addr {
 // A connection gives way to a new one only if that lets the new one in.
 func TestWhoGivesWay(t *testing.T) {
 	const newcomer, other = "10.0.0.1", "10.0.0.2"
-	door := admission.New(admission.Limits{Connections: 1, PerSecond: 2})
+	limiter := admission.New(admission.Limits{Connections: 1, PerSecond: 2})
 	now := time.Now()
 	from := &net.TCPAddr{IP: net.ParseIP(newcomer)}
-	if err := door.Enter(from, now); err != nil {
+	if err := limiter.Enter(from, now); err != nil {
 		t.Fatal(err)
 	}
-	defer door.Leave(from)
-	itsOwn := door.Enter(from, now)
+	defer limiter.Leave(from)
+	itsOwn := limiter.Enter(from, now)
 	fast := admission.New(admission.Limits{PerSecond: 1})
 	if err := fast.Enter(from, now); err != nil {
 		t.Fatal(err)

@@ -12,22 +12,23 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// refusals bounds the lines about refused logons: whoever tries again and again must not fill the
-// log.
+// refusals limits the rate of log lines about refused logons and connections, so that a client that
+// keeps retrying cannot fill the server log.
 type refusals struct {
 	mu sync.Mutex
-	// since is when the second began, monotonic ns; lines how many lines there were in it, skipped
-	// how many logons have had none since the last line.
+	// The field since is the start of the current one-second window, in monotonic ns. The field
+	// lines counts the lines in that window, and skipped counts the refusals that were not logged
+	// since the last line.
 	since   int64
 	lines   int
 	skipped int
 }
 
-// refusalsASecond is how many refused logons a second get a line of their own.
+// refusalsASecond is the maximum number of refusals that are logged per second.
 const refusalsASecond = 10
 
-// logRefusal begins the line about a refused logon or connection. It returns nil, with which
-// zerolog writes nothing, if this second has had enough of them.
+// logRefusal starts the log line for a refused logon or connection. It returns nil if this second's
+// limit of lines is reached. A nil zerolog.Event is safe to use, and writes nothing.
 func (e *Entry) logRefusal(from netip.Addr, reason string) *zerolog.Event {
 	r, now := &e.refusals, e.on.Monotonic()
 	r.mu.Lock()
@@ -44,15 +45,17 @@ func (e *Entry) logRefusal(from netip.Addr, reason string) *zerolog.Event {
 	return line
 }
 
-// UnknownName stands in the log for a name that may be a password in the wrong field.
+// UnknownName replaces a name in the server log if the name might be a password that was typed into
+// the wrong field.
 const UnknownName = "(unknown)"
 
 // plainName matches a CompID that does not look like a password: a short word in capitals,
-// perhaps with a number behind it.
+// optionally followed by a number.
 var plainName = regexp.MustCompile(`^[A-Z]{0,7}[-_]?[0-9]{0,2}$`)
 
-// loggedCompID returns a CompID of a refused Logon for the log. A mistyped one is worth showing, so
-// it is replaced only if it is neither plain nor part of any session's name.
+// loggedCompID returns the text to log for a CompID of a refused Logon. It returns the CompID
+// itself if that matches plainName or belongs to a session, which helps to find typing errors.
+// Otherwise it returns UnknownName.
 func (l *logons) loggedCompID(id string) string {
 	if plainName.MatchString(id) || l.everNamed(id) {
 		return id
@@ -60,7 +63,8 @@ func (l *logons) loggedCompID(id string) string {
 	return UnknownName
 }
 
-// loggedUserName is loggedCompID for OUCH. A name that fills its field may be the beginning of a
+// loggedUserName returns the text to log for the user name of a refused OUCH login. It works like
+// loggedCompID, but also hides an unknown name that fills its field, which may be a truncated
 // password.
 func (l *logons) loggedUserName(name string) string {
 	if len(name) < len(soupbin.Login{}.Username) && plainName.MatchString(name) || l.everNamed(name) {
@@ -69,8 +73,8 @@ func (l *logons) loggedUserName(name string) string {
 	return UnknownName
 }
 
-// everNamed tells whether a text is a user name or a CompID of a session, also of a removed one.
-// Case does not count, as in OUCH.
+// everNamed reports whether text is the user name or a CompID of any session, including removed
+// sessions. The comparison ignores case.
 func (l *logons) everNamed(text string) bool {
 	for n := range l.byNumber {
 		if entry := l.byNumber[n].Load(); entry != nil {

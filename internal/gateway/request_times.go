@@ -7,11 +7,12 @@ import (
 	"exchange/book"
 )
 
-// reportsRecounted bounds the reports that one logon reads for its session's rate.
+// reportsRecounted is the maximum number of reports that RequestTimes examines at a logon.
 const reportsRecounted = 1 << 16
 
-// RequestTimes implements rate.History. It takes the times from the answers in the report store,
-// which every replica has. So a session's rate also holds if its client moves to another replica.
+// RequestTimes implements rate.History. It yields the times of the session's recent requests, which
+// it takes from their answers in the report store. Every replica has that store, so a client cannot
+// escape its rate limit by moving to another replica.
 func (c *client) RequestTimes(session uint16, since int64) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		store := c.g.e.on.Reports
@@ -37,7 +38,7 @@ func (c *client) RequestTimes(session uint16, since int64) iter.Seq[int64] {
 	}
 }
 
-// answersRequest reports whether a report answers its own session's request about orders.
+// answersRequest reports whether e answers an order-related request of the session that receives e.
 func answersRequest(e *book.Event) bool {
 	return e.InSeq != 0 && e.Flags&book.DropCopy == 0 && e.Kind != book.CarriedOver && e.Kind != book.SessionMessageSent
 }

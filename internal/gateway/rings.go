@@ -9,8 +9,8 @@ import (
 	"exchange/internal/ringlink"
 )
 
-// Clients on this host may connect through shared memory (package ringlink). They pass the same
-// door as those of a port, and count there by their user instead of their address.
+// Clients on the replica's host may connect through shared memory (package ringlink). They have the
+// same connection limits as TCP clients, but are counted by Unix user instead of by address.
 
 var errNotServing = errors.New("it takes no orders at present; try again, or at another replica")
 
@@ -27,8 +27,8 @@ func (g *gateway) listenForRings(protocol string) (err error) {
 	return nil
 }
 
-// refuseRing tells a client why it gets no memory, and closes its socket; false: the socket is not
-// that of a ring.
+// refuseRing sends the reason for a refusal to a shared-memory client, and closes its socket. For
+// any other kind of socket, it does nothing and returns false.
 func refuseRing(socket net.Conn, why error) bool {
 	ring, is := socket.(*ringlink.Socket)
 	if is {
@@ -42,8 +42,8 @@ func (c *client) hasRing() bool {
 	return is
 }
 
-// comesFrom tells whether the client is in one of a session's networks. A client with a ring is in
-// those that have a loopback address.
+// comesFrom reports whether the client's address is in one of the networks. A shared-memory client
+// counts as coming from the loopback address.
 func (c *client) comesFrom(networks []netip.Prefix) bool {
 	if c.hasRing() {
 		return within(netip.AddrFrom4([4]byte{127, 0, 0, 1}), networks) || within(netip.IPv6Loopback(), networks)
@@ -51,8 +51,8 @@ func (c *client) comesFrom(networks []netip.Prefix) bool {
 	return within(c.from, networks)
 }
 
-// logRingFault writes a line about a failed handshake or a broken ring. The client itself only
-// sees the end of its connection.
+// logRingFault logs a shared-memory client's failed handshake or corrupt ring. The client itself
+// may see only that its connection has ended.
 func (c *client) logRingFault(fault error) {
 	if fault != nil && c.hasRing() && !c.Abandoned() {
 		c.g.e.logRefusal(c.from, fault.Error()).Msg(c.g.name + " ring closed")

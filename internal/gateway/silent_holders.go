@@ -10,11 +10,12 @@ import "exchange/book"
 // A frozen replica cannot even send the TestRequest. So the leader ends the old connection itself
 // if its replica was silent at two attempts in a row, and the connection sent nothing in between.
 
-// silentHolders has, by session, the old connection that the session's last Logon with a reset has
-// found at a silent replica. Only the loop uses it.
+// silentHolders maps a session to its old connection at an unresponsive replica, as seen at the
+// session's last Logon that asked for a reset. Only the replica's loop uses it.
 type silentHolders map[uint16]silentHolder
 
-// silentHolder identifies a connection, and says how far it has sent.
+// silentHolder identifies a connection by its session's Epoch, and holds the next sequence number
+// that the market expects from it.
 type silentHolder struct {
 	epoch  uint32
 	nextIn uint64

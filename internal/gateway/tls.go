@@ -2,8 +2,8 @@ package gateway
 
 import "crypto/tls"
 
-// certified tells whether the connection's client certificate is for the name; an empty name is
-// everyone's.
+// certified reports whether the connection has a verified client certificate for the name. It
+// always returns true for an empty name.
 func certified(secure *tls.Conn, name string) bool {
 	if name == "" || secure == nil {
 		return name == ""

@@ -5,14 +5,16 @@ import "exchange/book"
 // logonWait is what a gateway tells the leader about the client of a Logon command. The market does
 // not read these values. A gateway of an earlier release leaves them 0.
 type logonWait struct {
-	// waited is a lower bound for the time from the logon's arrival at the host until the gateway
-	// submitted the command, in ns.
+	// The field waited is a lower bound for the time from the logon's arrival at the host until the
+	// gateway submitted the command, in ns.
 	waited int64
-	// left is true if the client had closed its side of the connection by then.
+	// The field left is true if the client had closed its side of the connection when the gateway
+	// submitted the command.
 	left bool
 }
 
-// storeIn stores the values in a Logon command.
+// storeIn stores w in the fields StopPrice and Display, which a Logon command does not otherwise
+// use.
 func (w logonWait) storeIn(c *book.Command) {
 	c.StopPrice, c.Display = w.waited, 0
 	if w.left {

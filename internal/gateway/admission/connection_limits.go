@@ -12,35 +12,41 @@ import (
 	"exchange/internal/ringlink"
 )
 
-// Limits of a port; 0: any number.
+// Limits holds the connection limits of a port. A limit of 0 means no limit.
 type Limits struct {
-	// All are the connections at a time, Connections those of one address, and PerSecond the new
-	// ones of one address in a second, in bursts of as many.
+	// All limits the port's open connections, and Connections limits those of one address.
+	// PerSecond limits the new connections of one address per second, and is also the allowed
+	// burst.
 	All, Connections, PerSecond int
-	// Operators come through this port too: some file descriptors are kept for it.
+	// Operators is true if operators use the port. Its connections may then use the reserved
+	// OperatorDescriptors.
 	Operators bool
-	// Names of the settings that these come from.
+	// These fields name the configuration keys of the three limits, for error messages.
 	AllSetting, ConnectionsSetting, PerSecondSetting string
 }
 
-// Door counts what the addresses have open at a port.
+// Door is a connection limiter. It counts a port's connections by client address, and enforces the
+// port's Limits.
 type Door struct {
 	limits  Limits
 	refused atomic.Uint64
 
 	mu   sync.Mutex
 	open int
-	// at most maxGuests; those without a connection are dropped when there are more
-	guest map[netip.Addr]*guest
+	// The field addresses has at most maxAddresses entries. When it is full, addresses without
+	// connections are deleted.
+	addresses map[netip.Addr]*addressUsage
 }
 
-// guest is one address.
-type guest struct {
+// addressUsage holds the number of open connections and the connection rate of one address.
+type addressUsage struct {
 	open     int
 	arrivals rate.Limiter
 }
 
-// Full is a refusal that is over as soon as a connection ends: any, or one of the same address.
+// Full is the error for a connection that is refused because too many connections are open. Own is
+// true if the per-address limit was reached, so that only closing a connection of the same address
+// makes room.
 type Full struct {
 	Reason string
 	Own    bool
@@ -48,16 +54,16 @@ type Full struct {
 
 func (f Full) Error() string { return f.Reason }
 
-// maxGuests bounds the addresses remembered.
-const maxGuests = 1 << 14
+// maxAddresses is the maximum number of client addresses that a Door tracks.
+const maxAddresses = 1 << 14
 
-// New makes a door that nobody has come through.
+// New returns a Door that enforces the given limits.
 func New(limits Limits) *Door {
-	return &Door{limits: limits, guest: map[netip.Addr]*guest{}}
+	return &Door{limits: limits, addresses: map[netip.Addr]*addressUsage{}}
 }
 
-// Enter counts a new connection of an address, or says which limit is reached. Leave is to be
-// called when the connection has ended, unless it was refused.
+// Enter counts a new connection from the address, or returns an error that names the limit that was
+// reached. If Enter succeeds, the caller must call Leave when the connection ends.
 func (d *Door) Enter(address net.Addr, now time.Time) error {
 	why := d.enter(AddressOf(address), now)
 	if takesDescriptor(address) && why == nil {
@@ -79,16 +85,16 @@ func (d *Door) enter(at netip.Addr, now time.Time) error {
 	if all := d.limits.All; all > 0 && d.open >= all {
 		return Full{Reason: fmt.Sprintf("%s: there are %d, the maximum; try again in a moment", d.limits.AllSetting, all)}
 	}
-	g := d.guest[at]
+	g := d.addresses[at]
 	if g == nil {
-		if len(d.guest) >= maxGuests && !d.forget(now) {
+		if len(d.addresses) >= maxAddresses && !d.forget(now) {
 			return fmt.Errorf("clients come from %d addresses, the maximum that is tracked; try again in a second",
-				maxGuests)
+				maxAddresses)
 		}
-		g = new(guest)
-		d.guest[at] = g
+		g = new(addressUsage)
+		d.addresses[at] = g
 	}
-	arrivals := g.arrivals // a connection that is refused does not count
+	arrivals := g.arrivals // The limiter is copied, so that a refused connection does not count.
 	if !arrivals.Take(now.UnixNano(), 1, perSecond, perSecond) {
 		return fmt.Errorf("%s: your address opens more than %d connections in a second; try again in a second",
 			d.limits.PerSecondSetting, perSecond)
@@ -103,7 +109,7 @@ func (d *Door) enter(at netip.Addr, now time.Time) error {
 	return nil
 }
 
-// Leave counts a connection out.
+// Leave records the end of a connection that Enter has admitted.
 func (d *Door) Leave(address net.Addr) {
 	if takesDescriptor(address) {
 		descriptors.give()
@@ -114,35 +120,36 @@ func (d *Door) Leave(address net.Addr) {
 func (d *Door) leave(at netip.Addr) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if g := d.guest[at]; g != nil && g.open > 0 {
+	if g := d.addresses[at]; g != nil && g.open > 0 {
 		g.open--
 		d.open--
 	}
 }
 
-// Connections is how many there are now.
+// Connections returns the number of open connections.
 func (d *Door) Connections() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.open
 }
 
-// Refused is how many connections were refused here.
+// Refused returns how many calls of Enter have failed.
 func (d *Door) Refused() uint64 { return d.refused.Load() }
 
-// forget drops addresses that have nothing open and would be let in; it tells whether there is room
-// now. Under mu.
+// forget deletes the addresses that have no connections and whose rate limit has fully recovered.
+// It reports whether there is room for a new address. The caller must hold d.mu.
 func (d *Door) forget(now time.Time) bool {
-	for at, g := range d.guest {
+	for at, g := range d.addresses {
 		if g.open == 0 && g.arrivals.Rested(now.UnixNano()) {
-			delete(d.guest, at)
+			delete(d.addresses, at)
 		}
 	}
-	return len(d.guest) < maxGuests
+	return len(d.addresses) < maxAddresses
 }
 
-// AddressOf is the connection's address without its port; IPv4 in IPv6 is IPv4. A client with a
-// ring has the loopback address with its user as the zone, such as ::1%uid1000.
+// AddressOf returns the IP address in a, and converts an IPv4-mapped address to IPv4. For a
+// shared-memory client it returns the loopback address with the Unix user as the zone, such as
+// ::1%uid1000. For any other kind of address it returns the zero value.
 func AddressOf(a net.Addr) netip.Addr {
 	switch a := a.(type) {
 	case *net.TCPAddr:

@@ -16,16 +16,17 @@ import (
 const (
 	// proxiedPorts is how many ports can have connections that wait for a proxy's header.
 	proxiedPorts = 10
-	// OperatorDescriptors are kept for the ports with Limits.Operators beside that.
+	// OperatorDescriptors is the number of file descriptors that only ports with Limits.Operators
+	// may use, so that clients cannot lock operators out.
 	OperatorDescriptors = 60
 )
 
-// keptDescriptors is how many file descriptors the replica keeps for itself: for its journal, the
-// other replicas, and refusals. Without one of these it would have to stop. A process with many
-// descriptors also keeps those that its ports then use for proxies' headers.
+// keptDescriptors is the number of file descriptors that admitted connections may not use. The
+// replica needs them for its journal, for the other replicas and for refusals, and would have to
+// stop if it ran out. The number includes connections that wait for a PROXY header.
 var keptDescriptors = 140 + proxiedPorts*int64(proxied.HeadersAtOnce()-16)
 
-// descriptors are those that clients' connections may take, of the whole process.
+// descriptors counts and limits the file descriptors of all client connections in this process.
 var descriptors = openFiles{most: descriptorLimit()}
 
 type openFiles struct {
@@ -33,7 +34,8 @@ type openFiles struct {
 	open atomic.Int64
 }
 
-// takesDescriptor tells whether a connection from the address is real, and not a simulation's.
+// takesDescriptor reports whether a connection from the address uses a file descriptor. A simulated
+// connection does not.
 func takesDescriptor(address net.Addr) bool {
 	switch address.(type) {
 	case *net.TCPAddr, ringlink.User:
@@ -47,8 +49,8 @@ func (o *openFiles) take(operators bool) error {
 	if !operators {
 		most -= OperatorDescriptors
 	}
-	// Web clients without a right give way. Closing one may take a moment, which keptDescriptors
-	// allows for.
+	// If descriptors are short, unauthenticated web clients are disconnected. Closing a connection
+	// may take a moment, and keptDescriptors leaves a margin for that.
 	lacking := o.open.Add(1) - max(most, 1)
 	for lacking > 0 && connlimit.CloseAnonymous() {
 		lacking--
@@ -60,8 +62,9 @@ func (o *openFiles) take(operators bool) error {
 	return Full{Reason: fmt.Sprintf("this replica may have %d open files, and clients have all that it can spare; raise its limit (ulimit -n)", o.most+keptDescriptors)}
 }
 
-// GrowTable makes room in the kernel's table of this process's files. Each time that table doubles,
-// the caller waits for milliseconds: that would be when all clients come to a new leader.
+// GrowTable enlarges the kernel's table of this process's file descriptors in advance. Each
+// doubling of that table takes milliseconds, and would otherwise happen just when all clients
+// connect to a new leader.
 func GrowTable() {
 	if fd, err := unix.FcntlInt(uintptr(syscall.Stderr), unix.F_DUPFD_CLOEXEC, int(min(descriptors.most, 4095))); err == nil {
 		syscall.Close(fd)

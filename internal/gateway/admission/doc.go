@@ -1,6 +1,6 @@
-// Package admission bounds what one address may open at a port, and how many connections a process
-// may have, so that no client takes the place of others. It is asked before anything is read or
-// allocated for a connection. A client that is refused learns which limit it has reached.
+// Package admission limits the connections of each client address and of the whole process, so that
+// one client cannot crowd out the others. A server checks the limits before it reads from a new
+// connection. The error for a refused connection names the limit that was reached.
 //
 //	door := admission.New(admission.Limits{Connections: 2048, ConnectionsSetting: "gateway.max_connections_per_address"})
 //	if why := door.Enter(address, now); why != nil {
@@ -9,6 +9,6 @@
 //	}
 //	defer door.Leave(address)
 //
-// NewListener does the same for servers that accept connections themselves. An Opening keeps all
-// clients waiting while a demo builds its market.
+// NewListener wraps these calls in a net.Listener. An Opening keeps clients waiting while a demo
+// builds its market.
 package admission

@@ -9,30 +9,35 @@ import (
 	"exchange/internal/proxied"
 )
 
-// sendBuffer is what the system keeps of what was written to one client and not read. Left to
-// itself it takes megabytes for each that does not read, and filling them all at once takes the
-// processors' time.
+// sendBuffer limits the unsent bytes that the kernel buffers for one client. By default the kernel
+// buffers megabytes for each client that does not read, and filling many such buffers wastes
+// processor time.
 const sendBuffer = 256 << 10
 
-// Listener accepts the connections that a door lets in, and refuses the others.
+// Listener is a net.Listener that refuses the connections which exceed the limits of a Door.
 type Listener struct {
 	net.Listener
 	door *Door
-	// refused says why in the port's protocol.
+	// The function refused sends the reason for a refusal in the port's protocol, and closes the
+	// connection.
 	refused func(conn net.Conn, why error)
-	// pace counts a connection that is let in, and gives the pause before the next one.
+	// The function pace is called for each admitted connection, and returns how long the next
+	// Accept must pause.
 	pace  func() time.Duration
 	pause time.Duration
 }
 
-// NewListener makes one. A refused connection is given to refused, which closes it.
+// NewListener wraps l so that it enforces the limits of door. It passes each refused connection to
+// the function refused, which must close it. The function pace returns the pause after each
+// admitted connection.
 func NewListener(l net.Listener, door *Door, pace func() time.Duration,
 	refused func(conn net.Conn, why error)) *Listener {
 	return &Listener{Listener: l, door: door, pace: pace, refused: refused}
 }
 
-// Accept waits for a connection that is let in. Those are paced, refusals are not: a flood would
-// fill the system's queue for all. One goroutine calls it.
+// Accept returns the next admitted connection. It pauses between admitted connections, but not
+// after a refusal, because a flood of refused connections would then fill the kernel's backlog.
+// Only one goroutine may call Accept.
 func (l *Listener) Accept() (net.Conn, error) {
 	time.Sleep(l.pause)
 	for {
@@ -47,38 +52,36 @@ func (l *Listener) Accept() (net.Conn, error) {
 		l.pause = l.pace()
 		if tcp := proxied.Socket(conn); tcp != nil {
 			distance.BoundUnsent(tcp, sendBuffer)
-			return &guestConn{TCPConn: tcp, remote: conn.RemoteAddr(), door: l.door}, nil
+			return &countedTCPConn{TCPConn: tcp, remote: conn.RemoteAddr(), door: l.door}, nil
 		}
-		return &otherConn{Conn: conn, door: l.door}, nil
+		return &countedConn{Conn: conn, door: l.door}, nil
 	}
 }
 
-// guestConn leaves the door when it is closed. Everything else is the connection's own.
-type guestConn struct {
+// countedTCPConn is a TCP connection that calls Door.Leave when it is closed.
+type countedTCPConn struct {
 	*net.TCPConn
 	remote net.Addr
 	door   *Door
 	once   sync.Once
 }
 
-// RemoteAddr is the client's address, also behind a proxy.
-func (c *guestConn) RemoteAddr() net.Addr { return c.remote }
+// RemoteAddr returns the client's own address, even if the client has connected through a proxy.
+func (c *countedTCPConn) RemoteAddr() net.Addr { return c.remote }
 
-// Close closes the connection.
-func (c *guestConn) Close() error {
+func (c *countedTCPConn) Close() error {
 	err := c.TCPConn.Close()
 	c.once.Do(func() { c.door.Leave(c.RemoteAddr()) })
 	return err
 }
 
-type otherConn struct {
+type countedConn struct {
 	net.Conn
 	door *Door
 	once sync.Once
 }
 
-// Close closes the connection.
-func (c *otherConn) Close() error {
+func (c *countedConn) Close() error {
 	err := c.Conn.Close()
 	c.once.Do(func() { c.door.Leave(c.RemoteAddr()) })
 	return err

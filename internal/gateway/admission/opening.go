@@ -12,9 +12,9 @@ import (
 )
 
 // Opening keeps clients waiting while a demo gives its firms their funds and keys, and builds the
-// opening book. The demo keeps a file for that time, which names the OUCH accounts and the API
-// key that build the book. Every question looks for the file, so all replicas open at the moment of
-// its removal.
+// opening book. During that time the demo keeps a marker file, which lists the OUCH accounts and
+// the API key that build the book. IsOpen checks for that file, so all replicas open as soon as the
+// demo removes it.
 //
 // A nil Opening is open. Any goroutine may call the methods.
 type Opening struct {
@@ -23,10 +23,11 @@ type Opening struct {
 	open     atomic.Bool
 }
 
-// openingPoll is how often a waiting client looks for the file.
+// openingPoll is how often Await checks whether the demo's marker file still exists.
 const openingPoll = 5 * time.Millisecond
 
-// NewOpening returns nil if no file is named, or if the demo has removed it already.
+// NewOpening returns an Opening that waits for the removal of the file at path. It returns nil if
+// path is empty or the file does not exist.
 func NewOpening(path string) *Opening {
 	if path == "" {
 		return nil
@@ -38,7 +39,8 @@ func NewOpening(path string) *Opening {
 	return &Opening{path: path, builders: strings.Fields(string(text))}
 }
 
-// IsOpen reports whether all clients may come. Once true, it stays true.
+// IsOpen reports whether the demo has finished building its market. Once the result is true, it
+// stays true.
 func (o *Opening) IsOpen() bool {
 	if o == nil || o.open.Load() {
 		return true
@@ -50,7 +52,8 @@ func (o *Opening) IsOpen() bool {
 	return o.open.Load()
 }
 
-// Holds reports whether the login of an OUCH account, or a request with an API key, has to wait.
+// Holds reports whether the given OUCH account or API key must wait until the demo has built its
+// market.
 func (o *Opening) Holds(username string) bool {
 	return !o.IsOpen() && !slices.Contains(o.builders, username)
 }

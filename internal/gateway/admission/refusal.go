@@ -7,24 +7,25 @@ import (
 )
 
 const (
-	// farewellsAtOnce bounds the refused connections that are still open, farewellPatience is how
-	// long such a client has to read why.
-	farewellsAtOnce  = 32
-	farewellPatience = time.Second
+	// maxOpenRefusals limits how many refused connections stay open so that their clients can read
+	// the reason. refusalTimeout is how long each of them may stay open.
+	maxOpenRefusals = 32
+	refusalTimeout  = time.Second
 )
 
-var farewells = make(chan struct{}, farewellsAtOnce)
+var openRefusals = make(chan struct{}, maxOpenRefusals)
 
-// Refuse closes a connection after it has said why. The text is made of what the client sent first,
-// at most a few hundred bytes, if it is made of that: then answer is called with it, and otherwise
-// with nothing. With many refusals at a time some get no reason. It is not for connections with
-// TLS: a handshake costs more than a refusal is worth.
-func Refuse(conn net.Conn, listens bool, answer func(received []byte) []byte) {
+// Refuse sends the message that answer returns, and closes the connection. If readsFirst is true,
+// it first reads up to 512 bytes from the client, and passes them to answer. When many connections
+// are refused at once, some get no message. Do not use Refuse for TLS connections, because a
+// handshake is too expensive for a refusal.
+func Refuse(conn net.Conn, readsFirst bool, answer func(received []byte) []byte) {
 	select {
-	case farewells <- struct{}{}:
+	case openRefusals <- struct{}{}:
 	default:
-		if !listens { // it is in the socket at once, and read unless the client has sent much
-			_ = conn.SetDeadline(time.Now().Add(farewellPatience))
+		// A short write to a new socket does not block, so the reason can still be sent.
+		if !readsFirst {
+			_ = conn.SetDeadline(time.Now().Add(refusalTimeout))
 			_, _ = conn.Write(answer(nil))
 		}
 		conn.Close()
@@ -33,19 +34,19 @@ func Refuse(conn net.Conn, listens bool, answer func(received []byte) []byte) {
 	go func() {
 		defer func() {
 			conn.Close()
-			<-farewells
+			<-openRefusals
 		}()
-		_ = conn.SetDeadline(time.Now().Add(farewellPatience))
+		_ = conn.SetDeadline(time.Now().Add(refusalTimeout))
 		var received [512]byte
 		n := 0
-		if listens {
+		if readsFirst {
 			n, _ = conn.Read(received[:])
 		}
 		if _, err := conn.Write(answer(received[:n])); err != nil {
 			return
 		}
-		// Closed with something unread, the connection would be reset, and the client might lose
-		// the reason.
+		// Closing a socket with unread input resets the connection, and the client might then lose
+		// the reason. So the input is read and discarded first.
 		if half, ok := conn.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil {
 			_, _ = io.CopyN(io.Discard, conn, 64<<10)
 		}

@@ -1,20 +1,23 @@
 package eventloop
 
-// The market's time steps when the hosts' clocks are corrected, and when an operator sets it. The
-// protocols use one time for their timestamps and their timers. So a connection takes a step only
-// at a tick, and notifies its adapter, which moves its timers along. An order pays nothing for it.
+// The market's time jumps when the hosts' clocks are corrected, or when an operator sets it. The
+// protocols use the same clock for timestamps and for timers. So a connection adopts a jump only at
+// a tick, and notifies its adapter, which shifts its timers by the same amount. This adds no work
+// to the handling of an order.
 
-// Wall is the connection's time of day, ns since the Unix epoch.
+// Wall returns the connection's time of day, in ns since the Unix epoch.
 func (c *Conn) Wall() int64 { return c.group.cfg.Steady() + c.ahead }
 
-// AheadOf returns how far Wall is ahead of another connection's, ns. They differ for up to a tick
-// after a step. The caller is in a step of one connection, and visits the other one.
+// AheadOf returns how far c.Wall is ahead of other.Wall, in ns. The two can differ for up to one
+// tick after the clock has jumped. The caller must be in a step of one connection, and inside Visit
+// of the other.
 func (c *Conn) AheadOf(other *Conn) int64 { return c.ahead - other.ahead }
 
-// Tick has the adapter run its timers soon. Any goroutine may call it.
+// Tick schedules a step in which the adapter runs its timers. Any goroutine may call it.
 func (c *Conn) Tick() { c.signal(tick) }
 
-// followClock takes a step of the time of day, if there was one.
+// followClock applies any jump of the time of day to the connection's clock, and notifies the
+// adapter.
 func (c *Conn) followClock() {
 	if c.group.cfg.Ahead == nil {
 		return

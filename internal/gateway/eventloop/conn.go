@@ -14,80 +14,96 @@ import (
 	"exchange/internal/ringlink"
 )
 
-// Adapter is the protocol of one connection. Its methods are called by one goroutine at a time. A
-// method that has to wait calls Conn.MayWait first, and returns if it may not: it is called again.
+// Adapter implements the protocol of one connection. Its methods are called by one goroutine at a
+// time. A method that needs to block must call Conn.MayWait first, and return if the result is
+// false. The method is then called again in a goroutine that may block.
 type Adapter interface {
-	// Room is how many bytes to read now. While it is 0 the client waits.
+	// Room returns how many bytes of input the adapter can take now. While it returns 0, the
+	// connection reads nothing.
 	Room() int
-	// Receive takes input and returns how many bytes: at least one if there is Room.
+	// Receive processes input, and returns the number of bytes consumed. If Room is positive, it
+	// must consume at least one byte, unless Conn.MayWait has returned false.
 	Receive(b []byte) int
-	// Follow encodes at most ReportsAtOnce of the session's reports, and takes Conn.Events. It
-	// tells whether there may be more.
+	// Follow encodes at most ReportsAtOnce of the session's new reports, and handles the events in
+	// Conn.Events. It returns true if more reports may be waiting.
 	Follow() (more bool)
-	// Behind tells whether the client reads so slowly that its next reports may not be kept.
+	// Behind reports whether the client reads so slowly that its unsent reports may soon leave the
+	// report store's memory.
 	Behind() bool
-	// Tick runs the timers. It is called only when Follow has no more.
+	// Tick runs the protocol's timers. It is called only after Follow has returned false.
 	Tick()
 	// SilenceLimit returns for how long the client may send nothing, in ns, or 0 if there is no
 	// limit. The connection enforces it while unsent output keeps Tick from being called.
 	SilenceLimit() int64
-	// ClockStepped says that Conn.Wall has stepped by so many ns. No timer may notice the step.
+	// ClockStepped notifies the adapter that Conn.Wall has jumped by the given number of ns. The
+	// adapter must shift its timers, so that none fires early or late.
 	ClockStepped(by int64)
-	// Hangup closes the session because the socket has ended.
+	// Hangup closes the session after the socket was closed or has failed.
 	Hangup(why error)
 
-	// Commands returns the commands to submit and forgets them. They are valid until the next call.
+	// Commands removes and returns the commands that are ready for the inbox. The slice is valid
+	// until the next call.
 	Commands() []book.Command
-	// Bytes returns the output, valid until the next call. Sent forgets its first n bytes.
+	// Bytes returns the pending output, which is valid until the next call. Sent removes the first
+	// n bytes of that output.
 	Bytes() []byte
 	Sent(n int)
-	// Active tells whether the client is logged on.
+	// Active reports whether the client is logged on.
 	Active() bool
-	// Closed tells whether the socket is to be closed once Bytes are sent, and why.
+	// Closed reports whether the socket must be closed once the pending output is sent, and gives
+	// the reason.
 	Closed() (closed bool, reason string)
-	// Over tells whether the session is closed and no answer of the state machine is awaited.
+	// Over reports whether the session is closed and expects no further answer from the market.
 	Over() bool
 }
 
-// Owner is notified of the stages of a connection, at most once of each.
+// Owner is notified as a connection logs on, closes and ends. Each method except Stamp is called at
+// most once.
 type Owner interface {
-	// Stamp completes each Logon command that is submitted before LoggedOn. It must not wait.
+	// Stamp may add values to a Logon command before it enters the inbox. It is called for each
+	// Logon until the client is logged on, and must not block.
 	Stamp(logon *book.Command)
-	// LoggedOn says that the logon was accepted. It must not wait.
+	// LoggedOn is called when the logon has been accepted. It must not block.
 	LoggedOn()
-	// Closed says why the socket was closed. fault is the error of a failed handshake or of a
-	// broken ring, or nil.
+	// Closed is called with the reason after the socket has been closed, unless the connection was
+	// abandoned first. The parameter fault is the error of a failed handshake or a corrupt ring, or
+	// nil.
 	Closed(reason string, fault error)
-	// Ended says that the connection is over and its session is free.
+	// Ended is called last, when the connection has released its session.
 	Ended()
 }
 
 const (
-	// One step reads readAtOnce bytes at most. It stops encoding after bytesAtOnce, or after
-	// batchesAtOnce times ReportsAtOnce reports.
+	// One step of a connection reads at most readAtOnce bytes. It stops encoding reports when the
+	// output exceeds bytesAtOnce bytes, or after batchesAtOnce batches of ReportsAtOnce reports.
 	readAtOnce    = 16 << 10
 	bytesAtOnce   = 64 << 10
 	batchesAtOnce = 8
 	ReportsAtOnce = 64
-	// maxEvents bounds Conn.Events.
+	// maxEvents is the capacity of the channel Conn.Events.
 	maxEvents = 256
-	// behindPause is the time between two reads from a client that is Behind, ns: it must not send
-	// faster than it reads.
+	// behindPause is the minimum time between two reads while Adapter.Behind is true, in ns. It
+	// keeps a client from sending requests faster than it reads the reports.
 	behindPause = int64(100 * time.Millisecond)
-	// heldUpAfter is the while of HeldUp, ns: well below the shortest heartbeat interval.
+	// heldUpAfter is how long a connection must have read nothing before HeldUp returns true, in
+	// ns. It is well below the shortest heartbeat interval.
 	heldUpAfter = int64(100 * time.Millisecond)
-	// overTimeout bounds the wait for the state machine's answer to the end of a connection, ns.
+	// overTimeout is how long a closed connection waits for the market to confirm the disconnect,
+	// in ns.
 	overTimeout = int64(5 * time.Second)
-	// logonOverTimeout is that bound for a client that left before its logon or reset was answered.
-	// A stream keeps that while leaders fail, and the next connection would take the answer.
+	// logonOverTimeout replaces overTimeout if the client left before its Logon was answered. It is
+	// longer because the Logon can stay queued during failovers, and the session's next connection
+	// would mistake the late answer for its own.
 	logonOverTimeout = int64(time.Minute)
 )
 
-// Signals are what has happened to a connection since its last step.
+// These bits of Conn.signals record what has happened to a connection since its last step.
 const (
 	readable uint32 = 1 << iota
 	writable
-	untilEmpty // a short read does not show that the socket is empty: its end may be behind the data
+	// untilEmpty makes the socket keep reading after a short read, because an EOF or an error may
+	// follow the data.
+	untilEmpty
 	tick
 	cut
 )
@@ -97,55 +113,83 @@ var (
 	errSilent       = errors.New("the client's heartbeats have stopped")
 )
 
-// Conn is one client's connection. Abandon, Abandoned, Reset, Cut and Visit may be called by any
-// goroutine. Its other methods and fields are for the adapter.
+// Conn is one client's connection. Any goroutine may call Abandon, Abandoned, Reset, Cut, Tick and
+// Visit. The other methods and the fields are for the connection's Adapter and Owner.
 type Conn struct {
-	// Events are the session's events without a sequence number.
+	// Events carries the session's events that have no sequence number, and so are not in the
+	// report store.
 	Events chan *book.Event
-	// Proof is that of the client's password. It goes into each Logon command.
+	// Proof is a digest of the client's verified password. The connection copies it into each Logon
+	// command.
 	Proof book.ClientID
-	// Credentials are those that the client was checked against. They go into its first Logon only:
-	// a client that is logged on stays when its password changes.
+	// Credentials is a fingerprint of the settings that the client was authenticated against. It is
+	// copied into Logon commands only until the client is logged on, so that a later change of the
+	// password does not disconnect the client.
 	Credentials int64
 
 	group *Group
-	loop  *loop // nil: the connection is virtual
+	// The field loop is the event loop that serves the connection, or nil in a simulation.
+	loop  *loop
 	owner Owner
 
-	signals   atomic.Uint32
-	queued    atomic.Bool // it is in its loop's queue
-	lent      atomic.Bool // a goroutine has it, and will queue it again
+	signals atomic.Uint32
+	// The field queued is true while the connection waits in its event loop's queue for a step.
+	queued atomic.Bool
+	// The field lent is true while a separate goroutine runs the connection's steps. That goroutine
+	// queues the connection again when it is done.
+	lent      atomic.Bool
 	abandoned atomic.Bool
 
-	// Of the event loop alone.
-	id               int32 // 0: the loop has not seen it yet
-	watched, stalled bool  // it is in the poller; in the list of those that wait for the inbox
-	polled           int   // its place in loop.rings, from 1; 0: it is not there
-	belled           bool  // its client was asked to ring the bell
+	// Only the event loop uses the fields from id to bellRequested.
 
-	mu        sync.Mutex // held during a step
-	adapter   Adapter
-	socket    socket
-	session   uint16 // that it has claimed, 0: none
-	mayWait   bool   // the step runs outside the event loop
-	mustWait  bool   // the step is to be repeated there
-	tickDue   bool
-	loggedOn  bool
-	resets    bool // a Logon inside its session has not been accepted
-	over      bool
-	fault     error
-	input     []byte         // read, and not taken by the adapter
-	commands  []book.Command // not taken by the inbox
-	submitted uint64         // see Inbox.putAfter
-	ahead     int64          // Config.Ahead at the last tick
-	// Monotonic ns: the start of the step, and of the last read. Since when the inbox has taken no
-	// command, output has been unsent, and the socket has been closed; 0: that is not so.
+	// The field id is the connection's key in loop.conns, or 0 until the event loop first serves
+	// it.
+	id int32
+	// The field watched is true while the poller watches the socket. The field stalled is true
+	// while the connection is in loop.stalled.
+	watched, stalled bool
+	// The field polled is the connection's index in loop.rings plus 1, or 0 if it is not in that
+	// list.
+	polled int
+	// bellRequested is true if the shared-memory client was asked to send a wake-up with its next
+	// frame.
+	bellRequested bool
+
+	// The mutex mu is held during a step or a Visit, and guards the fields below.
+	mu      sync.Mutex
+	adapter Adapter
+	socket  socket
+	// The field session is the number of the session that the connection has claimed, or 0.
+	session uint16
+	// mayWait is true while the step runs outside the event loop, where it may block.
+	mayWait bool
+	// mustWait is true if the step needs to block, and so must be repeated outside the event loop.
+	mustWait bool
+	tickDue  bool
+	loggedOn bool
+	// The field resets is true while a client that was already logged on waits for the answer to
+	// another Logon, which resets its sequence numbers.
+	resets bool
+	over   bool
+	fault  error
+	// The field input holds bytes that were read, but that the adapter has not consumed yet.
+	input []byte
+	// The field commands holds the commands for which the inbox has had no room yet.
+	commands []book.Command
+	// The field submitted is the position in the inbox after the connection's last command.
+	submitted uint64
+	// The field ahead is the value of Config.Ahead at the last tick.
+	ahead int64
+	// These times are in monotonic ns. The field now is the start of the current step, and readAt
+	// is the time of the last read. stalledAt is when the inbox stopped taking commands, blockedAt
+	// is when the socket stopped taking all output, and closedAt is when the socket was closed.
+	// Each of the last three is 0 while its condition does not hold.
 	now, readAt, stalledAt, blockedAt, closedAt int64
 	buffer                                      [readAtOnce]byte
 }
 
-// MayWait tells whether the caller may wait for a disk, a hash or the replica's loop. If not, the
-// step is repeated in a goroutine, where it may.
+// MayWait reports whether the caller may block, for example on the disk, a password hash or the
+// replica's loop. If it returns false, the step will be repeated in a goroutine that may block.
 func (c *Conn) MayWait() bool {
 	c.mustWait = !c.mayWait
 	return c.mayWait
@@ -154,13 +198,13 @@ func (c *Conn) MayWait() bool {
 // lend passes the connection and its lock from the event loop to a goroutine.
 func (c *Conn) lend() {
 	c.lent.Store(true)
-	go c.stepAside()
+	go c.stepOutsideLoop()
 	thread.PassOn()
 }
 
-// stepAside runs steps outside the event loop for as long as the socket takes more output. Then it
-// unlocks the connection and gives it back.
-func (c *Conn) stepAside() {
+// stepOutsideLoop runs steps that may block, until no more output can be sent at once. It then
+// unlocks the connection, and returns it to the event loop.
+func (c *Conn) stepOutsideLoop() {
 	c.mayWait, c.mustWait = true, false
 	for c.step(c.group.cfg.Monotonic()) {
 	}
@@ -170,7 +214,8 @@ func (c *Conn) stepAside() {
 	c.wake()
 }
 
-// step is described in the package comment. It tells whether more output can be sent at once.
+// step submits waiting commands, reads some input and writes some output, as the package comment
+// describes. It reports whether more output can be sent at once.
 func (c *Conn) step(now int64) (more bool) {
 	if c.over {
 		return false
@@ -198,7 +243,8 @@ func (c *Conn) step(now int64) (more bool) {
 	return more
 }
 
-// submit puts the adapter's commands into the inbox, behind those that wait for room there.
+// submit puts the adapter's new commands into the inbox, after any commands left over from earlier
+// calls. It keeps the commands that do not fit in c.commands.
 func (c *Conn) submit() {
 	commands := c.adapter.Commands()
 	for i := range commands {
@@ -225,13 +271,13 @@ func (c *Conn) submit() {
 	case len(rest) < len(commands) || c.stalledAt == 0:
 		c.stalledAt = c.now
 	default:
-		return // it has taken none of c.commands
+		return // The inbox took nothing, so c.commands is already correct.
 	}
 	c.commands = append(c.commands[:0], rest...)
 }
 
-// Stalled is for how long the inbox has taken none of the commands that wait. No input is read
-// meanwhile.
+// Stalled returns how long the inbox has refused all of the connection's waiting commands, or 0 if
+// no commands wait. The connection reads no input during that time.
 func (c *Conn) Stalled() time.Duration {
 	if c.stalledAt == 0 {
 		return 0
@@ -239,17 +285,18 @@ func (c *Conn) Stalled() time.Duration {
 	return time.Duration(c.now - c.stalledAt)
 }
 
-// HeldUp tells whether no input has been read for a while because commands wait for the inbox.
+// HeldUp reports whether commands are waiting for room in the inbox, and the connection has read no
+// input for longer than heldUpAfter.
 func (c *Conn) HeldUp() bool { return len(c.commands) > 0 && c.now-c.readAt > heldUpAfter }
 
-// CloseOutput ends the output and leaves the input open; false: the socket cannot do that. Only
-// Adapter.Tick may call it, without Bytes.
+// CloseOutput shuts down the sending side of the socket, and reports whether it succeeded. Only
+// Adapter.Tick may call it, and only when the adapter has no pending output.
 func (c *Conn) CloseOutput() bool { return c.socket.closeOutput() }
 
-// Claimed tells whether the connection has been given a session.
+// Claimed reports whether the connection has been given a session.
 func (c *Conn) Claimed() bool { return c.session != 0 }
 
-// room is how many bytes of input the connection takes now.
+// room returns how many bytes of input the connection can take now.
 func (c *Conn) room() int {
 	if c.closed() || len(c.commands) > 0 || len(c.socket.unsent) > maxUnsent ||
 		c.now-c.readAt < behindPause && c.adapter.Behind() {
@@ -258,10 +305,10 @@ func (c *Conn) room() int {
 	return c.adapter.Room()
 }
 
-// canReceive tells whether there may be input, and room for it.
+// canReceive reports whether input may be available and the connection has room for it.
 func (c *Conn) canReceive() bool { return (len(c.input) > 0 || c.socket.hasInput) && c.room() > 0 }
 
-// receive gives the adapter one piece of input.
+// receive passes leftover or newly read input to the adapter, and submits the resulting commands.
 func (c *Conn) receive() {
 	if !c.canReceive() {
 		return
@@ -286,15 +333,16 @@ func (c *Conn) ReadToEnd() {
 	if c.socket.waits() {
 		return
 	}
-	c.socket.hungUp() // a ring learns of its end by this question
+	c.socket.hungUp() // This call makes a shared-memory link notice that its client has left.
 	c.socket.note(readable | untilEmpty)
 	for n := 0; n < batchesAtOnce && c.canReceive(); n++ {
 		c.receive()
 	}
 }
 
-// send writes one piece of output, and runs the timers once all reports are sent. A client that
-// does not read costs no memory: its reports stay in the store.
+// send encodes and writes a limited amount of output, and runs due timers once no reports are left.
+// It reports whether more output can be sent at once. It encodes nothing while earlier output is
+// unsent, so the reports of a slow client stay in the report store.
 func (c *Conn) send() (more bool) {
 	if !c.flush() {
 		return false
@@ -318,7 +366,9 @@ func (c *Conn) send() (more bool) {
 	return c.flush() && more
 }
 
-// flush writes what the socket did not take earlier, and tells whether nothing is left.
+// flush writes the output that the socket did not take earlier, and reports whether none is left.
+// It ends the session if the write fails or times out, or if the blocked client has stopped sending
+// heartbeats.
 func (c *Conn) flush() bool {
 	switch err := c.socket.flush(); {
 	case err != nil:
@@ -342,7 +392,8 @@ func (c *Conn) isSilent() bool {
 	return limit > 0 && c.now-c.readAt >= limit && len(c.input) == 0 && !c.socket.hasInput
 }
 
-// fail gives up the output. The client asks for it again when it comes back.
+// fail discards the unsent output and closes the session. The client can request the lost reports
+// when it reconnects.
 func (c *Conn) fail(why error) {
 	c.socket.drop()
 	c.hangup(fmt.Errorf("the client does not take what is sent: %w", why))
@@ -361,7 +412,9 @@ func (c *Conn) closed() bool {
 	return closed
 }
 
-// finish notifies the owner of the logon, and closes and ends the connection when that is due.
+// finish is the last part of a step. It notifies the owner of an accepted logon, and closes the
+// socket once the session is closed and all output is sent. It ends the connection when the market
+// has confirmed the disconnect, or after a timeout.
 func (c *Conn) finish() {
 	if !c.loggedOn && c.adapter.Active() {
 		c.loggedOn = true
@@ -380,16 +433,17 @@ func (c *Conn) finish() {
 		c.socket.shutdown()
 		c.owner.Closed(reason, c.fault)
 	}
-	patience := overTimeout
+	timeout := overTimeout
 	if !c.loggedOn || c.resets {
-		patience = logonOverTimeout
+		timeout = logonOverTimeout
 	}
-	if c.adapter.Over() || c.now-c.closedAt > patience {
+	if c.adapter.Over() || c.now-c.closedAt > timeout {
 		c.end()
 	}
 }
 
-// end frees the session.
+// end closes the socket, releases the session and notifies the owner. Inside the event loop, it
+// only requests a step that may block.
 func (c *Conn) end() {
 	if !c.MayWait() {
 		return
@@ -403,38 +457,40 @@ func (c *Conn) end() {
 	c.owner.Ended()
 }
 
-// signal notes what has happened, and has the connection take a step.
+// signal sets the given bits in c.signals, and schedules a step of the connection.
 func (c *Conn) signal(signals uint32) {
 	c.signals.Or(signals)
 	c.wake()
 }
 
-// wake has the connection take a step.
+// wake schedules a step of the connection, unless one is already scheduled.
 func (c *Conn) wake() {
 	if !c.queued.Load() && !c.queued.Swap(true) && c.loop != nil {
 		c.loop.enqueue(c)
 	}
 }
 
-// Cut closes the socket as if the client had: the state machine is notified of the disconnect.
+// Cut closes the socket. The market is notified of the disconnect, as if the connection had failed.
 func (c *Conn) Cut() {
 	c.socket.close()
 	c.signal(cut)
 }
 
-// Abandon ends the connection and submits nothing more: the replica stops, or the session has
-// another connection.
+// Abandon ends the connection without submitting any more commands, so the market sees no
+// disconnect. It is used, for example, when the replica stops or the session has a newer
+// connection.
 func (c *Conn) Abandon() {
 	c.abandoned.Store(true)
 	c.Cut()
 }
 
-// Abandoned tells whether Abandon or Reset was called.
+// Abandoned reports whether Abandon or Reset was called.
 func (c *Conn) Abandoned() bool { return c.abandoned.Load() }
 
-// Reset is Abandon when the replica stops serving; another one sends what the client lacks. The
-// replica's loop calls it for all connections, so it does not wait for the close. An orderly close
-// would leave the connection in TIME_WAIT here: a later one from the same port loses 10 ms by that.
+// Reset abandons the connection with a TCP reset when the replica stops serving. It does not wait
+// for the close, because the replica's loop calls it for all connections. An orderly close would
+// leave the socket in TIME_WAIT, which delays a later connection from the same client port by 10
+// ms.
 func (c *Conn) Reset() {
 	c.socket.resets.Store(true)
 	c.abandoned.Store(true)
@@ -445,8 +501,9 @@ func (c *Conn) Reset() {
 	}
 }
 
-// Visit calls f with the adapter between two steps, and submits the commands that follow. It waits
-// for the end of a step. A connection that visits another must not be visited itself meanwhile.
+// Visit waits until the connection's current step has ended, calls f with the adapter, and submits
+// the resulting commands. To avoid a deadlock, a connection that visits another must not be visited
+// at the same time.
 func (c *Conn) Visit(f func(Adapter)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -457,15 +514,17 @@ func (c *Conn) Visit(f func(Adapter)) {
 	}
 }
 
-// HungUp tells whether the client has closed its side, even if its input has not all been read.
+// HungUp reports whether the client has closed its side, even if its input has not all been read.
 func (c *Conn) HungUp() bool { return c.socket.hungUp() }
 
 // InputAge returns a lower bound for the time since the client's last input reached this host. It
 // includes the time for which the process was stopped.
 func (c *Conn) InputAge() time.Duration { return c.socket.inputAge() }
 
-// Socket returns the connection as it was accepted, for its addresses only.
+// Socket returns the accepted net.Conn. The caller may inspect its type and addresses, but must not
+// read from it or write to it.
 func (c *Conn) Socket() net.Conn { return c.socket.Conn }
 
-// TLS returns the connection's TLS layer, for its state only; nil: there is none.
+// TLS returns the connection's TLS layer, or nil if it has none. The caller may only read the
+// layer's state.
 func (c *Conn) TLS() *tls.Conn { return c.socket.tls }

@@ -2,8 +2,9 @@ package eventloop
 
 import "exchange/internal/tcpstate"
 
-// OutputLost tells whether some output has not reached a client that has closed its socket. That
-// happens if the output and the end of the input have crossed. A ring reports this as an error.
+// OutputLost reports whether some output has not reached a client that has closed its socket. That
+// happens if the client closes while output is in flight. A shared-memory connection reports unread
+// output as a read error instead.
 func (c *Conn) OutputLost() bool {
 	s := &c.socket
 	s.mu.Lock()

@@ -1,29 +1,34 @@
 // Package eventloop serves the connections of order entry. One event loop serves many sockets, and
-// never waits for one of them. It knows no protocol: each connection has an Adapter.
+// never blocks on any of them. The package knows no protocol, and leaves that to each connection's
+// Adapter.
 //
-// A connection begins with its handshake, in a goroutine of its own (start.go).
+// A connection begins with its handshake, in its own goroutine (start.go). After that, it does its
+// work in short steps.
 //
 // # One step of a connection (conn.go)
 //
-//  1. Commands that found no room in the inbox are submitted again.
-//  2. If none is left, one piece of input is read and given to the adapter. Its commands go into
-//     the inbox (inbox.go), from which the replica's loop takes them.
+//  1. The connection resubmits the commands for which the inbox had no room. The inbox is the queue
+//     from which the replica's loop takes commands (inbox.go).
+//  2. If no commands are left over, the connection reads some input, passes it to the adapter, and
+//     submits the resulting commands.
 //  3. If the socket has taken all earlier output, the adapter encodes the session's new reports,
-//     and they are written (socket.go). delivered.go tells whether they have arrived.
-//  4. A closed connection stays until the state machine has answered its end, so that no answer
-//     meant for it is taken for one to the session's next connection.
+//     and the connection writes them (socket.go). The file delivered.go detects lost output.
+//  4. A closed connection keeps its session until the market has confirmed the disconnect.
+//     Otherwise the session's next connection could receive an answer that was meant for the closed
+//     one.
 //
-// At a tick the adapter runs its timers, and learns whether the time of day has stepped (clock.go).
+// At each periodic tick, the adapter runs its timers and is notified if the clock has jumped
+// (clock.go).
 //
 // # Who runs the steps
 //
-// An event loop (loop.go) finds the ready connections (poller_*.go), and gives each one step in
-// turn. On a small machine the replica's loop runs the only event loop, through Group.Poll. On a
-// large one a few goroutines run one each for the sockets (group.go), and the replica's loop keeps
-// the connections through shared memory (rings.go). A simulation calls the steps itself
+// An event loop (loop.go) finds the ready connections (poller_*.go), and runs one step of each. On
+// a small machine, the replica's loop runs the only event loop through Group.Poll. On a large
+// machine, a few goroutines run further event loops for the sockets (group.go), and the replica's
+// loop serves only the shared-memory connections (rings.go). A simulation runs the steps itself
 // (virtual.go).
 //
-// Some work has to wait: for a password's hash, the archive, or a look at the market. An adapter
-// calls Conn.MayWait before it. The event loop then lends the connection to a goroutine, which
-// repeats the step and gives the connection back.
+// Some work blocks, such as hashing a password or reading the archive or the market. An adapter
+// calls Conn.MayWait before such work. The event loop then lends the connection to a goroutine,
+// which repeats the step and gives the connection back.
 package eventloop

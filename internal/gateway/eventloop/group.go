@@ -13,25 +13,28 @@ import (
 	"exchange/internal/waitset"
 )
 
-// Config is what the event loops need of their replica. Any goroutine may call its functions.
+// Config holds the settings and functions that the event loops need from their replica. Any
+// goroutine may call the functions.
 type Config struct {
-	// Processors is how many the replica may use. It decides who runs the event loops.
-	Processors    int
-	InboxCommands int // a power of two
+	// Processors is the number of processors that the replica may use. It determines how many event
+	// loops get their own goroutine.
+	Processors int
+	// InboxCommands is the capacity of the inbox. It must be a power of two.
+	InboxCommands int
 	// TickEvery is how often adapters run their timers.
 	TickEvery time.Duration
-	// WriteTimeout is how long a piece of output may stay unsent.
+	// WriteTimeout is how long output may stay unsent before the connection is closed.
 	WriteTimeout time.Duration
-	// Monotonic never falls. The time of day is the sum of Steady, which does not step, and Ahead,
-	// which may. Ahead may be nil. All are in ns.
+	// Monotonic returns a time that never decreases. The time of day is the sum of Steady, which
+	// never jumps, and the offset Ahead, which may jump. Ahead may be nil. All three return ns.
 	Monotonic, Steady, Ahead func() int64
 	// Wake wakes the replica's loop.
 	Wake func()
 }
 
-// threads is how many event loops have a goroutine of their own, and serve the sockets. With none,
-// the replica's loop does: on few processors threads would wait for each other longer than they
-// work.
+// threads returns how many event loops get their own goroutine to serve sockets. If it returns 0,
+// the replica's loop serves the sockets itself. On a small machine, separate threads would spend
+// more time waiting for each other than working.
 func threads(processors int) int {
 	if processors < 8 {
 		return 0
@@ -39,28 +42,33 @@ func threads(processors int) int {
 	return min(processors/4, 4)
 }
 
-// Group is the event loops of one replica, their inbox, and the connection of each session. Poll,
-// Send and Rest are for the replica's loop alone.
+// Group holds the event loops of one replica, their shared inbox, and the connection of each
+// session. Only the replica's loop may call Poll, Send and Rest.
 type Group struct {
 	Inbox *Inbox
 
-	cfg      Config
-	embedded *loop   // the one that the replica's loop runs; nil: the group is not open
-	loops    []*loop // those with a goroutine
+	cfg Config
+	// The field embedded is the event loop that the replica's loop runs. It is nil before Open.
+	embedded *loop
+	// The field loops holds the event loops that have their own goroutines.
+	loops    []*loop
 	leader   atomic.Int32
 	accepted atomic.Uint32
-	polled   uint64 // the inbox's tail at the last call of Received
-	stop     chan struct{}
-	running  sync.WaitGroup
+	// The field polled is the value of Inbox.tail at the last call of Received.
+	polled  uint64
+	stop    chan struct{}
+	running sync.WaitGroup
 
-	// sessions has the one connection of each session, from its logon until the state machine has
-	// answered its end.
-	sessions   [reports.MaxSessions]atomic.Pointer[Conn]
-	mu         sync.Mutex
-	contenders map[*Conn]struct{} // their Claim has failed
+	// The field sessions holds each session's connection, from its logon until the market has
+	// confirmed its disconnect.
+	sessions [reports.MaxSessions]atomic.Pointer[Conn]
+	mu       sync.Mutex
+	// The field contenders holds the connections whose Claim failed because the session was in use.
+	contenders map[*Conn]struct{}
 }
 
-// NewGroup makes a group without event loops, which is enough for virtual connections.
+// NewGroup returns a group that has no event loops until Open is called. Simulated connections need
+// no event loop.
 func NewGroup(cfg Config) *Group {
 	return &Group{
 		Inbox: newInbox(cfg.InboxCommands, cfg.Wake), cfg: cfg, stop: make(chan struct{}),
@@ -68,7 +76,7 @@ func NewGroup(cfg Config) *Group {
 	}
 }
 
-// Open makes the event loops.
+// Open creates the event loops, and starts those that have their own goroutines.
 func (g *Group) Open() (err error) {
 	g.embedded, err = g.newLoop(g.cfg.Wake)
 	if err != nil {
@@ -86,18 +94,17 @@ func (g *Group) Open() (err error) {
 	return nil
 }
 
-// WaitIn makes the sockets that the replica's loop serves wake that loop directly. The loop sleeps
-// in the set, and has not begun yet.
-//
-// WaitIn returns the longest sleep after which the adapters' timers still run about on time.
+// WaitIn adds the sockets that the replica's loop serves to the wait set in which that loop sleeps.
+// It must be called before the loop starts. It returns the longest sleep after which the adapters'
+// timers still run roughly on time.
 func (g *Group) WaitIn(set *waitset.Set) (time.Duration, error) {
 	l := g.embedded
 	l.inSet = true
 	return g.cfg.TickEvery / 2, l.poller.join(set, func() { l.alerted.Store(true) })
 }
 
-// Polls reports whether a client with a ring has been served since the replica's loop last slept.
-// Its next frame does not wake the loop until Rest has asked for that.
+// Polls reports whether the replica's loop is polling any shared-memory client. Input from such a
+// client does not wake the loop until Rest has asked the client for a wake-up.
 func (g *Group) Polls() bool { return len(g.embedded.rings) > 0 }
 
 func (g *Group) newLoop(wake func()) (l *loop, err error) {
@@ -109,7 +116,8 @@ func (g *Group) newLoop(wake func()) (l *loop, err error) {
 	return l, nil
 }
 
-// Close ends the event loops. The replica's loop has ended, and all connections are abandoned.
+// Close stops the event loops. The replica's loop must have ended, and all connections must have
+// been abandoned.
 func (g *Group) Close() {
 	close(g.stop)
 	g.running.Wait()
@@ -121,8 +129,9 @@ func (g *Group) Close() {
 	}
 }
 
-// Connect makes a connection of an accepted socket, with TLS unless secure is nil. adapt makes its
-// adapter and its owner. Nothing happens until Conn.Start or Conn.Virtual is called.
+// Connect creates a Conn for an accepted socket, with TLS unless secure is nil. It passes the Conn
+// to adapt, which returns the adapter and the owner. The connection is not served until Conn.Start
+// or Conn.Virtual is called.
 func (g *Group) Connect(accepted net.Conn, secure *tls.Config, adapt func(*Conn) (Adapter, Owner)) {
 	c := &Conn{Events: make(chan *book.Event, maxEvents), group: g}
 	if g.cfg.Ahead != nil {
@@ -134,7 +143,7 @@ func (g *Group) Connect(accepted net.Conn, secure *tls.Config, adapt func(*Conn)
 	}
 	c.loop = g.embedded
 	if _, isRing := accepted.(*ringlink.Socket); isRing {
-		// Close waits for the goroutine that reads the bells, and the loop must not.
+		// Close waits for the goroutine that reads the socket, and the event loop must not block.
 		c.socket.closer = func() error {
 			go accepted.Close()
 			return nil
@@ -145,33 +154,35 @@ func (g *Group) Connect(accepted net.Conn, secure *tls.Config, adapt func(*Conn)
 	c.adapter, c.owner = adapt(c)
 }
 
-// Poll runs one turn of the event loop that belongs to the replica's loop. now is when the turn of
-// that loop began.
+// Poll runs one turn of the event loop that belongs to the replica's loop. The parameter now is the
+// time at which the replica's loop began its own turn.
 func (g *Group) Poll(now int64) {
 	if g.embedded != nil {
 		g.embedded.turn(now)
 	}
 }
 
-// Send is Poll for the connections that Answer has named. It does not look for input.
+// Send serves the connections that are already known to be ready, such as those that Answer has
+// woken. Unlike Poll, it does not poll for new input.
 func (g *Group) Send(now int64) {
 	if g.embedded != nil {
 		g.embedded.serveReady(now)
 	}
 }
 
-// Received tells whether commands have come since the last call.
+// Received reports whether commands have entered the inbox since the last call.
 func (g *Group) Received() bool {
 	before := g.polled
 	g.polled = g.Inbox.tail.Load()
 	return g.embedded != nil && g.polled != before
 }
 
-// Rest tells whether the replica's loop may sleep. Config.Wake is called when there is work again.
+// Rest reports whether the replica's loop may sleep. If so, Config.Wake is called when there is new
+// work.
 //
-// A loop that sleeps in a set misses no call of Config.Wake, and comes here only after a turn
-// without work. So the commands in the inbox wait for something else, such as a commit, which wakes
-// it too.
+// After WaitIn, the loop may sleep even with commands in the inbox. Such a loop misses no wake-up,
+// and calls Rest only after a turn without work. Any remaining commands are therefore waiting for
+// another event, such as a commit, which also wakes the loop.
 func (g *Group) Rest() bool {
 	if l := g.embedded; l != nil && l.inSet {
 		return l.rest()
@@ -179,8 +190,8 @@ func (g *Group) Rest() bool {
 	return g.Inbox.Waiting() == 0 && (g.embedded == nil || g.embedded.rest())
 }
 
-// Answer has the connections of the sessions send their new reports. A session that connects later
-// finds its reports in the store.
+// Answer wakes the connections of the given sessions, so that they send their new reports. A
+// session that connects later finds its reports in the store.
 func (g *Group) Answer(sessions []uint16) {
 	for _, s := range sessions {
 		if c := g.Holder(s); c != nil {
@@ -189,8 +200,8 @@ func (g *Group) Answer(sessions []uint16) {
 	}
 }
 
-// Deliver passes an event without a sequence number to its session's connection. It does not wait:
-// a connection that does not keep up with these events is cut.
+// Deliver passes an event without a sequence number to its session's connection. It never blocks.
+// If the connection's channel Events is full, Deliver closes the connection.
 func (g *Group) Deliver(e *book.Event) {
 	c := g.Holder(e.Session)
 	if c == nil || e.Kind != book.SessionMessageSent && e.Kind != book.SessionClosed && e.Kind != book.CommandDropped {
@@ -207,11 +218,12 @@ func (g *Group) Deliver(e *book.Event) {
 // Holder returns the session's connection, or nil.
 func (g *Group) Holder(session uint16) *Conn { return g.sessions[session].Load() }
 
-// Holder returns the connection that has a session which this one asks for, or nil.
+// Holder returns the connection that currently holds the given session, or nil.
 func (c *Conn) Holder(session uint16) *Conn { return c.group.Holder(session) }
 
-// Claim gives the session to the connection, unless another one has it. In that case the adapter's
-// Tick is called whenever a connection ends.
+// Claim assigns the session to the connection, and returns false if another connection holds it.
+// After a failure, the adapter's Tick is called whenever any connection ends, so that the adapter
+// can try again.
 func (c *Conn) Claim(session uint16) bool {
 	g := c.group
 	g.mu.Lock()
@@ -225,13 +237,15 @@ func (c *Conn) Claim(session uint16) bool {
 	return true
 }
 
-// TakeOver gives the session to the connection, and returns the one that had it, or nil.
+// TakeOver assigns the session to the connection even if it is in use. It returns the session's
+// previous connection, or nil.
 func (c *Conn) TakeOver(session uint16) *Conn {
 	c.session = session
 	return c.group.sessions[session].Swap(c)
 }
 
-// release frees the session of a connection that has ended.
+// release frees the session of a connection that has ended, and wakes the connections that are
+// waiting for a session.
 func (g *Group) release(c *Conn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

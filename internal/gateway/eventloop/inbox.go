@@ -8,94 +8,117 @@ import (
 	"exchange/internal/store/reports"
 )
 
-// Inbox carries commands from many connections to the replica's loop, in a bounded ring. A
-// connection takes a lock once for all commands that it has read together. Take takes none.
+// Inbox is a bounded ring buffer that carries commands from many connections to the replica's loop.
+// A connection takes a lock once for each batch of commands. Take needs no lock.
 //
-// Firms take turns, command by command, so a burst of one firm does not stand before the order of
-// another. The commands of one firm keep their order. While only one firm has commands in the
-// ring, Take follows the ring. Otherwise it links the cells into one list for each firm. The ring
-// frees cells in order, so commands that hold it up for long are moved out of it.
+// Firms (participants) take turns, one command each, so that one firm's burst does not delay
+// another firm's order. The commands of one firm keep their order. While only one firm has commands
+// in the ring, Take reads the cells in order. Otherwise it links the cells into one list per firm.
+// Cells can only be freed in order, so old commands that block many cells are moved out of the
+// ring.
 //
 // Invariant: freed <= head <= tail <= freed + len(cells).
 type Inbox struct {
 	cells []book.Command
-	links []link // by cell
+	// The field links has one element for each cell.
+	links []link
 	mask  uint64
 	wake  func()
-	// firmOf has the participant of each session.
+	// firmOf maps a session number to the number of its participant.
 	firmOf [reports.MaxSessions]atomic.Uint32
-	// delayed sessions may put nothing in: earlier commands of theirs wait behind the inbox.
-	// delayedOf counts them by firm.
+	// The field delayed marks the sessions that Delay has blocked. delayedOf counts those sessions
+	// for each firm.
 	delayed   [reports.MaxSessions]atomic.Bool
 	delayedOf [maxFirms]atomic.Int32
 
-	filling  sync.Mutex
-	put      [maxFirms]uint32 // counts by firm, under filling
-	lastFirm uint16           // under filling
-	// All cells from the position oneFirmFrom on are of one firm.
+	filling sync.Mutex
+	// The field put counts the commands that each firm has added. The mutex filling guards it.
+	put [maxFirms]uint32
+	// lastFirm is the firm of the newest command. The mutex filling guards it.
+	lastFirm uint16
+	// All commands from the position oneFirmFrom to the tail belong to the same firm.
 	oneFirmFrom atomic.Uint64
-	tail        atomic.Uint64 // next position to fill
+	// The field tail is the next position to fill.
+	tail atomic.Uint64
 
-	_ [64]byte // what follows changes on another core
+	// This padding keeps the fields that the replica's loop writes on a separate cache line.
+	_ [64]byte
 
-	// Of the loop alone. head is the oldest position that is not taken, and linked the first one
-	// that is in no list. firstTurn to lastTurn are the firms with a list.
+	// Only the replica's loop writes the remaining fields. The field head is the oldest position
+	// that has not been taken, and linked is the first position that is in no firm's list.
+	// firstTurn and lastTurn are the ends of the queue of firms that wait for a turn.
 	head, linked        uint64
 	firstTurn, lastTurn *firmList
 	firms               [maxFirms]firmList
-	inLists             int           // cells
-	moved               atomic.Int64  // commands that wait outside the ring
-	freed               atomic.Uint64 // head, as far as the connections know
+	// inLists is the number of cells in all firms' lists.
+	inLists int
+	// The field moved counts the waiting commands that moveOut has copied out of the ring.
+	moved atomic.Int64
+	// The field freed is the value of head that was last published to the connections.
+	freed atomic.Uint64
 }
 
-// maxFirms is above the highest number of a participant. Commands without a session are of firm 0.
+// maxFirms is greater than any participant's number. Commands without a session belong to firm 0.
 const maxFirms = 1 << 13
 
-// link is what the inbox knows of a cell besides its command.
+// link records which firm a cell of the inbox belongs to, and chains the cell into that firm's
+// list.
 type link struct {
-	next  uint32 // the firm's next cell
-	firm  uint16
-	taken bool // before head has reached it
+	// The field next is the index of the same firm's next cell.
+	next uint32
+	firm uint16
+	// The field taken is true once unlink has removed the cell from its list, so that Inbox.head
+	// may pass it.
+	taken bool
 }
 
-// firmList has the linked cells of a firm.
+// firmList is the queue of one firm's waiting commands, as a linked list of cells.
 type firmList struct {
 	first, last, len uint32
-	// moved are the firm's oldest commands, which come before the cells.
+	// The field moved holds the commands that were copied out of the ring. They are older than the
+	// commands in the linked cells.
 	moved []book.Command
-	// misses is how many turns it is still to leave to other firms.
+	// The field misses is the number of turns that the firm must still skip (see Inbox.SitOut).
 	misses uint32
-	// taken counts the firm's commands, and shown is that count as far as the connections know.
+	// The field taken counts the firm's commands that have left the inbox. The field shown is the
+	// value of taken that was last published to the connections.
 	taken    uint32
 	shown    atomic.Uint32
 	nextTurn *firmList
 }
 
-// freedAtOnce is how many cells the loop gives back together while more commands wait.
+// freedAtOnce is the number of cells that Take frees in one batch while more commands are waiting.
 const freedAtOnce = 32
 
-// newInbox makes room for size commands, a power of two. wake is called after some were put in.
+// newInbox returns an inbox for size commands, where size must be a power of two. The inbox calls
+// wake whenever commands have been added.
 func newInbox(size int, wake func()) *Inbox {
 	return &Inbox{cells: make([]book.Command, size), links: make([]link, size), mask: uint64(size - 1), wake: wake}
 }
 
-// InboxShare is which part of the inbox one firm can fill. Beyond it the firm's connections wait
-// until its earlier commands are taken.
+// InboxShare limits one firm's connections to about 1/InboxShare of the inbox. Beyond that share,
+// they wait until the firm's earlier commands are taken. Inbox.room describes the exception.
 const InboxShare = 8
 
-// SetFirm says to which participant a session belongs, before the session has commands.
+// SetFirm records which participant a session belongs to. It must be called before the session
+// submits commands.
 func (q *Inbox) SetFirm(session, participant uint16) {
 	q.firmOf[session%reports.MaxSessions].Store(uint32(participant % maxFirms))
 }
 
-// Put copies as many of the commands in as there is room for, and gives the others back. They are
-// all of one session.
+// Put adds commands of one session to the inbox, in order, and returns the commands that it did not
+// add. It adds none while Delay blocks the session or its firm. Otherwise it adds as many as the
+// firm's share and the free cells allow.
+//
+// Each call counts as a new connection with no waiting commands. So even if the firm has used up
+// its share, each call adds one command as long as more than half of the ring is free.
 func (q *Inbox) Put(commands ...book.Command) (rest []book.Command) {
 	return q.putAfter(new(uint64), commands)
 }
 
-// putAfter is Put for a connection. end is the position behind its last command; only the inbox
-// uses it.
+// putAfter works like Put, but keeps the position after the connection's last command in *end. That
+// position shows whether the connection still has commands in the ring. The caller must pass the
+// same variable each time, and must not change it.
 func (q *Inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Command) {
 	if len(commands) == 0 || q.delayed[commands[0].Session%reports.MaxSessions].Load() {
 		return commands
@@ -129,9 +152,10 @@ func (q *Inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Comm
 	return commands[n:]
 }
 
-// room returns how many commands a connection of a firm may put in. A firm has its share at most,
-// and never more cells than stay free. Past that, a connection none of whose commands wait may
-// still put one in, so that a firm's flood does not shut out its other sessions.
+// room returns how many commands a connection of the firm may add. A firm may fill its share of the
+// inbox, but must leave about as many cells free as it uses. Beyond that limit, a connection with
+// no commands in the ring may add one command while more than half of the ring is free. So one busy
+// session cannot shut out the firm's other sessions.
 func (q *Inbox) room(firm uint16, tail, end uint64) int {
 	freed, share := q.freed.Load(), max(len(q.cells)/InboxShare, 1)
 	free, waiting := len(q.cells)-int(tail-freed), int(q.put[firm]-q.firms[firm].shown.Load())
@@ -142,7 +166,8 @@ func (q *Inbox) room(firm uint16, tail, end uint64) int {
 	return room
 }
 
-// Take copies out the oldest command of the firm whose turn it is. Only the loop calls it.
+// Take moves the oldest command of the firm whose turn it is into c. It returns false if the inbox
+// is empty. Only the replica's loop may call it.
 func (q *Inbox) Take(c *book.Command) bool {
 	tail := q.tail.Load()
 	if q.head == tail && q.firstTurn == nil {
@@ -199,7 +224,8 @@ func (q *Inbox) takeInTurn(c *book.Command, tail uint64) {
 
 func (f *firmList) waits() bool { return f.len > 0 || len(f.moved) > 0 }
 
-// unlink takes the first cell out of a firm's list. The command is valid until the next free.
+// unlink removes the first cell from a firm's list, and returns its command. The pointer is valid
+// until the next call of free.
 func (q *Inbox) unlink(f *firmList) *book.Command {
 	cell := f.first
 	q.links[cell].taken = true
@@ -209,7 +235,8 @@ func (q *Inbox) unlink(f *firmList) *book.Command {
 	return &q.cells[cell]
 }
 
-// moveOut copies a firm's commands out of the ring. They still count against its share.
+// moveOut copies a firm's commands out of the ring, so that their cells can be freed. The commands
+// still count against the firm's share.
 func (q *Inbox) moveOut(f *firmList) {
 	q.moved.Add(int64(f.len))
 	for f.len > 0 {
@@ -217,7 +244,8 @@ func (q *Inbox) moveOut(f *firmList) {
 	}
 }
 
-// free gives back the cells before the oldest one that is not taken.
+// free advances head past the cells that have been taken, and makes those cells available to the
+// connections in batches.
 func (q *Inbox) free(tail uint64) {
 	for q.head < tail && q.links[q.head&q.mask].taken {
 		q.head++
@@ -227,8 +255,9 @@ func (q *Inbox) free(tail uint64) {
 	}
 }
 
-// SitOut has the firm of a session miss so many turns, as long as other firms wait. It concerns
-// only commands that are waiting now. Only the loop calls it.
+// SitOut makes Take skip the session's firm for the given number of turns, as long as other firms
+// have commands waiting. It does nothing if the firm's list is empty. Only the replica's loop may
+// call it.
 func (q *Inbox) SitOut(session uint16, turns int) {
 	if f := &q.firms[q.firmOf[session%reports.MaxSessions].Load()%maxFirms]; f.waits() {
 		f.misses = uint32(turns)
@@ -251,7 +280,7 @@ func (q *Inbox) link(cell uint32) {
 	q.inLists++
 }
 
-// awaitTurn puts a firm behind all that wait for a turn.
+// awaitTurn appends a firm to the queue of firms that wait for a turn.
 func (q *Inbox) awaitTurn(f *firmList) {
 	if q.firstTurn == nil {
 		q.firstTurn = f
@@ -261,8 +290,9 @@ func (q *Inbox) awaitTurn(f *firmList) {
 	q.lastTurn, f.nextTurn = f, nil
 }
 
-// Delay says that commands of a session begin or cease to wait after they were taken. Meanwhile its
-// connection waits as for a full inbox.
+// Delay blocks a session's new commands if waits is true, and unblocks them otherwise. The replica
+// blocks a session while commands that it has taken from the inbox wait in a later queue. To the
+// session's connection, the inbox then appears full.
 func (q *Inbox) Delay(session uint16, waits bool) {
 	if q.delayed[session%reports.MaxSessions].Swap(waits) == waits {
 		return
@@ -275,17 +305,20 @@ func (q *Inbox) Delay(session uint16, waits bool) {
 	}
 }
 
-// delayedAtOnce is how many delayed sessions make their whole firm wait. Each has brought a share
-// of the inbox at most, so one firm fills only a part of the queue behind the inbox.
+// delayedAtOnce is the number of sessions blocked by Delay at which the inbox blocks their whole
+// firm. Each session has submitted at most one share of the inbox, so this limit bounds how much of
+// the replica's later queue one firm can fill.
 const delayedAtOnce = 16
 
-// Waiting is how many commands are in the queue, roughly; 0 only if there is none.
+// Waiting returns the approximate number of commands in the inbox. It returns 0 only if the inbox
+// is empty.
 func (q *Inbox) Waiting() int {
 	freed := q.freed.Load()
 	return int(q.tail.Load()-freed) + int(q.moved.Load())
 }
 
-// Drain drops everything that waits: a replica that does not serve has no use for it.
+// Drain discards all commands in the inbox, and returns their number. Only the replica's loop may
+// call it.
 func (q *Inbox) Drain() (dropped int) {
 	var c book.Command
 	for q.Take(&c) {

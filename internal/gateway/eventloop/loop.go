@@ -9,51 +9,63 @@ import (
 )
 
 const (
-	// turnFor is how long a turn starts new steps, ns. The replica's loop must show soon that it
-	// lives, and commands that were read should be proposed.
+	// turnFor is the time after which one turn of an event loop stops serving further connections,
+	// in ns. It is short because the replica's loop must keep up its heartbeat, and propose the
+	// commands that were read.
 	turnFor = int64(200 * time.Microsecond)
-	// For ringsBusyFor after a ring's frame, the sockets are polled only every socketsEvery, ns.
-	// The system call takes a good part of the time that an order over a ring needs.
+	// For the time ringsBusyFor after input from shared memory, the sockets are polled only once
+	// per socketsEvery. Both are in ns. The system call would otherwise add much to the latency of
+	// an order through shared memory.
 	ringsBusyFor = int64(100 * time.Microsecond)
 	socketsEvery = int64(10 * time.Microsecond)
-	// retryEvery is how often connections try a full inbox again while it does not move.
+	// retryEvery is how often stalled connections try the inbox again while it frees no cells.
 	retryEvery = time.Millisecond
-	// spinFor is how long a loop with its own goroutine polls without work before it sleeps, ns:
-	// answers to what it has read come sooner than it would wake up.
+	// spinFor is how long an event loop with its own goroutine keeps polling without work before it
+	// sleeps, in ns. The reports for a request usually arrive in less time than a wake-up would
+	// take.
 	spinFor = int64(200 * time.Microsecond)
 )
 
-// loop is one event loop. Connections take their steps in the order in which they became ready, and
-// one that has more to do goes to the end of the queue. A connection is at most once in woken and
-// ready together, and at most once in stalled.
+// loop is one event loop. It serves connections in the order in which they became ready, and a
+// connection with more work goes to the end of the queue. A connection appears at most once in the
+// lists woken and ready together, and at most once in the list stalled.
 type loop struct {
 	group  *Group
 	poller *poller
-	wake   func() // ends the sleep of whoever runs the loop
+	// The function wake wakes the goroutine that runs this event loop.
+	wake func()
 
-	mu      sync.Mutex
-	woken   []*Conn
-	alerted atomic.Bool // the poller has reported an event since the last turn
+	mu    sync.Mutex
+	woken []*Conn
+	// The field alerted is true if the poller has reported an event since the last turn.
+	alerted atomic.Bool
 
-	// Of whoever runs the loop.
-	inSet   bool // the loop sleeps in a waitset.Set, which sets alerted whenever a socket is ready
-	conns   map[int32]*Conn
-	lastID  int32
-	ready   []*Conn
-	stalled []*Conn // they wait for room in the inbox
+	// Only the goroutine that runs the event loop uses the remaining fields.
+
+	// inSet is true if the loop sleeps in a waitset.Set, which sets alerted whenever a socket is
+	// ready.
+	inSet  bool
+	conns  map[int32]*Conn
+	lastID int32
+	ready  []*Conn
+	// The field stalled lists the connections that wait for room in the inbox.
+	stalled []*Conn
 	rings   []polledRing
-	sockets int // how many of conns the poller watches
-	// When the sockets were last polled, and when a polled ring last had a frame.
+	// The field sockets is the number of connections that the poller watches.
+	sockets int
+	// polledAt is when the sockets were last polled. framedAt is when a polled ring last had input.
 	polledAt, framedAt int64
-	// turnAt is when the present turn began, and spent how much of turnFor it has used.
+	// turnAt is when the current turn began. The field spent is how much of turnFor that turn has
+	// used.
 	turnAt, spent int64
-	// When the stalled ones last tried, how far the inbox was free then, and when timers last ran.
+	// retriedAt is when the stalled connections last tried the inbox, and freed is the value of
+	// Inbox.freed at that time. tickedAt is when the connections' timers were last triggered.
 	retriedAt int64
 	freed     uint64
 	tickedAt  int64
 }
 
-// enqueue has a connection take a step. Any goroutine may call it.
+// enqueue queues a connection for a step, and wakes the event loop. Any goroutine may call it.
 func (l *loop) enqueue(c *Conn) {
 	l.mu.Lock()
 	l.woken = append(l.woken, c)
@@ -61,14 +73,14 @@ func (l *loop) enqueue(c *Conn) {
 	l.wake()
 }
 
-// alert ends a sleep because a socket is ready.
+// alert records that a socket is ready, and wakes the event loop.
 func (l *loop) alert() {
 	l.alerted.Store(true)
 	l.wake()
 }
 
-// turn finds out which connections are ready and serves them; it tells whether there were any. A
-// loop without sockets makes no system call.
+// turn finds the ready connections, serves them, and reports whether there were any. If the loop
+// has no sockets, finding them needs no system call.
 func (l *loop) turn(now int64) (worked bool) {
 	alerted := l.alerted.Load() && l.alerted.Swap(false)
 	if len(l.conns) > 0 {
@@ -93,8 +105,9 @@ func (l *loop) socketsDue(now int64) bool {
 	return now != l.polledAt
 }
 
-// serveReady gives a step to the connections that are known to be ready. All calls with the same
-// time are one turn of the replica's loop, and share turnFor. Each serves at least one connection.
+// serveReady runs one step of each queued connection until the time turnFor is used up. Calls with
+// the same value of now belong to one turn, and share that time. Each call serves at least one
+// connection if any is queued, and reports whether it did.
 func (l *loop) serveReady(now int64) (worked bool) {
 	l.mu.Lock()
 	l.ready = append(l.ready, l.woken...)
@@ -123,7 +136,8 @@ func (l *loop) serveReady(now int64) (worked bool) {
 	return true
 }
 
-// retry wakes the connections that wait for room in the inbox, if there may be some.
+// retry wakes the connections that wait for room in the inbox, if cells have been freed or
+// retryEvery has passed.
 func (l *loop) retry(now int64) {
 	if len(l.stalled) == 0 {
 		return
@@ -141,7 +155,7 @@ func (l *loop) retry(now int64) {
 	l.stalled = l.stalled[:0]
 }
 
-// tick has all connections run their timers, if that is due.
+// tick signals all connections to run their timers, once per Config.TickEvery.
 func (l *loop) tick(now int64) {
 	if now-l.tickedAt < int64(l.group.cfg.TickEvery) {
 		return
@@ -152,13 +166,13 @@ func (l *loop) tick(now int64) {
 	}
 }
 
-// serve has a connection take one step, and decides when it takes the next.
+// serve runs one step of a connection, and arranges for its next step.
 func (l *loop) serve(c *Conn, now int64) {
 	c.queued.Store(false)
 	if c.lent.Load() {
 		return
 	}
-	if !c.mu.TryLock() { // a short visit
+	if !c.mu.TryLock() { // Another goroutine holds the lock briefly, as in Conn.Visit.
 		c.wake()
 		return
 	}
@@ -170,8 +184,8 @@ func (l *loop) serve(c *Conn, now int64) {
 	l.adopt(c)
 	more := c.step(now)
 	switch {
-	// A client that reads all it gets and still falls behind, such as the drop copy of many busy
-	// sessions, needs more than an equal share.
+	// A connection gets its own goroutine if it must block, or if its client reads promptly and
+	// still falls behind. The drop copy of many busy sessions is such a client.
 	case c.mustWait, more && c.adapter.Behind():
 		l.stopPolling(c)
 		c.lend()
@@ -187,7 +201,8 @@ func (l *loop) serve(c *Conn, now int64) {
 	c.mu.Unlock()
 }
 
-// adopt gives a new connection its id, and has the poller watch its socket after the handshake.
+// adopt assigns an id to a new connection, and registers its socket with the poller once the
+// handshake is done.
 func (l *loop) adopt(c *Conn) {
 	for c.id == 0 {
 		l.lastID++
@@ -206,7 +221,8 @@ func (l *loop) adopt(c *Conn) {
 	}
 }
 
-// forget removes a connection that is over. It may be woken once more.
+// forget removes a connection that has ended from the event loop. It may be called again for the
+// same connection after a late wake-up.
 func (l *loop) forget(c *Conn) {
 	delete(l.conns, c.id)
 	if c.watched {
@@ -215,14 +231,14 @@ func (l *loop) forget(c *Conn) {
 	}
 }
 
-// rest tells whether the loop may sleep. If so, wake is called as soon as a connection is ready;
-// only the timers and a full inbox need another turn without that.
+// rest reports whether the event loop may sleep. If so, l.wake is called as soon as a connection is
+// ready. The caller must still wake up by itself to run timers and to retry a full inbox.
 func (l *loop) rest() bool {
 	if !l.idle() {
 		return false
 	}
 	l.restRings()
-	if !l.inSet && l.poller.arm(true) { // the alarm may miss what came before it was armed
+	if !l.inSet && l.poller.arm(true) { // The alarm may miss input from before it was armed.
 		l.poller.poll(l.conns)
 	}
 	return l.idle()
@@ -234,13 +250,14 @@ func (l *loop) idle() bool {
 	return len(l.woken)+len(l.ready) == 0 && !l.alerted.Load()
 }
 
-// run runs the loop until stop is closed. awake is what wake sends to.
+// run runs the event loop until stop is closed. The parameter awake must be the channel to which
+// l.wake sends.
 func (l *loop) run(awake, stop <-chan struct{}) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for worked := int64(0); ; {
 		now := l.group.cfg.Monotonic()
-		if l.turn(now) && now != l.tickedAt { // no answer follows most ticks
+		if l.turn(now) && now != l.tickedAt { // A tick rarely causes reports to spin for.
 			worked = now
 		}
 		if now-worked < spinFor || !l.rest() {
@@ -266,7 +283,8 @@ func (l *loop) run(awake, stop <-chan struct{}) {
 	}
 }
 
-// wakeThrough returns the wake function of a loop that waits for the channel.
+// wakeThrough returns a function that wakes an event loop by sending to the channel without
+// blocking.
 func wakeThrough(awake chan<- struct{}) func() {
 	return func() {
 		select {

@@ -12,13 +12,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// poller finds the sockets that are ready, with epoll. The loop never sleeps in it, since others
-// wake the loop too. Instead a second epoll, the alarm, contains the first while the loop sleeps,
-// and the runtime's poller watches the alarm. So a packet wakes no thread while the loop runs. A
-// loop that sleeps in a waitset.Set needs no alarm, because that Set contains the first epoll.
+// poller finds the ready sockets with epoll. The event loop never sleeps in epoll, because other
+// goroutines must be able to wake it too. Instead, a second epoll instance, the alarm, watches the
+// first while the loop sleeps, and the Go runtime watches the alarm. So a packet wakes no thread
+// while the loop runs. A loop that sleeps in a waitset.Set needs no alarm, because that Set watches
+// the first epoll instance.
 //
-// The system calls here never wait, and bypass the Go scheduler, which might give the loop's
-// processor away.
+// The poller's system calls never block. They bypass the Go scheduler, which might otherwise give
+// the loop's processor to another goroutine.
 type poller struct {
 	sockets, alarm int
 	alarmFile      *os.File
@@ -26,7 +27,7 @@ type poller struct {
 	events         [256]unix.EpollEvent
 }
 
-// newPoller makes a poller. While it is armed, alert is called when a socket is ready.
+// newPoller returns a poller that calls alert when a socket becomes ready while the alarm is armed.
 func newPoller(alert func()) (p *poller, err error) {
 	p = new(poller)
 	p.sockets, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC)
@@ -49,13 +50,15 @@ func newPoller(alert func()) (p *poller, err error) {
 	return p, nil
 }
 
-// join has each Wait of the set call ready while a socket has news.
+// join adds the poller to a wait set. Each Wait of the set then calls ready if a socket has pending
+// events.
 func (p *poller) join(set *waitset.Set, ready func()) error {
 	_, err := set.Add(p.sockets, ready)
 	return err
 }
 
-// watch adds a connection's socket until that is closed. Its present state counts as a change.
+// watch registers a connection's socket for edge-triggered events until the socket is closed. If
+// the socket is ready already, the next poll reports it.
 func (p *poller) watch(c *Conn) error {
 	const changes = unix.EPOLLIN | unix.EPOLLPRI | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET
 	return control(p.sockets, unix.EPOLL_CTL_ADD, c.socket.fd, unix.EpollEvent{Events: changes, Fd: c.id})
@@ -77,7 +80,7 @@ func (p *poller) poll(conns map[int32]*Conn) {
 		if e.Events&unix.EPOLLOUT != 0 {
 			signals |= writable
 		}
-		if e.Events&^(unix.EPOLLIN|unix.EPOLLOUT) != 0 { // the end, an error, or urgent data
+		if e.Events&^(unix.EPOLLIN|unix.EPOLLOUT) != 0 { // These bits mean EOF, an error or urgent data.
 			signals |= readable | writable | untilEmpty
 		}
 		if c := conns[e.Fd]; c != nil {
@@ -86,8 +89,8 @@ func (p *poller) poll(conns map[int32]*Conn) {
 	}
 }
 
-// arm turns the alarm on or off, and tells whether that was a change. It stays on until poll finds
-// a socket.
+// arm turns the alarm on or off, and reports whether its state has changed. The alarm stays on
+// until poll finds a ready socket.
 func (p *poller) arm(on bool) (changed bool) {
 	if p.armed.Load() == on {
 		return false
@@ -97,7 +100,8 @@ func (p *poller) arm(on bool) (changed bool) {
 	if on {
 		event.Events = unix.EPOLLIN
 	}
-	_ = control(p.alarm, unix.EPOLL_CTL_MOD, p.sockets, event) // it needs no memory, so it cannot fail
+	// EPOLL_CTL_MOD allocates nothing, so it cannot fail.
+	_ = control(p.alarm, unix.EPOLL_CTL_MOD, p.sockets, event)
 	return true
 }
 
@@ -110,10 +114,12 @@ func control(epoll, operation, fd int, event unix.EpollEvent) error {
 	return unix.EpollCtl(epoll, operation, fd, &event)
 }
 
-// onReadable has a goroutine call f once, and then each time that fd gets input, until the file is
-// closed.
+// onReadable starts a goroutine that calls f once at the start, and again whenever fd becomes
+// readable. Closing the returned file stops the goroutine.
 func onReadable(fd int, f func()) *os.File {
-	_ = unix.SetNonblock(fd, true) // so the runtime polls it; this cannot fail for an open descriptor
+	// The Go runtime polls only non-blocking descriptors. This call cannot fail for an open
+	// descriptor.
+	_ = unix.SetNonblock(fd, true)
 	file := os.NewFile(uintptr(fd), "wake-ups")
 	raw, _ := file.SyscallConn()
 	go raw.Read(func(uintptr) bool {
@@ -123,15 +129,17 @@ func onReadable(fd int, f func()) *os.File {
 	return file
 }
 
-// Relay has another goroutine call a function soon. The runtime's poller wakes that goroutine, so
-// it does not queue behind the caller, which may be a loop that never gives up its processor.
+// Relay calls a function in another goroutine on request. The Go runtime's network poller wakes
+// that goroutine, so it does not queue for the caller's processor, which a busy loop may never give
+// up.
 type Relay struct {
 	fd     int
 	file   *os.File
 	raised atomic.Bool
 }
 
-// NewRelay makes a relay that calls f.
+// NewRelay returns a Relay that calls f after Raise. Several calls of Raise may result in one call
+// of f.
 func NewRelay(f func()) (*Relay, error) {
 	fd, err := unix.Eventfd(0, unix.EFD_CLOEXEC)
 	if err != nil {
@@ -146,20 +154,22 @@ func NewRelay(f func()) (*Relay, error) {
 	return r, nil
 }
 
-// Raise has the function called. Nobody reads the descriptor's count: each write is a change.
+// Raise requests a call of the relay's function. The eventfd never needs to be read, because each
+// write triggers a new event.
 func (r *Relay) Raise() {
 	if one := uint64(1); !r.raised.Swap(true) {
 		_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(r.fd), uintptr(unsafe.Pointer(&one)), 8)
 	}
 }
 
-// Close ends the relay. Raise does nothing after it.
+// Close stops the relay's goroutine. Later calls of Raise do nothing.
 func (r *Relay) Close() {
 	r.file.Close()
 	r.raised.Store(true)
 }
 
-// takeDescriptor replaces a connection by a descriptor that the runtime's poller does not know.
+// takeDescriptor detaches a connection from the Go runtime's poller. It returns the socket's file
+// descriptor, and a function that closes it.
 func takeDescriptor(conn net.Conn) (fd int, closer func() error, err error) {
 	fd, err = waitset.Detach(conn)
 	return fd, func() error { return unix.Close(fd) }, err

@@ -9,8 +9,8 @@ import (
 	"exchange/internal/waitset"
 )
 
-// poller leaves the sockets in the runtime's poller. Goroutines pass its events on, and so wake the
-// loop; see poller_linux.go for the methods.
+// On systems other than Linux, poller leaves the sockets in the Go runtime's poller. Two goroutines
+// per socket forward its events to the event loop. The methods are documented in poller_linux.go.
 type poller struct{}
 
 func newPoller(func()) (*poller, error) { return new(poller), nil }
@@ -36,10 +36,11 @@ func (*poller) poll(map[int32]*Conn)            {}
 func (*poller) arm(bool) bool                   { return false }
 func (*poller) close()                          {}
 
-// Relay calls a function. On this system the caller of Raise does the work.
+// Relay calls a function on request. On systems other than Linux, Raise calls the function
+// directly.
 type Relay struct{ Raise, Close func() }
 
-// NewRelay makes a relay that calls f.
+// NewRelay returns a Relay whose Raise calls f.
 func NewRelay(f func()) (*Relay, error) { return &Relay{Raise: f, Close: func() {}}, nil }
 
 func takeDescriptor(conn net.Conn) (fd int, closer func() error, err error) {

@@ -30,7 +30,7 @@ func (h *hangups) Hangup(why error) {
 // listenForRings serves each client with an echo. The channel says why their input has ended.
 func listenForRings(t *testing.T, g *Group) (path string, ends chan error) {
 	t.Helper()
-	path, ends = ringlink.Path(t.TempDir(), 1, ringlink.OUCH), make(chan error, 2*mostPolled)
+	path, ends = ringlink.Path(t.TempDir(), 1, ringlink.OUCH), make(chan error, 2*maxPolledRings)
 	l, err := ringlink.Listen(path, 1)
 	if err != nil {
 		t.Fatal(err)
@@ -71,7 +71,7 @@ func TestNoFrameIsMissed(t *testing.T) {
 			t.Run("", func(t *testing.T) {
 				path, _ := listenForRings(t, runGroup(t, processors, sleeps))
 				var clients []net.Conn
-				for range mostPolled + 3 {
+				for range maxPolledRings + 3 {
 					clients = append(clients, dialRing(t, path))
 				}
 				for n := range 3 * len(clients) {

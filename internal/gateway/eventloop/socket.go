@@ -15,39 +15,51 @@ import (
 )
 
 const (
-	// maxUnsent is how much output may be unsent before no more input is read. Reports never get
-	// there, but TLS answers some records by itself.
+	// maxUnsent is the number of unsent bytes above which a connection stops reading. Reports alone
+	// never reach this limit, but the TLS layer answers some records by itself.
 	maxUnsent = 1 << 20
-	// recordsAtOnce bounds the TLS records or the frames of a ring that one step reads: a client
-	// may make them tiny.
+	// recordsAtOnce limits the TLS records or shared-memory frames that one step reads. A limit in
+	// bytes is not enough, because a client can send many tiny records.
 	recordsAtOnce = 64
 )
 
-// socket is the byte stream of a connection. Until detach it is the accepted net.Conn, which waits:
-// the TLS handshake uses that, and a virtual connection always does. After detach nothing waits.
-// Read returns EAGAIN, after which a tls.Conn can go on, and Write keeps what the system does not
-// take, because a tls.Conn cannot go on after a failed write.
+// socket is the byte stream of a connection. Until detach is called, it uses the accepted net.Conn,
+// which blocks. The TLS handshake and simulated connections work in that mode. After detach, no
+// call blocks. Read then returns EAGAIN if there is no input, which a tls.Conn tolerates. Write
+// buffers the bytes that the kernel does not take, because a tls.Conn cannot continue after a
+// failed write.
 //
-// With a link the bytes go through shared memory instead (rings.go), and there is no detach.
+// If the field link is set, the bytes go through shared memory (rings.go), and detach is not
+// called.
 //
-// The poller reports changes only, so the socket remembers whether a read or write may succeed.
+// The poller is edge-triggered, so the socket remembers whether a read or write may succeed.
 type socket struct {
 	net.Conn
-	tls    *tls.Conn      // on top of Read and Write; nil: there is none
-	stream io.ReadWriter  // tls, or else the socket; nil: there is no handshake yet, or output failed
-	link   *ringlink.Link // nil: the bytes go through the socket itself
+	// The field tls is the TLS layer on top of the socket's Read and Write, or nil without TLS.
+	tls *tls.Conn
+	// The field stream is the TLS layer if there is one, and otherwise the socket itself. It is nil
+	// before the handshake and after drop.
+	stream io.ReadWriter
+	// The field link is the shared-memory transport, or nil for a TCP connection.
+	link   *ringlink.Link
 	unsent []byte
-	// hasInput: the socket or its TLS layer may have input.
+	// hasInput is true if the socket or its TLS layer may have input. The other three fields
+	// remember the poller's signals of the same names.
 	hasInput, readable, writable, untilEmpty bool
 
-	resets atomic.Bool // close resets the connection
-	mu     sync.Mutex  // keeps close away from a system call on fd, whose number is used again
-	fd     int         // -1 until detach
+	// If resets is true, close sends a TCP reset.
+	resets atomic.Bool
+	// The mutex mu prevents a close during a system call on fd, because the kernel could reuse the
+	// descriptor's number.
+	mu sync.Mutex
+	// The field fd is the socket's file descriptor, or -1 before detach.
+	fd     int
 	closer func() error
 	closed bool
 }
 
-// detach takes the socket away from the runtime's poller.
+// detach removes the socket from the Go runtime's poller, and switches to non-blocking reads and
+// writes.
 func (s *socket) detach() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -66,10 +78,10 @@ func (s *socket) detach() error {
 	return nil
 }
 
-// waits tells whether reads and writes are still those of the accepted net.Conn.
+// waits reports whether reads and writes still go through the accepted net.Conn, and so may block.
 func (s *socket) waits() bool { return s.fd < 0 && s.link == nil }
 
-// hungUp asks the system, or a virtual connection.
+// hungUp reports whether the client has closed its side of the connection, or the socket is closed.
 func (s *socket) hungUp() bool {
 	if virtual, is := s.Conn.(interface{ HungUp() bool }); is {
 		return virtual.HungUp()
@@ -82,7 +94,8 @@ func (s *socket) hungUp() bool {
 	return s.closed || s.fd >= 0 && peerClosed(s.fd)
 }
 
-// inputAge asks the system, or a virtual connection. It returns 0 for a ring.
+// inputAge returns the time since the client's last input reached this host. It returns 0 if that
+// time is unknown, as for a shared-memory connection.
 func (s *socket) inputAge() time.Duration {
 	if virtual, is := s.Conn.(interface{ InputAge() time.Duration }); is {
 		return virtual.InputAge()
@@ -95,7 +108,7 @@ func (s *socket) inputAge() time.Duration {
 	return tcpstate.OfDescriptor(s.fd).Age
 }
 
-// note takes the poller's signals.
+// note updates the socket's readiness flags from the poller's signals.
 func (s *socket) note(signals uint32) {
 	if signals&readable != 0 {
 		s.hasInput, s.readable = true, true
@@ -104,7 +117,8 @@ func (s *socket) note(signals uint32) {
 	s.untilEmpty = s.untilEmpty || signals&untilEmpty != 0
 }
 
-// receive reads what has arrived, which may be nothing. An error comes after all input.
+// receive reads the available input into b, and returns 0 if there is none. It returns an error
+// only after all earlier input has been returned.
 func (s *socket) receive(b []byte) (n int, err error) {
 	for records := 0; err == nil && n < len(b) && records < recordsAtOnce; records++ {
 		var read int
@@ -137,7 +151,8 @@ func (s *socket) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// send writes all of b, or keeps the rest for flush.
+// send writes b, through TLS if the connection uses it. Bytes that cannot be written at once are
+// buffered for flush.
 func (s *socket) send(b []byte) error {
 	if s.stream == nil {
 		return net.ErrClosed
@@ -159,7 +174,7 @@ func (s *socket) Write(b []byte) (n int, err error) {
 	return len(b), nil
 }
 
-// flush writes as much of what is unsent as the system takes.
+// flush writes as much of the buffered output as possible without blocking.
 func (s *socket) flush() error {
 	if len(s.unsent) == 0 || !s.writable {
 		return nil
@@ -169,7 +184,7 @@ func (s *socket) flush() error {
 	return err
 }
 
-// offer writes as much of b as the system takes.
+// offer writes as much of b as possible without blocking, and returns the number of bytes written.
 func (s *socket) offer(b []byte) (n int, err error) {
 	if s.link != nil {
 		n, err = s.link.Write(b, true)
@@ -183,7 +198,8 @@ func (s *socket) offer(b []byte) (n int, err error) {
 	return n, err
 }
 
-// call makes a system call that does not wait.
+// call runs the non-blocking system call f on the socket's descriptor, and repeats it after EINTR.
+// It returns net.ErrClosed if the socket is closed.
 func (s *socket) call(f func(fd int, b []byte) (int, error), b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,10 +211,11 @@ func (s *socket) call(f func(fd int, b []byte) (int, error), b []byte) (int, err
 	return 0, net.ErrClosed
 }
 
-// drop gives up the output. Nothing may follow the hole.
+// drop discards the unsent output. It also disables further writes, because the client would
+// otherwise receive a stream with a gap.
 func (s *socket) drop() { s.unsent, s.stream = nil, nil }
 
-// closeOutput tells the client that no more output follows; false: this socket cannot.
+// closeOutput shuts down the sending side of the connection, and reports whether it succeeded.
 func (s *socket) closeOutput() bool {
 	switch {
 	case s.waits() || s.stream == nil:
@@ -212,7 +229,8 @@ func (s *socket) closeOutput() bool {
 	return err == nil
 }
 
-// shutdown closes the socket in order: TLS says so to the client first, if there is room for that.
+// shutdown closes the socket gracefully. With TLS it first sends the close_notify alert, if the
+// socket's buffer has room.
 func (s *socket) shutdown() {
 	if s.tls != nil && s.stream != nil {
 		_ = s.tls.CloseWrite()
@@ -230,7 +248,9 @@ func (s *socket) close() {
 	if wasClosed {
 		return
 	}
-	if tcp, is := s.Conn.(interface{ SetLinger(int) error }); is && s.resets.Load() { // if that fails it ends in order
+	// A linger time of 0 makes the close send a reset. If setting it fails, the socket closes
+	// normally.
+	if tcp, is := s.Conn.(interface{ SetLinger(int) error }); is && s.resets.Load() {
 		if s.fd < 0 {
 			_ = tcp.SetLinger(0)
 		} else {

@@ -7,9 +7,9 @@ import (
 	"exchange/internal/ringlink"
 )
 
-// Start serves the connection. Call it in a new goroutine: it makes the handshake of TLS or of a
-// ring, and the first step, which often finds the logon. The adapter's time limit for the logon
-// bounds the handshake.
+// Start performs any TLS or shared-memory handshake, runs the connection's first step, and passes
+// the connection to its event loop. It blocks, so call it in a new goroutine. The adapter's logon
+// timeout also limits the handshake.
 func (c *Conn) Start() {
 	var err error
 	if accepted, isRing := c.socket.Conn.(*ringlink.Socket); isRing {
@@ -21,10 +21,11 @@ func (c *Conn) Start() {
 	if err != nil {
 		c.hangup(err)
 	}
-	c.stepAside()
+	c.stepOutsideLoop()
 }
 
-// startSocket returns with the connection locked.
+// startSocket performs the TLS handshake, if any, and makes the socket non-blocking. It returns
+// with c.mu locked, even after an error.
 func (c *Conn) startSocket() (err error) {
 	if secure := c.socket.tls; secure != nil {
 		c.wake()
@@ -38,15 +39,16 @@ func (c *Conn) startSocket() (err error) {
 	return c.socket.detach()
 }
 
-// noteFault keeps an error for Owner.Closed, unless the client has only left.
+// noteFault saves a handshake's error for Owner.Closed. It ignores io.EOF, which only means that
+// the client has left.
 func (c *Conn) noteFault(err error) {
 	if !errors.Is(err, io.EOF) {
 		c.fault = err
 	}
 }
 
-// startRing gives the client its memory. It returns with the connection locked, like
-// Conn.startSocket.
+// startRing performs the handshake that gives a client its shared memory. It returns with c.mu
+// locked, even after an error.
 func (c *Conn) startRing(accepted *ringlink.Socket) error {
 	c.wake()
 	link, err := accepted.Handshake(int(c.group.leader.Load()))

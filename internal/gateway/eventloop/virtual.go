@@ -5,20 +5,22 @@ import (
 	"math"
 )
 
-// Virtual is a connection that no event loop serves: a simulation calls its methods. Output goes to
-// the socket given to Connect, whose Read is not called.
+// Virtual is a connection that a simulation drives in place of an event loop. Input is passed to
+// Receive, and output is written to the socket that was given to Group.Connect.
 type Virtual struct {
-	c     *Conn
-	ended bool // the input has ended
+	c *Conn
+	// The field ended is true once the session is closed. Further input is then discarded.
+	ended bool
 }
 
-// Virtual is called instead of Start, in a group that was not opened.
+// Virtual returns the handle with which a simulation drives the connection. Call it instead of
+// Start, and only if Group.Open has not been called.
 func (c *Conn) Virtual() *Virtual {
 	c.mayWait, c.socket.stream = true, &c.socket
 	return &Virtual{c: c}
 }
 
-// Room is how many bytes Receive takes now.
+// Room returns how many bytes Receive can take now.
 func (v *Virtual) Room() int {
 	if v.ended {
 		return math.MaxInt
@@ -26,7 +28,7 @@ func (v *Virtual) Room() int {
 	return v.c.adapter.Room()
 }
 
-// Receive takes bytes from the client, at most Room of them.
+// Receive passes input from the client to the adapter. The length of b must not exceed Room.
 func (v *Virtual) Receive(b []byte) {
 	if !v.ended {
 		v.c.adapter.Receive(b)
@@ -34,7 +36,7 @@ func (v *Virtual) Receive(b []byte) {
 	}
 }
 
-// Hangup says that the connection is cut.
+// Hangup notifies the adapter that the connection was lost.
 func (v *Virtual) Hangup() {
 	if !v.ended {
 		v.c.adapter.Hangup(io.ErrUnexpectedEOF)
@@ -42,10 +44,11 @@ func (v *Virtual) Hangup() {
 	}
 }
 
-// resender is an Adapter whose input can ask for earlier output.
+// resender is an Adapter whose client can ask for earlier messages to be sent again.
 type resender interface{ WantsResend() bool }
 
-// received asks for a Look if the input has brought work for it.
+// received submits the commands that new input has produced. If the connection now has output to
+// send or must close, received makes Wants return true.
 func (v *Virtual) received() {
 	v.c.submit()
 	r, resends := v.c.adapter.(resender)
@@ -55,10 +58,12 @@ func (v *Virtual) received() {
 	}
 }
 
-// Wants tells whether Look has something to do besides the timers.
+// Wants reports whether the simulation should call Look now, because the connection has work other
+// than its timers.
 func (v *Virtual) Wants() bool { return v.c.queued.Load() || len(v.c.commands) > 0 }
 
-// Look runs the timers and sends all output; true: the connection is over.
+// Look runs the connection's timers and sends all its output. It reports whether the connection has
+// ended.
 func (v *Virtual) Look() (over bool) {
 	v.c.queued.Store(false)
 	v.c.tickDue = true

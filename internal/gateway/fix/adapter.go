@@ -1,5 +1,6 @@
-// Package fix is the FIX adapter of the event loop: it connects a fix.Acceptor with a connection
-// and with the report store. Who may log on is decided by the directory that it is given.
+// Package fix is the FIX adapter of the event loop. It connects a fix.Acceptor to a client's
+// connection and to the report store. The caller supplies a directory, which decides who may log
+// on.
 package fix
 
 import (
@@ -15,13 +16,14 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Claims are the methods of a fix.Contest that the adapter has for its directory.
+// Claims is the part of fix.Contest that the Adapter implements. The caller of New embeds it in the
+// directory that it supplies.
 type Claims interface {
 	Claim(session uint16) bool
 	Rival(session uint16, now, since int64) fix.Rival
 }
 
-// Adapter is an eventloop.Adapter.
+// Adapter implements eventloop.Adapter for one FIX connection.
 type Adapter struct {
 	*fix.Acceptor
 	conn  *eventloop.Conn
@@ -31,24 +33,31 @@ type Adapter struct {
 	// NeedsDisk reports whether the optional fields of any of the reports must be read from the
 	// disk. It must be set before the first step of the connection.
 	NeedsDisk func(reports []book.Event) bool
-	// Farewell, unless nil, returns what to send if the leader has dropped the client's Logon as
-	// outdated. The acceptor itself closes the connection without a message.
+	// Farewell, unless nil, returns the message to send if the leader has dropped the client's
+	// Logon as outdated. The acceptor itself closes the connection without a message.
 	Farewell func() []byte
 	farewell []byte
 
-	session    uint16 // whose reports are followed; 0: none yet
-	cursor     uint64 // last report given to the acceptor
-	generation uint64 // of the session's sequence numbers
-	// resendFrom to resendTo is what is left of the range that is being sent again.
+	// The field session is the session whose reports the adapter sends, or 0 before attach is
+	// called.
+	session uint16
+	// The field cursor is the sequence number of the last report that was passed to the acceptor.
+	cursor uint64
+	// The field generation is the report store's generation that cursor refers to. It changes when
+	// the session's sequence numbers are reset.
+	generation uint64
+	// resendFrom and resendTo are the first and last sequence numbers that remain to be resent.
 	resendFrom, resendTo uint64
-	// subscriber: the client has asked for market data, so the timers may look at the market.
+	// The field subscriber is true once the client has asked for market data. The timers may then
+	// read the market, which blocks.
 	subscriber bool
 	tickedAt   int64
 	reports    [eventloop.ReportsAtOnce]book.Event
 }
 
-// New makes the adapter of a connection, and starts the time limit for its Logon. directory makes
-// the acceptor's directory, whose Session and Authenticate may wait, as may cfg.Market.
+// New returns the adapter for a connection, and starts its Logon timeout. It calls directory to
+// create the acceptor's directory. That directory's session lookup and password check may block,
+// and so may the methods of cfg.Market.
 func New(conn *eventloop.Conn, store *reports.Store, log *zerolog.Logger, cfg fix.AcceptorConfig,
 	directory func(Claims) fix.Contest) *Adapter {
 	a := &Adapter{conn: conn, store: store, log: log}
@@ -57,7 +66,8 @@ func New(conn *eventloop.Conn, store *reports.Store, log *zerolog.Logger, cfg fi
 	return a
 }
 
-// Receive takes input. Before the session is claimed that may check a password.
+// Receive passes input to the acceptor, and returns the number of bytes consumed. Until the session
+// is claimed, it consumes input only outside the event loop, because a password check blocks.
 func (a *Adapter) Receive(b []byte) int {
 	if claimed, _ := a.Session(); claimed == 0 && !a.conn.MayWait() {
 		return 0
@@ -65,11 +75,12 @@ func (a *Adapter) Receive(b []byte) int {
 	return a.Acceptor.Receive(a.conn.Wall(), b)
 }
 
-// Follow sends a piece of a range that is asked for, or else new reports. Events without a sequence
-// number come after the reports that were stored before them.
+// Follow continues a requested resend, or else encodes new reports. It delivers an event without a
+// sequence number only after the reports that were stored before that event. It returns true if
+// more output may be waiting.
 func (a *Adapter) Follow() (more bool) {
 	if a.WantsResend() {
-		if a.conn.MayWait() { // the range may be in the archive
+		if a.conn.MayWait() { // The requested reports may have to be read from the archive.
 			a.resend()
 		}
 		return true
@@ -88,7 +99,8 @@ func (a *Adapter) Follow() (more bool) {
 	return a.Captures() && a.followTrades()
 }
 
-// prepareFarewell does nothing if the dropped Logon was another connection's.
+// prepareFarewell queues the message from Farewell if the acceptor has closed because its Logon was
+// outdated. It does nothing if the dropped Logon belonged to another connection.
 func (a *Adapter) prepareFarewell() {
 	closed, reason := a.Closed()
 	if a.Farewell != nil && closed && reason == book.LogonOutdated.String() && len(a.Bytes()) == 0 {
@@ -96,7 +108,8 @@ func (a *Adapter) prepareFarewell() {
 	}
 }
 
-// Bytes returns what is to be sent.
+// Bytes returns the pending output, which is either the message from Farewell or the acceptor's
+// output.
 func (a *Adapter) Bytes() []byte {
 	if len(a.farewell) > 0 {
 		return a.farewell
@@ -104,7 +117,7 @@ func (a *Adapter) Bytes() []byte {
 	return a.Acceptor.Bytes()
 }
 
-// Sent forgets the first n of Bytes.
+// Sent removes the first n bytes of the pending output.
 func (a *Adapter) Sent(n int) {
 	if len(a.farewell) > 0 {
 		a.farewell = a.farewell[n:]
@@ -113,11 +126,12 @@ func (a *Adapter) Sent(n int) {
 	a.Acceptor.Sent(n)
 }
 
-// tickWithin bounds the time between two Ticks while the log of trades is read, ns. The event loop
-// gives none as long as there is more to read.
+// tickWithin is how often the adapter calls Tick itself while it reads the trade log, in ns. The
+// event loop does not call Tick as long as Follow has more to send.
 const tickWithin = int64(100 * time.Millisecond)
 
-// followTrades reads a piece of the log of trades, and tells whether there may be more.
+// followTrades passes the next batch of the trade log to the acceptor, for trade capture reports.
+// It returns true if more trades may be waiting.
 func (a *Adapter) followTrades() (more bool) {
 	more = a.CaptureTrades(func(day, from uint64) ([]book.Event, bool) {
 		n, kept := a.store.ReadTrades(day, from, a.reports[:], a.conn.MayWait)
@@ -129,7 +143,8 @@ func (a *Adapter) followTrades() (more bool) {
 	return more
 }
 
-// followReports gives the acceptor reports that it has not had, and tells whether there were any.
+// followReports passes the next batch of the session's new reports to the acceptor. It returns
+// false if there are no new reports.
 func (a *Adapter) followReports() bool {
 	if planted.Bug("reports before a reset are dropped") {
 		if _, now := a.store.Last(a.session); now != a.generation {
@@ -144,17 +159,17 @@ func (a *Adapter) followReports() bool {
 		return true
 	}
 	if generation != a.generation {
-		a.cursor, a.generation = 0, generation // the sequence numbers were reset: they start at 1 again
+		a.cursor, a.generation = 0, generation // The sequence numbers have restarted at 1.
 	}
 	now := a.conn.Wall()
 	if first != a.cursor+1 {
-		// What the client has not read is no longer in memory. It asks again when it comes back.
+		// The next report has left memory. The client can request it after it reconnects.
 		a.log.Warn().Uint16("session", a.session).Uint64("next", a.cursor+1).Uint64("kept", first).
 			Msg("FIX client too slow: cut")
 		a.Acceptor.Hangup(now)
 		a.cursor = first - 1
 	}
-	for i := 0; i < n && !a.WantsResend(); i++ { // live reports wait for the end of a resend
+	for i := 0; i < n && !a.WantsResend(); i++ { // New reports wait until a resend has ended.
 		if a.ReadsMarket(&a.reports[i]) {
 			a.subscriber = true
 			if !a.conn.MayWait() {
@@ -167,7 +182,8 @@ func (a *Adapter) followReports() bool {
 	return true
 }
 
-// resend gives the acceptor the next reports of the range that it asks for, or ends the range.
+// resend passes the next batch of the requested reports to the acceptor, and ends the resend after
+// the last batch.
 func (a *Adapter) resend() {
 	if from, to, begins := a.ResendRequest(); begins {
 		a.resendFrom, a.resendTo = from, to
@@ -175,7 +191,7 @@ func (a *Adapter) resend() {
 	n, first := a.store.ReadAvailable(a.session, a.resendFrom, a.reports[:])
 	now := a.conn.Wall()
 	for i := range n {
-		a.Resend(now, &a.reports[i]) // it passes over those beyond the range
+		a.Resend(now, &a.reports[i]) // Resend ignores reports beyond the requested range.
 	}
 	a.resendFrom = first + uint64(n)
 	if n == 0 || a.resendFrom > a.resendTo {
@@ -183,11 +199,13 @@ func (a *Adapter) resend() {
 	}
 }
 
-// Behind tells whether the client's next reports may not be kept.
+// Behind reports whether the client reads so slowly that its unsent reports may soon leave the
+// report store's memory.
 func (a *Adapter) Behind() bool { return a.session != 0 && a.store.Behind(a.session, a.cursor+1) }
 
-// Tick runs the timers, unless input is held up, which is not the client's silence. They may look
-// at the market, or challenge another connection.
+// Tick runs the acceptor's timers. It skips them while a full inbox keeps input from being read,
+// because the client would wrongly appear silent. Timers that may read the market or probe another
+// connection run outside the event loop.
 func (a *Adapter) Tick() {
 	if a.conn.HeldUp() || (a.subscriber || a.Contests()) && !a.conn.MayWait() {
 		return
@@ -196,7 +214,8 @@ func (a *Adapter) Tick() {
 	a.Acceptor.Tick(a.tickedAt)
 }
 
-// Hangup closes the session.
+// Hangup notifies the acceptor that the client has closed its side (io.EOF), or that the connection
+// has failed.
 func (a *Adapter) Hangup(why error) {
 	if why == io.EOF {
 		a.EndOfInput(a.conn.Wall())
@@ -205,7 +224,8 @@ func (a *Adapter) Hangup(why error) {
 	}
 }
 
-// Claim binds the session to the connection; false: it has another.
+// Claim assigns the session to this connection. It returns false if another connection holds the
+// session.
 func (a *Adapter) Claim(session uint16) bool {
 	if planted.Bug("two logins have one session") {
 		a.conn.TakeOver(session)
@@ -216,14 +236,15 @@ func (a *Adapter) Claim(session uint16) bool {
 	return true
 }
 
-// Rival asks the session's connection for a sign of life, and cuts it if none comes. If it lives,
-// this connection follows the session's reports too, up to the one that refuses it.
+// Rival checks with a TestRequest whether the session's current connection is alive, and closes
+// that connection if it does not answer. If it is alive, this adapter also begins to read the
+// session's reports, in order to receive the Logout that refuses the new connection.
 func (a *Adapter) Rival(session uint16, now, since int64) (rival fix.Rival) {
 	holder := a.conn.Holder(session)
 	if holder == nil {
 		return rival
 	}
-	// now may be from before a long check of the password, which must not use up the other
+	// The value of now may date from before a slow password check, which must not use up the other
 	// connection's time to answer.
 	now = max(now, a.conn.Wall())
 	holder.Visit(func(other eventloop.Adapter) {
@@ -231,7 +252,7 @@ func (a *Adapter) Rival(session uint16, now, since int64) (rival fix.Rival) {
 		rival = other.(*Adapter).Challenge(now+ahead, since+ahead)
 		rival.AskedAt = now
 		if closed, _ := other.Closed(); closed {
-			holder.Cut() // it may be waiting for its client to read
+			holder.Cut() // Otherwise unsent output could keep the old connection open.
 		}
 	})
 	if rival.Epoch != 0 {
@@ -240,8 +261,8 @@ func (a *Adapter) Rival(session uint16, now, since int64) (rival fix.Rival) {
 	return rival
 }
 
-// attach follows the session's reports from here on: the answer to the Logon comes after those that
-// exist.
+// attach starts reading the session's reports after the last stored report. The answer to the Logon
+// will be among the new reports.
 func (a *Adapter) attach(session uint16) {
 	a.session = session
 	a.cursor, a.generation = a.store.Last(session)

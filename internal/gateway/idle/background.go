@@ -6,20 +6,22 @@ import (
 	"time"
 )
 
-// A process in the idle class gets almost nothing of a host whose processors are all busy. So a
-// command goes there only when it has used shortWork of processor time, and is nice until then.
+// A process in the idle scheduling class gets almost no processor time on a busy host. So that
+// short commands still finish quickly, Background first only raises the nice value. It moves the
+// process to the idle class after the process has used shortWork of processor time.
 const (
-	shortWork = time.Second
-	lookEvery = 100 * time.Millisecond
-	niceness  = 10
+	shortWork  = time.Second
+	checkEvery = 100 * time.Millisecond
+	niceness   = 10
 )
 
-// Background lets this process yield processors and disks to all others, for the rest of its life.
-// It is for a command that a user runs beside a replica. ctx is done when that command is.
+// Background permanently lowers this process's priority for processors and disks. It is meant for
+// commands that run on the same host as a replica. The caller should cancel ctx when the command
+// ends.
 func Background(ctx context.Context) {
 	yield()
 	go func() {
-		for ticks := time.Tick(lookEvery); processorTime() < shortWork; {
+		for ticks := time.Tick(checkEvery); processorTime() < shortWork; {
 			select {
 			case <-ticks:
 			case <-ctx.Done():
@@ -32,6 +34,6 @@ func Background(ctx context.Context) {
 
 func processorTime() time.Duration {
 	var used syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // it fails only for wrong arguments
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // Getrusage fails only for invalid arguments.
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

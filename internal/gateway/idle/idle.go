@@ -1,6 +1,6 @@
-// Package idle runs work that orders must not wait for in a process of its own, which gets only the
-// processor time that nobody else wants. A thread would not do: the runtime moves goroutines among
-// its threads, and without privileges none comes back from the lowest priority.
+// Package idle runs work in a child process with the lowest scheduling priority, so that the work
+// cannot delay orders. A low-priority thread is not enough, because the Go runtime moves goroutines
+// between threads, and an unprivileged thread cannot raise its priority again.
 package idle
 
 import (
@@ -12,26 +12,31 @@ import (
 	"time"
 )
 
-// Worker asks such a process, which starts with the first question and ends with this one.
+// Worker sends requests to a low-priority child process. The child starts at the first call of Ask,
+// and ends at the latest when its parent does.
 type Worker[Question, Answer any] struct {
 	// Command is a program that calls Serve, with its arguments.
 	Command []string
 
-	busy      sync.Mutex // held from a question to its answer; it guards the rest
-	process   *exec.Cmd  // nil: none runs
+	// The mutex busy is held from a request until its answer, and guards the fields below.
+	busy sync.Mutex
+	// The field process is nil while no child process is running.
+	process   *exec.Cmd
 	questions *json.Encoder
 	answers   *json.Decoder
 }
 
-// Reasons why the caller has to do the work himself.
+// Ask returns these errors if the child process is too slow. The caller must then do the work
+// itself.
 var (
 	ErrBusy = errors.New("the idle process is busy")
 	ErrLate = errors.New("the idle process has not answered in time")
 )
 
-// Ask waits for the answer. On a full host none comes, and only the first caller loses time by
-// that: until the process has answered him, it is busy.
-func (w *Worker[Question, Answer]) Ask(q Question, patience time.Duration) (Answer, error) {
+// Ask sends q to the child process, and waits for the answer. It returns ErrLate after the timeout,
+// which can happen on a busy host. Until the child has answered, further calls return ErrBusy at
+// once, so only one caller loses time.
+func (w *Worker[Question, Answer]) Ask(q Question, timeout time.Duration) (Answer, error) {
 	var none, answer Answer
 	if !w.busy.TryLock() {
 		return none, ErrBusy
@@ -45,12 +50,13 @@ func (w *Worker[Question, Answer]) Ask(q Question, patience time.Duration) (Answ
 	select {
 	case err := <-done:
 		return answer, err
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		return none, ErrLate
 	}
 }
 
-// exchange sends a question and reads its answer. After a failure the next one gets a new process.
+// exchange sends a request to the child process and reads the answer. After an error it kills the
+// child, so that the next request starts a new process.
 func (w *Worker[Question, Answer]) exchange(q Question, answer *Answer) error {
 	if w.process == nil {
 		if err := w.start(); err != nil {
@@ -67,7 +73,8 @@ func (w *Worker[Question, Answer]) exchange(q Question, answer *Answer) error {
 	return err
 }
 
-// Stop ends the process, unless it is busy: then it ends with this one.
+// Stop kills the child process, unless a request is in progress. In that case the child ends when
+// its parent does.
 func (w *Worker[Question, Answer]) Stop() {
 	if w.busy.TryLock() {
 		defer w.busy.Unlock()
@@ -102,7 +109,8 @@ func (w *Worker[Question, Answer]) start() error {
 	return nil
 }
 
-// Serve is the process. It takes the lowest priority, and answers until its input ends.
+// Serve is the main function of the child process. It drops to the lowest priority, and answers
+// each request by calling work, until its input ends.
 func Serve[Question, Answer any](in io.Reader, out io.Writer, work func(Question) Answer) error {
 	lower()
 	for questions, answers := json.NewDecoder(in), json.NewEncoder(out); questions.More(); {

@@ -8,10 +8,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// endsWithParent also ends a process that is stopped, and so does not see the end of its input.
+// endsWithParent returns attributes that make the kernel kill the child when its parent dies. This
+// works even for a stopped child, which would not notice the end of its input.
 func endsWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
 
-// lower puts all threads into the idle class: one that is only nice may finish its time slice.
+// lower moves all threads of the process to the scheduling class SCHED_IDLE. A high nice value is
+// not enough, because such a thread may finish its time slice before it is preempted.
 func lower() {
 	eachThread(func(id int) bool {
 		attr, err := unix.SchedGetAttr(id, 0)
@@ -23,13 +25,13 @@ func lower() {
 	})
 }
 
-// The arguments of ioprio_set(2) for one thread and the idle class.
+// These arguments of ioprio_set(2) select a single thread and the idle I/O class.
 const (
 	ioprioOfThread = 1
 	ioprioIdle     = 3 << 13
 )
 
-// yield makes all threads nice, and puts their reads and writes behind those of other processes.
+// yield raises the nice value of all threads, and gives their disk I/O the lowest priority.
 func yield() {
 	eachThread(func(id int) bool {
 		_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, ioprioOfThread, uintptr(id), ioprioIdle)
@@ -39,8 +41,9 @@ func yield() {
 	})
 }
 
-// eachThread calls change for all threads. New threads inherit a change, so it is done when a pass
-// changes none. Where the system refuses, the work is still done.
+// eachThread calls change for every thread of the process, and repeats that until a pass changes no
+// thread. Threads that start later inherit the change. Errors are ignored, because the process also
+// works at its normal priority.
 func eachThread(change func(id int) (changed bool)) {
 	for changed := true; changed; {
 		changed = false

@@ -4,11 +4,12 @@ package idle
 
 import "syscall"
 
-// endsWithParent has no means here but the end of the input.
+// endsWithParent returns nil on systems other than Linux. There, the child exits only when its
+// input ends.
 func endsWithParent() *syscall.SysProcAttr { return nil }
 
-// lower makes the process as nice as it can be.
+// lower gives the process the nice value 19, for the lowest priority.
 func lower() { _ = syscall.Setpriority(syscall.PRIO_PROCESS, 0, 19) }
 
-// yield makes the process nice.
+// yield lowers the priority of the process moderately, by raising its nice value.
 func yield() { _ = syscall.Setpriority(syscall.PRIO_PROCESS, 0, niceness) }

@@ -1,5 +1,6 @@
-// Package ouch is the OUCH adapter of the event loop: it connects an ouch.Acceptor with a
-// connection and with the report store. Who may log in is decided by its directory.
+// Package ouch is the OUCH adapter of the event loop. It connects an ouch.Acceptor to a client's
+// connection and to the report store. The caller supplies a directory, which decides who may log
+// in.
 package ouch
 
 import (
@@ -15,49 +16,55 @@ import (
 )
 
 const (
-	// busyAfter is how long the inbox may be full before a client is notified, busyEvery how often
-	// at most.
+	// A client is sent busyText when the inbox has refused its commands for busyAfter. The text is
+	// repeated at most once per busyEvery.
 	busyAfter = time.Millisecond
 	busyEvery = int64(time.Second)
 	busyText  = "busy: orders arrive faster than the exchange commits them; yours are queued, and nothing is lost"
-	// lingerFor is how long the socket stays open behind the end of session, ns. The system may
-	// still hold megabytes for a slow reader, and drops them if input reaches a closed socket.
+	// lingerFor is how long the socket may stay open after the End of Session packet, in ns. The
+	// kernel may still hold megabytes for a slow reader, and would discard them if input reached a
+	// closed socket.
 	lingerFor = int64(time.Minute)
 )
 
-// Claims are the methods of an ouch.Directory that the adapter has for its directory.
+// Claims is the part of ouch.Directory that the Adapter implements. The caller of New embeds it in
+// the directory that it supplies.
 type Claims interface {
 	Claim(session uint16)
 	Stream(session uint16) (first, next uint64)
 }
 
-// Adapter is an eventloop.Adapter.
+// Adapter implements eventloop.Adapter for one OUCH connection.
 type Adapter struct {
 	*ouch.Acceptor
 	// NeedsDisk reports whether the optional fields of any of the reports must be read from the
 	// disk. It must be set before the first step of the connection.
 	NeedsDisk func(reports []book.Event) bool
 
-	conn   *eventloop.Conn
-	store  *reports.Store
-	stream *reports.Reader // nil until the login is answered
-	// When the client was last notified, and when the end of session was written; ns since the Unix
-	// epoch, 0: never.
+	conn  *eventloop.Conn
+	store *reports.Store
+	// The field stream reads the account's reports. It is nil until the market has answered the
+	// login.
+	stream *reports.Reader
+	// busyAt is when busyText was last sent, and endedAt is when the End of Session packet was
+	// written. Both are in ns since the Unix epoch, or 0 if that has not happened.
 	busyAt, endedAt int64
-	// released: the socket need not stay open behind the end of session.
+	// The field released is true once the socket no longer needs to stay open after the End of
+	// Session packet.
 	released bool
 	reports  [eventloop.ReportsAtOnce]book.Event
 }
 
-// New makes the adapter of a connection, and starts the time limit for its login. directory makes
-// the acceptor's directory, whose Account may wait.
+// New returns the adapter for a connection, and starts its login timeout. It calls directory to
+// create the acceptor's directory, whose method Account may block.
 func New(conn *eventloop.Conn, store *reports.Store, directory func(Claims) ouch.Directory) *Adapter {
 	a := &Adapter{conn: conn, store: store}
 	a.Acceptor = ouch.NewAcceptor(directory(a), conn.Wall())
 	return a
 }
 
-// Room is 0 while the acceptor's input waits. Otherwise the acceptor takes all.
+// Room returns 0 while the acceptor waits for an answer before it can process more input. Otherwise
+// the acceptor takes any amount of input.
 func (a *Adapter) Room() int {
 	if a.Pending() {
 		return 0
@@ -65,7 +72,9 @@ func (a *Adapter) Room() int {
 	return math.MaxInt
 }
 
-// Receive takes input. Before the login that may check a password and read the archive.
+// Receive passes input to the acceptor, and returns the number of bytes consumed. Before the login,
+// it consumes input only outside the event loop, because a login may check a password and read the
+// archive.
 func (a *Adapter) Receive(b []byte) int {
 	if a.Session() == 0 && !a.conn.MayWait() {
 		return 0
@@ -73,10 +82,13 @@ func (a *Adapter) Receive(b []byte) int {
 	return a.Acceptor.Receive(a.conn.Wall(), b)
 }
 
-// Follow gives the acceptor the events without a sequence number, and then the next reports.
+// Follow passes the events without a sequence number to the acceptor, and then the next batch of
+// reports. It returns true if more reports may be waiting.
 func (a *Adapter) Follow() (more bool) {
 	for range len(a.conn.Events) {
-		if a.Pending() && !a.Active() { // the acceptor checks that this is the stream of its login
+		// The event may answer the login. The acceptor checks that the account's SoupBinTCP session
+		// is still the one that the client has logged in to.
+		if a.Pending() && !a.Active() {
 			a.stream = a.store.NewReader(a.Session())
 		}
 		a.deliver(a.conn.Wall(), <-a.conn.Events)
@@ -106,12 +118,13 @@ func (a *Adapter) Follow() (more bool) {
 	}
 	now := a.conn.Wall()
 	for i := range n {
-		a.deliver(now, &a.reports[i]) // if the next one is no longer kept, this closes the session
+		a.deliver(now, &a.reports[i]) // The acceptor closes the session if a report is missing.
 	}
 	return n == len(a.reports) || first > next
 }
 
-// deliver gives the acceptor an event, and then the input that has waited for the event.
+// deliver passes an event to the acceptor. If the acceptor was waiting for that event, deliver lets
+// it process its buffered input.
 func (a *Adapter) deliver(now int64, e *book.Event) {
 	pending := a.Pending()
 	a.Deliver(now, e)
@@ -120,10 +133,12 @@ func (a *Adapter) deliver(now int64, e *book.Event) {
 	}
 }
 
-// Behind tells whether the client's next reports may not be kept.
+// Behind reports whether the client reads so slowly that its unsent reports may soon leave the
+// report store's memory.
 func (a *Adapter) Behind() bool { return a.Next() != 0 && a.store.Behind(a.Session(), a.Next()) }
 
-// SilenceLimit returns for how long the client may send nothing, in ns.
+// SilenceLimit returns how long the client may send nothing, in ns. It returns 0, for no limit,
+// unless the client is logged in.
 func (a *Adapter) SilenceLimit() int64 {
 	if !a.Active() {
 		return 0
@@ -131,9 +146,10 @@ func (a *Adapter) SilenceLimit() int64 {
 	return int64(soupbin.DeadAfter)
 }
 
-// Tick runs the timers.
+// Tick runs the acceptor's timers. After the End of Session packet has been written, it shuts down
+// the output, and gives the client the time lingerFor to close the connection.
 func (a *Adapter) Tick() {
-	if a.CatchesUp() && !a.conn.MayWait() { // the login may read the archive
+	if a.CatchesUp() && !a.conn.MayWait() { // Resuming the login may read the archive.
 		return
 	}
 	now := a.conn.Wall()
@@ -147,7 +163,7 @@ func (a *Adapter) Tick() {
 	}
 }
 
-// ClockStepped moves the timers along with the time of day.
+// ClockStepped shifts the timers after the time of day has jumped by the given number of ns.
 func (a *Adapter) ClockStepped(by int64) {
 	a.Acceptor.ClockStepped(by)
 	if a.endedAt != 0 {
@@ -155,27 +171,33 @@ func (a *Adapter) ClockStepped(by int64) {
 	}
 }
 
-// Closed is the acceptor's, but behind the end of session it waits for the client to close.
+// Closed reports whether the socket must be closed, and gives the reason. After an End of Session
+// packet, it returns false until the client has closed its side or lingerFor has passed.
 func (a *Adapter) Closed() (bool, string) {
 	closed, reason := a.Acceptor.Closed()
 	return closed && (!a.Ended() || a.released), reason
 }
 
-// Hangup closes the session.
+// Hangup closes the session. The close counts as orderly only if the client has received all
+// output.
 func (a *Adapter) Hangup(why error) {
 	a.released = true
-	if why == io.EOF && !a.conn.OutputLost() { // with unread data the client's system would have reset it
+	// A client that closes with unread data causes a reset, so io.EOF shows that it has read all
+	// data that reached it.
+	if why == io.EOF && !a.conn.OutputLost() {
 		a.HangupInOrder("connection closed by the client")
 	} else {
 		a.Acceptor.Hangup(why.Error())
 	}
 }
 
-// Claim binds the session to the connection. The one before ends without a command: the login
-// notifies the state machine. Only its receipt for an ended session has to precede the login.
+// Claim assigns the session to this connection, and abandons the previous connection. No Disconnect
+// is needed, because the new login notifies the market. If the previous connection was sent End of
+// Session, its remaining input is read first, so that the market learns before the login whether
+// the client received everything.
 //
-// A client that has left does not replace one that is still there. A replica that was frozen finds
-// all of a client's attempts at once, and checks them in any order.
+// A connection whose client has left never replaces a live connection. This matters when a frozen
+// replica resumes, because it then checks all of a client's login attempts in any order.
 func (a *Adapter) Claim(session uint16) {
 	if holder := a.conn.Holder(session); holder != nil && a.conn.HungUp() && !holder.HungUp() {
 		a.conn.Abandon()
@@ -193,8 +215,9 @@ func (a *Adapter) Claim(session uint16) {
 	old.Abandon()
 }
 
-// Stream tells which of a session's messages are kept. Once the login is checked the acceptor needs
-// only next, for which the archive is not asked: the event loop may be the caller then.
+// Stream returns the sequence numbers of the session's first available message and of its next
+// message. While the acceptor waits for the market's answer, it needs only next. Stream then
+// ignores the archive, because the caller may be the event loop, which must not block.
 func (a *Adapter) Stream(session uint16) (first, next uint64) {
 	if a.Pending() {
 		return a.store.Kept(session)
