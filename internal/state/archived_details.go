@@ -15,18 +15,20 @@ type ArchivedDetails struct {
 	// Table returns the table of the replica's current market.
 	Table   func() *book.DetailsTable
 	Archive *archive.Archive
-	// recent has blocks that were read, because the reports of a resend have neighbouring numbers.
+	// The field recent caches blocks from the archive, because the consecutive reports of a resend
+	// usually need the same block.
 	recent [64]atomic.Pointer[detailsBlock]
 }
 
-// detailsBlock has the details of a batch from an offset on.
+// detailsBlock is one decoded block of the archive. It holds the optional fields of consecutive
+// orders, starting at an offset in a batch.
 type detailsBlock struct {
 	batch   book.DetailsBatch
 	offset  uint32
 	details []book.Details
 }
 
-// Sources lists the batches that the archive must have.
+// Sources returns an archive.Source for each batch of optional fields that the archive must keep.
 func (a *ArchivedDetails) Sources() (all []archive.Source) {
 	batches, _, _ := a.Table().Batches()
 	for _, b := range batches {
@@ -41,8 +43,8 @@ func (a *ArchivedDetails) Expired() uint64 {
 	return expired
 }
 
-// Get returns details that have left memory, or false if no replica has them. It may wait for the
-// disk and for other replicas.
+// Get reads an order's optional fields from the archive. It returns false if they have not left
+// memory, or if no replica has them. It may wait for the disk and for other replicas.
 func (a *ArchivedDetails) Get(number uint32) (book.Details, bool) {
 	batch, spilled := a.Table().Spilled(number)
 	if !spilled {
@@ -56,7 +58,8 @@ func (a *ArchivedDetails) Get(number uint32) (book.Details, bool) {
 	return details[place], true
 }
 
-// block returns the details of the block that begins at an offset in a batch.
+// block returns the optional fields in the block that begins at the given offset in a batch. It
+// reads the archive unless the block is cached.
 func (a *ArchivedDetails) block(batch book.DetailsBatch, offset uint32) []book.Details {
 	recent := &a.recent[int((batch.First+offset)/archive.BlockMessages)%len(a.recent)]
 	if b := recent.Load(); b != nil && b.batch == batch && b.offset == offset {
@@ -72,17 +75,22 @@ func (a *ArchivedDetails) block(batch book.DetailsBatch, offset uint32) []book.D
 	return details
 }
 
-// detailsSource is one batch as the archive's source. Message 1 is the first details of the batch.
+// detailsSource implements archive.Source for one batch of optional fields. Each book.Details of
+// the batch counts as one message, numbered from 1.
 type detailsSource struct {
 	of    *ArchivedDetails
 	batch book.DetailsBatch
 }
 
 func (s detailsSource) Name() string { return archive.PartName(s.batch.Serial) }
-func (detailsSource) Saved(uint64)   {} // A batch stays in memory while seven more are filled.
 
-// Kept counts the last block as full, because the archive saves only full blocks. A batch that has
-// left memory still offers its last message, to whose mark the archive links the blocks.
+// Saved does nothing, because a batch stays in memory until seven more batches have been filled.
+func (detailsSource) Saved(uint64) {}
+
+// Kept returns the range of the batch's messages that are in memory. It rounds the end up to a
+// whole block, because the archive saves only full blocks. For a batch that has left memory, the
+// range still includes the last message, because the archive uses that message's Mark to identify
+// the batch's blocks.
 func (s detailsSource) Kept() (first, next uint64) {
 	const each = archive.BlockMessages
 	last := (uint64(s.batch.Len) + each - 1) / each * each

@@ -7,19 +7,24 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// SnapshotMessages is how many of the feed's last messages a snapshot has at least. They last for
-// seconds, so another replica that copies the snapshot has archived the older ones too.
+// SnapshotMessages is the number of recent feed messages that a snapshot keeps even if they are
+// archived. They cover several seconds, so a replica that copies the snapshot has had time to
+// archive the older messages itself.
 const SnapshotMessages = 1 << 20
 
-// ArchivedFeed is a session of the feed as the archive's source, and the archive as its store sees
-// it. A block has each message after its length, a big-endian u16.
+// ArchivedFeed connects the store of one feed session to the archive. The archive uses it to save
+// messages, and the store uses it to read old messages back. In a block of the archive, each
+// message is preceded by its length as a big-endian u16.
 type ArchivedFeed struct {
 	Store   *feed.Store
 	Archive *archive.Archive
 }
 
-func (ArchivedFeed) Name() string                 { return "feed" }
-func (ArchivedFeed) Saved(uint64)                 {} // its memory lasts for many seconds
+func (ArchivedFeed) Name() string { return "feed" }
+
+// Saved does nothing, because the feed store keeps messages for many seconds whether or not they
+// are archived.
+func (ArchivedFeed) Saved(uint64)                 {}
 func (f ArchivedFeed) Kept() (first, next uint64) { return f.Store.First(), f.Store.Next() }
 
 func (f ArchivedFeed) Mark(number uint64) (uint64, bool) {

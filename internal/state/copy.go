@@ -12,47 +12,58 @@ import (
 )
 
 const (
-	// storesPiece bounds a piece, roughly: so many bytes of the feed, and so many of all reports.
+	// storesPiece limits the size of one piece of a state transfer. A piece has up to about this
+	// many bytes of feed messages, and as many bytes of reports.
 	storesPiece = 16 << 20
-	// storesFull is less than the size of a piece that was cut off. A smaller piece is the last, so
-	// the stores must grow by less while a replica at another site fetches one.
+	// storesFull is the size below which a piece of a state transfer counts as the last piece. A
+	// piece that was cut off at its limit is always larger. For a transfer to finish, the stores
+	// must grow by less than storesFull while one piece is fetched.
 	storesFull = storesPiece / 4
 )
 
-// Source is a replica's live state.
+// Source refers to a replica's live state, from which snapshots and state transfers are made.
 type Source struct {
 	Market *book.Market
 	Outbox *Outbox
-	// Entry is the last entry applied. It counts only with HasJournal: then events may be held.
+	// Entry is the index of the last applied log entry. It is used only if HasJournal is true,
+	// because only then can events be waiting for the disks.
 	Entry      uint64
 	HasJournal bool
-	// Archive has older feed messages; nil: there is none. IDs has older client ids.
+	// Archive holds the older feed messages, and may be nil. IDs holds the client order ids that
+	// have moved to disk.
 	Archive *archive.Archive
 	IDs     *oldids.Store
-	// Limits and Memory are for a second market: see Copy.Rebuild.
+	// Limits and Memory are used to allocate the second market that Copy.Rebuild needs.
 	Limits book.Limits
 	Memory *Memory
 }
 
-// Copy is a state at one moment, and a replica.State. It has a copy of the market, and refers to
-// the messages that the stores had then.
+// Copy is a replica's state at one moment, and implements replica.State. It holds a copy of the
+// market, and refers to the reports and feed messages that were stored at that moment.
 type Copy struct {
-	source  Source        // Market is nil in a piece
-	held    *held         // nil: with this durability nothing is held
-	figures *tradeFigures // nil: under these rules a snapshot has none
+	// If the Copy was made by Source.Piece, source is the zero value.
+	source Source
+	// The field held is a copy of the events that wait for the disks. It is nil without a journal.
+	held *held
+	// The field figures is nil if the cluster version keeps no trade statistics in snapshots.
+	figures *tradeFigures
 	market  book.StateCopy
-	session string // of the feed, if the other replica has another one
+	// The field session is the id of the feed session. It is empty if the receiving replica is
+	// already in that session.
+	session string
 	feed    feed.Export
-	store   *feed.Store // that feed is of
+	// The field store is the feed store from which the messages were exported.
+	store   *feed.Store
 	reports reports.Export
-	// forgotten are the marks of the files of ids that the market needs. unsaved says why they are
-	// not on disk.
+	// The field forgotten identifies the files of older client order ids that the market needs. The
+	// field unsaved is the error if those files could not be written.
 	forgotten []uint64
 	unsaved   error
 }
 
-// State refers to the state as it is now, without the messages that the asking replica has
-// (Staged.Has). The market must not change until Copy, CopyUnless or Rebuild has been called.
+// State starts a Copy of the current state. The copy omits the messages that the requesting replica
+// already has, which the parameter has describes (see Staged.Has). The market must not change until
+// Copy, CopyUnless or Rebuild has been called on the result.
 func (s Source) State(has string) (*Copy, error) {
 	c, err := s.export(has)
 	if err != nil {
@@ -66,7 +77,8 @@ func (s Source) State(has string) (*Copy, error) {
 	return c, nil
 }
 
-// Piece refers to the next piece after the messages that the asking replica has.
+// Piece returns the next batch of reports and feed messages that the requesting replica lacks. The
+// parameter has is that replica's result of Staged.Has.
 func (s Source) Piece(has string) (io.WriterTo, error) {
 	c, err := s.export(has)
 	if err != nil {
@@ -77,9 +89,10 @@ func (s Source) Piece(has string) (io.WriterTo, error) {
 	return c, nil
 }
 
-// export refers to the messages that the asking replica lacks.
+// export returns a Copy that refers to all messages that the requesting replica lacks. It fails if
+// that replica is ahead of this replica.
 func (s Source) export(has string) (*Copy, error) {
-	o, from := s.Outbox, parseSince(has)
+	o, from := s.Outbox, parseStorePositions(has)
 	other := from.session != o.session
 	if !other && from.feed > o.Feed.Next() || other && o.session == "" || from.newest() > s.Market.Index() {
 		return nil, errors.New("this replica is behind the state that is already there; try again")
@@ -93,22 +106,23 @@ func (s Source) export(has string) (*Copy, error) {
 	return c, nil
 }
 
-// Copy copies the market.
+// Copy copies the live market into s. The live market may change again afterwards.
 func (s *Copy) Copy() error {
 	s.CopyUnless(func() bool { return false })
 	return nil
 }
 
-// CopyUnless is Copy that gives up when stop returns true.
+// CopyUnless works like Copy, but gives up when stop returns true. It reports whether the copy is
+// complete.
 func (s *Copy) CopyUnless(stop func() bool) (copied bool) {
 	s.market, copied = s.source.Market.CopyUnless(stop)
 	s.source.Memory.copies.Add(-1)
 	return copied
 }
 
-// Trim leaves the feed's older messages to the archive, if that has all of them: so snapshots and
-// restarts do not grow with the day. For the same reason a snapshot relies on the files of ids, and
-// Trim waits until they are on disk.
+// Trim drops older feed messages from the copy if the archive has them on disk, so that snapshots
+// do not grow during the day. A snapshot also omits older client order ids, so Trim waits until
+// their files are on disk.
 func (s *Copy) Trim() {
 	s.unsaved = s.source.IDs.Await(s.forgotten)
 	if a := s.source.Archive; a != nil && s.feed.Next() > SnapshotMessages {

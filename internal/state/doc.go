@@ -1,6 +1,7 @@
-// Package state owns a replica's state: a market with its stores of reports and feed messages. It
-// is the only package that executes an entry of the log, and the only one that knows the layout of
-// a snapshot. The live replica, a state transfer, the readers of the journal and backup all use it.
+// Package state owns a replica's state, which is a market with its stores of reports and feed
+// messages. It is the only package that executes log entries, and the only one that knows the
+// layout of a snapshot. The live replica, state transfers, the readers of the journal and backups
+// all use it.
 //
 //	outbox := state.NewOutbox(cfg, reports.New(cfg.Limits.ReportsPerSession), nil)
 //	var executor state.Executor
@@ -9,7 +10,8 @@
 //		outbox.Take(market.WithTradeLog(events))
 //	})
 //
-// One goroutine uses a value at a time. Other goroutines read only the outbox's stores.
+// Unless its comment says otherwise, a type is not safe for concurrent use. Other goroutines may
+// read the outbox's stores.
 //
 // # Terms
 //
@@ -22,17 +24,17 @@
 //
 //	entry.go          decoding and executing an entry
 //	outbox.go         filing events
-//	held.go           events that wait for their release; event_queue.go has their memory
+//	held.go           events that wait for their release; event_queue.go is their queue
 //	figures.go        trades and candles that outlive a day
 //	history.go        the marks of restores in the log
 //	rejections.go     counts of rejected requests
 //	archived_*.go     the feed and the orders' optional fields in the archive
 //	snapshot.go       the layout of a snapshot: how it is written and read
 //	copy.go           a state at one moment, for the disk or for another replica
-//	since.go          what the other replica has already
+//	since.go          the messages that the other replica already has
 //	rebuilt.go        the market of such a copy, made from an earlier snapshot and the journal
 //	staged.go         a state that is being loaded
-//	early_orders.go   its check of orders from before the limits were in the log
+//	early_orders.go   the replay of orders from before the log recorded the limits
 //	stored.go         a state that is loaded only to learn which files it needs
 //	memory.go         the reuse of a market's memory
 //	reserve.go        making large tables without holding up the loop

@@ -7,16 +7,20 @@ import (
 	"exchange/book"
 )
 
-// earlyOrders guards the replay of a journal that an older program began. That program took orders
-// before the bounds were in the log, so a lower limit would now reject orders that were accepted.
+// earlyOrders guards the replay of a journal that an older release began. That release accepted
+// orders before the log recorded the market's capacity. A replica with lower limits could therefore
+// reject orders in the replay that were originally accepted.
 type earlyOrders struct {
-	rejected bool // this replica's own limits have rejected an order
+	// The field rejected is true if the replay has rejected an order for lack of capacity before
+	// the log recorded the capacity.
+	rejected bool
 }
 
-// check follows each replayed command. It panics with book.ErrTables if the first bounds in the log
-// show that the cluster had more room than this replica, and the difference has mattered.
+// check is called after each replayed command. It panics with book.ErrTables if this replica has
+// rejected an order for lack of capacity, and the first capacity recorded in the log is larger than
+// the replica's own.
 func (o *earlyOrders) check(m *book.Market, limits *book.Limits, events []book.Event) {
-	inForce, decided := m.Bounds()
+	inEffect, decided := m.Bounds()
 	if !decided {
 		o.rejected = o.rejected || slices.ContainsFunc(events, lacksRoom)
 		return
@@ -25,9 +29,9 @@ func (o *earlyOrders) check(m *book.Market, limits *book.Limits, events []book.E
 		return
 	}
 	o.rejected = false
-	if own := limits.Bounds(); own.Orders < inForce.Orders {
+	if own := limits.Bounds(); own.Orders < inEffect.Orders {
 		panic(fmt.Errorf("%w: raise limits.orders", book.ErrTables))
-	} else if own.ClientIDs < inForce.ClientIDs {
+	} else if own.ClientIDs < inEffect.ClientIDs {
 		panic(fmt.Errorf("%w: raise limits.client_ids", book.ErrTables))
 	}
 }

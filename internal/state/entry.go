@@ -11,23 +11,26 @@ import (
 	"exchange/consensus/replica"
 )
 
-// decodedAtOnce bounds how many commands of an entry are decoded before they are applied: enough
-// for the market to look ahead, and few enough to stay in the nearest cache.
+// decodedAtOnce is the maximum number of commands that are decoded before they are applied. The
+// batch is large enough for the market to look ahead, and small enough to stay in the processor's
+// fastest cache.
 const decodedAtOnce = 64
 
-// DecodeError says that a payload has a command which this program cannot read.
+// DecodeError reports that a log entry contains a command which this program cannot decode.
 type DecodeError struct {
-	Offset int // of the command in the payload
+	// Offset is the position of the command in the entry's payload, in bytes.
+	Offset int
 	Err    error
 }
 
 func (e *DecodeError) Error() string { return e.Err.Error() }
 func (e *DecodeError) Unwrap() error { return e.Err }
 
-// decode appends the commands of a payload from an offset on, until dst has most of them. It
-// returns the offset of the next one. After an error dst has the commands before the damage.
-func decode(dst []book.Command, payload []byte, offset, most int) ([]book.Command, int, error) {
-	for offset < len(payload) && len(dst) < most {
+// decode appends the payload's commands to dst, starting at offset, until the payload ends or dst
+// has limit elements. It also returns the offset of the next command. After an error, the result
+// holds the commands before the invalid one.
+func decode(dst []book.Command, payload []byte, offset, limit int) ([]book.Command, int, error) {
+	for offset < len(payload) && len(dst) < limit {
 		n := len(dst)
 		dst = slices.Grow(dst, 1)[:n+1]
 		size, err := book.DecodeCommand(payload[offset:], &dst[n])
@@ -39,22 +42,22 @@ func decode(dst []book.Command, payload []byte, offset, most int) ([]book.Comman
 	return dst, offset, nil
 }
 
-// AppendCommands appends the commands of a payload. After an error it returns the commands before
-// the damage.
+// AppendCommands decodes all commands of a payload, and appends them to dst. After an error, the
+// result holds the commands before the invalid one.
 func AppendCommands(dst []book.Command, payload []byte) ([]book.Command, error) {
 	dst, _, err := decode(dst, payload, 0, math.MaxInt)
 	return dst, err
 }
 
-// Payload returns the payload of an entry as a journal has it. An entry of the replica host, such
-// as a change of members, has none.
+// Payload returns the encoded commands in a journal entry. The result is empty for an entry that
+// belongs to the replication layer, such as a change of members.
 func Payload(entry []byte) []byte {
 	payload, _ := replica.ApplicationPayload(entry)
 	return payload
 }
 
-// EntryTime returns the time of an entry as a journal has it, ns since the Unix epoch; 0: it has no
-// command.
+// EntryTime returns the timestamp of a journal entry's first command, in ns since the Unix epoch.
+// It returns 0 if the entry has no command.
 func EntryTime(entry []byte) int64 {
 	first, _, _ := decode(nil, Payload(entry), 0, 1)
 	if len(first) == 0 {
@@ -63,7 +66,8 @@ func EntryTime(entry []byte) int64 {
 	return first[0].Time
 }
 
-// LastTimeIn returns the EntryTime at the end of the journal in a directory; 0: none is found.
+// LastTimeIn returns the last nonzero EntryTime among the final few entries of the journal in dir.
+// It returns 0 if those entries have no commands, or cannot be read.
 func LastTimeIn(dir string) (at int64) {
 	const entriesRead = 8
 	view, err := journal.Inspect(dir, journal.Options{Disk: journal.ReadOnlyDisk()})
@@ -82,24 +86,26 @@ func LastTimeIn(dir string) (at int64) {
 	return at
 }
 
-// Executor executes entries. It keeps its buffers from one entry to the next, so it allocates
-// nothing once they have grown. The zero value is ready for use.
+// Executor applies log entries to a market. It keeps its buffers from one entry to the next, so it
+// allocates nothing once they have grown. The zero value is ready for use.
 type Executor struct {
-	// Before, unless nil, is called before each command, which is then applied by itself. Its error
-	// ends the entry. No command is applied unless all of them decode.
+	// Before, if not nil, is called before each command is applied. If it returns an error, the
+	// rest of the entry is skipped. When Before is set, the whole entry is decoded first, so an
+	// entry with an invalid command has no effect.
 	Before func(*book.Command) error
 
 	commands []book.Command
 	events   []book.Event
 }
 
-// NewExecutor returns an executor whose buffers need not grow for usual entries.
+// NewExecutor returns an Executor whose buffers are already large enough for typical entries.
 func NewExecutor() Executor {
 	return Executor{commands: make([]book.Command, 0, decodedAtOnce), events: make([]book.Event, 0, 1024)}
 }
 
-// Execute applies the commands of a payload to a market, and calls then with each command and its
-// events, as book.Market.ApplyInParts does. The error is a *DecodeError, or that of Before.
+// Execute applies the commands of a payload to a market. It passes each command and its events to
+// the callback, as book.Market.ApplyInParts does. An error is either a *DecodeError or the error
+// that Before returned.
 func (x *Executor) Execute(m *book.Market, payload []byte, then func(*book.Command, []book.Event)) (err error) {
 	if x.Before != nil {
 		return x.executeSingly(m, payload, then)
@@ -128,8 +134,9 @@ func (x *Executor) executeSingly(m *book.Market, payload []byte, then func(*book
 	return nil
 }
 
-// PanicAsError is deferred by callers that survive a market's panic: its tables are too small, or
-// it does not know the rules.
+// PanicAsError recovers from a panic and stores it in *err. It must be called with defer. Callers
+// use it because a market panics if its tables are too small, or if it does not know the cluster
+// version.
 func PanicAsError(err *error) {
 	switch p := recover().(type) {
 	case nil:

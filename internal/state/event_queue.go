@@ -6,19 +6,21 @@ import (
 	"exchange/book"
 )
 
-// eventQueue is a queue of events in small blocks, which it uses again. So it never allocates or
-// copies more than a block at once, however many events wait. One array would stop the replica's
-// loop whenever it grows, for long enough that the other replicas replace a leader.
+// eventQueue is a queue of events in small, reusable blocks. It grows by one block at a time,
+// however many events wait. Growing a single large array could pause the replica's loop for so long
+// that the other replicas would replace the leader.
 type eventQueue struct {
-	blocks [][]book.Event // the oldest first; none is empty
-	skip   int            // how many events of the oldest block have left
-	count  int
-	spare  [][]book.Event
+	// The blocks are ordered from oldest to newest, and none is empty.
+	blocks [][]book.Event
+	// The field skip is the number of events that have been removed from the oldest block.
+	skip  int
+	count int
+	spare [][]book.Event
 }
 
 const (
 	blockEvents = 256
-	// spareBlocks bounds the blocks that are kept after a burst.
+	// spareBlocks is the maximum number of empty blocks that are kept for reuse.
 	spareBlocks = heldEventsAtMost / blockEvents
 )
 
@@ -47,7 +49,7 @@ func (q *eventQueue) newBlock(events int) []book.Event {
 	return block
 }
 
-// pop removes the oldest events, and passes them to take, one block at a time.
+// pop removes the oldest count events, and passes them to take, one block at a time.
 func (q *eventQueue) pop(count int, take func([]book.Event)) {
 	q.count -= count
 	gone := 0
@@ -71,5 +73,5 @@ func (q *eventQueue) pop(count int, take func([]book.Event)) {
 	}
 }
 
-// all returns a copy of the events.
+// all returns a copy of all events in the queue.
 func (q *eventQueue) all() []book.Event { return slices.Concat(q.blocks...)[q.skip:] }

@@ -13,25 +13,28 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// tradeFigures are the trades and candles that outlive a session of the feed. They follow from the
-// events that the outbox files, and are part of every state, so all replicas have the same ones.
+// tradeFigures holds the trade statistics, which are the trades and candles that are kept beyond
+// the end of a feed session. They are computed from the events that the outbox stores, and are part
+// of each snapshot, so they are equal on all replicas.
 //
-// An older program cannot read a state that has them. So until book.FiguresBehaviour is in force no
-// state has them, and they begin anew with each session, as they do in that program. A replica that
-// loads such a state counts the present session's trades again from the feed. That is bounded by
-// SnapshotMessages: if the feed is longer when the rules come into force, every replica counts only
-// the trades from then on.
+// An older release cannot read a snapshot that contains them. So below the cluster version
+// book.FiguresBehaviour, snapshots omit them, and they restart with each feed session. A replica
+// that loads such a snapshot recomputes them from the feed, which works for up to SnapshotMessages
+// messages. If the feed is longer when the cluster version is raised, every replica counts only the
+// later trades.
 type tradeFigures struct {
 	all *ws.Figures
-	// carriedFrom is the index of the command that brought book.FiguresBehaviour; 0: none has yet.
-	// The trades of commands up to countedAfter are left out. Events are compared with these two,
-	// because the outbox may file an event long after its command was applied.
+	// carriedFrom is the index of the command that raised the cluster version to
+	// book.FiguresBehaviour, or 0 before that. The statistics omit the trades of commands up to the
+	// index countedAfter. Both are indexes rather than flags, because the outbox may store an event
+	// long after its command was applied.
 	carriedFrom, countedAfter uint64
 }
 
 const figuresMagic, cancelsMagic = "EXFIGS01", "EXCANC01"
 
-// followRules is called after the market has applied a RaiseBehaviour, or was restored.
+// followRules enables the statistics that the market's cluster version supports. It is called after
+// the market has applied a RaiseBehaviour command, or was restored.
 func (f *tradeFigures) followRules(m *book.Market) {
 	if f.carriedFrom == 0 && m.Behaviour() >= book.FiguresBehaviour {
 		f.carriedFrom = m.Index()
@@ -46,14 +49,16 @@ func (f *tradeFigures) followRules(m *book.Market) {
 	}
 }
 
-// count takes events[i], which is on the feed.
+// count updates the statistics if events[i] is a trade or a trade cancel. The event must be one
+// that appears on the feed.
 func (f *tradeFigures) count(events []book.Event, i int, info itch.InstrumentInfo) {
 	if e := &events[i]; e.Match != 0 && e.Index > f.countedAfter {
 		f.all.Add(events, i, info)
 	}
 }
 
-// nextSession takes the first event of a session of the feed.
+// nextSession is called with the first event of a new feed session. It carries the statistics over
+// to that session, or clears them if the event dates from before book.FiguresBehaviour.
 func (f *tradeFigures) nextSession(e *book.Event) {
 	if f.carriedFrom == 0 || e.Index < f.carriedFrom || planted.Bug("figures begin anew each day") {
 		logs := f.all.LogsTrades()
@@ -66,7 +71,8 @@ func (f *tradeFigures) nextSession(e *book.Event) {
 	f.all.NextSession()
 }
 
-// copied returns the figures as they are now, for a state; nil: states do not have them yet.
+// copied returns a copy of the statistics for a snapshot. It returns nil if the cluster version
+// keeps no statistics in snapshots.
 func (f *tradeFigures) copied() *tradeFigures {
 	if f.carriedFrom == 0 || planted.Bug("figures not taken over") {
 		return nil
@@ -74,7 +80,7 @@ func (f *tradeFigures) copied() *tradeFigures {
 	return &tradeFigures{f.all.Clone(), f.carriedFrom, f.countedAfter}
 }
 
-// encode writes the figures' section of a state, little endian:
+// encode writes the statistics as a section of a snapshot, with little-endian numbers:
 //
 //	"EXFIGS01", u64 carriedFrom, u64 countedAfter, ws.Figures.WriteTo
 //	"EXCANC01", ws.Figures.WriteCancels      only under book.VenueBehaviour
@@ -92,7 +98,8 @@ func (f *tradeFigures) encode(out io.Writer) error {
 	return f.all.WriteCancels(out)
 }
 
-// decode reads the section if b begins with one, and returns the bytes after it.
+// decode reads the section that encode has written, and returns the bytes after it. If b does not
+// begin with such a section, decode returns b unchanged.
 func (f *tradeFigures) decode(b []byte) (rest []byte, err error) {
 	b, there := bytes.CutPrefix(b, []byte(figuresMagic))
 	if !there {
@@ -109,7 +116,8 @@ func (f *tradeFigures) decode(b []byte) (rest []byte, err error) {
 	return rest, err
 }
 
-// recount makes the figures of a state that has none from the state's feed.
+// recount recomputes the statistics from the feed, for a snapshot that does not contain them. It
+// leaves them empty if the feed is incomplete or too long.
 func (f *tradeFigures) recount(store *feed.Store) error {
 	f.all = new(ws.Figures)
 	if store.First() > 1 || store.Next() > SnapshotMessages {

@@ -11,17 +11,21 @@ import (
 	"exchange/internal/config"
 )
 
-// The market runs ahead of the disks. The events of an entry are held until the cluster's
-// durability policy is met for it, and are then filed in order. With a policy that releases an
-// entry before it is applied, nothing is ever held.
+// The market may apply a log entry before the entry is on disk, but clients must not see the
+// results that early. So the outbox holds the entry's events back until the entry is released,
+// which means that it meets the cluster's durability policy. The events then go to the report and
+// feed stores in order. If the policy releases entries before they are applied, no events are held.
 
-// AwaitReleases has the outbox hold the events of all entries that Release has not named.
+// AwaitReleases makes the outbox hold back the events of each log entry until Release is called for
+// that entry.
 func (o *Outbox) AwaitReleases() { o.held.released = 0 }
 
-// AwaitsReleases reports whether BeginEntry must be called before each entry.
+// AwaitsReleases reports whether the outbox holds events back until Release. If so, the caller must
+// call BeginEntry before each log entry.
 func (o *Outbox) AwaitsReleases() bool { return o.held.released != allReleased }
 
-// BeginEntry names the entry whose events follow, and the length of its payload.
+// BeginEntry announces the log entry whose events the next calls of Take will pass. The outbox
+// holds those events back unless the entry has already been released.
 func (o *Outbox) BeginEntry(index uint64, payloadBytes int) {
 	o.holds = index > o.held.released
 	if o.holds {
@@ -29,7 +33,8 @@ func (o *Outbox) BeginEntry(index uint64, payloadBytes int) {
 	}
 }
 
-// Release files the held events of the entries up to an index.
+// Release marks the log entries up to index as durable, and moves their held events to the report
+// and feed stores.
 func (o *Outbox) Release(index uint64) {
 	o.held.released = index
 	if o.held.waiting() > 0 {
@@ -39,18 +44,18 @@ func (o *Outbox) Release(index uint64) {
 	}
 }
 
-// fileReleased files one block of released events. Many blocks may be released at once, so it shows
-// the other replicas that this one makes progress.
+// fileReleased stores one block of released events. It also advances the replica's heartbeat,
+// because storing many blocks at once can take long enough to cause a failover.
 func (o *Outbox) fileReleased(events []book.Event) {
 	o.file(events)
 	o.beat()
 }
 
-// HeldEntries returns how many entries wait for their release.
+// HeldEntries returns the number of applied log entries whose events are waiting for Release.
 func (o *Outbox) HeldEntries() int { return o.held.waiting() }
 
-// FiledUpTo returns the last entry whose events are filed. If nothing is held, that is above every
-// entry.
+// FiledUpTo returns the index of the last log entry whose events are in the report and feed stores.
+// It returns math.MaxUint64 if no entries are held back.
 func (o *Outbox) FiledUpTo() uint64 {
 	if o.held.waiting() == 0 {
 		return allReleased
@@ -58,69 +63,78 @@ func (o *Outbox) FiledUpTo() uint64 {
 	return o.held.released
 }
 
-// Full reports whether so much is held that the leader must take no more orders.
+// Full reports whether so many bytes or events are waiting for Release that the leader must stop
+// taking orders.
 func (o *Outbox) Full() bool { return o.held.bytes >= heldAtMost(o.cfg) || o.FullOfEvents() }
 
-// FullOfEvents reports whether so many events are held that the leader must not propose pieces of
-// large work either.
+// FullOfEvents reports whether the number of held events has reached its limit. The leader must
+// then also stop continuing unfinished work, such as the matching of a large order.
 func (o *Outbox) FullOfEvents() bool { return o.held.count() >= heldEventsAtMost }
 
-// held is the queue of held events.
+// held is the queue of events whose log entries have been applied, but are not durable yet.
 type held struct {
-	events  eventQueue
-	entries []heldEntry // in order
-	gone    int         // of entries: so many at the front have left
-	bytes   int         // of the payloads of the others
-	// released is the last entry whose output may leave.
+	events eventQueue
+	// The field entries lists the log entries that the events belong to, in log order.
+	entries []heldEntry
+	// The field gone is the number of elements at the front of entries that have already been
+	// released.
+	gone int
+	// The field bytes is the total payload size of the entries that are still held.
+	bytes int
+	// The field released is the index of the last log entry whose events clients may see.
 	released uint64
 }
 
-// heldEntry says how many of the held events are an entry's.
+// heldEntry records how many of the held events belong to one log entry.
 type heldEntry struct {
 	index  uint64
 	events int
-	bytes  int // of its payload
+	// The field bytes is the size of the entry's payload.
+	bytes int
 }
 
 const (
-	// allReleased is above every entry: nothing is held.
+	// allReleased is greater than the index of any log entry. As the value of held.released, it
+	// means that no events are held back.
 	allReleased = math.MaxUint64
-	// compactAfter is how many entries must have left before their places are used again. They must
-	// also be half of all places, so that moving the rest costs little for each entry.
+	// compactAfter is the number of released elements at which held.entries is compacted. They must
+	// also make up half of the slice, so that the cost of copying stays small per entry.
 	compactAfter = 1 << 10
 )
 
-// heldAtMost returns the bytes of held entries at which the leader takes no more orders. As many
-// may be under way then. So only a state's last entries, of twice as many bytes, can be unreleased.
+// heldAtMost returns the total size of held entries at which the leader stops taking orders, in
+// bytes. The same amount may be in flight at that moment. So an entry that is followed by more than
+// twice this amount must have been released.
 func heldAtMost(c *config.Config) int { return c.Limits.LogBytes }
 
-// A short entry may have many events, so those have bounds too. The leader proposes neither orders
-// nor pieces of large work while heldEventsAtMost wait. In a replay, an entry counts as released
-// when replayedEventsAtMost events follow it.
+// A short log entry can produce many events, so the number of held events is limited too. While
+// heldEventsAtMost events are held, the leader neither proposes orders nor continues unfinished
+// work. A replay treats the oldest entries as released when more than replayedEventsAtMost events
+// are held.
 const (
 	heldEventsAtMost     = 1 << 17
 	replayedEventsAtMost = 4 * heldEventsAtMost
 )
 
-// count returns how many events are held.
 func (h *held) count() int { return h.events.count }
 
-// begin holds an entry, whose events follow.
+// begin appends a log entry to the queue. The method add then supplies the entry's events.
 func (h *held) begin(index uint64, payload int) {
 	h.entries = append(h.entries, heldEntry{index: index, bytes: payload})
 	h.bytes += payload
 }
 
-// add takes over events of the last entry.
+// add copies events into the queue, as part of the entry that was last passed to begin.
 func (h *held) add(events []book.Event) {
 	h.events.push(events)
 	h.entries[len(h.entries)-1].events += len(events)
 }
 
-// waiting returns how many entries are held.
+// waiting returns the number of log entries that are still held.
 func (h *held) waiting() int { return len(h.entries) - h.gone }
 
-// trim files the entries that must have been released, since over atMost bytes follow them.
+// trim removes the oldest entries, and passes their events to file, until at most atMost bytes of
+// entries are held. It leaves h.released unchanged.
 func (h *held) trim(atMost int, file func([]book.Event)) {
 	n := h.gone
 	for left := h.bytes; left > atMost; n++ {
@@ -134,7 +148,8 @@ func (h *held) trim(atMost int, file func([]book.Event)) {
 	}
 }
 
-// trimEvents files the oldest entries until at most so many events are held.
+// trimEvents removes the oldest entries, and passes their events to file, until at most atMost
+// events are held.
 func (h *held) trimEvents(atMost int, file func([]book.Event)) {
 	if h.count() <= atMost {
 		return
@@ -146,7 +161,8 @@ func (h *held) trimEvents(atMost int, file func([]book.Event)) {
 	h.trim(bytes, file)
 }
 
-// release files the events of released entries, in order.
+// release removes the entries up to h.released from the queue, and passes their events to file in
+// order.
 func (h *held) release(file func([]book.Event)) {
 	events := 0
 	for h.gone < len(h.entries) && h.entries[h.gone].index <= h.released {
@@ -168,7 +184,7 @@ func (h *held) copied() *held {
 	return c
 }
 
-// encode writes the held events as a section of a snapshot, little endian:
+// encode writes the held events as a section of a snapshot, with little-endian numbers:
 //
 //	u32 entries; for each: u64 index, u32 bytes of its payload, u32 count of events, the events
 func (h *held) encode(out io.Writer) error {
@@ -191,7 +207,7 @@ func (h *held) encode(out io.Writer) error {
 	return err
 }
 
-// decode reads what encode wrote, and returns the bytes after it.
+// decode reads the section that encode has written, and returns the bytes after it.
 func (h *held) decode(b []byte) (rest []byte, err error) {
 	if len(b) < 4 {
 		return nil, io.ErrUnexpectedEOF

@@ -2,39 +2,45 @@ package state
 
 import "exchange/book"
 
-// A restore, a chosen replica and a takeover each begin a new history. Its first command is a mark.
-// The outbox files an event for each mark among the reports, so that the marks are in each
-// snapshot, backup and state transfer. Commands and events are stored formats, and have no fields
-// for a mark. Only this file knows which fields stand in for them.
+// A restore, a forced recovery and a takeover each begin a new history, which is an unbroken
+// sequence of log entries. The first command of a history is called its mark. The outbox puts an
+// event for each mark into the report store, so that every snapshot, backup and state transfer
+// includes the marks. Commands and events have no dedicated fields for a mark, so this file maps a
+// mark's values to existing fields.
 
-// historySession is the session under which the marks are filed. Clients' sessions begin at 1.
+// historySession is the session number under which the report store keeps the history marks.
+// Clients' sessions begin at 1.
 const historySession = 0
 
-// HistoryMark says where a history has begun.
+// HistoryMark records the point in the log at which a restore, a forced recovery or a takeover
+// began a new history.
 type HistoryMark struct {
-	// Index is the number of the mark's command.
+	// Index is the index of the history's first command.
 	Index uint64
 	// Began is the time at which the history began, in ns since the Unix epoch.
 	Began uint64
-	// FirstMatch is the history's first match number. It is 0 if an older program made the mark.
+	// FirstMatch is the history's first match number. It is 0 if an older release made the mark.
 	FirstMatch uint64
-	// SkippedIDs is how many order ids this history and all earlier ones have skipped.
+	// SkippedIDs is the number of order ids that this history and all earlier histories have
+	// skipped, so that the ids of lost orders are not reused.
 	SkippedIDs uint64
 }
 
-// MarkCommand returns the mark of a history that began at a time, in ns since the Unix epoch.
+// MarkCommand returns the command that begins a new history. The parameter began is the history's
+// start time, in ns since the Unix epoch.
 func MarkCommand(began uint64) book.Command {
 	return book.Command{Kind: book.Tick, Code: book.NewHistory, InSeq: began, Qty: 1}
 }
 
-// MarksHistory reports whether a command is the mark of a history.
+// MarksHistory reports whether c is the command that begins a new history.
 func MarksHistory(c *book.Command) bool { return c.Kind == book.Tick && c.Code == book.NewHistory }
 
-// HistoryBegan returns the time in the mark of a history, in ns since the Unix epoch.
+// HistoryBegan returns the start time in a command from MarkCommand, in ns since the Unix epoch.
 func HistoryBegan(mark *book.Command) uint64 { return mark.InSeq }
 
-// notesFirstMatch reports whether the first match number is filed with a mark. The marks of older
-// programs have no Qty, and every replica must file the same event for them.
+// notesFirstMatch reports whether the event for a history mark must include the first match number.
+// Marks from older releases have a Qty of 0. Their events omit the number, so that replicas of all
+// releases store the same event.
 func notesFirstMatch(mark *book.Command) bool { return mark.Qty != 0 }
 
 func (h HistoryMark) event() book.Event {
@@ -46,8 +52,8 @@ func historyMarkOf(e *book.Event) HistoryMark {
 	return HistoryMark{Index: e.Index, Began: e.InSeq, FirstMatch: e.Match, SkippedIDs: e.OrderID}
 }
 
-// noteHistory files the mark that the market has just applied. No client gets the event, so it does
-// not wait until its entry is released.
+// noteHistory stores the event for a history mark that the market has just applied. No client
+// receives that event, so it need not wait until its log entry is durable.
 func (o *Outbox) noteHistory(c *book.Command, m *book.Market) {
 	mark := HistoryMark{Index: m.Index(), Began: HistoryBegan(c), SkippedIDs: book.LastOrderID(m) - m.Orders()}
 	if notesFirstMatch(c) {
@@ -60,7 +66,7 @@ func (o *Outbox) noteHistory(c *book.Command, m *book.Market) {
 	o.Reports.Publish()
 }
 
-// HistoryMarks returns the marks, the oldest first.
+// HistoryMarks returns the marks of all histories, with the oldest first.
 func (o *Outbox) HistoryMarks() []HistoryMark {
 	first, next := o.Reports.Kept(historySession)
 	events := make([]book.Event, next-first)

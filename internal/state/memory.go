@@ -6,35 +6,39 @@ import (
 	"exchange/book"
 )
 
-// Memory keeps the memory of a market that is no longer needed, for the next one: to allocate as
-// much anew takes seconds. Any goroutine may use it. The zero value is ready for use.
+// Memory keeps the tables of a discarded market for reuse, because allocating large tables takes
+// seconds. Any goroutine may use it. The zero value is ready for use.
 type Memory struct {
-	spare atomic.Pointer[book.Market] // an empty one; nil: there is none
-	// copies counts the copies that may still read the replica's market.
+	// The field spare is an empty market that is ready for reuse, or nil.
+	spare atomic.Pointer[book.Market]
+	// The field copies counts the Copy values that may still read the replica's market.
 	copies atomic.Int32
 }
 
 // Copying reports whether a Copy may still read the replica's market.
 func (m *Memory) Copying() bool { return m.copies.Load() != 0 }
 
-// Retire takes the replica's market when another one has replaced it.
+// Retire recycles the replica's old market in the background, after another market has replaced it.
+// It does nothing if the market is small, or if a Copy may still read it.
 func (m *Memory) Retire(market *book.Market) {
 	if !m.Copying() && market.Large() {
 		go m.keep(market)
 	}
 }
 
-// keep takes a market that nobody uses. A small one is left to the garbage collector.
+// keep empties an unused market, and saves it for TakeSpare. It leaves a small market to the
+// garbage collector.
 func (m *Memory) keep(market *book.Market) {
 	if market.Large() {
 		m.spare.Store(market.Renewed())
 	}
 }
 
-// TakeSpare returns an empty market, or nil.
+// TakeSpare removes and returns the recycled empty market, or returns nil if there is none.
 func (m *Memory) TakeSpare() *book.Market { return m.spare.Swap(nil) }
 
-// restoreMarket loads a market into an empty one, or into new memory if spare is nil.
+// restoreMarket loads the market's section of a snapshot into the empty market spare. If spare is
+// nil, it allocates a new market.
 func restoreMarket(spare *book.Market, limits book.Limits, section []byte) (*book.Market, error) {
 	if spare != nil {
 		return book.RestoreInto(spare, section)

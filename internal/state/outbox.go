@@ -13,46 +13,64 @@ import (
 	"exchange/ouch"
 )
 
-// Outbox files the market's events: messages to sessions in the report store, feed messages in the
-// feed store. Every replica has the same ones, for the clients that it serves.
+// Outbox distributes the market's events. It puts messages for sessions into the report store, and
+// public market data into the feed store. Every replica stores the same messages, so a client can
+// read them at any replica.
 type Outbox struct {
 	Reports *reports.Store
-	// Feed is the store of the feed's present session.
+	// Feed is the store of the current feed session.
 	Feed       *feed.Store
 	Rejections *Rejections
 
-	// The owner sets these functions. Each may be nil.
+	// The outbox's owner may set the four callbacks below. Each may be nil.
 
-	// FeedBegun is called when Feed is the store of another session.
+	// FeedBegun is called after Feed has been replaced by the store of another feed session.
 	FeedBegun func()
-	// WakeFeed is given to each store of the feed: see feed.Store.PassOn.
+	// WakeFeed wakes the feed's subscribers. The outbox passes it to feed.Store.PassOn for each new
+	// feed session.
 	WakeFeed func()
-	// Deliver gets the events of sessions that have no sequence number, and so are not stored.
+	// Deliver is called with each event that is addressed to a session but has no sequence number.
+	// Such events are not stored.
 	Deliver func(*book.Event)
-	// Beat is called now and then while events are taken or filed: see consensus.Node.Beat.
+	// Beat is called regularly while events are processed, so that the replica's heartbeat
+	// continues during long work (see consensus.Node.Beat).
 	Beat func()
 
-	cfg       *config.Config
-	gateways  Gateways
-	session   string // of the feed, as the market knows it; empty: the configured one
-	figures   tradeFigures
-	message   []byte
-	held      held
-	sinceBeat int                   // commands and events
-	holds     bool                  // the events of the present entry are held
-	specs     []itch.InstrumentInfo // by instrument number; 0 is none
-	touched   []uint16              // sessions with new reports since the last Flush
-	fed       bool                  // the feed has new messages since the last Flush
-	traded    bool                  // one of them does more than add, change or remove an order
+	cfg      *config.Config
+	gateways Gateways
+	// The field session is the id of the current feed session. If it is empty, the configured id
+	// applies.
+	session string
+	figures tradeFigures
+	message []byte
+	held    held
+	// sinceBeat counts the commands and events since the last call of Beat.
+	sinceBeat int
+	// The field holds is true if the events of the current log entry must wait for Release.
+	holds bool
+	// The field specs is indexed by instrument number. Element 0 is for events without an
+	// instrument.
+	specs []itch.InstrumentInfo
+	// The field touched lists the sessions that have got new reports since the last Answer or
+	// Flush.
+	touched []uint16
+	// The field fed is true if the feed has messages of which its subscribers have not been
+	// notified.
+	fed bool
+	// The field traded is true if a new feed message does more than add, change or remove an order,
+	// as a trade does.
+	traded bool
 }
 
-// Gateways learn of changes when their events are filed, so never before clients may see them.
-// The ids are those that the market knows.
+// Gateways is the interface through which the outbox notifies order entry of changes. The outbox
+// calls it when it stores the event for a change, so clients never see a change before it is
+// durable.
 type Gateways interface {
 	// FollowInstrument is called when an instrument was listed or changed.
 	FollowInstrument(number uint16)
-	// NamePeriod is called when a session's sequence numbers begin at 1, with the id of the new
-	// sequence period. NamePeriods is the same for all sessions.
+	// NamePeriod is called when a session's sequence numbers restart at 1. The id names the period
+	// until the next reset. NamePeriods is called when the sequence numbers of all sessions
+	// restart.
 	NamePeriod(session uint16, id string)
 	NamePeriods(id string)
 }
@@ -63,7 +81,8 @@ func (noGateways) FollowInstrument(uint16)   {}
 func (noGateways) NamePeriod(uint16, string) {}
 func (noGateways) NamePeriods(string)        {}
 
-// NewOutbox returns an outbox with an empty feed, which holds nothing. gateways may be nil.
+// NewOutbox returns an outbox with an empty feed. The outbox stores events at once until
+// AwaitReleases is called. The parameter gateways may be nil.
 func NewOutbox(cfg *config.Config, messages *reports.Store, gateways Gateways) Outbox {
 	if gateways == nil {
 		gateways = noGateways{}
@@ -75,7 +94,8 @@ func NewOutbox(cfg *config.Config, messages *reports.Store, gateways Gateways) O
 	}
 }
 
-// NoteCommand is called after the market has applied a command, and before Take gets its events.
+// NoteCommand records the start of a new history or a change of the cluster version. Call it after
+// the market has applied a command, and before passing the command's events to Take.
 func (o *Outbox) NoteCommand(m *book.Market, c *book.Command) {
 	if c.Kind == book.Tick || c.Kind == book.RaiseBehaviour {
 		o.noteCommand(m, c)
@@ -90,7 +110,8 @@ func (o *Outbox) noteCommand(m *book.Market, c *book.Command) {
 	}
 }
 
-// Take files the events of a command, or holds them.
+// Take puts a command's events into the report and feed stores. If the command's log entry is not
+// durable yet, it holds the events back until Release.
 func (o *Outbox) Take(events []book.Event) {
 	o.sinceBeat += 1 + len(events)
 	if o.sinceBeat >= beatEvery {
@@ -103,8 +124,9 @@ func (o *Outbox) Take(events []book.Event) {
 	o.file(events)
 }
 
-// beatEvery is the number of commands and events between two calls of Beat. One entry may log on
-// all sessions, or end all orders, which takes longer than a leader may be silent.
+// beatEvery is the number of commands and events between two calls of Beat. One log entry may log
+// on all sessions or cancel all orders, which takes longer than a leader may go without a
+// heartbeat.
 const beatEvery = 1 << 7
 
 func (o *Outbox) beat() {
@@ -144,7 +166,7 @@ func (o *Outbox) file(events []book.Event) {
 		if e.OutSeq != 0 {
 			o.Reports.Append(e)
 			if e.Kind == book.TradeLogged {
-				continue // subscriptions read it with their timers
+				continue // Subscribers poll the trade log, so no session needs to be woken.
 			}
 			o.touch(e.Session)
 		}
@@ -160,13 +182,13 @@ func (o *Outbox) file(events []book.Event) {
 			o.fed, o.traded = true, o.traded || !onlyChangesOrder(e.Feed)
 		}
 		if o.Deliver != nil && e.Session != 0 && e.OutSeq == 0 {
-			o.Reports.Publish() // the session's earlier reports come first
+			o.Reports.Publish() // The session's earlier reports must be visible before this event.
 			o.Deliver(e)
 		}
 	}
 }
 
-// beginEmpty drops the reports that a session's number has from an earlier owner.
+// beginEmpty drops any stored reports of a removed session whose number a new session reuses.
 func (o *Outbox) beginEmpty(session uint16) {
 	if _, next := o.Reports.Kept(session); next > 1 {
 		o.Reports.Publish()
@@ -174,8 +196,9 @@ func (o *Outbox) beginEmpty(session uint16) {
 	}
 }
 
-// dropInherited is beginEmpty for a state that an older program has stored. A web session is never
-// reset, so if it has had no report, those in the store are not its own.
+// dropInherited drops the reports that a REST session has inherited from an earlier session with
+// the same number. A snapshot from an older release can contain such reports. A REST session is
+// never reset, so if its next sequence number is 1, no stored report is its own.
 func (o *Outbox) dropInherited(m *book.Market) {
 	for number := uint16(1); int(number) <= m.NumSessions(); number++ {
 		if s := m.Session(number); s.Protocol == book.Web && s.NextOut == 1 {
@@ -184,16 +207,17 @@ func (o *Outbox) dropInherited(m *book.Market) {
 	}
 }
 
-// FeedSession returns the id of the feed's session, as the market knows it.
+// FeedSession returns the id of the current feed session.
 func (o *Outbox) FeedSession() string { return cmp.Or(o.session, o.cfg.FeedSession) }
 
-// Figures returns the trades and candles from before the feed's session, and its trade cancels.
+// Figures returns the trades and candles of earlier feed sessions, and the trade cancels of the
+// current feed session.
 func (o *Outbox) Figures() (*ws.EarlierFigures, *ws.TradeCancels) {
 	return o.figures.all.Earlier(), o.figures.all.Cancels()
 }
 
-// nextSession begins a store for the feed's next session: its numbers begin at 1. Those who follow
-// the old one keep its store until they have read it.
+// nextSession starts a new feed session with an empty store, whose feed numbers begin at 1.
+// Subscribers of the old session keep the old store until they have read it.
 func (o *Outbox) nextSession(e *book.Event) {
 	o.Feed.Publish()
 	o.figures.nextSession(e)
@@ -203,7 +227,7 @@ func (o *Outbox) nextSession(e *book.Event) {
 	}
 }
 
-// follow changes to another session of the feed.
+// follow makes the given feed session and its store the current ones, and calls FeedBegun.
 func (o *Outbox) follow(session string, store *feed.Store) {
 	store.PassOn(o.WakeFeed)
 	o.session, o.Feed, o.fed = session, store, false
@@ -218,7 +242,8 @@ func (o *Outbox) touch(session uint16) {
 	}
 }
 
-// listed notes the terms of an instrument that feed messages need.
+// listed records the values that are needed to encode an instrument's feed messages, such as its
+// symbol and tick size.
 func (o *Outbox) listed(number uint16, info itch.InstrumentInfo) {
 	for len(o.specs) <= int(number) {
 		o.specs = append(o.specs, itch.InstrumentInfo{})
@@ -226,7 +251,7 @@ func (o *Outbox) listed(number uint16, info itch.InstrumentInfo) {
 	o.specs[number] = info
 }
 
-// relist calls listed for all instruments of a restored market.
+// relist fills o.specs with all instruments of a restored market.
 func (o *Outbox) relist(m *book.Market) {
 	for i := 1; i <= m.NumInstruments(); i++ {
 		in := m.InstrumentEntry(uint16(i))
@@ -240,10 +265,11 @@ func onlyChangesOrder(message byte) bool {
 		message == itch.OrderReplace
 }
 
-// Answer notifies the writers of sessions with new reports. Whoever reads the feed's store sees all
-// that those reports speak of. Its subscribers are notified first only of a trade, so that no firm
-// learns of its own trade before all can. Otherwise they wait for Flush: a packet takes longer than
-// an order.
+// Answer calls wake with the sessions that have new reports. It first makes the new feed messages
+// readable, so that the feed store is never behind a report. If there was a trade, it also notifies
+// the feed's subscribers first, so that no firm learns of its own trade before the public can. For
+// plain order changes it leaves that to Flush, because sending a feed packet would delay the
+// reports.
 func (o *Outbox) Answer(wake func(sessions []uint16)) {
 	if o.traded {
 		o.publishFeed()
@@ -254,7 +280,7 @@ func (o *Outbox) Answer(wake func(sessions []uint16)) {
 	o.touched = o.touched[:0]
 }
 
-// Flush is Answer, and then notifies the feed's subscribers of the rest.
+// Flush calls Answer, and then notifies the feed's subscribers of any remaining new messages.
 func (o *Outbox) Flush(wake func(sessions []uint16)) {
 	o.Answer(wake)
 	if o.fed {
@@ -267,7 +293,9 @@ func (o *Outbox) publishFeed() {
 	o.Feed.Publish()
 }
 
-// adopt takes over the outbox of a staged state. The stores keep their identity: others read them.
+// adopt replaces the outbox's contents with those of a newly loaded outbox. It updates the stores
+// in place, because other goroutines are reading them. Only a different feed session gets a
+// different store.
 func (o *Outbox) adopt(in *Outbox, m *book.Market) error {
 	if in.session == o.session {
 		in.figures.all.Succeed(o.figures.all)

@@ -10,24 +10,27 @@ import (
 	"exchange/marketdata/bulk"
 )
 
-// rebuiltMarket is a second market that an earlier snapshot and the journal bring to the position
-// of a Copy, while the replica's own market goes on. The rest of a state needs no such copy: it is
-// small, or only grows.
+// rebuiltMarket produces the market for a Copy without pausing the live market. It loads an earlier
+// snapshot into a second market, and replays the journal up to the position of the Copy. The rest
+// of the state needs no such replay, because it is small or append-only.
 type rebuiltMarket struct {
-	of          *Copy
-	index, hash uint64 // of the replica's own market at that position
+	of *Copy
+	// The fields index and hash are the live market's command index and state hash at the time of
+	// the Copy. The replay must reach the same values.
+	index, hash uint64
 	market      *book.Market
 	executor    Executor
 	work        bulk.Work
 }
 
-// Rebuild lets go of the replica's own market.
+// Rebuild is an alternative to Copy that lets the live market continue at once. The caller must
+// load an earlier snapshot into the result, and replay the journal on it.
 func (s *Copy) Rebuild() replica.Rebuilt {
 	defer s.source.Memory.copies.Add(-1)
 	return &rebuiltMarket{of: s, index: s.source.Market.Index(), hash: s.source.Market.StreamHash()}
 }
 
-// Restore reads the market of a snapshot.
+// Restore loads the market's section of a snapshot into the second market.
 func (b *rebuiltMarket) Restore(snapshot io.Reader) (err error) {
 	defer PanicAsError(&err)
 	market, size, err := OpenMarket(snapshot)
@@ -55,13 +58,14 @@ func (b *rebuiltMarket) Restore(snapshot io.Reader) (err error) {
 // pacedPiece is how many bytes of a snapshot are read without a pause.
 const pacedPiece = 128 << 10
 
-// pace leaves the processor to the loop from time to time. It never stops the work.
+// pace yields the processor from time to time, so that the rebuild does not delay the replica's
+// loop. It always returns false, so that it can serve as a stop function that never stops the work.
 func (b *rebuiltMarket) pace() (stop bool) {
 	b.work.Pace()
 	return false
 }
 
-// Apply executes an entry, and drops its events.
+// Apply executes a log entry on the second market, and discards the events.
 func (b *rebuiltMarket) Apply(payload []byte) (err error) {
 	defer PanicAsError(&err)
 	err = b.executor.Execute(b.market, payload, func(*book.Command, []book.Event) {})
@@ -69,7 +73,8 @@ func (b *rebuiltMarket) Apply(payload []byte) (err error) {
 	return err
 }
 
-// Copy copies the second market, and gives its memory back.
+// Copy checks that the replay has reached the expected index and hash. It then copies the second
+// market into the state's Copy, and recycles that market's memory.
 func (b *rebuiltMarket) Copy() error {
 	m := b.market
 	if m.Index() != b.index || m.StreamHash() != b.hash {

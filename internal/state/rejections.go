@@ -6,9 +6,10 @@ import (
 	"exchange/book"
 )
 
-// Rejections counts rejected requests by book.Reason. The outbox counts, and any goroutine reads.
+// Rejections counts rejected requests by book.Reason. The outbox updates the counters, and any
+// goroutine may read them.
 type Rejections struct {
-	// Orders counts new orders, and Changes cancels and replacements.
+	// Orders counts rejected new orders. Changes counts rejected cancels and replacements.
 	Orders, Changes [256]atomic.Uint64
 }
 

@@ -8,16 +8,18 @@ import (
 	"exchange/book"
 )
 
-// reservedQuietly is from how many bytes on the tables of a market outweigh the rest of the heap.
-const reservedQuietly = 1 << 30
+// largeTablesBytes is the size of a market's tables from which Reserve suspends garbage collection.
+// Tables of that size outweigh the rest of the heap.
+const largeTablesBytes = 1 << 30
 
 var reserving sync.Mutex
 
-// Reserve calls a function that makes tables for the limits. Each large table would start a
-// collection that is behind from its beginning, so that the loop had to help with it. Here there is
-// one collection for all of them, and it has time.
+// Reserve calls makeTables, which allocates a market's tables for the given limits. If the tables
+// are large, it suspends garbage collection meanwhile, and collects once at the end. Otherwise each
+// large table would trigger an urgent collection, which the replica's loop would be forced to
+// assist.
 func Reserve(l book.Limits, makeTables func()) {
-	if book.Memory(l.Orders, l.ClientIDs) < reservedQuietly {
+	if book.Memory(l.Orders, l.ClientIDs) < largeTablesBytes {
 		makeTables()
 		return
 	}

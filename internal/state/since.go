@@ -8,17 +8,21 @@ import (
 	"exchange/internal/store/reports"
 )
 
-// since describes the stores of a replica that asks for a state: the feed's next number, and the
-// sequence number and command of each session's last report.
-type since struct {
-	session string // of the feed, empty: the configured one
+// storePositions describes the messages that a replica already has when it requests a state
+// transfer. It holds the next feed number, and the sequence number and command index of each
+// session's last report.
+type storePositions struct {
+	// The field session is the id of the feed session. If it is empty, the configured id applies.
+	session string
 	feed    uint64
-	reports []reports.LastReport // by reports.Place
+	// This slice is indexed by the result of reports.Place for a session.
+	reports []reports.LastReport
 }
 
-// String returns the form in a request: the feed's next number, with the id of its session if that
-// is not the configured one, then session.number.command of each session with reports.
-func (s *since) String() string {
+// String encodes the positions for a request. The text begins with the next feed number, followed
+// by "@ID" if the feed session's id is set. Each session with reports then adds
+// "-SESSION.SEQUENCE.COMMAND".
+func (s *storePositions) String() string {
 	b := fmt.Appendf(nil, "%d", s.feed)
 	if s.session != "" {
 		b = fmt.Appendf(b, "@%s", s.session)
@@ -31,7 +35,7 @@ func (s *since) String() string {
 	return string(b)
 }
 
-func parseSince(has string) (s since) {
+func parseStorePositions(has string) (s storePositions) {
 	next, sessions, _ := bytes.Cut([]byte(has), []byte("-"))
 	next, feedSession, _ := bytes.Cut(next, []byte("@"))
 	s.session = string(feedSession)
@@ -51,8 +55,8 @@ func parseSince(has string) (s since) {
 	return s
 }
 
-// newest returns the highest command that the asking replica has a report of.
-func (s *since) newest() (command uint64) {
+// newest returns the index of the latest command for which the requesting replica has a report.
+func (s *storePositions) newest() (command uint64) {
 	for _, l := range s.reports {
 		command = max(command, l.Command)
 	}

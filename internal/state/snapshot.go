@@ -10,9 +10,10 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// A snapshot is the same on disk and on its way to another replica. The two stores are most of it
-// and only grow, so another replica loads them first, in pieces, while the source goes on. A piece
-// has only the last three sections. All numbers are little endian:
+// A snapshot has the same format on disk and in a state transfer. The report and feed stores make
+// up most of it, and are append-only. So a receiving replica loads them first, in pieces, while the
+// sender keeps running. A piece has only the last three of these sections. All numbers are
+// little-endian:
 //
 //	u64 length, market           book.Market.AppendSnapshot
 //	u64 entry, held events       only if the length has the bit withHeld: the last entry applied, and held.go
@@ -22,26 +23,28 @@ import (
 //	feed                         feed.Export
 //	reports                      reports.Export
 const (
-	withHeld     = 1 << 63
-	marketMagic  = "EXBOOK" // begins the market's section
+	withHeld = 1 << 63
+	// The market's section begins with marketMagic.
+	marketMagic  = "EXBOOK"
 	sessionMagic = "EXFEEDAT"
 )
 
-// readHead reads the first word of a snapshot.
+// readHead reads the first 8 bytes of a snapshot. They give the length of the market's section, and
+// say whether a section of held events follows it.
 func readHead(snapshot io.Reader) (marketBytes int64, hasHeld bool, err error) {
 	var head uint64
 	err = binary.Read(snapshot, binary.LittleEndian, &head)
 	return int64(head &^ withHeld), head&withHeld != 0, err
 }
 
-// OpenMarket returns the market's section of a snapshot, and its length. The caller must not trust
-// the length of a file that may be something else.
+// OpenMarket returns a reader for the market's section of a snapshot, and the section's length. The
+// length is not validated, so it can have any value if the input is not a snapshot.
 func OpenMarket(snapshot io.Reader) (market io.Reader, size int64, err error) {
 	size, _, err = readHead(snapshot)
 	return io.LimitReader(snapshot, size), size, err
 }
 
-// IsSnapshot reports whether a snapshot is one of the exchange, by its first bytes.
+// IsSnapshot reports whether the input begins like a snapshot of the exchange.
 func IsSnapshot(snapshot io.Reader) bool {
 	var magic [len(marketMagic)]byte
 	market, _, err := OpenMarket(snapshot)
@@ -51,16 +54,20 @@ func IsSnapshot(snapshot io.Reader) bool {
 	return err == nil && string(magic[:]) == marketMagic
 }
 
-// sections are the parts of a snapshot that has been read.
+// sections holds the parts of a snapshot that readSections has split up.
 type sections struct {
-	market  []byte
-	entry   uint64 // 0: the snapshot has no section of held events
-	held    held
-	figures tradeFigures // all is nil if the snapshot has none
-	stores  []byte       // for loadStores
+	market []byte
+	// The field entry is the index of the last applied log entry, or 0 if the snapshot has no
+	// section of held events.
+	entry uint64
+	held  held
+	// If the snapshot has no trade statistics, figures.all is nil.
+	figures tradeFigures
+	// The field stores holds the encoded feed and report stores, which loadStores decodes.
+	stores []byte
 }
 
-// readSections reads a whole snapshot.
+// readSections reads a whole snapshot into memory, and splits it into its sections.
 func readSections(snapshot io.Reader) (s sections, err error) {
 	b, err := readAll(snapshot)
 	if err != nil {
@@ -84,14 +91,14 @@ func readSections(snapshot io.Reader) (s sections, err error) {
 	return s, err
 }
 
-// readAll is io.ReadAll that uses the length of a snapshot on disk: a buffer that grows would copy
-// a gigabyte several times.
+// readAll works like io.ReadAll, but allocates its buffer only once if the reader knows its length.
+// A growing buffer would copy a snapshot of a gigabyte several times.
 func readAll(snapshot io.Reader) ([]byte, error) {
 	from, ok := snapshot.(interface{ Len() int })
 	if !ok {
 		return io.ReadAll(snapshot)
 	}
-	b := make([]byte, from.Len()) // the most that there is
+	b := make([]byte, from.Len()) // Len is an upper bound, so a short read is not an error.
 	n, err := io.ReadFull(snapshot, b)
 	if err == io.ErrUnexpectedEOF || err == io.EOF {
 		err = nil
@@ -99,7 +106,8 @@ func readAll(snapshot io.Reader) ([]byte, error) {
 	return b[:n], err
 }
 
-// loadStores loads the last three sections.
+// loadStores loads the feed session's id, the feed messages and the reports, which are the last
+// three sections of a snapshot.
 func (o *Outbox) loadStores(b []byte) error {
 	if rest, other := bytes.CutPrefix(b, []byte(sessionMagic)); other {
 		if len(rest) == 0 || len(rest) <= int(rest[0]) {
@@ -117,7 +125,8 @@ func (o *Outbox) loadStores(b []byte) error {
 	return nil
 }
 
-// WriteTo writes the snapshot, or the piece.
+// WriteTo writes the copy as a snapshot. For a result of Source.Piece, it writes only the sections
+// of the feed and report stores.
 func (s *Copy) WriteTo(w io.Writer) (int64, error) {
 	if s.unsaved != nil {
 		return 0, s.unsaved

@@ -11,50 +11,61 @@ import (
 	"exchange/internal/store/oldids"
 )
 
-// StageOptions say how a state is loaded.
+// StageOptions holds the resources and callbacks with which a Staged loads a state.
 type StageOptions struct {
 	Limits book.Limits
-	// Spare is an empty market with these limits, whose memory the state uses; nil: there is none.
+	// Spare is an empty market whose memory the loaded state reuses. It must have been created with
+	// Limits. If it is nil, Restore allocates a new market.
 	Spare *book.Market
-	// Memory gets the market's memory if the state is discarded.
+	// Memory recycles the market's tables if the loaded state is discarded.
 	Memory *Memory
-	// IDs saves the client ids that the market forgets.
+	// IDs stores the older client order ids that the market moves out of memory.
 	IDs *oldids.Store
-	// Gateways are those of the staged outbox. They may be nil, like the two functions.
+	// Gateways is notified of changes by the outbox of the state that is being loaded. It may be
+	// nil.
 	Gateways Gateways
-	// Restored is called when the market of a snapshot is loaded, and Applied after each later
-	// command.
+	// Restored is called when a snapshot's market has been loaded. Applied is called after each
+	// command that is replayed. Both may be nil.
 	Restored func(*book.Market)
 	Applied  func(*book.Market, *book.Command, []book.Event)
 }
 
-// Staged is a state that is being loaded, from disk or from another replica. The pieces that it has
-// loaded stay if their source fails. It has most methods of a replica.Staged.
+// Staged is a state that is being loaded from disk or from another replica. If the sending replica
+// fails, the messages that are already loaded are kept for the next attempt. Staged implements most
+// methods of replica.Staged.
 type Staged struct {
-	Market *book.Market // nil until Restore or BeginEmpty
+	// Market is nil until Restore or BeginEmpty is called.
+	Market *book.Market
 	Outbox Outbox
 
-	options  StageOptions
-	entry    uint64 // the last one applied; 0: nothing is held
+	options StageOptions
+	// The field entry is the index of the last applied log entry. It is 0 if no snapshot has
+	// supplied an index, and then no events are held back.
+	entry    uint64
 	executor Executor
 	early    earlyOrders
-	then     func(*book.Command, []book.Event) // followed, bound once
+	// The field then caches the method value s.afterCommand, so that Replay does not allocate it
+	// for each entry.
+	then func(*book.Command, []book.Event)
 }
 
-// Stage begins a state with the messages that an outbox has: they are the same on all replicas.
+// Stage begins to load a new state. That state starts with the outbox's reports and feed messages,
+// which are equal on all replicas and so need not be transferred.
 func (o *Outbox) Stage(options StageOptions) *Staged {
 	s := &Staged{Outbox: NewOutbox(o.cfg, o.Reports.Clone(), options.Gateways), options: options}
-	s.Outbox.session, s.Outbox.Feed, s.then = o.session, o.Feed.Clone(), s.followed
+	s.Outbox.session, s.Outbox.Feed, s.then = o.session, o.Feed.Clone(), s.afterCommand
 	return s
 }
 
-// Has describes the messages that are loaded, so that the source can skip them.
+// Has describes the reports and feed messages that are already loaded, so that the sending replica
+// can skip them.
 func (s *Staged) Has() string {
-	has := since{session: s.Outbox.session, feed: s.Outbox.Feed.Next(), reports: s.Outbox.Reports.Has()}
+	has := storePositions{session: s.Outbox.session, feed: s.Outbox.Feed.Next(), reports: s.Outbox.Reports.Has()}
 	return has.String()
 }
 
-// LoadPiece loads a piece, and reports whether more may follow.
+// LoadPiece loads a batch of reports and feed messages from Source.Piece. It returns true if more
+// pieces may follow.
 func (s *Staged) LoadPiece(piece io.Reader) (more bool, err error) {
 	b, err := io.ReadAll(piece)
 	if err != nil {
@@ -63,21 +74,25 @@ func (s *Staged) LoadPiece(piece io.Reader) (more bool, err error) {
 	return len(b) >= storesFull, s.Outbox.loadStores(b)
 }
 
-// BeginEmpty takes the place of Restore for a journal without a snapshot. It needs a spare market.
+// BeginEmpty starts from an empty market. Call it instead of Restore if the journal has no
+// snapshot. StageOptions.Spare must not be nil.
 func (s *Staged) BeginEmpty() { s.Market, s.options.Spare = s.options.Spare, nil }
 
-// Restore loads a snapshot: the market, and the rest of the stores.
+// Restore loads a snapshot, which contains the market and the messages that LoadPiece has not
+// loaded yet.
 func (s *Staged) Restore(snapshot io.Reader) error {
 	in, err := readSections(snapshot)
 	if err != nil {
 		return err
 	}
 	loaded, spare := make(chan error, 1), s.options.Spare
-	go func() { loaded <- s.Outbox.loadStores(in.stores) }() // they need nothing of the market
+	// The stores do not depend on the market, so both are loaded in parallel.
+	go func() { loaded <- s.Outbox.loadStores(in.stores) }()
 	s.options.Spare = nil
 	market, err := restoreMarket(spare, s.options.Limits, in.market)
 	if ofStores := <-loaded; err != nil {
-		return fmt.Errorf("%w: %w", replica.ErrStaged, err) // the stores have taken their part
+		// The error wraps ErrStaged because the stores have already been changed.
+		return fmt.Errorf("%w: %w", replica.ErrStaged, err)
 	} else if ofStores != nil {
 		return ofStores
 	}
@@ -95,7 +110,9 @@ func (s *Staged) Restore(snapshot io.Reader) error {
 	return s.keepSealed()
 }
 
-// keepSealed has the market's sealed table of ids saved. So a replay is no faster than the disk.
+// keepSealed saves the table of client order ids that the market has closed for new ids, if there
+// is one. It then waits until the tables that have left memory are on disk, so a replay cannot
+// outrun the disk.
 func (s *Staged) keepSealed() error {
 	t := s.Market.Sealed()
 	if t == nil {
@@ -105,14 +122,15 @@ func (s *Staged) keepSealed() error {
 	return s.options.IDs.Await(s.Market.AllForgotten())
 }
 
-// Complete gets the files of the ids that the market has forgotten.
+// Complete fetches any missing files of older client order ids that the market needs to detect
+// duplicates.
 func (s *Staged) Complete() error { return s.options.IDs.Complete(s.Market.AllForgotten()) }
 
-// Apply executes an entry that was decided after the snapshot.
+// Apply executes a log entry that was committed after the snapshot.
 func (s *Staged) Apply(payload []byte) error { return s.Replay(payload, 0) }
 
-// ApplyEach is Apply that calls begin before each command, so that a death can be traced to its
-// command.
+// ApplyEach works like Apply, but calls begin before each command, so that a crash can be traced to
+// the command that caused it.
 func (s *Staged) ApplyEach(payload []byte, begin func()) error {
 	s.executor.Before = func(*book.Command) error {
 		begin()
@@ -122,15 +140,16 @@ func (s *Staged) ApplyEach(payload []byte, begin func()) error {
 	return s.Apply(payload)
 }
 
-// Skip counts a change of members as an entry without commands.
+// Skip advances past a log entry that has no commands, such as a change of members.
 func (s *Staged) Skip() { _ = s.Apply(nil) }
 
-// Replay is Apply for an entry that so many bytes of entries follow. It holds the entry's events,
-// unless so many follow that it must have been released.
+// Replay executes a log entry. The parameter following is the total size of the later entries, in
+// bytes. If that size proves that the entry was durable (see heldAtMost), Replay stores the events
+// at once. Otherwise it may hold them back until Outbox.Release.
 func (s *Staged) Replay(payload []byte, following uint64) (err error) {
 	defer func() {
-		// A wrong program or too small tables refuse the start. Any other panic counts as a death
-		// at this entry, which an operator could then set aside.
+		// Tables that are too small, or an unknown cluster version, become an error. Any other
+		// panic counts as a crash at this entry, which an operator can then set aside.
 		p := recover()
 		failure, _ := p.(error)
 		switch {
@@ -164,8 +183,8 @@ func (s *Staged) Replay(payload []byte, following uint64) (err error) {
 	return s.keepSealed()
 }
 
-// followed takes the events of a command.
-func (s *Staged) followed(c *book.Command, events []book.Event) {
+// afterCommand passes a replayed command and its events to the outbox and to StageOptions.Applied.
+func (s *Staged) afterCommand(c *book.Command, events []book.Event) {
 	m, o := s.Market, &s.Outbox
 	s.early.check(m, &s.options.Limits, events)
 	o.NoteCommand(m, c)
@@ -174,16 +193,17 @@ func (s *Staged) followed(c *book.Command, events []book.Event) {
 		o.held.trimEvents(replayedEventsAtMost, o.file)
 		o.holds = o.held.waiting() > 0
 	}
-	o.touched = o.touched[:0] // nobody flushes this outbox
+	o.touched = o.touched[:0] // Flush, which would empty this list, is not called during a replay.
 	if s.options.Applied != nil {
 		s.options.Applied(m, c, events)
 	}
 }
 
-// MoveTo gives the stores and the held events to a replica's outbox. The caller takes the market.
+// MoveTo moves the loaded stores and held events into the replica's live outbox. The caller must
+// install s.Market itself.
 func (s *Staged) MoveTo(o *Outbox) error { return o.adopt(&s.Outbox, s.Market) }
 
-// Discard keeps the market's memory for the next state.
+// Discard abandons the loaded state. If the market is large, its memory is kept for reuse.
 func (s *Staged) Discard() {
 	if s.Market != nil && s.Market.Large() {
 		s.options.Memory.keep(s.Market)

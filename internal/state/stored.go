@@ -13,11 +13,11 @@ import (
 	"exchange/internal/store/reports"
 )
 
-// Stored is the state that a snapshot and the entries after it lead to, loaded as a start loads it.
-// It lists the other files that the start would need. It reads and writes no file itself.
+// Stored loads a snapshot and the later journal entries as a starting replica would, in order to
+// list the other files that such a replica needs. It opens no files itself.
 type Stored struct{ staged *Staged }
 
-// LoadStored loads a snapshot; nil: the journal begins with the empty market.
+// LoadStored loads a snapshot. If snapshot is nil, it starts from an empty market.
 func LoadStored(cfg *config.Config, snapshot io.Reader) (_ *Stored, err error) {
 	defer PanicAsError(&err)
 	empty, limits := NewOutbox(cfg, reports.New(cfg.Limits.ReportsPerSession), nil), cfg.BookLimits()
@@ -47,13 +47,14 @@ func (s *Stored) Time() time.Time {
 	return time.Unix(0, s.staged.Market.Time()).UTC()
 }
 
-// IDFiles returns the marks of the files of older ids that the state needs. Those that were sealed
-// after the snapshot are not among them: a start writes them again.
+// IDFiles returns the identifiers of the files of older client order ids that the state needs. It
+// omits the files that a starting replica writes again while it replays the journal.
 func (s *Stored) IDFiles() []uint64 {
 	return slices.DeleteFunc(s.staged.Market.AllForgotten(), s.staged.options.IDs.Has)
 }
 
-// Archived returns the archived series whose first messages only the archive has.
+// Archived returns the message series, such as the feed or a session's reports, whose oldest
+// messages exist only in the archive. It returns nil if the archive is disabled.
 func (s *Stored) Archived() []archive.Source {
 	o := &s.staged.Outbox
 	if o.cfg.Journal.ArchiveBytes == 0 {
