@@ -1,12 +1,14 @@
-// Package ringlink carries a byte stream each way through memory that a replica shares with one
-// client. docs/reference/rings.md defines the handshake and the layout. Package ring is the
-// client's side, and package eventloop the replica's.
+// Package ringlink carries a byte stream in each direction through memory that a replica shares
+// with one client. The page docs/reference/rings.md defines the handshake and the layout. Package
+// ring uses it in the client, and package eventloop uses it in the replica.
 //
-// A client connects to a Unix socket, and gets memory of its own with two rings. The socket stays
-// open. Its end is the end of the connection, and a byte on it, a bell, wakes a side that has asked
-// for one. While both sides poll, they make no system call.
+// A client connects to a Unix socket, and receives its own shared memory with two ring buffers. The
+// socket stays open, and closing it ends the connection. A side that wants to sleep asks the other
+// side for a bell, which is one wake-up byte on the socket. While both sides poll, they make no
+// system calls.
 //
-// Neither side trusts the memory. Each keeps its own positions, and checks a copy of each frame.
+// Neither side trusts the shared memory. Each keeps its own positions, and copies each frame before
+// checking it.
 //
 // # Files
 //

@@ -9,12 +9,13 @@ import (
 	"unsafe"
 )
 
-// A position counts the bytes of a ring since the connection began. A frame begins at a position
-// that is a multiple of lineBytes, and never passes the ring's end. Its header is one word:
+// A position is the number of bytes that a ring has carried since the connection began, and a lap
+// is one pass around the ring. A frame begins at a multiple of lineBytes, and never wraps around
+// the ring's end. Its header is one 64-bit word:
 //
 //	bits  0 to 15   the length of the data, 1 to maxData
-//	bits 16 to 31   the mark of the position's lap
-//	bits 32 to 63   the CRC32C of the data, continued from the number of the position's line
+//	bits 16 to 31   the low 15 bits of the lap's number, with the highest bit set
+//	bits 32 to 63   the CRC32C of the data, with position / lineBytes as its initial value
 const (
 	lineBytes   = 64
 	headerBytes = 8
@@ -22,33 +23,38 @@ const (
 	maxData     = maxFrame - headerBytes
 )
 
-// ErrBroken is wrapped by the errors about what the other side has written into the memory.
+// ErrBroken is wrapped by every error that reports a violation of the ring protocol by the other
+// side.
 var ErrBroken = errors.New("the ring is broken")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// ring is one direction of a link, as one side sees it.
+// ring is one side's view of the ring buffer for one direction of a link.
 type ring struct {
-	bytes []byte // its length is a power of two
-	// taken is the position up to which the reader has freed the ring.
+	// The field bytes is the ring's shared memory. Its length is a power of two.
+	bytes []byte
+	// The field taken points to the shared position up to which the reader has freed the ring.
 	taken *atomic.Uint64
-	// The reader sets wantsFrame and the writer wantsRoom before it sleeps. The other side then
-	// clears the word, and rings the bell.
+	// Before sleeping, the reader sets the shared flag wantsFrame, and the writer sets wantsRoom.
+	// When the other side has supplied a frame or room, it clears the flag and sends a wake-up.
 	wantsFrame, wantsRoom *atomic.Uint32
 	bell                  func()
-	asked                 *atomic.Int64 // how often this side has set one of the two words
+	// The field asked counts the wake-ups that this side has requested.
+	asked *atomic.Int64
 
-	at    uint64 // the position of this side's next frame
-	freed uint64 // taken, as this side last stored or loaded it
+	// The field at is the position of the next frame that this side reads or writes.
+	at uint64
+	// The field freed is the value of taken that this side last stored or loaded.
+	freed uint64
 }
 
 func (r *ring) size() uint64 { return uint64(len(r.bytes)) }
 
 func (r *ring) offset() uint64 { return r.at & (r.size() - 1) }
 
-// next is the place of the frame at the ring's position.
+// next returns a Watch for the frame header at the ring's current position.
 func (r *ring) next() Watch {
-	// The highest bit is set, so that new memory has no mark.
+	// The highest bit is always set, so that zeroed memory never looks like a frame.
 	lap := uint16(r.at>>bits.TrailingZeros64(r.size())) | 1<<15
 	return Watch{header: (*atomic.Uint64)(unsafe.Pointer(&r.bytes[r.offset()])), ring: r, lap: lap}
 }
@@ -57,13 +63,13 @@ func (r *ring) checksum(data []byte) uint32 {
 	return crc32.Update(uint32(r.at/lineBytes), castagnoli, data)
 }
 
-// ask sets a word for which the other side is to ring.
+// ask requests a wake-up from the other side by setting a shared flag.
 func (r *ring) ask(word *atomic.Uint32) {
 	r.asked.Add(1)
 	word.Store(1)
 }
 
-// ringIfAsked wakes the other side if it has set the word.
+// ringIfAsked clears a shared flag and wakes the other side, if the other side has set that flag.
 func (r *ring) ringIfAsked(word *atomic.Uint32) {
 	if word.Load() != 0 && word.Swap(0) != 0 {
 		r.bell()
@@ -74,32 +80,34 @@ func frameBytes(length uint64) uint64 {
 	return (headerBytes + length + lineBytes - 1) &^ (lineBytes - 1)
 }
 
-// Watch is the place where a reader's next frame appears. It is valid until the link reads again,
-// or is unmapped.
+// Watch lets a reader poll for its next frame. It is valid until the next call of Link.Read or
+// Link.Unmap.
 type Watch struct {
 	header *atomic.Uint64
 	ring   *ring
 	lap    uint16
 }
 
-// Ready tells whether the frame is there.
+// Ready reports whether the next frame has been written.
 func (w Watch) Ready() bool { return uint16(w.header.Load()>>16) == w.lap }
 
-// AskForBell asks the writer to ring with the frame; false: the frame is there already.
+// AskForBell asks the writer to send a wake-up with the next frame. It returns false if the frame
+// has already arrived, in which case the caller must not sleep.
 func (w Watch) AskForBell() bool {
 	w.ring.ask(w.ring.wantsFrame)
 	return !w.Ready()
 }
 
-// CancelBell takes AskForBell back.
+// CancelBell withdraws the request for a wake-up that AskForBell has made.
 func (w Watch) CancelBell() { w.ring.wantsFrame.Store(0) }
 
-// writer puts a stream into frames.
+// writer splits a byte stream into frames, and writes them into a ring.
 //
-// Invariant: freed <= at <= freed + size - lineBytes. So the line behind the last frame is free.
+// Invariant: freed <= at <= freed + size - lineBytes. So the cache line after the last frame is
+// always free.
 type writer struct{ ring }
 
-// write takes as much of b as the ring has room for.
+// write copies as much of b into the ring as fits, and returns the number of bytes copied.
 func (w *writer) write(b []byte) (n int, err error) {
 	for n < len(b) {
 		if w.room() < maxFrame {
@@ -131,27 +139,29 @@ func (w *writer) loadTaken() error {
 	return nil
 }
 
-// put writes one frame. The header comes last, so the reader never sees a part of the frame.
+// put writes one frame. It stores the header last, so the reader never sees a partial frame.
 func (w *writer) put(data []byte) {
 	place := w.next()
 	header := uint64(len(data)) | uint64(place.lap)<<16 | uint64(w.checksum(data))<<32
 	copy(w.bytes[w.offset()+headerBytes:], data)
 	w.at += frameBytes(uint64(len(data)))
-	// Data of an earlier lap may look like the next header.
+	// Old data after this frame must be cleared if it looks like a valid next header.
 	if behind := w.next(); behind.Ready() {
 		behind.header.Store(0)
 	}
 	place.header.Store(header)
 }
 
-// reader takes a stream out of frames.
+// reader turns the frames of a ring back into a byte stream.
 type reader struct {
 	ring
-	rest  []byte // of the last frame, for which the caller had no room
+	// The field rest is the part of the last frame that did not fit into the caller's buffer.
+	rest  []byte
 	spare [maxData]byte
 }
 
-// read returns the data of at most one frame; 0: there is none.
+// read copies the data of at most one frame into b, and returns the number of bytes copied. It
+// returns 0 if no data is available.
 func (r *reader) read(b []byte) (int, error) {
 	if len(r.rest) == 0 {
 		place := r.next()
@@ -189,7 +199,8 @@ func (r *reader) take(data []byte, checksum uint32) (int, error) {
 	return len(data), nil
 }
 
-// free gives the frames that were read back to the writer.
+// free lets the writer reuse the space of the frames that have been read, and wakes the writer if
+// it waits for room.
 func (r *reader) free() {
 	r.freed = r.at
 	r.taken.Store(r.at)

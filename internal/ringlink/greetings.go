@@ -6,35 +6,38 @@ import (
 	"time"
 )
 
-// A descriptor that was sent and not read counts against the sender's user, even after the sender
-// has closed its socket. Past that user's limit of open files, no replica of the host could greet a
-// client. So each client's user has a few turns, and a greeting keeps its turn until the client has
-// read it or has closed its own socket.
+// The greeting, which is the first message of the handshake, carries a file descriptor. Until the
+// client reads it, that descriptor counts against the open-file limit of the replica's Unix user,
+// even if the replica closes its socket. At that limit, no replica of that user could greet a
+// client. So each client user has only greetingsAtOnce slots. A greeting occupies its slot until
+// the client has read it or has closed its own socket.
 const (
 	greetingsAtOnce = 16
-	turnPatience    = 2 * time.Second
-	// unreadLook is how often the greeting of a failed handshake is looked at.
-	unreadLook = 100 * time.Millisecond
+	slotTimeout     = 2 * time.Second
+	// unreadPoll is how often the replica checks whether the greeting of a failed handshake is
+	// still unread.
+	unreadPoll = 100 * time.Millisecond
 )
 
-var errNoTurn = fmt.Errorf("%d other connections of this user have not finished their handshake; finish or close them",
+var errNoSlot = fmt.Errorf("%d other connections of this user have not finished their handshake; finish or close them",
 	greetingsAtOnce)
 
-// takeTurn waits until the client's user may get a greeting. done ends the turn after the
-// handshake, and also the socket if that has failed.
-func (s *Socket) takeTurn() (done func(succeeded bool), err error) {
+// acquireSlot waits up to slotTimeout for a free handshake slot of the client's Unix user. The
+// caller must call done after the handshake. After a success, done frees the slot at once. After a
+// failure, it shuts the socket down, and frees the slot when the greeting is no longer unread.
+func (s *Socket) acquireSlot() (done func(succeeded bool), err error) {
 	select {
-	case s.turns <- struct{}{}:
-	case <-time.After(turnPatience):
-		return nil, errNoTurn
+	case s.slots <- struct{}{}:
+	case <-time.After(slotTimeout):
+		return nil, errNoSlot
 	}
-	kept, err := duplicate(s.UnixConn) // others may close the socket at any time
+	kept, err := duplicate(s.UnixConn) // Another goroutine may close the socket at any time.
 	if err != nil {
-		<-s.turns
+		<-s.slots
 		return nil, err
 	}
 	end := func() {
-		<-s.turns
+		<-s.slots
 		syscall.Close(kept)
 	}
 	return func(succeeded bool) {
@@ -42,11 +45,11 @@ func (s *Socket) takeTurn() (done func(succeeded bool), err error) {
 			end()
 			return
 		}
-		_ = syscall.Shutdown(kept, syscall.SHUT_RDWR) // the client may have left
+		_ = syscall.Shutdown(kept, syscall.SHUT_RDWR) // An error only means that the client has left.
 		go func() {
 			defer end()
 			for hasUnread(kept) {
-				time.Sleep(unreadLook)
+				time.Sleep(unreadPoll)
 			}
 		}()
 	}, nil

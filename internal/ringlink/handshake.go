@@ -13,16 +13,18 @@ import (
 	"time"
 )
 
-// The handshake:
+// The handshake has three steps:
 //
-//  1. The replica sends a greeting, with the descriptor of memory whose size is sealed.
-//  2. The client maps the memory, has its pages made, and sends a byte. So the pages count for the
-//     client, which may keep them for longer than its connection.
-//  3. The replica forbids to remove pages, checks that all are there, and sends the byte 1. Its
-//     loop then never waits for a page. Otherwise it sends 0, and the reason as text.
+//  1. The replica sends a greeting, with the file descriptor of shared memory whose size is sealed.
+//  2. The client maps the memory, allocates its pages, and sends one byte. The pages are thus
+//     charged to the client, which could keep them after its connection has ended.
+//  3. The replica seals the memory against the removal of pages, and checks that all pages exist,
+//     so that its loop never waits for a page. It then sends the byte 1. If the check fails, it
+//     sends the byte 0 and the reason as text.
 //
-// The greeting is the magic, and in little endian: u16 version, u16 the replica's id, u32 the size
-// of a ring. A refusal is a greeting with size 0 and no descriptor, and then the reason as text.
+// The greeting consists of the magic string and three little-endian numbers: the version (u16), the
+// replica's id (u16) and the size of a ring (u32). A refusal is a greeting with size 0 and no
+// descriptor, followed by the reason as text.
 const (
 	magic         = "EXCHRING"
 	version       = 1
@@ -37,21 +39,24 @@ func greeting(replica, ringSize int) []byte {
 	return binary.LittleEndian.AppendUint32(b, uint32(ringSize))
 }
 
-// Refuse says why the client gets no memory, and closes the socket. It does not wait: a new socket
-// has room for the reason, and only the close can take long (see refuseDescriptors).
+// Refuse sends the reason for a refusal to the client, and closes the socket. It does not block. A
+// new socket has room for the reason, and the close, which can be slow (see refuseDescriptors),
+// runs in another goroutine.
 func (s *Socket) Refuse(reason string) {
 	s.say(greeting(s.replica, 0), reason)
 	go s.Close()
 }
 
 func (s *Socket) say(head []byte, reason string) {
-	_, _ = s.Write(append(head, reason[:min(len(reason), maxReason)]...)) // the client may have left
+	// The error is ignored, because the client may already have left.
+	_, _ = s.Write(append(head, reason[:min(len(reason), maxReason)]...))
 }
 
-// Handshake gives the client its memory. It waits for the client, until the socket is closed. The
-// error is io.EOF if the client has only left.
+// Handshake gives the client its shared memory, and returns the replica's end of the link. It
+// blocks until the client answers or the socket is closed. It returns io.EOF if the client has
+// disconnected.
 func (s *Socket) Handshake(leader int) (*Link, error) {
-	done, err := s.takeTurn()
+	done, err := s.acquireSlot()
 	if err != nil {
 		s.Refuse(err.Error())
 		return nil, err
@@ -95,17 +100,17 @@ func (s *Socket) offer(file *os.File, l *Link, leader int) error {
 	return err
 }
 
-// Client is a client's side after the handshake.
+// Client is the client's end of a connection whose handshake has succeeded.
 type Client struct {
 	*Link
 	Socket  *net.UnixConn
 	Replica int
 }
 
-// Memory is all that the client shares with the replica, for drills and tests that misuse it.
+// Memory returns the whole shared memory, so that drills and tests can corrupt it on purpose.
 func (c *Client) Memory() []byte { return c.memory }
 
-// Dial connects to a replica's socket, and makes the handshake.
+// Dial connects to a replica's Unix socket, and performs the handshake.
 func Dial(ctx context.Context, path string) (*Client, error) {
 	socket, err := dialSocket(ctx, path)
 	if err != nil {
@@ -160,11 +165,13 @@ func (c *Client) handshake() error {
 }
 
 func (c *Client) refusal() error {
-	reason, _ := io.ReadAll(io.LimitReader(c.Socket, maxReason)) // a part of the reason helps too
+	// A read error is ignored, because even a part of the reason is useful.
+	reason, _ := io.ReadAll(io.LimitReader(c.Socket, maxReason))
 	return fmt.Errorf("replica %d refuses the connection: %s", c.Replica, reason)
 }
 
-// readGreeting returns the size of a ring, or the reason of a refusal.
+// readGreeting parses the replica's greeting, and returns the size of each ring. It returns an
+// error if the greeting is invalid or is a refusal.
 func (c *Client) readGreeting(b []byte) (ringSize int, err error) {
 	if len(b) < greetingBytes || string(b[:len(magic)]) != magic {
 		return 0, errors.New("this is not the socket of a replica's rings")
@@ -183,7 +190,8 @@ func (c *Client) readGreeting(b []byte) (ringSize int, err error) {
 	return int(size), nil
 }
 
-// receivedFile returns the descriptor that came with a message, or nil.
+// receivedFile returns the file whose descriptor is in a socket control message, or nil if there is
+// none.
 func receivedFile(rights []byte) *os.File {
 	messages, _ := syscall.ParseSocketControlMessage(rights)
 	if len(messages) == 0 {

@@ -145,7 +145,7 @@ func TestAUserCanLeaveOnlyAFewGreetingsUnread(t *testing.T) {
 		defer socket.Close()
 		_ = socket.CloseWrite()
 		unread = append(unread, socket)
-		if err := serve(); (err == errNoTurn) != (n == greetingsAtOnce) {
+		if err := serve(); (err == errNoSlot) != (n == greetingsAtOnce) {
 			t.Fatalf("handshake %d gives %v", n, err)
 		}
 	}

@@ -12,52 +12,57 @@ import (
 	"syscall"
 )
 
-// The protocols, as the names of sockets have them.
+// FIX and OUCH are the protocols' names in the file names of the sockets (see Path).
 const (
 	FIX  = "fix"
 	OUCH = "ouch"
 )
 
-// Path is the socket of a replica for a protocol, in the directory of the setting gateway.rings.
+// Path returns the path of a replica's Unix socket for a protocol. The parameter dir is the value
+// of the setting gateway.rings.
 func Path(dir string, replica int, protocol string) string {
 	return filepath.Join(dir, fmt.Sprintf("replica-%d.%s.sock", replica, protocol))
 }
 
-// IsPath tells whether an address is that of such a socket, and not HOST:PORT.
+// IsPath reports whether an address is the path of a Unix socket rather than HOST:PORT.
 func IsPath(address string) bool {
 	return strings.HasPrefix(address, "/") || strings.HasSuffix(address, ".sock")
 }
 
-// User is the address of a client: the id of the user whose process has connected.
+// User is the Unix user id of a client's process. It serves as the client's net.Addr.
 type User uint32
 
-// Network is that of a net.Addr.
 func (User) Network() string { return "ring" }
 
 func (u User) String() string { return fmt.Sprint("uid", uint32(u)) }
 
-// Socket is the replica's end of a client's socket.
+// Socket is the replica's end of the Unix socket through which a client has connected.
 type Socket struct {
 	*net.UnixConn
 	replica int
 	user    User
-	turns   chan struct{} // of its user; see takeTurn
+	// The field slots is the semaphore that limits the unfinished handshakes of the client's user
+	// (see acquireSlot).
+	slots chan struct{}
 }
 
 // RemoteAddr returns the client's User.
 func (s *Socket) RemoteAddr() net.Addr { return s.user }
 
-// listener accepts Sockets. One goroutine calls Accept.
+// listener is a net.Listener whose connections have the type *Socket. Only one goroutine may call
+// Accept.
 type listener struct {
 	*net.UnixListener
-	path    string
-	file    fs.FileInfo // which it has made there
+	path string
+	// The field file identifies the socket file that this listener created, so that Close removes
+	// no other file.
+	file    fs.FileInfo
 	replica int
-	turns   map[User]chan struct{}
+	slots   map[User]chan struct{}
 }
 
-// Listen makes a replica's socket, and its directory if there is none. All users may connect who
-// may enter the directory. The listener's connections are of type *Socket.
+// Listen creates a replica's Unix socket, and its directory if needed. Every user with access to
+// the directory may connect. The listener's connections have the type *Socket.
 func Listen(path string, replica int) (net.Listener, error) {
 	if err := Check(); err != nil {
 		return nil, err
@@ -68,7 +73,7 @@ func Listen(path string, replica int) (net.Listener, error) {
 	if err := removeStale(path); err != nil {
 		return nil, err
 	}
-	l := &listener{path: path, replica: replica, turns: map[User]chan struct{}{}}
+	l := &listener{path: path, replica: replica, slots: map[User]chan struct{}{}}
 	err := withShortPath(path, func(short string) (err error) {
 		l.UnixListener, err = net.ListenUnix("unix", &net.UnixAddr{Name: short, Net: "unix"})
 		return err
@@ -76,7 +81,7 @@ func Listen(path string, replica int) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen at %s: %w", path, err)
 	}
-	l.SetUnlinkOnClose(false) // the short path is no longer valid
+	l.SetUnlinkOnClose(false) // The path from withShortPath may be invalid by the time of Close.
 	refuseDescriptors(l.UnixListener)
 	l.file, err = os.Lstat(path)
 	if err == nil {
@@ -89,7 +94,8 @@ func Listen(path string, replica int) (net.Listener, error) {
 	return l, nil
 }
 
-// removeStale removes the socket that a killed replica has left.
+// removeStale removes a socket file that a killed replica has left behind. It returns an error if a
+// process still listens there.
 func removeStale(path string) error {
 	listens, err := Listens(path)
 	if listens {
@@ -104,7 +110,8 @@ func removeStale(path string) error {
 	return err
 }
 
-// Listens tells whether a process listens at the path. The error says why none could.
+// Listens reports whether a process listens at the path. It returns an error if the path cannot be
+// examined, or names a file that is not a socket.
 func Listens(path string) (bool, error) {
 	info, err := os.Lstat(path)
 	switch {
@@ -132,16 +139,17 @@ func (l *listener) Accept() (net.Conn, error) {
 		socket.Close()
 		return nil, err
 	}
-	if l.turns[user] == nil {
-		l.turns[user] = make(chan struct{}, greetingsAtOnce)
+	if l.slots[user] == nil {
+		l.slots[user] = make(chan struct{}, greetingsAtOnce)
 	}
-	return &Socket{UnixConn: socket, replica: l.replica, user: user, turns: l.turns[user]}, nil
+	return &Socket{UnixConn: socket, replica: l.replica, user: user, slots: l.slots[user]}, nil
 }
 
-// Close removes the file first. Later it might be that of the replica's next process.
+// Close removes the socket file, and then stops listening. In the opposite order, it might remove a
+// file that the replica's next process has just created.
 func (l *listener) Close() error {
 	if now, err := os.Lstat(l.path); err == nil && os.SameFile(now, l.file) {
-		_ = os.Remove(l.path) // the next start removes it otherwise
+		_ = os.Remove(l.path) // If the removal fails, the next Listen removes the file.
 	}
 	return l.UnixListener.Close()
 }
@@ -154,11 +162,12 @@ func dialSocket(ctx context.Context, path string) (socket *net.UnixConn, err err
 	return socket, err
 }
 
-// maxSocketPath is how long a path the system takes for a socket.
+// maxSocketPath is the maximum length of a Unix socket's path on Linux, in bytes.
 const maxSocketPath = 107
 
-// withShortPath calls f with a path to the same file that the system takes for a socket. The error
-// does not name that path.
+// withShortPath calls f with the path, or with a shorter alias under /proc/self/fd if the path is
+// too long for a Unix socket. It unwraps a net.OpError from f, so that the error does not show the
+// alias.
 func withShortPath(path string, f func(short string) error) error {
 	if len(path) > maxSocketPath {
 		dir, err := os.Open(filepath.Dir(path))

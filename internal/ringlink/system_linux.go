@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Check says why this system cannot offer rings; nil: it can.
+// Check returns an error if this system does not support shared-memory connections.
 var Check = sync.OnceValue(func() error {
 	file, memory, err := newMemory(controlBytes)
 	if err == nil {
@@ -28,7 +28,8 @@ var Check = sync.OnceValue(func() error {
 	return nil
 })
 
-// newMemory makes memory that has no name and no pages yet, and whose size nobody can change.
+// newMemory creates and maps an anonymous memory file whose size is sealed. It does not allocate
+// the pages.
 func newMemory(size int) (*os.File, []byte, error) {
 	fd, err := unix.MemfdCreate(MemoryName, unix.MFD_CLOEXEC|unix.MFD_ALLOW_SEALING)
 	if err != nil {
@@ -60,7 +61,9 @@ func mapShared(file *os.File, size, flags int) ([]byte, error) {
 	return memory, os.NewSyscallError("mmap", err)
 }
 
-// mapMemory is step 2 of the handshake. A file that is too short would kill the client with SIGBUS.
+// mapMemory maps the shared memory in the client and allocates its pages, which is step 2 of the
+// handshake. It checks the size first, because a file that is too short would kill the client with
+// SIGBUS.
 func mapMemory(file *os.File, size int) ([]byte, error) {
 	info, err := file.Stat()
 	if err != nil {
@@ -72,8 +75,9 @@ func mapMemory(file *os.File, size int) ([]byte, error) {
 	return mapShared(file, size, unix.MAP_POPULATE)
 }
 
-// keepPages is step 3 of the handshake. F_SEAL_FUTURE_WRITE leaves the present mappings writable,
-// and forbids to punch holes.
+// keepPages makes sure that all pages of the shared memory exist and cannot be removed, which is
+// step 3 of the handshake. F_SEAL_FUTURE_WRITE forbids punching holes, but leaves the existing
+// mappings writable.
 func keepPages(file *os.File, memory []byte) error {
 	if err := seal(file, unix.F_SEAL_FUTURE_WRITE|unix.F_SEAL_SEAL); err != nil {
 		return err
@@ -86,7 +90,8 @@ func keepPages(file *os.File, memory []byte) error {
 		return errors.New("the client has not made the pages of its memory: it must map them with MAP_POPULATE")
 	}
 	for at := 0; at < len(memory); at += os.Getpagesize() {
-		(*atomic.Uint32)(unsafe.Pointer(&memory[at])).Add(0) // the page's first write is slow
+		// The first write to a page is slow, so it is done here rather than in the replica's loop.
+		(*atomic.Uint32)(unsafe.Pointer(&memory[at])).Add(0)
 	}
 	return nil
 }
@@ -126,14 +131,15 @@ func duplicate(socket *net.UnixConn) (other int, err error) {
 	return other, err
 }
 
-// hasUnread tells whether the other side's socket holds something that was sent through this one.
+// hasUnread reports whether the peer has yet to read some data that was sent through the socket fd.
 func hasUnread(fd int) bool {
 	bytes, err := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
 	return err == nil && bytes > 0
 }
 
-// sendBell bypasses the Go scheduler, which might give a loop's processor away. It may fail: a full
-// socket has bells enough, and a closed one needs none.
+// sendBell sends one wake-up byte. It bypasses the Go scheduler, which might give the calling
+// loop's processor away. Errors are ignored, because a full socket already holds a wake-up, and a
+// closed socket needs none.
 func sendBell(fd uintptr) {
 	bell := byte(1)
 	_, _, _ = unix.RawSyscall6(unix.SYS_SENDTO, fd, uintptr(unsafe.Pointer(&bell)), 1,

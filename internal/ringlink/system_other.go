@@ -10,7 +10,7 @@ import (
 
 var errSystem = errors.New("rings need Linux")
 
-// Check says why this system cannot offer rings.
+// Check always returns an error, because shared-memory connections need Linux.
 func Check() error { return errSystem }
 
 func newMemory(int) (*os.File, []byte, error) { return nil, nil, errSystem }
