@@ -14,6 +14,8 @@ type arena struct {
 	venue *venue
 	owner *corner
 	all   []*corner
+	// delay is how long an acceptor takes to process a message, in ns.
+	delay int64
 }
 
 // corner is one of the connections that compete for the session in an arena. It is also the
@@ -33,8 +35,10 @@ func (c *corner) Claim(uint16) bool {
 	return true
 }
 
-func (c *corner) Rival(_ uint16, now, since int64) Rival {
-	return c.arena.owner.acceptor.Challenge(now, since)
+func (c *corner) Rival(_ uint16, _, since int64) Rival {
+	rival := c.arena.owner.acceptor.Challenge(c.arena.now, since)
+	rival.AskedAt = c.arena.now
+	return rival
 }
 
 func newArena(t *testing.T) *arena { return &arena{t: t, now: storyStart, venue: newVenue()} }
@@ -49,7 +53,9 @@ func (a *arena) connect(seq string) *corner {
 }
 
 func (a *arena) receive(c *corner, frame []byte) {
-	c.acceptor.Receive(a.now, frame)
+	arrived := a.now
+	a.now += a.delay
+	c.acceptor.Receive(arrived, frame)
 	a.settle()
 }
 
@@ -122,6 +128,26 @@ func TestDeadConnectionIsReplaced(t *testing.T) {
 	fresh.expect("35=A", "34=3")
 	if closed, why := old.acceptor.Closed(); !closed || !fresh.acceptor.Active() {
 		t.Errorf("old connection closed: %v (%s), new one logged on: %v", closed, why, fresh.acceptor.Active())
+	}
+}
+
+// TestASlowCheckDoesNotShortenTheContest has a second Logon whose password check takes longer than
+// a contest. That Logon must still wait for the first connection's answer.
+func TestASlowCheckDoesNotShortenTheContest(t *testing.T) {
+	a := newArena(t)
+	old := a.connect("1")
+	a.pass(5 * nanosPerSecond)
+	a.delay = 2 * contestTimeout
+	fresh := a.connect("2")
+	a.delay = 0
+	old.expect("35=1")
+	a.pass(nanosPerSecond / 2)
+	fresh.expect()
+	a.receive(old, clientFrame("0", "2", "112=TEST"))
+	a.pass(nanosPerSecond / 2)
+	fresh.expect("35=5", "58="+sessionInUse)
+	if !old.acceptor.Active() {
+		t.Error("the first connection has ended")
 	}
 }
 
