@@ -20,7 +20,7 @@ func (p *plan) drawDisks(seed uint64, o *Options) {
 		p.fabric.Overtaking, p.disks = 0, true
 		return
 	}
-	left := o.noDisks || o.fixOnly || o.leaderOnly || o.only != nil
+	left := o.fixOnly || o.leaderOnly || o.only != nil
 	p.disks = !left && p.fabric.Overtaking == 0 && rand.New(rand.NewPCG(seed, 0x6469)).IntN(2) == 0
 }
 

@@ -22,7 +22,6 @@ type Options struct {
 	gateways   bool    // every replica takes clients
 	members    bool    // the members change
 	disks      bool    // the nodes count disks, and WRITEs stay in order
-	noDisks    bool    // no node counts disks
 	fixOnly    bool    // the run has one day, and no OUCH client
 }
 
