@@ -72,6 +72,21 @@ var firstSeeds = map[string]uint64{
 	"a late Logon dates the reset back": 119, "a lost Logout lets old numbers in": 7,
 }
 
+// playKnownSeed plays a seed without the bug and then with it, and leaves the bug planted. The
+// first run must pass, or a violation in the second would say nothing about the bug.
+func playKnownSeed(t *testing.T, bug string, seed uint64, o Options) Result {
+	t.Helper()
+	if seed > plantedSeeds {
+		t.Errorf("%s: its seed %d is not among the first %d", bug, seed, plantedSeeds)
+	}
+	planted.Plant("")
+	if r := Run(seed, o); r.Violation != "" {
+		t.Errorf("%s: seed %d fails without the bug, with %+v: %s", bug, seed, o, r.Violation)
+	}
+	planted.Plant(bug)
+	return Run(seed, o)
+}
+
 // firstFound plays seeds, some at a time, and gives the lowest one that has a violation.
 func firstFound(last uint64, o Options) (found Result) {
 	var next atomic.Uint64
@@ -115,7 +130,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		found := Result{}
 		if seed := firstSeeds[bug]; seed > 0 {
 			for _, o := range []Options{{fixOnly: true, plain: true}, {fixOnly: true}, {leaderOnly: true}, {}} {
-				found = Run(seed, o)
+				found = playKnownSeed(t, bug, seed, o)
 				if found.Violation != "" {
 					break
 				}
@@ -150,9 +165,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 // played.
 func TestPlantedBugBehindLaggards(t *testing.T) {
 	defer planted.Plant("")
-	planted.Plant("left out but counted")
 	o := Options{Replicas: 5, only: []fault{laggards}}
-	found := Run(130, o)
+	found := playKnownSeed(t, "left out but counted", 130, o)
 	if found.Violation == "" {
 		found = firstFound(plantedSeeds, o)
 	}
@@ -188,8 +202,7 @@ func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
 		if only := os.Getenv("PLANTED_BUG"); only != "" && only != bug {
 			continue
 		}
-		planted.Plant(bug)
-		found := Run(max(firstSeeds[bug], 1), Options{gateways: true})
+		found := playKnownSeed(t, bug, max(firstSeeds[bug], 1), Options{gateways: true})
 		if found.Violation == "" {
 			found = firstFound(plantedSeeds, Options{gateways: true})
 		}
