@@ -11,15 +11,16 @@ import (
 	"time"
 )
 
-// Moved days stay part of a replica's records. The list of parts that have left (gone.go) says
-// where each one is. A replica that has lost that list finds the days again in the archives of its
-// scope. It takes a part only if the entries lead to its own, so it never takes a day of another
-// cluster, or one that a restore has given up.
+// Days that were moved to an archive stay part of a replica's records. Their tombstones
+// (tombstones.go) say where each day is. A replica that has lost its tombstones finds the days
+// again in the archives that the operator has named. It adopts a part only if the part's checksums
+// lead to its own entries. So it never adopts a day of another cluster, or a day that a restore has
+// given up.
 
-func (g gone) archive() string { return filepath.Dir(g.MovedTo) }
+func (g tombstone) archive() string { return filepath.Dir(g.MovedTo) }
 
-func (p *part) asMoved() gone {
-	return gone{stretch: p.stretch, When: time.Now().UTC(), MovedTo: p.day()}
+func (p *part) asMoved() tombstone {
+	return tombstone{dayRange: p.dayRange, When: time.Now().UTC(), MovedTo: p.day()}
 }
 
 func isAbsent(name string) bool {
@@ -27,7 +28,7 @@ func isAbsent(name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-func movedFolders(left []gone) (folders []string) {
+func movedFolders(left []tombstone) (folders []string) {
 	for _, g := range left {
 		if g.MovedTo != "" {
 			folders = append(folders, g.MovedTo)
@@ -38,9 +39,9 @@ func movedFolders(left []gone) (folders []string) {
 }
 
 // archivesOf returns the directories of the moved days, in the order of their first use.
-func archivesOf(left []gone) []string { return archivesBefore(left, math.MaxUint64) }
+func archivesOf(left []tombstone) []string { return archivesBefore(left, math.MaxUint64) }
 
-func archivesBefore(left []gone, entry uint64) (dirs []string) {
+func archivesBefore(left []tombstone, entry uint64) (dirs []string) {
 	for _, g := range left {
 		if g.MovedTo != "" && g.First <= min(g.Last, entry) && !slices.Contains(dirs, g.archive()) {
 			dirs = append(dirs, g.archive())
@@ -51,7 +52,7 @@ func archivesBefore(left []gone, entry uint64) (dirs []string) {
 
 // missingArchives returns the directories that have none of the days that were moved there. Their
 // disks are probably not mounted.
-func missingArchives(left []gone) []string {
+func missingArchives(left []tombstone) []string {
 	return slices.DeleteFunc(archivesOf(left), func(dir string) bool {
 		for _, g := range slices.Backward(left) {
 			if g.archive() != dir {
@@ -65,10 +66,11 @@ func missingArchives(left []gone) []string {
 	})
 }
 
-// movedParts returns the parts of a moved day, without the entries that the list calls given up.
-func movedParts(left []gone, folder string) []*part {
+// movedParts returns the parts in the folder of a moved day. It leaves out the entries that the
+// tombstones mark as given up by a restore or a recovery.
+func movedParts(left []tombstone, folder string) []*part {
 	last := uint64(math.MaxUint64)
-	var kept []gone
+	var kept []tombstone
 	for _, g := range left {
 		if g.MovedTo == folder && g.GivenUp {
 			last = min(last, g.Last)
@@ -76,30 +78,32 @@ func movedParts(left []gone, folder string) []*part {
 			kept = append(kept, g)
 		}
 	}
-	parts, _ := findParts(folder) // if the day is needed, the gap says where it was
+	// The error can be ignored, because an unreadable day is reported as a gap.
+	parts, _ := findParts(folder)
 	return slices.DeleteFunc(parts, func(p *part) bool {
 		p.moved = true
-		if p.unreadable != nil || slices.ContainsFunc(kept, func(g gone) bool { return g.describes(p) }) {
+		if p.unreadable != nil || slices.ContainsFunc(kept, func(g tombstone) bool { return g.describes(p) }) {
 			return false
 		}
 		return p.First > last || p.endAt(last) != nil
 	})
 }
 
-func (g gone) describes(p *part) bool { return p.First == g.First && p.Until.Equal(g.Until) }
+func (g tombstone) describes(p *part) bool { return p.First == g.First && p.Until.Equal(g.Until) }
 
-// adoptMoved lists the parts in the archives that the records lack, and returns how many days those
-// are. The survey then has them too.
-func (s *survey) adoptMoved() (days int, err error) {
+// adoptMoved searches the archives for parts that the records lack. It writes a tombstone for each
+// such part, so that readers find it, and updates the inventory. It returns the number of days
+// found.
+func (s *inventory) adoptMoved() (days int, err error) {
 	if s.first == 1 && len(s.gaps) == 0 {
 		return 0, nil
 	}
-	var found []gone
-	sound, filed := s.sound(), filedIn(s.parts)
+	var found []tombstone
+	intact, stored := s.intact(), storedIn(s.parts)
 	for _, p := range slices.Backward(s.unlisted()) {
-		if p.fault == "" && !covers(filed, p.First, p.Last) && s.leadsTo(p, sound) {
-			found, sound = append(found, p.asMoved()), append(sound, p)
-			filed = append(filed, Entries{First: p.First, Last: p.Last})
+		if p.fault == "" && !covers(stored, p.First, p.Last) && s.leadsTo(p, intact) {
+			found, intact = append(found, p.asMoved()), append(intact, p)
+			stored = append(stored, Entries{First: p.First, Last: p.Last})
 		}
 	}
 	if len(found) == 0 {
@@ -108,18 +112,20 @@ func (s *survey) adoptMoved() (days int, err error) {
 	slices.Reverse(found)
 	dir := filepath.Join(s.journalDir, Dir)
 	err = withLock(s.journalDir, func() error {
-		s.gone = append(s.withNewPlaces(readGone(dir), found), found...)
-		return writeGone(dir, s.gone)
+		s.tombstones = append(s.withNewPlaces(readTombstones(dir), found), found...)
+		return writeTombstones(dir, s.tombstones)
 	})
 	s.finish()
 	return len(movedFolders(found)), err
 }
 
-// unlisted returns the parts in the archives' folders that the list lacks, the oldest first.
-func (s *survey) unlisted() (parts []*part) {
-	listed := movedFolders(s.gone)
+// unlisted returns the parts in those folders of the archives that no tombstone refers to, the
+// oldest part first.
+func (s *inventory) unlisted() (parts []*part) {
+	listed := movedFolders(s.tombstones)
 	for _, archive := range s.scope.Archives {
-		entries, _ := os.ReadDir(archive) // the gap stays if the archive cannot be read
+		// If the archive cannot be read, its days simply remain a gap.
+		entries, _ := os.ReadDir(archive)
 		for _, e := range entries {
 			folder := filepath.Join(archive, e.Name())
 			if _, is := slices.BinarySearch(listed, folder); !is && e.IsDir() {
@@ -131,8 +137,9 @@ func (s *survey) unlisted() (parts []*part) {
 	return parts
 }
 
-// leadsTo reports whether one of the known parts continues a part.
-func (s *survey) leadsTo(p *part, known []*part) bool {
+// leadsTo reports whether one of the known parts continues p, with the same checksum at p's last
+// entry.
+func (s *inventory) leadsTo(p *part, known []*part) bool {
 	return slices.ContainsFunc(known, func(next *part) bool {
 		if p.End.Index < next.Base.Index || p.End.Index > next.Last {
 			return false
@@ -142,9 +149,10 @@ func (s *survey) leadsTo(p *part, known []*part) bool {
 	})
 }
 
-// withNewPlaces changes the list for a missing archive whose days were found in another
-// directory: the archive has that name now.
-func (s *survey) withNewPlaces(left, found []gone) []gone {
+// withNewPlaces handles an archive that is now mounted at another path. If a day of a missing
+// archive was found in another directory, all tombstones of that archive are changed to point
+// there.
+func (s *inventory) withNewPlaces(left, found []tombstone) []tombstone {
 	folders, renamed := map[string]string{}, map[string]string{}
 	for _, g := range found {
 		folders[filepath.Base(g.MovedTo)] = g.archive()
@@ -162,21 +170,22 @@ func (s *survey) withNewPlaces(left, found []gone) []gone {
 	return left
 }
 
-// Archive is what UseArchive has found.
+// Archive describes the moved days and the missing archives that UseArchive has found.
 type Archive struct {
 	// Found counts the days in the directory that have become part of the records again.
 	Found int
-	// Missing are the other directories that have lost all days that were moved there.
+	// Missing lists the other archives that have lost all days that were moved there.
 	Missing []string
 }
 
-// ErrMissingArchive is wrapped by the error about a directory that has lost all its moved days.
+// ErrMissingArchive means that an archive has lost all days that were moved there, for example
+// because its disk is not mounted.
 var ErrMissingArchive = errors.New("has none of the days that were moved there")
 
-// UseArchive names a directory for a replica's moved days, before days are moved there. The days
-// that it has already become part of the records, now or when the replica has fetched the later
-// ones. With forget, the replica first gives up the days in missing archives, and the missing days
-// before its oldest one. The replica may run.
+// UseArchive registers a directory as an archive of a replica, before days are moved there. Days
+// that are already in the directory become part of the records, either now or when the replica has
+// fetched the later days. If forget is true, the replica stops expecting the days of missing
+// archives, and any missing days before its oldest day. The replica may be running.
 func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) {
 	dir := filepath.Join(journalDir, Dir)
 	if archive, err = outside(archive, journalDir); err != nil {
@@ -189,7 +198,7 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 	if err != nil {
 		return a, err
 	}
-	s, err := takeSurvey(journalDir)
+	s, err := takeInventory(journalDir)
 	if err == nil {
 		a.Found, err = s.adoptMoved()
 	}
@@ -205,12 +214,12 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 	return a, nil
 }
 
-// forgetArchives takes the days of some archives off the list. The replica then asks the others
-// where its records should begin, as it does with a new disk.
+// forgetArchives deletes the tombstones of all days in the given archives. The replica then asks
+// the other replicas where its records should begin, as it does with a new disk.
 func forgetArchives(dir string, archives []string) error {
-	left := slices.DeleteFunc(readGone(dir), func(g gone) bool { return slices.Contains(archives, g.archive()) })
+	left := slices.DeleteFunc(readTombstones(dir), func(g tombstone) bool { return slices.Contains(archives, g.archive()) })
 	if err := changeScope(dir, func(s *scope) { s.First = 0 }); err != nil {
 		return err
 	}
-	return writeGone(dir, left)
+	return writeTombstones(dir, left)
 }

@@ -14,17 +14,22 @@ import (
 	"exchange/internal/state"
 )
 
-// base is a market from which the entries behind it can be replayed.
+// A base is a snapshot of the market, from which the later entries can be replayed.
 type base struct {
-	at      consensus.Position
-	time    time.Time // of its last command
-	session string    // only known of a journal's snapshot
-	began   time.Time // of the day; only known of a journal's snapshot
-	// name is its file. open returns the market's snapshot, and its length; nil: the empty market.
+	at consensus.Position
+	// time is the time of the last command that the snapshot includes.
+	time time.Time
+	// session and began are the feed session and the start of the snapshot's trading day. They are
+	// set only for a snapshot in a journal.
+	session string
+	began   time.Time
+	// name is the path of the snapshot's file.
 	name string
+	// open returns the market's snapshot and its length. It is nil if the base is the empty market.
 	open func() (io.ReadCloser, int64, error)
 
-	limits    *book.Limits // nil: not known
+	// limits has the sizes of the market's tables, or is nil if they are unknown.
+	limits    *book.Limits
 	histories []History
 }
 
@@ -49,8 +54,8 @@ func openFile(name string) (io.ReadCloser, int64, error) {
 	return f, info.Size(), nil
 }
 
-// basesOf returns the snapshots that a journal's entries continue, the oldest first. It passes over
-// those that cannot be read: the replica reports them.
+// basesOf returns the snapshots from which a journal's entries can be replayed, the oldest first.
+// It skips unreadable snapshots, because the replica reports those itself.
 func basesOf(j Journal) (all []*base) {
 	first, last := j.First().Index, j.Last().Index
 	if first == 0 {
@@ -113,7 +118,7 @@ func (b *base) read(most int64) ([]byte, error) {
 	return snapshot, err
 }
 
-// load makes the market.
+// load restores a new market from the snapshot.
 func (b *base) load(limits book.Limits) (*book.Market, error) {
 	if b.open == nil {
 		return book.NewMarket(limits), nil
@@ -125,7 +130,7 @@ func (b *base) load(limits book.Limits) (*book.Market, error) {
 	return book.RestoreMarket(limits, snapshot)
 }
 
-// timeOf converts a time of the market, in which 0 means none.
+// timeOf converts nanoseconds since the Unix epoch to a time. It returns the zero time for 0.
 func timeOf(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}

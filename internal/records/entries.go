@@ -14,8 +14,9 @@ import (
 	"exchange/internal/state"
 )
 
-// Entries calls each with the entries of a span and their commands, which it must not keep. each
-// ends the reading early with io.EOF. No market is made, so only First and Last of the span count.
+// Entries calls the function each for every entry of a span, with the entry's decoded commands. The
+// function must not retain its arguments, and may return io.EOF to stop early. Entries does not
+// execute the commands, so it uses only the span's fields First and Last.
 func (r *Reader) Entries(ctx context.Context, span Span, each func(*journal.Record, []book.Command) error) (Result, error) {
 	first, last := cmp.Or(span.First, r.start()), min(cmp.Or(span.Last, r.end), r.end)
 	result := Result{Earlier: r.earlier()}
@@ -26,7 +27,7 @@ func (r *Reader) Entries(ctx context.Context, span Span, each func(*journal.Reco
 				return err
 			}
 			for i := range commands {
-				result.note(e.After.Index, commands[i].Time)
+				result.include(e.After.Index, commands[i].Time)
 			}
 			return each(e, commands)
 		})
@@ -37,12 +38,12 @@ func (r *Reader) Entries(ctx context.Context, span Span, each func(*journal.Reco
 			break
 		}
 		g := Gap{First: c.at.Index + 1, Last: last, From: result.To}
-		for _, run := range r.shelf.runs {
+		for _, run := range r.catalog.runs {
 			if run.after > c.at.Index {
 				g.Last = min(g.Last, run.after)
 			}
 		}
-		result.Missing = append(result.Missing, r.shelf.explain(g, c.failure))
+		result.Missing = append(result.Missing, r.catalog.explain(g, c.failure))
 		c = cursor{at: consensus.Position{Index: g.Last}}
 	}
 	if span.Last == 0 || span.Last > r.end {
@@ -58,7 +59,8 @@ func ignoreEOF(err error) error {
 	return err
 }
 
-// ReadEntries is Reader.Entries for one journal, up to the entry last. Damage is an error here.
+// ReadEntries works like Reader.Entries, but reads a single journal up to the index last. It
+// returns an error for a damaged entry, instead of reporting a gap.
 func ReadEntries(r *journal.Reader, last uint64, each func(*journal.Record, []book.Command) error) error {
 	var commands []book.Command
 	for {
@@ -91,22 +93,25 @@ func explainDecoding(e *journal.Record, err error) error {
 	return err
 }
 
-// cursor is a place in the history.
+// A cursor is a reader's current position in the log.
 type cursor struct {
 	at consensus.Position
-	// exact: all of at is known, and not only its index.
+	// exact is true if the offset and the checksum of the position are known too, and not only its
+	// index.
 	exact bool
-	// failure says why the next entry cannot be read; nil: no place has it.
+	// failure is the error from reading the next entry. It is nil if no directory has that entry at
+	// all.
 	failure error
 }
 
-// follow calls each with the entries behind a cursor up to last, from whichever place has the next
-// one. It returns early at an entry that no place can give. The error is that of each or of ctx.
+// follow advances the cursor to the index last, and calls the function each for every entry on the
+// way. It reads an entry from any directory that has it, and stops early if none can supply it. It
+// returns only errors of the callback and of ctx; a read error is stored in the cursor.
 func (r *Reader) follow(ctx context.Context, c *cursor, last uint64, each func(*journal.Record) error) error {
 	for reloaded := false; c.at.Index < last; {
 		before, vanished := c.at.Index, false
 		c.failure = nil
-		for _, run := range r.shelf.runs {
+		for _, run := range r.catalog.runs {
 			if run.after > c.at.Index || run.last <= c.at.Index || c.at.Index == last {
 				continue
 			}
@@ -127,25 +132,27 @@ func (r *Reader) follow(ctx context.Context, c *cursor, last uint64, each func(*
 	return nil
 }
 
-// hasVanished tells whether a file was moved while it was read: from a journal to the records, or
-// from there to another folder.
+// hasVanished reports whether a read failed because the file is no longer there. That happens when
+// entries move from a journal to the records, or from the records to an archive.
 func hasVanished(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, journal.ErrPruned)
 }
 
-// reload reads the places again. The days and the last entry stay as they were.
+// reload lists the files in the Reader's directories again, and reports whether that succeeded. It
+// does not change the Reader's list of days or its last entry.
 func (r *Reader) reload() bool {
-	s, err := loadShelf(r.places)
+	s, err := loadCatalog(r.places)
 	if err == nil {
-		r.shelf = s
+		r.catalog = s
 	}
 	return err == nil
 }
 
-// contextEvery is after how many entries the context is looked at.
+// contextEvery is the number of entries that are read between two checks for cancellation.
 const contextEvery = 256
 
-// follow is Reader.follow for one run. failure says why the run cannot be read on.
+// follow works like Reader.follow, but reads only this run. It returns a read error as failure, and
+// an error of the callback or of ctx as err.
 func (r run) follow(ctx context.Context, c *cursor, last uint64, each func(*journal.Record) error) (failure, err error) {
 	entries, failure := r.read(c.at.Index)
 	if failure != nil {
@@ -173,7 +180,8 @@ func (r run) follow(ctx context.Context, c *cursor, last uint64, each func(*jour
 	return nil, nil
 }
 
-// describe leaves out the advice of a journal's damage, which is about replicas.
+// describe rewords a journal.Damage error without its advice, which applies only to a replica's own
+// journal. It returns other errors unchanged.
 func describe(failure error) error {
 	if d := (*journal.Damage)(nil); errors.As(failure, &d) {
 		return fmt.Errorf("%s is damaged at byte %d: %w", d.File, d.Offset, d.Err)

@@ -22,14 +22,15 @@ import (
 
 // A gap is filled from its end, one part at a time:
 //
-//  1. The replica asks another one for the part that has the gap's last entry (peers.go).
-//  2. It chooses between its own disk and its archive.
-//  3. It checks that the entries lead to its own. That is its only reason to trust them.
-//  4. Its older parts of the same day go, if the new part has all their entries. Older parts with
-//     other entries are set aside.
+//  1. The replica asks another replica for the part that has the gap's last entry (peers.go).
+//  2. It decides whether to store the part on its own disk or in its archive.
+//  3. It checks that the checksums of the received entries lead to its own entries.
+//  4. It removes its older parts of the same day if the new part has all their entries. It sets
+//     aside any older part that contradicts the new part.
 
-// fetch gets the last part of a gap.
-func (k *Keeper) fetch(ctx context.Context, peer Peer, s *survey, g *lack) (*part, error) {
+// fetch downloads the part that has a gap's last entry from another replica, verifies it, and adds
+// it to the records.
+func (k *Keeper) fetch(ctx context.Context, peer Peer, s *inventory, g *gapDetails) (*part, error) {
 	body, err := peer(ctx, url.Values{"before": {strconv.FormatUint(g.Last+1, 10)}, "session": {g.session}})
 	if err != nil {
 		return nil, err
@@ -44,7 +45,7 @@ func (k *Keeper) fetch(ctx context.Context, peer Peer, s *survey, g *lack) (*par
 	if err != nil {
 		return nil, err
 	}
-	p := &part{note: o.Note, dir: filepath.Join(into, "fetched"+newSuffix), moved: into != k.dir()}
+	p := &part{manifest: o.Manifest, dir: filepath.Join(into, "fetched"+newSuffix), moved: into != k.dir()}
 	defer os.RemoveAll(p.dir)
 	if p.End, err = s.positionIn(g.next, p.Last); err != nil {
 		return nil, err
@@ -55,11 +56,12 @@ func (k *Keeper) fetch(ctx context.Context, peer Peer, s *survey, g *lack) (*par
 	if err := p.verify(&meter{ctx: ctx}); err != nil {
 		return nil, fmt.Errorf("the other replica's entries do not lead to entry %d here: %w", p.Last, err)
 	}
-	return p, k.locked(func() error { return k.filing(nil).adopt(p, s, g) })
+	return p, k.locked(func() error { return k.partWriter(nil).adopt(p, s, g) })
 }
 
-// readOffer also takes out of the note what is only true of the other replica.
-func readOffer(from *bufio.Reader, g *lack) (*offer, error) {
+// readOffer reads and checks the first line of another replica's answer. It resets the fields of
+// the manifest that apply only to the sender.
+func readOffer(from *bufio.Reader, g *gapDetails) (*offer, error) {
 	o := new(offer)
 	line, err := from.ReadSlice('\n')
 	if err == nil {
@@ -68,8 +70,8 @@ func readOffer(from *bufio.Reader, g *lack) (*offer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the answer has no offer: %w", err)
 	}
-	n := &o.Note
-	if n.Format != noteFormat || n.First > g.Last || n.Last < g.Last || n.Base.Index >= n.First {
+	n := &o.Manifest
+	if n.Format != metadataFormat || n.First > g.Last || n.Last < g.Last || n.Base.Index >= n.First {
 		return nil, errors.New("the offer is not of the part that was asked for")
 	}
 	if n.Last == g.Last {
@@ -82,19 +84,20 @@ func readOffer(from *bufio.Reader, g *lack) (*offer, error) {
 	return o, nil
 }
 
-// placeFor is step 2. It returns a directory, and how many bytes may be written there.
-func (k *Keeper) placeFor(o *offer, s *survey, g *lack) (dir string, room int64, err error) {
+// placeFor chooses between the replica's own disk and its archive for an offered part. It returns
+// the directory, and how many bytes may be written there.
+func (k *Keeper) placeFor(o *offer, s *inventory, g *gapDetails) (dir string, room int64, err error) {
 	room = k.roomToFetch(len(g.damaged) > 0 || g.next == nil)
-	wasMoved := g.left.MovedTo != ""
+	wasMoved := g.tombstone.MovedTo != ""
 	if o.Bytes > room {
-		err = fmt.Errorf("the journal's disk has no room for %s of day %s", Size(o.Bytes), o.Note.Session)
+		err = fmt.Errorf("the journal's disk has no room for %s of day %s", Size(o.Bytes), o.Manifest.Session)
 	}
-	if k.isOld(o.Note.Until) && g.next != nil && (wasMoved || g.leading && len(g.damaged) == 0) {
-		err = fmt.Errorf("day %s is older than records.days, and this replica has no archive that it can write to", o.Note.Session)
+	if k.isOld(o.Manifest.Until) && g.next != nil && (wasMoved || g.leading && len(g.damaged) == 0) {
+		err = fmt.Errorf("day %s is older than records.days, and this replica has no archive that it can write to", o.Manifest.Session)
 	}
-	archives := archivesOf(s.gone)
+	archives := archivesOf(s.tombstones)
 	if wasMoved {
-		archives = []string{g.left.archive()}
+		archives = []string{g.tombstone.archive()}
 	}
 	if len(archives) > 0 && g.next != nil && (wasMoved || err != nil) {
 		archive := archives[len(archives)-1]
@@ -105,7 +108,7 @@ func (k *Keeper) placeFor(o *offer, s *survey, g *lack) (dir string, room int64,
 	return k.dir(), room, err
 }
 
-// receive writes the part's files.
+// receive writes the part's snapshot and entries from a download to disk, and then its manifest.
 func (p *part) receive(from io.Reader, marketBytes int64) (err error) {
 	if err = errors.Join(os.RemoveAll(p.dir), disk.MakeDir(p.dir)); err == nil && p.Base.Index > 0 {
 		sent := p.MarketCRC
@@ -123,11 +126,12 @@ func (p *part) receive(from io.Reader, marketBytes int64) (err error) {
 	if err != nil {
 		return err
 	}
-	return p.writeNote()
+	return p.writeManifest()
 }
 
-// adopt is step 4. It reads the parts again, because they may have changed during the download.
-func (f *filing) adopt(p *part, s *survey, g *lack) error {
+// adopt moves a downloaded part into its day's folder, and removes or sets aside the parts that it
+// supersedes. It lists the existing parts again, because they may have changed during the download.
+func (f *partWriter) adopt(p *part, s *inventory, g *gapDetails) error {
 	into := filepath.Dir(p.dir)
 	parts, err := findParts(into)
 	if err != nil {
@@ -137,7 +141,7 @@ func (f *filing) adopt(p *part, s *survey, g *lack) error {
 	if err != nil {
 		return err
 	}
-	folder := filepath.Join(into, filepath.Base(f.folderOf(p.stretch, nil)))
+	folder := filepath.Join(into, filepath.Base(f.folderOf(p.dayRange, nil)))
 	var contained []*part
 	for _, own := range parts {
 		if own.isOfDay(p) && own.First <= p.Last+1 && own.reach()+1 >= g.First {
@@ -159,12 +163,12 @@ func (f *filing) adopt(p *part, s *survey, g *lack) error {
 		return err
 	}
 	next.Lacks = nil
-	return next.writeNote()
+	return next.writeManifest()
 }
 
-// stillFollows returns the part after a gap as it is now, or nil if the journal follows. It fails
-// if a fetched part no longer leads there.
-func (s *survey) stillFollows(p *part, g *lack, parts []*part) (next *part, err error) {
+// stillFollows checks again, after a download, that the fetched part p leads to the entries after
+// the gap. It returns the part that has those entries, or nil if they are in the journal.
+func (s *inventory) stillFollows(p *part, g *gapDetails, parts []*part) (next *part, err error) {
 	if g.next != nil {
 		if next, err = readPart(g.next.dir); err != nil {
 			return nil, err
@@ -178,13 +182,13 @@ func (s *survey) stillFollows(p *part, g *lack, parts []*part) (next *part, err 
 	return next, nil
 }
 
-// replace gives a fetched part its name, and removes the parts whose entries it has.
-func (f *filing) replace(p *part, dir string, contained []*part) error {
+// replace renames a fetched part to dir, and removes the older parts whose entries it contains.
+func (f *partWriter) replace(p *part, dir string, contained []*part) error {
 	if err := p.takePlace(dir); err != nil {
 		return err
 	}
 	if p.moved {
-		return noteGone(f.dir(), p.asMoved())
+		return addTombstones(f.dir(), p.asMoved())
 	}
 	for _, own := range contained {
 		if own.dir == dir {
@@ -197,8 +201,8 @@ func (f *filing) replace(p *part, dir string, contained []*part) error {
 	return nil
 }
 
-// takePlace renames a checked part. It replaces a damaged or shorter part with that name, but no
-// part of another history.
+// takePlace renames a verified part to dir. It replaces a damaged or shorter part with that name,
+// but fails if the existing part has conflicting entries.
 func (p *part) takePlace(dir string) error {
 	if there, err := readPart(dir); err == nil {
 		if there.contradicts(p) {

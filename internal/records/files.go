@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lock makes a directory of records the caller's own, among all processes. It waits for that.
-// Readers take no lock.
+// lock takes the exclusive lock of a directory of records, and waits if another goroutine or
+// process holds it. Only writers need this lock.
 func lock(dir string) (unlock func(), err error) {
 	if err := disk.MakeDir(dir); err != nil {
 		return nil, err
@@ -33,7 +33,9 @@ func lock(dir string) (unlock func(), err error) {
 		return nil, fmt.Errorf("lock %s: %w", dir, err)
 	}
 	return func() {
-		_ = unix.Flock(int(d.Fd()), unix.LOCK_UN) // a child process may share the file until its exec
+		// Closing the file would not release the lock while a forked child still shares the
+		// descriptor.
+		_ = unix.Flock(int(d.Fd()), unix.LOCK_UN)
 		d.Close()
 	}, nil
 }
@@ -48,8 +50,9 @@ func withLock(journalDir string, do func() error) error {
 	return do()
 }
 
-// giveToOwnerOf gives files to the owner of another one. An administrator may move the days of
-// another user, whose replica must still read them. For anybody else, it changes nothing.
+// giveToOwnerOf changes the owner of the named files to the owner of the file owned. If root moves
+// a replica's days, the replica's user must still be able to read them. For other callers than
+// root, it changes nothing.
 func giveToOwnerOf(owned string, names ...string) {
 	info, err := os.Stat(owned)
 	if err != nil || isOwn(owned) {
@@ -61,14 +64,16 @@ func giveToOwnerOf(owned string, names ...string) {
 	}
 }
 
-// writeList replaces one of the small files beside the days' folders.
+// writeList atomically replaces the file with the tombstones or the scope in a directory of
+// records.
 func writeList(dir, name string, list any) error {
 	err := writeChecked(filepath.Join(dir, name), list)
 	giveToOwnerOf(dir, filepath.Join(dir, name))
 	return err
 }
 
-// rename gives a file or a folder another name, so that it outlasts a power cut.
+// rename moves a file or a folder, and syncs both directories so that the move survives a power
+// cut.
 func rename(from, to string) error {
 	if err := errors.Join(disk.MakeDir(filepath.Dir(to)), os.Rename(from, to)); err != nil {
 		return err
@@ -76,23 +81,27 @@ func rename(from, to string) error {
 	return errors.Join(disk.SyncDir(filepath.Dir(to)), disk.SyncDir(filepath.Dir(from)))
 }
 
-// removePart first gives the part a name that readers pass over, so nobody sees half of it.
+// removePart deletes a part's folder. It first gives the folder a name that readers skip, so that
+// no reader finds a half-deleted part.
 func removePart(p *part) error {
 	if err := errors.Join(os.RemoveAll(p.dir+oldSuffix), rename(p.dir, p.dir+oldSuffix)); err != nil {
 		return err
 	}
 	err := os.RemoveAll(p.dir + oldSuffix)
-	_ = syscall.Rmdir(p.day()) // it fails if the day has other parts
+	// Rmdir removes the day's folder only if the day has no other parts.
+	_ = syscall.Rmdir(p.day())
 	return err
 }
 
 // Remove removes the records from a journal's directory.
 func Remove(journalDir string) error { return os.RemoveAll(filepath.Join(journalDir, Dir)) }
 
-// bytesPerSync bounds the bytes that wait for the disk: the journal's syncs would wait behind them.
+// bytesPerSync is how many bytes are written to a file between two syncs. A larger backlog would
+// delay the journal's syncs on the same disk.
 const bytesPerSync = 1 << 20
 
-// syncedFile syncs while it is written, and leaves nothing in the system's cache.
+// A syncedFile is a writer that syncs its file at intervals, and drops the synced data from the
+// page cache.
 type syncedFile struct {
 	file             *os.File
 	written, waiting int64
@@ -115,9 +124,11 @@ func (f *syncedFile) sync() error {
 	return err
 }
 
-// create writes a new file and syncs it, but not its directory. After an error there is no file.
+// create writes a new file and syncs it, but does not sync its directory. If writing fails, create
+// removes the file.
 func create(name string, write func(io.Writer) error) (size int64, err error) {
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // an old name may be a link
+	// O_EXCL protects an existing file, which may be a hard link to a segment of the journal.
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return 0, err
 	}
@@ -132,10 +143,12 @@ func create(name string, write func(io.Writer) error) (size int64, err error) {
 	return synced.written, err
 }
 
-// meter tells the progress of work on files, and ends it with its context.
+// A meter counts the bytes of a long copy or check, and reports the progress. Its methods return an
+// error once the context is cancelled, which stops the work.
 type meter struct {
-	ctx         context.Context
-	progress    func(done, total int64) // may be nil
+	ctx context.Context
+	// progress is nil if the caller wants no progress reports.
+	progress    func(done, total int64)
 	done, total int64
 }
 
@@ -149,7 +162,7 @@ func (m *meter) add(n int) error {
 
 func (m *meter) Write(b []byte) (int, error) { return len(b), m.add(len(b)) }
 
-// dataFiles are the names of a part's files, without its note.
+// dataFiles returns the names of the part's snapshot file and segment files.
 func (p *part) dataFiles() (names []string) {
 	if p.Base.Index > 0 {
 		names = append(names, marketName)
@@ -160,7 +173,8 @@ func (p *part) dataFiles() (names []string) {
 	return names
 }
 
-// copyFile copies a file. With link it only gives it a second name, where the disk allows that.
+// copyFile copies a file. If link is true, it makes a hard link instead where the file system
+// allows that.
 func copyFile(from, to string, link bool, m *meter) error {
 	source, size, err := openFile(from)
 	if err != nil {
@@ -189,5 +203,5 @@ func (p *part) copyTo(dir string, link bool, m *meter) (*part, error) {
 	}
 	copied := *p
 	copied.dir = dir
-	return &copied, copied.writeNote()
+	return &copied, copied.writeManifest()
 }

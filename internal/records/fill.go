@@ -13,31 +13,33 @@ import (
 
 // A replica fills its gaps in these steps:
 //
-//  1. It asks the other replicas what they have (holdings.go).
-//  2. After each start it widens its scope to the days that it should have too. That is how a
-//     replica with a new disk learns where the history begins.
-//  3. It fetches the part before the end of each gap, the newest gap first (fetch.go).
-//  4. A gap before the oldest part leaves the scope when it is older than Policy.Days, or when the
-//     last replica that had it has removed it.
-//  5. It removes the damaged parts that others have replaced.
+//  1. It asks the other replicas which entries they have (holdings.go).
+//  2. After each start, it extends its scope to the older days of the other replicas. That is how a
+//     replica with a new disk learns where the records begin.
+//  3. It fetches the last missing part of each gap, the newest gap first (fetch.go).
+//  4. It stops expecting the entries before its oldest part when they are older than Policy.Days,
+//     or when the last replica that had them has removed them.
+//  5. It removes the damaged parts that fetched parts have replaced.
 
-// agreeEvery is how often step 2 is repeated while another replica is down or has a gap.
+// agreeEvery is how often a replica asks the others again where the records begin, as long as one
+// of them is down or has a gap.
 const agreeEvery = time.Minute
 
-// Fill fills the gaps as far as the peers have the entries. It calls filled for each part. The
-// error says why a gap remains. One goroutine at a time calls it.
+// Fill fetches the entries that are missing from the records, as far as the peers have them. It
+// calls filled for each fetched part. The error says why a gap remains. Fill must not be called
+// concurrently.
 func (k *Keeper) Fill(ctx context.Context, peers iter.Seq[Peer], filled func(session string, first, last uint64)) error {
 	if !k.needsOthers() {
 		return nil
 	}
 	others := k.askOthers(ctx, peers)
-	s, remains := k.look()
+	s, remains := k.refreshGaps()
 	if s != nil && (!k.agreed || s.first == 0) {
 		remains = k.agree(s, others)
 	}
 	var lost []uint64
 	for below := uint64(math.MaxUint64); ctx.Err() == nil; {
-		s, err := k.look()
+		s, err := k.refreshGaps()
 		if s == nil {
 			return errors.Join(remains, err)
 		}
@@ -75,17 +77,19 @@ func (k *Keeper) needsOthers() bool {
 }
 
 // gapBelow returns the newest gap that ends before an entry and should be fetched, or nil.
-func (s *survey) gapBelow(entry uint64) *lack {
+func (s *inventory) gapBelow(entry uint64) *gapDetails {
 	for _, g := range slices.Backward(s.gaps) {
-		if g.Last < entry && !g.left.retired() && !s.isUnmounted(&g) {
+		if g.Last < entry && !g.tombstone.retired() && !s.isUnmounted(&g) {
 			return &g
 		}
 	}
 	return nil
 }
 
-// agree is step 2. It needs the answers of half of the other replicas.
-func (k *Keeper) agree(s *survey, o others) error {
+// agree decides from the other replicas' answers at which entry this replica's records should
+// begin, and stores that entry in the scope. It does nothing unless at least half of the other
+// replicas have answered.
+func (k *Keeper) agree(s *inventory, o others) error {
 	k.triedToAgree = k.o.Now()
 	first := s.first
 	if p := s.oldest(); p != nil {
@@ -115,19 +119,20 @@ func (k *Keeper) isOld(until time.Time) bool {
 	return k.o.Now().Sub(until) > time.Duration(k.o.Days)*oneDay
 }
 
-// hasLapsed is the condition of step 4.
-func (k *Keeper) hasLapsed(s *survey, g *lack, o others) bool {
-	if !g.leading || g.next == nil || len(g.damaged) > 0 || len(archivesBefore(s.gone, g.Last)) > 0 {
+// hasLapsed reports whether the replica can stop expecting a gap before its oldest part. That is so
+// if the entries are too old to keep, or if they were removed and no other replica has them.
+func (k *Keeper) hasLapsed(s *inventory, g *gapDetails, o others) bool {
+	if !g.leading || g.next == nil || len(g.damaged) > 0 || len(archivesBefore(s.tombstones, g.Last)) > 0 {
 		return false
 	}
 	if k.isOld(g.To) && len(o.answers) >= o.silent && g.Last < o.archivedFrom(s) {
 		return true
 	}
-	return o.allLack(g.Last) && (g.left.Why != "" || o.anyRemoved(g.Last))
+	return o.allLack(g.Last) && (g.tombstone.Why != "" || o.anyRemoved(g.Last))
 }
 
-// fetchFromAny is step 3 for one part.
-func (k *Keeper) fetchFromAny(ctx context.Context, peers iter.Seq[Peer], s *survey, g *lack,
+// fetchFromAny asks one peer after another for the last part of a gap, until a download succeeds.
+func (k *Keeper) fetchFromAny(ctx context.Context, peers iter.Seq[Peer], s *inventory, g *gapDetails,
 	filled func(session string, first, last uint64)) (failed error) {
 	for peer := range peers {
 		p, err := k.fetch(ctx, peer, s, g)
@@ -141,8 +146,8 @@ func (k *Keeper) fetchFromAny(ctx context.Context, peers iter.Seq[Peer], s *surv
 	return cmp.Or(failed, errors.New("there is no other replica"))
 }
 
-// removeReplaced is step 5.
-func (k *Keeper) removeReplaced(s *survey) (err error) {
+// removeReplaced removes the damaged parts whose entries are now all in intact parts.
+func (k *Keeper) removeReplaced(s *inventory) (err error) {
 	replaced := slices.DeleteFunc(slices.Clone(s.parts), func(p *part) bool { return !s.isReplaced(p) })
 	if len(replaced) == 0 {
 		return nil
@@ -151,19 +156,20 @@ func (k *Keeper) removeReplaced(s *survey) (err error) {
 		err = errors.Join(err, k.locked(func() error {
 			now, err := readPart(p.dir)
 			if err != nil || now.reach() != p.reach() || now.bytes != p.bytes {
-				return ignoreMissing(err) // the next survey decides again
+				// The part has changed or vanished meanwhile, so a later call must judge it again.
+				return ignoreMissing(err)
 			}
 			return removePart(p)
 		}))
 	}
-	_, unseen := k.look()
+	_, unseen := k.refreshGaps()
 	return errors.Join(err, unseen)
 }
 
-// isReplaced reports whether a part is damaged, and sound parts of its day have all its entries.
-func (s *survey) isReplaced(p *part) bool {
-	if p.fault == "" || !slices.ContainsFunc(s.sound(), p.isOfDay) {
+// isReplaced reports whether a part is damaged, and intact parts of its day have all its entries.
+func (s *inventory) isReplaced(p *part) bool {
+	if p.fault == "" || !slices.ContainsFunc(s.intact(), p.isOfDay) {
 		return false
 	}
-	return p.reach() == p.Base.Index || covers(filedIn(s.parts), min(max(p.First, s.first), p.reach()), p.reach())
+	return p.reach() == p.Base.Index || covers(storedIn(s.parts), min(max(p.First, s.first), p.reach()), p.reach())
 }

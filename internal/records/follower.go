@@ -17,8 +17,8 @@ import (
 	"exchange/consensus/journal"
 )
 
-// Follower replays the answers of Senders (sender.go) in a market of its own. The answers may come
-// from any replicas, one after the other.
+// A Follower receives log entries from a replica's Sender (sender.go), and executes them in its own
+// copy of the market. Successive answers may come from different replicas.
 type Follower struct {
 	replay replay
 	at     consensus.Position
@@ -26,26 +26,29 @@ type Follower struct {
 	entry  []byte
 }
 
-// ErrStale says that a Follower cannot go on with its market, and that a new one is needed.
+// ErrStale means that a Follower's market no longer fits the replica's log or limits. The caller
+// must create a new Follower.
 var ErrStale = errors.New("the market has to be loaded again")
 
-// GapError says why a replica lacks what it was asked for.
+// A GapError explains why a replica cannot supply the requested entries or snapshot.
 type GapError string
 
 func (e GapError) Error() string { return string(e) }
 
-// ExecutionError says that this program cannot execute the log. No other replica would help.
+// An ExecutionError means that this program cannot execute the log, so asking another replica would
+// not help.
 type ExecutionError struct{ error }
 
 func (e ExecutionError) Unwrap() error { return e.error }
 
-// Bounds of what an answer may announce, bytes.
+// maxHead and maxEntry are the largest sizes, in bytes, that a Follower accepts for an answer's
+// first line and for one entry.
 const (
 	maxHead  = 16 << 20
 	maxEntry = 64 << 20
 )
 
-// ReadHead reads the beginning of an answer.
+// ReadHead reads the line of JSON that begins a Sender's answer, and checks its format version.
 func ReadHead(from *bufio.Reader) (*Head, error) {
 	var line []byte
 	for len(line) == 0 || line[len(line)-1] != '\n' {
@@ -66,13 +69,14 @@ func ReadHead(from *bufio.Reader) (*Head, error) {
 	return h, nil
 }
 
-// RaiseLimits makes the tables of a market that follows the head at least as large as given.
+// RaiseLimits raises the table sizes in h.Limits to at least the given ones. NewFollower then
+// creates its market with these sizes.
 func (h *Head) RaiseLimits(to book.Limits) { h.Limits = atLeast(h.Limits, to) }
 
 const useItsProgram = "use the program that the replicas run"
 
-// NewFollower reads the market behind the head of an answer to AskMarket. step gets each command of
-// the entries that Next reads.
+// NewFollower creates a Follower from the snapshot that follows the Head in an answer to AskMarket.
+// Next will call step for each command that it executes.
 func NewFollower(h *Head, from io.Reader, step func(*Step) error) (*Follower, error) {
 	b := &base{histories: h.Histories}
 	if h.Base.Index > 0 {
@@ -83,25 +87,27 @@ func NewFollower(h *Head, from io.Reader, step func(*Step) error) (*Follower, er
 		b.open = func() (io.ReadCloser, int64, error) { return io.NopCloser(&snapshot), h.MarketBytes, nil }
 	}
 	f := &Follower{at: h.Base, limits: h.Limits}
-	f.replay = replay{Reader: &Reader{o: Options{Limits: &f.limits}, shelf: new(shelf)}, Visitor: Visitor{Step: step}, to: math.MaxInt64}
+	f.replay = replay{Reader: &Reader{o: Options{Limits: &f.limits}, catalog: new(catalog)}, Visitor: Visitor{Step: step}, to: math.MaxInt64}
 	if h.FirstSession != "" {
 		f.replay.days = []Day{{Session: h.FirstSession, First: 1}}
 	}
-	if err := f.replay.load(b); err != nil { // another replica's file may be whole
+	if err := f.replay.load(b); err != nil {
+		// A GapError lets the caller try another replica, whose snapshot may be intact.
 		return nil, GapError(fmt.Sprintf("the market after entry %d cannot be loaded: %v; if the replicas are newer, %s",
 			h.Base.Index, err, useItsProgram))
 	}
 	return f, nil
 }
 
-// Position is behind the last entry that Next has read. In a step, that is the step's entry.
+// Position returns the log position after the last entry that Next has read. During a call of the
+// step function, that entry is the one being executed.
 func (f *Follower) Position() consensus.Position { return f.at }
 
-// Market is the market at Position.
+// Market returns the Follower's market, which has executed all entries up to Position.
 func (f *Follower) Market() *book.Market { return f.replay.step.Market }
 
-// Check returns an error that wraps ErrStale if the entries behind a head cannot continue the
-// market. A replica that is merely behind is no error.
+// Check returns an error that wraps ErrStale if the replica that sent h has higher limits than the
+// Follower, or a different log. It accepts a replica that merely lags behind.
 func (f *Follower) Check(h *Head) error {
 	switch {
 	case atLeast(f.limits, h.Limits) != f.limits:
@@ -118,12 +124,14 @@ func (f *Follower) otherLog() error {
 
 var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
-	// frameBytes is the length of what comes before an entry's payload.
+	// frameBytes is the size of an entry's header in an answer. The header has the entry's position
+	// and the length of its payload.
 	frameBytes = len(consensus.Position{}.AppendTo(nil)) + 4
 )
 
 // Next reads one entry of an answer to AskEntries, and executes it. The error may be a GapError or
-// an ExecutionError, or wrap ErrStale. After any other error, the next answer can be read.
+// an ExecutionError, or may wrap ErrStale. After any other error, the Follower can continue with a
+// new answer.
 func (f *Follower) Next(from *bufio.Reader) error {
 	frame, err := from.Peek(frameBytes)
 	if err != nil {

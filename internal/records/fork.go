@@ -8,22 +8,23 @@ import (
 	"exchange/consensus"
 )
 
-// LastCommon compares the records with those of another history. It returns the last entry that
-// both have, and whether the other records go on after it. It fails if either lacks the entries
-// around that one.
+// LastCommon finds where two sets of records diverge, such as those from before and after a
+// restore. It returns the last entry that is equal in both, and whether other has more entries
+// after it. It fails if either set lacks the entries around that point.
 func (r *Reader) LastCommon(other *Reader) (entry uint64, more bool, err error) {
-	first := max(r.shelf.first(), other.shelf.first())
+	first := max(r.catalog.first(), other.catalog.first())
 	last := min(r.end, other.end)
 	if first > last {
 		return 0, false, errors.New("it has no entry in common with this replica's records")
 	}
-	// A position has a checksum over all earlier entries, so equal ones come before all others.
+	// A position has a checksum over all earlier entries. So the two logs differ at every position
+	// after their first difference, and a binary search finds it.
 	entry = last - uint64(sort.Search(int(last-first), func(n int) bool {
-		equal, _ := r.shelf.compareAt(other.shelf, last-uint64(n))
+		equal, _ := r.catalog.compareAt(other.catalog, last-uint64(n))
 		return equal
 	}))
-	equal, _ := r.shelf.compareAt(other.shelf, entry)
-	_, nextIsKnown := r.shelf.compareAt(other.shelf, entry+1)
+	equal, _ := r.catalog.compareAt(other.catalog, entry)
+	_, nextIsKnown := r.catalog.compareAt(other.catalog, entry+1)
 	more = other.end > entry
 	if !equal || more && !nextIsKnown {
 		return 0, false, fmt.Errorf("it cannot be compared with this replica's records after entry %d", entry)
@@ -31,8 +32,8 @@ func (r *Reader) LastCommon(other *Reader) (entry uint64, more bool, err error) 
 	return entry, more, nil
 }
 
-// first is the entry before the oldest one of the last stretch without a gap.
-func (s *shelf) first() uint64 {
+// first returns the index after which the catalog has all entries up to its end, without a gap.
+func (s *catalog) first() uint64 {
 	first := s.end()
 	for before := first + 1; before != first; {
 		before = first
@@ -45,14 +46,14 @@ func (s *shelf) first() uint64 {
 	return first
 }
 
-func (s *shelf) compareAt(other *shelf, entry uint64) (equal, known bool) {
+func (s *catalog) compareAt(other *catalog, entry uint64) (equal, known bool) {
 	own, hasOwn := s.positionAt(entry)
 	theirs, hasTheirs := other.positionAt(entry)
 	known = hasOwn && hasTheirs
 	return known && own == theirs, known
 }
 
-func (s *shelf) positionAt(entry uint64) (consensus.Position, bool) {
+func (s *catalog) positionAt(entry uint64) (consensus.Position, bool) {
 	for _, r := range s.runs {
 		if entry < r.after || entry > r.last {
 			continue
@@ -65,9 +66,10 @@ func (s *shelf) positionAt(entry uint64) (consensus.Position, bool) {
 	return consensus.Position{}, false
 }
 
-// GivenUp reports whether a step is of a history that was given up before the step's command. The
-// first place decides that, if it is a replica's directory. So a folder of the old history shows
-// even if the replica no longer has any entry to compare it with.
+// GivenUp reports whether a restore, a recovery or a takeover has discarded a step's command. It
+// compares the step's history with the histories recorded in the Reader's first directory, if that
+// belongs to a replica. So it recognizes an outdated folder even if the replica has no entry left
+// to compare it with.
 func (r *Reader) GivenUp(s *Step) bool {
-	return HistoryAt(r.shelf.histories, s.Market.Index()).After(s.History)
+	return HistoryAt(r.catalog.histories, s.Market.Index()).After(s.History)
 }

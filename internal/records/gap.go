@@ -7,15 +7,17 @@ import (
 	"time"
 )
 
-// Gap is a part of the history that the records lack.
+// A Gap is a range of log entries that the records lack.
 type Gap struct {
-	// First and Last are its entries; 0: not known.
+	// First and Last are the indexes of the first and the last missing entry. An unknown index is
+	// 0.
 	First uint64 `json:"first_entry,omitempty"`
 	Last  uint64 `json:"last_entry,omitempty"`
-	// From and To are the times around it; zero: not known.
+	// From and To are the market's times before and after the gap. An unknown time is zero.
 	From time.Time `json:"from,omitzero"`
 	To   time.Time `json:"to,omitzero"`
-	Why  string    `json:"why"` // and what to do
+	// Why tells the operator the cause of the gap, and what to do about it.
+	Why string `json:"why"`
 }
 
 // String describes the gap in a sentence.
@@ -40,7 +42,7 @@ func (g Gap) String() string {
 	return b.String() + ": " + g.Why
 }
 
-// Reasons for gaps.
+// These texts are the causes and the advice that appear in Gap.Why.
 const (
 	readTogether = "read another replica's directory with this one: exchange records --dir DIR --dir OTHER"
 	giveArchive  = "if they were moved, give the replica that directory (exchange records move -c FILE --to DIR)"
@@ -53,17 +55,18 @@ const (
 		"a backup, or another replica's directory"
 )
 
-// asGap describes a part that has a fault.
+// asGap returns the gap that a damaged or incomplete part causes.
 func (p *part) asGap() Gap {
 	return Gap{First: p.First, Last: max(p.First, p.reach()), Why: p.fault + "; a running replica fetches such a day " +
 		"from another one. Otherwise replace the day's folder from a backup, or " + readTogether}
 }
 
-// maxReasons bounds the reasons that one gap gives.
+// maxReasons limits the number of causes that Gap.Why lists.
 const maxReasons = 3
 
-// explain says why the entries of a gap are missing. failure is the error of reading them, or nil.
-func (s *shelf) explain(g Gap, failure error) Gap {
+// explain returns the gap with its field Why filled in. The parameter failure is the error from
+// reading the missing entries, or nil.
+func (s *catalog) explain(g Gap, failure error) Gap {
 	var reasons []string
 	add := func(first, last uint64, why string) {
 		if last >= g.First && (g.Last == 0 || first <= g.Last) && !slices.Contains(reasons, why) {
@@ -82,7 +85,7 @@ func (s *shelf) explain(g Gap, failure error) Gap {
 			add(p.Lacks.First, p.Lacks.Last, p.Lacks.Why)
 		}
 	}
-	for _, left := range slices.Backward(s.gone) {
+	for _, left := range slices.Backward(s.tombstones) {
 		isThere := func(p *part) bool { return p.day() == left.MovedTo && (p.unreadable != nil || left.describes(p)) }
 		if len(reasons) < maxReasons && left.Last >= g.First && !slices.ContainsFunc(s.parts, isThere) {
 			add(left.First, left.Last, left.String())

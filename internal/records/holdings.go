@@ -11,30 +11,35 @@ import (
 // HoldingsKey is the query parameter that asks Keeper.Answer for the Holdings, as JSON.
 const HoldingsKey = "holdings"
 
-// Holdings says which entries a replica can give, so that no member leaves with the only copy of a
-// day.
+// Holdings lists the entries in a replica's records. Replicas exchange these lists to fill gaps,
+// and to avoid removing the only copy of a day.
 type Holdings struct {
-	// Own are in its directory. Moved were moved elsewhere by an operator.
+	// Own lists the entries on the replica's own disk, and Moved the entries that an operator has
+	// moved to an archive.
 	Own   []Entries `json:"own"`
 	Moved []Entries `json:"moved"`
-	// Removed were too old, or did not fit. No other replica has to keep them.
+	// Removed lists the entries that were deleted for their age or for lack of space. No other
+	// replica has to keep them.
 	Removed []Entries `json:"removed,omitempty"`
-	// Gaps are damaged or missing at present, even if they are among the moved entries.
+	// Gaps lists the entries that are damaged or missing at present. They may also appear in Moved.
 	Gaps []Entries `json:"gaps,omitempty"`
 	// Short says that the replica may soon remove some of its own entries for lack of space.
 	Short bool `json:"short,omitempty"`
 }
 
-// Entries are those from First to Last. The entries of a journal have no end.
+// Entries is the range of log entries from First to Last, inclusive. For a journal, which keeps
+// growing, Last is math.MaxUint64.
 type Entries struct {
 	Session string `json:"session"`
 	First   uint64 `json:"first_entry"`
 	Last    uint64 `json:"last_entry"`
-	// Until is the time of the last one. It is zero for a journal, and from an earlier release.
+	// Until is the time of the last entry. It is zero for a journal, and in the answers of older
+	// releases.
 	Until time.Time `json:"until,omitzero"`
 }
 
-// coveredUpTo returns the entry up to which a list has all entries from first on.
+// coveredUpTo returns the highest index up to which the ranges contain every entry from first on.
+// It returns first-1 if no range contains first.
 func coveredUpTo(all []Entries, first uint64) uint64 {
 	covered := first - 1
 	for _, e := range slices.SortedFunc(slices.Values(all), byFirst) {
@@ -49,8 +54,8 @@ func covers(all []Entries, first, last uint64) bool { return coveredUpTo(all, fi
 
 func byFirst(a, b Entries) int { return cmp.Compare(a.First, b.First) }
 
-// readable returns the entries that the replica can send now. An earlier release sends no moved
-// days.
+// readable returns the entries that the replica can send now. It leaves out moved days that have
+// gaps, and the moved days of an older release, which cannot send them.
 func (h Holdings) readable() []Entries {
 	moved := slices.DeleteFunc(slices.Clone(h.Moved), func(e Entries) bool {
 		return e.Until.IsZero() || slices.ContainsFunc(h.Gaps, func(g Entries) bool { return g.First <= e.Last && e.First <= g.Last })
@@ -58,16 +63,17 @@ func (h Holdings) readable() []Entries {
 	return append(moved, h.Own...)
 }
 
-// Holdings looks at the disk. It reads the journal before the parts, as a Reader does.
+// Holdings lists the entries that this replica has. It reads the journal before the parts, so that
+// it does not miss entries that move from the journal to a part meanwhile.
 func (k *Keeper) Holdings() (h Holdings, err error) {
 	if view, unread := inspect(k.o.JournalDir); unread == nil {
 		if bases := basesOf(view); len(bases) > 0 {
 			h.Own = append(h.Own, Entries{Session: bases[0].session, First: bases[0].at.Index + 1, Last: math.MaxUint64})
 		}
 	}
-	s, err := beginSurvey(k.o.JournalDir)
+	s, err := beginInventory(k.o.JournalDir)
 	s.scope.markDamaged(s.parts)
-	for _, p := range s.sound() {
+	for _, p := range s.intact() {
 		if p.First <= p.Last {
 			h.Own = append(h.Own, Entries{p.name(), p.First, p.Last, p.Until})
 		}
@@ -78,10 +84,12 @@ func (k *Keeper) Holdings() (h Holdings, err error) {
 	for _, g := range k.gaps.shown {
 		h.Gaps = append(h.Gaps, Entries{First: g.First, Last: g.Last})
 	}
-	for _, g := range s.gone {
+	for _, g := range s.tombstones {
 		switch e := (Entries{g.Session, g.First, g.Last, g.Until}); {
 		case g.First > g.Last:
-		case g.MovedTo != "" && g.First >= k.gaps.first: // the operator has deleted the earlier ones
+		case g.MovedTo != "" && g.First >= k.gaps.first:
+			// A moved day before the beginning of the records counts as removed, because the
+			// operator has deleted it.
 			h.Moved = append(h.Moved, e)
 		default:
 			h.Removed = append(h.Removed, e)
@@ -90,7 +98,8 @@ func (k *Keeper) Holdings() (h Holdings, err error) {
 	return h, err
 }
 
-// OnlyHere returns the oldest entries of a replica that no other one has; false: there are none.
+// OnlyHere returns the oldest range of entries that is only on this replica's disk. It returns
+// false if every entry is also in an archive or at another replica.
 func (h Holdings) OnlyHere(others []Holdings) (only Entries, found bool) {
 	elsewhere := slices.Clone(h.Moved)
 	for _, other := range others {
@@ -105,7 +114,8 @@ func (h Holdings) OnlyHere(others []Holdings) (only Entries, found bool) {
 	return Entries{}, false
 }
 
-// Lacking describes the entries that none of the replicas has or has had, by the days around them.
+// Lacking returns a description of each range of entries that no replica has, has moved or has
+// removed. A description names the days before and after the range.
 func Lacking(replicas []Holdings) (gaps []string) {
 	var all []Entries
 	for _, h := range replicas {

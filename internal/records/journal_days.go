@@ -10,7 +10,8 @@ import (
 	"exchange/internal/state"
 )
 
-// Journal is an open journal, or a view of one.
+// Journal has the methods for reading a journal. Both *journal.Journal and *journal.View implement
+// it.
 type Journal interface {
 	First() consensus.Position
 	Last() consensus.Position
@@ -19,24 +20,27 @@ type Journal interface {
 	Read(after uint64) (*journal.Reader, error)
 }
 
-// stretch is what a journal or a part has of one day. The entries that change the day belong to
-// both days.
-type stretch struct {
+// A dayRange describes the consecutive entries of one trading day that a journal or a part
+// contains. The entries that change the day belong to both the old and the new day.
+type dayRange struct {
 	Session string    `json:"session"`
 	Began   time.Time `json:"began,omitzero"`
 	First   uint64    `json:"first_entry"`
 	Last    uint64    `json:"last_entry"`
-	Until   time.Time `json:"until,omitzero"` // time of the entry Last
-	// Begins says that the day begins at First, Ends that it ends at Last.
+	// Until is the time of the last entry in the range.
+	Until time.Time `json:"until,omitzero"`
+	// Begins is true if the day begins with the entry First. Ends is true if the day ends with the
+	// entry Last.
 	Begins  bool    `json:"begins,omitempty"`
 	Ends    bool    `json:"ends,omitempty"`
 	SetBack setBack `json:"set_back,omitzero"`
 }
 
-// setBack sums up how an operator has taken the market's time back. The zero value: none has.
+// A setBack summarizes the commands with which an operator has set the market's time back. It is
+// zero if there was no such command.
 type setBack struct {
-	// Entry is the last one that did, and To the earliest time that was set. From is the latest
-	// time that was left.
+	// Entry is the index of the last entry that set the time back. From is the latest time before
+	// any such entry, and To is the earliest time that was set.
 	Entry uint64    `json:"entry"`
 	From  time.Time `json:"from"`
 	To    time.Time `json:"to"`
@@ -52,26 +56,29 @@ func (s *setBack) add(other setBack) {
 	s.Entry = max(s.Entry, other.Entry)
 }
 
-// journalDay is a stretch of a journal, with the newest base before it.
+// A journalDay describes a journal's entries of one day, with the newest snapshot before them.
 type journalDay struct {
-	stretch
+	dayRange
 	base *base
 }
 
-// daysOf divides a journal into days, from the first of its bases up to the entry last. Two bases
-// of the same day have no change of day between them, so only few entries are read. After an error
-// the days are still returned: one that begins in the unread entries begins at its first base.
+// daysOf divides a journal into days, from the first given snapshot up to the index last. It skips
+// the entries between two snapshots of the same day, so it reads only a few entries. It returns the
+// days even after a read error. A day whose start could not be read then begins at its first
+// snapshot.
 func daysOf(j Journal, bases []*base, last uint64) (days []journalDay, err error) {
 	for i, b := range bases {
 		if b.at.Index > last {
 			break
 		}
-		if n := len(days); n > 1 && days[n-2].Session == b.session { // the day's orders are still ending
+		if n := len(days); n > 1 && days[n-2].Session == b.session {
+			// This snapshot was taken during the change of day, while the old day's orders were
+			// still expiring.
 			days = days[:n-1]
 			days[n-2].Ends = false
 		}
 		if i == 0 || days[len(days)-1].Session != b.session {
-			days = append(days, journalDay{stretch{Session: b.session, Began: b.began, First: b.at.Index + 1, Begins: b.at.Index == 0}, b})
+			days = append(days, journalDay{dayRange{Session: b.session, Began: b.began, First: b.at.Index + 1, Begins: b.at.Index == 0}, b})
 		}
 		day := &days[len(days)-1]
 		day.Last, day.Until = b.at.Index, b.time
@@ -92,8 +99,9 @@ func daysOf(j Journal, bases []*base, last uint64) (days []journalDay, err error
 	return days, err
 }
 
-// scanDays continues the days with the entries behind a base. It looks only at the commands that
-// name a session. Where exactly a day ends, among several such commands, only a replay can tell.
+// scanDays reads the entries from a snapshot up to the index last, and extends the list of days
+// with them. It finds a change of day by the NewDay commands, without executing them. If a change
+// takes several such commands, only a replay can tell which of them ends the day.
 func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalDay, error) {
 	if from.at.Index >= last {
 		return days, nil
@@ -134,9 +142,10 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 			}
 			if session := c.ClientID.Text(); session != day.Session {
 				day.Ends = true
-				next := stretch{Session: session, Began: day.Until, First: index, Last: index, Until: day.Until, Begins: true}
+				next := dayRange{Session: session, Began: day.Until, First: index, Last: index, Until: day.Until, Begins: true}
 				days = append(days, journalDay{next, from})
-			} else if len(days) > known { // the command comes again while many orders end
+			} else if len(days) > known {
+				// The leader repeats NewDay until all orders of the old day have expired.
 				before := &days[len(days)-2]
 				before.Last, before.Until, day.Began = index, day.Until, day.Until
 			}

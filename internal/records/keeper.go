@@ -16,74 +16,93 @@ import (
 
 // Policy says how long records are kept.
 type Policy struct {
-	Days     int   // a day is removed so many times 24 hours after its end
-	MaxBytes int64 // the oldest parts are removed beyond this
-	KeepFree int64 // and if the disk has fewer bytes free
+	// Days is the age at which a trading day is removed, in periods of 24 hours after its end.
+	Days int
+	// MaxBytes is the size of the records above which the oldest parts are removed.
+	MaxBytes int64
+	// KeepFree is the free disk space, in bytes, below which parts are removed too.
+	KeepFree int64
 }
 
-// KeeperOptions are those of a Keeper. Any goroutine calls the functions. Only Changed may be nil.
+// KeeperOptions configure a Keeper. The functions may be called from any goroutine, and only
+// Changed may be nil.
 type KeeperOptions struct {
 	JournalDir string
 	Venue
 	Policy
 
-	Now  func() time.Time
-	Free func() int64 // bytes on the journal's disk
-	// Warn gets each warning of Status when it is new, and again every day.
+	Now func() time.Time
+	// Free returns the free space on the journal's disk, in bytes.
+	Free func() int64
+	// Warn is called when a warning first appears in the Status, and then once a day while the
+	// warning lasts.
 	Warn func(warning string)
-	// Removed is told of a part that is removed, SetAside of entries that are no records any more.
-	Removed  func(Removal)
+	// Removed is called for each part that the Keeper removes.
+	Removed func(Removal)
+	// SetAside is called when entries that the cluster has given up are moved out of the records.
 	SetAside func(journal.Aside)
-	// Changed is called when a gap or the room for statements has come or gone. It must not wait.
+	// Changed is called when the gaps have changed, and when files for statements were removed or
+	// fit on the disk again. It must not block.
 	Changed func()
 }
 
-// Keeper files the entries of a replica's journal by day, repairs the days, and removes old ones.
-// It implements replica.Keeper. It reads the disk for each step, so an operator may move days at
-// any time.
+// A Keeper stores the entries of a replica's journal by day, repairs damaged days, and removes old
+// days. It implements replica.Keeper. Each operation lists the files again, so an operator may move
+// days at any time.
 type Keeper struct {
 	o        KeeperOptions
 	hasFunds atomic.Bool
-	// droppedStatements is the size of the files for statements that wait for room.
+	// droppedStatements is the total size of the files for statements that were removed for lack of
+	// space, and do not fit again yet.
 	droppedStatements atomic.Int64
-	// looking keeps an older survey from replacing a newer one.
-	looking sync.Mutex
+	// refreshing serializes the calls of refreshGaps, so that an older result cannot replace a
+	// newer one.
+	refreshing sync.Mutex
 
-	scrubbed map[string]scrubbed // by stamp; only Scrub uses it
-	// agreed says that the scope was compared with all other replicas. Only Fill uses these fields.
+	// scrubbed has the result of each file's last check, keyed by the file's fingerprint. Only
+	// Scrub uses it.
+	scrubbed map[string]scrubResult
+	// agreed is true once all other replicas have said where their records begin, and triedToAgree
+	// is when they were last asked. Only Fill uses these two fields.
 	agreed       bool
 	triedToAgree time.Time
 
-	mu      sync.Mutex // what follows
-	status  Status
-	failure error // of the last filing
-	said    map[string]time.Time
+	// mu guards the fields below.
+	mu     sync.Mutex
+	status Status
+	// failure is the error of the last attempt to store the journal's entries, or nil.
+	failure  error
+	warnedAt map[string]time.Time
 	// started is the time of the first Trim, and startBytes the size of the records then.
 	started    time.Time
 	startBytes int64
 	shortage   shortage
 	gaps       knownGaps
-	lost       []uint64 // the last entries of the gaps that no replica can fill
+	// lost has the last index of each gap that no replica can fill.
+	lost []uint64
 }
 
-// NewKeeper touches no file.
+// NewKeeper creates a Keeper. It does not read or write any file yet.
 func NewKeeper(o KeeperOptions) *Keeper {
-	return &Keeper{o: o, said: map[string]time.Time{}, scrubbed: map[string]scrubbed{},
+	return &Keeper{o: o, warnedAt: map[string]time.Time{}, scrubbed: map[string]scrubResult{},
 		status: Status{KeepDays: o.Days, RoomBytes: o.MaxBytes}}
 }
 
 func (k *Keeper) dir() string { return filepath.Join(k.o.JournalDir, Dir) }
 
 const (
-	// partsPerRoom is into how many parts a day is divided that takes all the room.
+	// partsPerRoom sets the size of parts. A new part begins when the current part takes
+	// 1/partsPerRoom of the space for records.
 	partsPerRoom = 8
-	// journalNeeds is how many bytes of the disk no copy takes: two segments and some more.
+	// journalNeeds is the free space, in bytes, that the records leave for the journal. It is a
+	// little more than two segments.
 	journalNeeds = 160 << 20
 )
 
-// filing returns one for a journal; nil: entries are only set aside.
-func (k *Keeper) filing(j Journal) *filing {
-	return &filing{
+// partWriter returns a writer that stores the entries of j in the records. The journal may be nil
+// if the caller only changes existing or fetched parts.
+func (k *Keeper) partWriter(j Journal) *partWriter {
+	return &partWriter{
 		Venue: k.o.Venue, ctx: context.Background(), journalDir: k.o.JournalDir, journal: j, linkFrom: k.o.JournalDir,
 		partBytes: uint64(max(k.Status().RoomBytes/partsPerRoom, 1)), reserve: k.reserve, setAside: k.o.SetAside,
 	}
@@ -98,21 +117,23 @@ func (k *Keeper) reserve(bytes int64) error {
 
 func (k *Keeper) locked(do func() error) error { return withLock(k.o.JournalDir, do) }
 
-// Keep files the entries up to the journal's newest snapshot. The journal must keep those behind
-// needed. After a failure it must keep everything, as long as its disk has room.
+// Keep stores the journal's entries up to its newest snapshot in the records. If prune is true, the
+// journal may drop its entries up to the index needed. After a failure, Keep forbids pruning for as
+// long as the disk has room.
 func (k *Keeper) Keep(j *journal.Journal) (needed uint64, prune bool) {
 	var p *part
-	f := k.filing(j)
+	f := k.partWriter(j)
 	err := k.locked(func() (err error) {
 		if bases := basesOf(j); len(bases) > 0 && !planted.Bug("the journal is pruned without keeping its entries") {
-			p, err = f.file(bases[len(bases)-1].at.Index, false)
+			p, err = f.storeUpTo(bases[len(bases)-1].at.Index, false)
 		}
 		return err
 	})
 	if f.leftGap {
-		_, _ = k.look() // Scrub looks again, and reports an error
+		// The error can be ignored, because Scrub soon repeats this call and reports it.
+		_, _ = k.refreshGaps()
 	}
-	k.filed(err)
+	k.noteStoreResult(err)
 	if err != nil {
 		return math.MaxUint64, k.o.Free() < k.o.journalReserve()
 	}
@@ -122,42 +143,43 @@ func (k *Keeper) Keep(j *journal.Journal) (needed uint64, prune bool) {
 	return p.End.Index, true
 }
 
-// Cut sets the records behind an entry aside, because the cluster continues without them.
+// Cut sets aside all entries after the index last, because the cluster continues without them.
 func (k *Keeper) Cut(last uint64) error {
 	return k.locked(func() error {
-		return k.filing(nil).cut(last, whyGivenUp(last))
+		return k.partWriter(nil).cut(last, whyGivenUp(last))
 	})
 }
 
-// Leave files all entries up to last, because the journal is about to begin anew. If they cannot be
-// filed, the replica goes on: it has set its journal aside, and the gap is reported.
+// Leave stores all entries up to the index last in the records, because the replica is about to
+// replace its journal. A failure to store them does not stop the replica, and appears only in the
+// Status.
 func (k *Keeper) Leave(j *journal.Journal, last uint64) error {
 	if err := k.Cut(last); err != nil {
 		return err
 	}
-	k.filed(k.locked(func() error {
-		_, err := k.filing(j).file(last, true)
+	k.noteStoreResult(k.locked(func() error {
+		_, err := k.partWriter(j).storeUpTo(last, true)
 		return err
 	}))
 	return nil
 }
 
-// filed notes how a filing ended, and brings the status up to date.
-func (k *Keeper) filed(err error) {
+// noteStoreResult remembers whether the journal's entries could be stored, and updates the Status.
+func (k *Keeper) noteStoreResult(err error) {
 	k.mu.Lock()
 	k.failure = err
 	k.mu.Unlock()
 	k.Trim()
 }
 
-// Status is as of the last Trim. It does not wait for the disk.
+// Status returns the state of the records as of the last Trim. It does not wait for the disk.
 func (k *Keeper) Status() Status {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.status
 }
 
-// Size writes a number of bytes for people.
+// Size formats a number of bytes for messages, such as "1.5 MiB".
 func Size(bytes int64) string {
 	size, unit := float64(bytes)/1024, 0
 	for ; size >= 1024 && unit < 3; unit++ {
@@ -166,5 +188,6 @@ func Size(bytes int64) string {
 	return fmt.Sprintf("%.1f %ciB", size, "KMGT"[unit])
 }
 
-// name is the day of a part in messages.
+// name returns the name of the part's day for messages. That is the feed session if it is known,
+// and otherwise the name of the day's folder.
 func (p *part) name() string { return cmp.Or(p.Session, filepath.Base(p.day())) }

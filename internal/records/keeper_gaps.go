@@ -5,23 +5,25 @@ import (
 	"slices"
 )
 
-// knownGaps is what a Keeper remembers of its last survey.
+// knownGaps caches the result of the last search for gaps, so that a Keeper can answer questions
+// without reading the disk.
 type knownGaps struct {
 	first   uint64
-	all     []lack
+	all     []gapDetails
 	shown   []Gap
 	summary string
 }
 
-// look takes a survey, lists the days that it finds in the archives, and shows the gaps. The survey
-// is nil if there are no records yet, or if they cannot be listed.
-func (k *Keeper) look() (*survey, error) {
-	k.looking.Lock()
-	defer k.looking.Unlock()
+// refreshGaps takes a new inventory of the records, adopts the days that it finds in the archives,
+// and updates the gaps in the Status. It returns a nil inventory if there are no records yet, or if
+// they cannot be listed.
+func (k *Keeper) refreshGaps() (*inventory, error) {
+	k.refreshing.Lock()
+	defer k.refreshing.Unlock()
 	if !hasBegun(k.o.JournalDir) {
 		return nil, nil
 	}
-	s, err := takeSurvey(k.o.JournalDir)
+	s, err := takeInventory(k.o.JournalDir)
 	if err != nil {
 		return nil, err
 	}
@@ -41,10 +43,11 @@ func (k *Keeper) look() (*survey, error) {
 	return s, err
 }
 
-// takeSurvey reads the replica's own disk under the lock, so that it sees no filing half done.
-func takeSurvey(journalDir string) (s *survey, err error) {
+// takeInventory lists a replica's parts, and finds the gaps between them. It holds the lock while
+// it reads the replica's own disk, so that it sees no half-finished change.
+func takeInventory(journalDir string) (s *inventory, err error) {
 	err = withLock(journalDir, func() error {
-		s, err = beginSurvey(journalDir)
+		s, err = beginInventory(journalDir)
 		return err
 	})
 	if err == nil {
@@ -53,13 +56,15 @@ func takeSurvey(journalDir string) (s *survey, err error) {
 	return s, err
 }
 
-// store adds to a scope what the survey knows only from the list of parts that have left.
-func (s *survey) store(to *scope) {
+// store copies the first expected entry and the archives' directories into the scope, so that they
+// survive a loss of the tombstones.
+func (s *inventory) store(to *scope) {
 	if to.First != s.scope.First {
-		return // another goroutine or process has changed the scope since
+		// Another goroutine or process has changed the scope since the inventory was taken.
+		return
 	}
 	to.First = s.first
-	for _, dir := range archivesOf(s.gone) {
+	for _, dir := range archivesOf(s.tombstones) {
 		to.addArchive(dir)
 	}
 }
@@ -74,9 +79,10 @@ func (k *Keeper) changed() {
 	}
 }
 
-// Awaits reports whether the replica should have some entries that a reader has not found. It does
-// not if they were removed on purpose, or if no replica has them. known is false if the last survey
-// has not seen them missing. Awaits does not wait for the disk.
+// Awaits tells a reader that has not found the entries from first to last whether they can be
+// expected to come back. They cannot if they were removed on purpose, or if no replica has them.
+// The result known is false if the Keeper has not noticed yet that they are missing. Awaits does
+// not wait for the disk.
 func (k *Keeper) Awaits(first, last uint64) (awaits, known bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -84,7 +90,7 @@ func (k *Keeper) Awaits(first, last uint64) (awaits, known bool) {
 	for _, g := range k.gaps.all {
 		if g.First <= last && first <= g.Last {
 			known = true
-			awaits = awaits || !g.left.retired() && !slices.Contains(k.lost, g.Last)
+			awaits = awaits || !g.tombstone.retired() && !slices.Contains(k.lost, g.Last)
 		}
 	}
 	return awaits, known

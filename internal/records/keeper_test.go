@@ -101,7 +101,7 @@ func TestFilingIsRepeatedAfterACrash(t *testing.T) {
 	v := newVenue(t, 1, smallSegments)
 	r := v.replicas[0]
 	v.days(1, 100)
-	notes, _ := filepath.Glob(filepath.Join(r.folder(1), "*", noteName))
+	notes, _ := filepath.Glob(filepath.Join(r.folder(1), "*", manifestName))
 	old, err := os.ReadFile(notes[0])
 	must(t, err)
 	v.trade(300)

@@ -14,16 +14,17 @@ import (
 	"exchange/internal/disk"
 )
 
-// Folder is the parts in a day's folder that get no more entries.
+// Folder describes the finished parts of one day, which can be moved to an archive.
 type Folder struct {
-	Session string    `json:"session"`
-	Dir     string    `json:"folder"`
-	Until   time.Time `json:"until"` // time of its last entry
-	Bytes   int64     `json:"bytes"`
+	Session string `json:"session"`
+	Dir     string `json:"folder"`
+	// Until is the time of the last entry in those parts.
+	Until time.Time `json:"until"`
+	Bytes int64     `json:"bytes"`
 }
 
-// Closed lists the days in a journal's directory that can be moved, the oldest first. Of the
-// day that goes on, these are the parts before its newest one.
+// Closed lists the days in a journal's directory that can be moved, the oldest first. If the
+// current day has several parts, it is listed without its newest part.
 func Closed(journalDir string) (all []Folder, err error) {
 	if !isReplica(journalDir) {
 		return nil, fmt.Errorf("%s is not the journal's directory of a replica; name that, and move other folders by hand", journalDir)
@@ -43,12 +44,14 @@ func Closed(journalDir string) (all []Folder, err error) {
 	return all, err
 }
 
-// Move moves a closed day into another directory, and returns its new folder. The replica may run.
+// Move moves a closed day into another directory, and returns its new folder. The replica may be
+// running.
 //
-//  1. The day is copied under a name that readers pass over; on the same disk, as hard links.
-//  2. The copy is read and checked. Then it gets its name.
-//  3. The replica's records note where the day is, so that readers find it.
-//  4. The day is removed from them.
+//  1. The day is copied under a temporary name that readers skip. On the same disk, the copy
+//     consists of hard links.
+//  2. The copy is verified, and gets its final name.
+//  3. A tombstone records where the day is now, so that readers find it.
+//  4. The original is removed.
 //
 // After an interruption, the same call completes the move.
 func Move(ctx context.Context, day Folder, into string, progress func(done, total int64)) (folder string, err error) {
@@ -76,17 +79,18 @@ func Move(ctx context.Context, day Folder, into string, progress func(done, tota
 		copies[p.dir], err = p.copyChecked(folder, m)
 		giveToOwnerOf(records, created...)
 		if err != nil {
-			_ = syscall.Rmdir(folder) // if it is empty
+			// Rmdir removes the new folder only if it is still empty.
+			_ = syscall.Rmdir(folder)
 			return "", fmt.Errorf("day %s stays where it is: %w", day.Session, err)
 		}
 	}
 	if err := m.add(int(max(m.total-m.done, 0))); err != nil {
 		return "", err
 	}
-	return folder, leave(records, parts, copies)
+	return folder, removeOriginals(records, parts, copies)
 }
 
-// outside returns the absolute name of a directory, unless the journal's directory contains it.
+// outside returns the absolute path of dir. It fails if dir is inside the journal's directory.
 func outside(dir, journalDir string) (string, error) {
 	abs, err := filepath.Abs(dir)
 	own, ownErr := filepath.Abs(journalDir)
@@ -101,14 +105,16 @@ func errOtherEntries(dir string) error {
 		"and take a new one after a restore or a recovery", dir)
 }
 
-// copyChecked is steps 1 and 2 for one part. It returns the part in the folder that has the
-// entries. That part may be there already, from an interrupted move or from an earlier disk.
+// copyChecked copies a part into a day's folder in an archive, verifies the copy, and returns it.
+// If the folder already has an intact part with the same entries, for example from an interrupted
+// move, copyChecked returns that part instead.
 func (p *part) copyChecked(folder string, m *meter) (*part, error) {
 	if p.unreadable != nil {
 		return nil, p.unreadable
 	}
 	dir := filepath.Join(folder, filepath.Base(p.dir))
-	present, _ := findParts(folder) // the copy fails too if the folder cannot be read
+	// The error can be ignored, because copying into an unreadable folder fails below.
+	present, _ := findParts(folder)
 	for _, there := range present {
 		if there.dir == dir && there.contradicts(p) {
 			return nil, errOtherEntries(dir)
@@ -132,16 +138,16 @@ func (p *part) copyChecked(folder string, m *meter) (*part, error) {
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir+newSuffix))
 	}
-	for _, name := range append(copied.dataFiles(), noteName, ".") {
+	for _, name := range append(copied.dataFiles(), manifestName, ".") {
 		giveToOwnerOf(p.dir, filepath.Join(copied.dir, name))
 	}
 	return copied, copied.takePlace(dir)
 }
 
-// sync makes a part outlast a power cut. A part that was copied by hand, or by a move that was
-// killed, may be only in the system's cache, and a check of its contents cannot see that.
+// sync flushes all files of a part to disk. A part that was copied by hand, or by a move that was
+// killed, may be only in the page cache, and verifying its contents does not reveal that.
 func (p *part) sync() error {
-	for _, name := range append(p.dataFiles(), noteName) {
+	for _, name := range append(p.dataFiles(), manifestName) {
 		if err := disk.SyncFile(filepath.Join(p.dir, name)); err != nil {
 			return err
 		}
@@ -149,9 +155,10 @@ func (p *part) sync() error {
 	return disk.SyncPath(p.dir)
 }
 
-// leave is steps 3 and 4. A part that has changed meanwhile stays. The copies are by the folders of
-// their originals.
-func leave(records string, copied []*part, copies map[string]*part) error {
+// removeOriginals writes tombstones for the copied parts, and removes those parts from the
+// replica's disk. It keeps a part that has changed since it was copied. The map copies is keyed by
+// the folders of the originals.
+func removeOriginals(records string, copied []*part, copies map[string]*part) error {
 	unlock, err := lock(records)
 	if err != nil {
 		return err
@@ -161,7 +168,7 @@ func leave(records string, copied []*part, copies map[string]*part) error {
 	if err != nil {
 		return err
 	}
-	var left []gone
+	var left []tombstone
 	var changed error
 	open := newest(parts)
 	parts = slices.DeleteFunc(parts, func(p *part) bool {
@@ -174,7 +181,7 @@ func leave(records string, copied []*part, copies map[string]*part) error {
 		}
 		return i < 0
 	})
-	if err := noteGone(records, left...); err != nil {
+	if err := addTombstones(records, left...); err != nil {
 		return err
 	}
 	for _, p := range parts {

@@ -9,20 +9,22 @@ import (
 	"syscall"
 )
 
-// A day that was moved may have entries that the cluster gives up later. Its disk may be away or
-// read-only then, so those entries leave it in two steps:
+// A restore or a recovery may give up entries of a day that was already moved to an archive. The
+// archive's disk may then be unmounted or read-only, so the entries are taken out in two steps:
 //
-//  1. The list of moved days notes the last entry that stays. Readers of the replica's directory
-//     obey that at once.
-//  2. The entries are set aside, and the moved day ends at that entry. This step is repeated until
-//     it succeeds. From then on the day is right for a reader that has only its folder.
+//  1. The day's tombstone records the last entry that stays valid. Readers of the replica's
+//     directory ignore the later entries at once.
+//  2. The later entries are set aside, and the moved part is shortened. This step is repeated until
+//     it succeeds. From then on, the day is also correct for a reader that has only the archive.
 
-// givenUpSuffix ends the name of a moved part that is given up as a whole. Readers pass over it.
+// givenUpSuffix is appended to the name of a moved part if all its entries are given up. Readers
+// skip such a folder.
 const givenUpSuffix = ".given-up"
 
-// giveUpMoved is step 1, and the first try of step 2.
-func (f *filing) giveUpMoved(last uint64) error {
-	all, changed := readGone(f.dir()), false
+// giveUpMoved marks the entries after the index last as given up in the tombstones. It then makes a
+// first attempt to shorten the moved parts.
+func (f *partWriter) giveUpMoved(last uint64) error {
+	all, changed := readTombstones(f.dir()), false
 	for i := range all {
 		if all[i].Last > last {
 			all[i].giveUpAfter(last)
@@ -32,26 +34,26 @@ func (f *filing) giveUpMoved(last uint64) error {
 	if !changed {
 		return nil
 	}
-	err := writeGone(f.dir(), all)
+	err := writeTombstones(f.dir(), all)
 	if err != nil {
 		return err
 	}
 	return f.cutMoved()
 }
 
-func (g *gone) giveUpAfter(last uint64) {
+func (g *tombstone) giveUpAfter(last uint64) {
 	g.Last, g.Ends, g.GivenUp, g.Cut = last, false, true, false
 }
 
-// NoteRestore is step 1 for a journal that was restored up to the entry last. Its list lacks the
-// days that were moved after the backup, so they are looked for in the directory of moved days.
-// found is false if that directory has no day now.
+// NoteRestore marks the entries after the index last as given up in the archive movedTo, after a
+// journal was restored up to that index. A backup has no tombstones for days that were moved later,
+// so NoteRestore searches the archive for them. It returns false if the archive has no days.
 func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error) {
 	parts, err := findParts(movedTo)
 	if err != nil {
 		return false, err
 	}
-	var later []gone
+	var later []tombstone
 	for _, p := range parts {
 		if p.unreadable == nil && p.Last > last {
 			g := p.asMoved()
@@ -68,12 +70,13 @@ func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error
 		return true, err
 	}
 	defer unlock()
-	return true, noteGone(dir, later...)
+	return true, addTombstones(dir, later...)
 }
 
-// cutMoved is step 2. A day that cannot be cut stays on the list, and is no error.
-func (f *filing) cutMoved() error {
-	all, changed := readGone(f.dir()), false
+// cutMoved shortens the moved parts that still contain given-up entries. A part that cannot be
+// changed now causes no error, and the next call tries again.
+func (f *partWriter) cutMoved() error {
+	all, changed := readTombstones(f.dir()), false
 	for i, g := range all {
 		if g.uncut() && f.cutMovedPart(g) {
 			all[i].Cut = true
@@ -83,37 +86,39 @@ func (f *filing) cutMoved() error {
 	if !changed {
 		return nil
 	}
-	return writeGone(f.dir(), all)
+	return writeTombstones(f.dir(), all)
 }
 
-// cutMovedPart reports whether the part is there, and now ends where the list says. The folder may
-// also have parts of the new history, which stay as they are.
-func (f *filing) cutMovedPart(g gone) bool {
+// cutMovedPart shortens a moved part to the last entry in its tombstone, and reports whether that
+// succeeded. It does not change other parts in the same folder.
+func (f *partWriter) cutMovedPart(g tombstone) bool {
 	parts, _ := findParts(g.MovedTo)
 	i := slices.IndexFunc(parts, g.describes)
 	if i < 0 {
 		renamed, _ := filepath.Glob(filepath.Join(g.MovedTo, "*"+givenUpSuffix))
-		return len(renamed) > 0 // an earlier try was not noted
+		// An earlier attempt may have renamed the part without updating the tombstone.
+		return len(renamed) > 0
 	}
 	if syscall.Access(parts[i].dir, writable) != nil {
-		return false // each try would set another copy aside
+		// With a read-only part, every attempt would set another copy aside, and then fail.
+		return false
 	}
 	return f.cutPart(parts[i], g.Last, whyGivenUp(g.Last), f.giveUpWhole) == nil
 }
 
-// writable is W_OK of access(2).
+// writable is the mode W_OK of access(2), which tests for write permission.
 const writable = 2
 
-func (f *filing) giveUpWhole(p *part, why string) error {
+func (f *partWriter) giveUpWhole(p *part, why string) error {
 	return errors.Join(f.linkAside(p, p.Base.Index, why), rename(p.dir, p.dir+givenUpSuffix))
 }
 
-// CutMoved tries step 2 for a replica, which may run. It returns the folders of the moved days that
-// may still have given-up entries. Only the replica's own user changes anything, because the
-// replica must be able to read the new files.
+// CutMoved tries to take the given-up entries out of a replica's moved days, and returns the
+// folders that may still have such entries. The replica may be running. CutMoved changes files only
+// if it runs as the replica's user, because the replica must be able to read the new files.
 func CutMoved(journalDir string) (uncut []string, err error) {
-	f := &filing{journalDir: journalDir}
-	if slices.ContainsFunc(readGone(f.dir()), gone.uncut) && isOwn(f.dir()) {
+	f := &partWriter{journalDir: journalDir}
+	if slices.ContainsFunc(readTombstones(f.dir()), tombstone.uncut) && isOwn(f.dir()) {
 		unlock, err := lock(f.dir())
 		if err != nil {
 			return nil, err
@@ -124,7 +129,7 @@ func CutMoved(journalDir string) (uncut []string, err error) {
 			return nil, fmt.Errorf("set aside the given-up entries of moved days: %w", err)
 		}
 	}
-	for _, g := range readGone(f.dir()) {
+	for _, g := range readTombstones(f.dir()) {
 		if g.uncut() {
 			uncut = append(uncut, g.MovedTo)
 		}

@@ -12,19 +12,21 @@ import (
 )
 
 const (
-	// holdingsTimeout is how long another replica may take to say what it has.
+	// holdingsTimeout is how long another replica may take to send its Holdings.
 	holdingsTimeout = 5 * time.Second
-	// maxHoldings bounds its answer, bytes.
+	// maxHoldings is the largest accepted size of another replica's Holdings, in bytes of JSON.
 	maxHoldings = 16 << 20
 )
 
-// others is what the other replicas have. silent counts those that have not answered.
+// The type others has the Holdings that the other replicas have sent. Its field silent counts the
+// replicas that have not answered.
 type others struct {
 	answers []Holdings
 	silent  int
 }
 
-// askOthers also notes, for a disk that is short, which entries are safe elsewhere.
+// askOthers asks all other replicas for their Holdings. If this replica's disk is short of space,
+// askOthers also remembers which entries are safe elsewhere, so that Trim can remove those first.
 func (k *Keeper) askOthers(ctx context.Context, peers iter.Seq[Peer]) (o others) {
 	now := k.o.Now()
 	k.mu.Lock()
@@ -73,10 +75,11 @@ func (o others) anyRemoved(entry uint64) bool {
 	return slices.ContainsFunc(o.answers, func(h Holdings) bool { return covers(h.Removed, entry, entry) })
 }
 
-// archivedFrom returns the entry from which on a replica should have days of any age. If it has an
-// archive, those are the days that any other replica has moved. Otherwise they are the days that
-// all others have moved, because a venue may have its archive at only one replica.
-func (o others) archivedFrom(s *survey) uint64 {
+// archivedFrom returns the first entry that this replica should have regardless of its age, because
+// other replicas keep it in their archives. A replica with an archive should have the days that any
+// other replica has moved. A replica without one needs only the days that all others have moved,
+// because a venue may keep an archive at just one replica.
+func (o others) archivedFrom(s *inventory) uint64 {
 	var firsts []uint64
 	for _, h := range o.answers {
 		h.Own = nil

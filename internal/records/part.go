@@ -20,39 +20,44 @@ import (
 	"exchange/consensus/journal"
 )
 
-// Dir is the directory of the records, inside that of the journal.
+// Dir is the name of the folder for the records, inside the journal's directory.
 const Dir = "records"
 
 const (
-	noteName   = "note"
-	marketName = "market"
-	noteFormat = 1
+	manifestName   = "note"
+	marketName     = "market"
+	metadataFormat = 1
 
 	newSuffix = ".new"
 	oldSuffix = ".old"
 
-	// partDigits is the length of a part's name, which is the entry of its base.
+	// partDigits is the length of a part's folder name, which is the zero-padded log index of its
+	// base snapshot.
 	partDigits = 20
-	// placeDepth is how far below a place parts are looked for: journal, records, day, part.
+	// placeDepth is how many levels of folders are searched for parts. In a journal's directory, a
+	// part has the path records/DAY/PART.
 	placeDepth = 3
 )
 
-// note describes a part. It is written after the files that it describes, and entries behind End do
-// not count. Its file is a JSON object, and then a line with the CRC-32 of that object.
-type note struct {
+// A manifest describes a part. It is written after the files that it describes, and readers ignore
+// any entries after End. Its file has a JSON object, and then a line with the CRC-32 of that
+// object.
+type manifest struct {
 	Format  int    `json:"format"`
 	Cluster string `json:"cluster,omitempty"`
-	stretch
+	dayRange
 
-	Base     consensus.Position `json:"base"`
-	BaseTime time.Time          `json:"base_time,omitzero"` // of the last command in the base
+	Base consensus.Position `json:"base"`
+	// BaseTime is the time of the last command that the base snapshot includes.
+	BaseTime time.Time          `json:"base_time,omitzero"`
 	End      consensus.Position `json:"end"`
-	// MarketCRC is the CRC-32 of the base's file.
+	// MarketCRC is the CRC-32 of the file with the base snapshot.
 	MarketCRC uint32 `json:"market_crc"`
-	// Limits are the largest that the replica's market had while the part was written.
+	// Limits has the largest table sizes that the replica's market had while the part was written.
 	Limits    book.Limits `json:"limits"`
 	Histories []History   `json:"histories,omitempty"`
-	// Lacks explains the gap before Base, if this replica never had those entries.
+	// Lacks describes the gap just before this part if the replica never received those entries,
+	// and is nil otherwise.
 	Lacks *Gap `json:"lacks,omitempty"`
 	// Warned is when the operator was first told that the part will be removed for its age.
 	Warned time.Time `json:"warned,omitzero"`
@@ -60,12 +65,13 @@ type note struct {
 
 // History is a point at which the cluster continued from a backup, or from a chosen replica.
 type History struct {
-	Command uint64    `json:"command"` // index of the command that marks it
+	// Command is the index of the command that begins the new history.
+	Command uint64    `json:"command"`
 	Began   time.Time `json:"began"`
 }
 
-// HistoryAt returns when the history of a command began; zero: it is the first one. all is in the
-// order of the commands.
+// HistoryAt returns the time of the last restore, recovery or takeover at or before a command, or
+// the zero time if there was none. The list must be sorted by command index.
 func HistoryAt(all []History, command uint64) (began time.Time) {
 	for _, h := range all {
 		if h.Command <= command {
@@ -75,21 +81,26 @@ func HistoryAt(all []History, command uint64) (began time.Time) {
 	return began
 }
 
-// part is a part on disk.
+// A part is a folder with a snapshot of the market and the consecutive log entries after it. Most
+// days consist of one part.
 type part struct {
-	note
-	dir   string
-	files []segmentFile // in order, up to End
+	manifest
+	dir string
+	// files lists the segment files with the entries up to End, in log order.
+	files []segmentFile
 	bytes int64
-	// unreadable says why the note cannot be read. Its fields are guesses or zero then.
+	// unreadable is the error from reading the manifest, or nil. After an error, the manifest's
+	// fields are zero, or are guessed from the files.
 	unreadable error
 	// fault says which file is damaged or missing. It is empty if no fault is known.
 	fault string
-	infos map[string]fs.FileInfo // of its files, by name
-	moved bool                   // it is in an archive
+	// infos has the size and the modification time of each file, keyed by its name.
+	infos map[string]fs.FileInfo
+	// moved is true if the part is in an archive.
+	moved bool
 }
 
-// segmentFile has the entries behind after, up to last.
+// A segmentFile is a file of a part, which has the entries from after+1 to last.
 type segmentFile struct {
 	name        string
 	after, last uint64
@@ -111,7 +122,7 @@ func parseSegmentName(name string) (f segmentFile, ok bool) {
 }
 
 // findParts returns the parts in a directory and below it, the oldest first. In a replica's
-// directory only the last one still gets entries.
+// directory, only the newest part still grows.
 func findParts(dir string) ([]*part, error) {
 	all, err := appendParts(nil, dir, placeDepth)
 	sortParts(all)
@@ -128,7 +139,8 @@ func appendParts(all []*part, dir string, depth int) ([]*part, error) {
 	if _, is := baseOfName(filepath.Base(dir)); is {
 		p, err := readPart(dir)
 		if err != nil {
-			return all, ignoreMissing(err) // it was removed meanwhile
+			// The part may have been removed since its parent folder was listed.
+			return all, ignoreMissing(err)
 		}
 		return append(all, p), nil
 	}
@@ -158,23 +170,25 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// readPart reads the note first: a running replica adds files before it names them there.
+// readPart reads a part's manifest, and then lists its files. A running replica adds files before
+// it updates the manifest, so in this order no file wrongly appears to be missing.
 func readPart(dir string) (*part, error) {
 	p := &part{dir: dir, infos: map[string]fs.FileInfo{}}
-	unreadable := readChecked(filepath.Join(dir, noteName), &p.note, &p.Format)
+	unreadable := readChecked(filepath.Join(dir, manifestName), &p.manifest, &p.Format)
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
 	if unreadable != nil {
-		p.note, p.unreadable = note{}, unreadable
+		p.manifest, p.unreadable = manifest{}, unreadable
 		p.Base.Index, _ = baseOfName(filepath.Base(dir))
 		p.End, p.First, p.Last = p.Base, p.Base.Index+1, p.Base.Index+1
 	}
 	for _, e := range entries {
 		info, err := e.Info()
 		if err != nil {
-			continue // an unfinished file has got its name
+			// A temporary file has been renamed since the folder was listed.
+			continue
 		}
 		p.infos[e.Name()] = info
 		p.bytes += info.Size()
@@ -192,7 +206,8 @@ func readPart(dir string) (*part, error) {
 	return p, nil
 }
 
-// reach is the last entry that the part has in its files, or had.
+// reach returns the index of the last entry that was stored in the part. If the manifest is
+// unreadable, reach takes the index from the names of the segment files.
 func (p *part) reach() uint64 {
 	last := p.End.Index
 	if p.unreadable == nil {
@@ -206,7 +221,8 @@ func (p *part) reach() uint64 {
 	return last
 }
 
-// isOfDay reports whether the part has the day of another one. Its own note may be unreadable.
+// isOfDay reports whether two parts belong to the same day. If p's manifest is unreadable, the name
+// of its day's folder decides.
 func (p *part) isOfDay(other *part) bool {
 	if p.unreadable == nil {
 		return p.Session == other.Session
@@ -214,7 +230,8 @@ func (p *part) isOfDay(other *part) bool {
 	return strings.HasSuffix(p.day(), "-"+strings.Map(letterOrDigit, other.Session))
 }
 
-// boundFiles lets each file count up to where the next one starts, and the last one up to End.
+// boundFiles sorts the part's list of segment files, and shortens their ranges so that they neither
+// overlap nor extend beyond End.
 func (p *part) boundFiles() {
 	p.files = slices.DeleteFunc(p.files, func(f segmentFile) bool { return f.after >= p.End.Index })
 	slices.SortFunc(p.files, func(a, b segmentFile) int { return cmp.Compare(a.after, b.after) })
@@ -223,7 +240,7 @@ func (p *part) boundFiles() {
 	}
 }
 
-// newest returns the last part that can be read, or nil.
+// newest returns the last part whose manifest can be read, or nil.
 func newest(parts []*part) *part {
 	for _, p := range slices.Backward(parts) {
 		if p.unreadable == nil {
@@ -242,17 +259,18 @@ func bytesOf(parts []*part) (sum int64) {
 
 func (p *part) day() string { return filepath.Dir(p.dir) }
 
-func (p *part) writeNote() error {
-	p.Format = noteFormat
-	return writeChecked(filepath.Join(p.dir, noteName), &p.note)
+func (p *part) writeManifest() error {
+	p.Format = metadataFormat
+	return writeChecked(filepath.Join(p.dir, manifestName), &p.manifest)
 }
 
-// read returns a reader of one of the part's files, behind an entry.
+// read opens one of the part's segment files for reading from the entry after+1.
 func (p *part) read(f segmentFile, after uint64) (*journal.Reader, error) {
 	return journal.ReadSegment(filepath.Join(p.dir, f.name), journal.Options{Disk: journal.ReadOnlyDisk()}, after, f.last)
 }
 
-// positionAt returns the position behind one of the part's entries, or that of its base.
+// positionAt returns the log position after the entry with the given index. The index must be that
+// of the part's base snapshot, or of one of its entries.
 func (p *part) positionAt(index uint64) (consensus.Position, error) {
 	if index == p.Base.Index {
 		return p.Base, nil
@@ -268,7 +286,7 @@ func (p *part) positionAt(index uint64) (consensus.Position, error) {
 	return consensus.Position{}, fmt.Errorf("%s has no entry %d", p.dir, index)
 }
 
-// positionOf returns where a new reader begins, and closes it.
+// positionOf returns the position of a newly opened journal reader, and closes the reader.
 func positionOf(r *journal.Reader, err error) (consensus.Position, error) {
 	if err != nil {
 		return consensus.Position{}, err
@@ -276,7 +294,8 @@ func positionOf(r *journal.Reader, err error) (consensus.Position, error) {
 	return r.Position(), r.Close()
 }
 
-// endAt changes the note in memory, so that the part has no entry behind an index.
+// endAt shortens the part so that it has no entry after the given index. It changes the manifest
+// only in memory.
 func (p *part) endAt(index uint64) (err error) {
 	if p.End.Index > index {
 		p.End, err = p.positionAt(index)
@@ -303,7 +322,8 @@ func writeChecked(name string, object any) error {
 	return journal.WriteFile(journal.SystemDisk(), name, append(text, checksumLine(text)...))
 }
 
-// readChecked reads what writeChecked wrote. format points into the object.
+// readChecked decodes a file from writeChecked into object, and verifies its checksum and its
+// format version. The parameter format must point to the object's field for that version.
 func readChecked(name string, object any, format *int) error {
 	b, err := os.ReadFile(name)
 	if err != nil {
@@ -314,8 +334,8 @@ func readChecked(name string, object any, format *int) error {
 		return fmt.Errorf("%s: the file is cut or changed", name)
 	}
 	err = json.Unmarshal(text, object)
-	if *format != noteFormat {
-		return fmt.Errorf("%s has format %d, and this program reads format %d; use the program that wrote it", name, *format, noteFormat)
+	if *format != metadataFormat {
+		return fmt.Errorf("%s has format %d, and this program reads format %d; use the program that wrote it", name, *format, metadataFormat)
 	}
 	return err
 }

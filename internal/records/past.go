@@ -12,8 +12,8 @@ import (
 	"exchange/consensus/journal"
 )
 
-// Moment ends a replay: before the first entry above Index, and before the first command after Time
-// (ns since the Unix epoch). Zero: no bound.
+// A Moment says where a replay stops. The replay executes no entry after Index, and no command
+// later than Time, which is in ns since the Unix epoch. A field that is 0 sets no limit.
 type Moment struct {
 	Index uint64
 	Time  int64
@@ -21,23 +21,25 @@ type Moment struct {
 
 func (m Moment) lastEntry() uint64 { return cmp.Or(m.Index, math.MaxUint64) }
 
-// Past is the market at a moment.
+// Past has the market as it was at a Moment, and says which entries were replayed to get there.
 type Past struct {
 	Market *book.Market
-	// From is the entry that the replay began after, and At its last entry.
+	// From is the index after which the replay began, and At is the index of the last replayed
+	// entry.
 	From, At uint64
-	// Missing lists the gaps between them.
+	// Missing lists the gaps between From and At.
 	Missing []Gap
 }
 
-// MarketAt returns the market at a moment, from one place. Without each, it begins at the journal's
-// newest snapshot before the moment, and at a base of the day history if the journal has none. A
-// damaged journal or a gap is then an error. With each, it begins at the oldest base and passes on
-// all steps.
+// MarketAt rebuilds the market as it was at a moment, from one directory. If the callback each is
+// nil, the replay begins at the newest snapshot before the moment, and a gap or a damaged journal
+// is an error. Otherwise the replay begins at the oldest snapshot, and passes every command to the
+// callback.
 func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*Step)) (*Past, error) {
 	r, err := Open([]string{dir}, o)
 	if each == nil && isDamage(err) {
-		return nil, errors.Unwrap(err) // the journal's own error names the directory
+		// The journal's own error already names the directory.
+		return nil, errors.Unwrap(err)
 	} else if err != nil && each == nil {
 		return journalAlone(dir, o, to, err)
 	} else if err != nil {
@@ -75,11 +77,11 @@ func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*
 	return past, nil
 }
 
-// journalAlone is MarketAt for a place whose day history cannot be read. It returns unread if the
-// journal does not have the moment.
+// journalAlone rebuilds the market from the journal, for a directory whose daily records cannot be
+// read. If that fails too, it returns unread, which is the error from reading the records.
 func journalAlone(dir string, o Options, to Moment, unread error) (*Past, error) {
 	if view, err := inspect(dir); err == nil {
-		if past, err := (&Reader{o: o, shelf: &shelf{journal: view}}).replayJournal(to); err == nil {
+		if past, err := (&Reader{o: o, catalog: &catalog{journal: view}}).replayJournal(to); err == nil {
 			return past, nil
 		}
 	}
@@ -88,9 +90,10 @@ func journalAlone(dir string, o Options, to Moment, unread error) (*Past, error)
 
 func isDamage(err error) bool { return errors.As(err, new(*journal.Damage)) }
 
-// replayJournal replays the journal alone.
+// replayJournal rebuilds the market at a moment from the journal's snapshots and entries, without
+// the daily records.
 func (r *Reader) replayJournal(to Moment) (past *Past, err error) {
-	b, err := r.shelf.journalBase(to)
+	b, err := r.catalog.journalBase(to)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +109,7 @@ func (r *Reader) replayJournal(to Moment) (past *Past, err error) {
 	if err := p.load(b); err != nil {
 		return nil, snapshotError(b, err)
 	}
-	entries, err := r.shelf.journal.Read(b.at.Index)
+	entries, err := r.catalog.journal.Read(b.at.Index)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +129,7 @@ func (r *Reader) replayJournal(to Moment) (past *Past, err error) {
 }
 
 // journalBase returns the journal's newest snapshot that is not after a moment.
-func (s *shelf) journalBase(to Moment) (*base, error) {
+func (s *catalog) journalBase(to Moment) (*base, error) {
 	if s.journal == nil {
 		return nil, s.unread
 	}
@@ -135,7 +138,8 @@ func (s *shelf) journalBase(to Moment) (*base, error) {
 		limits = &p.Limits
 	}
 	first := s.journal.First().Index
-	for _, snapshot := range s.journal.Snapshots() { // the newest first
+	// Snapshots lists the newest snapshot first.
+	for _, snapshot := range s.journal.Snapshots() {
 		if snapshot.At.Index > to.lastEntry() || snapshot.At.Index < first {
 			continue
 		}
@@ -158,7 +162,8 @@ func snapshotError(b *base, err error) error {
 	return fmt.Errorf("the snapshot of entry %d: %w", b.at.Index, err)
 }
 
-// spanUpTo returns a span that ends at a moment. It has only that moment, or all before it too.
+// spanUpTo returns a span that ends at a moment. If all is true, the span begins with the oldest
+// records. Otherwise it contains only the moment itself.
 func (r *Reader) spanUpTo(to Moment, all bool) Span {
 	span := Span{Last: to.Index}
 	if to.Time != 0 {

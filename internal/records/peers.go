@@ -16,23 +16,27 @@ import (
 	"exchange/consensus/journal"
 )
 
-// A replica answers another one that fills a gap (fetch.go) with a line of JSON (offer), the base,
-// and one segment with the entries. The part may be in its archive.
+// This file sends a part to another replica that is filling a gap (fetch.go). The answer consists
+// of a line of JSON (offer), the base snapshot, and one segment with the entries. The part may come
+// from the sender's archive.
 
-// offer comes first in an answer.
+// An offer is the first line of the answer to a request for a part. It describes the data that
+// follows.
 type offer struct {
-	Note        note  `json:"note"`
-	MarketBytes int64 `json:"market_bytes"`
-	Bytes       int64 `json:"bytes"` // of everything, roughly
+	Manifest    manifest `json:"note"`
+	MarketBytes int64    `json:"market_bytes"`
+	// Bytes is the approximate size of the whole part.
+	Bytes int64 `json:"bytes"`
 }
 
-// maxOffer bounds its line, bytes.
+// maxOffer is the largest accepted size of an offer, in bytes of JSON.
 const maxOffer = 1 << 20
 
-// ErrNoPart is the answer of a replica that cannot fill a gap.
+// ErrNoPart means that this replica's records do not have the entries that another replica asks
+// for.
 var ErrNoPart = errors.New("the records here do not have these entries")
 
-// Peer asks another replica for what its Keeper.Answer gives to the query.
+// A Peer sends a query to another replica's Keeper.Answer, and returns the answer.
 type Peer func(ctx context.Context, query url.Values) (io.ReadCloser, error)
 
 // Answer returns the part or the Holdings that another replica asks for. The error may wrap
@@ -40,20 +44,23 @@ type Peer func(ctx context.Context, query url.Values) (io.ReadCloser, error)
 func (k *Keeper) Answer(ctx context.Context, query url.Values) (io.WriterTo, error) {
 	if query.Has(HoldingsKey) {
 		h, err := k.Holdings()
-		text, _ := json.Marshal(h) // encoding this type cannot fail
+		// Encoding this type cannot fail.
+		text, _ := json.Marshal(h)
 		return bytes.NewReader(text), err
 	}
 	before, err := strconv.ParseUint(query.Get("before"), 10, 64)
 	if err != nil {
 		return nil, fmt.Errorf("%w: before: give the index of an entry", ErrNoPart)
 	}
-	s, err := beginSurvey(k.o.JournalDir)
+	s, err := beginInventory(k.o.JournalDir)
 	open := newest(s.parts)
 	s.finish()
-	// A damaged part is the last choice: the journal or another part may have the damaged entries.
-	for _, p := range slices.Backward(append(s.parts, s.sound()...)) {
+	// The loop tries the intact parts first. A damaged part is still worth trying, because the
+	// journal or another part may have a copy of its damaged entries.
+	for _, p := range slices.Backward(append(s.parts, s.intact()...)) {
 		sameDay := p.Session == query.Get("session")
-		inJournal := sameDay && p == open // the entries since the last snapshot
+		// The journal continues the newest part, so later entries of that day can be sent too.
+		inJournal := sameDay && p == open
 		if p.unreadable == nil && p.First < before && (before-1 <= p.Last || inJournal) {
 			if sameDay {
 				p.Last, p.Ends = before-1, false
@@ -78,11 +85,12 @@ func (a *answer) WriteTo(to io.Writer) (int64, error) {
 
 func (a *answer) write(w io.Writer) error {
 	p := a.part
-	r, err := Open([]string{a.journalDir}, Options{}) // the journal may have the last entries
+	// A Reader also finds the newest entries, which may be only in the journal.
+	r, err := Open([]string{a.journalDir}, Options{})
 	if err != nil {
 		return err
 	}
-	o, market := offer{Note: p.note, Bytes: p.bytes}, io.Reader(nil)
+	o, market := offer{Manifest: p.manifest, Bytes: p.bytes}, io.Reader(nil)
 	if open := p.base().open; open != nil {
 		file, size, err := open()
 		if err != nil {
@@ -108,7 +116,8 @@ func (a *answer) write(w io.Writer) error {
 	return err
 }
 
-// An answer leaves the network, the disk and the processor to the log: it takes 50 MB/s at most.
+// A pacedWriter sleeps for answerPause after every bytesPerPause bytes. That limits an answer to
+// about 50 MB/s, and leaves the network, the disk and the processor free for replication.
 const (
 	bytesPerPause = 1 << 19
 	answerPause   = 10 * time.Millisecond

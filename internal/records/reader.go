@@ -9,53 +9,58 @@ import (
 	"exchange/book"
 )
 
-// Options say how records are read.
 type Options struct {
-	// Limits are those of the replica's market. nil: as noted in the records, or the default ones.
-	// Larger ones that the records note are used in any case.
+	// Limits has the table sizes for the replayed market. If it is nil, the sizes stored in the
+	// records or the defaults apply. Larger sizes in the records always take precedence.
 	Limits *book.Limits
 }
 
-// Reader reads the records in some places, which fill each other's gaps. It has what they had when
-// it was opened, also if a replica runs there. It changes nothing, and holds no file open between
-// calls. One goroutine uses it.
+// A Reader reads the records in one or more directories, which can fill each other's gaps. It sees
+// the entries that existed when it was opened, even if a replica is running there. It changes no
+// file, and keeps none open between calls. It is not safe for concurrent use.
 type Reader struct {
-	places []string
-	o      Options
-	shelf  *shelf
-	days   []Day
-	end    uint64
+	places  []string
+	o       Options
+	catalog *catalog
+	days    []Day
+	end     uint64
 }
 
-// Day is the entries of one session of the feed. Those that change the day belong to both days.
+// Day describes the entries of one trading day, which is one feed session. The entries that change
+// the day belong to both the old and the new day.
 type Day struct {
 	Session string `json:"session"`
-	// Ended is zero if the day goes on, or if its end is missing.
+	// Began and Ended are the times of the day's start and end. Ended is zero if the day is still
+	// running, or if its end is missing.
 	Began time.Time `json:"began,omitzero"`
 	Ended time.Time `json:"ended,omitzero"`
-	// First and Last are the first and the last of its entries that the records have.
+	// First and Last are the indexes of the day's first and last entry that the records have.
 	First   uint64   `json:"first_entry"`
 	Last    uint64   `json:"last_entry"`
 	Bytes   int64    `json:"bytes"`
 	Folders []string `json:"folders"`
-	// Missing is empty if the day is whole. Damage in a file shows once its replica has found it.
+	// Missing lists the day's gaps. Damage inside a file appears here only after the replica's
+	// background check has found it.
 	Missing []Gap `json:"missing"`
 
-	begins bool      // at First
-	until  time.Time // of Last
+	// begins is true if the records have the start of the day, at the entry First.
+	begins bool
+	// until is the time of the entry Last.
+	until time.Time
 }
 
-// Open reads what the places have. A place is the journal's directory of a replica, a backup, or a
-// folder with days or with the parts of one day. Places that have different entries at the same
-// index are refused. The error wraps journal.ErrNone if a place has neither a journal nor records.
+// Open returns a Reader for the records in the given directories. Each may be a replica's journal
+// directory, a backup, or a folder with days or with the parts of one day. Open fails if two
+// directories have different entries at the same index. The error wraps journal.ErrNone if a
+// directory has neither a journal nor records.
 func Open(places []string, o Options) (*Reader, error) {
-	s, err := loadShelf(places)
+	s, err := loadCatalog(places)
 	if err != nil {
 		return nil, err
 	}
-	r := &Reader{places: places, o: o, shelf: s, end: s.end()}
-	for _, stored := range s.stretches {
-		r.addStretch(stored)
+	r := &Reader{places: places, o: o, catalog: s, end: s.end()}
+	for _, stored := range s.dayRanges {
+		r.addRange(stored)
 	}
 	for i := range r.days {
 		r.days[i].Missing = r.missingOf(i)
@@ -66,10 +71,10 @@ func Open(places []string, o Options) (*Reader, error) {
 // Days returns the days, the oldest first.
 func (r *Reader) Days() []Day { return slices.Clone(r.days) }
 
-// Last returns the last entry.
+// Last returns the index of the newest entry in the records.
 func (r *Reader) Last() uint64 { return r.end }
 
-func (r *Reader) addStretch(s storedStretch) {
+func (r *Reader) addRange(s storedRange) {
 	i := slices.IndexFunc(r.days, func(d Day) bool { return d.Session == s.Session && (d.Ended.IsZero() || s.First <= d.Last) })
 	if i < 0 {
 		i, r.days = len(r.days), append(r.days, Day{Session: s.Session, Began: s.Began, First: s.First})
@@ -91,7 +96,8 @@ func (r *Reader) addStretch(s storedStretch) {
 	}
 }
 
-// firstOf is the first entry that can be of a day.
+// firstOf returns the index of a day's first entry. If the start of the day is missing, it returns
+// the lowest index that could belong to the day.
 func (r *Reader) firstOf(day int) uint64 {
 	switch {
 	case r.days[day].begins:
@@ -111,27 +117,28 @@ func (r *Reader) missingOf(day int) []Gap {
 	return r.withDamage(r.gapsBetween(r.firstOf(day), last), func(p *part) bool { return p.Session == d.Session })
 }
 
-// withDamage adds a gap for each wanted part that is damaged, unless other parts have its entries.
+// withDamage appends a gap for each damaged part that the function wanted selects, unless other
+// parts have its entries.
 func (r *Reader) withDamage(gaps []Gap, wanted func(*part) bool) []Gap {
-	for _, p := range r.shelf.parts {
+	for _, p := range r.catalog.parts {
 		if p.fault == "" || p.unreadable != nil || !wanted(p) {
 			continue
 		}
 		named := slices.ContainsFunc(gaps, func(g Gap) bool { return g.First <= p.reach() && p.First <= g.Last })
-		if !named && !covers(filedIn(r.shelf.parts), p.First, p.reach()) {
+		if !named && !covers(storedIn(r.catalog.parts), p.First, p.reach()) {
 			gaps = append(gaps, p.asGap())
 		}
 	}
 	return gaps
 }
 
-// gapsBetween returns the entries that no base leads to.
+// gapsBetween returns the ranges between first and last that cannot be replayed from any snapshot.
 func (r *Reader) gapsBetween(first, last uint64) []Gap {
 	missing := []Gap{}
 	for next, floor := first, uint64(0); next <= last; {
-		b := r.shelf.baseFor(next, func(b *base) bool { return b.at.Index >= floor })
+		b := r.catalog.baseFor(next, func(b *base) bool { return b.at.Index >= floor })
 		if b != nil && b.at.Index < next {
-			floor = r.shelf.reach(b.at.Index) + 1
+			floor = r.catalog.reach(b.at.Index) + 1
 			next = max(next, floor)
 			continue
 		}
@@ -139,14 +146,15 @@ func (r *Reader) gapsBetween(first, last uint64) []Gap {
 		if b != nil && b.at.Index <= last {
 			g.Last, g.To = b.at.Index, b.time
 		}
-		missing, next = append(missing, r.shelf.explain(g, nil)), g.Last+1
+		missing, next = append(missing, r.catalog.explain(g, nil)), g.Last+1
 	}
 	return missing
 }
 
-// timeBefore is the time of the entry before a gap; zero: not known.
+// timeBefore returns the time of the last entry before a gap that begins at the given index. It
+// returns the zero time if that time is unknown.
 func (r *Reader) timeBefore(entry uint64) time.Time {
-	for _, s := range r.shelf.stretches {
+	for _, s := range r.catalog.dayRanges {
 		if s.Last+1 == entry {
 			return s.Until
 		}
@@ -154,37 +162,40 @@ func (r *Reader) timeBefore(entry uint64) time.Time {
 	return time.Time{}
 }
 
-// Gaps returns what is missing between the first day and the last entry, also between days.
+// Gaps returns all gaps from the beginning of the records to their last entry, including gaps
+// between days.
 func (r *Reader) Gaps() []Gap {
 	gaps := r.withDamage(r.gapsBetween(r.start(), r.end), func(*part) bool { return true })
 	return append(gaps, r.brokenEnds()...)
 }
 
-// brokenEnds has a gap for each journal that may have had entries behind the last one.
+// brokenEnds returns an open-ended gap for each damaged journal, because such a journal may have
+// had entries after the last readable one.
 func (r *Reader) brokenEnds() (gaps []Gap) {
-	for _, why := range r.shelf.broken {
+	for _, why := range r.catalog.broken {
 		gaps = append(gaps, Gap{First: r.end + 1, Why: fmt.Sprintf("%v; or read only the other directories", why)})
 	}
 	return gaps
 }
 
-// GapBefore says why the records lack the entry before a day. false: the day is the venue's first.
+// GapBefore explains why the records lack the entries before a day. It returns false if the day is
+// the market's first, so that nothing is missing.
 func (r *Reader) GapBefore(d Day) (Gap, bool) {
-	g := r.shelf.explain(Gap{First: d.First - 1, Last: d.First - 1}, nil)
+	g := r.catalog.explain(Gap{First: d.First - 1, Last: d.First - 1}, nil)
 	return Gap{Last: g.Last, To: d.Began, Why: g.Why}, d.First > 1
 }
 
-// start is the first entry of all days, also of those whose notes cannot be read, and of those that
-// a replica should have.
+// start returns the index at which the records should begin. It takes into account parts with
+// unreadable manifests, and missing days that a replica should have.
 func (r *Reader) start() uint64 {
 	first := uint64(1)
 	if len(r.days) > 0 {
 		first = r.firstOf(0)
 	}
-	for _, p := range r.shelf.parts {
+	for _, p := range r.catalog.parts {
 		if p.unreadable != nil {
 			first = min(first, p.Base.Index+1)
 		}
 	}
-	return min(first, cmp.Or(r.shelf.expected, first))
+	return min(first, cmp.Or(r.catalog.expected, first))
 }

@@ -96,7 +96,7 @@ func (v *venue) unevenDays(random *rand.Rand, days int) {
 
 // harmOne damages or deletes one file or folder. A seed takes the next kind, and draws the rest.
 func harmOne(t *testing.T, seed int, random *rand.Rand, dirs ...string) {
-	kinds := []string{noteName, marketName, "*.segment", "*-DAY*", "000*", goneName, scopeName, Dir, noteName, "*.segment"}
+	kinds := []string{manifestName, marketName, "*.segment", "*-DAY*", "000*", tombstonesName, scopeName, Dir, manifestName, "*.segment"}
 	var names []string
 	for _, dir := range dirs {
 		must(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -267,7 +267,7 @@ func TestADeletedOldestDayCanBeForgotten(t *testing.T) {
 func TestAnUnreadableMovedDayIsNotCalledAbsent(t *testing.T) {
 	t.Parallel()
 	// Even root cannot read a file as a folder.
-	g := gone{MovedTo: addFile(t, filepath.Join(scratch(t), "day"), 0)}
+	g := tombstone{MovedTo: addFile(t, filepath.Join(scratch(t), "day"), 0)}
 	if why := g.String(); !strings.Contains(why, "cannot be read") {
 		t.Error(why)
 	}

@@ -16,51 +16,63 @@ import (
 	"exchange/internal/state"
 )
 
-// Span selects commands. All fields that are set must hold. The zero Span is all days.
+// A Span selects the commands that match all of its non-zero fields. The zero Span selects all
+// commands.
 type Span struct {
-	Session     string    // of the feed, as the market knows it
-	From, To    time.Time // From <= the market's time < To
-	First, Last uint64    // entries
+	// Session is the id of a feed session, without the renaming that ServedAs applies.
+	Session string
+	// From and To limit the market's time. From is included, and To is not.
+	From, To time.Time
+	// First and Last limit the indexes of the entries. Both are included.
+	First, Last uint64
 }
 
-// Step is a command and what followed from it. It is valid only during the call that gets it. The
-// command that changes the day is two steps, one of each day. A command with very many events is
-// several steps (book.Market.ApplyInParts).
+// A Step is a replayed command with its events. It is valid only during the callback that receives
+// it. The command that changes the day yields one step for each of the two days. A command with
+// very many events also yields several steps (book.Market.ApplyInParts).
 type Step struct {
 	Entry   uint64
 	Session string
-	// History is when the cluster last continued from a backup or a chosen replica; zero: never.
+	// History is the time of the last restore, recovery or takeover before the command. It is zero
+	// if there was none.
 	History time.Time
 	Command *book.Command
 	Events  []book.Event
-	Market  *book.Market // after the command
+	// Market is the state of the market after the command.
+	Market *book.Market
 }
 
-// Visitor gets what Replay finds. Each function may be nil. io.EOF ends the replay early.
+// A Visitor has the callbacks of a replay. Each of them may be nil. Step and Before can return
+// io.EOF to end the replay early.
 type Visitor struct {
-	// Step gets the commands of the span, Before those between a snapshot and the span.
+	// Step is called for each command in the span. Before is called for the commands that are
+	// replayed only to get from a snapshot to the span.
 	Step, Before func(*Step) error
-	// Loaded gets the market of a snapshot: at the start, and behind each gap.
+	// Loaded is called whenever a snapshot has been loaded, which happens at the start and after
+	// each gap.
 	Loaded func(*book.Market)
-	// Progress is told now and then how many entries were replayed, of about how many.
+	// Progress is called at intervals with the number of replayed entries, and their estimated
+	// total.
 	Progress func(done, total int64)
 }
 
-// Result says what was read of a span.
+// A Result says which entries of a span were read, and which are missing.
 type Result struct {
-	Missing []Gap // empty: the span is whole
-	// First and Last are the entries that were given, From and To their times. Last 0: none.
+	// Missing lists the gaps in the span. It is empty if the span is complete.
+	Missing []Gap
+	// First and Last are the indexes of the first and the last entry that the caller has received,
+	// and From and To are their times. Last is 0 if the span had no entries.
 	First, Last uint64
 	From, To    time.Time
-	// Market is where Replay stopped; nil: no snapshot was loaded.
+	// Market is the state in which Replay stopped. It is nil if no snapshot was loaded.
 	Market *book.Market
-	// Earlier says that the history began before the oldest record.
+	// Earlier is true if the market has had entries before the oldest one in the records.
 	Earlier bool
-	// Open says that the span reaches the last entry of a day that goes on.
+	// Open is true if the span reaches the end of the records, and the last day has not ended.
 	Open bool
 }
 
-func (r *Result) note(entry uint64, ns int64) {
+func (r *Result) include(entry uint64, ns int64) {
 	at := timeOf(ns)
 	if r.Last == 0 {
 		r.First, r.From = entry, at
@@ -71,9 +83,10 @@ func (r *Result) note(entry uint64, ns int64) {
 	}
 }
 
-func (r *Reader) earlier() bool { return len(r.shelf.bases) == 0 || r.shelf.bases[0].at.Index > 0 }
+func (r *Reader) earlier() bool { return len(r.catalog.bases) == 0 || r.catalog.bases[0].at.Index > 0 }
 
-// Newest returns the market behind the last entry, or before the gap nearest to it.
+// Newest returns the market after the last entry. If a gap prevents that, it returns the market as
+// it was before the gap.
 func (r *Reader) Newest(ctx context.Context) (*book.Market, error) {
 	result, err := r.Replay(ctx, Span{First: max(r.end, 1)}, Visitor{})
 	if err == nil && result.Market == nil {
@@ -85,22 +98,23 @@ func (r *Reader) Newest(ctx context.Context) (*book.Market, error) {
 	return result.Market, err
 }
 
-// limits are large enough for every day: a replay goes on from one day into the next, and the
-// operator may have lowered or raised the limits since a day was written.
+// limits returns table sizes that are large enough for every day in the records. A replay continues
+// from one day into the next, and the operator may have changed the limits in between.
 func (r *Reader) limits(b *base) book.Limits {
 	cfg := config.Default()
 	limits := cfg.BookLimits()
 	if known := cmp.Or(r.o.Limits, b.limits); known != nil && known.Orders > 0 {
 		limits = *known
 	}
-	for _, p := range r.shelf.parts {
+	for _, p := range r.catalog.parts {
 		limits = atLeast(limits, p.Limits)
 	}
 	return limits
 }
 
-// atLeast makes the tables of l as large as those of other. That changes no result: the limits in
-// force are in the log, or under the first rules in Earlier.
+// atLeast raises the table sizes in l to at least those in other. Larger tables do not change the
+// result of a replay, because the limits that reject orders come from the log, or for old logs from
+// l.Earlier.
 func atLeast(l, other book.Limits) book.Limits {
 	raise := func(size, earlier *int, to int) {
 		if to > *size {
@@ -113,9 +127,9 @@ func atLeast(l, other book.Limits) book.Limits {
 	return l
 }
 
-// Replay executes the commands of a span again, in the memory of one market. Behind a gap it goes
-// on with the next snapshot. The error is the visitor's, or says that this program cannot execute
-// the commands.
+// Replay executes the commands of a span again, and passes them to the visitor. After a gap, it
+// continues from the next snapshot, and lists the gap in the result. It fails if the visitor fails,
+// if ctx is cancelled, or if this program cannot execute a command.
 func (r *Reader) Replay(ctx context.Context, span Span, v Visitor) (result Result, err error) {
 	p := &replay{Reader: r, Visitor: v, span: span, failed: map[string]bool{}, result: Result{Earlier: r.earlier()}}
 	defer func() {
@@ -135,43 +149,55 @@ func (r *Reader) Replay(ctx context.Context, span Span, v Visitor) (result Resul
 	return p.result, err
 }
 
-// replay is one call of Replay.
+// A replay holds the state of one call of Reader.Replay. A Follower and a Tail also use it to
+// execute entries.
 type replay struct {
 	*Reader
 	Visitor
 	span   Span
 	result Result
 
-	next, last uint64 // entries that are still to be given, or to be reported as missing
-	day        *Day   // of the span's session
-	opening    string // if the span begins with a day: its session
-	to         int64  // span.To, ns
-	// returns is the last entry that has set the time back to before span.To; 0: none has.
-	returns uint64
+	// The entries from next to last must still be replayed, or be reported as missing.
+	next, last uint64
+	// day is the day that span.Session selects, or nil.
+	day *Day
+	// opening is the first day's feed session while a replay of all days has not reached that day.
+	// Commands of the day before are not part of the span.
+	opening string
+	// The field to is span.To in ns since the Unix epoch.
+	to int64
+	// lastSetBack is the index of the last entry that has set the market's time back to before
+	// span.To, or 0. The replay must not stop before that entry.
+	lastSetBack uint64
 
-	floor  uint64          // bases before this entry lead to a gap
-	failed map[string]bool // bases that cannot be loaded
+	// floor is the lowest index of a usable snapshot. Older snapshots lead into a gap that the
+	// replay has already found.
+	floor uint64
+	// failed has the file names of the snapshots that could not be loaded.
+	failed map[string]bool
 
-	step        Step
-	applying    bool
-	executor    state.Executor
-	stopped     error // of a step of the present entry
+	step     Step
+	applying bool
+	executor state.Executor
+	// stopped is the error that a callback has returned during the current entry, or nil.
+	stopped     error
 	done, total int64
 }
 
-// panicError describes a panic of the market.
+// panicError converts a panic of the replayed market into an error with advice for the operator.
 func (p *replay) panicError(cause any) error {
 	return fmt.Errorf("entry %d: %v; use the program and the limits (-c FILE) of the replica that wrote it", p.step.Entry, cause)
 }
 
-// bound finds the entries that the span can have. false: there are none.
+// bound computes the range of entries to replay for the span. It returns false if the records lack
+// the span's day.
 func (p *replay) bound() bool {
 	span := &p.span
 	p.next, p.last, p.to = max(span.First, 1), min(cmp.Or(span.Last, p.end), p.end), 1<<63-1
 	if span.Session != "" {
 		i := slices.IndexFunc(p.days, func(d Day) bool { return d.Session == span.Session })
 		if i < 0 {
-			p.result.Missing = []Gap{p.shelf.missingDay(span.Session)}
+			p.result.Missing = []Gap{p.catalog.missingDay(span.Session)}
 			return false
 		}
 		p.day, p.next = &p.days[i], max(p.next, p.firstOf(i))
@@ -186,31 +212,33 @@ func (p *replay) bound() bool {
 		expected = min(expected, p.day.Last)
 	}
 	skippable := p.noteSetBacks()
-	for _, b := range p.shelf.bases {
+	for _, b := range p.catalog.bases {
 		if b.time.Before(span.From) && b.at.Index < skippable {
 			p.next = max(p.next, b.at.Index+1)
 		}
-		if !span.To.IsZero() && !b.time.Before(span.To) && b.at.Index >= p.returns {
+		if !span.To.IsZero() && !b.time.Before(span.To) && b.at.Index >= p.lastSetBack {
 			expected = min(expected, b.at.Index)
 		}
 	}
 	if span.To.Before(time.Unix(0, p.to)) && !span.To.IsZero() {
 		p.to = max(span.To.Unix(), 0)*1e9 + int64(span.To.Nanosecond())
 	}
-	if b := p.shelf.baseFor(p.next, p.usable); b != nil && expected > b.at.Index {
+	if b := p.catalog.baseFor(p.next, p.usable); b != nil && expected > b.at.Index {
 		p.total = int64(expected - b.at.Index)
 	}
 	return true
 }
 
-// noteSetBacks looks where the market's time has gone back across an end of the span. From the
-// entry that it returns on, a base before the span's beginning may follow entries of the span.
+// noteSetBacks handles entries that have set the market's time back across either end of the span.
+// It sets p.lastSetBack, and returns an index below which the replay may skip ahead to any snapshot
+// that is older than span.From. A later snapshot may have such a time although commands of the span
+// precede it.
 func (p *replay) noteSetBacks() (skippable uint64) {
 	skippable = math.MaxUint64
-	for _, s := range p.shelf.stretches {
+	for _, s := range p.catalog.dayRanges {
 		back := s.SetBack
 		if back.Entry != 0 && back.To.Before(p.span.To) {
-			p.returns = max(p.returns, back.Entry)
+			p.lastSetBack = max(p.lastSetBack, back.Entry)
 		}
 		if back.Entry != 0 && back.To.Before(p.span.From) && !back.From.Before(p.span.From) {
 			skippable = min(skippable, s.First)
@@ -219,8 +247,8 @@ func (p *replay) noteSetBacks() (skippable uint64) {
 	return skippable
 }
 
-func (s *shelf) missingDay(session string) Gap {
-	for _, g := range slices.Backward(s.gone) {
+func (s *catalog) missingDay(session string) Gap {
+	for _, g := range slices.Backward(s.tombstones) {
 		if g.Session == session {
 			return Gap{From: g.Began, To: g.Until, Why: g.String()}
 		}
@@ -230,11 +258,12 @@ func (s *shelf) missingDay(session string) Gap {
 
 func (p *replay) usable(b *base) bool { return b.at.Index >= p.floor && !p.failed[b.name] }
 
-// run replays from one base after the other. It returns io.EOF behind the end of the span.
+// run replays the span, and loads another snapshot after each gap. It returns io.EOF if it passes
+// the end of the span before the entry p.last.
 func (p *replay) run(ctx context.Context) error {
 	var failure error
 	for p.next <= p.last {
-		b := p.shelf.baseFor(p.next, p.usable)
+		b := p.catalog.baseFor(p.next, p.usable)
 		if b == nil || b.at.Index >= p.next {
 			if err := p.skipTo(b, failure); err != nil {
 				return err
@@ -258,7 +287,8 @@ func (p *replay) run(ctx context.Context) error {
 	return nil
 }
 
-// skipTo reports the entries up to a base as missing; nil: all that are left.
+// skipTo reports the entries up to the snapshot b as missing, and skips them. If b is nil, all
+// remaining entries are missing.
 func (p *replay) skipTo(b *base, failure error) error {
 	g := Gap{First: p.next, Last: p.last}
 	if m := p.result.Market; m != nil {
@@ -270,7 +300,7 @@ func (p *replay) skipTo(b *base, failure error) error {
 	if p.day != nil && !p.day.Ended.IsZero() && g.First <= p.day.Last && p.day.Last < g.Last {
 		g.Last, g.To = p.day.Last, p.day.Ended
 	}
-	p.result.Missing = append(p.result.Missing, p.shelf.explain(g, failure))
+	p.result.Missing = append(p.result.Missing, p.catalog.explain(g, failure))
 	p.next = g.Last + 1
 	if !g.To.IsZero() && g.To.UnixNano() >= p.to || p.day != nil && p.day != &p.days[len(p.days)-1] && g.Last >= p.day.Last {
 		return io.EOF
@@ -290,14 +320,15 @@ func (p *replay) load(b *base) error {
 	return nil
 }
 
-// begin lets the replay go on with the market of a base.
+// begin makes the replay continue with the market m, which was loaded from the snapshot b.
 func (p *replay) begin(m *book.Market, b *base) {
 	p.result.Market = m
 	p.step = Step{Market: m, History: HistoryAt(b.histories, m.Index())}
 	p.nameSession()
 }
 
-// nameSession also names the first commands of a cluster, before which the market has no session.
+// nameSession sets the feed session for the following steps. A new market has no session yet, so
+// its first commands get the session of the first day.
 func (p *replay) nameSession() {
 	p.step.Session = p.step.Market.FeedSession()
 	if p.step.Session == "" && len(p.days) > 0 && p.days[0].First == 1 {
@@ -305,10 +336,10 @@ func (p *replay) nameSession() {
 	}
 }
 
-// progressEvery is after how many entries the progress is told.
+// progressEvery is the number of entries between two calls of Visitor.Progress.
 const progressEvery = 1024
 
-// apply executes an entry, and passes its steps on.
+// apply executes an entry, and passes each of its commands to the visitor.
 func (p *replay) apply(e *journal.Record) error {
 	p.done++
 	if p.Progress != nil && p.done%progressEvery == 0 {
@@ -327,19 +358,21 @@ func (p *replay) apply(e *journal.Record) error {
 	return cmp.Or(p.stopped, explainDecoding(e, err))
 }
 
-// beforeCommand ends an entry after a step that has failed, and at the end of the span.
+// beforeCommand is called before each command is executed. It stops the replay if a callback has
+// failed, or if the command is later than the span.
 func (p *replay) beforeCommand(c *book.Command) error {
 	if p.stopped != nil {
 		return p.stopped
 	}
-	if max(c.Time, p.step.Market.Time()) >= p.to && p.step.Entry > p.returns {
+	if max(c.Time, p.step.Market.Time()) >= p.to && p.step.Entry > p.lastSetBack {
 		return io.EOF
 	}
 	p.applying = true
 	return nil
 }
 
-// makeSteps makes steps of a command's events.
+// makeSteps passes an executed command and its events to the visitor. If the command begins a new
+// day, makeSteps divides the events between the two days.
 func (p *replay) makeSteps(c *book.Command, events []book.Event) error {
 	s := &p.step
 	s.Command = c
@@ -364,7 +397,8 @@ func (p *replay) makeSteps(c *book.Command, events []book.Event) error {
 	return p.give(rest)
 }
 
-// give passes a step on, as one of the span or as one before it.
+// give calls Visitor.Step with the events if the current command is in the span, and Visitor.Before
+// otherwise.
 func (p *replay) give(events []book.Event) error {
 	s, visit := &p.step, p.Before
 	s.Events = events
@@ -374,7 +408,7 @@ func (p *replay) give(events []book.Event) error {
 	now := s.Market.Time()
 	inTime := !time.Unix(0, now).Before(p.span.From) && now < p.to
 	if s.Entry >= p.next && p.opening == "" && (p.day == nil || s.Session == p.day.Session) && inTime {
-		p.result.note(s.Entry, now)
+		p.result.include(s.Entry, now)
 		visit = p.Step
 	}
 	if visit == nil {
@@ -383,8 +417,9 @@ func (p *replay) give(events []book.Event) error {
 	return visit(s)
 }
 
-// reachEnd is called when a span goes on behind the last entry. A replica's directory has all that
-// has happened, as far as that replica knows. A copy lacks what came after it.
+// reachEnd completes the result of a span that extends beyond the last entry. For a backup or an
+// archive, it reports the rest of the span as missing. For a replica's directory, it assumes that
+// no later entries exist yet.
 func (r *Reader) reachEnd(result *Result, span Span) {
 	result.Missing = append(result.Missing, r.brokenEnds()...)
 	if len(r.days) == 0 {
@@ -393,7 +428,7 @@ func (r *Reader) reachEnd(result *Result, span Span) {
 	day := &r.days[len(r.days)-1]
 	result.Open = day.Ended.IsZero()
 	beyond := max(span.First, span.Last) > r.end || span.From.After(day.until) || span.To.After(day.until)
-	if !r.shelf.replica && beyond && (span.Session == "" || result.Open) {
-		result.Missing = append(result.Missing, r.shelf.explain(Gap{First: r.end + 1, From: day.until}, nil))
+	if !r.catalog.replica && beyond && (span.Session == "" || result.Open) {
+		result.Missing = append(result.Missing, r.catalog.explain(Gap{First: r.end + 1, From: day.until}, nil))
 	}
 }

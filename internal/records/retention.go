@@ -14,54 +14,63 @@ import (
 
 const (
 	oneDay = 24 * time.Hour
-	// warnAhead is how long before its removal for age a day is named in a warning.
+	// warnAhead is how long in advance the replica warns that a day will be removed for its age.
 	warnAhead = 3 * oneDay
-	// leastWarned is how long that warning stands at least, also if the replica was stopped for
-	// weeks, its clock has jumped, or Days was lowered.
+	// leastWarned is the minimum time between the first warning about an old day and its removal.
+	// It matters if the replica was stopped for weeks, its clock has jumped, or Policy.Days was
+	// lowered.
 	leastWarned = oneDay
-	// warnPercent is how full the room may be without a warning.
+	// warnPercent is the percentage of their allowed space that the records may use without a
+	// warning.
 	warnPercent = 80
-	// startGrace is for how long after a start the records may stay larger than MaxBytes, so that
-	// an operator can take back a wrong setting.
+	// startGrace is how long the records may exceed Policy.MaxBytes after a start. It gives an
+	// operator time to correct a setting that is too low.
 	startGrace = time.Hour
-	// leastRoom is the size up to which records stay on a full disk: they would free nothing.
+	// leastRoom is the space that the records may use even on a full disk, because removing so
+	// little would not help.
 	leastRoom = 16 << 20
 
 	whyMaxBytes = "records.max_bytes"
 )
 
-// Status describes the records of a replica.
+// Status reports the size and the age of a replica's records, and any problems with them.
 type Status struct {
-	KeepDays int       `json:"keep_days"`
-	Days     int       `json:"days"` // folders
-	Oldest   time.Time `json:"oldest,omitzero"`
-	Bytes    int64     `json:"bytes"`
-	// RoomBytes is how large they may be: by the setting, or by the free space of the disk.
+	KeepDays int `json:"keep_days"`
+	// Days counts the days on the replica's own disk.
+	Days   int       `json:"days"`
+	Oldest time.Time `json:"oldest,omitzero"`
+	Bytes  int64     `json:"bytes"`
+	// RoomBytes is the space that the records may use. Both Policy.MaxBytes and the disk's free
+	// space limit it.
 	RoomBytes int64 `json:"room_bytes"`
-	// NextRemoval is when the oldest day is removed for its age; zero: no day has ended.
+	// NextRemoval is when the oldest part will be removed for its age. It is zero if no part is
+	// finished yet.
 	NextRemoval time.Time `json:"next_removal,omitzero"`
-	// Expiring says that a day is soon removed for its age, NearlyFull the same for space.
+	// Expiring is true if a day will soon be removed for its age. NearlyFull is true if a day may
+	// soon be removed for lack of space.
 	Expiring   bool `json:"expiring"`
 	NearlyFull bool `json:"nearly_full"`
-	// DiskShort says that the disk is so full that lists are refused, or that a day may be lost.
+	// DiskShort is true if the disk is so full that some REST lists are refused, or that the last
+	// copy of a day may be removed.
 	DiskShort bool `json:"disk_short,omitempty"`
-	// LedgerLoss is set if the market has funds, and a day is soon removed for either reason.
+	// LedgerLoss is set if the market has funds, and a day will soon be removed for its age or for
+	// lack of space.
 	LedgerLoss *LedgerLoss `json:"ledger_loss,omitempty"`
-	// Gaps counts the places at which this replica lacks entries, or has damaged ones.
+	// Gaps counts the ranges of entries that are missing or damaged at this replica.
 	Gaps int `json:"gaps"`
-	// Failing says that entries cannot be filed, or days not be removed.
+	// Failing is true if the replica cannot add entries to its records, or cannot remove old days.
 	Failing bool `json:"failing"`
 	// Removed counts the parts that were removed since the replica's start.
 	Removed  uint64   `json:"removed"`
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// String says in a line what is kept.
+// String summarizes the retention period and the used space in one line.
 func (s *Status) String() string {
 	return fmt.Sprintf("each day is kept for %d days; %s of %s are used", s.KeepDays, Size(s.Bytes), Size(s.RoomBytes))
 }
 
-// Removal describes a part that is removed.
+// A Removal tells KeeperOptions.Removed which part was deleted, and which setting caused that.
 type Removal struct {
 	Session     string
 	Folder      string
@@ -70,22 +79,23 @@ type Removal struct {
 	Why         string
 }
 
-// review is one look at the records.
-type review struct {
+// A trimPass holds the state of one call of Keeper.Trim.
+type trimPass struct {
 	*Keeper
-	now     time.Time
-	parts   []*part
-	room    int64
-	limit   string // the setting that gives the room
+	now   time.Time
+	parts []*part
+	room  int64
+	// limit names the setting that currently limits the space for the records.
+	limit   string
 	removed uint64
-	// diskFull says that the disk leaves the records only leastRoom.
+	// diskFull is true if the disk is so full that the records may use only leastRoom bytes.
 	diskFull bool
 }
 
 // Trim warns of days that will be removed, and then removes those that are due. The newest part is
 // never removed. Call it every few seconds.
 func (k *Keeper) Trim() {
-	r := &review{Keeper: k, now: k.o.Now(), room: k.o.MaxBytes}
+	r := &trimPass{Keeper: k, now: k.o.Now(), room: k.o.MaxBytes}
 	var err error
 	if _, missing := os.Stat(k.dir()); missing == nil {
 		err = k.locked(r.trim)
@@ -93,16 +103,17 @@ func (k *Keeper) Trim() {
 	r.publish(err)
 }
 
-func (r *review) trim() (err error) {
+func (r *trimPass) trim() (err error) {
 	r.parts, err = findParts(r.dir())
 	if err != nil {
 		return err
 	}
-	old, _ := filepath.Glob(filepath.Join(r.dir(), "*", "*"+oldSuffix)) // of a removal that was interrupted
+	// Folders with this suffix are left over from interrupted removals.
+	old, _ := filepath.Glob(filepath.Join(r.dir(), "*", "*"+oldSuffix))
 	for _, dir := range old {
 		err = errors.Join(err, os.RemoveAll(dir))
 	}
-	err = errors.Join(err, r.filing(nil).cutMoved(), r.trimStatements())
+	err = errors.Join(err, r.partWriter(nil).cutMoved(), r.trimStatements())
 	allowed, onDisk := r.findRoom()
 	err = errors.Join(err, r.noteWarned())
 	r.publish(err)
@@ -120,8 +131,9 @@ func (r *review) trim() (err error) {
 	return errors.Join(err, r.freeDisk(onDisk))
 }
 
-// findRoom returns how large the records may be at present, by Policy.MaxBytes and by the disk.
-func (r *review) findRoom() (allowed, onDisk int64) {
+// findRoom returns two limits for the size of the records, in bytes. The first follows from
+// Policy.MaxBytes, and the second from the disk's free space.
+func (r *trimPass) findRoom() (allowed, onDisk int64) {
 	used := bytesOf(r.parts)
 	r.mu.Lock()
 	if r.started.IsZero() {
@@ -140,8 +152,9 @@ func (r *review) findRoom() (allowed, onDisk int64) {
 	return allowed, onDisk
 }
 
-// expiry is when a part is Days old. The parts of a day that has ended expire together.
-func (r *review) expiry(p *part) time.Time {
+// expiry returns the time at which a part becomes older than Policy.Days. All parts of a finished
+// day expire together.
+func (r *trimPass) expiry(p *part) time.Time {
 	until, open := p.Until, newest(r.parts)
 	for _, other := range r.parts {
 		if other.day() == p.day() && (open == nil || open.day() != p.day()) && other.Until.After(until) {
@@ -149,17 +162,20 @@ func (r *review) expiry(p *part) time.Time {
 		}
 	}
 	if i := slices.Index(r.parts, p) + 1; p.unreadable != nil && i < len(r.parts) && r.parts[i].Began.After(until) {
-		until = r.parts[i].Began // the times of its files are only a guess
+		// Without a manifest, the part's end time is only a guess, so the start of the next part is
+		// safer.
+		until = r.parts[i].Began
 	}
 	return until.Add(time.Duration(r.o.Days) * oneDay)
 }
 
-func (r *review) expiring(p *part) bool {
+func (r *trimPass) expiring(p *part) bool {
 	return p != newest(r.parts) && !r.now.Before(r.expiry(p).Add(-warnAhead))
 }
 
-// removalOf is when a part is removed for its age.
-func (r *review) removalOf(p *part) time.Time {
+// removalOf returns when a part will be removed for its age. That is at least leastWarned after the
+// first warning.
+func (r *trimPass) removalOf(p *part) time.Time {
 	warned := cmp.Or(p.Warned, r.now)
 	if p.unreadable != nil {
 		r.mu.Lock()
@@ -169,28 +185,29 @@ func (r *review) removalOf(p *part) time.Time {
 	return slices.MaxFunc([]time.Time{r.expiry(p), warned.Add(leastWarned)}, time.Time.Compare)
 }
 
-// noteWarned stores since when the warning about each part stands.
-func (r *review) noteWarned() (err error) {
+// noteWarned writes the time of the first warning into the manifest of each part that will soon
+// expire. It clears that time if the part no longer expires soon.
+func (r *trimPass) noteWarned() (err error) {
 	for _, p := range r.parts {
 		if expiring := r.expiring(p); p.unreadable == nil && expiring == p.Warned.IsZero() {
 			p.Warned = (time.Time{})
 			if expiring {
 				p.Warned = r.now.UTC()
 			}
-			err = errors.Join(err, p.writeNote())
+			err = errors.Join(err, p.writeManifest())
 		}
 	}
 	return err
 }
 
-// remove lists a part as removed before it goes, so that a crash leaves no gap. A full disk may
-// take the list only afterwards.
-func (r *review) remove(p *part, why string) error {
-	left := gone{stretch: p.stretch, When: r.now.UTC(), Why: why}
+// remove deletes a part. It writes the tombstone first, so that a crash leaves no unexplained gap.
+// If that fails, as on a full disk, it writes the tombstone after the deletion.
+func (r *trimPass) remove(p *part, why string) error {
+	left := tombstone{dayRange: p.dayRange, When: r.now.UTC(), Why: why}
 	if p.unreadable != nil {
 		left.Last = p.reach()
 	}
-	unlisted := noteGone(r.dir(), left)
+	unlisted := addTombstones(r.dir(), left)
 	if err := removePart(p); err != nil {
 		return err
 	}
@@ -198,13 +215,14 @@ func (r *review) remove(p *part, why string) error {
 	r.parts = slices.DeleteFunc(r.parts, func(other *part) bool { return other == p })
 	r.removed++
 	if unlisted != nil {
-		return noteGone(r.dir(), left)
+		return addTombstones(r.dir(), left)
 	}
 	return nil
 }
 
-// publish makes the Status, and passes new warnings on.
-func (r *review) publish(failed error) {
+// publish updates the Keeper's Status. It calls Warn for each warning that is new, or that was last
+// reported a day ago.
+func (r *trimPass) publish(failed error) {
 	s := Status{KeepDays: r.o.Days, Bytes: bytesOf(r.parts), RoomBytes: r.room}
 	var topics []string
 	warn := func(topic, format string, values ...any) {
@@ -233,25 +251,25 @@ func (r *review) publish(failed error) {
 	}
 	s.Removed, r.removed = r.status.Removed+r.removed, 0
 	r.status = s
-	said := map[string]time.Time{}
+	warnedAt := map[string]time.Time{}
 	var news []string
 	for i, topic := range topics {
-		said[topic] = r.said[topic]
-		if r.now.Sub(said[topic]) >= oneDay {
-			said[topic], news = r.now, append(news, s.Warnings[i])
+		warnedAt[topic] = r.warnedAt[topic]
+		if r.now.Sub(warnedAt[topic]) >= oneDay {
+			warnedAt[topic], news = r.now, append(news, s.Warnings[i])
 		}
 	}
-	r.said = said
+	r.warnedAt = warnedAt
 	r.mu.Unlock()
 	for _, warning := range news {
 		r.o.Warn(warning)
 	}
 }
 
-// nearlyFull tells whether parts may soon be removed for space. Records grow in steps of a whole
-// snapshot interval, and a removal frees a whole part. So a fixed share of the room is not enough:
-// the warning also stands while one more day like the largest would not fit.
-func (r *review) nearlyFull() bool {
+// nearlyFull reports whether parts may soon be removed for lack of space. The records grow and
+// shrink in large steps, so a fixed percentage could warn too late. The result is therefore also
+// true if there is no room for another day as large as the largest so far.
+func (r *trimPass) nearlyFull() bool {
 	used := bytesOf(r.parts)
 	days, open := map[string]int64{}, newest(r.parts)
 	for _, p := range r.parts {
@@ -265,11 +283,12 @@ func (r *review) nearlyFull() bool {
 	return used > r.room/100*warnPercent
 }
 
-// maxNamed bounds the days, and the gaps, that have a warning of their own.
+// maxNamed limits how many expiring days, and how many gaps, get a separate warning.
 const maxNamed = 4
 
-func (r *review) describeParts(s *Status, warn func(topic, format string, values ...any)) {
-	var unnamed *part // the newest day that expires without a warning of its own
+func (r *trimPass) describeParts(s *Status, warn func(topic, format string, values ...any)) {
+	// unnamed is the newest expiring day that gets no separate warning.
+	var unnamed *part
 	for i, p := range r.parts {
 		if i == 0 {
 			s.Oldest = p.Began

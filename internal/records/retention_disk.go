@@ -12,29 +12,35 @@ import (
 //  3. It raises an alarm. It removes the other parts only when the alarm has stood for leastAlarm,
 //     or when the journal is about to run out of space.
 //
-// A replica does not rely on the disk of another one that is short of space too. Each notes its own
-// shortage before it asks, so two replicas never both remove a part because the other has it.
+// A replica does not rely on the copy at another replica that is short of space too. Each replica
+// records its own shortage before it asks the others. So two replicas never both remove a part
+// because the other one has it.
 
 const (
 	whyDiskShort = "records.keep_free_bytes"
 	leastAlarm   = time.Hour
-	// answersLast is for how long the answers of the other replicas count.
+	// answersLast is how long a replica relies on the other replicas' answers about the entries
+	// that they have.
 	answersLast = time.Minute
 )
 
-// shortage is the state of a disk that stays short after step 1. The zero value: it has room.
+// A shortage describes a disk that lacks free space even after the older files for statements were
+// removed. It is zero while the disk has enough room.
 type shortage struct {
 	since time.Time
-	// elsewhere is what the other replicas had at the time asked.
+	// elsewhere lists the entries that were safe at other replicas, and asked is when those
+	// replicas were asked.
 	elsewhere []Entries
 	asked     time.Time
 }
 
-// journalReserve is the free space below which the journal is in danger.
+// journalReserve returns the free space, in bytes, that the journal needs even if days must be
+// removed for it.
 func (p Policy) journalReserve() int64 { return max(p.KeepFree/4, min(journalNeeds, p.KeepFree)) }
 
-// roomToFetch returns how many bytes a fetched part may have. The margin keeps the part from being
-// removed again at once. A part that replaces another one needs its room only for a moment.
+// roomToFetch returns the largest size, in bytes, of a part that may be fetched now. It leaves a
+// margin, so that Trim does not remove the part again at once. A part that replaces a damaged part
+// needs no margin, because the old part is then deleted.
 func (k *Keeper) roomToFetch(replaces bool) int64 {
 	free := k.o.Free()
 	most := free - k.o.journalReserve()
@@ -44,8 +50,10 @@ func (k *Keeper) roomToFetch(replaces bool) int64 {
 	return min(most, max((free-k.o.KeepFree)/100*warnPercent, leastRoom-k.Status().Bytes))
 }
 
-// freeDisk takes steps 2 and 3, until the records have at most so many bytes.
-func (r *review) freeDisk(allowed int64) error {
+// freeDisk removes parts to shrink the records to the allowed number of bytes. It begins with parts
+// that another replica has. It removes other parts only after the alarm has lasted for leastAlarm,
+// or if the journal needs the space.
+func (r *trimPass) freeDisk(allowed int64) error {
 	known := r.noteShortage(bytesOf(r.parts) > allowed)
 	if known.since.IsZero() {
 		return nil
@@ -67,7 +75,7 @@ func (r *review) freeDisk(allowed int64) error {
 	return err
 }
 
-func (r *review) removeForDisk(allowed int64, may func(*part) bool) error {
+func (r *trimPass) removeForDisk(allowed int64, may func(*part) bool) error {
 	for _, p := range slices.Clone(r.parts) {
 		if bytesOf(r.parts) <= allowed || p == newest(r.parts) {
 			break
@@ -82,7 +90,7 @@ func (r *review) removeForDisk(allowed int64, may func(*part) bool) error {
 	return nil
 }
 
-func (r *review) noteShortage(short bool) shortage {
+func (r *trimPass) noteShortage(short bool) shortage {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !short || len(r.parts) < 2 {
@@ -93,8 +101,9 @@ func (r *review) noteShortage(short bool) shortage {
 	return r.shortage
 }
 
-// warnOfDisk raises the alarm of step 3, and warns of step 1.
-func (r *review) warnOfDisk(s *Status, warn func(topic, format string, values ...any)) {
+// warnOfDisk adds warnings to the Status if a full disk threatens the last copy of a day, or has
+// caused the removal of files for statements.
+func (r *trimPass) warnOfDisk(s *Status, warn func(topic, format string, values ...any)) {
 	r.mu.Lock()
 	since := r.shortage.since
 	r.mu.Unlock()

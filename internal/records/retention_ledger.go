@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// In a market with funds, the records are also the only source of the ledger and of the whole audit
-// log. So the operator is told which day goes next and when, whether for its age or for space.
+// In a market with funds, the records are the only source of the ledger and of the complete audit
+// log. So a separate warning tells the operator which day will be removed next, and when.
 
-// LedgerLoss names the day whose ledger and audit log are removed next, and when. For a removal for
-// space the time is an estimate.
+// LedgerLoss names the day whose ledger and audit log will be removed next, and the time of the
+// removal. If the cause is lack of space, the time is an estimate.
 type LedgerLoss struct {
 	Day string    `json:"day"`
 	At  time.Time `json:"at"`
@@ -18,8 +18,9 @@ type LedgerLoss struct {
 // shortestGrowth is the least time over which the growth of the records is measured.
 const shortestGrowth = time.Hour
 
-// warnOfLedger warns if the oldest part goes within warnAhead, or if the room is nearly full.
-func (r *review) warnOfLedger(s *Status, warn func(topic, format string, values ...any)) {
+// warnOfLedger warns that a day's ledger will be lost if the oldest part will be removed within
+// warnAhead, or if the space for records is nearly full.
+func (r *trimPass) warnOfLedger(s *Status, warn func(topic, format string, values ...any)) {
 	if len(r.parts) == 0 || !r.hasFunds.Load() {
 		return
 	}
@@ -41,9 +42,9 @@ func (r *review) warnOfLedger(s *Status, warn func(topic, format string, values 
 		"exchange ledger -c FILE --day %[1]s -o OUTPUT, and again with --audit-log", oldest.name(), why)
 }
 
-// untilFull estimates how long the room lasts. The records grow by their largest day each day, or
-// at their average rate if that is more.
-func (r *review) untilFull() time.Duration {
+// untilFull estimates how long it will take the records to fill their space. It assumes that they
+// grow daily by the size of their largest day, or at their average rate if that is higher.
+func (r *trimPass) untilFull() time.Duration {
 	const never = 100 * 365 * oneDay
 	used := bytesOf(r.parts)
 	age := max(r.now.Sub(r.parts[0].Began), shortestGrowth)
@@ -57,5 +58,6 @@ func (r *review) untilFull() time.Duration {
 	return time.Duration(min(left, float64(never)))
 }
 
-// SetHasFunds says whether the market has a ledger. Any goroutine may call it.
+// SetHasFunds tells the Keeper whether the market has a ledger, whose removal needs a separate
+// warning. Any goroutine may call it.
 func (k *Keeper) SetHasFunds(has bool) { k.hasFunds.Store(has) }

@@ -10,25 +10,28 @@ import (
 
 const (
 	scopeName = "scope"
-	// maxArchives bounds the directories in which a replica looks for moved days that it does not
-	// know yet.
+	// maxArchives limits the number of directories that a replica searches for moved days without a
+	// tombstone.
 	maxArchives = 64
 )
 
-// scope says what a replica's records should have. The folders alone cannot say that, because a
-// deleted oldest day leaves no trace in them. The scope and the list of parts that have left
-// (gone.go) are two files, so that the replica can make either of them again from the other.
+// A scope says which entries a replica's records should have. The folders alone cannot say that,
+// because a deleted oldest day leaves no trace in them. The scope and the tombstones
+// (tombstones.go) are in separate files, so that the replica can rebuild either file from the
+// other.
 type scope struct {
 	Format int `json:"format"`
 	// First is the first entry that the records should have. It is 0 until the replica knows that.
 	First uint64 `json:"first_entry,omitempty"`
 	// Archives are the directories that the operator has named for moved days.
 	Archives []string `json:"archives,omitempty"`
-	// Damaged has what the background check has found, by the stamps of the files.
+	// Damaged has an error text for each file in which Scrub has found damage, keyed by the file's
+	// fingerprint.
 	Damaged map[string]string `json:"damaged,omitempty"`
 }
 
-// readScope returns the scope in a directory of records. A damaged file counts as a missing one.
+// readScope returns the scope in a directory of records. It returns the zero scope if the file is
+// missing or damaged.
 func readScope(dir string) (s scope) {
 	if readChecked(filepath.Join(dir, scopeName), &s, &s.Format) != nil {
 		return scope{}
@@ -36,7 +39,8 @@ func readScope(dir string) (s scope) {
 	return s
 }
 
-// changeScope writes the file if the function has changed the scope. The caller holds the lock.
+// changeScope applies a function to the stored scope, and writes the scope back if it has changed.
+// The caller must hold the directory's lock.
 func changeScope(dir string, change func(*scope)) error {
 	s := readScope(dir)
 	before := fmt.Sprint(s)
@@ -44,7 +48,7 @@ func changeScope(dir string, change func(*scope)) error {
 	if fmt.Sprint(s) == before {
 		return nil
 	}
-	s.Format = noteFormat
+	s.Format = metadataFormat
 	return writeList(dir, scopeName, &s)
 }
 
@@ -54,23 +58,24 @@ func (s *scope) addArchive(dir string) {
 	}
 }
 
-// markDamaged gives the parts the faults that the background check has found. A file that was
-// replaced since then has another stamp.
+// markDamaged sets the field fault of each part in which Scrub has found a damaged file. A file
+// that was replaced since then has a new fingerprint, and no longer counts as damaged.
 func (s *scope) markDamaged(parts []*part) {
 	if len(s.Damaged) == 0 {
 		return
 	}
 	for _, p := range parts {
 		for _, name := range p.dataFiles() {
-			if why, is := s.Damaged[p.stamp(name)]; is && p.fault == "" {
+			if why, is := s.Damaged[p.fingerprint(name)]; is && p.fault == "" {
 				p.fault = why
 			}
 		}
 	}
 }
 
-// stamp identifies a file of the part by its name, its size and the time of its last change.
-func (p *part) stamp(name string) string {
+// fingerprint identifies one version of a part's file by its path, its size and its modification
+// time.
+func (p *part) fingerprint(name string) string {
 	info := p.infos[name]
 	if info == nil {
 		return ""
@@ -81,16 +86,17 @@ func (p *part) stamp(name string) string {
 
 // beginning returns the first entry that the records should have, or 0 if that is not known. The
 // entries before floor were removed on purpose, by a setting or by the operator.
-func (s *scope) beginning(left []gone) (first, floor uint64) {
-	left = slices.DeleteFunc(slices.Clone(left), func(g gone) bool { return g.Last < g.First })
-	slices.SortStableFunc(left, func(a, b gone) int { return cmp.Compare(a.First, b.First) })
+func (s *scope) beginning(left []tombstone) (first, floor uint64) {
+	left = slices.DeleteFunc(slices.Clone(left), func(g tombstone) bool { return g.Last < g.First })
+	slices.SortStableFunc(left, func(a, b tombstone) int { return cmp.Compare(a.First, b.First) })
 	missing := missingArchives(left)
 	first, floor = s.First, 1
 	for _, g := range left {
 		if g.MovedTo != "" && (slices.Contains(missing, g.archive()) || !isAbsent(g.MovedTo)) {
 			return min(cmp.Or(first, g.First), g.First), floor
 		}
-		// A moved day that comes this far was the oldest one, and the operator has deleted it.
+		// If this day was moved, the operator has deleted it and all older days from the archive,
+		// which counts as intended.
 		if g.retired() || g.MovedTo != "" {
 			floor = max(floor, g.Last+1)
 		}

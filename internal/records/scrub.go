@@ -15,25 +15,26 @@ import (
 const (
 	scrubEvery      = oneDay
 	scrubMovedEvery = 30 * oneDay
-	// scrubAgain is the interval for a file that has failed, because the error may pass.
+	// scrubAgain is how soon a file that failed its check is read again, because the error may be
+	// temporary.
 	scrubAgain = 10 * time.Minute
-	// One call of Scrub begins no further file after scrubBytes. It pauses after each MiB, so that
-	// the journal has the disk.
+	// A call of Scrub opens no further file once it has read scrubBytes. It sleeps for scrubPause
+	// after each MiB, to leave the disk to the journal.
 	scrubBytes = 64 << 20
 	scrubPause = 10 * time.Millisecond
 )
 
-// scrubbed is what the last reading of a file has found.
-type scrubbed struct {
+// A scrubResult has the result of a file's last check, and the time at which the next check is due.
+type scrubResult struct {
 	due   time.Time
 	end   consensus.Position
 	fault error
 }
 
-// Scrub looks for missing files, and reads the next files that are due. Call it every few seconds,
-// from one goroutine.
+// Scrub looks for missing files, and verifies the checksums of the next files whose check is due.
+// Call it every few seconds, from one goroutine.
 func (k *Keeper) Scrub(ctx context.Context) error {
-	s, err := k.look()
+	s, err := k.refreshGaps()
 	if s == nil {
 		return err
 	}
@@ -57,18 +58,19 @@ func (k *Keeper) Scrub(ctx context.Context) error {
 	if err := k.changeScope(func(s *scope) { s.Damaged = damaged }); err != nil {
 		return err
 	}
-	_, err = k.look()
+	_, err = k.refreshGaps()
 	return err
 }
 
-// scrubPart reads the files that are due, up to the first fault.
+// scrubPart verifies those files of a part whose check is due. It stops at the first damaged file.
 func (k *Keeper) scrubPart(p *part, m *meter) {
 	if p.lacksFile() != nil {
-		return // each survey sees that
+		// A part with a missing file is already known to be damaged.
+		return
 	}
 	now, c := k.o.Now(), cursor{at: p.Base, exact: true}
 	for _, name := range p.dataFiles() {
-		last := k.scrubbed[p.stamp(name)]
+		last := k.scrubbed[p.fingerprint(name)]
 		wasCut := last.fault == nil && last.end.Index != p.lastIn(name)
 		if wasCut || !now.Before(last.due) {
 			if m.done >= scrubBytes {
@@ -78,8 +80,8 @@ func (k *Keeper) scrubPart(p *part, m *meter) {
 			if m.ctx.Err() != nil || hasVanished(fault) {
 				return
 			}
-			last = scrubbed{now.Add(p.scrubInterval(fault)), c.at, fault}
-			k.scrubbed[p.stamp(name)] = last
+			last = scrubResult{now.Add(p.scrubInterval(fault)), c.at, fault}
+			k.scrubbed[p.fingerprint(name)] = last
 		}
 		if last.fault != nil {
 			return
@@ -98,21 +100,22 @@ func (p *part) scrubInterval(fault error) time.Duration {
 	return scrubEvery
 }
 
-// damageOf returns the faults of the survey's files, and forgets all other files. A fault from
-// before the replica's start stands until its file is read again.
-func (k *Keeper) damageOf(s *survey) map[string]string {
-	present, damaged := map[string]scrubbed{}, map[string]string{}
+// damageOf returns the error texts of the damaged files, keyed by fingerprint. Damage that was
+// found before the replica's start stays listed until the file is checked again. damageOf also
+// drops the cached results of files that no longer exist.
+func (k *Keeper) damageOf(s *inventory) map[string]string {
+	present, damaged := map[string]scrubResult{}, map[string]string{}
 	for _, p := range s.parts {
 		for _, name := range p.dataFiles() {
-			stamp := p.stamp(name)
-			last, read := k.scrubbed[stamp]
+			fingerprint := p.fingerprint(name)
+			last, read := k.scrubbed[fingerprint]
 			if read {
-				present[stamp] = last
+				present[fingerprint] = last
 			}
 			if last.fault != nil {
-				damaged[stamp] = last.fault.Error()
-			} else if why, was := s.scope.Damaged[stamp]; was && !read {
-				damaged[stamp] = why
+				damaged[fingerprint] = last.fault.Error()
+			} else if why, was := s.scope.Damaged[fingerprint]; was && !read {
+				damaged[fingerprint] = why
 			}
 		}
 	}

@@ -22,44 +22,47 @@ import (
 //
 //	ask=days             the days that the replica keeps
 //	ask=market&entry=N   a base from which the replica's entries lead to entry N
-//	ask=entries&entry=N  the entries from N on, and then new ones as they become lasting
+//	ask=entries&entry=N  the entries from N on, and then new ones as they become durable
 //
-// Each answer begins with a Head as a line of JSON. The market follows as its snapshot. An entry
-// follows as its position, the length of its payload (u32, little endian) and the payload. With the
-// zero position, the payload says why the next entry is missing.
+// Each answer begins with a Head as a line of JSON. A market is sent as its snapshot. An entry is
+// sent as its position, the length of its payload (u32, little endian) and the payload. If the
+// position is zero, the payload is a text that says why the next entry is missing.
 //
-// An answer with entries may end behind any entry, and the follower then asks again. It ends when
-// the replica begins to lead, stops or has had no entry for a while.
+// An answer with entries may end after any entry, and the Follower then asks again. The replica
+// ends the answer when it becomes the leader, when it stops, or after IdleLimit without a new
+// entry.
 const (
 	sendFormat = 1
-	// entryPoll is the pause between two looks for new entries.
+	// entryPoll is the pause between two checks for new entries.
 	entryPoll = 10 * time.Millisecond
-	// IdleLimit ends an answer without new entries. A leader proposes one at least every second, so
-	// the replica has lost contact, and another one may have more.
+	// IdleLimit is how long an answer stays open without a new entry. A leader proposes an entry at
+	// least every second. So an idle replica has lost contact, and the Follower should ask another
+	// replica.
 	IdleLimit = 3 * time.Second
 )
 
-// The values of Request.Ask.
+// These values of Request.Ask select the list of days, a snapshot of the market, or log entries.
 const (
 	AskDays    = "days"
 	AskMarket  = "market"
 	AskEntries = "entries"
 )
 
-// Request is what a Follower asks for.
+// A Request asks a replica's Sender for its days, for a snapshot, or for log entries.
 type Request struct {
 	Ask   string
 	Entry uint64
-	// OfLeader asks a leader for what the other replicas lack. It sends no new entries.
+	// OfLeader makes a leader answer too, for data that the other replicas lack. The answer then
+	// ends without waiting for new entries.
 	OfLeader bool
 }
 
-// Query is the request in a URL.
+// Query encodes the request as the query string of a URL.
 func (q Request) Query() string {
 	return fmt.Sprintf("ask=%s&entry=%d&leader=%t", q.Ask, q.Entry, q.OfLeader)
 }
 
-// ParseRequest reads what Query wrote.
+// ParseRequest decodes and checks a query string that Request.Query has encoded.
 func ParseRequest(query url.Values) (Request, error) {
 	q := Request{Ask: query.Get("ask"), OfLeader: query.Get("leader") == "true"}
 	q.Entry, _ = strconv.ParseUint(query.Get("entry"), 10, 64)
@@ -69,50 +72,59 @@ func ParseRequest(query url.Values) (Request, error) {
 	return q, errors.New("give ask=days, or ask=market or ask=entries with entry=N, at least 1")
 }
 
-// Head begins an answer.
+// A Head is the first line of a Sender's answer. It describes the replica, and the data that
+// follows.
 type Head struct {
 	Format  int    `json:"format"`
 	Cluster string `json:"cluster"`
 	Replica int    `json:"replica"`
-	// ClusterID is empty in the answer of an earlier program.
+	// ClusterID is empty if the replica runs an older release.
 	ClusterID string `json:"cluster_id,omitempty"`
-	// Members are the addresses at which all replicas answer such requests.
+	// Members lists the address of each replica's Sender.
 	Members []string    `json:"members"`
 	Limits  book.Limits `json:"limits"`
-	// Applied is the replica's last entry, and Time the market's time there, ns.
+	// Applied is the index of the last entry that the replica has applied. Time is the market's
+	// time at that entry, in ns since the Unix epoch.
 	Applied uint64 `json:"applied"`
 	Time    int64  `json:"time_ns"`
-	// Zone is the market's. History is as in Step; Histories has all earlier ones too.
+	// Zone is the market's time zone. History is the time of the last restore, recovery or
+	// takeover, and Histories lists all of them.
 	Zone      string    `json:"zone"`
 	History   time.Time `json:"history,omitzero"`
 	Histories []History `json:"histories,omitempty"`
 
-	// Leads: the answer has nothing more, because another replica should be asked.
+	// Leads is true if the replica refuses the request because it is the leader. The caller should
+	// ask another replica.
 	Leads bool `json:"leads,omitempty"`
-	// Gap: the answer has nothing more, because the replica lacks it.
+	// Gap, if not empty, says why the replica lacks the requested data. Nothing follows the Head
+	// then.
 	Gap string `json:"gap,omitempty"`
 
 	Days []Day `json:"days,omitempty"`
-	// Base is the position of the market that follows. FirstSession names the cluster's first day.
+	// Base and MarketBytes are the log position and the length of the snapshot that follows.
+	// FirstSession is the feed session of the cluster's first day, if the records still have that
+	// day.
 	Base         consensus.Position `json:"base,omitzero"`
 	MarketBytes  int64              `json:"market_bytes,omitempty"`
 	FirstSession string             `json:"first_session,omitempty"`
 }
 
-// Sender answers one request from the files of a running replica.
+// A Sender answers one request of a Follower, from the journal and the records of a running
+// replica.
 type Sender struct {
-	// Head has what the replica says of itself.
+	// Head has the description of the replica, with which each answer begins.
 	Head
 	JournalDir string
 	Journal    func(after uint64) (*journal.Reader, error)
-	// Lasting is the last entry that may be sent; 0 ends the answer.
+	// Lasting returns the index of the last entry that is durable enough to be sent. If it returns
+	// 0, the answer ends.
 	Lasting func() uint64
 	Leads   func() bool
 }
 
-// Send writes the answer, at 50 MB/s at most.
+// Send writes the answer to a request. It limits its rate to about 50 MB/s.
 func (s *Sender) Send(q Request, to *bufio.Writer) error {
-	w := &sending{pacedWriter: pacedWriter{w: to}, flush: to.Flush, head: s.Head}
+	w := &answerWriter{pacedWriter: pacedWriter{w: to}, flush: to.Flush, head: s.Head}
 	w.head.Format = sendFormat
 	if s.Leads() && !q.OfLeader {
 		w.head.Leads = true
@@ -132,15 +144,16 @@ func (s *Sender) Send(q Request, to *bufio.Writer) error {
 	return w.writeHead()
 }
 
-// sendMarket also serves an entry that the replica does not have yet, with its newest base.
-func (s *Sender) sendMarket(r *Reader, entry uint64, w *sending) error {
+// sendMarket sends the newest snapshot from which an entry can be replayed. If the replica does not
+// have that entry yet, sendMarket uses the replica's last entry instead.
+func (s *Sender) sendMarket(r *Reader, entry uint64, w *answerWriter) error {
 	lasting := s.Lasting()
 	if lasting == 0 {
 		return nil
 	}
 	entry = min(entry, lasting, r.end)
-	b := r.shelf.baseFor(entry, func(b *base) bool { return b.at.Index < entry })
-	if b == nil || r.shelf.reach(b.at.Index) < entry {
+	b := r.catalog.baseFor(entry, func(b *base) bool { return b.at.Index < entry })
+	if b == nil || r.catalog.reach(b.at.Index) < entry {
 		w.head.Gap = r.gapAt(entry, nil)
 		return w.writeHead()
 	}
@@ -163,16 +176,17 @@ func (s *Sender) sendMarket(r *Reader, entry uint64, w *sending) error {
 	return err
 }
 
-// gapAt says why an entry cannot be read or replayed. failure is the error of reading it, or nil.
+// gapAt explains why an entry cannot be read or replayed. The parameter failure is the error from
+// reading the entry, or nil.
 func (r *Reader) gapAt(entry uint64, failure error) string {
 	g := Gap{First: entry, Last: entry}
 	if gaps := r.gapsBetween(entry, r.end); len(gaps) > 0 && gaps[0].First == entry {
 		g = gaps[0]
 	}
-	return r.shelf.explain(g, failure).String()
+	return r.catalog.explain(g, failure).String()
 }
 
-func (s *Sender) sendEntries(q Request, w *sending) error {
+func (s *Sender) sendEntries(q Request, w *answerWriter) error {
 	var live *journal.Reader
 	var err error
 	if q.Entry <= s.Lasting() {
@@ -195,7 +209,7 @@ func (s *Sender) sendEntries(q Request, w *sending) error {
 			}
 			defer live.Close()
 		}
-		for last = min(last, next+entriesPerLook); next <= last; next++ {
+		for last = min(last, next+entriesPerRoleCheck); next <= last; next++ {
 			e, err := live.Next()
 			if errors.As(err, new(*journal.Damage)) {
 				return w.writeGap(describe(err).Error())
@@ -215,19 +229,22 @@ func (s *Sender) sendEntries(q Request, w *sending) error {
 	return nil
 }
 
-// entriesPerLook bounds the entries between two looks at the replica's role.
-const entriesPerLook = 1 << 16
+// entriesPerRoleCheck is how many entries are sent before the Sender checks again whether its
+// replica has become the leader.
+const entriesPerRoleCheck = 1 << 16
 
-// sendRecords sends entries that the journal has dropped.
-func (s *Sender) sendRecords(first uint64, w *sending) error {
+// sendRecords sends entries from the daily records, because the journal has already dropped them.
+func (s *Sender) sendRecords(first uint64, w *answerWriter) error {
 	r, err := Open([]string{s.JournalDir}, Options{})
 	if err = cmp.Or(err, w.writeHead()); err != nil {
 		return err
 	}
 	c, last, led := cursor{at: consensus.Position{Index: first - 1}}, min(r.end, s.Lasting()), s.Leads()
 	err = r.follow(context.Background(), &c, last, func(e *journal.Record) error {
-		if e.After.Index%entriesPerLook == 0 && (led || s.Leads()) && e.After.Index > first {
-			return io.EOF // the other replicas may have the rest
+		if e.After.Index%entriesPerRoleCheck == 0 && (led || s.Leads()) && e.After.Index > first {
+			// A leader ends its answer early, because the other replicas may have the remaining
+			// entries.
+			return io.EOF
 		}
 		return w.writeEntry(e)
 	})
@@ -237,23 +254,23 @@ func (s *Sender) sendRecords(first uint64, w *sending) error {
 	return ignoreEOF(err)
 }
 
-// sending is an answer that is being written.
-type sending struct {
+// An answerWriter encodes the Head and the entries of a Sender's answer, at a limited rate.
+type answerWriter struct {
 	pacedWriter
 	flush  func() error
 	head   Head
 	buffer []byte
 }
 
-func (w *sending) writeHead() error { return cmp.Or(json.NewEncoder(w).Encode(w.head), w.flush()) }
+func (w *answerWriter) writeHead() error { return cmp.Or(json.NewEncoder(w).Encode(w.head), w.flush()) }
 
-func (w *sending) writeEntry(e *journal.Record) error {
+func (w *answerWriter) writeEntry(e *journal.Record) error {
 	w.buffer = binary.LittleEndian.AppendUint32(e.After.AppendTo(w.buffer[:0]), uint32(len(e.Payload)))
 	w.buffer = append(w.buffer, e.Payload...)
 	_, err := w.Write(w.buffer)
 	return err
 }
 
-func (w *sending) writeGap(why string) error {
+func (w *answerWriter) writeGap(why string) error {
 	return w.writeEntry(&journal.Record{Payload: []byte(why)})
 }

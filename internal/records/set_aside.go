@@ -12,14 +12,15 @@ import (
 	"exchange/internal/disk"
 )
 
-// Entries that the cluster has given up are no records. They are not deleted: their part goes into
-// a folder among those that the journal has set aside, where it can still be read.
+// Entries that a restore or a recovery has given up must leave the records, but they are not
+// deleted. Their part is put into the journal's folder for set-aside data, where it can still be
+// read.
 
-// AsidePrefix begins the names of those folders.
+// AsidePrefix begins the name of each folder with entries that were set aside from the records.
 const AsidePrefix = "records-"
 
-// cut makes the records end at an entry, or before.
-func (f *filing) cut(last uint64, why string) error {
+// cut sets aside all entries after the index last, including those in moved days.
+func (f *partWriter) cut(last uint64, why string) error {
 	parts, err := findParts(f.dir())
 	if err != nil {
 		return err
@@ -32,8 +33,9 @@ func (f *filing) cut(last uint64, why string) error {
 	return f.giveUpMoved(last)
 }
 
-// cutPart makes a part end at an entry. It calls remove if nothing of the part is left.
-func (f *filing) cutPart(p *part, last uint64, why string, remove func(*part, string) error) error {
+// cutPart shortens a part to end at the index last, and sets a copy of the original aside. If no
+// entry would remain, or the part cannot be shortened, cutPart calls remove instead.
+func (f *partWriter) cutPart(p *part, last uint64, why string, remove func(*part, string) error) error {
 	if p.unreadable != nil || max(p.Last, p.End.Index) <= last {
 		return nil
 	}
@@ -45,16 +47,18 @@ func (f *filing) cutPart(p *part, last uint64, why string, remove func(*part, st
 	if err := f.linkAside(p, last, why); err != nil {
 		return err
 	}
-	return shorter.writeNote()
+	return shorter.writeManifest()
 }
 
-// whyGivenUp is the reason in the note of a folder whose entries a new history does not have.
+// whyGivenUp returns the explanation that is stored with the entries that a restore or a recovery
+// has given up.
 func whyGivenUp(last uint64) string {
 	return fmt.Sprintf("the cluster continued after entry %d without these entries", last)
 }
 
-// linkAside keeps a part as it is, if it has entries behind last.
-func (f *filing) linkAside(p *part, last uint64, why string) error {
+// linkAside sets a copy of a part aside if the part has entries after the index last. The copy uses
+// hard links where possible.
+func (f *partWriter) linkAside(p *part, last uint64, why string) error {
 	if p.End.Index <= last {
 		return nil
 	}
@@ -64,14 +68,16 @@ func (f *filing) linkAside(p *part, last uint64, why string) error {
 	})
 }
 
-func (f *filing) setPartAside(p *part, why string) error {
+func (f *partWriter) setPartAside(p *part, why string) error {
 	err := f.aside(p, p.Base.Index+1, why, func(dir string) error { return rename(p.dir, dir) })
-	_ = syscall.Rmdir(p.day()) // it fails if the day has other parts
+	// Rmdir removes the day's folder only if the day has no other parts.
+	_ = syscall.Rmdir(p.day())
 	return err
 }
 
-// aside makes a folder, has put bring the part there, and reports it.
-func (f *filing) aside(p *part, first uint64, why string, put func(dir string) error) error {
+// aside creates a folder for a part that is set aside, and calls put to move or copy the part
+// there. It then stores the reason in that folder, and notifies f.setAside.
+func (f *partWriter) aside(p *part, first uint64, why string, put func(dir string) error) error {
 	parent := filepath.Join(f.journalDir, journal.AsideDir)
 	if err := disk.MakeDir(parent); err != nil {
 		return err

@@ -11,21 +11,24 @@ import (
 	"exchange/internal/config"
 )
 
-// Package ledger derives the files for statements from the records. They share the journal's disk
-// with the records, and must never cost a day. So they follow their days into the archive, and they
-// go first when the disk is short. The newest leastRoom bytes of them stay in both cases.
+// Package ledger derives the files for statements from the records. Those files share the journal's
+// disk with the records, and must never cause the removal of a day. So they are moved to the
+// archive with their days, and are removed first when the disk is short of space. In both cases,
+// the newest files stay, up to leastRoom bytes.
 
-// statementFile is one of those files. Its name begins with its first entry.
+// A statementFile is a file that package ledger has written. Its name begins with the index of its
+// first entry.
 type statementFile struct {
 	path  string
 	first uint64
 	bytes int64
 }
 
-// olderStatements returns the files that may leave the journal's disk, the oldest first.
+// olderStatements returns the files for statements that may be moved or removed, the oldest first.
 func olderStatements(journalDir string) (older []statementFile) {
 	dir := filepath.Join(journalDir, config.StatementsDir)
-	entries, _ := os.ReadDir(dir) // most markets have no such folder
+	// The error can be ignored, because most markets have no such folder.
+	entries, _ := os.ReadDir(dir)
 	var newer int64
 	for _, e := range slices.Backward(entries) {
 		if !e.Type().IsRegular() || filepath.Ext(e.Name()) != config.StatementsSuffix {
@@ -45,8 +48,8 @@ func olderStatements(journalDir string) (older []statementFile) {
 	return older
 }
 
-// trimStatements removes the oldest files while the disk is short. It allows them again when all
-// that it has removed would fit.
+// trimStatements removes the oldest files for statements until the disk has Policy.KeepFree bytes
+// free. It lets package ledger rebuild them once all removed files would fit again.
 func (k *Keeper) trimStatements() (err error) {
 	spare, before := k.o.Free()-k.o.KeepFree, k.droppedStatements.Load()
 	if spare >= before {
@@ -67,19 +70,20 @@ func (k *Keeper) trimStatements() (err error) {
 	return err
 }
 
-// LacksRoomForStatements reports whether the files for earlier entries must not be made now.
+// LacksRoomForStatements reports whether files for statements were removed for lack of space, and
+// must not be rebuilt yet.
 func (k *Keeper) LacksRoomForStatements() bool { return k.droppedStatements.Load() > 0 }
 
-// MoveStatements moves the files for statements of moved days into those days' folders. A symbolic
-// link takes the place of each file. The replica may run.
+// MoveStatements moves the files for statements into the archive if their days are already there.
+// It leaves a symbolic link in place of each file. The replica may be running.
 func MoveStatements(ctx context.Context, journalDir, archive string) error {
 	archive, err := filepath.Abs(archive)
 	if err != nil {
 		return err
 	}
-	left := readGone(filepath.Join(journalDir, Dir))
+	left := readTombstones(filepath.Join(journalDir, Dir))
 	for _, f := range olderStatements(journalDir) {
-		i := slices.IndexFunc(left, func(g gone) bool {
+		i := slices.IndexFunc(left, func(g tombstone) bool {
 			return g.First <= f.first && f.first <= g.Last && g.archive() == archive && !isAbsent(g.MovedTo)
 		})
 		if i < 0 {

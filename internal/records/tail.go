@@ -13,35 +13,40 @@ import (
 )
 
 // A Tail's market begins with small tables, and gets larger ones when it outgrows them. Tables for
-// the default limits would be gigabytes, which the runtime writes to as a whole if any part of them
-// was used before. The size changes no result once the log has the bounds (book.Bounds).
+// the default limits take gigabytes, and the Go runtime clears all of that memory if any of it was
+// used before. The sizes change no result once the log contains the market's limits (book.Bounds).
 const (
 	firstOrders, firstIDs, firstNodes = 1 << 16, 1 << 18, 1 << 14
-	// growthBits says by which power of 2 the tables grow.
+	// Each growth multiplies the sizes of the tables by 2 to the power of growthBits.
 	growthBits = 2
 )
 
-// ErrOutgrown says that a Tail needs another Start, which then makes larger tables.
+// ErrOutgrown means that the tables of a Tail's market are too small. The caller must call Start
+// again, which allocates larger tables.
 var ErrOutgrown = errors.New("the market has outgrown its tables")
 
-// Tail replays a running replica's own records in a market of its own, and goes on with the entries
-// that the replica adds. One goroutine uses it. It needs Start before all else.
+// A Tail replays a running replica's records in a separate market, and continues with the entries
+// that the replica adds. Call Start first. A Tail is not safe for concurrent use.
 type Tail struct {
-	// Step gets each command. Journal reads the replica's open journal.
-	Step    func(*Step) error
+	// Step is called for each replayed command.
+	Step func(*Step) error
+	// Journal returns a reader of the replica's open journal, from the entry after+1 on.
 	Journal func(after uint64) (*journal.Reader, error)
 
 	replay replay
-	// limits are those of the market, and full those of the replica. grown counts the growths.
+	// limits has the current table sizes of the Tail's market, and full has those of the replica's
+	// market.
 	limits, full book.Limits
-	grown        int
-	at           consensus.Position
-	live         *journal.Reader // at the position at, or nil
+	// grown counts how often the tables have been enlarged.
+	grown int
+	at    consensus.Position
+	// live reads the next entries from the replica's open journal. It is nil until it is needed.
+	live *journal.Reader
 }
 
-// Start loads the market from which the records lead past the entry after. If there is none, it
-// loads the oldest one behind that entry. Only markets from the entry floor to before the entry end
-// count. Start reports whether it has found one.
+// Start loads the newest snapshot from which the entry after+1 can be replayed, or else the oldest
+// later snapshot. It considers only snapshots whose index is at least floor and less than end. It
+// reports whether it has loaded a snapshot.
 func (t *Tail) Start(r *Reader, floor, after, end uint64) bool {
 	t.Close()
 	failed := map[*base]bool{}
@@ -49,11 +54,11 @@ func (t *Tail) Start(r *Reader, floor, after, end uint64) bool {
 		if failed[b] || b.at.Index < floor || b.at.Index >= end {
 			return false
 		}
-		reach := r.shelf.reach(b.at.Index)
+		reach := r.catalog.reach(b.at.Index)
 		return reach > after || reach == r.end
 	}
 	for {
-		b := r.shelf.baseFor(after+1, usable)
+		b := r.catalog.baseFor(after+1, usable)
 		if b == nil {
 			return false
 		}
@@ -69,7 +74,8 @@ func (t *Tail) Start(r *Reader, floor, after, end uint64) bool {
 	}
 }
 
-// load uses the tables of the last market again if they have the right size.
+// load restores the Tail's market from a snapshot. It reuses the previous market's tables if they
+// have the right sizes.
 func (t *Tail) load(r *Reader, b *base) (err error) {
 	defer state.PanicAsError(&err)
 	t.full = r.limits(b)
@@ -99,22 +105,24 @@ func (t *Tail) load(r *Reader, b *base) (err error) {
 	return err
 }
 
-// isCramped reports whether the size of the tables may decide an order's fate: the log of an early
-// program has no bounds.
+// isCramped reports whether the Tail's smaller tables could reject an order that the replica has
+// accepted. That is possible with the log of an old release, which does not contain the market's
+// limits.
 func (t *Tail) isCramped() bool {
 	_, decided := t.Market().Bounds()
 	return !decided && t.limits != t.full && t.Market().Orders() > 0
 }
 
-// Position is behind the last entry that was executed.
+// Position returns the log position after the last executed entry.
 func (t *Tail) Position() consensus.Position { return t.at }
 
-// Market is the market at Position. Start makes another one.
+// Market returns the market after the last executed entry. Each call of Start replaces that market.
 func (t *Tail) Market() *book.Market { return t.replay.step.Market }
 
-// Advance executes the entries up to last, and calls done after each. After an error of done, the
-// Tail can go on. A GapError says that the next entry cannot be read. After an ExecutionError or
-// ErrOutgrown the steps of that entry do not count.
+// Advance executes the entries up to the index last, and calls done after each entry. If done
+// fails, Advance returns that error, and can be called again. A GapError means that the next entry
+// cannot be read. After an ExecutionError or ErrOutgrown, the caller must discard the steps of the
+// failed entry.
 func (t *Tail) Advance(ctx context.Context, last uint64, done func() error) error {
 	execute := func(e *journal.Record) error {
 		err := t.replay.execute(e)
@@ -139,7 +147,8 @@ func (t *Tail) Advance(ctx context.Context, last uint64, done func() error) erro
 	return ctx.Err()
 }
 
-// nextLive reads the next entry from the open journal, if that has it.
+// nextLive reads the next entry from the replica's open journal. It returns false if the journal
+// cannot supply that entry.
 func (t *Tail) nextLive() (e journal.Record, found bool) {
 	if t.live == nil {
 		live, err := t.Journal(t.at.Index)
@@ -158,7 +167,8 @@ func (t *Tail) nextLive() (e journal.Record, found bool) {
 	return e, false
 }
 
-// advanceInRecords is Advance for entries that the journal has passed on.
+// advanceInRecords executes the entries up to the index last from the daily records. Advance calls
+// it if the open journal cannot supply the next entry.
 func (t *Tail) advanceInRecords(ctx context.Context, last uint64, execute func(*journal.Record) error) error {
 	r, err := Open(t.replay.places, t.replay.o)
 	if err != nil {
@@ -171,7 +181,7 @@ func (t *Tail) advanceInRecords(ctx context.Context, last uint64, execute func(*
 	return GapError(r.gapAt(c.at.Index+1, c.failure))
 }
 
-// Close closes the file that the Tail reads. The Tail can still be used.
+// Close closes the journal file that the Tail is reading. A later call of Advance opens it again.
 func (t *Tail) Close() {
 	if t.live != nil {
 		t.live.Close()
@@ -179,14 +189,15 @@ func (t *Tail) Close() {
 	}
 }
 
-// Has reports whether the records have a position, and so the history that has led to it.
+// Has reports whether the records contain a log position. A position includes a checksum of all
+// earlier entries, so a position from a diverged log does not match.
 func (r *Reader) Has(at consensus.Position) bool {
-	for _, b := range r.shelf.bases {
+	for _, b := range r.catalog.bases {
 		if b.at == at {
 			return true
 		}
 	}
-	for _, run := range r.shelf.runs {
+	for _, run := range r.catalog.runs {
 		if at.Index < run.after || at.Index > run.last {
 			continue
 		}
@@ -197,13 +208,14 @@ func (r *Reader) Has(at consensus.Position) bool {
 	return false
 }
 
-// Reaches reports whether the records begin no later than after an entry, or should begin there.
+// Reaches reports whether the records go back far enough to replay the entries after the given
+// index, or will do so once their gaps are filled.
 func (r *Reader) Reaches(entry uint64) bool {
-	s := r.shelf
+	s := r.catalog
 	return len(s.bases) > 0 && s.bases[0].at.Index <= entry || s.expected != 0 && s.expected <= entry
 }
 
-// execute is apply, with a panic of the market as an error.
+// execute calls apply, and converts a panic of the market into an error.
 func (p *replay) execute(e *journal.Record) (err error) {
 	defer func() {
 		if p.applying {

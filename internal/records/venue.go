@@ -11,20 +11,23 @@ import (
 	"exchange/internal/store/oldids"
 )
 
-// VenueOf returns the settings that the day history notes of a replica's configuration.
+// VenueOf returns the settings from a replica's configuration that are needed to write its records.
 func VenueOf(c *config.Config) Venue {
-	zone, _ := time.LoadLocation(c.Day.TimeZone) // nil after an error, which the check reports
+	// An invalid name yields nil, which means UTC. The check of the configuration reports that
+	// error.
+	zone, _ := time.LoadLocation(c.Day.TimeZone)
 	return Venue{Cluster: c.Cluster, Limits: c.BookLimits(), Zone: zone}
 }
 
-// RemoveBesideJournal removes the archive, the older ids, the files for statements and the day
-// history of a journal.
+// RemoveBesideJournal removes the archive of messages, the older client order ids, the files for
+// statements and the daily records from a journal's directory.
 func RemoveBesideJournal(dir string) error {
 	return errors.Join(archive.Remove(filepath.Join(dir, config.ArchiveDir)), oldids.Remove(filepath.Join(dir, config.IDsDir)),
 		removeStatements(filepath.Join(dir, config.StatementsDir)), Remove(dir))
 }
 
-// removeStatements leaves other files, and the folder if it has any.
+// removeStatements removes the files for statements from a folder, and then the folder itself if it
+// is empty.
 func removeStatements(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {

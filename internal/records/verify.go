@@ -11,10 +11,11 @@ import (
 	"exchange/consensus/journal"
 )
 
-// Verify reads every byte of the days' folders, and returns what is damaged or missing in them.
-// Journals have their own check. progress, if not nil, is told about how many bytes were read.
+// Verify reads all files in the days' folders, and returns an error for each damaged or incomplete
+// part. It does not check journals. If progress is not nil, Verify calls it with the approximate
+// number of bytes read.
 func (r *Reader) Verify(ctx context.Context, progress func(done, total int64)) (faults []error, err error) {
-	return verifyAll(ctx, r.shelf.parts, progress)
+	return verifyAll(ctx, r.catalog.parts, progress)
 }
 
 func verifyAll(ctx context.Context, parts []*part, progress func(done, total int64)) (faults []error, err error) {
@@ -31,10 +32,11 @@ func verifyAll(ctx context.Context, parts []*part, progress func(done, total int
 	return faults, m.add(int(max(m.total-m.done, 0)))
 }
 
-// hasLeft tells whether the part was removed or moved since it was found.
+// hasLeft reports whether the part has been removed or moved since it was listed.
 func (p *part) hasLeft() bool { return isAbsent(p.dir) }
 
-// verify checks the base, and that the entries lead from there to End. It returns the first fault.
+// verify checks the checksums of the part's snapshot and of all its entries. It returns the first
+// error that it finds.
 func (p *part) verify(m *meter) error {
 	if err := p.lacksEntries(); err != nil {
 		return err
@@ -48,7 +50,8 @@ func (p *part) verify(m *meter) error {
 	return nil
 }
 
-// lacksFile returns the fault that shows without reading the base or the entries.
+// lacksFile returns an error if the part's manifest is unreadable, or if one of its files is
+// missing. It does not read the files.
 func (p *part) lacksFile() error {
 	if p.unreadable == nil && p.Base.Index > 0 && p.infos[marketName] == nil {
 		return fmt.Errorf("%s is missing", filepath.Join(p.dir, marketName))
@@ -74,7 +77,8 @@ func (p *part) lacksEntries() error {
 	return nil
 }
 
-// lastIn returns the entry up to which one of the part's files leads.
+// lastIn returns the index of the last entry that the named segment or snapshot file of the part
+// covers.
 func (p *part) lastIn(name string) uint64 {
 	for _, f := range p.files {
 		if f.name == name {
@@ -84,7 +88,8 @@ func (p *part) lastIn(name string) uint64 {
 	return p.Base.Index
 }
 
-// verifyFile reads one of the part's files, and moves the cursor from its beginning to its end.
+// verifyFile checks the checksums in one of the part's files. The cursor must be at the position
+// where the file begins, and is advanced to the file's end.
 func (p *part) verifyFile(name string, c *cursor, m *meter) error {
 	if name == marketName {
 		return p.verifyMarket(m)
@@ -106,7 +111,8 @@ func (p *part) verifyFile(name string, c *cursor, m *meter) error {
 	return nil
 }
 
-// entryHeader is what a segment has before each payload, bytes. It only serves estimates.
+// entryHeader is the size of an entry's header in a segment, in bytes. It is used only for
+// estimates.
 const entryHeader = 48
 
 func (p *part) verifyMarket(m *meter) error {

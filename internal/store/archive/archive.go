@@ -13,21 +13,26 @@ import (
 	"exchange/internal/wait"
 )
 
-// Options say where an archive is, and what it keeps.
+// Options say where an Archive stores its files, and which streams it saves.
 type Options struct {
-	// Dir is made when the first block is saved. Its parent has to exist.
+	// Dir is the archive's directory. It is created when the first block is saved, and its parent
+	// must exist.
 	Dir string
-	// Sources lists the streams that are to be saved now.
+	// Sources returns the streams whose messages should be saved now.
 	Sources func() []Source
-	// ExpiredParts, if not nil, returns the serial number below which no part is needed (parts.go).
+	// ExpiredParts, if not nil, returns a serial number. The streams of orders' optional fields
+	// with lower numbers are no longer needed, and are removed (parts.go).
 	ExpiredParts func() uint64
-	// MaxBytes is how much all streams may take at present. Beyond it the largest one is removed.
+	// MaxBytes returns the current limit for the total size of all streams. Above that limit, the
+	// archive removes whole streams.
 	MaxBytes func() int64
-	Peers    iter.Seq[Peer] // nil: there are none
-	// GiveWay, if not nil, tells whether others need the processors just now. Then older blocks are
-	// neither checked nor fetched; new ones are saved later, by 100 ms at most.
+	// Peers lists the other replicas, from which missing blocks are fetched. It may be nil.
+	Peers iter.Seq[Peer]
+	// GiveWay, if not nil, reports whether more urgent work needs the processors. The archive then
+	// neither checks nor fetches older blocks, and delays saving new blocks by up to 100 ms.
 	GiveWay func() bool
-	// Warn gets a notice of what was removed, and errors of the disk: one of these in warnEvery.
+	// Warn is called when a stream is removed for lack of space. It is also called for disk errors,
+	// at most once per warnEvery.
 	Warn func(error)
 }
 
@@ -38,12 +43,14 @@ const (
 	warnEvery  = 10 * time.Second
 )
 
-// Archive is the archive of one replica. Any goroutine may call it.
+// An Archive stores one replica's older messages on disk. It is safe for concurrent use.
 type Archive struct {
-	o        Options
-	buffer   []byte // of save
-	bytes    atomic.Int64
-	warnedAt atomic.Int64 // ns since the Unix epoch
+	o Options
+	// buffer is scratch space that only the method save uses.
+	buffer []byte
+	bytes  atomic.Int64
+	// warnedAt is when the last disk error was reported, in ns since the Unix epoch.
+	warnedAt atomic.Int64
 	closed   atomic.Bool
 	done     chan struct{}
 	running  sync.WaitGroup
@@ -52,7 +59,7 @@ type Archive struct {
 	streams map[string]*stream
 }
 
-// New makes an archive that can be read. Nothing is saved before Start.
+// New creates an Archive. It can be read at once, but saves nothing until Start is called.
 func New(o Options) *Archive {
 	if o.GiveWay == nil {
 		o.GiveWay = func() bool { return false }
@@ -60,8 +67,8 @@ func New(o Options) *Archive {
 	return &Archive{o: o, done: make(chan struct{}), streams: map[string]*stream{}}
 }
 
-// Start begins the work in the background. Saving waits neither for a sync nor for a peer: memory
-// would drop what is not saved yet.
+// Start starts the goroutines that save, fetch and sync blocks. Saving has its own goroutine,
+// because messages could be dropped from memory unsaved while it waited for a sync or a peer.
 func (a *Archive) Start() {
 	a.repeat(saveEvery, a.save)
 	a.repeat(fetchEvery, a.fetchOlder)
@@ -72,7 +79,7 @@ func (a *Archive) Start() {
 	})
 }
 
-// Close ends that work.
+// Close stops the archive's goroutines, and waits for them.
 func (a *Archive) Close() {
 	if !a.closed.Swap(true) {
 		close(a.done)
@@ -80,7 +87,7 @@ func (a *Archive) Close() {
 	a.running.Wait()
 }
 
-// Bytes is how much the archive took on disk a moment ago.
+// Bytes returns the archive's size on disk, which is measured about once a second.
 func (a *Archive) Bytes() int64 { return a.bytes.Load() }
 
 func (a *Archive) repeat(every time.Duration, work func()) {
@@ -88,7 +95,9 @@ func (a *Archive) repeat(every time.Duration, work func()) {
 		for tick := wait.Tick(every); ; work() {
 			select {
 			case <-tick:
-				tick = wait.Tick(every) // work that takes longer than the period continues at once
+				// The next period starts before the work, so work that overruns it is repeated at
+				// once.
+				tick = wait.Tick(every)
 			case <-a.done:
 				return
 			}
@@ -97,8 +106,8 @@ func (a *Archive) repeat(every time.Duration, work func()) {
 }
 
 func (a *Archive) save() {
-	patience := time.Now().Add(saveEvery)
-	waits := func() bool { return a.o.GiveWay() && time.Now().Before(patience) }
+	deadline := time.Now().Add(saveEvery)
+	waits := func() bool { return a.o.GiveWay() && time.Now().Before(deadline) }
 	for _, source := range a.o.Sources() {
 		for waits() {
 			time.Sleep(saveEvery / 4)
@@ -117,7 +126,8 @@ func (a *Archive) sync() {
 	}
 }
 
-// current tells which streams have a source now. The files of others are of an earlier day.
+// current returns the names of the streams that have a source now. All other streams on disk are
+// left over, for example from an earlier day.
 func (a *Archive) current() map[string]bool {
 	names := map[string]bool{}
 	for _, source := range a.o.Sources() {
@@ -126,20 +136,23 @@ func (a *Archive) current() map[string]bool {
 	return names
 }
 
-// forgetEnded lets go of the sources that have ended, and so of their memory.
+// forgetEnded drops the references to sources that have ended, so that their memory can be freed.
 func (a *Archive) forgetEnded() {
 	current := a.current()
 	for _, s := range a.all() {
 		s.mu.Lock()
-		if s.source != nil && !current[s.name] && !a.current()[s.name] { // it may just have begun
+		// The list is read a second time, because the stream may have begun since the first
+		// reading.
+		if s.source != nil && !current[s.name] && !a.current()[s.name] {
 			s.source = nil
 		}
 		s.mu.Unlock()
 	}
 }
 
-// makeRoom removes streams if all take too much: those that have ended, or else the largest. So a
-// session that floods the archive loses its own reports, not those of others.
+// makeRoom removes streams if the archive exceeds MaxBytes. It removes the streams that have ended,
+// or the largest stream if none has ended. So a session that floods the archive loses its own
+// reports, and not those of other sessions.
 func (a *Archive) makeRoom() {
 	all, total := sizes(a.o.Dir), int64(0)
 	a.removeExpired(all)

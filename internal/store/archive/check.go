@@ -13,21 +13,23 @@ import (
 	"slices"
 )
 
-// Gap is a part of a stream that an archive cannot give.
+// A Gap describes messages of a stream that are missing or damaged in an archive.
 type Gap struct {
-	File   string // name in the archive's directory
+	// File is the name of the affected file, relative to the archive's directory.
+	File   string
 	Offset int64
 	Found  string
-	// Unwritten: the index is there, and has no entry up to the end of the gap. So it is after a
-	// stream was removed to make room, and while a replica fetches its older blocks.
+	// Unwritten is true if the index file exists, but lists no block up to the end of the gap. That
+	// happens after a stream was removed for lack of space, and while a replica is still fetching
+	// its older blocks.
 	Unwritten bool
-	// Removed: the archive has noted that it removed these blocks to make room.
+	// Removed is true if a marker file shows that the blocks were removed for lack of space.
 	Removed bool
 }
 
-// Check reads every block in a directory, and gives the first gap of each stream. A stream also has
-// a gap if its source has dropped messages, and the blocks do not lead from the first message to
-// those in memory. progress gets the bytes that were read.
+// Check verifies every block in a directory, and returns the first gap of each stream. A stream
+// also has a gap if its blocks lack any message that its source has dropped from memory. Check
+// calls progress with the number of bytes read.
 func Check(ctx context.Context, dir string, sources []Source, progress func(done, total int64)) (gaps []Gap, err error) {
 	all, damaged := sizes(dir), map[string]bool{}
 	read := counting(ctx, all, progress)
@@ -55,8 +57,8 @@ func Check(ctx context.Context, dir string, sources []Source, progress func(done
 	return gaps, nil
 }
 
-// checkBlocks compares the checksums of all entries and their blocks. It calls read after each
-// block, and ends with its error.
+// checkBlocks verifies the checksums of a stream's index entries and blocks, and returns the first
+// gap, or nil. It calls read with the size of each block, and stops if read fails.
 func (f files) checkBlocks(read func(bytes int64) error) (gap *Gap, err error) {
 	err = f.use(indexSuffix, os.O_RDONLY, func(file *os.File) error {
 		index, data := bufio.NewReader(file), []byte(nil)
@@ -87,7 +89,8 @@ func (f files) checkBlocks(read func(bytes int64) error) (gap *Gap, err error) {
 	return gap, unlessMissing(err)
 }
 
-// checkLinks links the blocks to a source as a start does.
+// checkLinks returns a gap unless the blocks on disk form a chain from the stream's first message
+// to the messages that the source has in memory.
 func (f files) checkLinks(source Source) (*Gap, error) {
 	s := stream{files: f}
 	if linked, err := s.link(source); !linked || err != nil || s.low.block == 0 {
@@ -105,13 +108,15 @@ func (f files) checkLinks(source Source) (*Gap, error) {
 	return gap, err
 }
 
-// size is that of one of the stream's files; negative: there is none.
+// size returns the size of the stream's file with the given suffix, or -1 if that file does not
+// exist.
 func (f files) size(suffix string) int64 {
 	info, err := os.Stat(string(f) + suffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return -1
 	} else if err != nil {
-		return 0 // reading it gives the error
+		// The caller gets the error when it reads the file.
+		return 0
 	}
 	return info.Size()
 }
@@ -120,7 +125,8 @@ func (f files) gap(suffix string, offset uint64, format string, values ...any) *
 	return &Gap{File: filepath.Base(string(f)) + suffix, Offset: int64(offset), Found: fmt.Sprintf(format, values...)}
 }
 
-// messages names those of the blocks from one to before another.
+// messages describes the messages in a range of blocks, for an error text. The range excludes its
+// end.
 func messages(from, to uint64) string {
 	return fmt.Sprintf("messages %d to %d", from*BlockMessages+1, to*BlockMessages)
 }

@@ -2,15 +2,16 @@
 // reports of each session, and the optional fields of orders. It knows nothing of their content.
 // The replica's loop never calls it.
 //
-// A stream's messages are stored in blocks of BlockMessages. Each block has two marks: that of the
-// message before it, and that of its own last message. A block is given to readers only if the
-// marks link it to what is in memory now. So nothing has to be cleaned up after a restart, a reset
-// of sequence numbers, a new day or a restored backup: blocks of another history do not link.
+// A stream is one sequence of numbered messages, and is stored in blocks of BlockMessages. A mark
+// is a fingerprint of a message. Each block has the mark of the message before it, and the mark of
+// its own last message. Readers get a block only if these marks link it to the messages that are in
+// memory now. Outdated blocks do not link, so nothing has to be cleaned up after a restart, a reset
+// of sequence numbers, a new day or a restore.
 //
-//	archive.go  Archive: saves all streams, and bounds the space that they take
-//	stream.go   which blocks of a stream are linked; readers
-//	peers.go    blocks that are missing or damaged come from another replica
-//	parts.go    short streams that expire
-//	check.go    whether a directory has all that a state relies on
-//	files.go    the format on disk
+//	archive.go  saves all streams, and limits the space that they take
+//	stream.go   links a stream's blocks, and reads them
+//	peers.go    fetches missing or damaged blocks from another replica
+//	parts.go    removes the expired streams of orders' optional fields
+//	check.go    verifies that a directory has all messages that a state relies on
+//	files.go    defines the format on disk
 package archive

@@ -15,9 +15,9 @@ import (
 	"exchange/internal/disk"
 )
 
-// Format 1. A stream has two files, whose suffixes name the format. NAME.blocks1 has the bytes of
-// its blocks in any order. NAME.index1 has an entry for block k at k x entryBytes, little endian,
-// or zeros:
+// In format 1, a stream has two files, whose suffixes name the format. NAME.blocks1 has the blocks
+// in any order. NAME.index1 has the index entry of block k at the offset k*entryBytes, or zeros if
+// the block is missing. An index entry has these little-endian fields:
 //
 //	0 u64 offset in NAME.blocks1  8 u32 length  12 u32 CRC32C of k, the marks and the bytes
 //	16 u64 mark before the block  24 u64 mark of its last message  32 u32 CRC32C of the entry
@@ -29,7 +29,7 @@ const (
 	indexSuffix   = ".index1"
 	removedSuffix = ".removed1"
 	entryBytes    = 36
-	// maxBlockBytes is above any block: a longer one is damage.
+	// maxBlockBytes exceeds the size of any valid block, so a greater length indicates damage.
 	maxBlockBytes = 17 << 20
 )
 
@@ -38,7 +38,8 @@ var (
 	errDamaged = errors.New("it is missing or damaged")
 )
 
-// entry describes one block.
+// An entry is a record in a stream's index file. It has a block's location and checksum, and the
+// marks that link the block to its neighbours.
 type entry struct {
 	offset        uint64
 	length, sum   uint32
@@ -52,7 +53,7 @@ func (e *entry) appendTo(b []byte) []byte {
 	return le.AppendUint32(b, crc32.Checksum(b[len(b)-32:], castagnoli))
 }
 
-// decodeEntry gives an entry of length 0 in place of a damaged one.
+// decodeEntry decodes an index entry. It returns the zero entry if the checksum is wrong.
 func decodeEntry(b []byte) entry {
 	le := binary.LittleEndian
 	if le.Uint32(b[32:]) != crc32.Checksum(b[:32], castagnoli) {
@@ -67,8 +68,8 @@ func (e *entry) checksum(block uint64, data []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head, castagnoli), castagnoli, data)
 }
 
-// files is the path of a stream's files, without a suffix. They are open only during a call: there
-// may be thousands of streams.
+// The type files is the common path of a stream's files, without a suffix. Each method opens and
+// closes the files itself, because there may be thousands of streams.
 type files string
 
 func (f files) use(suffix string, flags int, do func(*os.File) error) error {
@@ -79,7 +80,8 @@ func (f files) use(suffix string, flags int, do func(*os.File) error) error {
 	return errors.Join(do(file), file.Close())
 }
 
-// readAt leaves zeros where the file has nothing.
+// readAt reads from one of the stream's files into b. A missing or short file is no error, and
+// leaves the rest of b unchanged.
 func (f files) readAt(suffix string, b []byte, offset uint64) error {
 	err := f.use(suffix, os.O_RDONLY, func(file *os.File) error {
 		_, err := file.ReadAt(b, int64(offset))
@@ -91,7 +93,7 @@ func (f files) readAt(suffix string, b []byte, offset uint64) error {
 	return err
 }
 
-// entries reads the entries of the blocks from one to before another.
+// entries reads the index entries for a range of blocks. The range excludes its end.
 func (f files) entries(from, to uint64) ([]entry, error) {
 	b, all := make([]byte, (to-from)*entryBytes), make([]entry, to-from)
 	err := f.readAt(indexSuffix, b, from*entryBytes)
@@ -101,7 +103,8 @@ func (f files) entries(from, to uint64) ([]entry, error) {
 	return all, err
 }
 
-// read gives a block's bytes, if they are as they were written. It uses the buffer if they fit.
+// read returns a block's bytes, or an error if their checksum is wrong. It reuses the buffer if the
+// block fits into it.
 func (f files) read(buffer []byte, block uint64, e entry) ([]byte, error) {
 	data := append(buffer[:0], make([]byte, min(e.length, maxBlockBytes))...)
 	err := f.readAt(blocksSuffix, data, e.offset)
@@ -114,7 +117,8 @@ func (f files) read(buffer []byte, block uint64, e entry) ([]byte, error) {
 	return data, nil
 }
 
-// write stores successive blocks. The offsets of their entries are places in data.
+// write appends consecutive blocks to the stream's data file, and then writes their index entries.
+// The offsets in the given entries are relative to data.
 func (f files) write(first uint64, entries []entry, data []byte) error {
 	if err := makeDir(filepath.Dir(string(f))); err != nil {
 		return err
@@ -124,7 +128,8 @@ func (f files) write(first uint64, entries []entry, data []byte) error {
 		if end, err = file.Seek(0, io.SeekEnd); err == nil {
 			_, err = file.Write(data)
 		}
-		if len(data) >= writtenAtOnce { // blocks are rarely read
+		if len(data) >= writtenAtOnce {
+			// Blocks are rarely read, so they should not fill the page cache.
 			disk.DropCache(file)
 		}
 		return err
@@ -142,7 +147,8 @@ func (f files) write(first uint64, entries []entry, data []byte) error {
 	})
 }
 
-// makeDir makes the archive's directory if it is missing, so that it outlasts a power cut.
+// makeDir creates the archive's directory if it is missing. It syncs the parent, so that the new
+// directory survives a power cut.
 func makeDir(dir string) error {
 	if err := os.Mkdir(dir, 0o700); errors.Is(err, fs.ErrExist) {
 		return nil
@@ -172,7 +178,7 @@ func (f files) noteRemoved() error {
 	return errors.Join(f.use(removedSuffix, os.O_WRONLY|os.O_CREATE, disk.Sync), f.sync())
 }
 
-// IsFile tells whether a name is that of a stream's file.
+// IsFile reports whether a file name has the suffix of an archive's file.
 func IsFile(name string) bool {
 	suffix := filepath.Ext(name)
 	return suffix == blocksSuffix || suffix == indexSuffix || suffix == removedSuffix
@@ -187,10 +193,11 @@ func unlessMissing(all ...error) error {
 	return nil
 }
 
-// sizes gives the bytes of each stream in a directory, by name.
+// sizes returns the size on disk of each stream in a directory, keyed by the stream's name.
 func sizes(dir string) map[string]int64 {
 	all := map[string]int64{}
-	found, _ := os.ReadDir(dir) // there is none before the first block
+	// The directory does not exist until the first block is saved.
+	found, _ := os.ReadDir(dir)
 	for _, file := range found {
 		name, suffix := file.Name(), filepath.Ext(file.Name())
 		if info, err := file.Info(); err == nil && IsFile(name) {
@@ -200,8 +207,8 @@ func sizes(dir string) map[string]int64 {
 	return all
 }
 
-// Copy copies an archive, which may be in use, in the place of another. progress gets the bytes
-// that were copied.
+// Copy replaces the archive in one directory by a copy of the archive in another, which may be in
+// use. It calls progress with the number of bytes copied.
 func Copy(ctx context.Context, from, to string, progress func(done, total int64)) error {
 	if err := Remove(to); err != nil {
 		return err
@@ -213,7 +220,7 @@ func Copy(ctx context.Context, from, to string, progress func(done, total int64)
 			return err
 		}
 		source, target := files(filepath.Join(from, name)), files(filepath.Join(to, name))
-		// The index first: what it names is written by then.
+		// The index is copied first, so that every block that it lists is already in the data file.
 		if err := unlessMissing(source.copyTo(target, indexSuffix, copied), source.copyTo(target, blocksSuffix, copied),
 			source.copyTo(target, removedSuffix, copied), target.sync()); err != nil {
 			return err
@@ -222,7 +229,8 @@ func Copy(ctx context.Context, from, to string, progress func(done, total int64)
 	return nil
 }
 
-// counting gives what long work calls with the bytes of each step. It fails when the context ends.
+// counting returns a function that adds up the processed bytes, and passes the sum to progress.
+// That function returns an error once the context is cancelled.
 func counting(ctx context.Context, sizes map[string]int64, progress func(done, total int64)) func(bytes int64) error {
 	var done, total int64
 	for _, size := range sizes {

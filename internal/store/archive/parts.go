@@ -6,16 +6,19 @@ import (
 	"strings"
 )
 
-// The optional fields of orders have numbers that never begin again, and a stream's files only
-// grow. So those fields are stored in parts. Each part is a short stream of its own, which is
-// removed when it has expired. When room is short, all parts count as one stream.
+// The optional fields of orders have sequence numbers that are never reset, so a single stream of
+// them would grow forever. They are therefore divided into parts. Each part is a short stream of
+// its own, which is removed when it has expired. When the archive looks for its largest stream, all
+// parts count as one stream.
 
 const partPrefix = "details-"
 
-// PartName returns the name of the stream for the part with a serial number.
+// PartName returns the stream name for the part of the orders' optional fields that has the given
+// serial number.
 func PartName(serial uint64) string { return fmt.Sprintf("%s%016x", partPrefix, serial) }
 
-// serialOf reverses PartName. It returns false for the name of another stream.
+// serialOf returns the serial number in a name from PartName. It returns false for the name of any
+// other stream.
 func serialOf(name string) (uint64, bool) {
 	digits, is := strings.CutPrefix(name, partPrefix)
 	serial, err := strconv.ParseUint(digits, 16, 64)

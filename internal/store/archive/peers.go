@@ -7,20 +7,21 @@ import (
 	"time"
 )
 
-// Peer calls Answer of another replica's archive.
+// A Peer calls Archive.Answer at another replica, and returns the result.
 type Peer func(stream string, before, count uint64) ([]byte, error)
 
 const (
 	// askEvery is how often peers are asked for a block that none of them had.
 	askEvery = 5 * time.Second
-	// askPatience is for how long peers that give an error are asked again.
-	askPatience = 500 * time.Millisecond
+	// askTimeout is how long a request for blocks is retried while peers return errors.
+	askTimeout = 500 * time.Millisecond
 )
 
 var streamName = regexp.MustCompile(`^[a-z0-9-]{1,32}$`)
 
-// Answer gives another replica some of the blocks before a block, the newest first: of each its
-// entry, then its bytes. That replica checks whether they are the ones that it needs.
+// Answer returns up to count blocks of a stream for another replica. It begins with the block
+// before-1 and goes backwards, and puts each block's index entry in front of its bytes. The
+// receiver checks whether the blocks belong to its own stream.
 func (a *Archive) Answer(stream string, before, count uint64) (answer []byte, err error) {
 	if !streamName.MatchString(stream) || before > 1<<48 {
 		return nil, fmt.Errorf("there is no block %d of a stream %q", before, stream)
@@ -37,8 +38,9 @@ func (a *Archive) Answer(stream string, before, count uint64) (answer []byte, er
 	return answer, err
 }
 
-// fitting gives the entries of an answer that lead up to a boundary, the oldest first, and how many
-// of its bytes they take. Their offsets are places in the answer.
+// fitting verifies a peer's answer, and returns the index entries of the blocks that form a chain
+// up to the given boundary, the oldest first. Their offsets are relative to the answer. The result
+// used is the number of bytes that those blocks take in the answer.
 func fitting(answer []byte, to boundary) (entries []entry, used int) {
 	for to.block > 0 && len(answer)-used >= entryBytes {
 		e, rest := decodeEntry(answer[used:]), answer[used+entryBytes:]
@@ -53,13 +55,13 @@ func fitting(answer []byte, to boundary) (entries []entry, used int) {
 	return entries, used
 }
 
-// ask gives a peer's blocks that lead up to a boundary. Peers that do not answer may be busy, and
-// are asked again.
+// ask requests the blocks before a boundary from the peers, and returns the first valid answer. If
+// a peer fails, it may just be busy, so ask retries until askTimeout has passed.
 func (a *Archive) ask(name string, to boundary, count uint64) (entries []entry, data []byte) {
 	if a.o.Peers == nil {
 		return nil, nil
 	}
-	for began := time.Now(); ; time.Sleep(askPatience / 10) {
+	for began := time.Now(); ; time.Sleep(askTimeout / 10) {
 		answered := true
 		for peer := range a.o.Peers {
 			answer, err := peer(name, to.block, count)
@@ -68,13 +70,14 @@ func (a *Archive) ask(name string, to boundary, count uint64) (entries []entry, 
 			}
 			answered = answered && err == nil
 		}
-		if answered || time.Since(began) > askPatience || a.closed.Load() {
+		if answered || time.Since(began) > askTimeout || a.closed.Load() {
 			return nil, nil
 		}
 	}
 }
 
-// fetch stores blocks of a peer that lead up to a boundary; false: no peer has one.
+// fetch gets the blocks before a boundary from a peer, and stores them. It reports whether it has
+// stored any block.
 func (a *Archive) fetch(s *stream, to boundary, count uint64) bool {
 	s.mu.Lock()
 	source, inVain := s.source, s.missing == to && time.Now().Before(s.askAt)
@@ -98,7 +101,8 @@ func (a *Archive) fetch(s *stream, to boundary, count uint64) bool {
 	return err == nil
 }
 
-// fetchTowards fetches the next older blocks of a stream that lacks a block; false: none came.
+// fetchTowards fetches the next batch of older blocks if the stream does not yet reach back to the
+// given block. It reports whether it has stored any block.
 func (a *Archive) fetchTowards(s *stream, block uint64) bool {
 	s.fetching.Lock()
 	defer s.fetching.Unlock()
@@ -108,7 +112,8 @@ func (a *Archive) fetchTowards(s *stream, block uint64) bool {
 	return lacks && a.fetch(s, low, blocksAtOnce)
 }
 
-// fetchOlder asks for the next blocks that each stream lacks: this replica was away, or is new.
+// fetchOlder fetches one batch of missing older blocks for each stream. A replica lacks such blocks
+// if it is new, or was down.
 func (a *Archive) fetchOlder() {
 	for _, s := range a.all() {
 		if !a.o.GiveWay() {
@@ -117,8 +122,8 @@ func (a *Archive) fetchOlder() {
 	}
 }
 
-// Fetch waits until the archive has the source's messages from a number on, as far as any peer has
-// them. It is for readers that would not ask a second time.
+// Fetch waits until the archive has the source's messages from a sequence number on, as far as any
+// peer has them. It is for readers that cannot retry after the background fetch.
 func (a *Archive) Fetch(source Source, number uint64) {
 	block := (number - 1) / BlockMessages
 	if s, low, _ := a.linked(source); low > block {

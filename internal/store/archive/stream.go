@@ -10,34 +10,41 @@ import (
 const (
 	// BlockMessages is how many messages a block has. Block 0 begins with message 1.
 	BlockMessages = 256
-	// blocksAtOnce is how many blocks are linked or sent to another replica at a time, savedAtOnce
-	// how many are written.
+	// blocksAtOnce is how many blocks are linked, or sent to another replica, in one batch.
 	blocksAtOnce = 256
-	savedAtOnce  = 1024
-	// writtenAtOnce is from how many bytes on blocks go to the file: their buffer stays in the
-	// processor's cache.
+	// savedAtOnce limits the blocks that one call of stream.save writes.
+	savedAtOnce = 1024
+	// writtenAtOnce is the size at which buffered blocks are written to the file. It is small
+	// enough for the buffer to stay in the processor's cache.
 	writtenAtOnce = 256 << 10
 )
 
-// Source is the part of a stream that is in memory. Its methods are called by any goroutine.
-// Sources are compared with ==: when a stream's numbers begin again, it has another source.
+// A Source gives access to the messages of a stream that are in memory. Its methods may be called
+// from any goroutine. Sources are compared with ==, and a stream must get a different Source when
+// its sequence numbers are reset.
 type Source interface {
-	// Name is that of the stream, the same on every replica: small letters, digits and hyphens.
+	// Name returns the stream's name, which is the same on every replica. It consists of lower-case
+	// letters, digits and hyphens.
 	Name() string
-	// Kept gives the number of the first message in memory, and the one after the last.
+	// Kept returns the sequence number of the first message in memory, and the number that the next
+	// message will get.
 	Kept() (first, next uint64)
-	// Mark tells a message from any other that may have had its number; false: it is not in memory.
+	// Mark returns a fingerprint that distinguishes a message from any other message that has had
+	// the same sequence number. It returns false if the message is not in memory.
 	Mark(number uint64) (mark uint64, ok bool)
-	// AppendBlock appends BlockMessages messages, from a number on; false: they are not in memory.
+	// AppendBlock appends BlockMessages messages to dst, from the sequence number first on. It
+	// returns false unless all of them are in memory.
 	AppendBlock(dst []byte, first uint64) (_ []byte, ok bool)
-	// Saved says that the archive needs no message before a number any more.
+	// Saved tells the source that the archive no longer needs the messages before a sequence
+	// number.
 	Saved(number uint64)
 }
 
-// boundary is the place before a block.
+// A boundary identifies the point in a stream at which a block begins.
 type boundary struct {
 	block uint64
-	mark  uint64 // of the message before it; 0 before the first
+	// mark is the fingerprint of the last message before the block. It is 0 for block 0.
+	mark uint64
 }
 
 func boundaryIn(source Source, block uint64) (boundary, bool) {
@@ -48,24 +55,30 @@ func boundaryIn(source Source, block uint64) (boundary, bool) {
 	return boundary{block, mark}, ok
 }
 
-// stream is what is known of one stream's files.
+// A stream tracks which blocks of one sequence of messages are on disk.
 type stream struct {
 	name     string
 	files    files
 	unsynced atomic.Bool
-	fetching sync.Mutex // held while older blocks are fetched; locked before mu
+	// fetching is held while older blocks are fetched. It must be locked before mu.
+	fetching sync.Mutex
 
 	mu     sync.Mutex
 	source Source
-	// Invariant: the blocks from low to high are on disk, and are those of source.
+	// Invariant: all blocks between low and high are on disk, and belong to the current source.
 	low, high boundary
-	dropped   bool      // older blocks were removed to make room: no peer is asked for them
-	missing   boundary  // no peer had the block before it,
-	askAt     time.Time // and none is asked for it before this time
+	// dropped is true if older blocks were removed for lack of space. They are then not fetched
+	// again.
+	dropped bool
+	// missing is the end of a block that no peer could supply. The peers are not asked for that
+	// block again before askAt.
+	missing boundary
+	askAt   time.Time
 }
 
-// link finds the blocks that lead up to what the source has in memory; false: it has too little to
-// tell. Under mu.
+// link finds the blocks on disk that lead up to the source's messages in memory. It returns false
+// if the source has no message at the end of a block yet, so that nothing can be compared. The
+// caller must hold s.mu.
 func (s *stream) link(source Source) (bool, error) {
 	first, _ := source.Kept()
 	if s.source == source && s.high.block*BlockMessages+1 >= first {
@@ -84,7 +97,8 @@ func (s *stream) link(source Source) (bool, error) {
 	return true, s.linkOlder()
 }
 
-// linkOlder moves low back as far as the blocks on disk fit. Under mu.
+// linkOlder moves s.low back over all older blocks on disk whose marks continue the chain. The
+// caller must hold s.mu.
 func (s *stream) linkOlder() error {
 	for s.low.block > 0 {
 		entries, err := s.files.entries(s.low.block-min(s.low.block, blocksAtOnce), s.low.block)
@@ -101,8 +115,9 @@ func (s *stream) linkOlder() error {
 	return nil
 }
 
-// save writes the next blocks from memory, and gives the buffer back. It checks no old block while
-// giveWay says so, and leaves the rest to the next call when waits does.
+// save writes the source's next complete blocks to disk, and returns the buffer for reuse. It
+// postpones verifying existing blocks while giveWay returns true, and postpones all remaining work
+// as soon as waits returns true.
 func (s *stream) save(source Source, buffer []byte, giveWay, waits func() bool) (_ []byte, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,7 +144,8 @@ func (s *stream) save(source Source, buffer []byte, giveWay, waits func() bool) 
 		if !ok {
 			break
 		}
-		if len(entries) == 0 && old.before == at.mark && old.after == after.mark { // from before a restart
+		if len(entries) == 0 && old.before == at.mark && old.after == after.mark {
+			// The block was saved before a restart, so it only needs to be verified.
 			if giveWay() {
 				break
 			}
@@ -155,12 +171,13 @@ func (s *stream) save(source Source, buffer []byte, giveWay, waits func() bool) 
 	return data, s.write(entries, data)
 }
 
-// write stores the blocks that follow high. Under mu.
+// write stores the blocks that follow s.high, and advances s.high. The caller must hold s.mu.
 func (s *stream) write(entries []entry, data []byte) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	if s.high.block == 0 { // the files are those of an earlier source
+	if s.high.block == 0 {
+		// The stream begins anew, so any existing files belong to an earlier source.
 		if err := s.files.remove(); err != nil {
 			return err
 		}
@@ -173,7 +190,7 @@ func (s *stream) write(entries []entry, data []byte) error {
 	return nil
 }
 
-// drop removes the stream's blocks. It continues with those that follow.
+// drop removes the stream's files. Later blocks are still saved.
 func (s *stream) drop() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -181,7 +198,8 @@ func (s *stream) drop() error {
 	return s.files.remove()
 }
 
-// linked gives the source's blocks that can be read: from low to before high.
+// linked returns the source's stream, and the range of its blocks that can be read from disk. The
+// range includes low, and excludes high.
 func (a *Archive) linked(source Source) (s *stream, low, high uint64) {
 	s = a.stream(source.Name())
 	s.mu.Lock()
@@ -194,7 +212,8 @@ func (a *Archive) linked(source Source) (s *stream, low, high uint64) {
 	return s, s.low.block, s.high.block
 }
 
-// First is the number from which on every message of the source is on disk or in memory.
+// First returns the lowest sequence number from which on every message of the source is on disk or
+// in memory.
 func (a *Archive) First(source Source) uint64 {
 	first, _ := source.Kept()
 	if first == 1 {
@@ -206,8 +225,9 @@ func (a *Archive) First(source Source) uint64 {
 	return first
 }
 
-// Synced waits for the disk, and gives the number up to which that has every message of the source
-// from the first on. 0: nobody should rely on it, also because the archive may soon have no room.
+// Synced syncs the source's files, and returns the sequence number up to which all its messages are
+// on disk. It returns 0 if the oldest messages are missing, or if the sync fails. It also returns 0
+// if the archive is more than half full, because the stream might then be removed soon.
 func (a *Archive) Synced(source Source) uint64 {
 	s := a.stream(source.Name())
 	s.mu.Lock()
@@ -223,8 +243,9 @@ func (a *Archive) Synced(source Source) uint64 {
 	return high * BlockMessages
 }
 
-// Read gives the block that has a message, as AppendBlock made it, and the number of its first
-// message; nil: there is none. It waits for the disk, and after damage for another replica.
+// Read returns the block that contains a message, as AppendBlock has encoded it, and the sequence
+// number of the block's first message. The data is nil if the block is not available. Read waits
+// for the disk, and fetches a damaged block from another replica.
 func (a *Archive) Read(source Source, number uint64) (data []byte, first uint64) {
 	block := (number - 1) / BlockMessages
 	s, low, high := a.linked(source)
@@ -235,7 +256,8 @@ func (a *Archive) Read(source Source, number uint64) (data []byte, first uint64)
 	if err == nil {
 		data, err = s.files.read(nil, block, entries[0])
 	}
-	end := boundary{block + 1, cmp.Or(entries[0].after, entries[1].before)} // one may be damaged
+	// Both index entries have the mark at the block's end, and one of them may be damaged.
+	end := boundary{block + 1, cmp.Or(entries[0].after, entries[1].before)}
 	a.warn(err)
 	if err != nil && a.fetch(s, end, 1) {
 		if entries, err = s.files.entries(block, block+1); err == nil {
@@ -244,7 +266,8 @@ func (a *Archive) Read(source Source, number uint64) (data []byte, first uint64)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.source != source { // the files may have become another source's meanwhile
+	if s.source != source {
+		// The stream has got a new source during the read, so the data may belong to that source.
 		return nil, 0
 	}
 	return data, block*BlockMessages + 1

@@ -1,15 +1,18 @@
-// Package oldids keeps the client ids that the market has forgotten (book/session_id_seal.go), so
-// that memory and snapshots do not grow with the day. Each sealed table becomes a file on every
-// replica. Only a filter of three bytes for each family of ids stays in memory.
+// Package oldids stores the client order ids that the market has dropped from memory, so that
+// memory and snapshots do not grow during the day. The market seals a full table of ids
+// (book/session_id_seal.go), and every replica writes that table to a file. A number, the table's
+// mark, identifies the file. Ids that differ only at their end form a family. Only a Bloom filter
+// with three bytes per family stays in memory.
 //
-// The leader asks the filters about each id before it proposes the request. If one may have it, the
-// session's commands wait while another goroutine reads the files. Other sessions go on.
+// Before a request is proposed, its ids are checked against the filters. If a file may contain one
+// of them, the session's commands wait while another goroutine reads the file. Other sessions
+// continue. For each id that is found, a Recall command brings its record back into the market.
 //
-//	queue.go   the leader's part: commands that wait for the disk
-//	view.go    the tables that a state has forgotten, and how an id is found there
+//	queue.go   holds the commands that wait for a lookup on disk
+//	view.go    finds an id in the tables that a market has sealed
 //	store.go   writes the files, and removes those of earlier days
-//	peers.go   files that are missing or damaged come from another replica
-//	file.go    the format on disk
-//	folder.go  the directory that has the files
-//	filter.go  which families a file may have
+//	peers.go   fetches missing or damaged files from another replica
+//	file.go    defines the format on disk
+//	folder.go  keeps the files in a directory, or in memory
+//	filter.go  implements the Bloom filter
 package oldids

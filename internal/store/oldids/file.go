@@ -11,11 +11,12 @@ import (
 	"exchange/book"
 )
 
-// Format 1, little endian. The families are spread over buckets by a hash.
+// A file of format 1 has the following layout, in little-endian byte order. A hash assigns each
+// family of ids to a bucket.
 //
 //	magic
 //	buckets  for each family: u64 Lo, u32 Hi, u16 bytes of its members; at the end a u32 CRC32C
-//	         a member: u8 which, u8 with a bit for each word of its record that is not 0, those as uvarints
+//	         for each member: u8 number, u8 mask of its record's non-zero words, those as uvarints
 //	index    u64 where each bucket ends; the filter's words
 //	footer   u64 mark, u64 ids, u64 buckets, u64 lines of the filter, u32 CRC32C of index and footer
 const (
@@ -32,21 +33,26 @@ var (
 	errDamaged = errors.New("it is damaged")
 )
 
-// index is what stays in memory of a file.
+// An index is the part of a file of ids that stays in memory. It has the buckets' offsets and the
+// Bloom filter.
 type index struct {
-	mark   uint64
-	ids    int
-	ends   []uint64 // of the buckets
+	mark uint64
+	ids  int
+	// ends has the file offset at which each bucket ends.
+	ends   []uint64
 	filter filter
 }
 
-// bucket is where a family is. The mark keeps clients from choosing ids that all lie in one.
+// bucket returns the number of the bucket for a family of ids. The hash includes the table's mark,
+// so that clients cannot choose ids that all fall into one bucket.
 func (x *index) bucket(p probe) int { return scale(mix(p.line^x.mark), len(x.ends)) }
 
-// encode writes a table. It calls pace now and then, and ends with its error.
+// encode writes a table of ids as a file, and returns the file's index. It calls pace at intervals,
+// and stops if pace fails.
 func encode(out io.Writer, t *book.IDTable, pace func() error) (*index, error) {
 	x := &index{mark: t.Mark(), ends: make([]uint64, min(t.Families(), t.Len()/idsPerBucket)+1), filter: newFilter(t.Families())}
-	// The families of a bucket are a chain, by their numbers from 1.
+	// The families of each bucket form a linked list. A link is a family's number plus 1, and 0
+	// ends the list.
 	first, next := make([]uint32, len(x.ends)), make([]uint32, t.Families())
 	for i := range t.Families() {
 		if i%idsPerBucket == 0 {
@@ -58,7 +64,8 @@ func encode(out io.Writer, t *book.IDTable, pace func() error) (*index, error) {
 		next[i], *head = *head, uint32(i+1)
 	}
 	w := bufio.NewWriterSize(out, 256<<10)
-	_, _ = w.WriteString(magic) // Flush has the error
+	// Flush reports any write error at the end.
+	_, _ = w.WriteString(magic)
 	var b []byte
 	end := uint64(len(magic))
 	for k, family := range first {
@@ -79,7 +86,8 @@ func encode(out io.Writer, t *book.IDTable, pace func() error) (*index, error) {
 	return x, w.Flush()
 }
 
-// appendFamily appends a family and notes it, unless the market still has all its members.
+// appendFamily appends the encoding of a family of ids to b, and adds the family to the filter. It
+// skips a family whose ids all remain in the market's memory.
 func (x *index) appendFamily(b []byte, t *book.IDTable, number int) []byte {
 	f, start := t.Family(number), len(b)
 	b = le.AppendUint16(le.AppendUint32(le.AppendUint64(b, f.Lo), f.Hi), 0)
@@ -103,7 +111,8 @@ func (x *index) appendFamily(b []byte, t *book.IDTable, number int) []byte {
 	return b
 }
 
-// write writes index and footer.
+// write writes the end of the file, which consists of the buckets' offsets, the filter and the
+// footer.
 func (x *index) write(w *bufio.Writer) {
 	sum := uint32(0)
 	words := func(all ...uint64) {
@@ -122,7 +131,8 @@ func (x *index) write(w *bufio.Writer) {
 	_, _ = w.Write(le.AppendUint32(nil, sum))
 }
 
-// readIndex reads that of the file with a mark.
+// readIndex reads and verifies a file's index. It fails if the file does not belong to the table
+// with the given mark.
 func readIndex(file content, mark uint64) (*index, error) {
 	size := file.Size()
 	if size < int64(len(magic)+footerBytes) {
@@ -171,7 +181,8 @@ func readAt(file io.ReaderAt, b []byte, at int64) error {
 	return nil
 }
 
-// readBucket gives a bucket's families, if they are as they were written.
+// readBucket returns the encoded families in bucket k. It returns errDamaged if their checksum is
+// wrong.
 func (x *index) readBucket(file io.ReaderAt, k int) ([]byte, error) {
 	from := uint64(len(magic))
 	if k > 0 {
@@ -188,7 +199,7 @@ func (x *index) readBucket(file io.ReaderAt, k int) ([]byte, error) {
 	return b, nil
 }
 
-// findIn looks for an id in a bucket.
+// findIn searches an encoded bucket for an id, and returns the id's record.
 func findIn(b []byte, key book.IDKey) (r book.IDRecord, found bool, err error) {
 	for len(b) > 0 {
 		if len(b) < familyBytes || len(b) < familyBytes+int(le.Uint16(b[familyBytes-2:])) {

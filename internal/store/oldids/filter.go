@@ -7,18 +7,21 @@ import (
 	"exchange/book"
 )
 
-// filter is a Bloom filter of families. Each has one bit in every word of one cache line. About one
-// in ten thousand others seems to be there.
+// A filter is a Bloom filter of families of ids. Each family sets one bit in every word of a single
+// cache line. About one lookup in ten thousand is a false positive.
 type filter [][8]uint64
 
 const (
-	// familiesPerLine makes 24 bits for each.
+	// familiesPerLine is how many families share a filter line of 512 bits, which gives each family
+	// about 24 bits.
 	familiesPerLine = 21
-	// MemoryPerID is the most that an id on disk takes in memory, in bytes: as a family of its own.
+	// MemoryPerID is the most memory, in bytes, that an id on disk needs. An id needs that much if
+	// it is the only member of its family.
 	MemoryPerID = 3
 )
 
-// probe is what a family is looked for with, in every filter.
+// A probe has the two hashes of a family of ids. The first selects a line in a filter, and the
+// second selects the bits in that line.
 type probe struct{ line, bits uint64 }
 
 func probeOf(f book.IDFamily) probe {
@@ -26,14 +29,14 @@ func probeOf(f book.IDFamily) probe {
 	return probe{line, mix(line)}
 }
 
-// mix is the last step of SplitMix64.
+// mix scrambles the bits of x with the finalizer of SplitMix64.
 func mix(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
 	return x ^ x>>31
 }
 
-// scale takes a hash to one of n places.
+// scale maps a hash evenly to a number from 0 to n-1.
 func scale(hash uint64, n int) int {
 	place, _ := bits.Mul64(hash, uint64(n))
 	return int(place)
@@ -48,7 +51,7 @@ func (f filter) add(p probe) {
 	}
 }
 
-// has tells whether the family may be there.
+// has reports whether the filter may contain the family with the hashes p.
 func (f filter) has(p probe) bool {
 	line, all := &f[scale(p.line, len(f))], uint64(1)
 	for i := range line {
@@ -57,10 +60,11 @@ func (f filter) has(p probe) bool {
 	return all != 0
 }
 
-// anyHas tells whether one of the filters may have the family.
+// anyHas reports whether any of the filters may contain the family with the hashes p.
 func anyHas(filters []filter, p probe) bool {
 	for some := range slices.Chunk(filters, 64) {
-		// One word of each first, without a branch: the processor then waits for all lines at once.
+		// The first pass tests one word of each filter without a branch, so that the cache misses
+		// overlap.
 		may := uint64(0)
 		for i, f := range some {
 			may |= (f[scale(p.line, len(f))][0] >> (p.bits & 63) & 1) << (i & 63)

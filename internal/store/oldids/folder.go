@@ -17,37 +17,41 @@ import (
 	"exchange/internal/disk"
 )
 
-// folder has the files, by their marks. A file is there as a whole or not at all.
+// A folder stores the files of ids, keyed by the marks of their tables. A file can be opened only
+// when it is complete.
 type folder interface {
 	open(mark uint64) (content, error)
-	// create calls write, and then check, with a file that takes the place of the one there is.
+	// create calls write to fill a new file, and check to verify it. If both succeed, the new file
+	// replaces any file with the same mark.
 	create(mark uint64, write func(io.Writer) error, check func(content) error) error
 	list() []uint64
 	remove(mark uint64) error
 }
 
-// content is an open file.
+// A content is a file of ids that is open for reading, on disk or in memory.
 type content interface {
 	io.ReaderAt
 	io.Closer
 	Size() int64
 }
 
-// directory is a folder on disk. It is made with its first file.
+// A directory implements the interface folder on disk. The directory is created with its first
+// file.
 type directory string
 
 const (
 	suffix = ".ids1"
-	// unfinished is behind that while a file is written.
+	// unfinished is appended to a file's name while the file is being written.
 	unfinished = ".new"
-	// syncBytes bounds what waits for the disk: the journal's syncs would wait for all of it.
+	// syncBytes is how many bytes are written between two syncs. A larger backlog would delay the
+	// journal's syncs on the same disk.
 	syncBytes = 2 << 20
 )
 
-// Name is that of the file with a mark.
+// Name returns the file name for the table of ids with the given mark.
 func Name(mark uint64) string { return fmt.Sprintf("%016x%s", mark, suffix) }
 
-// MarkOf is the opposite; false: it is the name of no such file.
+// MarkOf returns the mark in a file name that Name has made. It returns false for any other name.
 func MarkOf(name string) (uint64, bool) {
 	digits, is := strings.CutSuffix(name, suffix)
 	mark, err := strconv.ParseUint(digits, 16, 64)
@@ -118,9 +122,10 @@ func (w *syncedWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// list has unfinished files too.
+// list returns the marks of all files of ids in the directory, including unfinished files.
 func (d directory) list() (marks []uint64) {
-	found, _ := os.ReadDir(string(d)) // there is none before the first file
+	// The directory does not exist until the first file is written.
+	found, _ := os.ReadDir(string(d))
 	for _, file := range found {
 		if mark, is := MarkOf(strings.TrimSuffix(file.Name(), unfinished)); is {
 			marks = append(marks, mark)
@@ -138,11 +143,12 @@ func (d directory) remove(mark uint64) error {
 	return nil
 }
 
-// Marks lists the files of a directory, also those that are being written.
+// Marks returns the marks of all files of ids in a directory, including files that are still being
+// written.
 func Marks(dir string) []uint64 { return directory(dir).list() }
 
-// Copy copies a file of a directory, which may be in use, to another one. It does not look at the
-// content: see Check.
+// Copy copies the file with the given mark from one directory, which may be in use, to another. It
+// does not verify the content, so call Check for that.
 func Copy(ctx context.Context, from, to string, mark uint64) error {
 	file, err := directory(from).open(mark)
 	if err != nil {
@@ -154,7 +160,7 @@ func Copy(ctx context.Context, from, to string, mark uint64) error {
 	}, func(content) error { return nil })
 }
 
-// Check reads all of a file, and compares its checksums.
+// Check reads the whole file with the given mark, and verifies its checksums.
 func Check(ctx context.Context, dir string, mark uint64) error {
 	file, err := directory(dir).open(mark)
 	if err != nil {
@@ -165,7 +171,8 @@ func Check(ctx context.Context, dir string, mark uint64) error {
 	return err
 }
 
-// Remove removes the files of a directory that is not in use, and that if nothing else is in it.
+// Remove removes the files of ids from a directory that is not in use, and then the directory
+// itself if it is empty.
 func Remove(dir string) (err error) {
 	for _, mark := range directory(dir).list() {
 		err = errors.Join(err, directory(dir).remove(mark))
@@ -174,7 +181,8 @@ func Remove(dir string) (err error) {
 	return err
 }
 
-// memory is the folder of a replica without a journal.
+// The type memory implements the interface folder without a disk, for a replica that has no
+// journal.
 type memory struct{ files sync.Map }
 
 type memoryFile struct{ *bytes.Reader }

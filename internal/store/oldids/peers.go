@@ -9,17 +9,18 @@ import (
 	"time"
 )
 
-// Peer asks another replica for the file with a mark. That answers with Store.Open.
+// A Peer downloads the file with the given mark from another replica, which serves it with
+// Store.Open.
 type Peer func(mark uint64) (io.ReadCloser, error)
 
 const (
-	// fetchPatience is how long Complete waits for a peer that has a file: it may be starting, or
-	// still writing it.
-	fetchPatience = 30 * time.Second
-	fetchPause    = 200 * time.Millisecond
+	// fetchTimeout is how long Complete keeps asking the peers for a file. A peer may still be
+	// starting, or writing that file.
+	fetchTimeout = 30 * time.Second
+	fetchPause   = 200 * time.Millisecond
 )
 
-// Open gives a file for another replica.
+// Open opens the file with the given mark, so that it can be sent to another replica.
 func (s *Store) Open(mark uint64) (io.ReadCloser, error) {
 	file, err := s.folder.open(mark)
 	if err != nil {
@@ -31,8 +32,9 @@ func (s *Store) Open(mark uint64) (io.ReadCloser, error) {
 	}{io.NewSectionReader(file, 0, file.Size()), file}, nil
 }
 
-// Complete sees to it that the store has the tables that a state has forgotten. Without one of
-// them a replica would take an order twice, so it must not use the state.
+// Complete makes sure that the store has the tables with the given marks, and fetches missing files
+// from other replicas. If it fails, the replica must not use the state that refers to these tables,
+// because it could accept an order twice.
 func (s *Store) Complete(marks []uint64) error {
 	s.mu.Lock()
 	s.needed[1] = marks
@@ -53,7 +55,7 @@ func (s *Store) Complete(marks []uint64) error {
 			if failed == nil {
 				break
 			}
-			if s.stopped() != nil || !s.paced || time.Since(began) > fetchPatience {
+			if s.stopped() != nil || !s.paced || time.Since(began) > fetchTimeout {
 				return fmt.Errorf("%w. Start a replica that has the file, or copy it from a backup. The others: %w", s.about(mark, err), failed)
 			}
 		}
@@ -68,7 +70,7 @@ func (s *Store) about(mark uint64, err error) error {
 	return fmt.Errorf("%s has older client ids of today, and %w", directory(s.o.Dir).path(mark), err)
 }
 
-// fetch copies a file from the first peer that has a sound one.
+// fetch downloads a file from the first peer that has an intact copy.
 func (s *Store) fetch(mark uint64) error {
 	var peers []Peer
 	if s.o.Peers != nil {
@@ -94,7 +96,8 @@ func (s *Store) fetch(mark uint64) error {
 	return errors.Join(failed...)
 }
 
-// repair replaces a file that could not be read, unless that is under way.
+// repair replaces an unreadable file by another replica's copy. It does nothing if that file is
+// already being repaired.
 func (s *Store) repair(mark uint64, why error) {
 	s.mu.Lock()
 	busy := s.fetching[mark]
@@ -113,7 +116,8 @@ func (s *Store) repair(mark uint64, why error) {
 	s.mu.Unlock()
 }
 
-// copyFile puts a file into a folder, if all of it is sound. It ends with an error of stopped.
+// copyFile stores a downloaded file in a folder if all its checksums are right, and returns its
+// index. It gives up as soon as the function stopped returns an error.
 func copyFile(to folder, mark uint64, from io.Reader, stopped func() error) (x *index, err error) {
 	err = to.create(mark, func(w io.Writer) error { return copyAll(w, from, stopped) }, func(file content) (err error) {
 		x, err = checkFile(file, mark, stopped)
@@ -133,7 +137,7 @@ func copyAll(w io.Writer, from io.Reader, stopped func() error) error {
 	return stopped()
 }
 
-// checkFile reads the index and all buckets.
+// checkFile verifies the checksums of a file's index and of all its buckets, and returns the index.
 func checkFile(file content, mark uint64, stopped func() error) (*index, error) {
 	x, err := readIndex(file, mark)
 	for k := 0; err == nil && k < len(x.ends); k++ {

@@ -9,67 +9,76 @@ import (
 	"exchange/book"
 )
 
-// Queue has the commands that wait for the disk, in the order of their sessions. Only the loop
-// calls it.
+// A Queue holds commands while their client order ids are looked up on disk. It preserves the order
+// of each session's commands. Only the replica's loop may call it.
 type Queue struct {
 	store *Store
 	o     QueueOptions
 	view  *view
-	// marks are those of the view, changes the store's count when it was made. version rises with
-	// each change of the marks.
-	marks   []uint64
-	past    int // so many of the marks are of an earlier day
+	// marks identifies the sealed tables in the current view, the oldest first.
+	marks []uint64
+	// past is how many of the first marks belong to an earlier day.
+	past int
+	// changes is the value that Store.changes had when the view was made.
 	changes uint64
+	// version rises whenever marks changes, which invalidates the lookups in progress.
 	version int
 	mark    uint64
 
-	lines   []*line // as they began to wait
-	of      map[uint16]*line
-	waiting int // commands in all of them
+	// sessions lists the sessions with waiting commands, in the order in which they are served.
+	sessions []*sessionQueue
+	of       map[uint16]*sessionQueue
+	// waiting counts the waiting commands of all sessions.
+	waiting int
 	reading atomic.Int32
 }
 
 // QueueOptions connect a queue with the gateways.
 type QueueOptions struct {
-	// Most is from how many waiting commands on no others should be taken.
+	// Most is the number of waiting commands at which Queue.Full returns true.
 	Most int
-	// Delay says that a session's commands begin or cease to wait: its gateway should send no more.
+	// Delay is called when a session's commands begin to wait, and when they stop waiting. In
+	// between, the gateway should pass on no more commands of that session.
 	Delay func(session uint16, waits bool)
-	// Wake is called by any goroutine when Next may have something.
+	// Wake is called, from any goroutine, when Queue.Next may have a command to return.
 	Wake func()
 }
 
-// line is what waits of one session: first the commands of the lookup, then the later ones.
-type line struct {
+// A sessionQueue has the waiting commands of one session. The commands in its lookup precede those
+// in the field later.
+type sessionQueue struct {
 	session uint16
-	lookup  *lookup // nil: none has begun
-	later   []book.Command
+	// lookup is nil until a search for the next commands' ids has been started.
+	lookup *lookup
+	later  []book.Command
 }
 
-// lookup is the search for the ids of some commands.
+// A lookup is a background search of the files for the ids in a batch of commands.
 type lookup struct {
 	version int
-	// commands has the Recalls among them when done is set, unless it has failed.
+	// commands has the batch. After a successful search, it also has a Recall command before each
+	// command whose id was found.
 	commands []book.Command
 	failed   bool
 	done     atomic.Bool
 }
 
 const (
-	// readingAtOnce bounds the lookups under way. Each reads for at most commandsAtOnce commands,
-	// so that no session waits long for its turn.
+	// readingAtOnce limits the concurrent lookups. Each lookup handles at most commandsAtOnce
+	// commands, so that no session waits long for its turn.
 	readingAtOnce  = 4
 	commandsAtOnce = 256
-	// retryAfter is the pause after a file could not be read.
+	// retryAfter is how long a lookup waits before it is repeated, if it could not read a file.
 	retryAfter = 500 * time.Millisecond
 )
 
-// NewQueue makes an empty one, for a market that has forgotten nothing.
+// NewQueue creates an empty Queue, which knows no sealed tables until Follow is called.
 func NewQueue(s *Store, o QueueOptions) *Queue {
-	return &Queue{store: s, o: o, view: &view{store: s}, of: map[uint16]*line{}}
+	return &Queue{store: s, o: o, view: &view{store: s}, of: map[uint16]*sessionQueue{}}
 }
 
-// Follow is called whenever the market has applied an entry, or is another one.
+// Follow updates the queue's list of sealed tables from the market, and starts writing a newly
+// sealed table to disk. Call it after each applied entry, and when the market has been replaced.
 func (q *Queue) Follow(m *book.Market) {
 	past, marks, sealed := m.ForgottenInPast(), m.Forgotten(), m.Sealed()
 	tables, last := len(marks), uint64(0)
@@ -98,22 +107,24 @@ func (q *Queue) Follow(m *book.Market) {
 	q.view = q.store.view(q.marks, q.past)
 }
 
-// Mark is a hash of the tables that commands are looked up in. Where two replicas have the same
-// one, the Recalls that one has found hold for the other.
+// Mark returns a hash of the list of tables in which ids are looked up. If two replicas have the
+// same hash, the results of one replica's lookups are valid for the other.
 func (q *Queue) Mark() uint64 { return q.mark }
 
-// OnDisk is how many of today's ids the market's files have.
+// OnDisk returns how many of today's client order ids are stored in files.
 func (q *Queue) OnDisk() int { return q.view.ids() }
 
-// Holds tells whether commands wait here.
-func (q *Queue) Holds() bool { return len(q.lines) > 0 }
+// Holds reports whether any command is waiting in the queue.
+func (q *Queue) Holds() bool { return len(q.sessions) > 0 }
 
-// Full tells that no command should be given to Delays now.
+// Full reports whether the queue has reached its limit. The caller should then pass no more
+// commands to Delays.
 func (q *Queue) Full() bool { return q.waiting >= q.o.Most }
 
-// Delays takes a command if that has to wait; Next gives it back.
+// Delays queues a command if one of its ids may be in a sealed table, or if earlier commands of its
+// session are waiting. It reports whether it has queued the command, which Next then returns later.
 func (q *Queue) Delays(c *book.Command) bool {
-	if len(q.marks)|len(q.lines) == 0 || c.Session == 0 {
+	if len(q.marks)|len(q.sessions) == 0 || c.Session == 0 {
 		return false
 	}
 	l := q.of[c.Session]
@@ -121,8 +132,8 @@ func (q *Queue) Delays(c *book.Command) bool {
 		if !q.view.mayConcern(c) {
 			return false
 		}
-		l = &line{session: c.Session}
-		q.lines, q.of[c.Session] = append(q.lines, l), l
+		l = &sessionQueue{session: c.Session}
+		q.sessions, q.of[c.Session] = append(q.sessions, l), l
 		q.o.Delay(c.Session, true)
 	}
 	l.later = append(l.later, *c)
@@ -130,15 +141,18 @@ func (q *Queue) Delays(c *book.Command) bool {
 	return true
 }
 
-// Next gives a command that has waited, behind its Recalls; nothing: none is ready. They have to be
-// proposed now, with no other command between them.
+// Next returns a command whose lookup has finished, preceded by its Recall commands, or nil if no
+// command is ready. The caller must propose the returned commands at once, with no other command
+// between them.
 func (q *Queue) Next() []book.Command {
-	for i, l := range q.lines {
+	for i, l := range q.sessions {
 		k := l.lookup
 		if k == nil || !k.done.Load() {
 			continue
 		}
-		if k.failed || k.version != q.version { // a table was sealed meanwhile, or the day is over
+		if k.failed || k.version != q.version {
+			// The lookup must be repeated, because it has failed or the list of tables has changed
+			// meanwhile.
 			l.lookup, l.later = nil, append(slices.DeleteFunc(k.commands, isRecall), l.later...)
 			continue
 		}
@@ -150,7 +164,7 @@ func (q *Queue) Next() []book.Command {
 		q.waiting--
 		k.commands = k.commands[n:]
 		if len(k.commands) == 0 {
-			l.lookup, q.lines = nil, slices.Delete(q.lines, i, i+1)
+			l.lookup, q.sessions = nil, slices.Delete(q.sessions, i, i+1)
 			q.again(l)
 		}
 		return next
@@ -160,17 +174,18 @@ func (q *Queue) Next() []book.Command {
 
 func isRecall(c book.Command) bool { return c.Kind == book.Recall }
 
-// again lets a line wait behind the others, if anything is left of it.
-func (q *Queue) again(l *line) {
+// again puts a session at the end of the queue if it has more waiting commands. Otherwise it tells
+// the gateway that the session may continue.
+func (q *Queue) again(l *sessionQueue) {
 	if len(l.later) > 0 {
-		q.lines = append(q.lines, l)
+		q.sessions = append(q.sessions, l)
 		return
 	}
 	delete(q.of, l.session)
 	q.o.Delay(l.session, false)
 }
 
-// Look begins lookups for the commands that wait.
+// Look starts background lookups for the waiting commands, up to readingAtOnce at a time.
 func (q *Queue) Look() {
 	if q.Holds() {
 		q.look()
@@ -178,7 +193,7 @@ func (q *Queue) Look() {
 }
 
 func (q *Queue) look() {
-	for _, l := range q.lines {
+	for _, l := range q.sessions {
 		if q.reading.Load() >= readingAtOnce {
 			return
 		}
@@ -210,18 +225,18 @@ func (q *Queue) begin(k *lookup) {
 	})
 }
 
-// Ready tells whether Next or Look has something to do.
+// Ready reports whether Next has a finished lookup to handle, or Look can start a new one.
 func (q *Queue) Ready() bool {
-	return slices.ContainsFunc(q.lines, func(l *line) bool {
+	return slices.ContainsFunc(q.sessions, func(l *sessionQueue) bool {
 		return l.lookup == nil && q.reading.Load() < readingAtOnce || l.lookup != nil && l.lookup.done.Load()
 	})
 }
 
-// Drop drops all commands: their connections have been closed.
+// Drop discards all waiting commands. It is called when their connections have been closed.
 func (q *Queue) Drop() {
-	for _, l := range q.lines {
+	for _, l := range q.sessions {
 		q.o.Delay(l.session, false)
 	}
 	clear(q.of)
-	q.lines, q.waiting = nil, 0
+	q.sessions, q.waiting = nil, 0
 }

@@ -13,57 +13,70 @@ import (
 	"exchange/book"
 )
 
-// Options say where a store is, and whom it tells what.
+// Options give a Store its directory, its peers and its callbacks.
 type Options struct {
-	// Dir has the files; its parent has to exist. Empty: they stay in memory.
-	Dir   string
-	Peers iter.Seq[Peer] // nil: there are none
-	// Go runs slow work, nil: in a goroutine of its own. Simulations do it at once.
+	// Dir is the directory for the files, and its parent must exist. If Dir is empty, the files are
+	// kept in memory.
+	Dir string
+	// Peers lists the other replicas, from which missing files are fetched. It may be nil.
+	Peers iter.Seq[Peer]
+	// Go runs slow work. If it is nil, the work runs in a new goroutine. Simulations set it to run
+	// the work synchronously.
 	Go func(work func())
-	// Stopping tells whether the replica ends; what waits for disks and peers gives up then.
+	// Stopping reports whether the replica is shutting down. The store then stops waiting for disks
+	// and peers.
 	Stopping func() bool
-	// Before is how many replicas write a table before this one does; nil: none.
+	// Before, if not nil, returns how many other replicas should write a sealed table before this
+	// replica does.
 	Before func() int
-	// Warn reports damage, Fail a file that cannot be written: the replica has to end.
+	// Warn is called for a file that is damaged or cannot be removed. Fail is called if a table
+	// cannot be written, and must stop the replica.
 	Warn, Fail func(error)
 }
 
-// Store has the files of one replica. Any goroutine may call it. Keep, Has and View wait for
-// nothing but a short lock.
+// A Store manages one replica's files of older client order ids. It is safe for concurrent use.
+// Keep and Has do not wait for the disk.
 type Store struct {
 	o       Options
 	folder  folder
 	paced   bool
 	running sync.WaitGroup
 	closed  atomic.Bool
-	hurried atomic.Bool   // the tables that Keep has got so far wait for no turn
-	changes atomic.Uint64 // rises when a view would have other parts
+	// hurried is true if the pending tables must be written now, without waiting for this replica's
+	// turn.
+	hurried atomic.Bool
+	// changes rises whenever a file is added, which tells a Queue that its view is outdated.
+	changes atomic.Uint64
 
 	mu      sync.Mutex
 	files   map[uint64]*index
 	writing map[uint64]*book.IDTable
-	// fetching are the files that come from a peer now, needed those that a state has forgotten:
-	// the replica's, and one that it loads. unused says since when others are not.
+	// fetching has the marks of the files that are being repaired from a peer.
 	fetching map[uint64]bool
-	needed   [2][]uint64
-	unused   map[uint64]time.Time
+	// needed lists the files that must be kept. Element 0 is for the replica's current state, and
+	// element 1 for a state that is being loaded.
+	needed [2][]uint64
+	// unused has, for each file that no state needs, the time at which Prune first noticed that.
+	unused map[uint64]time.Time
 }
 
 const (
-	// writingAtOnce bounds the tables that wait in memory for the disk.
+	// writingAtOnce limits the number of sealed tables that wait in memory to be written.
 	writingAtOnce = 4
-	// Writing rests for restFor after each workFor, since orders need the processors.
+	// The goroutine that writes a table sleeps for restFor after each period of workFor, to leave
+	// the processors to orders.
 	workFor, restFor = 500 * time.Microsecond, 500 * time.Microsecond
-	// turnPerID is about how long a replica takes to write an id, with its rests.
+	// turnPerID is the approximate time that a replica needs to write one id, including its pauses.
 	turnPerID = 2 * time.Microsecond
-	// keptUnused is how long the files of an earlier day stay: a power cut may undo the day's end.
+	// keptUnused is how long a file is kept after the market has stopped needing it. A power cut
+	// could undo the change of day, and the file would then be needed again.
 	keptUnused = 10 * time.Minute
-	lookEvery  = 5 * time.Millisecond
+	pollEvery  = 5 * time.Millisecond
 )
 
 var errStopping = errors.New("the replica stops")
 
-// New makes a store. It reads nothing yet.
+// New creates a Store. It does not read any file yet.
 func New(o Options) *Store {
 	s := &Store{o: o, folder: directory(o.Dir), paced: o.Go == nil, files: map[uint64]*index{},
 		writing: map[uint64]*book.IDTable{}, fetching: map[uint64]bool{}, unused: map[uint64]time.Time{}}
@@ -76,13 +89,13 @@ func New(o Options) *Store {
 	return s
 }
 
-// Close waits until nothing is written or read any more.
+// Close cancels the store's background work, and waits for it to end.
 func (s *Store) Close() {
 	s.closed.Store(true)
 	s.running.Wait()
 }
 
-// Go runs slow work as the store does.
+// Go runs slow work through Options.Go, or by default in a goroutine that Close waits for.
 func (s *Store) Go(work func()) { s.o.Go(work) }
 
 func (s *Store) stopped() error {
@@ -92,7 +105,8 @@ func (s *Store) stopped() error {
 	return nil
 }
 
-// Keep begins to write a table that Market.Sealed has just given, unless that has been done.
+// Keep starts writing a table from Market.Sealed to disk in the background. It does nothing if the
+// table is already stored, or is being written.
 func (s *Store) Keep(t *book.IDTable) {
 	s.mu.Lock()
 	known, behind := s.files[t.Mark()] != nil || s.writing[t.Mark()] != nil, len(s.writing)
@@ -113,10 +127,11 @@ func (s *Store) Keep(t *book.IDTable) {
 
 func (s *Store) write(t *book.IDTable) {
 	mark := t.Mark()
-	x, err := s.load(mark) // from before a restart
+	// The file may already exist from before a restart.
+	x, err := s.load(mark)
 	if err != nil {
 		for began := time.Now(); s.waitsForTurn(t.Len(), time.Since(began)); {
-			time.Sleep(lookEvery)
+			time.Sleep(pollEvery)
 		}
 		err = s.folder.create(mark, func(w io.Writer) (err error) {
 			x, err = encode(w, t, s.pacer())
@@ -136,17 +151,20 @@ func (s *Store) write(t *book.IDTable) {
 	t.Release()
 }
 
-// waitsForTurn tells whether a table with so many ids is still left unwritten. All replicas seal it
-// at the same command, and write it in turn.
+// waitsForTurn reports whether this replica should still delay writing a table with the given
+// number of ids. All replicas seal a table at the same command. They write it one after another, so
+// that they are not all slowed down at once.
 func (s *Store) waitsForTurn(ids int, waited time.Duration) bool {
 	return s.paced && s.o.Before != nil && !s.hurried.Load() && s.stopped() == nil &&
 		waited < time.Duration(s.o.Before()*ids)*turnPerID
 }
 
-// Hurry ends the wait for this replica's turn. So do Await, and a further table.
+// Hurry makes the store write its pending tables without waiting for the other replicas to write
+// theirs.
 func (s *Store) Hurry() { s.hurried.Store(true) }
 
-// pacer gives what long work calls between its steps.
+// pacer returns a function that long work must call between its steps. That function sleeps at
+// intervals, and returns an error when the store is stopping.
 func (s *Store) pacer() func() error {
 	if !s.paced {
 		return s.stopped
@@ -177,14 +195,14 @@ func (s *Store) add(x *index) {
 	s.changes.Add(1)
 }
 
-// Has tells whether the file with a mark is on disk.
+// Has reports whether the store has written or loaded the file with the given mark.
 func (s *Store) Has(mark uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.files[mark] != nil
 }
 
-// Await waits until none of these tables is being written.
+// Await waits until none of the tables with the given marks is still being written.
 func (s *Store) Await(marks []uint64) error {
 	for _, mark := range marks {
 		for s.writes(mark) {
@@ -192,7 +210,7 @@ func (s *Store) Await(marks []uint64) error {
 			if err := s.stopped(); err != nil {
 				return err
 			}
-			time.Sleep(lookEvery)
+			time.Sleep(pollEvery)
 		}
 	}
 	return nil
@@ -204,7 +222,7 @@ func (s *Store) writes(mark uint64) bool {
 	return s.writing[mark] != nil
 }
 
-// Prune removes the files that no state has needed for some time.
+// Prune removes the files that the market has not needed for the period keptUnused.
 func (s *Store) Prune(now time.Time) {
 	for _, mark := range s.folder.list() {
 		if s.expires(mark, now) {

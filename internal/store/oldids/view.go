@@ -2,29 +2,34 @@ package oldids
 
 import "exchange/book"
 
-// view has the sealed tables of a state, the oldest first. It never changes.
+// A view is an immutable list of a market's sealed tables of ids, the oldest first.
 type view struct {
 	store *Store
 	parts []part
-	// past is how many of the parts are of an earlier day. Only few commands ask about those.
+	// past is how many of the first tables belong to an earlier day. Only a few commands need to
+	// search those tables.
 	past           int
-	today, earlier sieve
+	today, earlier prefilter
 }
 
-// sieve tells which ids some parts may have.
-type sieve struct {
-	// filters are those of the files, tables the parts that are not on disk yet.
+// A prefilter decides, without reading the disk, whether a group of sealed tables may contain an
+// id.
+type prefilter struct {
+	// filters has the Bloom filters of the tables that are on disk, and tables has the tables that
+	// are still in memory.
 	filters []filter
 	tables  []*book.IDTable
 }
 
-// part is a file, or the table while that is written.
+// A part is one sealed table in a view. It refers to the table's file, or to the table in memory
+// while the file is being written.
 type part struct {
 	file  *index
 	table *book.IDTable
 }
 
-// view gives one that is held. The store has all these tables, or is writing them.
+// view returns a view of the tables with the given marks, which the caller must release. It panics
+// if a table is neither stored nor being written.
 func (s *Store) view(marks []uint64, past int) *view {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -47,7 +52,7 @@ func (s *Store) view(marks []uint64, past int) *view {
 	return v
 }
 
-// hold keeps the market from using the tables again, until release.
+// hold keeps the market from reusing the memory of the view's tables until release is called.
 func (v *view) hold() {
 	for _, p := range v.parts {
 		if p.table != nil {
@@ -64,7 +69,7 @@ func (v *view) release() {
 	}
 }
 
-// ids is how many today's files have.
+// ids returns the number of ids in today's files.
 func (v *view) ids() (n int) {
 	for _, p := range v.parts[v.past:] {
 		if p.file != nil {
@@ -74,14 +79,15 @@ func (v *view) ids() (n int) {
 	return n
 }
 
-// mayConcern tells whether a command may have an id that is here. It reads no file.
+// mayConcern reports whether the view's tables may contain one of a command's ids. It reads no
+// file.
 func (v *view) mayConcern(c *book.Command) bool {
 	ids := c.IDsToRecall()
 	return v.today.mayHave(c.Session, ids[0]) || v.today.mayHave(c.Session, ids[1]) ||
 		v.earlier.mayHave(c.Session, c.PastIDToRecall())
 }
 
-func (s *sieve) mayHave(session uint16, id *book.ClientID) bool {
+func (s *prefilter) mayHave(session uint16, id *book.ClientID) bool {
 	if id == nil || len(s.filters)+len(s.tables) == 0 {
 		return false
 	}
@@ -97,20 +103,23 @@ func (s *sieve) mayHave(session uint16, id *book.ClientID) bool {
 	return false
 }
 
-// reader reads the files of a view for some commands in a row.
+// A reader looks up the ids of a batch of commands in a view. It keeps the files open between the
+// commands.
 type reader struct {
 	*view
 	open map[*index]content
-	// The bucket that was read last: ids that count up lie in the same.
-	of     *index
-	number int
-	bucket []byte
-	// err is the first one; of is the file then.
+	// The next three fields cache the bucket that was read last, with its file and its number.
+	// Consecutive ids are usually in the same bucket.
+	lastFile *index
+	number   int
+	bucket   []byte
+	// err is the first read error. The field lastFile then identifies the file that caused it.
 	err error
 }
 
-// withRecalls gives the commands, each behind the Recalls that it needs. It waits for the disk, and
-// after an error for the repair of the file.
+// withRecalls looks up the ids of the commands. It returns the commands, each preceded by a Recall
+// command for every id that was found. It waits for the disk. After a read error, it tries to
+// repair the file before it returns the error.
 func (v *view) withRecalls(commands []book.Command) (all []book.Command, err error) {
 	r := reader{view: v, open: map[*index]content{}}
 	for i := range commands {
@@ -134,7 +143,7 @@ func (v *view) withRecalls(commands []book.Command) (all []book.Command, err err
 		file.Close()
 	}
 	if r.err != nil {
-		v.store.repair(r.of.mark, r.err)
+		v.store.repair(r.lastFile.mark, r.err)
 	}
 	return all, r.err
 }
@@ -151,8 +160,8 @@ func (r *reader) find(table int, key book.IDKey) (record book.IDRecord, found bo
 	if r.err != nil || !x.filter.has(p) {
 		return record, false
 	}
-	if number := x.bucket(p); x != r.of || number != r.number {
-		r.of, r.number = x, number
+	if number := x.bucket(p); x != r.lastFile || number != r.number {
+		r.lastFile, r.number = x, number
 		r.bucket, r.err = r.read()
 		if r.err != nil {
 			return record, false
@@ -163,12 +172,12 @@ func (r *reader) find(table int, key book.IDKey) (record book.IDRecord, found bo
 }
 
 func (r *reader) read() ([]byte, error) {
-	if r.open[r.of] == nil {
-		file, err := r.store.folder.open(r.of.mark)
+	if r.open[r.lastFile] == nil {
+		file, err := r.store.folder.open(r.lastFile.mark)
 		if err != nil {
 			return nil, err
 		}
-		r.open[r.of] = file
+		r.open[r.lastFile] = file
 	}
-	return r.of.readBucket(r.open[r.of], r.number)
+	return r.lastFile.readBucket(r.open[r.lastFile], r.number)
 }

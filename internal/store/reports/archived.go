@@ -9,15 +9,16 @@ import (
 	"exchange/internal/store/archive"
 )
 
-// unsavedChunks bounds the chunks of all sessions together that stay in memory beyond their share,
-// because the archive has not saved them yet: a million reports, some 70 MB.
+// unsavedChunks limits the extra chunks that all sessions together may keep in memory because the
+// archive has not saved them yet. The limit equals a million reports, or about 70 MB.
 const unsavedChunks = 4096
 
-// UseArchive makes older reports readable from an archive that saves Sources. It is called before
-// anything is appended.
+// UseArchive lets the store read older reports from an archive, which must save the streams from
+// Store.Sources. Call it before the first Append.
 func (s *Store) UseArchive(a *archive.Archive) { s.archive = a }
 
-// Sources lists the sessions that have filled a quarter of their memory. Others need no disk.
+// Sources returns the sessions whose reports the archive should save. Those are the sessions that
+// have filled at least a quarter of their memory for reports.
 func (s *Store) Sources() (all []archive.Source) {
 	for place, r := range *s.sessions.Load() {
 		if d, last := r.now(); last >= uint64(s.keep*chunkLen/4) {
@@ -37,7 +38,7 @@ func (s *Store) Dropped() (all []archive.Source) {
 	return all
 }
 
-// Available is Kept with what the archive has. It may wait for the disk.
+// Available works like Kept, but includes the reports in the archive. It may wait for the disk.
 func (s *Store) Available(session uint16) (first, next uint64) {
 	first, next = s.Kept(session)
 	if first > 1 && s.archive != nil {
@@ -46,8 +47,8 @@ func (s *Store) Available(session uint16) (first, next uint64) {
 	return first, next
 }
 
-// ReadAvailable is Read with what the archive has. It may wait for the disk and for other
-// replicas, and may read fewer reports than there are.
+// ReadAvailable works like Read, but also reads reports from the archive. It may wait for the disk
+// and for other replicas, and may return fewer reports than are available.
 func (s *Store) ReadAvailable(session uint16, from uint64, dst []book.Event) (n int, first uint64) {
 	if s.session(session) == nil {
 		return 0, 0
@@ -70,12 +71,14 @@ func (s *Store) readAvailable(of source, from uint64, dst []book.Event) (n int, 
 		if n, err := decodeBlock(block, int(from-begins), dst); n > 0 && err == nil {
 			return n, from
 		}
-		// No replica has this block: what follows it may be there.
+		// No replica has this block, so the search continues with the next block.
 		from = min(first, from+archive.BlockMessages-(from-1)%archive.BlockMessages)
 	}
 }
 
-// chunksToKeep is how many chunks a session may have when it gets one more. The writer's.
+// chunksToKeep returns how many chunks a session may keep, including the chunk that is about to be
+// added. It allows extra chunks while the archive has not saved them. Only the store's writer may
+// call it.
 func (s *Store) chunksToKeep(r *sessionReports) int {
 	has, share := len(r.state.Load().chunks), s.share(r)
 	if s.archive == nil || has < share {
@@ -87,7 +90,9 @@ func (s *Store) chunksToKeep(r *sessionReports) int {
 	beyond := 0
 	for _, other := range *s.sessions.Load() {
 		d, keep := other.state.Load(), max(other.unsaved(), s.share(other))
-		if drop := len(d.chunks) - keep; drop > 0 && other != r { // of a burst, after which the session was quiet
+		if drop := len(d.chunks) - keep; drop > 0 && other != r {
+			// This session has been quiet since a burst, and still holds extra chunks that are
+			// saved by now.
 			other.state.Store(&directory{generation: d.generation, first: d.first + uint64(drop)*chunkLen,
 				chunks: slices.Clone(d.chunks[drop:])})
 		}
@@ -99,7 +104,7 @@ func (s *Store) chunksToKeep(r *sessionReports) int {
 	return has + 1
 }
 
-// unsaved is how many of the newest chunks the archive still needs.
+// unsaved returns how many of the session's newest chunks the archive still needs.
 func (r *sessionReports) unsaved() int {
 	d := r.state.Load()
 	if saved := r.saved.Load(); saved != nil && saved.generation == d.generation && saved.number > d.first {
@@ -108,10 +113,12 @@ func (r *sessionReports) unsaved() int {
 	return len(d.chunks)
 }
 
-// savedUntil says that the archive needs no report before a number.
+// A savedUntil records that the archive no longer needs a generation's reports before a sequence
+// number.
 type savedUntil struct{ generation, number uint64 }
 
-// source is one generation of a session's reports, for the archive.
+// A source implements archive.Source for one generation of a session's reports, which lasts until
+// the sequence numbers are reset.
 type source struct {
 	session    uint16
 	reports    *sessionReports
@@ -132,7 +139,8 @@ func (s source) Kept() (first, next uint64) {
 
 func (s source) Saved(number uint64) { s.reports.saved.Store(&savedUntil{s.generation, number}) }
 
-// Mark is made of the number and the time of the command that the report follows from.
+// Mark returns a report's fingerprint, which combines the index and the time of the command that
+// caused the report.
 func (s source) Mark(number uint64) (mark uint64, ok bool) {
 	ok = s.with(number, number, func(d *directory) {
 		e := d.at(number)
@@ -145,7 +153,8 @@ func (s source) AppendBlock(dst []byte, first uint64) (_ []byte, ok bool) {
 	const _ uint = -(chunkLen ^ archive.BlockMessages)
 	ok = s.with(first, first+chunkLen-1, func(d *directory) {
 		c := d.chunks[(first-d.first)/chunkLen]
-		if (first-d.first)%chunkLen != 0 { // the block has parts of two chunks
+		if (first-d.first)%chunkLen != 0 {
+			// The block spans two chunks, so its reports are packed into a new chunk.
 			c = newChunk(c.used)
 			for i := range uint64(chunkLen) {
 				e := d.at(first + i)
@@ -157,7 +166,8 @@ func (s source) AppendBlock(dst []byte, first uint64) (_ []byte, ok bool) {
 	return dst, ok
 }
 
-// with calls read if all of these reports are in memory.
+// The method with calls read if all reports in the given inclusive range are in memory, and reports
+// whether it did. No chunk is reused during the call.
 func (s source) with(from, to uint64, read func(*directory)) bool {
 	s.reports.readers.Add(1)
 	defer s.reports.readers.Add(-1)

@@ -9,13 +9,13 @@ import (
 	"exchange/book"
 )
 
-// format2 begins a block of the archive that is a chunk: its base follows, then its packed reports,
-// little endian. No block of format 1 begins so.
+// format2 is the prefix of an archive block in format 2. It is followed by a chunk's base and its
+// packed reports, in little-endian byte order. No block of format 1 begins with these bytes.
 const format2 = "\x80\x80\x80\x80\x80\x80\x80\x02"
 
 var errBlock = errors.New("reports: a block of the archive is cut short or malformed")
 
-// appendBlock appends a chunk that does not change any more.
+// appendBlock appends a full chunk to dst, encoded as a block of the archive.
 func (c *chunk) appendBlock(dst []byte) []byte {
 	dst = append(dst, format2...)
 	for _, word := range &c.base {
@@ -24,7 +24,8 @@ func (c *chunk) appendBlock(dst []byte) []byte {
 	return append(dst, c.packed()...)
 }
 
-// decodeBlock passes over so many reports of a block, and reads as many as there are and fit.
+// decodeBlock decodes the reports of an archive block into dst, leaving out the first skip reports.
+// It returns the number of reports decoded.
 func decodeBlock(block []byte, skip int, dst []book.Event) (n int, err error) {
 	block, found := bytes.CutPrefix(block, []byte(format2))
 	if !found {
@@ -49,10 +50,10 @@ func decodeBlock(block []byte, skip int, dst []book.Event) (n int, err error) {
 	return n, nil
 }
 
-// Format 1 has each report as its difference from the one before it. The report's encoding
-// (book.Event.AppendTo) is put behind four zero bytes, and read as little-endian words. Stored are
-// a uvarint with a bit for each word that differs, and for each such word a uvarint of the bits
-// that differ.
+// Format 1 stores each report as its difference from the previous report. The report's encoding
+// (book.Event.AppendTo) is prefixed with four zero bytes, and read as little-endian words. The
+// block has a uvarint with one bit for each word that differs, and then a uvarint with the XOR of
+// each such word.
 const (
 	alignBytes = 4
 	imageWords = (alignBytes + book.MaxEventLen + 7) / 8

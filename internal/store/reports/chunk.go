@@ -10,42 +10,49 @@ import (
 	"exchange/book"
 )
 
-// chunkLen is how many reports lie together.
+// chunkLen is the number of reports in a full chunk.
 const chunkLen = 256
 
-// chunk has successive reports of a session, each packed as its difference from the first. That
-// takes a fifth of the memory, and fresh memory costs more than all else that is done with a
-// report. Each can be read by itself, while the writer adds others.
+// A chunk holds consecutive reports of a session. Each report is packed as its difference from the
+// chunk's first report, the base. That takes a fifth of the memory, which matters because fresh
+// memory is the largest cost of storing a report. Each report can be read separately while the
+// writer adds others.
 //
-// A packed report is a u64 with two bits for each of its fixed words, the first word's lowest: 0 if
-// it is equal to the base's, else n for 2^n bytes that follow and have the bits that differ. If the
-// report has set fields that were added to book.Event later, these come first: addedMark with their
-// count in its highest byte, then the words. So older programs can read all other reports.
+// A packed report begins with a u64 that has a two-bit code for each fixed word, starting at the
+// lowest bits. The code 0 means that the word equals the base's. Any other code n means that 2^n
+// bytes follow with the XOR of the two words. If the report sets fields that were added to
+// book.Event later, it has a prefix: addedMark with their count in its highest byte, and then their
+// values. So older releases can read all reports without such fields.
 type chunk struct {
-	data   atomic.Pointer[[]byte] // replaced by a longer copy when it is full
-	used   uint32                 // bytes of data; the writer's
-	base   words
-	starts [chunkLen]uint32 // of the reports in data
+	// data has the packed reports. When it is full, the writer replaces it by a longer copy.
+	data atomic.Pointer[[]byte]
+	// used is how many bytes of data are filled. Only the writer changes it.
+	used uint32
+	base words
+	// starts has the offset of each report in data.
+	starts [chunkLen]uint32
 }
 
-// words are the fields at the front of a book.Event, whose layout the stream hash fixes.
+// The type words views the fixed fields at the front of a book.Event as integers. Their layout
+// never changes, because the hash of the event stream depends on it.
 type words [32]uint64
 
-// image is a book.Event as it lies in memory.
+// The type image views the memory of a whole book.Event as integers.
 type image [unsafe.Sizeof(book.Event{}) / 8]uint64
 
 const (
 	maxFixed  = 8 + 8*len(words{})
 	maxPacked = 16 + 8*len(image{})
-	// addedMark cannot be the sizes of a report. It would say that the report differs from the
-	// base, but not in its sequence number.
+	// addedMark introduces the added fields of a packed report. It cannot be mistaken for a
+	// report's size codes, because those would describe a report that differs from the base but has
+	// the same sequence number.
 	addedMark = 0x80808080808000
 )
 
 func wordsOf(e *book.Event) *words   { return (*words)(unsafe.Pointer(e)) }
 func addedOf(e *book.Event) []uint64 { return (*image)(unsafe.Pointer(e))[len(words{}):] }
 
-// newChunk makes a chunk for about so many bytes.
+// newChunk allocates a chunk with room for slightly more than the given number of bytes.
 func newChunk(bytes uint32) *chunk {
 	c := new(chunk)
 	c.resize(int(bytes+bytes/32), nil)
@@ -66,7 +73,8 @@ func (c *chunk) clone() *chunk {
 	return other
 }
 
-// put adds report i behind those before it.
+// put packs an event as report i of the chunk. Reports must be added in order, and report 0 resets
+// the chunk.
 func (c *chunk) put(i uint64, e *book.Event) {
 	if i == 0 {
 		c.base, c.used = *wordsOf(e), 0
@@ -84,7 +92,8 @@ func (c *chunk) get(i uint64, e *book.Event) {
 	unpack(wordsOf(e), &c.base, unpackAdded(addedOf(e), (*c.data.Load())[c.starts[i]:]))
 }
 
-// packAdded writes the added words up to the last one that is set, and gives their length.
+// packAdded writes an event's added fields to dst, up to the last non-zero field. It returns the
+// number of bytes written, which is 0 if no such field is set.
 func packAdded(dst []byte, added []uint64) uint32 {
 	for len(added) > 0 && added[len(added)-1] == 0 {
 		added = added[:len(added)-1]
@@ -99,8 +108,8 @@ func packAdded(dst []byte, added []uint64) uint32 {
 	return uint32(8 + 8*len(added))
 }
 
-// unpackAdded reads the added words that src may begin with, and gives the rest of src. That is
-// nothing if the words are cut short, or more than this program knows.
+// unpackAdded reads an event's added fields if src begins with any, and returns the rest of src. It
+// returns nil if the fields are truncated, or if there are more than this release knows.
 func unpackAdded(added []uint64, src []byte) []byte {
 	clear(added)
 	if len(src) < 8 || binary.LittleEndian.Uint64(src)<<8 != addedMark<<8 {
@@ -116,7 +125,8 @@ func unpackAdded(added []uint64, src []byte) []byte {
 	return src[8+8*n:]
 }
 
-// pack writes a report, and perhaps some bytes behind it. It gives the report's length.
+// pack writes a report to dst as its difference from base, and returns the packed length. It may
+// overwrite a few bytes after that length.
 func pack(dst *[maxFixed]byte, base, report *words) uint32 {
 	sizes, n := uint64(0), uintptr(8)
 	word := func(x uint64, i int) {
@@ -143,14 +153,16 @@ func pack(dst *[maxFixed]byte, base, report *words) uint32 {
 	return uint32(n)
 }
 
-// unusedBits is by how many bits a packed word is shorter than a whole one, by its two bits.
+// unusedBits maps a word's two-bit size code to the number of high bits that are not stored.
 var unusedBits = [4]uint8{1: 48, 2: 32}
 
-// unpack reads the report that src begins with, and no byte behind it.
+// unpack decodes the packed report at the start of src. It reads no byte after that report, where
+// the writer may be adding the next one.
 func unpack(report, base *words, src []byte) {
 	*report = *base
 	_ = src[packedLen(src)-1]
-	last := unsafe.Pointer(&src[0]) // the last eight bytes that were read
+	// last points to the eight bytes that were read most recently.
+	last := unsafe.Pointer(&src[0])
 	for sizes := binary.LittleEndian.Uint64(src); sizes != 0; {
 		at := bits.TrailingZeros64(sizes) & 62
 		size := sizes >> at & 3
@@ -160,7 +172,8 @@ func unpack(report, base *words, src []byte) {
 	}
 }
 
-// packedLen is the length of the report that src begins with; 0: it is cut short.
+// packedLen returns the length of the packed report at the start of src, or 0 if the report is
+// truncated.
 func packedLen(src []byte) int {
 	if len(src) < 8 {
 		return 0

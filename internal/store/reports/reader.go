@@ -6,18 +6,20 @@ import (
 	"exchange/book"
 )
 
-// Reader reads one generation of a session's reports. When the sequence numbers begin again, the
-// store hands that generation over to it, so a connection can send the rest however far behind it
-// is. The memory is free when the Reader is.
+// A Reader reads one generation of a session's reports. When the sequence numbers are reset, the
+// store hands the old reports over to the Reader, so that even a slow connection can send the rest
+// of them. Their memory is freed with the Reader.
 type Reader struct {
 	store      *Store
 	session    uint16
 	generation uint64
-	ended      atomic.Pointer[sessionReports] // nil: the generation goes on
+	// ended has the generation's reports after the store has handed them over, and is nil until
+	// then.
+	ended atomic.Pointer[sessionReports]
 }
 
-// NewReader makes a Reader of a session's present generation. Only the session's newest Reader is
-// handed the generation.
+// NewReader returns a Reader for the session's current generation of reports. At a reset, only the
+// session's newest Reader keeps access to the old reports.
 func (s *Store) NewReader(session uint16) *Reader {
 	reader := &Reader{store: s, session: session}
 	_, reader.generation = s.Last(session)
@@ -25,7 +27,8 @@ func (s *Store) NewReader(session uint16) *Reader {
 	return reader
 }
 
-// handOver gives the generation that ends now to its Reader. The writer's.
+// handOver passes a session's reports to its Reader just before the sequence numbers are reset.
+// Only the store's writer may call it.
 func (s *Store) handOver(session uint16, r *sessionReports) {
 	d := *r.state.Load()
 	if reader := s.readers[Place(session)].Swap(nil); reader != nil && reader.generation == d.generation {
@@ -37,16 +40,18 @@ func (s *Store) handOver(session uint16, r *sessionReports) {
 	}
 }
 
-// Read is Store.Read, and ReadAvailable is Store.ReadAvailable, within the Reader's generation.
+// Read works like Store.Read, but reads only the Reader's generation.
 func (r *Reader) Read(from uint64, dst []book.Event) (n int, first uint64) {
 	return r.within(func(of source) (int, uint64) { return of.read(from, dst) })
 }
 
+// ReadAvailable works like Store.ReadAvailable, but reads only the Reader's generation.
 func (r *Reader) ReadAvailable(from uint64, dst []book.Event) (n int, first uint64) {
 	return r.within(func(of source) (int, uint64) { return r.store.readAvailable(of, from, dst) })
 }
 
-// within calls read with the generation, and again if that was handed over meanwhile.
+// within calls read with the reports of the Reader's generation. If a reset hands those reports
+// over meanwhile, it repeats the call.
 func (r *Reader) within(read func(source) (int, uint64)) (n int, first uint64) {
 	if present := r.store.session(r.session); present != nil && r.ended.Load() == nil {
 		n, first = read(source{r.session, present, r.generation})
@@ -57,7 +62,7 @@ func (r *Reader) within(read func(source) (int, uint64)) (n int, first uint64) {
 	return n, first
 }
 
-// read is Store.Read for one generation.
+// read works like Store.Read, but returns no reports if the source's generation has ended.
 func (s source) read(from uint64, dst []book.Event) (n int, first uint64) {
 	s.reports.readers.Add(1)
 	defer s.reports.readers.Add(-1)

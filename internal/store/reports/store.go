@@ -1,7 +1,8 @@
-// Package reports keeps the messages to sessions: the events of the state machine that have an
-// outbound number. Live sending and resending read the same store, and a replica that comes back
-// takes it over from another one (transfer.go). Older reports are on disk (archived.go). The log
-// of the day's trades is kept like a session (trades.go).
+// Package reports stores the outbound messages of all sessions, which are the market's events that
+// have an outbound sequence number. A generation is a session's reports between two resets of its
+// sequence numbers. A returning replica gets the reports from another replica (transfer.go). Older
+// reports are on disk (archived.go). The log of the day's trades is stored like a session
+// (trades.go).
 package reports
 
 import (
@@ -11,54 +12,65 @@ import (
 	"exchange/internal/store/archive"
 )
 
-// Store keeps, on every replica, the events that are messages to sessions, by session and outbound
-// number. Live sending and resending read the same store: a connection's writer follows it with a
-// cursor, so a slow reader holds nothing up and a new leader has all that was ever sent. One writer
-// (the loop), any number of readers, no locks.
+// A Store keeps the recent reports of all sessions in memory, by session and sequence number. Every
+// replica has a Store, so a new leader can resend them. Each connection reads at its own pace, so a
+// slow client delays no other. The store uses no locks. It has one writer, the replica's loop, and
+// any number of readers.
 type Store struct {
-	sessions atomic.Pointer[[]*sessionReports]       // by Place
-	keep     int                                     // chunks per session
-	archive  *archive.Archive                        // nil: there is none
-	readers  [MaxSessions + 1]atomic.Pointer[Reader] // by Place
+	// sessions has the reports of each session, indexed by Place.
+	sessions atomic.Pointer[[]*sessionReports]
+	// keep is the number of chunks that each session normally keeps in memory.
+	keep int
+	// archive has the older reports. It is nil if the replica has no archive.
+	archive *archive.Archive
+	// readers has the newest Reader of each session, indexed by Place.
+	readers [MaxSessions + 1]atomic.Pointer[Reader]
 
-	// The writer's, in a batch: the sessions with reports that are not published yet.
-	_       [64]byte // readers keep their cache line
-	batch   bool
+	// This padding keeps the writer's fields below out of the cache line that readers use.
+	_     [64]byte
+	batch bool
+	// pending lists the sessions with reports that are appended, but not yet visible to readers.
 	pending []*sessionReports
 }
 
-// MaxSessions bounds session numbers; the state machine refuses more.
+// MaxSessions is the upper limit for session numbers. The market refuses to add more sessions.
 const MaxSessions = 1 << 12
 
-// Place is where lists of all sessions have one: first book.TradeLog, then the sessions from 0 on.
-// SessionAt is the inverse.
+// Place returns a session's index in lists of all sessions. The index 0 is for book.TradeLog, and
+// session 0 follows it. SessionAt converts an index back to a session.
 func Place(session uint16) int   { return int(session + 1) }
 func SessionAt(place int) uint16 { return uint16(place - 1) }
 
 type sessionReports struct {
 	state atomic.Pointer[directory]
-	// Last is the highest number stored; everything in the directory up to it can be read.
+	// last is the sequence number of the newest report that readers may read.
 	last atomic.Uint64
-	// readers is how many are in read now.
+	// readers counts the goroutines that are reading the session's chunks now.
 	readers atomic.Int32
 	saved   atomic.Pointer[savedUntil]
 
-	// The writer's: chunks that are out of the directory and may be filled again once nobody reads;
-	// and up to which number chunks were given to others, and may not be.
+	// spare has dropped chunks, which can be reused once no reader refers to them. Only the store's
+	// writer uses this field and the fields below.
 	spare  [spareChunks]*chunk
 	spares int
-	free   int // of the spares: nobody read after they were dropped
+	// free is how many of the spare chunks are known to have no readers.
+	free int
+	// shared is the sequence number up to which a clone or an export refers to the chunks. Those
+	// chunks must not be reused.
 	shared uint64
-	// appended is the number of the last report while the session is in Store.pending, else 0.
+	// appended is the sequence number of the newest unpublished report, or 0 if all reports are
+	// published.
 	appended uint64
-	// carried is how many chunks the session may have beyond Store.keep: see noteChunk.
+	// carried is how many chunks the session may keep in addition to Store.keep, for reports that
+	// were carried over a reset (see noteChunk).
 	carried int
 }
 
-// noteChunk is called before a chunk is added for a report. The Logon after a reset is followed by
-// all undelivered reports in one entry, before any connection can read. Those reports must not push
-// the Logon or each other out, so they get chunks of their own, and the book bounds their number.
-// Once the session's memory is full, it gives one such chunk back for each new one.
+// noteChunk adjusts a session's allowance of chunks before a chunk is added. After a reset, one
+// entry produces the Logon and all undelivered reports, before any connection can read them. Those
+// reports must not evict the Logon or each other, so they get extra chunks, and the book limits
+// their number. Once the session's memory is full, each new chunk reduces the extra allowance by
+// one.
 func (s *Store) noteChunk(r *sessionReports, first *book.Event) {
 	switch {
 	case first.Kind == book.CarriedOver:
@@ -68,13 +80,15 @@ func (s *Store) noteChunk(r *sessionReports, first *book.Event) {
 	}
 }
 
-// share is how many chunks a session keeps, apart from those that wait for the archive.
+// share returns how many chunks a session may keep, not counting extra chunks that the archive has
+// yet to save.
 func (s *Store) share(r *sessionReports) int { return s.keep + r.carried }
 
-// spareChunks bounds the chunks kept to be filled again.
+// spareChunks limits the dropped chunks that a session keeps for reuse.
 const spareChunks = 4
 
-// chunkAfter gives one to be filled behind others.
+// chunkAfter returns a chunk for the reports that follow the given chunks. It reuses a spare chunk
+// if one is free.
 func (r *sessionReports) chunkAfter(others []*chunk) *chunk {
 	if len(others) == 0 {
 		return newChunk(0)
@@ -89,15 +103,16 @@ func (r *sessionReports) chunkAfter(others []*chunk) *chunk {
 	return c
 }
 
-// sweep finds out whether the spare chunks are free. Who reads in a directory that was replaced
-// since was counted before it was loaded: when the count is zero nobody does.
+// sweep marks all spare chunks as reusable if no reader is active. A reader increments r.readers
+// before it loads the directory, so at a count of zero no reader can refer to a dropped chunk.
 func (r *sessionReports) sweep() {
 	if r.free < r.spares && r.readers.Load() == 0 {
 		r.free = r.spares
 	}
 }
 
-// dropped takes the chunk that was taken out of the directory, whose first number is given.
+// dropped keeps an evicted chunk for reuse, unless the chunk is shared or there are enough spares.
+// The parameter first is the sequence number of the chunk's first report.
 func (r *sessionReports) dropped(c *chunk, first uint64) {
 	if first > r.shared && r.spares < spareChunks {
 		r.spare[r.spares] = c
@@ -105,27 +120,31 @@ func (r *sessionReports) dropped(c *chunk, first uint64) {
 	}
 }
 
-// directory is replaced as a whole when a chunk is added or dropped, or when the numbers start
-// again.
+// A directory is an immutable list of a session's chunks. The writer replaces it when a chunk is
+// added or dropped, and when the sequence numbers are reset.
 type directory struct {
-	generation uint64 // rises when the session's numbers were reset to 1
-	first      uint64 // number of the first event of chunks[0]
-	chunks     []*chunk
-	// ended is the generation before, as far as there is room for it, and last its highest number:
-	// a connection that follows it sends what is left of it before it goes on with this one.
+	// generation rises whenever the session's sequence numbers are reset.
+	generation uint64
+	// first is the sequence number of the first report in chunks[0].
+	first  uint64
+	chunks []*chunk
+	// ended has the newest reports from before the last reset, as far as there is room for them. A
+	// connection sends the rest of those reports before it continues with the new ones.
 	ended *directory
-	last  uint64
+	// last is the highest sequence number of a generation that has ended. It is 0 in the current
+	// directory.
+	last uint64
 }
 
-// New makes an empty store, which keeps so many reports of each session.
+// New creates an empty Store that keeps about perSession reports of each session in memory.
 func New(perSession int) *Store {
 	s := &Store{keep: max(2, perSession/chunkLen)}
 	s.sessions.Store(new([]*sessionReports))
 	return s
 }
 
-// Append files one event under its session and number. Numbers come without holes; a number 1
-// starts the session's numbers again.
+// Append stores a report under its session and its outbound sequence number. A session's numbers
+// must be consecutive, except that the number 1 resets them.
 func (s *Store) Append(e *book.Event) {
 	r := s.session(e.Session)
 	if r == nil {
@@ -149,7 +168,8 @@ func (s *Store) Append(e *book.Event) {
 		s.noteChunk(r, e)
 		n := d.extended(s.chunksToKeep(r), r.chunkAfter(d.chunks))
 		if n.first > r.last.Load()+1 {
-			s.Publish() // no report is dropped before readers could see it
+			// Readers must be able to see a report before it is dropped.
+			s.Publish()
 		}
 		r.state.Store(n)
 		if n.first > d.first {
@@ -167,18 +187,18 @@ func (s *Store) Append(e *book.Event) {
 	}
 }
 
-// BeginBatch lets Append leave the reports unpublished until EndBatch. So a replica that dies in
-// the middle of an entry has sent none of them, and its command can still be set aside. Until
-// EndBatch the writer calls only Append and Publish.
+// BeginBatch makes Append hide new reports from readers until EndBatch. So a replica that crashes
+// in the middle of an entry has sent none of its reports, and an operator can still set the command
+// aside. Until EndBatch, the writer may call only Append and Publish.
 func (s *Store) BeginBatch() { s.batch = true }
 
-// EndBatch publishes what is left.
+// EndBatch ends a batch, and makes all its reports visible to readers.
 func (s *Store) EndBatch() {
 	s.batch = false
 	s.Publish()
 }
 
-// Publish lets readers see all reports.
+// Publish makes all appended reports visible to readers.
 func (s *Store) Publish() {
 	for _, r := range s.pending {
 		r.last.Store(r.appended)
@@ -187,7 +207,8 @@ func (s *Store) Publish() {
 	s.pending = s.pending[:0]
 }
 
-// Restart forgets the session's reports: the next one has the number given.
+// Restart discards a session's reports. The session's next report must have the sequence number
+// first.
 func (s *Store) Restart(session uint16, first uint64) {
 	r := s.session(session)
 	if r == nil {
@@ -199,15 +220,16 @@ func (s *Store) Restart(session uint16, first uint64) {
 	r.state.Store(&directory{generation: r.state.Load().generation + 1, first: first})
 }
 
-// Clone gives a store of its own with the same reports. What is full and never changes is shared.
-// The writer's.
+// Clone returns an independent store with the same reports. The two stores share the full chunks,
+// which never change. Only the store's writer may call it.
 func (s *Store) Clone() *Store {
 	c := &Store{keep: s.keep}
 	old := *s.sessions.Load()
 	all := make([]*sessionReports, len(old))
 	for i, r := range old {
 		d := *r.state.Load()
-		d.ended = nil // those who followed it are connected here
+		// Only connections of the original store can still need the reports from before a reset.
+		d.ended = nil
 		if n := len(d.chunks); n > 0 {
 			d.chunks = append(d.chunks[:n-1:n-1], d.chunks[n-1].clone())
 		}
@@ -220,7 +242,8 @@ func (s *Store) Clone() *Store {
 	return c
 }
 
-// extended gives a directory with one more chunk, and without the oldest if there are too many.
+// extended returns a copy of the directory with one more chunk. It drops the oldest chunks, so that
+// at most keep chunks remain.
 func (d *directory) extended(keep int, more *chunk) *directory {
 	n := &directory{generation: d.generation, first: d.first, ended: d.ended.within(keep - len(d.chunks) - 1)}
 	old := d.chunks
@@ -228,7 +251,8 @@ func (d *directory) extended(keep int, more *chunk) *directory {
 		drop := len(old) - keep + 1
 		old, n.first = old[drop:], d.first+uint64(drop)*chunkLen
 	}
-	// Successive directories share an array, with little room: it keeps dropped chunks alive.
+	// Successive directories share one array of chunks. The array gets little spare capacity,
+	// because it keeps dropped chunks from being freed until it is replaced.
 	if len(old) == cap(old) || len(d.chunks)-len(old) > 1 {
 		old = append(make([]*chunk, 0, len(old)+len(old)/32+1), old...)
 	}
@@ -236,7 +260,8 @@ func (d *directory) extended(keep int, more *chunk) *directory {
 	return n
 }
 
-// within gives what an ended generation keeps in so many chunks, its newest; nil: nothing.
+// within returns the directory of an ended generation, reduced to the given number of its newest
+// chunks. It returns nil if no chunk may remain.
 func (d *directory) within(chunks int) *directory {
 	if d == nil || chunks <= 0 {
 		return nil
@@ -249,8 +274,8 @@ func (d *directory) within(chunks int) *directory {
 		last: d.last}
 }
 
-// Kept tells what can be read of a session's reports: the first number, and the one that comes
-// next.
+// Kept returns the sequence number of a session's oldest report in memory, and the number that its
+// next report will get.
 func (s *Store) Kept(session uint16) (first, next uint64) {
 	r := s.session(session)
 	if r == nil {
@@ -260,8 +285,8 @@ func (s *Store) Kept(session uint16) (first, next uint64) {
 	return d.first, max(r.last.Load()+1, d.first)
 }
 
-// Replace takes over the reports of another store, which is not used any more. Those who follow
-// this one go on. The writer's.
+// Replace takes over the reports of another store, which must not be used afterwards. Readers of
+// this store continue with the new content. Only the store's writer may call it.
 func (s *Store) Replace(in *Store) { s.sessions.Store(in.sessions.Load()) }
 
 func (s *Store) session(number uint16) *sessionReports {
@@ -284,7 +309,8 @@ func (s *Store) grow(number uint16) *sessionReports {
 	return all[Place(number)]
 }
 
-// Last is the highest number stored for the session, and the generation it belongs to.
+// Last returns the sequence number of a session's newest report, and the session's current
+// generation.
 func (s *Store) Last(session uint16) (last, generation uint64) {
 	r := s.session(session)
 	if r == nil {
@@ -293,17 +319,17 @@ func (s *Store) Last(session uint16) (last, generation uint64) {
 	return r.last.Load(), r.state.Load().generation
 }
 
-// Behind tells whether a part of what is kept for a session waits for a reader that needs this
-// number next: it loses some of it unless it catches up. The part is an eighth, since what the
-// session has sent already brings more.
+// Behind reports whether a reader that needs the sequence number next lags so far that it risks
+// losing reports. The threshold is only an eighth of the session's memory, because requests that
+// the client has already sent will cause more reports.
 func (s *Store) Behind(session uint16, next uint64) bool {
 	last, _ := s.Last(session)
 	return last >= next && last-next >= uint64(s.keep*chunkLen/8)
 }
 
-// Read copies stored events from number from on into dst, in order, and returns how many and the
-// number of the first: later than from if older ones are no longer kept, 0 if there is none at or
-// after from.
+// Read copies a session's reports into dst, beginning at the given sequence number. It returns
+// their count, and the sequence number of the first copied report. That number is higher than
+// requested if the older reports have left memory, and is 0 if nothing was copied.
 func (s *Store) Read(session uint16, from uint64, dst []book.Event) (n int, first uint64) {
 	r := s.session(session)
 	if r == nil {
@@ -315,8 +341,9 @@ func (s *Store) Read(session uint16, from uint64, dst []book.Event) (n int, firs
 	return d.read(last, from, dst)
 }
 
-// Follow is Read for a connection, which follows the generation in which it is: what is left of
-// that comes first, then the next one from its number 1. It gives the generation of what it read.
+// Follow works like Read, but continues across a reset of the sequence numbers. It first returns
+// the remaining reports of the given generation, and then the current generation from the number 1.
+// The last result is the generation of the returned reports.
 func (s *Store) Follow(session uint16, generation, from uint64, dst []book.Event) (n int, first, in uint64) {
 	r := s.session(session)
 	if r == nil {
@@ -338,8 +365,9 @@ func (s *Store) Follow(session uint16, generation, from uint64, dst []book.Event
 	return n, first, d.generation
 }
 
-// now is the directory, and up to which number it can be read. A number loaded while the directory
-// was replaced may be of the next generation.
+// now returns the current directory, and the sequence number of its last readable report. It
+// retries if the directory is replaced meanwhile, because the number could then belong to the next
+// generation.
 func (r *sessionReports) now() (d *directory, last uint64) {
 	for {
 		d, last = r.state.Load(), r.last.Load()

@@ -2,8 +2,8 @@ package reports
 
 import "exchange/book"
 
-// ReadTrades reads the log of trades as a fix.TradeReader does, into dst. Before it waits for the
-// archive it calls mayWait, and reads nothing if that is false.
+// ReadTrades reads entries of a day's trade log into dst, by the contract of fix.TradeReader. If it
+// needs the archive, it calls mayWait first, and reads nothing if mayWait returns false.
 func (s *Store) ReadTrades(day, from uint64, dst []book.Event, mayWait func() bool) (n int, kept bool) {
 	r := s.session(book.TradeLog)
 	if r == nil {
@@ -18,7 +18,8 @@ func (s *Store) ReadTrades(day, from uint64, dst []book.Event, mayWait func() bo
 	switch present := d.tradeDay(last); {
 	case present < day:
 		return 0, true
-	case present > day: // the day before is in memory as far as there is room
+	case present > day:
+		// The requested day has ended, but its last trades may still be in memory.
 		before := d.ended
 		if before == nil || before.last < before.first || before.tradeDay(before.last) != day {
 			return 0, false

@@ -9,32 +9,39 @@ import (
 	"exchange/book"
 )
 
-// The reports on their way to a replica that comes back, little endian:
+// Reports are transferred to a returning replica in this little-endian format:
 //
-//	u32 sessions; for each: u64 first number, with startsAnew if what the other has is not continued, u64 count, count encoded events
+//	u32 number of sessions
+//	for each session: u64 first sequence number, u64 count, that many encoded events
 //
-// The log of trades follows in the same form, unless it is empty, as it is under older rules.
+// The first sequence number has the bit startsAnew set if the receiver must discard its own reports
+// of the session. The log of trades follows in the same form as a session, unless it is empty.
 
 const (
 	startsAnew = 1 << 63
-	// bytesAtOnce is how many bytes are written at a time.
+	// bytesAtOnce is how many bytes Export.Encode collects before each write.
 	bytesAtOnce = 1 << 16
 )
 
-// LastReport is the number of a session's last report, and of the command that it follows from; 0:
-// there is none.
+// LastReport identifies a session's newest report by its sequence number, and by the index of the
+// command that caused it. Both are 0 if the session has no report.
 type LastReport struct{ Number, Command uint64 }
 
-// Export refers to what a store held at one moment, by Place.
+// An Export refers to the reports that a store held at one moment, without copying them. It has one
+// element for each session, indexed by Place.
 type Export []exported
 
 type exported struct {
-	first, last uint64 // first above last: none
-	anew        bool   // they do not continue what the other has
-	dir         *directory
+	// first and last are the sequence numbers of the range to send. The range is empty if first is
+	// greater than last.
+	first, last uint64
+	// anew is true if these reports do not continue the receiver's reports, and so replace them.
+	anew bool
+	dir  *directory
 }
 
-// Has tells what is stored, by Place, for who asks for the rest.
+// Has returns the newest report of each session, indexed by Place. Another replica passes this list
+// to Export, to send only the later reports.
 func (s *Store) Has() (all []LastReport) {
 	for _, r := range *s.sessions.Load() {
 		l := LastReport{Number: r.last.Load()}
@@ -46,8 +53,9 @@ func (s *Store) Has() (all []LastReport) {
 	return all
 }
 
-// Export refers to what is stored now, from behind what the other replica has where that is the
-// same. The writer's.
+// Export selects the reports to send to another replica. For each session, it skips the reports
+// that the receiver already has, if the receiver's newest report matches this store's. Only the
+// store's writer may call it.
 func (s *Store) Export(has []LastReport) (all Export) {
 	for place, r := range *s.sessions.Load() {
 		x := exported{last: r.last.Load(), dir: r.state.Load(), anew: true}
@@ -63,7 +71,8 @@ func (s *Store) Export(has []LastReport) (all Export) {
 	return all
 }
 
-// Within leaves the oldest of each session, so many together.
+// Within shortens the export to a total of at most room reports. It fills that total session by
+// session, each with its oldest reports first.
 func (all Export) Within(room uint64) Export {
 	for i := range all {
 		x := &all[i]
@@ -73,7 +82,7 @@ func (all Export) Within(room uint64) Export {
 	return all
 }
 
-// count is how many reports it holds.
+// count returns the number of reports in the exported range.
 func (x *exported) count() uint64 {
 	if x.last < x.first || len(x.dir.chunks) == 0 {
 		return 0
@@ -81,14 +90,14 @@ func (x *exported) count() uint64 {
 	return x.last - x.first + 1
 }
 
-// at gives a stored event.
+// The method at returns the report with the given sequence number, which must be in the directory.
 func (d *directory) at(number uint64) (e book.Event) {
 	at := number - d.first
 	d.chunks[at/chunkLen].get(at%chunkLen, &e)
 	return e
 }
 
-// Encode carries the reports out.
+// Encode writes the exported reports to out, in the format that Store.Load reads.
 func (all Export) Encode(out io.Writer) error {
 	sessions := all[min(len(all), 1):]
 	b := binary.LittleEndian.AppendUint32(make([]byte, 0, bytesAtOnce+book.MaxEventLen), uint32(len(sessions)))
@@ -117,7 +126,7 @@ func (all Export) Encode(out io.Writer) error {
 	return err
 }
 
-// Load takes in what Encode wrote.
+// Load adds the reports that Export.Encode has written to the store.
 func (s *Store) Load(rest []byte) error {
 	if len(rest) < 4 {
 		return io.ErrUnexpectedEOF

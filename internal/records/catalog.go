@@ -13,30 +13,39 @@ import (
 	"exchange/consensus/replica"
 )
 
-// shelf is everything that some places had at one moment.
-type shelf struct {
-	parts     []*part
-	bases     []*base // ordered by their entries
-	runs      []run   // in the order of the places
-	stretches []storedStretch
-	gone      []gone
-	named     *part // the first one that has given the name of its cluster
-	// replica: one of the places is the directory of a replica, and no copy.
+// A catalog lists the parts, snapshots and ranges of entries that a Reader has found in its
+// directories.
+type catalog struct {
+	parts []*part
+	// bases has the snapshots of all parts and journals, sorted by log index.
+	bases []*base
+	// runs has the readable ranges of entries, in the order in which their directories were given.
+	runs       []run
+	dayRanges  []storedRange
+	tombstones []tombstone
+	// named is the first part found that names its cluster. All other directories must belong to
+	// the same cluster.
+	named *part
+	// replica is true if at least one directory belongs to a replica, and is not a backup or an
+	// archive.
 	replica bool
-	// scopes are those of the replicas. expected is the first entry that any of them should have,
-	// or 0 if none knows that.
-	scopes   []scope
+	// scopes has the scope of each replica's directory.
+	scopes []scope
+	// expected is the first entry that any of the replicas should have, or 0 if that is unknown.
 	expected uint64
-	// histories are the marks that the first place has filed, if that is a replica's directory.
+	// histories lists the restores, recoveries and takeovers that the first directory has recorded,
+	// if that directory belongs to a replica.
 	histories []History
-	// broken says why journals cannot be read.
+	// broken has an error for each journal that is unreadable, or is damaged at its end.
 	broken []error
-	// journal is that of the last place, or nil. unread then says why.
+	// journal is the journal in the last directory. If it is nil, unread has the error from opening
+	// it.
 	journal *journal.View
 	unread  error
 }
 
-// run is the entries behind after, up to last, in a file of a part or in a journal.
+// A run is the consecutive entries from after+1 to last, in one segment file of a part or in a
+// journal.
 type run struct {
 	after, last uint64
 	where       string
@@ -54,18 +63,19 @@ func (p *part) runs() (all []run) {
 	return all
 }
 
-// storedStretch is a stretch with the folder that has it.
-type storedStretch struct {
-	stretch
+// A storedRange is a range of one day's entries, with its folder and its size on disk.
+type storedRange struct {
+	dayRange
 	folder string
 	bytes  int64
 }
 
-// inspectTries: a running replica may prune its journal while it is inspected.
+// inspectTries limits the attempts to open a journal. An attempt can fail because a running replica
+// prunes the journal meanwhile.
 const inspectTries = 3
 
-func loadShelf(places []string) (*shelf, error) {
-	s := new(shelf)
+func loadCatalog(places []string) (*catalog, error) {
+	s := new(catalog)
 	for _, place := range places {
 		known := len(s.runs)
 		err := s.addPlace(filepath.Clean(place))
@@ -76,16 +86,17 @@ func loadShelf(places []string) (*shelf, error) {
 			return nil, fmt.Errorf("read the records in %s: %w", place, err)
 		}
 	}
-	for _, folder := range movedFolders(s.gone) {
-		// An earlier program has not noted what was given up.
+	for _, folder := range movedFolders(s.tombstones) {
+		// Older releases did not mark given-up entries in the tombstones, so the checksums must be
+		// compared too.
 		isGivenUp := func(p *part) bool { return sameHistory(s.runs, p.runs()) != nil }
-		s.addParts(slices.DeleteFunc(movedParts(s.gone, folder), isGivenUp))
+		s.addParts(slices.DeleteFunc(movedParts(s.tombstones, folder), isGivenUp))
 	}
 	for _, known := range s.scopes {
 		known.markDamaged(s.parts)
 	}
 	slices.SortStableFunc(s.bases, func(a, b *base) int { return cmp.Compare(a.at.Index, b.at.Index) })
-	slices.SortStableFunc(s.stretches, func(a, b storedStretch) int {
+	slices.SortStableFunc(s.dayRanges, func(a, b storedRange) int {
 		return cmp.Or(cmp.Compare(a.First, b.First), a.Began.Compare(b.Began))
 	})
 	return s, nil
@@ -94,8 +105,9 @@ func loadShelf(places []string) (*shelf, error) {
 var errOvertaken = errors.New("other members have taken over, and this replica has not set aside yet what they " +
 	"gave up; start it, and let it reach one of them")
 
-// addPlace reads the journal before the parts: what it drops meanwhile is then in the parts.
-func (s *shelf) addPlace(dir string) error {
+// addPlace adds the journal and the parts in a directory to the catalog. It reads the journal
+// first, so that entries that the journal drops meanwhile are found in the parts.
+func (s *catalog) addPlace(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("%w: %w", journal.ErrNone, err)
 	}
@@ -110,7 +122,8 @@ func (s *shelf) addPlace(dir string) error {
 	var days []journalDay
 	if unread == nil {
 		bases = basesOf(view)
-		days, _ = daysOf(view, bases, view.Last().Index) // a replay reports what cannot be read
+		// The error can be ignored, because a replay reports unreadable entries as a gap.
+		days, _ = daysOf(view, bases, view.Last().Index)
 	}
 	parts, err := findParts(dir)
 	if err = cmp.Or(err, s.checkCluster(newest(parts))); err != nil {
@@ -124,7 +137,7 @@ func (s *shelf) addPlace(dir string) error {
 		s.histories = latest.Histories
 	}
 	s.addParts(parts)
-	s.gone = slices.Concat(s.gone, readGone(dir), readGone(filepath.Join(dir, Dir)))
+	s.tombstones = slices.Concat(s.tombstones, readTombstones(dir), readTombstones(filepath.Join(dir, Dir)))
 	if isReplica(dir) {
 		s.addScope(filepath.Join(dir, Dir))
 	}
@@ -138,10 +151,10 @@ func (s *shelf) addPlace(dir string) error {
 	return nil
 }
 
-func (s *shelf) addScope(dir string) {
+func (s *catalog) addScope(dir string) {
 	known := readScope(dir)
 	s.scopes = append(s.scopes, known)
-	if first, _ := known.beginning(readGone(dir)); first != 0 {
+	if first, _ := known.beginning(readTombstones(dir)); first != 0 {
 		s.expected = min(cmp.Or(s.expected, first), first)
 	}
 }
@@ -159,7 +172,7 @@ func inspect(dir string) (view *journal.View, err error) {
 	return view, err
 }
 
-func (s *shelf) addParts(parts []*part) {
+func (s *catalog) addParts(parts []*part) {
 	for _, p := range parts {
 		if slices.ContainsFunc(s.parts, func(known *part) bool { return known.dir == p.dir }) {
 			continue
@@ -169,19 +182,21 @@ func (s *shelf) addParts(parts []*part) {
 			continue
 		}
 		s.bases = append(s.bases, p.base())
-		s.stretches = append(s.stretches, storedStretch{p.stretch, p.day(), p.bytes})
+		s.dayRanges = append(s.dayRanges, storedRange{p.dayRange, p.day(), p.bytes})
 		s.runs = append(s.runs, p.runs()...)
 	}
 }
 
-// isReplica tells whether a replica has run in a journal's directory.
+// isReplica reports whether a replica has run in a journal's directory. That is not so for a
+// backup.
 func isReplica(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, "epoch"))
 	return err == nil
 }
 
-// addJournal adds a journal whose directory has the parts.
-func (s *shelf) addJournal(dir string, view *journal.View, bases []*base, days []journalDay, parts []*part) {
+// addJournal adds a journal's snapshots, entries and days to the catalog. The parameter parts has
+// the parts in the same directory.
+func (s *catalog) addJournal(dir string, view *journal.View, bases []*base, days []journalDay, parts []*part) {
 	s.replica = s.replica || isReplica(dir)
 	kept := view.First()
 	if p := newest(parts); p != nil {
@@ -195,12 +210,13 @@ func (s *shelf) addJournal(dir string, view *journal.View, bases []*base, days [
 	s.bases = append(s.bases, bases...)
 	s.runs = append(s.runs, run{view.First().Index, view.Last().Index, dir, view.Read})
 	for i, day := range days {
-		stored := storedStretch{stretch: day.stretch, folder: dir}
+		stored := storedRange{dayRange: day.dayRange, folder: dir}
 		if end := view.Last(); i == len(days)-1 && end.Index > kept.Index {
-			stored.bytes = int64(end.Offset - kept.Offset) // roughly: that is their size in the log
+			// The entries' size in the log serves as an estimate of their size on disk.
+			stored.bytes = int64(end.Offset - kept.Offset)
 		}
 		if day.Last > kept.Index || len(parts) == 0 && day.Last > 0 {
-			s.stretches = append(s.stretches, stored)
+			s.dayRanges = append(s.dayRanges, stored)
 		}
 	}
 	if d := view.Damage(); d != nil && d.Last >= view.Last().Index {
@@ -208,9 +224,9 @@ func (s *shelf) addJournal(dir string, view *journal.View, bases []*base, days [
 	}
 }
 
-// checkCluster compares the newest parts of the places. Older ones may have the name that the
-// cluster had before a restore.
-func (s *shelf) checkCluster(p *part) error {
+// checkCluster fails if a directory's newest part p belongs to another cluster than the directories
+// before it. Older parts are not compared, because a restore may have changed the cluster's name.
+func (s *catalog) checkCluster(p *part) error {
 	if p == nil || p.Cluster == "" {
 		return nil
 	}
@@ -221,8 +237,9 @@ func (s *shelf) checkCluster(p *part) error {
 	return nil
 }
 
-// sameHistory compares the last entry that two lists of runs both have. Its position has a checksum
-// over all earlier entries. An entry that cannot be read is left to the replay.
+// sameHistory fails if two lists of runs belong to different logs. It compares only their last
+// common entry, whose position has a checksum over all earlier entries. It ignores read errors,
+// because the replay reports them.
 func sameHistory(known, added []run) error {
 	var a, b run
 	var last uint64
@@ -245,8 +262,8 @@ func sameHistory(known, added []run) error {
 		"or is of another cluster; read each directory alone, or name only the folders of earlier days", last, a.where)
 }
 
-// end is the last entry.
-func (s *shelf) end() (last uint64) {
+// end returns the index of the newest entry in the catalog.
+func (s *catalog) end() (last uint64) {
 	for _, r := range s.runs {
 		last = max(last, r.last)
 	}
@@ -256,8 +273,8 @@ func (s *shelf) end() (last uint64) {
 	return last
 }
 
-// reach is the last entry that follows an entry without a gap.
-func (s *shelf) reach(at uint64) uint64 {
+// reach returns the index of the last entry that can be read from the given index on without a gap.
+func (s *catalog) reach(at uint64) uint64 {
 	for before := at + 1; before != at; {
 		before = at
 		for _, r := range s.runs {
@@ -269,8 +286,9 @@ func (s *shelf) reach(at uint64) uint64 {
 	return at
 }
 
-// baseFor returns the newest usable base before an entry, or else the oldest one behind it, or nil.
-func (s *shelf) baseFor(entry uint64, usable func(*base) bool) (found *base) {
+// baseFor returns the newest usable snapshot before an entry. If there is none, it returns the
+// oldest usable later snapshot, or nil.
+func (s *catalog) baseFor(entry uint64, usable func(*base) bool) (found *base) {
 	for _, b := range s.bases {
 		if usable(b) && (found == nil || found.at.Index < b.at.Index && b.at.Index < entry) {
 			found = b

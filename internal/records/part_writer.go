@@ -19,50 +19,57 @@ import (
 	"exchange/internal/disk"
 )
 
-// Entries get from a journal into the days' folders like this:
+// A partWriter stores a journal's entries in the days' folders in these steps:
 //
-//  1. The newest part is compared with the journal. Entries that the journal contradicts are set
-//     aside (set_aside.go).
-//  2. The journal is divided into days (journal_days.go).
-//  3. The newest part is extended. A segment that lies wholly in the part becomes a hard link. Of a
-//     segment at either end, only the part's entries are copied.
-//  4. Each further day begins a part, with a copy of the market from the snapshot before it.
+//  1. It compares the newest part with the journal, and sets aside the entries that the journal
+//     contradicts (set_aside.go).
+//  2. It divides the journal into days (journal_days.go).
+//  3. It extends the newest part. A segment that belongs wholly to the part becomes a hard link.
+//     From any other segment, it copies only the part's entries.
+//  4. It begins a new part for each further day, with the market from the last snapshot before that
+//     day.
 //
-// Files come first, and then the note that makes them count. The journal drops nothing behind the
-// End of the newest part, so after a crash the same steps are done again.
+// A new file becomes valid only when the part's manifest is written afterwards. The journal keeps
+// all entries after the end of the newest part, so the steps can be repeated after a crash.
 
-// Venue is what a part notes of its replica.
+// Venue has the facts about a replica and its cluster that are needed to write its records.
 type Venue struct {
 	Cluster string
 	Limits  book.Limits
-	// Zone gives the dates in the names of folders; nil: UTC.
+	// Zone is the time zone of the dates in the names of the days' folders. If it is nil, UTC is
+	// used.
 	Zone *time.Location
-	// Histories, if not nil, lists the marks of the log, the oldest first. Any goroutine calls it.
+	// Histories, if not nil, lists the cluster's restores, recoveries and takeovers, the oldest
+	// first. It may be called from any goroutine.
 	Histories func() []History
 }
 
-// filing is one run of these steps. Its owner holds the lock of the directory.
-type filing struct {
+// A partWriter creates, extends and shortens the parts in one directory of records. Its caller must
+// hold the lock of that directory.
+type partWriter struct {
 	Venue
-	ctx        context.Context
-	journalDir string // where the records are
+	ctx context.Context
+	// journalDir is the directory that contains the folder of the records.
+	journalDir string
 	journal    Journal
-	// linkFrom is the directory of the journal's segments; empty: all entries are copied.
+	// linkFrom is the directory whose segments may be hard-linked into the parts. If it is empty,
+	// all entries are copied.
 	linkFrom string
-	// partBytes is how large a part grows before the next one begins.
+	// partBytes is the size at which a part is closed, and the day continues in a new part.
 	partBytes uint64
-	// reserve fails if so many bytes are not to be written.
+	// reserve returns an error if the disk has no room for the given number of bytes.
 	reserve  func(bytes int64) error
 	setAside func(journal.Aside)
-	// leftGap is set when a part is begun that does not continue the one before it.
+	// leftGap is set if entries are missing before a part that this writer has begun.
 	leftGap bool
 }
 
-func (f *filing) dir() string { return filepath.Join(f.journalDir, Dir) }
+func (f *partWriter) dir() string { return filepath.Join(f.journalDir, Dir) }
 
-// file keeps the entries up to last, and returns the newest part, or nil. Unless all is set, those
-// in a segment that also has later entries stay in the journal, if their day goes on.
-func (f *filing) file(last uint64, all bool) (*part, error) {
+// storeUpTo adds the journal's entries up to the index last to the records. It returns the newest
+// part, or nil if there is none. Unless all is true, it postpones the current day's entries in a
+// segment that extends beyond last, so that the whole segment can be linked later.
+func (f *partWriter) storeUpTo(last uint64, all bool) (*part, error) {
 	p, continues, err := f.newestPart()
 	if err != nil || last == 0 {
 		return p, err
@@ -78,7 +85,8 @@ func (f *filing) file(last uint64, all bool) (*part, error) {
 		}
 	}
 	if p == nil && len(days) == 1 && days[0].Begins && days[0].Until.IsZero() {
-		return nil, nil // no command has given the first day its name and date yet
+		// No command has given the first day its name and date yet.
+		return nil, nil
 	}
 	var lacks *Gap
 	if continues {
@@ -90,7 +98,7 @@ func (f *filing) file(last uint64, all bool) (*part, error) {
 	for ; err == nil && len(days) > 0; days, lacks = days[1:], nil {
 		var next *part
 		if next, err = f.beginPart(days[0], p, lacks); err == nil {
-			p, err = next, f.extend(next, days[0].stretch, all || len(days) > 1)
+			p, err = next, f.extend(next, days[0].dayRange, all || len(days) > 1)
 		}
 	}
 	if err != nil || p == nil || len(bases) == 0 {
@@ -99,8 +107,10 @@ func (f *filing) file(last uint64, all bool) (*part, error) {
 	return f.divide(p, bases[len(bases)-1], last)
 }
 
-// newestPart is step 1. continues says that the journal has the entries behind the part.
-func (f *filing) newestPart() (p *part, continues bool, err error) {
+// newestPart sets aside the stored entries that the journal contradicts, and returns the newest
+// remaining part, or nil. The result continues is true if the journal has the entries that follow
+// that part.
+func (f *partWriter) newestPart() (p *part, continues bool, err error) {
 	last := f.journal.Last().Index
 	if err := f.cut(last, fmt.Sprintf("the journal ends at entry %d", last)); err != nil {
 		return nil, false, err
@@ -120,35 +130,39 @@ func (f *filing) newestPart() (p *part, continues bool, err error) {
 	return nil, false, err
 }
 
-// continuePart is step 3. It returns the days behind the part's.
-func (f *filing) continuePart(p *part, days []journalDay, last uint64, all bool) ([]journalDay, error) {
+// continuePart extends the newest part with the journal's entries of the same day. It returns the
+// later days, which need parts of their own.
+func (f *partWriter) continuePart(p *part, days []journalDay, last uint64, all bool) ([]journalDay, error) {
 	i := slices.IndexFunc(days, func(d journalDay) bool { return cmp.Or(p.Session, d.Session) == d.Session && d.Last >= p.Last })
 	if i >= 0 {
-		return days[i+1:], f.extend(p, days[i].stretch, all || i+1 < len(days))
+		return days[i+1:], f.extend(p, days[i].dayRange, all || i+1 < len(days))
 	}
 	if len(days) > 0 && p.Ends {
 		return days, f.bridge(p, days[0].base.at.Index)
 	}
-	if len(days) > 0 { // the day has changed before the oldest snapshot
+	if len(days) > 0 {
+		// The part's day ended before the journal's oldest snapshot.
 		last, all = days[0].base.at.Index, true
 	}
-	return days, f.extend(p, stretch{Last: last}, all)
+	return days, f.extend(p, dayRange{Last: last}, all)
 }
 
-// bridge keeps the entries up to last in a part whose day has ended, because the next day's part is
-// lost. They do not count as entries of this day, but a replay can go on through them.
-func (f *filing) bridge(p *part, last uint64) error {
+// bridge appends the entries up to the index last to a part whose day has ended. That is needed if
+// the next day's part is lost. The entries do not count as part of this day, but a replay can
+// continue through them.
+func (f *partWriter) bridge(p *part, last uint64) error {
 	if err := p.removeLeftovers(); err != nil {
 		return err
 	}
 	if err := f.copyEntries(p, last); err != nil {
 		return err
 	}
-	return f.extend(p, p.stretch, true)
+	return f.extend(p, p.dayRange, true)
 }
 
-// gapBefore describes the entries between a part, which may be nil, and the journal's oldest base.
-func (f *filing) gapBefore(b *base, before *part) *Gap {
+// gapBefore returns the gap between the newest part and the journal's oldest snapshot b, or nil if
+// no entry is missing there. The parameter before is nil if the records have no part yet.
+func (f *partWriter) gapBefore(b *base, before *part) *Gap {
 	g := &Gap{First: 1, Last: b.at.Index, To: b.time, Why: whyNotKept}
 	if b.at == f.journal.First() {
 		g.Why = whyNew
@@ -159,7 +173,7 @@ func (f *filing) gapBefore(b *base, before *part) *Gap {
 			g.Why = whyAway
 		}
 	}
-	for _, left := range readGone(f.dir()) {
+	for _, left := range readTombstones(f.dir()) {
 		if left.Last < g.Last {
 			g.First = max(g.First, left.Last+1)
 		}
@@ -170,23 +184,24 @@ func (f *filing) gapBefore(b *base, before *part) *Gap {
 	return g
 }
 
-// beginPart is step 4. before is the newest part so far, or nil.
-func (f *filing) beginPart(d journalDay, before *part, lacks *Gap) (*part, error) {
-	p := &part{note: note{stretch: d.stretch, Base: d.base.at, BaseTime: d.base.time, End: d.base.at, Lacks: lacks}}
+// beginPart creates a part for a day, with a base snapshot but no entries yet. The parameter before
+// is the newest existing part, or nil.
+func (f *partWriter) beginPart(d journalDay, before *part, lacks *Gap) (*part, error) {
+	p := &part{manifest: manifest{dayRange: d.dayRange, Base: d.base.at, BaseTime: d.base.time, End: d.base.at, Lacks: lacks}}
 	p.Ends = false
 	p.Limits = f.Limits
 	if before != nil {
 		p.Cluster, p.Limits, p.Histories = before.Cluster, cmp.Or(f.Limits, before.Limits), before.Histories
 	}
 	f.noteVenue(p)
-	dir := filepath.Join(f.folderOf(d.stretch, before), partName(p.Base.Index))
+	dir := filepath.Join(f.folderOf(d.dayRange, before), partName(p.Base.Index))
 	p.dir = dir + newSuffix
 	err := errors.Join(os.RemoveAll(p.dir), disk.MakeDir(p.dir))
 	if err == nil && d.base.open != nil {
 		err = f.copyMarket(p, d.base)
 	}
 	if err == nil {
-		err = p.writeNote()
+		err = p.writeManifest()
 	}
 	if err == nil {
 		err = f.install(p, dir)
@@ -198,8 +213,9 @@ func (f *filing) beginPart(d journalDay, before *part, lacks *Gap) (*part, error
 	return p, err
 }
 
-// install gives a new part its name. The journal has all entries of a damaged part with that name.
-func (f *filing) install(p *part, dir string) error {
+// install renames a new part to dir. An existing part with that name is set aside, or is replaced
+// if its manifest is unreadable, because the journal has all its entries.
+func (f *partWriter) install(p *part, dir string) error {
 	if other, err := readPart(dir); err == nil && other.unreadable == nil {
 		if err := f.setPartAside(other, "a new part has its name"); err != nil {
 			return err
@@ -208,8 +224,9 @@ func (f *filing) install(p *part, dir string) error {
 	return p.takePlace(dir)
 }
 
-// folderOf is the folder of a day: that of its other part, or one named by its date and session.
-func (f *filing) folderOf(s stretch, other *part) string {
+// folderOf returns the folder for a day. If the part other belongs to the same day, its folder is
+// used. Otherwise the name consists of the day's date and feed session.
+func (f *partWriter) folderOf(s dayRange, other *part) string {
 	if other != nil && other.Session == s.Session {
 		return other.day()
 	}
@@ -227,17 +244,19 @@ func letterOrDigit(r rune) rune {
 	return '_'
 }
 
-func (f *filing) noteVenue(p *part) {
+func (f *partWriter) noteVenue(p *part) {
 	p.Cluster, p.Limits = cmp.Or(f.Cluster, p.Cluster), atLeast(cmp.Or(f.Limits, p.Limits), p.Limits)
 	if f.Histories == nil {
 		return
 	}
-	if marks := f.Histories(); len(marks) > 0 { // a replica without a state has none
+	// The list is empty until the replica has loaded its state, and must then not replace the
+	// stored list.
+	if marks := f.Histories(); len(marks) > 0 {
 		p.Histories = marks
 	}
 }
 
-func (f *filing) copyMarket(p *part, b *base) error {
+func (f *partWriter) copyMarket(p *part, b *base) error {
 	market, size, err := b.open()
 	if err != nil {
 		return err
@@ -259,8 +278,9 @@ func (p *part) writeMarket(from io.Reader, size int64) error {
 	return err
 }
 
-// extend adds the entries of a stretch to a part.
-func (f *filing) extend(p *part, s stretch, all bool) error {
+// extend adds the journal's entries up to s.Last to a part, and updates the part's manifest. Unless
+// all is true, it adds only segments that end by then.
+func (f *partWriter) extend(p *part, s dayRange, all bool) error {
 	if err := p.removeLeftovers(); err != nil {
 		return err
 	}
@@ -283,10 +303,11 @@ func (f *filing) extend(p *part, s stretch, all bool) error {
 	if err := disk.SyncDir(p.dir); err != nil {
 		return err
 	}
-	return p.writeNote()
+	return p.writeManifest()
 }
 
-// removeLeftovers removes the files that an interrupted extend has not named in the note.
+// removeLeftovers removes the segment files that an interrupted call of extend has written, but has
+// not recorded in the manifest.
 func (p *part) removeLeftovers() error {
 	entries, err := os.ReadDir(p.dir)
 	for _, e := range entries {
@@ -297,8 +318,9 @@ func (p *part) removeLeftovers() error {
 	return err
 }
 
-// linkSegments adds the segments that end at the entry last or before, and are not written again.
-func (f *filing) linkSegments(p *part, last uint64) error {
+// linkSegments adds the journal's finished segments up to the index last to a part. It makes hard
+// links where possible, and copies the entries otherwise.
+func (f *partWriter) linkSegments(p *part, last uint64) error {
 	if f.linkFrom == "" {
 		return nil
 	}
@@ -326,9 +348,10 @@ func (f *filing) linkSegments(p *part, last uint64) error {
 	return nil
 }
 
-// linkAgain takes the journal's segment in place of the part's, if the journal has repaired it: a
-// repair writes a new file. If that fails, the part keeps the file that it has.
-func (f *filing) linkAgain(p *part, s journal.SegmentInfo) {
+// linkAgain replaces a damaged segment of a part by the journal's repaired version. A repair writes
+// a new file, so the old hard link still has the damage. If linking fails, the part keeps its old
+// file.
+func (f *partWriter) linkAgain(p *part, s journal.SegmentInfo) {
 	from, to := filepath.Join(f.linkFrom, s.File), filepath.Join(p.dir, segmentName(s.First-1, s.Last))
 	own, err := os.Stat(to)
 	if present, missing := os.Stat(from); err != nil || missing != nil || os.SameFile(own, present) {
@@ -342,8 +365,9 @@ func (f *filing) linkAgain(p *part, s journal.SegmentInfo) {
 	}
 }
 
-// copyEntries adds a file with the entries up to last.
-func (f *filing) copyEntries(p *part, last uint64) error {
+// copyEntries copies the journal's entries from the part's end up to the index last into a new
+// segment file of the part.
+func (f *partWriter) copyEntries(p *part, last uint64) error {
 	if last <= p.End.Index {
 		return nil
 	}
@@ -370,7 +394,7 @@ func (f *filing) copyEntries(p *part, last uint64) error {
 	return f.added(p, name, last)
 }
 
-func (f *filing) added(p *part, name string, last uint64) error {
+func (f *partWriter) added(p *part, name string, last uint64) error {
 	end, err := positionOf(f.journal.Read(last))
 	if err == nil {
 		p.files, p.End = append(p.files, segmentFile{name, p.End.Index, last}), end
@@ -378,13 +402,14 @@ func (f *filing) added(p *part, name string, last uint64) error {
 	return err
 }
 
-// divide begins the next part of a large day, so that its oldest entries can be removed alone.
-func (f *filing) divide(p *part, b *base, last uint64) (*part, error) {
+// divide begins a new part within a day if the current part has reached partBytes. The oldest
+// entries of a large day can then be removed separately.
+func (f *partWriter) divide(p *part, b *base, last uint64) (*part, error) {
 	if p.End.Offset-p.Base.Offset < f.partBytes || b.at.Index != last || p.Last != last || p.Ends || b.session != p.Session {
 		return p, nil
 	}
-	if err := f.extend(p, p.stretch, true); err != nil {
+	if err := f.extend(p, p.dayRange, true); err != nil {
 		return p, err
 	}
-	return f.beginPart(journalDay{stretch{Session: p.Session, Began: p.Began, First: last + 1, Last: last, Until: b.time}, b}, p, nil)
+	return f.beginPart(journalDay{dayRange{Session: p.Session, Began: p.Began, First: last + 1, Last: last, Until: b.time}, b}, p, nil)
 }
