@@ -18,6 +18,8 @@ func presentForBackup(cfg config.Config) backup.Present {
 	switch {
 	case found.CheckJournal(cfg.JournalDir()) != nil:
 		p.Doubt = "the cluster has begun a new history, which this replica has not joined; take a backup at another replica"
+	case found.Applied == 0 && len(cfg.Others()) > 0:
+		p.Doubt = "no replica has said how far the cluster is, so the others may have later entries; check exchange status -c FILE"
 	case found.Applied > 0 && !found.Quorum:
 		p.Doubt = "no replica that this host can reach has a quorum, so the others may have continued; check exchange status -c FILE"
 	}

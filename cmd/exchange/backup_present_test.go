@@ -32,7 +32,8 @@ func TestABackupSaysHowNewItIs(t *testing.T) {
 		t.Errorf("a running replica: %+v", fresh)
 	}
 	d.end(1, 2)
-	if stopped := take(leader); len(stopped.Warnings) > 0 || stopped.ClusterIndex != 0 {
+	stopped := take(leader)
+	if len(stopped.Warnings) != 1 || !strings.Contains(stopped.Warnings[0], "no replica has said") || stopped.ClusterIndex != 0 {
 		t.Errorf("a stopped cluster: %+v", stopped)
 	}
 }
