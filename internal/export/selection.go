@@ -182,6 +182,9 @@ func (q *Query) checkTimes() error {
 	switch {
 	case !to.IsZero() && !from.Before(to):
 		return fmt.Errorf("the time from %s to %s is empty; check --from, --to and --day", in(from, from), in(to, to))
+	case q.records.reader.TimeWasSetBack():
+		// The start and the end of a day do not limit the times of its rows.
+		return nil
 	case q.day != nil && !q.day.Ended.IsZero() && from.After(q.day.Ended):
 		return fmt.Errorf("--from %s: the day %s ended at %s", q.selection.From, q.day.Session, in(q.day.Ended, from))
 	case !to.IsZero() && !to.After(first.Began) && (q.day != nil || from.IsZero() || first.First == 1):

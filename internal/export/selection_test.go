@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/export/table"
 )
 
@@ -117,4 +118,27 @@ func TestAReplicaThatMissedAChangeOfDayHasNoYesterday(t *testing.T) {
 	}
 	_, err = all.Query(t.Context(), Selection{Day: "DAY2"})
 	must(t, err)
+}
+
+// The first trade is later than the end of its day, and the second is earlier than the first day.
+func TestRowsAreFoundByTheirTimesAfterTheTimeWasSetBack(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	trade := func(id string) {
+		v.send(alice, order(name(id), book.Buy, abc, 100, 2000, book.Day))
+		v.send(bob, order(name(id), book.Sell, abc, 100, 2000, book.Day))
+	}
+	setBack := func(days int) {
+		v.now = v.now.AddDate(0, 0, -days)
+		v.decide(book.SetTime())
+	}
+	v.now = v.now.AddDate(0, 0, 5)
+	trade("late")
+	setBack(5)
+	v.newDay("DAY2")
+	setBack(10)
+	trade("early")
+	for s, want := range map[Selection]string{{Day: "DAY1", From: "2021-03-05"}: "1", {To: "2021-02-25"}: "2"} {
+		got, _ := v.trades(s, "trade_id")
+		expect(t, got, want)
+	}
 }

@@ -74,6 +74,12 @@ func (r *Reader) Days() []Day { return slices.Clone(r.days) }
 // Last returns the index of the newest entry in the records.
 func (r *Reader) Last() uint64 { return r.end }
 
+// TimeWasSetBack reports whether an operator has set the market's time back within the records.
+// A day can then have commands with times before its start, or after its end.
+func (r *Reader) TimeWasSetBack() bool {
+	return slices.ContainsFunc(r.catalog.dayRanges, func(s storedRange) bool { return s.SetBack.Entry != 0 })
+}
+
 func (r *Reader) addRange(s storedRange) {
 	i := slices.IndexFunc(r.days, func(d Day) bool { return d.Session == s.Session && (d.Ended.IsZero() || s.First <= d.Last) })
 	if i < 0 {
