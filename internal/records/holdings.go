@@ -21,7 +21,8 @@ type Holdings struct {
 	// Removed lists the entries that were deleted for their age or for lack of space. No other
 	// replica has to keep them.
 	Removed []Entries `json:"removed,omitempty"`
-	// Gaps lists the entries that are damaged or missing at present. They may also appear in Moved.
+	// Gaps lists the entries that are damaged or missing at present. They also appear in Moved if
+	// their archive is only unmounted or unreadable.
 	Gaps []Entries `json:"gaps,omitempty"`
 	// Short says that the replica may soon remove some of its own entries for lack of space.
 	Short bool `json:"short,omitempty"`
@@ -86,7 +87,7 @@ func (k *Keeper) Holdings() (h Holdings, err error) {
 	}
 	for _, g := range s.tombstones {
 		switch e := (Entries{g.Session, g.First, g.Last, g.Until}); {
-		case g.First > g.Last:
+		case g.First > g.Last || k.gaps.lostFromArchives[g]:
 		case g.MovedTo != "" && g.First >= k.gaps.first:
 			// A moved day before the beginning of the records counts as removed, because the
 			// operator has deleted it.

@@ -2,7 +2,9 @@ package records
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -45,6 +47,10 @@ type gapDetails struct {
 	// tombstone is the newest tombstone of a part that had the gap's last entry. It is zero if
 	// there is none.
 	tombstone tombstone
+	// forbidden is true if that part is in an archive that the replica has no permission to read.
+	// Release 1.1.0 made such archives when root moved days. Only an operator can close such a gap,
+	// so the replica warns of it, but neither fetches it nor makes readers wait for it.
+	forbidden bool
 }
 
 // beginInventory lists the parts on the replica's own disk. It reads the tombstones afterwards, so
@@ -113,7 +119,7 @@ func (s *inventory) findGaps() {
 	s.gaps = nil
 	var before *part
 	next := s.start()
-	for _, p := range s.intact() {
+	for _, p := range s.intactUpToJournal() {
 		if p.First > next {
 			g := gapDetails{Gap: Gap{First: next, Last: p.First - 1, To: p.BaseTime}, next: p, session: p.Session}
 			if p.Begins {
@@ -126,6 +132,25 @@ func (s *inventory) findGaps() {
 	if b := s.lostUpTo(before, next); b != nil && b.at.Index >= next {
 		s.addGap(gapDetails{Gap: Gap{First: next, Last: b.at.Index, To: b.time}, session: b.session}, before)
 	}
+}
+
+// intactUpToJournal returns the intact parts up to the part that the journal continues. After a
+// restore, an archive can have parts that come later. The journal has their entries too, so those
+// parts must not be taken for the end of the records.
+func (s *inventory) intactUpToJournal() []*part {
+	parts := s.intact()
+	end := len(parts)
+	for end > 0 && parts[end-1].moved {
+		end--
+	}
+	if end == 0 || end == len(parts) || parts[end-1].Ends {
+		return parts
+	}
+	view, err := inspect(s.journalDir)
+	if err != nil || view.First().Index > parts[end-1].End.Index {
+		return parts
+	}
+	return parts[:end]
 }
 
 // lostUpTo returns the journal's newest snapshot if the part that should lead up to it is damaged
@@ -163,8 +188,36 @@ func (s *inventory) addGap(g gapDetails, before *part) {
 			g.tombstone = left
 		}
 	}
+	if folder := g.tombstone.MovedTo; folder != "" {
+		g.forbidden = isForbidden(folder)
+	}
 	g.Gap = (&catalog{parts: s.parts, tombstones: s.tombstones, replica: true}).explain(g.Gap, nil)
 	s.gaps = append(s.gaps, g)
+}
+
+// isForbidden reports whether this process lacks the permission to list the parts in a folder.
+func isForbidden(folder string) bool {
+	_, err := findParts(folder)
+	return errors.Is(err, fs.ErrPermission)
+}
+
+// lostFromArchives returns the set of moved parts that are deleted or damaged, although their
+// archive is mounted and readable.
+func (s *inventory) lostFromArchives() map[tombstone]bool {
+	intact := map[string][]*part{}
+	for _, p := range s.intact() {
+		intact[p.day()] = append(intact[p.day()], p)
+	}
+	lost := map[tombstone]bool{}
+	for _, g := range s.tombstones {
+		if g.MovedTo == "" || g.First < s.first || slices.Contains(s.missing, g.archive()) {
+			continue
+		}
+		if !slices.ContainsFunc(intact[g.MovedTo], g.describes) && !isForbidden(g.MovedTo) {
+			lost[g] = true
+		}
+	}
+	return lost
 }
 
 // isUnmounted reports whether the gap's entries are in an archive whose disk seems to be unmounted.

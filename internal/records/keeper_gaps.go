@@ -12,6 +12,8 @@ type knownGaps struct {
 	all     []gapDetails
 	shown   []Gap
 	summary string
+	// lostFromArchives has the moved parts that were found deleted or damaged.
+	lostFromArchives map[tombstone]bool
 }
 
 // refreshGaps takes a new inventory of the records, adopts the days that it finds in the archives,
@@ -29,7 +31,7 @@ func (k *Keeper) refreshGaps() (*inventory, error) {
 	}
 	_, err = s.adoptMoved()
 	err = errors.Join(err, k.changeScope(s.store))
-	found := knownGaps{s.first, s.gaps, s.shown(), s.summary()}
+	found := knownGaps{s.first, s.gaps, s.shown(), s.summary(), s.lostFromArchives()}
 	k.mu.Lock()
 	before := k.gaps
 	k.gaps = found
@@ -79,10 +81,10 @@ func (k *Keeper) changed() {
 	}
 }
 
-// Awaits tells a reader that has not found the entries from first to last whether they can be
-// expected to come back. They cannot if they were removed on purpose, or if no replica has them.
-// The result known is false if the Keeper has not noticed yet that they are missing. Awaits does
-// not wait for the disk.
+// Awaits reports whether the missing entries from first to last can be expected to come back. They
+// cannot if they were removed on purpose, if no replica has them, or if the replica has no
+// permission to read their archive. The result known is false if the Keeper has not noticed yet
+// that they are missing. Awaits does not wait for the disk.
 func (k *Keeper) Awaits(first, last uint64) (awaits, known bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -90,7 +92,7 @@ func (k *Keeper) Awaits(first, last uint64) (awaits, known bool) {
 	for _, g := range k.gaps.all {
 		if g.First <= last && first <= g.Last {
 			known = true
-			awaits = awaits || !g.tombstone.retired() && !slices.Contains(k.lost, g.Last)
+			awaits = awaits || !g.tombstone.retired() && !g.forbidden && !slices.Contains(k.lost, g.Last)
 		}
 	}
 	return awaits, known

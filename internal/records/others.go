@@ -64,7 +64,8 @@ func askHoldings(ctx context.Context, peer Peer) (h Holdings, err error) {
 	return h, err
 }
 
-// allLack reports whether no other replica has an entry, not even in an archive that is missing.
+// allLack reports whether all other replicas have answered, and none of them has the given entry.
+// An unmounted archive may come back, so its entries count as present.
 func (o others) allLack(entry uint64) bool {
 	return o.silent == 0 && !slices.ContainsFunc(o.answers, func(h Holdings) bool {
 		return covers(slices.Concat(h.Own, h.Moved), entry, entry)

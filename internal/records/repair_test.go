@@ -246,6 +246,88 @@ func TestAMissingArchiveIsAnError(t *testing.T) {
 	v.expectWhole(v.open(r.dir), Span{}, v.tradesOf(3, v.day))
 }
 
+func TestADayThatEveryArchiveHasLostIsNotAwaited(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 2, smallSegments)
+	one, two := v.replicas[0], v.replicas[1]
+	archives := []string{scratch(t), filepath.Join(scratch(t), "archive")}
+	v.days(5, 20)
+	day, folder := v.open(one.dir).Days()[1], filepath.Base(one.folder(2))
+	for i, r := range v.replicas {
+		r.moveDays(archives[i], 0)
+		must(t, r.tend())
+	}
+	expectAwaited := func(when string, want bool) {
+		t.Helper()
+		must(t, two.keeper.Scrub(t.Context()))
+		err := one.tend()
+		awaits, known := one.keeper.Awaits(day.First, day.Last)
+		if awaits != want || !known || err == nil || one.keeper.Status().Gaps != 1 {
+			t.Errorf("%s: awaited %t, known %t; %v; %+v", when, awaits, known, err, one.keeper.Status())
+		}
+	}
+	must(t, os.RemoveAll(filepath.Join(archives[0], folder)))
+	must(t, os.Rename(archives[1], archives[1]+"-away"))
+	expectAwaited("the other archive is unmounted", true)
+
+	must(t, os.Rename(archives[1]+"-away", archives[1]))
+	lastCopy, backup := filepath.Join(archives[1], folder), filepath.Join(scratch(t), folder)
+	must(t, os.Rename(lastCopy, backup))
+	expectAwaited("both archives have lost the day", false)
+
+	must(t, os.Rename(backup, lastCopy))
+	must(t, two.tend())
+	must(t, one.tend())
+	one.expectSound()
+}
+
+// The day of the backup has ended and was moved before the restore, so it is then in two places.
+func TestARestoreShowsNoFalseGap(t *testing.T) {
+	t.Parallel()
+	// The bits of a seed choose whether days were moved before the backup, whether a day began
+	// after the backup's snapshot, and whose backup is restored.
+	seeds := []int{0, 3}
+	if testnet.Long {
+		seeds = append(seeds, 1, 2, 4, 5, 6, 7)
+	}
+	for _, seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(uint64(seed), 2))
+			v := newVenue(t, 2, smallSegments)
+			r, archive := v.replicas[0], scratch(t)
+			v.unevenDays(random, 2)
+			if seed&1 != 0 {
+				r.moveDays(archive, 0)
+			}
+			if seed&2 != 0 {
+				v.newDay()
+			}
+			v.trade(5)
+			backup, _ := v.replicas[seed/4].copyOf(0, func() {})
+			v.replicas = v.replicas[:1]
+			rewind := v.checkpoint()
+			v.unevenDays(random, 3)
+			r.moveDays(archive, 0)
+
+			rewind()
+			must(t, r.journal.Close())
+			r.dir = backup
+			must(t, os.WriteFile(filepath.Join(r.dir, "epoch"), nil, 0o600))
+			_, err := NoteRestore(r.dir, archive, v.at.Index)
+			must(t, err)
+			r.start()
+			for _, days := range []int{0, 1, 2} {
+				v.unevenDays(random, days)
+				must(t, r.tend())
+				v.expectWhole(v.open(r.dir), Span{}, v.trades)
+			}
+			if warnings := r.logged("have a gap"); len(warnings) > 0 {
+				t.Error(warnings)
+			}
+		})
+	}
+}
+
 func TestADeletedOldestDayCanBeForgotten(t *testing.T) {
 	t.Parallel()
 	v := newVenue(t, 1, smallSegments)
