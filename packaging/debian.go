@@ -109,7 +109,7 @@ Description: replicated order-matching exchange
 `, t.version, p.arch, kib, depends)
 }
 
-// changelog has one entry, for this version: the commits are the project's history.
+// changelog has one entry, for this version: CHANGELOG.md has the release notes.
 func (t *tree) changelog() []byte {
 	return fmt.Appendf(nil, "exchange (%s) unstable; urgency=medium\n\n  * Built from the commit that the version names.\n\n -- %s  %s\n",
 		t.version, maintainer, t.time.Format(time.RFC1123Z))
