@@ -63,3 +63,19 @@ func TestACommandIsTheSameAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHelpGroupsCommandsByTask(t *testing.T) {
+	help, _, _ := run(t, "", "--help")
+	for _, group := range commandGroups {
+		_, section, _ := strings.Cut(help, "\n"+group.title)
+		section, _, _ = strings.Cut(section, "\n\n")
+		for name := range group.commands {
+			if !strings.Contains(section, "\n  "+name+" ") {
+				t.Errorf("%s is not listed under %q", name, group.title)
+			}
+		}
+	}
+	if strings.Contains(help, "Additional Commands") {
+		t.Errorf("a command has no group:\n%s", help)
+	}
+}

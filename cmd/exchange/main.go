@@ -47,22 +47,39 @@ func main() {
 	}
 }
 
-// commands make the commands that the help lists, by their names.
-var commands = map[string]func() *cobra.Command{
-	"admin": adminCommand, "backup": backupCommand, "bench": benchCommand, "bridge": bridgeCommand,
-	"clean": cleanCommand, "client": clientCommand, "config": configCommand, "demo": demoCommand,
-	"doctor": doctorCommand, "drill": drillCommand, "generate": generateCommand, "journal": journalCommand,
-	"ledger": ledgerCommand, "orders": ordersCommand, "play": playCommand, "records": recordsCommand,
-	"recover": recoverCommand, "replay": replayCommand, "restore": restoreCommand, "serve": serveCommand,
-	"simulate": simulateCommand, "status": statusCommand, "top": topCommand, "trades": tradesCommand,
-	"version": versionCommand, "watch": watchCommand, "found": foundCommand,
+// commandsByName has the functions that make commands.
+type commandsByName map[string]func() *cobra.Command
+
+// commandGroups has the commands that the help lists, grouped by task as in docs/README.md.
+var commandGroups = []struct {
+	title    string
+	commands commandsByName
+}{
+	{"Get started:", commandsByName{"client": clientCommand, "demo": demoCommand, "watch": watchCommand}},
+	{"Test or teach:", commandsByName{
+		"bench": benchCommand, "clean": cleanCommand, "drill": drillCommand, "generate": generateCommand,
+		"play": playCommand, "replay": replayCommand, "simulate": simulateCommand,
+	}},
+	{"Run a venue:", commandsByName{
+		"admin": adminCommand, "bridge": bridgeCommand, "ledger": ledgerCommand, "orders": ordersCommand,
+		"records": recordsCommand, "trades": tradesCommand,
+	}},
+	{"Operate a cluster:", commandsByName{
+		"config": configCommand, "doctor": doctorCommand, "found": foundCommand, "serve": serveCommand,
+		"status": statusCommand, "top": topCommand, "version": versionCommand,
+	}},
+	{"Back up and recover:", commandsByName{
+		"backup": backupCommand, "journal": journalCommand, "recover": recoverCommand, "restore": restoreCommand,
+	}},
 }
 
 // rootFor returns the program for its arguments. If they begin with a command, the program has only
 // that command: making all of them takes longer than many a command runs.
 func rootFor(args []string) *cobra.Command {
-	if len(args) > 0 && commands[args[0]] != nil {
-		return rootWith(commands[args[0]]())
+	for _, group := range commandGroups {
+		if len(args) > 0 && group.commands[args[0]] != nil {
+			return rootWith(group.commands[args[0]]())
+		}
 	}
 	return rootCommand()
 }
@@ -70,10 +87,19 @@ func rootFor(args []string) *cobra.Command {
 // rootCommand returns the program with all its commands, also the hidden ones.
 func rootCommand() *cobra.Command {
 	all := append(benchProcessCommands(), badClientsPeerCommand(), hashPeerCommand())
-	for _, command := range commands {
-		all = append(all, command())
+	var groups []*cobra.Group
+	for _, group := range commandGroups {
+		groups = append(groups, &cobra.Group{ID: group.title, Title: group.title})
+		for _, newCommand := range group.commands {
+			command := newCommand()
+			command.GroupID = group.title
+			all = append(all, command)
+		}
 	}
-	return rootWith(all...)
+	root := rootWith(all...)
+	root.AddGroup(groups...)
+	root.SetHelpCommandGroupID(groups[0].ID)
+	return root
 }
 
 func rootWith(commands ...*cobra.Command) *cobra.Command {
