@@ -103,7 +103,7 @@ func TestBenchOverRings(t *testing.T) {
 // What a replica does by the clock, such as its status, is counted in a pause of the same length,
 // and taken off with a margin. What remains is done once for hundreds of orders: the stores get
 // their next piece of memory, and the archive writes it.
-func TestOrdersOverARingMakeNoAllocationAndNoSystemCall(t *testing.T) {
+func TestOrdersOverARingStayWithinBoundsOfAllocationsAndSystemCalls(t *testing.T) {
 	const orders = 100_000
 	needShm(t)
 	dir, account := t.TempDir(), cluster.Account{Username: "OUCH1", Password: "secret"}
