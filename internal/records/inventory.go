@@ -47,10 +47,6 @@ type gapDetails struct {
 	// tombstone is the newest tombstone of a part that had the gap's last entry. It is zero if
 	// there is none.
 	tombstone tombstone
-	// forbidden is true if that part is in an archive that the replica has no permission to read.
-	// Release 1.1.0 made such archives when root moved days. Only an operator can close such a gap,
-	// so the replica warns of it, but neither fetches it nor makes readers wait for it.
-	forbidden bool
 }
 
 // beginInventory lists the parts on the replica's own disk. It reads the tombstones afterwards, so
@@ -187,9 +183,6 @@ func (s *inventory) addGap(g gapDetails, before *part) {
 		if left.First <= g.Last && g.Last <= left.Last {
 			g.tombstone = left
 		}
-	}
-	if folder := g.tombstone.MovedTo; folder != "" {
-		g.forbidden = isForbidden(folder)
 	}
 	g.Gap = (&catalog{parts: s.parts, tombstones: s.tombstones, replica: true}).explain(g.Gap, nil)
 	s.gaps = append(s.gaps, g)

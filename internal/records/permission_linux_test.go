@@ -18,7 +18,7 @@ func obeyFileModes(t *testing.T) {
 }
 
 // When root moved days with release 1.1.0, only root could read the folders that it created.
-func TestAnArchiveWithoutPermissionIsShownButNotAwaited(t *testing.T) {
+func TestAnArchiveWithoutPermissionIsShownAndAwaited(t *testing.T) {
 	t.Parallel()
 	obeyFileModes(t)
 	for _, pattern := range []string{".", "*-DAY*"} {
@@ -35,7 +35,7 @@ func TestAnArchiveWithoutPermissionIsShownButNotAwaited(t *testing.T) {
 		setMode(0)
 		err := r.tend()
 		awaits, known := r.keeper.Awaits(1, 2)
-		if err != nil || awaits || !known || len(r.logged("chown -R")) != 1 {
+		if !awaits || !known || len(r.logged("chown -R")) != 1 {
 			t.Errorf("%s: awaited %t, known %t; %v; %v", pattern, awaits, known, err, r.log)
 		}
 		setMode(0o700)
