@@ -36,7 +36,7 @@ At the end, each client's reports, the drop copies, the feed, the figures of RES
 All firms are pre-funded and pay fees, and each day a trade is cancelled. After a restore from a backup, the rows of
 ` + "`exchange ledger`" + ` must give every balance. Exit status 3 if they disagree; 1 if the week could not be played to its end.
 
-With --drawn, the seed draws five days from the operators' actions and from failures of processes and disks.
+With --drawn, the seed draws four days from the operators' actions and from failures of processes and disks.
 Market makers and a REST customer take part, and all views are compared at each replica on each day.
 
 Stock QuickFIX clients play the FIX parts too, if ` + strings.Join(week.StockPrograms, " or ") + ` is in PATH.

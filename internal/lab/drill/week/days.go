@@ -39,7 +39,7 @@ func (o *Options) Days() int {
 	return fixedDays
 }
 
-const fixedDays, drawnDays = 7, 5
+const fixedDays, drawnDays = 7, 4
 
 const (
 	// marketZone is west of Greenwich, so that its evening has another date than UTC.

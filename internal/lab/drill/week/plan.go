@@ -147,7 +147,7 @@ func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))]
 // no action hides the faults of another one in every run.
 func drawVenue(rng *rand.Rand) venue {
 	v := venue{unscheduled: rng.IntN(2) == 0, smallTables: rng.IntN(3) == 0, archives: rng.IntN(3) == 0,
-		quoted: pick(rng, 20, 130), auctioned: busy[1].symbol}
+		quoted: pick(rng, 20, 20, 20, 130), auctioned: busy[1].symbol}
 	v.restores = v.unscheduled && !v.archives // A backup lacks the moved days.
 	if v.smallTables {
 		v.quoted = 20
