@@ -12,7 +12,7 @@ type gate struct{ raw syscall.RawConn }
 func gateOf(l net.Listener) gate {
 	raw, err := l.(*net.TCPListener).SyscallConn()
 	if err != nil {
-		panic("server: a listener without a socket: " + err.Error())
+		panic("gateway: a listener without a socket: " + err.Error())
 	}
 	return gate{raw}
 }
