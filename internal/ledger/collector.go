@@ -5,28 +5,31 @@ import (
 	"exchange/internal/records"
 )
 
-// collector makes items of what a replayed market does. They wait here until the maker passes many
-// of them to the readers at once.
+// collector encodes the ledger rows, fills and ended orders of a replay as items. It buffers the
+// items until the builder adds them to the active segment in one batch.
 type collector struct {
 	market *book.Market
-	// on is false for the entries between the replay's base and the first one that is needed.
-	on bool
-	// earlierOrders is the last order id before the present segment.
+	// enabled is false while the replay executes entries that already have a segment. A replay must
+	// start at a snapshot, which may be older than the first entry that is needed.
+	enabled bool
+	// earlierOrders is the highest order id that was assigned before the active segment began.
 	earlierOrders uint64
-	// lastRow is needed because a command with many events comes in several steps.
-	lastRow place
-	// session is the day of the last step.
+	// lastRow is the sort key of the last ledger row collected. It prevents duplicates when the
+	// replay delivers one large command in several steps.
+	lastRow sortKey
+	// session names the trading day of the last replayed command.
 	session string
 
-	keys  []key
-	items []byte // one for each key
+	partitions []partition
+	// items holds the encoded items back to back. The nth item belongs to partitions[n].
+	items []byte
 	data  []byte
 }
 
-func (c *collector) clear() { c.keys, c.items = c.keys[:0], c.items[:0] }
+func (c *collector) clear() { c.partitions, c.items = c.partitions[:0], c.items[:0] }
 
-func (c *collector) add(k key, at place, time int64, data []byte) {
-	c.keys = append(c.keys, k)
+func (c *collector) add(k partition, at sortKey, time int64, data []byte) {
+	c.partitions = append(c.partitions, k)
 	c.items = appendItem(c.items, at, time, data)
 }
 
@@ -34,14 +37,14 @@ func (c *collector) ownerOf(l list, participant uint16) owner {
 	return owner{l, c.market.Participant(participant), book.AccountsOf(c.market).Since(participant)}
 }
 
-// step takes the rows of a command.
+// step collects the ledger rows of a replayed command.
 func (c *collector) step(s *records.Step) error {
 	c.session = s.Session
-	if !c.on {
+	if !c.enabled {
 		return nil
 	}
 	for made := range book.AccountsOf(s.Market).Rows() {
-		at := place{made.Index, uint64(made.Part)}
+		at := sortKey{made.Index, uint64(made.Part)}
 		if c.lastRow.before(at) {
 			c.lastRow = at
 			c.addRow(at, Named(s.Market, made))
@@ -50,9 +53,9 @@ func (c *collector) step(s *records.Step) error {
 	return nil
 }
 
-func (c *collector) addRow(at place, r Row) {
+func (c *collector) addRow(at sortKey, r Row) {
 	c.data = appendRow(c.data[:0], &r)
-	k := key{owner{rows, r.Owner, book.AccountsOf(c.market).Since(r.Participant)}, class{Currency: r.Currency}}
+	k := partition{owner{rows, r.Owner, book.AccountsOf(c.market).Since(r.Participant)}, class{Currency: r.Currency}}
 	c.add(k, at, r.Time, c.data)
 	if r.TransferID == "" {
 		return
@@ -63,38 +66,40 @@ func (c *collector) addRow(at place, r Row) {
 	c.add(k, at, r.Time, c.data)
 }
 
-// Ended is that of book.BlotterWatcher.
+// Ended collects an order that has just ended. It implements book.BlotterWatcher.
 func (c *collector) Ended(session uint16, o *book.WebOrder) {
-	if !c.on {
+	if !c.enabled {
 		return
 	}
 	who := c.ownerOf(endedOrders, c.market.Session(session).Participant)
-	c.add(key{who, class{Instrument: o.Instrument, Late: o.ID <= c.earlierOrders}}, place{o.ID, 0}, o.Created, orderBytes(o))
+	c.add(partition{who, class{Instrument: o.Instrument, Late: o.ID <= c.earlierOrders}}, sortKey{o.ID, 0}, o.Created, orderBytes(o))
 }
 
-// Filled is that of book.BlotterWatcher.
+// Filled collects a fill, or the cancel of a fill if the quantity is negative. It implements
+// book.BlotterWatcher.
 func (c *collector) Filled(session uint16, f *book.WebFill, amends bool) {
-	if !c.on {
+	if !c.enabled {
 		return
 	}
 	who := c.ownerOf(fills, c.market.Session(session).Participant)
-	add := func(l list, of class, at place) {
+	add := func(l list, of class, at sortKey) {
 		who.List = l
-		c.add(key{who, of}, at, f.Time, fillBytes(f))
+		c.add(partition{who, of}, at, f.Time, fillBytes(f))
 	}
 	position := FillPosition(f)
 	if f.Qty < 0 {
-		add(cancels, class{}, place{f.Match, uint64(f.Side)})
+		add(cancels, class{}, sortKey{f.Match, uint64(f.Side)})
 	} else {
-		add(fills, class{Instrument: f.Instrument}, place{position, 0})
-		add(fillsOfOrders, class{Instrument: f.Instrument, Late: f.OrderID <= c.earlierOrders}, place{f.OrderID, position})
+		add(fills, class{Instrument: f.Instrument}, sortKey{position, 0})
+		add(fillsOfOrders, class{Instrument: f.Instrument, Late: f.OrderID <= c.earlierOrders}, sortKey{f.OrderID, position})
 	}
 	if amends {
-		add(amendments, class{}, place{f.OrderID, c.market.Index()<<1 | bit(f.Qty > 0)})
+		add(amendments, class{}, sortKey{f.OrderID, c.market.Index()<<1 | bit(f.Qty > 0)})
 	}
 }
 
-// FillPosition returns the position of a fill in its blotter, as book.Market.WebFills has it.
+// FillPosition returns the number by which a session's fills are sorted: twice the match number,
+// plus 1 for the incoming order's fill. The method book.Market.WebFills uses the same number.
 func FillPosition(f *book.WebFill) uint64 { return 2*f.Match + bit(!f.Resting) }
 
 func bit(set bool) uint64 {

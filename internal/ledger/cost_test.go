@@ -32,7 +32,7 @@ func costOfPages(t *testing.T, trades int) map[string]pageCost {
 	defer debug.SetGCPercent(debug.SetGCPercent(cfg.CollectorPercent(0))) // as a replica does
 	v := newVenue(t, cfg, 16<<20)
 	v.open(manyCustomers)
-	v.start(largestDraft)
+	v.start(largestMemtable)
 	var done atomic.Bool
 	var pages atomic.Int64
 	var readers sync.WaitGroup
@@ -70,7 +70,7 @@ func costOfPages(t *testing.T, trades int) map[string]pageCost {
 	readers.Wait()
 	web := v.webQuery(0)
 	web.To, web.Limit = middle, pageItems
-	v.fills(web) // the maker is done after it
+	v.fills(web) // the builder is done after it
 	v.stop()
 	var onDisk int64
 	for _, path := range v.files() {
@@ -96,7 +96,7 @@ func costOfPages(t *testing.T, trades int) map[string]pageCost {
 		const times = 100
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		bytesBefore, began := v.reader.store.shelf.bytesRead.Load(), time.Now()
+		bytesBefore, began := v.reader.store.catalog.bytesRead.Load(), time.Now()
 		for range times {
 			if !read() {
 				t.Fatalf("the page of %s is not whole", name)
@@ -104,7 +104,7 @@ func costOfPages(t *testing.T, trades int) map[string]pageCost {
 		}
 		took := time.Since(began) / times
 		runtime.ReadMemStats(&after)
-		cost := pageCost{(v.reader.store.shelf.bytesRead.Load() - bytesBefore) / times, int64(after.TotalAlloc-before.TotalAlloc) / times}
+		cost := pageCost{(v.reader.store.catalog.bytesRead.Load() - bytesBefore) / times, int64(after.TotalAlloc-before.TotalAlloc) / times}
 		t.Logf("a page of %s reads %d bytes, allocates %d, and takes %v", name, cost.read, cost.allocated, took)
 		costs[name] = cost
 	}

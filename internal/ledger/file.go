@@ -20,29 +20,34 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// A file has four sections:
+// A segment file has four sections:
 //
-//	blocks    the items, ordered by key and place; a block has one key, and is compressed by itself
-//	index     a blockEntry for each block, which a reader finds by binary search
-//	contents  the head and the keys, as gob
-//	trailer
+//  1. The blocks hold the items, ordered by partition and sort key. Each block belongs to one
+//     partition, and is compressed separately.
+//  2. The index has a blockEntry for each block. A reader finds a block by binary search.
+//  3. The contents section holds the segment's header and its partitions, encoded with gob.
+//  4. The trailer identifies the format, and locates the contents section.
 //
-// Whatever a reader uses has a checksum. A file that fails one, or has another layout, is made
-// again from the records. So a file is never synced, and a new layout needs no migration.
+// Blocks, index entries and the contents have checksums. A file with a wrong checksum or an unknown
+// layout is rebuilt from the records. So files need no fsync, and a new layout needs no migration.
 const (
-	// blockBytes is from which size on a block takes no further item, before compression.
+	// blockBytes is the uncompressed size at which a block is closed and the next block begins.
 	blockBytes = 4096
-	// layout changes with the meaning of the bytes, and with the types that are written as they lie
-	// in memory.
+	// layout identifies the file format. Its upper half is a version, which must be raised when the
+	// format changes. Its lower half has the sizes of an order and a fill without their account,
+	// because those structs are stored as raw memory.
 	layout = 1<<32 | uint64(orderAccountAt)<<16 | uint64(fillAccountAt)
 )
 
+// blockEntry describes one block in a file's index. The fields first and time are the sort key and
+// the time of the block's first item. The field blockSum is the checksum of the compressed block,
+// and sum is the checksum of the entry's other fields.
 type blockEntry struct {
-	key            digest
-	first          place
-	time           int64 // of the first item
+	partition      digest
+	first          sortKey
+	time           int64
 	offset, length uint32
-	blockSum, sum  uint32 // sum covers the fields before it
+	blockSum, sum  uint32
 }
 
 const entryBytes = int64(unsafe.Sizeof(blockEntry{}))
@@ -50,13 +55,14 @@ const entryBytes = int64(unsafe.Sizeof(blockEntry{}))
 func (e *blockEntry) checksum() uint32 { return checksum(bytesOf(e)[:unsafe.Offsetof(e.sum)]) }
 
 type contents struct {
-	Head head
-	Keys []key
+	Head header
+	Keys []partition
 }
 
+// trailer ends a segment file. It holds the length and the checksum of the contents section.
 type trailer struct {
 	layout      uint64
-	length, sum uint32 // of the contents
+	length, sum uint32
 }
 
 const trailerBytes = int64(unsafe.Sizeof(trailer{}))
@@ -68,19 +74,20 @@ var (
 
 func checksum(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
 
-func (h *head) path(dir string) string {
+func (h *header) path(dir string) string {
 	return filepath.Join(dir, fmt.Sprintf("%020d-%d%s", h.From.Entry.Index+1, h.To.Entry.Index, config.StatementsSuffix))
 }
 
-// encode returns the file of a draft, and completes its head.
-func (d *draft) encode(h *head) ([]byte, error) {
-	keys := slices.SortedFunc(maps.Keys(d.runs), func(a, b *keyState) int {
+// encode returns the bytes of the segment file for a memtable. It also sets the header's fields
+// Index, Blocks and TimesFall.
+func (d *memtable) encode(h *header) ([]byte, error) {
+	partitions := slices.SortedFunc(maps.Keys(d.runs), func(a, b *partitionState) int {
 		return bytes.Compare(a.digest[:], b.digest[:])
 	})
 	var file, index, block, packed []byte
 	var all contents
-	for _, k := range keys {
-		all.Keys = append(all.Keys, k.key)
+	for _, k := range partitions {
+		all.Keys = append(all.Keys, k.partition)
 		offsets := d.runs[k].offsets
 		for i, offset := range offsets {
 			block = append(block, d.at(offset)...)
@@ -92,7 +99,7 @@ func (d *draft) encode(h *head) ([]byte, error) {
 			}
 			packed = s2.Encode(packed[:cap(packed)], block)
 			first := firstItem(block)
-			e := blockEntry{k.digest, first.place(), first.time(), uint32(len(file)), uint32(len(packed)), checksum(packed), 0}
+			e := blockEntry{k.digest, first.sortKey(), first.time(), uint32(len(file)), uint32(len(packed)), checksum(packed), 0}
 			e.sum = e.checksum()
 			file, index, block = append(file, packed...), append(index, bytesOf(&e)...), block[:0]
 		}
@@ -105,14 +112,15 @@ func (d *draft) encode(h *head) ([]byte, error) {
 	return slices.Concat(file, index, encoded.Bytes(), bytesOf(&end)), err
 }
 
-// file is an open file of a segment.
+// file is a segment file that is open for reading.
 type file struct {
 	*os.File
-	// counted sums up the bytes that were read.
+	// counted adds up the bytes read, so that tests can check the cost of a query.
 	counted *atomic.Int64
 }
 
-// read takes a file that is too short, or that the disk cannot read, for a damaged one.
+// read fills dst from the given offset. It reports a short file or an I/O error as errDamaged, so
+// that the file is rebuilt.
 func (f file) read(dst []byte, offset int64) error {
 	f.counted.Add(int64(len(dst)))
 	if _, err := f.ReadAt(dst, offset); err != nil {
@@ -143,7 +151,7 @@ func (f file) contents() (c contents, err error) {
 	return c, nil
 }
 
-func (f file) entry(h *head, number int, e *blockEntry) error {
+func (f file) entry(h *header, number int, e *blockEntry) error {
 	err := f.read(bytesOf(e), h.Index+int64(number)*entryBytes)
 	if err == nil && e.sum != e.checksum() {
 		return errDamaged
@@ -151,7 +159,7 @@ func (f file) entry(h *head, number int, e *blockEntry) error {
 	return err
 }
 
-// items returns those of a block.
+// items reads a block, verifies its checksum, and returns its decompressed items.
 func (f file) items(e *blockEntry) (all []item, _ error) {
 	packed := make([]byte, e.length)
 	if err := f.read(packed, int64(e.offset)); err != nil {
@@ -171,16 +179,17 @@ func (f file) items(e *blockEntry) (all []item, _ error) {
 	return all, nil
 }
 
-// scan offers a search the items of a key, in its direction.
-func (f file) scan(h *head, k digest, s *search) error {
+// scan passes a partition's items to a search, in the search's direction, until the search needs no
+// more items.
+func (f file) scan(h *header, k digest, s *search) error {
 	byTime, e := !h.TimesFall, new(blockEntry)
 	var err error
-	// The search begins in the last block that begins before the search does.
+	// The scan starts in the last block whose first item lies below the search's starting point.
 	start := sort.Search(int(h.Blocks), func(i int) bool {
 		if err == nil {
 			err = f.entry(h, i, e)
 		}
-		if order := bytes.Compare(e.key[:], k[:]); order != 0 {
+		if order := bytes.Compare(e.partition[:], k[:]); order != 0 {
 			return order > 0
 		}
 		return !s.beginsAbove(e.first, e.time, byTime)
@@ -193,9 +202,9 @@ func (f file) scan(h *head, k digest, s *search) error {
 		if err := f.entry(h, i, e); err != nil {
 			return err
 		}
-		if e.key != k && s.rising && i == start {
+		if e.partition != k && s.rising && i == start {
 			continue
-		} else if e.key != k {
+		} else if e.partition != k {
 			return nil
 		}
 		var items []item

@@ -10,11 +10,13 @@ import (
 	"exchange/internal/records"
 )
 
-// ErrGap says that a query needs entries that this replica should have, and lacks at present.
+// ErrGap means that a query needs log entries or segments that this replica should have, but
+// currently lacks.
 var ErrGap = errors.New("this replica's records or statements have a gap; ask another replica, or try again later")
 
-// refusalFor returns the error of a query that needs a hole. It is nil if the hole's entries are
-// gone for good, so that the answer can only say from when on it is complete.
+// refusalFor returns the error for a query that needs the items of a hole. It returns nil if the
+// hole's log entries are permanently gone. The query then succeeds, and its answer says from which
+// time on it is complete.
 func (s *store) refusalFor(h *hole) error {
 	k := s.keeper()
 	if h == nil || k == nil {
@@ -25,12 +27,14 @@ func (s *store) refusalFor(h *hole) error {
 	case awaits || !known && k.LacksRoomForStatements():
 		return ErrGap
 	case !known:
-		return ErrMaking // the keeper's next survey explains the hole, or the maker closes it
+		// The query should wait: either the builder fills the hole, or the keeper's next check of
+		// the records finds out why the entries are missing.
+		return ErrMaking
 	}
 	return nil
 }
 
-// mayFill reports whether the disk has room for the files of a hole.
+// mayFill reports whether the disk has enough free space to rebuild missing segments.
 func (s *store) mayFill() bool {
 	k := s.keeper()
 	return k == nil || !k.LacksRoomForStatements()
@@ -43,20 +47,21 @@ func (s *store) keeper() *records.Keeper {
 	return s.Keeper()
 }
 
-// loadMoved closes holes with the files in an archive that was missing and is back. The folder has
-// symbolic links to those files (records.MoveStatements).
-func (h *shelf) loadMoved() {
+// loadMoved fills holes with the segment files of an archive that has become available again. The
+// segments' directory has symbolic links to archived files (see records.MoveStatements).
+func (cat *catalog) loadMoved() {
 	known := map[string]bool{}
-	for _, g := range h.segments {
-		known[g.path(h.dir)] = true
+	for _, g := range cat.segments {
+		known[g.path(cat.dir)] = true
 	}
-	entries, _ := os.ReadDir(h.dir) // the maker fills the holes that remain
+	// An error can be ignored, because the builder rebuilds the segments that are not loaded here.
+	entries, _ := os.ReadDir(cat.dir)
 	for _, e := range entries {
-		path := filepath.Join(h.dir, e.Name())
+		path := filepath.Join(cat.dir, e.Name())
 		if e.Type() != fs.ModeSymlink || known[path] {
 			continue
 		}
-		f, err := h.open(path)
+		f, err := cat.open(path)
 		if err != nil {
 			continue
 		}
@@ -65,8 +70,8 @@ func (h *shelf) loadMoved() {
 		fits := func(in hole) bool {
 			return in.from.Entry.Index <= c.Head.From.Entry.Index && c.Head.To.Entry.Index <= in.to.Entry.Index
 		}
-		if err == nil && c.Head.path(h.dir) == path && slices.ContainsFunc(h.holes(), fits) {
-			h.insert(&segment{head: c.Head}, c.Keys)
+		if err == nil && c.Head.path(cat.dir) == path && slices.ContainsFunc(cat.holes(), fits) {
+			cat.insert(&segment{header: c.Head}, c.Keys)
 		}
 	}
 }

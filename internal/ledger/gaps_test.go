@@ -14,7 +14,7 @@ func TestAListFailsWhileItsArchiveIsMissing(t *testing.T) {
 	s.watching = s.keeper
 	s.play(7)
 	s.forget()
-	s.start(largestDraft)
+	s.start(largestMemtable)
 	s.check()
 	closed, err := records.Closed(s.dir)
 	must(t, err)
@@ -33,7 +33,7 @@ func TestAListFailsWhileItsArchiveIsMissing(t *testing.T) {
 	first := s.files()[0]
 	must(t, os.Rename(first, filepath.Join(archive+"-away", "file")))
 	must(t, os.Symlink(filepath.Join(archive, "file"), first))
-	s.start(largestDraft)
+	s.start(largestMemtable)
 	for err = ErrMaking; err == ErrMaking; {
 		_, err = s.reader.List(s.look, Query{Participant: customer(0), Limit: 10_000})
 	}

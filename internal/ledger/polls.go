@@ -12,32 +12,37 @@ import (
 	"exchange/internal/config"
 )
 
-// A client polls for the items behind its last one, whose day may have left the records since. The
-// poll must work if the removed days had no further item for that client. Two things see to that:
+// A client polls for the items after the last item that it has seen. The day of that item may since
+// have been deleted from the records. The poll must still succeed if the deleted days had no later
+// item for that client. Two mechanisms ensure this:
 //
-//   - Before the shelf removes the segments of old days, it notes where each of their keys ended.
-//   - An empty answer to a poll for rows has a newer cursor. That also helps at a replica that has
-//     never had those days.
+//   - Before the catalog removes the segments of old days, it saves a watermark for each partition:
+//     the highest sort key and the latest time of the removed items.
+//   - An empty answer to a poll for ledger rows gives the client a newer cursor. That cursor also
+//     works at a replica that never had the deleted days.
 
-// endsFile is in the folder of the segments. It has the ends as gob, and their checksum.
-const endsFile = "ends" + config.StatementsSuffix
+// watermarksFile names the file in the segments' directory that stores the watermarks. The file
+// holds their gob encoding, followed by a checksum.
+const watermarksFile = "ends" + config.StatementsSuffix
 
-// ends has the last item of each key in some adjacent segments that were removed. The fields are
-// exported for gob.
-type ends struct {
-	From, To edge
+// watermarks holds the highest sort key and the latest time of each partition in the segments that
+// were removed between From and To. The fields are exported for gob.
+type watermarks struct {
+	From, To boundary
 	Of       map[owner]map[class]itemRange
 }
 
-// cursorStep is after how many commands the cursor of a poll advances at a replica without records.
+// cursorStep is the step, in commands, by which the cursor of an empty poll advances at a replica
+// without a journal.
 const cursorStep = 1024
 
-// nextCursor returns Page.Next for a poll that has found nothing up to the command live.through.
-// The cursor advances only in large steps, because some clients ask again until they get none.
-func (r *Reader) nextCursor(q *Query, live *newest) ID {
+// nextCursor returns a newer cursor for a poll that has found no rows, or the zero ID if the client
+// should keep its cursor. The cursor advances only in large steps, because some clients repeat
+// their request until the answer has no cursor.
+func (r *Reader) nextCursor(q *Query, live *liveResult) ID {
 	command := live.through / cursorStep * cursorStep
 	if r.store != nil {
-		command = r.store.shelf.lastStart()
+		command = r.store.catalog.lastStart()
 	}
 	isPoll := q.Oldest && q.Low != ID{} && q.High.Index == math.MaxUint64 && q.To == math.MaxInt64
 	if !isPoll || command <= q.Low.Index || command > live.through {
@@ -46,68 +51,71 @@ func (r *Reader) nextCursor(q *Query, live *newest) ID {
 	return ID{command + live.jumps.at(command), math.MaxUint32}
 }
 
-// lastStart returns the last command before the newest segment.
-func (h *shelf) lastStart() uint64 {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	if len(h.segments) == 0 {
+// lastStart returns the index of the last command before the newest segment, or 0 if there is no
+// segment.
+func (cat *catalog) lastStart() uint64 {
+	cat.mu.RLock()
+	defer cat.mu.RUnlock()
+	if len(cat.segments) == 0 {
 		return 0
 	}
-	return h.segments[len(h.segments)-1].From.Command
+	return cat.segments[len(cat.segments)-1].From.Command
 }
 
-// noteEnds notes the ends of the oldest segments, whose entries the records no longer reach. After
-// a failure, polls from before those segments are refused.
-func (h *shelf) noteEnds(reaches func(entry uint64) bool) error {
-	noted := h.ends.To
-	for _, g := range h.segments {
+// saveWatermarks saves the watermarks of the segments that are about to be removed because their
+// days have left the records. If it fails, polls with a cursor in those segments may be refused.
+func (cat *catalog) saveWatermarks(reaches func(entry uint64) bool) error {
+	noted := cat.watermarks.To
+	for _, g := range cat.segments {
 		if reaches(g.To.Entry.Index) {
 			break
 		}
-		if g.To.Entry.Index <= h.ends.To.Entry.Index && h.continuesEnds() {
-			continue // the day was put back, and is removed again
+		if g.To.Entry.Index <= cat.watermarks.To.Entry.Index && cat.continuesWatermarks() {
+			// The watermarks already cover this segment: its day was removed, restored and removed
+			// again.
+			continue
 		}
-		last, err := h.lastItems(g)
+		last, err := cat.lastItems(g)
 		if err != nil {
 			return err
 		}
-		h.addEnds(g, last)
+		cat.addWatermarks(g, last)
 	}
-	if h.ends.To == noted {
+	if cat.watermarks.To == noted {
 		return nil
 	}
-	return h.writeEnds()
+	return cat.writeWatermarks()
 }
 
-// lastItems returns the highest place and the latest time of each key of a segment.
-func (h *shelf) lastItems(g *segment) (map[key]itemRange, error) {
-	last := map[key]itemRange{}
-	for who, keys := range h.keys {
-		for i, k := range keys {
-			s := everything(who, place{}, place{math.MaxUint64, math.MaxUint64})
+// lastItems returns the highest sort key and the latest time of each partition in a segment.
+func (cat *catalog) lastItems(g *segment) (map[partition]itemRange, error) {
+	last := map[partition]itemRange{}
+	for who, partitions := range cat.partitions {
+		for i, k := range partitions {
+			s := everything(who, sortKey{}, sortKey{math.MaxUint64, math.MaxUint64})
 			s.limit, s.rising = 1, false
-			if err := h.findIn(g, keys[i:i+1], &s); err != nil {
+			if err := cat.findIn(g, partitions[i:i+1], &s); err != nil {
 				return nil, err
 			}
 			if len(s.found) == 0 {
 				continue
 			}
-			end := itemRange{Last: s.found[0].place(), Ended: s.found[0].time()}
-			if g.TimesFall || g.draft != nil {
+			end := itemRange{Last: s.found[0].sortKey(), Ended: s.found[0].time()}
+			if g.TimesFall || g.memtable != nil {
 				end.Ended = g.Ranges[who.List][bit(k.Class.Late)].Ended
 			}
-			last[k.key] = end
+			last[k.partition] = end
 		}
 	}
 	return last, nil
 }
 
-func (h *shelf) addEnds(g *segment, last map[key]itemRange) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	e := &h.ends
+func (cat *catalog) addWatermarks(g *segment, last map[partition]itemRange) {
+	cat.mu.Lock()
+	defer cat.mu.Unlock()
+	e := &cat.watermarks
 	if e.To.Entry != g.From.Entry {
-		*e = ends{From: g.From}
+		*e = watermarks{From: g.From}
 	}
 	if e.Of == nil {
 		e.Of = map[owner]map[class]itemRange{}
@@ -123,42 +131,43 @@ func (h *shelf) addEnds(g *segment, last map[key]itemRange) {
 	e.To = g.To
 }
 
-func (h *shelf) writeEnds() error {
+func (cat *catalog) writeWatermarks() error {
 	var encoded bytes.Buffer
-	if err := gob.NewEncoder(&encoded).Encode(h.ends); err != nil {
+	if err := gob.NewEncoder(&encoded).Encode(cat.watermarks); err != nil {
 		return err
 	}
 	file := binary.LittleEndian.AppendUint32(encoded.Bytes(), checksum(encoded.Bytes()))
-	return os.WriteFile(filepath.Join(h.dir, endsFile), file, 0o600)
+	return os.WriteFile(filepath.Join(cat.dir, watermarksFile), file, 0o600)
 }
 
-// loadEnds takes a damaged file for a missing one.
-func (h *shelf) loadEnds() {
-	file, err := os.ReadFile(filepath.Join(h.dir, endsFile))
+// loadWatermarks reads the saved watermarks. It ignores a missing or damaged file.
+func (cat *catalog) loadWatermarks() {
+	file, err := os.ReadFile(filepath.Join(cat.dir, watermarksFile))
 	length := len(file) - 4
 	if err != nil || length < 0 || checksum(file[:length]) != binary.LittleEndian.Uint32(file[length:]) {
 		return
 	}
-	var stored ends
+	var stored watermarks
 	if gob.NewDecoder(bytes.NewReader(file[:length])).Decode(&stored) != nil {
 		return
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.ends = stored
+	cat.mu.Lock()
+	defer cat.mu.Unlock()
+	cat.watermarks = stored
 }
 
-// continuesEnds reports whether a segment begins where the ends stop. A position has a checksum
-// over all earlier entries, so the ends are then of the same history.
-func (h *shelf) continuesEnds() bool {
-	return slices.ContainsFunc(h.segments, func(g *segment) bool { return g.From.Entry == h.ends.To.Entry })
+// continuesWatermarks reports whether some segment begins at the log position where the watermarks
+// end. A position includes a checksum of all earlier entries, so a match proves that the watermarks
+// and the segments come from the same log.
+func (cat *catalog) continuesWatermarks() bool {
+	return slices.ContainsFunc(cat.segments, func(g *segment) bool { return g.From.Entry == cat.watermarks.To.Entry })
 }
 
-// rulesOut reports whether the ends prove that a hole has no item for a search. The caller has the
-// lock for reading.
-func (h *shelf) rulesOut(gap *hole, s *search) bool {
-	e := &h.ends
-	if gap.to.Entry.Index > e.To.Entry.Index || !h.continuesEnds() {
+// rulesOut reports whether the watermarks prove that a hole contains no item that matches the
+// search. The caller must hold the read lock.
+func (cat *catalog) rulesOut(gap *hole, s *search) bool {
+	e := &cat.watermarks
+	if gap.to.Entry.Index > e.To.Entry.Index || !cat.continuesWatermarks() {
 		return false
 	}
 	if gap.from.Entry.Index < e.From.Entry.Index && s.needs(&gap.from, &e.From) {

@@ -40,7 +40,7 @@ func TestAPollFailsOnlyIfItHasMissedAnItem(t *testing.T) {
 	s.play(8)
 	s.transfer(book.Transfer{Participant: customer(0), Currency: "XYZ", Amount: "5"})
 	s.forget()
-	s.start(largestDraft)
+	s.start(largestMemtable)
 	web := s.webQuery(0)
 	web.Limit, web.Rising = 10_000, true
 	fills := s.fills(web).Items
@@ -63,25 +63,25 @@ func TestAPollFailsOnlyIfItHasMissedAnItem(t *testing.T) {
 	for _, days := range []string{"*DAY[0-1]", "*DAY[2-3]"} {
 		s.removeOldDays(days)
 		check()
-		s.start(largestDraft)
+		s.start(largestMemtable)
 		check()
 	}
 }
 
-func TestAnAdvancedCursorNeedsNoFileOfEnds(t *testing.T) {
+func TestAnAdvancedCursorNeedsNoWatermarks(t *testing.T) {
 	s := newStory(t, 6)
 	s.play(8)
 	s.forget()
-	s.start(largestDraft)
+	s.start(largestMemtable)
 	old := Query{Participant: customer(0), Currency: "XYZ", Transfers: true, Oldest: true, Limit: 10}
 	old.Low = s.list(old).Rows[0].ID()
 	advanced := old
 	advanced.Low = s.list(old).Next
 	s.removeOldDays("*DAY[0-2]")
 	s.list(old)
-	must(t, os.Truncate(filepath.Join(s.dir, config.StatementsDir, endsFile), 100))
+	must(t, os.Truncate(filepath.Join(s.dir, config.StatementsDir, watermarksFile), 100))
 	s.transfer(book.Transfer{Participant: customer(0), Currency: "XYZ", Amount: "5"})
-	s.start(largestDraft)
+	s.start(largestMemtable)
 	if page := s.list(advanced); len(page.Rows) != 1 || page.Missing != "" {
 		t.Errorf("the advanced cursor brings %d rows: %q", len(page.Rows), page.Missing)
 	}

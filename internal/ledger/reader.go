@@ -12,18 +12,21 @@ import (
 	"exchange/internal/config"
 )
 
-// Query selects rows. All fields that are set must hold. It needs a Participant, or Transfers.
+// Query selects the ledger rows that match all of its non-zero fields. A query must set
+// Participant, Transfers, or both.
 type Query struct {
 	Participant, Currency string
-	// Transfers leaves out the rows of trades and fees. Of those, Kind wants only one kind, Sign 1
-	// only amounts that the participant gets, and -1 only those that it gives.
+	// Transfers selects only deposits, withdrawals and transfers. Kind and Sign narrow such a
+	// query: Kind selects one of the three kinds, and Sign selects credits (1) or debits (-1).
 	Transfers bool
 	Kind      book.LedgerKind
 	Sign      int
-	// The rows lie between the ids Low and High, and from the time From to before To, ns.
+	// Low and High are exclusive bounds for the rows' ids. From (inclusive) and To (exclusive) are
+	// bounds for the rows' times, in nanoseconds since the Unix epoch.
 	Low, High ID
 	From, To  int64
-	// The answer has the newest Limit rows, or with Oldest the oldest ones.
+	// Limit is the maximum number of rows in the answer. The answer has the newest matching rows,
+	// or the oldest matching rows if Oldest is true.
 	Limit  int
 	Oldest bool
 }
@@ -35,81 +38,93 @@ func (q *Query) wants(c *class) bool {
 
 func (q *Query) has(r *book.LedgerRow) bool {
 	return q.wants(&class{Currency: r.Currency, Kind: r.Kind, Negative: r.Amount.IsNegative()}) &&
-		(!q.Transfers || r.TransferID != "") && q.Low.before(placeOf(r)) && placeOf(r).before(q.High) &&
+		(!q.Transfers || r.TransferID != "") && q.Low.before(rawID(r)) && rawID(r).before(q.High) &&
 		r.Time >= q.From && r.Time < q.To
 }
 
-// Page is the answer to a Query.
+// Page holds the rows that a Query has found, and says whether any may be missing.
 type Page struct {
-	Rows []Row // the newest first
-	// Missing says which rows the page may lack because the records do; empty: none.
+	// Rows holds the matching rows, sorted from newest to oldest.
+	Rows []Row
+	// Missing is empty if the page is complete. Otherwise it tells the client why older rows may be
+	// missing, and from which time on the rows are complete.
 	Missing string
-	// Next is a higher Low for the next poll, if this one has found no row; zero: Low stays.
+	// Next is the cursor that the client should use as Query.Low in its next poll, after a poll
+	// that has found no rows. If Next is zero, the client keeps its old cursor.
 	Next ID
 }
 
-// Reader answers queries at one replica. Any goroutine may call it.
+// Reader answers a replica's queries for ledger rows, fills and ended orders. It is safe for
+// concurrent use.
 type Reader struct {
-	// Jumps returns those of the live market, the oldest first; nil: there are none. It is set
-	// before the first query, and called within look.
+	// Jumps returns the offsets that takeovers have added to row ids, the oldest first. It may be
+	// nil, and must not change after the first query. List calls it while reading the live market.
 	Jumps func() []Jump
 
-	store *store // nil: the replica has no journal
+	// store is nil if the replica has no journal.
+	store *store
 }
 
-// NewReader takes nil for a replica without a journal. Any other Reader needs Run.
+// NewReader returns a Reader for the given source. The caller must then call Run, which builds the
+// segments. A replica without a journal passes nil, and gets a Reader that uses only the live
+// market.
 func NewReader(from *Source) *Reader {
 	if from == nil {
 		return new(Reader)
 	}
 	s := &store{Source: *from, wake: make(chan struct{}, 1), damaged: map[*segment]bool{}}
-	s.shelf.dir, s.shelf.keys = filepath.Join(from.JournalDir, config.StatementsDir), map[owner][]*keyState{}
-	s.DraftBytes = min(max(s.DraftBytes, smallestDraft), largestDraft)
+	s.catalog.dir, s.catalog.partitions = filepath.Join(from.JournalDir, config.StatementsDir), map[owner][]*partitionState{}
+	s.DraftBytes = min(max(s.DraftBytes, smallestMemtable), largestMemtable)
 	s.asked.Store(1)
 	return &Reader{store: s}
 }
 
-// HasRecords reports whether the Reader reaches further back than the live market.
+// HasRecords reports whether the replica has a journal, so that the Reader can find items that are
+// no longer in the live market.
 func (r *Reader) HasRecords() bool { return r.store != nil }
 
-// Run makes the files until the context ends.
+// Run builds the segment files until the context is cancelled.
 func (r *Reader) Run(ctx context.Context) {
 	if r.store != nil {
 		r.store.run(ctx)
 	}
 }
 
-// Review has the files compared with the records before the next query uses them. The replica calls
-// it when it takes another state, and when the records have lost or gained a day. It does not wait.
+// Review asks the builder to compare the segments with the records, and returns at once. Queries do
+// not use the segments until that comparison is done. The replica calls Review when it loads
+// another replica's state, and when a day is added to or removed from the records.
 func (r *Reader) Review() {
 	if r.store != nil {
-		r.store.askForReview()
+		r.store.askToReconcile()
 	}
 }
 
-// newest is what the live market has of a query.
-type newest struct {
-	rows  []Row // the newest first
+// liveResult is the part of a query's result that comes from the live market.
+type liveResult struct {
+	// rows is sorted from newest to oldest.
+	rows  []Row
 	since uint64
 	jumps jumps
-	// It has looked at all rows whose Index is above after, and so at all whose time is above
-	// wholeAfter.
+	// The result covers all rows whose command index is above the field after. These include all
+	// rows whose time is later than wholeAfter.
 	after      uint64
 	wholeAfter int64
-	through    uint64 // the last command
+	// through is the index of the last command that the market has executed.
+	through uint64
 }
 
-// List answers a query. look calls a function with the live market, once.
+// List returns the ledger rows that a query selects. It calls look once, and look must run the
+// given function with exclusive access to the live market.
 func (r *Reader) List(look func(func(*book.Market)) error, q Query) (p Page, err error) {
-	var live newest
+	var live liveResult
 	if r.store != nil {
-		live.after = r.store.reach()
+		live.after = r.store.lastCommand()
 	}
 	err = look(func(m *book.Market) {
 		if r.Jumps != nil {
 			live.jumps = r.Jumps()
 		}
-		q.Low, q.High = live.jumps.place(q.Low), cmp.Or(live.jumps.place(q.High), ID{Index: math.MaxUint64})
+		q.Low, q.High = live.jumps.rawID(q.Low), cmp.Or(live.jumps.rawID(q.High), ID{Index: math.MaxUint64})
 		q.To = cmp.Or(q.To, math.MaxInt64)
 		live.read(m, &q)
 	})
@@ -122,9 +137,10 @@ func (r *Reader) List(look func(func(*book.Market)) error, q Query) (p Page, err
 	case r.store != nil:
 		err = p.addStored(r.store, &q, &live)
 	case q.From <= live.wholeAfter:
-		p.lack("this replica keeps no journal, so it has only the newest rows of the ledger", live.wholeAfter)
+		p.setMissing("this replica keeps no journal, so it has only the newest rows of the ledger", live.wholeAfter)
 	}
-	for i := range p.Rows { // they may be from before a takeover
+	// Each row's id gets the takeover offset that was in effect when the row was created.
+	for i := range p.Rows {
 		p.Rows[i].skipped = live.jumps.at(p.Rows[i].Index)
 	}
 	if len(p.Rows) == 0 && p.Missing == "" {
@@ -133,13 +149,14 @@ func (r *Reader) List(look func(func(*book.Market)) error, q Query) (p Page, err
 	return p, err
 }
 
-// lack says why the page may lack rows up to a time.
-func (p *Page) lack(why string, until int64) {
+// setMissing notes in the page that rows up to the given time may be missing, and why.
+func (p *Page) setMissing(why string, until int64) {
 	from := time.Unix(0, until).Truncate(time.Millisecond).Add(time.Millisecond)
 	p.Missing = why + "; the rows are complete from " + from.UTC().Format(time.RFC3339Nano)
 }
 
-// numberOf also finds a participant that was removed.
+// numberOf returns the number of the participant with the given name, even if that participant has
+// been removed. An empty name gives 0, which stands for all participants.
 func numberOf(m *book.Market, name string) (uint16, bool) {
 	if number, known := m.ParticipantByName(name); known || name == "" {
 		return number, true
@@ -152,17 +169,21 @@ func numberOf(m *book.Market, name string) (uint16, bool) {
 	return 0, false
 }
 
-// read runs on the replica's loop. It takes only the rows that the store does not have yet.
-func (n *newest) read(m *book.Market, q *Query) {
+// read copies the matching rows from the live market. It runs on the replica's loop, so it saves
+// time by leaving out the rows that the segments already have.
+func (n *liveResult) read(m *book.Market, q *Query) {
 	n.wholeAfter, n.through = m.Time(), m.Index()
 	number, known := numberOf(m, q.Participant)
 	if !known {
-		n.after = m.Index() // its number has gone to another participant
+		// The market no longer knows the participant, so only the segments can have its rows.
+		n.after = m.Index()
 		return
 	}
 	accounts := book.AccountsOf(m)
 	all, after := accounts.NewestRows(number, q.Transfers)
-	// The sequence of one participant passes over the others' rows without a chance to stop it.
+	// The iterator for one participant skips the rows of other participants internally, so the loop
+	// below could not stop it at n.after. The iterator over all rows is therefore preferred if it
+	// goes back far enough.
 	if everybodys, lost := accounts.NewestRows(0, false); n.after >= lost {
 		all = everybodys
 	}
@@ -182,13 +203,14 @@ func (n *newest) read(m *book.Market, q *Query) {
 	}
 }
 
-// addStored adds the rows that are older than those of the live market.
-func (p *Page) addStored(from *store, q *Query, live *newest) error {
+// addStored completes the page with rows from the segments. These rows are older than the rows that
+// came from the live market.
+func (p *Page) addStored(from *store, q *Query, live *liveResult) error {
 	high := q.High
 	if older := (ID{live.after + 1, 0}); older.before(high) {
 		high = older
 	}
-	s := search{owner: owner{rows, q.Participant, live.since}, wants: q.wants, low: q.Low.place(), high: high.place(),
+	s := search{owner: owner{rows, q.Participant, live.since}, wants: q.wants, low: q.Low.sortKey(), high: high.sortKey(),
 		from: q.From, to: q.To, limit: q.Limit, rising: q.Oldest}
 	if q.Transfers {
 		s.owner.List = transfers
@@ -207,10 +229,10 @@ func (p *Page) addStored(from *store, q *Query, live *newest) error {
 	p.Rows = p.Rows[max(len(p.Rows)-q.Limit, 0):]
 	switch h := found.lacks; {
 	case h == nil:
-	case h.from == edge{}:
-		p.lack("this replica's records no longer have the first rows of the ledger", h.to.Time)
+	case h.from == boundary{}:
+		p.setMissing("this replica's records no longer have the first rows of the ledger", h.to.Time)
 	default:
-		p.lack("this replica's records lack some entries", h.to.Time)
+		p.setMissing("this replica's records lack some entries", h.to.Time)
 	}
 	return nil
 }

@@ -170,16 +170,16 @@ func (s *story) checkWeb() {
 }
 
 func TestPagesHaveWhatTheMarketHasMade(t *testing.T) {
-	for _, draftBytes := range []int{smallestDraft, largestDraft} {
-		s := newStory(t, uint64(draftBytes))
+	for _, memtableBytes := range []int{smallestMemtable, largestMemtable} {
+		s := newStory(t, uint64(memtableBytes))
 		s.play(3) // these days exist before any file does
-		s.start(draftBytes)
+		s.start(memtableBytes)
 		s.check()
 		s.play(2)
 		s.check()
 		s.play(1)
 		s.forget()
-		s.start(draftBytes)
+		s.start(memtableBytes)
 		s.check()
 		if len(s.files()) < 6 || s.warnings.Load() > 0 {
 			t.Errorf("six days have %d files, with %d warnings", len(s.files()), s.warnings.Load())
@@ -200,7 +200,7 @@ func TestTimesThatGoBackAreFound(t *testing.T) {
 	}
 	s.play(2)
 	s.forget()
-	s.start(largestDraft)
+	s.start(largestMemtable)
 	s.check()
 }
 
@@ -208,7 +208,7 @@ func TestFilesAreMadeAgain(t *testing.T) {
 	s := newStory(t, 3)
 	s.play(4)
 	s.forget()
-	s.start(smallestDraft)
+	s.start(smallestMemtable)
 	s.check()
 	flip := func(path string) error {
 		content, err := os.ReadFile(path)
@@ -221,11 +221,11 @@ func TestFilesAreMadeAgain(t *testing.T) {
 		for _, change := range []func(string) error{flip, cut, os.Remove} {
 			for _, path := range s.files() {
 				if s.random.IntN(3) == 0 {
-					change(path) // the maker may have removed it
+					change(path) // the builder may have removed it
 				}
 			}
 			if restart {
-				s.start(smallestDraft)
+				s.start(smallestMemtable)
 			}
 			s.check()
 		}
@@ -238,13 +238,13 @@ func TestFilesAreMadeAgain(t *testing.T) {
 func TestFilesOfAnotherHistoryAreNotUsed(t *testing.T) {
 	lost, s := newStory(t, 4), newStory(t, 5)
 	lost.play(3)
-	lost.start(smallestDraft)
+	lost.start(smallestMemtable)
 	lost.check()
 	lost.stop()
 	s.play(4)
 	must(t, os.CopyFS(filepath.Join(s.dir, config.StatementsDir), os.DirFS(filepath.Join(lost.dir, config.StatementsDir))))
 	s.forget()
-	s.start(smallestDraft)
+	s.start(smallestMemtable)
 	s.check()
 }
 
@@ -252,7 +252,7 @@ func TestAPageSaysWhereTheRecordsEnd(t *testing.T) {
 	s := newStory(t, 6)
 	s.play(8)
 	s.forget()
-	s.start(largestDraft)
+	s.start(largestMemtable)
 	s.check()
 	days, err := filepath.Glob(filepath.Join(s.dir, records.Dir, "*DAY[0-2]"))
 	must(t, err)
@@ -291,7 +291,7 @@ func TestTheReplayGrowsWithTheMarket(t *testing.T) {
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 1<<19, 1<<20
 	v := newVenue(t, cfg, 16<<20)
 	v.open(fewCustomers)
-	v.start(largestDraft)
+	v.start(largestMemtable)
 	for i := range orders {
 		v.decide(v.order(i%fewCustomers, book.Sell, 1, 1, 1000+int64(i/(orders-2))))
 		if i%10_000 == 0 {
@@ -307,7 +307,7 @@ func TestTheReplayGrowsWithTheMarket(t *testing.T) {
 		if got := len(v.fills(q).Items); got != 8 || v.market.Resting() != orders || v.warnings.Load() > 0 {
 			t.Fatalf("%d of 8 fills are listed, with %d open orders and %d warnings", got, v.market.Resting(), v.warnings.Load())
 		}
-		v.start(largestDraft)
+		v.start(largestMemtable)
 	}
 }
 
@@ -323,7 +323,7 @@ func TestANewPersonHasNoneOfANamesHistory(t *testing.T) {
 		t.Helper()
 		s.newDay()
 		s.forget()
-		s.start(largestDraft)
+		s.start(largestMemtable)
 		var amounts []string
 		for _, r := range s.list(Query{Participant: "ANN", Transfers: true, Limit: 9}).Rows {
 			amounts = append(amounts, r.Amount.String())
@@ -344,10 +344,10 @@ func TestANewPersonHasNoneOfANamesHistory(t *testing.T) {
 	expect("7")
 }
 
-// The maker has passed on all items before each entry comes, as in a market with little to do.
+// The builder has passed on all items before each entry comes, as in a market with little to do.
 func TestFilesThatFillSlowlyLeaveNoHole(t *testing.T) {
 	s := newStory(t, 8)
-	s.start(smallestDraft)
+	s.start(smallestMemtable)
 	for len(s.files()) < 3 {
 		s.decide(s.order(0, book.Sell, 1, 1, 1000), s.order(1, book.Buy, 1, 1, 1000))
 		s.sync()
@@ -358,7 +358,7 @@ func TestFilesThatFillSlowlyLeaveNoHole(t *testing.T) {
 		}
 	}
 	s.forget()
-	s.start(smallestDraft)
+	s.start(smallestMemtable)
 	s.check()
 }
 
@@ -370,7 +370,7 @@ func TestACancelCountsWhileItsFileIsMadeAgain(t *testing.T) {
 	}
 	s.record(book.TradeCancel{Match: 1})
 	s.newDay()
-	s.start(smallestDraft)
+	s.start(smallestMemtable)
 	q := s.webQuery(0)
 	q.Limit = 9
 	s.fills(q)

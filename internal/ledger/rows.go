@@ -1,31 +1,36 @@
-// Package ledger reads what statements need: the changes of balances that a market makes
-// (book.LedgerRow), and the fills and ended orders of web sessions. The newest come from the live
-// market. All others come from files that are derived from the records, in which the items of one
-// participant lie together (docs/decisions/0046-ledger-and-fees.md).
+// Package ledger answers queries for a participant's statements: the changes of its balances
+// (ledger rows), and the fills and ended orders of its REST session. The newest rows come from the
+// live market. Everything else comes from segment files, which a background goroutine builds by
+// replaying the replica's journal and daily records (docs/decisions/0046-ledger-and-fees.md).
 //
 //	reader := ledger.NewReader(source)
 //	go reader.Run(ctx)
 //	page, err := reader.List(look, ledger.Query{Participant: "FIRM1", Limit: 100})
 //
-// Queries:
+// An item is one stored row, fill or order. A segment holds the items that a range of log entries
+// has produced. Within a segment, the items are grouped into partitions by participant, list and
+// filter values, and each partition is ordered by a sort key. A hole is a range of log entries that
+// no segment covers.
 //
-//	rows.go       a row with its names and its id; the rows of a replay's step
-//	takeovers.go  how ids jump at a takeover
-//	reader.go     a query for rows, and its answer from the live market and the files
-//	web.go        queries for fills and ended orders
-//	store.go      a query waits until the files have come far enough
-//	search.go     the first items of a list in one direction
-//	polls.go      a poll whose cursor is older than the records
+// These files answer queries:
 //
-// The files:
+//	rows.go       defines a ledger row and its id.
+//	takeovers.go  keeps row ids unique across a takeover.
+//	reader.go     finds ledger rows in the live market and in the segments.
+//	web.go        finds fills and ended orders.
+//	store.go      makes a query wait until its segments are built.
+//	search.go     merges the matching items of several partitions.
+//	polls.go      handles a poll whose cursor is older than the records.
 //
-//	items.go      the lists, their keys, and the bytes of an item
-//	segment.go    the items of some entries, and their draft in memory
-//	file.go       a segment on the disk
-//	shelf.go      all segments, and which of them have a key
-//	maker.go      the goroutine that replays the records
-//	gaps.go       holes that wait for the records, for an archive or for room
-//	collector.go  the items of a replayed command
+// These files build and store the segments:
+//
+//	items.go      defines lists, partitions and the encoding of items.
+//	segment.go    defines a segment and its buffer in memory, the memtable.
+//	file.go       writes and reads a segment file.
+//	catalog.go    tracks all segments and their partitions.
+//	builder.go    replays the log to build segments.
+//	gaps.go       decides whether a hole makes a query fail.
+//	collector.go  turns the results of a replayed command into items.
 //
 // web_accounts.go selects the orders and fills of one account.
 package ledger
@@ -40,24 +45,24 @@ import (
 	"exchange/book"
 )
 
-// ID names a row at every replica. Later rows have higher ids. A restore or a takeover does not
-// give out those of lost rows again. The zero ID is no row's.
+// ID identifies a ledger row, and is the same at every replica. Later rows have higher ids. The ids
+// of rows that were lost in a restore or a takeover are not reused. No row has the zero ID.
 type ID struct {
 	Index uint64
 	Part  uint32
 }
 
-// ID returns the id of the row.
+// ID returns the id under which clients see the row.
 func (r *Row) ID() ID { return ID{r.Index + r.skipped, r.Part} }
 
-// placeOf returns a row's place in the log.
-func placeOf(r *book.LedgerRow) ID { return ID{r.Index, r.Part} }
+// rawID returns a row's id without the offset that takeovers add (takeovers.go).
+func rawID(r *book.LedgerRow) ID { return ID{r.Index, r.Part} }
 
-func (id ID) place() place { return place{id.Index, uint64(id.Part)} }
+func (id ID) sortKey() sortKey { return sortKey{id.Index, uint64(id.Part)} }
 
 func (id ID) String() string { return fmt.Sprintf("%d-%d", id.Index, id.Part) }
 
-// ParseID is the inverse of String.
+// ParseID parses an id in the format that ID.String writes, such as "1207-2".
 func ParseID(text string) (_ ID, valid bool) {
 	first, second, _ := strings.Cut(text, "-")
 	index, wrongIndex := strconv.ParseUint(first, 10, 64)
@@ -69,21 +74,24 @@ func (id ID) before(other ID) bool {
 	return cmp.Or(cmp.Compare(id.Index, other.Index), cmp.Compare(id.Part, other.Part)) < 0
 }
 
-// Row is a row that needs no market any more. Owner and Other are the names of its Participant and
-// of its Counterparty.
+// Row is a ledger row with the names of its participants, so that it can be shown without access to
+// the market. Owner is the name of the row's Participant, and Other is the name of its
+// Counterparty.
 type Row struct {
 	book.LedgerRow
 	Owner, Other string
-	skipped      uint64 // see takeovers.go
+	// skipped is the offset that takeovers add to the row's id (takeovers.go).
+	skipped uint64
 }
 
-// Named returns a copy of a row of a market's last command, with the names.
+// Named copies a row of the market's last command, and adds the names of its participants.
 func Named(m *book.Market, r *book.LedgerRow) Row {
 	return Row{*r, m.Participant(r.Participant), m.Participant(r.Counterparty), Skipped(m)}
 }
 
-// RowsOf yields the rows that belong to some events of a market's last command, each with the index
-// of its event. A replay may give a command's events in several steps.
+// RowsOf yields the ledger rows that the given events have caused, each with the index of its
+// event. The events must be from the market's last command. They may be only a part of that
+// command's events, because a replay delivers a large command in several steps.
 func RowsOf(m *book.Market, events []book.Event) iter.Seq2[int, *book.LedgerRow] {
 	return func(yield func(int, *book.LedgerRow) bool) {
 		var at map[cause]int
@@ -98,7 +106,8 @@ func RowsOf(m *book.Market, events []book.Event) iter.Seq2[int, *book.LedgerRow]
 	}
 }
 
-// cause is a trade or its cancel. The zero cause is a change record.
+// cause identifies the trade or trade cancel that has produced a ledger row. The zero value stands
+// for a change record, such as a deposit.
 type cause struct {
 	match  uint64
 	cancel bool

@@ -10,53 +10,60 @@ import (
 	"exchange/internal/records"
 )
 
-// Source is what a Reader needs of a replica that has a journal. Run calls the functions, and
-// queries call Warn too.
+// Source gives a Reader access to a replica's journal and daily records. The goroutine of
+// Reader.Run calls the functions. Queries also call Warn and Keeper, from their own goroutines.
 type Source struct {
 	JournalDir string
-	// DraftBytes is how much memory the replica can spare for items that are not written yet.
+	// DraftBytes is how many bytes of items are buffered in memory before they are written to a
+	// file.
 	DraftBytes int
-	// Open opens the replica's records. Journal and Lasting are as in records.Sender.
+	// Open opens the replica's records. Journal returns a reader for the journal entries after the
+	// given index. Lasting returns the index of the last entry that may be replayed, or 0 if no
+	// entry may be replayed yet.
 	Open    func() (*records.Reader, error)
 	Journal func(after uint64) (*journal.Reader, error)
 	Lasting func() uint64
-	// Needed reports whether the market has funds or web sessions. No other one pays for a replay.
+	// Needed reports whether the market has funds or REST sessions. The replay starts only when
+	// Needed returns true or a query needs the segments, so other markets do not pay for it.
 	Needed func() bool
-	// Warn gets what keeps the files from being made or read.
+	// Warn is called with each error that occurs while segment files are built or read.
 	Warn func(error)
-	// Keeper says why entries or files are missing. Without daily records, it is or returns nil.
+	// Keeper returns the keeper of the daily records, which knows why log entries are missing. If
+	// the replica has no daily records, Keeper is nil or returns nil.
 	Keeper func() *records.Keeper
 }
 
-// ErrMaking says that the files have not come as far as a query needs. That happens after an
-// upgrade or a start with many entries to replay, and after files were lost.
+// ErrMaking means that the segments which a query needs have not been built yet. This happens when
+// many log entries must be replayed after a start or an upgrade, and after segment files were lost.
 var ErrMaking = errors.New("this replica is still making its statements from the records; another one may have them")
 
-// longestWait is how long a query waits for the files. It is less than the 10 s that ccxt waits.
+// longestWait is how long a query waits for its segments to be built. It is shorter than the
+// 10-second timeout of the client library ccxt.
 const longestWait = 8 * time.Second
 
-// store is what the queries and the maker share.
+// store holds the state that the queries share with the builder goroutine.
 type store struct {
 	Source
-	shelf  shelf
-	wake   chan struct{}
-	needed atomic.Bool
-	// asked counts the requests for a review, and reviewed is the last one whose first step is
-	// done. While they differ, the shelf may have items that the cluster has given up.
-	asked, reviewed atomic.Uint64
-	// filling: the maker may still close a hole.
+	catalog catalog
+	wake    chan struct{}
+	needed  atomic.Bool
+	// asked counts the requests to reconcile the segments with the records. The builder copies that
+	// count to reconciled when it has removed the stale segments. While the two counts differ,
+	// queries must not use the catalog, because it may have items of discarded log entries.
+	asked, reconciled atomic.Uint64
+	// filling is true while the builder is rebuilding missing segments, so a hole may be temporary.
 	filling atomic.Bool
 
 	damagedMu sync.Mutex
 	damaged   map[*segment]bool
 }
 
-func (s *store) askForReview() {
+func (s *store) askToReconcile() {
 	s.asked.Add(1)
-	s.wakeMaker()
+	s.wakeBuilder()
 }
 
-func (s *store) wakeMaker() {
+func (s *store) wakeBuilder() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
@@ -69,7 +76,7 @@ func (s *store) reportDamage(g *segment, why error) {
 	if !s.damaged[g] {
 		s.damaged[g] = true
 		s.Warn(why)
-		s.askForReview()
+		s.askToReconcile()
 	}
 }
 
@@ -83,24 +90,25 @@ func (s *store) takeDamaged() (all []*segment) {
 	return all
 }
 
-// reach returns the last command whose items the store can give at once.
-func (s *store) reach() uint64 {
-	s.shelf.mu.RLock()
-	defer s.shelf.mu.RUnlock()
-	if s.asked.Load() != s.reviewed.Load() || s.filling.Load() {
+// lastCommand returns the index of the last command that the segments cover. It returns 0 while the
+// segments are being checked or rebuilt.
+func (s *store) lastCommand() uint64 {
+	s.catalog.mu.RLock()
+	defer s.catalog.mu.RUnlock()
+	if s.asked.Load() != s.reconciled.Load() || s.filling.Load() {
 		return 0
 	}
-	return s.shelf.end().Command
+	return s.catalog.end().Command
 }
 
-// result has the items of a search.
 type result struct {
 	items []item
-	// lacks is the newest hole that may have had some of them; nil: the items are whole.
+	// lacks is the newest hole that may hide matching items. It is nil if the result is complete.
 	lacks *hole
 }
 
-// find runs a search when the shelf has the items of all commands up to one.
+// find waits until the segments cover the command with the given index, and then runs the search.
+// It returns ErrMaking if the segments are not ready within longestWait.
 func (s *store) find(wanted search, command uint64) (result, error) {
 	deadline := time.Now().Add(longestWait)
 	for pause := 200 * time.Microsecond; ; pause = min(2*pause, 50*time.Millisecond) {
@@ -109,18 +117,18 @@ func (s *store) find(wanted search, command uint64) (result, error) {
 			return r, err
 		}
 		s.needed.Store(true)
-		s.wakeMaker()
+		s.wakeBuilder()
 		time.Sleep(pause)
 	}
 }
 
 func (s *store) try(wanted search, command uint64) (r result, _ error) {
-	s.shelf.mu.RLock()
-	defer s.shelf.mu.RUnlock()
-	if s.asked.Load() != s.reviewed.Load() || s.shelf.end().Command < command {
+	s.catalog.mu.RLock()
+	defer s.catalog.mu.RUnlock()
+	if s.asked.Load() != s.reconciled.Load() || s.catalog.end().Command < command {
 		return r, ErrMaking
 	}
-	g, err := s.shelf.find(&wanted)
+	g, err := s.catalog.find(&wanted)
 	if errors.Is(err, errDamaged) {
 		s.reportDamage(g, err)
 		return r, ErrMaking
@@ -131,8 +139,8 @@ func (s *store) try(wanted search, command uint64) (r result, _ error) {
 		return r, ErrTooWide
 	}
 	r.items = wanted.found
-	for _, h := range s.shelf.holes() {
-		if wanted.needs(&h.from, &h.to) && !s.shelf.rulesOut(&h, &wanted) {
+	for _, h := range s.catalog.holes() {
+		if wanted.needs(&h.from, &h.to) && !s.catalog.rulesOut(&h, &wanted) {
 			r.lacks = &h
 		}
 	}

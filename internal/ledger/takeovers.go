@@ -2,21 +2,23 @@ package ledger
 
 import "exchange/book"
 
-// A takeover uses the lost site's places in the log again, and clients may hold the ids of rows
-// that were made there. So a row's id adds to the place what takeovers have skipped of the order
-// ids (Skipped). That is 0 until the first takeover, and the same in every replay.
-// Within a Reader, ids are plain places.
+// When a second site takes over, it reuses the command indexes that were lost with the first site.
+// Clients may still hold the ids of the lost rows, so new rows must not get the same ids. A
+// takeover also skips a range of order ids, and a row's id adds the number of skipped order ids to
+// its command index. This offset is 0 until the first takeover, and is the same in every replay.
+// Internally, a Reader works with raw ids, which lack the offset.
 
-// Skipped returns what the ids of the rows of a market's last command skip.
+// Skipped returns the offset that takeovers add to the row ids of the market's last command.
 func Skipped(m *book.Market) uint64 { return book.LastOrderID(m) - m.Orders() }
 
-// Jump says that the ids of rows add Skipped to the index, from the command First on.
+// Jump records a takeover's effect on row ids: from the command with the index First on, a row's id
+// is its command index plus Skipped.
 type Jump struct{ First, Skipped uint64 }
 
-// jumps are in the order of the commands.
+// jumps lists the jumps of all takeovers, the oldest first.
 type jumps []Jump
 
-// at returns what the ids of a command's rows skip.
+// at returns the offset for the row ids of the command with the given index.
 func (all jumps) at(index uint64) (skipped uint64) {
 	for _, j := range all {
 		if j.First <= index {
@@ -26,9 +28,9 @@ func (all jumps) at(index uint64) (skipped uint64) {
 	return skipped
 }
 
-// place returns where an id lies in the log. That of a lost row lies just before the takeover:
-// after all rows that were kept, and before all new ones.
-func (all jumps) place(id ID) ID {
+// rawID removes the takeover offset from a row id that a client has sent. The id of a lost row maps
+// to the point of the takeover, which is after all surviving rows and before all new rows.
+func (all jumps) rawID(id ID) ID {
 	var skipped uint64
 	for _, j := range all {
 		if id.Index-skipped < j.First {

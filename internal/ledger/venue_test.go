@@ -183,12 +183,12 @@ func (v *venue) newDay() {
 }
 
 // start runs a new reader, as a replica does that starts.
-func (v *venue) start(draftBytes int) {
+func (v *venue) start(memtableBytes int) {
 	if v.stop != nil {
 		v.stop()
 	}
 	v.sync()
-	reader := NewReader(&Source{JournalDir: v.dir, DraftBytes: draftBytes, Journal: v.journal.Read, Lasting: v.lasting.Load,
+	reader := NewReader(&Source{JournalDir: v.dir, DraftBytes: memtableBytes, Journal: v.journal.Read, Lasting: v.lasting.Load,
 		Open: func() (*records.Reader, error) {
 			return records.Open([]string{v.dir}, records.Options{Limits: &v.limits})
 		},

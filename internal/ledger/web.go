@@ -7,37 +7,40 @@ import (
 	"exchange/book"
 )
 
-// WebQuery selects ended orders or fills of a participant's web session, from the records.
+// WebQuery selects stored fills or ended orders of a participant's REST session.
 type WebQuery struct {
 	Participant string
-	// Since is as in book.Accounts. The answer knows of all commands up to the index Through.
+	// Since is the index of the command that added the participant (see book.Accounts.Since). The
+	// query waits until the segments cover the command with the index Through.
 	Since, Through uint64
-	// Instruments tells of each number whether it is wanted; nil: all are. Order wants only the
-	// fills of one order.
+	// Instruments is indexed by instrument number, and is true for the selected instruments. A nil
+	// slice selects all instruments. If Order is not 0, only the fills of that order are selected.
 	Instruments []bool
 	Order       uint64
-	// Account selects the items of one account, unless it is empty.
+	// Account restricts the query to one account. An empty Account selects all accounts.
 	Account book.ClientID
-	// The items lie between the ids or positions Low and High, and from the time From to before To,
-	// ns. The answer has the highest Limit ones, falling, or the lowest ones, Rising.
+	// Low and High are exclusive bounds for the order id or the FillPosition. From (inclusive) and
+	// To (exclusive) are bounds for the time, in nanoseconds since the Unix epoch. The answer has
+	// at most Limit items. It begins with the newest item, or with the oldest item if Rising is
+	// true.
 	Low, High uint64
 	From, To  int64
 	Limit     int
 	Rising    bool
 }
 
-// WebPage is the answer to a WebQuery.
+// WebPage holds the items that a WebQuery has found, and says whether any may be missing.
 type WebPage[T any] struct {
 	Items []T
-	// LacksUntil is the time up to which the page may lack items because the records do, ns; 0: it
-	// is whole.
+	// LacksUntil is 0 if the page is complete. Otherwise the records are incomplete, and items up
+	// to this time (in nanoseconds since the Unix epoch) may be missing.
 	LacksUntil int64
 }
 
 func (q *WebQuery) owner(l list) owner { return owner{l, q.Participant, q.Since} }
 
 func (q *WebQuery) search(l list) search {
-	s := search{owner: q.owner(l), low: place{q.Low, 0}, high: place{q.High, 0}, from: q.From, to: q.To,
+	s := search{owner: q.owner(l), low: sortKey{q.Low, 0}, high: sortKey{q.High, 0}, from: q.From, to: q.To,
 		limit: q.Limit, rising: q.Rising, account: unpadded(&q.Account)}
 	if q.Instruments != nil {
 		s.wants = func(c *class) bool { return int(c.Instrument) < len(q.Instruments) && q.Instruments[c.Instrument] }
@@ -51,10 +54,11 @@ func (p *WebPage[T]) note(found result) {
 	}
 }
 
-// changes returns the cancels or amendments whose places begin with a number from a to b, or from b
-// to a. times are the earliest and the latest of the trades that they can be about.
+// changes returns the cancels for the match numbers from a to b, or the amendments for the order
+// ids from a to b. The two bounds may be in either order. The argument times holds the earliest and
+// the latest time of the trades in question.
 func (p *WebPage[T]) changes(r *Reader, q *WebQuery, l list, a, b uint64, times [2]int64) (all []book.WebFill, _ error) {
-	s := everything(q.owner(l), place{min(a, b) - 1, math.MaxUint64}, place{max(a, b) + 1, 0})
+	s := everything(q.owner(l), sortKey{min(a, b) - 1, math.MaxUint64}, sortKey{max(a, b) + 1, 0})
 	s.changed = times
 	found, err := r.store.find(s, q.Through)
 	p.note(found)
@@ -64,7 +68,8 @@ func (p *WebPage[T]) changes(r *Reader, q *WebQuery, l list, a, b uint64, times 
 	return all, err
 }
 
-// EndedOrders answers a query with orders. It needs HasRecords.
+// EndedOrders returns the ended orders that a query selects, adjusted for later trade cancels and
+// corrections. It may be called only if HasRecords returns true.
 func (r *Reader) EndedOrders(q WebQuery) (p WebPage[book.WebOrder], _ error) {
 	found, err := r.store.find(q.search(endedOrders), q.Through)
 	p.note(found)
@@ -89,11 +94,12 @@ func (r *Reader) EndedOrders(q WebQuery) (p WebPage[book.WebOrder], _ error) {
 	return p, err
 }
 
-// Fills answers a query with fills, without those of cancelled trades. It needs HasRecords.
+// Fills returns the fills that a query selects, except the fills of cancelled trades. It may be
+// called only if HasRecords returns true.
 func (r *Reader) Fills(q WebQuery) (p WebPage[book.WebFill], _ error) {
 	s := q.search(fills)
 	if q.Order != 0 {
-		s.owner.List, s.low, s.high = fillsOfOrders, place{q.Order, q.Low}, place{q.Order, q.High}
+		s.owner.List, s.low, s.high = fillsOfOrders, sortKey{q.Order, q.Low}, sortKey{q.Order, q.High}
 	}
 	for {
 		found, err := r.store.find(s, q.Through)
@@ -101,12 +107,12 @@ func (r *Reader) Fills(q WebQuery) (p WebPage[book.WebFill], _ error) {
 		if len(found.items) == 0 {
 			return p, err
 		}
-		standing, err := r.standing(&p, &q, found.items)
-		p.Items = append(p.Items, standing...)
+		valid, err := r.withoutCancelled(&p, &q, found.items)
+		p.Items = append(p.Items, valid...)
 		if err != nil || len(found.items) < s.limit || len(p.Items) == q.Limit {
 			return p, err
 		}
-		last := found.items[len(found.items)-1].place()
+		last := found.items[len(found.items)-1].sortKey()
 		if q.Rising {
 			s.low = last
 		} else {
@@ -116,8 +122,8 @@ func (r *Reader) Fills(q WebQuery) (p WebPage[book.WebFill], _ error) {
 	}
 }
 
-// standing returns the fills of some items whose trades were not cancelled.
-func (r *Reader) standing(p *WebPage[book.WebFill], q *WebQuery, items []item) ([]book.WebFill, error) {
+// withoutCancelled decodes the items as fills, and leaves out the fills of cancelled trades.
+func (r *Reader) withoutCancelled(p *WebPage[book.WebFill], q *WebQuery, items []item) ([]book.WebFill, error) {
 	all := make([]book.WebFill, len(items))
 	times := [2]int64{math.MaxInt64, 0}
 	for i, it := range items {
