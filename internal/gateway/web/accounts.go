@@ -11,7 +11,8 @@ import (
 	"exchange/book"
 )
 
-// balances gives the participant's balance in each currency that it has or can trade, by name.
+// balances returns the participant's balance in each currency that it holds or can trade, sorted by
+// currency.
 func (g *Gateway) balances(c *call) (all []book.Balance, bad *refusal) {
 	bad = g.catchUp(c.login)
 	if bad != nil {
@@ -30,7 +31,8 @@ func (g *Gateway) balances(c *call) (all []book.Balance, bad *refusal) {
 	return slices.SortedFunc(maps.Values(byName), func(a, b book.Balance) int { return cmp.Compare(a.Currency, b.Currency) }), bad
 }
 
-// appendAccount names the currency as the public routes do.
+// appendAccount appends a balance as a JSON account. It escapes the currency's name in the same way
+// as the market data routes.
 func appendAccount(dst []byte, b *book.Balance, c *call) []byte {
 	return fmt.Appendf(dst,
 		`{"id":"%s","currency":"%s","balance":"%v","hold":"%v","available":"%v","profile_id":"%s","trading_enabled":%t,`+
@@ -40,7 +42,7 @@ func appendAccount(dst []byte, b *book.Balance, c *call) []byte {
 }
 
 func (g *Gateway) listAccounts(dst []byte, c *call) ([]byte, *refusal) {
-	if bad := c.params.left(); bad != nil {
+	if bad := c.params.refuseUnknown(); bad != nil {
 		return dst, bad
 	}
 	all, bad := g.balances(c)

@@ -19,22 +19,24 @@ func hintsAtCCXT(h *fasthttp.RequestHeader) (is, mayBe bool) {
 	return is, is || string(h.ContentType()) == "application/json"
 }
 
-// On the channel user, ccxt ignores the messages change and trade_cancel, and must know an order
-// before its match. So it also gets the state of an open order as a further message received. That
-// message would mislead other clients, and ccxt cannot ask for it, so the gateway recognises ccxt's
-// subscription. marketdata/peers/ccxt tests this with ccxt itself.
+// On the WebSocket channel "user", ccxt ignores the messages "change" and "trade_cancel", and it
+// must know an order before it gets the order's "match". So the gateway sends ccxt an extra
+// "received" message with the order's current state. That message would mislead other clients, and
+// ccxt cannot ask for it, so the gateway recognizes ccxt by the form of its subscription. The
+// scripts in marketdata/peers/ccxt test this with the real library.
 
-// ccxtLogin matches the order in which ccxt writes a subscription's login. ccxt for Go sorts the
-// keys, as other Go programs do, so its whole message must match. In both forms the timestamp is a
-// number, where Coinbase's manual has a string.
+// ccxtLogin recognizes a subscription from ccxt by the order of its JSON keys. ccxt for Go sorts
+// the keys, as other Go programs do, so its whole message must match. In both forms the timestamp
+// is a number, whereas Coinbase's manual specifies a string.
 var ccxtLogin = regexp.MustCompile(`"timestamp": ?\d+, ?"key": ?"[^"]*", ?"signature": ?"[^"]*", ?"passphrase"|` +
 	`^\{"channels":\["user"\],"key":"[^"]*","passphrase":"[^"]*","product_ids":\[[^]]*\],"signature":"[^"]*",` +
 	`"timestamp":\d+,"type":"subscribe"\}$`)
 
-// ccxtOrders has the open orders that a connection of ccxt knows.
+// ccxtOrders holds the ids of the open orders that were already sent on a connection from ccxt.
 type ccxtOrders map[uint64]struct{}
 
-// before gives the state that ccxt needs before the messages of a report; nil: it needs none.
+// before updates the set of known orders with a report. If the report is a fill of an order that
+// ccxt does not know, it returns the order's state before that fill. Otherwise it returns nil.
 func (known ccxtOrders) before(e *book.Event) *book.Event {
 	_, told := known[e.OrderID]
 	if e.Leaves > 0 && e.Kind != book.Cancelled {
@@ -50,7 +52,7 @@ func (known ccxtOrders) before(e *book.Event) *book.Event {
 	return &earlier
 }
 
-// frames appends the messages of a report for ccxt.
+// frames appends the usual messages for a report, and the extra messages that ccxt needs.
 func (known ccxtOrders) frames(u *user, out *messages, e *book.Event) {
 	if earlier := known.before(e); earlier != nil {
 		out.restate(earlier, out.first-1)
@@ -64,7 +66,7 @@ func (known ccxtOrders) frames(u *user, out *messages, e *book.Event) {
 	}
 }
 
-// restate appends the size and the remaining size of an open order.
+// restate appends an extra "received" message with an open order's size and remaining size.
 func (out *messages) restate(e *book.Event, sequence uint64) {
 	o := out.open("received", sequence, e)
 	o.terms(e)
@@ -73,8 +75,8 @@ func (out *messages) restate(e *book.Event, sequence uint64) {
 	out.close(&o)
 }
 
-// void appends a cancelled trade as a match of the size 0, which takes its place in ccxt's list of
-// trades. ccxt adds a match without a sequence to no order.
+// void appends a "match" message of size 0 for a cancelled trade, which overwrites the trade in
+// ccxt's list. The message has no sequence number, so ccxt does not apply it to an order.
 func (out *messages) void(e *book.Event) {
 	nothing := *e
 	nothing.LastQty, nothing.Fee = 0, 0

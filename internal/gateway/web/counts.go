@@ -13,7 +13,7 @@ var (
 	countedStatuses = [...]int{200, 400, 401, 404, 413, 429, 503}
 )
 
-// counts has the answers of the gateway's routes, by method and status.
+// counts holds the number and the total duration of the responses, by HTTP method and status.
 type counts [len(countedMethods)][len(countedStatuses)]struct{ answers, nanoseconds atomic.Int64 }
 
 func (all *counts) add(c *fasthttp.RequestCtx) {
@@ -24,7 +24,8 @@ func (all *counts) add(c *fasthttp.RequestCtx) {
 	}
 }
 
-// EachCount gives the number of answers with each method and status, and the time that they took.
+// EachCount calls visit for each HTTP method and status, with the number of such responses and
+// their total duration.
 func (g *Gateway) EachCount(visit func(method string, status int, answers int64, took time.Duration)) {
 	for m, method := range countedMethods {
 		for s, status := range countedStatuses {

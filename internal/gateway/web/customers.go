@@ -8,10 +8,11 @@ import (
 	"exchange/book"
 )
 
-// An order may have an account, and the routes for orders and fills can select by it. For an
-// omnibus participant, each account is another customer. An ignored filter would then show or
-// cancel the orders of other customers. So such a participant is refused wherever the gateway
-// ignores a parameter for the sake of Coinbase's libraries.
+// An order may have an account, and the routes for orders and fills can filter by account. An
+// omnibus participant, such as a broker, uses one account for each of its customers. If the gateway
+// ignored a filter of such a participant, it would show or cancel the orders of other customers. So
+// an omnibus participant gets an error for the parameters that are otherwise ignored to suit
+// Coinbase's libraries.
 
 var (
 	errAccount        = invalid("%v", book.AccountInvalid)
@@ -24,10 +25,12 @@ var (
 const noUserFilter = "the channel user has the orders of all accounts: leave out account and profile_id, " +
 	"and read the field account of each message"
 
-// isOmnibus reports whether the caller is an omnibus participant.
+// isOmnibus reports whether the client's participant trades for many customers, each with an
+// account.
 func (g *Gateway) isOmnibus(l login) bool { return g.on.Directory.IsOmnibus(l.session) }
 
-// refuseOmnibus returns the given refusal if the caller is an omnibus participant.
+// refuseOmnibus returns the given refusal if the client is an omnibus participant, and otherwise
+// nil.
 func (g *Gateway) refuseOmnibus(l login, why *refusal) *refusal {
 	if g.isOmnibus(l) {
 		return why
@@ -35,11 +38,11 @@ func (g *Gateway) refuseOmnibus(l login, why *refusal) *refusal {
 	return nil
 }
 
-// takeOwner takes the parameters that say whose orders a request is about. A participant has one
-// profile, so only the account has an effect.
+// takeOwner consumes and checks the parameters profile_id and account, and sets c.account. The
+// parameter profile_id selects nothing, because each participant has only one profile.
 func (g *Gateway) takeOwner(c *call) *refusal {
 	profile, found := c.params.cut("profile_id")
-	unset := !c.http.IsDelete() && (profile == "" || profile == nobody)
+	unset := !c.http.IsDelete() && (profile == "" || profile == zeroUUID)
 	if found && !unset && g.isOmnibus(c.login) && profile != profileID(c.key.Participant) {
 		return errProfile
 	}
@@ -64,13 +67,15 @@ func (g *Gateway) takeOwner(c *call) *refusal {
 	return nil
 }
 
-// selects reports whether an order or a fill with the given account belongs into the answer.
+// selects reports whether an order or a fill with the given account passes the request's account
+// filter.
 func (c *call) selects(account *book.ClientID) bool {
 	return c.account[0] == 0 || c.account == *account
 }
 
-// checkIgnored refuses an omnibus participant's parameters at a route whose path names one item.
-// It lets pass the known names, and a parameter that only repeats the id in the path.
+// checkIgnored refuses unknown parameters from an omnibus participant, on the routes that ignore
+// them for other participants. It allows the names in known, empty values, and values that repeat
+// the id in the path.
 func (g *Gateway) checkIgnored(c *call, known ...string) *refusal {
 	at := slices.IndexFunc(c.params, func(p param) bool {
 		return !slices.Contains(known, p.name) && p.value != "" && p.value != c.id &&
@@ -79,17 +84,19 @@ func (g *Gateway) checkIgnored(c *call, known ...string) *refusal {
 	if at < 0 {
 		return nil
 	}
-	return g.refuseOmnibus(c.login, c.params[at:].anyLeft())
+	return g.refuseOmnibus(c.login, c.params[at:].refuseAny())
 }
 
-// checkCancel refuses the cancel of one order if the request names another account. An order's
-// account never changes, so the check holds until the cancel is executed.
+// checkCancel refuses to cancel an order that does not belong to the account in the request. An
+// order's account never changes, so the check is still valid when the cancel is executed.
 func (g *Gateway) checkCancel(c *call, id uint64, name *book.ClientID) *refusal {
 	if bad := g.checkIgnored(c, "product_id"); bad != nil || c.account[0] == 0 {
 		return bad
 	}
 	order, bad := g.findOrder(c, id, name)
-	if bad == errMayWait { // The cancel must reach a waiting order before that order can trade.
+	if bad == errMayWait {
+		// The order may be queued for a busy instrument. It could trade before the client retries,
+		// so its account is looked up in the queue.
 		bad = g.read(func(m *book.Market) { order.Account = m.WebAccount(c.session, name) })
 	}
 	if bad == nil && !c.selects(&order.Account) {
@@ -98,7 +105,7 @@ func (g *Gateway) checkCancel(c *call, id uint64, name *book.ClientID) *refusal 
 	return bad
 }
 
-// accountOf returns the account of a report's order. It may wait for the disk.
+// accountOf returns the account of the order that a report is about. It may have to read from disk.
 func (g *Gateway) accountOf(e *book.Event) book.ClientID {
 	if e.Details() == 0 {
 		return book.ClientID{}
@@ -107,7 +114,7 @@ func (g *Gateway) accountOf(e *book.Event) book.ClientID {
 	return book.MakeClientID(details.Account())
 }
 
-// selects reports whether a new report is about an order of the account that a mass cancel names.
+// selects reports whether the order of an event passes the account filter of a mass cancel.
 func (r *request) selects(m *book.Market, e *book.Event) bool {
 	if r.account[0] == 0 {
 		return true
@@ -116,7 +123,7 @@ func (r *request) selects(m *book.Market, e *book.Event) bool {
 	return book.MakeClientID(details.Account()) == r.account
 }
 
-// account leaves out an empty account.
+// account writes the field "account", unless the account is empty.
 func (o *object) account(account *book.ClientID) {
 	if account[0] != 0 {
 		o.b = append(o.key("account"), quoted(account.Text())...)

@@ -13,15 +13,18 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// A blotter has the newest ended orders and fills. Those that it has dropped come from the files of
-// package ledger, so a list reaches as far back as the records, whatever others trade.
+// The market keeps only a session's newest fills and ended orders in memory, and drops older items.
+// This file reads the dropped items from disk through the package ledger. So a list goes back as
+// far as the replica's records, however much other participants trade.
 
-// history describes the ended orders or the fills.
+// history holds the functions that differ between ended orders and fills, so that the same code can
+// read both from disk.
 type history[T any] struct {
 	name     string
 	position func(*T) uint64
 	time     func(*T) int64
-	// dropped gives the highest position and the latest time of what a blotter has dropped.
+	// dropped returns the highest list position and the latest time of the items dropped from
+	// memory.
 	dropped func(*book.WebHorizon) (uint64, int64)
 	stored  func(*ledger.Reader, ledger.WebQuery) (ledger.WebPage[T], error)
 }
@@ -33,8 +36,9 @@ var (
 		func(h *book.WebHorizon) (uint64, int64) { return h.Fill, h.FillTime }, (*ledger.Reader).Fills}
 )
 
-// storedQuery begins a query about the caller, and returns what its blotter has dropped. Called
-// after a page was read, it covers all that was dropped meanwhile.
+// storedQuery returns a query for all of the client's items on disk, and the point up to which
+// items have been dropped from memory. It must be called after the items in memory were read,
+// because more items may be dropped during that read.
 func (g *Gateway) storedQuery(c *call) (q ledger.WebQuery, h book.WebHorizon, bad *refusal) {
 	bad = g.read(func(m *book.Market) {
 		h = book.HorizonOf(m, c.session)
@@ -45,7 +49,8 @@ func (g *Gateway) storedQuery(c *call) (q ledger.WebQuery, h book.WebHorizon, ba
 	return q, h, bad
 }
 
-// times returns those of a page in ns, from the first to before the second.
+// times returns the page's time range in nanoseconds. The start is inclusive, and the end is
+// exclusive.
 func (p *page) times() (from, to int64) {
 	const ms = int64(time.Millisecond)
 	from = min(max(p.start, 0), math.MaxInt64/ms) * ms
@@ -55,7 +60,7 @@ func (p *page) times() (from, to int64) {
 	return from, max((p.end+1)*ms, 1)
 }
 
-// complete adds the dropped items to those that collect has found in the blotter.
+// complete merges the items found in memory with the older items on disk, if the page needs any.
 func (of *history[T]) complete(g *Gateway, c *call, p *page, kept []T) ([]T, *refusal) {
 	if !g.on.Ledger.HasRecords() {
 		return kept, nil
@@ -96,7 +101,8 @@ func (of *history[T]) complete(g *Gateway, c *call, p *page, kept []T) ([]T, *re
 	return all, nil
 }
 
-// droppedOrder finds an order that has left the blotter. Its ID is 0 if there is none.
+// droppedOrder reads from disk an order that is no longer in memory. The result's ID is 0 if the
+// order is not found.
 func (g *Gateway) droppedOrder(c *call, id uint64) (o book.WebOrder, _ *refusal) {
 	if id == 0 || !g.on.Ledger.HasRecords() {
 		return o, nil
@@ -113,7 +119,8 @@ func (g *Gateway) droppedOrder(c *call, id uint64) (o book.WebOrder, _ *refusal)
 	return found.Items[0], nil
 }
 
-// recordsRefusal leaves out the text of a file's error, which has paths of this host.
+// recordsRefusal converts an error of the package ledger to an HTTP error. It hides the text of
+// file errors, because that text contains paths on this host.
 func recordsRefusal(err error) *refusal {
 	switch {
 	case err == nil:

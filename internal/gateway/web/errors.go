@@ -11,9 +11,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// refusal is an answer other than 200. Clients such as ccxt choose their exception by the status
-// and by parts of the message, so these must stay as they are. They repeat a request after 403 and
-// 409, so neither is used.
+// refusal is an HTTP error response. Libraries such as ccxt choose their exception by the status
+// and by parts of the message, so existing statuses and messages must not change. The gateway never
+// uses the statuses 403 and 409, because such libraries would retry the request.
 type refusal struct {
 	status  int
 	message string
@@ -59,13 +59,14 @@ func (r *refusal) write(c *fasthttp.RequestCtx) {
 	c.SetBodyString(`{"message":` + quoted(r.message) + "}")
 }
 
-// quoted is any text as a JSON string.
+// quoted encodes a text as a JSON string, with quotes and escapes.
 func quoted(text string) string {
-	b, _ := json.Marshal(text) // it never fails
+	// Marshal cannot fail for a string.
+	b, _ := json.Marshal(text)
 	return string(b)
 }
 
-// refusalOf gives the answer to the event with which the book has refused a request.
+// refusalOf converts a reject event of the book to an HTTP error.
 func (g *Gateway) refusalOf(e *book.Event) *refusal {
 	switch why := e.Reason; why {
 	case book.CredentialsChanged:

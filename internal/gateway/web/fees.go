@@ -9,12 +9,13 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// fees answers with the participant's rates in a product. Without one it has the highest rates of
-// all products, so that no order pays more than it says.
+// fees serves GET /fees with the participant's fee rates for a product. Without a product_id, it
+// returns the highest rates of all products, so that no order pays a higher rate than the answer
+// shows.
 func (g *Gateway) fees(dst []byte, c *call) ([]byte, *refusal) {
 	product, bad := g.productFilter(c)
 	if bad == nil {
-		bad = c.params.left()
+		bad = c.params.refuseUnknown()
 	}
 	if bad == nil {
 		bad = g.catchUp(c.login)
@@ -23,7 +24,7 @@ func (g *Gateway) fees(dst []byte, c *call) ([]byte, *refusal) {
 		return dst, bad
 	}
 	var rates book.FeeRates
-	bad = g.readPiece(c, func(m *book.Market) {
+	bad = g.readBatch(c, func(m *book.Market) {
 		if participant := m.Session(c.session).Participant; product != nil {
 			rates = book.AccountsOf(m).Rates(participant, product.number)
 		} else {
@@ -36,8 +37,8 @@ func (g *Gateway) fees(dst []byte, c *call) ([]byte, *refusal) {
 
 func (o *object) fee(name string, units int64) { o.decimal(name, units, o.product.Decimals.Fee(), 0) }
 
-// feeRate writes a fill's fee as a part of its value. Clients multiply the two, so the rate has the
-// fee's rounding in it.
+// feeRate writes a fill's fee divided by the fill's value. Clients compute the fee from this rate,
+// so the rate must reflect the rounded fee, and can differ from the configured rate.
 func (o *object) feeRate(name string, e *book.Event) {
 	if e.Fee == 0 {
 		o.text(name, "0")
@@ -51,14 +52,15 @@ func (o *object) feeRate(name string, e *book.Event) {
 	o.text(name, strings.TrimSuffix(strings.TrimRight(rate, "0"), "."))
 }
 
-// largestOrder refuses an order that is above the product's largest quantity.
+// largestOrder returns the error for an order that exceeds the product's maximum quantity.
 func (p *product) largestOrder() *refusal {
 	return invalid("quantity out of range: the size, or what the funds pay for, exceeds the largest order, which is %s",
 		p.Quantity(p.LargestOrder(0)))
 }
 
-// cutAtLargest reports whether an order with funds has got the largest quantity, and not what its
-// funds pay for. Hidden orders may have offered more than was displayed.
+// cutAtLargest reports whether an order for an amount of money has stopped at the product's maximum
+// quantity, with funds left over. This can happen when hidden orders offer more than the book
+// displays.
 func (p *product) cutAtLargest(o *book.WebOrder) bool {
 	return o.Funds != 0 && o.Cum == p.LargestOrder(0) && o.Funds-o.Value >= o.Value/o.Cum*p.Lot
 }

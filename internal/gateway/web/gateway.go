@@ -21,35 +21,41 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Exchange is what the gateway needs of its replica. Any goroutine may call the functions, unless
-// their comments say otherwise.
+// Exchange gives the gateway access to its replica. The functions must be safe for concurrent use,
+// unless their comments say otherwise.
 type Exchange struct {
 	Directory *gateway.Directory
 	Reports   *reports.Store
 	Ledger    *ledger.Reader
-	// Serving tells whether orders are taken here, and WhyNot tells a client why not.
+	// Serving reports whether this replica accepts orders. If it does not, WhyNot returns the
+	// reason as a text for clients.
 	Serving func() bool
 	WhyNot  func() string
-	// Submit puts a command into the inbox; false: there is no room now.
+	// Submit queues a command for sequencing. It returns false if the queue is full.
 	Submit func(*book.Command) bool
-	// Read runs a function on the loop, and waits until what it saw may leave the replica; false:
-	// the loop has ended.
+	// Read runs a function on the replica's loop, and waits until the state that the function saw
+	// may be sent to clients. It returns false if the loop has ended.
 	Read func(func(*book.Market)) bool
-	// CatchUp waits until the replica has applied all that was decided before the call, without
-	// writing to the log; false: the leader has not said how much that is.
+	// CatchUp waits until the replica has applied every entry that was committed before the call.
+	// It writes nothing to the log. It returns false if the leader has not reported its commit
+	// index.
 	CatchUp func() bool
-	// Entry is the index of the entry that is being applied. Only Applied calls it.
+	// Entry returns the index of the log entry that is being applied. It is called only on the
+	// replica's loop, by Gateway.Applied.
 	Entry func() uint64
-	// Monotonic never falls, and Wall is the time of day since the Unix epoch. Both are in ns.
+	// Monotonic reads a clock that never goes back, and Wall returns the time since the Unix epoch.
+	// Both return nanoseconds.
 	Monotonic, Wall func() int64
 	// AllowPlain lets other hosts use the routes without TLS.
 	AllowPlain bool
-	// Origins gives those of the web pages that may use the routes; "*": any.
+	// Origins returns the origins of the web pages that may call the API. The entry "*" allows all
+	// origins.
 	Origins func() []string
 }
 
-// Gateway serves the private routes of one replica. The replica's loop calls Applied, Release,
-// Answer and Refuse, none of which waits. Any goroutine may call the other methods.
+// Gateway serves the authenticated REST routes and the WebSocket channel "user" of one replica.
+// Only the replica's loop may call Applied, Release, Answer and Refuse, which never block. Any
+// goroutine may call the other methods.
 type Gateway struct {
 	on       Exchange
 	products atomic.Pointer[products]
@@ -58,34 +64,40 @@ type Gateway struct {
 	users    users
 	lists    listTurns
 	counts   counts
-	// pageMarks has the *marks of each web session that has read a list.
+	// pageMarks maps a session number to a *marks, which remembers where the session's recent pages
+	// have ended (paging_trail.go).
 	pageMarks sync.Map
 
+	// limiting guards the map rates, which holds the rate limiters of the API keys.
 	limiting sync.Mutex
-	rates    map[string]rate.Limiter // by key
+	rates    map[string]rate.Limiter
 }
 
-// New makes a gateway.
+// New returns a gateway for the given replica. It opens no port: the caller passes requests to
+// Handle.
 func New(on Exchange) *Gateway {
 	g := &Gateway{on: on, rates: map[string]rate.Limiter{}}
 	g.requests.token.Store(rand.Uint64()>>2 + 1)
 	return g
 }
 
-// call is a request whose signature is right.
+// call holds an authenticated HTTP request and its parameters.
 type call struct {
 	login
-	http   *fasthttp.RequestCtx
-	id     string // what the path has in the place of {id}
+	http *fasthttp.RequestCtx
+	// id is the part of the request's path that matches {id} in the route.
+	id     string
 	params params
-	// account is that of a new order, or the one that the request selects. It may be empty.
+	// account is the value of the parameter account, or empty. It sets the account of a new order,
+	// and acts as a filter in other requests.
 	account book.ClientID
 }
 
-// route appends the answer to a call.
+// route handles a request. It appends the response body to dst, or returns a refusal.
 type route func(g *Gateway, dst []byte, c *call) ([]byte, *refusal)
 
-// routes are by path and method. All but GET need the right to trade.
+// routes maps a path and an HTTP method to their handler. Every method except GET requires an API
+// key that may trade.
 var routes = map[string]map[string]route{
 	"/orders":        {"GET": (*Gateway).listOrders, "POST": (*Gateway).createOrder, "DELETE": (*Gateway).cancelAll},
 	"/orders/{id}":   {"GET": (*Gateway).getOrder, "DELETE": (*Gateway).cancelOrder},
@@ -102,11 +114,13 @@ var routes = map[string]map[string]route{
 //go:embed openapi.json
 var openAPI []byte
 
-// Handle answers a request, if its path is one of the gateway's, and tells whether it did.
+// Handle answers a request if its path belongs to the gateway, and reports whether it has done so.
 func (g *Gateway) Handle(c *fasthttp.RequestCtx) bool {
 	path, id := string(c.URI().PathOriginal()), ""
-	named := strings.HasPrefix(path, "/orders/client") // a slash at its end is part of the client_oid
-	if !c.IsDelete() && !named {                       // DELETE /orders/$ID with an empty ID must not cancel all orders
+	// A trailing slash is ignored, with two exceptions. After a client_oid, the slash is part of
+	// that id. And DELETE /orders/$ID with an empty ID must not cancel all orders.
+	named := strings.HasPrefix(path, "/orders/client")
+	if !c.IsDelete() && !named {
 		path = strings.TrimSuffix(path, "/")
 	}
 	if first, rest, found := strings.Cut(strings.TrimPrefix(path, "/"), "/"); found {
@@ -148,7 +162,9 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 		return bad
 	}
 	request := signedRequest(http, body)
-	if g.mayLogIn(request) && !g.on.Serving() { // it may not know the key yet
+	// This check comes before authentication, because a replica that is not serving may be out of
+	// date, and would reject a new API key as invalid.
+	if g.mayLogIn(request) && !g.on.Serving() {
 		return g.notServing()
 	}
 	c.login, bad = g.authenticate(request)
@@ -159,8 +175,9 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	if !http.IsGet() && !c.key.Trade {
 		return errReadOnly
 	}
-	// A late cancel of one order does no harm. Any other change could undo what its client has done
-	// at another replica since.
+	// A client that has closed its connection may have moved to another replica. Executing its
+	// request now could undo what it has done there. Only reads and cancels of one order are always
+	// safe.
 	harmless := http.IsGet() || http.IsDelete() && id != ""
 	if !harmless && tcpstate.Of(http.Conn()).LeftWhileWaiting(http.Time()) {
 		return refuse(fasthttp.StatusServiceUnavailable, "the request was not executed, because the client "+
@@ -174,7 +191,7 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	if bad != nil {
 		return bad
 	}
-	// All products are of the type spot.
+	// All products are spot products, so the filter market_type=spot can be ignored.
 	c.params = slices.DeleteFunc(c.params, func(p param) bool { return p == param{"market_type", "spot"} })
 	c.id = id
 	if strings.Contains(id, "%") {
@@ -182,13 +199,15 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	}
 	answer, bad := serve(g, http.Response.SwapBody(nil)[:0], c)
 	http.Response.SwapBody(answer)
-	if http.IsGet() && !g.valid(c.login) { // it was removed during the read
+	// The API key may have been removed while the request was reading.
+	if http.IsGet() && !g.valid(c.login) {
 		return errKey
 	}
 	return bad
 }
 
-// allowOrigin lets a web page of another origin send signed requests, and read the answers.
+// allowOrigin sets the CORS headers that let a web page from an allowed origin send signed requests
+// and read the responses.
 func (g *Gateway) allowOrigin(c *fasthttp.RequestCtx) {
 	origin, h := string(c.Request.Header.Peek("Origin")), &c.Response.Header
 	if origin == "" {

@@ -11,10 +11,10 @@ import (
 	"exchange/internal/apikey"
 )
 
-// Typed libraries declare the ids of profiles and accounts as UUIDs. Here they follow from names,
-// so they are equal at all replicas, and outlast a restore.
+// Statically typed client libraries require the ids of profiles and accounts to be UUIDs. The
+// gateway derives these UUIDs from names, so they are the same at all replicas and after a restore.
 
-// appendNameID appends a UUID of version 8 that is made from a name.
+// appendNameID appends a version 8 UUID that is derived from the SHA-256 hash of a name.
 func appendNameID(dst []byte, name string) []byte {
 	sum := sha256.Sum256([]byte(name))
 	sum[6], sum[8] = sum[6]&0x0f|0x80, sum[8]&0x3f|0x80
@@ -30,7 +30,8 @@ func accountID(participant, currency string) string {
 	return string(appendNameID(nil, participant+"\x00"+currency))
 }
 
-// transferUUID returns the operator's id of a transfer if that is a UUID, or else one made from it.
+// transferUUID returns the UUID under which clients see a transfer. If the id that the operator
+// gave the transfer is a UUID, that id is used. Otherwise a UUID is derived from the id.
 func transferUUID(id string) string {
 	if _, bad := parseOrderID(id); bad == nil && len(id) == len(orderIDForm) {
 		return id
@@ -38,7 +39,8 @@ func transferUUID(id string) string {
 	return string(appendNameID(nil, "\x00"+id))
 }
 
-// namesAccount reports whether the id in a path is that of an account, or its currency.
+// namesAccount reports whether the request's path names the client's account in the given currency,
+// either by the account's UUID or by the currency's name.
 func (c *call) namesAccount(currency string) bool {
 	plain := func(id string) string { return strings.ReplaceAll(id, "-", "") }
 	return c.id == currency || strings.EqualFold(plain(c.id), plain(accountID(c.key.Participant, currency)))
@@ -46,20 +48,22 @@ func (c *call) namesAccount(currency string) bool {
 
 var escape = regexp.MustCompile(`%[[:xdigit:]]{2}`)
 
-// unescaped decodes the id in a path. A % that begins no escape stands for itself.
+// unescaped decodes the percent escapes in an id from a path. It keeps a % that begins no valid
+// escape.
 func unescaped(id string) string {
 	return escape.ReplaceAllStringFunc(id, func(text string) string {
-		plain, _ := url.PathUnescape(text) // it is valid
+		// PathUnescape cannot fail, because the pattern matches only valid escapes.
+		plain, _ := url.PathUnescape(text)
 		return plain
 	})
 }
 
-// asTyped undoes the escapes that an HTTP library adds to a target after its caller has signed it.
-// With them or without, a target means the same.
+// asTyped removes the escapes that some HTTP libraries add to a URL after the client has signed it.
+// This is safe, because these escapes do not change the URL's meaning.
 var asTyped = strings.NewReplacer("%3C", "<", "%3E", ">", "%5B", "[", "%5D", "]", "%5E", "^", "%60", "`",
 	"%7B", "{", "%7C", "|", "%7D", "}")
 
-// signs reports whether a request's signature is that for a target.
+// signs reports whether the request's signature is valid for the given target (path and query).
 func (s *signed) signs(secret []byte, target string) bool {
 	return hmac.Equal([]byte(apikey.Sign(secret, s.timestamp, s.method, target, []byte(s.body))), []byte(s.signature))
 }

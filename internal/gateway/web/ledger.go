@@ -15,10 +15,11 @@ import (
 	"exchange/internal/ledger"
 )
 
-// missingHeader says why a page of a list may lack older items.
+// missingHeader names the response header that tells a client why older items may be missing.
 const missingHeader = "Ledger-Missing"
 
-// belowAccount moves the end of a path like /accounts/{id}/ledger from the id to the path.
+// belowAccount recognizes the routes below an account. For example, it turns the path
+// "/accounts/{id}" and the id "USD/ledger" into the path "/accounts/{id}/ledger" and the id "USD".
 func belowAccount(path, id string) (_, _ string) {
 	if account, list, found := strings.Cut(id, "/"); found && path == "/accounts/{id}" && routes[path+"/"+list] != nil {
 		return path + "/" + list, account
@@ -26,7 +27,7 @@ func belowAccount(path, id string) (_, _ string) {
 	return path, id
 }
 
-// transferTypes are the values of a transfer's type, with the kind and the sign of its rows.
+// transferTypes maps each transfer type of the API to the kind and the sign of its ledger rows.
 var transferTypes = map[string]struct {
 	kind book.LedgerKind
 	sign int
@@ -48,7 +49,8 @@ func (g *Gateway) listLedger(dst []byte, c *call) ([]byte, *refusal) {
 	return g.listRows(dst, c, ledger.Query{}, g.appendLedgerEntry)
 }
 
-// listTransfers lists those of an account, or without one those of all the participant's accounts.
+// listTransfers lists the transfers of the account in the path. If the path has no account, it
+// lists all transfers of the participant.
 func (g *Gateway) listTransfers(dst []byte, c *call) ([]byte, *refusal) {
 	word := c.params.take("type")
 	t, known := transferTypes[word]
@@ -58,13 +60,15 @@ func (g *Gateway) listTransfers(dst []byte, c *call) ([]byte, *refusal) {
 	return g.listRows(dst, c, ledger.Query{Transfers: true, Kind: t.kind, Sign: t.sign}, appendTransfer)
 }
 
-// listRows completes a query with the request's parameters and account, and answers it. Without a
-// cursor, transfers come whole, whatever the limit is. ccxt sends no time for them: it filters the
-// answer by time, and only then applies its limit.
+// listRows adds the request's parameters and account to a ledger query, and appends the resulting
+// page. A request for transfers without a cursor gets the whole list, regardless of its limit. The
+// reason is that ccxt sends no start time for transfers, but filters the answer by time itself.
 func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([]byte, *ledger.Row) []byte) ([]byte,
 	*refusal) {
 	c.params.dropUnset("before")
-	cursors := []rowCursor{{}} // an id does not fit into a position, so the page has its place here
+	// A row id does not fit into page.low or page.high, so those fields hold indexes into this
+	// slice.
+	cursors := []rowCursor{{}}
 	p, bad := g.pageOf(c, q.Transfers, func(text string) (low, high uint64, valid bool) {
 		cursor, valid := parseRowCursor(text)
 		at := uint64(len(cursors))
@@ -100,8 +104,9 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 		func(dst []byte, r *ledger.Row, _ string) []byte { return appendRow(dst, r) }), nil
 }
 
-// rowCursor is a row's id, or a time, which some libraries send for transfers. That stands for its
-// whole microsecond, from start to before end, because created_at has no more digits.
+// rowCursor is a cursor in a list of ledger rows. It is a row id, or a time, which some libraries
+// send for transfers. A time covers a whole microsecond, from start (inclusive) to end (exclusive),
+// because clients see times only to the microsecond.
 type rowCursor struct {
 	id         ledger.ID
 	start, end int64
@@ -117,8 +122,8 @@ func parseRowCursor(text string) (_ rowCursor, valid bool) {
 	return rowCursor{id: id}, valid
 }
 
-// currencyOfAccount finds the account of a request. That of a removed instrument keeps its rows
-// when its balance is gone.
+// currencyOfAccount returns the currency of the account in the request's path. It also considers
+// the currencies of removed instruments, whose ledger rows remain after the balance is gone.
 func (g *Gateway) currencyOfAccount(c *call) (string, *refusal) {
 	var balances []book.Balance
 	if bad := g.read(func(m *book.Market) { balances = m.Balances(m.Session(c.session).Participant) }); bad != nil {
@@ -139,7 +144,8 @@ func (g *Gateway) currencyOfAccount(c *call) (string, *refusal) {
 	return "", errNotFound
 }
 
-// collectRows is collect for the rows of a query.
+// collectRows finds the ledger rows for a page, in the page's direction. It repeats the query with
+// a higher limit until it has enough rows for page.cut to choose the page's end.
 func (g *Gateway) collectRows(c *call, p *page, q ledger.Query) (rows []ledger.Row, bad *refusal) {
 	from, to := p.times()
 	q.From, q.Oldest = max(from, q.From), p.rising
@@ -157,10 +163,11 @@ func (g *Gateway) collectRows(c *call, p *page, q ledger.Query) (rows []ledger.R
 	}
 }
 
-// readRows gives the rows of a query, the newest first.
+// readRows runs a ledger query, and returns the rows, the newest first. If older rows are missing,
+// it refuses a request that explicitly asks for them, and otherwise sets the header Ledger-Missing.
 func (g *Gateway) readRows(c *call, q ledger.Query) (_ []ledger.Row, bad *refusal) {
 	found, err := g.on.Ledger.List(func(f func(*book.Market)) error {
-		bad = g.readPiece(c, f)
+		bad = g.readBatch(c, f)
 		if bad != nil {
 			return errors.New(bad.message)
 		}
@@ -179,7 +186,7 @@ func (g *Gateway) readRows(c *call, q ledger.Query) (_ []ledger.Row, bad *refusa
 	return found.Rows, nil
 }
 
-// openRow begins an object with what ledger entries and transfers have alike.
+// openRow begins a JSON object with the fields that ledger entries and transfers share.
 func openRow(dst []byte, id string, r *ledger.Row) object {
 	o := object{b: append(append(dst, `{"id":`...), quoted(id)...)}
 	o.text("account_id", accountID(r.Owner, r.Currency))
@@ -188,7 +195,7 @@ func openRow(dst []byte, id string, r *ledger.Row) object {
 	return o
 }
 
-// details begins the object under that key.
+// details begins the nested object "details", and writes its first field. The caller must close it.
 func (o *object) details(firstKey, value string) {
 	o.b = append(append(o.key("details"), `{"`+firstKey+`":`...), quoted(value)...)
 }

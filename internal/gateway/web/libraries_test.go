@@ -25,9 +25,9 @@ func TestRequestsOfTypedLibraries(t *testing.T) {
 		// coinbase-pro-rs
 		`"client_oid":null,"type":"limit","price":9.0,"size":1.0,"post_only":false`: `"size":"1"`,
 		// any structure without optional fields
-		`"type":"market","size":"1","price":"0","funds":0,"stop":"","stop_price":"0.00","settled":false`: `"type":"market"`,
-		`"size":"2","price":"9","max_floor":0,"expire_time":` + zero + `,"client_oid":"` + nobody + `"`:  `"size":"2"`,
-		`"size":"3","price":"9","client_oid":"` + nobody + `"`:                                           `"size":"3"`,
+		`"type":"market","size":"1","price":"0","funds":0,"stop":"","stop_price":"0.00","settled":false`:  `"type":"market"`,
+		`"size":"2","price":"9","max_floor":0,"expire_time":` + zero + `,"client_oid":"` + zeroUUID + `"`: `"size":"2"`,
+		`"size":"3","price":"9","client_oid":"` + zeroUUID + `"`:                                          `"size":"3"`,
 	} {
 		r.expect(r.ann, post(`"side":"buy",`+fields), 200, want)
 	}

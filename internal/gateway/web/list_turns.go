@@ -8,36 +8,43 @@ import (
 	"exchange/internal/store/reports"
 )
 
-// A list with a filter may look at all of a participant's orders, and a firm may ask for many lists
-// at once. So the loop does one piece of one list at a time, participants take turns, and all lists
-// together get a tenth of the loop's time.
+// A request for a filtered list may scan all orders of a participant, and a participant may send
+// many such requests at once. These scans run on the replica's loop, which also matches orders. So
+// lists are read in small batches, participants take turns, and all lists together get at most a
+// tenth of the loop's time.
 
 const (
-	// listShare is which part of the loop's time lists may take.
+	// Lists may use at most 1/listShare of the time of the replica's loop.
 	listShare = 10
-	// listCredit is how much of a pause may be owed before it is made. So a short list never waits.
+	// listCredit is how much pause the lists may owe before a request has to sleep. It lets an
+	// occasional short list finish without any delay.
 	listCredit = 2 * time.Millisecond
 )
 
-// listTurns orders the pieces of all lists.
+// listTurns schedules the batches of all list requests, so that only one batch runs at a time.
 type listTurns struct {
-	// A piece takes its session's lock first, so each participant has one piece waiting for the
-	// loop.
+	// A batch locks its session's mutex before the mutex loop. So at most one batch of each
+	// participant waits for the replica's loop, and participants take turns.
 	ofSession [reports.MaxSessions]sync.Mutex
 	loop      sync.Mutex
-	// restedAt is when the pauses for all pieces so far are over, monotonic ns. Under loop.
+	// restedAt is when the pauses owed for all earlier batches end, on the clock
+	// Exchange.Monotonic. The mutex loop guards it.
 	restedAt int64
 }
 
-// spend counts a piece that took so long and has ended now, and returns the pause that is due.
+// spend accounts for a batch that has just run for the given number of nanoseconds. It returns how
+// long the caller must pause before the next batch.
 func (t *listTurns) spend(took, now int64) time.Duration {
-	took = min(took, int64(listCredit)) // for longer it had no processor
+	// A batch takes longer than listCredit only if its thread was descheduled, which is not
+	// charged.
+	took = min(took, int64(listCredit))
 	t.restedAt = max(t.restedAt, now-took) + took*listShare
 	return max(time.Duration(t.restedAt-now)-listCredit, 0)
 }
 
-// readPiece is read for a piece of a list.
-func (g *Gateway) readPiece(c *call, f func(*book.Market)) *refusal {
+// readBatch waits for the participant's turn, and runs f on the replica's loop. It then sleeps if
+// lists have used more than their share of the loop's time.
+func (g *Gateway) readBatch(c *call, f func(*book.Market)) *refusal {
 	t := &g.lists
 	t.ofSession[c.session].Lock()
 	defer t.ofSession[c.session].Unlock()

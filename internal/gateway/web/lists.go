@@ -13,52 +13,61 @@ import (
 )
 
 const (
-	// maxPage is the highest limit, and that of a request which names none.
+	// maxPage is the highest value of the parameter limit, and also its default.
 	maxPage = 1000
-	// maxWhole bounds an answer that goes beyond its limit to be whole (paging.go).
+	// maxWhole is the maximum size of a list or time range that is returned in a single page,
+	// regardless of the limit (paging.go).
 	maxWhole = 10_000
-	// maxItems bounds an answer together with the rest of its last millisecond.
+	// maxItems is the maximum size of a page after it was extended to the end of its last
+	// millisecond.
 	maxItems = 2 * maxWhole
-	// lookedAtOnce is how many orders or fills a list looks at between two turns of the loop.
+	// lookedAtOnce is how many orders or fills a request may scan before it lets the replica's loop
+	// do other work.
 	lookedAtOnce = 2048
 )
 
-// page is what a request asks of a list.
+// page holds the filters and the paging parameters of a request for a list.
 type page struct {
 	limit int
-	// limited is set if the request names a limit. whole is set if it names neither a limit nor a
-	// cursor, and asks for a bounded set.
+	// limited is true if the request has the parameter limit. The field whole is true if the client
+	// expects the complete list in one page, as when it asks for its open orders without a limit.
 	limited, whole bool
-	// byTime is set if the request has no cursor, so that the next one may go on from a time.
+	// byTime is true if the request has no cursor, so the client may be paging by time.
 	byTime bool
-	// afterItem is set if the only cursor is after, and lacks a prefix. afterPrefix is the prefix
-	// for the answer's CB-AFTER (paging.go).
+	// afterItem is true if the only cursor is the parameter "after" with a plain item id. The field
+	// afterPrefix is the direction prefix for the response header CB-AFTER (paging.go).
 	afterItem   bool
 	afterPrefix string
-	// Its items have positions between low and high, both left out. With rising they are the oldest
-	// of those, else the newest.
+	// low and high are exclusive bounds for the items' positions in the list, such as order ids.
+	// The page has the oldest items within those bounds if rising is true, and otherwise the newest
+	// items.
 	low, high uint64
 	rising    bool
-	// start and end are times in whole ms since the Unix epoch, both included.
+	// start and end are inclusive bounds for the items' times, in milliseconds since the Unix
+	// epoch.
 	start, end int64
 	hasStart   bool
-	// exactEnd is set if end_date is finer than a millisecond, as the time of an item is.
+	// exactEnd is true if end_date has fractions of a millisecond, which suggests that the client
+	// has copied it from an item.
 	exactEnd bool
 	product  *product
-	// numbers tells of each instrument number whether it is the product's.
+	// numbers is indexed by instrument number, and is true for each number of the selected product.
 	numbers []bool
-	// order is the id of the order whose fills are wanted; 0: those of all orders are.
+	// order restricts a list of fills to the order with this id. The value 0 selects all orders.
 	order uint64
-	// ccxt and mayBeCCXT are the results of hintsAtCCXT. otherTimeFormat is set if the request has
-	// a time that ccxt would write differently.
+	// ccxt is true if the headers identify the client as ccxt, and mayBeCCXT is true if they do not
+	// rule that out. The field otherTimeFormat is true if a date has a format that ccxt does not
+	// use.
 	ccxt, mayBeCCXT, otherTimeFormat bool
 	trail                            trail
 }
 
-// cursorParser gives the lowest and the highest position of a cursor's item.
+// cursorParser converts a cursor to the lowest and the highest list position that it stands for.
+// The two differ for a trade id, because a trade has two fills.
 type cursorParser func(string) (low, high uint64, valid bool)
 
-// takeCursors takes the parameters after and before.
+// takeCursors consumes the parameters "after" and "before", and sets the page's bounds and
+// direction.
 func (p *page) takeCursors(from *params, parse cursorParser) *refusal {
 	after, before := from.take("after"), from.take("before")
 	p.byTime = after == "" && before == ""
@@ -67,7 +76,8 @@ func (p *page) takeCursors(from *params, parse cursorParser) *refusal {
 		after, before = "", id
 		p.afterItem, p.afterPrefix = false, towardNewer
 	} else if id, found := strings.CutPrefix(after, towardOlder); found {
-		after = id // Without an id, the page begins at the newest item.
+		// If no id follows the prefix, the page begins at the newest item.
+		after = id
 		p.afterItem = false
 	}
 	validAfter, validBefore := true, true
@@ -84,8 +94,8 @@ func (p *page) takeCursors(from *params, parse cursorParser) *refusal {
 	return nil
 }
 
-// takeTime takes a time as whole ms, and leaves ms as it is if the request has no such time. It
-// also returns the exact time.
+// takeTime consumes a time parameter, stores it in *ms in milliseconds, and returns it in
+// nanoseconds. If the parameter is absent, *ms stays unchanged.
 func (p *page) takeTime(from *params, name string, ms *int64) (ns int64, found bool, _ *refusal) {
 	text := from.takeSet(name)
 	ns, valid := parseTime(text)
@@ -98,13 +108,13 @@ func (p *page) takeTime(from *params, name string, ms *int64) (ns int64, found b
 	return ns, valid, nil
 }
 
-// listFormats are the parameters of lists that can have only one value. Coinbase's Go SDK writes
-// sorted_by.
+// listFormats lists the parameters for which the gateway supports only one value. Coinbase's Go SDK
+// spells sortedBy as sorted_by.
 var listFormats = [...]param{{"sortedBy", "created_at"}, {"sorted_by", "created_at"}, {"sorting", "desc"},
 	{"market_type", "spot"}}
 
-// pageOf takes the parameters that all lists have. bounded says that the route's own parameters
-// select a set with an end.
+// pageOf parses the parameters that all lists share, and waits until the replica is up to date. The
+// argument bounded is true for a list that is returned whole by default, such as the open orders.
 func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, bad *refusal) {
 	p = page{limit: maxPage, high: math.MaxUint64, end: math.MaxInt64, trail: g.trailOf(c)}
 	p.ccxt, p.mayBeCCXT = hintsAtCCXT(&c.http.Request.Header)
@@ -140,7 +150,7 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 	if bad != nil {
 		return p, bad
 	}
-	bad = c.params.left()
+	bad = c.params.refuseUnknown()
 	if bad == nil {
 		bad = g.catchUp(c.login)
 	}
@@ -152,15 +162,17 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 	return p, bad
 }
 
-// has tells whether an item of an instrument and a time belongs to the page. An item beyond the
-// page's times does not end the search, because an operator may have set the market's time back.
+// has reports whether an item with the given instrument and time matches the page's filters. The
+// caller must keep searching after an item outside the time range, because an operator may have set
+// the market's time back.
 func (p *page) has(instrument uint16, ns int64) bool {
 	ms := millisecond(ns)
 	return ms >= p.start && ms <= p.end && (p.product == nil || int(instrument) < len(p.numbers) && p.numbers[instrument])
 }
 
-// collect gives the items of a page in its direction, and those that page.cut needs to see behind
-// them. It reads the market in pieces.
+// collect copies the matching orders or fills from the market's memory, in the page's direction. It
+// goes far enough beyond the limit for page.cut to choose the page's end. It reads in small
+// batches, so that it never blocks the replica's loop for long.
 func collect[T any](g *Gateway, c *call, p *page, timeOf func(*T) int64,
 	items func(m *book.Market, from uint64) iter.Seq2[uint64, *T], wanted func(*T) bool) (found []T, bad *refusal) {
 	from, more := p.high, true
@@ -169,8 +181,9 @@ func collect[T any](g *Gateway, c *call, p *page, timeOf func(*T) int64,
 	}
 	ms := func(i int) int64 { return millisecond(timeOf(&found[i])) }
 	for more && bad == nil {
-		found = slices.Grow(found, min(max(p.limit+1, len(found)), maxPage+1)) // not on the loop
-		bad = g.readPiece(c, func(m *book.Market) {
+		// The slice grows here, so that the replica's loop does not have to allocate.
+		found = slices.Grow(found, min(max(p.limit+1, len(found)), maxPage+1))
+		bad = g.readBatch(c, func(m *book.Market) {
 			looked := 0
 			for position, item := range items(m, from) {
 				if position <= p.low || position >= p.high {
@@ -190,7 +203,8 @@ func collect[T any](g *Gateway, c *call, p *page, timeOf func(*T) int64,
 	return found, bad
 }
 
-// appendPage sets the cursors, and appends the items of collect, the newest first.
+// appendPage appends the items as a JSON array, the newest first, and sets the cursors in the
+// response headers CB-BEFORE and CB-AFTER.
 func appendPage[T any](dst []byte, c *call, p *page, items []T, cursor func(*T) []byte,
 	appendItem func([]byte, *T, string) []byte) []byte {
 	if p.rising {
@@ -207,8 +221,8 @@ func appendPage[T any](dst []byte, c *call, p *page, items []T, cursor func(*T) 
 	return appendArray(dst, items, func(dst []byte, item *T) []byte { return appendItem(dst, item, c.key.Participant) })
 }
 
-// statuses are what the parameter status may be, with the statuses of orders that each one means.
-// No order is pending, received or rejected here, and each one that is done is settled.
+// statuses maps each value of the parameter status to the order statuses that it selects. This
+// exchange lists no order as pending, received or rejected, and every done order is settled.
 var statuses = map[string][]string{"open": {"open"}, "active": {"active"}, "done": {"done"}, "settled": {"done"},
 	"all": {"open", "active", "done"}, "pending": {}, "received": {}, "rejected": {}}
 
@@ -259,13 +273,15 @@ func (g *Gateway) listOrders(dst []byte, c *call) ([]byte, *refusal) {
 func createdAt(o *book.WebOrder) int64 { return o.Created }
 func filledAt(f *book.WebFill) int64   { return f.Time }
 
-// orders is collect for the orders with some statuses.
+// orders finds the orders for a page that have one of the wanted statuses. It merges the open
+// orders with the ended orders from memory and from disk.
 func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOrder, bad *refusal) {
 	withOpen, withEnded := !slices.Equal(wanted, statuses["done"]), slices.Contains(wanted, "done")
 	if withOpen && withEnded {
 		p, bad = g.upToNewestOrder(c, *p)
 	}
-	// The open orders come first, so an order that ends meanwhile is found twice, and not missed.
+	// The open orders are read first. An order that ends between the two reads is then found twice
+	// instead of being missed, and the duplicate is removed below.
 	for _, ended := range [...]bool{false, true} {
 		if bad != nil || ended && !withEnded || !ended && !withOpen {
 			continue
@@ -289,9 +305,9 @@ func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOr
 	return orders, bad
 }
 
-// upToNewestOrder returns the page without the orders that are still to come. Otherwise it could
-// have a new order that has ended and lack an older one that is open, and a client that goes on
-// from the page's newest order would never get that one.
+// upToNewestOrder returns a copy of the page that excludes orders entered from now on. Open and
+// ended orders are read separately. Without this bound, the page could include a new ended order
+// but miss an older open order, which a client that polls for newer orders would never get.
 func (g *Gateway) upToNewestOrder(c *call, p page) (*page, *refusal) {
 	var newest uint64
 	bad := g.read(func(m *book.Market) {
@@ -325,14 +341,16 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 		return dst, bad
 	}
 	if ofOrder && order == 0 {
-		return append(dst, "[]"...), nil // no order can have that id
+		// The UUID is well-formed, but it is not an order id of this exchange.
+		return append(dst, "[]"...), nil
 	}
 	p.order = order
 	fills, more, bad := readPage(&p, filledAt, func(p *page) ([]book.WebFill, *refusal) { return g.fills(c, p) })
 	if bad != nil {
 		return dst, bad
 	}
-	// In an auction a participant may trade with itself. Its two fills must be on one page.
+	// In an auction, a participant may trade with itself. Both fills must be on the same page,
+	// because they share the trade id that serves as the cursor.
 	if n := len(fills); more && fills[:n+1][n].Match == fills[n-1].Match {
 		fills = fills[:n+1]
 		if n > 1 && p.truncated() {
@@ -354,7 +372,7 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 		g.appendFill), nil
 }
 
-// fills is collect for fills.
+// fills finds the fills for a page, first in the market's memory and then, if necessary, on disk.
 func (g *Gateway) fills(c *call, p *page) ([]book.WebFill, *refusal) {
 	found, bad := collect(g, c, p, filledAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
 		return m.WebFills(c.session, p.rising, from)

@@ -16,23 +16,24 @@ import (
 )
 
 const (
-	// timestampWindow is how far a request's time may be from this replica's.
+	// timestampWindow is how far a request's timestamp may differ from this replica's clock.
 	timestampWindow = 30 * time.Second
-	// strangersPerSecond bounds the barriers for requests without a known key.
-	strangersPerSecond = 10
-	// ratesKept is from how many keys on the limiters that have rested are forgotten.
+	// unknownKeysPerSecond limits how often requests with an unknown API key can make the replica
+	// catch up with the leader (see findKey).
+	unknownKeysPerSecond = 10
+	// ratesKept is the number of rate limiters at which the gateway begins to delete idle limiters.
 	ratesKept = 1 << 14
 )
 
-// signed is what a client has sent to prove who it is, and what the signature covers.
+// signed holds a request's credentials, and the parts of the request that its signature covers.
 type signed struct {
 	key, passphrase, timestamp, signature string
 	method, target, body                  string
-	// private: the connection has TLS, or comes over loopback.
+	// private is true if the connection uses TLS or comes from a loopback address.
 	private bool
 }
 
-// login is a key whose holder has signed, and the web session of its participant.
+// login holds the API key of an authenticated client, and the session number of its participant.
 type login struct {
 	key     *apikey.Key
 	session uint16
@@ -45,8 +46,8 @@ func signedRequest(c *fasthttp.RequestCtx, body string) *signed {
 		public.TLSState(c) != nil || admission.AddressOf(c.RemoteAddr()).IsLoopback()}
 }
 
-// bodyOf reads a request's body. The port bounds it too, unless the connection began with a request
-// of an operator.
+// bodyOf reads a request's body, up to public.MaxBody bytes. The HTTP server normally enforces that
+// limit itself, but not on a connection that began with an operator's request.
 func bodyOf(c *fasthttp.RequestCtx) (string, *refusal) {
 	if !c.Request.IsBodyStream() {
 		return string(c.Request.Body()), nil
@@ -60,11 +61,13 @@ func bodyOf(c *fasthttp.RequestCtx) (string, *refusal) {
 	return string(body), nil
 }
 
-// mayLogIn tells whether a request's connection is fit for a passphrase.
+// mayLogIn reports whether credentials are accepted on the request's connection. The connection
+// must use TLS or loopback, unless the operator allows plain connections.
 func (g *Gateway) mayLogIn(s *signed) bool { return s.private || g.on.AllowPlain }
 
-// authenticate checks a signature. Each request with the right passphrase counts against the key's
-// rate, whatever else is wrong with it. One without does not: anybody may know a key's id.
+// authenticate checks a request's API key, passphrase, rate limit, signature and timestamp. A
+// request counts against the key's rate limit only if its passphrase is right. Otherwise anybody
+// who knows a key's id could use up that limit.
 func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 	if !g.mayLogIn(s) {
 		return login{}, errPlain
@@ -89,18 +92,19 @@ func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 		return login{}, errExpired
 	}
 	session := g.on.Directory.WebSession(key.Participant)
-	if session == 0 { // the key is being added or removed at this moment
+	if session == 0 {
+		// The API key is being added or removed at this moment.
 		return login{}, errKey
 	}
 	return login{key, session}, nil
 }
 
-// findKey looks again behind a barrier before it refuses a key: that may have been added a moment
-// ago, at a replica that is further.
+// findKey looks up an API key. If the key is unknown, findKey catches up with the leader and looks
+// again, because the key may just have been added through another replica.
 func (g *Gateway) findKey(id string) (key *apikey.Key, bad *refusal) {
 	keys := g.on.Directory.Keys()
 	key = keys.Find(id)
-	if key == nil && id != "" && g.on.Serving() && g.withinRate("", strangersPerSecond) {
+	if key == nil && id != "" && g.on.Serving() && g.withinRate("", unknownKeysPerSecond) {
 		bad = g.passBarrier()
 		key = keys.Find(id)
 	}
@@ -110,7 +114,7 @@ func (g *Gateway) findKey(id string) (key *apikey.Key, bad *refusal) {
 	return key, nil
 }
 
-// valid tells whether the key has not been removed.
+// valid reports whether the client's API key still exists.
 func (g *Gateway) valid(l login) bool { return g.on.Directory.Keys().Find(l.key.ID) == l.key }
 
 func (g *Gateway) withinRate(key string, perSecond int) bool {
@@ -131,7 +135,8 @@ func (g *Gateway) cancelsOverRate(s *signed, key *apikey.Key) bool {
 		})
 }
 
-// count passes the limiter with the given key to take, and stores the limiter that take returns.
+// count calls take with the rate limiter that is stored under the given key, and saves the updated
+// limiter. It reports whether take has allowed the request.
 func (g *Gateway) count(key string, take func(l rate.Limiter, now int64) (rate.Limiter, bool)) bool {
 	g.limiting.Lock()
 	defer g.limiting.Unlock()

@@ -12,7 +12,7 @@ import (
 	"exchange/internal/planted"
 )
 
-// The words for the book's values, by value.
+// These tables give the API's word for each value of the book's enumerations.
 var (
 	sides      = []string{book.Buy: "buy", book.Sell: "sell"}
 	stops      = []string{book.Buy: "entry", book.Sell: "loss"}
@@ -24,17 +24,20 @@ var (
 
 var cancelAfter = map[string]time.Duration{"min": time.Minute, "hour": time.Hour, "day": 24 * time.Hour}
 
-// generatedID begins the client id of an order without a client_oid.
+// generatedID is the first character of the client order id that the gateway generates for an order
+// without a client_oid.
 const generatedID = '~'
 
-// orderForm reads the parameters of a new order. bad is the first fault.
+// orderForm parses the parameters of a new order. Its field bad keeps the first error, so that the
+// caller needs to check only once.
 type orderForm struct {
 	params  *params
 	product *product
 	bad     *refusal
 }
 
-// newOrder makes an Enter without a session. Without a client_oid its ClientID is empty.
+// newOrder converts a request's parameters to an Enter command. The caller must set the command's
+// session. The command's ClientID is empty if the request has no client_oid.
 func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 	id := p.take("product_id")
 	f := orderForm{params: p, product: g.productNamed(id)}
@@ -59,7 +62,7 @@ func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 	c.Qty, c.Display = f.lots("size"), f.lots("max_floor")
 	f.orderType(&c, market)
 	f.timeInForce(&c, g.on.Wall())
-	if oid := p.take("client_oid"); oid != "" && oid != nobody && !planted.Bug("a client_oid is ignored") {
+	if oid := p.take("client_oid"); oid != "" && oid != zeroUUID && !planted.Bug("a client_oid is ignored") {
 		var valid bool
 		c.ClientID, valid = clientID(oid)
 		c.Flags = book.PossResend
@@ -67,18 +70,19 @@ func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 		f.need(survivesPath(oid), "client_oid must not have ?, #, a % before two hexadecimal digits, a $ before one "+
 			"of $&'`, or a . or .. as a part between slashes: clients put it into a path as it is")
 	}
-	return c, cmp.Or(f.bad, p.left())
+	return c, cmp.Or(f.bad, p.refuseUnknown())
 }
 
-// clientID converts a client_oid, and tells whether it is valid.
+// clientID converts a client_oid to the book's client order id, and reports whether it is valid.
 func clientID(oid string) (id book.ClientID, valid bool) {
 	copy(id[:], oid)
 	return id, oid != "" && len(oid) <= len(id) && oid[0] != generatedID &&
 		!strings.ContainsFunc(oid, func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\\' })
 }
 
-// changesInPath matches what a client_oid would lose, or what would turn it into another one, if a
-// client puts it into a path without escapes. JavaScript's String.replace reads the pairs with $.
+// changesInPath matches the character sequences that corrupt a client_oid when a client puts it
+// into a URL path without escaping it. The sequences with $ are special in JavaScript's
+// String.replace.
 var changesInPath = regexp.MustCompile("[?#]|%[[:xdigit:]]{2}|\\$[$&'`]|/\\.\\.?(/|$)")
 
 func survivesPath(oid string) bool {
@@ -109,7 +113,9 @@ func (f *orderForm) orderType(c *book.Command, market bool) {
 	f.need(market || c.Price != 0, "price is required for a limit order")
 	f.need(!market || c.Price == 0 && c.Display == 0, "a market order has no price and no max_floor")
 	f.need(c.Funds() == 0 || market, "funds is only for a market order: give size")
-	if c.Type == book.Stop && c.Funds() != 0 && c.Qty == 0 { // the book that it will meet is not known
+	if c.Type == book.Stop && c.Funds() != 0 && c.Qty == 0 {
+		// The prices at which a stop order will trade are not known yet, so its size is computed
+		// from the stop price.
 		c.Qty = int64(c.Funds()) / f.product.Tick / f.product.Lot / c.StopPrice
 		f.need(c.Qty != 0, "size is too small: at stop_price, the funds do not pay for one base_increment")
 	}
@@ -121,14 +127,16 @@ func (f *orderForm) orderType(c *book.Command, market bool) {
 	}
 }
 
-// stopDirections ends the refusal of a stop that is meant to wait for the other direction.
+// stopDirections explains in error messages which price movement triggers a stop order.
 const stopDirections = "a buy waits for the price to rise, and a sell for it to fall. To take a profit, use a limit order"
 
-// timeInForce also reads post_only, which ccxt may send as the time in force PO.
+// timeInForce sets the order's time in force and expiry. It also handles the parameter post_only,
+// because ccxt may send that option as the time in force "PO".
 func (f *orderForm) timeInForce(c *book.Command, now int64) {
 	usual := "GTC"
 	if c.Funds() != 0 {
-		usual = "IOC" // the funds would not bound it in an auction
+		// The order must not wait for an auction, where it could cost more than its funds.
+		usual = "IOC"
 	} else if c.Type == book.MarketOrder {
 		usual = "DAY"
 	}
@@ -140,7 +148,8 @@ func (f *orderForm) timeInForce(c *book.Command, now int64) {
 		word, postOnly = "GTC", true
 	case word == "GTD":
 		word = "GTT"
-	case word == "GTC" && (c.Type == book.MarketOrder || c.Funds() != 0): // a default of many clients; no market order rests
+	case word == "GTC" && (c.Type == book.MarketOrder || c.Funds() != 0):
+		// Many clients send GTC by default, even for a market order, which cannot rest in the book.
 		word = usual
 	}
 	c.TIF = book.TimeInForce(f.among("time_in_force", timesInForce, word))
@@ -153,7 +162,8 @@ func (f *orderForm) timeInForce(c *book.Command, now int64) {
 	after, until := f.params.take("cancel_after"), f.params.take("expire_time")
 	switch at, isTime := parseTime(until); {
 	case c.TIF != book.GoodTillDate:
-		// In typed libraries min is the zero of cancel_after, and comes with any time_in_force.
+		// Statically typed libraries send cancel_after=min with any time_in_force, because "min" is
+		// the zero value of their enumeration.
 		f.need(until == "" && (after == "" || after == "min" && named != ""), "cancel_after and expire_time need the time_in_force GTT")
 	case until == "" && cancelAfter[after] != 0:
 		c.Expire = now + int64(cancelAfter[after])
@@ -163,7 +173,8 @@ func (f *orderForm) timeInForce(c *book.Command, now int64) {
 	}
 }
 
-// choice is the index of a parameter's value among the words.
+// choice consumes a parameter, and returns the index of its value in words. The argument absent is
+// the default value.
 func (f *orderForm) choice(name string, words []string, absent string) int {
 	return f.among(name, words, cmp.Or(f.params.take(name), absent))
 }
@@ -177,26 +188,29 @@ func (f *orderForm) among(name string, words []string, word string) int {
 	return at
 }
 
-// ticks reads a price; 0: it is absent or wrong.
+// ticks consumes a price parameter, and returns it in ticks. It returns 0 if the parameter is
+// absent or invalid.
 func (f *orderForm) ticks(name string) int64 {
 	return f.steps(name, f.product.Tick, f.product.Decimals.Price(), "%s too small: the least is %s",
 		"%s too precise: use a multiple of %s")
 }
 
-// lots reads a quantity likewise.
+// lots consumes a quantity parameter, and returns it in lots. It returns 0 if the parameter is
+// absent or invalid.
 func (f *orderForm) lots(name string) int64 {
 	return f.steps(name, f.product.Lot, f.product.Decimals.Quantity(), "%s is too small: the least is %s",
 		"%s is too precise: use a multiple of %s")
 }
 
-// funds reads an amount of money. It is an upper bound, and every trade's value is a whole number
-// of units, so the digits below one unit are dropped.
+// funds consumes the parameter "funds", the most money that the order may trade. The amount is
+// rounded down to the smallest unit of a trade's value, because no trade could use the remainder.
 func (f *orderForm) funds() uint64 {
 	return uint64(f.steps("funds", 1, f.product.Decimals.Value(), "%s is too small: the least is %s", ""))
 }
 
-// steps reads a decimal as a multiple of step, which is in units of 10^-places. If
-// tooPrecise is empty, it rounds a value between two steps down.
+// steps consumes a decimal parameter, and returns it divided by step, which is in units of
+// 10^-places. The arguments tooSmall and tooPrecise are formats for error messages. If tooPrecise
+// is empty, a value between two steps is rounded down instead of being refused.
 func (f *orderForm) steps(name string, step int64, places int, tooSmall, tooPrecise string) int64 {
 	text := f.params.take(name)
 	switch units, status := fixedpoint.Parse([]byte(text), places); {
@@ -215,13 +229,14 @@ func (f *orderForm) steps(name string, step int64, places int, tooSmall, tooPrec
 	return 0
 }
 
-// parseTime reads a time of ISO 8601, in UTC unless it has a zone, as ns since the Unix epoch.
-// Times beyond what that can count give the nearest one.
+// parseTime converts an ISO 8601 time to nanoseconds since the Unix epoch. A time without a zone is
+// in UTC. A time outside the range of an int64 is clamped to that range.
 func parseTime(text string) (int64, bool) {
 	if text == "" {
 		return 0, false
 	}
-	text = strings.Replace(text, " ", "+", 1) // the sign of a zone that was not escaped in a query
+	// If a client does not escape the + of a time zone in a query, the + arrives as a space.
+	text = strings.Replace(text, " ", "+", 1)
 	for _, layout := range [...]string{time.RFC3339Nano, "2006-01-02T15:04:05", time.DateOnly} {
 		if t, err := time.Parse(layout, text); err == nil {
 			return int64(t.Sub(time.Unix(0, 0))), true

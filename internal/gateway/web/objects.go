@@ -11,8 +11,8 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// An order's id is the book's OrderID in the form of a UUID. The digits are decimal, so the end of
-// the id is the OrderID of drop copies and exports.
+// The API shows the book's OrderID in the form of a UUID. The digits are decimal, so the end of the
+// UUID reads the same as the OrderID in drop copies and exports.
 const (
 	orderIDForm   = "00000000-0000-4000-8000-000000000000"
 	orderIDMiddle = "000040008000"
@@ -30,7 +30,8 @@ func appendOrderID(dst []byte, id uint64) []byte {
 	return dst
 }
 
-// parseOrderID takes a UUID with or without dashes. It returns 0 for one that no order can have.
+// parseOrderID converts a UUID, with or without dashes, to the book's order id. It returns 0
+// without an error if the UUID is well-formed, but is not in the form of this exchange's order ids.
 func parseOrderID(text string) (uint64, *refusal) {
 	digits := strings.ReplaceAll(text, "-", "")
 	if raw, err := hex.DecodeString(digits); err != nil || len(raw) != 16 {
@@ -43,13 +44,13 @@ func parseOrderID(text string) (uint64, *refusal) {
 	return id, nil
 }
 
-// object is a JSON object that is being written. Its numbers are those of a product.
+// object builds a JSON object in a buffer. It formats prices and sizes with the product's decimals.
 type object struct {
 	b       []byte
 	product *product
 }
 
-// openObject begins an object with its product_id.
+// openObject begins a JSON object, and writes product_id as the first field.
 func openObject(dst []byte, p *product) object {
 	return object{append(append(append(dst, `{"product_id":"`...), p.id...), '"'), p}
 }
@@ -62,7 +63,7 @@ func (o *object) key(name string) []byte {
 
 func (o *object) quote(name string) []byte { return append(o.key(name), '"') }
 
-// text takes a value that needs no escapes.
+// text writes a string field. The value must not contain characters that JSON needs to escape.
 func (o *object) text(name, value string)      { o.b = append(append(o.quote(name), value...), '"') }
 func (o *object) flag(name string, set bool)   { o.b = strconv.AppendBool(o.key(name), set) }
 func (o *object) number(name string, n uint64) { o.b = strconv.AppendUint(o.key(name), n, 10) }
@@ -72,7 +73,7 @@ func (o *object) decimal(name string, units int64, places, least int) {
 	o.b = append(fixedpoint.Append(o.quote(name), units, places, least), '"')
 }
 
-// price leaves out a price of 0: the order has none.
+// price writes a price field. It omits the field if the price is 0, as for a market order.
 func (o *object) price(name string, units int64) {
 	if places := o.product.Decimals.Price(); units != 0 {
 		o.decimal(name, units, places, fixedpoint.Needed(o.product.Tick, places))
@@ -96,7 +97,7 @@ func (o *object) clientOID(id *book.ClientID) {
 	}
 }
 
-// owner writes the participant, which is both the user and its only profile.
+// owner writes the fields user_id and profile_id, which both identify the participant.
 func (o *object) owner(participant string) {
 	o.b = append(o.key("user_id"), quoted(participant)...)
 	o.b = append(appendNameID(o.quote("profile_id"), participant), '"')
@@ -108,7 +109,9 @@ func (o *object) doneReason(name string, filled bool, why book.Reason) {
 		o.text(name, "filled")
 		return
 	}
-	if why == book.NotAuthorized { // that of the exchange's own mass cancel, and nothing about the key
+	if why == book.NotAuthorized {
+		// The book gives this reason when the exchange itself cancels a session's orders. A client
+		// would mistake it for a problem with its API key.
 		why = book.CancelledByExchange
 	}
 	o.text(name, "canceled")
@@ -124,8 +127,8 @@ func typeOf(t book.OrderType) string {
 	return "limit"
 }
 
-// timeInForceOf gives a market order the word that a request has for its usual time in force. Typed
-// libraries do not know DAY.
+// timeInForceOf returns the API's word for an order's time in force. A market order shows GTC
+// instead of its default DAY, because statically typed libraries cannot parse DAY.
 func timeInForceOf(o *book.WebOrder) string {
 	if o.Type == book.MarketOrder && o.TIF == book.Day {
 		return "GTC"
@@ -207,7 +210,8 @@ func (g *Gateway) appendFill(dst []byte, f *book.WebFill, participant string) []
 	if o.product.quote == "USD" {
 		o.value("usd_volume", f.Price*f.Qty)
 	} else {
-		o.text("usd_volume", "") // typed libraries need the key
+		// Statically typed libraries fail to parse the fill if this key is missing.
+		o.text("usd_volume", "")
 	}
 	return o.close()
 }

@@ -16,8 +16,9 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 		bad = g.checkStopWaits(c, &command)
 	}
 	if bad != nil && command.Flags&book.PossResend != 0 {
-		// Since an order's first try, its stop price may have been passed, or a new tick or lot may
-		// have come into force.
+		// The request may be a retry of an order that was accepted. The retry can be invalid
+		// because the market has since passed the stop price, or because the tick or lot size has
+		// changed. The client must then get the original order instead of an error.
 		first, _ := g.findOrder(c, 0, &command.ClientID)
 		if first.ID != 0 && (bad == errStopPassed || first.Instrument != command.Instrument) &&
 			g.product(first.Instrument).id == g.product(command.Instrument).id {
@@ -32,7 +33,8 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 		return dst, bad
 	}
 	if r.answer.Kind == book.Told {
-		if r.order.Account[0] == 0 { // The order may have left the blotter.
+		// If the order is no longer in memory, its account must be taken from the event.
+		if r.order.Account[0] == 0 {
 			r.order.Account = g.accountOf(&r.answer)
 		}
 		return g.appendRepeated(dst, c, &command, &r.order)
@@ -40,10 +42,10 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 	return g.appendOrder(dst, &r.order, c.key.Participant), nil
 }
 
-// appendRepeated answers a request whose client_oid belongs to an earlier order. If the request
-// asks for another order, a success would tell the client that this order was entered. The size
-// proves nothing, because self-trade prevention and trade cancels change it. Prices are compared
-// only while the instrument has the same tick.
+// appendRepeated answers a request whose client_oid belongs to an earlier order. It appends that
+// order if the terms match. Otherwise it refuses the request, so that the client does not believe
+// that a new order was entered. Sizes are not compared, because self-trade prevention and trade
+// cancels change them. Prices are compared only if the instrument's tick size is unchanged.
 func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, first *book.WebOrder) ([]byte, *refusal) {
 	asked := g.product(command.Instrument)
 	sameTick := command.Instrument == first.Instrument
@@ -71,8 +73,9 @@ func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, fir
 var errStopPassed = invalid("the last price is beyond stop_price already, so the order would come in at once: %s. "+
 	"If you intend that, set the field stop", stopDirections)
 
-// checkStopWaits refuses a stop whose price the market has passed. Without the field stop, its
-// sender most likely expects it to wait until the market comes back to that price.
+// checkStopWaits refuses a stop order that would trigger at once, because the last price is already
+// beyond its stop price. A client that omits the parameter "stop" probably expects the order to
+// wait until the market returns to that price.
 func (g *Gateway) checkStopWaits(c *call, command *book.Command) *refusal {
 	var last, stop int64
 	bad := g.catchUp(c.login)
@@ -89,7 +92,8 @@ func (g *Gateway) checkStopWaits(c *call, command *book.Command) *refusal {
 	return bad
 }
 
-// executeFor is execute for a call, and turns the book's refusal into that of the call.
+// executeFor executes a command on behalf of the request's session. If the book rejects the
+// command, executeFor returns the corresponding HTTP error.
 func (g *Gateway) executeFor(c *call, command *book.Command) (*request, *refusal) {
 	command.Session, command.Credentials = c.session, c.key.Credentials
 	r, bad := g.execute(command)
@@ -99,8 +103,8 @@ func (g *Gateway) executeFor(c *call, command *book.Command) (*request, *refusal
 	return r, bad
 }
 
-// orderNamed reads the id in a path: an order's id, or client: and its client_oid. If it cannot be
-// of any order, both results are empty.
+// orderNamed parses the id in a path, which is either an order id or "client:" followed by a
+// client_oid. If no order can have that id, the results id and name are both zero.
 func orderNamed(text string) (id uint64, name book.ClientID, bad *refusal) {
 	if oid, own := strings.CutPrefix(text, "client:"); !own {
 		id, bad = parseOrderID(text)
@@ -110,7 +114,8 @@ func orderNamed(text string) (id uint64, name book.ClientID, bad *refusal) {
 	return id, name, bad
 }
 
-// getOrder ignores unknown parameters, because none can change which order the path names.
+// getOrder serves GET /orders/{id}. It ignores unknown parameters, because they cannot change which
+// order the path names. Omnibus participants are an exception (see checkIgnored).
 func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
 	id, name, bad := orderNamed(c.id)
 	bad = cmp.Or(bad, g.checkIgnored(c))
@@ -134,7 +139,8 @@ func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
 	return g.appendOrder(dst, &order, c.key.Participant), nil
 }
 
-// findOrder reads an order as Market.WebOrder names it. Its ID is 0 if there is none.
+// findOrder looks up an order in the market's memory by its id, or by its client order id if id is
+// 0. The result's ID is 0 if the order is not found.
 func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book.WebOrder, bad *refusal) {
 	bad = g.catchUp(c.login)
 	if bad != nil {
@@ -145,7 +151,8 @@ func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book
 		if o := m.WebOrder(c.session, id, name); o != nil {
 			order = *o
 		}
-		// The book learns an order's client_oid only at the order's turn.
+		// An order that is still queued for a busy instrument cannot be found by its client_oid
+		// yet.
 		mayWait = order.ID == 0 && id == 0 && m.Session(c.session).Waiting > 0
 	})
 	if mayWait {
@@ -154,8 +161,9 @@ func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book
 	return order, bad
 }
 
-// cancelOrder ignores unknown parameters, because the cancel of one order cannot become wider. The
-// library coinbase-api always sends such a parameter.
+// cancelOrder serves DELETE /orders/{id}. It ignores unknown parameters, because the library
+// coinbase-api always sends one, and the request can cancel only one order anyway. Omnibus
+// participants are an exception (see checkIgnored).
 func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
 	id, name, bad := orderNamed(c.id)
 	if bad == nil {
@@ -190,10 +198,11 @@ func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
 	}), nil
 }
 
-// cancel executes a command for the product that the call names, if any.
+// cancel executes a cancel or a mass cancel. If the request has a product_id, the command is
+// restricted to that product.
 func (g *Gateway) cancel(c *call, command *book.Command) (*request, *refusal) {
 	p, bad := g.productFilter(c)
-	bad = cmp.Or(bad, c.params.anyLeft())
+	bad = cmp.Or(bad, c.params.refuseAny())
 	if bad != nil {
 		return nil, bad
 	}

@@ -269,10 +269,10 @@ func TestALaggingReplicaLearnsOfAKeyAndAProduct(t *testing.T) {
 
 	r.submitted, key.Key = nil, "unknown"
 	before := r.m.Index()
-	for range 3 * strangersPerSecond {
+	for range 3 * unknownKeysPerSecond {
 		r.expect(key, "GET /fees", 401, "Invalid API Key")
 	}
-	if barriers := r.m.Index() - before; barriers > strangersPerSecond {
+	if barriers := r.m.Index() - before; barriers > unknownKeysPerSecond {
 		t.Errorf("a stranger has put %d commands into the log", barriers)
 	}
 }

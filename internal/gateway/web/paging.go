@@ -8,7 +8,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Clients read a long list in different ways, and the same request may come from any of them:
+// Clients page through a long list in different ways, and a request rarely shows which way its
+// client uses:
 //
 //   - Coinbase's libraries follow the header CB-AFTER. Some hide the headers, so their users give
 //     the id of a page's last item as the cursor.
@@ -17,17 +18,19 @@ import (
 //   - ccxt pages by time. It keeps only limit items of an answer: the oldest ones if it has sent
 //     start_date, else the newest. It then continues one millisecond beyond the last item it kept.
 //
-// These rules keep all those readers from losing items:
+// Three rules keep these clients from losing items:
 //
-//  1. A page without a cursor ends between two milliseconds, so it may exceed its limit (cut). Only
-//     a page for ccxt ends early instead.
-//  2. A range from start_date on is one page, so that the client may continue in either direction
-//     (cutPage). If it is too long, the page has the oldest items, and CB-AFTER leads to the rest.
-//  3. A request fails if it shows that its sender has skipped items (checkPassed, checkBackward and
-//     paging_trail.go).
+//  1. A page that is requested without a cursor never ends inside a millisecond, so it may exceed
+//     its limit. A page for ccxt ends before that millisecond instead (see cut).
+//  2. A request with start_date gets its whole time range in one page, so that the client may
+//     continue in either direction. If the range has too many items, the page has the oldest items,
+//     and CB-AFTER leads to the rest (see cutPage).
+//  3. A request fails if it shows that the client has skipped items (see checkPassed, checkBackward
+//     and paging_trail.go).
 
-// The value of CB-AFTER has a prefix in a range from start_date on. It gives the direction of the
-// next page, and shows that the client follows the header.
+// If a request has a start_date, the cursor in the response header CB-AFTER begins with one of
+// these prefixes. The prefix gives the direction of the next page. When the cursor comes back, the
+// prefix also shows that the client uses the header, and not an item's id.
 const (
 	towardOlder = "older-"
 	towardNewer = "newer-"
@@ -35,11 +38,12 @@ const (
 
 func millisecond(ns int64) int64 { return ns / int64(time.Millisecond) }
 
-// finder is collect for one kind of item.
+// finder returns the items that match a page's filters, in the page's direction. If more items
+// exist than the limit allows, it includes enough of them for page.cut to choose the page's end.
 type finder[T any] func(*page) ([]T, *refusal)
 
-// readPage returns the items of a page. With more, the first item of the next page lies behind
-// them in the same array.
+// readPage returns the items of a page, and reports whether more items follow. If more follow, the
+// first of them is in the slice's backing array, just beyond the slice's length.
 func readPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (items []T, more bool, bad *refusal) {
 	bad = cmp.Or(checkPassed(p, find), p.checkTrail())
 	if bad != nil {
@@ -67,21 +71,26 @@ func readPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (items []T,
 	return items, more, bad
 }
 
-// beginsRange reports whether a page is the first one of a range from start_date on.
+// beginsRange reports whether the request has a start_date and no cursor, so that it asks for the
+// first page of a time range.
 func (p *page) beginsRange() bool { return p.byTime && p.hasStart }
 
-// endsAt reports whether the range's end_date seems to be taken from the item with this time. If
-// that item is the oldest of the range, the client asks for the items before its last page.
+// endsAt reports whether the client seems to have copied end_date from the item with the given
+// time. Clients do that when they page backward from the oldest item that they have.
 func (p *page) endsAt(ns int64) bool {
 	return p.beginsRange() && p.exactEnd && p.start < p.end && millisecond(ns) == p.end
 }
 
-// cutPage finds the items of a page, and applies rules 1 and 2.
+// cutPage finds the items of a page, and ends the page between two milliseconds. A time range with
+// a start_date is returned whole if it is small enough. The result more is true if items were cut
+// off.
 func cutPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (_ []T, more bool, _ *refusal) {
 	wide := *p
 	switch {
 	case !p.beginsRange():
-	case p.ccxt: // It reads the rest again for each further page.
+	case p.ccxt:
+		// ccxt discards the items beyond its limit and requests them again, so a larger page would
+		// be wasted.
 		wide.limit = max(p.limit, maxPage)
 	default:
 		wide.limit = max(p.limit, maxWhole)
@@ -97,7 +106,8 @@ func cutPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (_ []T, more
 // truncated reports whether the client is known to drop the items beyond the limit.
 func (p *page) truncated() bool { return p.ccxt && p.limited }
 
-// enough reports whether cut can decide with n items, whose milliseconds ms gives.
+// enough reports whether n items are enough for the method cut to choose the page's end. The
+// function ms returns the time of an item in milliseconds.
 func (p *page) enough(n int, ms func(int) int64) bool {
 	if n <= p.limit {
 		return false
@@ -106,8 +116,9 @@ func (p *page) enough(n int, ms func(int) int64) bool {
 	return !p.byTime || endsEarly || n > maxItems || ms(n-1) != ms(p.limit-1)
 }
 
-// cut returns how many of n items are on the page. A page that cannot end early, or that need not,
-// goes on to the end of its last millisecond.
+// cut returns how many of the n items found belong on the page. A request with a cursor gets at
+// most its limit. Without a cursor, the page is extended to the end of its last millisecond. A page
+// for ccxt ends before that millisecond instead, unless the page would then be empty.
 func (p *page) cut(n int, ms func(int) int64) int {
 	if n <= p.limit || !p.byTime {
 		return min(n, p.limit)
@@ -124,7 +135,9 @@ func (p *page) cut(n int, ms func(int) int64) int {
 	return end
 }
 
-// passed returns the millisecond next to which a page by time continues.
+// passed returns the millisecond at which the previous page ended if the client pages by time: the
+// millisecond before start_date, or else the millisecond after end_date. The second result is false
+// if the request has a cursor, or has neither date.
 func (p *page) passed() (ms int64, continues bool) {
 	if p.hasStart {
 		return p.start - 1, p.byTime
@@ -132,8 +145,8 @@ func (p *page) passed() (ms int64, continues bool) {
 	return p.end + 1, p.byTime && p.end != math.MaxInt64
 }
 
-// checkPassed refuses a page for ccxt that continues next to a millisecond with more items than the
-// limit. ccxt has kept only a part of that millisecond.
+// checkPassed refuses a request from ccxt if the previous page ended in a millisecond that has more
+// items than the limit. ccxt has kept only some of those items, and would silently skip the rest.
 func checkPassed[T any](p *page, find finder[T]) *refusal {
 	ms, continues := p.passed()
 	if !continues || !p.truncated() {
@@ -144,7 +157,8 @@ func checkPassed[T any](p *page, find finder[T]) *refusal {
 	items, bad := find(&passed)
 	switch {
 	case bad != nil && bad.status == fasthttp.StatusBadRequest:
-		return nil // the list does not reach back to that millisecond, so no page has had it
+		// The list does not go back to that millisecond, so no earlier page can have ended there.
+		return nil
 	case bad == nil && len(items) > p.limit:
 		return invalid("more than %d items have the time %s, so paging by time would leave some out: give a higher "+
 			"limit or none, or follow the header CB-AFTER. With ccxt, give since, and neither a limit nor paginate",
@@ -153,9 +167,9 @@ func checkPassed[T any](p *page, find finder[T]) *refusal {
 	return bad
 }
 
-// checkBackward is for a page that ends a client's paging, because it is empty or only repeats the
-// oldest millisecond. It refuses the page if the client has probably taken the oldest items of a
-// range for the newest, and has asked for the items before them.
+// checkBackward detects a client that pages in the wrong direction. The first page of a very long
+// time range has the oldest items. A client that mistakes them for the newest items asks for older
+// items next, gets nothing new, and would stop. checkBackward returns an error for that request.
 func checkBackward[T any](p *page, timeOf func(*T) int64, find finder[T]) *refusal {
 	byEnd := p.byTime && p.end != math.MaxInt64
 	if !p.hasStart || !byEnd && !p.afterItem || p.hadWholeRange() {

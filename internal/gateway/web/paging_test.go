@@ -188,8 +188,8 @@ func TestARefusalOutlastsRetriesAndThenEnds(t *testing.T) {
 func TestMarksAreBounded(t *testing.T) {
 	var m marks
 	for ms := range int64(5 * marksKept) {
-		m.set(spot{ms: ms}, mark{kind: splitByLimit})
-		if m.get(spot{ms: max(ms-marksKept, 0)}).kind == unmarked || len(m.newer)+len(m.older) > 2*marksKept {
+		m.set(markKey{ms: ms}, mark{kind: splitByLimit})
+		if m.get(markKey{ms: max(ms-marksKept, 0)}).kind == unmarked || len(m.newer)+len(m.older) > 2*marksKept {
 			t.Fatalf("after %d marks, %d and %d are kept", ms+1, len(m.newer), len(m.older))
 		}
 	}

@@ -7,22 +7,25 @@ import (
 	"time"
 )
 
-// A bot may give ccxt its own User-Agent. Its requests then equal those of a client that pages by
-// time and keeps whole pages, and both get pages that exceed the limit. Only the next request tells
-// the two apart:
+// The gateway cannot always recognize ccxt, for example ccxt for Go (see hintsAtCCXT). Such a
+// client gets pages that exceed the limit, and discards the extra items. Only its next request
+// distinguishes it from a client that keeps whole pages:
 //
-//  1. If the limit splits a millisecond, the page goes on beyond that millisecond.
-//  2. The gateway marks the split millisecond, and the page's last one.
-//  3. A client that continues next to the split millisecond has dropped items, and gets an error.
-//     A client that continues next to the last millisecond keeps whole pages.
+//  1. If the limit falls among the items of one millisecond, that millisecond is called split. The
+//     gateway extends the page beyond the split millisecond.
+//  2. The gateway remembers the split millisecond and the page's last millisecond as marks.
+//  3. A client that continues from the split millisecond has discarded items, and gets an error. A
+//     client that continues from the last millisecond keeps whole pages.
 //
-// If the split millisecond ends the list, both clients continue at the same time. The request is
-// then refused if it may be from ccxt, and the client has not shown that it keeps whole pages.
+// If the split millisecond is the last of the list, both kinds of client continue from it. The
+// request is then refused only if its headers could be from ccxt, and the client has not shown that
+// it keeps whole pages.
 
 const (
-	// marksKept is how many of a participant's newest marks are remembered at least.
+	// marksKept is the minimum number of recent marks that the gateway remembers for a participant.
 	marksKept = 512
-	// refusalLasts outlasts ccxt's retries. It ends so that no client is refused for good.
+	// refusalLasts is how long a request that skips items is refused. The time is long enough for
+	// ccxt to give up retrying. It is limited so that a misjudged client can eventually continue.
 	refusalLasts = time.Minute
 )
 
@@ -32,32 +35,36 @@ const (
 	unmarked markKind = iota
 	// splitByLimit marks a millisecond with items on both sides of a page's limit.
 	splitByLimit
-	// endOfWholePage marks the last millisecond of a page, if ccxt would not have got that far.
+	// endOfWholePage marks the last millisecond of a page. A client that continues from there has
+	// shown that it keeps the items beyond the limit.
 	endOfWholePage
-	// startOfWholeRange marks a start_date whose range up to an end_date was one page.
+	// startOfWholeRange marks the start_date of a time range that was returned whole, in one page.
 	startOfWholeRange
 )
 
 type mark struct {
 	kind markKind
-	// refusedUntil is a time of Exchange.Monotonic. It is 0 until the mark has caused a refusal.
+	// refusedUntil is when the mark stops causing refusals, on the clock Exchange.Monotonic. It is
+	// 0 until the first refusal.
 	refusedUntil int64
 }
 
-// spot is a millisecond in one of a key's lists, as seen in one direction.
-type spot struct {
+// markKey identifies a mark by its list, its millisecond and the direction of paging. The field
+// isStart is true for the mark of a start_date.
+type markKey struct {
 	list            uint64
 	ms              int64
 	rising, isStart bool
 }
 
-// marks holds the marks of one participant. The map older is dropped when newer is full.
+// marks remembers where one participant's recent pages have ended. To bound the memory, it keeps
+// two generations: when the map newer is full, that map replaces the map older.
 type marks struct {
 	mu           sync.Mutex
-	newer, older map[spot]mark
+	newer, older map[markKey]mark
 }
 
-func (m *marks) get(at spot) mark {
+func (m *marks) get(at markKey) mark {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if found, has := m.newer[at]; has {
@@ -66,7 +73,7 @@ func (m *marks) get(at spot) mark {
 	return m.older[at]
 }
 
-func (m *marks) set(at spot, to mark) {
+func (m *marks) set(at markKey, to mark) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if to.kind == unmarked {
@@ -75,18 +82,18 @@ func (m *marks) set(at spot, to mark) {
 		return
 	}
 	if m.newer == nil || len(m.newer) == marksKept {
-		m.newer, m.older = map[spot]mark{}, m.newer
+		m.newer, m.older = map[markKey]mark{}, m.newer
 	}
 	m.newer[at] = to
 }
 
-// trail connects a request with the earlier pages of the same list.
+// trail gives a request access to the marks that earlier pages of the same list have left.
 type trail struct {
 	*marks
 	// list is a hash of the API key and the request, without the request's times and cursor.
 	list uint64
 	now  int64
-	// keepsWholePages is set by checkTrail.
+	// keepsWholePages is true if checkTrail has found that the client keeps items beyond the limit.
 	keepsWholePages bool
 }
 
@@ -97,7 +104,8 @@ func (g *Gateway) trailOf(c *call) trail {
 	for name, value := range c.http.QueryArgs().All() {
 		switch string(name) {
 		case "start_date", "end_date", "after":
-		default: // A sum does not depend on the sequence of the parameters.
+		default:
+			// The hashes are added, so that the order of the parameters does not matter.
 			list += maphash.Comparable(listSeed, param{string(name), string(value)})
 		}
 	}
@@ -105,64 +113,69 @@ func (g *Gateway) trailOf(c *call) trail {
 	return trail{marks: own.(*marks), list: list, now: g.on.Monotonic()}
 }
 
-func (p *page) spotAt(ms int64) spot { return spot{list: p.trail.list, ms: ms, rising: p.rising} }
-func (p *page) spotOfStart() spot    { return spot{list: p.trail.list, ms: p.start, isStart: true} }
+func (p *page) keyAt(ms int64) markKey { return markKey{list: p.trail.list, ms: ms, rising: p.rising} }
+func (p *page) keyOfStart() markKey    { return markKey{list: p.trail.list, ms: p.start, isStart: true} }
 
-// mayBeTruncated reports whether the request may come from ccxt under another name.
+// mayBeTruncated reports whether the request has parameters that ccxt could have sent, although the
+// client was not recognized as ccxt. Such a client may discard the items beyond the limit.
 func (p *page) mayBeTruncated() bool { return p.byTime && p.limited && !p.ccxt && !p.otherTimeFormat }
 
-// splits reports whether the client may keep only a part of a millisecond of a page with n items.
+// splits reports whether the limit falls inside a millisecond of a page with n items, and the
+// client may discard the rest of that millisecond.
 func (p *page) splits(n int, ms func(int) int64) bool {
 	return p.mayBeTruncated() && !p.trail.keepsWholePages && n > p.limit && ms(p.limit-1) == ms(p.limit)
 }
 
-// hidesTruncation reports whether a page must be longer for step 1. The adjacent millisecond is not
-// far enough, because some clients continue at their last item's own time.
+// hidesTruncation reports whether a page must be extended, so that the next request shows whether
+// the client has discarded items. The page must end at least two milliseconds beyond the limit,
+// because some clients continue at their last item's time, and others one millisecond further.
 func (p *page) hidesTruncation(n int, ms func(int) int64) bool {
 	return p.splits(n, ms) && n < maxWhole && max(ms(n-1)-ms(p.limit), ms(p.limit)-ms(n-1)) <= 1
 }
 
-// markTrail takes step 2 for a page of n items. It also removes the marks that earlier pages have
-// left where this client may continue.
+// markTrail remembers where the limit falls in a page of n items, and where the page ends, so that
+// checkTrail can judge the next request. It replaces the marks of earlier pages at those times.
 func (p *page) markTrail(n int, ms func(int) int64, more bool) {
 	t := &p.trail
 	if p.beginsRange() && more {
-		t.set(p.spotOfStart(), mark{})
+		t.set(p.keyOfStart(), mark{})
 	} else if p.beginsRange() && p.end != math.MaxInt64 {
-		t.set(p.spotOfStart(), mark{kind: startOfWholeRange})
+		t.set(p.keyOfStart(), mark{kind: startOfWholeRange})
 	}
 	if !p.mayBeTruncated() {
 		return
 	}
 	atLimit, last := ms(min(n, p.limit)-1), ms(n-1)
 	if p.splits(n, ms) && (atLimit != last || p.mayBeCCXT) {
-		t.set(p.spotAt(atLimit), mark{kind: splitByLimit})
+		t.set(p.keyAt(atLimit), mark{kind: splitByLimit})
 	} else {
-		t.set(p.spotAt(atLimit), mark{})
+		t.set(p.keyAt(atLimit), mark{})
 	}
 	if atLimit != last || t.keepsWholePages {
-		t.set(p.spotAt(last), mark{kind: endOfWholePage})
+		t.set(p.keyAt(last), mark{kind: endOfWholePage})
 	}
 }
 
-// hadWholeRange reports whether the client has got the newest items of its range already.
-func (p *page) hadWholeRange() bool { return p.trail.get(p.spotOfStart()).kind == startOfWholeRange }
+// hadWholeRange reports whether an earlier request with the same start_date got its whole time
+// range in one page.
+func (p *page) hadWholeRange() bool { return p.trail.get(p.keyOfStart()).kind == startOfWholeRange }
 
-// checkTrail takes step 3.
+// checkTrail refuses a request that continues from a millisecond which the previous page's limit
+// has split. The client has then probably discarded the rest of that millisecond.
 func (p *page) checkTrail() *refusal {
 	ms, continues := p.passed()
 	if !continues || !p.mayBeTruncated() {
 		return nil
 	}
 	t := &p.trail
-	m := t.get(p.spotAt(ms))
+	m := t.get(p.keyAt(ms))
 	t.keepsWholePages = m.kind == endOfWholePage
 	if m.kind != splitByLimit {
 		return nil
 	}
 	if m.refusedUntil == 0 {
 		m.refusedUntil = t.now + int64(refusalLasts)
-		t.set(p.spotAt(ms), m)
+		t.set(p.keyAt(ms), m)
 	}
 	if t.now >= m.refusedUntil {
 		return nil

@@ -9,12 +9,13 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// params are those of a request's query and body. A route takes the ones that it knows, and refuses
-// the request if any is left: a filter that is not understood must not cancel everything. Only a
-// route whose path names one order or one account ignores the parameters that it does not know.
+// params holds the parameters from a request's query and body. A handler removes the parameters
+// that it knows, and refuses the request if any remain. Otherwise a mistyped filter could cancel
+// all orders. Only a route whose path names one order or one account ignores unknown parameters.
 type params []param
 
-// param has its value as text, also a JSON number or a boolean. That of null is empty.
+// param is one parameter of a request. JSON numbers and booleans are stored as text, and null is
+// stored as the empty string.
 type param struct{ name, value string }
 
 const blanks = " \t\r\n"
@@ -41,10 +42,10 @@ func paramsOf(query *fasthttp.Args, body string) (p params, bad *refusal) {
 	return p[:inQuery+len(fields)], nil
 }
 
-// maxParams bounds the different parameters of a query.
+// maxParams is the maximum number of distinct parameters in a query string.
 const maxParams = 64
 
-// nextToken skips blanks and separators. The text must be the rest of a valid JSON value.
+// nextToken skips leading white space, commas and colons. The text must be a suffix of valid JSON.
 func nextToken(text string) string {
 	for text != "" && (text[0] <= ' ' || text[0] == ',' || text[0] == ':') {
 		text = text[1:]
@@ -52,7 +53,8 @@ func nextToken(text string) string {
 	return text
 }
 
-// withoutBrackets turns status[] and status[0] into status.
+// withoutBrackets removes an array suffix from a parameter's name, so that status[] and status[0]
+// both become status.
 func withoutBrackets(name string) string {
 	if plain, index, found := strings.Cut(name, "["); found && strings.TrimLeft(index, "0123456789") == "]" {
 		return plain
@@ -60,14 +62,15 @@ func withoutBrackets(name string) string {
 	return name
 }
 
-// saysNothing reports whether a value is what a typed library sends for a field that is not set:
-// nothing, zero, false, the time of zero, or the UUID of zeros.
-func saysNothing(value string) bool {
-	return strings.Trim(value, "0.") == "" && value != "." || value == "false" || value == nobody ||
+// isUnset reports whether a value is a placeholder that statically typed client libraries send for
+// an unset field: an empty string, zero, false, the zero time or the all-zero UUID.
+func isUnset(value string) bool {
+	return strings.Trim(value, "0.") == "" && value != "." || value == "false" || value == zeroUUID ||
 		strings.HasPrefix(value, "0001-01-01T00:00:00")
 }
 
-// appendJSON appends the fields of a JSON object, which must have no objects or arrays in it.
+// appendJSON appends the fields of a JSON object as parameters. It refuses nested objects and
+// arrays.
 func (p params) appendJSON(text string) (params, *refusal) {
 	if !json.Valid([]byte(text)) {
 		return nil, invalid("malformed JSON in the body")
@@ -94,7 +97,8 @@ func (p params) appendJSON(text string) (params, *refusal) {
 	return p, nil
 }
 
-// cutString reads the string with which valid JSON begins.
+// cutString decodes the JSON string at the start of the text, and also returns the text after it.
+// The caller must have validated the JSON.
 func cutString(text string) (value, rest string) {
 	end, plain := 1, true
 	for ; text[end] != '"'; end++ {
@@ -107,12 +111,13 @@ func cutString(text string) (value, rest string) {
 		return text[1:end], text[end+1:]
 	}
 	var unquoted string
-	_ = json.Unmarshal([]byte(text[:end+1]), &unquoted) // it is valid
+	// Unmarshal cannot fail, because the caller has validated the JSON.
+	_ = json.Unmarshal([]byte(text[:end+1]), &unquoted)
 	return unquoted, text[end+1:]
 }
 
-// literal is the text of a JSON value without quotes. A number loses an exponent of up to two
-// digits: Python writes 0.00001 as 1e-05.
+// literal converts a JSON number, boolean or null to a parameter value. A number with an exponent
+// of up to two digits becomes a plain decimal, because Python writes 0.00001 as 1e-05.
 func literal(text string) string {
 	if text == "null" {
 		return ""
@@ -125,7 +130,7 @@ func literal(text string) string {
 	return text
 }
 
-// cut removes the first parameter of a name, and returns its value.
+// cut removes the first parameter with the given name, and returns its value.
 func (p *params) cut(name string) (value string, found bool) {
 	at := slices.IndexFunc(*p, func(p param) bool { return p.name == name })
 	if at < 0 {
@@ -136,40 +141,43 @@ func (p *params) cut(name string) (value string, found bool) {
 	return value, true
 }
 
-// take is cut for a parameter that is absent if it is empty.
+// take removes a parameter and returns its value, or an empty string if the parameter is absent.
 func (p *params) take(name string) string {
 	value, _ := p.cut(name)
 	return value
 }
 
-// takeSet is take for a parameter that is also absent if it says nothing.
+// takeSet removes a parameter and returns its value. It returns an empty string if the parameter is
+// absent, or has a placeholder value such as 0 (see isUnset).
 func (p *params) takeSet(name string) string {
-	if value := p.take(name); !saysNothing(value) {
+	if value := p.take(name); !isUnset(value) {
 		return value
 	}
 	return ""
 }
 
-// dropUnset removes the parameters of some names that say nothing.
+// dropUnset removes each of the named parameters that has a placeholder value (see isUnset).
 func (p *params) dropUnset(names ...string) {
-	*p = slices.DeleteFunc(*p, func(p param) bool { return slices.Contains(names, p.name) && saysNothing(p.value) })
+	*p = slices.DeleteFunc(*p, func(p param) bool { return slices.Contains(names, p.name) && isUnset(p.value) })
 }
 
-// keepOnly removes the parameters of all other names.
+// keepOnly removes every parameter that does not have the given name.
 func (p *params) keepOnly(name string) {
 	*p = slices.DeleteFunc(*p, func(p param) bool { return p.name != name })
 }
 
-// left refuses a request with a parameter that was not taken, unless that says nothing.
-func (p params) left() *refusal {
-	if at := slices.IndexFunc(p, func(p param) bool { return !saysNothing(p.value) }); at >= 0 {
-		return p[at:].anyLeft()
+// refuseUnknown returns an error if a parameter remains that the handler has not consumed. It
+// ignores parameters with a placeholder value (see isUnset).
+func (p params) refuseUnknown() *refusal {
+	if at := slices.IndexFunc(p, func(p param) bool { return !isUnset(p.value) }); at >= 0 {
+		return p[at:].refuseAny()
 	}
 	return nil
 }
 
-// anyLeft is left for a cancel, where even an empty parameter may be meant to narrow it.
-func (p params) anyLeft() *refusal {
+// refuseAny returns an error if any parameter remains, even an empty parameter. Cancels use this
+// stricter check, because the client may have meant the parameter as a filter.
+func (p params) refuseAny() *refusal {
 	if len(p) > 0 {
 		return invalid("unknown or repeated parameter %.40q: /openapi.json lists those of each route", p[0].name)
 	}

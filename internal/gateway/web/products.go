@@ -7,7 +7,8 @@ import (
 	"exchange/internal/listing"
 )
 
-// product is one number of an instrument, under the names that the public routes give it.
+// product describes an instrument with the names that the API uses. An instrument gets a new number
+// when its tick or lot size changes, so several products can have the same id.
 type product struct {
 	listing.Terms
 	id, base, quote string
@@ -15,11 +16,11 @@ type product struct {
 	removed         bool
 }
 
-// products are all instruments at one revision of the directory. They never change.
+// products is an immutable snapshot of all instruments, taken at one revision of the directory.
 type products struct {
 	revision uint64
 	byNumber []*product
-	// byID has the newest number of each, under its id and under that in capitals.
+	// byID maps a product id, and also its upper-case form, to the newest product with that id.
 	byID map[string]*product
 }
 
@@ -53,11 +54,12 @@ func (g *Gateway) listed() *products {
 	return all
 }
 
-// product is that of a number which a released event has.
+// product returns the product with the given instrument number. The number must come from an event
+// or an order that may already be sent to clients, because only then is it sure to be listed.
 func (g *Gateway) product(number uint16) *product { return g.listed().byNumber[number] }
 
-// named finds a product, also a removed one; nil: there is none. In cancels ccxt writes a slash for
-// the dash.
+// named returns the product with the given id, even if it was removed, or nil if there is none. It
+// accepts a slash in place of the dash, because ccxt writes ids that way in cancels.
 func (all *products) named(id string) *product {
 	id = strings.Replace(id, "/", "-", 1)
 	if p := all.byID[id]; p != nil {
@@ -66,7 +68,8 @@ func (all *products) named(id string) *product {
 	return all.byID[strings.ToUpper(id)]
 }
 
-// productNamed looks again behind a barrier before it finds none, as findKey does.
+// productNamed returns the product with the given id, or nil. If the id is unknown, productNamed
+// catches up with the leader and looks again, because the product may just have been listed.
 func (g *Gateway) productNamed(id string) *product {
 	if p := g.listed().named(id); p != nil || id == "" || g.passBarrier() != nil {
 		return p
@@ -74,7 +77,8 @@ func (g *Gateway) productNamed(id string) *product {
 	return g.listed().named(id)
 }
 
-// productFilter takes the parameter product_id; nil: the request has none.
+// productFilter consumes the parameter product_id, and returns that product. It returns nil if the
+// parameter is absent, and an error if the product is unknown.
 func (g *Gateway) productFilter(c *call) (*product, *refusal) {
 	id, found := c.params.cut("product_id")
 	p := g.productNamed(id)

@@ -10,54 +10,65 @@ import (
 	"exchange/book"
 )
 
-// A request's way through the log:
+// A request that changes the market takes these steps:
 //
-//  1. execute gives its command a token as InSeq, submits it, and waits.
-//  2. Applied knows the command by the token, and notes the result from the events and the market.
-//     An order that waits for its turn in a busy instrument has its result in a later command.
-//  3. Release ends the wait when the entry may leave the replica.
+//  1. The method execute puts a unique token into the command's field InSeq, submits the command,
+//     and waits.
+//  2. The method Applied recognizes the command by its token, and records the result. If an order
+//     is queued for a busy instrument, its result comes with the events of a later command.
+//  3. The method Release wakes the request when the log entry's results may be sent to clients.
 //
-// Tokens count from a random number, so those of other replicas and of earlier runs are not taken
-// for this gateway's.
+// Tokens count up from a random number, so that the gateway does not mistake the commands of other
+// replicas or of earlier runs for its own.
 
 const (
-	// maxRequests bounds the requests that wait. The web ports take fewer connections.
+	// maxRequests is how many requests can wait for their results at the same time.
 	maxRequests = 1 << 12
-	// answerWithin is less than the 10 s that ccxt waits, and more than the 5 s after which a
-	// replica without a leader stops serving.
+	// answerWithin is how long a request waits for its result. It is shorter than ccxt's timeout of
+	// 10 s, and longer than the 5 s after which a replica without a leader stops serving.
 	answerWithin = 8 * time.Second
-	// inboxPause is how long a request waits before it tries a full inbox again.
+	// inboxPause is how long a request waits before it submits its command again to a full queue.
 	inboxPause = 500 * time.Microsecond
-	// failedCatchUpShare is how many times as long as a failed CatchUp took, reads do without it.
+	// After Exchange.CatchUp has failed, reads avoid it for failedCatchUpShare times the duration
+	// of the failed call.
 	failedCatchUpShare = 10
 )
 
-// request is a command that waits for its result. The loop writes the result, and then sends to
-// done: true if there is a result.
+// request tracks a submitted command until its result is known. The replica's loop stores the
+// result, and then sends true on the channel done. It sends false if the outcome is unknown.
 type request struct {
 	token               uint64
 	session, instrument uint16
-	account             book.ClientID // that a mass cancel selects
-	done                chan bool
-	entry               uint64 // of the log, with the result
+	// account is the account to which a mass cancel is restricted, or empty.
+	account book.ClientID
+	done    chan bool
+	// entry is the index of the log entry that has produced the result.
+	entry uint64
 
-	answer    book.Event // the one with the token
-	order     book.WebOrder
-	cancelled []uint64 // the orders that a mass cancel has ended
+	// answer is the event that carries the request's token.
+	answer book.Event
+	order  book.WebOrder
+	// cancelled holds the ids of the orders that a mass cancel has cancelled.
+	cancelled []uint64
 }
 
-// requests are those that wait. The loop takes no lock for them.
+// requests holds the requests that wait for their results. The array waiting is indexed by the
+// token modulo maxRequests. Its elements are atomic, so that the replica's loop needs no lock.
 type requests struct {
 	token   atomic.Uint64
-	waiting [maxRequests]atomic.Pointer[request] // by token
+	waiting [maxRequests]atomic.Pointer[request]
 
-	// Of the loop alone.
-	sweeping []*request          // mass cancels under way
-	inLine   map[uint64]*request // orders that wait for their turn, by token
-	applied  []*request          // in the order of their entries
+	// Only the replica's loop uses the remaining fields. The slice massCancels holds the mass
+	// cancels in progress. The map queued holds, by token, the orders that wait for a busy
+	// instrument. The slice applied holds, in log order, the requests whose results wait for
+	// Release.
+	massCancels []*request
+	queued      map[uint64]*request
+	applied     []*request
 }
 
-// execute has a command of a web session applied, and returns when the result is released.
+// execute submits a command, and waits until the command has been applied and its result may be
+// sent to the client. It returns errUnknown if the command was submitted but no result arrives.
 func (g *Gateway) execute(c *book.Command) (*request, *refusal) {
 	r := &request{session: c.Session, instrument: c.Instrument, done: make(chan bool, 1)}
 	if c.Kind == book.MassCancel {
@@ -75,7 +86,9 @@ func (g *Gateway) execute(c *book.Command) (*request, *refusal) {
 	timeout := time.NewTimer(answerWithin)
 	defer timeout.Stop()
 	for {
-		if !g.on.Serving() { // if serving ends later, Refuse finds the request
+		// The request is already registered, so Refuse wakes it if the replica stops serving after
+		// this check.
+		if !g.on.Serving() {
 			return nil, g.notServing()
 		}
 		if g.on.Submit(c) {
@@ -97,7 +110,8 @@ func (g *Gateway) execute(c *book.Command) (*request, *refusal) {
 	return nil, errUnknown
 }
 
-// add gives a request a token, and returns its place; nil: there is none.
+// add assigns a token to a request, and stores the request in a free slot. It returns that slot, or
+// nil if all slots are in use.
 func (all *requests) add(r *request) *atomic.Pointer[request] {
 	for range maxRequests {
 		r.token = all.token.Add(1)
@@ -108,9 +122,10 @@ func (all *requests) add(r *request) *atomic.Pointer[request] {
 	return nil
 }
 
-// Applied takes each command with its events, right after the market has applied it.
+// Applied records the results of waiting requests. The replica's loop calls it with each command
+// and its events, right after the market has applied the command.
 func (g *Gateway) Applied(m *book.Market, c *book.Command, events []book.Event) {
-	if c.Protocol == book.Web || len(g.requests.sweeping)+len(g.requests.inLine) > 0 {
+	if c.Protocol == book.Web || len(g.requests.massCancels)+len(g.requests.queued) > 0 {
 		g.applied(m, c, events)
 	}
 }
@@ -120,8 +135,9 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 	switch r := all.waiting[c.InSeq%maxRequests].Load(); {
 	case c.Protocol != book.Web || r == nil || r.token != c.InSeq:
 	case c.Kind == book.MassCancel && !slices.ContainsFunc(events, r.dropped):
-		all.sweeping = append(all.sweeping, r)
-	case r.answer.Kind != 0: // a further part of the command's events
+		all.massCancels = append(all.massCancels, r)
+	case r.answer.Kind != 0:
+		// The command's events come in several parts, and an earlier part had the answer.
 	default:
 		r.noteAnswer(m, events)
 		if r.answer.Kind == 0 && c.Session != 0 && int(c.Session) <= m.NumSessions() && m.Session(c.Session).Waiting > 0 {
@@ -130,14 +146,14 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 			g.await(r)
 		}
 	}
-	for i := 0; i < len(events) && len(all.inLine) > 0; i++ {
-		if r := all.inLine[events[i].InSeq]; r != nil && r.session == events[i].Session {
-			delete(all.inLine, r.token)
+	for i := 0; i < len(events) && len(all.queued) > 0; i++ {
+		if r := all.queued[events[i].InSeq]; r != nil && r.session == events[i].Session {
+			delete(all.queued, r.token)
 			r.noteAnswer(m, events[i:])
 			g.await(r)
 		}
 	}
-	all.sweeping = slices.DeleteFunc(all.sweeping, func(r *request) bool {
+	all.massCancels = slices.DeleteFunc(all.massCancels, func(r *request) bool {
 		r.noteCancels(m, events)
 		if r.answer.Kind != 0 {
 			g.await(r)
@@ -147,10 +163,10 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 }
 
 func (all *requests) awaitTurn(r *request) {
-	if all.inLine == nil {
-		all.inLine = map[uint64]*request{}
+	if all.queued == nil {
+		all.queued = map[uint64]*request{}
 	}
-	all.inLine[r.token] = r
+	all.queued[r.token] = r
 }
 
 func (g *Gateway) await(r *request) {
@@ -158,12 +174,12 @@ func (g *Gateway) await(r *request) {
 	g.requests.applied = append(g.requests.applied, r)
 }
 
-// dropped tells whether an event says that the book has not executed the request.
+// dropped reports whether an event says that the book has discarded the request's command.
 func (r *request) dropped(e book.Event) bool {
 	return e.Kind == book.CommandDropped && e.InSeq == r.token
 }
 
-// noteAnswer keeps the event that answers the request, and its order as it is now.
+// noteAnswer stores the event that answers the request, and a copy of the order's current state.
 func (r *request) noteAnswer(m *book.Market, events []book.Event) {
 	for i := range events {
 		e := &events[i]
@@ -180,15 +196,17 @@ func (r *request) noteAnswer(m *book.Market, events []book.Event) {
 	}
 }
 
-// endedOrder is a repeated order that has left the blotter. Its times are no longer known, and
-// stand as the beginning of 1970.
+// endedOrder reconstructs an order from the event that answers a repeated request. It is used when
+// the order is no longer in memory. The order's times are then unknown, and appear as 1 January
+// 1970.
 func endedOrder(e *book.Event, in book.Instrument) book.WebOrder {
 	return book.WebOrder{ID: e.OrderID, Ended: 1, Price: e.Price * in.Tick, StopPrice: e.StopPrice * in.Tick,
 		Qty: e.Qty * in.Lot, Cum: e.Cum * in.Lot, Value: e.Notional * in.Tick * in.Lot, ClientID: e.ClientID,
 		Instrument: e.Instrument, Side: e.Side, Type: e.Type, TIF: e.TIF, Conditions: e.Conditions, Reason: e.Ended()}
 }
 
-// noteCancels keeps the ids of the orders that a mass cancel ends, and its answer.
+// noteCancels collects the ids of the orders that a mass cancel has cancelled. When the mass cancel
+// is complete, noteCancels stores its final event as the answer.
 func (r *request) noteCancels(m *book.Market, events []book.Event) {
 	for i := range events {
 		switch e := &events[i]; {
@@ -203,7 +221,8 @@ func (r *request) noteCancels(m *book.Market, events []book.Event) {
 	}
 }
 
-// Release answers the requests of the entries up to an index.
+// Release wakes the requests whose results come from log entries up to the given index. The
+// replica's loop calls it when those results may be sent to clients.
 func (g *Gateway) Release(index uint64) {
 	all, n := &g.requests, 0
 	for ; n < len(all.applied) && all.applied[n].entry <= index; n++ {
@@ -212,10 +231,11 @@ func (g *Gateway) Release(index uint64) {
 	all.applied = slices.Delete(all.applied, 0, n)
 }
 
-// Refuse ends all waits. The replica has stopped serving, and may never see their commands.
+// Refuse wakes all waiting requests without a result. The replica calls it when it stops serving,
+// because it may never learn whether their commands were executed.
 func (g *Gateway) Refuse() {
 	all := &g.requests
-	all.sweeping, all.inLine, all.applied = nil, nil, nil
+	all.massCancels, all.queued, all.applied = nil, nil, nil
 	for i := range all.waiting {
 		if r := all.waiting[i].Load(); r != nil {
 			r.finish(false)
@@ -230,17 +250,20 @@ func (r *request) finish(answered bool) {
 	}
 }
 
-// barriers let reads wait until this replica has everything that was decided before they came. One
-// barrier is under way at a time, and all reads that come meanwhile share the next one.
+// barriers makes a read wait until this replica has applied every entry that was committed before
+// the read arrived. Only one such wait, called a barrier, is in progress at a time. All reads that
+// arrive meanwhile share the next barrier.
 //
-// A barrier is a call of Exchange.CatchUp. Only if that fails, it is a command that changes
-// nothing: that waits for a new leader, and needs no more of it than an order does.
+// A barrier normally calls Exchange.CatchUp. If that fails, the barrier sends a command without
+// effect through the log. Like an order, that command waits for a new leader if necessary.
 type barriers struct {
 	sending sync.Mutex
-	// inLogUntil is until when CatchUp is not tried again, monotonic ns. Under sending.
+	// inLogUntil is the time until which barriers go through the log without trying CatchUp, on the
+	// clock Exchange.Monotonic. The mutex sending guards it.
 	inLogUntil int64
 	mu         sync.Mutex
-	next       *barrier // it has not been sent
+	// next is the barrier that new reads join. It has not started yet. The mutex mu guards it.
+	next *barrier
 }
 
 type barrier struct {
@@ -248,7 +271,8 @@ type barrier struct {
 	bad    *refusal
 }
 
-// catchUp is called before a read. So the read sees each write that any replica has answered.
+// catchUp waits until this replica is up to date, so that a following read sees every change that
+// any replica has acknowledged. It then checks that the client's API key still exists.
 func (g *Gateway) catchUp(l login) *refusal {
 	bad := g.passBarrier()
 	if bad == nil && !g.valid(l) {
@@ -283,7 +307,7 @@ func (g *Gateway) passBarrier() *refusal {
 	return b.bad
 }
 
-// read runs a function on the loop, which it must not hold for long.
+// read runs f on the replica's loop. No orders are matched meanwhile, so f must return quickly.
 func (g *Gateway) read(f func(*book.Market)) *refusal {
 	if !g.on.Read(f) {
 		return g.notServing()

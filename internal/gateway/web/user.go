@@ -18,28 +18,32 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// The channel user follows the reports of a web session with a cursor, as a FIX connection does. So
-// it is the same at every replica, and a slow client loses nothing.
+// The WebSocket channel "user" sends a participant the updates of its own orders. Each connection
+// reads the session's stored reports at its own pace, as a FIX connection does. So the messages are
+// the same at every replica, and a slow client misses nothing while the reports are kept.
 
 const (
-	// verifyPath is the target that a subscription is signed with. No request goes there.
+	// verifyPath is the path that a client uses to compute a subscription's signature. The gateway
+	// does not serve this path.
 	verifyPath = "/users/self/verify"
 	// reportsAtOnce is how many reports are read and sent together.
 	reportsAtOnce = 64
-	// aheadPatience is how long a client that has seen more than this replica waits for it.
-	aheadPatience = 5 * time.Second
-	// leaderPatience is how long a subscription waits for a leader, and leaderPause how long
-	// between two tries.
-	leaderPatience = 3 * time.Second
-	leaderPause    = 20 * time.Millisecond
-	// keyCheckEvery is how often an idle subscription looks whether its key still exists.
+	// aheadTimeout is how long a subscription waits for this replica to reach the sequence number
+	// from which the client wants to resume.
+	aheadTimeout = 5 * time.Second
+	// leaderTimeout is how long a subscription waits for a leader. leaderPause is the pause between
+	// two attempts to reach the leader.
+	leaderTimeout = 3 * time.Second
+	leaderPause   = 20 * time.Millisecond
+	// keyCheckEvery is how often an idle subscription checks that its API key still exists.
 	keyCheckEvery = time.Second
 )
 
-// users has, by session, a channel that is closed at the next report; nil: nobody waits for one.
+// users holds a Go channel for each session, which is closed to wake the subscribers when the
+// session gets a new report. An element is nil until a subscriber waits for a report.
 type users [reports.MaxSessions]atomic.Pointer[chan struct{}]
 
-// Answer wakes the subscribers of sessions that have new reports.
+// Answer wakes the WebSocket subscribers of the given sessions, which have new reports.
 func (g *Gateway) Answer(sessions []uint16) {
 	for _, session := range sessions {
 		if news := &g.users[session]; news.Load() != nil {
@@ -57,29 +61,36 @@ func (u *users) news(session uint16) <-chan struct{} {
 	}
 }
 
-// user is the channel on one WebSocket connection. Its fields change only while no follow runs.
+// user holds the state of the channel "user" on one WebSocket connection. It needs no lock, because
+// the goroutine that runs follow is stopped before the subscription is changed.
 type user struct {
 	g    *Gateway
 	conn public.Connection
 	login
-	// products has the ids that are subscribed to; with all it is not used.
+	// products holds the ids of the subscribed products. It is ignored if the field all is true.
 	products map[string]bool
 	all      bool
-	// The client has the messages up to the sequence base+sent. base is the SequenceBase of the
-	// last one, and sent follows from the numbers of the reports.
+	// The client has received the messages up to the sequence number base+sent. The field sent
+	// advances by two for each report. The field base is an offset that keeps sequence numbers
+	// unique after a restore (see Directory.SequenceBase).
 	base, sent uint64
-	ccxt       ccxtOrders // nil: the client is another one
-	// replayEnd is the last report from before a resume. Those up to it are sent as bulk work.
+	// ccxt is nil unless the client was recognized as the library ccxt.
+	ccxt ccxtOrders
+	// replayEnd is the number of the newest report at the time when the client resumed. The reports
+	// up to that number are sent at a limited pace, so that the replay does not delay live traffic.
 	replayEnd uint64
-	stop      func() // ends follow, and waits for it; nil: nothing is subscribed
+	// stop ends the goroutine that sends messages, and waits for it. It is nil without a
+	// subscription.
+	stop func()
 }
 
-// User makes the channel user for a new WebSocket connection.
+// User returns the handler of the channel "user" for a new WebSocket connection.
 func (g *Gateway) User(conn public.Connection) public.PrivateChannel {
 	return &user{g: g, conn: conn, products: map[string]bool{}}
 }
 
-// subscription is a client's message.
+// subscription is a client's "subscribe" or "unsubscribe" message. Its timestamp may be a JSON
+// number or a string.
 type subscription struct {
 	Type         string            `json:"type"`
 	ProductIDs   []string          `json:"product_ids,omitempty"`
@@ -89,11 +100,12 @@ type subscription struct {
 	Key          string            `json:"key"`
 	Passphrase   string            `json:"passphrase"`
 	Signature    string            `json:"signature"`
-	Timestamp    json.RawMessage   `json:"timestamp,omitempty"` // a number or a string
+	Timestamp    json.RawMessage   `json:"timestamp,omitempty"`
 	userFilter
 }
 
-// userFilter has the keys with which a client may try to subscribe to one customer's orders.
+// userFilter holds the JSON keys with which a client may try to subscribe to one customer's orders.
+// The channel has no such filter, so an omnibus participant that sends these keys gets an error.
 type userFilter struct {
 	Account json.RawMessage `json:"account,omitempty"`
 	Profile json.RawMessage `json:"profile_id,omitempty"`
@@ -101,7 +113,8 @@ type userFilter struct {
 
 func (f *userFilter) isSet() bool { return f.Account != nil || f.Profile != nil }
 
-// cutUser removes the channel user from the message, and returns its products.
+// cutUser removes the channel "user" from the message, and returns the product ids that the message
+// requests for that channel.
 func (s *subscription) cutUser() (products []string, found bool) {
 	common := s.ProductIDs
 	s.Channels = slices.DeleteFunc(s.Channels, func(raw json.RawMessage) bool {
@@ -116,7 +129,9 @@ func (s *subscription) cutUser() (products []string, found bool) {
 		if channel.isSet() {
 			s.userFilter = channel.userFilter
 		}
-		if channel.ProductIDs == nil { // the message's products count once, however often it names the channel
+		if channel.ProductIDs == nil {
+			// The top-level product ids are added only once, even if the message repeats the
+			// channel.
 			channel.ProductIDs, common = common, nil
 		}
 		products, found = append(products, channel.ProductIDs...), true
@@ -125,7 +140,8 @@ func (s *subscription) cutUser() (products []string, found bool) {
 	return products, found
 }
 
-// Request is that of public.PrivateChannel.
+// Request handles the part of a client's message that concerns the channel "user", and returns the
+// rest for the public channels. It implements public.PrivateChannel.
 func (u *user) Request(message []byte) (rest []byte, subscribed bool) {
 	var s subscription
 	if u.stop == nil && !bytes.Contains(message, []byte("user")) || json.Unmarshal(message, &s) != nil {
@@ -151,12 +167,14 @@ func (u *user) Request(message []byte) (rest []byte, subscribed bool) {
 	}
 	if len(s.Channels) > 0 {
 		s.userFilter = userFilter{}
-		rest, _ = json.Marshal(s) // it was JSON before
+		// Marshal cannot fail, because the value was decoded from JSON.
+		rest, _ = json.Marshal(s)
 	}
 	return rest, u.stop != nil
 }
 
-// subscribe adds products, all of them if none is named. It returns the error for the client.
+// subscribe authenticates the client, and adds the given products to its subscription. An empty
+// list means all products. On failure, subscribe returns the two texts of the error message.
 func (u *user) subscribe(s *subscription, products []string) (message, reason string) {
 	l, bad := u.g.authenticate(&signed{s.Key, s.Passphrase, strings.Trim(string(s.Timestamp), `"`), s.Signature, "GET",
 		verifyPath, "", u.conn.Private()})
@@ -208,13 +226,16 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 	return "", ""
 }
 
-// catchUpToSubscribe is catchUp for a subscription, which a replica also takes while it takes no
-// orders. That replica cannot use the log, so it tries again while leaders change. Under older
-// rules the leader may not know the question, and the replica goes by the state that it has.
+// catchUpToSubscribe waits until this replica is up to date before a subscription begins. Even a
+// replica that accepts no orders accepts subscriptions. Such a replica cannot send a command
+// through the log, so it keeps asking the leader for up to leaderTimeout. Under an old cluster
+// version, the leader may not support that question, and the subscription begins with the replica's
+// current state.
 func (g *Gateway) catchUpToSubscribe(l login) *refusal {
-	for until := time.Now().Add(leaderPatience); ; time.Sleep(leaderPause) {
+	for until := time.Now().Add(leaderTimeout); ; time.Sleep(leaderPause) {
 		bad, older := g.catchUp(l), false
-		// This also waits for the release of the entry with which the session began empty.
+		// The read also waits until the log entry that created the session is released, so that the
+		// session's stored reports are up to date.
 		stopped := g.read(func(m *book.Market) { older = m.Behaviour() < book.IsolationBehaviour })
 		switch {
 		case stopped != nil:
@@ -227,12 +248,14 @@ func (g *Gateway) catchUpToSubscribe(l login) *refusal {
 	}
 }
 
-// checkResume tells why the messages behind a sequence cannot be sent.
+// checkResume checks that the messages after the given sequence number can be sent, and waits
+// briefly if this replica lags behind the client. It returns the texts of an error, or empty
+// strings.
 func (g *Gateway) checkResume(session uint16, sequence uint64) (message, reason string) {
 	d := g.on.Directory
 	base := d.BaseOfSequence(sequence)
 	own := sequence - base
-	for until := time.Now().Add(aheadPatience); ; time.Sleep(10 * time.Millisecond) {
+	for until := time.Now().Add(aheadTimeout); ; time.Sleep(10 * time.Millisecond) {
 		first, next := g.on.Reports.Available(session)
 		switch reached := own <= 2*(next-1); {
 		case own/2+1 < first:
@@ -248,7 +271,8 @@ func (g *Gateway) checkResume(session uint16, sequence uint64) (message, reason 
 	}
 }
 
-// baseOfReport returns the SequenceBase of a report, or of the oldest one if that is later.
+// baseOfReport returns the offset that is added to the sequence numbers of a report's messages (see
+// Directory.SequenceBase). If the report is no longer stored, the oldest stored report is used.
 func (g *Gateway) baseOfReport(session uint16, number uint64) uint64 {
 	d, report := g.on.Directory, make([]book.Event, 1)
 	if number == 0 || d.SequenceBase(math.MaxUint64) == 0 {
@@ -265,10 +289,11 @@ const lostInRestore = "the exchange was reset, or restored to a point before tha
 
 const tooOld = "those messages are no longer kept: subscribe without from_sequence, and read /orders and /fills"
 
-// unsubscribe removes products, all of them if none is named.
+// unsubscribe removes the given products from the subscription. An empty list means all products.
 func (u *user) unsubscribe(products []string) {
 	u.pause()
-	clear(u.ccxt) // it misses messages from here on
+	// ccxt will miss updates from now on, so its orders must be sent again before their next fills.
+	clear(u.ccxt)
 	if u.all && len(products) > 0 {
 		for _, p := range u.g.listed().byID {
 			u.products[p.id] = true
@@ -286,7 +311,7 @@ func (u *user) unsubscribe(products []string) {
 	u.resume()
 }
 
-// pause stops the messages, and tells whether anything was subscribed.
+// pause stops the goroutine that sends messages, and reports whether there was a subscription.
 func (u *user) pause() bool {
 	stop := u.stop
 	u.stop = nil
@@ -296,10 +321,11 @@ func (u *user) pause() bool {
 	return stop != nil
 }
 
-// Close is that of public.PrivateChannel.
+// Close stops sending messages when the connection has ended. It implements public.PrivateChannel.
 func (u *user) Close() { u.pause() }
 
-// resume tells the client what it is subscribed to, and sends the messages from there on.
+// resume confirms the current subscription to the client. If any product is subscribed, it starts
+// the goroutine that sends the messages.
 func (u *user) resume() {
 	if !u.all && len(u.products) == 0 {
 		u.conn.Send(ws.AppendText(nil, []byte(`{"type":"subscriptions","channels":[]}`)))
@@ -356,7 +382,7 @@ func (u *user) follow(stop <-chan struct{}) {
 	}
 }
 
-// closed is a channel that never makes anybody wait.
+// closed is an already closed channel, so a receive from it never blocks.
 var closed = func() chan struct{} {
 	c := make(chan struct{})
 	close(c)
@@ -381,8 +407,9 @@ func (u *user) frames(events []book.Event) []byte {
 	return out.frames
 }
 
-// usual appends the messages of messagesOf that the client lacks. It returns false if the report
-// amends a trade of an order that has left the lists.
+// usual appends the standard messages for a report, except any that the client has already
+// received. It returns false if the report cancels or corrects a trade whose order is no longer in
+// memory.
 func (u *user) usual(out *messages, e *book.Event) (found bool) {
 	for part, kind := range messagesOf(e) {
 		sequence := out.first + uint64(part)
@@ -394,9 +421,11 @@ func (u *user) usual(out *messages, e *book.Event) (found bool) {
 			out.add(kind, sequence, e)
 			continue
 		}
-		// The report lacks the size with which the order has ended, and its funds.
+		// The "done" message needs the order's final size and its funds. The report has neither, so
+		// the order is read from the market.
 		var order book.WebOrder
-		_ = u.g.read(func(m *book.Market) { // if that fails, the connection ends too
+		// The read fails only if the replica is stopping, which also ends the connection.
+		_ = u.g.read(func(m *book.Market) {
 			if o := m.WebOrder(u.session, e.OrderID, new(book.ClientID)); o != nil {
 				order = *o
 			}

@@ -5,11 +5,12 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// nobody stands for the order of the other side, which a participant does not get to know.
-const nobody = "00000000-0000-0000-0000-000000000000"
+// zeroUUID replaces the counterparty's order id in messages, because a participant must not learn
+// that id. Some libraries also send this value for an unset id.
+const zeroUUID = "00000000-0000-0000-0000-000000000000"
 
-// messagesOf gives the types of the messages for a report. Each report has room for two, under the
-// sequences 2n-1 and 2n.
+// messagesOf returns the types of the messages that a report produces. A report produces at most
+// two messages, and the sequence numbers 2n-1 and 2n are reserved for report n.
 func messagesOf(e *book.Event) [2]string {
 	switch {
 	case e.Kind == book.Accepted && e.StopPrice != 0:
@@ -41,18 +42,18 @@ func amends(e *book.Event) bool {
 	return e.Kind == book.TradeCancelled || e.Kind == book.Filled && e.Code == book.Correction
 }
 
-// messages collects the frames for one connection.
+// messages encodes reports as WebSocket frames for one connection.
 type messages struct {
 	frames, text []byte
 	participant  string
-	// product and account are those of the present report, and first is the sequence of its first
-	// message.
+	// account and product belong to the report that is being encoded. The field first is the
+	// sequence number of that report's first message.
 	account book.ClientID
 	product *product
 	first   uint64
 }
 
-// open begins a message. A sequence of 0 is left out.
+// open begins a message with the fields that all types share. It omits a sequence number of 0.
 func (out *messages) open(kind string, sequence uint64, e *book.Event) object {
 	o := openObject(out.text[:0], out.product)
 	o.text("type", kind)
@@ -64,7 +65,8 @@ func (out *messages) open(kind string, sequence uint64, e *book.Event) object {
 	o.account(&out.account)
 	o.clientOID(&e.ClientID)
 	if e.ClientID[0] == generatedID && kind == "received" {
-		o.text("client_oid", "") // typed libraries need the key
+		// Statically typed libraries fail to parse the message if this key is missing.
+		o.text("client_oid", "")
 	}
 	if kind != "match" {
 		o.id("order_id", e.OrderID)
@@ -78,8 +80,9 @@ func (out *messages) close(o *object) {
 	out.frames = ws.AppendText(out.frames, out.text)
 }
 
-// add appends a message of messagesOf. All but match and trade_cancel have the order's present
-// size, so that size less remaining_size is what is filled.
+// add appends one message of the given type. Every type except "match" and "trade_cancel" includes
+// the order's current size, so a client can compute the filled quantity as size minus
+// remaining_size.
 func (out *messages) add(kind string, sequence uint64, e *book.Event) {
 	o, lot := out.open(kind, sequence, e), out.product.Lot
 	switch kind {
@@ -103,8 +106,8 @@ func (out *messages) add(kind string, sequence uint64, e *book.Event) {
 	out.close(&o)
 }
 
-// doneAsListed appends the end of an order as the lists have it. After one of its trades was
-// amended, that is a repetition.
+// doneAsListed appends a "done" message with the same values that GET /orders shows for the order.
+// After a trade cancel or a correction, the message is marked as restated.
 func (out *messages) doneAsListed(sequence uint64, e *book.Event, order *book.WebOrder) {
 	o := out.open("done", sequence, e)
 	o.price("price", order.Price)
@@ -137,18 +140,19 @@ func (o *object) sizes(e *book.Event, remaining int64) {
 	o.size("remaining_size", remaining*o.product.Lot)
 }
 
-// match has the maker's side. A client knows its own role by which fee rate is there.
+// match writes the fields of a "match" message. The field side is always the maker's side. The
+// client learns its own role from whether the message has maker_fee_rate or taker_fee_rate.
 func (o *object) match(e *book.Event) {
 	o.trade(e)
 	if e.Resting {
 		o.text("side", sides[e.Side])
 		o.id("maker_order_id", e.OrderID)
-		o.text("taker_order_id", nobody)
+		o.text("taker_order_id", zeroUUID)
 		o.feeRate("maker_fee_rate", e)
 		return
 	}
 	o.text("side", sides[1-e.Side])
-	o.text("maker_order_id", nobody)
+	o.text("maker_order_id", zeroUUID)
 	o.id("taker_order_id", e.OrderID)
 	o.feeRate("taker_fee_rate", e)
 }
