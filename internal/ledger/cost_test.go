@@ -16,10 +16,9 @@ import (
 	"exchange/internal/config"
 )
 
-const (
-	manyCustomers, manyDays = 4000, 30
-	pageItems               = 100
-)
+const pageItems = 100
+
+var manyCustomers, manyDays = sized(4000, 40), sized(30, 12)
 
 // pageCost is what one page takes.
 type pageCost struct{ read, allocated int64 }
@@ -29,6 +28,9 @@ type pageCost struct{ read, allocated int64 }
 // each list of customer 0, from the middle of the month.
 func costOfPages(t *testing.T, trades int) map[string]pageCost {
 	cfg := config.Default()
+	if raceDetector { // The detector would multiply the gigabytes of the default tables.
+		cfg.Limits.Orders, cfg.Limits.ClientIDs = 5000, 100_000
+	}
 	defer debug.SetGCPercent(debug.SetGCPercent(cfg.CollectorPercent(0))) // as a replica does
 	v := newVenue(t, cfg, 16<<20)
 	v.open(manyCustomers)
@@ -122,8 +124,8 @@ func checkBalances(t *testing.T, newestFirst []Row) {
 
 func TestAPageCostsTheSameAtTenTimesTheTrades(t *testing.T) {
 	var small, large map[string]pageCost
-	t.Run("100,000", func(t *testing.T) { small = costOfPages(t, 100_000) })
-	t.Run("1,000,000", func(t *testing.T) { large = costOfPages(t, 1_000_000) })
+	t.Run("few trades", func(t *testing.T) { small = costOfPages(t, sized(100_000, 1200)) })
+	t.Run("many trades", func(t *testing.T) { large = costOfPages(t, sized(1_000_000, 12_000)) })
 	// The search in a day's index has a step or two more if all customers have traded on that day.
 	for name, cost := range large {
 		if cost.read > small[name].read*6/5 || cost.allocated > small[name].allocated*6/5 {

@@ -4,7 +4,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -82,9 +81,9 @@ func window[T any](all []T, limit int, first bool) []T {
 	return all[max(len(all)-limit, 0):]
 }
 
-func same[T any](t *testing.T, query any, got, want []T) {
+func same[T comparable](t *testing.T, query any, got, want []T) {
 	t.Helper()
-	if len(got)+len(want) > 0 && !reflect.DeepEqual(got, want) {
+	if !slices.Equal(got, want) {
 		t.Fatalf("%+v gives %d items, and the market has made %d:\n%+v\n%+v", query, len(got), len(want),
 			window(got, 3, true), window(want, 3, true))
 	}
@@ -101,7 +100,7 @@ func perhaps[T any](r *rand.Rand, value T) (zero T) {
 // check compares random pages of all lists with what the market has made.
 func (s *story) check() {
 	s.sync()
-	for range 150 {
+	for range sized(150, 20) {
 		s.checkRows()
 		s.checkWeb()
 	}
@@ -116,11 +115,17 @@ func (s *story) checkRows() {
 	if q.Transfers {
 		q.Participant, q.Kind, q.Sign = perhaps(r, q.Participant), perhaps(r, book.LedgerTransfer), perhaps(r, -1)
 	}
-	want := slices.DeleteFunc(slices.Clone(s.rows), func(row Row) bool {
+	excluded := func(row *Row) bool {
 		return q.Participant != "" && row.Owner != q.Participant || q.Currency != "" && row.Currency != q.Currency ||
 			q.Transfers && row.TransferID == "" || q.Kind != 0 && row.Kind != q.Kind || q.Sign != 0 && !row.Amount.IsNegative() ||
 			!q.Low.before(row.ID()) || q.High != ID{} && !row.ID().before(q.High) || row.Time < q.From || q.To != 0 && row.Time >= q.To
-	})
+	}
+	var want []Row
+	for i := range s.rows {
+		if !excluded(&s.rows[i]) {
+			want = append(want, s.rows[i])
+		}
+	}
 	page := s.list(q)
 	slices.Reverse(page.Rows)
 	for i := range page.Rows {

@@ -57,6 +57,15 @@ func must(t testing.TB, err error) {
 	}
 }
 
+// sized chooses the size of a test. The race detector makes the market many times slower, and needs
+// the builder and the queries to overlap, but not much data.
+func sized(usual, withDetector int) int {
+	if raceDetector {
+		return withDetector
+	}
+	return usual
+}
+
 func customer(n int) string { return fmt.Sprint("C", n) }
 
 // session is the web session of a customer, which are numbered from 0.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -74,10 +75,10 @@ func (n node) check(value any) (err error) {
 		}
 	case string:
 		kind = "string"
-		if pattern, has := n["pattern"].(string); has && !regexp.MustCompile(pattern).MatchString(v) ||
+		if pattern, has := n["pattern"].(string); has && !compiled(pattern).MatchString(v) ||
 			n["enum"] != nil && !slices.Contains(n.list("enum"), value) {
 			return fmt.Errorf("%q is not allowed", v)
-		} else if _, isTime := parseTime(v); n["format"] == "date-time" && !isTime {
+		} else if n["format"] == "date-time" && !isTime(v) {
 			return fmt.Errorf("%q is no time", v)
 		}
 	case []any:
@@ -92,6 +93,22 @@ func (n node) check(value any) (err error) {
 		return fmt.Errorf("%v is no %v", value, n["type"])
 	}
 	return err
+}
+
+// patterns caches the schema's regular expressions, because each item of each answer needs them.
+var patterns sync.Map
+
+func compiled(pattern string) *regexp.Regexp {
+	known, found := patterns.Load(pattern)
+	if !found {
+		known, _ = patterns.LoadOrStore(pattern, regexp.MustCompile(pattern))
+	}
+	return known.(*regexp.Regexp)
+}
+
+func isTime(text string) bool {
+	_, valid := parseTime(text)
+	return valid
 }
 
 // checkObject is stricter than JSON Schema: a schema that lists fields must list all of them.
