@@ -8,15 +8,38 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// ccxtAgent matches the old browser that ccxt names as its User-Agent, and the word by which a bot
-// with its own User-Agent asks for the same pages (paging.go).
-var ccxtAgent = regexp.MustCompile(`Chrome/62\.0\.3202\.94|(?i:ccxt)`)
+// ccxtHeaders is the pattern of the headers with which ccxt signs a request, in ccxt's order.
+const ccxtHeaders = `CB-ACCESS-KEY:.*\nCB-ACCESS-SIGN:.*\nCB-ACCESS-TIMESTAMP: \d+\r\nCB-ACCESS-PASSPHRASE:.*\n`
 
-// hintsAtCCXT reports whether a request for a list is from ccxt, and whether it may be. ccxt names
-// a content type although it sends no body, but so do some other clients.
+var (
+	// ccxtAgent matches ccxt's default User-Agent, which names an old browser. It also matches any
+	// User-Agent that contains the word ccxt.
+	ccxtAgent = regexp.MustCompile(`Chrome/62\.0\.3202\.94|(?i:ccxt)`)
+	// nodeCCXT matches the last headers of ccxt for Node.js, whatever its User-Agent is. It adds
+	// Accept-Encoding at the very end, where the usual HTTP libraries send other headers.
+	nodeCCXT = regexp.MustCompile(ccxtHeaders +
+		`Content-Type: application/json\r\nAccept-Encoding: gzip, deflate, br\s*$`)
+	// possibleCCXT matches the headers that any version of ccxt can send. They are in ccxt's order,
+	// or sorted by Go's HTTP client or a proxy, or in any order from a browser, which adds Origin.
+	possibleCCXT = regexp.MustCompile(`(?i)` + ccxtHeaders +
+		`|CB-ACCESS-KEY:.*\nCB-ACCESS-PASSPHRASE:.*\nCB-ACCESS-SIGN:.*\nCB-ACCESS-TIMESTAMP: \d+\r|\nOrigin:`)
+	// libraryAgent matches an empty User-Agent, and the defaults of HTTP libraries that ccxt
+	// replaces or does not use. Go's default is not listed, because ccxt for Go keeps it.
+	libraryAgent = regexp.MustCompile(`(?i)^($|python(-requests|-urllib3?|-httpx)?/|node(-fetch|$)|undici|axios/|curl/)`)
+)
+
+// hintsAtCCXT reports whether a request's headers identify the client as ccxt, and whether ccxt
+// could have sent them. The first test is strict, because ccxt gets short pages, at which other
+// clients may stop without an error.
 func hintsAtCCXT(h *fasthttp.RequestHeader) (is, mayBe bool) {
-	is = ccxtAgent.Match(h.UserAgent())
-	return is, is || string(h.ContentType()) == "application/json"
+	switch {
+	case ccxtAgent.Match(h.UserAgent()):
+		return true, true
+	case string(h.ContentType()) != "application/json", string(h.Peek("Accept")) == "application/json",
+		libraryAgent.Match(h.UserAgent()):
+		return false, false
+	}
+	return nodeCCXT.Match(h.RawHeaders()), possibleCCXT.Match(h.RawHeaders())
 }
 
 // On the WebSocket channel "user", ccxt ignores the messages "change" and "trade_cancel", and it

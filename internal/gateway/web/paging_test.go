@@ -37,8 +37,14 @@ type client = func(*http.Request)
 
 func plainClient(*http.Request) {}
 
-// jsonClient is ccxt with another User-Agent, or any other program with the same headers.
+// jsonClient is ccxt for Go, or any other Go program with the same headers.
 func jsonClient(q *http.Request) { q.Header.Set("Content-Type", "application/json") }
+
+// pythonClient names a content type as ccxt does, but keeps its HTTP library's User-Agent.
+func pythonClient(q *http.Request) {
+	jsonClient(q)
+	q.Header.Set("User-Agent", "python-requests/2.32.3")
+}
 
 func stockCCXT(q *http.Request) {
 	jsonClient(q)
@@ -146,6 +152,7 @@ func TestNoWayOfPagingLosesAnItem(t *testing.T) {
 				what := fmt.Sprint(sweeps, ", limit ", limit, ", ", way.name)
 				r.readList(way.list, way.first, way.use).expect(t, what, all, false)
 				r.readList(way.list, way.first, untilShort(limit, way.use)).expect(t, what+" until short", all, false)
+				r.readList(way.list, way.first, way.use, pythonClient).expect(t, what+" with a content type", all, false)
 				// Only behind the end of the list can this client be taken for ccxt.
 				got := r.readList(way.list, way.first, untilShort(limit, way.use), jsonClient)
 				got.expect(t, what+" with ccxt's headers", all, got.items == all && strings.HasSuffix(way.name, "_date"))

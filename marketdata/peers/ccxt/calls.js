@@ -6,7 +6,7 @@ import ccxt from 'ccxt';
 import { firms, like, pause, subscribed, until } from './venue.js';
 
 const symbol = 'CALLS/USD', [e, other] = await firms('CALLS');
-e.userAgent = 'my-bot/1.0 (ccxt)'; // as the manual says; paging.js tries other names
+e.userAgent = 'my-bot/1.0'; // many bots set their own
 const ids = all => all.map(item => item.id);
 const notOffered = call => assert.rejects(call, error => error.constructor === ccxt.ExchangeError && /not offered/.test(error.message));
 const trade = async (size = 1) => {

@@ -28,7 +28,6 @@ async function untilShort(path, query, limit, next) {
   const all = [];
   for (let further = {}; ;) {
     const { url, headers } = e.sign(path, 'private', 'GET', { ...query, limit, ...further });
-    delete headers['Content-Type'];
     const answer = await fetch(url, { headers }), page = await answer.json();
     assert.ok(answer.ok, page.message);
     all.push(...page);
@@ -69,12 +68,12 @@ for (const { method, name, path, query, count } of lists) {
     const call = renamed ? `${method} as my-bot` : method;
     await whole(call, e[method](name), count);
     await whole(`${call} since`, e[method](name, 1), count);
-    await whole(`${call} in pages of 64`, walk(method, name, 64), count, renamed);
+    await whole(`${call} in pages of 64`, walk(method, name, 64), count);
     if (method === 'fetchLedger') continue; // it has no paginate
-    await whole(`${call} paginate`, paginate(method), count, renamed);
-    await whole(`${call} paginate forward`, paginate(method, 1, { paginationDirection: 'forward' }), count, renamed);
+    await whole(`${call} paginate`, paginate(method), count);
+    await whole(`${call} paginate forward`, paginate(method, 1, { paginationDirection: 'forward' }), count);
   }
-  for (const limit of [20, 100]) {
+  for (const limit of [20, 100, count - 2]) {
     for (const next of [byHeader, byTime]) {
       const loop = `/${path} ${next.name} in pages of ${limit}`;
       await whole(loop, untilShort(path, query, limit, next), count);
@@ -82,6 +81,10 @@ for (const { method, name, path, query, count } of lists) {
     }
   }
 }
+
+// The 100th newest fill lies inside a sweep, and ccxt stops paging at that sweep's millisecond.
+const trades = await e.fetchMyTrades(symbol), since = trades.at(-100).timestamp;
+await whole('since a split millisecond', paginate('fetchMyTrades', since), trades.filter(t => t.timestamp >= since).length);
 
 // No page of 100 can hold this millisecond.
 await sweep(130);
