@@ -28,7 +28,7 @@ const (
 	reconcileEvery = 10 * time.Minute
 	// longestPause limits the builder's pause before a retry. The pause doubles with each failure.
 	longestPause = 30 * time.Second
-	// A memtable is written to disk when its size reaches Source.DraftBytes. These constants are
+	// A memtable is written to disk when its size reaches Source.MemtableBytes. These constants are
 	// the bounds of that size. The largest memtable holds about 70,000 trades.
 	smallestMemtable, largestMemtable = 64 << 10, 128 << 20
 	// publishBatch is how many items the builder collects before it locks the catalog to add them.
@@ -219,7 +219,7 @@ func (b *builder) endEntry(ctx context.Context) error {
 	if b.active != nil {
 		newDay := b.session != "" && b.session != b.collector.session
 		b.session = b.collector.session
-		complete := newDay || len(b.active.memtable.items)+len(b.collector.items) >= b.DraftBytes
+		complete := newDay || len(b.active.memtable.items)+len(b.collector.items) >= b.MemtableBytes
 		if complete || len(b.collector.partitions) >= publishBatch {
 			b.publish()
 		}

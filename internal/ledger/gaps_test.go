@@ -24,7 +24,7 @@ func TestAListFailsWhileItsArchiveIsMissing(t *testing.T) {
 	}
 	rename := func(from, to string) {
 		must(t, errors.Join(os.Rename(from, to), s.keeper.Scrub(t.Context())))
-		s.reader.Review()
+		s.reader.Reconcile()
 	}
 	rename(archive, archive+"-away")
 	s.check() // the files for statements are still here

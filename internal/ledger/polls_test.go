@@ -18,7 +18,7 @@ func (s *story) removeOldDays(pattern string) {
 	for _, day := range days {
 		must(s.t, os.RemoveAll(day))
 	}
-	s.reader.Review()
+	s.reader.Reconcile()
 }
 
 // checkPolls polls behind each of some rows, which are all that a query selects. A poll must fail

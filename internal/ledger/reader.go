@@ -74,7 +74,7 @@ func NewReader(from *Source) *Reader {
 	}
 	s := &store{Source: *from, wake: make(chan struct{}, 1), damaged: map[*segment]bool{}}
 	s.catalog.dir, s.catalog.partitions = filepath.Join(from.JournalDir, config.StatementsDir), map[owner][]*partitionState{}
-	s.DraftBytes = min(max(s.DraftBytes, smallestMemtable), largestMemtable)
+	s.MemtableBytes = min(max(s.MemtableBytes, smallestMemtable), largestMemtable)
 	s.asked.Store(1)
 	return &Reader{store: s}
 }
@@ -90,10 +90,10 @@ func (r *Reader) Run(ctx context.Context) {
 	}
 }
 
-// Review asks the builder to compare the segments with the records, and returns at once. Queries do
-// not use the segments until that comparison is done. The replica calls Review when it loads
+// Reconcile asks the builder to compare the segments with the records, and returns at once. Queries
+// do not use the segments until that comparison is done. The replica calls Reconcile when it loads
 // another replica's state, and when a day is added to or removed from the records.
-func (r *Reader) Review() {
+func (r *Reader) Reconcile() {
 	if r.store != nil {
 		r.store.askToReconcile()
 	}

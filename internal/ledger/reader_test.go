@@ -265,7 +265,7 @@ func TestAPageSaysWhereTheRecordsEnd(t *testing.T) {
 		must(t, os.RemoveAll(day))
 	}
 	files := len(s.files())
-	s.reader.Review()
+	s.reader.Reconcile()
 	q := Query{Participant: customer(0), Limit: 10_000}
 	page := s.list(q)
 	_, named, _ := strings.Cut(page.Missing, "the rows are complete from ")

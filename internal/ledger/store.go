@@ -14,9 +14,9 @@ import (
 // Reader.Run calls the functions. Queries also call Warn and Keeper, from their own goroutines.
 type Source struct {
 	JournalDir string
-	// DraftBytes is how many bytes of items are buffered in memory before they are written to a
+	// MemtableBytes is how many bytes of items are buffered in memory before they are written to a
 	// file.
-	DraftBytes int
+	MemtableBytes int
 	// Open opens the replica's records. Journal returns a reader for the journal entries after the
 	// given index. Lasting returns the index of the last entry that may be replayed, or 0 if no
 	// entry may be replayed yet.

@@ -197,7 +197,7 @@ func (v *venue) start(memtableBytes int) {
 		v.stop()
 	}
 	v.sync()
-	reader := NewReader(&Source{JournalDir: v.dir, DraftBytes: memtableBytes, Journal: v.journal.Read, Lasting: v.lasting.Load,
+	reader := NewReader(&Source{JournalDir: v.dir, MemtableBytes: memtableBytes, Journal: v.journal.Read, Lasting: v.lasting.Load,
 		Open: func() (*records.Reader, error) {
 			return records.Open([]string{v.dir}, records.Options{Limits: &v.limits})
 		},

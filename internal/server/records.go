@@ -70,10 +70,10 @@ func (r *Replica) openRecords(on *replica.Config) {
 		Removed: func(p records.Removal) {
 			r.log.Warn().Str("session", p.Session).Str("folder", p.Folder).Uint64("first_entry", p.First).
 				Uint64("last_entry", p.Last).Int64("bytes", p.Bytes).Str("by", p.Why).Msg("daily records are removed")
-			r.ledger.Review()
+			r.ledger.Reconcile()
 		},
 		Changed: func() {
-			r.ledger.Review()
+			r.ledger.Reconcile()
 			r.records.fillNow()
 		},
 	})
@@ -156,7 +156,7 @@ func (r *Replica) watchRecords() (stop func()) {
 func (r *Replica) recordsFilled(session string, first, last uint64) {
 	r.log.Info().Str("session", session).Uint64("first_entry", first).Uint64("last_entry", last).
 		Msg("a gap in the daily records was filled from another replica")
-	r.ledger.Review()
+	r.ledger.Reconcile()
 }
 
 // recordsPeers returns, for each other member, a function that downloads from that member's daily

@@ -99,7 +99,7 @@ func (s *staged) Install() error {
 	r.namePeriods()
 	r.followLogons()
 	r.publishHistories()
-	r.ledger.Review()
+	r.ledger.Reconcile()
 	r.hashes.Store(r.market.Index(), r.market.StreamHash())
 	r.hashes.Publish()
 	return nil

@@ -21,9 +21,9 @@ const (
 	// statements (see hasStatements).
 	needEvery = 5 * time.Second
 	// Statement rows that are not on disk yet are kept in memory. Their limit is the size of the
-	// market's tables divided by draftShare, but at least leastDraft bytes. So a replica with low
+	// market's tables divided by memtableShare, but at least leastMemtable bytes. So a replica with low
 	// limits stays small.
-	draftShare, leastDraft = 8, 8 << 20
+	memtableShare, leastMemtable = 8, 8 << 20
 )
 
 // Ledger returns the reader of statements, which operators' requests and REST requests share.
@@ -38,8 +38,8 @@ func (r *Replica) newLedgerReader() *ledger.Reader {
 	}
 	asked, tables := time.Now(), book.Memory(r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs)
 	return ledger.NewReader(&ledger.Source{
-		JournalDir: dir,
-		DraftBytes: int(min(max(tables/draftShare, leastDraft), math.MaxInt32)),
+		JournalDir:    dir,
+		MemtableBytes: int(min(max(tables/memtableShare, leastMemtable), math.MaxInt32)),
 		Open: func() (*records.Reader, error) {
 			return records.Open([]string{dir}, records.Options{Limits: new(r.cfg.BookLimits())})
 		},
