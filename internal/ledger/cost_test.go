@@ -16,10 +16,9 @@ import (
 	"exchange/internal/config"
 )
 
-const (
-	manyCustomers, manyDays = 4000, 30
-	pageItems               = 100
-)
+const pageItems = 100
+
+var manyCustomers, manyDays = sized(4000, 40), sized(30, 12)
 
 // pageCost is what one page takes.
 type pageCost struct{ read, allocated int64 }
@@ -29,10 +28,13 @@ type pageCost struct{ read, allocated int64 }
 // each list of customer 0, from the middle of the month.
 func costOfPages(t *testing.T, trades int) map[string]pageCost {
 	cfg := config.Default()
+	if raceDetector { // The detector would multiply the gigabytes of the default tables.
+		cfg.Limits.Orders, cfg.Limits.ClientIDs = 5000, 100_000
+	}
 	defer debug.SetGCPercent(debug.SetGCPercent(cfg.CollectorPercent(0))) // as a replica does
 	v := newVenue(t, cfg, 16<<20)
 	v.open(manyCustomers)
-	v.start(largestDraft)
+	v.start(largestMemtable)
 	var done atomic.Bool
 	var pages atomic.Int64
 	var readers sync.WaitGroup
@@ -70,7 +72,7 @@ func costOfPages(t *testing.T, trades int) map[string]pageCost {
 	readers.Wait()
 	web := v.webQuery(0)
 	web.To, web.Limit = middle, pageItems
-	v.fills(web) // the maker is done after it
+	v.fills(web) // the builder is done after it
 	v.stop()
 	var onDisk int64
 	for _, path := range v.files() {
@@ -96,7 +98,7 @@ func costOfPages(t *testing.T, trades int) map[string]pageCost {
 		const times = 100
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		bytesBefore, began := v.reader.store.shelf.bytesRead.Load(), time.Now()
+		bytesBefore, began := v.reader.store.catalog.bytesRead.Load(), time.Now()
 		for range times {
 			if !read() {
 				t.Fatalf("the page of %s is not whole", name)
@@ -104,7 +106,7 @@ func costOfPages(t *testing.T, trades int) map[string]pageCost {
 		}
 		took := time.Since(began) / times
 		runtime.ReadMemStats(&after)
-		cost := pageCost{(v.reader.store.shelf.bytesRead.Load() - bytesBefore) / times, int64(after.TotalAlloc-before.TotalAlloc) / times}
+		cost := pageCost{(v.reader.store.catalog.bytesRead.Load() - bytesBefore) / times, int64(after.TotalAlloc-before.TotalAlloc) / times}
 		t.Logf("a page of %s reads %d bytes, allocates %d, and takes %v", name, cost.read, cost.allocated, took)
 		costs[name] = cost
 	}
@@ -122,8 +124,8 @@ func checkBalances(t *testing.T, newestFirst []Row) {
 
 func TestAPageCostsTheSameAtTenTimesTheTrades(t *testing.T) {
 	var small, large map[string]pageCost
-	t.Run("100,000", func(t *testing.T) { small = costOfPages(t, 100_000) })
-	t.Run("1,000,000", func(t *testing.T) { large = costOfPages(t, 1_000_000) })
+	t.Run("few trades", func(t *testing.T) { small = costOfPages(t, sized(100_000, 1200)) })
+	t.Run("many trades", func(t *testing.T) { large = costOfPages(t, sized(1_000_000, 12_000)) })
 	// The search in a day's index has a step or two more if all customers have traded on that day.
 	for name, cost := range large {
 		if cost.read > small[name].read*6/5 || cost.allocated > small[name].allocated*6/5 {

@@ -57,6 +57,15 @@ func must(t testing.TB, err error) {
 	}
 }
 
+// sized chooses the size of a test. The race detector makes the market many times slower, and needs
+// the builder and the queries to overlap, but not much data.
+func sized(usual, withDetector int) int {
+	if raceDetector {
+		return withDetector
+	}
+	return usual
+}
+
 func customer(n int) string { return fmt.Sprint("C", n) }
 
 // session is the web session of a customer, which are numbered from 0.
@@ -183,12 +192,12 @@ func (v *venue) newDay() {
 }
 
 // start runs a new reader, as a replica does that starts.
-func (v *venue) start(draftBytes int) {
+func (v *venue) start(memtableBytes int) {
 	if v.stop != nil {
 		v.stop()
 	}
 	v.sync()
-	reader := NewReader(&Source{JournalDir: v.dir, DraftBytes: draftBytes, Journal: v.journal.Read, Lasting: v.lasting.Load,
+	reader := NewReader(&Source{JournalDir: v.dir, MemtableBytes: memtableBytes, Journal: v.journal.Read, Lasting: v.lasting.Load,
 		Open: func() (*records.Reader, error) {
 			return records.Open([]string{v.dir}, records.Options{Limits: &v.limits})
 		},
