@@ -114,11 +114,8 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 }
 
 // founds reports whether changes give a cluster its first reference data, which is not on record.
-// Older rules have added the instruments already, and sessions without their settings.
 func founds(s *reference.State, changes []Change) bool {
-	logins := len(s.Entries(reference.Session)) + len(s.Entries(reference.Account)) + len(s.Entries(reference.Operator))
-	return logins == 0 && (len(s.Entries(reference.Instrument)) == 0 || len(s.ShutOut) > 0) &&
-		!slices.ContainsFunc(changes, func(c Change) bool { return c.Action != "add" })
+	return s.AwaitsFirstFile() && !slices.ContainsFunc(changes, func(c Change) bool { return c.Action != "add" })
 }
 
 // AppendScheduleNote appends the audit log's line for a schedule that the files of a majority are

@@ -9,7 +9,9 @@ import (
 	"exchange/internal/config"
 )
 
-// A command warns of rates by which a firm earns without risk (config.OwnRates).
+// A command warns of rates by which a firm earns without risk (config.OwnRates). A replica's file
+// sets such rates only together with a new entry. Release 1.1.0 has added entries without them, so
+// they may have been in the file for a long time, and a restart must not begin to pay them.
 
 // feeTable has the rates of all instruments and participants.
 type feeTable struct {
@@ -85,4 +87,37 @@ func (s *State) FeeLoss(changes []Change) string {
 		return all[0]
 	}
 	return fmt.Sprintf("%s (one of %d such cases)", all[0], len(all))
+}
+
+// withoutLosses takes such rates out of a file's changes to existing entries. The instruments are
+// checked first, so that a participant's rebate does not keep an instrument from getting its fees.
+func (s *State) withoutLosses(changes []Change) []Change {
+	if s.AwaitsFirstFile() || !slices.ContainsFunc(changes, setsMoney) {
+		return changes
+	}
+	strip := func(kind Kind, table feeTable) {
+		for i := range changes {
+			if c := &changes[i]; c.Kind == kind && c.From != nil && table.lossBy(c) != "" {
+				c.To = c.To.withoutRates()
+			}
+		}
+	}
+	strip(Instrument, s.feesAfter(nil))
+	strip(Participant, s.feesAfter(changes))
+	return slices.DeleteFunc(changes, func(c Change) bool {
+		return c.Action() == "change" && c.history == nil && equal(c.From, c.To)
+	})
+}
+
+// withoutRates returns an instrument without fees, or a participant without rates of its own.
+func (e *Entry) withoutRates() *Entry {
+	switch v := e.value.(type) {
+	case config.Instrument:
+		v.InstrumentRules = v.WithFees(book.InstrumentFees{})
+		return e.withRulesOf(newEntry(v))
+	case participant:
+		v.MakerFee, v.TakerFee = "", ""
+		return newEntry(v)
+	}
+	return e
 }
