@@ -113,9 +113,12 @@ func (e *edit) guardAgainstFile(s *reference.State, file *reference.Data, planne
 	if file.Cluster != "" && file.Cluster != cfg.Cluster && len(planned) > 0 {
 		object(fmt.Sprintf("the file belongs to the cluster %q, but this cluster is %q", file.Cluster, cfg.Cluster), true)
 	}
-	revived, undone, err := s.Undone(planned)
+	revived, widened, undone, err := s.Undone(planned)
 	if len(revived) > 0 {
 		object("the file brings back revoked access ("+someOf(revived)+")", true)
+	}
+	if len(widened) > 0 {
+		object("the file brings back revoked networks or trade_capture ("+someOf(widened)+")", cfg.Strict)
 	}
 	if len(undone) > 0 {
 		object("the file undoes what commands have done ("+someOf(undone)+")", cfg.Strict)

@@ -29,6 +29,7 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 //	$ old SESSION PARTICIPANT      a FIX session as older rules have added it, without settings
 //	$ members N …                  the cluster has these members now
 //	$ strict true|false            the setting strict
+//	$ forget KIND NAME             an entry has no past values, as under release 1.1.0
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
 type story struct {
@@ -114,6 +115,8 @@ func (s *story) step(verb string, args []string) string {
 		s.members(args)
 	case "strict":
 		s.r.cfg.Strict = args[0] == "true"
+	case "forget":
+		_, _ = s.r.Decide([]book.Record{book.Note{Name: "was " + strings.Join(args, " ")}})
 	case "die":
 		s.r.recordsLeft = s.number(args[0])
 	default:

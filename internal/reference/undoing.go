@@ -24,6 +24,8 @@ type undoing struct {
 	outdated bool
 	// revives is true if the change brings back access that was revoked.
 	revives bool
+	// widens is true if the change gives a login back networks or trades that were taken from it.
+	widens bool
 }
 
 // undoes judges the change from one entry to another. One of the two may be nil.
@@ -42,6 +44,7 @@ func (s *State) undoes(have, wanted *Entry) undoing {
 		u.by = max(u.by, by)
 		u.outdated = u.outdated && by == byCommand
 		u.revives = u.revives || returnsAccess(have, wanted, setting.Key, by)
+		u.widens = u.widens || by != 0 && widensReach(setting)
 	}
 	return u
 }
@@ -129,28 +132,37 @@ func returnsAccess(have, wanted *Entry, setting string, by source) bool {
 // log on from further addresses.
 func widensAccess(have, wanted *Entry) bool {
 	from, to := have.Settings, wanted.Settings
-	grows := func(setting string) bool {
-		listed := strings.Split(from[setting], ",")
-		return slices.ContainsFunc(strings.Split(to[setting], ","),
-			func(item string) bool { return !slices.Contains(listed, item) })
-	}
-	return from["participant"] != to["participant"] || grows("networks") ||
-		to["trade_capture"] != "" && grows("trade_capture")
+	return from["participant"] != to["participant"] || grows(from["networks"], to["networks"]) ||
+		to["trade_capture"] != "" && grows(from["trade_capture"], to["trade_capture"])
 }
 
-// Undone names the logins whose revoked access the changes would bring back, and the other entries
-// in which they would undo a command.
-func (s *State) Undone(changes []Change) (revived, undone []string, err error) {
-	if err := s.recall(changes); err != nil {
-		return nil, nil, err
+// widensReach reports whether a change allows further networks, or shows further trades. A login
+// without networks may log on from everywhere.
+func widensReach(c SettingChange) bool {
+	return (c.Key == "networks" && c.From != "" || c.Key == "trade_capture" && c.To != "") && grows(c.From, c.To)
+}
+
+// grows reports whether the second list has an item that the first lacks.
+func grows(from, to string) bool {
+	listed := strings.Split(from, ",")
+	return slices.ContainsFunc(strings.Split(to, ","), func(item string) bool { return !slices.Contains(listed, item) })
+}
+
+// Undone names the logins whose revoked access the changes would bring back, the logins that would
+// regain networks or trades, and the other entries in which the changes would undo a command.
+func (s *State) Undone(changes []Change) (revived, widened, undone []string, err error) {
+	if err := s.recallAudited(changes); err != nil {
+		return nil, nil, nil, err
 	}
 	for _, c := range changes {
 		switch u := s.undoes(c.From, c.To); {
 		case u.revives:
 			revived = append(revived, c.Key.String())
+		case u.widens:
+			widened = append(widened, c.Key.String())
 		case u.by == byCommand:
 			undone = append(undone, c.Key.String())
 		}
 	}
-	return revived, undone, nil
+	return revived, widened, undone, nil
 }
