@@ -72,6 +72,9 @@ func Describe(m *book.Market, a *book.Action) Action {
 		s.Participant = a.About.Text()
 	}
 	s.Text = s.text()
+	if accounts := book.AccountsOf(m); a.Code == book.OperateUnblock && accounts.Frozen(accounts.Holder(s.Participant)) {
+		s.Text = s.Participant + " is not blocked, but is frozen now"
+	}
 	if a.Code == book.OperateNote {
 		s.What, s.Subject, s.Result, s.Refused = a.Verb, a.Subject, a.Result, a.Refused
 		s.Text = strings.TrimSpace(a.Verb+" "+a.Subject) + ": "
@@ -185,14 +188,21 @@ func act(r Replica, verb string, behaviour int, request url.Values, command acti
 	if err := checkOperator(operator); err != nil {
 		return done, err
 	}
-	if err := r.Propose(func(m *book.Market) ([]book.Command, error) {
+	commands := func(m *book.Market) ([]book.Command, error) {
 		if m.Behaviour() < behaviour {
 			return nil, tooOldFor(r, "this command", behaviour)
 		}
 		c, err := command(m, request)
 		c.Kind, c.ClientID, c.InSeq = book.Operate, book.MakeClientID(operator), id
 		return []book.Command{c}, err
-	}); err != nil {
+	}
+	if hasID(request) {
+		id = requestNumber(verb, request)
+		err = proposeOnce(r, id, commands)
+	} else {
+		err = r.Propose(commands)
+	}
+	if err != nil {
 		line, _ := newLine(r, request, verb, request.Get("participant")+request.Get("session"))
 		return done, line.refused(err)
 	}

@@ -46,6 +46,9 @@ func enact(r Replica, verb string, request url.Values, a *enactment) error {
 	if refusal != nil {
 		return l.refused(refusal)
 	}
+	if hasID(request) && record != nil {
+		l.request = requestNumber(verb, request)
+	}
 	if err := l.begin(); err != nil {
 		return fmt.Errorf("%w: %w", ErrUndecided, err)
 	}

@@ -37,6 +37,7 @@ the same orders, fills and balances.`,
 			{Key: "rights", Flag: "rights", Usage: "read: see orders, fills and balances; trade: also enter and cancel orders (default trade)"},
 			{Key: "max_rate", Flag: "max-rate", Usage: fmt.Sprintf("requests a second at each replica; 0: no limit (default %d)", defaultKeyRate)},
 			{Key: "label", Flag: "label", Usage: "what the key is for; exchange admin key list shows it"},
+			requestID,
 		},
 		Hash: generateKey, Recorded: true, Repeatable: true,
 		Schema: "exchange.key/v1", NewAnswer: func() Answer { return new(NewKey) }, Serve: serveKeyAdd,
@@ -152,15 +153,44 @@ func serveKeyAdd(r Replica, request url.Values) (any, error) {
 	if key.Label != "" {
 		result += ", label " + key.Label
 	}
+	subject := key.Participant
+	if hasID(request) {
+		subject += " " + key.ID
+	}
 	return answer, enact(r, "key add", request, &enactment{
-		subject: key.Participant, result: result,
+		subject: subject, result: result,
 		record: func(m *book.Market) (book.Record, error) {
 			if present, _ := m.APIKey(key.ID); present == stored {
 				return nil, nil
 			}
+			if added := keyAddedBy(m, request); added != "" {
+				return nil, fmt.Errorf("this request has already added the key %s, whose secret is shown only once; "+
+					"if it is lost, remove that key, and add one with another id", added)
+			}
 			_, err := knownParticipant(m, key.Participant)
 			return book.APIKeyChange{APIKey: stored, Op: book.OpAdd}, err
 		},
+	})
+}
+
+// keyAddedBy returns the key that an earlier request with the same id has added, or "" if there is
+// none. The line's subject ends with the key, because a leader may die before it records a result.
+func keyAddedBy(m *book.Market, request url.Values) string {
+	if !hasID(request) {
+		return ""
+	}
+	earlier, _ := m.ActionByRequest(requestNumber("key add", request))
+	id := earlier.Subject[strings.LastIndexByte(earlier.Subject, ' ')+1:]
+	if _, exists := m.APIKey(id); !earlier.Refused && (earlier.Done || exists || keyWasRemoved(m, id)) {
+		return id
+	}
+	return ""
+}
+
+// keyWasRemoved reports whether the audit log has the removal of a key.
+func keyWasRemoved(m *book.Market, id string) bool {
+	return id != "" && slices.ContainsFunc(m.Actions(nil), func(a book.Action) bool {
+		return a.Verb == "key remove" && a.Subject == id && !a.Refused
 	})
 }
 
@@ -172,7 +202,6 @@ type RemovedKey struct {
 func (a *RemovedKey) Print(out io.Writer) { fmt.Fprintf(out, "key %s is removed\n", a.Key) }
 
 func serveKeyRemove(r Replica, request url.Values) (any, error) {
-	const verb = "key remove"
 	id := request.Get("key")
 	if !keyID.MatchString(id) {
 		return nil, BadRequest{errKeyID}
@@ -183,14 +212,12 @@ func serveKeyRemove(r Replica, request url.Values) (any, error) {
 			return book.APIKeyChange{APIKey: book.APIKey{ID: id}, Op: book.OpRemove}, nil
 		}
 		// The answer to an earlier request may have been lost.
-		if slices.ContainsFunc(m.Actions(nil), func(a book.Action) bool {
-			return a.Verb == verb && a.Subject == id && !a.Refused
-		}) {
+		if keyWasRemoved(m, id) {
 			return nil, nil
 		}
 		return nil, errors.New("there is no such key; see exchange admin key list")
 	}
-	return &RemovedKey{id}, enact(r, verb, request, a)
+	return &RemovedKey{id}, enact(r, "key remove", request, a)
 }
 
 // Keys is the answer to key list, by participant.

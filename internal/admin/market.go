@@ -116,7 +116,7 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 			return nil, BadRequest{errors.New("reset: use true or false")}
 		}
 	}
-	return changeAfterCloses(r, func(m *book.Market) (_ []book.Command, err error) {
+	commands := func(m *book.Market) (_ []book.Command, err error) {
 		if m.Behaviour() < book.DayBehaviour {
 			return nil, fmt.Errorf("%s: a new day needs cluster version %d (`behaviour`) on all replicas; try again "+
 				"when exchange status shows it", r.Outdated(), book.DayBehaviour)
@@ -131,7 +131,12 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 			return []book.Command{ScheduledDay(session)}, nil
 		}
 		return []book.Command{NewDay(session, reset)}, nil
-	}, func(m *book.Market) bool { return m.FeedSession() == session && !m.Opening() })
+	}
+	begun := func(m *book.Market) bool { return m.FeedSession() == session && !m.Opening() }
+	if hasID(request) {
+		return r.(*line).newDayOnce(commands, begun) // The function market passes its line.
+	}
+	return changeAfterCloses(r, commands, begun)
 }
 
 // EndOfDay lists what the market is ready for of a day's end: M, at which the day's orders end and

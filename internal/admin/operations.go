@@ -25,6 +25,7 @@ is one command: all of it is done, or nothing. To begin days on a schedule, use 
 			{Key: "session", Flag: "feed-session", Usage: "id of the feed's next session, 1 to 10 letters and digits (default: the number at the end of the current one, plus 1)"},
 			{Key: "reset", Flag: "numbers", Usage: "reset: clients are logged out, and the sequence numbers of all " +
 				"sessions begin at 1; keep: sessions continue (default: each session's reset_numbers, or day.reset_numbers)"},
+			requestID,
 		},
 		Prepare: prepareNewDay, Serve: serveNewDay,
 	}, func(a *MarketAnswer) string { return "the next day has begun; the feed's session is " + a.FeedSession }),
@@ -62,6 +63,7 @@ last order is cancelled, and prints their number.`,
 				"or OUCH account"},
 			{Key: "symbol", Flag: "symbol", Usage: "only orders in this instrument; without other flags, those of " +
 				"all participants"},
+			requestID,
 		},
 		Prepare: prepareCancelOrders,
 	}, cancelOrders),
@@ -88,7 +90,7 @@ SESSION is an OUCH account, or a FIX session's SenderCompID. If an account has t
 the FIX session as 'SENDER>TARGET'.`,
 		Example: "  exchange admin disconnect CLIENT1\n  exchange admin disconnect OUCH1 --json\n" +
 			"  exchange admin disconnect 'BOT1>EXCHANGE'",
-		Parameters: []Parameter{{Key: "session"}},
+		Parameters: []Parameter{{Key: "session"}, requestID},
 	}, onSession(book.OperateDisconnect)),
 	{
 		Name: "actions", Short: "Show the newest actions of the audit log, and the blocked and frozen participants",

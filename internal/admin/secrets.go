@@ -47,7 +47,7 @@ const (
 // typedValues returns the values of a request that may be put on record.
 func typedValues(request url.Values) (all []string) {
 	for _, key := range slices.Sorted(maps.Keys(request)) {
-		if key != FileKey && key != PasswordKey && key != reference.PasswordKey {
+		if key != FileKey && key != RequestIDKey && key != PasswordKey && key != reference.PasswordKey {
 			all = append(all, request[key]...)
 		}
 	}

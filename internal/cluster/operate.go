@@ -59,7 +59,7 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 		case o.ReadOnly && errors.Is(err, replicaapi.ErrLeaderChanged) && time.Now().Before(until):
 		case answered || o.ReadOnly:
 			return answer, err
-		case !o.Repeatable:
+		case !o.Repeatable && request.Get(admin.RequestIDKey) == "":
 			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again", err)
 		case time.Now().After(until) && request.Has(admin.TransferIDKey):
 			return nil, fmt.Errorf("%w. It may have been booked: when exchange status shows a leader, run the command again with --id %s",

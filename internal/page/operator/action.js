@@ -9,7 +9,7 @@ import { get, post } from './request.js';
 
 const shownChanges = 200;
 // unasked are set by the page or the replica. All but the main fields of a long form are folded.
-const unasked = ['operator', 'dry_run', 'yes', 'password_hash'];
+const unasked = ['operator', 'dry_run', 'yes', 'password_hash', 'request_id'];
 const main = ['symbol', 'name', 'tick', 'lot', 'reference_price', 'participant', 'password', 'generate_password', 'cancel_on_disconnect',
   'same_customer', 'calendar', 'collar', 'max_qty', 'max_value', 'opening_call', 'continuous', 'closing_call', 'close', 'weekdays', 'holidays'];
 const longForm = 7;
