@@ -1,11 +1,13 @@
 package main
 
 import (
+	"io"
 	"slices"
 	"strings"
 
 	"exchange/internal/advice"
 	"exchange/internal/cli/shell"
+	"exchange/internal/cluster"
 
 	"github.com/spf13/cobra"
 )
@@ -72,6 +74,18 @@ func adviceTarget(c *cobra.Command, operates bool) advice.Target {
 		t.Login = given("operator", "password-file", "tls-authority", "tls-certificate", "tls-key", "tls-name")
 	}
 	return t
+}
+
+// adviseLeader returns the output for a survey. If --http names a follower, the suggested commands
+// get the leader's address, because the follower would refuse them.
+func adviseLeader(c *cobra.Command, addresses map[int]string, s cluster.Survey) io.Writer {
+	if t := adviceTarget(c, true); t.HTTP != "" {
+		if leader := cluster.UnaskedLeader(addresses, s); leader != "" {
+			t.HTTP = "--http " + shell.Word(leader)
+			return t.Writer(c.OutOrStdout())
+		}
+	}
+	return c.OutOrStdout()
 }
 
 // advisingError is an error whose text has complete commands.

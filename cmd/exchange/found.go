@@ -27,7 +27,7 @@ not answer, or if a member has data. Do not put it into a script that runs at ea
 			}
 			ctx, stop := untilInterrupted()
 			defer stop()
-			s, created, err := cluster.Found(ctx, cfg)
+			s, created, err := cluster.Found(ctx, cfg, func(why string) { fmt.Fprintln(c.ErrOrStderr(), why) })
 			if err != nil {
 				return failed(unlessStopped(ctx, err))
 			}

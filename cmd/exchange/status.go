@@ -56,7 +56,7 @@ that is in effect. It rises when all members support a newer one.`,
 					cluster.Survey
 				}{"exchange.status/v1", t.is, s})
 			} else {
-				err = printSurvey(c.OutOrStdout(), t.is, s, full)
+				err = printSurvey(adviseLeader(c, addresses, s), t.is, s, full)
 			}
 			switch {
 			case err != nil:

@@ -39,8 +39,27 @@ func (s *served) foundAsAdvised() {
 	s.t.Helper()
 	s.untilSays("status", " waiting ", 3)
 	said := s.untilSays("status", "begins no cluster by itself", 1)
-	expectOutput(s.t, 0, suggestedIn(s.t, said, "found"), "runs now")
+	out, errs, status := run(s.t, "", suggestedIn(s.t, said, "found")...)
+	if status != 0 || !strings.Contains(out, "runs now") || !strings.Contains(errs, "waiting up to") {
+		s.t.Errorf("exchange found: status %d\n%s%s", status, out, errs)
+	}
 	s.whole()
+}
+
+func TestTheStatusOfAFollowerSuggestsTheLeader(t *testing.T) {
+	s := newServed(t, func(*config.Config) {})
+	s.startAll()
+	s.whole()
+	s.until("the market is halted", func() bool {
+		_, _, status := run(t, "", "admin", "halt", "-c", s.file[1])
+		return status == 0
+	})
+	said := ""
+	s.until("a follower shows the halt", func() bool {
+		said, _, _ = run(t, "", "status", "--http", s.addresses[s.leader(0)%3+1])
+		return strings.Contains(said, "is halted")
+	})
+	expectOutput(t, 0, suggestedIn(t, said, "admin resume"), "the market trades")
 }
 
 // buys enters an order, and expects a text in the answer.

@@ -15,8 +15,9 @@ const foundTimeout = 30 * time.Second
 
 // Found asks the empty replicas of a configuration to create a cluster, and waits for its leader.
 // If a cluster runs already, nothing changes, and created is false. The caller has called
-// MeanLoaded.
-func Found(ctx context.Context, cfg *config.Config) (s Survey, created bool, err error) {
+// MeanLoaded. Before Found begins to wait, it calls waits once with the reason.
+func Found(ctx context.Context, cfg *config.Config, waits func(why string)) (s Survey, created bool, err error) {
+	notified := false
 	for until := time.Now().Add(foundTimeout); ctx.Err() == nil; time.Sleep(repeatPause) {
 		s = Look(Addresses(cfg), false)
 		if s.Leader != 0 {
@@ -36,9 +37,24 @@ func Found(ctx context.Context, cfg *config.Config) (s Survey, created bool, err
 		if IsRefusal(err) && token == cfg.Token() {
 			return s, false, err
 		}
+		if !notified {
+			waits(foundingNotice(s))
+			notified = true
+		}
 		if time.Now().After(until) {
 			return s, false, errors.Join(fmt.Errorf("no cluster has begun within %v: %s", foundTimeout, s.stands()), err)
 		}
 	}
 	return s, false, ctx.Err()
+}
+
+// foundingNotice says what Found waits for, and names the voters that are missing.
+func foundingNotice(s Survey) string {
+	text := fmt.Sprintf("waiting up to %v for all voters and their first leader", foundTimeout)
+	for _, r := range s.Replicas {
+		if !r.NonVoter && r.Status == nil && r.Waits == "" && !r.Starting {
+			text += fmt.Sprintf("; replica %d does not answer", r.ID)
+		}
+	}
+	return text
 }

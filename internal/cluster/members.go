@@ -96,6 +96,20 @@ func ListMembers(addresses map[int]string) (*membership.Progress, error) {
 	return p, err
 }
 
+// UnaskedLeader returns the address of a leader that a survey of addresses has only heard of, for
+// the same kind of port. It returns "" if there is none, or if the members cannot be read.
+func UnaskedLeader(addresses map[int]string, s Survey) string {
+	for id, st := range s.Answers() {
+		if st.Leader == 0 || addresses[st.Leader] != "" {
+			continue
+		}
+		if answer, _, err := requestOnce(addresses, addresses[id], listMembers, url.Values{}); err == nil {
+			return samePorts(addresses, answer.(*membership.Progress).List().Members)[st.Leader]
+		}
+	}
+	return ""
+}
+
 // ChangeMembers repeats an operation at the leader until the members are as asked. addresses may
 // have one member only. They are replaced by those of the members at the end.
 func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Operation, request url.Values,
