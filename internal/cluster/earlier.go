@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -10,7 +9,7 @@ import (
 
 	"exchange/internal/cli/outfile"
 	"exchange/internal/config"
-	"exchange/internal/localcluster"
+	"exchange/internal/disk"
 )
 
 // recordName is the file in which a lasting demo remembers what it has given its firms.
@@ -59,22 +58,8 @@ func (c *Cluster) SaveRecord(text []byte) error {
 	if !c.Lasts() {
 		return nil
 	}
-	path, temporary := filepath.Join(c.dir, recordName), filepath.Join(c.dir, "."+recordName)
-	_ = os.Remove(temporary) // of a write that was cut short
-	err := cmp.Or(localcluster.WriteNew(temporary, text), syncPath(temporary))
-	if err == nil {
-		err = cmp.Or(os.Rename(temporary, path), syncPath(c.dir))
-	}
-	if err != nil {
+	if err := disk.Replace(filepath.Join(c.dir, recordName), text); err != nil {
 		return fmt.Errorf("directory %s: %s: %w", c.dir, recordName, outfile.Reason(err))
 	}
 	return nil
-}
-
-func syncPath(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return cmp.Or(f.Sync(), f.Close())
 }
