@@ -70,6 +70,8 @@ type takeOverAnswer struct {
 	Entry uint64 `json:"last_entry"`
 	// Loss is what the takeover gives up.
 	Loss cluster.Loss `json:"loss"`
+	// Confirms is true if the command confirms the last takeover, and begins no new history.
+	Confirms bool `json:"confirms,omitempty"`
 	// Refused says why there can be no takeover. TookOver is the time of the new history.
 	Refused  string    `json:"refused,omitempty"`
 	TookOver time.Time `json:"took_over,omitzero"`
@@ -89,12 +91,15 @@ func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters con
 	s := r.Survivors
 	a := takeOverAnswer{Schema: "exchange.takeover/v1", Members: s.Standings, From: s.Longest().ID, Entry: s.Longest().Last.Index}
 	a.Loss = r.Loss[a.From]
+	a.Confirms = s.Confirms(voters)
 	text := out
 	if asJSON {
 		text = io.Discard
 	}
 	printSurvivors(text, r, voters)
-	if err = s.Check(voters); err != nil {
+	if a.Confirms {
+		fmt.Fprintln(text, "these voters have taken over already; if you confirm that, the old voters give up all that they have traded since")
+	} else if err = s.Check(voters); err != nil {
 		a.Refused, err = err.Error(), fmt.Errorf("the takeover is refused: %w", err)
 	} else {
 		fmt.Fprintf(text, "the longest journal is that of replica %d; what the others had after entry %d is lost\n", a.From, a.Entry)
@@ -106,6 +111,10 @@ func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters con
 		var now replica.Standing
 		if now, err = s.TakeOver(ctx, &on, voters); err == nil {
 			a.TookOver = time.Unix(0, int64(now.TookOver)).UTC()
+		}
+		if err == nil && a.Confirms {
+			fmt.Fprintln(text, "the takeover is confirmed, and its market continues as it was; start the old replicas")
+		} else if err == nil {
 			fmt.Fprintf(text, "the replicas %v have taken over, and the market is halted; continue it with: exchange admin resume\n", voters)
 			fmt.Fprintln(text, "FIX clients log on with the sequence number 1; the feed and OUCH have new sessions")
 		}

@@ -187,6 +187,10 @@ type Config struct {
 	// itself, because its disk may just not be mounted. The replica waits until an operator calls
 	// RequestFounding, or starts a voter with Found or with a restored backup.
 	FoundOnRequest bool
+	// YieldOnRequest protects a replica that has run since a takeover without knowing of it. If the
+	// takeover has had an outage, the replica follows it only after an operator has repeated
+	// Survivors.TakeOver. Until then, neither site starts once it has heard from the other.
+	YieldOnRequest bool
 	// Tool is the name of a program with the commands status, found, recover, backup and restore.
 	// Messages for the operator then name these commands. If Tool is empty, they name none.
 	Tool string

@@ -109,7 +109,8 @@
 // message about epochs (epoch_members.go). A replica that starts asks for the lists before it
 // takes part in any epoch. The rules in takeover_rivals.go then decide. The replica ignores
 // a takeover that was given up. While its own cluster runs, it also ignores a takeover that does
-// not run, or that has had an outage since the operator's command. Otherwise it follows:
+// not run, or that has had an outage since the operator's command. With Config.YieldOnRequest, it
+// may also wait for the operator (takeover_dispute.go). Otherwise it follows:
 //
 //   - A voter of the old site leaves its epoch, even if it has a leader (resume.go). It sets aside
 //     the entries that the new history lacks (storage.yield in takeover.go, and

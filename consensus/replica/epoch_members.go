@@ -60,7 +60,7 @@ func (s *storage) tick() {
 			}
 			// A replica that is not in the list of members stays silent, because another process
 			// may have its id.
-			if s.r.unlisted(s.r.Members()) == nil && !s.r.awaitsOlderHistory() {
+			if s.r.unlisted(s.r.Members()) == nil && !s.r.awaitsRival() {
 				m.Tick()
 			}
 		})
@@ -99,6 +99,7 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 		// cut could leave two different ids on disk.
 		s.r.keepIdentity()
 		s.file.Record = record
+		s.r.noteSince(&record)
 		if record.Begun.Number == 0 && record.Promised != 0 {
 			s.founder.Store(true)
 		}
@@ -130,11 +131,11 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 
 // take passes a received message to the epoch.Member. It drops news of a takeover that this replica
 // must ignore. It also drops a Prepare, which would start a new epoch, while this replica must not
-// start because of the voters that its takeover replaced (takeover_rivals.go).
+// start because of a rival group (takeover_rivals.go).
 func (s *storage) take(m *epoch.Member, in *epoch.Message) {
 	r := s.r
 	sameCluster := r.CheckCluster(idOf(in.Info.Begun.Founded)) == nil
-	if sameCluster && !r.acceptsNews(newsOfMessage(in)) || in.Kind == epoch.Prepare && r.awaitsOlderHistory() {
+	if sameCluster && !r.acceptsNews(newsOfMessage(in)) || in.Kind == epoch.Prepare && r.awaitsRival() {
 		return
 	}
 	m.Step(*in)

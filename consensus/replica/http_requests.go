@@ -41,6 +41,8 @@ const (
 	// Survivors.TakeOver withdraws its request for a takeover after a failure. The answer has the
 	// type Standing.
 	queryWithdraw = "withdraw"
+	// Survivors.TakeOver confirms the takeover with the given time. The answer is empty.
+	queryConfirm = "confirm"
 	// ContinueFrom tells a member to continue the cluster from its journal. The answer is empty.
 	queryContinue = "continue"
 	// RequestFounding permits an empty member to begin a cluster. The answer is empty.
@@ -81,6 +83,8 @@ func (r *Replica) answerMembersRequest(q url.Values) (io.WriterTo, error) {
 		return r.answerTakeOver(q)
 	case q.Has(queryWithdraw):
 		return r.answerWithdrawal()
+	case q.Has(queryConfirm):
+		return r.answerConfirmation(q.Get(queryConfirm))
 	case q.Has(queryFound):
 		return r.takeFoundingRequest()
 	case q.Has(queryContinue):

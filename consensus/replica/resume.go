@@ -200,7 +200,9 @@ func (s *storage) agree() (epoch.Start, error) {
 		start, astray := s.member.Start(), s.member.Astray()
 		if time.Since(explained) >= explainEvery {
 			why, explained = r.explain(s.member.Why()), time.Now()
-			if r.awaitsOlderHistory() {
+			if err := r.awaitsChoice(); err != nil {
+				why = err.Error()
+			} else if r.awaitsOlderHistory() {
 				why = r.whyOlderHistory()
 			}
 			if err := r.unlisted(r.Members()); err != nil {

@@ -59,6 +59,9 @@ type Standing struct {
 	// 0 if there was none. That takeover set History to the same value.
 	Voters   consensus.Seats `json:"voters,omitempty"`
 	TookOver uint64          `json:"took_over,omitempty"`
+	// Lapsed is true if that takeover has had an outage since its command, and an operator may
+	// confirm it (Survivors.Confirms).
+	Lapsed bool `json:"lapsed,omitempty"`
 	// Members are the voters and non-voters at the end of the journal.
 	Members consensus.Seats `json:"members,omitempty"`
 	// NonVoter is true if the member is a non-voter in the newest list of members.
@@ -122,6 +125,7 @@ func (r *Replica) standing() (io.WriterTo, error) {
 		s.Running = true
 		s.Waits = r.Waits()
 		s.Ordered = m.Ordered()
+		s.Lapsed = r.mayBeConfirmed()
 		s.Voters = m.Info().Seats
 		s.Members = r.storage.journalMembers(m.Begun())
 		s.FirstState = r.storage.file.FirstState
@@ -277,6 +281,9 @@ func (r *Replica) takeOrder(given string) (io.WriterTo, error) {
 			return errors.New("this replica has no journal to continue from")
 		case given != order(s):
 			return errors.New("this replica has changed since it was inspected: look at the choices again" + r.cfg.hint("recover"))
+		}
+		if err := r.awaitsChoice(); err != nil {
+			return err
 		}
 		m.Continue()
 		return nil

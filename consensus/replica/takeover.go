@@ -254,6 +254,9 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 		case unknown != 0:
 			return fmt.Errorf("its file lacks replica %v. Give all members the same list, and start it again", unknown)
 		}
+		if err := r.awaitsChoice(); err != nil {
+			return err
+		}
 		// A takeover needs messages about epochs, and a non-voter exchanges those only after it has
 		// stored its list of members. So store the list now.
 		r.known.changed.Store(true)

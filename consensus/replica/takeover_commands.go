@@ -43,6 +43,8 @@ type seenHistory struct {
 	// (takeOverNews.displaces). The flag givenUp is true if a member says that the takeover was
 	// given up.
 	runs, displaces, givenUp bool
+	// The field since is the latest listAnswer.Since of the group.
+	since uint64
 }
 
 func newHistories(own Membership, stored bool) *histories {
@@ -72,6 +74,7 @@ func (h *histories) add(from Member, a *listAnswer) {
 	if news.succession != nil {
 		seen.news = news
 	}
+	seen.since = max(seen.since, a.Since)
 	seen.runs = seen.runs || news.runs
 	seen.displaces = seen.displaces || news.displaces()
 	seen.givenUp = seen.givenUp || news.claim == epoch.GivenUp
@@ -79,12 +82,13 @@ func (h *histories) add(from Member, a *listAnswer) {
 
 // choose selects the group that an operator's commands should go to, and returns that group's
 // newest list of members. It goes through the groups from the oldest to the newest, and each one
-// normally replaces the choice before it. There are two exceptions:
+// normally replaces the choice before it. There are three exceptions:
 //
 //   - A takeover that was given up is skipped. If it is that of h.own, choose returns an error.
 //   - A takeover that is newer than h.own is skipped if the group chosen so far still runs, and
 //     need not stop for it (takeOverNews.displaces). If h.stored is false, choose returns an error
 //     instead.
+//   - Such a takeover is also skipped if h.stored is true, and the group chosen so far disputes it.
 func (h *histories) choose() (Membership, error) {
 	var holds *seenHistory
 	for _, at := range slices.Sorted(maps.Keys(h.all)) {
@@ -97,6 +101,7 @@ func (h *histories) choose() (Membership, error) {
 			return h.own, fmt.Errorf("this file's replica belongs to %s, which was given up. "+
 				"Use the file of a member that has stayed", next.name())
 		case givenUp:
+		case at > h.own.TookOver && !next.displaces && h.stored && holds.since > at:
 		case at <= h.own.TookOver || next.displaces || !holds.runs:
 			holds = next
 		case !h.stored:

@@ -151,11 +151,14 @@ const takeOverPollEvery = 20 * time.Millisecond
 // TakeOver makes the given members the voters. The cluster continues from the longest journal among
 // the members that answer. TakeOver returns the Standing of a new voter that has a leader. Entries
 // that only absent members have are given up. Those members move them out of their journals when
-// they return.
+// they return. If Confirms is true, TakeOver only confirms the last takeover.
 //
 // If the takeover fails or ctx ends, TakeOver withdraws its request, unless another operator's
 // takeover has won. The error then says whether the takeover may still take place.
 func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.Seats) (Standing, error) {
+	if s.Confirms(voters) {
+		return s.confirm(ctx, cfg)
+	}
 	if err := s.Check(voters); err != nil {
 		return Standing{}, err
 	}

@@ -3,6 +3,7 @@ package replica
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/consensus/replica/epoch"
@@ -26,6 +27,7 @@ import (
 // If rules 1 and 2 leave both histories in place, an operator stops the old site, or gives the
 // takeover up. News of a takeover comes in lists of members and in messages about epochs, and the
 // rules apply to both. takeover_commands.go applies them to the command-line tools.
+// takeover_dispute.go has the further rules of Config.YieldOnRequest.
 
 // stillRuns is how long a cluster may lack a leader or a majority before that counts as an outage,
 // when a takeover competes with the old voters. So an election, or the restart of a voter, does not
@@ -63,6 +65,11 @@ type rivals struct {
 	// ignored is the last takeover that this replica has ignored, and ignoredAt is when that was.
 	ignored   takeOverNews
 	ignoredAt time.Time
+	// The field since is epoch.Record.Since, or 0 without Config.YieldOnRequest. It needs no lock.
+	since atomic.Uint64
+	// ofLater is this replica's dispute of a later takeover, and byOlder is an older group's
+	// dispute of this replica's takeover.
+	ofLater, byOlder dispute
 }
 
 // takeOverNews is what another member has reported about a takeover.
@@ -166,12 +173,17 @@ func (m Membership) ignores(t takeOverNews) bool {
 //     removed.
 //   - The group that took over is down or has had an outage, while this replica's own group may be
 //     running.
+//   - This replica disputes the takeover (takeover_dispute.go).
 func (r *Replica) acceptsNews(t takeOverNews) bool {
 	list, v := r.Members(), &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	running := r.lives() || time.Since(v.ownRan) < stillRuns
 	wins := t.displaces() || v.asked && !running || planted.Bug("a host that boots ends a running cluster")
+	if t.at > list.TookOver && t.claim == epoch.Lapsed && v.since.Load() > t.at && !list.ignores(t) {
+		v.ofLater = dispute{time.Now(), t}
+		wins = false
+	}
 	if t.at > list.TookOver && (!wins || list.ignores(t)) {
 		v.ignored, v.ignoredAt = t, time.Now()
 		return false
@@ -239,6 +251,7 @@ func (r *Replica) noteOrder(after uint64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.ownRan, v.olderRan, v.givenUp = time.Time{}, time.Time{}, 0
+	v.ofLater, v.byOlder = dispute{}, dispute{}
 	v.orderedFrom = after + 1
 	v.orderedUntil = time.Now().Add(orderLasts)
 }
@@ -267,6 +280,7 @@ func (r *Replica) adoptAnswer(from int, a *listAnswer) {
 	}
 	r.noteGivingUp(*a.List)
 	news := newsOfList(from, a)
+	r.noteDisputeBy(a, news)
 	if !r.acceptsNews(news) {
 		r.keepPending(a.List, news)
 		return
@@ -326,6 +340,9 @@ func (r *Replica) askForTakeOver() {
 	}
 }
 
+// awaitsRival reports whether a rival group keeps this replica from starting.
+func (r *Replica) awaitsRival() bool { return r.awaitsOlderHistory() || r.awaitsChoice() != nil }
+
 // awaitsOlderHistory reports whether this replica, which belongs to a takeover, must not start.
 // That is so if the voters from before the takeover are running and its own group is not. It is
 // also so if those voters have cancelled the takeover, by removing at least half of the members
@@ -372,8 +389,11 @@ func (r *Replica) describeRival() string {
 	}
 	text := fmt.Sprintf("Replica %d belongs to a takeover of %s by the replicas %v", t.from.ID,
 		time.Unix(0, int64(t.at)).UTC().Format(time.RFC3339), idsOfMembers(t.voters))
-	const choices = ". To stay with the present voters, remove those members (member remove). " +
+	choices := ". To stay with the present voters, remove those members (member remove). " +
 		"To continue with the takeover, stop all present voters, and then start them again"
+	if v.since.Load() > t.at {
+		choices += ", and repeat its command at its site (recover --take-over)"
+	}
 	_, listed := list.Member(t.from.ID)
 	switch {
 	case list.hasRemoved(t.from), list.ignores(t) && !listed:

@@ -15,7 +15,7 @@ func (c *Config) Host() (replica.Config, error) {
 		HeartbeatInterval: c.Timing.HeartbeatInterval.D(), CommitPush: c.Timing.CommitPush.D(),
 		MaxLogPin: c.Timing.MaxLogPin.D(),
 		Spin:      c.Spin, FollowerNap: c.FollowerNap.D(), Realtime: c.Realtime, DurabilityFollows: c.durabilityFollows,
-		FoundOnRequest: c.Strict, Tool: "exchange", Secrets: c.tokenSecrets(),
+		FoundOnRequest: c.Strict, YieldOnRequest: c.Strict, Tool: "exchange", Secrets: c.tokenSecrets(),
 		Provider: replica.Provider{
 			Name: c.Provider, Unreachable: c.Replication.Unreachable.D(),
 			Device: c.Replication.Device, Port: c.Replication.Port, GIDIndex: c.Replication.GIDIndex,

@@ -1,0 +1,135 @@
+package replica
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Both sites have traded since a takeover. Whichever of them restarts, no history may end before
+// the operator has chosen, and both choices must work.
+func TestOnlyAnOperatorChoosesBetweenSitesThatHaveTraded(t *testing.T) {
+	meetings := []func(o *operator, voters, standby []*host){
+		(*operator).restartBesideTakeOver, (*operator).bootBothSites, (*operator).returnToRunningTakeOver,
+	}
+	choices := []func(o *operator, voters, standby []*host){(*operator).stayWithOldSite, (*operator).confirmTakeOver}
+	for seed := range len(meetings) * len(choices) {
+		o := withTwoSites(t, uint64(seed), DurabilityDisk, func(o *operator, voters, standby []*host) {
+			o.yieldOnRequest()
+			o.settle()
+			o.failedTakeOver(voters, standby)
+			meetings[seed/len(choices)](o, voters, standby)
+			o.waitsForChoice(voters)
+			if o.finding == nil {
+				choices[seed%len(choices)](o, voters, standby)
+			}
+		})
+		if o.finding != nil {
+			t.Errorf("seed %d: %v\n%s", seed, o.finding, strings.Join(o.log, "\n"))
+		}
+	}
+}
+
+// An old site that was down all the time has nothing that the takeover's command did not give up.
+func TestASiteThatHasNotTradedFollowsATakeOver(t *testing.T) {
+	o := withTwoSites(t, 1, DurabilityDisk, func(o *operator, voters, standby []*host) {
+		o.yieldOnRequest()
+		o.settle()
+		o.loseWithOrders(voters, standby)
+		o.end(stopped, standby...)
+		o.bringBack()
+	})
+	if o.finding != nil {
+		t.Errorf("%v\n%s", o.finding, strings.Join(o.log, "\n"))
+	}
+}
+
+// yieldOnRequest sets Config.YieldOnRequest for all later starts.
+func (o *operator) yieldOnRequest() {
+	change := o.change
+	o.change = func(cfg *Config) {
+		change(cfg)
+		cfg.YieldOnRequest = true
+	}
+}
+
+func (o *operator) restartBesideTakeOver(voters, standby []*host) {
+	o.start(standby...)
+	o.end(killed, voters[0])
+	o.run(time.Second, nil)
+	o.start(voters[0])
+	if !o.run(20*time.Second, func() bool { return lives(voters[0].process.Load()) }) {
+		o.find("a single voter does not return to its running cluster%s", o.describe())
+	}
+	if o.takeOver(standby[0], seatsOf(standby), func() {}) == nil {
+		o.find("a takeover is confirmed while the old voters run")
+	}
+	o.end(killed, voters...)
+	o.waitsForChoice(standby)
+	o.start(voters...)
+}
+
+func (o *operator) bootBothSites(voters, standby []*host) {
+	o.end(power, voters...)
+	o.start(o.hosts...)
+	o.waitsForChoice(standby)
+}
+
+// returnToRunningTakeOver also cuts the link, which must not end the wait of the old voters.
+func (o *operator) returnToRunningTakeOver(voters, standby []*host) {
+	o.end(stopped, voters...)
+	o.start(standby...)
+	o.run(3*time.Second, nil)
+	o.start(voters...)
+	o.run(time.Second, nil)
+	o.separate(voters)
+	o.waitsForChoice(voters)
+	o.separate(nil)
+}
+
+func (o *operator) waitsForChoice(hosts []*host) {
+	o.run(stillRuns+time.Second, nil)
+	o.findsNoMarketAt(hosts)
+	for _, h := range hosts {
+		if p := h.process.Load(); p == nil || !strings.Contains(p.replica.Waits(), "you must choose") {
+			o.find("replica %d does not wait for the operator%s", h.id, o.describe())
+		}
+	}
+}
+
+// stayWithOldSite accepts no loss, so checkLeader finds any missing order of the old site.
+func (o *operator) stayWithOldSite(voters, standby []*host) {
+	if s, err := o.survey(voters[0]); err != nil || s.List.TookOver != 0 {
+		o.find("a command at the old site goes by the list %+v: %v", s.List, err)
+	}
+	o.end(stopped, o.hosts...)
+	o.start(voters...)
+	o.awaitLeader("the voters do not return")
+	for _, h := range standby[:2] {
+		o.complete(RemoveMember, h.id)
+	}
+	o.tradeMuch()
+	o.end(stopped, voters...)
+	o.start(o.hosts...)
+	o.keepsItsHistory(voters)
+}
+
+func (o *operator) confirmTakeOver(voters, standby []*host) {
+	tookOver := standby[0].process.Load().replica.Members().TookOver
+	had := o.numbered[o.session]
+	o.accepted[0] = listedLoss{unknown: true}
+	for _, h := range standby {
+		h.fenced = false
+	}
+	if err := o.takeOver(standby[0], seatsOf(standby), func() {}); err != nil {
+		o.find("the takeover is not confirmed: %v%s", err, o.describe())
+	}
+	o.bringBack()
+	if o.session != tookOver {
+		o.find("the history is %d, and not that of the takeover", o.session)
+	}
+	if !slices.ContainsFunc(voters, func(h *host) bool { return o.listsLost(h, had[len(had)]) }) {
+		o.find("no old voter lists order %s as lost", had[len(had)])
+	}
+}

@@ -1,0 +1,124 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"exchange/consensus"
+	"exchange/consensus/replica/epoch"
+)
+
+// The members that took over may fail, and the old voters may return without knowing of them. The
+// old voters then acknowledge entries that the operator's command has not given up. With
+// Config.YieldOnRequest, only the operator chooses between the two histories:
+//
+//  1. A replica that has run since a takeover does not follow it, if that takeover has had an
+//     outage (epoch.Lapsed). The replica "disputes" the takeover.
+//  2. The members of the takeover see the dispute in that replica's answers (listAnswer.Since).
+//  3. A group that runs keeps running. A group that does not run waits, even if the other group
+//     falls silent, because the link may have failed. A restart forgets the dispute.
+//  4. The operator gives the takeover up, or confirms it by repeating its command. A confirmed
+//     takeover is epoch.Ordered again, so the old voters follow it.
+
+// dispute is the last sign that two histories wait for an operator's choice.
+type dispute struct {
+	seen  time.Time
+	rival takeOverNews // the other group's news, whose takeover is earlier or later than this replica's
+}
+
+// noteSince remembers when this replica last began to run in its history.
+func (r *Replica) noteSince(record *epoch.Record) {
+	if r.cfg.YieldOnRequest {
+		r.rivals.since.Store(record.Since)
+	}
+}
+
+// noteDisputeBy records whether another member's answer disputes this replica's takeover.
+func (r *Replica) noteDisputeBy(a *listAnswer, news takeOverNews) {
+	own, v := r.Members().TookOver, &r.rivals
+	if news.at < own && a.Since > own && a.Claim != epoch.GivenUp {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		v.byOlder = dispute{time.Now(), news}
+	}
+}
+
+// awaitsChoice returns an error for the operator if a dispute keeps this replica from starting.
+func (r *Replica) awaitsChoice() error {
+	list, claim, v := r.Members(), r.claim(), &r.rivals
+	v.mu.Lock()
+	ownRan, ofLater, byOlder := v.ownRan, v.ofLater, v.byOlder
+	v.mu.Unlock()
+	// A dispute is over if this replica's group has kept running without a further sign of it.
+	stands := func(d dispute) bool { return !d.seen.IsZero() && ownRan.Sub(d.seen) < rememberFor }
+	const choices = ", so both sites may have acknowledged entries, and you must choose. " +
+		"To continue with the takeover, stop the old voters, and repeat its command at its site " +
+		"(recover --take-over). To stay with the old voters, stop the replicas of the takeover, " +
+		"restart the old voters, and remove the members that took over (member remove)"
+	switch {
+	case r.running.Load() || time.Since(ownRan) < rememberFor:
+	case stands(ofLater) && ofLater.rival.at > list.TookOver && !list.ignores(ofLater.rival):
+		return fmt.Errorf("this replica has run since a takeover that replica %d follows"+choices, ofLater.rival.from.ID)
+	case stands(byOlder) && claim == epoch.Lapsed:
+		return fmt.Errorf("replica %d has run with the old voters since the takeover"+choices, byOlder.rival.from.ID)
+	}
+	return nil
+}
+
+// mayBeConfirmed reports whether an operator may confirm this replica's takeover. A group that runs
+// does not ask the members that it has removed, so it may not know of their dispute.
+func (r *Replica) mayBeConfirmed() bool {
+	return r.claim() == epoch.Lapsed && (r.awaitsChoice() != nil || r.cfg.YieldOnRequest && r.lives())
+}
+
+// answerConfirmation answers queryConfirm. The argument is the time of the takeover.
+func (r *Replica) answerConfirmation(tookOver string) (io.WriterTo, error) {
+	own := r.Members().TookOver
+	if own == 0 || tookOver != strconv.FormatUint(own, 10) || r.claim() == epoch.GivenUp {
+		return nil, errors.New("it does not belong to that takeover, or the takeover was given up")
+	}
+	r.noteOrder(own - 1)
+	return bytes.NewReader(nil), nil
+}
+
+// Confirms reports whether TakeOver would confirm the last takeover instead of beginning a new
+// history (see Config.YieldOnRequest). The given members must be the present voters, and the old
+// voters must have no leader.
+func (s Survivors) Confirms(voters consensus.Seats) bool {
+	var lapsed consensus.Seats
+	for _, m := range s.Standings {
+		switch {
+		case m.TookOver != s.List.TookOver && m.Lives:
+			return false
+		case m.TookOver == s.List.TookOver && m.Lapsed:
+			lapsed = lapsed.With(m.ID)
+		}
+	}
+	return voters == s.List.Seats() && majorityOf(voters, lapsed)
+}
+
+// confirm renews the operator's request for the last takeover, and waits until it has a leader.
+func (s Survivors) confirm(ctx context.Context, cfg *Config) (now Standing, err error) {
+	var members []Member
+	for i, m := range s.Standings {
+		if m.TookOver == s.List.TookOver && m.Lapsed {
+			members = append(members, s.List.Members[i])
+		}
+	}
+	client := cfg.httpClient(probeTimeout, 0)
+	defer client.CloseIdleConnections()
+	request := membersRequest(fmt.Sprintf("%s=%d", queryConfirm, s.List.TookOver))
+	_, _, err = orderTakeOver(ctx, client, members, request)
+	if err == nil {
+		now, err = cfg.awaitTakeOver(ctx, members, s.List.Seats(), s.List.TookOver-1)
+	}
+	if err != nil {
+		return now, fmt.Errorf("%w. The confirmation may still take effect, so keep the old site fenced", err)
+	}
+	return now, nil
+}
