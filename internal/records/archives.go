@@ -170,7 +170,8 @@ func (s *inventory) withNewPlaces(left, found []tombstone) []tombstone {
 	return left
 }
 
-// Archive describes the moved days and the missing archives that UseArchive has found.
+// Archive is the result of UseArchive. It says how many archived trading days were added back to
+// the records, and which other archive directories have lost their data.
 type Archive struct {
 	// Found counts the days in the directory that have become part of the records again.
 	Found int

@@ -24,7 +24,7 @@ import (
 //
 //  1. The replica asks another replica for the part that has the gap's last entry (peers.go).
 //  2. It decides whether to store the part on its own disk or in its archive.
-//  3. It checks that the checksums of the received entries lead to its own entries.
+//  3. It checks that the received entries end with the chained checksum that it has stored.
 //  4. It removes its older parts of the same day if the new part has all their entries. It sets
 //     aside any older part that contradicts the new part.
 

@@ -49,7 +49,7 @@ type Venue struct {
 type partWriter struct {
 	Venue
 	ctx context.Context
-	// journalDir is the directory that contains the folder of the records.
+	// journalDir is the journal's directory. The records are in its subdirectory Dir.
 	journalDir string
 	journal    Journal
 	// linkFrom is the directory whose segments may be hard-linked into the parts. If it is empty,

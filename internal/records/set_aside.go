@@ -19,7 +19,8 @@ import (
 // AsidePrefix begins the name of each folder with entries that were set aside from the records.
 const AsidePrefix = "records-"
 
-// cut sets aside all entries after the index last, including those in moved days.
+// cut sets aside all log entries whose index is greater than last. This includes the entries of
+// trading days that were moved to an archive.
 func (f *partWriter) cut(last uint64, why string) error {
 	parts, err := findParts(f.dir())
 	if err != nil {

@@ -161,8 +161,8 @@ func (h *held) trimEvents(atMost int, file func([]book.Event)) {
 	h.trim(bytes, file)
 }
 
-// release removes the entries up to h.released from the queue, and passes their events to file in
-// order.
+// release removes the log entries with an index up to h.released from the queue. It passes their
+// events, oldest first, to the callback named file.
 func (h *held) release(file func([]book.Event)) {
 	events := 0
 	for h.gone < len(h.entries) && h.entries[h.gone].index <= h.released {

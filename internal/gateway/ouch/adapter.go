@@ -191,13 +191,15 @@ func (a *Adapter) Hangup(why error) {
 	}
 }
 
-// Claim assigns the session to this connection, and abandons the previous connection. No Disconnect
-// is needed, because the new login notifies the market. If the previous connection was sent End of
-// Session, its remaining input is read first, so that the market learns before the login whether
-// the client received everything.
+// Claim assigns the session to this connection, and closes the previous connection. It needs no
+// Disconnect command, because the new login shows the market that the connection was replaced.
 //
-// A connection whose client has left never replaces a live connection. This matters when a frozen
-// replica resumes, because it then checks all of a client's login attempts in any order.
+// If End of Session was sent on the previous connection, Claim first reads that connection's
+// remaining input to detect an orderly close. Such a close means that the client received every
+// message, and the market must learn this before the new login.
+//
+// If the client has closed this connection but not the previous one, Claim drops this connection
+// instead. This can happen when a paused replica resumes and checks waiting logins out of order.
 func (a *Adapter) Claim(session uint16) {
 	if holder := a.conn.Holder(session); holder != nil && a.conn.HungUp() && !holder.HungUp() {
 		a.conn.Abandon()
