@@ -90,8 +90,19 @@ func (s webStory) finishWork() {
 // Each growth of a snapshot's buffer copies the buffer, while the market waits.
 func TestTheSnapshotOfManyCustomersFitsItsBuffer(t *testing.T) {
 	s := newOmnibusStory(t)
-	for i := range 20_000 {
-		s.forCustomer(fmt.Sprintf("customer-%07d", i), fmt.Sprintf("A enter o%d buy 5@900", i))
+	s.limits.Orders = 1 << 16
+	s.m = restored(t, s.limits, s.m)
+	const customers = 20_000
+	for i := range customers {
+		// The story would check the whole market after each command.
+		c := s.command(strings.Fields(fmt.Sprintf("A enter o%d buy 5@900", i)))
+		c.Conditions |= Described
+		field := MakeClientID(fieldOfAccount(fmt.Sprintf("customer-%07d", i)))
+		s.m.Apply(&Command{Kind: Describe, Session: c.Session, Epoch: c.Epoch, ClientID: field}, nil)
+		s.m.Apply(&c, nil)
+	}
+	if s.m.Resting() != customers {
+		t.Fatalf("%d orders are open", s.m.Resting())
 	}
 	if size, reserved := len(s.m.AppendSnapshot(nil)), s.m.snapshotBytes(); size > reserved || reserved > size*3/2 {
 		t.Errorf("%d bytes are reserved for a snapshot of %d", reserved, size)
