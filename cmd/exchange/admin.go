@@ -136,7 +136,7 @@ func requestOf(o *admin.Operation, c *cobra.Command, args []string, operator str
 			err = readFile(c, args[0], request)
 		case p.Flag == "" && len(args) > 0:
 			request[p.Key], args = args[:1], args[1:]
-		case f != nil && (f.Value.String() != f.DefValue || f.Changed && !hasPlainDefaults(o)):
+		case f != nil && (f.Value.String() != f.DefValue || f.Changed && (!hasPlainDefaults(o) || p.Key == admin.RequestIDKey)):
 			request.Set(p.Key, f.Value.String())
 		}
 		if err != nil {

@@ -72,9 +72,6 @@ func Describe(m *book.Market, a *book.Action) Action {
 		s.Participant = a.About.Text()
 	}
 	s.Text = s.text()
-	if accounts := book.AccountsOf(m); a.Code == book.OperateUnblock && accounts.Frozen(accounts.Holder(s.Participant)) {
-		s.Text = s.Participant + " is not blocked, but is frozen now"
-	}
 	if a.Code == book.OperateNote {
 		s.What, s.Subject, s.Result, s.Refused = a.Verb, a.Subject, a.Result, a.Refused
 		s.Text = strings.TrimSpace(a.Verb+" "+a.Subject) + ": "
@@ -93,7 +90,7 @@ func Describe(m *book.Market, a *book.Action) Action {
 
 func (a *Action) Print(out io.Writer) {
 	if len(a.Warnings) == 0 {
-		fmt.Fprintln(out, a.text())
+		fmt.Fprintln(out, cmp.Or(a.Text, a.text()))
 		return
 	}
 	fmt.Fprintf(out, "%s is done, but %s\n", a.What, strings.Join(a.Warnings, ", and "))
@@ -196,9 +193,10 @@ func act(r Replica, verb string, behaviour int, request url.Values, command acti
 		c.Kind, c.ClientID, c.InSeq = book.Operate, book.MakeClientID(operator), id
 		return []book.Command{c}, err
 	}
+	repeated := false
 	if hasID(request) {
 		id = requestNumber(verb, request)
-		err = proposeOnce(r, id, commands)
+		repeated, err = proposeOnce(r, id, commands)
 	} else {
 		err = r.Propose(commands)
 	}
@@ -209,6 +207,9 @@ func act(r Replica, verb string, behaviour int, request url.Values, command acti
 	err = await(r, func(m *book.Market, leader bool) bool {
 		if a, found := m.ActionByRequest(id); found {
 			done = Describe(m, &a)
+			if repeated {
+				done.Text = repeatText + "; the first result was: " + done.Text
+			}
 			if a.Code == book.OperateUnblock || a.Code == book.OperateUnfreeze {
 				done.Warnings = restrictionsOf(m, done.Participant)
 			}

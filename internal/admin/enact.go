@@ -82,6 +82,9 @@ func strict(o Operation, hidden ...string) *Operation {
 					key, o.Name)}
 			}
 		}
+		if request.Has(RequestIDKey) && !hasID(request) {
+			return nil, BadRequest{fmt.Errorf("%s is empty; give it a value, or leave it out", RequestIDKey)}
+		}
 		return serve(r, request)
 	}
 	return &o

@@ -48,7 +48,6 @@ func TestOnlyUnfreezeEndsAFreeze(t *testing.T) {
 		{"transfer?from=FIRM&to=ANN" + oneDollar + "a", refused},
 		{"deposit" + ann + oneDollar + "b", "11 are available warning: ANN is frozen"},
 		{"unblock" + ann, "but ANN is frozen"},
-		{"actions", "ANN is not blocked, but is frozen now"},
 		{"participant/remove?name=ANN", "1 change made"},
 		{"withdraw" + ann + oneDollar + "a", refused},
 		{"unfreeze" + ann, "but ANN was removed"},

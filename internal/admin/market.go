@@ -27,6 +27,8 @@ type MarketAnswer struct {
 	Halted bool `json:"halted"`
 	// TradingPhase describes the instrument's phase, like "continuous" or "opening call".
 	TradingPhase string `json:"trading_phase,omitempty"`
+	// Repeated is true if a new-day did nothing, because an earlier request had its id.
+	Repeated bool `json:"repeated,omitempty"`
 
 	text func(*MarketAnswer) string
 }
@@ -81,6 +83,13 @@ func awaitMarket(r Replica, symbol string, reached func(*book.Market) bool) (a *
 			"actions before you ask again")
 	}
 	return a, err
+}
+
+func newDayText(a *MarketAnswer) string {
+	if a.Repeated {
+		return repeatText + "; the feed's session is " + a.FeedSession
+	}
+	return "the next day has begun; the feed's session is " + a.FeedSession
 }
 
 // NewDay is the command for the next day.

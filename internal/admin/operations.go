@@ -28,7 +28,7 @@ is one command: all of it is done, or nothing. To begin days on a schedule, use 
 			requestID,
 		},
 		Prepare: prepareNewDay, Serve: serveNewDay,
-	}, func(a *MarketAnswer) string { return "the next day has begun; the feed's session is " + a.FeedSession }),
+	}, newDayText),
 	market(Operation{
 		Name: "end-day", Short: "End the trading day and the feed's session",
 		Long: `Market hours end (M): all open orders are cancelled, including good-till orders, and no new ones are

@@ -22,6 +22,9 @@ const RequestIDKey = "request_id"
 var requestID = Parameter{Key: RequestIDKey, Flag: "id",
 	Usage: "your own id for this request; a repeat with the same id and parameters has no further effect"}
 
+// repeatText begins the answer to a repeat, so that an id that is reused by mistake is noticed.
+const repeatText = "nothing was done, because an earlier request had this id"
+
 func hasID(request url.Values) bool { return request.Get(RequestIDKey) != "" }
 
 // requestNumber returns the request number for a request with an id. Journals keep it, so it must
@@ -52,17 +55,18 @@ func findEarlier(editor Editor, request uint64) (earlier book.Action, err error)
 }
 
 // proposeOnce is Replica.Propose, unless the audit log has a line with the request number.
-func proposeOnce(r Replica, request uint64, commands func(*book.Market) ([]book.Command, error)) error {
+func proposeOnce(r Replica, request uint64,
+	commands func(*book.Market) ([]book.Command, error)) (repeated bool, _ error) {
 	editor, err := r.Edit()
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer editor.Close()
 	earlier, err := findEarlier(editor, request)
 	if err != nil || earlier.Number != 0 {
-		return err
+		return earlier.Number != 0, err
 	}
-	return r.Propose(commands)
+	return false, r.Propose(commands)
 }
 
 // newDayOnce is changeAfterCloses for a new-day with an id. The line names the day that it ends. So
@@ -74,7 +78,8 @@ func (l *line) newDayOnce(commands func(*book.Market) ([]book.Command, error),
 		return nil, err
 	}
 	defer editor.Close()
-	request := requestNumber(l.note.Verb, l.typed)
+	// A day cannot be taken back, so the id counts as used even if the other parameters differ.
+	request := requestNumber(l.note.Verb, url.Values{RequestIDKey: l.typed[RequestIDKey]})
 	earlier, err := findEarlier(editor, request)
 	if err != nil {
 		return nil, err
@@ -87,8 +92,11 @@ func (l *line) newDayOnce(commands func(*book.Market) ([]book.Command, error),
 		return nil, err
 	}
 	if ended {
-		l.note.Subject = "(a repeat, without effect)"
-		return awaitMarket(l, "", func(m *book.Market) bool { return m.NextDay() == "" && !m.Opening() })
+		a, err := awaitMarket(l, "", func(m *book.Market) bool { return m.NextDay() == "" && !m.Opening() })
+		if err == nil {
+			a.Repeated = true
+		}
+		return a, err
 	}
 	return changeAfterCloses(l, func(m *book.Market) ([]book.Command, error) {
 		all, err := commands(m)

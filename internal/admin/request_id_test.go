@@ -28,12 +28,18 @@ func TestANewDayWithAnIDBeginsOnceWhereverTheLeaderDies(t *testing.T) {
 		r := openMarket()
 		_ = serve(t, &dying{r, commands}, "new-day?request_id=a&operator=ann")
 		died, r.losesLead = r.losesLead, false
-		for _, step := range [][2]string{{"a", "DAY2"}, {"a", "DAY2"}, {"b", "DAY3"}, {"a", "DAY3"}} {
+		for _, step := range [][2]string{{"a", "DAY2"}, {"a&reset=false", "DAY2"}, {"b", "DAY3"}, {"a", "DAY3"}} {
 			err := serve(t, r, "new-day?operator=bob&request_id="+step[0])
 			if err != nil || r.FeedSession() != step[1] {
 				t.Fatalf("death after %d commands, step %v: session %s, error %v", commands, step, r.FeedSession(), err)
 			}
 		}
+	}
+}
+
+func TestAnEmptyIDIsRefused(t *testing.T) {
+	if err := serve(t, openMarket(), "new-day?request_id="); !errors.As(err, new(BadRequest)) {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -63,7 +69,10 @@ func TestARepeatedActionSparesLaterOrdersAndConnections(t *testing.T) {
 	for _, want := range []int{0, 1} {
 		s.order("ANN>EXCHANGE", "ABC", book.Buy, 100, 1)
 		said := s.ask("cancel-orders?participant=FIRM&request_id=a", nil)
-		if said != "1 order of FIRM cancelled\n" || s.r.Resting() != want {
+		if strings.HasPrefix(said, repeatText) != (want == 1) {
+			t.Errorf("request %d: %s", want+1, said)
+		}
+		if !strings.HasSuffix(said, "1 order of FIRM cancelled\n") || s.r.Resting() != want {
 			t.Errorf("%d orders rest, want %d: %s", s.r.Resting(), want, said)
 		}
 		said = s.ask("disconnect?session=ANN&request_id=a", nil)

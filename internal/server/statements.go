@@ -21,8 +21,8 @@ const (
 	// statements (see hasStatements).
 	needEvery = 5 * time.Second
 	// Statement rows that are not on disk yet are kept in memory. Their limit is the size of the
-	// market's tables divided by memtableShare, but at least leastMemtable bytes. So a replica with low
-	// limits stays small.
+	// market's tables divided by memtableShare, but at least leastMemtable bytes. So a replica with
+	// low limits stays small.
 	memtableShare, leastMemtable = 8, 8 << 20
 )
 
