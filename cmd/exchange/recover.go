@@ -178,6 +178,12 @@ func standingCells(m replica.Standing) string {
 
 // printChoices says what each choice loses, and why the replicas wait.
 func printChoices(out io.Writer, r *cluster.Recovery) {
+	for _, m := range r.All() {
+		if m.Disputed { // The usual choices are refused, and their losses leave out the other site.
+			fmt.Fprintln(out, "the replicas wait:", m.Waits)
+			return
+		}
+	}
 	waits := ""
 	for _, m := range r.Members {
 		if m.Waits != "" {

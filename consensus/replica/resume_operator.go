@@ -62,6 +62,8 @@ type Standing struct {
 	// Lapsed is true if that takeover has had an outage since its command, and an operator may
 	// confirm it (Survivors.Confirms).
 	Lapsed bool `json:"lapsed,omitempty"`
+	// Disputed is true if the member waits until an operator chooses between two sites.
+	Disputed bool `json:"disputed,omitempty"`
 	// Members are the voters and non-voters at the end of the journal.
 	Members consensus.Seats `json:"members,omitempty"`
 	// NonVoter is true if the member is a non-voter in the newest list of members.
@@ -126,6 +128,7 @@ func (r *Replica) standing() (io.WriterTo, error) {
 		s.Waits = r.Waits()
 		s.Ordered = m.Ordered()
 		s.Lapsed = r.mayBeConfirmed()
+		s.Disputed = r.awaitsChoice() != nil
 		s.Voters = m.Info().Seats
 		s.Members = r.storage.journalMembers(m.Begun())
 		s.FirstState = r.storage.file.FirstState
