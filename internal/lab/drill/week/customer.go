@@ -46,7 +46,7 @@ func (i item) fill() string {
 }
 
 func (l *life) admitCustomer(ctx context.Context) error {
-	said, err := l.post(ctx, parseStep("key/add max_rate=0 participant="+customerName))
+	said, err := l.post(ctx, parseStep("key/add max_rate=50000 participant="+customerName))
 	return cmp.Or(err, json.Unmarshal(said, &l.customer.key), l.fund(ctx, customerName, l.currency),
 		l.fund(ctx, customerName, busy[0].symbol), l.fund(ctx, customerName, busy[1].symbol))
 }

@@ -121,6 +121,7 @@ func (l *life) open(ctx context.Context) error {
 	}
 	l.days = []tradingDay{{leader.FeedSession, l.begins(1)}}
 	l.customer.omnibus = leader.Behaviour >= book.MakersBehaviour
+	l.office.usesIDs = leader.Behaviour >= book.MakersBehaviour && l.o.From == ""
 	for _, do := range []func(context.Context) error{l.fundAll, l.admitCustomer, l.admitOmnibus, l.saveFile} {
 		if err := do(ctx); err != nil {
 			return err

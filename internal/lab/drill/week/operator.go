@@ -32,6 +32,8 @@ type office struct {
 	standing map[string]string
 	// frozen is the participant whose money must stay, or is empty.
 	frozen string
+	// usesIDs is true if requests may have an id, which older releases refuse.
+	usesIDs bool
 }
 
 // audited is an action that the audit log must have. Each action has an operator's name of its own.
@@ -41,13 +43,18 @@ type audited struct {
 }
 
 // unaudited are the keys whose values the audit log need not have as they were sent.
-var unaudited = []string{"operator", "yes", "file", "password_hash", "may_reset"}
+var unaudited = []string{"operator", "yes", "file", "password_hash", "may_reset", admin.RequestIDKey}
 
 // post sends a request to the operator's route of its verb. The audit log must then have its values
 // and the further words. A repeatable request is sent twice, which must change no view.
 func (l *life) post(ctx context.Context, r request, words ...string) (said []byte, err error) {
 	l.office.requests++
 	r.values["operator"] = fmt.Sprint("op", l.office.requests)
+	route := admin.At("/v1/" + r.verb)
+	hasID := l.office.usesIDs && route.Takes(admin.RequestIDKey)
+	if hasID {
+		r.values[admin.RequestIDKey] = r.values["operator"]
+	}
 	body, _ := json.Marshal(r.values)
 	send := func(replica int) ([]byte, error) {
 		said, _, err := l.call(ctx, replica, http.MethodPost, "/v1/"+r.verb,
@@ -60,12 +67,18 @@ func (l *life) post(ctx context.Context, r request, words ...string) (said []byt
 		if !errors.Is(err, syscall.ECONNREFUSED) {
 			attempts++
 		}
-		if err == nil && admin.At("/v1/"+r.verb).Repeatable {
-			_, _ = send(replica) // The repetition may be refused.
+		if err == nil && (route.Repeatable || hasID) {
+			_, refused := send(replica)
+			if refused == nil && hasID && r.verb == "key/add" {
+				l.incident(checkTwice, "a repeated key/add has added a second key")
+			}
 		}
 		return err
 	})
 	if refused, _ := errors.AsType[refusal](err); refused.status == http.StatusConflict && attempts > 1 && !isFrozen(err) {
+		if r.verb == "key/add" {
+			return l.post(ctx, r) // The secret was lost with the answer.
+		}
 		return said, nil // The attempt whose answer was lost has done it.
 	}
 	if err != nil || bytes.Contains(said, []byte(`"changes":[]`)) {
