@@ -88,6 +88,22 @@ func TestAReturningMemberKeepsItsFirstStream(t *testing.T) {
 	w.wantOpen(1, 2, 3)
 }
 
+// The failure detector leaves out the pauses of an overloaded leader. They must not delay the end
+// of a frozen member's stream, on which cancel on disconnect depends.
+func TestAnOverloadedLeaderEndsASilentStreamInTime(t *testing.T) {
+	const turns = 24
+	w := openRelays(t, nil)
+	pause := 20 * w.cfg.HeartbeatInterval
+	w.apps[1].r.cfg.StreamSilence = turns * pause
+	w.paused[3] = true
+	*w.apps[1].r.streams.rings.word(controlAt(3, wordBeat)) = 0 // Only the silence can end the stream.
+	for range turns * 5 / 4 {
+		w.step()
+		w.net.RunUntil(w.net.Now() + int64(pause))
+	}
+	wantReasons(t, w.apps[1].ended, "3: it does not answer")
+}
+
 // lostWrites is a queue pair that is never ready, so no WRITE is posted on it.
 type lostWrites struct{ rdmaio.QueuePair }
 

@@ -32,6 +32,9 @@ type taker struct {
 	// silent is for how long each member has shown no sign of life, in ns. Followers measure this
 	// too, so that a change of leader does not restart the timeout.
 	silent [rdmaio.MaxNodes + 1]int64
+	// detected is each member's last Node.Silence. It shows only whether a silence goes on, because
+	// it leaves out this replica's own pauses, and so grows slowly on an overloaded host.
+	detected [rdmaio.MaxNodes + 1]int64
 }
 
 // source is a member that passes its clients' commands (records) to the leader.
@@ -216,15 +219,18 @@ func (s *Streams) endReason(m *source, number uint64) string {
 
 // watchMembers measures for how long each member has shown no sign of life. The time until the
 // member counted as failed is part of that, or an unsteady host would delay cancel on disconnect.
-// But a failed member always has half of the timeout left to return.
+// But a failed member always has a quarter of the timeout left to return.
 func (s *Streams) watchMembers(passed int64) {
 	for _, l := range s.rings.peers {
-		if alive, _ := s.r.node.Alive(l.id); alive {
-			s.all.silent[l.id] = 0
-		} else if s.all.silent[l.id] == 0 {
-			s.all.silent[l.id] = min(max(s.r.node.Silence(l.id), 1), s.silence()/2)
-		} else {
-			s.all.silent[l.id] += min(passed, s.silence()/timeoutParts)
+		silent := s.all.silent[l.id] + min(passed, s.silence()/timeoutParts)
+		detected := s.r.node.Silence(l.id)
+		alive, _ := s.r.node.Alive(l.id)
+		if alive && detected <= s.all.detected[l.id] {
+			silent = 0
+		} else if alive {
+			silent = min(silent, s.silence()*3/4)
 		}
+		s.all.silent[l.id] = silent
+		s.all.detected[l.id] = detected
 	}
 }

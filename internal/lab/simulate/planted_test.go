@@ -62,14 +62,14 @@ const plantedSeeds = 1000
 // firstSeeds are tried before all others, for bugs that few seeds show: with FIX clients on one
 // day, first without habits and then with them, then with all but gateways, then with all.
 var firstSeeds = map[string]uint64{
-	"number not at a majority": 211, "request served twice": 66, "kept entries have a gap": 82,
+	"number not at a majority": 211, "request served twice": 66, "kept entries have a gap": 101,
 	"reports before a reset are dropped": 27, "sent again before it was sent": 20,
 	"participants without funds pay nothing": 152, "a repeated transfer is booked again": 32, "a sell needs no cover": 92,
 	"pieces trade before what is overdue": 409,
 	// Few seeds have an omnibus participant.
 	"customers count as one": 312,
 	// These were real faults.
-	"a late Logon dates the reset back": 119, "a lost Logout lets old numbers in": 7,
+	"a late Logon dates the reset back": 532, "a lost Logout lets old numbers in": 7,
 }
 
 // playKnownSeed plays a seed without the bug and then with it, and leaves the bug planted. The
