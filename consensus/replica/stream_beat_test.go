@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"exchange/rdmaio"
+	"exchange/rdmaio/sim"
 )
 
 // A firewall drops the requests from replica 3 to the leader, while the leader's commits still
@@ -92,7 +93,10 @@ func TestAReturningMemberKeepsItsFirstStream(t *testing.T) {
 // of a frozen member's stream, on which cancel on disconnect depends.
 func TestAnOverloadedLeaderEndsASilentStreamInTime(t *testing.T) {
 	const turns = 24
-	w := openRelays(t, nil)
+	w := newRelays(t, 3, sim.Config{Seed: 7}, nil)
+	w.cfg.SuspectAfter = SuspectNever
+	w.start(1, 2, 3)
+	w.settle()
 	pause := 20 * w.cfg.HeartbeatInterval
 	w.apps[1].r.cfg.StreamSilence = turns * pause
 	w.paused[3] = true
