@@ -105,6 +105,9 @@ func TestFIXMaxConnections(t *testing.T) {
 	third.send("A", fixLogon)
 	third.expect("35=5", "58=gateway.max_connections: there are 2, the maximum; try again in a moment")
 	third.refused()
+	if overFIX, overOUCH := v.e.Refused(); overFIX != 1 || overOUCH != 0 {
+		t.Errorf("got %d refused FIX and %d refused OUCH connections, want 1 and 0", overFIX, overOUCH)
+	}
 	first.conn.Close()
 	session, _ := v.market.SessionByName("CLIENT1>EXCHANGE")
 	v.gone(session)

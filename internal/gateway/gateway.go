@@ -41,6 +41,9 @@ type gateway struct {
 	rings    net.Listener
 	limiter  *admission.Door
 	failures logonFailures
+	// The field refused counts the connections that were refused at a limit. The limiter's own
+	// count lacks Gateway.MaxConnections, and includes connections that makeRoom then admitted.
+	refused atomic.Uint64
 
 	mu sync.Mutex
 	// The field clients holds at most Gateway.MaxConnections clients, plus evicted clients that are

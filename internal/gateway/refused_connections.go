@@ -81,9 +81,12 @@ func makeRoom[C evictable](conns map[C]struct{}, address net.Addr, why error) bo
 	return true
 }
 
-// refuse logs a refused connection and closes it. It first sends the reason to the client, unless
-// the port uses TLS.
+// refuse logs a refused connection, counts it if a limit was the reason, and closes it. It first
+// sends the reason to the client, unless the port uses TLS.
 func (g *gateway) refuse(socket net.Conn, p *orderPort, why error) {
+	if !errors.Is(why, errNeedsCertificate) {
+		g.refused.Add(1)
+	}
 	g.e.logRefusal(admission.AddressOf(socket.RemoteAddr()), why.Error()).Msg(g.name + " connection refused")
 	if refuseRing(socket, why) {
 		return
@@ -134,10 +137,10 @@ func ouchRefusal(why error, _ []byte, _ time.Time) []byte {
 	return soupbin.AppendRefusal(nil, reason, why.Error())
 }
 
-// Refused returns how many FIX and OUCH connections the connection limiters have refused. Any
+// Refused returns how many FIX and OUCH connections were refused because a limit was reached. Any
 // goroutine may call it.
 func (e *Entry) Refused() (fix, ouch uint64) {
-	return e.fix.limiter.Refused(), e.ouch.limiter.Refused()
+	return e.fix.refused.Load(), e.ouch.refused.Load()
 }
 
 // Connections returns the numbers of open FIX and OUCH connections. Any goroutine may call it.
