@@ -23,11 +23,15 @@ type LeaderChange struct {
 	From int `json:"from"`
 	To   int `json:"to"`
 	// Gap is from the moment at which the old leader proposed nothing any more to the new leader's
-	// first decision.
+	// first decision. It is 0 if only the old leader was asked.
 	Gap int64 `json:"gap_ns"`
 }
 
 func (c *LeaderChange) Print(out io.Writer) {
+	if c.Gap == 0 {
+		fmt.Fprintf(out, "replica %d leads instead of %d\n", c.To, c.From)
+		return
+	}
 	fmt.Fprintf(out, "replica %d leads instead of %d, after %.2f ms without a commit\n", c.To, c.From, float64(c.Gap)/1e6)
 }
 

@@ -61,3 +61,25 @@ func TestACommandThatIsNotRepeatableEndsWithItsLeader(t *testing.T) {
 		t.Errorf("the successor has executed it %d times: %v", executed.Load(), err)
 	}
 }
+
+func TestASwitchoverNeedsOnlyTheLeadersAddress(t *testing.T) {
+	for _, to := range []string{"", "2"} {
+		var handedOver atomic.Bool
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+			var answer any = replicaapi.Status{ID: 1, Role: "leader", Leader: 1, Serving: true}
+			if q.URL.Path == admin.Switchover.Path() {
+				handedOver.Store(true)
+				answer = admin.Handover{From: 1, To: 2}
+			} else if handedOver.Load() {
+				answer = replicaapi.Status{ID: 1, Role: "follower", Leader: 2}
+			}
+			_ = json.NewEncoder(w).Encode(answer)
+		}))
+		t.Cleanup(server.Close)
+		addresses := map[int]string{1: server.Listener.Addr().String()}
+		answer, err := Perform(addresses, admin.Switchover, url.Values{"to": {to}})
+		if change, _ := answer.(*admin.LeaderChange); err != nil || change.To != 2 {
+			t.Errorf("to %q: got %v, %v", to, answer, err)
+		}
+	}
+}

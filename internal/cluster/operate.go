@@ -187,22 +187,32 @@ func changeLeader(addresses map[int]string, to int, operator string) (admin.Answ
 		return nil, fmt.Errorf("replica %d is already the leader", to)
 	case to != 0 && len(addresses) > 1 && addresses[to] == "":
 		return nil, fmt.Errorf("there is no replica %d: the cluster has %s", to, strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(addresses))), "[]"))
-	case to != 0 && survey.Status(to) == nil:
+	case to != 0 && len(addresses) > 1 && survey.Status(to) == nil:
 		return nil, fmt.Errorf("replica %d does not answer; see exchange status", to)
 	}
 	s, err := switchover(addresses, addresses[survey.Leader], to, operator)
 	if err != nil {
 		return nil, err
 	}
+	successor, alone := 0, len(addresses) == 1
 	next, err := WaitFor(ctx, addresses, func(v Survey) bool {
+		// A command that knows only the old leader's address learns the successor from that replica.
+		if old := v.Status(s.From); alone && old != nil {
+			successor = old.Leader
+			return successor != 0 && successor != s.From
+		}
+		successor = v.Leader
 		n := v.Status(v.Leader)
 		return n != nil && v.Leader != s.From && n.FirstDecision > 0
 	})
 	if err != nil {
 		return nil, err
 	}
-	if to != 0 && next.Leader != to {
-		return nil, fmt.Errorf("replica %d leads, not %d: it was not up to date, or is slower than the others; try again when exchange status shows no lag", next.Leader, to)
+	if to != 0 && successor != to {
+		return nil, fmt.Errorf("replica %d leads, not %d: it was not up to date, or is slower than the others; try again when exchange status shows no lag", successor, to)
+	}
+	if alone {
+		return &admin.LeaderChange{From: s.From, To: successor}, nil
 	}
 	n := next.Status(next.Leader)
 	gap := n.FirstDecision - s.At
