@@ -77,6 +77,16 @@ func TestRenewalOfCertificates(t *testing.T) {
 	s.end(3)
 	s.start(3)
 	s.whole()
+
+	t.Log("a replica that has started with outdated files joins after a reload")
+	s.end(3)
+	delete(s.process, 3) // so that use sends no signal
+	use(3, 3, old, old)
+	s.start(3)
+	s.untilSays("status", "unknown authority", 1)
+	use(3, 3, renewed, renewed)
+	s.untilSays("status", "state hashes of 3 replicas", 1)
+	s.whole()
 	s.buys("accepted")
 	s.growAsAdvised()
 }

@@ -56,7 +56,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 			a.Password, a.PasswordHash, a.Certificate = of.Password, of.PasswordHash, of.Certificate
 		})
 	if !r.do(func() { r.readmit(&next) }) {
-		return nil, nil, errors.New("the replica is starting or stopping; send the signal again when it runs")
+		return r.reloadOnlyCertificates(old, fresh, certificates)
 	}
 	if r.managed() { // the reference data is in the state, so its changes need no restart
 		next.Instruments = fresh.Instruments
@@ -79,6 +79,23 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	r.reloads.now = &next
 	slices.Sort(changed)
 	return slices.Compact(changed), config.Differing(&next, fresh), nil
+}
+
+// reloadOnlyCertificates is Reload for a replica whose loop does not run. A replica that has
+// started with expired or wrong certificates cannot join its cluster until it has new ones. The
+// caller holds reloads.mu.
+func (r *Replica) reloadOnlyCertificates(old, fresh *config.Config,
+	renewed renewedFiles) (changed, restart []string, err error) {
+	// Without renewed files, this call only drops the files that an earlier reload left waiting.
+	changed = r.takeCertificates(renewed)
+	if renewed.clients == nil && renewed.members == nil {
+		return nil, nil, errors.New("the replica is starting or stopping; send the signal again when it runs")
+	}
+	next := *old
+	next.LogLevel = fresh.LogLevel // the caller applies the log level
+	followCertificatePaths(&next, fresh)
+	r.reloads.now = &next
+	return changed, config.Differing(&next, fresh), nil
 }
 
 // admitted returns the sessions or accounts that were in the configuration file when the replica
