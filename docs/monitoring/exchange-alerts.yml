@@ -51,7 +51,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A certificate in {{ $labels.setting }} of replica {{ $labels.replica }} expires within 21 days.
-          action: Replace the file. Then reload the replica, or restart it if the file is an authority. On Kubernetes, use `kubectl rollout restart`.
+          action: Replace the files on all hosts, and reload all replicas. On Kubernetes, use `kubectl rollout restart`, but change an authority in the three steps of the manual.
       - alert: ExchangeCertificateExpiresNow
         expr: exchange_certificate_expiry_timestamp_seconds - time() < 2 * 86400
         labels: {severity: critical}
