@@ -97,9 +97,6 @@ func (a *Acceptor) replaceOverRate(in *inbound) {
 // reject.
 func (a *Acceptor) countRejectedReplace(now int64, ev *book.Event) {
 	o := &a.overRate
-	if ev.Kind == book.Reduced || ev.Kind == book.Replaced {
-		o.forgetTarget(ev.ClientID)
-	}
 	for len(o.undecided) > 0 && o.undecided[0] <= ev.InSeq {
 		rejected := o.undecided[0] == ev.InSeq && ev.Kind == book.SessionMessageSent
 		o.undecided = o.undecided[1:]
