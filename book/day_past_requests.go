@@ -1,6 +1,8 @@
 package book
 
 import (
+	"slices"
+
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 )
@@ -50,6 +52,7 @@ func (m *Market) repeatsPastReplace(slot uint32) bool {
 
 // pastMassCancel returns the stored answer to the earlier day's mass cancel that the command
 // repeats, or nil. A client may reuse its ids, so the instrument and the side must match too.
+// A client resends before it enters new orders, so a mass cancel after an order of today is new.
 func (m *Market) pastMassCancel() *clientid.Outcome {
 	c := m.cmd
 	if !m.rules.knowsPastRequests() || c.ClientID[0] == 0 {
@@ -61,8 +64,18 @@ func (m *Market) pastMassCancel() *clientid.Outcome {
 	}
 	was := repeatedMassCancel(r)
 	if was.why != NoReason || !m.ref.Succeeds(c.Instrument, was.instrument) || was.side != c.Side ||
-		(was.flags^c.Flags)&OneSide != 0 {
+		(was.flags^c.Flags)&OneSide != 0 || m.mayHaveDayOrder(c.Session) {
 		return nil
 	}
 	return r
+}
+
+// mayHaveDayOrder reports whether a session has an open day order, or too many open orders to
+// search in one command.
+func (m *Market) mayHaveDayOrder(session uint16) bool {
+	if m.sessions.All[session].OpenOrders > pieceSteps {
+		return true
+	}
+	isDayOrder := func(slot uint32) bool { return m.order(slot).tif() == Day }
+	return slices.ContainsFunc(m.ordersOf(nil, session), isDayOrder)
 }

@@ -15,6 +15,8 @@ func TestFIXRequestsWithYesterdaysIDs(t *testing.T) {
 		{"an id that is used again", replaced, "A enter a buy 1@9 ioc; A cancel d a", "A:a C:a I:d", "A:a C:a I:d"},
 		{"another session's id", replaced, "B cancel d b", "I:d", "I:d"},
 		{"a resent mass cancel", pulled, "A mass-cancel m session possresend", "C:a X:m", "X:m"},
+		{"today's mass cancel with yesterday's id", pulled + "; A enter b buy 5@9",
+			"A mass-cancel m session possresend", "C:a C:b X:m", "C:a C:b X:m"},
 		{"a new mass cancel", pulled, "A mass-cancel m session", "C:a X:m", "C:a X:m"},
 	})
 }
