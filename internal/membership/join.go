@@ -126,7 +126,7 @@ func (p *Program) Join(ctx context.Context, j Joining) error {
 		return err
 	}
 	on.Join, on.Members, on.Waits = from, nil, j.Own.Waits
-	list, err := replica.AwaitMembers(ctx, &on)
+	list, err := p.awaitMembers(ctx, on, saved)
 	if err != nil {
 		return err
 	}
@@ -147,6 +147,17 @@ func (p *Program) Join(ctx context.Context, j Joining) error {
 	}
 	keys["members"], keys["join"] = tables, from // the replica asks the member that has answered
 	return writeTOML(file, "The cluster's settings, written again at each start. Put changes into the host's own file.", keys)
+}
+
+// awaitMembers waits for a list of members that contains this host. A host that has lost its
+// journal has no stored list, and the member at its key join may be gone. So it also asks the other
+// members in its saved settings.
+func (p *Program) awaitMembers(ctx context.Context, on replica.Config, saved []byte) (replica.Membership, error) {
+	if saved != nil {
+		known, _ := p.ReadFile(saved) // the configuration's check reports a damaged file
+		on.Members = p.Replicas(without(known.Members, on.ID))
+	}
+	return replica.AwaitMembers(ctx, &on)
 }
 
 // fetchSettings asks until a member answers. A host that has saved settings asks each member that
