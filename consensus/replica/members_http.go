@@ -109,6 +109,10 @@ func getJSON(ctx context.Context, client *http.Client, address, request string, 
 func (c *Config) askList(ctx context.Context, client *http.Client, address, query string) (a listAnswer, err error) {
 	switch err := getJSON(ctx, client, address, membersRequest(queryList+query), &a); {
 	case err != nil:
+		// The error may be logged, and the query has the cluster's secret number.
+		if failure, is := errors.AsType[*url.Error](err); is {
+			failure.URL, _, _ = strings.Cut(failure.URL, "?")
+		}
 		return listAnswer{}, err
 	case a.Cluster != c.Cluster:
 		return listAnswer{Cluster: a.Cluster}, fmt.Errorf("a replica of cluster %q answers there", a.Cluster)
