@@ -47,10 +47,11 @@ func (g *tombstone) giveUpAfter(last uint64) {
 
 // NoteRestore marks the entries after the index last as given up in the archive movedTo, after a
 // journal was restored up to that index. A backup has no tombstones for days that were moved later,
-// so NoteRestore searches the archive for them. It returns false if the archive has no days.
+// so NoteRestore searches the archive for them. It also registers the archive, so that the replica
+// adopts the older days that the backup lacks. It returns false if the archive has no days.
 func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error) {
 	parts, err := findParts(movedTo)
-	if err != nil {
+	if err != nil || len(parts) == 0 {
 		return false, err
 	}
 	var later []tombstone
@@ -61,16 +62,16 @@ func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error
 			later = append(later, g)
 		}
 	}
-	if len(later) == 0 {
-		return len(parts) > 0, nil
-	}
 	dir := filepath.Join(journalDir, Dir)
 	unlock, err := lock(dir)
 	if err != nil {
 		return true, err
 	}
 	defer unlock()
-	return true, addTombstones(dir, later...)
+	if err := addTombstones(dir, later...); err != nil {
+		return true, err
+	}
+	return true, changeScope(dir, func(s *scope) { s.addArchive(movedTo) })
 }
 
 // cutMoved shortens the moved parts that still contain given-up entries. A part that cannot be

@@ -328,6 +328,30 @@ func TestARestoreShowsNoFalseGap(t *testing.T) {
 	}
 }
 
+// takeBackupAsJournal stops the replica, and makes a backup its journal's directory.
+func (r *member) takeBackupAsJournal(backup string) {
+	must(r.t, r.journal.Close())
+	r.dir = backup
+	must(r.t, os.WriteFile(filepath.Join(r.dir, "epoch"), nil, 0o600))
+}
+
+func TestARestoreKeepsAnArchiveThatTheBackupDoesNotName(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 1, smallSegments)
+	r, archive := v.replicas[0], scratch(t)
+	v.days(5, 60)
+	v.trade(5)
+	backup, _ := r.copyOf(2, func() {})
+	r.moveDays(archive, 1)
+
+	r.takeBackupAsJournal(backup)
+	_, err := NoteRestore(r.dir, archive, v.at.Index)
+	must(t, err)
+	r.start()
+	must(t, r.tend())
+	v.expectWhole(v.open(r.dir), Span{}, v.trades)
+}
+
 func TestADeletedOldestDayCanBeForgotten(t *testing.T) {
 	t.Parallel()
 	v := newVenue(t, 1, smallSegments)
