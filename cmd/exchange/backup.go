@@ -145,6 +145,9 @@ const afterRestore = `All later entries are given up. When the cluster runs:
 // restoreJournal is backup.Restore, and gives up what moved days have beyond the backup.
 func restoreJournal(ctx context.Context, from, to string, o backup.Options) (*backup.Copied, error) {
 	c, err := backup.Restore(ctx, from, to, o)
+	if err == nil {
+		c.Warnings = append(c.Warnings, forgetForeignArchives(o.Config)...)
+	}
 	if err == nil && o.FromCluster == "" { // the entries of another cluster cannot be compared
 		c.Warnings = append(c.Warnings, giveUpMovedDays(o.Config, c.Index)...)
 	}

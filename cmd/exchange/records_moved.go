@@ -44,6 +44,25 @@ func noteMoveTarget(cfg *config.Config, dir string) error {
 	return os.Chmod(name, 0o644) // an administrator may move the days of another user
 }
 
+// forgetForeignArchives stops a restored replica from waiting for directories of moved days that
+// only the backup's host has. It returns a warning for each such directory.
+func forgetForeignArchives(cfg *config.Config) (warnings []string) {
+	var foreign []string
+	own, err := moveTargets(cfg)
+	if err == nil {
+		foreign, err = records.ForgetForeignArchives(cfg.JournalDir(), own)
+	}
+	if err != nil {
+		return []string{fmt.Sprintf("the backup's moved days cannot be checked: %v", err)}
+	}
+	for _, dir := range foreign {
+		warnings = append(warnings, fmt.Sprintf("the backup's replica had moved days to %[1]s, and they are not "+
+			"there on this host. If this replica should have that directory, mount it, start the replica, and run: "+
+			"exchange records move -c FILE --to %[1]s", dir))
+	}
+	return warnings
+}
+
 // giveUpMovedDays tells a restored journal of the days that were moved after its last entry. The
 // replica sets their later entries aside when it runs. It returns a warning for each directory
 // that the operator has to look after.

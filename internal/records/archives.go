@@ -215,6 +215,19 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 	return a, nil
 }
 
+// ForgetForeignArchives makes a restored journal forget the archives of the host that has written
+// the backup, and returns them. An archive is foreign if it is missing here, and is not among this
+// host's own archives. The replica would otherwise wait for its disk, and never fetch its days.
+func ForgetForeignArchives(journalDir string, own []string) (foreign []string, err error) {
+	dir := filepath.Join(journalDir, Dir)
+	isOwnArchive := func(archive string) bool { return slices.Contains(own, archive) }
+	foreign = slices.DeleteFunc(missingArchives(readTombstones(dir)), isOwnArchive)
+	if len(foreign) == 0 {
+		return nil, nil
+	}
+	return foreign, withLock(journalDir, func() error { return forgetArchives(dir, foreign) })
+}
+
 // forgetArchives deletes the tombstones of all days in the given archives. The replica then asks
 // the other replicas where its records should begin, as it does with a new disk.
 func forgetArchives(dir string, archives []string) error {

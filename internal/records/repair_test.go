@@ -352,6 +352,31 @@ func TestARestoreKeepsAnArchiveThatTheBackupDoesNotName(t *testing.T) {
 	v.expectWhole(v.open(r.dir), Span{}, v.trades)
 }
 
+func TestARestoreFetchesTheDaysOfAnotherHostsArchive(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 2, smallSegments)
+	one, two, archive := v.replicas[0], v.replicas[1], filepath.Join(scratch(t), "archive")
+	v.days(5, 60)
+	v.trade(5)
+	two.moveDays(archive, 2)
+	backup, _ := two.copyOf(0, func() {})
+	// From now on only the second replica can find the archive, as if it ran on another host.
+	must(t, os.Rename(archive, archive+"-2"))
+	two.moveDays(archive+"-2", 2)
+	must(t, two.tend())
+
+	one.takeBackupAsJournal(backup)
+	if foreign, err := ForgetForeignArchives(one.dir, []string{archive}); err != nil || len(foreign) > 0 {
+		t.Fatalf("the host's own unmounted archive: %q, %v", foreign, err)
+	}
+	if foreign, err := ForgetForeignArchives(one.dir, nil); err != nil || !slices.Equal(foreign, []string{archive}) {
+		t.Fatalf("another host's archive: %q, %v", foreign, err)
+	}
+	one.start()
+	must(t, one.tend())
+	v.expectWhole(v.open(one.dir), Span{}, v.trades)
+}
+
 func TestADeletedOldestDayCanBeForgotten(t *testing.T) {
 	t.Parallel()
 	v := newVenue(t, 1, smallSegments)
