@@ -45,6 +45,13 @@ func TestRenewalOfCertificates(t *testing.T) {
 	s.says(0, "status", "replica 2: replication.tls_authority: a certificate expires at")
 	refused(t, exitFailed, []string{"admin", "halt", "--http", s.addresses[s.leader(0)]}, "no right to administer")
 
+	t.Log("with a certificate and a password, the audit log names the operator")
+	writeFiles(t, old, map[string]string{"password": "a-password-of-ann\n"})
+	login := " --operator ann --password-file " + filepath.Join(old, "password")
+	s.says(0, "admin halt"+login)
+	s.says(0, "admin resume"+login)
+	s.says(0, "admin actions", "ann: halt")
+
 	t.Log("a reload refuses a wrong signature and a wrong name")
 	use(2, 2, renewed, old)
 	s.untilSays("status", "unknown authority", 1)

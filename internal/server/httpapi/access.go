@@ -183,8 +183,10 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 		return
 	}
 	if c.IsPost() {
-		if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 {
-			c.QueryArgs().Set("operator", who) // an operator cannot act under another name
+		// An operator cannot act under another name. A caller with a replica's certificate may give
+		// any name, and the audit log shows that name instead of the certificate's.
+		if name, _, found := basicLogin(c); found {
+			c.QueryArgs().Set("operator", name)
 		}
 		h.r.Log.Info().Str("operator", who).Str("request", forLog(c)).Msg("an operator asks")
 		if fromOperatorPage(c) {
