@@ -196,7 +196,7 @@ func changeLeader(addresses map[int]string, to int, operator string) (admin.Answ
 	}
 	successor, alone := 0, len(addresses) == 1
 	next, err := WaitFor(ctx, addresses, func(v Survey) bool {
-		// A command that knows only the old leader's address learns the successor from that replica.
+		// With only the old leader's address, the command learns the successor from that replica.
 		if old := v.Status(s.From); alone && old != nil {
 			successor = old.Leader
 			return successor != 0 && successor != s.From
