@@ -189,7 +189,7 @@ type Config struct {
 	FoundOnRequest bool
 	// YieldOnRequest protects a replica that has run since a takeover without knowing of it. If the
 	// takeover has had an outage, the replica follows it only after an operator has repeated
-	// Survivors.TakeOver. Until then, neither site starts once it has heard from the other.
+	// Survivors.TakeOver. Until then, neither site starts once it has reached the other.
 	YieldOnRequest bool
 	// Tool is the name of a program with the commands status, found, recover, backup and restore.
 	// Messages for the operator then name these commands. If Tool is empty, they name none.

@@ -96,7 +96,7 @@ func ListMembers(addresses map[int]string) (*membership.Progress, error) {
 	return p, err
 }
 
-// UnaskedLeader returns the address of a leader that a survey of addresses has only heard of, for
+// UnaskedLeader returns the address of a leader that a survey names but did not ask, for
 // the same kind of port. It returns "" if there is none, or if the members cannot be read.
 func UnaskedLeader(addresses map[int]string, s Survey) string {
 	for id, st := range s.Answers() {
