@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"exchange/internal/cli/release"
 )
 
 // A replica that waits for the others works and is not ready; with them it is, in its role; and
@@ -69,7 +71,7 @@ func TestLogFormats(t *testing.T) {
 	}
 	s.start(1)
 	s.log[1].wait(t, `"message":"replica begins"`, 1)
-	if line := s.log[1].String(); !strings.Contains(line, `"http":"`+s.addresses[1]+`"`) || !strings.Contains(line, `"version":"1.1.0"`) {
+	if line := s.log[1].String(); !strings.Contains(line, `"http":"`+s.addresses[1]+`"`) || !strings.Contains(line, `"version":"`+release.Version+`"`) {
 		t.Errorf("the first line does not say what begins where: %s", line)
 	}
 }

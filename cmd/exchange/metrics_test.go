@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"exchange/internal/cli/release"
+
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
@@ -93,7 +95,7 @@ func TestMetrics(t *testing.T) {
 			labels []string
 		}{
 			{2, "exchange_orders_total", nil}, {1, "exchange_open_orders", nil}, {1, "exchange_quorum", nil}, {1, "exchange_ready", nil},
-			{1, "exchange_build_info", []string{"1.1.0"}}, {1, "exchange_limit_used", []string{"limits.orders"}}, {0, "exchange_state_mismatches_total", nil},
+			{1, "exchange_build_info", []string{release.Version}}, {1, "exchange_limit_used", []string{"limits.orders"}}, {0, "exchange_state_mismatches_total", nil},
 			{1, "exchange_peer_answers", nil}, {3, "exchange_members", nil},
 		} {
 			if got, is := figure(all, want.name, want.labels...); got != want.value || !is {
