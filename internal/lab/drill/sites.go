@@ -355,7 +355,7 @@ func (s *sites) moveBack(ctx context.Context, run *SiteRun) error {
 	})
 }
 
-// operate runs a command on the host of a replica, and returns its output.
+// operate runs a command on the host of a replica, and returns its output, even if it fails.
 func (s *sites) operate(ctx context.Context, at int, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Patience)
 	defer cancel()
@@ -367,9 +367,9 @@ func (s *sites) operate(ctx context.Context, at int, args ...string) ([]byte, er
 		err = c.Wait()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("exchange %s: %w\n%s%s", strings.Join(args, " "), err, &out, &said)
+		err = fmt.Errorf("exchange %s: %w\n%s%s", strings.Join(args, " "), err, &out, &said)
 	}
-	return out.Bytes(), nil
+	return out.Bytes(), err
 }
 
 func (s *sites) fault(format string, a ...any) {

@@ -123,23 +123,45 @@ func (s *sites) judge(ctx context.Context, run *SiteRun, lost lostSite) error {
 	return nil
 }
 
-// listLost runs recover --lost at the old leader, and returns the ClOrdIDs of the accepted orders.
+// lostList is a folder that recover --lost has written.
+type lostList struct {
+	Folder string
+	First  uint64 `json:"first_entry"`
+}
+
+// writeLost runs recover --lost at the old leader, and returns the complete list. If that leader
+// learned of the takeover first, the others may have elected a new one, and so have more entries.
+// The command then says so, and the manual tells the operator to run it there too.
+func (s *sites) writeLost(ctx context.Context, leader int) (_ lostList, err error) {
+	first := slices.Index(firstSite, leader)
+	for _, at := range slices.Concat(firstSite[first:], firstSite[:first]) {
+		var out []byte
+		out, err = s.operate(ctx, at, "recover", "-c", s.cluster.Config(at), "--lost", s.scratch, "--json")
+		var answer struct {
+			Written []lostList
+			Lacks   []string
+		}
+		unreadable := json.Unmarshal(out, &answer)
+		switch {
+		case err != nil && len(answer.Lacks) > 0:
+			continue
+		case err != nil:
+			return lostList{}, err
+		case unreadable != nil || len(answer.Written) == 0:
+			return lostList{}, fmt.Errorf("recover --lost lists nothing new: %s", out)
+		}
+		return answer.Written[len(answer.Written)-1], nil
+	}
+	return lostList{}, err
+}
+
+// listLost reads the old site's list, and returns the ClOrdIDs of the accepted orders.
 func (s *sites) listLost(ctx context.Context, run *SiteRun, lost lostSite) (map[string]bool, error) {
-	at := lost.leader.ID
-	out, err := s.operate(ctx, at, "recover", "-c", s.cluster.Config(at), "--lost", filepath.Join(s.scratch, fmt.Sprint(at)), "--json")
+	last, err := s.writeLost(ctx, lost.leader.ID)
 	if err != nil {
 		return nil, err
 	}
-	var answer struct {
-		Written []struct {
-			Folder string
-			First  uint64 `json:"first_entry"`
-		}
-	}
-	if err := json.Unmarshal(out, &answer); err != nil || len(answer.Written) == 0 {
-		return nil, fmt.Errorf("recover --lost lists nothing new: %s", out)
-	}
-	last, listed, transfer := answer.Written[len(answer.Written)-1], map[string]bool{}, false
+	listed, transfer := map[string]bool{}, false
 	run.LostEntries = lost.leader.AppliedIndex + 1 - last.First
 	for _, name := range []string{"orders", "trades", "transfers"} {
 		err := eachRow(filepath.Join(last.Folder, name+".csv"), func(cell func(string) string) {
