@@ -33,6 +33,7 @@ var plainChanges = []string{
 	forBothRoles("nodeSelector.disk=fast", "tolerations[0].operator=Exists", "podAnnotations.owner=venue",
 		"priorityClassName=system-cluster-critical"),
 	"config.log_level=warn",
+	"strict=true",
 }
 
 func forBothRoles(values ...string) string {
