@@ -188,6 +188,7 @@ func (m *Market) newDay() {
 	m.sessions.RenewShares(true)
 	m.sessions.RenewNumbers()
 	m.former = formerNumbers{}
+	m.aliases = nil
 	m.ref.NewDay()
 	m.renewVenue()
 	if m.opening.busy {

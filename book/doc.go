@@ -97,7 +97,7 @@
 //	session.go                   FIX logons and sequence numbers
 //	session_gateway.go           one session at several gateways
 //	session_ouch*.go             OUCH: UserRefNums, channels, replacements and sequence periods
-//	session_rate.go              reductions above a session's rate
+//	session_rate*.go             replacements above a session's rate
 //	session_web.go               REST: orders and their lists
 //	session_blotter*.go          the orders and fills that REST lists, and how far back they reach
 //	session_api_keys.go          API keys

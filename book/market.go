@@ -93,6 +93,7 @@ type Market struct {
 	ahead       [aheadRing]levels.Ahead
 	statusSlots []uint32 // reusable memory for the orders in the answer to a mass status
 	customers   customerLists
+	aliases     aliases
 }
 
 // counters holds the market's time, the last ids and numbers that it has assigned, and its totals.
@@ -196,6 +197,9 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	}
 	if m.ref.Revised && c.Kind != CaptureTrades {
 		m.followRevision()
+	}
+	if m.aliases != nil {
+		m.followAlias()
 	}
 	m.chargedDetails = m.details.next
 	switch {

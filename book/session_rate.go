@@ -27,7 +27,10 @@ func (m *Market) skipsOverRate() bool {
 	case kind == SessionMessage:
 		return c.InSeq+1 == s.NextIn
 	case c.Protocol != OUCH:
-		return !m.isFIXReduction()
+		if !m.isFIXReduction() {
+			m.keepAlias()
+			return true
+		}
 	case c.Reason == NotAuthorized && m.isOUCHReduction():
 		c.RefuseOverOUCH(NoReason, 0)
 	}

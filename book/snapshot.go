@@ -128,6 +128,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.former.section(&m.orders, sessions),
 		m.omnibusSection(),
 		m.blotters.accountsSection(),
+		m.aliases.section(sessions),
 		m.ledger.lasting.section(), // must stay last: AppendSnapshot writes this section separately, after all others
 	)
 }
@@ -192,6 +193,10 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 		return 0, false
 	}
 	h, ok = m.former.hash(h, &m.orders, stop)
+	if !ok {
+		return 0, false
+	}
+	h, ok = m.aliases.hash(h, stop)
 	if !ok {
 		return 0, false
 	}

@@ -28,9 +28,6 @@ type Application interface {
 func (a *Acceptor) application(in *inbound) {
 	if a.cfg.Application == nil {
 		a.exchange(in)
-		if a.overRate.targets[0] != nil && len(a.cmds) > 0 {
-			a.overRate.retarget(&a.cmds[len(a.cmds)-1], in.seq)
-		}
 		return
 	}
 	c := a.consume(in, 0)

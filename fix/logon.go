@@ -160,9 +160,6 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 		// ResendRequest.
 	case a.state == stateLogonPending, a.state == stateActive, a.state == stateLogoutPending:
 		a.send(now, ev)
-		if a.overRate.targets[0] != nil && (ev.Kind == book.Reduced || ev.Kind == book.Replaced) {
-			a.overRate.forgetTarget(ev.ClientID)
-		}
 		if a.throttle.replaced {
 			a.countRejectedReplace(now, ev)
 		}

@@ -12,46 +12,6 @@ type overRate struct {
 	// undecided has the MsgSeqNums of the unanswered requests that replaceOverRate has submitted
 	// since the last message within the rate, oldest first.
 	undecided []uint64
-	// The market does not learn the ClOrdID of a replacement that is rejected for its rate, so the
-	// client may send it again. But a cancel that is already under way may name the order by that
-	// ClOrdID. The maps in targets lead from it to an id that the market knows. The second map has
-	// the older entries.
-	targets [2]map[book.ClientID]book.ClientID
-}
-
-// keptTargets is how many entries each map in overRate.targets has at most.
-const keptTargets = 1 << 12
-
-// keepTarget remembers which order a replacement above the rate has named.
-func (o *overRate) keepTarget(replace *book.Command) {
-	if replace.OrigID[0] == 0 || replace.ClientID[0] == 0 {
-		return
-	}
-	if o.targets[0] == nil || len(o.targets[0]) == keptTargets {
-		o.targets[1] = o.targets[0]
-		o.targets[0] = map[book.ClientID]book.ClientID{}
-	}
-	o.targets[0][replace.ClientID] = replace.OrigID
-}
-
-// retarget makes a cancel or a replacement name its order by an id that the market knows. It does
-// nothing unless the command is the request with the given MsgSeqNum.
-func (o *overRate) retarget(c *book.Command, seq uint64) {
-	if c.InSeq != seq || c.Kind != book.Enter && c.Kind != book.Replace && c.Kind != book.Cancel {
-		return
-	}
-	for _, targets := range o.targets {
-		if known, has := targets[c.OrigID]; has && c.Kind != book.Enter {
-			c.OrigID = known
-		}
-	}
-	o.forgetTarget(c.ClientID)
-}
-
-// forgetTarget is called when the market learns a ClOrdID.
-func (o *overRate) forgetTarget(id book.ClientID) {
-	delete(o.targets[0], id)
-	delete(o.targets[1], id)
 }
 
 // mayLowerRisk reports whether a message above the rate is a cancel, a mass cancel or a possible
@@ -81,8 +41,6 @@ func (a *Acceptor) replaceOverRate(in *inbound) {
 	if request.Kind != book.Replace { // The message was rejected for another reason.
 		return
 	}
-	a.overRate.retarget(request, in.seq)
-	a.overRate.keepTarget(request)
 	request.Conditions |= book.OverRate
 	a.expected--
 	a.refuseForRate(in)

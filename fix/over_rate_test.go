@@ -3,25 +3,68 @@ package fix
 import (
 	"strings"
 	"testing"
-
-	"exchange/book"
+	"time"
 )
 
-func TestAReductionAboveTheRateKeepsItsClOrdIDOnTheNextDay(t *testing.T) {
-	d := newDays(t)
-	v := d.logon(owner, 1).bid("a")
-	// The acceptor has this state if a message within the rate has followed a reduction above the
-	// rate, and the reduction is still unanswered.
-	reduction := book.Command{Kind: book.Replace, Protocol: book.FIX, Session: owner,
-		Epoch: v.acceptor.epoch, Instrument: 1, Side: book.Buy, Price: 1000, Qty: 5,
-		ClientID: book.MakeClientID("b"), OrigID: book.MakeClientID("a")}
-	v.acceptor.overRate.keepTarget(&reduction)
-	d.apply(reduction)
-	d.settle()
-	v.gets("35=A", "150=0", "150=5|11=b")
-	d.newDay(0)
-	v.bid("a").read()
-	v.send("F", "11=c|41=b|55=ABC|54=1|60=<now>").gets("150=4|41=b|38=5")
+// reducingVisit is a directory that lets the market judge the replacements above the rate.
+type reducingVisit struct{ *visit }
+
+func (reducingVisit) ReducesOverRate() bool { return true }
+
+// Each case begins with the orders x and y, whose OrderIDs are 1 and 2. A request is above the rate
+// unless it follows a wait. A repeated MsgType within the rate takes the fast path (pattern.go).
+func TestACancelEndsItsOwnOrderAfterAReplaceAboveTheRate(t *testing.T) {
+	for steps, want := range map[string]string{
+		"move y x; cancel c y":                               "150=4|37=2",
+		"reduce y x; cancel c y":                             "150=4|37=2",
+		"wait; move y x; cancel c y":                         "150=4|37=2",
+		"move y x; move z y; cancel c z":                     "150=4|37=2",
+		"wait; move z y; move y x; cancel c y":               "150=4|37=2",
+		"move z x; move z y; cancel c z":                     "150=4|37=2",
+		"move z x; wait; bid z; cancel c z":                  "150=4|37=3",
+		"move z x; wait; move z y; cancel c z":               "150=4|37=2",
+		"cancel b none; move z x; wait; cancel c z":          "150=4|37=1",
+		"move z n; wait; bid n; cancel c z":                  "35=9|37=NONE",
+		"move z x; cancel b x; cancel c z":                   "35=9|37=1",
+		"move z x; cancel b x; day; wait; bid x; cancel c z": "35=9|37=NONE",
+		"reduce z x; day; wait; bid x; cancel c z":           "150=4|37=1",
+		"reduce z x; day; move n x; wait; bid x; cancel c n": "150=4|37=1",
+		"reduce z x; day; move x y; cancel c x":              "150=4|37=2",
+	} {
+		t.Run(steps, func(t *testing.T) {
+			d := newDays(t)
+			v := d.logon(owner, 1).bid("x")
+			v.acceptor.dir = reducingVisit{v}
+			v.acceptor.session.MessagesPerSecond, v.acceptor.session.MessageBurst = 1, 1
+			v.bid("y")
+			for step := range strings.SplitSeq(steps, "; ") {
+				v.read()
+				v.takeStep(strings.Fields(step))
+			}
+			v.gets(want)
+		})
+	}
+}
+
+// takeStep plays a verb, which may be followed by a ClOrdID and an OrigClOrdID.
+func (v *visit) takeStep(words []string) {
+	ids := func() string { return "11=" + words[1] + "|41=" + words[2] + "|55=ABC|54=1|60=<now>" }
+	switch words[0] {
+	case "wait":
+		v.d.wait(2 * time.Second)
+	case "day":
+		v.d.newDay(0)
+	case "bid":
+		v.bid(words[1])
+	case "move":
+		v.send("G", ids(), "38=10|40=2|44=11")
+	case "reduce":
+		v.send("G", ids(), "38=5|40=2|44=10")
+	case "cancel":
+		v.send("F", ids())
+	default:
+		v.d.t.Fatalf("unknown step %q", words)
+	}
 }
 
 func TestAFloodOfCancelsHasABoundAndSparesTheMassCancel(t *testing.T) {
