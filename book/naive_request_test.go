@@ -267,6 +267,9 @@ func (n *naive) massCancel(c *Command) {
 	s.answer = func(why Reason) {
 		e := n.event(MassCancelled)
 		e.Code, e.Instrument, e.Side, e.Flags, e.Qty, e.Reason, e.InSeq, e.ClientID = m.Code, m.Instrument, m.Side, m.Flags&OneSide, s.count, why, m.InSeq, m.ClientID
+		if n.fromVersion16 {
+			e.OrigID = m.OrigID
+		}
 		n.send(e, m.Session)
 		if why == NoReason && n.seen[s.of] {
 			n.reports[s.of] = *e
@@ -299,6 +302,7 @@ func (n *naive) reportAgain(c *Command) bool {
 		e := n.event(MassCancelled)
 		again := report
 		again.OrderID, again.Index, again.Time, again.InSeq = report.Index, e.Index, e.Time, c.InSeq
+		again.OrigID = ClientID{}
 		*e = again
 		n.send(e, c.Session)
 	}

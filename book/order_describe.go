@@ -216,11 +216,7 @@ func (m *Market) OrderDetails(session uint16, order uint64) (d Details, id Clien
 	if slot := m.orders.FindID(session, order); slot != 0 {
 		return m.details.ofOrder(&m.orders, slot), m.order(slot).Name
 	}
-	over := m.ids.OfOrder(order)
-	if over == nil {
-		over = m.past.OfOrder(order)
-	}
-	if over != nil {
+	if over := m.outcomeOfOrder(order); over != nil {
 		d, _ = m.details.Get(over.Details)
 	}
 	return d, id

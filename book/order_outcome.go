@@ -106,6 +106,15 @@ func (m *Market) lookUpClientID(session uint16, id *ClientID) (slot uint32, over
 	return slot, m.rules.ownOutcome(session, over)
 }
 
+// outcomeOfOrder returns the final state of the order with an order id, which may have ended on an
+// earlier day. It returns nil if that state is not in memory.
+func (m *Market) outcomeOfOrder(id uint64) *clientid.Outcome {
+	if over := m.ids.OfOrder(id); over != nil {
+		return over
+	}
+	return m.past.OfOrder(id)
+}
+
 // ownOutcome returns the given final state of an order if the order belongs to the session, and
 // otherwise nil. The check is needed because client order ids are looked up by their hash, and a
 // client could construct an id with the same hash as another session's id. Before the cluster

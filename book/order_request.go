@@ -72,10 +72,7 @@ func (m *Market) findByOrderID(session uint16, id uint64) (slot uint32, over *cl
 		name := ClientID(m.order(slot).Name)
 		return m.findSessionOrder(session, &name)
 	}
-	over = m.ids.OfOrder(id)
-	if over == nil {
-		over = m.past.OfOrder(id)
-	}
+	over = m.outcomeOfOrder(id)
 	if over == nil || levels.KindOf(over.Kind).Session != session {
 		return 0, nil
 	}

@@ -426,6 +426,9 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	e.InSeq, e.ClientID = s.inSeq, s.id
 	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags,
 		why: why, orders: s.count})
+	if s.only == onlyAccount && m.rules.namesCancelledAccount() {
+		e.OrigID = s.pattern
+	}
 	e.SetDetails(s.details)
 	m.send(e, s.session)
 	return e

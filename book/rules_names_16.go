@@ -101,3 +101,10 @@ func (rules rulesVersion) takesWebAccounts() bool { return rules >= MakersBehavi
 // keepsEntryChangesApart reports whether the audit log has a separate list for the single changes
 // of an action that changes several entries of the reference data.
 func (rules rulesVersion) keepsEntryChangesApart() bool { return rules >= MakersBehaviour }
+
+// namesCancelledAccount reports whether the answer to a mass cancel has the account that the
+// request has selected.
+func (rules rulesVersion) namesCancelledAccount() bool { return rules >= MakersBehaviour }
+
+// namesOrderInWebReject reports whether the reject of a REST cancel describes its order.
+func (rules rulesVersion) namesOrderInWebReject() bool { return rules >= MakersBehaviour }

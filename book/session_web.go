@@ -134,13 +134,28 @@ func (m *Market) cancelWeb() {
 	case o == nil:
 		m.refuseRequest(clientid.Place{}, 0, nil, UnknownOrder)
 	case o.Ended != 0:
-		m.refuseRequest(clientid.Place{}, 0, nil, TooLateToCancel)
+		m.refuseWebCancel(o, TooLateToCancel)
 	case c.Instrument != 0 && !m.ref.Succeeds(c.Instrument, o.Instrument):
-		m.refuseRequest(clientid.Place{}, 0, nil, OrderDiffers)
+		m.refuseWebCancel(o, OrderDiffers)
 	default:
 		c.OrigID, c.Instrument = o.ClientID, 0
 		m.cancel()
 	}
+}
+
+// refuseWebCancel rejects a REST cancel of a known order. The reject describes the order for the
+// records, unless the order's final state has left memory.
+func (m *Market) refuseWebCancel(o *WebOrder, why Reason) {
+	var slot uint32
+	var over *clientid.Outcome
+	switch {
+	case !m.rules.namesOrderInWebReject():
+	case o.Ended == 0:
+		slot = m.orders.Find(m.cmd.Session, o.ClientID.raw())
+	default:
+		over = m.outcomeOfOrder(o.ID)
+	}
+	m.refuseRequest(clientid.Place{}, slot, over, why)
 }
 
 // enterWeb applies the Enter command of a web (REST) session. If a market order is limited by an

@@ -48,7 +48,7 @@ const (
 	cancelRejected = "cancel-rejected"
 	// A request to replace changed nothing. The row has the order's account and details.
 	replaceRejected = "replace-rejected"
-	// A FIX mass cancel was answered.
+	// A FIX or REST mass cancel was answered. The row has the account that it selected, if any.
 	massCancelled = "mass-cancelled"
 	// A mass cancel, or another OUCH request, was rejected.
 	requestRejected = "request-rejected"
@@ -357,6 +357,9 @@ func (s *step) instrumentOf(e *book.Event, kind string) instrument {
 
 // describe adds what is particular to the kind of the event.
 func (s *step) describe(row *event, e *book.Event, in instrument) {
+	if e.Kind == book.MassCancelled && e.OrigID[0] != 0 {
+		row.account = e.OrigID.Text()
+	}
 	switch {
 	case row.kind == massCancelled:
 		row.reason = fmt.Sprintf("orders cancelled: %d", e.Qty)

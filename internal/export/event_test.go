@@ -175,3 +175,30 @@ replace-rejected ABC OLGA 3 instrument is halted
 		t.Errorf("the last rows are\n%s", got[max(len(got)-500, 0):])
 	}
 }
+
+func TestRowsOfCancelRequestsHaveTheAccount(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	var key book.APIKeyChange
+	key.ID, key.Participant, key.Settings = "k", "FIRM2", "{}"
+	commands, err := v.market.AppendRecord(nil, key, 2)
+	must(t, err)
+	v.decide(commands...)
+	web := uint16(v.market.NumSessions())
+	enter := order(name("a"), book.Buy, abc, 1, 900, book.Day)
+	enter.SetAccount(name("ann"))
+	pull := book.Command{Kind: book.MassCancel, Code: book.CancelOfSession}
+	pull.SetAccount(name("ann"))
+	v.send(web, enter)
+	v.send(web, book.Command{Kind: book.Cancel, OrigID: name("a"), Instrument: xyz})
+	v.send(web, pull)
+	v.send(web, book.Command{Kind: book.Cancel, OrigID: name("a")})
+	v.send(alice, pull)
+	got, _ := v.orders(Selection{Day: "DAY1"}, "event symbol order_id account")
+	expect(t, got, `
+accepted ABC 1 ann
+cancel-rejected ABC 1 ann
+cancelled ABC 1 ann
+mass-cancelled - - ann
+cancel-rejected ABC 1 ann
+mass-cancelled - - ann`)
+}
