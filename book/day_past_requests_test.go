@@ -1,6 +1,9 @@
 package book
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestFIXRequestsWithYesterdaysIDs(t *testing.T) {
 	const replaced = "A enter a buy 5@10 gtc; A replace b a 6@10; A replace c b 7@10; day"
@@ -17,6 +20,15 @@ func TestFIXRequestsWithYesterdaysIDs(t *testing.T) {
 		{"a resent mass cancel", pulled, "A mass-cancel m session possresend", "C:a X:m", "X:m"},
 		{"today's mass cancel with yesterday's id", pulled + "; A enter b buy 5@9",
 			"A mass-cancel m session possresend", "C:a C:b X:m", "C:a C:b X:m"},
+		{"the same after a good-till order", pulled + "; A enter b buy 5@9 gtc",
+			"A mass-cancel m session possresend", "C:a C:b X:m", "C:a C:b X:m"},
+		{"the same after a Replace", "A mass-cancel m session; " + replaced + "; A replace b c 5@9",
+			"A mass-cancel m session possresend", "C:b X:m", "C:b X:m"},
+		{"a resent mass cancel after yesterday's Replace", "A mass-cancel m session; " + replaced,
+			"A mass-cancel m session possresend", "C:c X:m", "X:m"},
+		{"a new order with the id of a Replace", replaced, "A enter b buy 2@9 possresend", "A:b", "A:b"},
+		{"the same if the order has ended", "A enter a buy 5@10; A replace b a 6@10; day",
+			"A enter b buy 6@10 possresend; A enter b buy 2@9 possresend", "T:b T:b", "T:b A:b"},
 		{"a new mass cancel", pulled, "A mass-cancel m session", "C:a X:m", "C:a X:m"},
 	})
 }
@@ -27,5 +39,21 @@ func TestAFormerIDInYesterdaysSealedTableFindsItsOrder(t *testing.T) {
 	s.apply(Command{Kind: SealIDs})
 	if got := s.answers("A replace c b 7@10; day; A cancel d a"); got != "U:c C:d" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAMassCancelForAnotherAccountIsNoResend(t *testing.T) {
+	for account, want := range map[string]bool{"ann": true, "bob": false, "": false} {
+		s := newCrossing(t, MakersBehaviour)
+		repeats := func(account string) bool {
+			c := s.command(strings.Fields("A mass-cancel m session possresend"))
+			c.SetAccount(name(account))
+			return s.apply(c)[0].OrderID != 0
+		}
+		repeats("ann")
+		s.answers("day")
+		if got := repeats(account); got != want {
+			t.Errorf("account %q: yesterday's answer is repeated: %v", account, got)
+		}
 	}
 }

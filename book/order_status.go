@@ -127,7 +127,8 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 //   - The quantity must match, unless the exchange has changed it (markResized).
 //   - The price of a Limit order must match, unless PostOnlySlide may have moved it.
 //
-// If the client has amended the earlier order, neither quantity nor price is compared.
+// The market lacks the first quantity and price of an order that its client has amended. So neither
+// is compared if that order may have been entered with this id.
 func (m *Market) repeatsPastOrder() bool {
 	c, r := m.cmd, m.pastOutcome(&m.cmd.ClientID)
 	if r == nil {
@@ -151,7 +152,7 @@ func (m *Market) repeatsPastOrder() bool {
 	samePrice := same(r.Price*was.Tick*old.Tick, c.Price, is.Tick*now.Tick) || c.Type != Limit ||
 		c.Conditions&PostOnlySlide != 0
 	sameQty := same(int64(r.Qty)*was.Lot*old.Lot, c.Qty, is.Lot*now.Lot) || r.Number&clientid.Resized != 0
-	return amendedFlag(r.Number) != 0 || sameQty && samePrice
+	return sameQty && samePrice || amendedFlag(r.Number) != 0 && !m.wasRequestID()
 }
 
 // markResized records that the exchange has changed an order's total quantity without a request. If

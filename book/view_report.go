@@ -3,6 +3,7 @@ package book
 import (
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
+	"exchange/book/internal/state"
 )
 
 // Some fields of Event have a different meaning in each kind of event, and a view is a method that
@@ -124,7 +125,17 @@ func (e *Event) setMassCancelAnswer(a massCancelAnswer) {
 // outcome of an order.
 func (e *Event) massCancelOutcome() clientid.Outcome {
 	k := levels.Kind{Session: e.Session, Instrument: e.Instrument, Side: uint8(e.Side), Type: e.Code, TIF: e.Flags}
-	return clientid.Outcome{ID: e.Index, Notional: e.Qty, Why: uint64(e.Reason), Kind: k.Word()}
+	return clientid.Outcome{ID: e.Index, Notional: e.Qty, Why: uint64(e.Reason), Kind: k.Word(),
+		Price: accountHash(&e.OrigID)}
+}
+
+// accountHash stands for a mass cancel's account in an Outcome, which has no room for the text. It
+// is 0 if there is no account.
+func accountHash(account *ClientID) int64 {
+	if account[0] == 0 {
+		return 0
+	}
+	return int64(clientid.Hash(state.Seed, account.raw()))
 }
 
 // repeatedMassCancel reverses massCancelOutcome, and returns the answer to send again.

@@ -140,6 +140,19 @@ func (p *Past) Report(session uint16, id *ID) *Outcome {
 	return nil
 }
 
+// WasRequest reports whether the id's newest use was a request about an order that had been entered
+// with another id. The result is false if the id is not in its day's last table.
+func (p *Past) WasRequest(session uint16, id *ID) bool {
+	for i := range p.days {
+		if d := &p.days[i]; d.Look(session, id).State != NeverSeen {
+			number := d.present.number(MakeKey(session, id))
+			to := d.present.leads[number].order
+			return to != 0 && to != number && to&(ended|located) == 0
+		}
+	}
+	return false
+}
+
 // newest returns the record of the newest order of a past day that had the client order id, or nil.
 func (p *Past) newest(session uint16, id *ID) *Outcome {
 	for i := range p.days {
