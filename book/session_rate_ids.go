@@ -69,7 +69,9 @@ func (m *Market) followAlias() {
 	if c.Kind != Cancel && c.Kind != Replace || int(c.Session) >= len(m.aliases) {
 		return
 	}
-	if target := m.aliases[c.Session].targets[c.OrigID]; target[0] != 0 && !m.isUsedToday(&c.OrigID) {
+	// A target that has moved to disk looks unused, so it could lead to yesterday's order.
+	target := m.aliases[c.Session].targets[c.OrigID]
+	if target[0] != 0 && m.isUsedToday(&target) && !m.isUsedToday(&c.OrigID) {
 		m.copyCommandAs(c.Kind).OrigID = target
 	}
 }

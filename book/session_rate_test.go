@@ -90,3 +90,16 @@ func TestARejectedRequestTakesNoIDFromAnotherOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAliasOfAnIDOnDiskSparesYesterdaysOrder(t *testing.T) {
+	s := newCrossing(t, MakersBehaviour)
+	s.answers("A enter x buy 5@10 gtc; A replace kept x 6@10; day; A enter x buy 7@9; A enter y buy 7@9")
+	s.overRate("A replace ofX x 7@8")
+	s.overRate("A replace ofY y 7@8")
+	s.answers("A cancel a x")
+	s.apply(Command{Kind: SealIDs})
+	s.apply(Command{Kind: ForgetIDs, InSeq: s.m.Sealed().Mark()})
+	if got := s.answers("A cancel b ofX; A cancel c ofY; A cancel d kept"); got != "I:b C:c C:d" {
+		t.Errorf("got %q", got)
+	}
+}
