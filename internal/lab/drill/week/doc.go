@@ -26,12 +26,13 @@
 //	plan.go           the table of actions, and how a seed draws a venue and a plan from it
 //	life.go           plays a drawn plan, and keeps its findings
 //	maker.go          market makers
+//	reused_ids.go     their requests with the ClOrdIDs of yesterday
 //	judge_answers.go  every request is answered, and every cancel works
 //	customer.go       a REST customer who pages and polls
 //	omnibus.go        her accounts as an omnibus participant
 //	operator.go       the operator's requests, and the audit log
 //	http.go           HTTP requests that are repeated at the next replica
-//	logins.go         logins that are given and revoked
+//	logins.go         logins that are given and revoked, and secrets in the logs
 //	hosts.go          what happens to the replicas' processes and disks
 //	evening.go        the comparison of all views
 //	readers.go        GLIMPSE, the books of REST, and WebSocket

@@ -61,7 +61,7 @@ func (l *life) evening(ctx context.Context) error {
 	l.compareLists(ctx, b)
 	l.compareAccounts(ctx, b)
 	l.judgeLogins(ctx)
-	return cmp.Or(l.compareBridge(ctx, b), l.mount(), l.cancelAccount(ctx))
+	return cmp.Or(l.compareBridge(ctx, b), l.mount(), l.cancelAccount(ctx), l.judgeLogs())
 }
 
 // compareRecords judges each replica's exports of the ledger and the audit log, and adds that of

@@ -54,6 +54,8 @@ type order struct {
 	side, timeInForce           byte
 	quantity, price             int64
 	hidden, postOnly, short     bool
+	// reuses is the id of an earlier order whose ClOrdID this order has, or is empty.
+	reuses string
 	// firstDay and lastDay bound the day on which the exchange took it. They differ for an order
 	// that was sent while the day changed.
 	firstDay, lastDay int

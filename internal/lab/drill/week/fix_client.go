@@ -35,6 +35,7 @@ type fixClient struct {
 	requests int               // cancels, replacements and mass cancels so far
 	newest   map[string]string // the ClOrdID of the last of those, by the order's id
 	asked    map[string]bool   // the ClOrdIDs of those that have no answer yet
+	reused   map[string]string // the id of the new order, by the ClOrdID that it reuses
 	matches  map[string]uint64 // of the fills, by ExecID
 	attempts int               // to log on
 	answered time.Time         // the exchange's time in its last Logon
@@ -45,7 +46,7 @@ type fixClient struct {
 
 func newFIXClient(t *trader, newEngine func(*fixClient) engine) *fixClient {
 	c := &fixClient{t: t, numbered: map[uint64]string{}, newest: map[string]string{},
-		asked: map[string]bool{}, matches: map[string]uint64{}}
+		asked: map[string]bool{}, reused: map[string]string{}, matches: map[string]uint64{}}
 	c.engine = newEngine(c)
 	return c
 }
@@ -111,6 +112,9 @@ func (c *fixClient) received(frame string) {
 	defer t.mu.Unlock()
 	c.highest = max(c.highest, m.number(34))
 	clOrdID := cmp.Or(m[11], c.numbered[m.number(45)])
+	if newer := c.reused[clOrdID]; newer != "" && m.number(37) != t.last[clOrdID].orderID {
+		clOrdID, m[11] = newer, newer
+	}
 	id, _, _ := strings.Cut(clOrdID, changed)
 	delete(c.asked, clOrdID)
 	switch m[35] {
@@ -195,29 +199,39 @@ func (c *fixClient) request(msgType, body string) {
 	c.send(msgType, strings.ReplaceAll(body, "|", soh))
 }
 
-func (c *fixClient) enter(o *order) { c.request("D", c.body(o.id, o, o.price)) }
+func (c *fixClient) enter(o *order) {
+	if o.reuses != "" {
+		c.t.locked(func() { c.reused[o.reuses] = o.id })
+	}
+	c.request("D", c.body(cmp.Or(o.reuses, o.id), o, o.price))
+}
 
-// nextID returns the ClOrdID for a request about an order, and that of the request before it.
-func (c *fixClient) nextID(id string) (next, previous string) {
+// nextID returns the ClOrdID for a request about an order.
+func (c *fixClient) nextID(id string) (next string) {
 	c.t.locked(func() {
 		c.requests++
-		next, previous = fmt.Sprint(id, changed, c.requests), cmp.Or(c.newest[id], id)
+		next = fmt.Sprint(id, changed, c.requests)
 		c.newest[id], c.asked[next] = next, true
 	})
-	return next, previous
+	return next
 }
 
 func (c *fixClient) cancel(o *order, byNewest bool) {
-	id, named := c.nextID(o.id)
-	if !byNewest {
-		named = o.id
+	named := o.id
+	if byNewest {
+		c.t.locked(func() { named = cmp.Or(c.newest[o.id], o.id) })
 	}
-	c.request("F", c.terms(id, o)+
+	c.cancelBy(o, named)
+}
+
+// cancelBy sends a cancel with the given OrigClOrdID.
+func (c *fixClient) cancelBy(o *order, named string) {
+	c.request("F", c.terms(c.nextID(o.id), o)+
 		fmt.Sprintf("38=%d|41=%s|60=%s|", o.quantity, named, c.t.w.now().UTC().Format(timeLayout)))
 }
 
 func (c *fixClient) replace(o *order, limit int64) {
-	id, _ := c.nextID(o.id)
+	id := c.nextID(o.id)
 	c.request("G", c.body(id, o, limit)+"41="+o.id+"|")
 }
 
@@ -228,7 +242,10 @@ func (c *fixClient) reduce(o *order, limit, quantity int64) {
 }
 
 func (c *fixClient) cancelAll(symbol string, side byte) {
-	id, _ := c.nextID(massCancel)
+	c.request("q", c.massCancelBody(c.nextID(massCancel), symbol, side))
+}
+
+func (c *fixClient) massCancelBody(id, symbol string, side byte) string {
 	selection := "530=7|"
 	if symbol != "" {
 		selection = "530=1|55=" + symbol + "|"
@@ -236,7 +253,7 @@ func (c *fixClient) cancelAll(symbol string, side byte) {
 	if side != 0 {
 		selection += fmt.Sprintf("54=%c|", side)
 	}
-	c.request("q", fmt.Sprintf("11=%s|%s60=%s|", id, selection, c.t.w.now().UTC().Format(timeLayout)))
+	return fmt.Sprintf("11=%s|%s60=%s|", id, selection, c.t.w.now().UTC().Format(timeLayout))
 }
 
 func (c *fixClient) unanswered() (n int) {

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"exchange/internal/cluster"
+	"exchange/internal/replicaapi"
 	"exchange/internal/wait"
 )
 
@@ -58,9 +60,21 @@ func (l *life) stall(ctx context.Context, r request) error {
 	return errors.Join(err, l.cluster.Resume(r.replica()))
 }
 
-func (l *life) switchover(ctx context.Context, r request) error {
-	_, err := l.admin(ctx, r.verb)
-	return err
+// switchover gives the command only the leader's address, as an operator on another host does.
+func (l *life) switchover(ctx context.Context, r request) (err error) {
+	if l.program == l.o.From { // An older release needs the addresses of all replicas.
+		_, err = l.admin(ctx, r.verb)
+		return err
+	}
+	_, timeout := l.awaitLeader(ctx, "a switchover", func(leader *replicaapi.Status, _ cluster.Survey) bool {
+		_, err = l.operate(ctx, "admin", r.verb, "--http", l.cluster.HTTP()[leader.ID])
+		return err == nil
+	})
+	if err != nil {
+		l.incident(checkAnswers, "each switchover with the leader's address fails [%v]", err)
+		return nil
+	}
+	return timeout
 }
 
 func (l *life) changeVote(ctx context.Context, r request) error {

@@ -56,7 +56,7 @@ var drawnChecks = append(slices.Clone(checks[:len(checks)-1]), []Check{
 	{Name: checkLists, What: "a customer's paged lists are whole on each replica"},
 	{Name: checkBridge, What: "the bridge has published every trade and ledger row once"},
 	{Name: checkAudit, What: "the audit log has every action with its values, and no secret"},
-	{Name: checkLogins, What: "every revoked login still fails"},
+	{Name: checkLogins, What: "every revoked login still fails, and no replica logs a secret"},
 }...)
 
 // recentTrades is how many trades REST lists of an instrument.

@@ -67,6 +67,10 @@ func (j *judge) judgeOrder(o *order, reports []report) (last report, taken bool)
 			entered++
 		case execTrade:
 			filled += r.lastQty
+		case execCancelled:
+			if entered > 0 && r.orderID != last.orderID {
+				j.find(checkClients, "order %s has OrderID %d, but its cancel ended %d", o.id, last.orderID, r.orderID)
+			}
 		case execExpired:
 			j.judgeExpiry(o, r.time)
 		}

@@ -206,10 +206,16 @@ func (l *life) playStep(ctx context.Context, r request) error {
 // wake begins a client's morning. A FIX client then recovers from its store.
 func (t *trader) wake(ctx context.Context) error {
 	err := t.beginMorning(ctx)
-	if c, isFIX := t.line.(*fixClient); err == nil && isFIX && t.maker == nil && t.engine == ownEngineName {
-		c.resend()
+	c, isFIX := t.line.(*fixClient)
+	if err != nil || !isFIX || t.engine != ownEngineName {
+		return err
 	}
-	return err
+	if t.maker == nil {
+		c.resend()
+	} else if !t.maker.throttled {
+		t.maker.pullWithDailyID(c)
+	}
+	return nil
 }
 
 // deepBook lets an OUCH client rest many orders in front of the market makers' bids.

@@ -79,6 +79,26 @@ func TestAuditLogNeedsValuesAndNoSecret(t *testing.T) {
 	}
 }
 
+func TestALogMustHaveNoSecret(t *testing.T) {
+	l := lifeOf(1)
+	l.traders[0].password = "WORD"
+	for log, want := range map[string]int{"started\n": 0, "554=WORD": 1, "started\nGet /members?list&proof=7": 2} {
+		if got := l.lineWithSecret(log); got != want {
+			t.Errorf("%q: got line %d, want %d", log, got, want)
+		}
+	}
+}
+
+func TestACancelMustEndItsOwnOrder(t *testing.T) {
+	for ended, want := range map[uint64]int{7: 0, 8: 1} {
+		j := judge{facts: new(facts)}
+		j.judgeOrder(new(order), []report{{kind: execNew, orderID: 7, open: 1}, {kind: execCancelled, orderID: ended}})
+		if len(j.findings) != want {
+			t.Errorf("the cancel of order 7 ends order %d: got %v", ended, j.findings)
+		}
+	}
+}
+
 func TestTheFirstFindingOfEachShapeIsKept(t *testing.T) {
 	l := lifeOf(1)
 	l.beginStep("halt")

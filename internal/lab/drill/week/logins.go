@@ -153,6 +153,38 @@ func (l *life) judgeLogins(ctx context.Context) {
 	attempts.Wait()
 }
 
+// judgeLogs searches each replica's log for secrets.
+func (l *life) judgeLogs() error {
+	for _, id := range l.running() {
+		log, err := os.ReadFile(l.cluster.Log(id))
+		if err != nil {
+			return err
+		}
+		if line := l.lineWithSecret(string(log)); line != 0 {
+			l.incident(checkLogins, "line %d of the log of replica %d has a secret", line, id)
+		}
+	}
+	return nil
+}
+
+// lineWithSecret returns the number of a line that has a password, a part of a key or the cluster's
+// secret number, or 0. Replicas send that number in the query parameter proof.
+func (l *life) lineWithSecret(log string) int {
+	secrets := append([]string{"proof=", l.customer.key.Secret, l.customer.key.Passphrase}, l.office.secrets...)
+	for _, t := range l.traders {
+		secrets = append(secrets, t.password)
+	}
+	for _, g := range l.logins.revoked {
+		secrets = append(secrets, g.password, g.key.Secret)
+	}
+	for _, secret := range secrets {
+		if before, _, found := strings.Cut(log, secret); found && secret != "" {
+			return 1 + strings.Count(before, "\n")
+		}
+	}
+	return 0
+}
+
 func (l *life) listed(ctx context.Context, g login, replica int) bool {
 	said, _, _ := l.call(ctx, replica, http.MethodGet, "/v1/"+g.kind+"/list", nil, nil)
 	return bytes.Contains(said, []byte(g.name))

@@ -189,6 +189,11 @@ func (m *maker) follow(quotes []*quote) {
 // pull sends a mass cancel.
 func (m *maker) pull(request, symbol string, side byte) {
 	m.line.cancelAll(symbol, side)
+	m.demandCancelled(request, symbol, side)
+}
+
+// demandCancelled notes that the quotes which a mass cancel selects must end.
+func (m *maker) demandCancelled(request, symbol string, side byte) {
 	for _, q := range m.quotes {
 		if q.order != nil && (symbol == "" || symbol == q.in.symbol) && (side == 0 || side == q.side) {
 			m.demands, q.order = append(m.demands, demand{q.order, 0, request}), nil

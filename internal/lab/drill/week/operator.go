@@ -257,9 +257,20 @@ func (l *life) applyOldFile(ctx context.Context, _ request) error {
 	return nil
 }
 
-// newDay lets the operator begin the next day while the clients trade.
+// newDay lets the operator begin the next day while the clients trade. Only this night keeps their
+// connections, so it shows what a gateway wrongly remembers of yesterday's ClOrdIDs.
 func (l *life) newDay(ctx context.Context) error {
-	return l.overnight(ctx, func() { l.askForNewDay(ctx, "") })
+	makers := l.makers()
+	m := makers[slices.IndexFunc(makers, func(m *maker) bool { return m.throttled })]
+	reduced, ids, err := m.reduceAboveRate(ctx)
+	if err != nil {
+		return err
+	}
+	err = l.overnight(ctx, func() { l.askForNewDay(ctx, "") })
+	if err != nil || len(ids) == 0 {
+		return err
+	}
+	return m.cancelAfterReuse(ctx, reduced, ids)
 }
 
 // askForNewDay names the next session, so that a repeated request begins no second day.
