@@ -106,7 +106,22 @@ func (l *life) damageDay(_ context.Context, r request) error {
 }
 
 func (l *life) archive(replica int) string {
-	return filepath.Join(l.scratch, fmt.Sprint("archive-", replica))
+	name := fmt.Sprint("archive-", replica)
+	if replica == 1 {
+		name += fmt.Sprint("-", l.remounts)
+	}
+	return filepath.Join(l.scratch, name)
+}
+
+// remount gives the archive of replica 1 a new path. The other replicas then cannot find the
+// archive that its backup names, as if they ran on other hosts.
+func (l *life) remount() error {
+	old := l.archive(1)
+	l.remounts++
+	if err := os.Rename(old, l.archive(1)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // moveDays is the evening's job that moves finished days. A move that fails is repeated tomorrow.
@@ -180,8 +195,11 @@ func (l *life) backup(ctx context.Context, r request) error {
 
 // restoreOvernight restores the cluster, and begins the next day with new sequence numbers.
 func (l *life) restoreOvernight(ctx context.Context) error {
-	if err := l.restore(ctx); err != nil {
+	if err := cmp.Or(l.remount(), l.restore(ctx)); err != nil {
 		return err
+	}
+	if l.venue.archives {
+		l.moveDays(ctx) // The move tells replica 1 the new path.
 	}
 	l.askForNewDay(ctx, "reset=reset")
 	leader, err := l.awaitNextDay(ctx)

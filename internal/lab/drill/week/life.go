@@ -37,6 +37,8 @@ type life struct {
 	stream   stream
 	// unmounted is the replica whose archive is away this evening, or 0.
 	unmounted int
+	// remounts counts how often the archive of replica 1 has got a new path.
+	remounts int
 	// compared has the facts of the last evening.
 	compared *facts
 	// unrepaired is true once a view has refused to the end. The drill then waits for no other.

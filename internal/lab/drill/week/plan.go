@@ -74,8 +74,8 @@ var (
 	operatorsNights = []action{
 		{"an operator begins the next day", "new-day", "closed"},
 		{"an operator closes the market first", "end-day; new-day", "closed"},
+		{"the cluster is restored from a backup", "restore", ""},
 	}
-	restoreNight = action{"the cluster is restored from a backup", "restore", ""}
 )
 
 // request is a step whose words are drawn.
@@ -129,8 +129,7 @@ var clientVerbs = map[string]func(*life, context.Context) error{
 type venue struct {
 	unscheduled bool // an operator begins the days
 	smallTables bool
-	archives    bool // each replica moves its finished days every evening
-	restores    bool
+	archives    bool     // each replica moves its finished days every evening
 	quoted      int      // the number of instruments that only one market maker quotes
 	auctioned   string   // the instrument that has auctions
 	off         []string // the names of the actions that do not happen
@@ -148,7 +147,6 @@ func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))]
 func drawVenue(rng *rand.Rand) venue {
 	v := venue{unscheduled: rng.IntN(2) == 0, smallTables: rng.IntN(3) == 0, archives: rng.IntN(3) == 0,
 		quoted: pick(rng, 20, 20, 20, 130), auctioned: busy[1].symbol}
-	v.restores = v.unscheduled && !v.archives // A backup lacks the moved days.
 	if v.smallTables {
 		v.quoted = 20
 	}
@@ -168,9 +166,6 @@ func drawPlan(rng *rand.Rand, v venue, replicas int, upgrade bool) [][]action {
 	nights := scheduledNights
 	if v.unscheduled {
 		nights = operatorsNights
-	}
-	if v.restores {
-		nights = append(slices.Clone(nights), restoreNight)
 	}
 	// Only one replica loses data, so that the others can repair it. Restores use replica 1.
 	weak, upgradeDay := 2+rng.IntN(replicas-1), rng.IntN(drawnDays)
