@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"exchange/internal/cluster"
+	"exchange/internal/replicaapi"
 	"exchange/internal/wait"
 )
 
@@ -58,9 +60,21 @@ func (l *life) stall(ctx context.Context, r request) error {
 	return errors.Join(err, l.cluster.Resume(r.replica()))
 }
 
-func (l *life) switchover(ctx context.Context, r request) error {
-	_, err := l.admin(ctx, r.verb)
-	return err
+// switchover gives the command only the leader's address, as an operator on another host does.
+func (l *life) switchover(ctx context.Context, r request) (err error) {
+	if l.program == l.o.From { // An older release needs the addresses of all replicas.
+		_, err = l.admin(ctx, r.verb)
+		return err
+	}
+	_, timeout := l.awaitLeader(ctx, "a switchover", func(leader *replicaapi.Status, _ cluster.Survey) bool {
+		_, err = l.operate(ctx, "admin", r.verb, "--http", l.cluster.HTTP()[leader.ID])
+		return err == nil
+	})
+	if err != nil {
+		l.incident(checkAnswers, "each switchover with the leader's address fails [%v]", err)
+		return nil
+	}
+	return timeout
 }
 
 func (l *life) changeVote(ctx context.Context, r request) error {
@@ -92,7 +106,22 @@ func (l *life) damageDay(_ context.Context, r request) error {
 }
 
 func (l *life) archive(replica int) string {
-	return filepath.Join(l.scratch, fmt.Sprint("archive-", replica))
+	name := fmt.Sprint("archive-", replica)
+	if replica == 1 {
+		name += fmt.Sprint("-", l.remounts)
+	}
+	return filepath.Join(l.scratch, name)
+}
+
+// remount gives the archive of replica 1 a new path. The other replicas then cannot find the
+// archive that its backup names, as if they ran on other hosts.
+func (l *life) remount() error {
+	old := l.archive(1)
+	l.remounts++
+	if err := os.Rename(old, l.archive(1)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // moveDays is the evening's job that moves finished days. A move that fails is repeated tomorrow.
@@ -166,8 +195,11 @@ func (l *life) backup(ctx context.Context, r request) error {
 
 // restoreOvernight restores the cluster, and begins the next day with new sequence numbers.
 func (l *life) restoreOvernight(ctx context.Context) error {
-	if err := l.restore(ctx); err != nil {
+	if err := cmp.Or(l.remount(), l.restore(ctx)); err != nil {
 		return err
+	}
+	if l.venue.archives {
+		l.moveDays(ctx) // The move tells replica 1 the new path.
 	}
 	l.askForNewDay(ctx, "reset=reset")
 	leader, err := l.awaitNextDay(ctx)
