@@ -12,6 +12,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/health"
 	"exchange/internal/membership"
+	"exchange/internal/replicaapi"
 
 	"github.com/spf13/cobra"
 )
@@ -65,6 +66,10 @@ that is in effect. It rises when all members support a newer one.`,
 				return unsafe(fmt.Errorf("state hashes differ at command %d: replicas have diverged; keep their directories and logs", s.CommonIndex))
 			case s.FeedAlarm():
 				return unsafe(errors.New("the feed is wrong: see above; keep the replicas' directories and logs"))
+			case len(s.Hashes) < 2 && s.Diverged():
+				return unsafe(errors.New("the replicas report different states; keep their directories and logs"))
+			case loneFollower(s) != nil:
+				return nil
 			case s.Leader == 0:
 				return failed(errors.New(t.leaderless(s)))
 			case s.Status(s.Leader).Clock.Closed:
@@ -79,6 +84,17 @@ that is in effect. It rises when all members support a newer one.`,
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	c.Flags().BoolVar(&full, "full", false, "also hash the whole state (stops each replica's loop for a moment)")
 	return c
+}
+
+// loneFollower returns the status of the only replica that was asked, if it follows a leader and
+// reaches a majority. Otherwise it returns nil.
+func loneFollower(s cluster.Survey) *replicaapi.Status {
+	for _, st := range s.Answers() {
+		if len(s.Replicas) == 1 && st.Role == "follower" && st.Leader != 0 && st.Majority && !st.Clock.Closed {
+			return st
+		}
+	}
+	return nil
 }
 
 // leaderless says why nobody leads, and what to do.
@@ -110,6 +126,8 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	}
 	if s.Leader != 0 {
 		fmt.Fprintln(out, "\nleader: "+p.green(fmt.Sprintf("replica %d", s.Leader)))
+	} else if st := loneFollower(s); st != nil {
+		fmt.Fprintf(out, "\nleader: replica %d, according to replica %d; the leader was not asked\n", st.Leader, st.ID)
 	} else if s.CouldNotAsk() != "" {
 		fmt.Fprintln(out, "\nleader: "+p.red("unknown"))
 	} else {

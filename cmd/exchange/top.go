@@ -111,7 +111,7 @@ func replicaLines(before, s cluster.Survey, between time.Duration, p paint) []pa
 		why = s.CouldNotAsk()
 	}
 	switch {
-	case !s.Agree || s.FeedAlarm():
+	case s.Diverged() || s.FeedAlarm():
 		lines = append(lines, painted{"ALARM: the replicas differ; see `exchange status`", p.red})
 	case s.Leader == 0 && why != "":
 		for line := range strings.SplitSeq(helptext.Wrap(textfile.Printable(why), 78), "\n") {
@@ -119,6 +119,9 @@ func replicaLines(before, s cluster.Survey, between time.Duration, p paint) []pa
 		}
 	case s.Leader == 0:
 		lines = append(lines, painted{"no leader: an election is in progress", p.yellow})
+	case s.HashRefused != "":
+		text := fmt.Sprintf("replica %d leads; could not compare the states: see `exchange status`", s.Leader)
+		lines = append(lines, painted{text, p.yellow})
 	default:
 		lines = append(lines, painted{fmt.Sprintf("replica %d leads; the states of %d replicas are equal", s.Leader, len(s.Hashes)), p.dim})
 	}

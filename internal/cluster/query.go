@@ -206,7 +206,10 @@ func (s *Survey) compare(addresses map[int]string) {
 		if st.Role == "learner" {
 			continue
 		}
-		if h, err := HashAt(addresses[id], s.CommonIndex); err == nil && h != "" {
+		h, err := HashAt(addresses[id], s.CommonIndex)
+		if IsRefusal(err) {
+			s.HashRefused = err.Error()
+		} else if err == nil && h != "" {
 			s.Hashes[id], want = h, cmp.Or(want, h)
 			s.Agree = s.Agree && h == want
 		}

@@ -23,6 +23,9 @@ func Report(s Survey, full bool) []Line {
 			out.alarm(fmt.Sprintf("ALARM: replica %d has state hash %s at command %d", r.ID, s.Hashes[r.ID], s.CommonIndex))
 		}
 	}
+	if s.HashRefused != "" {
+		out.warn("could not compare all state hashes: " + s.HashRefused)
+	}
 	printStates(out, s)
 	printVersions(out, s)
 	printIdentity(out, s)

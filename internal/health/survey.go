@@ -18,6 +18,8 @@ type Survey struct {
 	CommonIndex uint64         `json:"common_index"`
 	Hashes      map[int]string `json:"hashes"`
 	Agree       bool           `json:"agree"`
+	// HashRefused is the reason why a replica has shown its status, but refused its state hash.
+	HashRefused string `json:"hash_refused,omitempty"`
 }
 
 // ReplicaStatus is one replica's answer, or why there is none.

@@ -31,7 +31,7 @@ func (s *Survey) Verdict() Line {
 	case why != "":
 		v = Line{Warning, stands + why + "."}
 	}
-	if s.diverged() {
+	if s.Diverged() {
 		return Line{Alarm, v.Text + " The replicas differ, so a change of leader is not safe."}
 	}
 	healthy, voters := s.healthyVoters()
@@ -78,8 +78,8 @@ func whyPaused(leader *replicaapi.Status) string {
 	return ""
 }
 
-// diverged reports whether any two replicas have different states or feeds.
-func (s *Survey) diverged() bool {
+// Diverged reports whether any two replicas have different states or feeds.
+func (s *Survey) Diverged() bool {
 	for _, st := range s.Answers() {
 		if len(st.StateDiffer)+len(st.Feed.Differ) > 0 {
 			return true
