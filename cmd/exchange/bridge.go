@@ -108,7 +108,7 @@ func (t *target) forBridge(o *bridge.Options) (err error) {
 		for _, m := range slices.Backward(cfg.Current()) { // the last members are the last to lead
 			o.Replicas = append(o.Replicas, cfg.Inner(m))
 		}
-		o.Token = cfg.Token()
+		o.Token = cfg.Token
 		if o.TLS == nil {
 			o.TLS, err = cfg.InnerTLS()
 		}

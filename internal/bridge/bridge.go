@@ -33,8 +33,9 @@ type Options struct {
 	// Operator and Password are the login at the port admin. TLS is for addresses with https://.
 	Operator, Password string
 	TLS                *tls.Config
-	// Token is a replica's token, which is the login at the port http.
-	Token string
+	// Token, unless nil, reads a replica's token, which is the login at the port http. It returns
+	// "" if there is none.
+	Token func() string
 
 	// URL has NATS servers, with commas between them. A user and password, or a token, stand in it.
 	URL string

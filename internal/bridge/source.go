@@ -50,7 +50,7 @@ type source struct {
 func newSource(o *Options, n *notices) *source {
 	s := &source{Options: o, notices: n, addresses: slices.Clone(o.Replicas), body: bufio.NewReaderSize(nil, 256<<10),
 		client: replicaapi.NewClient(replicaapi.Options{TLS: anyMember(o.TLS), Operator: o.Operator, Password: o.Password,
-			Token: o.Token, Dial: dialPresent})}
+			Dial: dialPresent})}
 	s.clusterID.Store(&o.ClusterID)
 	return s
 }
@@ -192,8 +192,22 @@ func (s *source) ask(ctx context.Context, what string, entry uint64, read reader
 	}
 }
 
+// renewToken reads the replica's token again, because the replica may have written its first one,
+// or a new one, since the bridge has started. While the file is missing, the old token stays valid.
+func (s *source) renewToken() {
+	if s.Token == nil {
+		return
+	}
+	o := s.client.Options()
+	if token := s.Token(); token != "" && token != o.Token {
+		o.Token = token
+		s.client = replicaapi.NewClient(o)
+	}
+}
+
 // get makes one request.
 func (s *source) get(ctx context.Context, address string, q records.Request, read reader) error {
+	s.renewToken()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	body := &watchedReader{timeout: filesTimeout, timer: time.AfterFunc(answerTimeout, func() { cancel(errSilent) })}
