@@ -42,8 +42,10 @@ func configCommand() *cobra.Command {
 			for _, w := range cfg.Warnings(args[0]) {
 				fmt.Fprintln(c.ErrOrStderr(), "warning:", w)
 			}
-			if names := doctor.Names(cfg); names.State != doctor.OK {
-				fmt.Fprintf(c.ErrOrStderr(), "warning: %s; %s\n", names.Found, names.Advice)
+			for _, check := range append(doctor.UnreadableFiles(cfg), doctor.Names(cfg)) {
+				if check.State != doctor.OK {
+					fmt.Fprintf(c.ErrOrStderr(), "warning: %s; %s\n", check.Found, check.Advice)
+				}
 			}
 			return nil
 		},

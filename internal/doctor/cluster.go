@@ -107,8 +107,13 @@ func membersCheck(cfg *config.Config) Check {
 
 // startedIn tells whether a replica has ever run with this dir.
 func startedIn(dir string, id int) bool {
-	_, err := os.Stat(filepath.Join(dir, fmt.Sprintf("replica-%d.incarnation", id)))
+	_, err := os.Stat(incarnationFile(dir, id))
 	return err == nil
+}
+
+// incarnationFile returns the file in which a replica counts its starts.
+func incarnationFile(dir string, id int) string {
+	return filepath.Join(dir, fmt.Sprintf("replica-%d.incarnation", id))
 }
 
 // brief is an error in one line.

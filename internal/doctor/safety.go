@@ -26,6 +26,7 @@ func safetyChecks(cfg *config.Config) []Check {
 		}
 		all = append(all, Check{"certificates", state, fault, "correct the files before the replica's next start"})
 	}
+	all = append(all, UnreadableFiles(cfg)...)
 	for _, warning := range expiries.Warnings(time.Now()) {
 		all = append(all, Check{"certificates", Warning, warning, replicaapi.CertificateAdvice})
 	}
