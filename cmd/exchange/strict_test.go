@@ -160,6 +160,13 @@ func TestStrictClusterWithoutJournals(t *testing.T) {
 	s.start(3, "--found")
 	s.whole()
 	s.growAsAdvised()
+
+	t.Log("member apply removes its own host last, so that it keeps its right to administer")
+	s.says(0, "admin member add 4 --host 127.0.0.1 --wait 1m")
+	only := s.cfg[3]
+	only.Members = only.Members[2:]
+	s.untilSays("admin switchover --to 2", "is already the leader", 1)
+	s.says(0, "admin member apply --yes "+fileWith(t, only), "done: remove member 1")
 }
 
 // growAsAdvised adds member 4, and starts it with the command that member add prints.

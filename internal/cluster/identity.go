@@ -27,17 +27,20 @@ var meant struct {
 	rivals consensus.Seats
 	// history is the latest one that the directories of the configuration know.
 	history int64
+	// sender is the member whose configuration the command uses.
+	sender int
 }
 
 // Mean sets the cluster that is asked from now on. It is called before anything is asked.
 func Mean(name, id string) {
 	meant.name, meant.id, meant.host, meant.voters, meant.rivals, meant.history = name, id, nil, 0, 0, 0
+	meant.sender = 0
 }
 
 // MeanLoaded is Mean for a configuration that Load has returned.
 func MeanLoaded(cfg *config.Config) {
 	Mean(cfg.Cluster, cfg.ClusterID())
-	meant.voters, meant.rivals = cfg.Seats(), cfg.Rivals()
+	meant.voters, meant.rivals, meant.sender = cfg.Seats(), cfg.Rivals(), cfg.ID
 	changeClient(func(o *replicaapi.Options) { o.Token = cfg.Token() })
 	if on, err := cfg.Host(); err == nil {
 		meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"strconv"
 	"strings"
 
+	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/membership"
@@ -119,7 +121,7 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 		clear(addresses)
 		maps.Copy(addresses, all)
 	}
-	leader := 0
+	leader, knowsSender := 0, false
 	return membership.Drive(ctx, request, func(query url.Values) (*membership.Progress, error) {
 		if leader == 0 {
 			s := lookForLeader(addresses)
@@ -139,6 +141,11 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 				}
 				return nil, membership.ErrNoLeader
 			}
+			knowsSender = s.Status(leader).Build.Behaviour >= book.MakersBehaviour
+		}
+		if knowsSender && meant.sender != 0 && o.Takes(admin.FileKey) { // an older leader refuses the key
+			query = maps.Clone(query)
+			query.Set(membership.SenderKey, strconv.Itoa(meant.sender))
 		}
 		answer, answered, err := requestOnce(addresses, addresses[leader], o, query)
 		if !answered {

@@ -51,6 +51,7 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 	if err != nil {
 		return p, err
 	}
+	changes = senderLast(changes, p.row(r.sender))
 	for _, row := range p.Members {
 		// A hand-over that has begun waits for such a member instead.
 		gets := r.verb == "promote" && row.ID == r.id || r.voters.Has(row.ID) && !r.again
@@ -195,6 +196,13 @@ func (p *Progress) awaits(r *Request, c replica.Change) int {
 	subject := p.row(c.Member.ID)
 	if c.Kind == replica.PromoteMember && (subject.Role == catchingUp || subject.Role == down && r.voters != 0) {
 		return subject.ID
+	}
+	if c.Kind == replica.RemoveMember && subject.ID == r.sender { // no round can follow this change
+		for _, row := range p.Members {
+			if row.ID != r.sender && row.Role != down && r.catchesUp(row) {
+				return row.ID
+			}
+		}
 	}
 	if r.verb != "apply" && r.voters == 0 || !subject.Voter || subject.Role == down {
 		return 0

@@ -39,6 +39,8 @@ const (
 	FileKey = "file"
 	// VotersKey has ids as ParseVoters reads them.
 	VotersKey = "voters"
+	// SenderKey has the id of the member with whose rights the request is sent.
+	SenderKey = "sender"
 	// againKey marks a request that may have been carried out in part.
 	againKey = "again"
 	// votedKey says that the member had a vote when the command began. A move that a leader's
@@ -136,7 +138,7 @@ func (v *Verb) Example(prefix string) string {
 // Request is a command with its arguments.
 type Request struct {
 	verb                      string
-	id                        int
+	id, sender                int
 	host                      string
 	addresses                 map[string]string
 	site                      *string // nil: it stays
@@ -149,7 +151,7 @@ type Request struct {
 // ParseRequest reads a request's query. Its errors do not depend on the cluster's state.
 func (p *Program) ParseRequest(v *Verb, query url.Values) (r Request, err error) {
 	r = Request{verb: v.Name, voter: true, addresses: map[string]string{}}
-	known := map[string]bool{v.Argument: true, againKey: true, votedKey: true, "operator": true}
+	known := map[string]bool{v.Argument: true, againKey: true, votedKey: true, SenderKey: true, "operator": true}
 	for _, f := range v.AllFlags(p.Keys) {
 		known[f.Key()] = true
 	}
@@ -163,6 +165,8 @@ func (p *Program) ParseRequest(v *Verb, query url.Values) (r Request, err error)
 			if err != nil {
 				err = fmt.Errorf("%q; write true or false", value)
 			}
+		case key == SenderKey:
+			r.sender, err = strconv.Atoi(value)
 		case key == SiteKey:
 			r.site = &value
 		case key == "host":

@@ -46,3 +46,20 @@ func leaderLast(all []replica.Change, leader int) []replica.Change {
 	}
 	return slices.Concat(all[:i], all[i+1:], all[i:i+1])
 }
+
+// senderLast moves the removal of the request's sender to the end, because a removed member has no
+// right to ask for the remaining changes. A voter that is down loses its vote at the old position,
+// since the later removals may have no quorum otherwise.
+func senderLast(all []replica.Change, sender Row) []replica.Change {
+	i := slices.IndexFunc(all, func(c replica.Change) bool {
+		return c.Kind == replica.RemoveMember && c.Member.ID == sender.ID
+	})
+	if i < 0 || i == len(all)-1 {
+		return all
+	}
+	var demotion []replica.Change
+	if sender.Voter && sender.Role == down {
+		demotion = []replica.Change{{Kind: replica.DemoteMember, Member: all[i].Member}}
+	}
+	return slices.Concat(all[:i], demotion, all[i+1:], all[i:i+1])
+}

@@ -51,3 +51,23 @@ func TestOnlyAHandOverOutlastsAMemberThatLags(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSenderIsRemovedLast(t *testing.T) {
+	all := replica.Changes(replica.Membership{Members: []replica.Member{{ID: 1}, {ID: 2}}}, nil)
+	for role, want := range map[string][]string{
+		"follower": {"remove member 2", "remove member 1"},
+		down:       {"demote member 1", "remove member 2", "remove member 1"},
+	} {
+		var got []string
+		for _, c := range senderLast(all, Row{Member: Member{ID: 1, Voter: true}, Role: role}) {
+			got = append(got, describe(c))
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the sender is %s: got %q, want %q", role, got, want)
+		}
+	}
+	p := Progress{Members: []Row{{Member: Member{ID: 1}}, {Member: Member{ID: 4}, Role: catchingUp}}}
+	if awaited := p.awaits(&Request{verb: "apply", sender: 1}, all[0]); awaited != 4 {
+		t.Errorf("member %d is awaited before the sender's removal, want 4", awaited)
+	}
+}
