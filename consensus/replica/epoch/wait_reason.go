@@ -63,6 +63,11 @@ func (m *Member) Why() string {
 			"restore a backup" + m.hint("restore") + ", or start the replicas that have theirs. " +
 			"To begin a new cluster without the orders, start all with --found"
 	}
+	if m.record.Begun.Number == 0 && m.cfg.Found {
+		return fmt.Sprintf("this replica has an empty directory, and %s. "+
+			"A new cluster needs a majority of the voters %v. Start them with --found too. "+
+			"If the members have changed, give each voter a complete file with the present members", text, voters)
+	}
 	if m.record.Begun.Number == 0 {
 		return fmt.Sprintf("this replica has an empty directory, and %s. "+
 			"Start the others: a new cluster begins when all members answer. "+
