@@ -97,3 +97,16 @@ func TestRenewalOfCertificates(t *testing.T) {
 	s.buys("accepted")
 	s.growAsAdvised()
 }
+
+func TestAHostThatWaitsToJoinReadsItsFileAgain(t *testing.T) {
+	s, dir := newServed(t, func(*config.Config) {}), t.TempDir()
+	joinAt := func(id int) {
+		writeFiles(t, dir, map[string]string{"4.toml": fmt.Sprintf("id = 4\ndir = %q\njoin = %q\n", dir, s.addresses[id])})
+	}
+	joinAt(1)
+	s.launch(4, program, "serve", "-c", filepath.Join(dir, "4.toml"))
+	s.log[4].wait(t, s.addresses[1], 1)
+	joinAt(2)
+	s.signal(4, syscall.SIGHUP)
+	s.log[4].wait(t, s.addresses[2], 1)
+}

@@ -52,7 +52,9 @@ const leashPatience = 2 * time.Second
 
 // Run runs a replica until a signal stops it, or until it cannot go on.
 func Run(o Options) (err error) {
-	if stopped, err := join(&o); stopped || err != nil {
+	signals := make(chan os.Signal, 4)
+	signal.Notify(signals, syscall.SIGHUP) // it never ends a replica, also not one that starts
+	if stopped, err := join(&o, signals); stopped || err != nil {
 		return err
 	}
 	cfg, err := config.Load(o.File)
@@ -104,8 +106,6 @@ func Run(o Options) (err error) {
 			Msg("ulimit -v is too low for limits.orders and limits.client_ids; lower limits apply")
 	}
 	obeyMemoryLimit(cfg, machine.MemoryLimit("/"), own)
-	signals := make(chan os.Signal, 4)
-	signal.Notify(signals, syscall.SIGHUP) // it never ends a replica, also not one that starts
 	if program, err := os.Executable(); err == nil {
 		gateway.HashGuessesWith(program, HashPeer)
 	}

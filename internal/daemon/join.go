@@ -35,8 +35,9 @@ func (j *Join) file() (path string, err error) {
 }
 
 // join gets the cluster's settings for a host that joins, and waits until it is a member. stopped:
-// a signal has ended the wait.
-func join(o *Options) (stopped bool, err error) {
+// a signal has ended the wait. After a SIGHUP, which also arrives in reloads, join begins again
+// with the present files, because wrong certificates or a wrong address may have kept the host out.
+func join(o *Options, reloads <-chan os.Signal) (stopped bool, err error) {
 	if o.Join.Address != "" {
 		o.File, err = o.Join.file()
 		if err != nil {
@@ -45,7 +46,7 @@ func join(o *Options) (stopped bool, err error) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	err = config.Join(ctx, o.File, func(why string) {
+	waits := func(why string) {
 		if o.Leashed {
 			go func() {
 				_, _ = io.Copy(io.Discard, os.Stdin)
@@ -57,9 +58,18 @@ func join(o *Options) (stopped bool, err error) {
 			log.Warn().Msg(why)
 			endsWithin(logPatience, end)
 		}
-	})
-	if ctx.Err() != nil {
-		return true, nil
 	}
-	return false, err
+	for {
+		attempt, end := signal.NotifyContext(ctx, syscall.SIGHUP)
+		err = config.Join(attempt, o.File, waits)
+		end()
+		if ctx.Err() != nil {
+			return true, nil
+		}
+		select {
+		case <-reloads:
+		default:
+			return false, err
+		}
+	}
 }
