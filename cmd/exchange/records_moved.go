@@ -71,6 +71,10 @@ func giveUpMovedDays(cfg *config.Config, last uint64) (warnings []string) {
 	if err != nil {
 		return []string{fmt.Sprintf("the directories of moved days are not known: %v", err)}
 	}
+	if err := records.MatchArchives(cfg.JournalDir(), all, last); err != nil {
+		warnings = append(warnings, fmt.Sprintf("moved days that an earlier restore gave up may stay missing: %v. "+
+			"Correct that, and restore again", err))
+	}
 	for _, dir := range all {
 		found, err := records.NoteRestore(cfg.JournalDir(), dir, last)
 		if err == nil && !found {

@@ -54,15 +54,17 @@ func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error
 	if err != nil || len(parts) == 0 {
 		return false, err
 	}
+	dir := filepath.Join(journalDir, Dir)
+	marked := readTombstones(dir)
 	var later []tombstone
 	for _, p := range parts {
-		if p.unreadable == nil && p.Last > last {
+		givesUp := func(g tombstone) bool { return g.uncut() && g.Last <= last && g.MovedTo == p.day() && g.describes(p) }
+		if p.unreadable == nil && p.Last > last && !slices.ContainsFunc(marked, givesUp) {
 			g := p.asMoved()
 			g.giveUpAfter(last)
 			later = append(later, g)
 		}
 	}
-	dir := filepath.Join(journalDir, Dir)
 	unlock, err := lock(dir)
 	if err != nil {
 		return true, err
@@ -102,6 +104,9 @@ func (f *partWriter) cutMovedPart(g tombstone) bool {
 	}
 	if syscall.Access(parts[i].dir, writable) != nil {
 		// With a read-only part, every attempt would set another copy aside, and then fail.
+		return false
+	}
+	if g.First <= g.Last && parts[i].saveUncutManifest() != nil {
 		return false
 	}
 	return f.cutPart(parts[i], g.Last, whyGivenUp(g.Last), f.giveUpWhole) == nil

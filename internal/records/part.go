@@ -172,9 +172,11 @@ func ignoreMissing(err error) error {
 
 // readPart reads a part's manifest, and then lists its files. A running replica adds files before
 // it updates the manifest, so in this order no file wrongly appears to be missing.
-func readPart(dir string) (*part, error) {
+func readPart(dir string) (*part, error) { return readPartWith(dir, manifestName) }
+
+func readPartWith(dir, manifestFile string) (*part, error) {
 	p := &part{dir: dir, infos: map[string]fs.FileInfo{}}
-	unreadable := readChecked(filepath.Join(dir, manifestName), &p.manifest, &p.Format)
+	unreadable := readChecked(filepath.Join(dir, manifestFile), &p.manifest, &p.Format)
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
