@@ -124,7 +124,8 @@ func (cat *catalog) remove(g *segment) {
 
 func (cat *catalog) open(path string) (file, error) {
 	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
+	// Root may have moved the file to an archive that the replica has no permission to read.
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		err = fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	return file{f, &cat.bytesRead}, err

@@ -20,7 +20,7 @@ import (
 func (g tombstone) archive() string { return filepath.Dir(g.MovedTo) }
 
 func (p *part) asMoved() tombstone {
-	return tombstone{dayRange: p.dayRange, When: time.Now().UTC(), MovedTo: p.day()}
+	return tombstone{dayRange: p.dayRange, When: time.Now().UTC(), MovedTo: p.day(), Guarded: true}
 }
 
 func isAbsent(name string) bool {
@@ -171,11 +171,11 @@ func (s *inventory) withNewPlaces(left, found []tombstone) []tombstone {
 }
 
 // Archive is the result of UseArchive. It says how many archived trading days were added back to
-// the records, and which other archive directories have lost their data.
+// the records, and which archive directories have lost their data.
 type Archive struct {
 	// Found counts the days in the directory that have become part of the records again.
 	Found int
-	// Missing lists the other archives that have lost all days that were moved there.
+	// Missing lists the archives that have lost all days that were moved there.
 	Missing []string
 }
 
@@ -208,7 +208,7 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 		return a, err
 	case forget:
 		return a, withLock(journalDir, func() error { return forgetArchives(dir, s.missing) })
-	case slices.Contains(s.missing, archive):
+	case slices.Contains(s.missing, archive) && !isInherited(s.tombstones, archive):
 		return a, fmt.Errorf("%s %w", archive, ErrMissingArchive)
 	}
 	a.Missing = s.missing

@@ -79,7 +79,7 @@ func (k *Keeper) needsOthers() bool {
 // gapBelow returns the newest gap that ends before an entry and should be fetched, or nil.
 func (s *inventory) gapBelow(entry uint64) *gapDetails {
 	for _, g := range slices.Backward(s.gaps) {
-		if g.Last < entry && !g.tombstone.retired() && !s.isUnmounted(&g) {
+		if g.Last < entry && !g.tombstone.retired() && !s.isUnmounted(&g) && !g.outOfReach {
 			return &g
 		}
 	}

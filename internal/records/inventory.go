@@ -47,6 +47,8 @@ type gapDetails struct {
 	// tombstone is the newest tombstone of a part that had the gap's last entry. It is zero if
 	// there is none.
 	tombstone tombstone
+	// outOfReach is true if the gap is shown, but is neither fetched nor awaited by lists.
+	outOfReach bool
 }
 
 // beginInventory lists the parts on the replica's own disk. It reads the tombstones afterwards, so
@@ -184,6 +186,7 @@ func (s *inventory) addGap(g gapDetails, before *part) {
 			g.tombstone = left
 		}
 	}
+	g.outOfReach = s.isOutOfReach(&g)
 	g.Gap = (&catalog{parts: s.parts, tombstones: s.tombstones, replica: true}).explain(g.Gap, nil)
 	s.gaps = append(s.gaps, g)
 }

@@ -82,8 +82,9 @@ func (k *Keeper) changed() {
 }
 
 // Awaits reports whether the missing entries from first to last can be expected to come back. They
-// cannot if they were removed on purpose, or if no replica has them. The result known is false if
-// the Keeper has not noticed yet that they are missing. Awaits does not wait for the disk.
+// cannot if they were removed on purpose, if no replica has them, or if they are out of reach in an
+// inherited archive. The result known is false if the Keeper has not noticed yet that they are
+// missing. Awaits does not wait for the disk.
 func (k *Keeper) Awaits(first, last uint64) (awaits, known bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -91,7 +92,7 @@ func (k *Keeper) Awaits(first, last uint64) (awaits, known bool) {
 	for _, g := range k.gaps.all {
 		if g.First <= last && first <= g.Last {
 			known = true
-			awaits = awaits || !g.tombstone.retired() && !slices.Contains(k.lost, g.Last)
+			awaits = awaits || !g.tombstone.retired() && !g.outOfReach && !slices.Contains(k.lost, g.Last)
 		}
 	}
 	return awaits, known

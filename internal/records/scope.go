@@ -89,7 +89,7 @@ func (p *part) fingerprint(name string) string {
 func (s *scope) beginning(left []tombstone) (first, floor uint64) {
 	left = slices.DeleteFunc(slices.Clone(left), func(g tombstone) bool { return g.Last < g.First })
 	slices.SortStableFunc(left, func(a, b tombstone) int { return cmp.Compare(a.First, b.First) })
-	missing := missingArchives(left)
+	missing := awaitedArchives(left)
 	first, floor = s.First, 1
 	for _, g := range left {
 		if g.MovedTo != "" && (slices.Contains(missing, g.archive()) || !isAbsent(g.MovedTo)) {
