@@ -46,9 +46,11 @@ func (g Gap) String() string {
 const (
 	readTogether = "read another replica's directory with this one: exchange records --dir DIR --dir OTHER"
 	giveArchive  = "if they were moved, give the replica that directory (exchange records move -c FILE --to DIR)"
+	awaitFetch   = "it fetches them while it runs, but may have to wait for the others' next snapshot (journal.snapshot_every)"
 
-	whyAway     = "this replica was down, and got the state of another one; " + readTogether
-	whyNew      = "this replica began after them, with another replica's state or a backup; " + giveArchive + ", or " + readTogether
+	whyAway = "this replica was down, and got the state of another one; " + awaitFetch + ". Meanwhile, " + readTogether
+	whyNew  = "this replica began after them, with another replica's state or a backup; " + awaitFetch +
+		". Meanwhile, " + readTogether + ". Only if the gap stays, and " + giveArchive
 	whyNotThere = "this replica has no folder with them; " + giveArchive + ", or also name the folder that has them with --dir"
 	whyNotKept  = "the journal dropped them while no records were kept; " + readTogether
 	whyNotFound = "they are not in the directories that were named; also name the folder that they were moved to, " +

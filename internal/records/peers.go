@@ -68,6 +68,9 @@ func (k *Keeper) Answer(ctx context.Context, query url.Values) (io.WriterTo, err
 			return &answer{ctx, k.o.JournalDir, p}, nil
 		}
 	}
+	if err == nil && (open == nil || open.Last < before-1) {
+		err = fmt.Errorf("%w yet; wait for this replica's next snapshot (journal.snapshot_every)", ErrNoPart)
+	}
 	return nil, cmp.Or(err, ErrNoPart)
 }
 

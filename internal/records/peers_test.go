@@ -121,6 +121,22 @@ func TestAReplicaWithANewDiskGetsTheKeptDays(t *testing.T) {
 	}
 }
 
+func TestANewDiskInANewClusterIsToldToAwaitASnapshot(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 2, smallSegments)
+	r := v.replicas[1]
+	v.trade(5)
+	r.newDisk()
+	v.trade(5)
+	const advice = "next snapshot"
+	if err := r.tend(); err == nil || !strings.Contains(err.Error(), advice) || len(r.logged(advice)) != 1 {
+		t.Errorf("%v; %v", err, r.log)
+	}
+	v.snapshot()
+	must(t, r.tend())
+	r.expectSound()
+}
+
 // The replica cannot know that the cluster gave up its last entries while it was away.
 func TestFillingSetsAsideWhatTheClusterGaveUp(t *testing.T) {
 	t.Parallel()

@@ -181,7 +181,7 @@ func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 		return strings.NewReader("{}"), nil
 	}
 	if r.records.keeper == nil {
-		return nil, fmt.Errorf("%w: this replica keeps no daily records", replica.ErrGone)
+		return nil, noRecordsError{errors.New("this replica keeps no daily records")}
 	}
 	query, err := url.ParseQuery(q.String())
 	if err != nil {
@@ -192,10 +192,16 @@ func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 	}
 	part, err := r.records.keeper.Answer(context.Background(), query)
 	if errors.Is(err, records.ErrNoPart) {
-		err = fmt.Errorf("%w: %w", replica.ErrGone, err)
+		err = noRecordsError{err}
 	}
 	return part, err
 }
+
+// A noRecordsError gets the HTTP status of replica.ErrGone. It lacks that error's advice to take a
+// newer state, which fills no gap in the records.
+type noRecordsError struct{ error }
+
+func (noRecordsError) Is(target error) bool { return target == replica.ErrGone }
 
 // status returns the status of the daily records, or nil if the replica keeps none.
 func (k *keptRecords) status() *records.Status {
