@@ -192,17 +192,8 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 	if archive, err = outside(archive, journalDir); err != nil {
 		return a, err
 	}
-	err = withLock(journalDir, func() error {
-		giveToOwnerOf(journalDir, dir)
-		return changeScope(dir, func(s *scope) { s.addArchive(archive) })
-	})
-	if err != nil {
-		return a, err
-	}
-	s, err := takeInventory(journalDir)
-	if err == nil {
-		a.Found, err = s.adoptMoved()
-	}
+	s, found, err := registerArchive(journalDir, archive)
+	a.Found = found
 	switch {
 	case err != nil:
 		return a, err
@@ -213,6 +204,23 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 	}
 	a.Missing = s.missing
 	return a, nil
+}
+
+// registerArchive adds an archive to the scope, and adopts the days there that the records lack. It
+// returns the new inventory and the number of those days.
+func registerArchive(journalDir, archive string) (s *inventory, days int, err error) {
+	dir := filepath.Join(journalDir, Dir)
+	err = withLock(journalDir, func() error {
+		giveToOwnerOf(journalDir, dir)
+		return changeScope(dir, func(s *scope) { s.addArchive(archive) })
+	})
+	if err == nil {
+		s, err = takeInventory(journalDir)
+	}
+	if err == nil {
+		days, err = s.adoptMoved()
+	}
+	return s, days, err
 }
 
 // ForgetForeignArchives makes a restored journal forget the archives of the host that has written

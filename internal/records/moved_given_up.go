@@ -47,8 +47,8 @@ func (g *tombstone) giveUpAfter(last uint64) {
 
 // NoteRestore marks the entries after the index last as given up in the archive movedTo, after a
 // journal was restored up to that index. A backup has no tombstones for days that were moved later,
-// so NoteRestore searches the archive for them. It also registers the archive, so that the replica
-// adopts the older days that the backup lacks. It returns false if the archive has no days.
+// so NoteRestore searches the archive for them. It also registers the archive, and adopts the
+// older days that the backup lacks. It returns false if the archive has no days.
 func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error) {
 	parts, err := findParts(movedTo)
 	if err != nil || len(parts) == 0 {
@@ -65,15 +65,14 @@ func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error
 			later = append(later, g)
 		}
 	}
-	unlock, err := lock(dir)
+	err = withLock(journalDir, func() error { return addTombstones(dir, later...) })
 	if err != nil {
 		return true, err
 	}
-	defer unlock()
-	if err := addTombstones(dir, later...); err != nil {
-		return true, err
-	}
-	return true, changeScope(dir, func(s *scope) { s.addArchive(movedTo) })
+	// The days must be adopted before the replica starts, because the other replicas ask only once
+	// where its records begin.
+	_, _, err = registerArchive(journalDir, movedTo)
+	return true, err
 }
 
 // cutMoved shortens the moved parts that still contain given-up entries. A part that cannot be

@@ -348,6 +348,9 @@ func TestARestoreKeepsAnArchiveThatTheBackupDoesNotName(t *testing.T) {
 	_, err := NoteRestore(r.dir, archive, v.at.Index)
 	must(t, err)
 	r.start()
+	if h, err := r.keeper.Holdings(); err != nil || !covers(h.readable(), 1, v.at.Index) {
+		t.Errorf("the first answer to another replica: %+v, %v", h, err)
+	}
 	must(t, r.tend())
 	v.expectWhole(v.open(r.dir), Span{}, v.trades)
 }
