@@ -208,7 +208,13 @@ func (p *part) takePlace(dir string) error {
 		if there.contradicts(p) {
 			return errOtherEntries(dir)
 		}
-		if err := removePart(there); err != nil {
+		if there.infos[uncutManifestName] != nil {
+			// The restore of another backup may need the part's given-up entries.
+			err = renameAsGivenUp(dir)
+		} else {
+			err = removePart(there)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -115,7 +116,27 @@ func (f *partWriter) cutMovedPart(g tombstone) bool {
 const writable = 2
 
 func (f *partWriter) giveUpWhole(p *part, why string) error {
-	return errors.Join(f.linkAside(p, p.Base.Index, why), rename(p.dir, p.dir+givenUpSuffix))
+	return errors.Join(f.linkAside(p, p.Base.Index, why), renameAsGivenUp(p.dir))
+}
+
+// renameAsGivenUp hides a moved part from readers. Several histories can have a part with the same
+// name, so the new name gets a number if it is taken.
+func renameAsGivenUp(dir string) error {
+	to := dir + givenUpSuffix
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(to); err != nil {
+			return rename(dir, to)
+		}
+		to = fmt.Sprintf("%s.%d%s", dir, n, givenUpSuffix)
+	}
+}
+
+// originalDir returns the path that a part had before renameAsGivenUp.
+func originalDir(dir string) string {
+	if name, wasRenamed := strings.CutSuffix(dir, givenUpSuffix); wasRenamed {
+		return strings.TrimSuffix(name, filepath.Ext(name))
+	}
+	return dir
 }
 
 // CutMoved tries to take the given-up entries out of a replica's moved days, and returns the

@@ -43,14 +43,21 @@ func MatchArchives(journalDir string, archives []string, last uint64) (err error
 		return history.compareAt(&catalog{runs: p.runs()}, min(p.End.Index, last))
 	}
 	// Each part that matches extends the known history to the end of the day before.
-	var unmatched []*part
+	var matched, unmatched []*part
 	for _, p := range slices.Backward(parts) {
 		if equal, _ := compare(p); !equal {
 			unmatched = append(unmatched, p)
 			continue
 		}
-		err = errors.Join(err, p.undoCut())
+		matched = append(matched, p)
 		history.runs = append(history.runs, p.runs()...)
+	}
+	for _, p := range matched {
+		// Two parts with the same name both match if their histories diverge after last.
+		dir := originalDir(p.dir)
+		if dir == p.dir || !slices.ContainsFunc(matched, func(other *part) bool { return other.dir == dir }) {
+			err = errors.Join(err, p.undoCut())
+		}
 	}
 	var contradicted []tombstone
 	for _, uncut := range unmatched {
@@ -90,7 +97,7 @@ func uncutParts(archives []string) (parts []*part) {
 		// Glob skips what it cannot read. NoteRestore reports such an archive.
 		names, _ := fs.Glob(os.DirFS(archive), "*/*")
 		for _, name := range names {
-			if _, is := baseOfName(strings.TrimSuffix(filepath.Base(name), givenUpSuffix)); !is {
+			if _, is := baseOfName(filepath.Base(originalDir(name))); !is {
 				continue
 			}
 			dir, manifest := filepath.Join(archive, name), uncutManifestName
@@ -106,7 +113,8 @@ func uncutParts(archives []string) (parts []*part) {
 	return parts
 }
 
-// undoCut gives a moved part its original manifest and name again.
+// undoCut gives a moved part its original manifest and name again. If a part of another history has
+// taken that name, undoCut gives that part up.
 func (p *part) undoCut() error {
 	if p.infos[uncutManifestName] != nil {
 		err := rename(filepath.Join(p.dir, uncutManifestName), filepath.Join(p.dir, manifestName))
@@ -114,9 +122,14 @@ func (p *part) undoCut() error {
 			return err
 		}
 	}
-	dir, wasRenamed := strings.CutSuffix(p.dir, givenUpSuffix)
-	if !wasRenamed {
+	dir := originalDir(p.dir)
+	if dir == p.dir {
 		return nil
+	}
+	if !isAbsent(dir) {
+		if err := renameAsGivenUp(dir); err != nil {
+			return err
+		}
 	}
 	if err := rename(p.dir, dir); err != nil {
 		return err

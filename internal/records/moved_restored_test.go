@@ -76,3 +76,32 @@ func TestARestoreGivesUpTheMovedDaysOfAnotherHistory(t *testing.T) {
 		})
 	}
 }
+
+// The nightly move goes on after a restore, so both histories move the backup's day to one folder.
+func TestAMoveKeepsTheEntriesThatARestoreGaveUp(t *testing.T) {
+	t.Parallel()
+	for _, trades := range []int{3, 17} {
+		t.Run(fmt.Sprint(trades), func(t *testing.T) {
+			v := newVenue(t, 1, smallSegments)
+			r, archive := v.replicas[0], scratch(t)
+			v.days(1, 10)
+			v.trade(5)
+			oldest := r.backUp()
+			v.days(2, 10)
+			v.trade(5)
+			older := r.backUp()
+			v.days(4, 10)
+			r.moveDays(archive, 0)
+			newer := r.backUp()
+
+			older(archive)
+			v.days(5, trades)
+			r.moveDays(archive, 0)
+			other := r.backUp()
+
+			for _, restore := range []func(...string){newer, other, older, newer, oldest, other, oldest, older, newer} {
+				restore(archive)
+			}
+		})
+	}
+}
