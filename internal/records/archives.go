@@ -20,7 +20,7 @@ import (
 func (g tombstone) archive() string { return filepath.Dir(g.MovedTo) }
 
 func (p *part) asMoved() tombstone {
-	return tombstone{dayRange: p.dayRange, When: time.Now().UTC(), MovedTo: p.day()}
+	return tombstone{dayRange: p.dayRange, When: time.Now().UTC(), MovedTo: p.day(), Guarded: true}
 }
 
 func isAbsent(name string) bool {
@@ -171,11 +171,11 @@ func (s *inventory) withNewPlaces(left, found []tombstone) []tombstone {
 }
 
 // Archive is the result of UseArchive. It says how many archived trading days were added back to
-// the records, and which other archive directories have lost their data.
+// the records, and which archive directories have lost their data.
 type Archive struct {
 	// Found counts the days in the directory that have become part of the records again.
 	Found int
-	// Missing lists the other archives that have lost all days that were moved there.
+	// Missing lists the archives that have lost all days that were moved there.
 	Missing []string
 }
 
@@ -192,27 +192,35 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 	if archive, err = outside(archive, journalDir); err != nil {
 		return a, err
 	}
-	err = withLock(journalDir, func() error {
-		giveToOwnerOf(journalDir, dir)
-		return changeScope(dir, func(s *scope) { s.addArchive(archive) })
-	})
-	if err != nil {
-		return a, err
-	}
-	s, err := takeInventory(journalDir)
-	if err == nil {
-		a.Found, err = s.adoptMoved()
-	}
+	s, found, err := registerArchive(journalDir, archive)
+	a.Found = found
 	switch {
 	case err != nil:
 		return a, err
 	case forget:
 		return a, withLock(journalDir, func() error { return forgetArchives(dir, s.missing) })
-	case slices.Contains(s.missing, archive):
+	case slices.Contains(s.missing, archive) && !isInherited(s.tombstones, archive):
 		return a, fmt.Errorf("%s %w", archive, ErrMissingArchive)
 	}
 	a.Missing = s.missing
 	return a, nil
+}
+
+// registerArchive adds an archive to the scope, and adopts the days there that the records lack. It
+// returns the new inventory and the number of those days.
+func registerArchive(journalDir, archive string) (s *inventory, days int, err error) {
+	dir := filepath.Join(journalDir, Dir)
+	err = withLock(journalDir, func() error {
+		giveToOwnerOf(journalDir, dir)
+		return changeScope(dir, func(s *scope) { s.addArchive(archive) })
+	})
+	if err == nil {
+		s, err = takeInventory(journalDir)
+	}
+	if err == nil {
+		days, err = s.adoptMoved()
+	}
+	return s, days, err
 }
 
 // ForgetForeignArchives makes a restored journal forget the archives of the host that has written

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -47,31 +48,32 @@ func (g *tombstone) giveUpAfter(last uint64) {
 
 // NoteRestore marks the entries after the index last as given up in the archive movedTo, after a
 // journal was restored up to that index. A backup has no tombstones for days that were moved later,
-// so NoteRestore searches the archive for them. It also registers the archive, so that the replica
-// adopts the older days that the backup lacks. It returns false if the archive has no days.
+// so NoteRestore searches the archive for them. It also registers the archive, and adopts the
+// older days that the backup lacks. It returns false if the archive has no days.
 func NoteRestore(journalDir, movedTo string, last uint64) (found bool, err error) {
 	parts, err := findParts(movedTo)
 	if err != nil || len(parts) == 0 {
 		return false, err
 	}
+	dir := filepath.Join(journalDir, Dir)
+	marked := readTombstones(dir)
 	var later []tombstone
 	for _, p := range parts {
-		if p.unreadable == nil && p.Last > last {
+		givesUp := func(g tombstone) bool { return g.uncut() && g.Last <= last && g.MovedTo == p.day() && g.describes(p) }
+		if p.unreadable == nil && p.Last > last && !slices.ContainsFunc(marked, givesUp) {
 			g := p.asMoved()
 			g.giveUpAfter(last)
 			later = append(later, g)
 		}
 	}
-	dir := filepath.Join(journalDir, Dir)
-	unlock, err := lock(dir)
+	err = withLock(journalDir, func() error { return addTombstones(dir, later...) })
 	if err != nil {
 		return true, err
 	}
-	defer unlock()
-	if err := addTombstones(dir, later...); err != nil {
-		return true, err
-	}
-	return true, changeScope(dir, func(s *scope) { s.addArchive(movedTo) })
+	// The days must be adopted before the replica starts, because the other replicas ask only once
+	// where its records begin.
+	_, _, err = registerArchive(journalDir, movedTo)
+	return true, err
 }
 
 // cutMoved shortens the moved parts that still contain given-up entries. A part that cannot be
@@ -104,6 +106,9 @@ func (f *partWriter) cutMovedPart(g tombstone) bool {
 		// With a read-only part, every attempt would set another copy aside, and then fail.
 		return false
 	}
+	if g.First <= g.Last && parts[i].saveUncutManifest() != nil {
+		return false
+	}
 	return f.cutPart(parts[i], g.Last, whyGivenUp(g.Last), f.giveUpWhole) == nil
 }
 
@@ -111,7 +116,27 @@ func (f *partWriter) cutMovedPart(g tombstone) bool {
 const writable = 2
 
 func (f *partWriter) giveUpWhole(p *part, why string) error {
-	return errors.Join(f.linkAside(p, p.Base.Index, why), rename(p.dir, p.dir+givenUpSuffix))
+	return errors.Join(f.linkAside(p, p.Base.Index, why), renameAsGivenUp(p.dir))
+}
+
+// renameAsGivenUp hides a moved part from readers. Several histories can have a part with the same
+// name, so the new name gets a number if it is taken.
+func renameAsGivenUp(dir string) error {
+	to := dir + givenUpSuffix
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(to); err != nil {
+			return rename(dir, to)
+		}
+		to = fmt.Sprintf("%s.%d%s", dir, n, givenUpSuffix)
+	}
+}
+
+// originalDir returns the path that a part had before renameAsGivenUp.
+func originalDir(dir string) string {
+	if name, wasRenamed := strings.CutSuffix(dir, givenUpSuffix); wasRenamed {
+		return strings.TrimSuffix(name, filepath.Ext(name))
+	}
+	return dir
 }
 
 // CutMoved tries to take the given-up entries out of a replica's moved days, and returns the
