@@ -16,7 +16,8 @@ import (
 //     take effect at once.
 //  3. At a start, such an edit takes effect when no majority of the files has the entry as it was.
 //  4. A start never undoes a SIGHUP or a command, and a SIGHUP never undoes a command (undoing.go).
-//     But a login that was up to date in the file may be edited back to an earlier value.
+//     But a login that was up to date in the file may be edited back to an earlier value. And
+//     a new password counts even if the rest of its edit does not.
 //  5. Neither revives a login or a password, and a start brings back no removed entry at all.
 //  6. But a file that is rolled out takes back what it has changed at an earlier start.
 //  7. No file brings an earlier login back to a participant that has the name of a removed one.
@@ -179,20 +180,26 @@ func (f *following) bringsBack(by source, h history, wanted *Entry) bool {
 // forbids reports whether the file would undo too much if it replaced an entry.
 func (f *following) forbids(by source, h history, have, wanted *Entry) bool {
 	u := f.undoes(have, wanted)
-	if by == bySIGHUP && !u.revives && f.editsCurrent(have, wanted) {
+	if !u.revives && !u.widens && f.editsCurrent(by, have, wanted) {
 		return f.mayMeanRemoved(h, have, wanted)
 	}
 	return u.by > by || u.revives && !f.file.RolledOut || f.mayMeanRemoved(h, have, wanted)
 }
 
-// editsCurrent reports whether a reload edits a login that was up to date in the file. Such an edit
-// is newer than all commands. But it may come from an edited old copy, so it must not widen access.
-func (f *following) editsCurrent(have, wanted *Entry) bool {
-	if have == nil || wanted == nil {
+// editsCurrent reports whether the file edits a login that was up to date in it, and leaves the
+// login with its participant. Such an edit is newer than all commands and reloads. But it may come
+// from an edited old copy, so the caller must not let it give access back.
+func (f *following) editsCurrent(by source, have, wanted *Entry) bool {
+	if have == nil || wanted == nil || have.Settings["participant"] != wanted.Settings["participant"] {
 		return false
 	}
+	if by == byStart {
+		h := f.history(have.Key)
+		oldCopy := h.replacedBy(wanted.version()) != 0
+		return h.files&f.bit != 0 && !oldCopy
+	}
 	old, _ := f.before(have.Key)
-	return old != nil && equal(old, have) && !widensAccess(have, wanted)
+	return equal(old, have)
 }
 
 func (f *following) edit(have, wanted *Entry) {
@@ -214,7 +221,7 @@ func (f *following) edit(have, wanted *Entry) {
 	}
 	edited, err := have.With(edits)
 	// A revocation in a file that was up to date counts, even if the file now equals an old copy.
-	revokes := f.editsCurrent(have, wanted) && widensAccess(wanted, have)
+	revokes := f.editsCurrent(bySIGHUP, have, wanted) && widensAccess(wanted, have) && !widensAccess(have, wanted)
 	oldCopy := h.replacedBy(wanted.version()) == byCommand && !revokes
 	if err != nil || equal(edited, have) || oldCopy || !f.replace(bySIGHUP, have, edited) {
 		f.agree(have.Key, h.files&^f.bit)
@@ -268,19 +275,39 @@ func (f *following) agree(key Key, files uint64) {
 	}
 }
 
-// replace changes or removes an entry, unless its history forbids that.
+// replace changes or removes an entry, as far as its history allows.
 func (f *following) replace(by source, have, wanted *Entry) (done bool) {
 	h := f.history(have.Key)
-	if f.forbids(by, h, have, wanted) || wanted != nil && !f.possible(wanted) {
+	whole := !f.forbids(by, h, have, wanted)
+	if !whole {
+		wanted = f.withNewPassword(h, have, wanted)
+	}
+	if equal(have, wanted) || wanted != nil && !f.possible(wanted) {
 		return false
 	}
 	h = h.after(by, have, wanted)
-	if by == byStart { // with its bit the file tries again, if the leader dies after the history
+	if by == byStart && whole {
+		// With its bit, the file tries again if the leader dies after the history.
 		h.files = f.bit
 	}
 	f.changes = append(f.changes, Change{Key: have.Key, From: have, To: wanted, history: &h,
 		pastValues: f.pastValues[have.Key].after(by, have, wanted)})
 	return true
+}
+
+// withNewPassword returns the login with the file's password, if the login has never had that
+// password and the file means the same participant. Otherwise it returns the login as it is. The
+// old password may have leaked, so it must end even if the rest of the edit is forbidden.
+func (f *following) withNewPassword(h history, have, wanted *Entry) *Entry {
+	if wanted.passwordNotIn(have) == "" || f.valueReplacedBy(wanted, PasswordKey) != 0 ||
+		have.Settings["participant"] != wanted.Settings["participant"] || f.mayMeanRemoved(h, have, wanted) {
+		return have
+	}
+	renewed, err := have.With(map[string]string{PasswordKey: wanted.Settings[PasswordKey]})
+	if err != nil {
+		return have
+	}
+	return renewed
 }
 
 // FollowSchedule returns the record that is due for the schedule in the files of a majority; nil:
