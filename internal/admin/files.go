@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"exchange/internal/cli/textfile"
@@ -21,7 +22,7 @@ const (
 	// FileName stands in errors for the name of a request's file.
 	FileName = config.FileName
 	// OnlyEditsKey makes apply leave out the entries in which the file is merely older than a
-	// command. The doctor uses it in a dry run.
+	// command. The doctor uses it in a dry run. Its value may be the id of the file's replica.
 	OnlyEditsKey = "only_edits"
 )
 
@@ -94,8 +95,9 @@ func planEdits(file *reference.Data, request url.Values) (plan, error) {
 	if request.Get("dry_run") != "true" {
 		return plan{}, errors.New(OnlyEditsKey + " needs dry_run=true")
 	}
+	replica, _ := strconv.ParseUint(request.Get(OnlyEditsKey), 10, 8) // No replica has the id 0.
 	return plan{data: file, changes: func(s *reference.State, _ *Changes) ([]reference.Change, error) {
-		c, err := s.Compare(reference.File{Data: file})
+		c, err := s.Compare(reference.File{Replica: int(replica), Data: file})
 		return c.Edits, err
 	}}, nil
 }

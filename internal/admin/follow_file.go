@@ -110,7 +110,24 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 	if err == nil && onRecord {
 		e.complete(a.Summary(), int64(a.Orders))
 	}
-	return a, err
+	if err != nil {
+		return a, err
+	}
+	return a, e.noteSightings(state, f)
+}
+
+// noteSightings notes what a file has, so that a later deletion from that file is reported.
+func (e *edit) noteSightings(state *reference.State, f reference.File) error {
+	notes, err := state.NewSightings(f)
+	if err != nil {
+		return err
+	}
+	for batch := range slices.Chunk(notes, changesInBatch) {
+		if _, err := e.editor.Decide(batch); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // founds reports whether changes give a cluster its first reference data, which is not on record.

@@ -30,6 +30,7 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 //	$ members N …                  the cluster has these members now
 //	$ strict true|false            the setting strict
 //	$ forget KIND NAME             an entry has no past values, as under release 1.1.0
+//	$ unmark KIND NAME             an entry is not marked as a file's, as under release 1.1.0
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
 type story struct {
@@ -117,6 +118,8 @@ func (s *story) step(verb string, args []string) string {
 		s.r.cfg.Strict = args[0] == "true"
 	case "forget":
 		_, _ = s.r.Decide([]book.Record{book.Note{Name: "was " + strings.Join(args, " ")}})
+	case "unmark":
+		_, _ = s.r.Decide([]book.Record{book.Note{Name: strings.Join(args, " ")}})
 	case "die":
 		s.r.recordsLeft = s.number(args[0])
 	default:

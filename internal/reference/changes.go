@@ -23,6 +23,8 @@ type Change struct {
 	Problem    error
 	history    *history   // nil: it stays
 	pastValues pastValues // nil: they stay
+	// endsSighting is true if the change removes an entry that has a sighting.
+	endsSighting bool
 	// sameCustomer: a removed participant comes back. saysSame: the record has to say so.
 	sameCustomer, saysSame bool
 }
@@ -119,6 +121,9 @@ func (c *Change) Records() (all []book.Record) {
 	}
 	if c.pastValues != nil {
 		all = append(all, book.Note{Name: pastValuesNote(c.Key), Text: strings.Join(c.pastValues, " ")})
+	}
+	if c.endsSighting {
+		all = append(all, book.Note{Name: sightingNote(c.Key)})
 	}
 	if r := c.Record(); r != nil {
 		all = append(all, r)
@@ -270,6 +275,7 @@ func (s *State) Commanded(changes []Change) ([]Change, error) {
 	for i := range changes {
 		c := &changes[i]
 		c.pastValues = s.pastValues[c.Key].after(byCommand, c.From, c.To)
+		c.endsSighting = c.To == nil && s.sightings[c.Key].files != 0
 		if c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil ||
 			(c.changesRules() || c.moneyRecord() != nil) && !c.To.hasRules() {
 			c.history = new(s.histories[c.Key].after(byCommand, c.From, c.To))

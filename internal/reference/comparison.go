@@ -36,11 +36,11 @@ func (s *State) Compare(file File) (c Comparison, err error) {
 	return c, nil
 }
 
-// isOutdated is false for a login that was deleted from the file, even if a command has added it.
+// isOutdated is false for anything that was deleted from the file, even if a command has added it.
 // Whoever has deleted it must learn that it stays.
 func (s *State) isOutdated(file File, c *Change) bool {
 	deleted := c.RemovesLogin() && (s.histories[c.Key].files&(1<<file.Replica) != 0 || file.AsksFor(c))
-	return !deleted && s.undoes(c.From, c.To).outdated
+	return !deleted && !s.lacksSighted(file, c) && s.undoes(c.From, c.To).outdated
 }
 
 // RemovesLogin reports whether the change removes a session, an account or an operator.

@@ -31,8 +31,9 @@ type State struct {
 	currency  string
 	look      Look
 
-	// pastValues is read only for the entries that may change.
+	// pastValues and sightings are read only for the entries that need them.
 	pastValues map[Key]pastValues
+	sightings  map[Key]sighting
 	// removedNames has the names of the participants that were removed, and can come back.
 	removedNames map[string]bool
 	// inherited has the names that have gone from a removed participant to a new person.
@@ -85,7 +86,7 @@ func Read(look Look, currency string, other *Data) (*State, error) {
 func ReadPart(look Look, currency string, other *Data, part Part) (*State, error) {
 	s := &State{Data: NewData(), orders: map[Key]int{}, histories: map[Key]history{},
 		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look,
-		removedNames: map[string]bool{}, inherited: map[string]bool{}}
+		removedNames: map[string]bool{}, inherited: map[string]bool{}, sightings: map[Key]sighting{}}
 	var c copied
 	var only selection
 	err := look(func(m *book.Market) {

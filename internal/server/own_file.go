@@ -231,7 +231,11 @@ func (r *Replica) compareFile(file *reference.File, leader int) error {
 	if state.Managed {
 		planned = state.Follow(*offer, r.cfg)
 	}
-	if len(planned) > 0 || state.Managed && offer.Before != nil {
+	sightings, err := state.NewSightings(*offer)
+	if err != nil {
+		return err
+	}
+	if len(planned) > 0 || len(sightings) > 0 || state.Managed && offer.Before != nil {
 		if answer, err = r.offerFile(offer, leader); err != nil {
 			return err
 		}
