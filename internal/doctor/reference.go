@@ -31,7 +31,7 @@ func referenceChecks(cfg *config.Config, file string) []Check {
 	}
 	request := url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"}}
 	if s.Behaviour >= book.MakersBehaviour { // An older leader would refuse the parameter.
-		request.Set(admin.OnlyEditsKey, "true")
+		request.Set(admin.OnlyEditsKey, fmt.Sprint(cfg.ID))
 	}
 	answer, err := cluster.Perform(addresses, admin.Apply, request)
 	if err != nil {
