@@ -45,7 +45,6 @@ type finder[T any] func(*page) ([]T, *refusal)
 // readPage returns the items of a page, and reports whether more items follow. If more follow, the
 // first of them is in the slice's backing array, just beyond the slice's length.
 func readPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (items []T, more bool, bad *refusal) {
-	p.recallClient()
 	bad = cmp.Or(checkPassed(p, find), p.checkTrail())
 	if bad != nil {
 		return nil, false, bad
@@ -105,7 +104,7 @@ func cutPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (_ []T, more
 }
 
 // truncated reports whether the client is known to drop the items beyond the limit.
-func (p *page) truncated() bool { return p.ccxt && p.limited || p.trail.truncates }
+func (p *page) truncated() bool { return p.ccxt && p.limited }
 
 // enough reports whether n items are enough for the method cut to choose the page's end. The
 // function ms returns the time of an item in milliseconds.

@@ -176,22 +176,15 @@ func TestAClientThatKeepsWholePagesIsNotTakenForCCXT(t *testing.T) {
 	r.pageAsCCXT("GET /fills?limit=2", 2, false, plainClient).last.expect(t, "truncating", 400, "put the word ccxt")
 }
 
-func TestAnUnrecognizedCCXTGetsItsPagesAfterOneError(t *testing.T) {
+// The error tells a client to follow CB-AFTER, and such a client may stop at a short page.
+func TestARefusedClientStillGetsFullPages(t *testing.T) {
 	const list = "GET /fills?limit=4"
-	otherProgram := func(q *http.Request) { q.Header.Set("User-Agent", "back-office/1.0") }
-	for _, forward := range []bool{true, false} {
-		r := newReplica(t)
-		for range 6 {
-			r.sweep(3)
-		}
-		r.pageAsCCXT(list, 4, forward, jsonClient).last.expect(t, "the first reading", 400, "read the list again")
-		r.pageAsCCXT(list, 4, forward, jsonClient).expect(t, "the second reading", 18, false)
-		r.pageAsCCXT(list, 4, !forward, jsonClient).expect(t, "the other direction", 18, false)
-		r.readList(list, "", untilShort(4, byHeader)).expect(t, "other headers", 18, false)
-		r.readList(list, "", untilShort(4, byHeader), jsonClient, otherProgram).expect(t, "another name", 18, false)
-		r.sweep(5)
-		r.pageAsCCXT(list, 4, forward, jsonClient).last.expect(t, "a crowded millisecond", 400, "give a higher limit")
+	r := newReplica(t)
+	for range 6 {
+		r.sweep(3)
 	}
+	r.pageAsCCXT(list, 4, false, jsonClient).last.expect(t, "truncating", 400, "follow the header CB-AFTER")
+	r.readList(list, "", untilShort(4, byHeader), jsonClient).expect(t, "by the header", 18, false)
 }
 
 func TestARefusalOutlastsRetriesAndThenEnds(t *testing.T) {

@@ -16,12 +16,10 @@ import (
 //  2. The gateway remembers the split millisecond and the page's last millisecond as marks.
 //  3. A client that continues from the split millisecond has discarded items, and gets an error. A
 //     client that continues from the last millisecond keeps whole pages.
-//  4. If the refused client's headers could be from ccxt, it gets ccxt's pages of that list from
-//     then on. So it only has to read the list again.
 //
 // If the split millisecond is the last of the list, both kinds of client continue from it. The
 // request is then refused only if its headers could be from ccxt, and the client has not shown that
-// it keeps whole pages. Such a request proves nothing, so step 4 does not follow.
+// it keeps whole pages.
 
 const (
 	// marksKept is the minimum number of recent marks that the gateway remembers for a participant.
@@ -42,26 +40,21 @@ const (
 	endOfWholePage
 	// startOfWholeRange marks the start_date of a time range that was returned whole, in one page.
 	startOfWholeRange
-	// truncatedList marks a list whose client has shown that it discards items beyond the limit.
-	truncatedList
 )
 
 type mark struct {
 	kind markKind
-	// insidePage is true if the page went on so far beyond a split millisecond that only a client
-	// which discards items continues from there.
-	insidePage bool
 	// refusedUntil is when the mark stops causing refusals, on the clock Exchange.Monotonic. It is
 	// 0 until the first refusal.
 	refusedUntil int64
 }
 
 // markKey identifies a mark by its list, its millisecond and the direction of paging. The field
-// isStart is true for the mark of a start_date, and isList for the mark of a whole list.
+// isStart is true for the mark of a start_date.
 type markKey struct {
-	list                    uint64
-	ms                      int64
-	rising, isStart, isList bool
+	list            uint64
+	ms              int64
+	rising, isStart bool
 }
 
 // marks remembers where one participant's recent pages have ended. To bound the memory, it keeps
@@ -97,14 +90,11 @@ func (m *marks) set(at markKey, to mark) {
 // trail gives a request access to the marks that earlier pages of the same list have left.
 type trail struct {
 	*marks
-	// list is a hash of the API key and the request, without the request's times and cursor. The
-	// field agent is a hash of the User-Agent.
-	list, agent uint64
-	now         int64
+	// list is a hash of the API key and the request, without the request's times and cursor.
+	list uint64
+	now  int64
 	// keepsWholePages is true if checkTrail has found that the client keeps items beyond the limit.
 	keepsWholePages bool
-	// truncates is true if recallClient has found that the client discards those items.
-	truncates bool
 }
 
 var listSeed = maphash.MakeSeed()
@@ -119,24 +109,12 @@ func (g *Gateway) trailOf(c *call) trail {
 			list += maphash.Comparable(listSeed, param{string(name), string(value)})
 		}
 	}
-	agent := maphash.Bytes(listSeed, c.http.UserAgent())
 	own, _ := g.pageMarks.LoadOrStore(c.session, new(marks))
-	return trail{marks: own.(*marks), list: list, agent: agent, now: g.on.Monotonic()}
+	return trail{marks: own.(*marks), list: list, now: g.on.Monotonic()}
 }
 
 func (p *page) keyAt(ms int64) markKey { return markKey{list: p.trail.list, ms: ms, rising: p.rising} }
 func (p *page) keyOfStart() markKey    { return markKey{list: p.trail.list, ms: p.start, isStart: true} }
-func (p *page) keyOfList() markKey     { return markKey{list: p.trail.list + p.trail.agent, isList: true} }
-
-// recallClient finds out whether the client has discarded items of this list before. It renews that
-// mark, so that the marks of later pages do not push it out.
-func (p *page) recallClient() {
-	t := &p.trail
-	t.truncates = p.mayBeCCXT && p.mayBeTruncated() && t.get(p.keyOfList()).kind == truncatedList
-	if t.truncates {
-		t.set(p.keyOfList(), mark{kind: truncatedList})
-	}
-}
 
 // mayBeTruncated reports whether the request has parameters that ccxt could have sent, although the
 // client was not recognized as ccxt. Such a client may discard the items beyond the limit.
@@ -145,8 +123,7 @@ func (p *page) mayBeTruncated() bool { return p.byTime && p.limited && !p.ccxt &
 // splits reports whether the limit falls inside a millisecond of a page with n items, and the
 // client may discard the rest of that millisecond.
 func (p *page) splits(n int, ms func(int) int64) bool {
-	known := p.trail.keepsWholePages || p.trail.truncates
-	return p.mayBeTruncated() && !known && n > p.limit && ms(p.limit-1) == ms(p.limit)
+	return p.mayBeTruncated() && !p.trail.keepsWholePages && n > p.limit && ms(p.limit-1) == ms(p.limit)
 }
 
 // hidesTruncation reports whether a page must be extended, so that the next request shows whether
@@ -170,7 +147,7 @@ func (p *page) markTrail(n int, ms func(int) int64, more bool) {
 	}
 	atLimit, last := ms(min(n, p.limit)-1), ms(n-1)
 	if p.splits(n, ms) && (atLimit != last || p.mayBeCCXT) {
-		t.set(p.keyAt(atLimit), mark{kind: splitByLimit, insidePage: max(last-atLimit, atLimit-last) > 1})
+		t.set(p.keyAt(atLimit), mark{kind: splitByLimit})
 	} else {
 		t.set(p.keyAt(atLimit), mark{})
 	}
@@ -195,9 +172,6 @@ func (p *page) checkTrail() *refusal {
 	t.keepsWholePages = m.kind == endOfWholePage
 	if m.kind != splitByLimit {
 		return nil
-	}
-	if m.insidePage && p.mayBeCCXT {
-		t.set(p.keyOfList(), mark{kind: truncatedList})
 	}
 	if m.refusedUntil == 0 {
 		m.refusedUntil = t.now + int64(refusalLasts)
