@@ -2,6 +2,7 @@ package reference
 
 import (
 	"math/bits"
+	"slices"
 	"strings"
 
 	"exchange/book"
@@ -194,12 +195,19 @@ func (f *following) editsCurrent(by source, have, wanted *Entry) bool {
 		return false
 	}
 	if by == byStart {
-		h := f.history(have.Key)
-		oldCopy := h.replacedBy(wanted.version()) != 0
-		return h.files&f.bit != 0 && !oldCopy
+		return f.history(have.Key).files&f.bit != 0 && f.hasNewValue(have, wanted)
 	}
 	old, _ := f.before(have.Key)
 	return equal(old, have)
+}
+
+// hasNewValue reports whether a setting would get a value that it has never had. Only that tells an
+// edit from an old copy, because a file that lagged behind a command equals no past version.
+func (f *following) hasNewValue(have, wanted *Entry) bool {
+	change := Change{Key: have.Key, From: have, To: wanted}
+	return slices.ContainsFunc(change.Settings(), func(s SettingChange) bool {
+		return f.valueReplacedBy(wanted, s.Key) == 0
+	})
 }
 
 func (f *following) edit(have, wanted *Entry) {
