@@ -176,6 +176,17 @@ func TestAClientThatKeepsWholePagesIsNotTakenForCCXT(t *testing.T) {
 	r.pageAsCCXT("GET /fills?limit=2", 2, false, plainClient).last.expect(t, "truncating", 400, "put the word ccxt")
 }
 
+// The error tells a client to follow CB-AFTER, and such a client may stop at a short page.
+func TestARefusedClientStillGetsFullPages(t *testing.T) {
+	const list = "GET /fills?limit=4"
+	r := newReplica(t)
+	for range 6 {
+		r.sweep(3)
+	}
+	r.pageAsCCXT(list, 4, false, jsonClient).last.expect(t, "truncating", 400, "follow the header CB-AFTER")
+	r.readList(list, "", untilShort(4, byHeader), jsonClient).expect(t, "by the header", 18, false)
+}
+
 func TestARefusalOutlastsRetriesAndThenEnds(t *testing.T) {
 	r := newReplica(t)
 	var waited atomic.Int64
