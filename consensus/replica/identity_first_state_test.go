@@ -36,6 +36,7 @@ func (c *trio) expectState(want string, ids ...int) {
 }
 
 func TestAJournalWithoutItsFirstSnapshotGetsTheClustersFirstState(t *testing.T) {
+	t.Parallel()
 	c, want := newTrioFrom(t)
 	names, _ := filepath.Glob(filepath.Join(c.journal(3), "*.snapshot"))
 	for _, name := range names {
@@ -48,6 +49,7 @@ func TestAJournalWithoutItsFirstSnapshotGetsTheClustersFirstState(t *testing.T) 
 }
 
 func TestAnEmptyVoterGetsTheClustersFirstState(t *testing.T) {
+	t.Parallel()
 	c, want := newTrioFrom(t)
 	if err := os.RemoveAll(c.journal(3)); err != nil {
 		t.Fatal(err)
@@ -62,6 +64,7 @@ func TestAnEmptyVoterGetsTheClustersFirstState(t *testing.T) {
 }
 
 func TestFoundersWithOtherFirstStatesDoNotStart(t *testing.T) {
+	t.Parallel()
 	c := newTrio(t, nil)
 	c.first = [8]string{1: "7 first", 2: "7 other"}
 	c.start(1)

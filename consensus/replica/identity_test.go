@@ -130,6 +130,7 @@ func TestAFounderWithANewDisk(t *testing.T) {
 }
 
 func TestNoListOfAnotherClusterIsTaken(t *testing.T) {
+	t.Parallel()
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
 	c.clusterID()
@@ -169,6 +170,7 @@ func TestProofOfAMember(t *testing.T) {
 // A service manager restarts a replica that has lost the disk with its journal. Command-line tools
 // and a restore must still find the cluster id in its Config.Dir afterwards.
 func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
+	t.Parallel()
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
 	id := c.clusterID()
@@ -192,6 +194,7 @@ func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
 // cluster's id, because the cluster's directories are on other hosts. The only answer comes from
 // another cluster with the same name, and the tool must not mistake it for the file's cluster.
 func TestALoneAnswerOfAnotherCluster(t *testing.T) {
+	t.Parallel()
 	c, other := newTrio(t, nil), newTrio(t, nil)
 	other.members = c.members[2:]
 	other.start(3)

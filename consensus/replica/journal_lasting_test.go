@@ -38,6 +38,7 @@ func (f stalledFile) Sync() error {
 // With DurabilityMemory, a command is answered before a disk has it. Replica.Lasting includes the
 // command only once it is on disk.
 func TestReleasedEntriesAreLastingOnlyOnDisk(t *testing.T) {
+	t.Parallel()
 	var stall sync.RWMutex
 	c := newTrio(t, func(cfg *Config) {
 		cfg.Durability, cfg.MaxBehind = DurabilityMemory, 30*time.Second

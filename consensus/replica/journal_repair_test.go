@@ -38,6 +38,7 @@ func flip(t *testing.T, dir string, segment int) (file string) {
 // two segments while the replica is stopped. It then damages the older one again while the replica
 // runs, so that only a check of that segment finds the damage.
 func TestDamageIsRepaired(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	from := []int{}
 	c := newTrio(t, func(cfg *Config) {
@@ -116,6 +117,7 @@ func sameRecords(t *testing.T, a, b *journal.View) {
 // All replicas start at once, and one of them needs records from the others before it can open its
 // journal.
 func TestDamageIsRepairedWhenAllStart(t *testing.T) {
+	t.Parallel()
 	repaired := make(chan int, 10)
 	c := newTrio(t, func(cfg *Config) { cfg.Damaged = func(_ error, from int) { repaired <- from } })
 	c.start(1, 2, 3)

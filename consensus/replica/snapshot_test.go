@@ -169,6 +169,7 @@ func TestTheJournalKeepsWhatFollowsAStateThatWasSent(t *testing.T) {
 // A snapshot that fails stays due, and each attempt copies the whole state. So the pauses between
 // the attempts must grow. A slow host can only make the pauses longer.
 func TestAFailedSnapshotIsRetriedLessAndLessOften(t *testing.T) {
+	t.Parallel()
 	failures := make(chan time.Time, 1000)
 	c := newTrio(t, func(cfg *Config) {
 		cfg.SnapshotEntries = 20

@@ -99,6 +99,10 @@ func newEmptyVenue(t testing.TB, replicas int, segmentBytes int64) *venue {
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 2000, 50_000
 	v := &venue{t: t, limits: cfg.BookLimits(), now: firstMorning, day: 1}
+	// Each replay makes a new market, and clearing large tables would take most of a test's time.
+	v.limits.Instruments, v.limits.Participants, v.limits.Sessions = 64, 64, 64
+	v.limits.EarlierInstruments, v.limits.EarlierParticipants = 64, 64
+	v.limits.PriceNodes, v.limits.Earlier.PriceNodes = 2000, 2000
 	v.market = book.NewMarket(v.limits)
 	for range replicas {
 		r := &member{venue: v, dir: scratch(t), diskSize: 1 << 40, policy: Policy{Days: 30, MaxBytes: 64 << 30, KeepFree: 2 << 30}}

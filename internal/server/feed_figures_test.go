@@ -37,6 +37,7 @@ type tradingDays struct {
 func openTradingDays(t testing.TB, rules byte) *tradingDays {
 	cfg := config.Default()
 	cfg.Durability = replica.DurabilityNone
+	cfg.Limits.Orders, cfg.Limits.ClientIDs = 1<<12, 1<<16
 	d := &tradingDays{t: t, cfg: &cfg, now: time.Date(2027, 3, 1, 14, 30, 0, 0, time.UTC), days: 1}
 	d.replicas = []*Replica{bareReplica(d.cfg)}
 	d.give(book.Command{Kind: book.RaiseBehaviour, Code: rules, ClientID: clientID(cfg.FeedSession)})
