@@ -14,14 +14,10 @@ import (
 // docs/reference/performance.md that its figures come from, in their order. A source is "heading of
 // the table / row / column".
 var readmeSources = map[string][]string{
-	"a client's wait after": {"| the leader | / | is killed / 0", "| the leader | / | hands over / 0",
-		"| the leader | / | is killed / 2", "| the leader | / | hands over / 2"},
-	"a FIX order": {"| one order / | FIX, installed / 0", "| one order / | FIX, installed / 4",
-		"| one order / | FIX, demo / 0", "| one order / | FIX, demo / 2"},
-	"an OUCH order": {"| over a ring / | three replicas / 0", "| over a ring / | echo server / 0"},
-	"highest rate of": {"| requests / | highest rate, installed / 0", "| requests / | highest rate, installed / 1",
-		"| requests / | highest rate, demo / 0", "| requests / | highest rate, demo / 1"},
-	"replication of one log entry": {"| from proposal / | Mu / 0", "| from proposal / | go.etcd.io/raft, one process / 0"},
+	"a FIX order":               {"| one order / | FIX, installed / 0", "| one order / | FIX, installed / 4"},
+	"the clients' pause":        {"| the leader | / | is killed / 0", "| the leader | / | hands over / 0"},
+	"the other replicas' pause": {"| the leader | / | stalls / 0", "| the leader | / | hands over / 1"},
+	"an OUCH order":             {"| over a ring / | three replicas / 0", "| over a ring / | the exchange of the Mu paper / 0"},
 }
 
 // figuresIn returns the numbers of a text, each with its unit of time if it has one.
