@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"exchange/testnet"
 )
 
 // hiddenMarket is a market with two participants. FIRM has a FIX session and a REST session, and
@@ -128,6 +130,9 @@ func compareHiddenStates(saw map[string]int) error {
 }
 
 func TestAnswersDoNotDependOnHiddenOrders(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	saw := map[string]int{}
 	if err := compareHiddenStates(saw); err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"exchange/book/internal/trades"
+	"exchange/testnet"
 )
 
 // savedBatches stands for a replica's archive of details.
@@ -57,6 +58,9 @@ func TestDetailsLockNobodyOut(t *testing.T) {
 // Orders are replaced at very different rates, over days, restores, and the point at which the
 // details numbers begin again. Each report must keep its fields until the next day ends.
 func TestReportsKeepTheirDetailsWhileBatchesLeaveMemory(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	for seed := range uint64(6) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		s := fieldsStory(t, MakersBehaviour)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"exchange/testnet"
 )
 
 // feesRecord parses a line of a test script about fees or required buying power, and returns its
@@ -123,6 +125,9 @@ func (a *auditor) follow(events []Event) {
 // This test applies random commands while the fees change. It also checks the invariants of funds
 // after each command, and compares the market with a copy that is restored from a snapshot.
 func TestRowsExplainEveryBalanceWhileFeesChange(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	kinds, rebates := map[LedgerKind]int{}, 0
 	for seed := range uint64(8) {
 		r, a := rand.New(rand.NewPCG(seed, 16)),

@@ -115,6 +115,9 @@ func comparePieces(t *testing.T, seed uint64, behaviour int, waited map[place]in
 }
 
 func TestMassCancelsInPiecesLookLikeOnePiece(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	waited := map[place]int{}
 	for seed := range testnet.Share(uint64(192)) {
 		if err := comparePieces(t, seed, knownBehaviour, waited); err != nil {

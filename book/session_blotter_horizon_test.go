@@ -3,12 +3,17 @@ package book
 import (
 	"fmt"
 	"testing"
+
+	"exchange/testnet"
 )
 
 // The market keeps only the newest orders and fills of a REST session, and a WebHorizon says up to
 // where it has dropped older ones. The horizon must cover all dropped entries, including those
 // dropped before the cluster version was raised. A snapshot must preserve the horizon.
 func TestTheHorizonCoversWhatWasDropped(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	s := newWebStory(t)
 	var events []Event
 	enter := func(n int) {

@@ -15,6 +15,7 @@ import (
 	"exchange/book"
 	"exchange/internal/inspect"
 	"exchange/internal/lab/orderflow"
+	"exchange/testnet"
 )
 
 // decoder is the independent one; it needs Python.
@@ -209,6 +210,9 @@ func TestADecoderOfItsOwnReadsADayWithAuctions(t *testing.T) {
 
 // TestTheDecoderSeesWhatIsWrong: otherwise its agreement would say nothing.
 func TestTheDecoderSeesWhatIsWrong(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	feed, books := generatedDay(t)
 	stream, err := os.ReadFile(feed)
 	if err != nil {

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"exchange/testnet"
 )
 
 // simulated runs the command and gives its output line by line.
@@ -25,6 +27,9 @@ func simulated(t *testing.T, args ...string) []string {
 // A trace has a line for each thing that happened, with a column for each replica; the last line
 // tells what the seed came to, and is the same however often it is played.
 func TestSimulateTellsWhatHappened(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	lines := simulated(t, "--seed", "17", "--replicas", "3", "--trace")
 	event := regexp.MustCompile(`^ *\d+\.\d{9}s ( \[[flCLzx]\]|  [flCLzx] ){3}(  \d |    )\S`)
 	for _, line := range lines[:len(lines)-1] {

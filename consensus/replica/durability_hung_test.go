@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 var journalPolicies = []string{DurabilityMemory, DurabilityOneDisk, DurabilityDisk}
@@ -55,6 +57,9 @@ func (w *gated) wantHung(want ...int) {
 // Each replica reports its hung disk until the disk continues. A leader with a hung disk hands over
 // to a replica with a working disk, if the working disks can meet the policy.
 func TestHungDisks(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	for _, c := range []struct {
 		policies      []string
 		hung, working []int

@@ -8,9 +8,14 @@ import (
 	"net/http/httptest"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 func TestAFarMemberMayAnswerLater(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	const limit = 500 * time.Millisecond
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		if q.URL.Path == "/never" {

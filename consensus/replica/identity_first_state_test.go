@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"exchange/testnet"
 )
 
 // newTrioFrom runs a cluster of three whose initial state, before the first entry, is not empty. It
@@ -36,6 +38,9 @@ func (c *trio) expectState(want string, ids ...int) {
 }
 
 func TestAJournalWithoutItsFirstSnapshotGetsTheClustersFirstState(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	t.Parallel()
 	c, want := newTrioFrom(t)
 	names, _ := filepath.Glob(filepath.Join(c.journal(3), "*.snapshot"))

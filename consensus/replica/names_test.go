@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"exchange/internal/names"
+	"exchange/testnet"
 )
 
 // init replaces the resolver, so that no test of this package contacts a name server.
@@ -23,6 +24,9 @@ func init() {
 // The name servers are down, so the replicas have only the addresses that they saved at their last
 // start. They still agree on an epoch, connect their memory, and transfer a state.
 func TestAClusterStartsWithoutNameServers(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	c := newTrio(t, nil)
 	for i := range c.members {
 		m := &c.members[i]

@@ -60,6 +60,9 @@ func (c rareCase) run(t *testing.T) *operator {
 }
 
 func TestRareSequencesOfOperators(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	for name, c := range rareCases {
 		t.Run(name, func(t *testing.T) {
 			if o := c.run(t); o != nil {

@@ -5,11 +5,16 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 // Both sites have traded since a takeover. Whichever of them restarts, no history may end before
 // the operator has chosen, and both choices must work.
 func TestOnlyAnOperatorChoosesBetweenSitesThatHaveTraded(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	meetings := []func(o *operator, voters, standby []*host){
 		(*operator).restartBesideTakeOver, (*operator).bootBothSites, (*operator).returnToRunningTakeOver,
 	}

@@ -18,6 +18,7 @@ import (
 	"exchange/consensus/journal"
 	"exchange/internal/config"
 	"exchange/internal/server"
+	"exchange/testnet"
 
 	"github.com/rs/zerolog"
 )
@@ -163,6 +164,9 @@ func TestEachHarmToABackupIsNamed(t *testing.T) {
 }
 
 func TestEachHarmToABackupWithoutManifestIsFound(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	t.Parallel()
 	dir := unpack(t, oldBackup)
 	eachHarm(t, dir, filesIn(t, dir), func(t *testing.T, _, _ string) { refused(t, dir, Restore) })
@@ -174,6 +178,9 @@ func TestEachHarmToABackupWithoutManifestIsFound(t *testing.T) {
 // The segment begins with the first entry, so a start needs no snapshot. One that is damaged is
 // still not copied.
 func TestEachHarmToTheSourceIsNamed(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	t.Parallel()
 	dir := unpack(t, replicaDir)
 	files := slices.DeleteFunc(filesIn(t, dir), func(name string) bool { return !strings.Contains(name, "/") })
@@ -294,6 +301,9 @@ func TestALaterFormatIsRefused(t *testing.T) {
 // What a killed copy leaves is refused, and the copy can be repeated there. One that is stopped
 // leaves nothing.
 func TestAnInterruptedCopy(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	t.Parallel()
 	for from, copy := range map[string]func(context.Context, string, string, Options) (*Copied, error){
 		unpack(t, replicaDir): Write, unpack(t, newBackup): Restore,

@@ -13,6 +13,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/replicaapi"
+	"exchange/testnet"
 )
 
 // freezingLeader starts three replicas. Replica 1 leads until it gets an operation, and then
@@ -45,6 +46,9 @@ func freezingLeader(t *testing.T) (addresses map[int]string, executed *atomic.In
 }
 
 func TestACommandGoesToTheSuccessorOfAFrozenLeader(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	for _, path := range []string{"/v1/deposit", "/v1/balances", "/v1/member/list"} {
 		addresses, executed := freezingLeader(t)
 		if _, err := Perform(addresses, admin.At(path), url.Values{}); err != nil || executed.Load() != 1 {

@@ -12,6 +12,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/records"
+	"exchange/testnet"
 )
 
 const fewCustomers = 5
@@ -210,6 +211,9 @@ func TestTimesThatGoBackAreFound(t *testing.T) {
 }
 
 func TestFilesAreMadeAgain(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	s := newStory(t, 3)
 	s.play(4)
 	s.forget()
@@ -291,6 +295,9 @@ func TestAPageSaysWhereTheRecordsEnd(t *testing.T) {
 
 // More orders rest than a replay's first tables have room for.
 func TestTheReplayGrowsWithTheMarket(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	const orders = 70_000
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 1<<19, 1<<20

@@ -129,7 +129,7 @@ func harmOne(t *testing.T, seed int, random *rand.Rand, dirs ...string) {
 
 func TestAnyOneFileOfTheRecordsIsRepaired(t *testing.T) {
 	t.Parallel()
-	seeds := 10
+	seeds := 3
 	if testnet.Long {
 		seeds = 60 // Seed 40 found that a day with a damaged note was removed for its age.
 	}

@@ -122,6 +122,9 @@ func TestAClientThatLeavesAtOnceIsNoFault(t *testing.T) {
 
 // The replica closes each of these connections at once, and their descriptors stay under way.
 func TestAUserCanLeaveOnlyAFewGreetingsUnread(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	path := Path(t.TempDir(), 1, OUCH)
 	l, err := Listen(path, 1)
 	if err != nil {

@@ -129,6 +129,9 @@ func TestAReplicaThatIsCutOffIsLeft(t *testing.T) {
 // TestAQuietMarketIsNoReasonToLeave checks that a Soup keeps its connection if no replica has new
 // messages.
 func TestAQuietMarketIsNoReasonToLeave(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	t.Parallel()
 	first, other := openSite(t), openSite(t)
 	first.begin("DAY0001")
@@ -272,6 +275,9 @@ func TestAMarketGoesOnInTheNextSession(t *testing.T) {
 // TestALineWhoseReplicaIsGone stops the only replica that sends MoldUDP64 datagrams to the client.
 // The client must get the remaining messages from another replica's request server.
 func TestALineWhoseReplicaIsGone(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	t.Parallel()
 	gone, other := openSite(t), openSite(t)
 	gone.begin("DAY0001")

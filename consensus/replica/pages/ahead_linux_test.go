@@ -9,6 +9,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"exchange/testnet"
 )
 
 // hasPage reports whether the kernel has allocated a page for the address.
@@ -25,6 +27,9 @@ func hasPage(t *testing.T, at *byte) bool {
 // pages before the first write. It must pause while its second argument reports that other work
 // needs the processors.
 func TestKeepAhead(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	// Without garbage collection, no memory is reused.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	debug.FreeOSMemory()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/testnet"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -125,6 +126,9 @@ func overlaps(all []porcupine.Operation) (n int) {
 // more is sometimes to be had in another order of requests that were under way at the same time, or
 // from one whose outcome nobody knows.
 func TestWrongHistoriesAreNotExplained(t *testing.T) {
+	if !testnet.Long {
+		t.Skip("it takes seconds, and runs with the tag long")
+	}
 	changed, searched, explained := 0, 0, 0
 	for seed := uint64(1); seed <= 40; seed++ {
 		r := Run(seed, Options{Small: true})
