@@ -58,9 +58,6 @@ func (b *rebuiltRelay) Copy() error {
 // holds both for a snapshot and for a copy for another replica. If the state cannot be rebuilt from
 // the journal, a snapshot is still saved.
 func TestCopiesDoNotPauseClients(t *testing.T) {
-	if !testnet.Long {
-		t.Skip("it takes seconds, and runs with the tag long")
-	}
 	app := &heldRelay{relay: relay{id: 1, fail: func(err error) { t.Error(err) }}, copying: make(chan bool), goOn: make(chan struct{})}
 	var failures atomic.Int32
 	r, err := Open(Config{Cluster: "held", ID: 1, Members: []Member{{ID: 1, Replication: testnet.Address(t, "127.0.0.1")}},
