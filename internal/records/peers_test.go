@@ -121,7 +121,7 @@ func TestAReplicaWithANewDiskGetsTheKeptDays(t *testing.T) {
 	}
 }
 
-func TestANewDiskInANewClusterIsToldToAwaitASnapshot(t *testing.T) {
+func TestTheAdviceForANewDiskNamesTheNextSnapshot(t *testing.T) {
 	t.Parallel()
 	v := newVenue(t, 2, smallSegments)
 	r := v.replicas[1]
