@@ -12,7 +12,7 @@ import "fmt"
 // depends on a rule should call its named method instead of comparing versions.
 const (
 	firstBehaviour = 1
-	knownBehaviour = 16
+	knownBehaviour = contractsBehaviour
 	// NewestBehaviour was the newest cluster version when it was introduced. It stays 9, because an
 	// exported constant must never change its value.
 	//
@@ -59,6 +59,9 @@ const (
 	// MakersBehaviour is the first version in which a mass cancel takes effect at once, and in
 	// which quoting uses up nothing that only a new day frees.
 	MakersBehaviour = 16
+	// contractsBehaviour is the first version in which a FIX report counts as received only by
+	// proof, and in which a reset forgets an OUCH account's UserRefNums.
+	contractsBehaviour = 17
 )
 
 // rulesVersion is a cluster version. Its methods report which rules the version has.
