@@ -23,7 +23,8 @@ import (
 //
 // The commands of a test file:
 //
-//	open [a=FIX.4.2] [b=…] [c=…]     starts the market; the default version is FIX.4.4
+//	open [a=FIX.4.2] [b=…] [c=…]     starts the market; the default is FIX.4.4
+//	     [version=N]                 sets the cluster version; the default is the newest
 //	     [rate=N] [burst=N]          set the rate limit
 //	     [refused=N]                 sets MaxRefused
 //	     [silent=BC]                 checks the messages to these sessions, but does not print them
@@ -167,7 +168,9 @@ func (tr *trading) applyRecord(r book.Record) {
 }
 
 func openTrading(t *testing.T, d *datadriven.TestData) *trading {
-	return startTrading(t, func(name string, s *SessionConfig) {
+	version := int(book.KnownBehaviour())
+	d.MaybeScanArgs(t, "version", &version)
+	return startTradingUnder(t, byte(version), func(name string, s *SessionConfig) {
 		for _, arg := range d.CmdArgs {
 			n := 0
 			switch arg.Key {
@@ -190,7 +193,7 @@ func openTrading(t *testing.T, d *datadriven.TestData) *trading {
 				s.MaxRefused = n
 			case "dictionaries":
 				s.Dictionary = []ClientDictionary{QuickFIXGoDictionary, ExtendedDictionary, QuickFIXDictionary}[name[0]-'A']
-			case "silent":
+			case "silent", "version":
 			default:
 				d.Fatalf(t, "setting %s", arg.Key)
 			}
@@ -198,10 +201,15 @@ func openTrading(t *testing.T, d *datadriven.TestData) *trading {
 	})
 }
 
-// startTrading opens a market and logs on the sessions A, B and C. It calls set for each session,
-// so that the test can change the settings.
+// startTrading opens a market under the newest rules, and logs on the sessions A, B and C. It calls
+// set for each session, so that the test can change the settings.
 func startTrading(t *testing.T, set func(name string, s *SessionConfig)) *trading {
-	h, configs := newHall(t, 2)
+	return startTradingUnder(t, book.KnownBehaviour(), set)
+}
+
+// startTradingUnder is like startTrading, with the given cluster version.
+func startTradingUnder(t *testing.T, version byte, set func(name string, s *SessionConfig)) *trading {
+	h, configs := newHall(t, version, 2)
 	drop := book.Command{Kind: book.AddSession, Protocol: book.FIX, Flags: book.DropCopy}
 	copy(drop.ClientID[:], "T3>ISLD")
 	copy(drop.OrigID[:], "HOUSE")

@@ -22,13 +22,15 @@ type hall struct {
 	applied func(*book.Command) // if not nil, called for each command before it is applied
 }
 
-func newHall(t *testing.T, sessions int) (*hall, []SessionConfig) {
+// newHall returns an open market under the given cluster version, and the settings of its sessions.
+func newHall(t *testing.T, version byte, sessions int) (*hall, []SessionConfig) {
 	h := &hall{t: t, market: book.NewMarket(hallLimits), streams: map[uint16][]book.Event{}, stores: map[uint16][]book.Event{}}
 	setup := func(c book.Command, name, of string) {
 		copy(c.ClientID[:], name)
 		copy(c.OrigID[:], of)
 		h.apply(&c, storyStart)
 	}
+	setup(book.Command{Kind: book.RaiseBehaviour, Code: version}, "", "")
 	for _, i := range listed {
 		setup(book.Command{Kind: book.ListInstrument, Price: i.Tick, Qty: i.Lot}, i.Symbol, "")
 	}
@@ -91,7 +93,7 @@ func TestConversationsWithTheBook(t *testing.T) {
 	traded := uint64(0)
 	for seed := int64(1); seed <= 25; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			h, configs := newHall(t, 3)
+			h, configs := newHall(t, book.KnownBehaviour(), 3)
 			w := newWorld(t, seed, h, configs...)
 			w.run(100, 15)
 			traded += h.market.Trades()

@@ -13,14 +13,12 @@ import (
 
 // upgraded returns a market with the newest cluster version, whose sessions use the FIX version v.
 func upgraded(t *testing.T, v *Version, set func(name string, s *SessionConfig)) *trading {
-	tr := startTrading(t, func(name string, s *SessionConfig) {
+	return startTrading(t, func(name string, s *SessionConfig) {
 		s.Version = v
 		if set != nil {
 			set(name, s)
 		}
 	})
-	tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)
-	return tr
 }
 
 // ask sends a message, and returns the first message that the session then receives.
@@ -103,7 +101,7 @@ func TestTheRequiredFieldsAreEnough(t *testing.T) {
 // Under an older cluster version, a request that the old rules would misunderstand is rejected and
 // changes nothing.
 func TestOlderRulesRefuseWhatTheyWouldMisread(t *testing.T) {
-	tr := startTrading(t, func(_ string, s *SessionConfig) { s.Version = FIX50SP2 })
+	tr := startTradingUnder(t, book.RecordBehaviour, func(_ string, s *SessionConfig) { s.Version = FIX50SP2 })
 	tr.ask("A", "D", "11=a|1=ONE|54=5|"+limitOrder).has(t, "150=0 54=5")
 	const refused = "58=unsupported order characteristic"
 	tr.ask("A", "q", "11=b|530=7|1=OTHER|60=<now>").has(t, "35=r 531=0 "+refused)
@@ -243,7 +241,6 @@ func TestADropCopyAsksAboutOrdersOfOUCH(t *testing.T) {
 // instrument has retired. That must hold even for long runs of such numbers.
 func TestALongListWithHoles(t *testing.T) {
 	tr := startTrading(t, func(string, *SessionConfig) {})
-	tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)
 	want := []string{"ABC", "LOT"}
 	for i := range 900 {
 		name := fmt.Sprint("S", i)

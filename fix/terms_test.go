@@ -105,7 +105,7 @@ func TestOrdersThatCannotBe(t *testing.T) {
 		versions     []*Version
 		answer       string
 	}{
-		{"at the opening", "40=2|44=9.00|59=2", all, "35=8 150=8 103=11"},
+		{"at the opening", "40=2|44=9.00|59=2", all, "35=8 150=8 103=2 58=on-open orders are accepted in the opening call only"},
 		{"pegged", "40=P|211=0.10", all, "35=8 150=8 103=11"},
 		{"an instruction of ours with one of others", "40=2|44=9.00|18=6 1", all, "35=8 150=8 103=11"},
 		{"a trail on a limit order", "40=2|44=9.00|211=0.10", all, "35=8 150=8 103=11"},

@@ -50,7 +50,6 @@ func (tr *trading) record(line string) {
 //     trades of OTHER, and G may see all trades.
 func clearing(t *testing.T) *trading {
 	tr := startTrading(t, func(string, *SessionConfig) {})
-	tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)
 	for i, entitled := range [][]string{nil, nil, {"OTHER"}, {AllParticipants}} {
 		name, sender := string(rune('D'+i)), fmt.Sprint("T", 4+i)
 		firm, add := book.Command{Kind: book.AddParticipant}, book.Command{Kind: book.AddSession, Protocol: book.FIX, Flags: book.MayReset}

@@ -12,6 +12,7 @@ import (
 func TestViewsSurviveTheMarket(t *testing.T) {
 	m, name := book.NewMarket(book.Limits{}), book.MakeClientID("FIRM")
 	for _, c := range []book.Command{
+		{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()},
 		{Kind: book.AddParticipant, ClientID: name},
 		{Kind: book.AddSession, ClientID: name, OrigID: name, Protocol: book.FIX},
 		{Kind: book.Logon, Session: 1, InSeq: 1},
