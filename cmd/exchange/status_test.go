@@ -27,7 +27,7 @@ func TestTheStatusOfOneReplicaWithoutAToken(t *testing.T) {
 		c.status.ID, c.status.Commands = 1, 7
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 			if q.URL.Path != replicaapi.StatusPath {
-				http.Error(w, replicaapi.NoRightText, http.StatusForbidden)
+				http.Error(w, "no right", http.StatusForbidden)
 				return
 			}
 			_ = json.NewEncoder(w).Encode(c.status)

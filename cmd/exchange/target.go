@@ -10,6 +10,7 @@ import (
 	"exchange/internal/cli/login"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/failure"
 
 	"github.com/spf13/cobra"
 )
@@ -61,7 +62,7 @@ func (t *target) replicas() (map[int]string, error) {
 			return nil, err
 		}
 		s, err := cluster.Ask(t.http, false)
-		if cluster.IsRefusal(err) || cluster.NotJoined(err) {
+		if failure.Refused(err) || cluster.NotJoined(err) {
 			return nil, err
 		} else if err != nil {
 			return nil, fmt.Errorf("%w; is a replica running there?", err)

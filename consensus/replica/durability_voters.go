@@ -94,7 +94,7 @@ func (r *Replica) askDurability(client *http.Client, m Member) (a durabilityAnsw
 	if m.ID == r.cfg.ID {
 		return r.ownDurability()
 	}
-	err := getJSON(context.Background(), client, m.State, membersRequest(queryDurability), &a)
+	err := getJSON(context.Background(), client, m.State, membersRequest(queryDurability), maxList, &a)
 	if err != nil || a.Cluster != r.cfg.Cluster || a.ID != m.ID {
 		return durabilityAnswer{}
 	}

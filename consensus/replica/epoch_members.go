@@ -177,7 +177,7 @@ func (c *Config) deliver(client *http.Client, to Member, out epoch.Message) (ans
 		return nil
 	}
 	request := membersRequest(url.Values{"cluster": {c.Cluster}, queryEpochMessage: {string(text)}}.Encode())
-	if getJSON(context.Background(), client, to.State, request, &answer) != nil {
+	if getJSON(context.Background(), client, to.State, request, maxList, &answer) != nil {
 		return nil // package epoch repeats the message
 	}
 	return answer

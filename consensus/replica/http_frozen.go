@@ -55,10 +55,7 @@ func (t withChecks) freezes(ctx context.Context, at *url.URL) bool {
 			return false
 		case <-time.After(checkEvery):
 		}
-		body, err := httpGet(ctx, t.checker, at.Scheme+"://"+at.Host, "/v1/replica")
-		if err == nil {
-			body.Close()
-		}
+		err := getJSON(ctx, t.checker, at.Scheme+"://"+at.Host, "/v1/replica", 0, nil)
 		missed++
 		if !errors.Is(err, context.DeadlineExceeded) {
 			missed = 0

@@ -134,10 +134,7 @@ func (o *openMembers) exist(cfg Config, members []Member) bool {
 	answers := make(chan bool, len(cfg.Members))
 	for _, m := range cfg.Members {
 		go func() {
-			body, err := httpGet(context.Background(), client, m.State, "/v1/replica")
-			if err == nil {
-				body.Close()
-			}
+			err := getJSON(context.Background(), client, m.State, "/v1/replica", 0, nil)
 			answers <- err == nil
 		}()
 	}

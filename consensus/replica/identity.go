@@ -19,6 +19,7 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/failure"
 	"exchange/internal/planted"
 )
 
@@ -129,12 +130,12 @@ func (r *Replica) CheckCluster(meant string) error {
 type otherCluster struct{ is, meant string }
 
 func (e otherCluster) Error() string {
-	return fmt.Sprintf("this address belongs to the cluster with the id %s, not to %.16s", e.is, e.meant)
+	return fmt.Sprintf(failure.OtherCluster+"%.16s", e.is, e.meant)
 }
 
 func (e otherCluster) Unwrap() error { return ErrOtherCluster }
 
-var otherClusterText = regexp.MustCompile(`belongs to the cluster with the id ([0-9a-f]{16}), not to`)
+var otherClusterText = regexp.MustCompile(fmt.Sprintf(failure.OtherCluster, "([0-9a-f]{16})"))
 
 // refusedBy returns the id of the other cluster that has refused a request. It returns "" if err is
 // not such a refusal.

@@ -30,11 +30,10 @@ func RequestFounding(ctx context.Context, cfg *Config) error {
 	}
 	client := cfg.httpClient(probeTimeout, 0)
 	defer client.CloseIdleConnections()
-	body, err := httpGet(ctx, client, m.State, membersRequest(queryFound))
-	if err != nil {
+	if err := getJSON(ctx, client, m.State, membersRequest(queryFound), 0, nil); err != nil {
 		return fmt.Errorf("replica %d: %w", m.ID, err)
 	}
-	return body.Close()
+	return nil
 }
 
 // takeFoundingRequest answers queryFound.

@@ -191,8 +191,7 @@ func startAt(units time.Duration) uint64 { return uint64(min(max(units, 0), 1<<3
 
 func (r *Replica) askMember(client *http.Client, m Member) (other member, err error) {
 	request := membersRequest(fmt.Sprintf("%s=%d", queryAsks, r.cfg.ID))
-	body, err := httpGet(context.Background(), client, m.State, request)
-	if err != nil {
+	if err := getJSON(context.Background(), client, m.State, request, 1<<10, &other); err != nil {
 		var timeout interface{ Timeout() bool }
 		if errors.As(err, &timeout) {
 			return other, errors.New("no answer")
@@ -201,11 +200,7 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 			// fetchList records which other cluster answers there, for Status.Foreign
 			r.fetchList(context.Background(), client, m)
 		}
-		return other, err
-	}
-	defer body.Close()
-	if err := json.NewDecoder(io.LimitReader(body, 1<<10)).Decode(&other); err != nil {
-		return member{}, errors.New("another program, or another version, answers at this address")
+		return member{}, err
 	}
 	if other.Cluster != r.cfg.Cluster || other.ID != m.ID {
 		return member{}, fmt.Errorf("replica %d of cluster %q answers at this address", other.ID, other.Cluster)

@@ -110,7 +110,7 @@ func (r *Replica) lockStorage() error {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		s.queues[id] = make(chan epoch.Message, queuedMessages)
 	}
-	if v, ok := r.app.(interface{ BehaviourVersion() uint32 }); ok {
+	if v, ok := r.app.(Versioned); ok {
 		s.version = v.BehaviourVersion
 	}
 	if r.cfg.simulated != nil {

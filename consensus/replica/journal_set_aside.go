@@ -126,11 +126,6 @@ func SetAsideBy(ctx context.Context, cfg *Config, id int) (all []journal.Aside, 
 func (c *Config) askAside(ctx context.Context, m Member) (all []journal.Aside, err error) {
 	client := c.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	body, err := httpGet(ctx, client, m.State, membersRequest(queryAsideFolders))
-	if err != nil {
-		return nil, err
-	}
-	defer body.Close()
-	err = json.NewDecoder(io.LimitReader(body, maxAsideList)).Decode(&all)
+	err = getJSON(ctx, client, m.State, membersRequest(queryAsideFolders), maxAsideList, &all)
 	return all, err
 }

@@ -32,8 +32,8 @@ import (
 //
 // A joining host (AwaitMembers) and the command-line tools (FindCluster) send the same request.
 
-// maxList is the most bytes that getJSON reads of any answer. It also limits the list of members in
-// a state transfer.
+// maxList is the most bytes of an answer that may have a list of members. It also limits that list
+// in a state transfer.
 const maxList = 1 << 20
 
 // listAnswer is the answer to queryList.
@@ -91,23 +91,34 @@ func (r *Replica) hasHistory() bool {
 	return r.identity.journal.Load() || status.State && status.Applied > 0 && !status.NonVoter
 }
 
-func getJSON(ctx context.Context, client *http.Client, address, request string, into any) error {
+// errUnreadable means that an answer with the status OK is not the JSON that a replica sends.
+var errUnreadable = errors.New("another program, or another version, answers at this address")
+
+// getJSON sends a request, and decodes an answer of at most maxBytes. If into is nil, only the
+// answer's status counts.
+func getJSON(ctx context.Context, client *http.Client, address, request string, maxBytes int64, into any) error {
 	body, err := httpGet(ctx, client, address, request)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	text, err := io.ReadAll(io.LimitReader(body, maxList)) // reading to the end lets the client reuse the connection
+	if into == nil {
+		return nil
+	}
+	text, err := io.ReadAll(io.LimitReader(body, maxBytes)) // reading to the end lets the client reuse the connection
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, into)
+	if json.Unmarshal(text, into) != nil {
+		return errUnreadable
+	}
+	return nil
 }
 
 // askList asks a member for the newest list of members that it knows. The argument query has
 // further URL parameters, each beginning with "&".
 func (c *Config) askList(ctx context.Context, client *http.Client, address, query string) (a listAnswer, err error) {
-	switch err := getJSON(ctx, client, address, membersRequest(queryList+query), &a); {
+	switch err := getJSON(ctx, client, address, membersRequest(queryList+query), maxList, &a); {
 	case err != nil:
 		// The error may be logged, and the query has the cluster's secret number.
 		if failure, is := errors.AsType[*url.Error](err); is {
@@ -464,7 +475,7 @@ func (r *Replica) MemberProgress() []MemberProgress {
 				return !connected.Has(m.ID) || r.inStep().Has(m.ID)
 			})
 			defer stop()
-			err := getJSON(ctx, client, m.State, membersRequest(queryProgress), p)
+			err := getJSON(ctx, client, m.State, membersRequest(queryProgress), maxList, p)
 			if err != nil || p.ID != m.ID {
 				*p = MemberProgress{Text: "does not answer"}
 			} else if !p.Reachable {

@@ -150,10 +150,5 @@ func (c *Config) askDecisions(ctx context.Context, m Member) (all []Poison, err 
 func (c *Config) askJSON(ctx context.Context, m Member, query string, into any) error {
 	client := c.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	body, err := httpGet(ctx, client, m.State, membersRequest(query))
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	return json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(into)
+	return getJSON(ctx, client, m.State, membersRequest(query), maxMessage, into)
 }

@@ -15,6 +15,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/failure"
 )
 
 // When the members cannot continue without the risk of a loss, they stay up and wait. An operator
@@ -71,6 +72,8 @@ type Standing struct {
 	// Time is the newest Config.EntryTime among the journal's last few entries, in ns since the
 	// Unix epoch. It is 0 if it is not known, or if Lives is true.
 	Time int64 `json:"time_ns,omitempty"`
+	// Refused is true if the cause of Error is a certificate or a login, so the member may be running.
+	Refused bool `json:"refused,omitempty"`
 	// FirstState is a checksum of the state before the first entry, or 0 if it is not known.
 	FirstState uint64 `json:"first_state,omitempty"`
 }
@@ -99,7 +102,7 @@ func standingOf(id int, i epoch.Info) Standing {
 	return s
 }
 
-var errNoJournal = errors.New("this replica keeps no journal")
+var errNoJournal = errors.New(failure.NoJournal)
 
 // asOperator calls f with the epoch.Member, for an operator's request. It fails if the replica has
 // no journal, or is still loading it.
@@ -174,11 +177,7 @@ func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 }
 
 func (c *Config) askStanding(ctx context.Context, client *http.Client, m Member) (s Standing) {
-	body, err := httpGet(ctx, client, m.State, membersRequest(queryStanding))
-	if err == nil {
-		err = json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&s)
-		body.Close()
-	}
+	err := getJSON(ctx, client, m.State, membersRequest(queryStanding), maxMessage, &s)
 	if err == nil && s.ID != m.ID {
 		err = fmt.Errorf("replica %d answers at %s", s.ID, m.State)
 	}
@@ -204,8 +203,8 @@ func isTimeout(err error) bool {
 // proxy, or from a replica of another cluster. To tell them apart, refusedStanding asks for the
 // list of members: only the real member answers with this cluster's list.
 func (c *Config) refusedStanding(ctx context.Context, client *http.Client, m Member, err error) Standing {
-	s := Standing{ID: m.ID, Error: err.Error()}
-	answer, answered := errors.AsType[statusError](err)
+	s := Standing{ID: m.ID, Error: err.Error(), Refused: failure.Refused(err)}
+	answer, answered := errors.AsType[failure.Answer](err)
 	if !answered || refusedBy(err) != "" {
 		return s
 	}
@@ -214,11 +213,11 @@ func (c *Config) refusedStanding(ctx context.Context, client *http.Client, m Mem
 	isMember := err == nil && (number == 0 || a.Number == 0 || a.Number == number)
 	s.Running = isMember || errors.Is(err, errEarlierProgram) || isTimeout(err)
 	if !s.Running {
-		s.Error = fmt.Sprintf("no member of this cluster answers at %s (status %d)", m.State, answer.status)
+		s.Error = fmt.Sprintf("no member of this cluster answers at %s (status %d)", m.State, answer.Status)
 	}
-	isSentence := answer.text != "" && !strings.ContainsAny(answer.text, "<\n")
+	isSentence := answer.Text != "" && !strings.ContainsAny(answer.Text, "<\n")
 	if !s.Running && isSentence {
-		s.Error += ": " + answer.text
+		s.Error += ": " + answer.Text
 	}
 	return s
 }
@@ -254,13 +253,10 @@ func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
 		if m.ID != s.ID {
 			continue
 		}
-		client := cfg.httpClient(askTimeout, 0)
-		defer client.CloseIdleConnections()
-		body, err := httpGet(ctx, client, m.State, membersRequest(queryContinue+"="+order(s)))
-		if err != nil {
+		if err := cfg.askJSON(ctx, m, queryContinue+"="+order(s), nil); err != nil {
 			return fmt.Errorf("continue from replica %d: %w", s.ID, err)
 		}
-		return body.Close()
+		return nil
 	}
 	return fmt.Errorf("continue from replica %d: it is not a member", s.ID)
 }

@@ -16,6 +16,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/internal/distance"
+	"exchange/internal/failure"
 	"exchange/internal/names"
 	"exchange/internal/planted"
 )
@@ -475,16 +476,8 @@ func httpGet(ctx context.Context, client *http.Client, address, request string) 
 	if resp.StatusCode == http.StatusGone {
 		return nil, refusal{string(bytes.TrimSpace(text))}
 	}
-	return nil, statusError{resp.StatusCode, string(bytes.TrimSpace(text))}
+	return nil, failure.Answer{Status: resp.StatusCode, Text: string(bytes.TrimSpace(text))}
 }
-
-// statusError is an HTTP answer with an error status.
-type statusError struct {
-	status int
-	text   string
-}
-
-func (e statusError) Error() string { return e.text }
 
 // refusal is ErrGone from another replica, with its text.
 type refusal struct{ text string }

@@ -202,11 +202,7 @@ func orderTakeOver(ctx context.Context, client *http.Client, members []Member, r
 		// ctx must not cancel the request, because a cancelled request could arrive after its
 		// withdrawal.
 		err := askWithin(ctx, func(ctx context.Context) error {
-			body, err := httpGet(ctx, client, m.State, request)
-			if err == nil {
-				body.Close()
-			}
-			return err
+			return getJSON(ctx, client, m.State, request, 0, nil)
 		})
 		switch {
 		case err == nil:
@@ -261,7 +257,7 @@ func withdrawTakeOver(ctx context.Context, client *http.Client, members []Member
 	for i, m := range members {
 		asking.Go(func() {
 			errs[i] = askWithin(ctx, func(ctx context.Context) error {
-				return getJSON(ctx, client, m.State, membersRequest(queryWithdraw), &answers[i])
+				return getJSON(ctx, client, m.State, membersRequest(queryWithdraw), maxList, &answers[i])
 			})
 		})
 	}

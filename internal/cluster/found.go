@@ -8,6 +8,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/failure"
 )
 
 // foundTimeout is how long Found waits for the voters and for their first leader.
@@ -34,7 +35,7 @@ func Found(ctx context.Context, cfg *config.Config, waits func(why string)) (s S
 		}
 		err = replica.RequestFounding(ctx, &on)
 		created = created || err == nil
-		if IsRefusal(err) && token == cfg.Token() {
+		if failure.Refused(err) && token == cfg.Token() {
 			return s, false, err
 		}
 		if !notified {

@@ -15,6 +15,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/cli/textfile"
+	"exchange/internal/failure"
 	"exchange/internal/health"
 	"exchange/internal/replicaapi"
 
@@ -35,14 +36,13 @@ func get(address, path string, timeout time.Duration, into any) error {
 		switch {
 		case len(resp.Header.Peek(replicaapi.WaitsHeader)) > 0:
 			return waits(textfile.Printable(string(resp.Body())))
-		case string(resp.Body()) == replicaapi.StartingText:
+		case string(resp.Body()) == failure.Starting:
 			return errStarting
 		case resp.StatusCode() == fasthttp.StatusConflict:
 			return otherCluster{fmt.Errorf("%s: %s", address, textfile.Printable(string(resp.Body())))}
-		case resp.StatusCode() == fasthttp.StatusUnauthorized || resp.StatusCode() == fasthttp.StatusForbidden:
-			return refusal{fmt.Errorf("ask %s%s: %d %s", address, path, resp.StatusCode(), resp.Body())}
 		case resp.StatusCode() != fasthttp.StatusOK:
-			return fmt.Errorf("ask %s%s: %d %s", address, path, resp.StatusCode(), resp.Body())
+			answer := failure.Answer{Status: resp.StatusCode(), Text: string(resp.Body())}
+			return fmt.Errorf("ask %s%s: %d %w", address, path, answer.Status, answer)
 		}
 		err := json.Unmarshal(resp.Body(), into)
 		textfile.MakePrintable(into) // people read it
@@ -50,7 +50,7 @@ func get(address, path string, timeout time.Duration, into any) error {
 	})
 }
 
-var errStarting = errors.New(replicaapi.StartingText)
+var errStarting = errors.New(failure.Starting)
 
 // waits is the answer of a replica that is not part of a cluster yet: what it waits for.
 type waits string
@@ -158,7 +158,7 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 		return silentAt(id, address)
 	}
 	if !NotJoined(err) && !errors.As(err, new(otherCluster)) {
-		return ReplicaStatus{ID: id, Error: err.Error(), Unknown: true, Refused: IsRefusal(err)}
+		return ReplicaStatus{ID: id, Error: err.Error(), Unknown: true, Refused: failure.Refused(err)}
 	}
 	why, _ := err.(waits)
 	return ReplicaStatus{ID: id, Error: err.Error(), Starting: err == errStarting, Waits: string(why), Foreign: errors.As(err, new(otherCluster))}
@@ -207,7 +207,7 @@ func (s *Survey) compare(addresses map[int]string) {
 			continue
 		}
 		h, err := HashAt(addresses[id], s.CommonIndex)
-		if IsRefusal(err) {
+		if failure.Refused(err) {
 			s.HashRefused = err.Error()
 		} else if err == nil && h != "" {
 			s.Hashes[id], want = h, cmp.Or(want, h)

@@ -3,20 +3,9 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"exchange/internal/membership"
-	"exchange/internal/replicaapi"
 )
-
-// refusal is the error for an answer with the HTTP status 401 or 403.
-type refusal struct{ error }
-
-// IsRefusal reports whether a request has failed for a certificate or a login. Its receiver runs.
-func IsRefusal(err error) bool {
-	return err != nil && (errors.As(err, new(refusal)) || replicaapi.FailedInTLS(err) ||
-		strings.Contains(err.Error(), replicaapi.NoRightText))
-}
 
 // noLeader returns the error of a command that needs the leader, and has found none. The given text
 // is for a cluster that is known to have none.
@@ -34,8 +23,7 @@ func (r *Recovery) couldNotAsk() (err error) {
 		if m.Error == "" {
 			return nil
 		}
-		if strings.Contains(m.Error, "tls: ") || strings.Contains(m.Error, replicaapi.NoRightText) ||
-			strings.Contains(m.Error, "the port admin") {
+		if m.Refused {
 			err = fmt.Errorf("could not ask replica %d, so the market may be trading: %s", m.ID, m.Error)
 		}
 	}

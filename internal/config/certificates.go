@@ -108,7 +108,7 @@ func (c *Config) ExpiriesInUse() Expiries {
 
 // CheckCertificates reads the certificates' files. It returns why some cannot be used, and when the
 // others expire.
-func (c *Config) CheckCertificates() (faults []string, e Expiries) {
+func (c *Config) CheckCertificates() (faults []error, e Expiries) {
 	e = Expiries{}
 	for _, use := range []TLSUse{c.ClientsTLS(), c.MembersTLS()} {
 		if !use.Configured {
@@ -119,7 +119,7 @@ func (c *Config) CheckCertificates() (faults []string, e Expiries) {
 			err = use.Check(files)
 		}
 		if err != nil {
-			faults = append(faults, err.Error())
+			faults = append(faults, err)
 		} else {
 			e.add(use, files)
 		}

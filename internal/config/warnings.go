@@ -181,7 +181,10 @@ func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 			m.Replication)
 	}
 	faults, expiries := c.CheckCertificates()
-	for _, text := range append(faults, expiries.Warnings(now)...) {
+	for _, fault := range faults {
+		warn("%v", fault)
+	}
+	for _, text := range expiries.Warnings(now) {
 		warn("%s", text)
 	}
 }

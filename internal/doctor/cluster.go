@@ -13,6 +13,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/failure"
 	"exchange/internal/membership"
 	"exchange/internal/names"
 	"exchange/internal/records"
@@ -45,7 +46,7 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 			all = append(all, Check{name, state, "it runs, but does not serve: " + brief(err),
 				"if that lasts, see exchange status and exchange recover"})
 			continue
-		case cluster.IsRefusal(err):
+		case failure.Refused(err):
 			running = running || m.ID == cfg.ID
 			all = append(all, Check{name, Problem, "it runs, but could not be asked: " + brief(err),
 				"do not restart it; if the cause is TLS, " + replicaapi.CertificateAdvice})

@@ -1,8 +1,9 @@
 package doctor
 
 import (
+	"errors"
 	"fmt"
-	"strings"
+	"io/fs"
 	"time"
 
 	"exchange/internal/config"
@@ -21,10 +22,10 @@ func safetyChecks(cfg *config.Config) []Check {
 	faults, expiries := cfg.CheckCertificates()
 	for _, fault := range faults {
 		state := Problem
-		if strings.Contains(fault, "permission denied") { // the replica's user may be able to read it
+		if errors.Is(fault, fs.ErrPermission) { // the replica's user may be able to read it
 			state = Warning
 		}
-		all = append(all, Check{"certificates", state, fault, "correct the files before the replica's next start"})
+		all = append(all, Check{"certificates", state, fault.Error(), "correct the files before the replica's next start"})
 	}
 	all = append(all, UnreadableFiles(cfg)...)
 	for _, warning := range expiries.Warnings(time.Now()) {

@@ -1,9 +1,6 @@
 package replicaapi
 
 import (
-	"crypto/tls"
-	"errors"
-	"net"
 	"time"
 
 	"exchange/internal/config"
@@ -27,11 +24,4 @@ func (s *Status) CertificateWarnings() []string {
 		all = append(all, "the old certificates stay in use: "+why)
 	}
 	return all
-}
-
-// FailedInTLS reports whether one end of a connection has refused the other's handshake.
-func FailedInTLS(err error) bool {
-	var call *net.OpError
-	return errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(tls.RecordHeaderError)) ||
-		errors.As(err, &call) && call.Op == "remote error" // the other side sent a TLS alert
 }

@@ -46,12 +46,6 @@ const (
 // yet. The answer says what it waits for.
 const WaitsHeader = "Waits"
 
-// StartingText is the answer about the status of a replica that has none yet.
-const StartingText = "the replica is starting"
-
-// NoRightText begins the refusal of a request that lacks a member's token.
-const NoRightText = "with strict = true, an account on a member's host gives no right to administer"
-
 // FeedNumberHeader is the header of an answer to /v1/books that has the number of the feed's last
 // message before them.
 const FeedNumberHeader = "Feed-Number"

@@ -13,6 +13,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/internal/config"
+	"exchange/internal/failure"
 	"exchange/internal/logon"
 	"exchange/internal/names"
 	"exchange/internal/replicaapi"
@@ -185,7 +186,7 @@ func (r *Replica) handshake(m config.Member, files *logon.TLSFiles, serverName s
 		_, err = conn.Read(make([]byte, 1))
 	}
 	switch {
-	case replicaapi.FailedInTLS(err):
+	case failure.InTLS(err):
 		return handshakeRefused
 	case conn.ConnectionState().HandshakeComplete && (err == nil || errors.Is(err, io.EOF)):
 		return handshakeAccepted

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"syscall"
 
+	"exchange/internal/failure"
 	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
@@ -33,7 +34,7 @@ func whyNoAnswer(err error, address string) string {
 	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, fasthttp.ErrTLSHandshakeTimeout),
 		errors.Is(err, fasthttp.ErrNoFreeConns):
 		return "nothing came from " + address + " in time. Check the host's load, the network and the firewall"
-	case replicaapi.FailedInTLS(err):
+	case failure.InTLS(err):
 		return "TLS with " + address + " has failed. Check the certificates of both replicas with exchange doctor"
 	case errors.Is(err, fasthttp.ErrConnectionClosed), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):

@@ -17,6 +17,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
+	"exchange/internal/failure"
 	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
@@ -181,7 +182,7 @@ func TestOperatorsReadNoGoErrors(t *testing.T) {
 		{address: serve(httptest.NewTLSServer, nil).URL, want: "TLS with 127.0.0.1"},
 		{address: saying(200, "<html>"), want: "no valid answer"},
 		{address: saying(404, "<html>"), want: "no valid answer"},
-		{address: saying(503, replicaapi.StartingText), want: replicaapi.StartingText},
+		{address: saying(503, failure.Starting), want: failure.Starting},
 	} {
 		h := startingServer()
 		h.r.Config.Members = h.r.Config.Members[:1]

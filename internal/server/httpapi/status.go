@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strconv"
 
+	"exchange/internal/failure"
 	"exchange/internal/replicaapi"
 	"exchange/marketdata/feed"
 
@@ -17,7 +18,7 @@ func (h *Server) status(c *fasthttp.RequestCtx) {
 		return
 	}
 	if h.r.Status() == nil {
-		c.Error(replicaapi.StartingText, fasthttp.StatusServiceUnavailable)
+		c.Error(failure.Starting, fasthttp.StatusServiceUnavailable)
 		return
 	}
 	s := *h.r.FreshStatus()

@@ -14,8 +14,8 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/failure"
 	"exchange/internal/replicaapi"
-	"exchange/internal/server/leader"
 	"exchange/internal/wait"
 
 	"github.com/valyala/fasthttp"
@@ -81,7 +81,7 @@ func (h *Server) repeat(c *fasthttp.RequestCtx, o *admin.Operation, request url.
 		} else if h.askLeader(c, to, o, request) != nil {
 			continue
 		}
-		notLeader := bytes.Contains(c.Response.Body(), []byte(leader.ErrNotLeader.Error()))
+		notLeader := bytes.Contains(c.Response.Body(), []byte(failure.NotLeader))
 		if !notLeader && c.Response.StatusCode() != fasthttp.StatusServiceUnavailable {
 			return true
 		}

@@ -36,7 +36,8 @@ const tokenHashTimeout = 2 * time.Second
 var monitored = []string{replicaapi.StatusPath, replicaapi.BooksPath, replicaapi.FeedHashPath,
 	replicaapi.LastHourPath, replicaapi.TokenHashPath, web.MetricsPath, admin.OpenAPIPath}
 
-var errNoToken = errors.New(replicaapi.NoRightText + "; run the command as the replica's user, and give --config " +
+var errNoToken = errors.New("with strict = true, an account on a member's host gives no right to administer; " +
+	"run the command as the replica's user, and give --config " +
 	"the file of a running replica on this host, or log in at the port admin with --operator")
 
 // tokens knows the hashes of the members' tokens.

@@ -7,6 +7,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
+	"exchange/internal/failure"
 )
 
 const (
@@ -63,7 +64,7 @@ var ErrNotLeader = notLeader{}
 
 type notLeader struct{}
 
-func (notLeader) Error() string        { return "this replica is not the leader; ask the leader" }
+func (notLeader) Error() string        { return failure.NotLeader }
 func (notLeader) Is(target error) bool { return target == admin.ErrUndecided }
 
 // Close releases the Editor, so that the next call of Edit can return.
