@@ -70,8 +70,9 @@
 //  3. catchup.go: The candidate continues with the first majority that answers. It copies the
 //     committed entries that it lacks, and writes to each follower those that the follower lacks.
 //     It WRITEs its proposal number (prepare), READs the followers' tails, and proposes again the
-//     entries that it finds there. Later entries need no prepare. Usually the requests and answers
-//     of step 2 carry all that, and the change takes one round trip (grant.go).
+//     entries that it finds there. Later entries need no prepare. With up to three voters, the
+//     requests and answers of step 2 usually carry all that, and the change takes one round trip
+//     (grant.go).
 //  4. handover.go: A leader can hand over on request. No entry is in flight then, and the successor
 //     does not have to wait until the old leader times out.
 //  5. membership.go: The leader brings late replicas up to date, and confirms them. A replica that

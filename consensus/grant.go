@@ -8,8 +8,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// A candidate usually becomes the leader after one round trip, because its request for write
-// permission and the answer carry what it would otherwise have to READ and WRITE:
+// With up to three voters, a candidate usually becomes the leader after one round trip. Its request
+// for write permission and the answer carry what it would otherwise have to READ and WRITE:
 //
 //  1. With its request, the candidate offers a proposal number.
 //  2. A voter that grants the request stores that number in its log's header, unless the header has
@@ -22,7 +22,7 @@ import (
 //
 // Otherwise the candidate continues with the phases of catchup.go. So it does if a description is
 // missing, because it has not arrived yet or the voter runs an older release. model/mu.pml checks
-// these rules with the option GRANTS.
+// these rules with the option GRANTS, and model/grants.pml checks the limit of three voters.
 
 // These are the words of a description.
 const (
@@ -82,6 +82,20 @@ func (n *Node) describe(asker *peer, request uint64, end Position) {
 	}
 	// If the WRITE cannot be posted, the asker READs the log instead.
 	n.postBackground(asker, op{kind: opSmall}, rdmaio.Write, uint64(descriptionAt(n.cfg.Local)), n.describing[:])
+}
+
+// usesDescriptions reports whether this candidate may rely on descriptions, which it may if one
+// grant completes its majority.
+//
+// A candidate must hold the logs of a majority at one moment, because only that stops the old
+// leader. It holds its own log throughout, so a single grant is such a moment. Two grants are not.
+// The first voter may restart before the second grant, forget its promise, and help the old leader
+// to commit again. So a candidate that needs several grants READs the voters after the last grant.
+//
+// The rule also holds while the voters change, because the candidate's majority overlaps every
+// majority of the previous and the next voters (members.go).
+func (n *Node) usesDescriptions() bool {
+	return n.majority <= 2 || planted.Bug("a forgotten grant counts")
 }
 
 // takeDescription makes a peer that has granted permission known by its description, as the READs

@@ -41,13 +41,13 @@ func (q olderPair) PostSend(wr *rdmaio.WorkRequest) error {
 
 // The voters agree on a stalled leader in half a round trip, and the election takes one more. An
 // older release needs a round trip for each of these: the suspicions, the permission, the status,
-// and the prepare phase.
+// and the prepare phase. More than three voters need the last three of those.
 func TestRoundTripsOfAChangeOfLeader(t *testing.T) {
 	for _, c := range []struct {
 		size  int
 		older Seats
 		ways  time.Duration // one-way trips from the suspicion until a replica leads
-	}{{3, 0, 3}, {5, 0, 3}, {3, ^Seats(0), 8}} {
+	}{{3, 0, 3}, {5, 0, 7}, {3, ^Seats(0), 8}} {
 		s := newStage(t, c.size, sim.Config{RetryTime: int64(time.Second)}, func(int) Config {
 			cfg := smallConfig()
 			cfg.HeartbeatInterval, cfg.SuspectAfter = int64(20*oneWay), int64(100*oneWay)
@@ -88,6 +88,52 @@ func TestAVotersLongerTailIsRead(t *testing.T) {
 	s.must("2 leads", 10*time.Millisecond, s.nodes[2].Leading)
 	s.propose(2, "of the new leader")
 	s.must("both are committed", time.Millisecond, func() bool { return s.states[2].Index == 2 })
+}
+
+// Of five voters, replica 3 grants permission to the candidate 2, restarts, and helps the old
+// leader to commit an entry. The candidate notices none of that, and gets its second grant. If it
+// led now, its first entry would have the higher proposal number, and replace the committed entry.
+func TestAGrantThatARestartHasErasedDoesNotCount(t *testing.T) {
+	s, _ := metered(t, 5, calmFabric(), nil)
+	candidate := s.nodes[2]
+	awaitGrant := func(id int) {
+		s.must(fmt.Sprint(id, " grants permission to 2"), 20*time.Millisecond, func() bool {
+			granted, _ := candidate.answered(candidate.byID[id])
+			return granted
+		})
+	}
+	s.cut(1, 2)
+	s.cut(1, 3)
+	s.cut(2, 4)
+	s.run(10 * time.Millisecond)
+	awaitGrant(3)
+	s.asleep[2] = true
+	s.run(100 * time.Microsecond) // no READ stays in flight, whose failure would warn the candidate
+
+	s.cut(2, 3)
+	s.crash(3)
+	s.net.Heal(1, 3)
+	s.start(3)
+	if err := s.nodes[3].InstallSnapshot(s.states[1]); err != nil {
+		t.Fatal(err)
+	}
+	s.must("1 admits 3", 20*time.Millisecond, func() bool { return s.leads(1, 3) && s.nodes[3].voter })
+	s.cut(1, 5)
+	at := s.propose(1, "committed by 1, 3 and 4")
+	s.must("it is committed", time.Millisecond, func() bool { return s.states[1] == at })
+	s.crash(1)
+
+	s.asleep[3], s.asleep[4] = true, true
+	awaitGrant(5)
+	s.asleep[2] = false
+	if s.until(100*time.Microsecond, candidate.Leading) {
+		t.Error("2 leads, although it holds only two of five logs")
+		s.propose(2, "of the candidate")
+	}
+	s.run(100 * time.Microsecond)
+
+	s.asleep[2], s.asleep[3], s.asleep[4] = true, false, false
+	s.must("the next leader keeps the entry", 50*time.Millisecond, func() bool { return s.states[3] == at })
 }
 
 func TestAnOfferBelowAVotersNumberIsNotUsed(t *testing.T) {

@@ -47,6 +47,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"a lagging voter leads", "TestALaggingVoterDoesNotLead", "3 leads"},
 		{"an offer is used without a promise", "TestAnOfferBelowAVotersNumberIsNotUsed", "below the number"},
 		{"a described tail is not compared", "TestAVotersLongerTailIsRead", "was given"},
+		{"a forgotten grant counts", "TestAGrantThatARestartHasErasedDoesNotCount", "was given"},
 		{"settling continues an old scan", "TestADescriptionShowsOverwrittenEntries", "was given"},
 		{"an older READ replaces a description", "TestAnOlderREADDoesNotReplaceADescription", "stepped down"},
 		{"contact lost unnoticed", "TestStories/cut_off_while_idle", "[1 2] lead, not [2]"},

@@ -50,7 +50,8 @@
  *   EARLY     a follower gets the commit offset right behind the entries, before the leader has
  *             committed them (early.go). early.pml has the conditions of that rule
  *   GRANTS    a request offers a proposal number, and the answer describes the log (grant.go). The
- *             candidate may act on that description at any later time, or READ the log instead
+ *             candidate may act on that description at any later time, or READ the log instead.
+ *             That is safe only for a majority of two, as grants.pml shows
  */
 
 #ifndef TRIES0

@@ -160,6 +160,15 @@ breaks 'decided==0))' "READ_AT_ONCE, what a read shows" -DREAD_AT_ONCE
 happens "a follower knows of a commit before its leader" 1
 happens "an early commit offset arrives when nobody leads" 2
 
+model=grants
+for voters in 3 4 5; do
+	holds "$voters voters, of which one forgets its grant" -DVOTERS0=$voters
+	holds "and the candidate counts one voter fewer" -DVOTERS0=$voters -DVOTERS1=$((voters - 1))
+	holds "and the old leader counts one voter fewer" -DVOTERS0=$((voters - 1)) -DVOTERS1=$voters
+done
+breaks 'decidedUnder' "STALE_GRANT, what is decided stays" -DSTALE_GRANT
+breaks 'l==0' "happens: both decide, one after the other" -DSEEN
+
 model=tails
 holds "five replicas, whose applications lag"
 breaks 'decided==value' "LEFT_OUT_COUNTS, agreement" -DLEFT_OUT_COUNTS
