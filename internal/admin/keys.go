@@ -23,6 +23,9 @@ const (
 	defaultKeyRate = 1000
 	mostKeyRate    = 1_000_000
 	maxKeyLabel    = 64
+	// exactPagesBehaviour is the first cluster version in which every replica knows exact pages. An
+	// older program would ignore that setting of a key.
+	exactPagesBehaviour = 17
 )
 
 var keyOperations = []*Operation{
@@ -31,12 +34,14 @@ var keyOperations = []*Operation{
 		Long: `The key, its secret and its passphrase are shown once. The cluster does not keep the secret or the
 passphrase, so a lost one needs a new key. The key is valid at once, at every replica. All keys of a participant see
 the same orders, fills and balances.`,
-		Example: "  exchange admin key add FIRM1\n  exchange admin key add FIRM1 --rights read --max-rate 10 --label dashboard --json",
+		Example: "  exchange admin key add FIRM1 --exact-pages\n  exchange admin key add FIRM1 --rights read --max-rate 10 --label dashboard --json",
 		Parameters: []Parameter{
 			{Key: "participant"},
 			{Key: "rights", Flag: "rights", Usage: "read: see orders, fills and balances; trade: also enter and cancel orders (default trade)"},
 			{Key: "max_rate", Flag: "max-rate", Usage: fmt.Sprintf("requests a second at each replica; 0: no limit (default %d)", defaultKeyRate)},
 			{Key: "label", Flag: "label", Usage: "what the key is for; exchange admin key list shows it"},
+			{Key: "exact_pages", Flag: "exact-pages", Bool: true,
+				Usage: "each page of a REST list but the last has exactly limit items; not for ccxt's option paginate"},
 			requestID,
 		},
 		Hash: generateKey, Recorded: true, Repeatable: true,
@@ -63,6 +68,7 @@ type Key struct {
 	Rights      string `json:"rights"`
 	MaxRate     int    `json:"max_rate"`
 	Label       string `json:"label,omitempty"`
+	ExactPages  bool   `json:"exact_pages,omitempty"`
 }
 
 func describeKey(k *apikey.Key) Key {
@@ -70,7 +76,7 @@ func describeKey(k *apikey.Key) Key {
 	if k.Trade {
 		rights = "trade"
 	}
-	return Key{k.Participant, k.ID, rights, k.MaxRate, k.Label}
+	return Key{k.Participant, k.ID, rights, k.MaxRate, k.Label, k.ExactPages}
 }
 
 func (k *Key) rate() string {
@@ -78,6 +84,14 @@ func (k *Key) rate() string {
 		return "none"
 	}
 	return fmt.Sprint(k.MaxRate, "/s")
+}
+
+// terms describes the key's rate limit, and its pages if they are exact.
+func (k *Key) terms() string {
+	if k.ExactPages {
+		return "rate limit " + k.rate() + ", exact pages"
+	}
+	return "rate limit " + k.rate()
 }
 
 // NewKey is the answer to key add. Only whoever has generated the key can fill in its secrets.
@@ -91,8 +105,8 @@ type NewKey struct {
 func (a *NewKey) Reveal(generated string) { a.Secret, a.Passphrase, _ = strings.Cut(generated, " ") }
 
 func (a *NewKey) Print(out io.Writer) {
-	fmt.Fprintf(out, "%s has a new key with the right to %s, rate limit %s. The secret and the passphrase are shown only now.\n",
-		a.Participant, a.Rights, a.rate())
+	fmt.Fprintf(out, "%s has a new key with the right to %s, %s. The secret and the passphrase are shown only now.\n",
+		a.Participant, a.Rights, a.terms())
 	fmt.Fprintf(out, "key         %s\nsecret      %s\npassphrase  %s\n", a.Key.Key, a.Secret, a.Passphrase)
 }
 
@@ -123,7 +137,10 @@ func requestedKey(request url.Values) (book.APIKey, error) {
 	}
 	rights, label := value("rights", "trade"), request.Get("label")
 	rate, err := strconv.Atoi(value("max_rate", strconv.Itoa(defaultKeyRate)))
+	exact, wrongExact := trueOrFalse(value("exact_pages", "false"))
 	switch {
+	case wrongExact != nil:
+		err = fmt.Errorf("exact_pages: %w", wrongExact)
 	case rights != "read" && rights != "trade":
 		err = fmt.Errorf("rights %q: use read, or trade, which includes reading", rights)
 	case err != nil || rate < 0 || rate > mostKeyRate:
@@ -133,7 +150,8 @@ func requestedKey(request url.Values) (book.APIKey, error) {
 	case !keyID.MatchString(request.Get("key")):
 		err = errKeyID
 	}
-	settings := apikey.Settings{Hash: request.Get(reference.PasswordKey), Trade: rights == "trade", MaxRate: rate, Label: label}
+	settings := apikey.Settings{Hash: request.Get(reference.PasswordKey), Trade: rights == "trade", MaxRate: rate,
+		Label: label, ExactPages: exact}
 	return book.APIKey{ID: request.Get("key"), Participant: request.Get("participant"), Settings: settings.Text()}, err
 }
 
@@ -149,7 +167,7 @@ func serveKeyAdd(r Replica, request url.Values) (any, error) {
 	}
 	answer := &NewKey{Key: describeKey(key)}
 	answer.Reveal(generated)
-	result := fmt.Sprintf("done: key %s, rights %s, rate limit %s", key.ID, answer.Rights, answer.rate())
+	result := fmt.Sprintf("done: key %s, rights %s, %s", key.ID, answer.Rights, answer.terms())
 	if key.Label != "" {
 		result += ", label " + key.Label
 	}
@@ -160,6 +178,9 @@ func serveKeyAdd(r Replica, request url.Values) (any, error) {
 	return answer, enact(r, "key add", request, &enactment{
 		subject: subject, result: result,
 		record: func(m *book.Market) (book.Record, error) {
+			if key.ExactPages && m.Behaviour() < exactPagesBehaviour {
+				return nil, tooOldFor(r, "a key with exact pages", exactPagesBehaviour)
+			}
 			if present, _ := m.APIKey(key.ID); present == stored {
 				return nil, nil
 			}
@@ -231,9 +252,15 @@ func (a *Keys) Print(out io.Writer) {
 		return
 	}
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "KEY\tPARTICIPANT\tRIGHTS\tMAX_RATE\tLABEL")
+	// The column PAGES appears only if a key needs it, so that older scripts find their columns.
+	title, pages := "", map[bool]string{}
+	if slices.ContainsFunc(a.Keys, func(k Key) bool { return k.ExactPages }) {
+		title, pages = "PAGES\t", map[bool]string{true: "exact\t", false: "-\t"}
+	}
+	fmt.Fprintf(w, "KEY\tPARTICIPANT\tRIGHTS\tMAX_RATE\t%sLABEL\n", title)
 	for _, k := range a.Keys {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", k.Key, k.Participant, k.Rights, k.rate(), cmp.Or(k.Label, "-"))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s%s\n", k.Key, k.Participant, k.Rights, k.rate(), pages[k.ExactPages],
+			cmp.Or(k.Label, "-"))
 	}
 	w.Flush()
 }

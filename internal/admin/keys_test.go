@@ -52,12 +52,31 @@ func TestKeyIsAddedOnceAndItsSecretIsShownOnce(t *testing.T) {
 	}
 }
 
+func TestAKeyWithExactPages(t *testing.T) {
+	const add = "key/add?participant=FIRM&exact_pages=true"
+	r := openMarket()
+	if err := serve(t, r, add); err != nil {
+		t.Fatal(err)
+	}
+	list, _ := serveKeyList(r, nil)
+	var printed strings.Builder
+	list.(*Keys).Print(&printed)
+	if !strings.Contains(printed.String(), "1000/s    exact  -") || !strings.Contains(fmt.Sprint(r.Actions(nil)), "exact pages") {
+		t.Errorf("the list is\n%sand the audit log %v", &printed, r.Actions(nil))
+	}
+	err := serve(t, emptyMarket(book.MakersBehaviour), add)
+	if err == nil || !strings.Contains(err.Error(), "exact pages needs cluster version 17") {
+		t.Errorf("under older rules: %v", err)
+	}
+}
+
 func TestWrongKeysAreRefused(t *testing.T) {
 	r, id := openMarket(), strings.Repeat("0", 32)
 	for request, says := range map[string]string{
 		"key/add?participant=FIRN":                           "did you mean FIRM",
 		"key/add?participant=FIRM&rights=write":              "use read, or trade",
 		"key/add?participant=FIRM&rights=":                   "use read, or trade",
+		"key/add?participant=FIRM&exact_pages=maybe":         "use true or false",
 		"key/add?participant=FIRM&max_rate=-1":               "0 for no limit",
 		"key/add?participant=FIRM&dry_run=true":              "no such parameter",
 		"key/add?participant=FIRM&label=a%0Ab":               "control characters",

@@ -85,11 +85,13 @@ type Settings struct {
 	// MaxRate bounds the requests of a second at each replica; 0: no limit.
 	MaxRate int    `json:"max_rate,omitempty"`
 	Label   string `json:"label,omitempty"`
+	// ExactPages gives each page of a REST list, except the last, exactly the requested size.
+	ExactPages bool `json:"exact_pages,omitempty"`
 }
 
 // Text is the Settings of a book.APIKey.
 func (s Settings) Text() string {
-	text, _ := json.Marshal(s) // strings, a number and a bool cannot fail
+	text, _ := json.Marshal(s) // strings, numbers and bools cannot fail
 	return string(text)
 }
 

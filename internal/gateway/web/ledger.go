@@ -63,6 +63,7 @@ func (g *Gateway) listTransfers(dst []byte, c *call) ([]byte, *refusal) {
 // listRows adds the request's parameters and account to a ledger query, and appends the resulting
 // page. A request for transfers without a cursor gets the whole list, regardless of its limit. The
 // reason is that ccxt sends no start time for transfers, but filters the answer by time itself.
+// An exact page keeps its limit.
 func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([]byte, *ledger.Row) []byte) ([]byte,
 	*refusal) {
 	c.params.dropUnset("before")
@@ -85,7 +86,7 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 	if bad != nil {
 		return dst, bad
 	}
-	if q.Transfers && p.byTime {
+	if q.Transfers && p.byTime && !p.exact {
 		p.limit, p.limited, p.whole = maxWhole, false, true
 	}
 	find := func(p *page) ([]ledger.Row, *refusal) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/ledger"
 )
 
 const (
@@ -32,6 +33,8 @@ type page struct {
 	// limited is true if the request has the parameter limit. The field whole is true if the client
 	// expects the complete list in one page, as when it asks for its open orders without a limit.
 	limited, whole bool
+	// exact is true if the API key has exact pages. The default limit then counts as requested.
+	exact bool
 	// byTime is true if the request has no cursor, so the client may be paging by time.
 	byTime bool
 	// afterItem is true if the only cursor is the parameter "after" with a plain item id. The field
@@ -117,7 +120,11 @@ var listFormats = [...]param{{"sortedBy", "created_at"}, {"sorted_by", "created_
 // argument bounded is true for a list that is returned whole by default, such as the open orders.
 func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, bad *refusal) {
 	p = page{limit: maxPage, high: math.MaxUint64, end: math.MaxInt64, trail: g.trailOf(c)}
-	p.ccxt, p.mayBeCCXT = hintsAtCCXT(&c.http.Request.Header)
+	if c.key.ExactPages {
+		p.exact, p.limited = true, true
+	} else {
+		p.ccxt, p.mayBeCCXT = hintsAtCCXT(&c.http.Request.Header)
+	}
 	c.params.dropUnset("after", "product_id")
 	if limit := c.params.takeSet("limit"); limit != "" {
 		p.limit, _ = strconv.Atoi(limit)
@@ -333,10 +340,8 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 			return dst, bad
 		}
 	}
-	p, bad := g.pageOf(c, ofOrder, func(text string) (uint64, uint64, bool) {
-		match, err := strconv.ParseUint(text, 10, 63)
-		return 2 * match, 2*match + 1, err == nil
-	})
+	var cursors fillCursors
+	p, bad := g.pageOf(c, ofOrder, cursors.parse)
 	if bad != nil {
 		return dst, bad
 	}
@@ -350,11 +355,15 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 		return dst, bad
 	}
 	// In an auction, a participant may trade with itself. Both fills must be on the same page,
-	// because they share the trade id that serves as the cursor.
+	// because they share the trade id that serves as the cursor. Only an exact page splits them.
 	if n := len(fills); more && fills[:n+1][n].Match == fills[n-1].Match {
-		fills = fills[:n+1]
-		if n > 1 && p.truncated() {
+		switch {
+		case p.exact:
+			cursors.split = append(cursors.split, fills[n-1].Match)
+		case n > 1 && p.truncated():
 			fills = fills[:n-1]
+		default:
+			fills = fills[:n+1]
 		}
 	}
 	if !g.on.Ledger.HasRecords() {
@@ -368,8 +377,34 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 	if bad != nil {
 		return dst, bad
 	}
-	return appendPage(dst, c, &p, fills, func(f *book.WebFill) []byte { return strconv.AppendUint(nil, f.Match, 10) },
-		g.appendFill), nil
+	return appendPage(dst, c, &p, fills, cursors.format, g.appendFill), nil
+}
+
+// fillCursors parses and formats the cursors of one page of fills. A cursor is a trade id. If an
+// exact page has only one of a participant's two fills in a trade, "-0" or "-1" follows the id, and
+// says which fill that is.
+type fillCursors struct {
+	// split has the ids of the trades that the page's bounds divide.
+	split []uint64
+}
+
+func (c *fillCursors) parse(text string) (low, high uint64, valid bool) {
+	id, suffix, isSplit := strings.Cut(text, "-")
+	match, err := strconv.ParseUint(id, 10, 63)
+	if err != nil || !isSplit {
+		return 2 * match, 2*match + 1, err == nil
+	}
+	c.split = append(c.split, match)
+	side, err := strconv.ParseUint(suffix, 10, 1)
+	return 2*match + side, 2*match + side, err == nil
+}
+
+func (c *fillCursors) format(f *book.WebFill) []byte {
+	text := strconv.AppendUint(nil, f.Match, 10)
+	if slices.Contains(c.split, f.Match) {
+		return strconv.AppendUint(append(text, '-'), ledger.FillPosition(f)%2, 10)
+	}
+	return text
 }
 
 // fills finds the fills for a page, first in the market's memory and then, if necessary, on disk.

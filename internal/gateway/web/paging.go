@@ -8,6 +8,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
+// An API key with exact pages gets limit items on each page but the last, whatever its client is.
+// For other keys, the gateway has to guess. Released clients need those guesses, but add no more.
+//
 // Clients page through a long list in different ways, and a request rarely shows which way its
 // client uses:
 //
@@ -87,7 +90,7 @@ func (p *page) endsAt(ns int64) bool {
 func cutPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (_ []T, more bool, _ *refusal) {
 	wide := *p
 	switch {
-	case !p.beginsRange():
+	case p.exact, !p.beginsRange():
 	case p.ccxt:
 		// ccxt discards the items beyond its limit and requests them again, so a larger page would
 		// be wasted.
@@ -103,6 +106,9 @@ func cutPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (_ []T, more
 	return items[:end], end < len(items), bad
 }
 
+// keepsMilliseconds reports whether the page must end between two milliseconds.
+func (p *page) keepsMilliseconds() bool { return p.byTime && !p.exact }
+
 // truncated reports whether the client is known to drop the items beyond the limit.
 func (p *page) truncated() bool { return p.ccxt && p.limited }
 
@@ -113,14 +119,14 @@ func (p *page) enough(n int, ms func(int) int64) bool {
 		return false
 	}
 	endsEarly := p.truncated() && ms(0) != ms(p.limit)
-	return !p.byTime || endsEarly || n > maxItems || ms(n-1) != ms(p.limit-1)
+	return !p.keepsMilliseconds() || endsEarly || n > maxItems || ms(n-1) != ms(p.limit-1)
 }
 
-// cut returns how many of the n items found belong on the page. A request with a cursor gets at
-// most its limit. Without a cursor, the page is extended to the end of its last millisecond. A page
-// for ccxt ends before that millisecond instead, unless the page would then be empty.
+// cut returns how many of the n items found belong on the page. An exact page, or a page with a
+// cursor, has at most its limit. Any other page is extended to the end of its last millisecond. A
+// page for ccxt ends before that millisecond instead, unless the page would then be empty.
 func (p *page) cut(n int, ms func(int) int64) int {
-	if n <= p.limit || !p.byTime {
+	if n <= p.limit || !p.keepsMilliseconds() {
 		return min(n, p.limit)
 	}
 	for end := p.limit; p.truncated() && end > 0; end-- {

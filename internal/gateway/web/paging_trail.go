@@ -118,7 +118,9 @@ func (p *page) keyOfStart() markKey    { return markKey{list: p.trail.list, ms: 
 
 // mayBeTruncated reports whether the request has parameters that ccxt could have sent, although the
 // client was not recognized as ccxt. Such a client may discard the items beyond the limit.
-func (p *page) mayBeTruncated() bool { return p.byTime && p.limited && !p.ccxt && !p.otherTimeFormat }
+func (p *page) mayBeTruncated() bool {
+	return p.keepsMilliseconds() && p.limited && !p.ccxt && !p.otherTimeFormat
+}
 
 // splits reports whether the limit falls inside a millisecond of a page with n items, and the
 // client may discard the rest of that millisecond.

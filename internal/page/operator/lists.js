@@ -99,7 +99,10 @@ export const lists = {
   },
   keys: {
     title: 'API keys', path: 'key/list', rows: (answer) => answer.keys, actions: [act('Add', 'key/add')],
-    columns: [setting('Key', 'key'), setting('Participant', 'participant', 'participant'), setting('Rights', 'rights'), figure('Requests a second', 'max_rate'), setting('Label', 'label', 'long')],
+    columns: [
+      setting('Key', 'key'), setting('Participant', 'participant', 'participant'), setting('Rights', 'rights'), figure('Requests a second', 'max_rate'),
+      ['Pages', (k) => (k.exact_pages ? 'exact' : '')], setting('Label', 'label', 'long'),
+    ],
     buttons: (k) => [act('Remove', 'key/remove', { key: k.key })],
   },
   operators: {
