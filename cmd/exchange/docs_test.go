@@ -62,7 +62,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 	cfg.Operators = []config.Operator{{}}
 	cfg.Timing.SuspectAfter, cfg.Web.MaxHTTPConnections, cfg.Access.MaxConnections = "off", 1, 1 // omitted if empty
 	cfg.Replication.TrafficClass, cfg.Replication.ServiceLevel, cfg.Replication.PartitionKey = 1, 1, 1
-	cfg.RolledOut, cfg.Gateway.Rings = true, "/run/exchange"
+	cfg.RolledOut, cfg.FoundsOnly, cfg.Gateway.Rings = true, true, "/run/exchange"
 	text, err := cfg.EncodeWithFunds()
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,8 @@ var FollowFile = &Operation{Name: "follow-file", Serve: func(r Replica, request 
 	if request.Has("operator") {
 		return nil, BadRequest{errors.New("this route is for replicas; an operator uses /v1/apply")}
 	}
-	f := reference.File{RolledOut: request.Has("rolled_out"), Reload: request.Get("reload")}
+	f := reference.File{RolledOut: request.Has("rolled_out"), FoundsOnly: request.Has("founds_only"),
+		Reload: request.Get("reload")}
 	if request.Has("last_reload") {
 		f.LastReload = new(request.Get("last_reload"))
 	}
@@ -47,6 +48,9 @@ func FileRequest(f reference.File) url.Values {
 	request := url.Values{"replica": {strconv.Itoa(f.Replica)}, "now": {string(f.Data.Export())}}
 	if f.RolledOut {
 		request.Set("rolled_out", "true")
+	}
+	if f.FoundsOnly {
+		request.Set("founds_only", "true")
 	}
 	if f.Before != nil {
 		request.Set("before", string(f.Before.Export()))
@@ -89,6 +93,9 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 	state, err := readState(r, e.editor.Look, f.Data)
 	if err != nil {
 		return nil, err
+	}
+	if state.Ignores(f) {
+		return nil, fmt.Errorf("%w: the market was founded after the replica compared its file", ErrUndecided)
 	}
 	planned, a := state.Follow(f, r.Config()), &e.answer
 	reference.MarkFiled(planned, f.Replica)

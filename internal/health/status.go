@@ -265,7 +265,8 @@ func printSchedule(out *report, inForce replicaapi.ScheduleStatus, s Survey) {
 	for id, st := range s.Answers() {
 		if st.Schedule.FileDiffers {
 			out.alarm(fmt.Sprintf("the [day] settings of replica %d are not in effect: "+
-				"the schedule changes when a majority of the replicas run with the same settings, or by exchange admin schedule change", id))
+				"the schedule changes by exchange admin schedule change, or when a majority of the replicas "+
+				"run with the same settings and without file_founds_only", id))
 		}
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"exchange/internal/listing"
 )
 
-// What a replica's file changes without a command:
+// With the setting file_founds_only, a replica's file changes nothing once the market is founded.
+// Otherwise, this is what it changes without a command:
 //
 //  1. It adds what the cluster has never had: entries, and the first rules of an entry (rules.go).
 //  2. At SIGHUP, the edits of sessions, accounts and operators since the replica read the file last
@@ -34,11 +35,28 @@ type File struct {
 	// RolledOut: a tool writes the files. One that returns to an old entry is a rollback, and no
 	// forgotten copy.
 	RolledOut bool
+	// FoundsOnly is the setting file_founds_only.
+	FoundsOnly bool
 	// Reload is a random id of the SIGHUP, if Before is set. LastReload is the id of the replica's
 	// last reload that the leader has followed, as far as the replica knows. Older programs send
 	// neither, and LastReload is then nil.
 	Reload     string
 	LastReload *string
+}
+
+// Founded reports whether a market has its first reference data. A leader opens a new market only
+// after it has followed its own file. A later day also begins at Start of Messages, but stays there
+// only while it has unfinished work.
+func Founded(m *book.Market) bool {
+	isNew := m.Phase() == 0 || m.Phase() == book.StartOfMessages && m.Unfinished() == 0
+	return m.Behaviour() >= book.ReferenceBehaviour && !isNew
+}
+
+// Ignores reports whether a file may change nothing any more. A market that was founded before
+// cluster version 12 still needs a file once, for the settings of its sessions.
+func (s *State) Ignores(file File) bool {
+	lacksSettings := len(s.ShutOut) > 0 && s.AwaitsFirstFile()
+	return file.FoundsOnly && s.founded && !lacksSettings
 }
 
 // following is the work of Follow.
@@ -55,6 +73,9 @@ type following struct {
 // Follow returns the changes that a file makes in the cluster of cfg. After they are made, it
 // returns none.
 func (s *State) Follow(file File, cfg *config.Config) []Change {
+	if s.Ignores(file) {
+		return nil
+	}
 	f := following{State: s, file: file, bit: 1 << file.Replica, added: map[Key]bool{}}
 	members := cfg.Current()
 	f.replicas = min(len(members), len(cfg.Members)) // a host that has joined has no such file

@@ -30,6 +30,7 @@ type State struct {
 	held      holdings
 	currency  string
 	look      Look
+	founded   bool
 
 	// pastValues and sightings are read only for the entries that need them.
 	pastValues map[Key]pastValues
@@ -93,6 +94,7 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
 		s.Behaviour, c.calendars = m.Behaviour(), m.Calendars()
 		s.Opened = m.Phase() != 0 && m.Phase() != book.StartOfMessages
+		s.founded = Founded(m)
 		if part != nil {
 			only = part(m)
 		} else {

@@ -8,6 +8,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/logon"
+	"exchange/internal/reference"
 	"exchange/internal/server/leader"
 )
 
@@ -83,6 +84,8 @@ type operatorLogins struct {
 
 	mu   sync.Mutex
 	file []logon.Operator
+	// If foundsOnly is true, the file's operators do not count in a market that has been founded.
+	foundsOnly bool
 }
 
 // setFile stores the operators of the configuration file. They take effect with the next call of
@@ -99,6 +102,6 @@ func (o *operatorLogins) follow(m *book.Market) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.Admit(m.Operators(), slices.DeleteFunc(slices.Clone(o.file), func(of logon.Operator) bool {
-		return leader.HadOperator(m, of.Name)
+		return o.foundsOnly && reference.Founded(m) || leader.HadOperator(m, of.Name)
 	}))
 }

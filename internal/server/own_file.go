@@ -87,7 +87,8 @@ type ownFile struct {
 }
 
 func (f *ownFile) read(cfg *config.Config) {
-	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg), RolledOut: cfg.RolledOut})
+	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg), RolledOut: cfg.RolledOut,
+		FoundsOnly: cfg.FoundsOnly})
 	f.status.Store(new(replicaapi.ReferenceStatus))
 }
 
@@ -120,7 +121,8 @@ func (f *ownFile) done(file *reference.File) *reference.File {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.unanswered = nil
-	next := &reference.File{Replica: file.Replica, Data: file.Data, RolledOut: file.RolledOut}
+	next := &reference.File{Replica: file.Replica, Data: file.Data, RolledOut: file.RolledOut,
+		FoundsOnly: file.FoundsOnly}
 	if !f.file.CompareAndSwap(file, next) {
 		newer := *f.file.Load()
 		newer.Before = file.Data
@@ -235,7 +237,9 @@ func (r *Replica) compareFile(file *reference.File, leader int) error {
 	if err != nil {
 		return err
 	}
-	if len(planned) > 0 || len(sightings) > 0 || state.Managed && offer.Before != nil {
+	if state.Ignores(*file) {
+		r.do(func() { r.operators.follow(r.market) }) // The file's operators count no longer.
+	} else if len(planned) > 0 || len(sightings) > 0 || state.Managed && offer.Before != nil {
 		if answer, err = r.offerFile(offer, leader); err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"exchange/internal/config"
@@ -78,7 +79,11 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	changed = append(changed, slices.DeleteFunc(config.Differing(old, &next), r.file.hadNoEffect)...)
 	r.reloads.now = &next
 	slices.Sort(changed)
-	return slices.Compact(changed), config.Differing(&next, fresh), nil
+	restart = config.Differing(&next, fresh)
+	if r.cfg.FoundsOnly { // A restart would not change the schedule either.
+		restart = slices.DeleteFunc(restart, func(setting string) bool { return strings.HasPrefix(setting, "day.") })
+	}
+	return slices.Compact(changed), restart, nil
 }
 
 // reloadOnlyCertificates is Reload for a replica whose loop does not run. A replica that has

@@ -273,7 +273,7 @@ func (r *Replica) assemble() {
 	r.outbox = state.NewOutbox(r.cfg, messages, outboxGateways{r: r, history: &r.history})
 	r.entry.Directory().DescribedBy(r.market)
 	r.operators.Operators = gateway.NewOperators(r.cfg.Operators, monotonic)
-	r.operators.file = r.cfg.Operators
+	r.operators.file, r.operators.foundsOnly = r.cfg.Operators, r.cfg.FoundsOnly
 	r.openOlderIDs()
 	r.leader = leader.New(r.forLeader())
 }

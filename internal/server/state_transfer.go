@@ -72,9 +72,9 @@ func (r *Replica) Stage() replica.Staged {
 }
 
 // followStaged is called after a command was applied to a state that is still being loaded. It
-// keeps the operators' logins up to date.
+// keeps the operators' logins up to date. A system event may found the market (operatorLogins).
 func (r *Replica) followStaged(m *book.Market, c *book.Command, events []book.Event) {
-	if c.Kind == book.RecordPart && slices.ContainsFunc(events, changesOperator) {
+	if c.Kind == book.SystemEvent || c.Kind == book.RecordPart && slices.ContainsFunc(events, changesOperator) {
 		r.operators.follow(m)
 	}
 	if r.host.planted != nil {

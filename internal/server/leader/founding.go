@@ -18,13 +18,13 @@ type founding struct {
 	due      bool
 	answered *atomic.Bool // nil if the replicas are to be asked; true once they have answered or timed out
 	// askedAt is when the question was last sent, in monotonic ns. warned is true once
-	// warnOfBuyingPower has logged its warning.
+	// warnOfOldRules has logged its warning.
 	askedAt int64
 	warned  bool
 }
 
 // askEvery is how often the leader asks the other replicas for their cluster versions, while a new
-// market stays closed because the setting funds.require_cover needs a newer version.
+// market stays closed because a setting needs a newer version.
 const askEvery = int64(time.Second)
 
 // awaitsFirstRules reports whether a new market must stay closed because its first cluster version
@@ -34,11 +34,18 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	// If the configuration requires buying power, the market must not open under an older cluster
 	// version, which would accept orders without it. Check this even if this leader did not create
 	// the market (f.due is false). An earlier leader may have created it, and then waited at this
-	// same check.
-	lacksCover := l.r.Config.Funds.RequireCover && m.Behaviour() < book.IsolationBehaviour &&
+	// same check. A file that only founds the market needs a newer version too, because the oldest
+	// version cannot store all of its reference data.
+	setting := ""
+	if l.r.Config.Funds.RequireCover {
+		setting = "funds.require_cover"
+	} else if l.r.Config.FoundsOnly {
+		setting = "file_founds_only"
+	}
+	lacksRules := setting != "" && m.Behaviour() < book.IsolationBehaviour &&
 		m.Phase() == book.StartOfMessages && m.NumInstruments() == 0
 	switch {
-	case !f.due && !lacksCover || l.r.Peers() == nil:
+	case !f.due && !lacksRules || l.r.Peers() == nil:
 		return false
 	case l.r.Peers().KnownByAll() == int(book.KnownBehaviour()): // all replicas support the newest version
 	case f.answered == nil:
@@ -50,8 +57,8 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 		return true
 	}
 	l.r.Peers().AssumeNewest()
-	if lacksCover && l.r.Peers().KnownByAll() < book.IsolationBehaviour {
-		l.warnOfBuyingPower("the market stays closed")
+	if lacksRules && l.r.Peers().KnownByAll() < book.IsolationBehaviour {
+		l.warnOfOldRules(setting, "the market stays closed")
 		if now-f.askedAt >= askEvery {
 			f.answered = nil
 		}
@@ -59,17 +66,17 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	}
 	f.due = false
 	l.watchRules(now)
-	return len(l.queue) > 0 || lacksCover
+	return len(l.queue) > 0 || lacksRules
 }
 
-// warnOfBuyingPower logs, once per leadership, that the cluster version in effect cannot require
-// buying power. The argument says what happens until the version is raised.
-func (l *Leader) warnOfBuyingPower(until string) {
+// warnOfOldRules logs, once per leadership, that the cluster version in effect is too old for a
+// setting. The argument until says what happens until the version is raised.
+func (l *Leader) warnOfOldRules(setting, until string) {
 	if l.founding.warned || l.r.Peers() == nil {
 		return
 	}
 	l.founding.warned = true
-	l.r.Log.Warn().Msgf("funds.require_cover needs cluster version %d (`behaviour`) on all replicas "+
+	l.r.Log.Warn().Msgf("%s needs cluster version %d (`behaviour`) on all replicas "+
 		"(%s). Until then %s",
-		book.IsolationBehaviour, l.r.Peers().Outdated(), until)
+		setting, book.IsolationBehaviour, l.r.Peers().Outdated(), until)
 }

@@ -13,6 +13,37 @@ import (
 )
 
 func TestANewMarketThatRequiresCoverWaitsForItsRules(t *testing.T) {
+	m := foundWithLateMember(t, func(c *config.Config) { c.Funds.RequireCover = true })
+	if !book.AccountsOf(m).CoverRequired() {
+		t.Error("the market has opened without requiring cover")
+	}
+}
+
+func TestAFileThatOnlyFoundsWaitsForItsRules(t *testing.T) {
+	m := foundWithLateMember(t, func(c *config.Config) { c.FoundsOnly = true })
+	if m.SessionEntry(1).Settings == "" {
+		t.Error("the market has opened without the settings of its sessions")
+	}
+}
+
+func TestAFileThatOnlyFoundsGivesOnlyTheFirstSchedule(t *testing.T) {
+	for foundsOnly, want := range map[bool]string{true: "17:00", false: "18:00"} {
+		a := newAlone(func(*book.Limits) {})
+		a.r.Config.FoundsOnly = foundsOnly
+		for i, at := range []string{"17:00", "18:00"} {
+			a.withDay(config.Day{BeginsAt: at})
+			a.Begin()
+			a.runUntil(int64(3 + 3*i))
+		}
+		if s := a.ScheduleStatus(); s.BeginsAt != want || s.FileDiffers != foundsOnly {
+			t.Errorf("with file_founds_only = %v: %+v", foundsOnly, s)
+		}
+	}
+}
+
+// foundWithLateMember checks that a new market stays closed until its second member has answered,
+// and returns the open market.
+func foundWithLateMember(t *testing.T, configure func(*config.Config)) *book.Market {
 	away := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}))
@@ -20,7 +51,8 @@ func TestANewMarketThatRequiresCoverWaitsForItsRules(t *testing.T) {
 	a := newAlone(func(*book.Limits) {})
 	a.now = dayEvery // so that watchRules runs at once
 	cfg := a.r.Config
-	cfg.ID, cfg.Dir, cfg.Funds.RequireCover = 1, t.TempDir(), true
+	cfg.ID, cfg.Dir = 1, t.TempDir()
+	configure(cfg)
 	cfg.Members = []config.Member{{ID: 1}, {ID: 2, HTTP: away.Listener.Addr().String()}}
 	monitor := peers.New(peers.Replica{Config: cfg, Log: a.r.Log, Plan: peers.PlanOf(cfg),
 		Status: func() *replicaapi.Status { return nil }, MembersChanged: func() bool { return false }})
@@ -35,7 +67,5 @@ func TestANewMarketThatRequiresCoverWaitsForItsRules(t *testing.T) {
 	}
 	monitor.Learn(2, &replicaapi.StateHash{Behaviour: int(book.KnownBehaviour()), Wall: time.Now().UnixNano()}, time.Now())
 	a.await(t, "the market opens", a.Ready)
-	if !book.AccountsOf(a.market).CoverRequired() {
-		t.Error("the market has opened without requiring cover")
-	}
+	return a.market
 }

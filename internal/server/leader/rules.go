@@ -43,7 +43,8 @@ func (l *Leader) requireBuyingPower() bool {
 	if !l.r.Config.Funds.RequireCover || book.AccountsOf(m).CoverRequired() {
 		return false
 	} else if m.Behaviour() < book.IsolationBehaviour {
-		l.warnOfBuyingPower("participants that are not pre-funded trade without a check of buying power")
+		l.warnOfOldRules("funds.require_cover",
+			"participants that are not pre-funded trade without a check of buying power")
 		return false
 	}
 	// The error can be ignored, because this cluster version supports a CoverRule.

@@ -10,13 +10,16 @@ import (
 )
 
 // watchPlan looks at the schedule in the configuration files of a majority of the voters. It
-// proposes that schedule if it should replace the schedule in the log.
+// proposes that schedule if it should replace the schedule in the log. With the setting
+// file_founds_only, the files give only the first schedule.
 func (l *Leader) watchPlan() {
 	plan, agreed := l.planOfMajority()
 	var changes []book.Command
 	fresh := false
+	_, _, hasSchedule := l.r.Market().Schedule()
 	switch {
 	case !agreed:
+	case l.r.Config.FoundsOnly && hasSchedule && reference.Founded(l.r.Market()):
 	case l.r.Market().Behaviour() >= book.ReferenceBehaviour:
 		if record := scheduleChange(l.r.Market(), plan.Schedule); record != nil {
 			if note, is := record.(book.Note); is && note.Name == localZoneNote {
