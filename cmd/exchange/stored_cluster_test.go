@@ -80,12 +80,19 @@ func (d *durable) allServe() {
 }
 
 // KEEP_CLUSTER=FILE writes such a cluster with the program under test.
-func TestStoredClusterOfVersion15Continues(t *testing.T) {
+func TestStoredClustersOfReleasesContinue(t *testing.T) {
 	if file := os.Getenv("KEEP_CLUSTER"); file != "" {
 		keepCluster(t, file)
 	}
+	for _, name := range []string{"cluster-1bca3a00", "cluster-78b740cc"} {
+		t.Run(name, func(t *testing.T) { continueStoredCluster(t, name) })
+	}
+}
+
+// continueStoredCluster starts a cluster that keepCluster has written, and checks all its contents.
+func continueStoredCluster(t *testing.T, name string) {
 	d := newDurable(t).withOUCH(func(*config.Config) {})
-	d.startStored("cluster-1bca3a00")
+	d.startStored(name)
 	s := d.status()
 	if s.Resting != d.Resting || s.Trades != 10 || s.FeedSession != d.FeedSession {
 		t.Errorf("%d orders rest after %d trades in the feed session %s, want %d after 10 in %s",
