@@ -21,7 +21,7 @@
 namespace {
 
 struct Options {
-  std::string addresses, sender, target, username, password, store, clock = "0";
+  std::string addresses, sender, target, username, password, store, settings, clock = "0";
 };
 
 // Utc formats a time, given in seconds since the Unix epoch, in UTC.
@@ -114,7 +114,7 @@ std::string Settings(const Options& o) {
 
 void Run(const Options& o) {
   std::istringstream text(Settings(o));
-  FIX::SessionSettings settings(text);
+  FIX::SessionSettings settings = o.settings.empty() ? FIX::SessionSettings(text) : FIX::SessionSettings(o.settings);
   Pipe pipe(o);
   FIX::FileStoreFactory stores(settings);
   FIX::SocketInitiator initiator(pipe, stores, settings);
@@ -133,7 +133,8 @@ int main(int argc, char** argv) {
   Options o;
   if (const char* password = std::getenv("EXCHANGE_PASSWORD")) o.password = password;
   const std::map<std::string, std::string*> flags = {{"--addresses", &o.addresses}, {"--sender", &o.sender},
-    {"--target", &o.target}, {"--username", &o.username}, {"--store", &o.store}, {"--clock", &o.clock}};
+    {"--target", &o.target}, {"--username", &o.username}, {"--store", &o.store}, {"--clock", &o.clock},
+    {"--settings", &o.settings}};
   for (int i = 1; i < argc; i += 2) {
     const auto known = flags.find(argv[i]);
     if (known == flags.end() || i + 1 == argc) {

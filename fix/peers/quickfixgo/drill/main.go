@@ -1,6 +1,6 @@
 // Command drill starts a cluster with `exchange demo`, and lets clients built on other FIX engines
 // enter orders. It kills the leader many times, and then checks the results that the clients
-// report.
+// report. With --nights, it resets sequence numbers instead (nights.go).
 package main
 
 import (
@@ -75,6 +75,7 @@ func run() (err error) {
 	haproxy := flag.String("haproxy", "", "the manual's haproxy.cfg: the clients go through HAProxy")
 	gateways := flag.Int("gateways", 0, "non-voters: the clients use only those, and must log on only once; "+
 		"before each kill the leader hands over, and the next one is stopped")
+	nightCount := flag.Int("nights", 0, "in place of kills, so many ends of session time; the clients are pipe programs")
 	flag.Parse()
 	if *gateways > 0 && *haproxy != "" {
 		return errors.New("the manual's HAProxy knows no non-voters: leave out --gateways or --haproxy")
@@ -93,6 +94,9 @@ func run() (err error) {
 	demo := exec.Command(*exchange, "demo", "--quiet", "--dir", filepath.Join(dir, "cluster"), "--base-port",
 		fmt.Sprint(*port), "--traders", fmt.Sprint(*traders),
 		"--restart-after", "500ms", "--gateways", fmt.Sprint(*gateways))
+	if *nightCount > 0 {
+		demo.Args = append(demo.Args, "--provider", "tcp", "--durability", "disk")
+	}
 	demo.Stdout, demo.Stderr = io.Discard, os.Stderr
 	demo.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	if err := demo.Start(); err != nil {
@@ -112,6 +116,14 @@ func run() (err error) {
 	d, err := waitLeader(file, 0)
 	if err != nil {
 		return err
+	}
+	if *nightCount > 0 {
+		manual, err := os.ReadFile("docs/examples/quickfix.cfg")
+		if err != nil {
+			return err
+		}
+		n := nights{exchange: *exchange, file: file, dir: dir, manual: string(manual), demo: d}
+		return n.run(strings.Split(*clients, ","), *nightCount)
 	}
 	var addresses []string
 	for _, r := range d.Replicas {

@@ -104,6 +104,7 @@ func run() error {
 	flag.StringVar(&a.username, "username", "", "tag 553")
 	store := flag.String("store", "", "directory of the session's store")
 	ahead := flag.Int64("clock", 0, "how far the clock is ahead, ns")
+	own := flag.String("settings", "", "a file of settings, in place of --addresses, --sender, --target and --store")
 	flag.Parse()
 	if *name {
 		fmt.Println("quickfixgo")
@@ -111,7 +112,15 @@ func run() error {
 	}
 	a.password = os.Getenv("EXCHANGE_PASSWORD")
 	a.ahead.Store(*ahead)
-	settings, err := quickfix.ParseSettings(configuration(*addresses, *sender, *target, *store))
+	text := configuration(*addresses, *sender, *target, *store)
+	if *own != "" {
+		contents, err := os.ReadFile(*own)
+		if err != nil {
+			return err
+		}
+		text = bytes.NewBuffer(contents)
+	}
+	settings, err := quickfix.ParseSettings(text)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,307 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// With --nights, the drill checks that no fill is lost at a reset of sequence numbers:
+//
+//  1. Each engine runs two buyers with the manual's settings. One of them also has ResetOnLogon=Y.
+//  2. A seller trades with all buyers until the end of the drill.
+//  3. In each night, the buyers reach their EndTime, and the exchange begins a day with a reset.
+//  4. Before every second night, all replicas restart in turn, while the buyers lag behind.
+//  5. In the end, each session must have exactly the fills that `exchange trades` lists.
+
+const (
+	sellEvery = 4 * time.Millisecond
+	// evening is the time from the buyers' start to their EndTime.
+	evening = 3 * time.Second
+	// lagFor is how long the buyers are busy before the first replica stops.
+	lagFor = 3 * time.Second
+	// eveningOrders is how many orders each buyer sends before a night.
+	eveningOrders = 50
+
+	largeBuy  = "54=1|38=900000|44=10.00|59=1|"
+	smallBuy  = "54=1|38=1|44=10.01|"
+	smallSell = "54=2|38=1|44=10.00|59=3|"
+)
+
+// nights has the demo and the sessions of a drill with --nights.
+type nights struct {
+	exchange string
+	file     string // the demo's cluster.json
+	dir      string // for the engines' settings and stores
+	manual   string // the text of the manual's quickfix.cfg
+	demo     *description
+	buyers   []*engine
+	seller   *engine
+}
+
+// run plays a number of nights with the given pipe programs.
+func (n *nights) run(programs []string, count int) error {
+	if err := n.open(programs); err != nil {
+		return err
+	}
+	stop := make(chan struct{})
+	go n.sell(stop)
+	for night := 1; night <= count; night++ {
+		if night%2 == 0 {
+			if err := n.restartReplicas(); err != nil {
+				return fmt.Errorf("before night %d: %w", night, err)
+			}
+		}
+		if err := n.passNight(night); err != nil {
+			return fmt.Errorf("night %d: %w", night, err)
+		}
+		fmt.Fprintf(os.Stderr, "\rnight %d of %d", night, count)
+	}
+	fmt.Fprintln(os.Stderr)
+	stop <- struct{}{}
+	return n.judge()
+}
+
+// open starts all sessions, and enters the buyers' large orders.
+func (n *nights) open(programs []string) error {
+	session := func(program string) *engine {
+		s := n.demo.Sessions[len(n.buyers)]
+		return &engine{program: program, sender: s.Sender, password: s.Password, fills: map[string]int64{}}
+	}
+	for _, program := range programs {
+		for _, resets := range []bool{false, true} {
+			e := session(program)
+			e.symbol = fmt.Sprint("XYZ", len(n.buyers)+1)
+			e.resetsOnLogon = resets
+			n.buyers = append(n.buyers, e)
+			_, err := n.command("admin", "session", "change", e.sender, "--reset-numbers", "daily",
+				"--may-reset", "--cancel-on-disconnect=false")
+			if err != nil {
+				return err
+			}
+		}
+	}
+	n.seller = session(programs[0])
+	if err := n.start(n.all(), time.Now().Add(12*time.Hour)); err != nil {
+		return err
+	}
+	if err := awaitAll(n.all(), "log on", func(e *engine) bool { return e.up.Load() }); err != nil {
+		return err
+	}
+	for _, e := range n.buyers {
+		e.order(e.symbol, largeBuy)
+	}
+	return nil
+}
+
+func (n *nights) all() []*engine { return append(slices.Clone(n.buyers), n.seller) }
+
+// start starts engines with the manual's settings, for a day that begins at the given time.
+func (n *nights) start(engines []*engine, begins time.Time) error {
+	for _, e := range engines {
+		own := map[string]string{
+			"SenderCompID":  e.sender,
+			"FileStorePath": filepath.Join(n.dir, "store-"+e.sender),
+			"StartTime":     begins.UTC().Format(time.TimeOnly),
+			"EndTime":       begins.UTC().Add(-time.Second).Format(time.TimeOnly),
+		}
+		for i, suffix := range []string{"", "1", "2"} {
+			_, own["SocketConnectPort"+suffix], _ = net.SplitHostPort(n.demo.Replicas[i].FIX)
+		}
+		if e.resetsOnLogon {
+			own["ResetOnLogon"] = "Y"
+		}
+		text := n.manual
+		for key, value := range own {
+			line := regexp.MustCompile("(?m)^" + key + "=.*$")
+			if !line.MatchString(text) {
+				return fmt.Errorf("the manual's settings have no %s", key)
+			}
+			text = line.ReplaceAllLiteralString(text, key+"="+value)
+		}
+		file := filepath.Join(n.dir, e.sender+".cfg")
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			return err
+		}
+		if err := e.start(file); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sell trades with each buyer at a steady rate, until it receives from the channel.
+func (n *nights) sell(stop <-chan struct{}) {
+	for {
+		select {
+		case <-stop:
+			return
+		case <-time.After(sellEvery):
+		}
+		if !n.seller.up.Load() {
+			continue
+		}
+		for _, e := range n.buyers {
+			n.seller.order(e.symbol, smallSell)
+		}
+	}
+}
+
+// passNight lets the buyers reach their EndTime. The engines follow the host's clock, so they
+// restart with an EndTime that is a few seconds away. They keep their stores.
+func (n *nights) passNight(night int) error {
+	if err := n.awaitNewFills(); err != nil {
+		return err
+	}
+	for _, e := range n.buyers {
+		for range eveningOrders {
+			e.order(e.symbol, smallBuy)
+		}
+		e.input.Close()
+	}
+	for _, e := range n.buyers {
+		if err := e.wait(); err != nil {
+			return err
+		}
+	}
+	begins := time.Now().Add(evening + 2*time.Second).Truncate(time.Second)
+	if err := n.start(n.buyers, begins); err != nil {
+		return err
+	}
+	time.Sleep(time.Until(begins))
+	if _, err := n.command("admin", "new-day", "--id", fmt.Sprint("night", night)); err != nil {
+		return err
+	}
+	return n.awaitNewFills()
+}
+
+// restartReplicas stops one replica after another in an orderly way. The demo starts each again.
+func (n *nights) restartReplicas() error {
+	for _, e := range n.buyers {
+		e.busy.Store(true)
+		defer e.busy.Store(false)
+	}
+	time.Sleep(lagFor)
+	for i := range n.demo.Replicas {
+		d, err := waitLeader(n.file, 0)
+		if err != nil {
+			return err
+		}
+		r := d.Replicas[i]
+		if err := syscall.Kill(r.PID, syscall.SIGTERM); err != nil {
+			return err
+		}
+		if !eventually(func() bool { return syscall.Kill(r.PID, 0) != nil }) {
+			return fmt.Errorf("replica %d has not stopped in %v", r.ID, waitTimeout)
+		}
+	}
+	_, err := waitLeader(n.file, 0)
+	return err
+}
+
+// awaitNewFills waits until each buyer is logged on, and has caught up with the seller.
+func (n *nights) awaitNewFills() error {
+	last := n.seller.lastTrade.Load()
+	return awaitAll(n.buyers, "get a new fill", func(e *engine) bool { return e.up.Load() && e.lastTrade.Load() > last })
+}
+
+// judge compares the sessions' fills with the export. The last fills may still be on their way.
+func (n *nights) judge() (err error) {
+	var exported map[string]map[string]int64
+	differs := func(e *engine) bool {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		return !maps.Equal(e.fills, exported[e.sender]) || e.unmarked > 0
+	}
+	passed := eventually(func() bool {
+		time.Sleep(time.Second) // an export is costly
+		exported, err = n.export()
+		return err == nil && !slices.ContainsFunc(n.all(), differs)
+	})
+	if err != nil {
+		return err
+	}
+	for _, e := range n.all() {
+		e.mu.Lock()
+		fmt.Printf("%s (%s, ResetOnLogon %t): %d of the export's %d fills; %d repeats, %d without PossResend\n", e.sender,
+			filepath.Base(e.program), e.resetsOnLogon, len(e.fills), len(exported[e.sender]), e.repeats, e.unmarked)
+		e.mu.Unlock()
+	}
+	if !passed {
+		return errors.New("a session's fills differ from the export, or a repeat lacks PossResend")
+	}
+	fmt.Println("pass")
+	return nil
+}
+
+// export returns the fills of each SenderCompID in the daily records, in the form of engine.fills.
+func (n *nights) export() (map[string]map[string]int64, error) {
+	text, err := n.command("trades", "--day", "all", "--format", "jsonl", "--full-speed")
+	if err != nil {
+		return nil, err
+	}
+	fills := map[string]map[string]int64{}
+	for line := range bytes.Lines(text) {
+		var trade struct {
+			ID     int64  `json:"trade_id"`
+			Buyer  string `json:"buy_session"`
+			Bought string `json:"buy_exec_id"`
+			Seller string `json:"sell_session"`
+			Sold   string `json:"sell_exec_id"`
+		}
+		if err := json.Unmarshal(line, &trade); err != nil {
+			return nil, err
+		}
+		for session, id := range map[string]string{trade.Buyer: trade.Bought, trade.Seller: trade.Sold} {
+			sender, _, _ := strings.Cut(session, ">")
+			if fills[sender] == nil {
+				fills[sender] = map[string]int64{}
+			}
+			fills[sender][id] = trade.ID
+		}
+	}
+	return fills, nil
+}
+
+// command runs a command of the exchange against the demo, and returns its standard output.
+func (n *nights) command(args ...string) ([]byte, error) {
+	var said bytes.Buffer
+	c := exec.Command(n.exchange, append(args, "--dir", filepath.Dir(n.file))...)
+	c.Stderr = &said
+	out, err := c.Output()
+	if err != nil {
+		return nil, fmt.Errorf("exchange %s: %w: %s", strings.Join(args, " "), err, &said)
+	}
+	return out, nil
+}
+
+// awaitAll waits until a condition holds for each engine.
+func awaitAll(engines []*engine, what string, holds func(*engine) bool) error {
+	for _, e := range engines {
+		if !eventually(func() bool { return holds(e) }) {
+			return fmt.Errorf("%s did not %s in %v", e.sender, what, waitTimeout)
+		}
+	}
+	return nil
+}
+
+// eventually reports whether a condition comes true within waitTimeout.
+func eventually(holds func() bool) bool {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		if holds() {
+			return true
+		}
+	}
+	return false
+}
