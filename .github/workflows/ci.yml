@@ -5,14 +5,41 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * 6'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
-  check:
+  # A change gets one job with the default stages, for which .ci/run takes no argument. The schedule
+  # and a start by hand get one job for each stage that no change runs.
+  choose:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    outputs:
+      stages: ${{ steps.list.outputs.stages }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          case "$GITHUB_EVENT_NAME" in
+          push | pull_request) stages='[""]' ;;
+          *) stages=$(bash .ci/run --help | awk '/^[a-z-]+ +all / { print $1 }' | jq -cnR '[inputs]') ;;
+          esac
+          echo "stages=$stages" >> "$GITHUB_OUTPUT"
+
+  check:
+    name: ${{ matrix.stage || 'check' }}
+    needs: choose
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(needs.choose.outputs.stages) }}
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ matrix.stage && 240 || 90 }}
     container:
       # The stages install Debian packages as root. Drills need network namespaces and /dev/shm.
       image: golang:1.26-trixie
@@ -23,4 +50,8 @@ jobs:
           fetch-depth: 0 # the stage upgrade builds the last release
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
-      - run: bash .ci/run
+      - if: contains(fromJSON('["records", "redis-versions", "kubernetes"]'), matrix.stage)
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bash .ci/run ${{ matrix.stage }}
