@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"exchange/book"
+	"exchange/internal/optional"
 )
 
 // Trade capture answers a TradeCaptureReportRequest (AD) from the day's trade log:
@@ -330,7 +331,7 @@ func (a *Acceptor) maySeeTradesOf(session uint16) bool {
 	if slices.Contains(entitled, AllParticipants) {
 		return true
 	}
-	persons, knows := a.dir.(interface{ OwnerReplaced(session uint16) bool })
+	persons, knows := a.dir.(optional.Owners)
 	if knows && persons.OwnerReplaced(session) {
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/optional"
 )
 
 // The values of book.TradeRequest.Result. They are stored in events, so they must never change.
@@ -133,15 +134,8 @@ func appendTradeReportID(b []byte, match uint64, side book.Side, cancel bool) []
 	return b
 }
 
-// tradeHistories is an optional interface of a HistoryTable. After a restore, match numbers may be
-// used again, so ExecIDs get a new suffix. MatchSuffix returns the suffix that applied when a trade
-// took place. TradeReportIDs get that suffix too, so that they stay unique.
-type tradeHistories interface {
-	MatchSuffix(match uint64) string
-}
-
 func tradeSuffix(match uint64, ctx *EncodeContext) string {
-	if table, is := ctx.Histories.(tradeHistories); is {
+	if table, is := ctx.Histories.(optional.TradeHistories); is {
 		return table.MatchSuffix(match)
 	}
 	return ""

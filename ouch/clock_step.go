@@ -1,5 +1,7 @@
 package ouch
 
+import "exchange/internal/optional"
+
 // ClockStepped adjusts the acceptor after the caller's clock was set forward (by > 0) or back (by <
 // 0), in nanoseconds. Each timer and rate limit keeps its remaining time. The caller must call
 // ClockStepped before it passes the new time to any other method.
@@ -17,7 +19,7 @@ func (a *Acceptor) ClockStepped(by int64) {
 // asks the directory for the current value if the directory supports that. The value from the login
 // may be out of date, because the market's time or the clock may have been set back since.
 func (a *Acceptor) earliest() int64 {
-	if market, follows := a.dir.(interface{ Earliest() int64 }); follows {
+	if market, follows := a.dir.(optional.MarketTime); follows {
 		return market.Earliest()
 	}
 	return a.account.Earliest

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"exchange/book"
+	"exchange/internal/optional"
 	"exchange/internal/rate"
 )
 
@@ -31,7 +32,7 @@ func (a *Acceptor) limitRate(now int64, c *book.Command) {
 
 // mayReduce reports whether the market may execute a Replace above the rate if it is a reduction.
 func (a *Acceptor) mayReduce(now int64) bool {
-	market, knows := a.dir.(interface{ ReducesOverRate() bool })
+	market, knows := a.dir.(optional.Reductions)
 	return knows && market.ReducesOverRate() && a.reductions.TakeExtra(now, a.account.MaxRate)
 }
 

@@ -26,6 +26,8 @@ func ReadOnlyDisk() Disk { return osDisk{readOnly: true} }
 
 type osDisk struct{ reserves, readOnly bool }
 
+var _ Linker = osDisk{}
+
 // makeDir creates a directory and its missing parents. It syncs the parent of each new directory.
 // Otherwise a power cut could remove the directory with all its synced files.
 func (o osDisk) makeDir(dir string) error {

@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"exchange/consensus"
+	"exchange/internal/optional"
 	"exchange/internal/planted"
 )
 
@@ -124,7 +125,7 @@ func (j *Journal) saveSnapshot(name string, about Snapshot, state io.WriterTo) e
 		}
 	}
 	f.DropCache()
-	if paced, ok := state.(interface{ Pause() }); ok {
+	if paced, ok := state.(optional.Pauser); ok {
 		return readWhole(pausingFile{f, paced.Pause})
 	}
 	return readWhole(f)
@@ -327,6 +328,8 @@ type snapshotReader struct {
 	rest  []byte
 	ended bool
 }
+
+var _ optional.Sized = (*snapshotReader)(nil)
 
 func newSnapshotReader(f File) (*snapshotReader, error) {
 	r := &snapshotReader{file: f, in: bufio.NewReader(io.NewSectionReader(f, 0, 1<<62))}

@@ -98,6 +98,11 @@ type Service struct {
 	released uint64 // the index of the last entry that meets the durability policy
 }
 
+var (
+	_ Paced    = (*Service)(nil)
+	_ Releaser = (*Service)(nil)
+)
+
 // call is one call of Execute that waits for its answer.
 type call struct {
 	command []byte

@@ -145,6 +145,8 @@ type lockedDisk struct {
 	dir string
 }
 
+var _ journal.Linker = lockedDisk{}
+
 func (d lockedDisk) Lock(dir string) (func() error, error) {
 	if dir == d.dir {
 		return func() error { return nil }, nil

@@ -3,6 +3,8 @@ package replica
 import (
 	"io"
 	"time"
+
+	"exchange/internal/optional"
 )
 
 // All replicas do long work on their files, such as saving a snapshot, at about the same time.
@@ -45,6 +47,8 @@ type pacedState struct {
 	urgent, late func() bool
 	w            io.Writer
 }
+
+var _ optional.Pauser = (*pacedState)(nil)
 
 func (p *pacedState) pause() (goOn bool) {
 	if p.late() {

@@ -15,6 +15,7 @@ import (
 	"exchange/consensus/replica/epoch"
 	"exchange/consensus/replica/thread"
 	"exchange/internal/names"
+	"exchange/internal/optional"
 	"exchange/internal/planted"
 	"exchange/internal/waitset"
 	"exchange/rdmaio"
@@ -643,7 +644,7 @@ func (r *Replica) Refetch() {
 // Fencing describes in a few words how the transport stops writers that have lost their write
 // permission.
 func (r *Replica) Fencing() string {
-	if f, ok := r.provider.(interface{ Fencing() string }); ok {
+	if f, ok := r.provider.(optional.Fenced); ok {
 		return f.Fencing()
 	}
 	byTransport := map[string]string{"tcp": "grant checked by the receiver"}

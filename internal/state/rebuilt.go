@@ -7,6 +7,7 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/replica"
+	"exchange/internal/optional"
 	"exchange/marketdata/bulk"
 )
 
@@ -37,7 +38,7 @@ func (b *rebuiltMarket) Restore(snapshot io.Reader) (err error) {
 	if err != nil {
 		return err
 	}
-	if from, knows := snapshot.(interface{ Len() int }); knows && size > int64(from.Len()) {
+	if from, knows := snapshot.(optional.Sized); knows && size > int64(from.Len()) {
 		return io.ErrUnexpectedEOF
 	}
 	section := make([]byte, size)

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"exchange/consensus/replica"
+	"exchange/internal/optional"
 	"exchange/marketdata/feed"
 )
 
@@ -94,7 +95,7 @@ func readSections(snapshot io.Reader) (s sections, err error) {
 // readAll works like io.ReadAll, but allocates its buffer only once if the reader knows its length.
 // A growing buffer would copy a snapshot of a gigabyte several times.
 func readAll(snapshot io.Reader) ([]byte, error) {
-	from, ok := snapshot.(interface{ Len() int })
+	from, ok := snapshot.(optional.Sized)
 	if !ok {
 		return io.ReadAll(snapshot)
 	}

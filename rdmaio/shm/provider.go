@@ -8,10 +8,11 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"golang.org/x/sys/unix"
-
+	"exchange/internal/optional"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/contract"
+
+	"golang.org/x/sys/unix"
 )
 
 // Provider is this process's instance of the shm transport. It implements rdmaio.Provider.
@@ -53,6 +54,11 @@ type Provider struct {
 	windowed    []*queuePair // the pairs whose local region is writable only a few parts at a time
 	deferred    []*queuePair // the pairs whose grant waits for the peer to acknowledge a revocation
 }
+
+var (
+	_ rdmaio.Directory = (*Provider)(nil)
+	_ optional.Fenced  = (*Provider)(nil)
+)
 
 // peerState is what the goroutine that calls the Provider knows about one peer.
 type peerState struct {

@@ -11,13 +11,13 @@ import (
 	"time"
 	"unsafe"
 
-	"golang.org/x/sys/unix"
-
 	"exchange/internal/names"
 	"exchange/internal/waitset"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/acceptor"
 	"exchange/rdmaio/internal/contract"
+
+	"golang.org/x/sys/unix"
 )
 
 // Provider is this process's instance of the tcp transport. It implements rdmaio.Provider.
@@ -51,6 +51,11 @@ type Provider struct {
 	endDials   context.CancelFunc
 	background sync.WaitGroup
 }
+
+var (
+	_ rdmaio.Directory = (*Provider)(nil)
+	_ rdmaio.Notifier  = (*Provider)(nil)
+)
 
 // end is the part of a queue pair's state that background goroutines need.
 type end struct {

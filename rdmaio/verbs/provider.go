@@ -19,12 +19,13 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"exchange/internal/names"
+	"exchange/internal/optional"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/acceptor"
 	"exchange/rdmaio/internal/contract"
+
+	"golang.org/x/sys/unix"
 )
 
 // Provider is this process's instance of the verbs transport. It implements rdmaio.Provider.
@@ -61,6 +62,8 @@ type Provider struct {
 	reported   [rdmaio.MaxNodes + 1]life // each peer's state as PollAsync has reported it
 	unreported bool
 }
+
+var _ optional.Fenced = (*Provider)(nil)
 
 // Open tests the card's fence, starts the transport, and begins to connect to the peers. It fails
 // if it finds no usable port, or cannot listen on Config.Listen. The error matches syscall.ENETDOWN

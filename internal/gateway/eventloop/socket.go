@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/internal/optional"
 	"exchange/internal/ringlink"
 	"exchange/internal/tcpstate"
 	"exchange/internal/waitset"
@@ -83,7 +84,7 @@ func (s *socket) waits() bool { return s.fd < 0 && s.link == nil }
 
 // hungUp reports whether the client has closed its side of the connection, or the socket is closed.
 func (s *socket) hungUp() bool {
-	if virtual, is := s.Conn.(interface{ HungUp() bool }); is {
+	if virtual, is := s.Conn.(optional.HangUps); is {
 		return virtual.HungUp()
 	}
 	if s.link != nil {
@@ -97,7 +98,7 @@ func (s *socket) hungUp() bool {
 // inputAge returns the time since the client's last input reached this host. It returns 0 if that
 // time is unknown, as for a shared-memory connection.
 func (s *socket) inputAge() time.Duration {
-	if virtual, is := s.Conn.(interface{ InputAge() time.Duration }); is {
+	if virtual, is := s.Conn.(optional.InputAges); is {
 		return virtual.InputAge()
 	}
 	s.mu.Lock()

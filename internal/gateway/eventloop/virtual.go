@@ -3,6 +3,8 @@ package eventloop
 import (
 	"io"
 	"math"
+
+	"exchange/internal/optional"
 )
 
 // Virtual is a connection that a simulation drives in place of an event loop. Input is passed to
@@ -44,14 +46,11 @@ func (v *Virtual) Hangup() {
 	}
 }
 
-// resender is an Adapter whose client can ask for earlier messages to be sent again.
-type resender interface{ WantsResend() bool }
-
 // received submits the commands that new input has produced. If the connection now has output to
 // send or must close, received makes Wants return true.
 func (v *Virtual) received() {
 	v.c.submit()
-	r, resends := v.c.adapter.(resender)
+	r, resends := v.c.adapter.(optional.Resender)
 	v.ended = v.c.closed()
 	if v.ended || len(v.c.adapter.Bytes()) > 0 || resends && r.WantsResend() {
 		v.c.wake()

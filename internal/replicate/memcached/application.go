@@ -61,6 +61,11 @@ type Application struct {
 	released uint64               // the last entry that meets the durability policy; only the loop uses it
 }
 
+var (
+	_ replica.Paced    = (*Application)(nil)
+	_ replica.Releaser = (*Application)(nil)
+)
+
 // FindServer returns the path of the memcached program.
 func FindServer(program string) (string, error) {
 	return behind.Find(cmp.Or(program, "memcached"),
@@ -158,6 +163,11 @@ func (a *Application) Polls() bool { return false }
 
 // machine is what the service replicates.
 type machine struct{ a *Application }
+
+var (
+	_ replica.Copier = machine{}
+	_ replica.Paced  = machine{}
+)
 
 // Apply passes a command on to memcached. A session learns the result from its proposal.
 func (m machine) Apply(command []byte) []byte {

@@ -48,6 +48,11 @@ type watched interface {
 	Probe() error
 }
 
+var (
+	_ watched = (*memcached.Application)(nil)
+	_ watched = (*redis.Application)(nil)
+)
+
 // ClientLimit is the application's limit of clients, with the setting of a configuration.
 func (a *Application) ClientLimit(cfg *cluster.Config) replica.ClientLimit {
 	return configured(a.limit, cfg)

@@ -68,6 +68,11 @@ type Application struct {
 	leads chan *lead // the latest one
 }
 
+var (
+	_ replica.Paced    = (*Application)(nil)
+	_ replica.Releaser = (*Application)(nil)
+)
+
 // mark is what the release of an entry releases.
 type mark struct{ index, offset, number uint64 }
 

@@ -37,6 +37,8 @@ type Application struct {
 	held     []held  // answers that wait for that
 }
 
+var _ replica.Releaser = (*Application)(nil)
+
 // held is an answer that is ready in the link's memory.
 type held struct {
 	index  uint64

@@ -17,6 +17,8 @@ type timedDisk struct {
 	syncs prometheus.Observer
 }
 
+var _ journal.Linker = timedDisk{}
+
 func (d timedDisk) Create(name string, size int64) (journal.File, error) {
 	f, err := d.Disk.Create(name, size)
 	return d.wrap(name, f, err)

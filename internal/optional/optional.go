@@ -1,0 +1,70 @@
+// Package optional names the optional methods that a library finds by a type assertion, and that
+// are no part of its exported API. If such a method is renamed, its feature is silently off. So each
+// type that offers one says so in a line like this, which the compiler checks:
+//
+//	var _ optional.Owners = (*Directory)(nil)
+package optional
+
+import "time"
+
+// Owners is a directory of FIX sessions that keeps a former owner's trades from the next owner.
+type Owners interface {
+	// OwnerReplaced reports whether the name of the session's participant has since been given to
+	// a different owner.
+	OwnerReplaced(session uint16) bool
+}
+
+// Reductions is a directory of sessions that knows the market's rule for reductions.
+type Reductions interface {
+	// ReducesOverRate reports whether a session may reduce an order above its rate limit.
+	ReducesOverRate() bool
+}
+
+// TradeHistories is a table of histories that knows the history of each trade. After a restore,
+// match numbers may be used again, so ExecIDs and TradeReportIDs get a new suffix.
+type TradeHistories interface {
+	// MatchSuffix returns the suffix that applied when a trade took place.
+	MatchSuffix(match uint64) string
+}
+
+// MarketTime is a directory of OUCH accounts that follows the market's time.
+type MarketTime interface {
+	// Earliest returns a lower bound for the timestamps of future reports.
+	Earliest() int64
+}
+
+// Resender is a protocol's adapter whose client can ask for earlier messages.
+type Resender interface {
+	// WantsResend reports whether a resend is waiting or in progress.
+	WantsResend() bool
+}
+
+// HangUps is a connection without a socket that knows whether its client has left.
+type HangUps interface {
+	// HungUp reports whether the client has closed its side of the connection.
+	HungUp() bool
+}
+
+// InputAges is a connection without a socket that knows when its input has arrived.
+type InputAges interface {
+	// InputAge returns the time since the client's last input arrived.
+	InputAge() time.Duration
+}
+
+// Pauser is a state that leaves time for other work while it is saved.
+type Pauser interface {
+	// Pause is called between the pieces in which the journal reads the saved state back.
+	Pause()
+}
+
+// Sized is a reader of a snapshot that knows its size.
+type Sized interface {
+	// Len returns the number of unread bytes.
+	Len() int
+}
+
+// Fenced is a transport that can describe how it revokes a write permission.
+type Fenced interface {
+	// Fencing returns a few words for logs and the status.
+	Fencing() string
+}
