@@ -76,7 +76,12 @@ const (
 //
 // An application message may be sent at any time. While the session is not logged on, the message
 // gets its sequence number and is stored. It goes out after the next Logon, or when the venue asks
-// for a resend.
+// for a resend. If the sequence numbers are reset, set or adopted before then, the message gets a
+// new sequence number. A message that has been in Bytes, or that RestoreState has loaded, is dropped
+// instead, because the venue may have executed it. Ask for the status of such an order.
+//
+// Handle Received before you write Bytes. The answer to a TestRequest tells the venue that you have
+// all earlier reports. Drop a report with PossResend if you know its ExecID.
 type Initiator struct {
 	cfg InitiatorConfig
 
@@ -90,6 +95,9 @@ type Initiator struct {
 	// resetting is set while our request to reset the sequence numbers is unanswered. nextOut has
 	// then already restarted at 1, but nextIn has not.
 	resetting bool
+	// The field renumbers is set if the venue may never ask for the stored messages, none of which
+	// has been transmitted. Each Logon then takes its sequence number before theirs.
+	renumbers bool
 	sent      sentStore
 	gap       gap
 	timers    timers
@@ -129,7 +137,7 @@ func NewInitiator(cfg InitiatorConfig) *Initiator {
 	}
 	return &Initiator{
 		cfg: cfg, nextIn: 1, nextOut: 1, sent: newSentStore(cfg.SentMessages, cfg.SentBytes),
-		framer: newFramer(MaxFrame, framerBuffer),
+		framer: newFramer(MaxFrame, framerBuffer), renumbers: cfg.AdoptNumbers,
 		reason: "not connected", ctx: EncodeContext{Version: cfg.Version, Sender: cfg.Sender, Target: cfg.Target,
 			Precision: cfg.Precision},
 	}
@@ -140,11 +148,10 @@ func NewInitiator(cfg InitiatorConfig) *Initiator {
 func (i *Initiator) Numbers() (nextIn, nextOut uint64) { return i.nextIn, i.nextOut }
 
 // SetNumbers sets both sequence numbers, and drops the messages that were kept for resends. Call it
-// only between connections.
+// only between connections. Messages that were never transmitted follow the next Logon.
 func (i *Initiator) SetNumbers(nextIn, nextOut uint64) {
-	i.nextIn, i.nextOut = max(nextIn, 1), max(nextOut, 1)
-	i.resetting = false
-	i.sent.clear()
+	i.nextIn, i.resetting = max(nextIn, 1), false
+	i.giveUpSent(max(nextOut, 1))
 }
 
 // Active reports whether the session is logged on.
@@ -210,6 +217,7 @@ func (i *Initiator) ResetNumbers(now int64) {
 	i.giveUpSent(1)
 	i.timers.started = now
 	i.logon(now, true)
+	i.transmitWaiting(now)
 }
 
 // resetRefused checks the text of a Logout that arrives while a reset is unanswered. If the text
@@ -223,14 +231,27 @@ func (i *Initiator) resetRefused(text string) {
 }
 
 // giveUpSent drops the messages that were kept for resends, and sets the next outbound sequence
-// number.
+// number. Messages that were never transmitted stay, and get new sequence numbers.
 func (i *Initiator) giveUpSent(nextOut uint64) {
-	i.nextOut = nextOut
-	i.sent.clear()
+	i.nextOut = i.sent.keepWaiting(nextOut)
+	i.renumbers = i.sent.count > 0
+}
+
+// transmitWaiting transmits the stored messages whose sequence numbers follow that of our Logon.
+func (i *Initiator) transmitWaiting(now int64) {
+	i.renumbers = false
+	for k := i.sent.from(i.logonSeq); k < i.sent.count; k++ {
+		r := i.sent.at(k)
+		r.waiting, r.time = false, now
+		i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), false, 0)
+	}
 }
 
 // logon sends a Logon with the next sequence number.
 func (i *Initiator) logon(now int64, reset bool) {
+	if i.renumbers {
+		i.nextOut -= uint64(i.sent.count)
+	}
 	i.logonSeq = i.nextOut
 	nextIn := i.nextIn
 	if reset {
@@ -255,6 +276,9 @@ func (i *Initiator) logon(now int64, reset bool) {
 			e.text(tagDefaultApplVerID, i.cfg.Version.ApplVerID)
 		}
 	})
+	if i.renumbers {
+		i.nextOut = i.sent.keepWaiting(i.nextOut)
+	}
 }
 
 // Logout sends a Logout. The session closes when the venue answers, or after LogoutTimeout. If the
@@ -360,7 +384,7 @@ func (i *Initiator) admin(now int64, msgType string, body func(*encoder)) {
 func (i *Initiator) Send(now int64, msgType string, body []byte) uint64 {
 	seq := i.nextOut
 	i.nextOut++
-	i.sent.add(seq, now, msgType, body)
+	i.sent.add(seq, now, msgType, body, i.state != initiatorActive)
 	if i.state == initiatorActive {
 		i.transmit(now, seq, msgType, body, false, 0)
 	}
@@ -394,6 +418,7 @@ func (i *Initiator) resend(now int64, begin, end uint64) {
 			i.out = encodeGapFill(i.out, next, r.seq, i.context(now, true))
 		}
 		i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), true, r.time)
+		r.waiting = false
 		next = r.seq + 1
 	}
 	if next <= end {

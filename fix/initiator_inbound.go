@@ -206,10 +206,7 @@ func (i *Initiator) logonAnswer(now int64, m *Message, seq uint64, kind byte) {
 	if next, ok := parseUint(m.get(tagNextExpectedMsgSeqNum)); ok && i.cfg.SendNextExpected && next < i.logonSeq {
 		i.resend(now, next, i.logonSeq) // the venue has sent tag 789 in place of a ResendRequest
 	}
-	for k := i.sent.from(i.logonSeq); k < i.sent.count; k++ {
-		r := i.sent.at(k)
-		i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), false, 0)
-	}
+	i.transmitWaiting(now)
 }
 
 // refused handles a Logout with which the venue refuses our Logon.

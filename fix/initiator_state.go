@@ -82,12 +82,13 @@ func (i *Initiator) RestoreState(src []byte) error {
 		if seq <= last || seq >= nextOut || size > len(rest) {
 			return fmt.Errorf("%w: message %d", ErrState, seq)
 		}
-		sent.add(seq, time, msgType, rest[:size])
+		sent.add(seq, time, msgType, rest[:size], false) // It may have been transmitted since it was saved.
 		last, rest = seq, rest[size:]
 	}
 	if len(rest) != 0 {
 		return ErrState
 	}
 	i.nextIn, i.nextOut, i.sent, i.resetting = nextIn, nextOut, sent, resetting
+	i.renumbers = false
 	return nil
 }

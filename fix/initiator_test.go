@@ -173,7 +173,7 @@ func TestSentStore(t *testing.T) {
 	kept := map[uint64]string{}
 	for seq := uint64(1); seq < 2000; seq++ {
 		body := strings.Repeat(string(rune('a'+seq%26)), int(seq*7919%41))
-		s.add(seq, int64(seq), "D", []byte(body))
+		s.add(seq, int64(seq), "D", []byte(body), false)
 		kept[seq] = body
 		total := 0
 		for k := 0; k < s.count; k++ {
@@ -194,7 +194,7 @@ func TestSentStore(t *testing.T) {
 			t.Fatalf("after %d: from", seq)
 		}
 	}
-	s.add(5000, 1, "D", make([]byte, 101))
+	s.add(5000, 1, "D", make([]byte, 101), false)
 	if s.at(s.count-1).seq == 5000 {
 		t.Error("a body longer than the store is kept")
 	}

@@ -8,7 +8,9 @@ type sentRecord struct {
 	seq  uint64
 	time int64
 	// msgType is the value of tag 35, padded with NUL.
-	msgType   [2]byte
+	msgType [2]byte
+	// The field waiting is set if the message has never been transmitted.
+	waiting   bool
 	off, size int32
 }
 
@@ -49,7 +51,7 @@ func (s *sentStore) evict() {
 
 // add stores a message, and drops the oldest messages to make room. It does not store a body that
 // is larger than the whole buffer. seq must be higher than that of every stored message.
-func (s *sentStore) add(seq uint64, time int64, msgType string, body []byte) {
+func (s *sentStore) add(seq uint64, time int64, msgType string, body []byte, waiting bool) {
 	n := len(body)
 	if n > len(s.bytes) {
 		return
@@ -73,7 +75,7 @@ func (s *sentStore) add(seq uint64, time int64, msgType string, body []byte) {
 	copy(s.bytes[s.w:], body)
 	s.count++
 	r := s.at(s.count - 1)
-	*r = sentRecord{seq: seq, time: time, off: int32(s.w), size: int32(n)}
+	*r = sentRecord{seq: seq, time: time, waiting: waiting, off: int32(s.w), size: int32(n)}
 	copy(r.msgType[:], msgType)
 	s.w += n
 }
@@ -83,4 +85,17 @@ func (s *sentStore) from(seq uint64) int {
 	return sort.Search(s.count, func(i int) bool { return s.at(i).seq >= seq })
 }
 
-func (s *sentStore) clear() { s.first, s.count, s.w = 0, 0, 0 }
+// keepWaiting drops the messages that have been transmitted, and numbers the others from seq on. It
+// returns the next free sequence number.
+func (s *sentStore) keepWaiting(seq uint64) uint64 {
+	kept := 0
+	for k := range s.count {
+		if r := *s.at(k); r.waiting {
+			r.seq = seq + uint64(kept)
+			*s.at(kept) = r
+			kept++
+		}
+	}
+	s.count = kept
+	return seq + uint64(kept)
+}

@@ -72,6 +72,7 @@ const manyAttempts = 60
 func (s *fixSession) Connect(wall int64) {
 	switch {
 	case s.resetsOnLogon():
+		s.setNumbers(1)
 		s.forget()
 	case s.fresh && s.told:
 		s.restart("as it is instructed")
@@ -109,8 +110,17 @@ func (s *fixSession) resetsOnLogon() bool {
 // restart sets both sequence numbers to 1.
 func (s *fixSession) restart(why string) {
 	s.c.w.say(0, "%s resets its numbers, %s", s.c.name, why)
-	s.SetNumbers(1, 1)
+	s.setNumbers(1)
 	s.forget()
+}
+
+// setNumbers expects the inbound number 1, and empties the initiator's store, as an engine does.
+// The initiator would keep messages that it has never transmitted, but not those of a saved state.
+func (s *fixSession) setNumbers(nextOut uint64) {
+	if err := s.RestoreState(s.AppendState(nil)); err != nil {
+		s.c.w.violated("%s cannot load its own state: %v", s.c.name, err)
+	}
+	s.SetNumbers(1, nextOut)
 }
 
 // forget drops the stored messages.
@@ -129,7 +139,7 @@ func (s *fixSession) resetInbound() {
 	if s.skipsAhead {
 		next *= 3
 	}
-	s.SetNumbers(1, max(next, uint64(len(c.operations))+1)-uint64(len(c.operations)-stored))
+	s.setNumbers(max(next, uint64(len(c.operations))+1) - uint64(len(c.operations)-stored))
 	s.forget()
 	for s.stored = stored; stored < len(c.operations); stored++ {
 		s.bySeq[s.send(&c.operations[stored])] = stored
