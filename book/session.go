@@ -379,10 +379,16 @@ func (m *Market) hasOrdersOrRequests(session uint16) bool {
 
 // closeSession ends a session's connection from the exchange's side, if the session is connected. A
 // FIX client gets a Logout with the given text. If reset is true, both sequence numbers then
-// restart at 1, even if the session was not connected.
+// restart at 1, even if the session was not connected. A TestRequest before that Logout lets the
+// client confirm its last reports.
 func (m *Market) closeSession(number uint16, why string, reset bool) {
 	s := &m.sessions.All[number]
 	if s.Connected && s.IsFIX() {
+		if reset && m.awaitsProof(number) {
+			e := m.event(SessionMessageSent)
+			e.Code = MsgTestRequest
+			m.send(e, number)
+		}
 		m.logOut(number, []byte(why))
 	}
 	if reset {
@@ -396,6 +402,16 @@ func (m *Market) closeSession(number uint16, why string, reset bool) {
 			m.rules.noteLogout(s)
 		}
 	}
+}
+
+// awaitsProof reports whether a FIX session has reports that a reset would repeat, unless the
+// client first proves that it has read them.
+func (m *Market) awaitsProof(session uint16) bool {
+	if !m.rules.confirmsOnlyByProof() {
+		return false
+	}
+	m.keepReports()
+	return m.delivery.periods[session].pending.len > 0
 }
 
 // logOut sends a session a Logout with the given text, and returns the event.

@@ -13,7 +13,7 @@ import (
 // reset. A sequence period is the time from one reset to the next.
 //
 //  1. delivery.keep stores a copy of each fill, cancel, expiry and drop copy, and of the other
-//     reports that outlivesReset selects.
+//     reports that OutlivesReset selects.
 //  2. The gateway sends receipts for the messages that its client has received, and
 //     delivery.confirm drops those reports. It may keep fills (session_delivery_presumed.go).
 //  3. At the first Logon of a new period, takeMissed yields the remaining reports. The market sends
@@ -71,10 +71,10 @@ const (
 	presumedRead                  // the report is a fill that the client has probably read since
 )
 
-// outlivesReset reports whether a report must be repeated after a reset. Most answers to requests
+// OutlivesReset reports whether a report must be repeated after a reset. Most answers to requests
 // need not be, because the client knows that it is waiting for an answer, and can ask for the
 // order's status.
-func outlivesReset(e *Event) bool {
+func (e *Event) OutlivesReset() bool {
 	return e.Flags&DropCopy != 0 && isDropCopied(e.Kind) || carriedKinds[e.Kind] ||
 		e.Kind == Reduced && e.Reason == SelfTradePrevented
 }
@@ -91,7 +91,7 @@ func (d *delivery) keep(e *Event, connected bool, sessions int) {
 		p.oldestDetails = math.MaxUint32
 	}
 	p.noteDetails(e.Details())
-	if !outlivesReset(e) {
+	if !e.OutlivesReset() {
 		return
 	}
 	made := madeAway

@@ -2,11 +2,12 @@ package book
 
 import "math"
 
-// A gateway sends a receipt when its client has kept sending for a while after a report. That does
-// not prove that the client has read the report: its reading thread may be stuck. So after such a
-// receipt, a fill is only presumed to be read. It stays in the queue undelivered.missed, and is
-// repeated after a reset. Two receipts are proofs, and drop the fill: that of a Disconnect, which
-// follows an orderly end of the connection, and that of an OUCH login with a sequence number.
+// An OUCH gateway sends a receipt when its client has kept sending for a while after a report, and
+// the FIX gateways of releases up to 1.2.0 did the same. That does not prove that the client has
+// read the report: its reading thread may be stuck. So after such a receipt, a fill is only
+// presumed to be read. It stays in the queue undelivered.missed, and is repeated after a reset.
+// These receipts are proofs, and drop the fill: that of a Disconnect, that of an OUCH login with a
+// sequence number, and from cluster version 17 on every FIX receipt.
 
 // A session keeps its latest maxPresumed fills that are presumed to be read. While all sessions
 // together have maxPresumedOfAll, a session can only grow to fewPresumed.
@@ -20,7 +21,7 @@ const (
 // engine asks for the messages that it has missed, but an OUCH client can skip them.
 func (c *Command) provenFrom(rules rulesVersion) uint64 {
 	switch {
-	case !rules.keepsFillsUntilRead():
+	case !rules.keepsFillsUntilRead(), rules.confirmsOnlyByProof() && c.Protocol != OUCH:
 		return 0
 	case c.Kind != Disconnect:
 		return math.MaxUint64
@@ -51,10 +52,12 @@ func (d *delivery) presumeRead(p *period, r *keptReport) {
 	d.presumed++
 }
 
-// acceptPresumed is called when a session's connection was lost with its replica. The client had no
-// chance to end it in order, and nothing suggests that it was stuck. So that connection's presumed
-// fills count as read. Otherwise each restart of a replica could repeat a day's fills.
-func (d *delivery) acceptPresumed(session uint16) {
+// acceptPresumed is called when a session's connection was lost with its replica. Under cluster
+// version 16, that connection's presumed fills then count as read.
+func (d *delivery) acceptPresumed(rules rulesVersion, session uint16) {
+	if rules.confirmsOnlyByProof() {
+		return
+	}
 	p := &d.periods[session]
 	d.dropPresumed(p, func(r *keptReport) bool { return r.Index >= p.offered })
 }

@@ -17,6 +17,29 @@ func TestAFillIsRepeatedUnlessItWasRead(t *testing.T) {
 	})
 }
 
+func TestOnlyAProofConfirmsAFill(t *testing.T) {
+	for _, end := range []string{"O disconnect; A disconnect", "O logon; A logon"} {
+		s := newCrossing(t, contractsBehaviour)
+		s.answers("O enter 1 buy 5@10; A enter a sell 5@10; O heartbeats; A heartbeats;" + end)
+		if got := s.answers("day reset; O logon; A logon"); got != "again:1" {
+			t.Errorf("after %q: got %q, want only the OUCH fill again", end, got)
+		}
+	}
+}
+
+func TestAResetElsewhereWaitsForTheReceiptOfALogout(t *testing.T) {
+	for version, want := range map[byte]EventKind{MakersBehaviour: SessionMessageSent, contractsBehaviour: CommandDropped} {
+		m := marketWithGateways(version)
+		fillOften(m, 1, 1)
+		m.Apply(&Command{Kind: SessionMessage, Protocol: FIX, Session: 1, Epoch: 1, InSeq: 2, Code: MsgLogout}, nil)
+		logon := Command{Kind: Logon, Protocol: FIX, Session: 1, InSeq: 3, Flags: ResetNumbers}
+		logon.LogonAt(2, 0)
+		if events := m.Apply(&logon, nil); events[len(events)-1].Kind != want {
+			t.Errorf("version %d: the Logon gives %v, want %v", version, events[len(events)-1].Kind, want)
+		}
+	}
+}
+
 // The latest presumed fills stay, and they never displace a report that was certainly missed.
 func TestPresumedFillsAreBounded(t *testing.T) {
 	for missed, want := range []int{maxPresumed, 1 + maxPresumed/2 + 10} {

@@ -130,7 +130,7 @@ func (m *Market) moveSessions(gateway uint16, adopts bool) {
 		s, l := &m.sessions.All[number], &m.gateways.links[number]
 		if l.gateway == gateway {
 			l.gateway = 0
-			m.delivery.acceptPresumed(uint16(number))
+			m.delivery.acceptPresumed(m.rules, uint16(number))
 			if l.unanswered(s) {
 				// This event makes the second connection repeat its Logon at once.
 				m.sessionClosed(uint16(number), s.Epoch)
@@ -151,7 +151,7 @@ func (m *Market) logon() {
 		return
 	}
 	if s.Connected && m.GatewayOf(c.Session) == 0 { // a running replica would have sent a Disconnect
-		m.delivery.acceptPresumed(c.Session)
+		m.delivery.acceptPresumed(m.rules, c.Session)
 	}
 	at := uint16(c.Gateway())
 	if at == 0 || at > MaxGateway || !m.gateways.streams[at].Open {
@@ -185,10 +185,12 @@ func (m *Market) contest(s *session.State, l *link) (keeps bool) {
 	// A gateway under load may be reported as silent although it still runs. So that report lets
 	// the new connection in at once only if its Logon continues the session's sequence numbers.
 	silent := c.findsSilent(s.Epoch) && c.InSeq >= s.NextIn && c.Flags&ResetNumbers == 0
+	// After a Logout, the old connection's Disconnect may bring a receipt. A reset waits for it.
+	left := s.Flags&LoggedOut != 0 && (c.Flags&ResetNumbers == 0 || !m.awaitsProof(c.Session))
 	switch {
 	case c.Epoch != 0: // the Logon is a reset within a connection that has since been replaced
 		code = 0
-	case silent, s.Flags&LoggedOut != 0, planted.Bug("a Logon elsewhere ends a living session"),
+	case silent, left, planted.Bug("a Logon elsewhere ends a living session"),
 		l.unanswered(s) && m.counters.time-l.challengedAt >= challengeTimeout:
 		return false
 	case l.unanswered(s):

@@ -28,9 +28,12 @@ type AcceptorConfig struct {
 	LogoutTimeout int64
 	// LogoutLinger is how long the connection stays open after we have answered the client's
 	// Logout, in ns. In this time the client may ask for a resend. If LogoutLinger is 0, the
-	// connection is closed as soon as the answer is written. A client that we log out at the start
-	// of a new day has the same time for its answer.
+	// connection is closed as soon as the answer is written, and the Logout confirms no report. A
+	// client that we log out at the start of a new day has the same time for its answer.
 	LogoutLinger int64
+	// CloseTimeout is how long the acceptor waits after LogoutLinger for the client to close the
+	// connection, in ns, if that would confirm reports (see OutputEnded). The default is not to wait.
+	CloseTimeout int64
 	// MaxFrame is the length limit for messages of a logged-on session. MaxLogonFrame is the limit
 	// for the first message, which must be the Logon. Both are in bytes, and default to the
 	// constants of the same names. MaxFrame cannot be set above its default, and MaxLogonFrame
@@ -110,9 +113,8 @@ type Acceptor struct {
 	resend  resendRange
 	// resetAt is the time of the last reset of the sequence numbers, by the client's clock. It is 0
 	// if that time is unknown.
-	resetAt     int64
-	receipts    receipts
-	clientClock clientClock
+	resetAt  int64
+	receipts receipts
 	// The field answering is not 0 while a mass status or a list of instruments is being sent. It
 	// holds the MsgSeqNum of the request, or answeringUpdate for an update of a list. Input is
 	// paused until the answer is complete, so that a client cannot pile up such expensive requests.
@@ -220,9 +222,7 @@ func (a *Acceptor) Receive(now int64, b []byte) int {
 			break
 		}
 	}
-	if a.timers.lastIn == now {
-		a.confirm(now)
-	}
+	a.askIfDue(now)
 	return taken
 }
 
@@ -241,6 +241,7 @@ func (a *Acceptor) Tick(now int64) {
 	case stateActive:
 		a.tickSession(now)
 		if a.state == stateActive && !a.resend.active {
+			a.askIfDue(now)
 			a.noteCaptures()
 			a.followLists()
 			a.followMarket()
@@ -248,6 +249,13 @@ func (a *Acceptor) Tick(now int64) {
 	case stateLogoutPending, stateLogoutSent:
 		switch {
 		case now < t.logoutBy || a.resend.active:
+		case a.receipts.heldLogout != nil:
+			a.releaseLogout()
+			t.logoutBy = now + a.cfg.LogoutLinger
+		case a.cfg.CloseTimeout > 0 && a.state == stateLogoutSent && a.closeWouldProve() && !a.OutputEnded():
+			a.disconnect() // A cancel on disconnect must not wait for a slow reader.
+			a.receipts.outputEnded = true
+			t.logoutBy = now + a.cfg.CloseTimeout
 		case a.answered, a.sessionClosed:
 			a.close(a.reason)
 		default:
@@ -307,6 +315,9 @@ func (a *Acceptor) Logout(now int64, text string) {
 	case stateConnected, stateContesting, stateLogonPending:
 		a.close(text)
 	case stateActive:
+		if a.receipts.askAt != 0 {
+			a.sessionMessage(book.MsgTestRequest, 0)
+		}
 		a.logout(now, text)
 	}
 }
@@ -314,19 +325,20 @@ func (a *Acceptor) Logout(now int64, text string) {
 // Hangup notifies the acceptor that the connection is lost. The client may not have read all the
 // bytes that were sent.
 func (a *Acceptor) Hangup(now int64) {
-	a.receipts.final, a.receipts.submitted = false, book.Receipt{}
-	a.EndOfInput(now)
+	a.start(now)
+	a.close(ClosedByClient)
 }
 
 // EndOfInput notifies the acceptor that the client has closed the connection without an error.
-// Unlike with Hangup, the reports sent before a completed Logout then count as received.
+// Unlike with Hangup, the reports sent before our answer to its Logout then count as received.
 func (a *Acceptor) EndOfInput(now int64) {
-	a.start(now)
-	if a.state != stateClosed {
-		a.receipts.proven = a.receipts.submitted
-		a.close(ClosedByClient)
-	}
+	a.takeClose()
+	a.Hangup(now)
 }
+
+// OutputEnded reports whether the acceptor only waits for the client to close the connection. The
+// caller should then shut down its sending side, because the client may wait for that.
+func (a *Acceptor) OutputEnded() bool { return a.receipts.outputEnded }
 
 // Commands returns the new commands, which the caller must submit in order. Each command is
 // returned only once. The slice is valid until the next call of any method. The number of commands
@@ -403,28 +415,24 @@ func (a *Acceptor) close(reason string) {
 	}
 	a.state, a.reason = stateClosed, reason
 	a.gap.clear()
-	a.receipts.final = a.receipts.final && !a.resend.active
+	a.releaseLogout()
 	a.resend = resendRange{}
 	a.market, a.captures = marketData{}, captures{}
 	a.framer.drop()
 	a.disconnect()
 }
 
-// disconnect submits a Disconnect command. If the client is known to have received every message,
-// the command includes a receipt that says so (receipts.go). Without such a receipt, no command is
-// needed if the book has already ended the connection.
+// disconnect submits a Disconnect command. The command repeats the last receipt, because cluster
+// version 16 takes only that of a Disconnect as a proof. Without a receipt, no command is needed if
+// the book has already ended the connection.
 //
 // The command needs the epoch, which the book gives the connection in its answer to the Logon. So
 // while our Logon command is unanswered, disconnect does nothing, and onAnswer calls it again.
 func (a *Acceptor) disconnect() {
-	if a.epoch == 0 || a.sessionClosed && !a.receipts.final && a.receipts.proven.To == 0 || a.logon.inSeq != 0 {
+	if a.epoch == 0 || a.sessionClosed && a.receipts.proven.To == 0 || a.logon.inSeq != 0 {
 		return
 	}
-	c := a.command(book.Disconnect, 0)
-	c.Confirm(a.receipts.proven)
-	if a.receipts.final {
-		c.Confirm(book.Receipt{From: a.receipts.from, To: a.lastOut})
-	}
+	a.command(book.Disconnect, 0).Confirm(a.receipts.proven)
 }
 
 // command appends a command for this connection, and returns it for the caller to fill in. inSeq is

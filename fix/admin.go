@@ -142,6 +142,9 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 			e.text(tagDefaultApplVerID, ctx.Version.ApplVerID)
 		}
 	case codeHeartbeat, book.MsgTestRequest:
+		if asksForProof(ev) {
+			text = appendProofID(nil, ev)
+		}
 		if len(text) > 0 {
 			e.bytes(tagTestReqID, text)
 		}

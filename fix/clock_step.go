@@ -8,13 +8,12 @@ func (a *Acceptor) ClockStepped(by int64) {
 	for _, instant := range [...]*int64{
 		&t.started, &t.lastIn, &t.lastOut, &t.logoutBy, &t.asked, &t.challenged,
 		&a.logon.arrived, &a.contested.since, &a.contested.until, &a.gap.since,
-		&a.receipts.nextAt, &a.receipts.lastAt,
+		&a.receipts.askAt,
 	} {
 		if *instant != 0 {
 			*instant += by
 		}
 	}
-	a.clientClock.behind += by
 	a.overRate.cancels.ClockStepped(by)
 	a.overRate.massCancels.ClockStepped(by)
 	a.overRate.replaces.ClockStepped(by)

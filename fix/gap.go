@@ -22,8 +22,7 @@ const (
 const (
 	// maxGapRequests is how many ResendRequests are sent for the same sequence number.
 	maxGapRequests = 2
-	// noHeartbeatTimeout is the timeout for a gap if heartbeats are off, in ns. Acceptor.confirm
-	// then also uses it in place of HeartBtInt.
+	// noHeartbeatTimeout is the timeout for a gap if heartbeats are off, in ns.
 	noHeartbeatTimeout = 36 * nanosPerSecond
 	// shortGapTimeout is a shorter timeout for a gap, in ns. It applies if the client has resent
 	// messages but left one out: such a client answers the next request at once or never. It also

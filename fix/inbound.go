@@ -90,13 +90,19 @@ func (a *Acceptor) readFrame(now int64, frame []byte) {
 }
 
 // afterLogout handles a message that arrives after we have submitted our Logout. It accepts the
-// client's Logout. It answers a valid ResendRequest, unless the state machine already regards the
-// connection as ended. It ignores any other message and does not use up its MsgSeqNum, so the
-// client will be asked to resend that message after its next Logon. If the connection is to close
-// as soon as our Logout is written (closeOnLogout), it ignores all messages.
+// client's Logout, and its answers to TestRequests. It answers a valid ResendRequest, unless the
+// session has ended. It ignores any other message and does not use up its MsgSeqNum, so the client
+// will be asked to resend that message after its next Logon. If the connection is to close as soon
+// as our Logout is written (closeOnLogout), it ignores all messages.
 func (a *Acceptor) afterLogout(now int64, m *Message) {
 	switch {
 	case a.closeOnLogout:
+		return
+	case m.is(tagMsgType, '0') && m.has(tagTestReqID) && !a.session.Version.validate(m).found:
+		seq, _ := parseUint(m.get(tagMsgSeqNum))
+		a.takeProof(&inbound{m: m, seq: seq})
+		return
+	case a.OutputEnded():
 		return
 	case m.is(tagMsgType, '2') && !a.sessionClosed && !a.session.Version.validate(m).found:
 		if seq, _ := parseUint(m.get(tagMsgSeqNum)); seq == a.expected {
@@ -104,6 +110,7 @@ func (a *Acceptor) afterLogout(now int64, m *Message) {
 			a.sessionMessage(0, seq)
 		}
 		a.timers.logoutBy = now + a.logoutWait() // the client needs time to read the resend
+		a.releaseLogout()
 		a.startResend(&inbound{m: m})
 		return
 	case !m.is(tagMsgType, '5'):
@@ -118,7 +125,6 @@ func (a *Acceptor) afterLogout(now int64, m *Message) {
 		a.closeOnLogout = true
 		return
 	}
-	a.receipts.final = !saysTooLow(m) && !a.gap.open
 	a.close(a.reason)
 }
 
@@ -224,11 +230,8 @@ func (a *Acceptor) inWindow(now int64, m *Message) bool {
 	return ok && a.sentInWindow(now, sent)
 }
 
-// sentInWindow reports whether a SendingTime is close enough to our clock. It also records that
-// time in a.clientClock. The method confirm uses it to judge which of our messages the client must
-// have received.
+// sentInWindow reports whether a SendingTime is close enough to our clock.
 func (a *Acceptor) sentInWindow(now, sent int64) bool {
-	a.clientClock.note(now, sent)
 	window := a.session.SendingTimeWindow
 	return window < 0 || now-sent <= window && sent-now <= window
 }
@@ -399,7 +402,9 @@ func (a *Acceptor) dispatch(now int64, in *inbound) {
 		return
 	}
 	switch msgType[0] {
-	case '0', '3', 'j':
+	case '0':
+		a.takeProof(in)
+	case '3', 'j':
 		a.consume(in, 0)
 	case '1':
 		id := m.get(tagTestReqID)

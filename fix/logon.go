@@ -193,11 +193,11 @@ func (a *Acceptor) onSessionClosed(now int64, ev *book.Event) {
 	}
 	a.sessionClosed = true
 	if ev.Flags&book.ResetNumbers != 0 && a.state == stateLogoutSent && a.cfg.LogoutLinger > 0 {
-		// The sequence numbers were reset. Wait for the client's Logout, which confirms that the
-		// client has received the last reports before the reset.
+		// The sequence numbers were reset. Wait for the client's Logout, and so for its answer to
+		// the TestRequest that confirms the last reports before the reset.
 		a.reason = cmp.Or(a.reason, "session closed")
 		a.timers.logoutBy = now + a.cfg.LogoutLinger
-	} else if a.state != stateClosed {
+	} else if !a.OutputEnded() {
 		a.close(cmp.Or(a.reason, "session closed"))
 	}
 }
@@ -234,6 +234,7 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.logon.inSeq = 0
 	a.epoch, a.sessionClosed = ev.Epoch, false
 	a.lastOut = ev.OutSeq - 1
+	unconfirmed := a.receipts.unconfirmed()
 	a.receipts = receipts{from: ev.OutSeq}
 	if a.state == stateClosed {
 		// The client disconnected while the Logon was pending. The state machine needs a Disconnect
@@ -253,18 +254,17 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.state = stateActive
 	a.expected = ev.NextInbound()
 	a.resetAt = ev.FIXLogon().ResetAt
-	// Reports from an earlier connection, or from before the reset of the sequence numbers, may
-	// still be unconfirmed. So count our Logon as a message that needs a receipt, even if no report
-	// follows it.
-	if ev.OutSeq > 1 || seen.reset {
-		a.receipts.written(now, ev.OutSeq)
-	}
 	a.gap.clear()
 	a.captures = captures{awaited: ev.FIXLogon().TradeRequests}
 	a.market.noteReset()
 	t := &a.timers
 	t.heartbeat = int64(seen.heartbeat) * nanosPerSecond
 	t.lastIn, t.testing = now, false
+	// Reports from an earlier connection, or from before a reset within this connection, need a
+	// proof even if no report follows.
+	if ev.OutSeq > 1 || unconfirmed {
+		a.needProof(now, ev.OutSeq)
+	}
 	a.context(now, false).ResetUnasked = !seen.reset && a.session.QuietReset
 	a.send(now, ev)
 	if seen.inSeq >= ev.NextInbound() {
@@ -292,6 +292,7 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 		return
 	}
 	a.lastOut = ev.OutSeq
+	start := len(a.out)
 	sent := max(now, ev.Time) // the event has the leader's time, which may be ahead of our clock
 	switch {
 	case IsMarketData(ev) && a.cfg.Application == nil:
@@ -310,8 +311,13 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	}
 	a.timers.lastOut = now
 	if ev.Kind != book.SessionMessageSent {
-		a.receipts.written(now, ev.OutSeq)
+		if a.receipts.firstUnasked == 0 && ev.OutlivesReset() {
+			a.needProof(now, ev.OutSeq)
+		}
 		return
+	}
+	if asksForProof(ev) {
+		a.receipts.asked, a.receipts.firstUnasked, a.receipts.askAt = ev.OutSeq, 0, 0
 	}
 	if a.isCapture(ev, book.CaptureReports) {
 		a.captures.unsent--
@@ -322,13 +328,15 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	if ev.Code != book.MsgLogout || forRival(ev) {
 		return
 	}
-	a.receipts.final = a.receipts.loggedOut
 	if a.closeOnLogout {
 		a.close(a.reason)
 		return
 	}
 	a.state = stateLogoutSent
 	a.timers.logoutBy = now + a.logoutWait()
+	if a.closeWouldProve() {
+		a.holdLogout(now, start)
+	}
 }
 
 // context returns the session's EncodeContext, prepared for a message that is sent at the time now.

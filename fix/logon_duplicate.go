@@ -158,7 +158,7 @@ func (a *Acceptor) onRivalRefusal(now int64, ev *book.Event) {
 func (a *Acceptor) acrossGateways(now int64, ev *book.Event) bool {
 	if ev.ForOtherGateway(a.cfg.Gateway) && !planted.Bug("the answer to a Logon elsewhere is taken") {
 		if a.epoch != 0 && ev.Kind == book.SessionMessageSent && ev.Epoch > a.epoch {
-			a.sessionClosed, a.receipts.final = true, false
+			a.sessionClosed = true
 			a.close("replaced by a connection at another replica")
 		}
 		return !forRival(ev) || a.epoch == 0
@@ -209,10 +209,12 @@ func forRival(ev *book.Event) bool {
 //
 // The first call submits a TestRequest. Later calls report whether the client has sent anything
 // after that, and close the connection if it has been silent for a second. A connection that is
-// logging out is closed at once. The result is the zero Rival if the connection is not logged on.
+// logging out is closed at once, unless the proof for its last reports may be on its way. The
+// result is the zero Rival if the connection is not logged on.
 func (a *Acceptor) Challenge(now, since int64) Rival {
 	t := &a.timers
 	switch {
+	case a.state == stateLogoutSent && a.receipts.unconfirmed() && now-since < closeDelay:
 	case a.state == stateLogoutPending, a.state == stateLogoutSent:
 		a.close("replaced by another connection")
 	case a.state != stateActive:

@@ -2,106 +2,128 @@ package fix
 
 import (
 	"bytes"
+	"cmp"
 
 	"exchange/book"
 )
 
 // After a reset of the sequence numbers, the state machine sends again all reports that the client
 // may have missed. A receipt tells it which reports the client has received, so that it can drop
-// them. Writing a report to the socket proves nothing, because the client may be gone. A message
-// counts as received in these cases:
+// them. Neither a write to the socket nor later traffic proves anything, because the client may be
+// gone, or far behind with reading. There are two proofs:
 //
-//   - The client sends any message at least HeartBtInt after our message was written, or after we
-//     have written receiptWindow further messages.
-//   - The client answers a Logout that we sent after the message.
-//   - The client logs out, we answer, and the connection then ends without an error.
+//  1. The client answers a TestRequest that followed the report. The TestReqID names the connection
+//     and the TestRequest's own sequence number, so the answer says how far the client has read.
+//  2. The client logs out, waits for our answer, and closes the connection with nothing unread. A
+//     TestRequest cannot serve here, because quickfixgo answers none after its Logout.
 //
-// The first case is no proof, so the state machine still keeps the fills. If the client then closes
-// the connection without an error, it has left nothing unread, and the Disconnect command repeats
-// the last receipt as a proof.
+// A Logout that follows our own is no proof, because the two may have crossed.
 
-// receiptWindow limits how many messages stay unconfirmed on a busy connection. Normally one of our
-// messages counts as received when the client sends something at least HeartBtInt later. Once we
-// have written receiptWindow further messages, the client's next message is enough. So a client
-// that keeps sending has at most about twice this many unconfirmed messages.
-const receiptWindow = 4096
+const (
+	// The acceptor asks for a proof HeartBtInt after a report, and at the latest after
+	// maxProofDelay ns. It asks earlier if it has written proofWindow further messages, and no
+	// TestRequest is open. Asking more often would disturb clients that expect only reports.
+	maxProofDelay = 30 * nanosPerSecond
+	proofWindow   = 4096
+	// closeDelay is the time that a client's close may take to follow its last message, in ns.
+	closeDelay = nanosPerSecond / 4
+)
 
-// receipts tracks the messages that a connection has written and the client has not yet confirmed.
+// receipts tracks which of a connection's messages the client has proved to have read.
 type receipts struct {
 	// The field from is the lowest sequence number that this connection has written, including
 	// resends.
 	from uint64
-	// The field next is the pending receipt, which will be submitted when it is due. next.To is 0
-	// if there is none. The receipt covers the messages that were written up to the time nextAt.
-	// The field more is set if further messages were written after those, and so need another
-	// receipt. lastAt is the time of the latest write that the method written has recorded.
-	next           book.Receipt
-	nextAt, lastAt int64
-	more           bool
+	// firstUnasked is the sequence number of the oldest report that no TestRequest follows yet, or
+	// 0. askAt is the time at which that TestRequest is due, or 0 once it is submitted.
+	firstUnasked uint64
+	askAt        int64
+	// The field asked is the sequence number of the last TestRequest for a proof. The answer to a
+	// TestRequest up to the sequence number settled proves nothing new.
+	asked, settled uint64
+	proven         book.Receipt
 	// loggedOut is set if the client has sent a Logout with the expected MsgSeqNum, whose text does
-	// not say that our sequence number was too low. The field final is set if the client is known
-	// to have received every message.
-	loggedOut, final bool
-	// The field submitted is the last receipt that the method confirm has submitted. The field
-	// proven is the same receipt once the client has closed the connection without an error.
-	submitted, proven book.Receipt
+	// not say that our sequence number was too low.
+	loggedOut bool
+	// heldLogout is our answer to that Logout, while holdLogout delays it.
+	heldLogout []byte
+	// outputEnded is set if the session has ended, and only the client's close is awaited.
+	outputEnded bool
 }
 
-// clientClock estimates when the client sent its last message, by our clock. The time of arrival is
-// not good enough: the message may have waited in the socket, and the client may have died since.
-type clientClock struct {
-	// The field sent is the client's last SendingTime, or 0. The field behind is how far the
-	// client's clock is behind ours, as measured with the message that had the shortest delay.
-	sent, behind int64
+func (r *receipts) awaitsAnswer() bool { return r.asked > r.settled }
+
+func (r *receipts) unconfirmed() bool { return r.firstUnasked != 0 || r.awaitsAnswer() }
+
+// needProof notes that the messages up to the given sequence number need a proof.
+func (a *Acceptor) needProof(now int64, number uint64) {
+	a.receipts.firstUnasked = number
+	a.receipts.askAt = now + min(cmp.Or(a.timers.heartbeat, maxProofDelay), maxProofDelay)
 }
 
-func (c *clientClock) note(now, sent int64) {
-	if c.sent == 0 || now-sent < c.behind {
-		c.behind = now - sent
-	}
-	c.sent = sent
-}
-
-// written records that the messages up to a sequence number have been written.
-func (r *receipts) written(now int64, number uint64) {
-	r.lastAt, r.more = now, r.next.To != 0
-	if !r.more {
-		r.next, r.nextAt = book.Receipt{From: r.from, To: number}, now
-	}
-}
-
-// resent records that we have resent messages. The resend had no holes from the sequence number
-// from on, and last is the sequence number of our newest message. All messages up to last count as
-// just written, because a client with a gap does not process later messages until the gap is
-// closed.
-func (r *receipts) resent(now int64, from, last uint64) {
-	r.from = min(r.from, from)
-	r.next.To = 0
-	r.written(now, last)
-}
-
-// confirm tells the state machine which messages the client has received, if the next such receipt
-// is due. It is called when a message from the client has just arrived.
-func (a *Acceptor) confirm(now int64) {
-	r, delay := &a.receipts, a.timers.heartbeat
-	if delay == 0 {
-		delay = noHeartbeatTimeout
-	}
-	if r.next.To == 0 || a.state != stateActive || a.resend.active {
+// askIfDue submits a TestRequest for a proof, if one is due. The command has no text, so the
+// message gets its TestReqID from appendProofID.
+func (a *Acceptor) askIfDue(now int64) {
+	r := &a.receipts
+	if r.askAt == 0 || a.state != stateActive {
 		return
 	}
-	sent := a.clientClock.sent + a.clientClock.behind
-	if sent-r.nextAt < delay && a.lastOut-r.next.To < receiptWindow {
-		return
+	if now >= r.askAt || a.lastOut-r.firstUnasked >= proofWindow && !r.awaitsAnswer() {
+		r.askAt = 0
+		a.sessionMessage(book.MsgTestRequest, 0)
 	}
-	if r.more && sent-r.lastAt >= delay {
-		r.next.To, r.more = a.lastOut, false
+}
+
+// asksForProof reports whether a session message is a TestRequest for a proof.
+func asksForProof(ev *book.Event) bool { return ev.Code == book.MsgTestRequest && ev.ClientID[0] == 0 }
+
+func appendProofID(dst []byte, ev *book.Event) []byte {
+	return appendUint(append(appendUint(dst, uint64(ev.Epoch)), '-'), ev.OutSeq)
+}
+
+// takeProof uses up the MsgSeqNum of a Heartbeat. If the Heartbeat answers a TestRequest for a
+// proof, the command has a receipt. If the session has ended, the Disconnect will have it instead.
+func (a *Acceptor) takeProof(in *inbound) {
+	r, receipt := &a.receipts, book.Receipt{}
+	before, after, _ := bytes.Cut(in.m.get(tagTestReqID), []byte("-"))
+	epoch, _ := parseUint(before)
+	number, _ := parseUint(after)
+	if epoch == uint64(a.epoch) && r.settled < number && number <= r.asked {
+		receipt = book.Receipt{From: r.from, To: number}
+		r.settled, r.proven = number, receipt
+		a.throttle.counted = true // An answer that we asked for must not cost the client an order.
 	}
-	a.sessionMessage(0, 0).Confirm(r.next)
-	r.submitted = r.next
-	r.next.To = 0
-	if r.more {
-		r.written(r.lastAt, a.lastOut)
+	if !a.sessionClosed && !r.outputEnded && in.seq == a.expected {
+		a.consume(in, 0).Confirm(receipt)
+	}
+}
+
+// closeWouldProve reports whether reports are unconfirmed that an orderly close after our Logout
+// would confirm.
+func (a *Acceptor) closeWouldProve() bool { return a.receipts.loggedOut && a.receipts.unconfirmed() }
+
+// holdLogout delays our answer to the client's Logout, which begins at a.out[start]. At the end of
+// its session time, an engine logs out and closes without reading on. That close must arrive before
+// the answer leaves, because a proxy or TLS can make it look orderly.
+func (a *Acceptor) holdLogout(now int64, start int) {
+	a.receipts.heldLogout = bytes.Clone(a.out[start:])
+	a.out = a.out[:start]
+	a.timers.logoutBy = now + closeDelay
+}
+
+func (a *Acceptor) releaseLogout() {
+	a.out = append(a.out, a.receipts.heldLogout...)
+	a.receipts.heldLogout = nil
+}
+
+// takeClose confirms all messages if the client has waited for the answer to its Logout. A client
+// that answers TestRequests, but has not answered the last one, has given up before it got there.
+func (a *Acceptor) takeClose() {
+	r := &a.receipts
+	waited := r.loggedOut && a.state == stateLogoutSent && r.heldLogout == nil && !a.resend.active
+	gaveUp := r.proven.To != 0 && r.awaitsAnswer()
+	if waited && !gaveUp {
+		r.proven = book.Receipt{From: r.from, To: a.lastOut}
 	}
 }
 

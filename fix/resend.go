@@ -126,7 +126,11 @@ func (a *Acceptor) ResendDone(now int64) {
 		r.fillFrom = cmp.Or(r.fillFrom, r.next)
 		r.whole = r.to + 1
 	}
-	a.receipts.resent(now, r.whole, a.lastOut)
+	if a.receipts.unconfirmed() || r.whole < a.receipts.from {
+		// The answer to an earlier TestRequest says nothing about the resent messages.
+		a.receipts.from, a.receipts.settled = min(a.receipts.from, r.whole), a.lastOut
+		a.needProof(now, a.lastOut)
+	}
 	a.fill(now, r.to+1)
 	a.gap.sentAgain(now, a.expected, r.from, r.to)
 	*r = resendRange{}

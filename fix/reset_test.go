@@ -146,7 +146,7 @@ func (v *visit) Details(number uint32) (book.Details, bool) { return v.d.market.
 // for the old connection, as after a change of leader.
 func (d *days) connect(session uint16, seq int) *visit {
 	v := &visit{d: d, seq: seq, floor: &floor{session: SessionConfig{Number: session, Sender: "T", Target: "ISLD", MayReset: true}}}
-	v.acceptor = NewAcceptor(AcceptorConfig{LogoutLinger: nanosPerSecond}, v)
+	v.acceptor = NewAcceptor(AcceptorConfig{LogoutLinger: nanosPerSecond, CloseTimeout: int64(time.Minute)}, v)
 	d.open[session] = v
 	return v
 }
@@ -180,7 +180,18 @@ func (v *visit) bid(id string, more ...string) *visit {
 }
 
 func (v *visit) leave() *visit {
-	v.send("5").acceptor.EndOfInput(v.d.now)
+	v.send("5")
+	if v.acceptor.receipts.heldLogout != nil {
+		v.tick(time.Duration(closeDelay))
+	}
+	v.close()
+	return v
+}
+
+// tick lets some time pass, and runs the connection's timers.
+func (v *visit) tick(while time.Duration) *visit {
+	v.d.wait(while)
+	v.acceptor.Tick(v.d.now)
 	v.d.settle()
 	return v
 }
@@ -431,69 +442,6 @@ func TestReportsMadeWhileAwayComeOnce(t *testing.T) {
 	d.logon(owner, 1).gets("35=A|34=1")
 }
 
-func TestReportsInDoubtComeMarked(t *testing.T) {
-	for name, c := range map[string]struct {
-		then  func(*days, *visit)
-		again bool
-	}{
-		"the connection breaks": {func(_ *days, v *visit) { v.drop() }, true},
-		"the leader dies":       {func(*days, *visit) {}, true},
-		"the client logs out":   {func(_ *days, v *visit) { v.leave() }, false},
-		"its Logout breaks off": {func(_ *days, v *visit) { v.send("5").drop() }, true},
-		"it lives a moment":     {func(_ *days, v *visit) { v.send("0").drop() }, true},
-		"it lives for HeartBtInt": {func(d *days, v *visit) {
-			d.wait(30 * time.Second)
-			v.send("0").close()
-		}, false},
-		"it sends, and does not read": {func(d *days, v *visit) {
-			d.wait(30 * time.Second)
-			v.send("0").drop()
-		}, true},
-		"it resets inside the session later": {func(d *days, v *visit) {
-			d.wait(30 * time.Second)
-			v.send("0").seq = 1
-			v.logon("141=Y").gets("35=A|34=1")
-			v.leave()
-		}, false},
-		"it ignores the day's Logout": {func(d *days, v *visit) {
-			d.newDay(book.ResetNumbers)
-			v.acceptor.Tick(d.now + nanosPerSecond)
-			if closed, _ := v.acceptor.Closed(); !closed {
-				t.Error("the connection stays open")
-			}
-			d.settle()
-		}, true},
-		"it answers the day's Logout": {func(d *days, v *visit) {
-			d.newDay(book.ResetNumbers)
-			v.send("5")
-		}, false},
-		"it resets inside the session": {func(_ *days, v *visit) {
-			v.seq = 1
-			v.logon("141=Y").gets("35=A|34=1")
-			v.leave()
-		}, false},
-		"that reset breaks off": {func(_ *days, v *visit) {
-			v.seq = 1
-			v.logon("141=Y").drop()
-		}, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := newDays(t)
-			v := d.logon(owner, 1).bid("a")
-			v.read()
-			d.sell(1)
-			first := v.gets("150=F")[0]
-			c.then(d, v)
-			v = d.logon(owner, 1, "141=Y")
-			if !c.again {
-				v.gets("35=A|34=1")
-			} else if again := v.gets("35=A|34=1", "34=2|97=Y")[1]; bodyOf(again) != "97=Y|"+bodyOf(first) {
-				t.Errorf("%s came again as %s", first, again)
-			}
-		})
-	}
-}
-
 func TestOnlyAResendConfirmsWhatWasMissed(t *testing.T) {
 	for _, asks := range []bool{true, false} {
 		d := newDays(t)
@@ -518,42 +466,8 @@ func TestExpiriesComeBeforeTheLogout(t *testing.T) {
 	d := newDays(t)
 	copies, v := d.logon(ownersCopy, 1), d.logon(owner, 1).send("D", buying("a"))
 	d.newDay(book.ResetNumbers)
-	v.gets("35=A", "150=0", "150=C", "35=5")
-	copies.gets("35=A", "150=0", "150=C", "35=5")
-}
-
-func TestABusyClientLeavesFewReportsInDoubt(t *testing.T) {
-	d := newDays(t)
-	v := d.logon(owner, 1)
-	for range 10 { // each order has 1,000 fills
-		v.send("D", fmt.Sprintf("11=b%d|55=ABC|54=1|38=1000|111=1|40=2|44=10|60=<now>", v.seq))
-		d.sell(1000)
-	}
-	v.send("0").close()
-	if n := len(d.logon(owner, 1, "141=Y").read()); n < receiptWindow || n > 2*receiptWindow {
-		t.Errorf("%d of 10,000 fills came again", n)
-	}
-}
-
-// The exchange reads a client's message one minute after a fill. The message confirms the fill only
-// if it was really sent that late, and has not waited in the socket. An offset of the client's
-// clock must not change the result.
-func TestAMessageThatHasWaitedIsNoReceipt(t *testing.T) {
-	for _, ahead := range []time.Duration{0, -30 * time.Second, 30 * time.Second} {
-		for waited, want := range map[time.Duration][]string{0: {"35=A"}, 61 * time.Second: {"35=A", "150=F|97=Y"}} {
-			d := newDays(t)
-			v := d.connect(owner, 1)
-			v.ahead = ahead - waited // the Logon, too, looks as if it had waited that long in the socket
-			v.logon().ahead = ahead
-			v.bid("a")
-			d.wait(2 * time.Second)
-			d.sell(10)
-			d.wait(time.Minute)
-			v.ahead -= waited
-			v.send("0").close()
-			d.logon(owner, 1, "141=Y").gets(want...)
-		}
-	}
+	v.gets("35=A", "150=0", "150=C", "35=1", "35=5")
+	copies.gets("35=A", "150=0", "150=C", "35=1", "35=5")
 }
 
 func TestAClientIsToldOfLostReports(t *testing.T) {

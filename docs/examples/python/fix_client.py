@@ -3,6 +3,7 @@
 Usage: python3 fix_client.py HOST:PORT PASSWORD    (a replica's FIX address)
 """
 
+import itertools
 import socket
 import sys
 import time
@@ -47,7 +48,7 @@ def main(address: str, password: str) -> None:
         # 141=Y restarts both sequence numbers at 1, so this program stores none.
         logon = {98: "0", 108: "30", 141: "Y", 553: "CLIENT1", 554: password}
         order = {
-            11: str(time.time_ns()),  # ClOrdID: unique within the trading day
+            11: str(time.time_ns()),  # ClOrdID: never used before
             55: "XYZ1",  # Symbol
             54: "1",  # Side: buy
             38: "100",  # OrderQty
@@ -57,7 +58,13 @@ def main(address: str, password: str) -> None:
             60: now(),  # TransactTime
         }
         conn.sendall(encode("A", 1, logon) + encode("D", 2, order))
+        seq_nums = itertools.count(3)
+        logged_out = False
         for m in messages(conn.makefile("rb")):
+            if m[35] == "1":  # TestRequest: the answer confirms all earlier reports
+                conn.sendall(encode("0", next(seq_nums), {112: m[112]}))
+            if m[35] == "5" and logged_out:  # a close after this answer confirms them too
+                return
             if m[35] in ("3", "5", "j"):  # Reject, Logout, BusinessMessageReject
                 sys.exit(f"refused: {m.get(58)}")
             if m[35] != "8" or m[11] != order[11]:  # not this order's ExecutionReport
@@ -69,8 +76,8 @@ def main(address: str, password: str) -> None:
             else:
                 print(f"not filled: {m.get(58, 'cancelled')}")
             if m[151] == "0":  # LeavesQty: nothing is open any more
-                conn.sendall(encode("5", 3, {}))
-                return
+                conn.sendall(encode("5", next(seq_nums), {}))
+                logged_out = True
     sys.exit("the exchange closed the connection: check the password")
 
 

@@ -41,7 +41,7 @@ func (c *fixClient) dial(addresses []string) (*pipeline, error) {
 		if p, err = dialPipeline(address); err != nil {
 			return nil, err
 		}
-		c.pipeline, c.seq = p, 1
+		c.pipeline, c.seq, p.respond = p, 1, c.answerTestRequests
 		p.request, p.answers, p.cancel, p.cancelAll = c.order, countFIX(isNewOrCancelled), c.cancelOrder, c.massCancel
 		if err := p.ask(c.message(nil, "A", []byte("98=0\x01108=3600\x01141=Y\x01")), countFIX(hasType('A'))); err != nil {
 			p.conn.Close()
@@ -49,6 +49,22 @@ func (c *fixClient) dial(addresses []string) (*pipeline, error) {
 		}
 		return p, nil
 	})
+}
+
+// answerTestRequests answers the TestRequests among the messages. Otherwise the exchange would keep
+// all fills and cancels, and repeat them at the next Logon.
+func (c *fixClient) answerTestRequests(messages []byte) error {
+	for {
+		_, rest, found := bytes.Cut(messages, []byte("\x01112="))
+		if !found {
+			return nil
+		}
+		id, _, _ := bytes.Cut(rest, []byte(soh))
+		if _, err := c.conn.Write(c.message(nil, "0", fmt.Appendf(nil, "112=%s\x01", id))); err != nil {
+			return err
+		}
+		messages = rest
+	}
 }
 
 // message appends a message under the session's next number.

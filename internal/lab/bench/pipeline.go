@@ -18,6 +18,8 @@ type pipeline struct {
 	conn    net.Conn
 	request func(dst []byte) []byte // appends the next request
 	answers counter
+	// respond, unless nil, gets all complete messages, and sends what the protocol requires.
+	respond func(messages []byte) error
 	// Clients of the exchange have these. cancel appends a request that cancels an order; cancelAll
 	// cancels all of the client's orders and waits until that is done.
 	cancel    func(dst []byte, order uint64) []byte
@@ -110,6 +112,9 @@ func (p *pipeline) receive(count counter) (answers, used int, err error) {
 	}
 	p.have += n
 	answers, used, err = count(p.in[:p.have])
+	if err == nil && p.respond != nil {
+		err = p.respond(p.in[:used])
+	}
 	p.have = copy(p.in, p.in[used:p.have])
 	return answers, used, err
 }

@@ -25,8 +25,9 @@ func main() {
 		Sender: "CLIENT1", Target: "EXCHANGE", Username: "CLIENT1", Password: os.Args[2], ResetOnLogon: true,
 	})
 	session.Connect(now())
+	id := fmt.Sprint(now())
 	session.NewOrderSingle(now(), &fix.Order{
-		ClOrdID: fmt.Append(nil, now()), Symbol: []byte("XYZ1"), Side: book.Buy, Qty: 100,
+		ClOrdID: []byte(id), Symbol: []byte("XYZ1"), Side: book.Buy, Qty: 100,
 		Type: book.Limit, Price: 10_0000, TIF: book.ImmediateOrCancel, // four implied decimals: see SetDecimals
 	})
 	for buf := make([]byte, 4096); ; {
@@ -38,15 +39,19 @@ func main() {
 		session.Receive(now(), buf[:n])
 		for _, m := range session.Received() {
 			switch {
+			case m.Is("8") && m.ClOrdID.Text() != id: // a report that an earlier connection has not confirmed
+				continue
 			case m.ExecType == 'F':
 				fmt.Printf("filled %d at %.2f\n", m.LastQty, float64(m.LastPx)/10_000)
 			case m.ExecType == '4':
 				fmt.Println("not filled: cancelled")
 			case m.Text != "": // a reject or a Logout
 				log.Fatal("refused: ", m.Text)
+			case m.Is("5"):
+				return
 			}
 			if m.Is("8") && m.LeavesQty == 0 {
-				return
+				session.Logout(now()) // Waiting for the answer confirms the reports.
 			}
 		}
 	}
