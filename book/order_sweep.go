@@ -190,9 +190,12 @@ func (m *Market) Unfinished() (piece uint64) {
 	return m.sweeps.pieces + 1
 }
 
-// hasWork reports whether a sweep, an auction, matching or a waiting request is unfinished.
+// hasWork reports whether a sweep, an auction, matching or a waiting request is unfinished. Under
+// cluster version 15, a waiting request counts only through its busy instrument. That instrument is
+// not listed as busy during its own piece, so ticksAfterOUCHRequest then counts no further piece.
 func (m *Market) hasWork() bool {
-	return len(m.sweeps.asked)|len(m.sweeps.walkers)|len(m.venue.working)|len(m.matching.busy)|m.waiting.len != 0
+	return len(m.sweeps.asked)|len(m.sweeps.walkers)|len(m.venue.working)|len(m.matching.busy) != 0 ||
+		m.waiting.len != 0 && m.rules.hasSeveralLines()
 }
 
 // sweep starts to end the orders that s selects. If a scan over the open orders can
