@@ -30,6 +30,7 @@
 //	receipts.go    tracks which reports the client has received
 //	initiator.go   the client's end: it assigns UserRefNums, logs in again and resends
 //	pending.go     the client's unanswered requests and open orders
+//	delivered.go   lets the client drop the reports that a new session repeats
 //
 // # Terms
 //

@@ -68,7 +68,7 @@ type InitiatorConfig struct {
 	Silence int64
 	// OnReport, if not nil, is called with each report and its sequence number, once and in order.
 	// The method Initiator.Orders already shows the report's effect. The report is valid only
-	// during the call.
+	// during the call. If a new session repeats a report, its sequence number is skipped.
 	OnReport func(number uint64, r *Report)
 	// OnText, if not nil, is called with the text of each debug packet.
 	OnText func(text string)
@@ -105,6 +105,8 @@ type Initiator struct {
 	out           []byte
 	message       []byte
 	report        Report
+
+	trades, cancels delivered
 }
 
 // channelState holds the next UserRefNum of one channel.
@@ -315,7 +317,9 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 		if err := i.report.Parse(e.Message); err != nil {
 			return fmt.Errorf("message %d: %w", e.Number, err)
 		}
-		i.follow(now, e.Number, &i.report)
+		if i.isNew(&i.report, e.Message) {
+			i.follow(now, e.Number, &i.report)
+		}
 	case soupbin.NothingFromServer:
 		if p, _, _ := soupbin.Next(packet, soupbin.MaxPayload); p.Type == soupbin.Debug && i.cfg.OnText != nil {
 			i.cfg.OnText(string(p.Payload))
@@ -331,6 +335,8 @@ func (i *Initiator) leaveSession() {
 	i.pending.requests, i.pending.backing = nil, nil
 	i.refused = nil
 	i.wrote = false
+	i.trades.endSession()
+	i.cancels.endSession()
 	if i.cfg.OnSessionEnd != nil {
 		i.cfg.OnSessionEnd(unanswered)
 	}

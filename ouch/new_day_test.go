@@ -279,3 +279,41 @@ func TestACancelByAFormerNumberIsResent(t *testing.T) {
 		expect(t, a.heard(), "3 C 2 10 U")
 	}
 }
+
+// After a broken connection, each new session repeats the reports. The client passes on only those
+// that it has missed, although one of them has a Match Number that it knows.
+func TestInitiatorDropsRepeatedReports(t *testing.T) {
+	for read := range 6 {
+		v := newVenue(t, "alice")
+		a := newClient(v, "alice", 1)
+		a.connect()
+		a.talk()
+		ioc := order('S', 15, 100)
+		ioc.TimeInForce = TIFImmediate
+		a.send(order('B', 10, 100))
+		a.send(ioc)
+		a.l.a.Receive(v.now, a.Bytes())
+		a.Sent(len(a.Bytes()))
+		v.waiting = append(v.waiting, a.l.a.Commands()...)
+		v.run()
+		for b := a.l.turn(); a.NextMessage() <= uint64(read); b = b[1:] {
+			if err := a.Receive(v.now, b[:1]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, session := range []string{"DAY2", "DAY3"} {
+			a.l.a.Hangup("the link is down")
+			a.talk()
+			v.reset(session)
+			if a.refused() == nil {
+				t.Fatal("the old session goes on")
+			}
+			a.connect()
+			a.talk()
+		}
+		if got := a.heard(); strings.Count(got, " E 1 ") != 1 || strings.Count(got, " E 2 ") != 1 ||
+			strings.Count(got, " C 2 ") != 1 || a.NextMessage() != 5 {
+			t.Errorf("after %d messages; the next is %d:\n%s", read, a.NextMessage(), got)
+		}
+	}
+}

@@ -180,6 +180,7 @@ func (s *ouchSession) take(number uint64, m *ouch.Report) {
 		s.following, s.misled = true, false
 		c.loggedOn()
 	}
+	s.skipRepeated()
 	s.received++
 	if number != s.received {
 		c.w.violated("%s got message %d in place of %d", c.name, number, s.received)
@@ -204,10 +205,20 @@ func (s *ouchSession) take(number uint64, m *ouch.Report) {
 		return
 	}
 	c.w.came[ouchReports]++
-	// The only mark of a repeated report is its place at the beginning of a new session.
-	if c.arrives(said, number, crc64.Checksum(m.AppendTo(nil), sumTable)|1, false, said.kind == book.CarriedOver) {
+	if c.arrives(said, number, crc64.Checksum(m.AppendTo(nil), sumTable)|1, false, false) {
 		s.follow(m, r)
 		c.learnMissed()
+	}
+}
+
+// skipRepeated passes over the next messages as far as they repeat reports that the client has had.
+// The initiator must drop exactly those.
+func (s *ouchSession) skipRepeated() {
+	for c := s.c; s.received < c.ledger.last(c.generation); s.received++ {
+		if said := c.numbered(s.received + 1); said.kind != book.CarriedOver || c.ledger.reports[said.report].sum == 0 {
+			return
+		}
+		c.w.came[repeatedReports]++
 	}
 }
 

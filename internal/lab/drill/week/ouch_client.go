@@ -19,8 +19,6 @@ type ouchClient struct {
 	newest      map[*order]uint32     // the last of these that was sent
 	massCancels map[uint32]bool
 	pings       map[uint32]int
-	// carried: the stream has not reached its start of day, and may repeat reports of the last one.
-	carried bool
 }
 
 // ouchOrder has the totals of an order, which OUCH leaves to the client.
@@ -128,11 +126,10 @@ func (c *ouchClient) ping(n int) {
 }
 
 // received translates a message of the stream.
-func (c *ouchClient) received(_ *ouch.Initiator, number uint64, m *ouch.Report, _ int64) {
+func (c *ouchClient) received(_ *ouch.Initiator, _ uint64, m *ouch.Report, _ int64) {
 	t := c.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c.carried = (c.carried || number == 1) && m.Type != ouch.SystemEvent
 	if m.Type == ouch.SystemEvent || m.Type == ouch.QueryAnswer {
 		return
 	}
@@ -145,19 +142,12 @@ func (c *ouchClient) received(_ *ouch.Initiator, number uint64, m *ouch.Report, 
 		}
 	} else if o == nil {
 		t.w.incident(checkClients, "%s got a message %c for UserRefNum %d, which it did not use", t.name, m.Type, m.UserRefNum)
-	} else if !c.carried || !o.has(m) {
+	} else {
 		t.received(o.take(m))
 		if m.Type == ouch.Replaced {
 			c.numbers[o.order] = m.UserRefNum
 		}
 	}
-}
-
-// has tells whether the order's totals include the message.
-func (o *ouchOrder) has(m *ouch.Report) bool {
-	quantity, filled := o.matches[m.Match]
-	return m.Type == ouch.Executed && filled || m.Type == ouch.BrokenTrade && quantity == 0 ||
-		m.Type == ouch.Canceled && o.open == 0
 }
 
 // take adds a message to the order's totals.
