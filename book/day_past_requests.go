@@ -1,6 +1,7 @@
 package book
 
 import (
+	"bytes"
 	"slices"
 
 	"exchange/book/internal/clientid"
@@ -27,10 +28,39 @@ func (m *Market) stayedOpen(id *ClientID) clientid.Outcome {
 		return clientid.Outcome{}
 	}
 	r := m.past.StayedOpen(session, id.raw())
-	if levels.KindOf(r.Kind).Session != session {
+	if levels.KindOf(r.Kind).Session != session || m.isOfOtherAccount(&r, true) {
 		return clientid.Outcome{}
 	}
 	return r
+}
+
+// isOfOtherAccount reports whether an order of an earlier day has another account than a FIX
+// request. A request may omit the account, but an omnibus participant's order without one is the
+// participant's own. An account that is no longer known never differs, so that no resend is
+// executed twice. For REST, the gateway compares the accounts.
+func (m *Market) isOfOtherAccount(r *clientid.Outcome, stayedOpen bool) bool {
+	c, stated := m.cmd, accountIn(m.describedFields())
+	omitted := stated == nil && (c.Kind != Enter || !m.isOmnibus(c.Session))
+	if !m.rules.guardsPastIDs() || c.Protocol == Web || omitted || c.Kind == Enter && r.Number&clientid.Reassigned != 0 {
+		return false
+	}
+	if stayedOpen { // r has no details
+		if slot := m.orders.FindID(c.Session, r.ID); slot != 0 {
+			return !bytes.Equal(stated, m.accountOfOrder(slot))
+		}
+		r = m.outcomeOfOrder(r.ID)
+		return r != nil && m.isOfOtherAccount(r, false)
+	}
+	details, known := m.details.Get(r.Details)
+	return (known || r.Details == 0) && details.Account() != string(stated)
+}
+
+// markReassigned sets the flag Reassigned if the command is about to change an order's account.
+func (m *Market) markReassigned(slot uint32) {
+	o, stated := m.order(slot), accountIn(m.describedFields())
+	if m.rules.guardsPastIDs() && o.Number != 0 && stated != nil && !bytes.Equal(stated, m.accountOfOrder(slot)) {
+		o.Number |= clientid.Reassigned
+	}
 }
 
 // findByPastID is like findOrder, for an id that a good-till order had on an earlier day. It finds

@@ -57,3 +57,35 @@ func TestAMassCancelForAnotherAccountIsNoResend(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlierDaysIDFindsNoOrderOfAnotherAccount(t *testing.T) {
+	const open, ended = "A enter a buy 5@10 gtc for ann; A replace b a 6@10; day", "A enter a buy 5@10 for ann; day"
+	const moved, resent = "A enter a buy 5@10 gtc for ann; A replace b a 6@10 for bob", "A enter a buy 5@10 possresend"
+	playNewest(t, []newestCase{
+		{"a cancel", open, "A cancel c a", "C:c", "I:c"},
+		{"a cancel by the current id", open, "A cancel c b", "C:c", "C:c"},
+		{"a cancel with the order id", open, "A cancel c a order 1", "C:c", "C:c"},
+		{"a cancel with another order id", open, "A cancel c a order 2", "I:c", "I:c"},
+		{"a Replace", open, "A replace c a 7@10 for bob", "U:c", "I:c"},
+		{"a resent Replace", open, "A replace b a 6@10 possresend", "T:b", "T:b"},
+		{"a Replace with reused ids", open + "; A replace c b 7@10; day", "A replace b a 6@10 possresend for bob", "T:b", "I:b"},
+		{"the status of an open order", open, "A status q a for bob; A status q a for ann; A status q a", "T:a T:a T:a", "unknown T:a T:a"},
+		{"the status of an ended order", ended, "A status q a for bob; A status q a for ann; A status q a", "T:a T:a T:a", "unknown T:a T:a"},
+		{"orders like an open one", open, resent + " for ann;" + resent + " for bob", "T:a T:a", "T:a A:a"},
+		{"orders like an ended one", ended, resent + " for ann;" + resent + " for bob", "T:a T:a", "T:a A:a"},
+		{"orders like one that ended today", open + "; A cancel c b", resent + " for ann;" + resent + " for bob", "T:a T:a", "T:a A:a"},
+		{"a resend that omits the account", ended, resent, "T:a", "T:a"},
+		{"only the new order has an account", "A enter a buy 5@10; day", resent + " for bob", "T:a", "A:a"},
+		{"a resend after a change of account", moved + "; day", resent + " for ann", "T:a", "T:a"},
+		{"the same if the order has ended", moved + "; A cancel c b; day", resent + " for ann", "T:a", "T:a"},
+	})
+}
+
+func TestABrokersOwnOrderDoesNotRepeatACustomersOrder(t *testing.T) {
+	s := newCrossing(t, int(KnownBehaviour()))
+	s.propose(omnibus("FIRM", true))
+	s.answers("A enter a buy 5@10 for ann; day")
+	if got := s.answers("A enter a buy 5@10 possresend"); got != "A:a" {
+		t.Errorf("got %q", got)
+	}
+}

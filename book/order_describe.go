@@ -174,6 +174,7 @@ func (m *Market) updateDetails(slot uint32) {
 	d.Expire, d.Trail, d.Display = t.Expire, t.Trail, int64(t.Display)
 	if fields := m.fieldsAfterRequest(d.Fields); fields != d.Fields {
 		m.keepFormerFields(m.order(slot), t.Details)
+		m.markReassigned(slot)
 		d.Fields = fields
 	}
 	m.details.assign(slot, t, m.details.number(&d, nil))

@@ -58,10 +58,15 @@ func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
 		return m.findByOrderID(c.Session, c.OrderID())
 	}
 	slot, over = m.findOrder(&m.cmd.OrigID)
-	if slot == 0 && over == nil {
-		return m.findByPastID(&m.cmd.OrigID)
+	if slot != 0 || over != nil {
+		return slot, over
 	}
-	return slot, over
+	// The client may have reused an earlier day's id for an order that never arrived. So a request
+	// that changes an order must prove by the order id that it means the older order.
+	if c := m.cmd; m.rules.guardsPastIDs() && c.Kind != Status && c.OrderID() != m.stayedOpen(&c.OrigID).ID {
+		return 0, nil
+	}
+	return m.findByPastID(&m.cmd.OrigID)
 }
 
 // findByOrderID is like findSessionOrder, but finds a session's order by its order id. It also

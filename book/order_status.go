@@ -117,13 +117,22 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 	if m.cmd.PastIDToRecall() == nil {
 		return nil
 	}
-	return m.rules.ownOutcome(m.cmd.Session, m.past.Outcome(m.cmd.Session, id.raw()))
+	return m.pastOutcomeIn(m.cmd.Session, id)
+}
+
+// pastOutcomeIn does the search of pastOutcome among the orders of the given session.
+func (m *Market) pastOutcomeIn(session uint16, id *ClientID) *clientid.Outcome {
+	r := m.rules.ownOutcome(session, m.past.Outcome(session, id.raw()))
+	if r == nil || m.isOfOtherAccount(r, false) {
+		return nil
+	}
+	return r
 }
 
 // repeatsPastOrder reports whether an Enter with PossResend repeats an order that was accepted on
 // an earlier day. A client may reuse its ids on a new day, so an equal id is not enough:
 //
-//   - The instrument and the side must match.
+//   - The instrument, the side and the account (isOfOtherAccount) must match.
 //   - The quantity must match, unless the exchange has changed it (markResized).
 //   - The price of a Limit order must match, unless PostOnlySlide may have moved it.
 //

@@ -70,7 +70,7 @@ func (m *Market) orderOfSibling(session uint16) (slot uint32, outcome *clientid.
 	}
 	slot, outcome = m.findSessionOrder(session, &id)
 	if slot == 0 && outcome == nil && id[0] > NumberedID {
-		outcome = m.rules.ownOutcome(session, m.past.Outcome(session, id.raw()))
+		outcome = m.pastOutcomeIn(session, &id)
 	}
 	return slot, outcome
 }

@@ -102,6 +102,9 @@ func (m *Market) dispatchOUCH() CommandKind {
 	if s == nil && m.comesAfterClose() {
 		return Tick
 	} else if s == nil || !s.IsOUCH() {
+		if closed := m.sessionOf(); closed != nil && c.Kind == Disconnect && c.Epoch == closed.Epoch {
+			m.takeUnreportedClose(closed)
+		}
 		return c.Kind
 	}
 	if m.turn.request != nil && c.InSeq != 0 && s.Days != nil {

@@ -16,7 +16,8 @@ func (m *Market) noteOUCHLogin(s *session.State, afterReset bool) {
 	if !m.rules.remembersEarlierNumbers() {
 		return
 	}
-	if s.Days == nil {
+	m.takeUnreportedClose(s)
+	if s.Days == nil || afterReset && m.rules.beginsOUCHSessionsAfresh() {
 		s.Days = new(session.Days)
 	}
 	receipt := m.cmd.receipt()

@@ -28,6 +28,8 @@ func newCrossing(t *testing.T, version int) *crossing {
 //	O resume N      a login that has read the messages up to N
 //	S heartbeats    a receipt for all messages, within the connection
 //	S closes        an orderly end of the connection
+//	... for NAME    a FIX request with an account
+//	... order ID    a request with an order id
 func (s *crossing) step(line string) (events []Event) {
 	words := strings.Fields(line)
 	if words[0] == "day" {
@@ -40,6 +42,17 @@ func (s *crossing) step(line string) (events []Event) {
 			}
 		}
 		return events
+	}
+	if request, account, has := strings.Cut(line, " for "); has {
+		c := s.command(strings.Fields(request))
+		s.m.Apply(&Command{Kind: Describe, Session: c.Session, Epoch: c.Epoch, ClientID: name(AccountField + account + "\x01")}, nil)
+		c.Conditions |= Described
+		return s.m.Apply(&c, nil)
+	}
+	if request, id, has := strings.Cut(line, " order "); has {
+		c := s.command(strings.Fields(request))
+		c.SetOrderID(uint64(s.number(id)))
+		return s.m.Apply(&c, nil)
 	}
 	verb, confirms := map[string]string{"resume": "logon", "heartbeats": "message", "closes": "disconnect"}[words[1]]
 	if !confirms {
@@ -64,7 +77,9 @@ func (s *crossing) answers(lines string) string {
 		for _, e := range s.step(line) {
 			id := e.ClientID
 			clear(id[NumberedLen:])
-			if letter := letters[e.Kind]; letter != "" {
+			if letter := letters[e.Kind]; e.Kind == Told && e.OrderID == 0 {
+				got = append(got, "unknown")
+			} else if letter != "" {
 				got = append(got, letter+":"+idName(&id))
 			}
 		}
@@ -85,6 +100,46 @@ func playCrossings(t *testing.T, cases []crossingCase) {
 			}
 		}
 	}
+}
+
+// newestCase gives the reports of some requests under cluster version 16 and the newest version.
+type newestCase struct{ name, before, requests, under16, newest string }
+
+func playNewest(t *testing.T, cases []newestCase) {
+	for _, c := range cases {
+		for version, want := range map[int]string{16: c.under16, int(KnownBehaviour()): c.newest} {
+			s := newCrossing(t, version)
+			s.answers(c.before)
+			if got := s.answers(c.requests); got != want {
+				t.Errorf("%s, version %d: got %q, want %q", c.name, version, got, want)
+			}
+		}
+	}
+}
+
+func TestAResetForgetsUserRefNums(t *testing.T) {
+	old := bids(100, 900, "7/100", "7/900")
+	playNewest(t, []newestCase{
+		{"numbers by the clock", old + "; day reset; O logon", bids(500, 600, 600), "J:500 J:600 J:600", "A:500 A:600"},
+		{"the same in a channel", old + "; day reset; O logon", bids("7/500"), "J:7/500", "A:7/500"},
+		{"a login that names the new session", old + "; day reset; day; O resume 0", bids(500), "J:500", "A:500"},
+		{"a second login", old + "; day reset; O logon; O resume 0", bids(500), "J:500", "A:500"},
+		{"no reset", old + "; day; O logon", bids(900), "J:900", "J:900"},
+	})
+}
+
+func TestALoginOvertakesTheCloseOfTheEndedSession(t *testing.T) {
+	const filled = "O enter 1 buy 5@10; A enter a sell 5@10"
+	const read = filled + "; O heartbeats"
+	playNewest(t, []newestCase{
+		{"the close is late", read + "; day reset", "O logon", "again:1", ""},
+		{"no receipt covers the fill", filled + "; day reset", "O logon", "again:1", "again:1"},
+		{"the client dies before the reset", read + "; O disconnect; day reset", "O logon", "again:1", "again:1"},
+		{"the client dies after the reset", read + "; day reset; O disconnect", "O logon", "again:1", "again:1"},
+		{"an earlier connection broke", read + "; O disconnect; O logon; day reset", "O logon", "again:1", "again:1"},
+		{"the client dies a day later", "day reset; O logon; A logon;" + read + "; O disconnect; day reset", "O logon",
+			"again:1", "again:1"},
+	})
 }
 
 // bids returns the lines for equal OUCH orders with the given UserRefNums.
@@ -123,7 +178,7 @@ func TestUserRefNumsAcrossAChangeOfDay(t *testing.T) {
 // an even seed it begins at 1 when it reads the start of a day. Each order must be accepted once.
 func TestEachOUCHOrderIsExecutedOnceAcrossDays(t *testing.T) {
 	for seed := range uint64(200) {
-		s, r := newCrossing(t, MakersBehaviour), rand.New(rand.NewPCG(seed, 1))
+		s, r := newCrossing(t, int(KnownBehaviour())), rand.New(rand.NewPCG(seed, 1))
 		type request struct{ number, qty int64 }
 		var unanswered, inFlight []request
 		var unread []Event

@@ -1,6 +1,9 @@
 package book
 
-import "exchange/internal/planted"
+import (
+	"exchange/book/internal/session"
+	"exchange/internal/planted"
+)
 
 // The sequence period of an OUCH session lasts from one reset of its sequence numbers to the next.
 // SoupBinTCP calls such a period a session, and gives it a name. Usually a new day causes the
@@ -17,11 +20,28 @@ func (m *Market) Stream(session uint16) string {
 	return m.Streams()
 }
 
+// closeUnreported is the meaning of the flag LoggedOut in an OUCH session: a reset has ended the
+// connection, and no Disconnect has said yet how the client left. The next login can overtake that
+// Disconnect. The connection's receipts then confirm its fills, as before cluster version 16.
+const closeUnreported = LoggedOut
+
+// takeUnreportedClose clears a session's flag closeUnreported, and reports whether it was set.
+func (m *Market) takeUnreportedClose(s *session.State) bool {
+	if s.Flags&closeUnreported == 0 || !s.IsOUCH() || !m.rules.beginsOUCHSessionsAfresh() {
+		return false
+	}
+	s.Flags &^= closeUnreported
+	return true
+}
+
 // endPeriod resets the sequence numbers of an OUCH session, and ends its connection. It appends a
 // SessionClosed even if the session is not connected, because that event announces the name of the
 // next SoupBinTCP session.
 func (m *Market) endPeriod(number uint16, next ClientID) {
 	s := &m.sessions.All[number]
+	if s.Connected && m.rules.beginsOUCHSessionsAfresh() {
+		s.Flags |= closeUnreported
+	}
 	last := s.NextOut - 1
 	s.Expect(1)
 	s.NextOut = 1

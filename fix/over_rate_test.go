@@ -28,7 +28,8 @@ func TestACancelEndsItsOwnOrderAfterAReplaceAboveTheRate(t *testing.T) {
 		"move z x; cancel b x; cancel c z":                   "35=9|37=1",
 		"move z x; cancel b x; day; wait; bid x; cancel c z": "35=9|37=NONE",
 		"reduce z x; day; wait; bid x; cancel c z":           "150=4|37=1",
-		"reduce z x; day; move n x; wait; bid x; cancel c n": "150=4|37=1",
+		"reduce z x; day; move n x; wait; bid x; cancel c n": "35=9|37=NONE",
+		"reduce z x; day; move n z; wait; bid x; cancel c n": "150=4|37=1",
 		"reduce z x; day; move x y; cancel c x":              "150=4|37=2",
 	} {
 		t.Run(steps, func(t *testing.T) {

@@ -493,7 +493,12 @@ func (a *Acceptor) Say(text string) {
 
 // Hangup closes the acceptor with the given reason. The caller calls it when the connection is
 // lost, or when it wants to end the connection.
-func (a *Acceptor) Hangup(why string) { a.close(why) }
+func (a *Acceptor) Hangup(why string) {
+	a.close(why)
+	if a.ending && a.retired == book.NoReason { // the next session must repeat the executions
+		a.submitWithReceipt(book.Disconnect, a.receipts.final)
+	}
+}
 
 // HangupInOrder is like Hangup, for a client that has logged out or closed its socket in an orderly
 // way. The acceptor assumes that such a client has received every delivered report, and confirms

@@ -16,7 +16,7 @@ import "exchange/book"
 // stuck or unreachable. A close by the exchange confirms nothing either.
 //
 // Only the first and the last case prove that the client has read the messages. In the other cases,
-// the state machine still keeps the executions.
+// the state machine keeps the executions, in case the connection does not end in order.
 
 const (
 	receiptAfter    = second

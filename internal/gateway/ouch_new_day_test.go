@@ -259,6 +259,44 @@ func TestOUCHReportsThatAHungClientHasNotReadAreCarriedOver(t *testing.T) {
 	}
 }
 
+// An execution that later packets have confirmed comes again only if the connection ends badly.
+func TestOUCHExecutionsComeAgainOnlyAfterABadClose(t *testing.T) {
+	for _, end := range []string{"closes late", "dies", "hangs"} {
+		t.Run(end, func(t *testing.T) {
+			v := openDays(t)
+			session, _ := v.market.SessionByName("OUCH1")
+			l := v.logIn("", 1)
+			l.enter(0, 1, 1)
+			l.expect("A DAY0000001 1", "day S", "A 0/1")
+			v.sell(1, 100)
+			l.expect("E 0/1")
+			for range 2 {
+				v.later.Add(int64(2 * time.Second))
+				l.send([]byte("\x00\x02UQ"))
+				l.expect("Q 0/2")
+			}
+			v.beginDay("DAY2", book.ResetNumbers)
+			l.expect("day E", "Z")
+			if end == "closes late" {
+				v.logIn("", 0).expect("A DAY2 2")
+				v.logIn("", 1).expect("A DAY2 1", "day S")
+				return
+			}
+			if end == "dies" {
+				_ = l.Conn.(*net.TCPConn).SetLinger(0)
+				l.Close()
+			}
+			await(t, "the connection ends", func() bool {
+				if end == "hangs" {
+					v.later.Add(int64(time.Minute))
+				}
+				return !v.e.connected(session)
+			})
+			v.logIn("", 1).expect("A DAY2 1", "E 0/1", "day S")
+		})
+	}
+}
+
 // sell lets OUCH2 sell to the orders of soupLine.enter.
 func (v *venue) sell(number uint32, shares int64) {
 	v.do(func() {

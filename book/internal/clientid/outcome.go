@@ -45,8 +45,10 @@ const (
 	// Resized is a flag in an order's Entry.Number. It means that the exchange has changed the
 	// order's total quantity without a request, by a trade cancel or by self-trade prevention.
 	Resized = 1 << 28
+	// Reassigned is a flag in an order's Entry.Number. A request has changed the order's account.
+	Reassigned = 1 << 27
 	// changes has the flags that stay with an order when it gets another Entry.Number.
-	changes = Amended | Resized
+	changes = Amended | Resized | Reassigned
 	// forwarded is a special value of Outcome.Number. It means that the order has not ended, but
 	// has moved to the next table of client order ids. The Outcome then holds only the key under
 	// which that table has the order's id (see forwardTo).
@@ -56,8 +58,8 @@ const (
 	elsewhere = 1 << 29
 	// numberMask removes the two top bits, which hold the flags "ended" and "located" in a lead,
 	// and Amended in an Entry.Number. What remains is an index in Table.leads, an order's slot, or
-	// an index in Table.outcomes. The mask keeps the bit of Resized, because a slot may need that
-	// bit. So an Entry.Number must have Resized cleared separately.
+	// an index in Table.outcomes. The mask keeps the other bits of changes, because a slot may
+	// need them. So an Entry.Number must have those cleared separately.
 	numberMask = 1<<30 - 1
 )
 

@@ -184,7 +184,7 @@ func (s *Store) Relinker(c *state.Codec) func(order uint64, session uint16, e *E
 		} else if s.sealed != nil {
 			e.carriedFrom = s.sealed.mark
 		}
-		switch number := e.Number & numberMask &^ Resized; {
+		switch number := e.Number & numberMask &^ changes; {
 		case c.Format < 4:
 			t.leadToOldOrder(c, MakeKey(session, &e.Name), e, &given)
 		case t == nil || t == s.sealed && order > s.last || int(number) > t.size():

@@ -27,7 +27,7 @@ type Entry struct {
 	carriedFrom uint64
 	// Number is the index of the order's first id in the table of ids, called the order's table
 	// number. The order's final state (Outcome) will be stored under it. It is 0 if the table has
-	// no id of the order. Its high bits hold the flags Amended and Resized, which record changes to
+	// no id of the order. Its high bits hold flags such as Amended, which record changes to
 	// the order.
 	Number uint32
 }

@@ -228,7 +228,7 @@ func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32)
 	b := &t.blocks[at]
 	b.seen |= 1 << (k.Member & 63)
 	b.orders |= uint64(known-NotOrder) << (k.Member & 63)
-	t.leads[number] = lead{member: uint32(k.Member)<<memberShift | b.last, order: order & numberMask &^ Resized}
+	t.leads[number] = lead{member: uint32(k.Member)<<memberShift | b.last, order: order & numberMask &^ changes}
 	b.last = number
 	return number
 }

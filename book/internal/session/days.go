@@ -255,7 +255,8 @@ func (d *Days) Login(resumes bool, read, dayStart uint64) {
 func (d *Days) Confirm(upTo uint64) { d.confirmed = max(d.confirmed, upTo) }
 
 // Reset is called when the sequence numbers begin at 1 again. A confirmed answer gets the sequence
-// number 0, and any other answer counts as a part of the new message 1.
+// number 0, and any other answer counts as a part of the new message 1. From cluster version 17
+// on, the session gets an empty Days first.
 func (d *Days) Reset() {
 	for i := range d.channels {
 		d.channels[i].late.lastAnswer = 0

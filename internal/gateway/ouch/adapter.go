@@ -156,10 +156,10 @@ func (a *Adapter) Tick() {
 	a.Acceptor.Tick(now)
 	switch {
 	case !a.Ended() || a.released || len(a.Bytes()) > 0:
-	case a.endedAt == 0:
-		a.endedAt, a.released = now, !a.conn.CloseOutput()
-	default:
-		a.released = now-a.endedAt >= lingerFor
+	case a.endedAt == 0 && a.conn.CloseOutput():
+		a.endedAt = now
+	case a.endedAt == 0, now-a.endedAt >= lingerFor:
+		a.Hangup(io.ErrClosedPipe)
 	}
 }
 

@@ -35,7 +35,7 @@ type operation struct {
 	requeues bool
 	// halted: it was executed while its instrument was halted.
 	halted bool
-	// pastIDCounts: an id from an earlier day may lead to the order. Under the newest rules it does
+	// pastIDCounts: an id from an earlier day may lead to the order. Under version 16 it does
 	// unless the id has moved to disk, which only the answer shows.
 	pastIDCounts bool
 	// void: the request had no effect and gets no answer.
