@@ -28,8 +28,8 @@ day, it sets the clocks of its replicas and clients forward. The host's clock st
 
 The leader is killed during a change of day, a replica is down on Saturday, and all replicas are stopped
 over Sunday night. FIX clients keep their sequence numbers, reset them daily or weekly, come back with old
-numbers and stored orders, or are away for the weekend while their orders fill. OUCH clients, drop copies
-and subscribers of the feed take part too.
+numbers and stored orders, or are away for the weekend while their orders fill. One reads slowly, and one logs
+out while a fill is on its way. OUCH clients, drop copies and subscribers of the feed take part too.
 
 At the end, each client's reports, the drop copies, the feed, the figures of REST and the output of
 ` + "`exchange trades`" + ` must agree trade by trade. No order may have been executed twice, or have outlived its day.

@@ -275,7 +275,10 @@ func (w *week) beginWeekend(ctx context.Context) error {
 		return err
 	}
 	w.absent = leader.ID%w.o.Cluster.Replicas + 1
-	return w.stop(w.absent)
+	if err := w.logOutUnread(ctx, leader.ID); err != nil {
+		return err
+	}
+	return w.stopUnderSlowReader(ctx, w.absent)
 }
 
 // leave enters the weekend's orders, and logs out. An OUCH order ends with its day.

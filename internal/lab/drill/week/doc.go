@@ -11,6 +11,7 @@
 //	market.go       the venue's configuration, and the clients' roles
 //	trader.go       the orders of a client
 //	fix_client.go   a FIX client over any engine: own_engine.go, or stock_engine.go for QuickFIX
+//	unread.go       a slow reader, and a Logout with a fill in flight
 //	ouch_client.go  an OUCH client
 //	feed.go         a subscriber at each replica, over all sessions
 //	money.go        funds, fees, trade cancels and the restore; judge_money.go checks the ledger

@@ -107,6 +107,13 @@ func (w *week) cast() {
 		t := add(p, i, ownEngineName)
 		t.dropCopy, t.line = true, newFIXClient(t, newOwnEngine)
 	}
+	if w.o.Drawn {
+		return
+	}
+	for i, p := range []part{slowPart, hastyPart} {
+		t := add(p, i+1, ownEngineName) // The first firm sells to them.
+		t.line = newFIXClient(t, newOwnEngine)
+	}
 }
 
 // configure describes the venue. All other settings keep their defaults.
