@@ -102,6 +102,9 @@ func (m *Market) setPhase() {
 	if m.defers(v, to, byOperator) {
 		return
 	}
+	if m.rules.releasesBeforePhase() {
+		m.releaseAfterAuctions()
+	}
 	v.deferred = phaseChange{}
 	if !byOperator {
 		v.point, v.origin = point, fromCalendar

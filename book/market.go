@@ -202,6 +202,9 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 		m.followAlias()
 	}
 	m.chargedDetails = m.details.next
+	if c.Protocol == OUCH && m.hasWork() && m.rules.freesNumberFirst() {
+		m.freeNumber()
+	}
 	switch {
 	case c.Protocol == OUCH && c.InSeq != 0 && m.stopsResend(c):
 	case c.Conditions&OverRate != 0 && m.skipsOverRate():

@@ -209,6 +209,9 @@ func (m *Market) orderWaits(r *waitingRequest) bool {
 	if c.Reason != NoReason || !m.ref.Has(c.Instrument) {
 		return false
 	}
+	if m.SessionRetired(c.Session) && m.rules.rejectsRetiredAtOnce() {
+		return false // the reject must come before the session is closed
+	}
 	r.instrument, r.chain = c.Instrument, chainOfWaiting(r.index)
 	return m.hasNewID() && !m.repeatsEarlierDay() && m.mustWait(r)
 }
