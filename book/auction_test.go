@@ -12,15 +12,20 @@ import (
 	"time"
 )
 
-// venueStory returns a market with the cluster version VenueBehaviour, the instrument ABC, and the
+// venueStory returns a market with the newest cluster version, the instrument ABC, and the
 // sessions A and B of two different firms.
 func venueStory(t *testing.T, orders int) *story { return venueStoryFor(t, orders, 2) }
 
 func venueStoryFor(t *testing.T, orders, participants int) *story {
+	return venueStoryUnder(t, knownBehaviour, orders, participants)
+}
+
+func venueStoryUnder(t *testing.T, version, orders, participants int) *story {
 	s := &story{t: t, limits: Limits{Orders: orders, ClientIDs: 1 << 14, PriceNodes: 4000, Instruments: 3,
 		Participants: participants, Sessions: 4}}
 	s.m = NewMarket(s.limits)
-	s.say("behaviour 13", "list ABC tick=1 lot=1", "participant FIRM", "participant OTHER", "session A of=FIRM",
+	s.say(fmt.Sprint("behaviour ", version))
+	s.say("list ABC tick=1 lot=1", "participant FIRM", "participant OTHER", "session A of=FIRM",
 		"session B of=OTHER", "system Q", "A logon", "B logon")
 	return s
 }

@@ -20,7 +20,7 @@ var recordLimits = Limits{Instruments: 2}
 
 func partsOf(t *testing.T, r Record, request uint64) []Command {
 	t.Helper()
-	parts, err := marketWithRecords(RecordBehaviour).AppendRecord(nil, r, request)
+	parts, err := marketWithRecords(knownBehaviour).AppendRecord(nil, r, request)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func told(t *testing.T, m *Market, commands ...Command) string {
 }
 
 func TestListingsAreDoneOrRefused(t *testing.T) {
-	m := marketWithRecords(RecordBehaviour)
+	m := marketWithRecords(knownBehaviour)
 	for _, c := range []struct {
 		listing Listing
 		why     Reason
@@ -80,7 +80,7 @@ func TestRecordsNeedTheirRules(t *testing.T) {
 		t.Errorf("older rules apply a record: %s", got)
 	}
 	long := Listing{Symbol: strings.Repeat("L", MaxRecordLen)}
-	if _, err := marketWithRecords(RecordBehaviour).AppendRecord(nil, long, 0); !errors.Is(err, ErrValue) {
+	if _, err := marketWithRecords(knownBehaviour).AppendRecord(nil, long, 0); !errors.Is(err, ErrValue) {
 		t.Errorf("a record that is too long: %v", err)
 	}
 }
@@ -128,7 +128,7 @@ func TestWrongRecordsAreRefused(t *testing.T) {
 		"too long":                {part(1, symbol, MaxRecordLen+1, 0), MalformedRecord},
 		"no first part":           {part(1, symbol, 90, MaxText), MalformedRecord},
 	} {
-		m := marketWithRecords(RecordBehaviour)
+		m := marketWithRecords(knownBehaviour)
 		events := m.Apply(&c.part, nil)
 		if e := events[len(events)-1]; e.Reason != c.why || (e.Kind == RecordDone) != (c.why == NoReason) || (m.NumInstruments() == 1) != (c.why == NoReason) {
 			t.Errorf("%s: %s", what, brief(e))
@@ -137,7 +137,7 @@ func TestWrongRecordsAreRefused(t *testing.T) {
 }
 
 func TestUnfinishedRecord(t *testing.T) {
-	m, parts := marketWithRecords(RecordBehaviour), partsOf(t, Listing{strings.Repeat("L", 150), 1, 1}, 1)
+	m, parts := marketWithRecords(knownBehaviour), partsOf(t, Listing{strings.Repeat("L", 150), 1, 1}, 1)
 	if bytes.Contains(m.AppendSnapshot(nil), []byte("record")) || told(t, m, parts[0], Command{Kind: Tick}, parts[1]) != "" {
 		t.Fatal("an empty section is written, or a record is answered before its last part")
 	}

@@ -27,13 +27,14 @@ var shown = map[string]feature{
 		`(?m)^cancelled .* because "session has another participant`, `(?m)^cancelled .* because "order does not fit`,
 	}},
 	"phases and call auctions": {"auction auction_pieces calendar", []string{
-		`(?m)^indicated O`, `(?m)^uncrossed C`, `on-close .*because "not filled in the auction"`, `because "auction is being executed`,
+		`(?m)^indicated O`, `(?m)^uncrossed C`, `on-close .*because "not filled in the auction"`,
+		`(?m)^> B enter n .*\n> A cancel c1 b4\n> `,
 		`(?m)^> leader 110\ntrading-state Q`,
 	}},
 	"price bands":                            {"corridors", []string{`(?m)^trading-state P`, `(?m)^call-timed .*Extensions:1`}},
 	"limits of instruments and participants": {"limits", []string{`limit=\d+ because "price is outside the collar"`, `max_position"`}},
 	"funds":                                  {"funds funds_ouch funds_stops funds_all_or_none funds_trade_cancel", []string{`(?m)^rejected .* "insufficient funds"$`, `, held [1-9]`}},
-	"fees": {"fees fees_of_the_payee trade_cancel_bounds trade_cancel_bounds_16",
+	"fees": {"fees fees_of_the_payee trade_cancel_bounds",
 		[]string{`(?m)^filled .* fee=[1-9]`, `(?m)^filled .* fee=-`, `(?m)^trade-cancelled .* fee=`}},
 	"mandatory pre-funding, transfers and minimum order values": {"cover",
 		[]string{`than was ever deposited`, `: transfer t1`, `min_value"`}},
@@ -157,9 +158,24 @@ var shown = map[string]feature{
 	}},
 }
 
-// Each feature that docs/internals/book.md lists must have stories (test scripts) that show it.
-// Each story must belong to a feature, except the stories in faults_elsewhere, which cover
-// bugs of other order books.
+// partsUnderNewestRules returns a story without the markets that it opens under a given version.
+func partsUnderNewestRules(story string) string {
+	var parts strings.Builder
+	newest := false
+	for line := range strings.Lines(story) {
+		if line == "open\n" || strings.HasPrefix(line, "open ") {
+			newest = !strings.Contains(line, " version=")
+		}
+		if newest {
+			parts.WriteString(line)
+		}
+	}
+	return parts.String()
+}
+
+// Each feature that docs/internals/book.md lists must have stories (test scripts) that show it
+// under the newest rules. Each story must belong to a feature, except the stories in old_rules, and
+// those in faults_elsewhere, which cover bugs of other order books.
 func TestFeaturesHaveStories(t *testing.T) {
 	doc, err := os.ReadFile("../docs/internals/book.md")
 	if err != nil {
@@ -192,7 +208,7 @@ func TestFeaturesHaveStories(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
-			stories.Write(text)
+			stories.WriteString(partsUnderNewestRules(string(text)))
 		}
 		for _, pattern := range f.patterns {
 			if !regexp.MustCompile(pattern).MatchString(stories.String()) {
@@ -203,7 +219,7 @@ func TestFeaturesHaveStories(t *testing.T) {
 	err = filepath.WalkDir("testdata/stories", func(path string, d fs.DirEntry, err error) error {
 		name, story := strings.CutSuffix(filepath.ToSlash(path), ".txt")
 		name = strings.TrimPrefix(name, "testdata/stories/")
-		if story && !named[name] && !strings.HasPrefix(name, "faults_elsewhere/") {
+		if story && !named[name] && !strings.HasPrefix(name, "faults_elsewhere/") && !strings.HasPrefix(name, "old_rules/") {
 			t.Errorf("no feature has the story %s", name)
 		}
 		return err

@@ -67,6 +67,8 @@ func TestBoundsHoldWhateverTheTables(t *testing.T) {
 						outgrown++
 					case m.StreamHash() != o.market.StreamHash():
 						t.Fatalf("command %d %s has other events with the tables %+v", n, brief(c), m.limits)
+					default: // SetBounds resets the sizes that the oracle has chosen
+						m.details.limit, m.details.batchLen = o.market.details.limit, o.market.details.batchLen
 					}
 				}
 			}
@@ -90,7 +92,7 @@ func TestBoundsThatCannotHoldChangeNothing(t *testing.T) {
 	if apply(keptBounds.Command()) {
 		t.Error("bounds were set under the first behaviour")
 	}
-	apply(Command{Kind: RaiseBehaviour, Code: BoundsBehaviour})
+	apply(Command{Kind: RaiseBehaviour, Code: knownBehaviour})
 	for _, b := range []Bounds{{}, {-1, 100, 100}, {100, 1 << 40, 100}, {100, 100, 1}} {
 		if apply(b.Command()) {
 			t.Errorf("%+v were set", b)
@@ -103,7 +105,7 @@ func TestBoundsThatCannotHoldChangeNothing(t *testing.T) {
 func TestLowerBoundsCountTheNodesInUse(t *testing.T) {
 	for orders := range uint64(2) {
 		m, _ := openMarket(t, oracleLimits, 1, 1)
-		m.Apply(&Command{Kind: RaiseBehaviour, Code: BoundsBehaviour}, nil)
+		m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
 		for range orders {
 			m.Apply(&Command{Kind: Enter, Session: 1, Epoch: 1, InSeq: 2, ClientID: name("alone"), Instrument: 1, Price: 1000, Qty: 1}, nil)
 		}

@@ -262,7 +262,7 @@ func TestPiecesMakeTheSameTrades(t *testing.T) {
 	for seed := range uint64(12) {
 		o := &oracle{}
 		o.market, o.naive = openMarket(t, oracleLimits, 3, 4)
-		o.endInPieces(1 << 20)
+		o.endInPieces(onePiece)
 		small, f := restored(t, oracleLimits, o.market), newFlow(8*seed+1+seed%7, o.naive)
 		small.work.workSizes = workSizes{command: 1, saved: 2 + int(seed), fill: 2, look: 1, atOnce: endless, retry: endless}
 		for range 1500 {

@@ -58,7 +58,7 @@ func TestTheLastPrice(t *testing.T) {
 		"cancel-trade 1 price=90; cancel-trade 2":                                   "0: 0 0 0 0",
 		priced + "put instrument ABC tick=1 reference=50":                           "50: 100 100 100 100",
 		priced + "put instrument ABC tick=1 reference=50; new-day DAY2":             "50: 0 0 0 100",
-		priced + "put instrument ABC tick=1 reference=50; cancel-trade 1 price=7":   "50: 7 7 7 7",
+		priced + "put instrument ABC tick=1 reference=50; cancel-trade 1 price=93":  "50: 93 93 93 93",
 		priced + "put instrument ABC tick=1 reference=50; trade 52":                 "52: 100 100 52 52",
 		priced + "put instrument ABC tick=1 reference=50; trade 52; cancel-trade 2": "50: 100 100 100 100",
 		"remove instrument ABC; add instrument ABC tick=1 reference=5":              "5: 0 0 0 0",
@@ -77,8 +77,8 @@ func TestTrailingStopsForgetAWrongPrice(t *testing.T) {
 	for lines, want := range map[string]int64{
 		stop + "; trade 200; cancel-trade 2":                                    90,
 		stop + "; trade 105; trade 200; cancel-trade 3":                         95,
-		stop + "; trade 200; cancel-trade 2 price=102":                          92,
-		stop + "; trade 101; cancel-trade 2 price=108":                          98,
+		stop + "; buy 2@200; sell 2@100; cancel-trade 2 price=102":              92,
+		stop + "; sell 2@101; buy 2@110; cancel-trade 2 price=108":              98,
 		"trade 200; " + stop + "; cancel-trade 2":                               90,
 		"trade 120; trade 100; " + stop + "; trade 200; cancel-trade 4":         90,
 		stop + " stop=97; trade 200; cancel-trade 2":                            97,
@@ -94,7 +94,7 @@ func TestProtectionsHoldForEveryOrder(t *testing.T) {
 	const (
 		collar, value, day = "rules ABC collar=1000; ", "rules ABC max_value=1000; ", "limits FIRM max_day_value=1000; "
 		call, auction      = "phase ABC opening; ", "; phase ABC continuous"
-		open               = "behaviour 15; limits FIRM max_open_value=1000; "
+		open               = "limits FIRM max_open_value=1000; "
 		calendar           = "calendar K opening_call=10 continuous=20 closing_call=30 close=40 every=50; rules ABC calendar=K; "
 	)
 	cancelled := func(why Reason) string { return fmt.Sprint(Cancelled, ": ", why) }

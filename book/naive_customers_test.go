@@ -68,7 +68,7 @@ func TestOracleWithCustomers(t *testing.T) {
 	for seed := first; seed < first+max(3, commands/perSeed); seed++ {
 		o := &oracle{limits: oracleLimits, feed: newFeedBook()}
 		o.market, o.naive = openMarket(t, o.limits, 3, 4)
-		o.endInPieces(1 << 20)
+		o.endInPieces(onePiece)
 		for firm := 1; firm <= 1+seed%2; firm++ {
 			o.market.setAccountTerms(uint16(firm), AccountTerms{Omnibus: true})
 			o.naive.customers.omnibus[firm] = true

@@ -193,8 +193,19 @@ func (n *naive) noMoreIDs(session uint16) Reason {
 		return ClientIDsFull
 	case n.shared && n.requests[session] > left:
 		return ShareOfIDsFull
+	case n.fromVersion15 && 2*left <= n.maxIDs && n.requestsOfFirm(n.firm[session]) > left:
+		return ShareOfIDsFull
 	}
 	return NoReason
+}
+
+func (n *naive) requestsOfFirm(firm int) (sum int) {
+	for session, requests := range n.requests {
+		if n.firm[session] == firm {
+			sum += requests
+		}
+	}
+	return sum
 }
 
 // ends marks an order as ended, and keeps the reason unless the order was filled.

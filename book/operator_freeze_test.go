@@ -13,16 +13,16 @@ func (s webStory) restart() {
 }
 
 func TestAFreezeStopsOrdersAndMoneyAcrossASnapshot(t *testing.T) {
-	s := newWebStory(t)
+	s := newWebStoryUnder(t, TurnsBehaviour)
 	withdraw := func(id string) Reason {
 		return s.propose(Transfer{ID: id, Participant: "FIRM", Currency: "USD", Amount: "1", Withdraw: true})
 	}
 	s.propose(Transfer{ID: "in", Participant: "FIRM", Currency: "USD", Amount: "100", MarketCurrency: "USD"})
-	s.play("behaviour 15; operate freeze FIRM")
+	s.play("operate freeze FIRM")
 	s.expect(webLimit("a", Buy, 1, 10), "accepted 1")
 	wantEqual(t, NoReason, withdraw("before"))
 
-	s.play("behaviour 16; operate freeze FIRM; operate block FIRM; operate unblock FIRM")
+	s.play("behaviour newest; operate freeze FIRM; operate block FIRM; operate unblock FIRM")
 	wantEqual(t, CancelledByExchange, s.order("a").Reason)
 	for _, id := range []string{"b", "c"} {
 		s.expect(webLimit(id, Buy, 1, 10), "rejected 0 "+ParticipantBlocked.String())
@@ -40,7 +40,7 @@ func TestAFreezeStopsOrdersAndMoneyAcrossASnapshot(t *testing.T) {
 func TestAReusedParticipantNumberIsNotFrozen(t *testing.T) {
 	s := webStory{&story{t: t, limits: Limits{Orders: 8, ClientIDs: 8, PriceNodes: 100, Instruments: 1, Participants: 1, Sessions: 1}}}
 	s.m = NewMarket(s.limits)
-	s.play("behaviour 16; participant OLD; operate freeze OLD")
+	s.play("behaviour newest; participant OLD; operate freeze OLD")
 	s.propose(ParticipantChange{ParticipantSpec: ParticipantSpec{Name: "OLD"}, Op: OpRemove})
 	wantEqual(t, true, AccountsOf(s.m).Frozen(1))
 	s.propose(ParticipantChange{ParticipantSpec: ParticipantSpec{Name: "NEW"}})

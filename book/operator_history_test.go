@@ -123,7 +123,7 @@ func playHistories() error {
 }
 
 func TestATakeOverIsNoLogout(t *testing.T) {
-	for rules, want := range map[byte]uint8{IsolationBehaviour: LoggedOut, TurnsBehaviour: 0} {
+	for rules, want := range map[byte]uint8{IsolationBehaviour: LoggedOut, knownBehaviour: 0} {
 		m := asideMarket(rules)
 		m.Apply(takeOverAt(1), nil)
 		if s := m.Session(asideFIX); s.Connected || s.Flags&LoggedOut != want {

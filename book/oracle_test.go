@@ -153,8 +153,8 @@ type oracle struct {
 }
 
 // newOracle returns an oracle for a seed. The seed also selects the variant: one seed in eight has
-// only plain orders, two in eight have a market that fills up quickly, and seed%4 selects the rules
-// and the batch size (see endInPieces).
+// only plain orders, two in eight have a market that fills up quickly, and nine in 16 have the
+// newest rules. For the other seeds, seed%4 selects the rules and the batch size (see endInPieces).
 func newOracle(tb testing.TB, seed uint64) *oracle {
 	l := oracleLimits
 	if seed%8 == 4 || seed%8 == 5 {
@@ -162,15 +162,23 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 	}
 	o := &oracle{limits: l, feed: newFeedBook()}
 	o.market, o.naive = openMarket(tb, l, 3, 4)
-	o.endInPieces(int(seed % 4))
+	switch seed % 16 {
+	case 2, 4, 5, 7, 11, 12, 15:
+		o.endInPieces(int(seed % 4))
+	default:
+		o.endInPieces(onePiece)
+	}
 	o.flow = newFlow(seed, o.naive)
-	if seed/8%2 == 1 {
+	if seed/8%2 == 1 && !o.naive.shared {
 		if _, err := o.play(Command{Kind: RaiseBehaviour, Code: shareBehaviour}, true); err != nil {
 			tb.Fatal(err)
 		}
 	}
 	return o
 }
+
+// onePiece makes endInPieces select the newest rules, with batches so large that no request waits.
+const onePiece = 1 << 20
 
 // endInPieces sets how many orders a bulk cancellation, such as a mass cancel, ends in one command.
 // The value also selects the cluster version:
@@ -179,8 +187,8 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 //   - 3 and 5 select VenueBehaviour.
 //   - 1, 2 and 4 select IsolationBehaviour, with such a small work budget that many orders continue
 //     in later commands.
-//   - Higher values select the newest rules, and are also the work budget. With 1<<20, no request
-//     has to wait. match_turn_flow_test.go compares waiting requests with such a market.
+//   - Higher values select the newest rules, and are also the work budget. The naive market has
+//     no waiting requests, so match_turn_flow_test.go compares them with a market of onePiece.
 func (o *oracle) endInPieces(most int) {
 	if most == 0 {
 		return

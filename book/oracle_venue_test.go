@@ -14,7 +14,7 @@ func TestOracleWithPhases(t *testing.T) {
 	for seed := first; seed < first+max(1, 2*commands/perSeed); seed++ {
 		o := &oracle{limits: oracleLimits, feed: newFeedBook()}
 		o.market, o.naive = openMarket(t, o.limits, 3, 4)
-		o.endInPieces([]int{1, 1 << 20, 2, 5, 4, 3}[seed%6])
+		o.endInPieces([]int{1, onePiece, 2, 5, 4, 3}[seed%6])
 		o.flow, o.naive.flow = newFlow(uint64(seed), o.naive), all
 		o.flow.plain, o.flow.crowded = false, 40+20*(seed%3)
 		o.flow.found(o.market)

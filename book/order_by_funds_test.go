@@ -8,8 +8,7 @@ import (
 
 // storyWithFee returns a market with a taker fee, in which values and fees have the same unit.
 func storyWithFee(t *testing.T, version int, rate int32) webStory {
-	s := newWebStory(t)
-	s.play(fmt.Sprint("behaviour ", version))
+	s := newWebStoryUnder(t, version)
 	s.propose(Transfer{ID: "in", Participant: "OTHER", Currency: "ABC", Amount: "1000000", MarketCurrency: "USD"})
 	wantEqual(t, NoReason, s.propose(InstrumentFees{"ABC", FeeRates{Taker: rate}, "OTHER", "USD"}))
 	return s
@@ -26,7 +25,7 @@ func buyFor(funds int64) Command {
 func TestABuyForAnAmountCostsNoMore(t *testing.T) {
 	exceeded := map[int]int{}
 	for seed := range uint64(12) {
-		for _, version := range []int{15, 16} {
+		for _, version := range []int{15, knownBehaviour} {
 			r := rand.New(rand.NewPCG(seed, 1))
 			rate, lots, price := 1+r.Int64N(MaxFeeRate), oneOf[int64](r, 10, 700), 1+r.Int64N(2000)
 			s := storyWithFee(t, version, int32(rate))
@@ -58,7 +57,7 @@ func TestABuyForAnAmountCostsNoMore(t *testing.T) {
 }
 
 func TestFundsThatLackTheFeeBuyNothingAtTheLowestPrice(t *testing.T) {
-	for version, lots := range map[int]int64{15: 1, 16: 0} {
+	for version, lots := range map[int]int64{15: 1, knownBehaviour: 0} {
 		s := storyWithFee(t, version, 2500)
 		order := buyFor(100)
 		order.Type, order.StopPrice, order.Qty = Stop, 1, 1
@@ -71,7 +70,7 @@ func TestFundsThatLackTheFeeBuyNothingAtTheLowestPrice(t *testing.T) {
 func TestACorrectionKeepsTheFeesWithinTheFunds(t *testing.T) {
 	// At 10.01 and 10.02, the shares cost 20.03. The fee is 0.0501, or 0.0502 with two roundings.
 	for funds, want := range map[int64]Reason{20_0801: BeyondOrderLimit, 20_0802: NoReason} {
-		s := storyWithFee(t, 16, 2500)
+		s := storyWithFee(t, knownBehaviour, 2500)
 		s.play("B enter a sell 1@1001; B enter b sell 1@1001")
 		s.apply(buyFor(funds))
 		wantEqual(t, want, s.propose(TradeCancel{Match: 2, Price: 10_0200}))

@@ -32,6 +32,8 @@ func (s *story) feesRecord(words []string) Record {
 			words[3] != "-", false, false}}
 	case words[0] == "exempt" && len(words) == 2:
 		return ParticipantTerms{words[1], AccountTerms{WithoutCover: true}}
+	case words[0] == "omnibus" && len(words) == 2:
+		return omnibus(words[1], true)
 	case words[0] == "cover" && len(words) == 2:
 		return CoverRule{words[1] == "on"}
 	}
@@ -133,12 +135,12 @@ func TestRowsExplainEveryBalanceWhileFeesChange(t *testing.T) {
 		r, a := rand.New(rand.NewPCG(seed, 16)),
 			&auditor{balances: map[string]Amount{}, charged: map[[2]uint64]int64{}, kinds: kinds}
 		rate := func() int { return oneOf(r, 0, 1000, 2500, 33_333, MaxFeeRate, -20_000) }
-		playVenueFlowWith(t, seed, 1000, 3, false, func(f *venueFlow, step int) {
+		version := []int{IsolationBehaviour, knownBehaviour}[seed/4]
+		playVenueFlowWith(t, version, seed, 1000, 3, false, func(f *venueFlow, step int) {
 			switch k := r.IntN(100); {
 			case step == 0:
 				a.venueFlow, f.applied = f, a.follow
-				for _, line := range []string{fmt.Sprint("behaviour ", 14+seed/4), "participant HOUSE",
-					"deposit a FIRM 0.3 USD", "deposit b FIRM 30 ABC"} {
+				for _, line := range []string{"participant HOUSE", "deposit a FIRM 0.3 USD", "deposit b FIRM 30 ABC"} {
 					f.line(line)
 				}
 			case k < 3 || step == 1:
@@ -183,7 +185,7 @@ func TestTheNewestRowsSayWhereTheyEnd(t *testing.T) {
 }
 
 func TestNoOrderTradesBeyondTheLargestFee(t *testing.T) {
-	const coin = "behaviour 15; add instrument XYZ tick=1 decimals=-3 fee_decimals=8; " +
+	const coin = "add instrument XYZ tick=1 decimals=-3 fee_decimals=8; " +
 		"participant HOUSE; fees XYZ 0 10000 HOUSE; rates OTHER 0 0; "
 	rejected, cancelled := fmt.Sprint(Rejected, ": ", AboveMaxValue), fmt.Sprint(Cancelled, ": ", AboveMaxValue)
 	for _, test := range []struct {

@@ -117,7 +117,7 @@ func randomTransfer(r *rand.Rand, id int) string {
 func TestFundsAreConservedAndNeverNegative(t *testing.T) {
 	var seen [reasons]int
 	for seed := range uint64(6) {
-		for why, count := range playVenueFlow(t, seed, 1000, true, true).reasons {
+		for why, count := range playVenueFlow(t, knownBehaviour, seed, 1000, true, true).reasons {
 			seen[why] += count
 		}
 	}
@@ -164,8 +164,7 @@ func TestCurrenciesOfInstruments(t *testing.T) {
 }
 
 func TestOlderRulesRememberOnlyTheNewestTransfers(t *testing.T) {
-	m := venueStory(t, 16).m
-	m.rules = min(m.rules, IsolationBehaviour)
+	m := venueStoryUnder(t, IsolationBehaviour, 16, 2).m
 	for i := range KeptTransfers + 1 {
 		Transfer{fmt.Sprint(i), "FIRM", "USD", "1", false, "USD", "", false}.apply(m)
 	}

@@ -86,7 +86,7 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 		{"B enter x buy 1@1 XYZ; " + auction, "B mass-cancel m session; B enter y buy 1@1 XYZ",
 			"x" + gone + ", y accepted 1/1, then, big filled 7/9, big cancelled 0/9 cancelled on request, m mass-cancelled 0/2"},
 	} {
-		if got := makersStory(t, MakersBehaviour, c[0]).reportsOfOther(c[1]); got != c[2] {
+		if got := makersStory(t, knownBehaviour, c[0]).reportsOfOther(c[1]); got != c[2] {
 			t.Errorf("%s:\n%s\nshould be\n%s", c[1], got, c[2])
 		}
 		if makersStory(t, TurnsBehaviour, c[0]).reportsOfOther(c[1]) == c[2] {
@@ -96,7 +96,7 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 }
 
 func TestAMassCancelLooksOnlyAtWhatItCancels(t *testing.T) {
-	s := backlogStory(t, MakersBehaviour)
+	s := backlogStory(t, knownBehaviour)
 	s.many(3000, "A enter a# buy 1@9 ABC gtc; B enter x# buy 1@9 XYZ gtc")
 	s.many(10, "B enter b# buy 1@1 ABC gtc")
 	s.play("system M") // the end of the day is no reason for a refusal
@@ -108,7 +108,7 @@ func TestAMassCancelLooksOnlyAtWhatItCancels(t *testing.T) {
 }
 
 func TestOnlyAFloodOfMassCancelsIsRefused(t *testing.T) {
-	s := makersStory(t, MakersBehaviour, "B enter b buy 1@1 ABC")
+	s := makersStory(t, knownBehaviour, "B enter b buy 1@1 ABC")
 	s.many(2*walksPerScope, "A enter a# buy 1@9 ABC")
 	s.many(walksPerScope-1, "A mass-cancel m# session ABC")
 	for i, line := range []string{"A mass-cancel last session ABC", "A mass-cancel more session ABC", "A mass-cancel x session XYZ",
@@ -121,7 +121,7 @@ func TestOnlyAFloodOfMassCancelsIsRefused(t *testing.T) {
 
 // An order waits only if it reaches more cancelled orders than one command may end.
 func TestCancelledOrdersDelayOnlyOrdersThatReachThem(t *testing.T) {
-	s := backlogStory(t, MakersBehaviour)
+	s := backlogStory(t, knownBehaviour)
 	s.many(2000, "A enter a# sell 1@100 ABC")
 	s.play("A mass-cancel m session; A enter own buy 1@100 ABC post")
 	got := s.reportsOfOther("B enter below buy 1@99 ABC; B enter ask sell 1@103 ABC; B enter above buy 1@102 ABC post")
@@ -131,7 +131,7 @@ func TestCancelledOrdersDelayOnlyOrdersThatReachThem(t *testing.T) {
 }
 
 func TestMoreQuotesThanMayWaitFollowAMassCancel(t *testing.T) {
-	s := makersStory(t, MakersBehaviour, "tick")
+	s := makersStory(t, knownBehaviour, "tick")
 	s.m.shares.waitingPerFirm = 4
 	s.many(40, "B enter a# sell 1@100 ABC")
 	s.play("B mass-cancel m session")
@@ -143,7 +143,7 @@ func TestMoreQuotesThanMayWaitFollowAMassCancel(t *testing.T) {
 }
 
 func TestAnOUCHRequestDoesNoPieceOfOtherWork(t *testing.T) {
-	for behaviour, wantPiece := range map[int]bool{TurnsBehaviour: true, MakersBehaviour: false} {
+	for behaviour, wantPiece := range map[int]bool{TurnsBehaviour: true, knownBehaviour: false} {
 		s := makersStory(t, behaviour, "O enter 1 buy 1@1 XYZ; A enter s sell 1000@100 ABC show=1; A enter b buy 1000@100 ABC")
 		before := s.m.Volume()
 		s.play("O replace 2 1 1@2")
@@ -161,7 +161,7 @@ func TestExpiredOrdersAreNotInTheWay(t *testing.T) {
 	} {
 		o := &oracle{limits: oracleLimits, feed: newFeedBook()}
 		o.market, o.naive = openMarket(t, o.limits, 3, 4)
-		o.endInPieces(1 << 20)
+		o.endInPieces(onePiece)
 		play := func(id string, c Command) {
 			c.Session, c.Epoch, c.InSeq, c.Instrument, c.Qty, c.ClientID = 1, 1, o.naive.nextIn[1], 1, 1, name(id)
 			if _, err := o.play(c, false); err != nil {
@@ -184,7 +184,7 @@ func TestExpiredOrdersAreNotInTheWay(t *testing.T) {
 // The stored snapshot of cluster version 16 has an unfinished mass cancel, an order that waits for
 // it, and a former UserRefNum. Set KEEP_VERSION=testdata/v16 to write the file again.
 func TestReadsWhatTheSixteenthVersionWrote(t *testing.T) {
-	s := makersStory(t, MakersBehaviour, "O enter 1 buy 1@1 XYZ; O replace 2 1 1@2; O replace 3 2 1@3")
+	s := makersStory(t, knownBehaviour, "O enter 1 buy 1@1 XYZ; O replace 2 1 1@2; O replace 3 2 1@3")
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
 		s.play("B enter a sell 1@100 ABC; B enter b sell 1@100 ABC; B enter c sell 1@100 ABC")
 		s.play("B mass-cancel m session; B enter n buy 1@100 ABC post")

@@ -41,12 +41,11 @@ func (m *Market) checkCustomers() error {
 
 // newOmnibusStory is like newWebStory. FIRM is an omnibus participant, and XYZ is listed too.
 func newOmnibusStory(t *testing.T) webStory {
-	s := newWebStory(t)
-	s.play("behaviour 15")
+	s := newWebStoryUnder(t, TurnsBehaviour)
 	if why := s.propose(omnibus("FIRM", true)); why != UnknownRecord {
 		t.Fatalf("omnibus under cluster version 15: %v", why)
 	}
-	s.play("behaviour 16; list XYZ tick=100 lot=1")
+	s.play("behaviour newest; list XYZ tick=100 lot=1")
 	s.propose(omnibus("FIRM", true))
 	return s
 }
@@ -243,7 +242,7 @@ func TestOmnibusAloneHasNoShares(t *testing.T) {
 	} {
 		for line, want := range map[string]int{"tick": c.shared, "remove session B": c.alone} {
 			s := webStory{&story{t: t, m: NewMarket(Limits{Orders: c.orders, ClientIDs: c.ids, PriceNodes: 1000, Participants: 2, Sessions: 2})}}
-			s.play("behaviour 16; list ABC tick=1 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER; system Q; A logon")
+			s.play("behaviour newest; list ABC tick=1 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER; system Q; A logon")
 			s.propose(omnibus("FIRM", true))
 			s.say(line)
 			s.m.shares.stops = 10

@@ -155,7 +155,7 @@ func TestRoutineActionsPushNoOthersOutOfTheAuditLog(t *testing.T) {
 }
 
 func TestTheChangesOfALargeFilePushNoActionOutOfTheAuditLog(t *testing.T) {
-	for rules, oldest := range map[byte]string{TurnsBehaviour: "change", MakersBehaviour: "halt"} {
+	for rules, oldest := range map[byte]string{TurnsBehaviour: "change", knownBehaviour: "halt"} {
 		o := newBackOffice(t, rules)
 		o.do(NoReason, ActionNote{Verb: "halt", Result: "done"})
 		for range actionsKept + 1 {

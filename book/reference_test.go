@@ -29,10 +29,10 @@ type referenceFlow struct {
 	commands, events []byte
 }
 
-func newReferenceFlow(t *testing.T, seed uint64, reasons map[Reason]int) *referenceFlow {
+func newReferenceFlow(t *testing.T, version byte, seed uint64, reasons map[Reason]int) *referenceFlow {
 	f := &referenceFlow{t: t, r: rand.New(rand.NewPCG(seed, 12)), m: NewMarket(referenceLimits), twin: NewMarket(referenceLimits), reasons: reasons,
 		naive: naiveReference{map[string]*naiveInstrument{}, map[string]bool{}, map[string]SessionSpec{}, map[uint64]*trueOrder{}, false}}
-	f.apply(Command{Kind: RaiseBehaviour, Code: ReferenceBehaviour})
+	f.apply(Command{Kind: RaiseBehaviour, Code: version})
 	f.apply(Command{Kind: SystemEvent, Code: 'Q'})
 	return f
 }
@@ -95,7 +95,10 @@ func (f *referenceFlow) change() {
 	case 0, 1:
 		f.record(InstrumentChange{InstrumentSpec{Name: pick(r, referenceInstruments...), Tick: pick[int64](r, 50, 100, 100, 200), Lot: pick[int64](r, 5, 10, 10, 20)}, op})
 	case 2:
-		f.record(ParticipantChange{ParticipantSpec{pick(r, referenceFirms...), pick(r, "", "BANK")}, op, false})
+		firm := pick(r, referenceFirms...)
+		known := f.m.ref.LastParticipant(firm) != 0
+		sameCustomer := known && f.m.rules.knowsPersons() // the naive rules know a firm by its name
+		f.record(ParticipantChange{ParticipantSpec{firm, pick(r, "", "BANK")}, op, sameCustomer})
 	default:
 		s := SessionSpec{Name: pick(r, referenceSessions...), Protocol: FIX, Participant: pick(r, referenceFirms...), Settings: fmt.Sprint(r.IntN(2)),
 			Reset: pick(r, resetRules...)}
@@ -192,6 +195,9 @@ func (f *referenceFlow) request() {
 		if e.Kind != Accepted && e.Kind != Replaced && e.Kind != Rejected {
 			continue
 		}
+		if e.Session != c.Session || e.ClientID != c.ClientID {
+			continue // the event may answer an earlier request that has waited
+		}
 		if got := inUnits(m, &e); got.qty != c.Qty*in.Lot || !got.trails && got.price != c.Price*in.Tick {
 			f.t.Fatalf("%s in %+v becomes %+v", brief(c), in, got)
 		}
@@ -222,7 +228,7 @@ func TestReferenceDataFollowsTheNaiveRules(t *testing.T) {
 	reasons, reused := map[Reason]int{}, false
 	for seed := first; seed < first+max(1, commands/perSeed/2) && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
-			f := newReferenceFlow(t, uint64(seed), reasons)
+			f := newReferenceFlow(t, knownBehaviour, uint64(seed), reasons)
 			f.play(4000)
 			f.finish()
 			reused = reused || f.m.NumSessions() == referenceLimits.Sessions
@@ -244,7 +250,7 @@ func TestReferenceDataFollowsTheNaiveRules(t *testing.T) {
 // as no release has cluster version 12.
 func TestReadsWhatTheTwelfthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
-		f := newReferenceFlow(t, 1, map[Reason]int{})
+		f := newReferenceFlow(t, ReferenceBehaviour, 1, map[Reason]int{})
 		f.play(1000)
 		for _, r := range []Record{OperatorChange{OperatorSpec{"ann", "hash"}, OpAdd}, Note{"session A", "text"},
 			ActionNote{"ann", "halt", "ABC", "not listed", true, 0}} {

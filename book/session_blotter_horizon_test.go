@@ -14,7 +14,7 @@ func TestTheHorizonCoversWhatWasDropped(t *testing.T) {
 	if !testnet.Long {
 		t.Skip("it takes seconds, and runs with the tag long")
 	}
-	s := newWebStory(t)
+	s := newWebStoryUnder(t, VenueBehaviour)
 	var events []Event
 	enter := func(n int) {
 		for i := range n {
@@ -49,7 +49,7 @@ func TestTheHorizonCoversWhatWasDropped(t *testing.T) {
 	}
 	enter(KeptWebOrders)
 	check()
-	s.play("behaviour 14")
+	s.play("behaviour newest")
 	enter(100)
 	check()
 }

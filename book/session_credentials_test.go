@@ -5,7 +5,6 @@ import "testing"
 func TestAKeyIsCheckedInTheOrderOfTheLog(t *testing.T) {
 	const dropped = "dropped 0 the credentials were changed or removed"
 	s := newWebStory(t)
-	s.play("behaviour 14")
 	first, second, foreign := APIKey{"k1", "FIRM", "{}"}, APIKey{"k2", "FIRM", "{}"}, APIKey{"k3", "OTHER", "{}"}
 	changed := APIKey{"k1", "FIRM", `{"hash":"new"}`}
 	s.propose(APIKeyChange{APIKey: foreign})
@@ -40,7 +39,7 @@ func TestAKeyIsCheckedInTheOrderOfTheLog(t *testing.T) {
 }
 
 func TestOlderRulesGetNoCredentials(t *testing.T) {
-	s, c := newWebStory(t), webLimit("a", Buy, 1, 10)
+	s, c := newWebStoryUnder(t, VenueBehaviour), webLimit("a", Buy, 1, 10)
 	c.Credentials = 1
 	s.m.Restrict(&c)
 	if c != webLimit("a", Buy, 1, 10) {

@@ -110,8 +110,12 @@ func idName(id *ClientID) string {
 	if channel := id.Channel(); channel != 0 {
 		number = fmt.Sprintf("%d/%s", channel, number)
 	}
-	behind := bytes.TrimRight(id[NumberedLen:], "\x00")
-	return number + strings.ReplaceAll(string(behind), "\x00", ".")
+	behind := bytes.TrimRight(id[NumberedLen:marksAt], "\x00")
+	text := number + strings.ReplaceAll(string(behind), "\x00", ".")
+	if marks := id[marksAt]; marks != 0 {
+		text += fmt.Sprint("+marks=", marks)
+	}
+	return text
 }
 
 // TestNumbersCountOnce applies random requests from two OUCH sessions with several channels, and

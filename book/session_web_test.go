@@ -19,10 +19,13 @@ type webStory struct {
 
 const webSession = 4
 
-func newWebStory(t *testing.T) webStory {
+func newWebStory(t *testing.T) webStory { return newWebStoryUnder(t, knownBehaviour) }
+
+func newWebStoryUnder(t *testing.T, version int) webStory {
 	s := webStory{&story{t: t, limits: Limits{Orders: 256, ClientIDs: 1 << 19, PriceNodes: 1000, Instruments: 2, Participants: 2, Sessions: 5}}}
 	s.m = NewMarket(s.limits)
-	s.play("behaviour 13; list ABC tick=100 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER")
+	s.play(fmt.Sprint("behaviour ", version))
+	s.play("list ABC tick=100 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER")
 	s.apply(Command{Kind: AddSession, ClientID: name("D"), OrigID: name("FIRM"), Protocol: FIX, Flags: DropCopy})
 	s.play("system Q; A logon; B logon")
 	s.propose(APIKeyChange{APIKey: APIKey{"k1", "FIRM", "{}"}})
@@ -97,7 +100,7 @@ func TestAWebOrderIsMadeOnce(t *testing.T) {
 	s.expect(webLimit(id, Sell, 9, 2000), "told 1")
 	cancel := Command{Kind: Cancel, Protocol: Web, Session: webSession, NextIn: 1}
 	s.expect(cancel, "cancelled 1 cancelled on request")
-	s.expect(cancel, "cancel-rejected 0 too late to cancel")
+	s.expect(cancel, "cancel-rejected 1 too late to cancel")
 	for day := range 10 {
 		s.play(fmt.Sprintf("new-day NEXT%d reset", day))
 	}
@@ -130,11 +133,11 @@ func TestOnlyItsOwnCommandsReachAWebSession(t *testing.T) {
 		t.Errorf("the order of a removed participant: %+v", o)
 	}
 	s.expect(webLimit("b", Buy, 1, 1000), "rejected 0 participant was removed")
-	s.propose(ParticipantChange{ParticipantSpec: ParticipantSpec{Name: "FIRM"}})
+	s.propose(ParticipantChange{ParticipantSpec: ParticipantSpec{Name: "FIRM"}, SameCustomer: true})
 	s.propose(APIKeyChange{APIKey: APIKey{"k3", "FIRM", "{}"}})
-	if why := s.propose(APIKeyChange{APIKey: APIKey{"k4", "OTHER", "{}"}}); s.m.reference.webSessionOf(&s.m.sessions, 1) != 5 || why != SessionsFull {
-		t.Errorf("the new web session is %d, and one too many gives %q", s.m.reference.webSessionOf(&s.m.sessions, 1), why)
-	}
+	wantEqual(t, webSession, s.m.reference.webSessionOf(&s.m.sessions, 1))
+	s.play("session E of=OTHER")
+	wantEqual(t, SessionsFull, s.propose(APIKeyChange{APIKey: APIKey{"k4", "OTHER", "{}"}}))
 }
 
 func TestFundsBoundAMarketOrder(t *testing.T) {

@@ -39,7 +39,7 @@ func (s *story) command(words []string) Command {
 	case "tick":
 		c = Command{Kind: Tick}
 	case "behaviour":
-		c = Command{Kind: RaiseBehaviour, Code: byte(s.number(take())), ClientID: name("DAY1")}
+		c = Command{Kind: RaiseBehaviour, Code: s.version(take()), ClientID: name("DAY1")}
 	case "new-day":
 		c = Command{Kind: NewDay, ClientID: name(take())}
 	case "at":
@@ -61,6 +61,14 @@ func (s *story) command(words []string) Command {
 	}
 	s.options(&c, rest)
 	return c
+}
+
+// version parses a cluster version, which is a number or the word "newest".
+func (s *story) version(word string) byte {
+	if word == "newest" {
+		return knownBehaviour
+	}
+	return byte(s.number(word))
 }
 
 func (s *story) instrument(symbol string) uint16 {

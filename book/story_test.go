@@ -34,12 +34,16 @@ import (
 // channels=N, sessions=N and participants=N set limits. With pieces=N, a mass cancel ends N orders
 // in each batch.
 //
+// The market has the newest cluster version. A story about old rules says version=N. The directory
+// old_rules has the stories that give other results under an earlier version.
+//
 // These commands for apply set up the market and run the day:
 //
 //	list SYMBOL tick=N lot=N
 //	participant NAME [with=OTHER]    with= joins the group of OTHER
 //	session NAME of=FIRM [ouch] [cod] [mayreset] [drop]
-//	system CODE | tick | behaviour N | new-day SESSION [reset]
+//	system CODE | tick | new-day SESSION [reset]
+//	behaviour N|newest               raises the cluster version
 //	halt SYMBOL | resume SYMBOL      the SYMBOL "-" means the whole market
 //	phase SYMBOL continuous|closed|opening|closing|intraday
 //	at N                             sets the time for the next commands, in ns
@@ -59,7 +63,7 @@ import (
 //	calendar|rules|limits NAME [FIELD=VALUE ...]
 //	cancel-trade MATCH [FIELD=VALUE ...]
 //	deposit|withdraw ID PARTICIPANT AMOUNT CURRENCY
-//	end-funds PARTICIPANT
+//	end-funds|omnibus PARTICIPANT
 //
 // A session's commands begin with its name, such as A. A digit in place of the name is a session
 // number, which may be retired. The ID or NAME "-" stands for an empty id.
@@ -162,8 +166,8 @@ func (s *story) run(d *datadriven.TestData) string {
 }
 
 func (s *story) open(d *datadriven.TestData) {
-	s.limits = Limits{Orders: 16, ClientIDs: 64, PriceNodes: 1000, Instruments: 3, Participants: 2, Sessions: 4}
-	closed, pieces := false, 0
+	s.limits = Limits{Orders: 64, ClientIDs: 256, PriceNodes: 4000, Instruments: 3, Participants: 2, Sessions: 4}
+	closed, pieces, version := false, 0, knownBehaviour
 	for _, a := range d.CmdArgs {
 		n := 0
 		if len(a.Vals) == 1 {
@@ -186,6 +190,8 @@ func (s *story) open(d *datadriven.TestData) {
 			s.limits.MaxQty = int64(n)
 		case "pieces":
 			pieces = n
+		case "version":
+			version = n
 		case "closed":
 			closed = true
 		default:
@@ -193,10 +199,11 @@ func (s *story) open(d *datadriven.TestData) {
 		}
 	}
 	s.m = NewMarket(s.limits)
+	s.now = 1_000_000
+	s.m.Apply(&Command{Kind: RaiseBehaviour, Code: byte(version), ClientID: name("DAY1"), Time: s.now}, nil)
 	if pieces > 0 {
 		s.m.sweeps.sizes = sizes{piece: pieces, end: 1}
 	}
-	s.now = 1_000_000
 	if closed {
 		return
 	}

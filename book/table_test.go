@@ -13,7 +13,7 @@ import (
 
 // tableOrder is the order of one table row. The field terms describes a buy in the syntax of the
 // test scripts (the type story). It has the placeholders P for the limit price and LIFE for the
-// time in force. openIn is a phase in which the order can be open, or "busy" if it is open only
+// time in force. openIn is a phase in which the order can be open, or "busy" if it can wait only
 // while its instrument has unfinished matching.
 type tableOrder struct{ terms, openIn string }
 
@@ -73,7 +73,6 @@ type cell struct {
 
 func newCell(t *testing.T) *cell {
 	c := &cell{story: venueStory(t, 64)}
-	c.do("behaviour 14")
 	c.trade(100)
 	return c
 }
@@ -162,7 +161,7 @@ func TestNewOrdersInEachPhase(t *testing.T) {
 	})
 }
 
-// opened returns a market in which the order o is open, under the name x.
+// opened returns a market in which the order o is open or waits for its turn, under the name x.
 func opened(t *testing.T, o tableOrder, life string) *cell {
 	c, price := newCell(t), 96
 	switch {
@@ -178,17 +177,17 @@ func opened(t *testing.T, o tableOrder, life string) *cell {
 		c.do("phase ABC " + o.openIn)
 	}
 	c.enter(o, price, life)
-	if _, open := c.order(); !open {
-		t.Fatalf("%s is not open: %v", o.terms, c.events)
+	if _, open := c.order(); !open && (o.openIn != "busy" || len(c.events) != 0) {
+		t.Fatalf("%s is neither open nor waiting: %v", o.terms, c.events)
 	}
 	return c
 }
 
 // fate applies the lines of a test script, and finishes all work. It returns "ends" if the order
-// under test was cancelled, and otherwise "stays".
+// under test was cancelled or rejected, and otherwise "stays".
 func (c *cell) fate(lines ...string) string {
 	c.finish(lines...)
-	if c.had(Cancelled) {
+	if c.had(Cancelled) || c.had(Rejected) {
 		return "ends"
 	}
 	return "stays"

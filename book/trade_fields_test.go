@@ -55,7 +55,7 @@ func (s *story) wantSeller(line string, want ...string) {
 }
 
 func TestATradeCancelHasTheFieldsOfItsTrade(t *testing.T) {
-	s := fieldsStory(t, TurnsBehaviour)
+	s := fieldsStory(t, knownBehaviour)
 	s.say("A enter a sell 100@10", "C enter c1 buy 10@10")
 	s.withFields("A replace a2 a 100@10", "1=ALPHA", "54=5")
 	s.say("C enter c2 buy 10@10")
@@ -85,7 +85,7 @@ func TestATradeCancelHasTheFieldsOfItsTrade(t *testing.T) {
 // cancel must report the fields from the time of the trade. But under cluster version 14
 // (IsolationBehaviour), it must still report the order's latest fields.
 func TestTradeFieldsByVersion(t *testing.T) {
-	for version, want := range map[int]string{IsolationBehaviour: "1=LATER", TurnsBehaviour: "1=ALPHA"} {
+	for version, want := range map[int]string{IsolationBehaviour: "1=LATER", knownBehaviour: "1=ALPHA"} {
 		s := fieldsStory(t, version)
 		s.withFields("A enter a sell 30@10", "1=ALPHA")
 		s.say("C enter c buy 10@10")
@@ -95,7 +95,7 @@ func TestTradeFieldsByVersion(t *testing.T) {
 }
 
 func TestTradeFieldsOfAnOrderFromEarlierDays(t *testing.T) {
-	s := fieldsStory(t, TurnsBehaviour)
+	s := fieldsStory(t, knownBehaviour)
 	s.withFields("A enter a sell 30@10 gtc", "1=FIRST")
 	s.say("C enter c buy 5@10")
 	s.withFields("A replace a2 a 30@10", "1=ALPHA")
@@ -107,7 +107,7 @@ func TestTradeFieldsOfAnOrderFromEarlierDays(t *testing.T) {
 }
 
 func TestTradeFieldsOfATradeThatIsNoLongerKept(t *testing.T) {
-	s := fieldsStory(t, TurnsBehaviour)
+	s := fieldsStory(t, knownBehaviour)
 	s.withFields("A enter a sell 30@10", "1=ALPHA")
 	s.say("C enter c buy 10@10")
 	s.withFields("A replace a2 a 30@20", "1=LATER")
@@ -128,7 +128,7 @@ func TestTradeFieldsOfATradeThatIsNoLongerKept(t *testing.T) {
 
 // The market forgets an ended order when its client order id moves to disk.
 func TestTradeFieldsOfAForgottenOrder(t *testing.T) {
-	s := fieldsStory(t, TurnsBehaviour)
+	s := fieldsStory(t, knownBehaviour)
 	accepted := s.withFields("A enter a sell 10@10", "1=ALPHA")
 	s.say("C enter c buy 10@10")
 	kept, _ := s.m.TradesFrom(nil, 1, 1)
@@ -143,7 +143,7 @@ func TestTradeFieldsOfAForgottenOrder(t *testing.T) {
 }
 
 func TestATradeCancelHasTheSideLetterOfItsTrade(t *testing.T) {
-	s := fieldsStory(t, TurnsBehaviour)
+	s := fieldsStory(t, knownBehaviour)
 	s.say("O enter 1 sell 30@10 side=T", "C enter c buy 10@10", "O modify 1 30 code=S")
 	var got []byte
 	for _, line := range []string{"cancel-trade 1 qty=4", "cancel-trade 2"} {
@@ -155,7 +155,7 @@ func TestATradeCancelHasTheSideLetterOfItsTrade(t *testing.T) {
 }
 
 func TestAFirmHasAShareOfTheFormerFields(t *testing.T) {
-	s := fieldsStory(t, TurnsBehaviour)
+	s := fieldsStory(t, TurnsBehaviour) // later versions drop the oldest fields instead
 	s.withFields("A enter a sell 30@10", "1=ALPHA")
 	s.withFields("C enter c buy 10@10")
 	s.withFields("C enter c2 buy 30@5", "1=OTHER")

@@ -115,9 +115,9 @@ func (f *venueFlow) propose(record Record) {
 	}
 }
 
-func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces, withFunds bool) *venueFlow {
+func playVenueFlow(t *testing.T, version int, seed uint64, steps int, inPieces, withFunds bool) *venueFlow {
 	ofFunds := rand.New(rand.NewPCG(seed, 15))
-	return playVenueFlowWith(t, seed, steps, 2, inPieces, func(f *venueFlow, step int) {
+	return playVenueFlowWith(t, version, seed, steps, 2, inPieces, func(f *venueFlow, step int) {
 		if withFunds && (step < 4 || ofFunds.IntN(12) == 0) {
 			f.line(randomTransfer(ofFunds, step))
 		}
@@ -126,11 +126,11 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces, withFunds boo
 
 // playVenueFlowWith plays the random commands of a seed. It calls the function "before" ahead of
 // each step.
-func playVenueFlowWith(t *testing.T, seed uint64, steps, firms int, inPieces bool,
+func playVenueFlowWith(t *testing.T, version int, seed uint64, steps, firms int, inPieces bool,
 	before func(f *venueFlow, step int)) *venueFlow {
 	r := rand.New(rand.NewPCG(seed, 14))
-	f := &venueFlow{story: venueStoryFor(t, 400, firms), twin: venueStoryFor(t, 400, firms).m, feed: newFeedBook(),
-		state: 'T'}
+	f := &venueFlow{story: venueStoryUnder(t, version, 400, firms), twin: venueStoryUnder(t, version, 400, firms).m,
+		feed: newFeedBook(), state: 'T'}
 	if inPieces {
 		f.m.sweeps.sizes = sizes{piece: 1 + r.IntN(3), end: 1}
 		f.twin.sweeps.sizes = f.m.sweeps.sizes
@@ -187,7 +187,7 @@ func playVenueFlowWith(t *testing.T, seed uint64, steps, firms int, inPieces boo
 
 func TestAnythingComesBetweenThePiecesOfAnAuction(t *testing.T) {
 	for seed := range testnet.Share(uint64(15)) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { playVenueFlow(t, seed, 1000, true, false) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { playVenueFlow(t, knownBehaviour, seed, 1000, true, false) })
 	}
 }
 
@@ -202,7 +202,7 @@ func TestReadsWhatTheThirteenthVersionWrote(t *testing.T) {
 func readsThirteenthVersion(t *testing.T, prefix string) {
 	withFunds := prefix != ""
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
-		f := playVenueFlow(t, 2, 500, false, withFunds)
+		f := playVenueFlow(t, VenueBehaviour, 2, 500, false, withFunds)
 		if withFunds {
 			f.propose(APIKeyChange{APIKey: APIKey{"KEY", "FIRM", "{}"}})
 			f.line("end-funds OTHER")
@@ -213,7 +213,7 @@ func readsThirteenthVersion(t *testing.T, prefix string) {
 			}
 		}
 	}
-	s, events, kinds := venueStory(t, 400), kept(t, "v13/"+prefix+"events"), map[EventKind]bool{}
+	s, events, kinds := venueStoryUnder(t, VenueBehaviour, 400, 2), kept(t, "v13/"+prefix+"events"), map[EventKind]bool{}
 	for b := kept(t, "v13/"+prefix+"commands"); len(b) > 0; {
 		var c Command
 		n, err := DecodeCommand(b, &c)
@@ -247,7 +247,7 @@ func BenchmarkAuctionOfAMillionOrders(b *testing.B) {
 	for b.Loop() {
 		m := NewMarket(Limits{Orders: 3 * orders, ClientIDs: 16, PriceNodes: 10_000, Instruments: 1, Participants: 1, Sessions: 1})
 		var out []Event
-		for _, c := range []Command{{Kind: RaiseBehaviour, Code: VenueBehaviour}, {Kind: ListInstrument, ClientID: name("ABC"), Price: 1, Qty: 1},
+		for _, c := range []Command{{Kind: RaiseBehaviour, Code: knownBehaviour}, {Kind: ListInstrument, ClientID: name("ABC"), Price: 1, Qty: 1},
 			{Kind: AddParticipant, ClientID: name("F")}, {Kind: AddSession, ClientID: name("O"), OrigID: name("F"), Protocol: OUCH},
 			{Kind: SystemEvent, Code: 'Q'}, {Kind: Logon, Session: 1, Protocol: OUCH}, {Kind: SetPhase, Instrument: 1, Code: byte(PhaseOpeningCall)}} {
 			out = m.Apply(&c, out[:0])
