@@ -125,6 +125,26 @@ func builtFrom(t *testing.T, s *feed.Store, next uint64) []string {
 	return content(b)
 }
 
+// The store publishes a full chunk even in the middle of a command. No snapshot may end there.
+func TestASnapshotEndsWithAWholeCommand(t *testing.T) {
+	store, d := feed.NewStore(1<<30), newDay(1, 10)
+	publish(store, d, 5)
+	for store.Next() == store.Whole() {
+		m := d.next()
+		store.Append(d.number, m)
+	}
+	keeper := glimpse.NewKeeper(store, glimpse.KeeperConfig{})
+	defer keeper.Close()
+	image, err := keeper.Image(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer image.Release()
+	if image.Next != 6 {
+		t.Errorf("the feed continues at %d after the snapshot, want 6", image.Next)
+	}
+}
+
 func TestASnapshotIsTheBooksAtItsNumber(t *testing.T) {
 	store, d := feed.NewStore(1<<30), newDay(1, 3000)
 	publish(store, d, 5)

@@ -250,11 +250,13 @@ func (k *Keeper) drop() {
 	}
 }
 
-// catchUp applies all messages that are published at the time of the call. If the store has dropped
+// catchUp applies all commands that are published at the time of the call. If the store has dropped
 // some of them, it tries to get new books (see seed.go). It stops early after a fault or Close, or
 // if the optional function giveWay returns true.
 func (k *Keeper) catchUp(giveWay func() bool) {
-	for to := k.store.Next(); k.fault == nil && k.ctx.Err() == nil; {
+	// A snapshot must not divide a command. After a Broken Trade, for example, a Cross Trade is a
+	// correction. A client that got only the Cross Trade would take it for the end of a call phase.
+	for to := k.store.Whole(); k.fault == nil && k.ctx.Err() == nil; {
 		if k.books == nil && !k.seed() {
 			break
 		}
