@@ -70,7 +70,6 @@ func TestTheFeedRebuildsADayWithAuctions(t *testing.T) {
 	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4, Participants: 8, Sessions: 8}
 	v, f := newVenue(book.NewMarket(limits)), flow{random: rand.New(rand.NewPCG(1, 13))}
 	v.open(t)
-	v.apply(t, book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
 	v.record(t, book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{DynamicCorridor: 50, CallSeconds: 2}})
 	early, late, reader := depth.NewBuilder(), depth.NewBuilder(), v.store.NewReader(1)
 	seen, lots := map[byte]int{}, uint64(0)
@@ -78,17 +77,20 @@ func TestTheFeedRebuildsADayWithAuctions(t *testing.T) {
 		for v.stepOfDay(t, &f); v.market.Unfinished() != 0; {
 			v.apply(t, book.Command{Kind: book.Tick})
 		}
-		for reader.Number() < v.store.Next() {
+		for previous := byte(0); reader.Number() < v.store.Next(); {
 			message, _ := reader.Next()
 			seen[message[0]]++
-			if message[0] == itch.ExecutedWithPrice || message[0] == itch.CrossTrade {
+			// A corrected Cross Trade is no new trade. No snapshot divides it from its Broken Trade.
+			corrected := message[0] == itch.CrossTrade && previous == itch.BrokenTrade
+			previous = message[0]
+			if message[0] == itch.ExecutedWithPrice || message[0] == itch.CrossTrade && !corrected {
 				late = copyOf(t, early)
 			}
 			c, err := early.ApplyBytes(message)
 			if _, errLate := late.ApplyBytes(message); err != nil || errLate != nil {
 				t.Fatal(err, errLate)
 			}
-			if c.Traded() {
+			if c.Traded() && !corrected {
 				lots += c.Shares / uint64(v.infos[c.Book.Locate].Lot)
 			}
 			if c.Book != nil && c.Book.State == 'T' && c.Book.Crossed() {

@@ -53,6 +53,7 @@ var opening = time.Date(2026, 3, 9, 9, 30, 0, 0, time.UTC).UnixNano()
 // open opens the market, lists two instruments with different tick and lot sizes, and logs on four
 // sessions.
 func (v *venue) open(t *testing.T) {
+	v.apply(t, book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), Time: opening})
 	v.apply(t, book.Command{Kind: book.SystemEvent, Code: 'O', Time: opening})
 	v.apply(t, book.Command{Kind: book.ListInstrument, ClientID: id("ABC"), Price: 100, Qty: 1})
 	v.apply(t, book.Command{Kind: book.ListInstrument, ClientID: id("LOTSOFIT"), Price: 25, Qty: 100})
@@ -220,6 +221,9 @@ func TestTheFeedRebuildsTheMarket(t *testing.T) {
 			t.Errorf("seed %d: %d trades of %d in the feed, %d and %d in the market, %d resting", seed, trades, shares, v.market.Trades(), v.market.Volume(), v.market.Resting())
 		}
 		v.apply(t, book.Command{Kind: book.SystemEvent, Code: 'M'})
+		for v.market.Unfinished() != 0 {
+			v.apply(t, book.Command{Kind: book.Tick})
+		}
 		for {
 			message, err := reader.Next()
 			if err != nil {

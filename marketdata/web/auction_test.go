@@ -9,7 +9,6 @@ import (
 
 func TestASubscriberOfAuctionsLearnsThePresentCall(t *testing.T) {
 	v := openWebVenue(t)
-	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
 	v.apply(book.Command{Kind: book.SetPhase, Instrument: 1, Code: byte(book.PhaseOpeningCall)})
 	v.order(book.Buy, 50, 1003)
 	v.order(book.Sell, 30, 1000)

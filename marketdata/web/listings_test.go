@@ -37,9 +37,6 @@ func (v *venue) list(name string, d book.Decimals, tick, lot int64) (number uint
 	if tick == 0 {
 		change.Op = book.OpRemove
 	}
-	if v.market.Behaviour() < book.ReferenceBehaviour {
-		v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()})
-	}
 	parts, _ := v.market.AppendRecord(nil, change, 0)
 	for _, c := range parts {
 		v.apply(c)

@@ -35,7 +35,6 @@ func reloaded(t *testing.T, f *Figures) *Figures {
 // engine's remaining trades.
 func TestADayWithAuctionsAndCancelledTrades(t *testing.T) {
 	v, random := openVenue(), rand.New(rand.NewPCG(2, 13))
-	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.IsolationBehaviour})
 	v.figures.LogTrades()
 	m, f := v.newMarket(1<<12), flow{random: random}
 	v.pump(t, m)
@@ -97,11 +96,10 @@ func TestADayWithAuctionsAndCancelledTrades(t *testing.T) {
 
 func TestACorrectionKeepsThePlaceOfItsTrade(t *testing.T) {
 	v := openVenue()
-	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.IsolationBehaviour})
 	m := v.newMarket(1 << 8)
-	for i, ticks := range []int64{1000, 1000, 1100, 1100, 1200, 1200} {
+	for i, ticks := range []int64{1000, 1000, 1100, 1100, 1200, 1300} { // the last buyer allows a higher price
 		v.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: uint64(2 + i), Instrument: 1,
-			Side: book.Side(i % 2), Price: ticks, Qty: 5, ClientID: book.ClientID{byte('a' + i)}})
+			Side: book.Side(1 - i%2), Price: ticks, Qty: 5, ClientID: book.ClientID{byte('a' + i)}})
 	}
 	for _, step := range []struct {
 		book.TradeCancel
@@ -167,7 +165,6 @@ func TestACancelBeyondTheLog(t *testing.T) {
 
 func TestAMarketOfTheFeedAloneCancelsItsLastTrades(t *testing.T) {
 	v := openVenue()
-	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
 	for i, price := range []int64{1000, 1000, 1500, 1500} {
 		v.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, Instrument: 1, ClientID: name(string(rune('a' + i))),
 			Side: book.Side(i % 2), Qty: 3, Price: price})

@@ -22,7 +22,7 @@ import (
 //	      buy|sell ID QTY@PRICE|QTY@market [ioc] [hidden] [show=N] [stop=N] [of=LOTS]
 //	      cancel|reduce|replace buy|sell ID … [QTY|NEW QTY@PRICE]
 //	      halt|resume|system CODE
-//	      rules 13 | phase opening|closing|continuous|closed | leader now
+//	      phase opening|closing|continuous|closed | leader now
 //	      corridor BASIS-POINTS | bust MATCH [PRICE]
 //	    Prices are in ticks. Buyers and sellers use different sessions.
 //	auction, last-match, ticker, heartbeat, status, snapshot, products, currencies, stats
@@ -179,8 +179,6 @@ func (s *story) commands(f []string, now int64) []book.Command {
 	}
 	var record book.Record
 	switch f[0] {
-	case "rules":
-		return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(numbers[1])}}
 	case "leader":
 		return s.v.market.AppendPhaseCommands(nil, now, nil, 1)
 	case "phase":
