@@ -9,10 +9,6 @@ import (
 	"exchange/internal/logon"
 )
 
-func (v *venue) upgrade() {
-	v.do(func() { v.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}) })
-}
-
 // afterGrace waits until the session is disconnected, lets a new leader come, and gives the orders
 // that are open when that one has done what the end of the grace asks for.
 func (v *venue) afterGrace(session uint16) (open int) {
@@ -74,7 +70,6 @@ func TestWhatCancelOnDisconnectSpares(t *testing.T) {
 				cfg.Gateway.CancelGrace = logon.Duration(time.Hour)
 				cfg.FIXSessions[1].CancelSparesGTC, cfg.FIXSessions[1].CancelSparesLogout = c.gtc, c.logout
 			})
-			v.upgrade()
 			client := v.logon("CLIENT2")
 			for id, life := range map[string]string{"day": "59=0", "gtc": "59=1", "gtd": "59=6|432=99991231"} {
 				client.send("D", "11="+id+"|"+strings.Replace(restingBuy, "59=1", life, 1))
@@ -102,7 +97,7 @@ func TestSettingsOfASessionThatDoNothing(t *testing.T) {
 
 // A report without an order would say that there is none.
 func TestOlderRulesRefuseAStatusThatTheyCannotGive(t *testing.T) {
-	v := openVenue(t, nil, func(*Config) {})
+	v := openVenueUnder(t, book.RecordBehaviour, nil, func(*Config) {})
 	a, copies := v.logon("CLIENT1"), v.logon("DROP")
 	a.send("D", "11=rests|1=ONE|"+restingBuy)
 	a.expect("150=0")
@@ -111,7 +106,7 @@ func TestOlderRulesRefuseAStatusThatTheyCannotGive(t *testing.T) {
 	a.expect("35=j", "372=AF", "379=all", "58="+notUpgraded)
 	copies.send("H", "11=rests|54=1|")
 	copies.expect("35=j", "372=H", "379=rests")
-	v.upgrade()
+	v.do(func() { v.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}) })
 	a.send("AF", "584=all|585=7|1=ONE|")
 	a.expect("150=I", "11=rests")
 	copies.send("H", "11=rests|54=1|")

@@ -166,7 +166,6 @@ func TestOUCHPasswordHash(t *testing.T) {
 	v := openVenue(t, nil, func(c *Config) {
 		c.OUCHAccounts[0].Password, c.OUCHAccounts[0].PasswordHash = "", logon.HashPassword("SECRET1", logon.PassingHashCost)
 	})
-	v.do(func() { v.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}) })
 	login := func(password string) (answer soupbin.PacketType) {
 		t.Helper()
 		conn := v.dial()

@@ -17,7 +17,6 @@ import (
 func (v *venue) record(r book.Record) {
 	v.t.Helper()
 	v.do(func() {
-		v.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()})
 		commands, err := v.market.AppendRecord(nil, r, 0)
 		for i := range commands {
 			commands[i].Time = time.Now().UnixNano()

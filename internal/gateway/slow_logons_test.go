@@ -56,7 +56,6 @@ func TestALogonThatHasWaitedChangesNoNumbers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := openVenue(t, nil, func(*Config) {})
-			v.upgrade()
 			logOn := func(c book.Command, sent int64) {
 				c.Kind, c.Protocol, c.Session = book.Logon, book.FIX, 1
 				c.LogonTimes(sent, sent)

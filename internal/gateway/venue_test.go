@@ -92,8 +92,14 @@ func onBothMachines(t *testing.T, test func(*testing.T)) {
 	}
 }
 
-// openVenue opens a venue; log may be nil.
+// openVenue opens a venue under the newest rules; log may be nil.
 func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
+	t.Helper()
+	return openVenueUnder(t, book.KnownBehaviour(), log, change)
+}
+
+// openVenueUnder is like openVenue, with the given cluster version.
+func openVenueUnder(t testing.TB, version byte, log *notes, change func(*Config)) *venue {
 	t.Helper()
 	cfg := testConfig()
 	if overRings {
@@ -110,7 +116,7 @@ func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
 		logger = zerolog.New(log)
 	}
 	limits := book.DefaultLimits()
-	limits.Orders, limits.Sessions = 1<<12, reports.MaxSessions-1
+	limits.Orders, limits.Sessions = 1<<13, reports.MaxSessions-1
 	if _, many := t.(*testing.B); many {
 		limits.Orders = 1 << 20
 	}
@@ -126,6 +132,7 @@ func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
 		t.Fatal(err)
 	}
 	begin := []book.Command{
+		{Kind: book.RaiseBehaviour, Code: version},
 		{Kind: book.SystemEvent, Code: 'O'}, {Kind: book.ListInstrument, ClientID: book.MakeClientID("ABC"), Price: 100, Qty: 1},
 		{Kind: book.ListInstrument, ClientID: book.MakeClientID("DEF"), Price: 100, Qty: 1},
 		{Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM1")}, {Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM2")},
