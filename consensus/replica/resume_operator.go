@@ -72,7 +72,7 @@ type Standing struct {
 	// Time is the newest Config.EntryTime among the journal's last few entries, in ns since the
 	// Unix epoch. It is 0 if it is not known, or if Lives is true.
 	Time int64 `json:"time_ns,omitempty"`
-	// Refused is true if the cause of Error is a certificate or a login, so the member may be running.
+	// Refused is true if the cause of Error is a certificate or a login. The member may then run.
 	Refused bool `json:"refused,omitempty"`
 	// FirstState is a checksum of the state before the first entry, or 0 if it is not known.
 	FirstState uint64 `json:"first_state,omitempty"`

@@ -167,7 +167,8 @@ func settingsCheck(name string, s *replicaapi.Status) Check {
 	}
 	if s.Schedule.FileDiffers {
 		return Check{name, Problem, "its [day] settings are not in effect",
-			"run a majority of the replicas with the same settings, or use exchange admin schedule change"}
+			"use exchange admin schedule change, or run a majority of the replicas with the same settings " +
+				"and without file_founds_only"}
 	}
 	return Check{name, OK, "the same as those of the others, as far as they answer", ""}
 }

@@ -1,6 +1,6 @@
 // Package optional names the optional methods that a library finds by a type assertion, and that
-// are no part of its exported API. If such a method is renamed, its feature is silently off. So each
-// type that offers one says so in a line like this, which the compiler checks:
+// are no part of its exported API. If such a method is renamed, its feature is silently off. So
+// each type that offers one says so in a line like this, which the compiler checks:
 //
 //	var _ optional.Owners = (*Directory)(nil)
 package optional

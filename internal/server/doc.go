@@ -43,7 +43,7 @@
 // # Files
 //
 //	called by the loop     replica.go leading.go consensus.go state_transfer.go poison.go
-//	wiring of the parts    leading.go publishing.go peers.go http.go outbox.go
+//	wiring of the parts    leading.go publishing.go peers.go http.go outbox.go optional.go
 //	order entry            order_entry.go web_orders.go logons.go
 //	serving clients        serving.go streams.go
 //	other data on disk     archived.go old_ids.go records.go records_removal.go not_a_backup.go
