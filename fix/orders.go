@@ -163,7 +163,11 @@ func (a *Acceptor) statusRequest(in *inbound) {
 		return
 	}
 	m := in.m
-	described := a.submitFields(appendShortMark(a.requestFields(m), m))
+	fields := a.requestFields(m)
+	if m.has(tagAccount) { // the book compares it with that of an earlier day's order
+		fields, _ = appendCarried(fields, tagAccount, m.get(tagAccount))
+	}
+	described := a.submitFields(appendShortMark(fields, m))
 	c := a.orderCommand(book.Status, in)
 	c.Code, c.Conditions, c.ClientID = book.StatusOfOrder, described, book.ClientID{}
 	copy(c.ClientID[:], m.get(tagOrdStatusReqID))
