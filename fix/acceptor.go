@@ -32,7 +32,7 @@ type AcceptorConfig struct {
 	// client that we log out at the start of a new day has the same time for its answer.
 	LogoutLinger int64
 	// CloseTimeout is how long the acceptor waits after LogoutLinger for the client to close the
-	// connection, in ns, if that would confirm reports (see OutputEnded). The default is not to wait.
+	// connection, in ns, if that would confirm reports (see OutputEnded). It has no default.
 	CloseTimeout int64
 	// MaxFrame is the length limit for messages of a logged-on session. MaxLogonFrame is the limit
 	// for the first message, which must be the Logon. Both are in bytes, and default to the

@@ -77,8 +77,8 @@ const (
 // An application message may be sent at any time. While the session is not logged on, the message
 // gets its sequence number and is stored. It goes out after the next Logon, or when the venue asks
 // for a resend. If the sequence numbers are reset, set or adopted before then, the message gets a
-// new sequence number. A message that has been in Bytes, or that RestoreState has loaded, is dropped
-// instead, because the venue may have executed it. Ask for the status of such an order.
+// new sequence number. A message that has been in Bytes, or that RestoreState has loaded, is
+// dropped instead, because the venue may have executed it. Ask for the status of such an order.
 //
 // Handle Received before you write Bytes. The answer to a TestRequest tells the venue that you have
 // all earlier reports. Drop a report with PossResend if you know its ExecID.

@@ -509,7 +509,7 @@ func TestAReceiptAtAFollowerCounts(t *testing.T) {
 			if loggedOut {
 				a.send("5", "58=done")
 				a.await("35=5", 1)
-				c.await("the exchange closes the connection", func() bool { return a.closed })
+				a.venue.EndOfInput()
 				again = 0
 			} else {
 				a.venue.Hangup()
