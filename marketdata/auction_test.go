@@ -80,7 +80,7 @@ func TestTheFeedRebuildsADayWithAuctions(t *testing.T) {
 		for previous := byte(0); reader.Number() < v.store.Next(); {
 			message, _ := reader.Next()
 			seen[message[0]]++
-			// A corrected Cross Trade is no new trade. No snapshot divides it from its Broken Trade.
+			// A corrected Cross Trade is no new trade, and no snapshot ends right before it.
 			corrected := message[0] == itch.CrossTrade && previous == itch.BrokenTrade
 			previous = message[0]
 			if message[0] == itch.ExecutedWithPrice || message[0] == itch.CrossTrade && !corrected {
