@@ -15,13 +15,13 @@ import (
 )
 
 // A command allocates nothing on its way through whole replicas, on the leader's or on the
-// followers': from the inbox through the log and the state machine into the stores of reports and
-// of the feed. What those keep takes a chunk of memory for each hundred reports or so, which is all
-// that is allowed for.
+// followers': from the inbox through the log and the state machine into the stores of reports, of
+// trades and of the feed. Those stores grow by chunks, which is all that is allowed for. The client
+// confirms its reports, because the market would otherwise keep each fill for a reset.
 func TestACommandAllocatesNothingInAReplica(t *testing.T) {
 	const size, commands = 3, 4000
-	// two reports an order, one chunk for more than a hundred of them
-	const chunks = size * commands / 50
+	const reports, trades = 2 * commands, commands / 2
+	const chunks = size * (reports/100 + trades/200)
 	p := plan{size: size, symbols: []string{"ABC"}, clients: 2, grace: time.Hour, timing: config.Timing{
 		HeartbeatInterval: 200_000, CommitPush: 20_000, MaxLogPin: 1_000_000_000,
 	}, limits: config.Limits{LogBytes: 1 << 16, InboxCommands: inboxSize, BatchCommands: 16, ReportsPerSession: 1}}
@@ -31,7 +31,7 @@ func TestACommandAllocatesNothingInAReplica(t *testing.T) {
 	var all [size + 1]*server.Virtual
 	for id := 1; id <= size; id++ {
 		v, err := server.OpenVirtual(server.VirtualConfig{
-			Config: p.config(id), Provider: net.Provider(rdmaio.NodeID(id), 1), Incarnation: 1, Limits: limits,
+			Config: p.config(id), Provider: net.Provider(rdmaio.NodeID(id), 1), Incarnation: 1, Limits: limits, Newest: true,
 			Monotonic: net.Now, Wall: func() int64 { return epoch + net.Now() }, Log: zerolog.Nop(), Applied: func(*book.Command, []book.Event) {},
 		})
 		if err != nil {
@@ -78,6 +78,11 @@ func TestACommandAllocatesNothingInAReplica(t *testing.T) {
 			if k > 10_000 {
 				t.Fatalf("%d trades of %d orders", all[3].Market().Trades(), next)
 			}
+		}
+		receipt := book.Command{Kind: book.SessionMessage, Session: session, Epoch: 1}
+		receipt.Confirm(book.Receipt{From: 1, To: all[1].LastReport(session)})
+		if !all[1].Submit(&receipt) {
+			t.Fatal("the inbox has no room for the receipt")
 		}
 	}
 	play()

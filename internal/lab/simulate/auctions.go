@@ -41,10 +41,10 @@ type auctions struct {
 	auctionRules
 }
 
-// drawAuctions chooses a third of the seeds that run under the newest rules, and none with changes
-// of reference data. It draws nothing, so that the other seeds stay as they are.
+// drawAuctions chooses a third of the seeds with small pieces, and none with changes of
+// reference data. It draws nothing, so that the other seeds stay as they are.
 func (p *plan) drawAuctions(seed uint64, o *Options) {
-	p.auctions = (seed%15 == 7 || seed%15 == 9) && !o.Small && !o.fixOnly && o.only == nil
+	p.auctions = (seed%15 == 7 || seed%15 == 9) && !o.Small && o.only == nil
 }
 
 func (w *world) newAuctions(seed uint64) *auctions {
@@ -76,7 +76,7 @@ func (a *auctions) step() {
 		if a.rng.IntN(3) > 0 && w.kill(l, false) {
 			w.faults[crash]++
 		}
-	case l == nil || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.VenueBehaviour:
+	case l == nil || !l.v.Serving() || !l.v.Leads():
 	case !a.listed:
 		a.list(l)
 	case l.v.Market().Index() < a.listedAt:

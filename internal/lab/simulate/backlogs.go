@@ -56,10 +56,10 @@ func tradingStepOf(e *book.Event) (o tradingStep, is bool) {
 	return tradingStep{e.Kind, e.ClientID, e.LastPrice, e.LastQty, e.Leaves}, is
 }
 
-// drawBacklogs chooses among the seeds of one day that run under the newest rules, and have no
+// drawBacklogs chooses among the seeds of one day that have small pieces, and no
 // other operator. It draws nothing, so that the other seeds stay as they are.
 func (p *plan) drawBacklogs(seed uint64, o *Options) {
-	p.backlogs = p.pieces > 0 && !p.auctions && !p.changes && p.days == nil && p.spares == 0 && !o.Small && !o.fixOnly && o.only == nil
+	p.backlogs = p.pieces > 0 && !p.auctions && !p.changes && p.days == nil && p.spares == 0 && !o.Small && o.only == nil
 	if p.backlogs {
 		p.limits.ReportsPerSession = 1 << 13 // there is no archive for a bidder that falls behind
 	}
@@ -74,7 +74,8 @@ func (w *world) newBacklogs(seed uint64) *backlogs {
 	return b
 }
 
-// newMarketAtOnce returns a market under the first rules, with one instrument and one session.
+// newMarketAtOnce returns a market with one instrument and one session. It is the checker's own
+// market, and keeps cluster version 1, because that version executes any order in one command.
 func newMarketAtOnce() *book.Market {
 	m := book.NewMarket(marketLimits)
 	id := func(text string) (id book.ClientID) {
@@ -106,7 +107,7 @@ func (b *backlogs) step() {
 		if b.aimedAt {
 			w.faults[crash]++
 		}
-	case l == nil || b.listed || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.IsolationBehaviour:
+	case l == nil || b.listed || !l.v.Serving() || !l.v.Leads():
 	default:
 		listBidders(l, &b.askedOf, b.bidders,
 			book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: backlogSymbol, Tick: priceTick, Lot: 1}})

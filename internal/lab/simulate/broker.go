@@ -59,7 +59,7 @@ func (b *broker) step() {
 	}
 	w := b.w
 	b.bidder.step(b.listed, !b.done && !w.settling && b.sent < maxBrokerRequests*(w.round+1)/(w.plan.faults+1), b.received, b.ask)
-	if l := w.leader(); !b.listed && l != nil && l.v.Serving() && l.v.Leads() && l.v.Market().Behaviour() >= book.MakersBehaviour {
+	if l := w.leader(); !b.listed && l != nil && l.v.Serving() && l.v.Leads() {
 		listBidders(l, &b.askedOf, []*bidder{b.bidder},
 			book.ParticipantTerms{Name: b.name, AccountTerms: book.AccountTerms{Omnibus: true}},
 			book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: brokerSymbol, Tick: priceTick, Lot: 1}})

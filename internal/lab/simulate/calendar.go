@@ -34,11 +34,11 @@ type calendar struct {
 // timesOfDay are when days begin. A change of summer time skips 02:30, or repeats it.
 var timesOfDay = [...]time.Duration{0, 150 * time.Minute, 22 * time.Hour}
 
-// drawDays gives several days to most of the seeds that run under the newest rules. It draws from a
-// source of its own, so that the other seeds stay as they are.
+// drawDays gives several days to most of the seeds with small pieces. It draws from a source of
+// its own, so that the other seeds stay as they are.
 func (p *plan) drawDays(seed uint64, o *Options) {
 	rng := rand.New(rand.NewPCG(seed, 0x6461))
-	if o.Small || o.fixOnly || o.only != nil || p.pieces == 0 || rng.IntN(3) == 0 {
+	if o.Small || o.only != nil || p.pieces == 0 || rng.IntN(3) == 0 {
 		return
 	}
 	c := &calendar{

@@ -24,7 +24,7 @@ const crowdSize = 1000
 
 func drawHabits(seed uint64, o *Options) habits {
 	h := habits{rng: rand.New(rand.NewPCG(seed, 0x6861))}
-	if o.Small || o.plain || o.only != nil || h.rng.IntN(2) == 0 {
+	if o.Small || o.only != nil || h.rng.IntN(2) == 0 {
 		return h
 	}
 	h.resets, h.doubles = h.rng.IntN(2) == 0, h.rng.IntN(2) == 0

@@ -73,8 +73,7 @@
 //   - No request is executed twice, or after a reset that it preceded. A Logon that continues the
 //     old sequence numbers is refused.
 //   - Each fill, cancel and expiry reaches its owner in order, and each report reaches the drop
-//     copy. A repeated report is marked and has the same contents, also the order's Account. Over
-//     OUCH this holds for the reports that no connection can have been sent.
+//     copy. A repeated report is marked and has the same contents, also the order's Account.
 //   - A connected OUCH client gets the whole of its session, and then End of Session.
 //   - A status request knows the orders of today and yesterday.
 //   - A day ends only when it is due or the operator asks. No order is executed after it was due,

@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -205,7 +206,7 @@ func (w *world) checkEnd() {
 		operations = append(operations, c.executed()...)
 		reports = append(reports, c.reports...)
 	}
-	pieces := w.plan.pieces
+	pieces := cmp.Or(w.plan.pieces, defaultPiece)
 	if w.plan.auctions {
 		pieces = marketLimits.Orders // an operator's change of phase may finish all pieces at once
 	}

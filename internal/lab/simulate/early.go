@@ -20,8 +20,7 @@ func (p *plan) drawDisks(seed uint64, o *Options) {
 		p.fabric.Overtaking, p.disks = 0, true
 		return
 	}
-	left := o.fixOnly || o.leaderOnly || o.only != nil
-	p.disks = !left && p.fabric.Overtaking == 0 && rand.New(rand.NewPCG(seed, 0x6469)).IntN(2) == 0
+	p.disks = o.only == nil && p.fabric.Overtaking == 0 && rand.New(rand.NewPCG(seed, 0x6469)).IntN(2) == 0
 }
 
 // reportDisk tells the replica's node that its disk has all applied entries.

@@ -77,15 +77,12 @@ func (f *funds) step(l *replica) {
 	}
 	w, now := f.w, f.w.net.Now()
 	if !f.open && now >= f.nextAt && len(f.transfers) < maxTransfers {
-		f.transfers, f.open, f.askedUnder = append(f.transfers, f.draw(l.v.Market().Behaviour())), true, 0
+		f.transfers, f.open, f.askedUnder = append(f.transfers, f.draw()), true, 0
 	}
 	if !f.open || f.askedUnder == w.newestNumber {
 		return
 	}
 	t := f.transfers[len(f.transfers)-1]
-	if (t.To != "" || t.Insist) && l.v.Market().Behaviour() < book.IsolationBehaviour {
-		return
-	}
 	if parts, err := l.v.Market().AppendRecord(nil, t, transferRequest); err == nil && l.v.ProposeRecord(parts) {
 		w.say(l.id, "is asked for %+v", t)
 		f.askedUnder, f.nextAt = w.newestNumber, now+f.rng.Int64N(1+int64(len(f.transfers))*4*w.pace)
@@ -93,7 +90,7 @@ func (f *funds) step(l *replica) {
 }
 
 // draw mostly deposits for the first firm, so that the second one often trades without funds.
-func (f *funds) draw(rules int) book.Transfer {
+func (f *funds) draw() book.Transfer {
 	rng := f.rng
 	if len(f.transfers) > 0 && rng.IntN(5) == 0 {
 		return pick(rng, f.transfers)
@@ -106,7 +103,7 @@ func (f *funds) draw(rules int) book.Transfer {
 	t := book.Transfer{ID: fmt.Sprint("T", len(f.transfers)), Participant: addedFirms[rng.IntN(20)/19],
 		Currency: currenciesOf(addedInstruments[rng.IntN(6)/5])[side], Amount: fmt.Sprint(amount), Withdraw: rng.IntN(4) == 0,
 		MarketCurrency: "USD"}
-	if len(f.transfers)%4 == 3 && rules >= book.TurnsBehaviour {
+	if len(f.transfers)%4 == 3 {
 		t.ID = strings.Repeat("0", 128-len(t.ID)) + t.ID
 	}
 	if f.moves && t.Withdraw && t.Participant == addedFirms[0] && amount%2 == 0 {
@@ -169,7 +166,7 @@ func (f *funds) transfer(m *book.Market, t book.Transfer, answer book.Reason) {
 		want = book.InsufficientFunds
 	case hasOrders && !f.funded[gets]:
 		want = book.OrdersWithoutFunds
-	case gets == "" && !t.Insist && m.Behaviour() >= book.IsolationBehaviour && amount > f.deposited[h.currency]:
+	case gets == "" && !t.Insist && amount > f.deposited[h.currency]:
 		want = book.NotDeposited
 	case t.To != "":
 		f.booked[t.ID], f.funded[gets] = true, true

@@ -25,7 +25,7 @@ const gatewayLogBytes = 1 << 15
 // its own, so that the other seeds stay as they are.
 func (p *plan) drawGateways(seed uint64, o *Options) {
 	rng := rand.New(rand.NewPCG(seed, 0x6777))
-	if rng.IntN(3) > 0 && !o.gateways || o.leaderOnly || o.Small || o.fixOnly || o.only != nil {
+	if rng.IntN(3) > 0 && !o.gateways || o.Small || o.only != nil {
 		return
 	}
 	g := &gateways{rng: rng, nonVoters: map[int]bool{}}
@@ -42,7 +42,7 @@ func (p *plan) drawGateways(seed uint64, o *Options) {
 		g.leaderOnly = order[nonVoters] + 1
 	}
 	if p.pieces == 0 {
-		p.pieces = 1 + rng.IntN(3) // the newest rules
+		p.pieces = 1 + rng.IntN(3)
 	}
 	p.gateways, p.limits.LogBytes = g, gatewayLogBytes
 }

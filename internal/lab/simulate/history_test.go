@@ -148,7 +148,7 @@ func TestWrongHistoriesAreNotExplained(t *testing.T) {
 		h.qty++
 		h.cum++
 		h.left--
-		if err := witness(slices.Clone(r.operations), slices.Clone(r.reports), nil, nil, 0); err == nil {
+		if err := witness(slices.Clone(r.operations), slices.Clone(r.reports), nil, nil, defaultPiece); err == nil {
 			t.Errorf("seed %d: the witness believes a fill that was not", seed)
 		}
 		// The searcher is told of incoming orders alone, so only a fill of one of those can
@@ -189,17 +189,17 @@ func TestWitnessKnowsRealTime(t *testing.T) {
 	first := operation{client: 1, kind: 'D', id: id('a'), symbol: "ABC", qty: 1, price: 100, called: 10, returned: 20, index: 2}
 	second := operation{client: 2, kind: 'D', id: id('b'), symbol: "ABC", qty: 1, price: 100, called: 30, returned: 40, index: 1}
 	reports := []clientReport{{index: 2, session: 1, id: id('a'), exec: '0', left: 1, answer: true}, {index: 1, session: 2, id: id('b'), exec: '0', left: 1, answer: true}}
-	if err := witness([]operation{first, second}, slices.Clone(reports), nil, nil, 0); err == nil {
+	if err := witness([]operation{first, second}, slices.Clone(reports), nil, nil, defaultPiece); err == nil {
 		t.Error("an order that was sent after another was answered came before it, and the witness agrees")
 	}
 	second.called = 15
-	if err := witness([]operation{first, second}, slices.Clone(reports), nil, nil, 0); err != nil {
+	if err := witness([]operation{first, second}, slices.Clone(reports), nil, nil, defaultPiece); err != nil {
 		t.Errorf("two orders at the same time may come in either order: %v", err)
 	}
 	reports[0].index = 1
 	second.index = 2
 	first.index = 2
-	if err := witness([]operation{first, second}, reports, nil, nil, 0); err == nil {
+	if err := witness([]operation{first, second}, reports, nil, nil, defaultPiece); err == nil {
 		t.Error("two requests have the same place, and the witness agrees")
 	}
 }

@@ -199,13 +199,7 @@ func (c *client) learnMissed() {
 
 // mayMiss tells whether a report need not be sent again after a reset.
 func (c *client) mayMiss(r *report) bool {
-	switch {
-	case c.w.plan.pieces == 0: // the first rules keep none
-		return true
-	case c.copies:
-		return false
-	}
-	return r.Kind != book.Filled && r.Kind != book.Cancelled
+	return !c.copies && r.Kind != book.Filled && r.Kind != book.Cancelled
 }
 
 // checkCopies: a drop copy has received all reports of the traders, but for refused changes.

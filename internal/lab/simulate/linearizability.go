@@ -35,8 +35,8 @@ type operation struct {
 	requeues bool
 	// halted: it was executed while its instrument was halted.
 	halted bool
-	// pastIDCounts: an id from an earlier day may lead to the order. Under version 16 it does
-	// unless the id has moved to disk, which only the answer shows.
+	// pastIDCounts: an id from an earlier day may lead to the order. It does unless the id has
+	// moved to disk, which only the answer shows.
 	pastIDCounts bool
 	// void: the request had no effect and gets no answer.
 	void bool
@@ -101,7 +101,7 @@ func (h *clientReport) same(m *clientReport) bool {
 
 // witness checks all that the clients asked and heard; the error says what does not agree. canceled
 // are the sessions whose orders the exchange cancelled, by the command, days the changes of day,
-// and pieces how many orders end at a time; 0: all.
+// and pieces how many orders end at a time.
 func witness(operations []operation, reports []clientReport, canceled map[uint64]int, days []dayChange, pieces int) error {
 	slices.SortStableFunc(operations, func(a, b operation) int {
 		return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.position, b.position))
@@ -113,7 +113,6 @@ func witness(operations []operation, reports []clientReport, canceled map[uint64
 		return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.session, b.session))
 	})
 	m := newModel()
-	m.newest = pieces > 0
 	var expected []clientReport
 	for len(reports) > 0 || len(operations) > 0 {
 		index := ^uint64(0)
@@ -130,7 +129,7 @@ func witness(operations []operation, reports []clientReport, canceled map[uint64
 		expected = expected[:0]
 		what := "the exchange's own command"
 		for _, at := range slices.Sorted(maps.Keys(canceled)) {
-			if at <= index && pieces > 0 {
+			if at <= index {
 				m.condemn(canceled[at])
 				delete(canceled, at)
 			}
@@ -159,13 +158,8 @@ func witness(operations []operation, reports []clientReport, canceled map[uint64
 			}
 		case m.closed: // also an OUCH request that only ends its own order
 			expected = m.cancelSome(reports[:n], pieces+1, expected)
-		case pieces > 0:
+		default:
 			expected = m.cancelSome(reports[:n], pieces, expected)
-		case canceled[index] != 0:
-			expected = m.cancelAll(canceled[index], expected)
-			byID := func(a, b clientReport) int { return slices.Compare(a.id[:], b.id[:]) }
-			slices.SortFunc(expected, byID)
-			slices.SortFunc(reports[:n], byID)
 		}
 		slices.SortStableFunc(expected, func(a, b clientReport) int { return cmp.Compare(a.session, b.session) })
 		if err := agree(index, what, reports[:n], expected); err != nil {

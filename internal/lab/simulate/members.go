@@ -25,7 +25,7 @@ func (p *plan) drawMembers(seed uint64, o *Options) {
 	if o.members {
 		p.days, p.auctions = nil, false
 	} else if rng.IntN(5) > 0 || p.days != nil || p.auctions ||
-		o.Small || o.fixOnly || o.leaderOnly || o.gateways || o.only != nil {
+		o.Small || o.gateways || o.only != nil {
 		return
 	}
 	p.spares, p.limits.LogBytes = spareHosts, gatewayLogBytes // an entry has room for the list

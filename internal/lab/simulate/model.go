@@ -18,7 +18,6 @@ type model struct {
 	// names are the ids that have led to an order, with true for today's; nil: all do.
 	names  map[ownID]bool
 	closed bool // between two days
-	newest bool // the exchange has the newest cluster version, and not the first
 	// defersMatching is true while an order is accepted without being matched (applyInTurn).
 	defersMatching bool
 }
@@ -85,7 +84,7 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 		}
 		return append(reports, answer)
 	}
-	inAnyPhase := m.newest && o.price == r.price && o.qty < r.total && (!m.closed || o.tif == r.tif)
+	inAnyPhase := o.price == r.price && o.qty < r.total && (!m.closed || o.tif == r.tif)
 	if (m.closed || o.halted) && !inAnyPhase {
 		answer.exec = 'R'
 		return append(reports, answer)
@@ -222,20 +221,6 @@ func (m *model) rest(o modelOrder) {
 		at = len(m.resting)
 	}
 	m.resting = slices.Insert(m.resting, at, o)
-}
-
-// cancelAll ends all orders of a session, as the exchange does when it stays away.
-func (m *model) cancelAll(session int, reports []clientReport) []clientReport {
-	kept := m.resting[:0]
-	for _, r := range m.resting {
-		if r.owner.session == session {
-			reports = append(reports, r.cancelled())
-			continue
-		}
-		kept = append(kept, r)
-	}
-	m.resting = kept
-	return reports
 }
 
 func (o *modelOrder) cancelled() clientReport {

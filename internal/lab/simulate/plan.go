@@ -42,8 +42,8 @@ type plan struct {
 	broker   bool      // one more instrument has the customers of an omnibus participant
 	disks    bool      // the consensus nodes count disks, so three voters commit early
 	habits   *habits   // of the clients; nil: none
-	// pieces is how many orders of an absent client end at a time, under the newest rules; 0: all,
-	// under the first rules.
+	// pieces is how many orders of an absent client end at a time. If it is 0, the exchange's
+	// default applies, and the seed has one day and only plain orders.
 	pieces int
 }
 
@@ -97,6 +97,9 @@ func drawPlan(rng *rand.Rand, o *Options) plan {
 	return p
 }
 
+// defaultPiece is how many orders the exchange ends with one command if no limit says otherwise.
+const defaultPiece = 128
+
 // drawPieces has some seeds end orders in pieces, and move client ids to the disk. It draws
 // nothing, so that the others stay as they are.
 func (p *plan) drawPieces(seed uint64) {
@@ -108,7 +111,7 @@ func (p *plan) drawPieces(seed uint64) {
 // drawAccounts lets some or all clients speak OUCH, in a third of the seeds. It draws from a source
 // of its own, so that the other seeds stay as they are.
 func (p *plan) drawAccounts(seed uint64, o *Options) {
-	if rng := rand.New(rand.NewPCG(seed, 0x6f75)); !o.fixOnly && o.only == nil && rng.IntN(3) == 0 {
+	if rng := rand.New(rand.NewPCG(seed, 0x6f75)); o.only == nil && rng.IntN(3) == 0 {
 		p.accounts = 1 + rng.IntN(p.clients)
 	}
 }

@@ -150,7 +150,7 @@ func (w *world) forgetLog() {
 	w.trouble.excuse(w.net.Now())
 }
 
-// resumeMarket has the leader end the halt, under old rules and new ones.
+// resumeMarket has the leader end the halt.
 func (w *world) resumeMarket() {
 	resumed := func() bool {
 		for instrument := range uint16(len(w.plan.symbols)) {
@@ -162,9 +162,7 @@ func (w *world) resumeMarket() {
 	}
 	if !w.wait(w.settlePatience(), func() bool {
 		if leader := w.leader(); leader != nil && leader.v.Serving() && leader.v.Waiting() == 0 && !resumed() {
-			for instrument := range uint16(len(w.plan.symbols) + 1) {
-				leader.v.Submit(&book.Command{Kind: book.TradingAction, Code: book.StateTrading, Instrument: instrument})
-			}
+			leader.v.Submit(&book.Command{Kind: book.TradingAction, Code: book.StateTrading})
 		}
 		return resumed()
 	}) {

@@ -75,7 +75,7 @@ func (p *protections) step() {
 		p.send(second, sell, 1, "40=1")
 	}
 	switch l := w.leader(); {
-	case l == nil || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.IsolationBehaviour:
+	case l == nil || !l.v.Serving() || !l.v.Leads():
 	case !p.listed:
 		listBidders(l, &p.askedOf, p.bidders,
 			book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: guardedSymbol, Tick: priceTick, Lot: 1,

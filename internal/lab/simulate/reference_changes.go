@@ -41,10 +41,10 @@ type changes struct {
 	funds *funds // nil: nobody gets any
 }
 
-// drawChanges chooses a third of the seeds that run under the newest rules. It draws nothing, so
-// that the other seeds stay as they are.
+// drawChanges chooses a third of the seeds with small pieces. It draws nothing, so that
+// the other seeds stay as they are.
 func (p *plan) drawChanges(seed uint64, o *Options) {
-	p.changes = seed%3 == 2 && p.pieces > 0 && !o.Small && !o.fixOnly && o.only == nil
+	p.changes = seed%3 == 2 && p.pieces > 0 && !o.Small && o.only == nil
 }
 
 // roomForChanges adds to the limits what the newcomers need.
@@ -89,14 +89,18 @@ func (c *changes) step() {
 	if in, is := r.(book.InstrumentChange); is && c.instruments[in.Name] == nil && l.v.Market().Unfinished() != 0 {
 		return
 	}
-	if p, is := r.(book.ParticipantChange); is && l.v.Market().Behaviour() >= book.TurnsBehaviour {
+	if p, is := r.(book.ParticipantChange); is {
 		_, known := c.firms[p.Name]
 		p.SameCustomer = known && c.proposed%2 == 0
 		r = p
 	}
 	parts, err := l.v.Market().AppendRecord(nil, r, changeRequest)
-	if err != nil || !l.v.ProposeRecord(parts) {
-		return // the rules have not been raised yet, or the leader is busy
+	if err != nil {
+		w.violated("the change %+v cannot be proposed: %v", r, err)
+		return
+	}
+	if !l.v.ProposeRecord(parts) {
+		return // the leader is busy
 	}
 	w.say(l.id, "is asked for %+v", r)
 	c.proposed, c.awaited = c.proposed+1, w.newestNumber

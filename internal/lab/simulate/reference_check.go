@@ -45,7 +45,7 @@ func (c *changes) follow(m *book.Market, cmd *book.Command, events []book.Event)
 	if ours {
 		if r, last := c.records.Read(cmd); last {
 			c.awaited = 0
-			c.take(m, r, events)
+			c.take(r, events)
 		}
 	}
 	c.others = c.others[:0]
@@ -71,8 +71,8 @@ func (c *changes) follow(m *book.Market, cmd *book.Command, events []book.Event)
 }
 
 // take does what a record says, and compares the market's answer.
-func (c *changes) take(m *book.Market, r book.Record, events []book.Event) {
-	want := c.replacePerson(m, r)
+func (c *changes) take(r book.Record, events []book.Event) {
+	want := c.replacePerson(r)
 	if want == book.NoReason {
 		want = c.change(r)
 	}
@@ -88,10 +88,10 @@ func (c *changes) take(m *book.Market, r book.Record, events []book.Event) {
 
 // replacePerson follows a record that gives the name of a removed firm to a new person, who is owed
 // no report and has no funds. It returns the reason if the record is refused.
-func (c *changes) replacePerson(m *book.Market, record book.Record) book.Reason {
+func (c *changes) replacePerson(record book.Record) book.Reason {
 	r, is := record.(book.ParticipantChange)
 	admitted, known := c.firms[r.Name]
-	if !is || !known || admitted || r.Op == book.OpRemove || r.SameCustomer || m.Behaviour() < book.TurnsBehaviour {
+	if !is || !known || admitted || r.Op == book.OpRemove || r.SameCustomer {
 		return book.NoReason
 	}
 	if c.funds != nil {

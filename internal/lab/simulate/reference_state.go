@@ -65,6 +65,9 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 	if c.Kind == book.Logon && int(c.Session) <= len(r.w.clients) {
 		r.w.clients[c.Session-1].lastLoginAt = c.Gateway()
 	}
+	if version := r.v.Market().Behaviour(); c.Session != 0 && version != int(book.KnownBehaviour()) {
+		r.w.violated("command %d of a session runs under cluster version %d, which is not the newest", index, version)
+	}
 	if c.Kind == book.RaiseBehaviour {
 		r.w.days.began = c.Time
 	}

@@ -16,13 +16,10 @@ type Options struct {
 	// Small makes a history that can be searched for an order: few requests of many clients.
 	Small bool
 
-	only       []fault // if not nil, the faults to draw from
-	plain      bool    // clients have no habits
-	leaderOnly bool    // only the leader takes clients
-	gateways   bool    // every replica takes clients
-	members    bool    // the members change
-	disks      bool    // the nodes count disks, and WRITEs stay in order
-	fixOnly    bool    // the run has one day, and no OUCH client
+	only     []fault // if not nil, the faults to draw from
+	gateways bool    // every replica takes clients
+	members  bool    // the members change
+	disks    bool    // the nodes count disks, and WRITEs stay in order
 }
 
 // smallHistory bounds the requests of a small run.

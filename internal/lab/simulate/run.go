@@ -93,8 +93,8 @@ func (w *world) violated(format string, args ...any) {
 	}
 }
 
-// Run plays a seed.
-func Run(seed uint64, o Options) Result {
+// drawWorld returns a world that has the plan of a seed, and in which nothing runs yet.
+func drawWorld(seed uint64, o Options) *world {
 	w := &world{o: o, rng: rand.New(rand.NewPCG(seed, 0x6d75)), truth: newTruth(), began: epoch}
 	w.clocks.rng = rand.New(rand.NewPCG(seed, 0x636c))
 	w.plan = drawPlan(w.rng, &w.o)
@@ -118,6 +118,12 @@ func Run(seed uint64, o Options) Result {
 	w.plan.drawRushes()
 	w.plan.drawBroker(seed)
 	w.plan.habits, w.poison = &w.habits, newPoison(&w.plan, &w.o)
+	return w
+}
+
+// Run plays a seed.
+func Run(seed uint64, o Options) Result {
+	w := drawWorld(seed, o)
 	w.net = sim.New(w.plan.fabric)
 	w.pace, w.think, w.quota = w.plan.heartbeat/10, 10*w.plan.heartbeat, w.plan.requests-w.plan.later
 	for id := 1; id <= w.plan.members(); id++ {

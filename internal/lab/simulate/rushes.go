@@ -92,7 +92,7 @@ func (r *rushes) step() {
 		b.step(r.listed && (b != r.seller || r.obstacle != disconnect || !r.bought), false, r.received, nil)
 	}
 	switch l := w.leader(); {
-	case l == nil || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.TurnsBehaviour:
+	case l == nil || !l.v.Serving() || !l.v.Leads():
 	case !r.listed:
 		r.list(l)
 	case r.obstacle == noObstacle:
