@@ -192,7 +192,6 @@ func (c *client) answered(o *operation, r *report) {
 		c.w.violated("%s: request %s was sent before a reset, and is executed after it: %s", c.name, o.text(), r.text())
 	}
 	o.halted = c.w.halted(o.symbol, r.Index)
-	o.pastIDCounts = r.Reason != book.UnknownOrder
 	o.returned, o.index, o.position, o.day = c.w.net.Now(), r.Index, r.position, r.day
 	if !o.abandoned {
 		c.waiting--

@@ -35,9 +35,6 @@ type operation struct {
 	requeues bool
 	// halted: it was executed while its instrument was halted.
 	halted bool
-	// pastIDCounts: an id from an earlier day may lead to the order. It does unless the id has
-	// moved to disk, which only the answer shows.
-	pastIDCounts bool
 	// void: the request had no effect and gets no answer.
 	void bool
 	// abandoned: the client has given the request up with a reset. It may still learn the answer.

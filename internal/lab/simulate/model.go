@@ -15,7 +15,7 @@ type model struct {
 	// of one symbol and side: best price first, at one price whoever came first
 	resting []modelOrder
 	used    map[ownID]bool // nil: ids are known to be used once
-	// names are the ids that have led to an order, with true for today's; nil: all do.
+	// names are the ids that lead to an order today; nil: all do.
 	names  map[ownID]bool
 	closed bool // between two days
 	// defersMatching is true while an order is accepted without being matched (applyInTurn).
@@ -62,7 +62,7 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 		return m.arrive(modelOrder{owner: own, order: o.order, symbol: o.symbol, side: o.side, price: o.price, total: o.qty}, o.tif, append(reports, answer))
 	}
 	at := m.find(o)
-	if today, ever := m.names[ownID{o.client, o.orig}]; m.names != nil && !today && !(ever && o.pastIDCounts) {
+	if m.names != nil && !m.names[ownID{o.client, o.orig}] {
 		at = -1
 	}
 	if at >= 0 && m.resting[at].condemned { // what is asked of it comes too late
@@ -262,9 +262,7 @@ func (m *model) followDays(days []dayChange, index uint64) ([]dayChange, error) 
 		if m.closed {
 			break
 		}
-		for id := range m.names {
-			m.names[id] = false
-		}
+		clear(m.names)
 		for _, r := range m.resting {
 			m.name(r.owner)
 			if r.tif == book.Day {

@@ -275,7 +275,7 @@ func (s *ouchSession) execution(order *ouchOrder, r *ouch.Report) fix.Received {
 		m.ExecType, m.LastPx, m.LastQty = 'F', int64(r.Price), int64(r.Quantity)
 		order.cum += m.LastQty
 	case ouch.Replaced:
-		order.qty = max(order.cum, s.c.operations[order.change].qty)
+		m.ExecType, order.qty = '5', max(order.cum, s.c.operations[order.change].qty)
 		s.checkReplaced(order, r)
 		s.answer(order, &m)
 		order.id, order.number = m.ClOrdID, r.UserRefNum
@@ -304,8 +304,7 @@ func (s *ouchSession) checkReplaced(order *ouchOrder, r *ouch.Report) {
 	}
 }
 
-// answer makes a report the answer to the change that is under way. Under the first rules, a
-// replacement down to what was filled is answered by a Canceled.
+// answer makes a report the answer to the change that is under way.
 func (s *ouchSession) answer(order *ouchOrder, m *fix.Received) {
 	if order.change == 0 {
 		s.c.w.violated("%s: order %s is changed on request, and no request is in flight", s.c.name, trader.Text(order.id))
@@ -313,9 +312,6 @@ func (s *ouchSession) answer(order *ouchOrder, m *fix.Received) {
 	}
 	o := &s.c.operations[order.change]
 	m.ClOrdID, m.OrigClOrdID, order.change = o.id, order.id, 0
-	if o.kind == 'G' {
-		m.ExecType = '5'
-	}
 }
 
 // checkOrder: no request is answered while an earlier one still waits. A request that was skipped

@@ -90,7 +90,7 @@ var searches = []search{
 	}},
 
 	// Each of these bugs needs several misfortunes in a row, which one targeted fault causes.
-	{options: Options{only: []fault{numberInFlight}}, bugs: []string{"number not at a majority"}},
+	{options: Options{only: []fault{numberInFlight, handOver}}, bugs: []string{"number not at a majority"}},
 	{options: Options{only: []fault{lostAnswer}}, bugs: []string{"request served twice"}},
 	{options: Options{only: []fault{servesAndTakes}}, bugs: []string{"kept entries have a gap"}},
 	{options: Options{Replicas: 5, only: []fault{laggards}}, bugs: []string{"left out but counted"}},

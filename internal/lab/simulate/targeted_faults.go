@@ -99,7 +99,7 @@ func (w *world) numberInFlight() bool {
 		return false
 	}
 	w.await(takesNumber, func(l, _ *replica) {
-		w.load(w.net.Now() + 20*h)
+		lost := w.net.Now() // when the last joining peer goes away
 		for _, q := range w.replicas {
 			if q == l {
 				continue
@@ -111,17 +111,23 @@ func (w *world) numberInFlight() bool {
 				continue
 			}
 			at := w.net.Now()
-			for range w.rng.IntN(4) { // a new number each time
+			for range w.rng.IntN(6) { // a new number each time
 				at += w.rng.Int64N(2 * h)
 				w.schedule(at, func() { w.net.Break(a, b, logPD) })
 			}
-			w.schedule(at+w.rng.Int64N(2*h), func() {
+			at += w.rng.Int64N(2 * h)
+			lost = max(lost, at)
+			w.schedule(at, func() {
 				w.net.Partition(a, b)
 				w.net.Break(a, b, logPD)
 				w.say(l.id, "loses %d", q.id)
 			})
 		}
-		w.schedule(w.net.Now()+h*(2+w.rng.Int64N(10)), func() {
+		// A leader takes another number only while no entry is in flight. It needs several numbers
+		// to stay ahead of the next election, so its work begins only after the last one.
+		w.hushUntil = lost
+		w.schedule(lost, func() { w.load(lost + 20*h) })
+		w.schedule(lost+h*(1+w.rng.Int64N(4)), func() {
 			w.isolate(l)
 			w.pause(l, w.plan.fabric.RetryTime+h*(100+w.rng.Int64N(100)))
 		})
