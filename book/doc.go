@@ -71,6 +71,7 @@
 //	rules_version.go             cluster versions, and the change to a newer version
 //	rules_names.go               the name of each rule of versions 14 and 15
 //	rules_names_16.go            the name of each rule of version 16
+//	rules_names_17.go            the name of each rule of version 17
 //	rules_names_to_13.go         the name of each rule of the earlier versions
 //	old_rules_*.go               code that only journals of earlier versions reach
 //

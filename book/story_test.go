@@ -108,6 +108,7 @@ type story struct {
 	m      *Market
 	limits Limits
 	now    int64
+	cases  []storedCase // the commands of each market that the directive open has created
 }
 
 func (s *story) run(d *datadriven.TestData) string {
@@ -200,7 +201,10 @@ func (s *story) open(d *datadriven.TestData) {
 	}
 	s.m = NewMarket(s.limits)
 	s.now = 1_000_000
-	s.m.Apply(&Command{Kind: RaiseBehaviour, Code: byte(version), ClientID: name("DAY1"), Time: s.now}, nil)
+	raise := Command{Kind: RaiseBehaviour, Code: byte(version), ClientID: name("DAY1"), Time: s.now}
+	s.m.Apply(&raise, nil)
+	s.beginCase(d.Pos, pieces)
+	s.addToCase(&raise)
 	if pieces > 0 {
 		s.m.sweeps.sizes = sizes{piece: pieces, end: 1}
 	}
@@ -223,6 +227,7 @@ func (s *story) apply(c Command) []Event {
 	if n, err := DecodeCommand(c.AppendTo(nil), &decoded); err != nil || n == 0 || decoded != c {
 		s.t.Fatalf("command %+v came back as %+v: %v", c, decoded, err)
 	}
+	s.addToCase(&decoded)
 	events := s.m.Apply(&decoded, nil)
 	if err := s.m.check(); err != nil {
 		s.t.Fatalf("after %v: %v", c.Kind, err)

@@ -1,0 +1,28 @@
+package book
+
+// This file lists what cluster version 17 has changed, in the same way as rules_names.go.
+
+// confirmsOnlyByProof reports whether each FIX receipt is a proof that the client has read its
+// reports, and the failure of a replica confirms nothing (session_delivery_presumed.go).
+func (rules rulesVersion) confirmsOnlyByProof() bool { return rules >= contractsBehaviour }
+
+// guardsPastIDs reports whether a client order id of an earlier day finds only an order of the
+// request's account, and is not enough to change an order (day_past_requests.go).
+func (rules rulesVersion) guardsPastIDs() bool { return rules >= contractsBehaviour }
+
+// beginsOUCHSessionsAfresh reports whether a reset forgets an OUCH account's earlier UserRefNums,
+// and whether it sets the flag closeUnreported.
+func (rules rulesVersion) beginsOUCHSessionsAfresh() bool { return rules >= contractsBehaviour }
+
+// rejectsRetiredAtOnce reports whether a new order of a removed or moved session is rejected on
+// arrival. In earlier versions, it may wait until the session is closed, and then gets no answer.
+func (rules rulesVersion) rejectsRetiredAtOnce() bool { return rules >= contractsBehaviour }
+
+// releasesBeforePhase reports whether the requests that have waited for a finished auction take
+// part in the next auction, even if SetPhase comes before the next Tick.
+func (rules rulesVersion) releasesBeforePhase() bool { return rules >= contractsBehaviour }
+
+// freesNumberFirst reports whether the UserRefNum of a waiting Replace whose order has ended is
+// freed before the check for resends. In version 16, that check ignores a new request with this
+// UserRefNum.
+func (rules rulesVersion) freesNumberFirst() bool { return rules >= contractsBehaviour }
