@@ -97,6 +97,31 @@ type checkedRecord interface {
 	check(m *Market) Preview
 }
 
+// refittingRecord is a Record after which some open orders may not fit into the next day.
+type refittingRecord interface {
+	misfits(m *Market) int
+}
+
+// The market finds these optional methods by type assertion, so it would silently skip a renamed
+// method. List each Record that has such a method here.
+var (
+	_ checkedRecord = APIKeyChange{}
+	_ checkedRecord = CalendarChange{}
+	_ checkedRecord = FundsEnd{}
+	_ checkedRecord = InstrumentChange{}
+	_ checkedRecord = InstrumentFees{}
+	_ checkedRecord = InstrumentRules{}
+	_ checkedRecord = OperatorChange{}
+	_ checkedRecord = ParticipantChange{}
+	_ checkedRecord = ParticipantRules{}
+	_ checkedRecord = ParticipantTerms{}
+	_ checkedRecord = SessionChange{}
+	_ checkedRecord = TradeCancel{}
+	_ checkedRecord = Transfer{}
+
+	_ refittingRecord = InstrumentChange{}
+)
+
 // Preview returns what a change of the reference data would do now, without applying it. It takes
 // time in proportion to the open orders of the instrument, participant or session that r changes.
 // Some Records, such as a Note, are checked only when they are applied, so Preview does not find
@@ -108,7 +133,7 @@ func (m *Market) Preview(r Record) (p Preview) {
 	if r, is := r.(checkedRecord); is {
 		p = r.check(m)
 	}
-	if r, is := r.(interface{ misfits(*Market) int }); is && p.Pending {
+	if r, is := r.(refittingRecord); is && p.Pending {
 		p.OrdersNextDay = r.misfits(m)
 	}
 	return p
