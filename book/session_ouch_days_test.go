@@ -142,6 +142,19 @@ func TestALoginOvertakesTheCloseOfTheEndedSession(t *testing.T) {
 	})
 }
 
+func TestAFailedReplicaConfirmsNoExecutionAtAReset(t *testing.T) {
+	for code, want := range map[byte]string{GatewayAdvances: "", GatewayCloses: "again:1", GatewayOpens: "again:1"} {
+		s := newCrossing(t, int(KnownBehaviour()))
+		s.m.Apply(new(GatewayCommand(GatewayAdopts, 1, GatewayStream{Number: 1})), nil)
+		s.m.Apply(new(GatewayCommand(GatewayOpens, 2, GatewayStream{Number: 2})), nil)
+		s.answers("O enter 1 buy 5@10; A enter a sell 5@10; O heartbeats")
+		s.m.Apply(new(GatewayCommand(code, 1, GatewayStream{Number: 3})), nil)
+		if got := s.answers("day reset; O logon"); got != want {
+			t.Errorf("gateway command %c: got %q, want %q", code, got, want)
+		}
+	}
+}
+
 // bids returns the lines for equal OUCH orders with the given UserRefNums.
 func bids(numbers ...any) string {
 	return fmt.Sprintf(strings.Repeat("; O enter %v buy 5@10", len(numbers))[1:], numbers...)

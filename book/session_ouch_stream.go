@@ -36,10 +36,10 @@ func (m *Market) takeUnreportedClose(s *session.State) bool {
 
 // endPeriod resets the sequence numbers of an OUCH session, and ends its connection. It appends a
 // SessionClosed even if the session is not connected, because that event announces the name of the
-// next SoupBinTCP session.
+// next SoupBinTCP session. In a cluster with gateways, a session without one has lost its replica.
 func (m *Market) endPeriod(number uint16, next ClientID) {
 	s := &m.sessions.All[number]
-	if s.Connected && m.rules.beginsOUCHSessionsAfresh() {
+	if s.Connected && (m.GatewayOf(number) != 0 || !m.HasGateways()) && m.rules.beginsOUCHSessionsAfresh() {
 		s.Flags |= closeUnreported
 	}
 	last := s.NextOut - 1

@@ -67,8 +67,8 @@ func (m *Market) takeReceipt() {
 // returns their count. If reports were dropped because too many were stored, a ReportsLost event
 // comes first.
 func (m *Market) carryOver(number uint16) (count int) {
-	if p := &m.delivery.periods[number]; m.takeUnreportedClose(&m.sessions.All[number]) {
-		m.delivery.dropPresumed(p, func(r *keptReport) bool { return r.Index >= p.offered })
+	if m.takeUnreportedClose(&m.sessions.All[number]) {
+		m.delivery.acceptPresumed(MakersBehaviour, number) // as that version does for a lost replica
 	}
 	if lost := m.delivery.periods[number].takeLost(); lost > 0 {
 		e := m.event(ReportsLost)
