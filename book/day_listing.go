@@ -3,6 +3,7 @@ package book
 import (
 	"bytes"
 
+	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
 )
@@ -203,7 +204,7 @@ func (m *Market) newDay() {
 // takeOver registers an open order's client order id and optional fields (details) for the new day.
 func (m *Market) takeOver(slot uint32) {
 	o := m.order(slot)
-	m.ids.TakeOver(o.Session, &o.Entry)
+	m.ids.TakeOver(o.Session, &o.Entry, clientid.AccountFlags)
 	m.chargeCarriedID(o.Session)
 	if o.Marks&levels.HasTerms != 0 {
 		t, next := m.orders.Terms(slot), m.details.next

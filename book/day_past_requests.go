@@ -1,7 +1,6 @@
 package book
 
 import (
-	"bytes"
 	"slices"
 
 	"exchange/book/internal/clientid"
@@ -23,12 +22,11 @@ func (m *Market) noteStaysOpen(slot uint32) {
 // stayedOpen returns the order that had this client order id on an earlier day, as it was when that
 // day ended. The result's ID is 0 if no such order stayed open, or if the id was used again today.
 func (m *Market) stayedOpen(id *ClientID) clientid.Outcome {
-	session := m.cmd.Session
-	if id[0] <= NumberedID || m.past.Len() == 0 || m.ids.Look(session, id.raw()).State != clientid.NeverSeen {
+	if id[0] <= NumberedID || m.past.Len() == 0 || m.ids.Look(m.cmd.Session, id.raw()).State != clientid.NeverSeen {
 		return clientid.Outcome{}
 	}
-	r := m.past.StayedOpen(session, id.raw())
-	if levels.KindOf(r.Kind).Session != session || m.isOfOtherAccount(&r, true) {
+	r := m.past.StayedOpen(m.cmd.Session, id.raw())
+	if levels.KindOf(r.Kind).Session != m.cmd.Session || m.isOfOtherAccount(&r, true) {
 		return clientid.Outcome{}
 	}
 	return r
@@ -36,31 +34,24 @@ func (m *Market) stayedOpen(id *ClientID) clientid.Outcome {
 
 // isOfOtherAccount reports whether an order of an earlier day has another account than a FIX
 // request. A request may omit the account, but an omnibus participant's order without one is the
-// participant's own. An account that is no longer known never differs, so that no resend is
-// executed twice. For REST, the gateway compares the accounts.
+// participant's own. No resend may be executed twice, so its account differs only if the order's
+// account is still known, and is proven never to have changed. For REST, the gateway compares.
 func (m *Market) isOfOtherAccount(r *clientid.Outcome, stayedOpen bool) bool {
 	c, stated := m.cmd, accountIn(m.describedFields())
 	omitted := stated == nil && (c.Kind != Enter || !m.isOmnibus(c.Session))
-	if !m.rules.guardsPastIDs() || c.Protocol == Web || omitted || c.Kind == Enter && r.Number&clientid.Reassigned != 0 {
+	resent := c.Flags&PossResend != 0 && c.Kind != Status
+	if !m.rules.guardsPastIDs() || c.Protocol == Web || omitted || resent && r.Number&clientid.AccountFlags != clientid.Tracked {
 		return false
 	}
 	if stayedOpen { // r has no details
 		if slot := m.orders.FindID(c.Session, r.ID); slot != 0 {
-			return !bytes.Equal(stated, m.accountOfOrder(slot))
+			return string(stated) != string(m.accountOfOrder(slot)) && !(resent && m.order(slot).Number&clientid.Reassigned != 0)
 		}
 		r = m.outcomeOfOrder(r.ID)
 		return r != nil && m.isOfOtherAccount(r, false)
 	}
 	details, known := m.details.Get(r.Details)
 	return (known || r.Details == 0) && details.Account() != string(stated)
-}
-
-// markReassigned sets the flag Reassigned if the command is about to change an order's account.
-func (m *Market) markReassigned(slot uint32) {
-	o, stated := m.order(slot), accountIn(m.describedFields())
-	if m.rules.guardsPastIDs() && o.Number != 0 && stated != nil && !bytes.Equal(stated, m.accountOfOrder(slot)) {
-		o.Number |= clientid.Reassigned
-	}
 }
 
 // findByPastID is like findOrder, for an id that a good-till order had on an earlier day. It finds

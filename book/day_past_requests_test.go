@@ -81,6 +81,34 @@ func TestAnEarlierDaysIDFindsNoOrderOfAnotherAccount(t *testing.T) {
 	})
 }
 
+func TestAResendIsKnownAfterAChangeOfAccount(t *testing.T) {
+	const entered, resent = "A enter a buy 5@10 gtc for ann", "A enter a buy 5@10 possresend for ann"
+	const replaced, moves = entered + "; A replace b a 6@10 for ann", "; A replace c b 7@10 for bob"
+	playNewest(t, []newestCase{
+		{"two Replaces", replaced + moves + "; day",
+			"A replace b a 6@10 possresend for ann; A replace c b 7@10 possresend for bob", "T:b T:c", "T:b T:c"},
+		{"a change today", replaced + "; day" + moves, resent, "T:a", "T:a"},
+		{"a change on a day in between", replaced + "; day" + moves + "; day; A replace d c 8@10", resent, "T:a", "T:a"},
+		{"the order has ended since", replaced + "; day" + moves + "; day; A cancel d c", resent, "T:a", "T:a"},
+		{"a status request is no resend", replaced + moves + "; day", "A status q a for ann", "T:a", "unknown"},
+	})
+	const other = "A enter a buy 5@10 possresend for bob"
+	for _, c := range []struct{ under16, under17, request, want string }{
+		{replaced + moves, "day", resent, "T:a"},
+		{replaced + moves, "A replace d c 8@10; day", resent, "T:a"},
+		{replaced + moves, "day; A replace d c 8@10", resent, "T:a"},
+		{entered + "; A cancel b a for bob", "day", resent, "T:a"},
+		{entered, "A replace b a 6@10; day", other, "A:a"},
+		{"day", entered + "; day; A cancel b a; day", other, "A:a"},
+	} {
+		s := newCrossing(t, 16)
+		s.answers(c.under16 + "; behaviour 17;" + c.under17)
+		if got := s.answers(c.request); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
 func TestABrokersOwnOrderDoesNotRepeatACustomersOrder(t *testing.T) {
 	s := newCrossing(t, int(KnownBehaviour()))
 	s.propose(omnibus("FIRM", true))

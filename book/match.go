@@ -161,6 +161,9 @@ func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 	o.Number = 0
 	if !own.Numbered {
 		o.Number = m.ids.AddOrder(own)
+		if m.rules.guardsPastIDs() {
+			o.Number |= clientid.Tracked
+		}
 	}
 	m.counters.order++
 	m.counters.ref++

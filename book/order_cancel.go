@@ -178,8 +178,11 @@ func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 		}
 		m.orders.Rename(slot, m.cmd.ClientID.raw())
 	}
-	if o.Number != 0 {
+	if o.Number != 0 && o.Number&clientid.Amended == 0 {
 		o.Number |= clientid.Amended
+		if m.rules.guardsPastIDs() { // The order may have been entered under an older version.
+			o.Number |= clientid.Tracked
+		}
 	}
 	return before
 }

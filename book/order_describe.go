@@ -174,7 +174,9 @@ func (m *Market) updateDetails(slot uint32) {
 	d.Expire, d.Trail, d.Display = t.Expire, t.Trail, int64(t.Display)
 	if fields := m.fieldsAfterRequest(d.Fields); fields != d.Fields {
 		m.keepFormerFields(m.order(slot), t.Details)
-		m.markReassigned(slot)
+		if o := m.order(slot); o.Number&clientid.Tracked != 0 && accountIn(said) != nil && string(accountIn(said)) != d.Account() {
+			o.Number |= clientid.Reassigned
+		}
 		d.Fields = fields
 	}
 	m.details.assign(slot, t, m.details.number(&d, nil))

@@ -45,10 +45,12 @@ const (
 	// Resized is a flag in an order's Entry.Number. It means that the exchange has changed the
 	// order's total quantity without a request, by a trade cancel or by self-trade prevention.
 	Resized = 1 << 28
-	// Reassigned is a flag in an order's Entry.Number. A request has changed the order's account.
-	Reassigned = 1 << 27
+	// Tracked and Reassigned are flags in an order's Entry.Number, which last into later days. A
+	// change of a Tracked order's account sets Reassigned. Other orders may have changed unnoticed.
+	Tracked, Reassigned = 1 << 26, 1 << 27
+	AccountFlags        = Tracked | Reassigned
 	// changes has the flags that stay with an order when it gets another Entry.Number.
-	changes = Amended | Resized | Reassigned
+	changes = Amended | Resized | AccountFlags
 	// forwarded is a special value of Outcome.Number. It means that the order has not ended, but
 	// has moved to the next table of client order ids. The Outcome then holds only the key under
 	// which that table has the order's id (see forwardTo).

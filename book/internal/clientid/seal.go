@@ -129,9 +129,7 @@ func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 	}
 	*s.sealed.addOutcome(e.Number) = forwardTo(MakeKey(session, &e.Name))
 	s.sealed.keepIndexed()
-	flags := e.Number & changes
-	s.TakeOver(session, e)
-	e.Number |= flags
+	s.TakeOver(session, e, changes)
 	s.carried++
 	if e.Name[0] == Numbered {
 		s.present.numbered++

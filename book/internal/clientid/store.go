@@ -56,10 +56,10 @@ func (s *Store) NewDay() {
 }
 
 // TakeOver adds an open order's current id to the present table, and sets the order's new
-// Entry.Number. The table must not have the id yet.
-func (s *Store) TakeOver(session uint16, e *Entry) {
+// Entry.Number, which keeps only the given flags. The table must not have the id yet.
+func (s *Store) TakeOver(session uint16, e *Entry, flags uint32) {
 	k := MakeKey(session, &e.Name)
-	e.Number = s.present.add(s.present.block(k), k, WasOrder, newOrder)
+	e.Number = s.present.add(s.present.block(k), k, WasOrder, newOrder) | e.Number&flags
 }
 
 // Noted returns how many ids in the present table count against Limit.
