@@ -207,6 +207,11 @@ func printChoices(out io.Writer, r *cluster.Recovery) {
 
 // printBest recommends the choice that loses least.
 func printBest(out io.Writer, r *cluster.Recovery) {
+	if err := r.Refusal(); err != nil {
+		fmt.Fprintln(out, err)
+		fmt.Fprintln(out, "recommended: correct the certificate or the login, and run this command again")
+		return
+	}
 	if m, loads := r.Survivors.Loading(); loads {
 		fmt.Fprintf(out, "recommended: wait until replica %d has loaded its journal, and run this command again\n", m.ID)
 		return

@@ -97,6 +97,9 @@ func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters con
 		text = io.Discard
 	}
 	printSurvivors(text, r, voters)
+	if err := r.Refusal(); err != nil {
+		fmt.Fprintln(text, "WARNING:", err)
+	}
 	if a.Confirms {
 		fmt.Fprintln(text, "these voters have taken over already; if you confirm that, the old voters give up all that they have traded since")
 	} else if err = s.Check(voters); err != nil {

@@ -145,7 +145,7 @@ func surveyMembers(ctx context.Context, on *replica.Config, cfg *config.Config) 
 			r.Loss[m.ID] = r.lossFrom(m)
 		}
 	}
-	if best, found := survivors.Best(); found {
+	if best, found := survivors.Best(); found && r.Refusal() == nil {
 		r.Best = &best
 	}
 	return r, err

@@ -3,7 +3,9 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"exchange/consensus/replica"
 	"exchange/internal/membership"
 )
 
@@ -18,16 +20,22 @@ func noLeader(s Survey, text string) error {
 
 // couldNotAsk returns an error if no member has shown its journal, and a certificate or a login is
 // the reason. The directories on this host then say nothing about a cluster that may be running.
-func (r *Recovery) couldNotAsk() (err error) {
+func (r *Recovery) couldNotAsk() error {
+	if slices.ContainsFunc(r.Survivors.Standings, func(m replica.Standing) bool { return m.Error == "" }) {
+		return nil
+	}
+	return r.Refusal()
+}
+
+// Refusal returns an error if a member could not be asked because of a certificate or a login. That
+// member may trade with the others, so no choice is safe to recommend.
+func (r *Recovery) Refusal() error {
 	for _, m := range r.Survivors.Standings {
-		if m.Error == "" {
-			return nil
-		}
 		if m.Refused {
-			err = fmt.Errorf("could not ask replica %d, so the market may be trading: %s", m.ID, m.Error)
+			return fmt.Errorf("could not ask replica %d, so the market may be trading: %s", m.ID, m.Error)
 		}
 	}
-	return err
+	return nil
 }
 
 // leaderUnknown is membership.ErrNoLeader with the text of CouldNotAsk.
