@@ -7,8 +7,8 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// printUnfiledLogins names the logins that stay although a file has lost their whole section. That
-// is no alarm, because a venue may keep its reference data by commands alone.
+// printUnfiledLogins names the logins that stay although a file lacks them (Comparison.Unfiled).
+// That is no alarm, because a venue may keep its reference data by commands alone.
 func printUnfiledLogins(out *report, s Survey) {
 	var most replicaapi.ReferenceStatus
 	replica := 0
@@ -24,5 +24,5 @@ func printUnfiledLogins(out *report, s Survey) {
 	if more := most.Unfiled - len(most.FirstUnfiled); more > 0 {
 		names += fmt.Sprintf(" and %d more", more)
 	}
-	fmt.Fprintf(out, "logins that stay valid, although the file of replica %d no longer has them: %s\n", replica, names)
+	fmt.Fprintf(out, "logins that stay valid, although the file of replica %d does not have them: %s\n", replica, names)
 }

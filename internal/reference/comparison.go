@@ -9,7 +9,7 @@ type Comparison struct {
 	// Outdated are the differences in which the file is merely older than a command.
 	Outdated []Change
 	// Unfiled are the removals of logins that came from a file, if this file no longer has their
-	// section. A venue that keeps no reference data in its files wants these logins to stay.
+	// section, and of commands' logins that a file with FoundsOnly lacks. A venue may want both.
 	Unfiled []Change
 }
 
@@ -20,10 +20,13 @@ func (s *State) Compare(file File) (c Comparison, err error) {
 		return c, err
 	}
 	for _, change := range changes {
-		if s.isOutdated(file, &change) {
-			c.Outdated = append(c.Outdated, change)
-		} else {
+		switch {
+		case !s.isOutdated(file, &change):
 			c.Edits = append(c.Edits, change)
+		case file.FoundsOnly && change.RemovesLogin(): // Nobody records whether the file ever had it.
+			c.Unfiled = append(c.Unfiled, change)
+		default:
+			c.Outdated = append(c.Outdated, change)
 		}
 	}
 	for _, k := range loginKinds {

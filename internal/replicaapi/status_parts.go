@@ -58,7 +58,7 @@ type ReferenceStatus struct {
 	Differences int      `json:"differences"`
 	First       []string `json:"first,omitempty"`
 	Advice      string   `json:"advice,omitempty"`
-	// Unfiled counts the logins that stay valid although the file has lost their whole section.
+	// Unfiled counts the logins that stay valid without an alarm, although the file lacks them.
 	Unfiled      int      `json:"unfiled,omitempty"`
 	FirstUnfiled []string `json:"first_unfiled,omitempty"`
 }
