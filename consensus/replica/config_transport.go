@@ -9,6 +9,7 @@ import (
 
 	"exchange/consensus/replica/thread"
 	"exchange/internal/names"
+	"exchange/internal/optional"
 	"exchange/rdmaio"
 	"exchange/rdmaio/shm"
 	"exchange/rdmaio/tcp"
@@ -106,10 +107,7 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 // sentence for each current problem of that card. It returns nothing for other transports. Only the
 // loop may call it.
 func (r *Replica) Card() (device string, problems []string) {
-	card, ok := r.provider.(interface {
-		Device() string
-		Problem(rdmaio.NodeID) error
-	})
+	card, ok := r.provider.(optional.Card[rdmaio.NodeID])
 	if !ok {
 		return "", nil
 	}

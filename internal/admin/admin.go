@@ -84,6 +84,8 @@ type Answer interface{ Print(io.Writer) }
 // Revealer is an Answer that shows what Operation.Hash has generated.
 type Revealer interface{ Reveal(generated string) }
 
+var _, _ Revealer = (*Changes)(nil), (*NewKey)(nil)
+
 // Replica is what an operation needs of the replica that serves it. Callbacks run on the replica's
 // loop: they must not wait, and must not keep the market.
 type Replica interface {

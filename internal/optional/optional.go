@@ -68,3 +68,14 @@ type Fenced interface {
 	// Fencing returns a few words for logs and the status.
 	Fencing() string
 }
+
+// Card is a transport with an RDMA card. ID is rdmaio.NodeID, which the protocols must not import.
+type Card[ID any] interface {
+	Fenced
+	// Device describes the device, port and GID.
+	Device() string
+	// Problem returns what is wrong with the connection to a peer, or with the own card.
+	Problem(ID) error
+	// FlagsProblem returns why the card cannot be trusted to revoke a permission by its flags.
+	FlagsProblem() error
+}

@@ -63,7 +63,10 @@ type Provider struct {
 	unreported bool
 }
 
-var _ optional.Fenced = (*Provider)(nil)
+var (
+	_ optional.Card[rdmaio.NodeID] = (*Provider)(nil)
+	_ rdmaio.Directory             = (*Provider)(nil)
+)
 
 // Open tests the card's fence, starts the transport, and begins to connect to the peers. It fails
 // if it finds no usable port, or cannot listen on Config.Listen. The error matches syscall.ENETDOWN
