@@ -157,6 +157,9 @@ type Status struct {
 	// FalseAlarms counts how often a leader seemed stalled, but continued within the timeout
 	// Patience.
 	FalseAlarms uint64
+	// Elected is true if Leader itself says that it leads. It is false while Leader is still a
+	// candidate, or has just handed over.
+	Elected bool
 }
 
 // Status returns a copy of the node's status. It allocates.
@@ -181,11 +184,17 @@ func (n *Node) Status() Status {
 	switch {
 	case n.role == Leader:
 		s.Leader, s.End = n.cfg.Local, n.lead.end.Offset
+		s.Elected = true
 		if n.lead.successor != nil {
 			s.Successor = n.lead.successor.id
 		}
 	case n.holder != 0 && n.holder != n.cfg.Local && n.byID[n.holder].alive:
-		s.Leader = n.holder
+		// The holder keeps its permission when it steps down or restarts, so its own word counts.
+		flags := n.byID[n.holder].published.flags
+		if flags&flagLeading != 0 || n.awaited.from == n.holder && n.now < n.awaited.until {
+			s.Leader = n.holder
+			s.Elected = flags&flagEstablished != 0
+		}
 	}
 	return s
 }
