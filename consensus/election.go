@@ -95,8 +95,8 @@ func (n *Node) handleRecord(p *peer) {
 //     majority, and does not lag behind another such voter.
 //
 // In rules 1 and 3, a peer whose status has not been read yet is assumed to qualify. This node
-// qualifies under rule 3 unless it lags, because elect checks the other conditions for it. If no
-// replica qualifies, the result is this node.
+// qualifies under rule 3 unless it lags or has stood in vain (one_way.go), because elect checks the
+// other conditions for it. If no replica qualifies, the result is this node.
 func (n *Node) preferred() rdmaio.NodeID {
 	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.published.flags&flagLeading != 0 || h.published.counter == 0) {
 		return n.holder
@@ -107,7 +107,7 @@ func (n *Node) preferred() rdmaio.NodeID {
 		}
 	}
 	for _, id := range n.order {
-		if id == n.cfg.Local && !n.lagging || id != n.cfg.Local && n.byID[id].canLead() {
+		if id == n.cfg.Local && !n.lagging && !n.oneWay.unelected || id != n.cfg.Local && n.byID[id].canLead() {
 			return id
 		}
 	}
@@ -155,9 +155,11 @@ func (n *Node) yields() bool {
 // try to lead, because another replica may be able to reach one.
 func (n *Node) elect() {
 	n.countVoters()
+	n.watchCandidacy()
 	if n.role == Leader || !n.votes() || n.empty {
 		return
 	}
+	n.replaceUnheardLeader()
 	n.lagging = n.lagging && n.lagsBehindAVoter() // the application may have caught up since
 	first := n.preferred()
 	if first != n.holder || n.watch.successor != nil {

@@ -78,7 +78,7 @@ const (
 	flagLeading                 // the node is the leader or a candidate
 	flagEmpty                   // the node waits for a snapshot, or has stopped
 	flagEstablished             // the node is the leader, not just a candidate
-	flagCannotLead              // the node cannot reach a majority, or lags behind another voter
+	flagCannotLead              // the node cannot reach a majority, lags behind another voter, or gets no answers
 	flagHandedOver              // the node has handed its leadership over, and has not been a candidate since
 	flagSuspectable             // the node has Config.SuspectAfter, so followers may replace it early if it hangs
 	flagChangeable              // the node's program supports changes of members

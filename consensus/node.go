@@ -47,8 +47,9 @@ type Node struct {
 	empty    bool // the node has no usable state and waits for InstallSnapshot, or it has stopped
 	holder   rdmaio.NodeID
 	reason   string
-	noQuorum bool  // this node cannot reach a majority of admitted voters
-	lagging  bool  // another voter should lead, because it has applied much more of the log
+	noQuorum bool // this node cannot reach a majority of admitted voters
+	lagging  bool // another voter should lead, because it has applied much more of the log
+	oneWay   oneWayWatch
 	err      error // the violated invariant that has stopped the node, or nil
 
 	// Invariant: applied <= handed <= fuo, by offset. On a leader, fuo <= lead.end too.
@@ -312,7 +313,7 @@ func (n *Node) flags() uint64 {
 	if n.empty {
 		flags |= flagEmpty
 	}
-	if n.noQuorum || n.lagging {
+	if n.noQuorum || n.lagging || n.oneWay.unelected {
 		flags |= flagCannotLead
 	}
 	if n.handedOver {

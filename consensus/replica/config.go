@@ -241,6 +241,7 @@ type simulated struct {
 	journal   journal.Options      // options for the journal: its sizes, and Manual to run without a disk thread
 	connect   func(*Replica) error // sets the transport and calls Replica.join
 	loop      func(*Replica)       // calls Replica.Turn until the replica stops or leaves
+	awaitDisk func()               // blocks while the disk of Config.Dir hangs
 	// deliver returns the answers to a message about epochs. It either delivers the message
 	// directly, or sends it with the function byHTTP.
 	deliver func(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message

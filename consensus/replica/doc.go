@@ -199,6 +199,8 @@
 //	resume_choices.go          what each of an operator's choices would lose
 //	epoch_members.go           the agreement on where the cluster continues (package epoch)
 //	epoch_file.go              what a replica has promised in that agreement
+//	epoch_lives.go             whether this replica says that the cluster lives
+//	epoch_lock.go              the lock that is held while a promise is stored
 //	epoch_without_journal.go   the epoch of a replica without a journal
 //	takeover*.go               other members replace voters that are lost
 //	poison*.go                 entries whose execution ends the process

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 	"exchange/internal/wait"
 )
 
@@ -30,6 +31,10 @@ const (
 	// queuedMessages bounds the messages that wait to be sent to one member. Further messages are
 	// dropped, and package epoch repeats them.
 	queuedMessages = 4
+	// lateAnswer is for how long the answer to a message still counts. The receiver may have to
+	// sync several times before it answers. At most lateAnswer/askTimeout requests to one member
+	// are open at a time.
+	lateAnswer = 10 * time.Second
 )
 
 // tick passes the time and the replica's status to the epoch.Member at regular intervals, until the
@@ -43,9 +48,14 @@ func (s *storage) tick() {
 		}
 		s.with(func(m *epoch.Member) {
 			m.Now(uint64(time.Now().UnixNano()))
+			if planted.Bug("the last tick says whether the cluster lives") {
+				s.tellLives(m)
+			}
+			if s.r.loopIsBlocked() {
+				return // a long command is no outage, so its time must not count towards a timeout
+			}
 			if s.r.running.Load() {
 				status := s.r.Status()
-				m.Lives(status.Majority && status.Leader != 0 && (status.Current || status.Leader != s.r.cfg.ID))
 				if status.Majority && status.Leader != 0 {
 					s.r.noteRunning(s.r.Members().TookOver)
 				}
@@ -91,6 +101,9 @@ func (s *storage) step(f func(*epoch.Member)) []epoch.Message {
 
 func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	s.member.MayFound(s.founding())
+	if !planted.Bug("the last tick says whether the cluster lives") {
+		s.tellLives(s.member)
+	}
 	f(s.member)
 	s.followNumber(s.member)
 	s.followTakeOver(s.member)
@@ -103,10 +116,12 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 		if record.Begun.Number == 0 && record.Promised != 0 {
 			s.founder.Store(true)
 		}
+		began := time.Now()
 		if err := s.file.write(s.options.Disk, s.dir); err != nil {
 			s.agrees.Store(false)
 			s.r.Fail(fmt.Errorf("replica %d stops, because it cannot store what it promises: %w", s.r.cfg.ID, err))
 		}
+		s.member.SaveTook(ticksSince(began))
 	}
 	if !s.agrees.Load() {
 		s.counts.Store(false)
@@ -129,6 +144,8 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	return messages
 }
 
+func ticksSince(t time.Time) int { return int(time.Since(t) / tickEvery) }
+
 // take passes a received message to the epoch.Member. It drops news of a takeover that this replica
 // must ignore. It also drops a Prepare, which would start a new epoch, while this replica must not
 // start because of a rival group (takeover_rivals.go).
@@ -141,43 +158,76 @@ func (s *storage) take(m *epoch.Member, in *epoch.Message) {
 	m.Step(*in)
 }
 
-// exchange sends a message, and returns the answers.
-func (s *storage) exchange(client *http.Client, to Member, out epoch.Message) []epoch.Message {
-	if simulated := s.r.cfg.simulated; simulated != nil {
-		return simulated.deliver(to, out, func() []epoch.Message { return s.r.cfg.deliver(client, to, out) })
-	}
-	return s.r.cfg.deliver(client, to, out)
-}
-
-// send delivers the queued messages for one member and handles the answers, until the replica ends.
+// send delivers the queued messages for one member, until the replica ends. If an answer takes
+// longer than askTimeout, the next message is sent meanwhile, because the connection may be dead.
+// The late answer still counts. That is safe, because package epoch allows messages to be delayed
+// and reordered: a promise or an acceptance counts only for the ballot that it names.
 func (s *storage) send(id int) {
-	client := s.r.cfg.httpClient(askTimeout, 0)
+	client := s.r.cfg.httpClient(lateAnswer, 0)
 	defer client.CloseIdleConnections()
+	life, end := context.WithCancel(context.Background())
+	defer end()
 	for {
+		answered := make(chan struct{})
 		select {
 		case <-s.ended:
 			return
 		case out := <-s.queues[id]:
-			to, is := s.r.Members().Member(id)
-			if !is {
-				continue
-			}
-			for _, in := range s.exchange(client, to, out) {
-				if in.From == to.ID && s.listensTo(to, &in.Info) {
-					s.with(func(m *epoch.Member) { s.take(m, &in) })
-				}
-			}
+			out = mostUseful(out, s.queues[id])
+			s.background.Go(func() {
+				defer close(answered)
+				s.exchange(life, client, out)
+			})
+		}
+		select {
+		case <-s.ended:
+			return
+		case <-answered:
+		case <-time.After(askTimeout):
 		}
 	}
 }
 
-func (c *Config) deliver(client *http.Client, to Member, out epoch.Message) (answer []epoch.Message) {
+// mostUseful empties the queue behind its first message, and returns the newest message, but an Ask
+// only if there is no other kind. On a slow link, the regular Asks could otherwise take the place
+// of every Prepare and Accept.
+func mostUseful(first epoch.Message, queue chan epoch.Message) epoch.Message {
+	best := first
+	for range len(queue) {
+		if next := <-queue; next.Kind != epoch.Ask || best.Kind == epoch.Ask {
+			best = next
+		}
+	}
+	return best
+}
+
+// exchange sends a message, and passes the answers to the epoch.Member.
+func (s *storage) exchange(life context.Context, client *http.Client, out epoch.Message) {
+	to, is := s.r.Members().Member(out.To)
+	if !is {
+		return
+	}
+	byHTTP := func() []epoch.Message { return s.r.cfg.deliver(life, client, to, out) }
+	var answers []epoch.Message
+	if simulated := s.r.cfg.simulated; simulated != nil {
+		answers = simulated.deliver(to, out, byHTTP)
+	} else {
+		answers = byHTTP()
+	}
+	for _, in := range answers {
+		if in.From == to.ID && s.listensTo(to, &in.Info) {
+			s.with(func(m *epoch.Member) { s.take(m, &in) })
+		}
+	}
+}
+
+func (c *Config) deliver(ctx context.Context, client *http.Client, to Member, out epoch.Message) (answer []epoch.Message) {
 	text, err := json.Marshal(out)
 	if err != nil {
 		return nil
 	}
 	request := membersRequest(url.Values{"cluster": {c.Cluster}, queryEpochMessage: {string(text)}}.Encode())
-	if getJSON(context.Background(), client, to.State, request, maxList, &answer) != nil {
+	if getJSON(ctx, client, to.State, request, maxList, &answer) != nil {
 		return nil // package epoch repeats the message
 	}
 	return answer
@@ -202,7 +252,9 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 	}
 	var out []epoch.Message
 	if s := r.storage; s != nil {
-		s.mu.Lock()
+		if !s.mu.lockWithin(lateAnswer) {
+			return nil, errDiskBusy
+		}
 		defer s.mu.Unlock()
 		if !s.agrees.Load() {
 			return nil, s.errLoading()
@@ -234,7 +286,7 @@ func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
 		}
 		i.Begun.Number = max(i.Begun.Number, 1)
 		i.Begun.Founded = cmp.Or(i.Begun.Founded, r.identity.number.Load())
-		i.Lives = status.Majority && status.Leader != 0 && (status.Current || status.Leader != r.cfg.ID)
+		i.Lives = r.hasCurrentLeader()
 	}
 	return epoch.Message{Kind: epoch.Tell, From: r.cfg.ID, To: in.From, Info: i}
 }

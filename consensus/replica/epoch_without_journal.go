@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"time"
@@ -58,7 +59,7 @@ func (r *Replica) epochOfEarlierProgram(client *http.Client, m Member) *epoch.Ep
 	list := r.Members()
 	info := epoch.Info{Seats: list.Seats(), List: list.Version}
 	ask := epoch.Message{Kind: epoch.Ask, From: r.cfg.ID, To: m.ID, Info: info}
-	for _, answer := range r.cfg.deliver(client, m, ask) {
+	for _, answer := range r.cfg.deliver(context.Background(), client, m, ask) {
 		// Ignore a voter without a journal (Log is 0), because it only echoes the epoch in the
 		// request. Check the cluster id too, because an earlier release also answers requests from
 		// other clusters.

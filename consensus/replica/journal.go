@@ -44,7 +44,7 @@ type storage struct {
 	opened, agrees atomic.Bool
 	journal        *journal.Journal
 
-	mu     sync.Mutex // guards s.member and s.file
+	mu     diskLock // guards s.member and s.file
 	member *epoch.Member
 	file   epochFile
 
@@ -262,9 +262,11 @@ func (s *storage) open() (err error) {
 		}
 	}
 	*record = epoch.New(on, *record, s.at).Record()
+	began := time.Now()
 	if err = s.file.write(s.options.Disk, s.dir); err != nil {
 		return err
 	}
+	saveTicks := ticksSince(began)
 	s.journal, err = journal.Open(s.dir, s.options)
 	if err != nil {
 		return err
@@ -282,6 +284,7 @@ func (s *storage) open() (err error) {
 	on.Stale = false
 	s.member = epoch.New(on, *record, s.at)
 	s.member.Now(uint64(time.Now().UnixNano()))
+	s.member.SaveTook(saveTicks)
 	s.opened.Store(true)
 	return nil
 }
@@ -294,7 +297,7 @@ func (s *storage) findBeginning() error {
 		if snapshot.At.Index <= s.at.Index || snapshot.Verify() != nil {
 			continue
 		}
-		if err := s.setAside(s.journal.First(), "the journal ends before its newest snapshot, and restarts from "+
+		if err := s.setAside(s.journal.First(), "the journal ends before its newest snapshot, and restarts from " +
 			"that snapshot"); err != nil {
 			return err
 		}

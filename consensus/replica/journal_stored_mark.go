@@ -34,6 +34,9 @@ func (s *storage) mark() {
 	if !counts || text == s.marked {
 		return
 	}
+	if simulated := s.r.cfg.simulated; simulated != nil {
+		simulated.awaitDisk()
+	}
 	if f, err := os.OpenFile(s.r.cfg.path("stored"), os.O_CREATE|os.O_WRONLY|syscall.O_NOFOLLOW, 0o600); err == nil {
 		if _, err := f.WriteString(text); err == nil {
 			s.marked = text

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing/synctest"
@@ -84,6 +85,9 @@ type host struct {
 	process atomic.Pointer[process] // nil if no replica runs
 	ended   error                   // why the last start failed or the last process ended; site.end clears it
 	cutOff  atomic.Bool             // true if the host is cut off from the network
+
+	frozen, diskHangs atomic.Bool
+	syncTime          atomic.Int64 // how long one sync takes, in ns
 }
 
 // process is one start of a replica.
@@ -102,14 +106,15 @@ type process struct {
 	// power fails. If it is below 1, the power does not fail.
 	fuse atomic.Int64
 
-	turns  chan struct{} // closed to end the loop; nil if the loop does not run; guarded by site.mu
-	fabric *fabric
-	worked time.Time // when its journal last had work; a time in the future stalls the disk
+	turns     chan struct{} // closed to end the loop; nil if the loop does not run; guarded by site.mu
+	fabric    *fabric
+	worked    time.Time // when its journal last had work; a time in the future stalls the disk
+	syncBegan time.Time // since when entries have waited for a sync
 
 	// The array asked has, for each member, the last HTTP message that this process has sent to
-	// that member to agree on an epoch (link.deliver). The element is zero if no host of this site
-	// answered that message. Only the goroutine that sends to a member uses that member's element.
-	asked [rdmaio.MaxNodes + 1]question
+	// that member to agree on an epoch (link.deliver). The element is nil if no host of this site
+	// answered that message.
+	asked [rdmaio.MaxNodes + 1]atomic.Pointer[question]
 }
 
 const journalDir = "journal"
@@ -184,7 +189,9 @@ func (s *site) config(p *process) Config {
 	}
 	cfg.simulated.journal.Manual = true
 	cfg.simulated.deliver = link{s.network, p}.deliver
+	cfg.simulated.awaitDisk = func() { p.awaitDisk(0) }
 	cfg.simulated.connect = func(r *Replica) error {
+		p.awaitDisk(2) // for the incarnation in Config.Dir, which is a real directory
 		done := make(chan error)
 		s.connects <- func() { done <- s.connect(p, r) }
 		return <-done
@@ -335,12 +342,12 @@ func (n *network) advance() {
 		}
 	}
 	for _, p := range all {
-		if s := p.replica.storage; s == nil || !s.opened.Load() {
+		if s := p.replica.storage; s == nil || !s.opened.Load() || !p.syncIsDue() {
 			continue
 		}
 		j, idle := p.replica.storage.journal, time.Since(p.worked)
 		if idle >= p.replica.cfg.syncEvery() && j.Work() {
-			p.worked = time.Now()
+			p.worked, p.syncBegan = time.Now(), time.Now()
 		} else if idle >= 100*time.Millisecond {
 			j.Mark()
 		}
@@ -389,7 +396,7 @@ func (s *site) turn(p *process, now int64) (worked bool) {
 		turns = nil
 	}
 	s.mu.Unlock()
-	if turns == nil {
+	if turns == nil || p.host.frozen.Load() {
 		return false
 	}
 	p.fabric.RunUntil(max(now, p.fabric.Now()))
@@ -454,7 +461,11 @@ func (d processDisk) unlessDead(operation func() error) error {
 	return operation()
 }
 
+// Rename also stands for the two syncs with which the epoch file or a snapshot is replaced.
 func (d processDisk) Rename(from, to string) error {
+	if to == epochPath(journalDir) || filepath.Dir(to) == journalDir && strings.Contains(to, "snapshot") {
+		d.process.awaitDisk(2)
+	}
 	return d.unlessDead(func() error { return d.Disk.Rename(from, to) })
 }
 

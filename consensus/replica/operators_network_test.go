@@ -31,6 +31,9 @@ type network struct {
 	steps atomic.Int64
 	// trusting is true if members answer any host, as they do when all run on one machine.
 	trusting bool
+	// timed is set if requests take the time roundTrip, in ns, and can time out (link.RoundTrip).
+	timed     atomic.Bool
+	roundTrip atomic.Int64
 	// connects passes functions to the goroutine that advances the clock, because only that
 	// goroutine may use the simulated transport.
 	connects chan func()
@@ -220,7 +223,8 @@ func (l link) to(address string) *process {
 	return l.reach(l.from.host, address)
 }
 
-func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
+// handle passes a request to the receiving replica, and returns its answer.
+func (l link) handle(q *http.Request) (*http.Response, error) {
 	p := l.to(q.URL.Host)
 	if p == nil {
 		return nil, syscall.ECONNREFUSED
@@ -296,7 +300,7 @@ func earlierAnswer(body []byte) []byte {
 type question struct {
 	of        *process
 	from, to  epoch.Epoch
-	shortcuts int
+	shortcuts atomic.Int32
 }
 
 // deliver is a shortcut for messages about epochs. Waiting members ask each other 25 times a
@@ -304,24 +308,27 @@ type question struct {
 // the same process answered the last message over HTTP, and neither side has changed its epoch
 // since. After 31 such shortcuts, the next message uses HTTP again.
 func (l link) deliver(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message {
+	if l.timed.Load() && (l.roundTrip.Load() > 0 || l.isSilent(to.State)) {
+		return byHTTP()
+	}
 	p := l.to(to.State)
 	if p == nil || !l.known(p) {
 		return nil
 	}
-	last, s := &l.from.asked[to.ID], p.replica.storage
-	if out.Kind == epoch.Ask && last.of == p && last.from == out.Info.Begun && last.shortcuts < 31 && s != nil {
-		s.mu.Lock()
+	asked, s := &l.from.asked[to.ID], p.replica.storage
+	last := asked.Load()
+	if out.Kind == epoch.Ask && last != nil && last.of == p && last.from == out.Info.Begun &&
+		last.shortcuts.Add(1) <= 31 && s != nil && !p.host.stalls() && s.mu.lockWithin(0) {
 		if s.agrees.Load() && s.file.Record.Begun == last.to {
 			defer s.mu.Unlock()
-			last.shortcuts++
 			return s.stepLocked(func(m *epoch.Member) { m.Step(out) })
 		}
 		s.mu.Unlock()
 	}
 	answers := byHTTP()
-	*last = (question{})
+	asked.Store(nil)
 	if len(answers) > 0 && p.host.site == l.from.host.site {
-		*last = question{of: p, from: out.Info.Begun, to: answers[0].Info.Begun}
+		asked.Store(&question{of: p, from: out.Info.Begun, to: answers[0].Info.Begun})
 	}
 	return answers
 }

@@ -41,6 +41,25 @@ func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 	}
 }
 
+// The simulation of outages has to find that a slow or a hung disk keeps a majority from resuming.
+func TestPlantedBugsOfOutagesAreFound(t *testing.T) {
+	defer planted.Plant("")
+	for bug, first := range map[string]uint64{
+		"a start does not wait for slow disks": 1, "the last tick says whether the cluster lives": 42,
+	} {
+		t.Run(bug, func(t *testing.T) {
+			planted.Plant(bug)
+			for seed := first; seed < first+200; seed++ {
+				if o, _ := simulateOutage(t, seed); o.finding != nil && strings.Contains(o.finding.Error(), "does not resume") {
+					t.Logf("seed %d", seed)
+					return
+				}
+			}
+			t.Error("not found")
+		})
+	}
+}
+
 // These deliberate bugs have their own scripts, because the simulation's random steps seldom reach
 // the sequence that exposes them.
 func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {

@@ -200,7 +200,7 @@ func (o *operator) leader() (leader *process) {
 
 // lives reports whether the process runs, is not cut off, and sees a leader and a majority.
 func lives(p *process) bool {
-	if p == nil || p.dead.Load() || p.host.cutOff.Load() || !p.replica.running.Load() {
+	if p == nil || p.dead.Load() || p.host.cutOff.Load() || p.host.frozen.Load() || !p.replica.running.Load() {
 		return false
 	}
 	status := p.replica.Status()

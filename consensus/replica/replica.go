@@ -125,7 +125,9 @@ type Replica struct {
 	fetched      atomic.Int64  // bytes of states and entries received from other replicas
 	forwarded    forwarded
 	status       atomic.Pointer[Status]
-	running      atomic.Bool // set while the loop runs
+	publishedAt  atomic.Int64 // when the field status was last stored, on the clock of the function Now
+	led          atomic.Bool  // set if the replica had a majority and a current leader at that time
+	running      atomic.Bool  // set while the loop runs
 	waits        atomic.Pointer[string]
 	stopping     atomic.Bool
 	leaving      atomic.Bool // set while the replica leaves its epoch (resume.go)

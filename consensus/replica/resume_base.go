@@ -239,10 +239,14 @@ func (s *storage) awaitSync() error {
 	return s.journal.Err()
 }
 
+// tryAppend appends a fetched entry to the journal. It returns false if the journal has no room.
+func (s *storage) tryAppend(after consensus.Position, payload []byte) bool {
+	return s.Append(journal.Record{After: after, Epoch: max(s.runs.Load(), 1), Version: s.version(), Payload: payload})
+}
+
 // append appends an entry to the journal, and waits if the journal has no room for it.
 func (s *storage) append(after consensus.Position, payload []byte) error {
-	record := journal.Record{After: after, Epoch: max(s.runs.Load(), 1), Version: s.version(), Payload: payload}
-	for !s.Append(record) {
+	for !s.tryAppend(after, payload) {
 		if err := s.journal.Err(); err != nil {
 			return err
 		}

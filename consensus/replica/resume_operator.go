@@ -111,11 +111,14 @@ func (r *Replica) asOperator(f func(*epoch.Member) error) (err error) {
 	if s == nil {
 		return errNoJournal
 	}
-	s.mu.Lock()
+	if !s.mu.lockWithin(lateAnswer) {
+		return errDiskBusy
+	}
 	defer s.mu.Unlock()
 	if !s.agrees.Load() {
 		return s.errLoading()
 	}
+	s.tellLives(s.member)
 	return f(s.member)
 }
 

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"exchange/consensus"
 )
@@ -82,7 +83,7 @@ func (f *fetch) request() string {
 // take also appends them to it.
 func (f *fetch) take(entries []byte) error {
 	for f.live && len(entries) > 0 {
-		err := ErrStopping
+		err, waiting := ErrStopping, len(entries)
 		f.r.Do(func() {
 			if f.life.Err() == nil {
 				entries, err = f.applyLive(entries)
@@ -91,20 +92,23 @@ func (f *fetch) take(entries []byte) error {
 		if err != nil {
 			return err
 		}
+		if len(entries) == waiting {
+			time.Sleep(time.Millisecond) // wait for the disk to make room
+		}
 	}
 	return f.apply(entries)
 }
 
 // applyLive applies up to liveEntries entries to the running application, and returns the rest. It
-// runs on the loop.
+// runs on the loop, which must not wait for a disk, so it ends early if the journal has no room.
 func (f *fetch) applyLive(entries []byte) ([]byte, error) {
 	for n := 0; n < liveEntries && len(entries) > 0; n++ {
 		after, payload, rest, err := nextEntry(entries, f.at)
 		if err != nil {
 			return entries, fmt.Errorf("%w: %w", ErrStaged, err)
 		}
-		if err := f.r.storage.append(after, payload); err != nil {
-			return entries, err
+		if s := f.r.storage; !s.tryAppend(after, payload) {
+			return entries, s.Err()
 		}
 		f.passes(after, payload)
 		f.r.applied = after

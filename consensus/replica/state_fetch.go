@@ -438,11 +438,13 @@ func (f *fetch) get(request string, read func(io.Reader) error) error {
 // with its whole answer, and is extended for a distant member. The argument header bounds the wait
 // for the answer's header. 0 means no bound.
 func (c *Config) httpClient(whole, header time.Duration) *http.Client {
+	var transport http.RoundTripper
 	if c.simulated != nil {
-		return &http.Client{Transport: withSecrets{c.simulated.transport, c, c.requestID()}}
+		transport = c.simulated.transport
+	} else {
+		names.Recall(names.File(c.Dir, c.ID)) // loads stored addresses, for callers without an open replica
+		transport = &http.Transport{ResponseHeaderTimeout: header, TLSClientConfig: c.StateTLS, DialContext: names.DialHTTP}
 	}
-	names.Recall(names.File(c.Dir, c.ID)) // loads stored addresses, for callers without an open replica
-	transport := &http.Transport{ResponseHeaderTimeout: header, TLSClientConfig: c.StateTLS, DialContext: names.DialHTTP}
 	client := &http.Client{Transport: withSecrets{transport, c, c.requestID()}}
 	if whole > 0 {
 		client.Transport = withTimeout{client.Transport, whole, distance.Allowance}

@@ -134,7 +134,9 @@ func (s *storage) serves(memory uint64) bool {
 		return false
 	}
 	hasState := s.r.running.Load() && s.r.Status().State && !s.gap.Load()
-	s.mu.Lock()
+	if !s.mu.lockWithin(probeTimeout) {
+		return false // this replica's disk may hang, so the sender should ask another member
+	}
 	defer s.mu.Unlock()
 	return s.member.Serves(memory, hasState) || planted.Bug("entries of an earlier epoch are served")
 }

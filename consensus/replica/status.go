@@ -100,6 +100,8 @@ func (r *Replica) publish() {
 		}
 	}
 	r.known.inStep.Store(uint32(inStep))
+	r.led.Store(n.Majority && n.Elected && (r.lead.current || n.Role != consensus.Leader))
+	r.publishedAt.Store(r.now)
 	r.status.Store(&Status{
 		ID: r.cfg.ID, Incarnation: r.start.number, Role: n.Role.String(), Leader: int(n.Leader),
 		Current: r.lead.current, Voter: n.Voter,

@@ -48,7 +48,9 @@ func (m *Member) Tick() {
 	if m.start != nil || m.record.Ends != nil || m.requestWaits() || m.enter() {
 		return
 	}
-	if m.answered() {
+	// If all voters answer, there is no live cluster to search for. But a member that has promised
+	// a ballot keeps waiting for it, or the ballots would displace each other.
+	if m.ballots == 0 && m.answered() {
 		m.standAt = min(m.standAt, m.tick+m.rank()*grace)
 	}
 	if m.ballot != 0 {
@@ -224,7 +226,7 @@ func (m *Member) lossless(promises map[int]Message) bool {
 func (m *Member) stand() {
 	r := &m.record
 	m.claim()
-	m.ballot = r.Promised.next(m.cfg.ID)
+	m.ballot = m.highestPromise().next(m.cfg.ID)
 	m.ballots++
 	r.Promised, r.Fresh = m.ballot, false
 	m.save = true
@@ -237,19 +239,32 @@ func (m *Member) stand() {
 	m.coordinate()
 }
 
+// highestPromise returns the highest ballot that any member is known to have promised for the next
+// epoch. That member would refuse a lower one. Paxos allows a coordinator to skip ballots.
+func (m *Member) highestPromise() Ballot {
+	highest := m.record.Promised
+	for _, p := range m.peers {
+		if p.Begun == m.record.Begun {
+			highest = max(highest, p.Promised)
+		}
+	}
+	return highest
+}
+
 // coordinate takes the next step of this coordinator's ballot: it sends Prepare, chooses the next
 // epoch's starting position, sends Accept, or announces the new epoch.
 func (m *Member) coordinate() {
 	r := &m.record
-	if m.chosen == nil {
-		if m.ready() {
-			m.chosen = m.choose()
-		} else if m.tick-m.began > m.ballotLasts() {
-			// Give this ballot up. The other members get a chance before this member tries again.
-			m.ballot = 0
-			m.standAt = m.tick + 1 + m.rank()*grace
-			return
-		}
+	if m.chosen == nil && m.ready() {
+		m.chosen = m.choose()
+		m.began = m.tick
+	}
+	if m.ballotExpired() {
+		// Give this ballot up. The other members get a chance before this member tries again. That
+		// pause grows with the timeout, because this member may be unable to reach a majority.
+		m.ballot, m.chosen = 0, nil
+		m.standAt = m.tick + 1 + m.rank()*grace + m.ballotLasts() - attempt
+		return
 	}
 	next := Message{Epoch: r.Begun.Number + 1, Ballot: m.ballot, Forced: m.request != nil || m.acceptedOperatorsBase()}
 	if m.chosen == nil {

@@ -37,6 +37,8 @@
 //     after the base. A member that accepted is a voter in its first start in this epoch. In all
 //     other cases a member starts as a learner.
 //
+// The timeouts of these steps adapt to slow disks and links.
+//
 // # When promises are enough
 //
 // That depends on which copies of an entry had to exist before it was acknowledged:

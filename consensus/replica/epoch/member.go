@@ -36,16 +36,16 @@ const (
 	// or if an operator has asked to continue.
 	searchTimeout = 25
 	// beginning is how long a replica that has just started consensus waits for a leader before it
-	// may leave the epoch. The variable election can extend that time.
+	// may leave the epoch. The variable election and Member.awaitsVoters can extend that time.
 	beginning = 100
 	// grace is how long a coordinator that has enough promises waits for the remaining ones,
 	// counted from the start of its ballot. It also staggers the members, so that they do not all
 	// begin ballots at once: each waits that much longer than the one before it in Config.Members.
 	grace = 10
 	// attempt is how long a ballot may take before another ballot is tried. The time is extended
-	// while members fetch entries, and doubles after repeated failures (ballotLasts).
+	// for slow disks, and doubles after repeated failures (ballotLasts).
 	attempt = 50
-	// mostDoublings limits how often the time of a ballot is doubled while ballots fail.
+	// mostDoublings limits how often a timeout is doubled while ballots or epochs fail.
 	mostDoublings = 4
 	// noteEvery is how often a member stores how far the other members' journals go. That reveals a
 	// member whose directory was replaced by an old copy. A copy that was made within this interval
@@ -115,7 +115,7 @@ type Member struct {
 	tick    int
 	noted   int // the tick of the last call of Member.Note
 	standAt int // the earliest tick at which this member may begin a ballot, or leave an epoch that has no leader
-	ballots int // how many ballots this member has promised since the last epoch began
+	ballots int // how many ballots this member has promised since an epoch last began, or it last started
 	peers   map[int]peer
 	// nonVoters has the last Info of each non-voter that is in this member's epoch. It is separate
 	// from the field peers, because non-voters take no part in the agreement on epochs. After a
@@ -139,10 +139,16 @@ type Member struct {
 	// entries up to the proposed position.
 	wants *Message
 
+	// The following fields determine the timeouts (timeouts.go).
+	saveTicks        int // see Member.SaveTook
+	startedAt        int // the tick of the last call of Member.Runs
+	startedAsVoter   bool
+	leaderlessStarts int // how many epochs this member has begun as a voter since it last saw a leader
+
 	// The following fields are the coordinator's state.
 	ballot   Ballot           // 0 if this member is not a coordinator
 	request  *operatorRequest // the operator's request; nil if there is none
-	began    int              // the tick at which the ballot began
+	began    int              // the tick at which the ballot's present phase began
 	promises map[int]Message
 	chosen   *Epoch // the proposed next epoch; nil until its starting position is chosen
 	accepted map[int]bool
@@ -246,7 +252,12 @@ func (m *Member) Start() *Start { return m.start }
 // Runs tells the member that consensus is running in the epoch that Start named.
 func (m *Member) Runs() {
 	m.runs, m.lives, m.leave = true, false, false
+	m.startedAt, m.startedAsVoter = m.tick, m.start != nil && m.start.Voter
+	if m.startedAsVoter {
+		m.leaderlessStarts++
+	}
 	m.start = nil
+	m.ballots = 0
 	m.standAt = m.tick + beginning
 }
 
@@ -268,6 +279,7 @@ func (m *Member) Lives(lives bool) {
 	m.lives = lives
 	if lives {
 		m.standAt = m.tick + searchTimeout
+		m.leaderlessStarts = 0
 	}
 }
 
@@ -295,7 +307,7 @@ func (m *Member) alone() bool {
 	if !m.runs || m.lives || m.tick < m.standAt {
 		return false
 	}
-	return m.tick >= m.standAt+election || m.request != nil || !m.majorityRuns()
+	return m.request != nil || !m.awaitsVoters() && (m.tick >= m.standAt+election || !m.majorityRuns())
 }
 
 // Learns tells the member whether the running replica still waits to be admitted as a voter.
@@ -445,6 +457,7 @@ func (m *Member) Step(in Message) {
 			return
 		}
 		m.promise(in)
+		m.send(m.promised(in))
 	case Promise:
 		if m.ballot != 0 && in.Ballot == m.ballot && in.Epoch == m.record.Begun.Number+1 {
 			m.promises[in.From] = in
@@ -454,9 +467,7 @@ func (m *Member) Step(in Message) {
 			m.send(Message{Kind: Tell, To: in.From})
 			return
 		}
-		m.claim()
-		m.record.Promised, m.record.Fresh = in.Ballot, false
-		m.save = true
+		m.promise(in)
 		m.accept(in, false)
 	case Accepted:
 		if m.chosen != nil && in.Ballot == m.ballot && in.Epoch == m.record.Begun.Number+1 {
@@ -495,26 +506,23 @@ func (m *Member) allGone() bool {
 	return true
 }
 
+// promise makes the member refuse all ballots below that of a Prepare or Accept, and gives that
+// ballot's coordinator time. A coordinator repeats its messages. A repetition changes nothing, so
+// it needs no write: the host has stored the first promise before it called Step again.
 func (m *Member) promise(in Message) {
 	r := &m.record
 	m.claim()
 	if r.Promised != in.Ballot {
+		m.ballots++
+	}
+	if r.Promised != in.Ballot || r.Fresh || in.Kind == Accept && planted.Bug("a start does not wait for slow disks") {
 		r.Promised, r.Fresh = in.Ballot, false
 		m.save = !planted.Bug("promise not synced")
-		m.ballots++
 	}
 	if m.ballot != in.Ballot {
 		m.ballot, m.chosen = 0, nil // another member is the coordinator
 		m.standAt = m.tick + m.ballotLasts() + m.rank()*grace
 	}
-	m.send(m.promised(in))
-}
-
-// ballotLasts returns how many ticks a ballot may take. One ballot for each member is normal. Each
-// further ballot doubles the time, up to a limit. Otherwise, on slow disks, each ballot would be
-// replaced before its promises are stored.
-func (m *Member) ballotLasts() int {
-	return attempt << min(max(m.ballots-len(m.cfg.Members), 0), mostDoublings)
 }
 
 func (m *Member) promised(in Message) Message {

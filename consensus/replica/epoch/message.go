@@ -86,6 +86,10 @@ type Info struct {
 	// sender's takeover makes the old group stop. Package replica sets it, and this package does
 	// not read it.
 	Claim Claim `json:"claim,omitempty"`
+	// SaveTicks is how long the member's disk last took to store its Record. Earlier versions of
+	// the program send neither SaveTicks nor Promised.
+	SaveTicks int    `json:"save_ticks,omitempty"`
+	Promised  Ballot `json:"promised,omitempty"`
 }
 
 // version is the version of the agreement protocol. Version 2 supports changes of members.
@@ -112,7 +116,7 @@ func (m *Member) info() Info {
 		Broken: r.Broken, Policy: r.Policy,
 		Left: r.Promised != 0, Runs: m.runs, Lives: m.runs && m.lives, Others: r.Others, Stored: r.Stored,
 		Version: version, Logs: r.Logs, Stale: r.Stale, Logged: r.Logged, Since: r.Since, Ran: m.cfg.Ran,
-		Released: r.Released, Learns: m.runs && m.learns,
+		Released: r.Released, Learns: m.runs && m.learns, SaveTicks: m.saveTicks, Promised: r.Promised,
 	}
 	i.Seats, i.List = m.ownVoters()
 	if r.Ends != nil {

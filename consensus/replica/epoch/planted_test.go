@@ -18,8 +18,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	// election.
 	election = 0
 	for bug, first := range map[string]uint64{
-		"accepted value ignored": 269, "base from a minority": 1, "old epoch not left": 1,
-		"counts before it has what was released": 390, "state behind the journal": 12,
+		"accepted value ignored": 700, "base from a minority": 1, "old epoch not left": 1,
+		"counts before it has what was released": 390, "state behind the journal": 1126,
 	} {
 		t.Run(bug, func(t *testing.T) {
 			planted.Plant(bug)
