@@ -71,7 +71,7 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 			if err := askFirst(c, addresses, o, request); err != nil {
 				return failed(err)
 			}
-			answer, err := cluster.Perform(addresses, o, request)
+			answer, err := cluster.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
 			if err != nil {
 				return failed(err)
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/url"
 	"strconv"
@@ -80,6 +81,10 @@ var listMembers = admin.At("/v1/member/list")
 
 // ListMembers asks the leader, or without one any replica that answers.
 func ListMembers(addresses map[int]string) (*membership.Progress, error) {
+	return askForMembers(io.Discard, addresses)
+}
+
+func askForMembers(warnings io.Writer, addresses map[int]string) (*membership.Progress, error) {
 	s := lookForLeader(addresses)
 	at := s.Leader
 	for id := range s.Answers() {
@@ -90,9 +95,9 @@ func ListMembers(addresses map[int]string) (*membership.Progress, error) {
 	if at == 0 {
 		return nil, noLeader(s, "no replica answers")
 	}
-	answer, _, err := requestOnce(addresses, addresses[at], listMembers, url.Values{})
+	answer, _, err := requestOnce(warnings, addresses, addresses[at], listMembers, url.Values{})
 	if errors.Is(err, replicaapi.ErrLeaderChanged) {
-		return ListMembers(addresses)
+		return askForMembers(warnings, addresses)
 	}
 	p, _ := answer.(*membership.Progress)
 	return p, err
@@ -105,7 +110,7 @@ func UnaskedLeader(addresses map[int]string, s Survey) string {
 		if st.Leader == 0 || addresses[st.Leader] != "" {
 			continue
 		}
-		if answer, _, err := requestOnce(addresses, addresses[id], listMembers, url.Values{}); err == nil {
+		if answer, _, err := requestOnce(io.Discard, addresses, addresses[id], listMembers, url.Values{}); err == nil {
 			return samePorts(addresses, answer.(*membership.Progress).List().Members)[st.Leader]
 		}
 	}
@@ -147,7 +152,7 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 			query = maps.Clone(query)
 			query.Set(membership.SenderKey, strconv.Itoa(meant.sender))
 		}
-		answer, answered, err := requestOnce(addresses, addresses[leader], o, query)
+		answer, answered, err := requestOnce(io.Discard, addresses, addresses[leader], o, query)
 		if !answered {
 			leader = 0
 			return nil, membership.Again(err)

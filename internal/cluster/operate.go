@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net"
 	"net/url"
@@ -33,6 +34,13 @@ const (
 
 // Perform asks the leader among the replicas for an operation.
 func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (admin.Answer, error) {
+	return PerformAndWarn(io.Discard, addresses, o, request)
+}
+
+// PerformAndWarn is like Perform, but writes a warning if the replica says that its answer may be
+// out of date.
+func PerformAndWarn(warnings io.Writer, addresses map[int]string, o *admin.Operation,
+	request url.Values) (admin.Answer, error) {
 	if o == admin.Switchover {
 		to, err := strconv.Atoi(cmp.Or(request.Get("to"), "0"))
 		if err != nil {
@@ -41,7 +49,7 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 		return changeLeader(addresses, to, request.Get("operator"))
 	}
 	if o == listMembers {
-		return ListMembers(addresses)
+		return askForMembers(warnings, addresses)
 	}
 	address, foreign := leaderOf(addresses, o)
 	if address == "" {
@@ -54,7 +62,7 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 		return nil, noLeader(survey, "there is no leader, so nothing can be committed")
 	}
 	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
-		answer, answered, err := requestOnce(addresses, address, o, request)
+		answer, answered, err := requestOnce(warnings, addresses, address, o, request)
 		switch {
 		case o.ReadOnly && errors.Is(err, replicaapi.ErrLeaderChanged) && time.Now().Before(until):
 		case answered || o.ReadOnly:
@@ -91,7 +99,7 @@ func leaderOf(addresses map[int]string, o *admin.Operation) (address, foreign st
 
 // requestOnce sends one request to the replica at an address, which is one of addresses. answered
 // is false if it is not known whether the request was carried out.
-func requestOnce(addresses map[int]string, address string, o *admin.Operation,
+func requestOnce(warnings io.Writer, addresses map[int]string, address string, o *admin.Operation,
 	request url.Values) (answer admin.Answer, answered bool, err error) {
 	query := maps.Clone(request)
 	delete(query, admin.FileKey)
@@ -105,6 +113,9 @@ func requestOnce(addresses map[int]string, address string, o *admin.Operation,
 		answered = resp.StatusCode() != fasthttp.StatusServiceUnavailable
 		if resp.StatusCode() == fasthttp.StatusNotFound {
 			return fmt.Errorf("%s: %w", o.Name, ErrOlderLeader)
+		}
+		if why := resp.Header.Peek(replicaapi.StaleHeader); len(why) > 0 {
+			fmt.Fprintf(warnings, "warning: this answer may be out of date, because %s\n", why)
 		}
 		return decode(o.Name, answer)(resp)
 	})

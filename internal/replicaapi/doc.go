@@ -17,6 +17,7 @@
 //	certificates.go  when certificates expire, and failures of TLS
 //	build.go         which program runs
 //	answers.go       the answers by which replicas compare their states and confirm reads
+//	stale.go         the header of an answer that may be out of date
 //	books.go         the books as text
 //	client.go        requests, with the login, TLS and timeouts
 //	send_once.go     requests that have no effect after they were given up

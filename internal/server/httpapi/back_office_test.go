@@ -2,11 +2,13 @@ package httpapi
 
 import (
 	"encoding/json"
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"exchange/consensus/replica"
@@ -184,6 +186,43 @@ func TestALaggingReplicaGivesNoOldBalances(t *testing.T) {
 		h.handle(c)
 		if a := &c.Response; a.StatusCode() != want || want == 503 && string(a.Header.Peek(leaderHeader)) != leading.URL {
 			t.Errorf("at entry %d: %d %s", applied, a.StatusCode(), a.Body())
+		}
+	}
+}
+
+// A leader that was paused still believes that it leads, but no majority confirms that.
+func TestAReadIsCurrentOrSaysThatItMayBeOld(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		leader   int
+		refusals int // how often no majority confirms the leader
+		stale    bool
+	}{
+		{"a leader", 1, 0, false},
+		{"a leader after an election", 1, 2, false},
+		{"a deposed leader", 1, math.MaxInt, true},
+		{"no leader", 0, 0, true},
+	} {
+		h, _ := backOffice()
+		awaited := uint64(0)
+		h.r.loop = inMajority{}
+		h.r.Status = func() *replicaapi.Status { return &replicaapi.Status{Leader: c.leader} }
+		h.r.ReadIndex = func(leader.Login, time.Duration) *replicaapi.ReadIndex {
+			c.refusals--
+			if c.refusals >= 0 {
+				return nil
+			}
+			return &replicaapi.ReadIndex{Index: 7}
+		}
+		h.r.AwaitApplied = func(index uint64, _ time.Duration) bool {
+			awaited = index
+			return true
+		}
+		q := asked("GET", "/v1/balances", "localhost", "127.0.0.1")
+		synctest.Test(t, func(*testing.T) { h.handle(q) })
+		stale := len(q.Response.Header.Peek(replicaapi.StaleHeader)) > 0
+		if q.Response.StatusCode() != 200 || stale != c.stale || !stale && awaited != 7 {
+			t.Errorf("%s: status %d, stale %v, after entry %d", c.name, q.Response.StatusCode(), stale, awaited)
 		}
 	}
 }

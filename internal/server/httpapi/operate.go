@@ -36,10 +36,8 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	if to, other := h.otherLeader(); err == nil && other && !o.ReadOnly && (isJSON || c.UserValue(pageKey) != nil) {
 		h.passOn(c, to, o, request)
 		return
-	} else if err == nil && other && o.ReadOnly && h.r.expectsLeader() && h.lagsBehindLeader() {
-		c.Error("this replica is behind the leader, so its answer would be out of date; try again",
-			fasthttp.StatusServiceUnavailable)
-		h.nameLeader(c)
+	}
+	if err == nil && o.ReadOnly && !h.prepareRead(c) {
 		return
 	}
 	if err == nil {

@@ -28,6 +28,7 @@ const readIndexTimeout = time.Second
 
 var (
 	errNoReadIndex = errors.New("no leader has confirmed its majority")
+	errBehind      = errors.New("this replica has not applied all committed entries")
 	// errOldLeader means that the leader runs an older program, which has no route for the read
 	// index.
 	errOldLeader = errors.New("the leader runs an older program")
@@ -125,15 +126,38 @@ func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) (replicaa
 
 // CatchUp waits until this replica has applied every entry that was committed before the call. It
 // returns false if the leader does not answer, or if the replica does not catch up in time.
-func (h *Server) CatchUp() bool {
-	a, err := h.readIndex(leader.Login{}, readIndexTimeout)
-	return err == nil && h.r.AwaitApplied(a.Index, readIndexTimeout)
+func (h *Server) CatchUp() bool { return h.catchUp(readIndexTimeout) == nil }
+
+// catchUp is CatchUp with the reason for a failure. The timeout is that for the read index.
+func (h *Server) catchUp(timeout time.Duration) error {
+	a, err := h.readIndex(leader.Login{}, timeout)
+	if err == nil && !h.r.AwaitApplied(a.Index, readIndexTimeout) {
+		return errBehind
+	}
+	return err
 }
 
-// lagsBehindLeader waits like CatchUp, and reports whether this replica has failed to apply the
-// leader's committed entries in time. It returns false if the leader does not answer, because the
-// replica's own state is then the newest one that it knows of.
-func (h *Server) lagsBehindLeader() bool {
-	a, err := h.readIndex(leader.Login{}, readIndexTimeout)
-	return err == nil && !h.r.AwaitApplied(a.Index, readIndexTimeout)
+// prepareRead catches up before an operator's read, also if this replica believes that it leads. If
+// that fails, the answer gets replicaapi.StaleHeader, because an operator must be able to read in
+// an outage too. But a follower that knows that the leader has more refuses the request, and
+// prepareRead returns false.
+func (h *Server) prepareRead(c *fasthttp.RequestCtx) bool {
+	err := errNoReadIndex
+	for until := time.Now().Add(readIndexTimeout); h.r.expectsLeader() && time.Now().Before(until); {
+		err = h.catchUp(time.Until(until))
+		if !errors.Is(err, errNoReadIndex) {
+			break
+		}
+		time.Sleep(loginRetry) // a deposed leader needs a moment to learn of its successor
+	}
+	if _, follows := h.otherLeader(); follows && errors.Is(err, errBehind) {
+		c.Error("this replica is behind the leader, so its answer would be out of date; try again",
+			fasthttp.StatusServiceUnavailable)
+		h.nameLeader(c)
+		return false
+	}
+	if err != nil {
+		c.Response.Header.Set(replicaapi.StaleHeader, err.Error())
+	}
+	return true
 }
