@@ -122,3 +122,15 @@ func TestUserOfTheImage(t *testing.T) {
 		t.Errorf("USER is %q", user)
 	}
 }
+
+// No failure leaves a replica stopped, but a removed member, which exits with 0, comes to rest.
+func TestTheUnitAlwaysStartsAFailedReplica(t *testing.T) {
+	text, err := os.ReadFile(unitName)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := regexp.MustCompile(`(?m)^(StartLimit|Restart|SuccessExitStatus).*`).FindAllString(string(text), -1)
+	if want := []string{"StartLimitIntervalSec=0", "Restart=on-failure", "RestartSec=1s"}; !slices.Equal(got, want) {
+		t.Errorf("the unit has %q, want %q", got, want)
+	}
+}
