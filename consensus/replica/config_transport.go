@@ -157,8 +157,7 @@ func (r *Replica) reservePort() error {
 		return nil // openProvider waits for the address
 	}
 	if err != nil {
-		return fmt.Errorf("transport %s: %w; stop what uses this port, or choose another one for replication",
-			r.cfg.Provider.Name, err)
+		return fmt.Errorf("transport %s: %w; %s", r.cfg.Provider.Name, err, names.ListenAdvice(err, "the port for replication"))
 	}
 	r.reserved = l
 	// Close each connection at once. The other member then retries, as if it had been refused.

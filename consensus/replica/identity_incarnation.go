@@ -31,7 +31,7 @@ type incarnation struct {
 // member id is refused. It also reads the last incarnation.
 func lockIncarnation(cfg *Config) (in incarnation, err error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return in, fmt.Errorf("dir %s: %w; set dir to another directory", cfg.Dir, err)
+		return in, fmt.Errorf("dir %s: %w; mount its disk for writing, or set dir to another directory", cfg.Dir, err)
 	}
 	f, err := os.OpenFile(cfg.path("incarnation"), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {

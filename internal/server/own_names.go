@@ -63,10 +63,22 @@ func awaitNames(hosts []string, lookup names.LookupFunc, timeout time.Duration, 
 	}
 	for end := time.Now().Add(timeout); len(missing) > 0; missing = names.Unresolved(missing, lookup) {
 		if time.Now().After(end) {
-			return fmt.Errorf("this replica cannot listen at %s: the name does not resolve to an address of this host; "+
-				"correct it in [[members]] or in the name service", missing[0])
+			return errUnresolved(missing[0], lookup)
 		}
 		time.Sleep(ownNamesRetry)
 	}
 	return nil
+}
+
+// errUnresolved returns the error for one of this replica's names that has not resolved in time. It
+// looks the name up once more, to include the name service's own reason.
+func errUnresolved(name string, lookup names.LookupFunc) error {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	reason := ""
+	if _, err := lookup(ctx, name); err != nil {
+		reason = fmt.Sprintf(" (%v)", err)
+	}
+	return fmt.Errorf("this replica cannot listen at %s: the name does not resolve to an address of this host%s; "+
+		"correct it in [[members]] or in the name service", name, reason)
 }

@@ -1,7 +1,7 @@
 package httpapi
 
 import (
-	"errors"
+	"fmt"
 	"maps"
 	"net"
 	"net/http"
@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"exchange/internal/proxied"
+
+	"exchange/internal/names"
 )
 
 // ServeProfiler serves Go's profiler at the address until the returned listener is closed. It does
@@ -22,7 +24,7 @@ func ServeProfiler(address string) (net.Listener, error) {
 	}
 	l, err := net.Listen("tcp", address)
 	if err != nil {
-		return nil, errors.Join(errors.New("pprof: the port cannot be opened; stop what uses it, or change the setting"), err)
+		return nil, fmt.Errorf("pprof: the port cannot be opened: %w; %s", err, names.ListenAdvice(err, "the setting"))
 	}
 	routes := http.NewServeMux()
 	routes.HandleFunc("/debug/pprof/", pprof.Index)

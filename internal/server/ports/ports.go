@@ -108,8 +108,8 @@ func (p *Ports) behindProxies(setting string, l net.Listener) net.Listener {
 func ListenTCP(setting, address string) (net.Listener, error) {
 	l, err := names.Listen(address)
 	if err != nil {
-		return nil, fmt.Errorf("%s port %s cannot be opened: %w; stop what uses it, or change %s in [[members]]",
-			setting, address, err, setting)
+		return nil, fmt.Errorf("%s port %s cannot be opened: %w; %s in [[members]]",
+			setting, address, err, names.ListenAdvice(err, setting))
 	}
 	return l, nil
 }

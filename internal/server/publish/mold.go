@@ -85,7 +85,7 @@ func listenRequests(cfg *config.Config, ports *sessionPorts) (*moldudp64.Request
 	requests, err := moldudp64.ListenRequests(address, ports.store,
 		moldudp64.RequestConfig{Session: ports.id, MaxPacket: cfg.Feed.MaxPacket})
 	if err != nil {
-		return nil, fmt.Errorf("%w; stop what uses it, or change mold_request in [[members]]", err)
+		return nil, fmt.Errorf("%w; %s in [[members]]", err, names.ListenAdvice(err, "mold_request"))
 	}
 	return requests, nil
 }
