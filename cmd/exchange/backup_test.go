@@ -5,12 +5,14 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"exchange/book"
+	"exchange/consensus/journal"
 	"exchange/internal/cluster"
 )
 
@@ -171,4 +173,33 @@ func TestTheLossesOfAMistakenRestoreAreListed(t *testing.T) {
 	d.enter("kept")
 	expectOutput(t, 0, []string{"recover", "-c", d.file[d.whole()], "--lost", t.TempDir(), "--old-journal", old},
 		"with 1 orders", "the old journals of the other replicas were not compared")
+}
+
+// Until a restored cluster has executed a command, nothing shows that the old entries are given up.
+func TestNoEmptyListOfLossesBeforeTheClusterContinues(t *testing.T) {
+	d := newDurable(t)
+	backup, old := filepath.Join(t.TempDir(), "backup"), filepath.Join(t.TempDir(), "old")
+	d.startAll()
+	d.enter("kept")
+	leader := d.whole()
+	d.stopAll()
+	expectOutput(t, 0, []string{"backup", "-c", d.file[leader], "-o", backup})
+	d.startAll()
+	d.enter("lost")
+	leader = d.whole()
+	d.stopAll()
+	d.must(os.Rename(d.journal(leader), old))
+	expectOutput(t, 0, []string{"restore", backup, "-c", d.file[leader]})
+	j, err := journal.Open(d.journal(leader), journal.Options{})
+	d.must(err)
+	at, noCommands := j.Last(), []byte{1} // the first entry of a leader
+	at.Index++
+	at.Offset += 64
+	at.Chain = crc32.Update(at.Chain, crc32.MakeTable(crc32.Castagnoli), noCommands)
+	j.Append(journal.Record{After: at, Epoch: 1, Payload: noCommands})
+	d.must(j.Close())
+	_, said, status := run(t, "", "recover", "-c", d.file[leader], "--lost", t.TempDir(), "--old-journal", old)
+	if status != exitFailed || !strings.Contains(said, "has not continued from there yet") {
+		t.Errorf("status %d: %s", status, said)
+	}
 }

@@ -118,11 +118,15 @@ func (f *lossFinder) compare(ctx context.Context, places []string) ([]Loss, erro
 	if err != nil || !more {
 		return nil, err
 	}
-	began, err := historyAfter(ctx, present, common)
+	began, continued, err := historyAfter(ctx, present, common)
 	if err != nil {
 		return nil, err
 	}
-	of, err := historyAfter(ctx, old, common)
+	of, _, err := historyAfter(ctx, old, common)
+	if err == nil && !continued && of.IsZero() {
+		return nil, fmt.Errorf("it has entries after %d, and this replica has not continued from there yet; "+
+			"run the command again when the replica has a leader", common)
+	}
 	if err != nil || began.IsZero() && of.IsZero() {
 		return nil, err
 	}
@@ -138,20 +142,21 @@ func (f *lossFinder) compare(ctx context.Context, places []string) ([]Loss, erro
 }
 
 // historyAfter returns the time of the history whose mark follows an entry; zero: no mark does. It
-// executes nothing, because the next command may be one that crashes a replica.
-func historyAfter(ctx context.Context, r *records.Reader, entry uint64) (began time.Time, err error) {
+// executes nothing, because the next command may be one that crashes a replica. The result
+// continued is false if no command follows yet, so that a mark may still come.
+func historyAfter(ctx context.Context, r *records.Reader, entry uint64) (began time.Time, continued bool, err error) {
 	result, err := r.Entries(ctx, records.Span{First: entry + 1}, func(_ *journal.Record, all []book.Command) error {
 		first := slices.IndexFunc(all, func(c book.Command) bool { return c.Kind != book.RaiseBehaviour })
 		if first < 0 {
 			return nil
 		}
-		began = timeOfMark(&all[first])
+		began, continued = timeOfMark(&all[first]), true
 		return io.EOF
 	})
 	if err == nil && len(result.Missing) > 0 {
-		return time.Time{}, &MissingError{Sentences(result.Missing)}
+		return time.Time{}, false, &MissingError{Sentences(result.Missing)}
 	}
-	return began, err
+	return began, continued, err
 }
 
 // historySince returns the time of the first history that begins after an entry and after a time.
