@@ -47,6 +47,9 @@ type Aside struct {
 	// TookOver is the time at which other members took over without these entries. It is zero if
 	// they were dropped for another reason.
 	TookOver time.Time `json:"took_over,omitzero"`
+	// Replaced is true if the replica has replaced its whole journal by a state. The cluster may
+	// then still have all these entries. It is not stored in the folder.
+	Replaced bool `json:"-"`
 }
 
 // SetAside keeps a copy of the journal before Truncate or Begin drops the entries after a position.

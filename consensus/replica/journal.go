@@ -297,7 +297,7 @@ func (s *storage) findBeginning() error {
 		if snapshot.At.Index <= s.at.Index || snapshot.Verify() != nil {
 			continue
 		}
-		if err := s.setAside(s.journal.First(), "the journal ends before its newest snapshot, and restarts from " +
+		if err := s.setReplacedAside("the journal ends before its newest snapshot, and restarts from " +
 			"that snapshot"); err != nil {
 			return err
 		}

@@ -26,6 +26,15 @@ func (s *storage) setAside(after consensus.Position, why string) error {
 // setAsideFor is like setAside, but also records in the folder that the takeover t has abandoned
 // the entries. t is the zero value if no takeover is the cause.
 func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string) error {
+	return s.saveAside(t, after, why, false)
+}
+
+// setReplacedAside saves the whole journal in a folder, because a state is about to replace it.
+func (s *storage) setReplacedAside(why string) error {
+	return s.saveAside(epoch.Fork{}, s.journal.First(), why, true)
+}
+
+func (s *storage) saveAside(t epoch.Fork, after consensus.Position, why string, replaced bool) error {
 	if s.at.Index == 0 || planted.Bug("cut without setting aside") {
 		return nil
 	}
@@ -34,6 +43,7 @@ func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string
 		err = s.noteTakeOver(&a, t)
 	}
 	if made && s.r.cfg.SetAside != nil {
+		a.Replaced = replaced
 		s.r.cfg.SetAside(a)
 	}
 	return err
@@ -84,7 +94,7 @@ func whyCut(at consensus.Position) string {
 // state of another replica. The entries up to the given index are still part of the cluster's
 // history, so Config.Keeper gets them for long-term storage.
 func (s *storage) setAllAside(until uint64) error {
-	err := s.setAside(s.journal.First(), "this replica took the whole state of another one, "+
+	err := s.setReplacedAside("this replica took the whole state of another one, " +
 		"because its journal does not lead to the cluster's state")
 	if err == nil {
 		err = s.passToKeeper(until, s.record())

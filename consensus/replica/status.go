@@ -52,6 +52,10 @@ type Status struct {
 	// the other replicas. Disks is empty if this replica's answers never wait for a disk.
 	Disks []Disk `json:"disks,omitempty"`
 
+	// EpochID identifies the epoch that the replica runs in, or is 0 if it runs in none. Replicas
+	// of different epochs may have different entries with the same index.
+	EpochID uint64 `json:"epoch_id,omitempty"`
+
 	// MembersVersion is the Version of the list of members that is in effect at this replica.
 	MembersVersion uint64 `json:"members_version,omitempty"`
 
@@ -112,5 +116,6 @@ func (r *Replica) publish() {
 		InForce:     r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(),
 		HeldFor: r.gate.watch.releases.lasted, DiskHung: r.gate.watch.hungFor(),
 		NonVoter: !r.node.Seats().Has(r.cfg.ID), MembersVersion: r.members.voting.Version,
+		EpochID: max(r.cfg.epoch, 1),
 	})
 }

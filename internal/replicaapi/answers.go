@@ -31,6 +31,9 @@ type StateHash struct {
 	// History is when the history of the command began, ns since the Unix epoch. 0: it is the first
 	// one; nil: an older program.
 	History *int64 `json:"history_ns,omitempty"`
+	// EpochID identifies the epoch that the replica runs in. It is 0 between two epochs, and nil
+	// from an older program.
+	EpochID *uint64 `json:"epoch_id,omitempty"`
 }
 
 // FeedHash is the answer to /v1/feed/hash.

@@ -84,9 +84,13 @@ func (r *Replica) damaged(why error, from int) {
 
 // setAside logs that entries were moved out of the journal into a separate folder.
 func (r *Replica) setAside(a journal.Aside) {
+	what := fmt.Sprintf("entries with %d orders were set aside", a.Orders)
+	if a.Replaced {
+		what = "a state has replaced the journal, which by itself loses no order, and the old entries were set aside"
+	}
 	r.log.Warn().Str("folder", a.Folder).Uint64("first_entry", a.First).Uint64("last_entry", a.Last).
 		Uint64("orders", a.Orders).Int("snapshots", a.Snapshots).Int64("bytes", a.Bytes).Str("why", a.Why).
-		Msgf("entries with %d orders were set aside; exchange journal dump --dir FOLDER reads them", a.Orders)
+		Msg(what + "; exchange journal dump --dir FOLDER reads them")
 }
 
 // ordersOf returns the number of new orders in a journal entry.

@@ -32,6 +32,9 @@ type Replica struct {
 	// begins with each restore, forced recovery or takeover. HistoryAt returns the zero time for
 	// the cluster's first history, and may be nil if there is only one history.
 	HistoryAt func(command uint64) time.Time
+	// EpochID identifies the epoch that the replica runs in, and returns 0 between two epochs. It
+	// may be nil if there is only one epoch.
+	EpochID func() uint64
 	// UseSecret gives the gateway the key for its proofs that a password was checked (see
 	// proofSecret).
 	UseSecret func(secret []byte)
@@ -138,11 +141,26 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 	}
 	answer := &replicaapi.StateHash{Cluster: s.cfg.Cluster, Index: command, Hash: replicaapi.HashText(hash),
 		Behaviour: int(book.KnownBehaviour()), Wall: HostTime(s.cfg).UnixNano(), Kept: s.keptTime(),
-		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command))}
+		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command)),
+		EpochID: new(s.epochID())}
 	if own := s.r.Plan; plan != "" && plan != own.Hash && !own.Silent {
 		answer.Schedule = &own.Plan
 	}
 	return answer, true
+}
+
+func (s *Monitor) epochID() uint64 {
+	if s.r.EpochID == nil {
+		return 1
+	}
+	return s.r.EpochID()
+}
+
+// sharesEpoch reports whether the sender of an answer runs in this replica's epoch. Only then must
+// their states be equal: a new epoch may continue without entries that were applied but never
+// acknowledged. An older program names no epoch, and is always compared.
+func (s *Monitor) sharesEpoch(theirs *replicaapi.StateHash) bool {
+	return theirs.EpochID == nil || *theirs.EpochID != 0 && *theirs.EpochID == s.epochID()
 }
 
 // historyAt returns the time of the last restore, forced recovery or takeover before a command, in
@@ -216,7 +234,8 @@ func (s *Monitor) ownSite() string {
 // ask returns another replica's state hash after the command, and passes the answer to Learn. If
 // that replica has not applied the command yet, ask repeats the request until the given deadline.
 // It returns false if no answer comes, or if the answer is from another cluster. It also returns
-// false if the command belongs to another history at that replica (see Replica.HistoryAt).
+// false if the command belongs to another history at that replica (see Replica.HistoryAt), or if
+// that replica is in another epoch.
 func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (hash string, ok bool) {
 	for {
 		var theirs replicaapi.StateHash
@@ -228,7 +247,7 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 				return "", false // not comparable: a restore or a takeover has given the replicas different commands
 			}
 			s.Learn(id, &theirs, asked)
-			return theirs.Hash, true
+			return theirs.Hash, s.sharesEpoch(&theirs)
 		}
 		if status != fasthttp.StatusNotFound || !time.Now().Before(until) {
 			return "", false

@@ -2,6 +2,7 @@ package peers
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -96,6 +97,28 @@ func TestStateOfAnotherClusterIsNotCompared(t *testing.T) {
 	s.compare()
 	if _, differ, _ := s.States(); differ != nil {
 		t.Errorf("%v differ", differ)
+	}
+}
+
+// A replica that was cut off may have applied an entry that the next epoch has replaced.
+func TestStatesAreComparedOnlyWithinAnEpoch(t *testing.T) {
+	for epochs, alarm := range map[[2]uint64]bool{{2, 2}: true, {1, 2}: false, {2, 1}: false, {0, 2}: false, {0, 0}: false} {
+		cfg := config.Default()
+		other := monitorOf(&cfg, nil)
+		other.r.Hashes, other.r.EpochID = NewHashes(1), func() uint64 { return epochs[1] }
+		other.r.Hashes.Store(100, 0xb)
+		other.r.Hashes.Publish()
+		answer, _ := other.Answer(100, "")
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_ = json.NewEncoder(w).Encode(answer)
+		}))
+		cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, HTTP: server.Listener.Addr().String()}}
+		s := monitorOf(&cfg, nil)
+		s.r.EpochID = func() uint64 { return epochs[0] }
+		if _, compared := s.ask(2, cfg.Members[1].HTTP, 100, time.Now().Add(time.Minute)); compared != alarm {
+			t.Errorf("epochs %v: compared %v", epochs, compared)
+		}
+		server.Close()
 	}
 }
 
