@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	unitName = "exchange@.service"
-	docs     = "usr/share/doc/exchange"
+	unitName      = "exchange@.service"
+	retryUnitName = "exchange-retry@.service"
+	docs          = "usr/share/doc/exchange"
 	// maintainer has a reserved domain: the project has no address, and Debian's format needs one.
 	maintainer = "exchange maintainers <maintainers@exchange.example>"
 )
@@ -56,10 +57,11 @@ func installed(p *programs, manual string) (files, error) {
 		return nil, err
 	}
 	from := map[string]string{
-		"usr/lib/systemd/system/" + unitName:     "packaging/" + unitName,
-		"usr/lib/udev/rules.d/60-exchange.rules": "packaging/exchange.rules",
-		"usr/share/lintian/overrides/exchange":   "packaging/debian/lintian-overrides",
-		docs + "/copyright":                      "packaging/debian/copyright",
+		"usr/lib/systemd/system/" + unitName:      "packaging/" + unitName,
+		"usr/lib/systemd/system/" + retryUnitName: "packaging/" + retryUnitName,
+		"usr/lib/udev/rules.d/60-exchange.rules":  "packaging/exchange.rules",
+		"usr/share/lintian/overrides/exchange":    "packaging/debian/lintian-overrides",
+		docs + "/copyright":                       "packaging/debian/copyright",
 	}
 	for _, name := range programNames {
 		completion := filepath.Join(manual, "completion")

@@ -75,7 +75,8 @@ func (t *tree) archive(p *programs, manual string) ([]byte, error) {
 	top := "exchange-" + t.version + "-" + p.system + "-" + p.arch
 	err := cmp.Or(f.addPrograms(top, p), f.addDocumentation(top, p), f.addAll(top, manual, "*"))
 	if err == nil && p.system == "linux" {
-		err = f.add(top+"/systemd/"+unitName, 0o644, "packaging/"+unitName)
+		err = cmp.Or(f.add(top+"/systemd/"+unitName, 0o644, "packaging/"+unitName),
+			f.add(top+"/systemd/"+retryUnitName, 0o644, "packaging/"+retryUnitName))
 	}
 	if err != nil {
 		return nil, err
