@@ -125,6 +125,7 @@
 //	status.go          events, counters and the status
 //	leader_changes.go  counts changes of leader by their reason
 //	flapping.go        a leader whose link fails repeatedly hands over
+//	one_way.go         a replica that gets no answers does not block the others
 //	assert.go          checks invariants, and stops the node if one is violated
 //	inspect.go         accessors for simulations, tests and applications
 //

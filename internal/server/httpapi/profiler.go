@@ -9,9 +9,8 @@ import (
 	"net/netip"
 	"time"
 
-	"exchange/internal/proxied"
-
 	"exchange/internal/names"
+	"exchange/internal/proxied"
 )
 
 // ServeProfiler serves Go's profiler at the address until the returned listener is closed. It does
