@@ -31,9 +31,6 @@ type AcceptorConfig struct {
 	// connection is closed as soon as the answer is written, and the Logout confirms no report. A
 	// client that we log out at the start of a new day has the same time for its answer.
 	LogoutLinger int64
-	// CloseTimeout is how long the acceptor waits after LogoutLinger for the client to close the
-	// connection, in ns, if that would confirm reports (see OutputEnded). It has no default.
-	CloseTimeout int64
 	// MaxFrame is the length limit for messages of a logged-on session. MaxLogonFrame is the limit
 	// for the first message, which must be the Logon. Both are in bytes, and default to the
 	// constants of the same names. MaxFrame cannot be set above its default, and MaxLogonFrame
@@ -250,12 +247,7 @@ func (a *Acceptor) Tick(now int64) {
 		switch {
 		case now < t.logoutBy || a.resend.active:
 		case a.receipts.heldLogout != nil:
-			a.releaseLogout()
-			t.logoutBy = now + a.cfg.LogoutLinger
-		case a.cfg.CloseTimeout > 0 && a.state == stateLogoutSent && a.closeWouldProve() && !a.OutputEnded():
-			a.disconnect() // A cancel on disconnect must not wait for a slow reader.
-			a.receipts.outputEnded = true
-			t.logoutBy = now + a.cfg.CloseTimeout
+			a.releaseLogout(now)
 		case a.answered, a.sessionClosed:
 			a.close(a.reason)
 		default:
@@ -315,9 +307,6 @@ func (a *Acceptor) Logout(now int64, text string) {
 	case stateConnected, stateContesting, stateLogonPending:
 		a.close(text)
 	case stateActive:
-		if a.receipts.askAt != 0 {
-			a.sessionMessage(book.MsgTestRequest, 0)
-		}
 		a.logout(now, text)
 	}
 }
@@ -332,13 +321,11 @@ func (a *Acceptor) Hangup(now int64) {
 // EndOfInput notifies the acceptor that the client has closed the connection without an error.
 // Unlike with Hangup, the reports sent before our answer to its Logout then count as received.
 func (a *Acceptor) EndOfInput(now int64) {
-	a.takeClose()
+	if a.CloseConfirms() {
+		a.receipts.proven = book.Receipt{From: a.receipts.from, To: a.lastOut}
+	}
 	a.Hangup(now)
 }
-
-// OutputEnded reports whether the acceptor only waits for the client to close the connection. The
-// caller should then shut down its sending side, because the client may wait for that.
-func (a *Acceptor) OutputEnded() bool { return a.receipts.outputEnded }
 
 // Commands returns the new commands, which the caller must submit in order. Each command is
 // returned only once. The slice is valid until the next call of any method. The number of commands
@@ -415,7 +402,7 @@ func (a *Acceptor) close(reason string) {
 	}
 	a.state, a.reason = stateClosed, reason
 	a.gap.clear()
-	a.releaseLogout()
+	a.out = append(a.out, a.receipts.heldLogout...)
 	a.resend = resendRange{}
 	a.market, a.captures = marketData{}, captures{}
 	a.framer.drop()

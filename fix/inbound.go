@@ -95,37 +95,31 @@ func (a *Acceptor) readFrame(now int64, frame []byte) {
 // will be asked to resend that message after its next Logon. If the connection is to close as soon
 // as our Logout is written (closeOnLogout), it ignores all messages.
 func (a *Acceptor) afterLogout(now int64, m *Message) {
+	seq, _ := parseUint(m.get(tagMsgSeqNum))
+	in := &inbound{m: m, seq: seq}
 	switch {
 	case a.closeOnLogout:
-		return
 	case m.is(tagMsgType, '0') && m.has(tagTestReqID) && !a.session.Version.validate(m).found:
-		seq, _ := parseUint(m.get(tagMsgSeqNum))
-		a.takeProof(&inbound{m: m, seq: seq})
-		return
-	case a.OutputEnded():
-		return
-	case m.is(tagMsgType, '2') && !a.sessionClosed && !a.session.Version.validate(m).found:
-		if seq, _ := parseUint(m.get(tagMsgSeqNum)); seq == a.expected {
-			a.expected++
-			a.sessionMessage(0, seq)
+		a.takeProof(in)
+		if a.receipts.heldLogout != nil && !a.needsLastProof() {
+			a.releaseLogout(now)
 		}
-		a.timers.logoutBy = now + a.logoutWait() // the client needs time to read the resend
-		a.releaseLogout()
-		a.startResend(&inbound{m: m})
-		return
-	case !m.is(tagMsgType, '5'):
-		return
+	case m.is(tagMsgType, '2') && !a.sessionClosed && !a.session.Version.validate(m).found:
+		if seq == a.expected {
+			a.consume(in, 0)
+		}
+		a.releaseLogout(now) // the client needs time to read the resend
+		a.startResend(in)
+	case m.is(tagMsgType, '5'):
+		if seq == a.expected && !a.sessionClosed && string(m.valueAt(0)) == a.session.Version.BeginString {
+			a.consume(in, 0)
+		}
+		if a.state == stateLogoutPending {
+			a.closeOnLogout = true
+		} else if !a.CloseConfirms() { // A client that echoes our answer is about to close.
+			a.close(a.reason)
+		}
 	}
-	if seq, ok := parseUint(m.get(tagMsgSeqNum)); ok && seq == a.expected && !a.sessionClosed &&
-		string(m.valueAt(0)) == a.session.Version.BeginString {
-		a.expected++
-		a.sessionMessage(0, seq)
-	}
-	if a.state == stateLogoutPending {
-		a.closeOnLogout = true
-		return
-	}
-	a.close(a.reason)
 }
 
 // inbound is a received message while the session rules are applied to it.
@@ -282,6 +276,9 @@ const unconsumedBit = 1 << 63
 func (a *Acceptor) jumpTo(next uint64) {
 	a.expected = next
 	a.gap.passed(next)
+	if a.receipts.awaitsAnswer() && a.receipts.firstUnasked == 0 {
+		a.needProof(a.timers.lastIn, a.lastOut) // The answer may be among the skipped messages.
+	}
 }
 
 // tooHigh handles a message whose MsgSeqNum is higher than expected. It buffers the message, and
@@ -290,7 +287,7 @@ func (a *Acceptor) jumpTo(next uint64) {
 // resend before it starts its own.
 func (a *Acceptor) tooHigh(now int64, in *inbound) {
 	if !in.fault.found && in.m.is(tagMsgType, '5') {
-		a.answerLogout(now, in.m)
+		a.answerLogout(now, in.m, a.sessionMessage(book.MsgLogout, 0))
 		return
 	}
 	a.gap.keep(in.seq, keptFrame{frame: in.m.frame, fault: in.fault, refused: a.tooMany(now, in)})
@@ -314,16 +311,6 @@ func (a *Acceptor) askAgain(now int64) {
 	a.logout(now, neverCame(a.expected))
 }
 
-// answerLogout answers a Logout whose MsgSeqNum is not the expected one. The session ends even if
-// messages are missing, and the Logout's MsgSeqNum is not used up.
-func (a *Acceptor) answerLogout(now int64, logout *Message) {
-	c := a.sessionMessage(book.MsgLogout, 0)
-	if saysTooLow(logout) {
-		c.Reason = book.NumberTooLow
-	}
-	a.loggedOut(now)
-}
-
 // logoutWait returns how long we wait for the client after we have sent our Logout, in ns.
 func (a *Acceptor) logoutWait() int64 {
 	if a.answered {
@@ -332,9 +319,12 @@ func (a *Acceptor) logoutWait() int64 {
 	return a.cfg.LogoutTimeout
 }
 
-// loggedOut is called when the answer to the client's Logout is submitted. From then on, the
-// acceptor waits for the client to disconnect.
-func (a *Acceptor) loggedOut(now int64) {
+// answerLogout completes the command that answers the client's Logout, and begins to wait for the
+// client to disconnect. The session ends even if the Logout's MsgSeqNum is not the expected one.
+func (a *Acceptor) answerLogout(now int64, logout *Message, answer *book.Command) {
+	if saysTooLow(logout) {
+		answer.Reason = book.NumberTooLow
+	}
 	a.state, a.answered, a.reason = stateLogoutPending, true, "Logout received"
 	a.closeOnLogout = a.cfg.LogoutLinger == 0
 	a.timers.logoutBy = now + a.cfg.LogoutTimeout
@@ -348,7 +338,7 @@ func (a *Acceptor) alreadySeen(now int64, in *inbound) {
 	case in.possDup:
 		a.originalTime(now, in)
 	case !in.fault.found && in.m.is(tagMsgType, '5'):
-		a.answerLogout(now, in.m)
+		a.answerLogout(now, in.m, a.sessionMessage(book.MsgLogout, 0))
 	case !in.fault.found && in.m.is(tagMsgType, '2'):
 		a.startResend(in)
 	default:
@@ -426,12 +416,11 @@ func (a *Acceptor) dispatch(now int64, in *inbound) {
 		c.SkipTo(next)
 		a.jumpTo(next)
 	case '5':
-		c := a.consume(in, book.MsgLogout)
 		a.receipts.loggedOut = !saysTooLow(m)
-		if !a.receipts.loggedOut {
-			c.Reason = book.NumberTooLow
+		if a.needsLastProof() && a.cfg.LogoutLinger > 0 {
+			a.sessionMessage(book.MsgTestRequest, 0)
 		}
-		a.loggedOut(now)
+		a.answerLogout(now, m, a.consume(in, book.MsgLogout))
 	case 'A':
 		a.rejectText(in, faultOf(rejectOther, 0), "Already logged on")
 	default:

@@ -76,8 +76,8 @@ const (
 //
 // An application message may be sent at any time. While the session is not logged on, the message
 // gets its sequence number and is stored. It goes out after the next Logon, or when the venue asks
-// for a resend. If the sequence numbers are reset, set or adopted before then, the message gets a
-// new sequence number. A message that has been in Bytes, or that RestoreState has loaded, is
+// for a resend. If the sequence numbers are reset, set or adopted before a Logon is accepted, the
+// message gets a new sequence number. After that Logon, or if RestoreState has loaded it, it is
 // dropped instead, because the venue may have executed it. Ask for the status of such an order.
 //
 // Handle Received before you write Bytes. The answer to a TestRequest tells the venue that you have
@@ -217,7 +217,6 @@ func (i *Initiator) ResetNumbers(now int64) {
 	i.giveUpSent(1)
 	i.timers.started = now
 	i.logon(now, true)
-	i.transmitWaiting(now)
 }
 
 // resetRefused checks the text of a Logout that arrives while a reset is unanswered. If the text
@@ -235,16 +234,6 @@ func (i *Initiator) resetRefused(text string) {
 func (i *Initiator) giveUpSent(nextOut uint64) {
 	i.nextOut = i.sent.keepWaiting(nextOut)
 	i.renumbers = i.sent.count > 0
-}
-
-// transmitWaiting transmits the stored messages whose sequence numbers follow that of our Logon.
-func (i *Initiator) transmitWaiting(now int64) {
-	i.renumbers = false
-	for k := i.sent.from(i.logonSeq); k < i.sent.count; k++ {
-		r := i.sent.at(k)
-		r.waiting, r.time = false, now
-		i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), false, 0)
-	}
 }
 
 // logon sends a Logon with the next sequence number.
@@ -418,7 +407,6 @@ func (i *Initiator) resend(now int64, begin, end uint64) {
 			i.out = encodeGapFill(i.out, next, r.seq, i.context(now, true))
 		}
 		i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), true, r.time)
-		r.waiting = false
 		next = r.seq + 1
 	}
 	if next <= end {

@@ -206,7 +206,15 @@ func (i *Initiator) logonAnswer(now int64, m *Message, seq uint64, kind byte) {
 	if next, ok := parseUint(m.get(tagNextExpectedMsgSeqNum)); ok && i.cfg.SendNextExpected && next < i.logonSeq {
 		i.resend(now, next, i.logonSeq) // the venue has sent tag 789 in place of a ResendRequest
 	}
-	i.transmitWaiting(now)
+	i.renumbers = false
+	for k := range i.sent.count {
+		r := i.sent.at(k)
+		r.waiting = false // The venue asks for an earlier message now, or has used its number.
+		if r.seq > i.logonSeq {
+			r.time = now
+			i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), false, 0)
+		}
+	}
 }
 
 // refused handles a Logout with which the venue refuses our Logon.

@@ -197,7 +197,7 @@ func (a *Acceptor) onSessionClosed(now int64, ev *book.Event) {
 		// the TestRequest that confirms the last reports before the reset.
 		a.reason = cmp.Or(a.reason, "session closed")
 		a.timers.logoutBy = now + a.cfg.LogoutLinger
-	} else if !a.OutputEnded() {
+	} else {
 		a.close(cmp.Or(a.reason, "session closed"))
 	}
 }
@@ -334,8 +334,10 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	}
 	a.state = stateLogoutSent
 	a.timers.logoutBy = now + a.logoutWait()
-	if a.closeWouldProve() {
-		a.holdLogout(now, start)
+	if a.needsLastProof() {
+		a.receipts.heldLogout = append([]byte(nil), a.out[start:]...)
+		a.out = a.out[:start]
+		a.timers.logoutBy = now + closeDelay
 	}
 }
 

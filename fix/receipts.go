@@ -14,8 +14,8 @@ import (
 //
 //  1. The client answers a TestRequest that followed the report. The TestReqID names the connection
 //     and the TestRequest's own sequence number, so the answer says how far the client has read.
-//  2. The client logs out, waits for our answer, and closes the connection with nothing unread. A
-//     TestRequest cannot serve here, because quickfixgo answers none after its Logout.
+//  2. The client logs out, waits for our answer, and closes first, with nothing unread. This serves
+//     clients that answer no TestRequest after their Logout, such as quickfixgo.
 //
 // A Logout that follows our own is no proof, because the two may have crossed.
 
@@ -45,10 +45,10 @@ type receipts struct {
 	// loggedOut is set if the client has sent a Logout with the expected MsgSeqNum, whose text does
 	// not say that our sequence number was too low.
 	loggedOut bool
-	// heldLogout is our answer to that Logout, while holdLogout delays it.
+	// heldLogout is our answer to that Logout, while it waits up to closeDelay for a proof. At the
+	// end of its session time, an engine logs out and closes without reading on. That close must
+	// arrive before the answer leaves, because a proxy or TLS can make it look orderly.
 	heldLogout []byte
-	// outputEnded is set if the session has ended, and only the client's close is awaited.
-	outputEnded bool
 }
 
 func (r *receipts) awaitsAnswer() bool { return r.asked > r.settled }
@@ -93,38 +93,24 @@ func (a *Acceptor) takeProof(in *inbound) {
 		r.settled, r.proven = number, receipt
 		a.throttle.counted = true // An answer that we asked for must not cost the client an order.
 	}
-	if !a.sessionClosed && !r.outputEnded && in.seq == a.expected {
+	if !a.sessionClosed && in.seq == a.expected {
 		a.consume(in, 0).Confirm(receipt)
 	}
 }
 
-// closeWouldProve reports whether reports are unconfirmed that an orderly close after our Logout
-// would confirm.
-func (a *Acceptor) closeWouldProve() bool { return a.receipts.loggedOut && a.receipts.unconfirmed() }
+// needsLastProof reports whether the client has logged out, and reports are unconfirmed.
+func (a *Acceptor) needsLastProof() bool { return a.receipts.loggedOut && a.receipts.unconfirmed() }
 
-// holdLogout delays our answer to the client's Logout, which begins at a.out[start]. At the end of
-// its session time, an engine logs out and closes without reading on. That close must arrive before
-// the answer leaves, because a proxy or TLS can make it look orderly.
-func (a *Acceptor) holdLogout(now int64, start int) {
-	a.receipts.heldLogout = bytes.Clone(a.out[start:])
-	a.out = a.out[:start]
-	a.timers.logoutBy = now + closeDelay
-}
-
-func (a *Acceptor) releaseLogout() {
+// releaseLogout sends our Logout if it is held, and restarts the wait for the client.
+func (a *Acceptor) releaseLogout(now int64) {
 	a.out = append(a.out, a.receipts.heldLogout...)
 	a.receipts.heldLogout = nil
+	a.timers.logoutBy = now + a.logoutWait()
 }
 
-// takeClose confirms all messages if the client has waited for the answer to its Logout. A client
-// that answers TestRequests, but has not answered the last one, has given up before it got there.
-func (a *Acceptor) takeClose() {
-	r := &a.receipts
-	waited := r.loggedOut && a.state == stateLogoutSent && r.heldLogout == nil && !a.resend.active
-	gaveUp := r.proven.To != 0 && r.awaitsAnswer()
-	if waited && !gaveUp {
-		r.proven = book.Receipt{From: r.from, To: a.lastOut}
-	}
+// CloseConfirms reports whether EndOfInput would now confirm reports, and so differ from Hangup.
+func (a *Acceptor) CloseConfirms() bool {
+	return a.needsLastProof() && a.state == stateLogoutSent && a.receipts.heldLogout == nil && !a.resend.active
 }
 
 // saysTooLow reports whether the client's Logout says that our sequence number was too low. Such a

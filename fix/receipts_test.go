@@ -65,9 +65,15 @@ func TestAReportComesAgainUnlessItsReceiptIsProved(t *testing.T) {
 		"it never answers, but waits":    {func(v *visit) { v.tick(heartBtInt).leave() }, false},
 		"it logs out, and does not wait": {func(v *visit) { v.send("5").close() }, true},
 		"it leaves the answer unread":    {func(v *visit) { v.send("5").tick(second).drop() }, true},
-		"it reads the answer late":       {func(v *visit) { v.send("5").tick(second).tick(second).tick(heartBtInt).close() }, false},
-		"it never closes":                {func(v *visit) { v.send("5").tick(second).tick(second).tick(time.Minute).close() }, true},
-		"it answers after its Logout":    {func(v *visit) { v.tick(heartBtInt).send("5").answer().drop() }, false},
+		"it closes after the linger":     {func(v *visit) { v.send("5").tick(second).tick(second).close() }, true},
+		"it answers after its Logout":    {func(v *visit) { v.send("5").answer().drop() }, false},
+		"it answers during the linger":   {func(v *visit) { v.send("5").tick(second).answer().tick(second) }, false},
+		"it echoes the answer":           {func(v *visit) { v.send("5").tick(second).send("5").close() }, false},
+		"it logs out twice, unread":      {func(v *visit) { v.send("5").tick(second).send("5").drop() }, true},
+		"its GapFill replaces its answer": {func(v *visit) {
+			v.tick(heartBtInt).read()
+			v.send("4", fmt.Sprint("123=Y|36=", v.seq+1)).tick(heartBtInt).answer()
+		}, false},
 		"its next Logon overtakes its close": {func(v *visit) {
 			v.send("5").tick(second).acceptor.Challenge(v.d.now, v.d.now)
 			v.close()
@@ -113,26 +119,32 @@ func TestAnAnswerConfirmsOnlyEarlierReports(t *testing.T) {
 	}
 }
 
-func TestACloseProvesNothingIfTheClientIsBehind(t *testing.T) {
+func TestALogoutMayCrossATestRequest(t *testing.T) {
 	d := newDays(t)
 	v := d.logon(owner, 1).bid("a")
 	d.sell(1)
 	v.tick(heartBtInt).answer()
 	d.sell(2)
 	v.tick(heartBtInt).leave()
-	d.logon(owner, 1, "141=Y").gets("35=A", "32=2|97=Y")
+	d.logon(owner, 1, "141=Y").gets("35=A")
 }
 
-func TestASlowCloseDoesNotKeepTheSessionConnected(t *testing.T) {
+func TestAProofReleasesTheAnswerToALogout(t *testing.T) {
 	d := newDays(t)
 	v := d.logon(owner, 1).bid("a")
 	d.sell(1)
-	v.send("5").gets("35=A", "150=0", "150=F")
-	v.tick(time.Second).gets("35=5")
-	v.tick(time.Second)
-	if !v.acceptor.OutputEnded() || d.market.Session(owner).Connected {
-		t.Error("the session outlasts LogoutLinger")
-	}
+	v.send("5").gets("35=A", "150=0", "150=F", "35=1|112=1-4")
+	v.send("0", "112=1-4").gets("35=5")
+	v.close()
+	d.logon(owner, v.seq).gets("35=A|34=6")
+}
+
+func TestAnUnreadTestRequestIsNotResent(t *testing.T) {
+	d := newDays(t)
+	v := d.logon(owner, 1).bid("a")
+	d.sell(1)
+	v.send("5").close()
+	d.logon(owner, v.seq).send("2", "7=4|16=0").bid("b").gets("35=A|34=6", "35=4|34=4|36=7", "150=0")
 }
 
 func TestAClientThatIgnoresTestRequestsStays(t *testing.T) {
@@ -212,5 +224,22 @@ func TestAnInitiatorSendsEachWaitingOrderOnce(t *testing.T) {
 				t.Errorf("ResetOnLogon %v, %d orders before Connect: reports for %q", resets, beforeConnect, got)
 			}
 		}
+	}
+}
+
+// The venue has used the order's sequence number, perhaps for the same order before a restart.
+func TestAnInitiatorDoesNotReviveAnOrderThatTheVenuePassedOver(t *testing.T) {
+	d := newDays(t)
+	d.logon(owner, 1).bid("a").drop()
+	i := NewInitiator(InitiatorConfig{Sender: "T", Target: "ISLD"})
+	i.SetNumbers(3, 2)
+	i.NewOrderSingle(d.now, &Order{ClOrdID: []byte("a"), Symbol: []byte("ABC"), Type: book.Limit, Price: 10_0000, Qty: 10})
+	for day := range 2 {
+		i.Connect(d.now)
+		if got := d.talk(i); got != "" {
+			t.Errorf("day %d: reports for %q", day, got)
+		}
+		d.newDay(book.ResetNumbers)
+		i.SetNumbers(1, 1)
 	}
 }

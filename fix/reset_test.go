@@ -146,7 +146,7 @@ func (v *visit) Details(number uint32) (book.Details, bool) { return v.d.market.
 // for the old connection, as after a change of leader.
 func (d *days) connect(session uint16, seq int) *visit {
 	v := &visit{d: d, seq: seq, floor: &floor{session: SessionConfig{Number: session, Sender: "T", Target: "ISLD", MayReset: true}}}
-	v.acceptor = NewAcceptor(AcceptorConfig{LogoutLinger: nanosPerSecond, CloseTimeout: int64(time.Minute)}, v)
+	v.acceptor = NewAcceptor(AcceptorConfig{LogoutLinger: nanosPerSecond}, v)
 	d.open[session] = v
 	return v
 }

@@ -9,7 +9,7 @@ type sentRecord struct {
 	time int64
 	// msgType is the value of tag 35, padded with NUL.
 	msgType [2]byte
-	// The field waiting is set if the message has never been transmitted.
+	// The field waiting is set if the session has not been logged on since the message was stored.
 	waiting   bool
 	off, size int32
 }

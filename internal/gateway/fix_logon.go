@@ -33,7 +33,7 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 	cfg := fix.AcceptorConfig{
 		Market: marketView{e}, LogonTimeout: int64(e.cfg.Gateway.LogonTimeout),
 		LogoutTimeout: int64(e.cfg.Gateway.LogoutTimeout), LogoutLinger: int64(time.Second), Gateway: e.cfg.ID,
-		CloseTimeout: int64(time.Minute), Originals: &e.directory.originals,
+		Originals: &e.directory.originals,
 	}
 	adapter := fixadapter.New(c.Conn, e.on.Reports, &e.on.Log, cfg, func(claims fixadapter.Claims) fix.Contest {
 		c.Claims = claims

@@ -211,17 +211,17 @@ func (a *Adapter) Tick() {
 		return
 	}
 	a.tickedAt = a.conn.Wall()
-	ended := a.OutputEnded()
 	a.Acceptor.Tick(a.tickedAt)
-	if !ended && a.OutputEnded() && !a.conn.CloseOutput() {
-		a.Acceptor.Hangup(a.tickedAt)
-	}
 }
 
 // Hangup notifies the acceptor that the client has closed its side (io.EOF), or that the connection
 // has failed.
 func (a *Adapter) Hangup(why error) {
-	if why == io.EOF && !a.conn.OutputLost() {
+	confirms := why == io.EOF && a.CloseConfirms() && !a.conn.OutputLost()
+	if confirms && !a.conn.MayWait() {
+		return // The repeated step reads the end of the input again.
+	}
+	if confirms && !a.conn.ResetFollows() {
 		a.EndOfInput(a.conn.Wall())
 	} else {
 		a.Acceptor.Hangup(a.conn.Wall())
