@@ -14,7 +14,7 @@ import (
 //
 //  1. The client answers a TestRequest that followed the report. The TestReqID names the connection
 //     and the TestRequest's own sequence number, so the answer says how far the client has read.
-//  2. The client logs out, waits for our answer, and closes first, with nothing unread. This serves
+//  2. The client logs out, waits for our answer, and closes with nothing unread. This serves
 //     clients that answer no TestRequest after their Logout, such as quickfixgo.
 //
 // A Logout that follows our own is no proof, because the two may have crossed.
@@ -111,6 +111,12 @@ func (a *Acceptor) releaseLogout(now int64) {
 // CloseConfirms reports whether EndOfInput would now confirm reports, and so differ from Hangup.
 func (a *Acceptor) CloseConfirms() bool {
 	return a.needsLastProof() && a.state == stateLogoutSent && a.receipts.heldLogout == nil && !a.resend.active
+}
+
+// EndsOutput reports whether the caller should shut down its sending side. A client that answers no
+// TestRequest can confirm only by its close, and may wait for the end of our output first.
+func (a *Acceptor) EndsOutput(now int64) bool {
+	return a.CloseConfirms() && a.receipts.proven.To == 0 && now >= a.timers.logoutBy-a.cfg.LogoutLinger/2
 }
 
 // saysTooLow reports whether the client's Logout says that our sequence number was too low. Such a

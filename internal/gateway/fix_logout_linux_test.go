@@ -5,8 +5,10 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"exchange/internal/gateway/eventloop"
+	fixadapter "exchange/internal/gateway/fix"
 )
 
 // QuickFIX shuts its socket down before it closes it. So the end of its input arrives before the
@@ -27,8 +29,11 @@ func TestFIXCloseWithUnreadDataConfirmsNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	holder.Visit(func(eventloop.Adapter) { // The gateway reads only after both calls.
-		_ = c.conn.(*net.TCPConn).CloseWrite()
+	holder.Visit(func(a eventloop.Adapter) { // The gateway reads only after both calls.
+		// If this test was held up until the output has ended, only a plain close shows the reset.
+		if !a.(*fixadapter.Adapter).EndsOutput(time.Now().UnixNano()) {
+			_ = c.conn.(*net.TCPConn).CloseWrite()
+		}
 		c.conn.Close()
 	})
 

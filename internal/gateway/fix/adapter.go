@@ -37,6 +37,7 @@ type Adapter struct {
 	// Logon as outdated. The acceptor itself closes the connection without a message.
 	Farewell func() []byte
 	farewell []byte
+	shutDown bool // the output has ended, so the kernel no longer shows a TCP reset after a FIN
 
 	// The field session is the session whose reports the adapter sends, or 0 before attach is
 	// called.
@@ -212,6 +213,9 @@ func (a *Adapter) Tick() {
 	}
 	a.tickedAt = a.conn.Wall()
 	a.Acceptor.Tick(a.tickedAt)
+	if !a.shutDown && a.EndsOutput(a.tickedAt) && len(a.Bytes()) == 0 {
+		a.shutDown = a.conn.CloseOutput()
+	}
 }
 
 // Hangup notifies the acceptor that the client has closed its side (io.EOF), or that the connection
@@ -221,7 +225,7 @@ func (a *Adapter) Hangup(why error) {
 	if confirms && !a.conn.MayWait() {
 		return // The repeated step reads the end of the input again.
 	}
-	if confirms && !a.conn.ResetFollows() {
+	if confirms && (a.shutDown || !a.conn.ResetFollows()) {
 		a.EndOfInput(a.conn.Wall())
 	} else {
 		a.Acceptor.Hangup(a.conn.Wall())
