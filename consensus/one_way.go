@@ -30,7 +30,8 @@ type oneWayWatch struct {
 	unelected bool
 	stoodAt   int64 // when the node became a candidate; 0 if it is none
 	durable   uint64
-	durableAt int64 // when the durable index last rose, or no stored entry waited for it
+	durableAt int64  // when the durable index last rose, or no stored entry waited for it
+	committed uint64 // the end of the committed entries in this log at durableAt
 }
 
 // watchCandidacy applies rule 1.
@@ -48,19 +49,22 @@ func (n *Node) watchCandidacy() {
 }
 
 // replaceUnheardLeader applies rule 2. The sign is that this node cannot reach the leader to report
-// its disk's progress, or that a live voter does not follow that leader.
+// its disk's progress, or that a live voter does not follow that leader. A voter that has lost its
+// leader may still name it, but then lacks entries that were committed long ago.
 func (n *Node) replaceUnheardLeader() {
 	w, h := &n.oneWay, n.byID[n.holder]
 	if h == nil || n.noQuorum || n.cfg.DiskCopies < 2 || n.stored <= n.durable || w.durable != n.durable {
-		w.durable, w.durableAt = n.durable, n.now
+		w.durable, w.durableAt, w.committed = n.durable, n.now, n.fuo.Offset
 		return
 	}
 	if n.now-max(w.durableAt, n.grantedAt) < notDurableAfter {
 		return
 	}
-	w.durableAt = n.now
+	due := w.committed
+	w.durableAt, w.committed = n.now, n.fuo.Offset
 	leftOut := func(p *peer) bool {
-		return p.alive && n.seated(p.id) && p.published.flags&flagEmpty == 0 && p.published.holder != uint64(h.id)
+		follows := p.published.holder == uint64(h.id) && p.published.fuo >= due
+		return p.alive && n.seated(p.id) && p.published.flags&flagEmpty == 0 && !follows
 	}
 	if !h.alive || slices.ContainsFunc(n.peers, leftOut) {
 		n.standFor(causeSilent, fmt.Sprintf("replica %d makes no entry durable, and is not connected to all voters", h.id))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"exchange/testnet"
 )
@@ -30,5 +31,32 @@ func TestCrossedFirewallRulesLeaveALeader(t *testing.T) {
 		if o.finding != nil {
 			t.Error(strings.Join(o.log, "\n"))
 		}
+	}
+}
+
+// The leader needs the disks of both followers, but reaches only one. They must replace it.
+func TestALeaderWithAHungDiskAndACutLinkIsReplaced(t *testing.T) {
+	for lost := range 2 {
+		o := operateBy(t, 1, 3, DurabilityDisk, func(o *operator) {
+			o.timed.Store(true)
+			leader, followers := o.awaitRoles()
+			o.cutLinks(leader, followers[lost])
+			o.tradeFor(2 * time.Second)
+			leader.diskHangs.Store(true)
+			o.expectResumption(followers)
+		})
+		if o.finding != nil {
+			t.Error(strings.Join(o.log, "\n"))
+		}
+	}
+}
+
+// While all links work, no other leader could make an entry durable with the one disk that is left.
+func TestHungDisksAloneCauseNoElection(t *testing.T) {
+	w := newWatched(t, DurabilityDisk)
+	w.disks = []int{2}
+	for range 12 {
+		w.tick(1)
+		w.wantLeader(1)
 	}
 }

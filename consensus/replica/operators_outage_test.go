@@ -22,6 +22,8 @@ import (
 //     ever, before or while the majority restarts.
 //  4. A host of the majority must then acknowledge new orders. The only help is a supervisor, which
 //     starts a replica that has ended.
+//  5. Every fourth seed then heals all hosts. The leader's disk hangs, and the leader loses some of
+//     its links. The other hosts must resume.
 //
 // The checks of operators_test.go for lost and renumbered orders run all the time.
 
@@ -93,8 +95,38 @@ func simulateOutage(t *testing.T, seed uint64) (o *operator, took time.Duration)
 		wait()
 		last[1-first]()
 		took = o.expectResumption(majority)
+		if seed%4 != 0 || o.finding != nil {
+			return
+		}
+		o.heal(o.hosts, syncTime)
+		wait()
+		leader, followers := o.awaitRoles()
+		for range len(followers) / 2 {
+			o.cutLinks(leader, pick(o.random, followers...))
+		}
+		wait()
+		o.note("host %d has a hung disk", leader.id)
+		leader.diskHangs.Store(true)
+		took = max(took, o.expectResumption(followers))
 	})
 	return o, took
+}
+
+// awaitRoles waits until the cluster trades, and returns the leader's host and the others. If an
+// election has just begun, the first host takes the leader's place.
+func (o *operator) awaitRoles() (leader *host, followers []*host) {
+	o.expectResumption(o.hosts)
+	leader = o.hosts[0]
+	if p := o.leader(); p != nil {
+		leader = p.host
+	}
+	return leader, slices.DeleteFunc(slices.Clone(o.hosts), func(h *host) bool { return h == leader })
+}
+
+// cutLinks drops all packets between two hosts.
+func (o *operator) cutLinks(a, b *host) {
+	o.note("the link between %d and %d is cut", a.id, b.id)
+	o.rewired(func() { o.cuts[[2]*host{a, b}], o.cuts[[2]*host{b, a}] = packetsCut, packetsCut })
 }
 
 func (o *operator) afflict(hosts ...*host) {
