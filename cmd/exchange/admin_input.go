@@ -71,7 +71,7 @@ func askFirst(c *cobra.Command, addresses map[int]string, o *admin.Operation, re
 		return nil
 	}
 	question, err := o.Question(request, func(o *admin.Operation, request url.Values) (admin.Answer, error) {
-		return cluster.Perform(addresses, o, request)
+		return cluster.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
 	})
 	if err != nil || question == "" {
 		return err

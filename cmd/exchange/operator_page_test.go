@@ -179,6 +179,7 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.enter("#filter", "import")
 	b.shows("#list", `ann\s+instrument import`)
 	b.until(`/orders \d/.test(document.querySelector('#rates').ariaLabel)`)
+	warnsOfOldData(b)
 	operatorOnPhone(b, s.cfg[1].Cluster)
 	if images := b.eval(`document.querySelectorAll('img').length`); images != "0" || len(b.faults) > 0 {
 		t.Errorf("%s images; faults in the page: %v", images, b.faults)
@@ -201,6 +202,18 @@ func warnsOfRestrictions(b operatorBrowser) {
 	b.shows("#list", `FIRM1\s+frozen`)
 	b.click("#list", "FIRM1", "Unfreeze")
 	b.finish(`Warning: FIRM1 is blocked`)
+}
+
+// warnsOfOldData gives the page the answers of a replica that is cut off.
+func warnsOfOldData(b operatorBrowser) {
+	b.eval(`window.realFetch = fetch; window.fetch = async (url, options) => {
+		const answer = await realFetch(url, options);
+		return new Response(await answer.text(), {status: answer.status, headers: {'Exchange-Stale': 'no leader'}}) }; 0`)
+	b.open("balances")
+	b.shows("#list-warning", "may be out of date: no leader")
+	b.eval(`window.fetch = realFetch; 0`)
+	b.open("actions")
+	b.shows("#list-warning", "^$")
 }
 
 // mixedMembers has the page show a cluster with two sites, in the middle of an upgrade.

@@ -6,14 +6,14 @@ import { element, id, write } from '../page/dom.js';
 import { count } from '../page/numbers.js';
 import { drawActions } from './buttons.js';
 import { ledgerOf, lists } from './lists.js';
-import { get } from './request.js';
+import { read } from './request.js';
 import { drawTable } from './table.js';
 
 const shownRows = 200;
 
 /**
  * view is what is shown. after is the id of the last row of the page before.
- * @type {{list: List, after: string, answer?: Fields, failure?: string}}
+ * @type {{list: List, after: string, answer?: Fields, warning?: string, failure?: string}}
  */
 let view;
 
@@ -52,6 +52,7 @@ function draw() {
   const rows = all.filter((row) => !wanted || list.columns.some(([, value]) => String(value(row) ?? '').toLowerCase().includes(wanted)));
   const [, firstColumn] = list.columns[0];
   drawTable(id('list'), list.columns, rows.slice(0, shownRows), list.key ?? ((row) => String(firstColumn(row))), list.buttons ?? (() => []));
+  write(id('list-warning'), view.warning ?? '');
   write(id('list-note'), noteOn(all.length, rows.length, wanted !== ''));
   id('list-newest').hidden = !after;
   id('list-older').hidden = !answer?.more;
@@ -63,9 +64,12 @@ export async function loadList() {
   const { list, after } = asked;
   const page = list.paged ? `${list.path.includes('?') ? '&' : '?'}limit=${shownRows}&after=${after}` : '';
   try {
-    asked.answer = await get(`/v1/${list.path}${page}`);
+    const { answer, warning } = await read(`/v1/${list.path}${page}`);
+    asked.answer = answer;
+    asked.warning = warning;
   } catch (error) {
     asked.answer = undefined;
+    asked.warning = undefined;
     asked.failure = `The list cannot be read: ${reasonOf(error)}`;
   }
   if (asked === view) draw();

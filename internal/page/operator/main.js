@@ -7,11 +7,13 @@ import { loadList } from './browse.js';
 import { drawActions } from './buttons.js';
 import { drawHealth } from './health.js';
 import { drawHour } from './hour.js';
-import { get, poll } from './request.js';
+import { poll, read } from './request.js';
 
 async function saveExport() {
   try {
-    const href = URL.createObjectURL(new Blob([(await get('/v1/export')).file], { type: 'application/toml' }));
+    const { answer, warning } = await read('/v1/export');
+    if (warning && !confirm(`${warning} Export it anyway?`)) return;
+    const href = URL.createObjectURL(new Blob([answer.file], { type: 'application/toml' }));
     element('a', '', { href, download: 'reference-data.toml' }).click();
     URL.revokeObjectURL(href);
   } catch (error) {

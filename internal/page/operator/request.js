@@ -20,9 +20,22 @@ function decode(answer) {
   return parse(who, answer);
 }
 
-/** @param {string} path */
+/**
+ * read returns an answer and a warning. The warning is empty unless the answer may be out of date.
+ * @param {string} path
+ */
+export async function read(path) {
+  const answer = await send(who, address(path), { cache: 'no-store', signal: AbortSignal.timeout(readTimeout) });
+  const why = answer.headers.get('Exchange-Stale');
+  return { answer: decode(answer), warning: why ? `This data may be out of date: ${why}.` : '' };
+}
+
+/**
+ * get is read for the routes under /operator, which give no warning.
+ * @param {string} path
+ */
 export async function get(path) {
-  return decode(await send(who, address(path), { cache: 'no-store', signal: AbortSignal.timeout(readTimeout) }));
+  return (await read(path)).answer;
 }
 
 /**

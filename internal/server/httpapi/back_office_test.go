@@ -187,6 +187,7 @@ func TestALaggingReplicaGivesNoOldBalances(t *testing.T) {
 		if a := &c.Response; a.StatusCode() != want || want == 503 && string(a.Header.Peek(leaderHeader)) != leading.URL {
 			t.Errorf("at entry %d: %d %s", applied, a.StatusCode(), a.Body())
 		}
+		wantBooks(t, h, want != 200)
 	}
 }
 
@@ -224,6 +225,20 @@ func TestAReadIsCurrentOrSaysThatItMayBeOld(t *testing.T) {
 		if q.Response.StatusCode() != 200 || stale != c.stale || !stale && awaited != 7 {
 			t.Errorf("%s: status %d, stale %v, after entry %d", c.name, q.Response.StatusCode(), stale, awaited)
 		}
+		synctest.Test(t, func(t *testing.T) { wantBooks(t, h, c.stale) })
+	}
+}
+
+// wantBooks checks that the replica gives its books, and whether it says that they may be old.
+func wantBooks(t *testing.T, h *Server, stale bool) {
+	t.Helper()
+	h.queries = new(queries)
+	h.queries.books.Make = func() (*booksText, error) { return new(booksText), nil }
+	c := asked("GET", replicaapi.BooksPath, "localhost", "127.0.0.1")
+	h.handle(c)
+	why := c.Response.Header.Peek(replicaapi.StaleHeader)
+	if c.Response.StatusCode() != 200 || (len(why) > 0) != stale {
+		t.Errorf("the books have status %d and the warning %q; want a warning: %v", c.Response.StatusCode(), why, stale)
 	}
 }
 

@@ -142,6 +142,19 @@ func (h *Server) catchUp(timeout time.Duration) error {
 // an outage too. But a follower that knows that the leader has more refuses the request, and
 // prepareRead returns false.
 func (h *Server) prepareRead(c *fasthttp.RequestCtx) bool {
+	err := h.catchUpForRead()
+	if _, follows := h.otherLeader(); follows && errors.Is(err, errBehind) {
+		c.Error("this replica is behind the leader, so its answer would be out of date; try again",
+			fasthttp.StatusServiceUnavailable)
+		h.nameLeader(c)
+		return false
+	}
+	markIfStale(c, err)
+	return true
+}
+
+// catchUpForRead is catchUp, but tries again while an election may be under way.
+func (h *Server) catchUpForRead() error {
 	err := errNoReadIndex
 	for until := time.Now().Add(readIndexTimeout); h.r.expectsLeader() && time.Now().Before(until); {
 		err = h.catchUp(time.Until(until))
@@ -150,14 +163,12 @@ func (h *Server) prepareRead(c *fasthttp.RequestCtx) bool {
 		}
 		time.Sleep(loginRetry) // a deposed leader needs a moment to learn of its successor
 	}
-	if _, follows := h.otherLeader(); follows && errors.Is(err, errBehind) {
-		c.Error("this replica is behind the leader, so its answer would be out of date; try again",
-			fasthttp.StatusServiceUnavailable)
-		h.nameLeader(c)
-		return false
-	}
+	return err
+}
+
+// markIfStale sets replicaapi.StaleHeader if catching up has ended with an error.
+func markIfStale(c *fasthttp.RequestCtx, err error) {
 	if err != nil {
 		c.Response.Header.Set(replicaapi.StaleHeader, err.Error())
 	}
-	return true
 }

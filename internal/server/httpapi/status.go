@@ -67,8 +67,10 @@ func (h *Server) feedHash(c *fasthttp.RequestCtx) {
 	}
 }
 
-// books answers with all order books, in the text format of replicaapi.AppendBooks.
+// books answers with all order books, in the text format of replicaapi.AppendBooks. A replica that
+// is behind says so, but does not refuse, because tools compare each replica's own books.
 func (h *Server) books(c *fasthttp.RequestCtx) {
+	markIfStale(c, h.catchUpForRead())
 	b, err := h.queries.books.Ask()
 	if err != nil {
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
