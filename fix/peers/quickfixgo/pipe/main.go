@@ -12,6 +12,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -31,11 +32,24 @@ type application struct {
 	username, password string
 	session            quickfix.SessionID
 	ahead              atomic.Int64 // how far the drill's clock is ahead of the host's, in ns
+
+	// mayReset is set if the engine may reset its store by itself, which it does while the session
+	// is down. quickfixgo does not guard that reset against a send, so obey then sends nothing.
+	mayReset bool
+	mu       sync.Mutex
+	state    string // "up" or "down"
 }
 
 func (a *application) OnCreate(id quickfix.SessionID) { a.session = id }
-func (a *application) OnLogon(quickfix.SessionID)     { fmt.Println("up") }
-func (a *application) OnLogout(quickfix.SessionID)    { fmt.Println("down") }
+func (a *application) OnLogon(quickfix.SessionID)     { a.enter("up") }
+func (a *application) OnLogout(quickfix.SessionID)    { a.enter("down") }
+
+func (a *application) enter(state string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.state = state
+	fmt.Println(state)
+}
 
 func (a *application) ToAdmin(m *quickfix.Message, id quickfix.SessionID) {
 	if m.IsMsgTypeOf("A") {
@@ -84,6 +98,11 @@ func (a *application) obey(line string) error {
 				m.Body.SetString(quickfix.Tag(tag), value)
 			}
 		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if a.mayReset && a.state != "up" {
+			return nil
+		}
 		return quickfix.SendToTarget(m, a.session)
 	}
 	return fmt.Errorf("unknown line %q", line)
@@ -119,6 +138,7 @@ func run() error {
 			return err
 		}
 		text = bytes.NewBuffer(contents)
+		a.mayReset = true
 	}
 	settings, err := quickfix.ParseSettings(text)
 	if err != nil {
