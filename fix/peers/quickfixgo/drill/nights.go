@@ -27,6 +27,9 @@ import (
 
 const (
 	sellEvery = 4 * time.Millisecond
+	// sellerLag is how many trades the seller may leave unread. quickfixgo syncs its store for each
+	// message, and on a slow disk it would otherwise send faster than it reads.
+	sellerLag = 100
 	// evening is the time from the buyers' start to their EndTime.
 	evening = 3 * time.Second
 	// lagFor is how long the buyers are busy before the first replica stops.
@@ -149,7 +152,8 @@ func (n *nights) sell(stop <-chan struct{}) {
 			return
 		case <-time.After(sellEvery):
 		}
-		if !n.seller.up.Load() {
+		ahead := func(e *engine) bool { return e.lastTrade.Load() > n.seller.lastTrade.Load()+sellerLag }
+		if !n.seller.up.Load() || slices.ContainsFunc(n.buyers, ahead) {
 			continue
 		}
 		for _, e := range n.buyers {
