@@ -590,6 +590,14 @@ func (r *Replica) Do(f func()) bool {
 // leadership. Only the application's methods, and functions that Do runs, may use the node.
 func (r *Replica) Node() *consensus.Node { return r.node }
 
+// Beat is consensus.Node.Beat for the application's Apply. It does nothing between two epochs, when
+// Apply gets entries from the journal, and the last node's memory is no longer mapped.
+func (r *Replica) Beat() {
+	if r.running.Load() {
+		r.node.Beat()
+	}
+}
+
 // HandOver begins to hand the leadership to the first of the given members that can take it. It
 // does nothing if none of them can, or if this replica is not the leader. Only the application's
 // methods, and functions that Do runs, may call it.

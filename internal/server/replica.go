@@ -138,6 +138,7 @@ type loop interface {
 	Fail(error)
 	Wake()
 	Node() *consensus.Node
+	Beat()
 	Incarnation() (number uint64, learner bool)
 	Fencing() string
 	Card() (device string, problems []string)
@@ -302,7 +303,7 @@ func (r *Replica) Run() error {
 
 // joined is called when the replica has joined its cluster, before the loop's first iteration.
 func (r *Replica) joined() {
-	r.outbox.Beat = r.loop.Node().Beat
+	r.outbox.Beat = r.loop.Beat
 	number, learner := r.loop.Incarnation()
 	if r.market == r.placeholder && !learner {
 		r.market = book.NewMarket(r.host.limits) // no loaded state was installed, so start empty
