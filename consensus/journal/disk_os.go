@@ -74,39 +74,26 @@ func (osDisk) List(dir string) (names []string, err error) {
 	return names, err
 }
 
-// zeros is written to new files, and is also used to recognize unused space. If a file's space were
-// only reserved, each sync would have to mark it as written, which needs a write to the file
-// system's own journal. The slice is short, because the kernel caches a file in units as large as
-// the writes that created it, and each sync processes a whole unit.
-var zeros = make([]byte, 32<<10)
-
-// zerosPerSync limits the unsynced zeros of a new file. The journal's writer would wait for all of
-// them when it begins to use the file. The limit also keeps each of these syncs short, because they
-// compete with the writer for the disk.
-const zerosPerSync = 1 << 20
-
 func (d osDisk) Create(name string, size int64) (File, error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	if size > 0 {
-		if err := reserve(f, size); err == nil && d.reserves {
-			return osFile{f}, nil
-		} else if err != nil && !errors.Is(err, errors.ErrUnsupported) {
-			f.Close()
-			return nil, &fs.PathError{Op: "reserve space for", Path: name, Err: err}
-		}
+	if size <= 0 {
+		return osFile{f}, nil
 	}
-	for at := int64(0); at < size; at += int64(len(zeros)) {
-		_, err := f.WriteAt(zeros[:min(int64(len(zeros)), size-at)], at)
-		if err == nil && at > 0 && at%zerosPerSync == 0 {
-			err = osFile{f}.Sync()
-		}
-		if err != nil {
-			f.Close()
-			return nil, err
-		}
+	err = reserve(f, size)
+	switch {
+	case errors.Is(err, errors.ErrUnsupported):
+		err = osFile{f}.fillWithZeros(size)
+	case err != nil:
+		err = &fs.PathError{Op: "reserve space for", Path: name, Err: err}
+	case !d.reserves:
+		return &reservedFile{osFile: osFile{f}, size: size}, nil
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
 	}
 	return osFile{f}, nil
 }

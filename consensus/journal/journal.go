@@ -37,7 +37,7 @@ type Options struct {
 // These are the default sizes and the limits of a journal.
 const (
 	defaultSegment = 64 << 20
-	firstSegment   = 4 << 20 // size of the first segment after Open, unless SegmentBytes is lower
+	firstSegment   = 4 << 20 // largest size of the first segment after Open
 	defaultRing    = 64 << 20
 	commitBytes    = 4 << 20 // a group of records that shares one sync ends at this size
 )

@@ -2,13 +2,14 @@ package journal
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 
 	"exchange/internal/planted"
 )
 
-// prepared is the file for the next segment. It is created in the background, because filling it
-// with zeros would delay the writing of records too long.
+// prepared is the file for the next segment. It is created in the background, because that
+// takes long on a file system that cannot reserve space.
 type prepared struct {
 	size int64
 	done chan struct{}
@@ -23,11 +24,15 @@ const (
 )
 
 // prepare begins to create the file for the next segment. The first file is small, so that Open is
-// fast. Each later file is a quarter larger, up to Options.SegmentBytes. They grow slowly because
-// writing the zeros competes with the records for the disk.
+// fast. Each later file is a quarter larger, up to Options.SegmentBytes. The first size is
+// partly random, so that replicas with the same records do not all wait for a new segment at once.
 func (j *Journal) prepare() {
+	first := int64(firstSegment)
+	if !j.o.Manual { // a simulation must be repeatable
+		first -= rand.Int64N(firstSegment/8) &^ (segmentPage - 1)
+	}
 	grown := (j.size + j.size/4) &^ (segmentPage - 1)
-	p := &prepared{size: min(max(firstSegment, grown), j.o.SegmentBytes), done: make(chan struct{})}
+	p := &prepared{size: min(max(first, grown), j.o.SegmentBytes), done: make(chan struct{})}
 	j.ready = p
 	work := func() {
 		p.file, p.err = j.disk.Create(filepath.Join(j.dir, preparedName), p.size)

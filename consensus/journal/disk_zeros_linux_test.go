@@ -1,0 +1,60 @@
+package journal
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing"
+)
+
+// bytesWritten returns how many bytes this thread has passed to write calls.
+func bytesWritten(t *testing.T) (written int) {
+	text, err := os.ReadFile("/proc/thread-self/io")
+	if err != nil {
+		t.Skip("this kernel does not count written bytes: ", err)
+	}
+	if _, err := fmt.Sscanf(string(text), "rchar: %d\nwchar: %d", new(int), &written); err != nil {
+		t.Fatal(err)
+	}
+	return written
+}
+
+// All replicas begin a segment at about the same record, so no step may write much of it at once.
+func TestZerosAreWrittenJustAheadOfTheRecords(t *testing.T) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	want := make([]byte, 2<<20)
+	name, before := filepath.Join(t.TempDir(), "segment"), bytesWritten(t)
+	f, err := SystemDisk().Create(name, int64(len(want)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	random, fills := rand.New(rand.NewPCG(1, 2)), 0
+	for at := 0; at < len(want)-9000; {
+		record := bytes.Repeat([]byte{byte(at) | 1}, 1+random.IntN(9000))
+		if _, err := f.WriteAt(record, int64(at)); err != nil {
+			t.Fatal(err)
+		}
+		at += copy(want[at:], record)
+		after := bytesWritten(t)
+		if extra := after - before - len(record); extra > 2*zerosAhead {
+			t.Fatalf("%d zeros were written for the record that ends at %d", extra, at)
+		} else if extra > segmentPage {
+			fills++
+		}
+		before = after
+	}
+	if mean := len(want) / zerosAhead; fills < mean/2 || fills > 2*mean {
+		t.Errorf("%d writes came with zeros, want about %d", fills, mean)
+	}
+	if _, err := f.WriteAt(want[:10], 0); err != nil { // no zeros may follow a write in used space
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(name); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("the file of %d bytes differs from what was written: %v", len(got), err)
+	}
+}
