@@ -139,7 +139,8 @@ func (k *checker) numbers() {
 	}{
 		{"limits.log_bytes", k.Limits.LogBytes, 1 << 16, 1 << 30},
 		{"limits.inbox_commands", k.Limits.InboxCommands, 16, 1 << 20},
-		{"limits.batch_commands", k.Limits.BatchCommands, 1, 256}, {"limits.orders", k.Limits.Orders, 16, 1 << 26},
+		{"limits.batch_commands", k.Limits.BatchCommands, 0, maxBatchCommands},
+		{"limits.orders", k.Limits.Orders, 16, 1 << 26},
 		{"limits.client_ids", k.Limits.ClientIDs, 16, 1 << 28},
 		{"limits.reports_per_session", k.Limits.ReportsPerSession, 1024, 1 << 26},
 		{"feed.max_packet_bytes", k.Feed.MaxPacket, 128, 1472}, {"feed.multicast_ttl", k.Feed.MulticastTTL, 1, 255},

@@ -56,6 +56,9 @@ var hashedComments = sync.OnceValue(func() map[string]string {
 func withHashedComments(text []byte) (hashed []byte) {
 	table := ""
 	for line := range strings.Lines(string(text)) {
+		if line == defaultBatchComment {
+			line = defaultBatchLine
+		}
 		key, _, _ := strings.Cut(line, " = ")
 		switch name := strings.Trim(line, "[]\n"); {
 		case table == "journal." && line == emptyJournalDir:

@@ -59,7 +59,7 @@ func TestHelpIsNotHashed(t *testing.T) {
 	}
 	var without, edited []byte
 	for line := range strings.Lines(string(text)) {
-		if line[0] != '#' || line == emptyJournalDir {
+		if line[0] != '#' || line == emptyJournalDir || line == defaultBatchComment {
 			without = append(without, line...)
 			edited = append(edited, "# Other help,\n# key = in two lines.\n"+line...)
 		}

@@ -150,7 +150,7 @@ type Timing struct {
 type Limits struct {
 	LogBytes          int `toml:"log_bytes" comment:"Size of the replicated log in memory; a power of two."`
 	InboxCommands     int `toml:"inbox_commands" comment:"Commands waiting to be sequenced; gateways stop reading when it is full."`
-	BatchCommands     int `toml:"batch_commands" comment:"Commands in one log entry."`
+	BatchCommands     int `toml:"batch_commands" comment:"Commands in one log entry, at most. 0: up to 256, but an entry ends when one firm has 64 in it."`
 	Orders            int `toml:"orders" comment:"Orders open at one time, all instruments together. The lowest setting among the voters applies, here and for client_ids."`
 	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX and REST in memory, for duplicate detection and questions about closed orders: all of a day, or those not yet moved to disk (journal.ids_in_memory). An order is refused once its participant has used as many ids as are still free."`
 	ReportsPerSession int `toml:"reports_per_session" comment:"Messages kept in memory per session for resend requests. Older ones are read from disk: see journal.archive_bytes."`
@@ -210,7 +210,7 @@ func Default() Config {
 			MaxLogPin: Duration(time.Second),
 		},
 		Limits: Limits{
-			LogBytes: 4 << 20, InboxCommands: 8192, BatchCommands: 64, Orders: defaultOrders,
+			LogBytes: 4 << 20, InboxCommands: 8192, Orders: defaultOrders,
 			ClientIDs:         defaultClientIDs,
 			ReportsPerSession: 1 << 17,
 		},
@@ -247,7 +247,7 @@ func (c *Config) Encode() ([]byte, error) {
 	if err := e.Encode(c); err != nil {
 		return nil, err
 	}
-	return commentJournalDir(b.Bytes()), nil
+	return commentDefaultBatch(commentJournalDir(b.Bytes())), nil
 }
 
 // Member finds a member in force by id. This replica's own entry is the one that it started with.

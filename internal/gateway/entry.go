@@ -288,6 +288,9 @@ func (e *Entry) Waiting() int { return e.loops.Inbox.Waiting() }
 // Participants are served in round-robin order.
 func (e *Entry) Take(c *book.Command) bool { return e.loops.Inbox.Take(c) }
 
+// Firm returns the participant of a session, or 0 if the session is unknown.
+func (e *Entry) Firm(session uint16) uint16 { return e.loops.Inbox.Firm(session) }
+
 // SitOut makes Take skip the session's participant for the given number of turns, as long as other
 // participants have commands in the inbox.
 func (e *Entry) SitOut(session uint16, turns int) { e.loops.Inbox.SitOut(session, turns) }

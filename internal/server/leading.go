@@ -157,8 +157,9 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	r.sendRequests()
 	before, end, wall := len(dst), len(dst)+room, r.host.wall()
 	closed := r.leader.AwaitsDay(r.market)
-	most, lastStart := r.cfg.Limits.BatchCommands, end-book.MaxCommandLen-book.MaxAddedLen()
-	for n := 0; n < most && len(dst) <= lastStart; n++ {
+	batch, lastStart := r.cfg.Limits.Batch(), end-book.MaxCommandLen-book.MaxAddedLen()
+	r.intake.inEntry.reset()
+	for n := 0; n < batch.Commands && len(dst) <= lastStart; n++ {
 		var q request
 		if r.leader.Take(wall, &r.taken[0]) {
 			q.commands = r.taken[:]
@@ -173,7 +174,12 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			r.lastTime = max(r.lastTime, wall)
 		}
 		dst = r.appendRequest(dst, &q)
-		if len(q.commands) > 0 && r.endsTurn(&q.commands[len(q.commands)-1]) {
+		if len(q.commands) == 0 {
+			continue // sendRequests has counted this order of the leader's own stream
+		}
+		last := &q.commands[len(q.commands)-1]
+		r.intake.inEntry.add(r.entry.Firm(last.Session))
+		if r.endsTurn(last) || r.intake.inEntry.most >= batch.OfFirm {
 			break
 		}
 	}
@@ -209,14 +215,14 @@ func (r *Replica) appendRequest(dst []byte, q *request) []byte {
 // execute (see isLong).
 //
 // The leader takes one command from each firm in rotation. To keep that fair, a client's long
-// request counts as a whole entry of commands. So endsTurn also makes the client's firm miss that
-// many turns, as long as other firms are waiting.
+// request counts as all the commands that a firm may have in an entry. So endsTurn also makes the
+// client's firm miss that many turns, as long as other firms are waiting.
 func (r *Replica) endsTurn(c *book.Command) bool {
 	if !r.isLong(c) {
 		return false
 	}
 	if c.Session != 0 && c.Kind != book.CancelSession {
-		r.entry.SitOut(c.Session, r.cfg.Limits.BatchCommands)
+		r.entry.SitOut(c.Session, r.cfg.Limits.Batch().OfFirm)
 	}
 	return true
 }

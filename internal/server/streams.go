@@ -49,6 +49,9 @@ type takenRecords struct {
 	// amongGateways is true if any stream has been open during this leadership. The leader's own
 	// clients must then use a stream too (serving.go).
 	amongGateways bool
+	// The field inEntry counts the commands of the current entry. The field inStream counts those
+	// that the leader has sent into its own stream since that was last empty.
+	inEntry, inStream firmCounts
 }
 
 // reserved returns the bytes that must stay free in the entry for appendOffsets.
@@ -75,9 +78,10 @@ const (
 
 // streamWindow returns how many more bytes this replica may send into its stream now.
 func (r *Replica) streamWindow() int {
-	untaken, window := r.streams.Untaken(), r.cfg.Limits.BatchCommands*usualRecordLen
+	untaken, window := r.streams.Untaken(), r.cfg.Limits.Batch().Commands*usualRecordLen
 	if untaken == 0 {
 		r.serving.longSent = 0
+		r.intake.inStream.reset()
 	}
 	switch {
 	case planted.Bug("the stream takes the whole inbox"):
@@ -101,7 +105,11 @@ func (r *Replica) sendRequests() {
 	if r.requestsWait() {
 		window = r.streamWindow()
 	}
-	for window > 0 && r.streams.Room() >= recordHead+longestRequest() {
+	// The leader's stream must drain once a firm has its part of a batch in it. That needs no count
+	// if a firm may fill the whole batch.
+	batch := r.cfg.Limits.Batch()
+	counts := batch.OfFirm < batch.Commands && r.leader.Active() && !planted.Bug("the stream takes the whole inbox")
+	for window > 0 && r.intake.inStream.most < batch.OfFirm && r.streams.Room() >= recordHead+longestRequest() {
 		var commands []book.Command
 		if len(s.queue) > 0 {
 			commands, s.queue = s.queue[:1], s.queue[1:]
@@ -118,10 +126,14 @@ func (r *Replica) sendRequests() {
 		}
 		r.streams.Send(s.record)
 		window -= len(s.record)
+		last := &commands[len(commands)-1]
+		if counts {
+			r.intake.inStream.add(r.entry.Firm(last.Session))
+		}
 		if !r.requestsWait() {
 			break
 		}
-		if r.endsTurn(&commands[len(commands)-1]) {
+		if r.endsTurn(last) {
 			s.longSent++
 			window = min(window, r.streamWindow())
 		}

@@ -29,11 +29,11 @@ type Inbox struct {
 	// The field delayed marks the sessions that Delay has blocked. delayedOf counts those sessions
 	// for each firm.
 	delayed   [reports.MaxSessions]atomic.Bool
-	delayedOf [maxFirms]atomic.Int32
+	delayedOf [MaxFirms]atomic.Int32
 
 	filling sync.Mutex
 	// The field put counts the commands that each firm has added. The mutex filling guards it.
-	put [maxFirms]uint32
+	put [MaxFirms]uint32
 	// lastFirm is the firm of the newest command. The mutex filling guards it.
 	lastFirm uint16
 	// All commands from the position oneFirmFrom to the tail belong to the same firm.
@@ -49,7 +49,7 @@ type Inbox struct {
 	// firstTurn and lastTurn are the ends of the queue of firms that wait for a turn.
 	head, linked        uint64
 	firstTurn, lastTurn *firmList
-	firms               [maxFirms]firmList
+	firms               [MaxFirms]firmList
 	// inLists is the number of cells in all firms' lists.
 	inLists int
 	// The field moved counts the waiting commands that moveOut has copied out of the ring.
@@ -58,8 +58,8 @@ type Inbox struct {
 	freed atomic.Uint64
 }
 
-// maxFirms is greater than any participant's number. Commands without a session belong to firm 0.
-const maxFirms = 1 << 13
+// MaxFirms is greater than any participant's number. Commands without a session belong to firm 0.
+const MaxFirms = 1 << 13
 
 // link records which firm a cell of the inbox belongs to, and chains the cell into that firm's
 // list.
@@ -103,7 +103,12 @@ const InboxShare = 8
 // SetFirm records which participant a session belongs to. It must be called before the session
 // submits commands.
 func (q *Inbox) SetFirm(session, participant uint16) {
-	q.firmOf[session%reports.MaxSessions].Store(uint32(participant % maxFirms))
+	q.firmOf[session%reports.MaxSessions].Store(uint32(participant % MaxFirms))
+}
+
+// Firm returns the participant that SetFirm has recorded for a session, or 0.
+func (q *Inbox) Firm(session uint16) uint16 {
+	return uint16(q.firmOf[session%reports.MaxSessions].Load() % MaxFirms)
 }
 
 // Put adds commands of one session to the inbox, in order, and returns the commands that it did not
@@ -123,7 +128,7 @@ func (q *Inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Comm
 	if len(commands) == 0 || q.delayed[commands[0].Session%reports.MaxSessions].Load() {
 		return commands
 	}
-	firm := uint16(q.firmOf[commands[0].Session%reports.MaxSessions].Load() % maxFirms)
+	firm := q.Firm(commands[0].Session)
 	if q.delayedOf[firm].Load() >= delayedAtOnce {
 		return commands
 	}
@@ -180,7 +185,7 @@ func (q *Inbox) Take(c *book.Command) bool {
 	cell := q.head & q.mask
 	*c = q.cells[cell]
 	q.head++
-	f := &q.firms[q.links[cell].firm%maxFirms]
+	f := &q.firms[q.links[cell].firm%MaxFirms]
 	f.taken++
 	if q.head == tail || q.head%freedAtOnce == 0 {
 		f.shown.Store(f.taken)
@@ -259,7 +264,7 @@ func (q *Inbox) free(tail uint64) {
 // have commands waiting. It does nothing if the firm's list is empty. Only the replica's loop may
 // call it.
 func (q *Inbox) SitOut(session uint16, turns int) {
-	if f := &q.firms[q.firmOf[session%reports.MaxSessions].Load()%maxFirms]; f.waits() {
+	if f := &q.firms[q.Firm(session)]; f.waits() {
 		f.misses = uint32(turns)
 	}
 }
@@ -297,7 +302,7 @@ func (q *Inbox) Delay(session uint16, waits bool) {
 	if q.delayed[session%reports.MaxSessions].Swap(waits) == waits {
 		return
 	}
-	count := &q.delayedOf[q.firmOf[session%reports.MaxSessions].Load()%maxFirms]
+	count := &q.delayedOf[q.Firm(session)]
 	if waits {
 		count.Add(1)
 	} else {
