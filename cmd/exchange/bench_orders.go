@@ -112,8 +112,12 @@ order has an Account and three parties, and each firm has a drop copy.
 The baseline gets the same loads: an echo server, which only reads the requests, and writes as many reports and drop copies of the
 same mean lengths. Then a single replica gets them, which shows what replication costs.
 
+With a --time of 20s or more, each load also prints p50, p99 and the maximum of every ten seconds. Give it minutes to see
+the pauses of a host and its disk. The two loads without a fixed rate last a minute at most.
+
 ` + durableHelp,
-		Example: "  exchange bench orders\n  exchange bench orders --fix 0 --ouch 8 --loads 25,75 --json",
+		Example: "  exchange bench orders\n  exchange bench orders --fix 0 --ouch 8 --loads 25,75 --json\n" +
+			"  exchange bench orders --provider tcp --durability disk --loads 10 --time 5m",
 	}
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
@@ -130,7 +134,7 @@ same mean lengths. Then a single replica gets them, which shows what replication
 		}
 		return cmp.Or(within("--fix", o.FIX, 0, bench.MaxConnections), within("--ouch", o.OUCH, 0, bench.MaxConnections),
 			within("--in-flight", o.InFlight, 1, 1024), allWithin("--loads", o.Loads, 1, 100),
-			within("--time", o.Time, 10*time.Millisecond, time.Minute))
+			within("--time", o.Time, 10*time.Millisecond, 30*time.Minute))
 	}, func(ctx context.Context) (*bench.Report, error) { return bench.Orders(ctx, o) })
 }
 

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -27,6 +28,27 @@ func (c crowd) close() {
 	for _, p := range c {
 		p.conn.Close()
 	}
+}
+
+// keepAlive sends heartbeats until stop is called. Nothing else may be sent meanwhile.
+func (c crowd) keepAlive() (stop func()) {
+	stopped := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(time.Second):
+			}
+			for _, p := range c {
+				if p.heartbeat != nil {
+					p.renewDeadline()
+					_, _ = p.conn.Write(p.heartbeat) // the next load reports a broken connection
+				}
+			}
+		}
+	}()
+	return func() { stopped <- struct{}{} }
 }
 
 // lengths returns the mean bytes of a request and of an answer so far.
@@ -69,14 +91,18 @@ func (s *schedule) due(connection, request int) time.Duration {
 }
 
 // openLoop sends so many requests a second, whether answers come or not.
-func (c crowd) openLoop(rate float64, d time.Duration) (*samples, error) {
+func (c crowd) openLoop(rate float64, d time.Duration) (_ *samples, err error) {
 	plan := schedule{interval: 1e9 / rate, connections: len(c), each: max(int(rate*d.Seconds())/len(c), 1)}
+	var responders []func() error
 	for _, p := range c {
 		_ = p.conn.SetDeadline(time.Now().Add(2*d + patience))
+		respond, resume := p.postponeResponses()
+		responders = append(responders, respond)
+		defer func() { err = cmp.Or(err, resume()) }()
 	}
 	return together(len(c)+1, func(i int, start time.Time, s *samples) error {
 		if i == len(c) {
-			return c.send(&plan, start)
+			return c.send(&plan, start, responders)
 		}
 		for answered := 0; answered < plan.each; {
 			n, _, err := c[i].receive(c[i].answers)
@@ -84,7 +110,7 @@ func (c crowd) openLoop(rate float64, d time.Duration) (*samples, error) {
 				return fmt.Errorf("%d of %d answered: %w", answered, plan.each, err)
 			}
 			for now := time.Since(start); n > 0; n-- {
-				s.record(int64(now - plan.due(i, answered)))
+				c[i].record(s, int64(now-plan.due(i, answered)))
 				answered++
 			}
 		}
@@ -92,8 +118,9 @@ func (c crowd) openLoop(rate float64, d time.Duration) (*samples, error) {
 	})
 }
 
-// send gives each connection in turn the requests that are due, in one write.
-func (c crowd) send(plan *schedule, start time.Time) error {
+// send gives each connection in turn the requests that are due, in one write, and then its
+// responses.
+func (c crowd) send(plan *schedule, start time.Time, responders []func() error) error {
 	sent := make([]int, len(c))
 	for i, left := 0, plan.each*len(c); left > 0; i = (i + 1) % len(c) {
 		if sent[i] == plan.each {
@@ -110,6 +137,9 @@ func (c crowd) send(plan *schedule, start time.Time) error {
 			sent[i]++
 		}
 		if _, err := r.conn.Write(r.out); err != nil {
+			return err
+		}
+		if err := responders[i](); err != nil {
 			return err
 		}
 	}

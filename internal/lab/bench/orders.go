@@ -51,6 +51,10 @@ func Orders(ctx context.Context, o OrdersOptions) (*Report, error) {
 	return b.report, err
 }
 
+// longestRush bounds each load that sends as fast as the answers come. In a longer time, such a
+// load would fill the disk.
+const longestRush = time.Minute
+
 type ordersBench struct {
 	o OrdersOptions
 	clients
@@ -62,14 +66,16 @@ type ordersBench struct {
 type ordersStep struct {
 	what, param                string
 	value                      int
+	duration                   time.Duration
 	load                       func(crowd) (*samples, error)
 	three, one, floor, durable Figure
 }
 
 func (b *ordersBench) plan() {
+	duration := min(b.o.Time, longestRush)
 	closed := func(what string, inFlight int) *ordersStep {
 		b.steps = append(b.steps, &ordersStep{what: what, param: "in_flight", value: inFlight,
-			load: func(c crowd) (*samples, error) { return c.closedLoop(inFlight, b.o.Time) }})
+			load: func(c crowd) (*samples, error) { return c.closedLoop(inFlight, duration) }, duration: duration})
 		return b.steps[len(b.steps)-1]
 	}
 	if b.o.InFlight > 1 {
@@ -78,7 +84,7 @@ func (b *ordersBench) plan() {
 	single := closed("the rate with one request in flight", 1)
 	for _, percent := range b.o.Loads {
 		b.steps = append(b.steps, &ordersStep{what: fmt.Sprintf("%d %% of the rate with one request in flight", percent),
-			param: "load_percent", value: percent, load: func(c crowd) (*samples, error) {
+			param: "load_percent", value: percent, duration: b.o.Time, load: func(c crowd) (*samples, error) {
 				return c.openLoop(single.three.Rate*float64(percent)/100, b.o.Time)
 			}})
 	}
@@ -114,7 +120,7 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 		return s, nil
 	}
 	// The warm-up touches tables and buffers.
-	if _, err := load(func(c crowd) (*samples, error) { return c.closedLoop(o.InFlight, o.Time/4) }); err != nil {
+	if _, err := load(func(c crowd) (*samples, error) { return c.closedLoop(o.InFlight, min(o.Time, longestRush)/4) }); err != nil {
 		return err
 	}
 	baselines := map[int]crowd{} // by their replicas
@@ -132,9 +138,15 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 		defer baseline.close()
 		defer context.AfterFunc(ctx, baseline.close)()
 	}
+	loadBaseline := func(step *ordersStep, baseline crowd, name string) (*samples, error) {
+		stop := v.traders.keepAlive()
+		defer stop()
+		o.Progress("the same load for " + name)
+		return b.run(step, baseline)
+	}
 	for _, step := range b.steps {
 		o.Progress(fmt.Sprintf("replicas %d: measuring at %s", replicas, step.what))
-		ours, err := load(step.load)
+		ours, err := load(func(c crowd) (*samples, error) { return b.run(step, c) })
 		if err != nil {
 			return err
 		}
@@ -146,7 +158,7 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 			step.one = f
 			continue
 		}
-		raw, err := step.load(baseline)
+		raw, err := loadBaseline(step, baseline, "an echo server")
 		if err != nil {
 			return fmt.Errorf("baseline: %w", err)
 		}
@@ -157,7 +169,7 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 		if baselines[replicas] == nil {
 			continue
 		}
-		raw, err = step.load(baselines[replicas])
+		raw, err = loadBaseline(step, baselines[replicas], durableWords)
 		if err != nil {
 			return fmt.Errorf("durable baseline: %w", err)
 		}
@@ -166,6 +178,21 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 		r.Floors = append(r.Floors, step.durable)
 	}
 	return nil
+}
+
+// run gives a step's load to the connections. A long load also gets figures for each window.
+func (b *ordersBench) run(step *ordersStep, c crowd) (*samples, error) {
+	if step.duration < 2*windowLength {
+		return step.load(c)
+	}
+	line, began := newTimeline(step.duration, b.o.Progress), time.Now()
+	for _, p := range c {
+		p.observe = func(ns int64) { line.record(time.Since(began), ns) }
+		defer func() { p.observe = nil }()
+	}
+	s, err := step.load(c)
+	s.windows = line.end()
+	return s, err
 }
 
 // baselineSizes returns the replicas of each baseline that takes turns with a cluster. The plain

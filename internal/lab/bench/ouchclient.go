@@ -83,6 +83,7 @@ func dialOUCHAt(addresses []string, f *cluster.File, account string) (*ouchClien
 			return nil, err
 		}
 		c := &ouchClient{soupClient: soup}
+		c.heartbeat = []byte{0, 1, 'R'}
 		c.request, c.answers, c.cancelAll = c.order, c.reports(ouch.Accepted, ouch.Canceled), c.massCancel
 		c.cancel = func(dst []byte, order uint64) []byte {
 			return appendUnsequenced(dst, &ouch.Request{Type: ouch.CancelOrder, UserRefNum: uint32(order)})

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 	"time"
 
 	"exchange/internal/ringlink"
@@ -20,6 +21,10 @@ type pipeline struct {
 	answers counter
 	// respond, unless nil, gets all complete messages, and sends what the protocol requires.
 	respond func(messages []byte) error
+	// heartbeat, unless nil, is the message that keeps an idle session open.
+	heartbeat []byte
+	// observe, unless nil, also gets the time of each request, in ns.
+	observe func(ns int64)
 	// Clients of the exchange have these. cancel appends a request that cancels an order; cancelAll
 	// cancels all of the client's orders and waits until that is done.
 	cancel    func(dst []byte, order uint64) []byte
@@ -95,13 +100,47 @@ func (p *pipeline) run(count, window int, s *samples) error {
 		}
 		now = int64(time.Since(began))
 		for range answers {
-			s.record(now - p.sentAt[answered%pipelineMost])
+			p.record(s, now-p.sentAt[answered%pipelineMost])
 			answered++
 		}
 		p.requests, p.requestBytes, p.answerBytes = p.requests+answers, p.requestBytes+len(p.out), p.answerBytes+used
 	}
 	s.stretch(int64(count), time.Since(began))
 	return nil
+}
+
+func (p *pipeline) record(s *samples, ns int64) {
+	s.record(ns)
+	if p.observe != nil {
+		p.observe(ns)
+	}
+}
+
+// postponeResponses lets one goroutine receive while another sends. Until resume is called, only
+// the returned respond sends responses, so the sender can call it between two requests.
+func (p *pipeline) postponeResponses() (respond, resume func() error) {
+	var mu sync.Mutex
+	var received, taken []byte
+	direct := p.respond
+	p.respond = func(messages []byte) error {
+		mu.Lock()
+		defer mu.Unlock()
+		received = append(received, messages...)
+		return nil
+	}
+	respond = func() error {
+		mu.Lock()
+		received, taken = taken[:0], received
+		mu.Unlock()
+		if direct == nil {
+			return nil
+		}
+		return direct(taken)
+	}
+	return respond, func() error {
+		p.respond = direct
+		return respond()
+	}
 }
 
 // receive reads once, and counts the answers that are complete and their bytes.

@@ -58,6 +58,8 @@ type Figure struct {
 	Max     int64          `json:"max_ns,omitempty"`
 	Rate    float64        `json:"rate_per_s,omitempty"`
 	Samples int64          `json:"samples"`
+	// Windows has the figures of every ten seconds of a long load.
+	Windows []Window `json:"windows,omitempty"`
 }
 
 // with holds the parameters of a figure.

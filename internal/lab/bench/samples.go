@@ -7,16 +7,18 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// samples is a distribution of times, ns, up to a minute, to 3 digits.
+// samples is a distribution of times, ns, to 3 digits. A time above a minute counts as a minute.
 type samples struct {
 	h    *hdrhistogram.Histogram
 	busy time.Duration // for the rate
 	ops  int64
+	// The field windows has the same times by their part of a long load, or is nil.
+	windows []Window
 }
 
 func newSamples() *samples { return &samples{h: hdrhistogram.New(1, int64(time.Minute), 3)} }
 
-func (s *samples) record(ns int64) { _ = s.h.RecordValue(max(ns, 1)) }
+func (s *samples) record(ns int64) { _ = s.h.RecordValue(min(max(ns, 1), int64(time.Minute))) }
 
 // stretch adds operations that were done back to back, for the rate.
 func (s *samples) stretch(ops int64, took time.Duration) { s.ops, s.busy = s.ops+ops, s.busy+took }
@@ -31,7 +33,7 @@ func (s *samples) median() int64 { return s.h.ValueAtQuantile(50) }
 
 func (s *samples) figure(name string, params with) Figure {
 	f := Figure{Name: name, Params: params, P50: s.median(), P99: s.h.ValueAtQuantile(99),
-		P999: s.h.ValueAtQuantile(99.9), Max: s.h.Max(), Samples: s.h.TotalCount()}
+		P999: s.h.ValueAtQuantile(99.9), Max: s.h.Max(), Samples: s.h.TotalCount(), Windows: s.windows}
 	if s.busy > 0 {
 		f.Rate = float64(s.ops) / s.busy.Seconds()
 	}

@@ -61,6 +61,7 @@ func (r *Report) Print(w io.Writer) {
 	fmt.Fprintf(w, "\n"+tableLine+"\n", labelWidth, "", "p50", "p99", "p99.9", "max", "per second", "samples")
 	printFigures(w, slices.Concat(r.Figures, r.Floors), inWords)
 	printFigures(w, r.Peers, func(name string) string { return cmp.Or(figureWords[name], name) }) // names of programs
+	printWindows(w, slices.Concat(r.Figures, r.Floors))
 	load := ""
 	for _, c := range r.comparisons {
 		if c.load != load {
