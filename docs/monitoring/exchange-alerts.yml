@@ -207,6 +207,13 @@ groups:
         annotations:
           summary: The market's time at replica {{ $labels.replica }} differs from the clocks by {{ $value | humanizeDuration }}.
           action: "If the clocks are wrong, set them. If they are right, run `exchange admin set-time`."
+      - alert: ExchangeBridgeBehind
+        expr: max by (job, stream) (exchange_bridge_lag_seconds and on (job, instance) exchange_ready == 1) > 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The NATS stream {{ $labels.stream }} is {{ $value | humanizeDuration }} behind the market.
+          action: "Start its bridge, or check the bridge's log and NATS. If the stream is no longer needed, run `exchange admin retire-bridge STREAM`."
       - alert: ExchangeStandbyBehind
         expr: max by (job, site) (exchange_standby_lag_seconds) > 5
         for: 1m

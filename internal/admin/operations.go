@@ -8,7 +8,7 @@ import (
 
 // Operations is the table of all operations.
 var Operations = slices.Concat(marketOperations, tradingDayOperations, keyOperations, fundsOperations, referenceOperations(),
-	memberOperations())
+	memberOperations(), []*Operation{retireBridge})
 
 var symbolOrMarket = Parameter{Key: "symbol", Optional: true, Usage: "leave it out for the whole market"}
 

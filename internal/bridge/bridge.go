@@ -11,9 +11,11 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/internal/records"
+	"exchange/internal/replicaapi"
 	"exchange/internal/wait"
 )
 
@@ -92,10 +94,7 @@ var (
 	checkEvery = 5 * time.Second
 )
 
-var (
-	streamName  = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
-	subjectName = regexp.MustCompile(`^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
-)
+var subjectName = regexp.MustCompile(`^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
 
 // complete sets the defaults, and checks what needs no connection.
 func (o *Options) complete() (kinds, error) {
@@ -103,7 +102,7 @@ func (o *Options) complete() (kinds, error) {
 	switch {
 	case len(o.Replicas) == 0:
 		return 0, usagef("no replica is named; give -c FILE or --http HOST:PORT")
-	case !streamName.MatchString(o.Stream):
+	case !replicaapi.StreamName.MatchString(o.Stream):
 		return 0, usagef("--stream %q: use up to 64 letters, digits, - and _", o.Stream)
 	case !subjectName.MatchString(o.Subject):
 		return 0, usagef("--subject %q: use words of letters, digits, - and _, with dots between them", o.Subject)
@@ -127,6 +126,8 @@ type bridge struct {
 	stream  *stream
 	// start is where an empty stream begins, once that is known.
 	start *start
+	// published is the market's time up to which the stream has all events.
+	published atomic.Int64
 }
 
 // Run publishes until the context ends, and then returns nil. It waits for replicas and NATS
@@ -146,6 +147,9 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err == nil {
 		defer b.stream.close()
 		b.stream.cluster = b.source.cluster
+		reporting, stopReporting := context.WithCancel(ctx)
+		defer stopReporting()
+		go b.keepReporting(reporting)
 		for err = b.follow(ctx); errors.Is(err, records.ErrStale); err = b.follow(ctx) {
 			b.notices.trouble("%v", err)
 			wait.Sleep(ctx, retryPause)
@@ -196,6 +200,7 @@ func (b *bridge) follow(ctx context.Context) (err error) {
 		if err := p.publish(ctx, batch); err != nil {
 			return err
 		}
+		b.published.Store(batch[len(batch)-1].time)
 	}
 	return readErr
 }

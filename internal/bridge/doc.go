@@ -15,6 +15,7 @@
 //  4. publisher.go: messages that the stream has are dropped. Each other message names the sequence
 //     number that the stream must have before it, so NATS refuses it if the stream has changed.
 //     After any failure the publisher reads the stream's last message again.
+//  5. report.go: the bridge tells a replica how far the stream is complete, for `exchange status`.
 //
 // Steps 2 and 3 run in one goroutine, and step 4 in another (bridge.go). A bridge keeps no state of
 // its own. connect.go has the connection to NATS, and identity.go chooses which cluster is read.

@@ -45,6 +45,8 @@ type source struct {
 	// the log is compared.
 	clusterID atomic.Pointer[string]
 	resumes   bool
+	// contact is the replica that has answered last. Any goroutine may read it.
+	contact atomic.Pointer[contact]
 }
 
 func newSource(o *Options, n *notices) *source {
@@ -237,6 +239,7 @@ func (s *source) get(ctx context.Context, address string, q records.Request, rea
 	if err != nil {
 		return err
 	}
+	s.contact.Store(&contact{address, s.client})
 	s.learn(h.Members)
 	h.RaiseLimits(s.limits)
 	s.limits, body.timeout = h.Limits, answerTimeout

@@ -42,6 +42,7 @@ func Report(s Survey, full bool) []Line {
 	printDay(out, s)
 	printRecords(out, s)
 	printFeed(out, s)
+	printBridges(out, s)
 	printChanges(out, s)
 	leaderless, _ := s.NoQuorum()
 	for _, r := range s.Replicas {

@@ -34,6 +34,8 @@ type StateHash struct {
 	// EpochID identifies the epoch that the replica runs in. It is 0 between two epochs, and nil
 	// from an older program.
 	EpochID *uint64 `json:"epoch_id,omitempty"`
+	// Bridges has the latest report that the replica knows about each NATS stream.
+	Bridges []BridgeReport `json:"bridges,omitempty"`
 }
 
 // FeedHash is the answer to /v1/feed/hash.

@@ -13,6 +13,7 @@
 //	status.go        the answer to /v1/status
 //	status_parts.go  its sections
 //	standby.go       what a takeover by another site would lose
+//	bridges.go       how far the bridges have published
 //	clock.go         the market's time against the clocks
 //	certificates.go  when certificates expire, and failures of TLS
 //	build.go         which program runs

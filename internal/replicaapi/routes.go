@@ -28,6 +28,8 @@ const (
 	// LogPath is where a bridge reads the log (records.Sender). The answer is made from files, so
 	// the replica's loop takes no part in it.
 	LogPath = "/v1/log"
+	// BridgePath is where a bridge reports its progress, in PublishedHeader.
+	BridgePath = "/v1/bridge"
 )
 
 // The routes at which a replica gets what it lacks from another replica. Package consensus/replica

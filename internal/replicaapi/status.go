@@ -139,6 +139,8 @@ type Status struct {
 	Events []Event `json:"events,omitempty"`
 	// Standby has the other sites. Only the leader knows it.
 	Standby []Standby `json:"standby,omitempty"`
+	// Bridges has the NATS streams that a bridge has published to.
+	Bridges []BridgeStatus `json:"bridges,omitempty"`
 
 	// StateEqualAt is the last command at which this replica and all that answered had the same
 	// state; StateDiffer lists the replicas that had another at the last comparison: an alarm.

@@ -3,9 +3,15 @@ package server
 import (
 	"time"
 
+	"exchange/internal/admin"
 	"exchange/internal/records"
 	"exchange/internal/server/peers"
 )
+
+var _ admin.BridgeHost = operated{}
+
+func (o operated) KnowsStream(name string) bool { return o.r.peers.Bridges.Knows(name) }
+func (o operated) RetireStream(name string)     { o.r.peers.Bridges.Retire(name) }
 
 // forPeers returns the parts and functions of this replica that package peers needs.
 func (r *Replica) forPeers() peers.Replica {

@@ -103,6 +103,7 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.Feed = r.feed.Status()
 	s.StateEqualAt, s.StateDiffer, _ = r.peers.States()
 	s.SettingsDiffer = r.peers.SettingsDiffer()
+	s.Bridges = r.peers.Bridges.Status()
 	s.Members = r.members.status.Load()
 	s.Strict, s.Certificates = r.cfg.Strict, r.certificateStatus()
 	s.ClusterID = r.loop.ClusterID()

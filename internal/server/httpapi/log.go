@@ -5,10 +5,13 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"strconv"
+	"strings"
 	"time"
 
 	"exchange/internal/config"
 	"exchange/internal/records"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -80,6 +83,20 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 			r.Log.Debug().Err(err).Msg("a reader of the log was not served to the end")
 		}
 	})
+}
+
+// noteBridge takes a bridge's report of how far its stream is complete.
+func (h *Server) noteBridge(c *fasthttp.RequestCtx) {
+	stream, text, _ := strings.Cut(string(c.Request.Header.Peek(replicaapi.PublishedHeader)), " ")
+	published, err := strconv.ParseInt(text, 10, 64)
+	switch {
+	case err != nil || published <= 0 || !replicaapi.StreamName.MatchString(stream):
+		c.Error("give a stream's name and a time in the header "+replicaapi.PublishedHeader, fasthttp.StatusBadRequest)
+	case h.r.Status() == nil:
+		c.Error("this replica has not caught up yet", fasthttp.StatusServiceUnavailable)
+	default:
+		h.r.Peers.Bridges.Report(stream, published)
+	}
 }
 
 // logMembers returns the address of each member, for the same kind of port at which the request

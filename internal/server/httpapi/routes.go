@@ -73,6 +73,8 @@ func (h *Server) own(c *fasthttp.RequestCtx, path string) {
 		answer(c, h.tokens.own)
 	case replicaapi.LogPath:
 		h.log(c)
+	case replicaapi.BridgePath:
+		h.noteBridge(c)
 	case replicaapi.FeedHashPath:
 		h.feedHash(c)
 	case replicaapi.LastHourPath:

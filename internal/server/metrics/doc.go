@@ -7,6 +7,7 @@
 //	values.go       gauges, counters and histograms
 //	cluster.go      roles, members and the comparison with the other replicas
 //	standby.go      how much a takeover by another site would lose
+//	bridges.go      how far the NATS streams are behind
 //	market.go       orders, trades, ports and limits
 //	feed.go         market data
 //	disk.go         the journal and the daily records

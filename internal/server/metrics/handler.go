@@ -144,6 +144,7 @@ func (r *Replica) figures() []metric {
 	}
 	all = append(all, clusterMetrics(s)...)
 	all = append(all, standbyMetrics(s.Standby)...)
+	all = append(all, bridgeMetrics(r.Peers.Bridges.Status())...)
 	all = append(all, stateMetrics(r.Peers.States())...)
 	all = append(all, peerMetrics(r.Peers.Peers())...)
 	all = append(all, clockMetric(r.Peers.ClockStatus(s.Time)))

@@ -12,4 +12,5 @@
 //	tables.go          the sizes of all replicas' tables
 //	schedules.go       the schedule in the configuration files of a majority
 //	proof_secret.go    the shared key for remembering checked passwords
+//	bridges.go         how far the bridges have published
 package peers

@@ -52,6 +52,9 @@ type Replica struct {
 // Any goroutine may call the methods. A simulated replica has a nil Monitor, and the methods that
 // allow a nil receiver say so.
 type Monitor struct {
+	Bridges       Bridges
+	bridgesTicker ticker.Ticker
+
 	r      Replica
 	cfg    *config.Config
 	log    zerolog.Logger
@@ -105,11 +108,13 @@ func New(r Replica) *Monitor {
 		ahead: map[int]int64{}, kept: map[int]int64{}}
 	s.plans[r.Config.ID] = r.Plan
 	s.secret.path, s.secret.use = r.Config.Path("secret"), r.UseSecret
+	s.Bridges.path, s.Bridges.now = r.Config.Path("bridges"), s.marketTime
 	return s
 }
 
-// Start starts the goroutines that compare states and read clocks.
+// Start starts the goroutines that compare states, read clocks, and save the bridges' reports.
 func (s *Monitor) Start() {
+	s.keepBridges()
 	s.ticker.Start(compareEvery, s.compare)
 	if s.r.Clock != nil {
 		s.followClocks()
@@ -121,6 +126,7 @@ func (s *Monitor) Start() {
 func (s *Monitor) Stop() {
 	s.ticker.Stop()
 	s.clockTicker.Stop()
+	s.bridgesTicker.Stop()
 }
 
 // managed reports whether the cluster version in effect keeps the reference data, such as
@@ -142,7 +148,7 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 	answer := &replicaapi.StateHash{Cluster: s.cfg.Cluster, Index: command, Hash: replicaapi.HashText(hash),
 		Behaviour: int(book.KnownBehaviour()), Wall: HostTime(s.cfg).UnixNano(), Kept: s.keptTime(),
 		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command)),
-		EpochID: new(s.epochID())}
+		EpochID: new(s.epochID()), Bridges: s.Bridges.all()}
 	if own := s.r.Plan; plan != "" && plan != own.Hash && !own.Silent {
 		answer.Schedule = &own.Plan
 	}
@@ -175,8 +181,9 @@ func (s *Monitor) historyAt(command uint64) int64 {
 }
 
 // Learn stores what another replica's answer says about its table sizes, schedule, secret, cluster
-// version, clocks and settings. The last argument is the time when the request was sent.
+// version, clocks, settings and bridges. The last argument is when the request was sent.
 func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
+	s.Bridges.merge(answer.Bridges...)
 	s.noteTables(id, answer.Tables)
 	s.notePlan(id, answer)
 	s.warnOfSecret(s.secret.offer(answer.Secret))

@@ -263,6 +263,17 @@ tests:
           - {labels: '{alertname="ExchangeClockOff"}', value: 1}
           - {labels: '{alertname="ExchangeMarketTimeOff"}', value: 1}
           - {labels: '{alertname="ExchangeNotReady"}', value: 1}
+  - name: a bridge dies and is retired, while a replica is out of date
+    interval: 1m
+    input_series:
+      - {series: 'exchange_bridge_lag_seconds{job="exchange",instance="a",replica="1",stream="S"}', values: '2x4 60+60x3 stale'}
+      - {series: 'exchange_bridge_lag_seconds{job="exchange",instance="b",replica="2",stream="S"}', values: '600x10'}
+      - {series: 'exchange_ready{job="exchange",instance="a",replica="1"}', values: '1x10'}
+      - {series: 'exchange_ready{job="exchange",instance="b",replica="2"}', values: '0x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ExchangeBridgeBehind"}) or vector(0)', eval_time: 4m, exp_samples: [{labels: '{}', value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ExchangeBridgeBehind",alertstate="firing"})', eval_time: 7m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="ExchangeBridgeBehind"}) or vector(0)', eval_time: 10m, exp_samples: [{labels: '{}', value: 0}]}
   - name: the second site is behind
     interval: 1m
     input_series:

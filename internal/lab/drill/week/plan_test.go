@@ -12,6 +12,7 @@ import (
 
 // notDrawn gives the reason for each route that changes something, and is in no action.
 var notDrawn = map[string]string{
+	"retire-bridge":    "it changes only what the status shows",
 	"member/add":       needsHosts,
 	"member/remove":    needsHosts,
 	"member/move":      needsHosts,
