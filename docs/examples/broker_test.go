@@ -27,10 +27,16 @@ type brokerBooks struct {
 	Orders             map[string]struct{ Answered bool }
 }
 
-// checkBroker runs the back end of docs/venue/omnibus.md. It kills the back end nine times and the
-// leader once, while requests are being served. Each run gets all earlier requests again. In the
-// end, the customers' balances must be those that the exported trades give.
+// checkBroker runs the back end of docs/venue/omnibus.md.
 func checkBroker(t *testing.T, bin string) {
+	t.Run("kills", func(t *testing.T) { checkBrokerKills(t, bin) })
+	t.Run("repairs", func(t *testing.T) { checkBrokerRepairs(t, bin) })
+}
+
+// checkBrokerKills kills the back end nine times and the leader once, while requests are being
+// served. Each run gets all earlier requests again. In the end, the customers' balances must be
+// those that the exported trades give.
+func checkBrokerKills(t *testing.T, bin string) {
 	exchange, dir := filepath.Join(bin, "exchange"), t.TempDir()
 	demo, books, key := filepath.Join(dir, "demo"), filepath.Join(dir, "books.json"), filepath.Join(dir, "key.json")
 	waitForLine(t, command(t, exchange, "demo", "--dir", demo, "--traders", "0", "--heartbeat", "200ms", "--nats"), "kill -9")

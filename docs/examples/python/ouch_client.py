@@ -51,7 +51,7 @@ def main(address: str, password: str) -> None:
                 print("accepted")
             elif m[:1] == b"E":
                 shares, price = struct.unpack_from(">IQ", m, 13)
-                print(f"filled {shares} at {price / 10_000:.2f}")
+                print(f"filled {shares} at {price / 10_000:.4f}".removesuffix("00"))
                 left -= shares
             elif m[:1] == b"C":
                 print("not filled: cancelled")

@@ -1,14 +1,15 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
-	"math/big"
+	"log"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // books is all that the broker knows. Its file stands for a database, and each call of commit for
@@ -19,20 +20,25 @@ type books struct {
 	Balances, Reserved map[string]assets
 	Requests           map[string]bool
 	Orders             map[string]*order
-	// Sequence is the stream's sequence number of the last event that is settled.
-	Sequence uint64
+	// Settled has the keys of the stored events, and Last is the latest of them.
+	Settled map[string]bool
+	Last    place
+	// joined is true if the stream has shown Last, and has had no gap since then.
+	joined bool
 }
 
-type assets struct{ Cents, Shares int64 }
+type assets struct{ Cents, Shares decimal }
 
-func (a assets) plus(times int64, b assets) assets {
-	return assets{a.Cents + times*b.Cents, a.Shares + times*b.Shares}
+func (a assets) plus(times decimal, b assets) assets {
+	return assets{a.Cents.plus(times.times(b.Cents)), a.Shares.plus(times.times(b.Shares))}
 }
 
 // order is a limit order. Its price is in cents.
 type order struct {
 	Customer, Side    string
-	Size, Price, Open int64
+	Size, Price, Open decimal
+	// OrderID is the exchange's id, once the stream has shown it.
+	OrderID uint64
 	// Answered is true once the exchange has accepted or refused the order.
 	Answered bool
 }
@@ -42,18 +48,18 @@ func (o *order) needs() assets {
 	if o.Side == "buy" {
 		return assets{Cents: o.Price}
 	}
-	return assets{Shares: 1}
+	return assets{Shares: whole(1)}
 }
 
 // setOpen sets an order's open quantity, and reserves or releases the difference.
-func (b *books) setOpen(o *order, open int64) {
-	b.Reserved[o.Customer] = b.Reserved[o.Customer].plus(open-o.Open, o.needs())
+func (b *books) setOpen(o *order, open decimal) {
+	b.Reserved[o.Customer] = b.Reserved[o.Customer].plus(open.plus(o.Open.negated()), o.needs())
 	o.Open = open
 }
 
 func (b *books) deposit(id, customer string, amount assets) {
 	b.Requests[id] = true
-	b.Balances[customer] = b.Balances[customer].plus(1, amount)
+	b.Balances[customer] = b.Balances[customer].plus(whole(1), amount)
 	b.commit()
 }
 
@@ -62,8 +68,8 @@ func (b *books) deposit(id, customer string, amount assets) {
 func (b *books) reserve(id string, o *order) bool {
 	defer b.commit()
 	b.Requests[id] = true
-	left := b.Balances[o.Customer].plus(-1, b.Reserved[o.Customer]).plus(-o.Size, o.needs())
-	if left.Cents < 0 || left.Shares < 0 {
+	left := b.Balances[o.Customer].plus(whole(-1), b.Reserved[o.Customer]).plus(o.Size.negated(), o.needs())
+	if o.Side == "buy" && left.Cents.isNegative() || o.Side == "sell" && left.Shares.isNegative() {
 		fmt.Printf("%s: %s cannot afford the order\n", id, o.Customer)
 		return false
 	}
@@ -77,38 +83,81 @@ func (b *books) answer(id string, refusal error) {
 	b.Orders[id].Answered = true
 	if refusal != nil {
 		fmt.Printf("%s: %v\n", id, refusal)
-		b.setOpen(b.Orders[id], 0)
+		b.setOpen(b.Orders[id], whole(0))
 	}
 	b.commit()
 }
 
-// settle books an event. One transaction stores its effect and its sequence number, so the event
-// counts exactly once, whenever the program is killed.
-func (b *books) settle(e event) {
-	o := b.Orders[e.ID]
-	if o == nil || e.sequence <= b.Sequence || e.Event == "rejected" { // A later try may be accepted.
-		return
+// take handles the stream's next event. A repaired stream may repeat events, leave some out, or
+// lack those that a restore gave up. So a new event counts only if the stream has led from Last to
+// that event without a gap.
+func (b *books) take(e event, session string) {
+	first := b.Last.Key == ""
+	if e.afterGap || b.Settled[e.Key] {
+		b.joined = first || e.Key == b.Last.Key
 	}
-	bought := map[string]int64{"filled": e.LastQuantity, "trade-cancelled": -e.LastQuantity}[e.Event]
+	// A rejected order has no id, and changes nothing: a later try may be accepted.
+	ours := e.Schema == "exchange.order/v1" && e.Session == session && e.Symbol == symbol && e.OrderID != 0
+	unsettled := ours && !b.Settled[e.Key]
+	switch {
+	case e.Key == "":
+	case !b.joined && e.Time.After(b.Last.Time), !b.joined && unsettled && b.Orders[e.ID] != nil:
+		log.Fatalf("the stream does not continue from the event %s of %v, so the books may be wrong. Refill the "+
+			"stream from that day. Or correct %s from the exchange's exports, and remove Last from it",
+			b.Last.Key, b.Last.Time, b.path)
+	case !b.joined:
+	case unsettled && b.Orders[e.ID] != nil:
+		b.settle(e, b.Orders[e.ID])
+	case unsettled && e.Event == "filled" && e.Account != "":
+		log.Fatalf("%s has traded with the order %s, which the books lack; is %s out of date?", e.Account, e.ID, b.path)
+	case first && e.newest, !first && b.shouldRenewLast(e):
+		b.store(e)
+	}
+}
+
+// shouldRenewLast keeps Last recent while the customers do not trade. Otherwise that event would
+// expire, or lie before the day with which a refill begins.
+func (b *books) shouldRenewLast(e event) bool {
+	later := e.Time.Sub(b.Last.Time)
+	return later > time.Minute || later >= 0 && e.Event == "start-of-messages"
+}
+
+// settle books an order's event.
+func (b *books) settle(e event, o *order) {
+	if o.OrderID != 0 && o.OrderID != e.OrderID {
+		log.Fatalf("the exchange has two orders with the id %s; cancel one, and correct the books", e.ID)
+	}
+	o.OrderID, o.Answered = e.OrderID, true
+	bought := map[string]decimal{"filled": e.LastQuantity, "trade-cancelled": e.LastQuantity.negated()}[e.Event]
 	if o.Side == "sell" {
-		bought = -bought
+		bought = bought.negated()
 	}
-	price, _ := cents(e.LastPrice)
-	has := b.Balances[o.Customer].plus(bought, assets{Cents: -price, Shares: 1})
+	has := b.Balances[o.Customer].plus(bought, assets{Cents: cents(e.LastPrice).negated(), Shares: whole(1)})
+	has.Cents = has.Cents.plus(cents(e.Fee).negated()) // A rebate or a refund is a negative fee.
 	b.Balances[o.Customer] = has
 	b.setOpen(o, e.Open)
-	b.Sequence = e.sequence
+	b.store(e)
+	fmt.Printf("%s: %s; %s has %s shares and %s dollars\n", e.ID, e.Event, o.Customer, has.Shares.format(0),
+		dollars(has.Cents))
+}
+
+// store commits an event's key together with its effect, so the event counts exactly once, whenever
+// the program is killed.
+func (b *books) store(e event) {
+	b.Settled[e.Key] = true
+	b.Last = e.place
 	b.commit()
-	fmt.Printf("%s: %s; %s has %d shares and %s dollars\n", e.ID, e.Event, o.Customer, has.Shares, dollars(has.Cents))
 }
 
 func openBooks(path string) *books {
 	b := &books{path: path, Balances: map[string]assets{}, Reserved: map[string]assets{},
-		Requests: map[string]bool{}, Orders: map[string]*order{}}
+		Requests: map[string]bool{}, Orders: map[string]*order{}, Settled: map[string]bool{}}
 	text, err := os.ReadFile(path)
 	if !errors.Is(err, fs.ErrNotExist) {
 		check(err)
-		check(json.Unmarshal(text, b))
+		file := json.NewDecoder(bytes.NewReader(text))
+		file.DisallowUnknownFields() // Books of another layout may lack the keys.
+		check(file.Decode(b))
 	}
 	return b
 }
@@ -123,14 +172,3 @@ func (b *books) commit() {
 	check(err)
 	check(errors.Join(dir.Sync(), dir.Close()))
 }
-
-// cents reads an amount such as 9.99. It refuses one that could overflow a balance.
-func cents(text string) (amount int64, valid bool) {
-	r, valid := new(big.Rat).SetString(text + "e2")
-	if !valid || !r.IsInt() || r.Sign() < 0 || r.Cmp(big.NewRat(math.MaxInt32, 1)) > 0 {
-		return 0, false
-	}
-	return r.Num().Int64(), true
-}
-
-func dollars(cents int64) string { return big.NewRat(cents, 100).FloatString(2) }

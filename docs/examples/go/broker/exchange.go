@@ -37,21 +37,26 @@ func (x *exchange) enter(id string, o *order) (refusal error) {
 		"side": o.Side, "size": o.Size, "price": dollars(o.Price)})
 	check(err)
 	for {
-		switch status, answer := x.post("/orders", body); status {
-		case http.StatusOK:
+		status, answer, err := x.post("/orders", body)
+		switch {
+		case err != nil:
+			log.Printf("%s: %v; trying again", id, err)
+		case status == http.StatusOK:
 			return nil
-		case http.StatusBadRequest, http.StatusNotFound:
+		case status == http.StatusBadRequest, status == http.StatusNotFound:
 			return fmt.Errorf("refused: %s", answer)
-		case http.StatusUnauthorized:
-			log.Fatalf("the API key is refused: %s", answer)
+		case status == http.StatusTooManyRequests, status == http.StatusServiceUnavailable:
+			log.Printf("%s: %s; trying again", id, answer)
+		default:
+			log.Fatalf("%s: status %d: %s", id, status, answer)
 		}
 		x.at = (x.at + 1) % len(x.replicas)
-		time.Sleep(50 * time.Millisecond)
+		time.Sleep(200 * time.Millisecond)
 	}
 }
 
-// post returns the status 0 if no answer comes.
-func (x *exchange) post(path string, body []byte) (status int, answer []byte) {
+// post returns an error if no whole answer comes.
+func (x *exchange) post(path string, body []byte) (status int, answer []byte, err error) {
 	secret, err := base64.StdEncoding.DecodeString(x.key.Secret)
 	check(err)
 	now, mac := fmt.Sprint(time.Now().Unix()), hmac.New(sha256.New, secret)
@@ -64,9 +69,9 @@ func (x *exchange) post(path string, body []byte) (status int, answer []byte) {
 	request.Header.Set("CB-ACCESS-SIGN", base64.StdEncoding.EncodeToString(mac.Sum(nil)))
 	response, err := (&http.Client{Timeout: 10 * time.Second}).Do(request)
 	if err != nil {
-		return 0, nil
+		return 0, nil, err
 	}
 	defer response.Body.Close()
-	answer, _ = io.ReadAll(response.Body) // The status alone decides.
-	return response.StatusCode, answer
+	answer, err = io.ReadAll(response.Body)
+	return response.StatusCode, answer, err
 }

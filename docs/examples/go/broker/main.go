@@ -5,16 +5,17 @@
 //	ID deposit CUSTOMER SHARES DOLLARS
 //	ID buy|sell CUSTOMER SHARES PRICE
 //
-// A request with a known ID has no effect. docs/venue/omnibus.md explains the steps.
+// A request with a known ID has no effect. The environment's NATS_STREAM names the stream, if it is
+// not EXCHANGE. docs/venue/omnibus.md explains the steps.
 package main
 
 import (
 	"bufio"
-	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"log"
 	"os"
+	"strings"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -27,84 +28,92 @@ func main() {
 		log.Fatal("arguments: the file of the books, the file of the API key, the URL of NATS, and the replicas' URLs")
 	}
 	b, x := openBooks(os.Args[1]), newExchange(os.Args[2], os.Args[4:])
-	events := follow(os.Args[3], b.Sequence)
-	for id, o := range b.Orders {
-		if !o.Answered { // The last run was killed, before or after it sent this order.
-			b.answer(id, x.enter(id, o))
-		}
-	}
+	conn, err := nats.Connect(os.Args[3], nats.MaxReconnects(-1))
+	check(err)
+	js, err := jetstream.New(conn)
+	check(err)
 	for lines := readLines(); ; {
+		run(b, x, follow(js, b.Last), lines)
+	}
+}
+
+// run settles events until their channel is closed. It serves requests only while the books are up
+// to date with the stream.
+func run(b *books, x *exchange, events <-chan event, lines <-chan string) {
+	var requests <-chan string
+	for {
 		select {
-		case line := <-lines:
-			serve(b, x, line)
-		case e := <-events:
-			if e.Session == "web:"+x.key.Participant {
-				b.settle(e)
+		case line := <-requests:
+			if err := serve(b, x, strings.Fields(line)); err != nil {
+				fmt.Printf("not understood: %q: %v\n", line, err)
+			}
+		case e, open := <-events:
+			if !open {
+				return
+			}
+			b.take(e, "web:"+x.key.Participant)
+			if !b.joined && (e.afterGap || requests != nil) {
+				log.Printf("requests wait until the stream shows the event %s", b.Last.Key)
+			}
+			if !b.joined {
+				requests = nil
+			} else if e.newest && requests == nil {
+				enterUnanswered(b, x)
+				requests = lines
 			}
 		}
 	}
 }
 
-// serve carries out a customer's request.
-func serve(b *books, x *exchange, line string) {
-	var id, verb, customer, dollars string
-	var shares uint16
-	_, err := fmt.Sscan(line, &id, &verb, &customer, &shares, &dollars)
-	amount, valid := cents(dollars)
-	switch {
-	case err != nil || !valid || verb != "deposit" && verb != "buy" && verb != "sell":
-		fmt.Printf("not understood: %q\n", line)
-	case b.Requests[id]:
-	case verb == "deposit":
-		b.deposit(id, customer, assets{Cents: amount, Shares: int64(shares)})
-	default:
-		o := &order{Customer: customer, Side: verb, Size: int64(shares), Price: amount}
-		if b.reserve(id, o) {
+// enterUnanswered repeats the orders of a killed run that the stream has not shown.
+func enterUnanswered(b *books, x *exchange) {
+	for id, o := range b.Orders {
+		if !o.Answered {
 			b.answer(id, x.enter(id, o))
 		}
 	}
 }
 
+// serve carries out a customer's request. It returns an error if the request is malformed.
+func serve(b *books, x *exchange, words []string) error {
+	if len(words) != 5 {
+		return errors.New("a request has five words")
+	}
+	id, verb, customer := words[0], words[1], words[2]
+	shares, err := parseDecimal(words[3])
+	if err != nil {
+		return err
+	}
+	amount, err := parseDecimal(words[4])
+	switch {
+	case err != nil:
+		return err
+	case shares.isNegative() || amount.isNegative():
+		return errors.New("a number is negative")
+	case b.Requests[id]:
+	case verb == "deposit":
+		b.deposit(id, customer, assets{Cents: cents(amount), Shares: shares})
+	case verb == "buy" || verb == "sell":
+		o := &order{Customer: customer, Side: verb, Size: shares, Price: cents(amount)}
+		if b.reserve(id, o) {
+			b.answer(id, x.enter(id, o))
+		}
+	default:
+		return errors.New("the actions are deposit, buy and sell")
+	}
+	return nil
+}
+
 func readLines() <-chan string {
 	lines := make(chan string)
 	go func() {
-		for input := bufio.NewScanner(os.Stdin); input.Scan(); {
+		input := bufio.NewScanner(os.Stdin)
+		for input.Scan() {
 			lines <- input.Text()
 		}
+		check(input.Err())
 	}()
 	return lines
-}
-
-// event is an order event of the bridge, with its sequence number in the stream.
-type event struct {
-	sequence       uint64
-	Event, Session string
-	ID             string `json:"client_order_id"`
-	Open           int64
-	LastQuantity   int64  `json:"last_quantity"`
-	LastPrice      string `json:"last_price"`
-}
-
-// follow returns the order events that come after a sequence number.
-func follow(url string, after uint64) <-chan event {
-	conn, err := nats.Connect(url, nats.MaxReconnects(-1))
-	check(err)
-	js, err := jetstream.New(conn)
-	check(err)
-	consumer, err := js.OrderedConsumer(context.Background(), "EXCHANGE", jetstream.OrderedConsumerConfig{
-		FilterSubjects: []string{"exchange.orders." + symbol},
-		DeliverPolicy:  jetstream.DeliverByStartSequencePolicy, OptStartSeq: after + 1})
-	check(err)
-	events := make(chan event)
-	_, err = consumer.Consume(func(m jetstream.Msg) {
-		about, err := m.Metadata()
-		check(err)
-		e := event{sequence: about.Sequence.Stream}
-		check(json.Unmarshal(m.Data(), &e))
-		events <- e
-	})
-	check(err)
-	return events
 }
 
 func check(err error) {

@@ -1,4 +1,5 @@
-// This program prints the trades in a bridge's stream, from the first one on, until Ctrl-C.
+// This program prints the trades in a bridge's stream, with their cancels and corrections, until
+// Ctrl-C. To book them, do as ../broker does, which also survives a repair of the stream.
 package main
 
 import (
@@ -25,15 +26,19 @@ func main() {
 	check(err)
 	messages, err := consumer.Messages()
 	check(err)
-	for {
+	for seen := map[string]bool{}; ; {
 		m, err := messages.Next()
 		check(err)
 		var trade struct {
-			Key, Symbol, Price string
-			Quantity           json.Number
+			Key, Event, Symbol, Price string
+			Quantity                  json.Number
 		}
 		check(json.Unmarshal(m.Data(), &trade))
-		fmt.Printf("trade %s at %s in %s, key %s\n", trade.Quantity, trade.Price, trade.Symbol, trade.Key)
+		if seen[trade.Key] { // A refill repeats events.
+			continue
+		}
+		seen[trade.Key] = true
+		fmt.Printf("%s %s at %s in %s, key %s\n", trade.Event, trade.Quantity, trade.Price, trade.Symbol, trade.Key)
 	}
 }
 
