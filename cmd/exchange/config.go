@@ -18,7 +18,7 @@ import (
 
 func configCommand() *cobra.Command {
 	c := &cobra.Command{Use: "config", Short: "Write or check a configuration file"}
-	c.AddCommand(printDefaultsCommand(), hashPasswordCommand(), &cobra.Command{
+	c.AddCommand(configInitCommand(), printDefaultsCommand(), hashPasswordCommand(), &cobra.Command{
 		Use: "check FILE", Short: "Read a configuration and report its errors", Args: cobra.ExactArgs(1),
 		Example: "  exchange config check replica-1.toml",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -62,7 +62,7 @@ func printDefaultsCommand() *cobra.Command {
 		Use: "print-defaults", Short: "Print a configuration with comments", Args: cobra.NoArgs,
 		Long: `Prints the configuration of a replica with its common settings and their meanings: for three replicas on
 this host, or with --hosts for one on each host. With --hosts the replicas and ports use no TLS, which is right only on a
-separate network. Otherwise see the comment of gateway.allow_plain.
+separate network. For a cluster with TLS, use exchange config init.
 
 --short prints only what a first cluster needs, in 25 lines: three hosts, a journal on disk, two instruments and two FIX sessions.
 Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you can try it on one Linux machine.`,

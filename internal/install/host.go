@@ -1,0 +1,142 @@
+package install
+
+import (
+	"cmp"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"exchange/internal/cli/textfile"
+	"exchange/internal/config"
+	"exchange/internal/disk"
+	"exchange/rdmaio"
+	"exchange/rdmaio/tcp"
+
+	"github.com/pelletier/go-toml/v2"
+)
+
+// Host is one member's host, as its folder describes it.
+type Host struct {
+	Name   string // an IP address or a DNS name
+	ID     int
+	Folder string
+
+	cluster string
+	admin   string // the address of its port admin
+}
+
+// ConfigDir is where the files of a folder belong on their host.
+const ConfigDir = "/etc/exchange"
+
+// ConfigFile returns the path of the configuration on the host.
+func (h Host) ConfigFile() string { return ConfigDir + "/" + h.stem() + ".toml" }
+
+// stem begins the names of the replica's configuration, certificate and key.
+func (h Host) stem() string { return fmt.Sprintf("replica-%d", h.ID) }
+
+var (
+	// dnsName needs a letter in the last label, so that a mistyped IP address is no name.
+	dnsName    = regexp.MustCompile(`^(\w[\w-]*\.)*(\w[\w-]*)?[A-Za-z][\w-]*$`)
+	configName = regexp.MustCompile(`^replica-(\d{1,2})\.toml$`)
+)
+
+// newHost describes a host that has no folder yet.
+func newHost(dir, name string, id int, cluster string) (Host, error) {
+	ip := net.ParseIP(name)
+	if ip == nil && !dnsName.MatchString(name) || ip.IsUnspecified() || ip.IsMulticast() {
+		return Host{}, fmt.Errorf("--hosts: %q is no host; write the name or IP address by which others reach it, "+
+			"without a port", name)
+	}
+	h := Host{Name: name, ID: id, Folder: filepath.Join(dir, name), cluster: cluster}
+	h.admin = h.member().Admin
+	if exists(h.Folder) {
+		return Host{}, fmt.Errorf("%s exists already; remove it to get new files for this host", h.Folder)
+	}
+	return h, nil
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// readHosts returns the hosts whose folders are in a directory, in the order of their ids.
+func readHosts(dir string) ([]Host, error) {
+	if _, err := os.ReadDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("--out: %w", err)
+	}
+	var hosts []Host
+	files, _ := fs.Glob(os.DirFS(dir), "*/replica-*.toml") // the pattern is valid
+	for _, file := range files {
+		match := configName.FindStringSubmatch(filepath.Base(file))
+		if match == nil {
+			continue
+		}
+		h := Host{Name: filepath.Dir(file), Folder: filepath.Join(dir, filepath.Dir(file))}
+		h.ID, _ = strconv.Atoi(match[1]) // the pattern admits only digits
+		if err := h.readEdits(filepath.Join(dir, file)); err != nil {
+			return nil, err
+		}
+		hosts = append(hosts, h)
+	}
+	slices.SortStableFunc(hosts, func(a, b Host) int { return a.ID - b.ID })
+	return hosts, nil
+}
+
+// readEdits takes the cluster's name and the port admin from the host's configuration, in which an
+// operator may have changed them. config.Load would need the directories of that host.
+func (h *Host) readEdits(file string) error {
+	text, err := textfile.Read(file)
+	if err != nil {
+		return err
+	}
+	var edited struct {
+		Cluster string
+		Members []config.Member
+	}
+	if err := toml.Unmarshal(text, &edited); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	h.cluster = cmp.Or(edited.Cluster, config.Default().Cluster)
+	h.admin = h.member().Admin
+	for _, m := range edited.Members {
+		if m.ID == h.ID && m.Admin != "" {
+			h.admin = m.Admin
+		}
+	}
+	return nil
+}
+
+// writeFolder makes the host's folder, which must not exist.
+func (h Host) writeFolder(a *authority, configuration []byte) error {
+	if err := os.Mkdir(h.Folder, 0o700); err != nil {
+		return err
+	}
+	if err := h.writeCertificates(a); err != nil {
+		return err
+	}
+	return disk.Replace(filepath.Join(h.Folder, h.stem()+".toml"), configuration)
+}
+
+// writeCertificates gives the host two certificates. The one for clients cannot log in as a
+// replica, so a proxy may have its key. The replica's certificate also names the host, because
+// operators and Prometheus reach the port admin by that name.
+func (h Host) writeCertificates(a *authority) error {
+	names := []string{tcp.MemberName(rdmaio.NodeID(h.ID), h.cluster), h.Name}
+	err := a.issue(filepath.Join(h.Folder, h.stem()), names, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
+	if err != nil {
+		return err
+	}
+	err = a.issue(filepath.Join(h.Folder, "server"), []string{h.Name}, x509.ExtKeyUsageServerAuth)
+	if err != nil {
+		return err
+	}
+	return disk.Replace(filepath.Join(h.Folder, authorityStem+".pem"), a.trusted)
+}

@@ -1,0 +1,152 @@
+package install
+
+import (
+	"crypto/x509"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"exchange/internal/config"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newVenue(t *testing.T) (string, []Host) {
+	dir := filepath.Join(t.TempDir(), "venue [1]")
+	hosts, err := Create(dir, []string{"192.0.2.1", "b.example", "2001:db8::3"})
+	must(t, err)
+	return dir, hosts
+}
+
+// privateFiles returns all files below a directory, and checks that only their owner has access.
+func privateFiles(t *testing.T, dir string) map[string]string {
+	files := map[string]string{}
+	must(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		must(t, err)
+		if info.Mode()&0o077 != 0 {
+			t.Errorf("%s has the mode %v", path, info.Mode())
+		}
+		if info.IsDir() {
+			return nil
+		}
+		text, err := os.ReadFile(path)
+		files[path] = string(text)
+		return err
+	}))
+	return files
+}
+
+func configOf(h Host) string { return filepath.Join(h.Folder, h.stem()+".toml") }
+
+// load reads a host's configuration as if its folder were ConfigDir. It must cause no warning.
+func load(t *testing.T, h Host) *config.Config {
+	text := privateFiles(t, h.Folder)[configOf(h)]
+	text = strings.NewReplacer(ConfigDir, h.Folder, "/var/lib/exchange", t.TempDir()).Replace(text)
+	file := filepath.Join(t.TempDir(), "replica.toml")
+	must(t, os.WriteFile(file, []byte(text), 0o600))
+	c, err := config.Load(file)
+	must(t, err)
+	for _, warning := range c.Warnings(file) {
+		t.Errorf("%s: %s", h.Name, warning)
+	}
+	return c
+}
+
+func TestEachFolderHasTheRecommendedSettings(t *testing.T) {
+	dir, hosts := newVenue(t)
+	key := privateFiles(t, dir)[filepath.Join(dir, "authority.key")]
+	for i, h := range hosts {
+		c := load(t, h)
+		if c.ID != i+1 || c.Durability != "disk" || !c.Strict || !c.FoundsOnly || !c.AsksOverTLS() || c.HasReferenceData() {
+			t.Errorf("%s has %+v", h.Name, c)
+		}
+		for path, text := range privateFiles(t, h.Folder) {
+			if strings.Contains(text, key) || strings.Contains(text, "allow_plain") {
+				t.Errorf("%s has the authority's key, or allows ports without TLS", path)
+			}
+		}
+		replica, err := c.Replication.LoadTLS()
+		must(t, err)
+		server, err := c.Gateway.LoadTLS()
+		must(t, err)
+		must(t, replica.Authority.Verify(replica.Chain(), h.Name, x509.ExtKeyUsageServerAuth))
+		must(t, replica.Authority.Verify(server.Chain(), h.Name, x509.ExtKeyUsageServerAuth))
+		if c.IsReplica(server.Chain()[0]) {
+			t.Errorf("%s: the certificate for clients is a replica's", h.Name)
+		}
+	}
+}
+
+func TestRenewReplacesOnlyCertificatesAndKeys(t *testing.T) {
+	dir, hosts := newVenue(t)
+	before := privateFiles(t, dir)
+	_, err := Renew(dir, []string{hosts[1].Name})
+	must(t, err)
+	for path, text := range privateFiles(t, dir) {
+		want := filepath.Dir(path) == hosts[1].Folder && path != configOf(hosts[1]) && filepath.Base(path) != "authority.pem"
+		if changed := text != before[path]; changed != want {
+			t.Errorf("%s: changed is %v", path, changed)
+		}
+	}
+	load(t, hosts[1])
+}
+
+func TestLaterFilesFollowAnEditedNameAndPort(t *testing.T) {
+	dir, hosts := newVenue(t)
+	file := configOf(hosts[0])
+	edited := strings.NewReplacer(`"exchange"`, `"west"`, ":9191", ":443").Replace(privateFiles(t, dir)[file])
+	must(t, os.WriteFile(file, []byte(edited), 0o600))
+	_, err := Renew(dir, nil)
+	must(t, err)
+	load(t, hosts[0])
+	added, _, err := Add(dir, "192.0.2.4", 4)
+	must(t, err)
+	text := privateFiles(t, dir)[configOf(added)]
+	if !strings.Contains(text, `cluster = "west"`) || !strings.Contains(text, `join = "https://192.0.2.1:443"`) {
+		t.Errorf("the further host has:\n%s", text)
+	}
+}
+
+func TestARefusalChangesNothing(t *testing.T) {
+	dir, _ := newVenue(t)
+	keyless, _ := newVenue(t)
+	must(t, os.Remove(filepath.Join(keyless, "authority.key")))
+	fresh := filepath.Join(dir, "fresh")
+	before := privateFiles(t, dir)
+	errorOf := func(_ []Host, err error) error { return err }
+	add := func(dir, name string, id int) error {
+		_, _, err := Add(dir, name, id)
+		return err
+	}
+	for want, err := range map[string]error{
+		"a cluster already":       errorOf(Create(dir, []string{"d"})),
+		"odd number":              errorOf(Create(fresh, []string{"a", "b"})),
+		"twice":                   errorOf(Create(fresh, []string{"a", "b", "a"})),
+		`"../c" is no host`:       errorOf(Create(fresh, []string{"a", "b", "../c"})),
+		`"" is no host`:           errorOf(Create(fresh, []string{"a", "b", ""})),
+		`"a:9101" is no host`:     add(dir, "a:9101", 4),
+		`"0.0.0.0" is no host`:    add(dir, "0.0.0.0", 4),
+		`"10.0.0.300" is no host`: add(dir, "10.0.0.300", 4),
+		"has the id 2 already":    add(dir, "d", 2),
+		"exists already":          add(dir, "b.example", 4),
+		"ids are 1 to 16":         add(dir, "d", 17),
+		"no host's folder":        add(fresh, "d", 4),
+		`folder of the host "d"`:  errorOf(Renew(dir, []string{"b.example", "d"})),
+		"read the authority":      errorOf(Renew(keyless, nil)),
+	} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+	if !maps.Equal(before, privateFiles(t, dir)) {
+		t.Error("files have changed")
+	}
+}
