@@ -29,18 +29,21 @@ var meant struct {
 	history int64
 	// sender is the member whose configuration the command uses.
 	sender int
+	// plainPorts is the result of the function plainPorts for that configuration.
+	plainPorts map[string]string
 }
 
 // Mean sets the cluster that is asked from now on. It is called before anything is asked.
 func Mean(name, id string) {
 	meant.name, meant.id, meant.host, meant.voters, meant.rivals, meant.history = name, id, nil, 0, 0, 0
-	meant.sender = 0
+	meant.sender, meant.plainPorts = 0, nil
 }
 
 // MeanLoaded is Mean for a configuration that Load has returned.
 func MeanLoaded(cfg *config.Config) {
 	Mean(cfg.Cluster, cfg.ClusterID())
 	meant.voters, meant.rivals, meant.sender = cfg.Seats(), cfg.Rivals(), cfg.ID
+	meant.plainPorts = plainPorts(cfg)
 	changeClient(func(o *replicaapi.Options) { o.Token = cfg.Token() })
 	if on, err := cfg.Host(); err == nil {
 		meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/cli/textfile"
+	"exchange/internal/config"
 	"exchange/internal/failure"
 	"exchange/internal/health"
 	"exchange/internal/replicaapi"
@@ -153,7 +155,7 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 	case err == nil:
 		return ReplicaStatus{ID: id, Status: status}
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return ReplicaStatus{ID: id, Error: "no process answers at " + address, Down: true}
+		return closedAt(id, address)
 	case errors.Is(err, fasthttp.ErrTimeout):
 		return silentAt(id, address)
 	}
@@ -246,4 +248,38 @@ func waitFor(ctx context.Context, addresses func() map[int]string, ok func(Surve
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
+}
+
+// A file may name a port admin that its running replica opens only at the next start. A refused
+// connection there does not show that the replica is down, so commands also try the port http.
+
+// plainPorts returns each member's http address, by the address of its port admin. It leaves out a
+// port http on another interface, such as loopback, where another replica could answer.
+func plainPorts(cfg *config.Config) map[string]string {
+	ports := map[string]string{}
+	for _, m := range cfg.Current() {
+		adminHost, _, _ := net.SplitHostPort(m.Admin)
+		httpHost, _, _ := net.SplitHostPort(m.HTTP)
+		if cfg.Inner(m) != m.HTTP && adminHost == httpHost {
+			ports[cfg.Inner(m)] = m.HTTP
+		}
+	}
+	return ports
+}
+
+// closedAt describes a replica at whose address nothing listens. It sends nothing to the port http,
+// because a request would show the command's login to the network.
+func closedAt(id int, address string) ReplicaStatus {
+	down := ReplicaStatus{ID: id, Error: "no process answers at " + address, Down: true}
+	plain, known := meant.plainPorts[address]
+	if !known {
+		return down
+	}
+	connection, err := net.DialTimeout("tcp", plain, queryTimeout)
+	if err != nil {
+		return down
+	}
+	connection.Close()
+	return ReplicaStatus{ID: id, Unknown: true, Error: "a process listens at " + plain + ", but not at " + address +
+		"; a replica opens a new port admin at its next start, so use its earlier file until then"}
 }

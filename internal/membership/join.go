@@ -222,7 +222,7 @@ func getSettings(ctx context.Context, own *replica.Config, address string) ([]by
 	case answer.StatusCode == http.StatusNotFound:
 		return nil, fmt.Errorf("%s runs an older program, or is no member's port for other members", address)
 	case answer.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s answers %s: %.200q", address, answer.Status, strings.TrimSpace(string(text)))
+		return nil, fmt.Errorf("%s answers %s: %.500q", address, answer.Status, strings.TrimSpace(string(text)))
 	}
 	return text, err
 }

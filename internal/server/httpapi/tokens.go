@@ -40,6 +40,13 @@ var errNoToken = errors.New("with strict = true, an account on a member's host g
 	"run the command as the replica's user, and give --config " +
 	"the file of a running replica on this host, or log in at the port admin with --operator")
 
+// joinNeedsTLS is the refusal for a new host that asks for the settings at the port http.
+func joinNeedsTLS(cfg *config.Config) error {
+	own, _ := cfg.Member(cfg.ID)
+	return fmt.Errorf("this cluster has TLS between replicas, so a host joins at the port admin; set join = '%s', "+
+		"and give the host replication.tls_certificate, tls_key and tls_authority", cfg.Inner(own))
+}
+
 // tokens knows the hashes of the members' tokens.
 type tokens struct {
 	cfg     *config.Config
@@ -82,6 +89,8 @@ func (h *Server) checkToken(c *fasthttp.RequestCtx) error {
 		return nil
 	case slices.Contains(monitored, path) && !query.Has("full"):
 		return nil
+	case cfg.AsksOverTLS() && path == membership.SettingsPath:
+		return joinNeedsTLS(cfg)
 	case cfg.AsksOverTLS():
 		return errNoToken
 	case path == membership.SettingsPath || asksForList(c):
