@@ -257,7 +257,13 @@ type StateCopy struct {
 // If stop returns true, CopyUnless gives up, and ok is false. Once stop has returned true, it must
 // keep returning true.
 func (m *Market) CopyUnless(stop func() bool) (c StateCopy, ok bool) {
-	if b := m.appendState(nil, stop); !stop() {
+	return m.CopyInto(func(int) []byte { return nil }, stop)
+}
+
+// CopyInto works like CopyUnless, but the caller supplies the memory. The function buffer gets an
+// estimate of the copy's size in bytes. If its result has too little capacity, CopyInto allocates.
+func (m *Market) CopyInto(buffer func(estimate int) []byte, stop func() bool) (c StateCopy, ok bool) {
+	if b := m.appendState(buffer(m.snapshotBytes())[:0], stop); !stop() {
 		return StateCopy{b, m.ledger.lasting.frozen()}, true
 	}
 	return StateCopy{}, false

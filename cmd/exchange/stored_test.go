@@ -127,9 +127,7 @@ func (d *durable) logOn() *session {
 				s.reports <- *m
 			}
 		}}
-	for _, m := range d.cfg[1].Members {
-		o.Addresses = append(o.Addresses, m.FIX)
-	}
+	o.Addresses = d.orderPorts(o.Credentials)
 	s.Client = client.New(o)
 	s.Do(func(i *fix.Initiator, _ int64) { i.SetNumbers(1, d.NextOut) })
 	end := longDay{T: d.t, ctx: d.t.Context()}.run(s.Run)

@@ -39,23 +39,17 @@ func (p *pacer) pause() (goOn bool) {
 }
 
 // pacedState writes a snapshot's state with pauses, which leave the processors to commands. It
-// makes no pauses while urgent reports that the journal needs the snapshot now. Once late has
-// reported that the snapshot is taking too long, each pause is only as long as the work before it.
+// makes no pauses while urgent reports that the journal needs the snapshot now.
 type pacedState struct {
 	pacer
-	state        io.WriterTo
-	urgent, late func() bool
-	w            io.Writer
+	state  io.WriterTo
+	urgent func() bool
+	w      io.Writer
 }
 
 var _ optional.Pauser = (*pacedState)(nil)
 
-func (p *pacedState) pause() (goOn bool) {
-	if p.late() {
-		p.ratio = 1
-	}
-	return p.pacer.pause()
-}
+func (p *pacedState) pause() (goOn bool) { return p.urgent() || p.pacer.pause() }
 
 func (p *pacedState) WriteTo(w io.Writer) (int64, error) {
 	p.w = w
@@ -63,11 +57,11 @@ func (p *pacedState) WriteTo(w io.Writer) (int64, error) {
 }
 
 // Pause lets the journal make the same pauses while it reads the saved state back.
-func (p *pacedState) Pause() { _ = p.urgent() || p.pause() }
+func (p *pacedState) Pause() { p.pause() }
 
 func (p *pacedState) Write(b []byte) (n int, err error) {
 	for n < len(b) && err == nil {
-		if !p.urgent() && !p.pause() {
+		if !p.pause() {
 			return n, ErrStopping
 		}
 		var written int

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"testing"
 	"time"
-
-	"exchange/consensus"
 )
 
 // sliceWriter is a writer that sleeps for the duration paceSlice in each write.
@@ -38,31 +36,11 @@ func TestAStateIsWrittenWithPausesUntilItIsUrgent(t *testing.T) {
 			return pauses < c.endsAt
 		}
 		p := &pacedState{pacer: pacer{rest: rest, ratio: 3}, state: bytes.NewReader(state),
-			urgent: func() bool { return pauses >= c.urgentAfter }, late: func() bool { return false }}
+			urgent: func() bool { return pauses >= c.urgentAfter }}
 		_, err := p.WriteTo(w)
 		if !errors.Is(err, c.wantErr) || pauses != c.wantPauses || !bytes.Equal(w.Bytes(), state[:c.wantSize]) {
 			t.Errorf("%s: %d pauses, %d bytes, %v", c.about, pauses, w.Len(), err)
 		}
-	}
-}
-
-// Under load, the writing of a large snapshot can fall behind the growing journal. The snapshot's
-// writer must then shorten its pauses, but still leave the processor to the replica's loop for half
-// of the time.
-func TestALateStateIsWrittenWithShorterPauses(t *testing.T) {
-	const pieces = 5
-	pauses := 0
-	rest := func(d time.Duration) bool {
-		pauses++
-		if d < paceSlice || d > paceCounted {
-			t.Errorf("a pause of %v", d)
-		}
-		return true
-	}
-	p := &pacedState{pacer: pacer{rest: rest, ratio: savingRest}, state: bytes.NewReader(make([]byte, pieces*pacePiece)),
-		urgent: func() bool { return false }, late: func() bool { return true }}
-	if _, err := p.WriteTo(&sliceWriter{}); err != nil || pauses != pieces {
-		t.Errorf("%d pauses, %v", pauses, err)
 	}
 }
 
@@ -71,8 +49,7 @@ func TestAReplicaThatLeavesSavesOnlyASnapshotThatItsJournalNeeds(t *testing.T) {
 		s := &storage{r: &Replica{}}
 		s.r.leaving.Store(true)
 		s.gap.Store(gap)
-		state := s.pacedFrom(consensus.Position{}, bytes.NewReader(make([]byte, 3*pacePiece))).(*pacedState)
-		state.late = func() bool { return false }
+		state := s.paced(bytes.NewReader(make([]byte, 3*pacePiece)))
 		if _, err := state.WriteTo(&sliceWriter{}); !errors.Is(err, want) {
 			t.Errorf("with a gap in the journal %v: %v, want %v", gap, err, want)
 		}

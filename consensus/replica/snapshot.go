@@ -12,6 +12,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/optional"
 	"exchange/internal/wait"
 )
 
@@ -42,7 +43,7 @@ const (
 	// full load.
 	snapshotRest  = 5
 	snapshotPause = time.Minute
-	// savingRest is the usual ratio of pauses to work while a snapshot is saved. storage.pacedFrom
+	// savingRest is the usual ratio of pauses to work while a snapshot is saved. storage.paced
 	// has the exceptions.
 	savingRest = 9
 	// awayFor is the longest time for which the journal keeps entries for a member that does not
@@ -291,22 +292,29 @@ func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position,
 		return c.at, err
 	}
 	if t, ok := c.state.(Trimmer); ok {
+		// After a failure, Trim keeps the data that is not on disk.
+		_ = s.flushArchive()
 		t.Trim()
 	}
 	about := journal.Snapshot{At: c.at, Epoch: s.runs.Load(), Version: s.version(), Members: c.members}
-	return c.at, s.journal.SaveSnapshotAs(about, s.pacedFrom(c.at, c.state))
+	return c.at, s.journal.SaveSnapshotAs(about, s.paced(c.state))
 }
 
-// pacedFrom wraps the state at a position, so that its snapshot is written with pauses. There are
-// no pauses if the journal urgently needs the snapshot. The pauses get shorter once the journal has
-// grown by a quarter of SnapshotBytes since that position, because a restart would have to replay
-// all those entries. A replica that leaves its epoch abandons a snapshot that is not urgent,
-// because the start of the next epoch would have to wait for it.
-func (s *storage) pacedFrom(at consensus.Position, state io.WriterTo) io.WriterTo {
+// flushArchive lets the application put the data on disk that its snapshots omit.
+func (s *storage) flushArchive() error {
+	if app, archives := s.r.app.(optional.Archiver); archives {
+		return app.FlushArchive(s.paced(nil).pause)
+	}
+	return nil
+}
+
+// paced wraps a state, so that its snapshot is written with pauses. There are no pauses if the
+// journal urgently needs the snapshot. A replica that leaves its epoch abandons a snapshot that is
+// not urgent, because the start of the next epoch would have to wait for it.
+func (s *storage) paced(state io.WriterTo) *pacedState {
 	rest := func(d time.Duration) bool { return !s.r.leaving.Load() && s.rest(d) }
 	return &pacedState{pacer: pacer{rest: rest, ratio: savingRest}, state: state,
-		urgent: func() bool { return s.gap.Load() || s.due.Load() },
-		late:   func() bool { return s.journal.Last().Offset > at.Offset+s.r.cfg.SnapshotBytes/4 }}
+		urgent: func() bool { return s.gap.Load() || s.due.Load() }}
 }
 
 // firstSnapshot saves the state from before the first entry. A later start could not recreate that

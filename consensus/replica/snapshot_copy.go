@@ -36,6 +36,10 @@ func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, 
 		if failed == nil {
 			return at, nil
 		}
+		if errors.Is(failed, errUnarchived) {
+			// Only a snapshot of this replica has the data that its archive lacks.
+			return s.snapshot(false, nil)
+		}
 		if errors.Is(failed, ErrGone) {
 			gone = true // this member will have a newer snapshot later
 			continue
@@ -51,7 +55,9 @@ func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, 
 func (s *storage) copySnapshotFrom(client *http.Client, m Member,
 	last consensus.Position) (at consensus.Position, err error) {
 	life := *s.r.life.Load()
-	request := fmt.Sprintf("/v1/state?saved=%d&after=%d", s.journal.Last().Index, last.Index)
+	// The application archives only the data of released entries.
+	newest := min(s.journal.Last().Index, s.r.Status().Released)
+	request := fmt.Sprintf("/v1/state?saved=%d&after=%d", newest, last.Index)
 	body, err := httpGet(life, client, m.State, request)
 	if err != nil {
 		return at, err
@@ -72,7 +78,27 @@ func (s *storage) copySnapshotFrom(client *http.Client, m Member,
 		return at, err
 	}
 	about := journal.Snapshot{At: at, Epoch: own.Epoch, Version: own.Version, Members: state.members}
-	return at, s.journal.SaveSnapshotAs(about, s.pacedFrom(at, stream{&throttledReader{s: s, r: state}}))
+	return at, s.journal.SaveSnapshotAs(about, s.paced(adoptedState{s, state}))
+}
+
+var errUnarchived = errors.New("the archive lacks data that the snapshot omits")
+
+// adoptedState is the state in another member's snapshot. It omits data that this replica must have
+// in its own archive before the snapshot gets its name.
+type adoptedState struct {
+	s     *storage
+	state io.Reader
+}
+
+func (a adoptedState) WriteTo(w io.Writer) (int64, error) {
+	n, err := io.Copy(w, &throttledReader{s: a.s, r: a.state})
+	if err != nil || a.s.flushArchive() == nil {
+		return n, err
+	}
+	if r := a.s.r; r.stopping.Load() || r.leaving.Load() {
+		return n, ErrStopping
+	}
+	return n, errUnarchived
 }
 
 // recordAt reads the journal's record with the given index.

@@ -219,7 +219,7 @@ func (s stream) WriteTo(w io.Writer) (int64, error) { return io.Copy(w, s.from) 
 
 func (s *source) copyBeside(ctx context.Context, to string) error {
 	err := archive.Copy(ctx, filepath.Join(s.dir, config.ArchiveDir), filepath.Join(to, config.ArchiveDir),
-		s.progress("bytes copied of the archive"))
+		s.manifest != nil, s.progress("bytes copied of the archive"))
 	if err != nil {
 		return err
 	}

@@ -57,6 +57,14 @@ type Pauser interface {
 	Pause()
 }
 
+// Archiver is an application whose snapshots omit data that each replica keeps in its own files.
+type Archiver interface {
+	// FlushArchive returns nil when those files are safe from a power cut, with the data of all
+	// released entries. It runs outside the loop. It calls pause between the steps of its work, and
+	// fails if pause returns false.
+	FlushArchive(pause func() (goOn bool)) error
+}
+
 // Sized is a reader of a snapshot that knows its size.
 type Sized interface {
 	// Len returns the number of unread bytes.

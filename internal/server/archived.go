@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"math"
 	"net/http"
 	"path/filepath"
 	"time"
@@ -33,11 +34,11 @@ const (
 // if journal.archive_bytes is 0.
 func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
-	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
+	if dir == "" {
 		return
 	}
 	details := &state.ArchivedDetails{Table: r.entry.Directory().DetailsTable}
-	r.archive = archive.New(archive.Options{
+	opened := archive.New(archive.Options{
 		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsReconnecting,
 		ExpiredParts: details.Expired,
 		Sources: func() []archive.Source {
@@ -49,6 +50,9 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 			return all
 		},
 		MaxBytes: func() int64 {
+			if !r.loop.Status().State {
+				return math.MaxInt64 // without a state, all streams would seem to have ended
+			}
 			most := int64(r.cfg.Journal.ArchiveBytes)
 			if free, _, err := disk.Space(dir); err == nil {
 				most = min(most, int64(free)) // the archive must not take the disk space that the journal needs
@@ -60,9 +64,22 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 				Msg("older reports or feed messages may be missing here: check the journal's disk and journal.archive_bytes")
 		},
 	})
+	if r.cfg.Journal.ArchiveBytes == 0 {
+		messages.ReadArchive(opened)
+		return
+	}
+	r.archive = opened
 	messages.UseArchive(r.archive)
 	details.Archive = r.archive
 	r.entry.Directory().UseArchive(details.Get)
+}
+
+// FlushArchive puts all messages on disk that a snapshot may omit. It implements optional.Archiver.
+func (r *Replica) FlushArchive(pause func() (goOn bool)) error {
+	if r.archive == nil {
+		return nil
+	}
+	return r.archive.Flush(pause)
 }
 
 // archivePeers returns, for each other member, a function that downloads blocks from that member's

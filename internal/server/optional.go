@@ -3,6 +3,7 @@ package server
 import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
+	"exchange/internal/optional"
 	"exchange/internal/state"
 )
 
@@ -16,6 +17,7 @@ var (
 	_ replica.Skipper   = (*Replica)(nil)
 	_ replica.Streamer  = (*Replica)(nil)
 	_ replica.Versioned = (*Replica)(nil)
+	_ optional.Archiver = (*Replica)(nil)
 
 	_ replica.Amender   = (*staged)(nil)
 	_ replica.Completer = (*staged)(nil)

@@ -169,6 +169,7 @@ func (d *defaultDay) answer(n int) book.Event {
 func (d *defaultDay) gaps() (gaps []archive.Gap, stored *state.Stored) {
 	d.Helper()
 	dir := d.r.cfg.Journal.Dir
+	flush(d.T, d.r)
 	stored, err := state.LoadStored(d.r.cfg, snapshotOf(d.T, d.r))
 	if err == nil {
 		gaps, err = archive.Check(d.Context(), filepath.Join(dir, config.ArchiveDir), stored.Archived(), func(_, _ int64) {})
@@ -184,16 +185,16 @@ func (d *defaultDay) gaps() (gaps []archive.Gap, stored *state.Stored) {
 	return gaps, stored
 }
 
-// overfill makes one file of the archive as large as the limit of the whole archive, and checks
-// that the file is then removed. The file is sparse, so it uses no disk space.
+// overfill makes one file of the archive larger than the limit of the whole archive, and checks
+// that the archive makes room. The file is sparse, so it uses no disk space.
 func (d *defaultDay) overfill(stream string) {
 	name := filepath.Join(d.r.cfg.Journal.Dir, config.ArchiveDir, stream+".blocks1")
-	if err := os.Truncate(name, int64(d.r.cfg.Journal.ArchiveBytes)); err != nil {
+	if err := os.Truncate(name, 2*int64(d.r.cfg.Journal.ArchiveBytes)); err != nil {
 		d.Fatal(err)
 	}
 	d.pass(3 * time.Second)
-	if info, err := os.Stat(name); err == nil {
-		d.Fatalf("%s is still there with %d bytes", name, info.Size())
+	if size := d.r.archive.Bytes(); size > int64(d.r.cfg.Journal.ArchiveBytes) {
+		d.Fatalf("the archive still has %d bytes", size)
 	}
 }
 
@@ -230,7 +231,7 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 
 		d.overfill("session-1")
 		d.trade(100_000)
-		if gaps, _ := d.gaps(); len(gaps) != 1 || !gaps[0].Removed || !strings.Contains(d.log.String(), "session-1 was removed") {
+		if gaps, _ := d.gaps(); len(gaps) != 1 || !gaps[0].Removed || !strings.Contains(d.log.String(), "session-1 were removed") {
 			t.Errorf("after the session was removed: %+v\n%s", gaps, &d.log)
 		}
 

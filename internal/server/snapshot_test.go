@@ -3,7 +3,6 @@ package server
 import (
 	"io"
 	"testing"
-	"time"
 
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
@@ -21,6 +20,13 @@ func snapshotOf(t *testing.T, r *Replica) io.Reader {
 	}
 	copied.(*state.Copy).Trim()
 	return carry(t, copied)
+}
+
+func flush(t *testing.T, r *Replica) {
+	t.Helper()
+	if err := r.FlushArchive(func() bool { return true }); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func restored(t *testing.T, into *Replica, snapshot io.Reader) *staged {
@@ -52,10 +58,7 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	if first := restored(t, bareReplica(r.cfg), snapshotOf(t, r)).Outbox.Feed.First(); first != 1 {
 		t.Fatalf("the snapshot begins with message %d while the archive is empty", first)
 	}
-	r.archive.Start()
-	for r.archive.Synced(state.ArchivedFeed{Store: store, Archive: r.archive}) < 2*older && !t.Failed() {
-		time.Sleep(10 * time.Millisecond)
-	}
+	flush(t, r)
 	r.archive.Close()
 
 	// The snapshot is restored into two replicas: an empty one, and one that has only the feed's

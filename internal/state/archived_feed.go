@@ -8,8 +8,7 @@ import (
 )
 
 // SnapshotMessages is the number of recent feed messages that a snapshot keeps even if they are
-// archived. They cover several seconds, so a replica that copies the snapshot has had time to
-// archive the older messages itself.
+// archived. They spare a restarted replica the disk when clients ask for recent messages.
 const SnapshotMessages = 1 << 20
 
 // ArchivedFeed connects the store of one feed session to the archive. The archive uses it to save

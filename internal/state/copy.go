@@ -19,6 +19,9 @@ const (
 	// piece that was cut off at its limit is always larger. For a transfer to finish, the stores
 	// must grow by less than storesFull while one piece is fetched.
 	storesFull = storesPiece / 4
+	// omitsReportsFrom is the first cluster version whose snapshots omit archived reports. A replica
+	// of an older release would adopt such a snapshot without having archived those reports.
+	omitsReportsFrom = 17
 )
 
 // Source refers to a replica's live state, from which snapshots and state transfers are made.
@@ -29,8 +32,8 @@ type Source struct {
 	// because only then can events be waiting for the disks.
 	Entry      uint64
 	HasJournal bool
-	// Archive holds the older feed messages, and may be nil. IDs holds the client order ids that
-	// have moved to disk.
+	// Archive holds the older feed messages and reports, and may be nil. IDs holds the client order
+	// ids that have moved to disk.
 	Archive *archive.Archive
 	IDs     *oldids.Store
 	// Limits and Memory are used to allocate the second market that Copy.Rebuild needs.
@@ -48,6 +51,10 @@ type Copy struct {
 	// The field figures is nil if the cluster version keeps no trade statistics in snapshots.
 	figures *tradeFigures
 	market  book.StateCopy
+	// The field free releases the memory of market. It is nil if that memory is in the heap.
+	free func()
+	// omitsReports is true if the cluster version lets Trim drop reports.
+	omitsReports bool
 	// The field session is the id of the feed session. It is empty if the receiving replica is
 	// already in that session.
 	session string
@@ -70,6 +77,7 @@ func (s Source) State(has string) (*Copy, error) {
 		return nil, err
 	}
 	c.source, c.store, c.figures, c.forgotten = s, s.Outbox.Feed, s.Outbox.figures.copied(), s.Market.AllForgotten()
+	c.omitsReports = s.Market.Behaviour() >= omitsReportsFrom
 	if s.HasJournal {
 		c.held = s.Outbox.held.copied()
 	}
@@ -120,12 +128,20 @@ func (s *Copy) CopyUnless(stop func() bool) (copied bool) {
 	return copied
 }
 
-// Trim drops older feed messages from the copy if the archive has them on disk, so that snapshots
-// do not grow during the day. A snapshot also omits older client order ids, so Trim waits until
-// their files are on disk.
+// Trim drops older reports and feed messages from the copy if the archive has them on disk, so that
+// snapshots do not grow during the day. Call Archive.Flush first. A snapshot also omits older
+// client order ids, so Trim waits until their files are on disk.
 func (s *Copy) Trim() {
 	s.unsaved = s.source.IDs.Await(s.forgotten)
-	if a := s.source.Archive; a != nil && s.feed.Next() > SnapshotMessages {
-		s.feed = s.feed.From(min(s.feed.Next()-SnapshotMessages, a.Synced(ArchivedFeed{s.store, a})))
+	a := s.source.Archive
+	if a == nil {
+		return
+	}
+	if s.omitsReports {
+		s.reports.Trim(a, historySession)
+	}
+	// The books for market data are built from the whole feed, which a full archive may not keep.
+	if s.feed.Next() > SnapshotMessages && !a.HalfFull() {
+		s.feed = s.feed.From(min(s.feed.Next()-SnapshotMessages, a.Synced(ArchivedFeed{s.store, a}, 1)))
 	}
 }

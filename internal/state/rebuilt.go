@@ -1,8 +1,10 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 
 	"exchange/book"
@@ -41,7 +43,9 @@ func (b *rebuiltMarket) Restore(snapshot io.Reader) (err error) {
 	if from, knows := snapshot.(optional.Sized); knows && size > int64(from.Len()) {
 		return io.ErrUnexpectedEOF
 	}
-	section := make([]byte, size)
+	// The restored market does not refer to this buffer.
+	section, free := outsideHeap(int(size))
+	defer free()
 	for piece := range slices.Chunk(section, pacedPiece) {
 		if _, err := io.ReadFull(market, piece); err != nil {
 			return err
@@ -82,8 +86,23 @@ func (b *rebuiltMarket) Copy() error {
 		return fmt.Errorf("the journal leads to command %d with the hash %016x, the market was at command %d with %016x",
 			m.Index(), m.StreamHash(), b.index, b.hash)
 	}
-	b.of.market, _ = m.CopyUnless(b.pace)
+	b.of.market, _ = m.CopyInto(b.of.marketBuffer, b.pace)
 	b.market = nil
 	b.of.source.Memory.keep(m)
 	return nil
+}
+
+// marketBuffer returns the buffer for the copy of the market. It has room for an estimate that is
+// too low. WriteTo frees it, or the garbage collector if the Copy is never written.
+func (s *Copy) marketBuffer(estimate int) []byte {
+	buffer, free := outsideHeap(2 * estimate)
+	s.free = free
+	runtime.AddCleanup(s, func(free func()) { free() }, free)
+	return buffer[:0]
+}
+
+// freeMarket frees the result of marketBuffer. The Copy cannot be written afterwards.
+func (s *Copy) freeMarket() {
+	s.market, s.unsaved = book.StateCopy{}, errors.New("this copy of the state was already written")
+	s.free()
 }

@@ -11,8 +11,8 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// A snapshot has the same format on disk and in a state transfer. The report and feed stores make
-// up most of it, and are append-only. So a receiving replica loads them first, in pieces, while the
+// A snapshot has the same format on disk and in a state transfer. The report and feed stores can
+// be large, and are append-only. So a receiving replica loads them first, in pieces, while the
 // sender keeps running. A piece has only the last three of these sections. All numbers are
 // little-endian:
 //
@@ -127,10 +127,13 @@ func (o *Outbox) loadStores(b []byte) error {
 }
 
 // WriteTo writes the copy as a snapshot. For a result of Source.Piece, it writes only the sections
-// of the feed and report stores.
+// of the feed and report stores. A copy that Rebuild has made can be written only once.
 func (s *Copy) WriteTo(w io.Writer) (int64, error) {
 	if s.unsaved != nil {
 		return 0, s.unsaved
+	}
+	if s.free != nil {
+		defer s.freeMarket()
 	}
 	out := &countingWriter{w: w}
 	if s.source.Market != nil {

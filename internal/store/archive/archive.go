@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"fmt"
 	"iter"
 	"maps"
 	"path/filepath"
@@ -24,14 +23,14 @@ type Options struct {
 	// with lower numbers are no longer needed, and are removed (parts.go).
 	ExpiredParts func() uint64
 	// MaxBytes returns the current limit for the total size of all streams. Above that limit, the
-	// archive removes whole streams.
+	// archive removes old blocks (room.go).
 	MaxBytes func() int64
 	// Peers lists the other replicas, from which missing blocks are fetched. It may be nil.
 	Peers iter.Seq[Peer]
 	// GiveWay, if not nil, reports whether more urgent work needs the processors. The archive then
 	// neither checks nor fetches older blocks, and delays saving new blocks by up to 100 ms.
 	GiveWay func() bool
-	// Warn is called when a stream is removed for lack of space. It is also called for disk errors,
+	// Warn is called when blocks are removed for lack of space. It is also called for disk errors,
 	// at most once per warnEvery.
 	Warn func(error)
 }
@@ -113,27 +112,28 @@ func (a *Archive) save() {
 			time.Sleep(saveEvery / 4)
 		}
 		var err error
-		a.buffer, err = a.stream(source.Name()).save(source, a.buffer, a.o.GiveWay, waits)
+		least := min(windowOf(source)/4/BlockMessages, unsavedBlocks)
+		a.buffer, err = a.stream(source.Name()).save(source, a.buffer, least, a.o.GiveWay, waits)
 		a.warn(err)
 	}
 }
 
 func (a *Archive) sync() {
 	for _, s := range a.all() {
-		if !a.closed.Load() && s.unsynced.Swap(false) {
-			a.warn(s.files.sync())
+		if !a.closed.Load() && s.unsynced.Load() {
+			a.warn(s.sync())
 		}
 	}
 }
 
-// current returns the names of the streams that have a source now. All other streams on disk are
-// left over, for example from an earlier day.
-func (a *Archive) current() map[string]bool {
-	names := map[string]bool{}
+// current returns the sources by their names. All other streams on disk are left over, for example
+// from an earlier day.
+func (a *Archive) current() map[string]Source {
+	sources := map[string]Source{}
 	for _, source := range a.o.Sources() {
-		names[source.Name()] = true
+		sources[source.Name()] = source
 	}
-	return names
+	return sources
 }
 
 // forgetEnded drops the references to sources that have ended, so that their memory can be freed.
@@ -143,36 +143,10 @@ func (a *Archive) forgetEnded() {
 		s.mu.Lock()
 		// The list is read a second time, because the stream may have begun since the first
 		// reading.
-		if s.source != nil && !current[s.name] && !a.current()[s.name] {
+		if s.source != nil && current[s.name] == nil && a.current()[s.name] == nil {
 			s.source = nil
 		}
 		s.mu.Unlock()
-	}
-}
-
-// makeRoom removes streams if the archive exceeds MaxBytes. It removes the streams that have ended,
-// or the largest stream if none has ended. So a session that floods the archive loses its own
-// reports, and not those of other sessions.
-func (a *Archive) makeRoom() {
-	all, total := sizes(a.o.Dir), int64(0)
-	a.removeExpired(all)
-	for _, size := range all {
-		total += size
-	}
-	a.bytes.Store(total)
-	most := a.o.MaxBytes()
-	if total <= most {
-		return
-	}
-	current, largest := a.current(), toRemove(all)
-	maps.DeleteFunc(all, func(name string, _ int64) bool { return current[name] })
-	for ended := range all {
-		a.warn(a.stream(ended).drop())
-	}
-	if len(all) == 0 {
-		a.warn(a.stream(largest).drop())
-		a.warn(a.files(largest).noteRemoved())
-		a.o.Warn(fmt.Errorf("%s was removed: the archive has %d bytes, and the limit is %d", largest, total, most))
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 )
@@ -17,6 +16,7 @@ import (
 type memory struct {
 	name        string
 	next, forks uint64
+	width       int // pads each block
 }
 
 const inMemory = 1000
@@ -39,7 +39,7 @@ func (m *memory) Mark(number uint64) (uint64, bool) {
 func (m *memory) AppendBlock(dst []byte, first uint64) ([]byte, bool) {
 	begins, hasFirst := m.Mark(first)
 	ends, hasLast := m.Mark(first + BlockMessages - 1)
-	return fmt.Appendf(dst, "messages %d to %d\n", begins, ends), hasFirst && hasLast
+	return fmt.Appendf(dst, "messages %d to %*d\n", begins, m.width, ends), hasFirst && hasLast
 }
 
 // replica is an archive that the test drives.
@@ -94,7 +94,7 @@ func TestSavingGivesWay(t *testing.T) {
 	m.next = 2*BlockMessages + 1
 	r := start(t, t.TempDir(), m)
 	s, asked := r.stream(m.name), 0
-	_, err := s.save(m, nil, r.o.GiveWay, func() bool {
+	_, err := s.save(m, nil, 0, r.o.GiveWay, func() bool {
 		asked++
 		return asked == 2
 	})
@@ -202,24 +202,6 @@ func TestAChangedBitIsRepairedAndNeverRead(t *testing.T) {
 		r.save()
 		r.fetchOlder()
 		r.has(m, 1)
-	}
-}
-
-func TestTheLargestStreamMakesRoom(t *testing.T) {
-	small, large := newMemory("session-1"), newMemory("session-2")
-	r, peer := start(t, t.TempDir(), small, large), start(t, t.TempDir(), large)
-	r.o.Peers = slices.Values([]Peer{peer.Answer})
-	grow(small, 3000, r)
-	grow(large, 100*BlockMessages+1, r, peer)
-	r.makeRoom()
-	r.room = r.Bytes() - 1
-	r.makeRoom()
-	grow(large, 30_000, r)
-	r.fetchOlder()
-	r.has(small, 1)
-	r.has(large, 100*BlockMessages+1)
-	if len(r.warnings) != 1 || !strings.Contains(r.warnings[0], "session-2 was removed") {
-		t.Errorf("warnings: %q", r.warnings)
 	}
 }
 

@@ -8,7 +8,9 @@
 // memory now. Outdated blocks do not link, so nothing has to be cleaned up after a restart, a reset
 // of sequence numbers, a new day or a restore.
 //
-//	archive.go  saves all streams, and limits the space that they take
+//	archive.go  saves all streams
+//	sync.go     makes the streams safe from a power cut before a snapshot relies on them
+//	room.go     limits the space that the streams take
 //	stream.go   links a stream's blocks, and reads them
 //	peers.go    fetches missing or damaged blocks from another replica
 //	parts.go    removes the expired streams of orders' optional fields

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"exchange/internal/disk"
@@ -23,7 +24,7 @@ import (
 //	16 u64 mark before the block  24 u64 mark of its last message  32 u32 CRC32C of the entry
 //
 // An empty file NAME.removed1 says that the first blocks were removed to make room, and are not
-// missing by accident.
+// missing by accident. The other two files may then have holes in their place.
 const (
 	blocksSuffix  = ".blocks1"
 	indexSuffix   = ".index1"
@@ -159,13 +160,16 @@ func makeDir(dir string) error {
 }
 
 func (f files) sync() error {
-	dir := files(filepath.Dir(string(f)))
+	return unlessMissing(f.syncContent(), disk.SyncDir(filepath.Dir(string(f))))
+}
+
+func (f files) syncContent() error {
 	syncAndFree := func(file *os.File) error {
 		defer disk.DropCache(file)
 		return disk.Sync(file)
 	}
 	return unlessMissing(f.use(blocksSuffix, os.O_WRONLY, syncAndFree),
-		f.use(indexSuffix, os.O_WRONLY, disk.Sync), dir.use("", os.O_RDONLY, disk.Sync))
+		f.use(indexSuffix, os.O_WRONLY, disk.Sync))
 }
 
 func (f files) remove() error {
@@ -199,17 +203,40 @@ func sizes(dir string) map[string]int64 {
 	// The directory does not exist until the first block is saved.
 	found, _ := os.ReadDir(dir)
 	for _, file := range found {
-		name, suffix := file.Name(), filepath.Ext(file.Name())
-		if info, err := file.Info(); err == nil && IsFile(name) {
-			all[name[:len(name)-len(suffix)]] += info.Size()
+		name := strings.TrimSuffix(file.Name(), filepath.Ext(file.Name()))
+		if _, known := all[name]; !known && IsFile(file.Name()) {
+			all[name] = files(filepath.Join(dir, name)).bytes()
 		}
 	}
 	return all
 }
 
+// bytes returns the size of the stream's files, without the holes that removed blocks have left.
+func (f files) bytes() (total int64) {
+	const statBlockBytes = 512
+	for _, suffix := range []string{indexSuffix, blocksSuffix} {
+		var stat syscall.Stat_t
+		if syscall.Lstat(string(f)+suffix, &stat) != nil {
+			continue
+		}
+		if used := stat.Blocks * statBlockBytes; used < stat.Size && f.hasRemoved() {
+			total += used
+		} else {
+			total += stat.Size
+		}
+	}
+	return total
+}
+
+// blocks returns the number of entries in the index, including the blank ones.
+func (f files) blocks() uint64 { return uint64(max(f.size(indexSuffix), 0)) / entryBytes }
+
+func (f files) hasRemoved() bool { return f.size(removedSuffix) >= 0 }
+
 // Copy replaces the archive in one directory by a copy of the archive in another, which may be in
-// use. It calls progress with the number of bytes copied.
-func Copy(ctx context.Context, from, to string, progress func(done, total int64)) error {
+// use. It calls progress with the number of bytes copied. Unless exact is set, the copy leaves out
+// the space of removed blocks.
+func Copy(ctx context.Context, from, to string, exact bool, progress func(done, total int64)) error {
 	if err := Remove(to); err != nil {
 		return err
 	}
@@ -220,9 +247,14 @@ func Copy(ctx context.Context, from, to string, progress func(done, total int64)
 			return err
 		}
 		source, target := files(filepath.Join(from, name)), files(filepath.Join(to, name))
-		// The index is copied first, so that every block that it lists is already in the data file.
-		if err := unlessMissing(source.copyTo(target, indexSuffix, copied), source.copyTo(target, blocksSuffix, copied),
-			source.copyTo(target, removedSuffix, copied), target.sync()); err != nil {
+		var err error
+		if source.hasRemoved() && !exact {
+			err = source.copyBlocksTo(target, copied)
+		} else {
+			// The index is copied first, so that every block that it lists is in the data file.
+			err = unlessMissing(source.copyTo(target, indexSuffix, copied), source.copyTo(target, blocksSuffix, copied))
+		}
+		if err := unlessMissing(err, source.copyTo(target, removedSuffix, copied), target.sync()); err != nil {
 			return err
 		}
 	}

@@ -24,6 +24,6 @@ func TestPartsExpireAndMakeRoomAsOneStream(t *testing.T) {
 		if got := slices.Sorted(maps.Keys(left)); !slices.Equal(got, want) {
 			t.Fatalf("%q are left, want %q", got, want)
 		}
-		most = 1000
+		most = sum(left) - 1
 	}
 }

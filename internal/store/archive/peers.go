@@ -94,6 +94,7 @@ func (a *Archive) fetch(s *stream, to boundary, count uint64) bool {
 	}
 	err := s.files.write(to.block-uint64(len(entries)), entries, data)
 	s.unsynced.Store(true)
+	s.forgetSync()
 	if err == nil {
 		err = s.linkOlder()
 	}

@@ -14,6 +14,8 @@ const (
 	blocksAtOnce = 256
 	// savedAtOnce limits the blocks that one call of stream.save writes.
 	savedAtOnce = 1024
+	// unsavedBlocks limits the blocks of a Windowed source that wait for the next Flush.
+	unsavedBlocks = 128
 	// writtenAtOnce is the size at which buffered blocks are written to the file. It is small
 	// enough for the buffer to stay in the processor's cache.
 	writtenAtOnce = 256 << 10
@@ -40,6 +42,31 @@ type Source interface {
 	Saved(number uint64)
 }
 
+// Windowed is a Source whose newest messages the archive keeps in place of the snapshots. They do
+// not count towards MaxBytes, and are not removed to make room. There may be thousands of such
+// sources. To need few writes and syncs, their blocks wait for Flush, unless they fill a quarter of
+// the window.
+type Windowed interface {
+	// Window returns how many of the newest messages fit in memory.
+	Window() uint64
+}
+
+func windowOf(source Source) uint64 {
+	if w, is := source.(Windowed); is {
+		return w.Window()
+	}
+	return 0
+}
+
+// firstSavable returns the first block that can be saved if memory begins with the given message.
+// Saving a block needs the mark of the message before it.
+func firstSavable(first uint64) uint64 {
+	if first <= 1 {
+		return 0
+	}
+	return (first-1)/BlockMessages + 1
+}
+
 // A boundary identifies the point in a stream at which a block begins.
 type boundary struct {
 	block uint64
@@ -62,11 +89,18 @@ type stream struct {
 	unsynced atomic.Bool
 	// fetching is held while older blocks are fetched. It must be locked before mu.
 	fetching sync.Mutex
+	// syncing is held while the files are synced. It must be locked before mu.
+	syncing sync.Mutex
 
 	mu     sync.Mutex
 	source Source
 	// Invariant: all blocks between low and high are on disk, and belong to the current source.
 	low, high boundary
+	// synced is the value of high at the last sync.
+	synced *atomic.Uint64
+	// found is the number of blocks that the files had when they were linked. A power cut may have
+	// damaged the last ones, so they are verified without waiting for a Flush.
+	found uint64
 	// dropped is true if older blocks were removed for lack of space. They are then not fetched
 	// again.
 	dropped bool
@@ -84,17 +118,25 @@ func (s *stream) link(source Source) (bool, error) {
 	if s.source == source && s.high.block*BlockMessages+1 >= first {
 		return true, nil
 	}
-	block := uint64(0)
-	if first > 1 {
-		block = (first-1)/BlockMessages + 1
-	}
-	at, ok := boundaryIn(source, block)
+	at, ok := boundaryIn(source, firstSavable(first))
 	if !ok {
 		return false, nil
 	}
 	s.dropped = s.dropped && s.source == source
 	s.source, s.low, s.high, s.askAt = source, at, at, time.Time{}
+	s.forgetSync()
+	s.found = 0
+	if at.block > 0 || s.beginsLike(source) {
+		s.found = s.files.blocks()
+	}
 	return true, s.linkOlder()
+}
+
+// beginsLike reports whether the first block on disk is the source's first block.
+func (s *stream) beginsLike(source Source) bool {
+	entries, err := s.files.entries(0, 1)
+	end, ok := boundaryIn(source, 1)
+	return err == nil && ok && entries[0].after == end.mark
 }
 
 // linkOlder moves s.low back over all older blocks on disk whose marks continue the chain. The
@@ -117,8 +159,8 @@ func (s *stream) linkOlder() error {
 
 // save writes the source's next complete blocks to disk, and returns the buffer for reuse. It
 // postpones verifying existing blocks while giveWay returns true, and postpones all remaining work
-// as soon as waits returns true.
-func (s *stream) save(source Source, buffer []byte, giveWay, waits func() bool) (_ []byte, err error) {
+// as soon as waits returns true. It does nothing if fewer than least blocks are unsaved.
+func (s *stream) save(source Source, buffer []byte, least uint64, giveWay, waits func() bool) (_ []byte, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if linked, err := s.link(source); !linked || err != nil {
@@ -127,7 +169,7 @@ func (s *stream) save(source Source, buffer []byte, giveWay, waits func() bool) 
 	defer func() { source.Saved(s.high.block * BlockMessages) }()
 	_, next := source.Kept()
 	end := min((next-1)/BlockMessages, s.high.block+savedAtOnce)
-	if end <= s.high.block {
+	if end <= s.high.block || end < s.high.block+least && s.high.block >= s.found {
 		return buffer, nil
 	}
 	stored, err := s.files.entries(s.high.block, end)
@@ -194,7 +236,13 @@ func (s *stream) write(entries []entry, data []byte) error {
 func (s *stream) drop() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.removeAll()
+}
+
+// removeAll is drop for a caller that holds s.mu.
+func (s *stream) removeAll() error {
 	s.low, s.dropped = s.high, true
+	s.forgetSync()
 	return s.files.remove()
 }
 
@@ -225,24 +273,6 @@ func (a *Archive) First(source Source) uint64 {
 	return first
 }
 
-// Synced syncs the source's files, and returns the sequence number up to which all its messages are
-// on disk. It returns 0 if the oldest messages are missing, or if the sync fails. It also returns 0
-// if the archive is more than half full, because the stream might then be removed soon.
-func (a *Archive) Synced(source Source) uint64 {
-	s := a.stream(source.Name())
-	s.mu.Lock()
-	whole, high := s.source == source && s.low.block == 0, s.high.block
-	s.mu.Unlock()
-	if !whole || a.Bytes() > a.o.MaxBytes()/2 {
-		return 0
-	}
-	if err := s.files.sync(); err != nil {
-		a.warn(err)
-		return 0
-	}
-	return high * BlockMessages
-}
-
 // Read returns the block that contains a message, as AppendBlock has encoded it, and the sequence
 // number of the block's first message. The data is nil if the block is not available. Read waits
 // for the disk, and fetches a damaged block from another replica.
@@ -264,10 +294,8 @@ func (a *Archive) Read(source Source, number uint64) (data []byte, first uint64)
 			data, _ = s.files.read(nil, block, entries[0])
 		}
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.source != source {
-		// The stream has got a new source during the read, so the data may belong to that source.
+	if _, low, high := a.linked(source); block < low || block >= high {
+		// A new source has replaced the blocks during the read, so the data may belong to it.
 		return nil, 0
 	}
 	return data, block*BlockMessages + 1

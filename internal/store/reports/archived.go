@@ -15,13 +15,38 @@ const unsavedChunks = 4096
 
 // UseArchive lets the store read older reports from an archive, which must save the streams from
 // Store.Sources. Call it before the first Append.
-func (s *Store) UseArchive(a *archive.Archive) { s.archive = a }
+func (s *Store) UseArchive(a *archive.Archive) { s.archive, s.saves = a, true }
+
+// ReadArchive is the alternative to UseArchive for a replica that archives nothing. Its state may
+// still come from a snapshot that omits reports. The store reads those through the given archive,
+// as far as they would fit in memory.
+func (s *Store) ReadArchive(a *archive.Archive) { s.archive = a }
+
+// snapshotReports is how many of a session's newest reports a snapshot has at least. They always
+// include the end of a block, by which the archive finds its blocks after a restart.
+const snapshotReports = chunkLen
+
+// Trim drops the older reports from an export, as far as the archive has them safely on disk. The
+// session whole keeps all its reports.
+func (all Export) Trim(a *archive.Archive, whole uint16) {
+	for place := range all {
+		x, session := &all[place], SessionAt(place)
+		if session == whole || x.count() <= snapshotReports {
+			continue
+		}
+		// The last archived block stays in the export.
+		synced := a.Synced(source{session, x.of, x.dir.generation}, x.first)
+		if end := min(synced, x.last) / chunkLen * chunkLen; end > 0 {
+			x.first = max(x.first, end-snapshotReports+1)
+		}
+	}
+}
 
 // Sources returns the sessions whose reports the archive should save. Those are the sessions that
-// have filled at least a quarter of their memory for reports.
+// have filled a block.
 func (s *Store) Sources() (all []archive.Source) {
 	for place, r := range *s.sessions.Load() {
-		if d, last := r.now(); last >= uint64(s.keep*chunkLen/4) {
+		if d, last := r.now(); last >= chunkLen {
 			all = append(all, source{SessionAt(place), r, d.generation})
 		}
 	}
@@ -38,13 +63,29 @@ func (s *Store) Dropped() (all []archive.Source) {
 	return all
 }
 
-// Available works like Kept, but includes the reports in the archive. It may wait for the disk.
+// Available works like Kept, but includes the reports in the archive. It may wait for the disk. It
+// waits for other replicas only if a snapshot has omitted reports that would fit in memory.
 func (s *Store) Available(session uint16) (first, next uint64) {
 	first, next = s.Kept(session)
-	if first > 1 && s.archive != nil {
-		first = s.archive.First(s.source(session))
+	if first == 1 || s.archive == nil {
+		return first, next
 	}
-	return first, next
+	of := s.source(session)
+	fitting := s.firstFitting(of)
+	if fitting < first {
+		s.archive.Fetch(of, fitting)
+	}
+	if !s.saves {
+		return max(fitting, s.archive.First(of)), next
+	}
+	return s.archive.First(of), next
+}
+
+// firstFitting returns the sequence number with which memory would begin if no snapshot had omitted
+// any reports.
+func (s *Store) firstFitting(of source) uint64 {
+	d, _ := of.reports.now()
+	return d.first - min(d.first-1, uint64(max(s.keep-len(d.chunks), 0))*chunkLen)
 }
 
 // ReadAvailable works like Read, but also reads reports from the archive. It may wait for the disk
@@ -62,7 +103,12 @@ func (s *Store) readAvailable(of source, from uint64, dst []book.Event) (n int, 
 		if first <= from || s.archive == nil {
 			return n, first
 		}
-		s.archive.Fetch(of, from)
+		if !s.saves {
+			from = max(from, s.firstFitting(of))
+		}
+		if from < first {
+			s.archive.Fetch(of, from)
+		}
 		from = max(from, s.archive.First(of))
 		if from >= first {
 			return n, first
@@ -81,8 +127,8 @@ func (s *Store) readAvailable(of source, from uint64, dst []book.Event) (n int, 
 // call it.
 func (s *Store) chunksToKeep(r *sessionReports) int {
 	has, share := len(r.state.Load().chunks), s.share(r)
-	if s.archive == nil || has < share {
-		return share
+	if !s.saves || has < share {
+		return share + s.extra
 	}
 	if unsaved := r.unsaved(); unsaved < has {
 		return max(unsaved+1, share)
@@ -136,6 +182,10 @@ func (s source) Kept() (first, next uint64) {
 	d, last := s.reports.now()
 	return d.first, max(last+1, d.first)
 }
+
+var _ archive.Windowed = source{}
+
+func (s source) Window() uint64 { return s.reports.window }
 
 func (s source) Saved(number uint64) { s.reports.saved.Store(&savedUntil{s.generation, number}) }
 

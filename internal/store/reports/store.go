@@ -23,6 +23,10 @@ type Store struct {
 	keep int
 	// archive has the older reports. It is nil if the replica has no archive.
 	archive *archive.Archive
+	// saves is true if the archive saves this store's reports, and is not only read.
+	saves bool
+	// extra is how many more chunks each session keeps in a clone (see Store.Clone).
+	extra int
 	// readers has the newest Reader of each session, indexed by Place.
 	readers [MaxSessions + 1]atomic.Pointer[Reader]
 
@@ -48,6 +52,8 @@ type sessionReports struct {
 	// readers counts the goroutines that are reading the session's chunks now.
 	readers atomic.Int32
 	saved   atomic.Pointer[savedUntil]
+	// window is how many reports the session normally keeps in memory. It never changes.
+	window uint64
 
 	// spare has dropped chunks, which can be reused once no reader refers to them. Only the store's
 	// writer uses this field and the fields below.
@@ -222,8 +228,14 @@ func (s *Store) Restart(session uint16, first uint64) {
 
 // Clone returns an independent store with the same reports. The two stores share the full chunks,
 // which never change. Only the store's writer may call it.
+//
+// The journal is replayed into a clone, which has no archive. A power cut may have taken the
+// archive's newest blocks, so the clone keeps more reports, for the archive to save after Replace.
 func (s *Store) Clone() *Store {
 	c := &Store{keep: s.keep}
+	if s.saves {
+		c.extra = unsavedChunks
+	}
 	old := *s.sessions.Load()
 	all := make([]*sessionReports, len(old))
 	for i, r := range old {
@@ -234,7 +246,7 @@ func (s *Store) Clone() *Store {
 			d.chunks = append(d.chunks[:n-1:n-1], d.chunks[n-1].clone())
 		}
 		r.shared = r.last.Load()
-		all[i] = &sessionReports{shared: r.shared, carried: r.carried}
+		all[i] = &sessionReports{shared: r.shared, carried: r.carried, window: r.window}
 		all[i].state.Store(&d)
 		all[i].last.Store(r.last.Load())
 	}
@@ -301,7 +313,7 @@ func (s *Store) grow(number uint16) *sessionReports {
 	old := *s.sessions.Load()
 	all := append([]*sessionReports(nil), old...)
 	for len(all) <= Place(number) {
-		r := &sessionReports{}
+		r := &sessionReports{window: uint64(s.keep * chunkLen)}
 		r.state.Store(&directory{first: 1})
 		all = append(all, r)
 	}

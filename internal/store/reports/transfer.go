@@ -38,6 +38,7 @@ type exported struct {
 	// anew is true if these reports do not continue the receiver's reports, and so replace them.
 	anew bool
 	dir  *directory
+	of   *sessionReports
 }
 
 // Has returns the newest report of each session, indexed by Place. Another replica passes this list
@@ -58,7 +59,7 @@ func (s *Store) Has() (all []LastReport) {
 // store's writer may call it.
 func (s *Store) Export(has []LastReport) (all Export) {
 	for place, r := range *s.sessions.Load() {
-		x := exported{last: r.last.Load(), dir: r.state.Load(), anew: true}
+		x := exported{last: r.last.Load(), dir: r.state.Load(), of: r, anew: true}
 		x.first = x.dir.first
 		r.shared = x.last
 		if place < len(has) && has[place].Number >= x.first && has[place].Number <= x.last {

@@ -1,0 +1,163 @@
+package archive
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"exchange/internal/disk"
+)
+
+// cutShare is the divisor for the share of its blocks that a stream loses in one step.
+const cutShare = 4
+
+// HalfFull reports whether the archive may soon have to make room.
+func (a *Archive) HalfFull() bool { return a.Bytes() > a.o.MaxBytes()/2 }
+
+// makeRoom keeps the archive within MaxBytes. It first removes the streams that have ended, and
+// then the oldest blocks of the largest stream. So a session that floods the archive loses its own
+// reports, and not those of other sessions.
+func (a *Archive) makeRoom() {
+	all := sizes(a.o.Dir)
+	a.removeExpired(all)
+	a.bytes.Store(sum(all))
+	if a.Bytes() <= a.o.MaxBytes() {
+		return
+	}
+	current := a.current()
+	for name, size := range all {
+		if source := current[name]; source != nil {
+			all[name] = a.stream(name).removableBytes(source, size)
+		} else {
+			a.warn(a.stream(name).drop())
+			delete(all, name)
+		}
+	}
+	for warned := ""; !a.closed.Load(); {
+		total, most := sum(all), a.o.MaxBytes()
+		if total <= most {
+			return
+		}
+		name := toRemove(all)
+		s := a.stream(name)
+		err := s.removeOldest(current[name])
+		a.warn(err)
+		if warned != name {
+			warned = name
+			a.o.Warn(fmt.Errorf("the oldest messages of %s were removed: the archive has %d bytes, and the limit is %d",
+				name, total, most))
+		}
+		if err != nil {
+			return
+		}
+		all[name] = s.removableBytes(current[name], s.files.bytes())
+	}
+}
+
+func sum(sizes map[string]int64) (total int64) {
+	for _, size := range sizes {
+		total += size
+	}
+	return total
+}
+
+// removable returns how many of the stream's oldest blocks may be removed. The caller must hold
+// s.mu.
+func (s *stream) removable(source Source) uint64 {
+	if s.source != source {
+		return 0
+	}
+	_, next := source.Kept()
+	end := (next - 1 - min(next-1, windowOf(source))) / BlockMessages
+	return max(min(end, s.high.block), s.low.block) - s.low.block
+}
+
+// removableBytes estimates how much of the stream's size counts towards MaxBytes.
+func (s *stream) removableBytes(source Source, size int64) int64 {
+	if windowOf(source) == 0 {
+		return size
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return size / int64(max(s.high.block-s.low.block, 1)) * int64(s.removable(source))
+}
+
+// removeOldest removes a share of the stream's blocks. It removes all blocks of a part (parts.go),
+// and of a stream whose file system cannot free the beginning of a file.
+func (s *stream) removeOldest(source Source) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	blocks := (s.removable(source) + cutShare - 1) / cutShare
+	if blocks == 0 && windowOf(source) > 0 {
+		return nil
+	}
+	first := s.low.block + blocks
+	if _, part := serialOf(s.name); !part && blocks > 0 && first < s.high.block {
+		mark, err := s.files.removeBefore(first)
+		if !errors.Is(err, errors.ErrUnsupported) {
+			s.low, s.dropped = boundary{first, mark}, true
+			return errors.Join(err, s.files.noteRemoved())
+		}
+	}
+	return errors.Join(s.removeAll(), s.files.noteRemoved())
+}
+
+// removeBefore frees the disk space of all blocks before the given one, and returns the mark before
+// that block. The files keep their length, so the other blocks keep their offsets.
+func (f files) removeBefore(block uint64) (mark uint64, err error) {
+	kept, err := f.entries(block, max(block+1, f.blocks()))
+	if err != nil {
+		return 0, err
+	}
+	mark = kept[0].before
+	// On a full disk, this note fails. The caller writes it again when there is room.
+	_ = f.noteRemoved()
+	// The index changes first, so that it lists no removed block after a power cut.
+	err = f.use(indexSuffix, os.O_WRONLY, func(index *os.File) error {
+		return errors.Join(disk.Free(index, 0, int64(block*entryBytes)), disk.Sync(index))
+	})
+	if err != nil {
+		return mark, err
+	}
+	slices.SortFunc(kept, func(a, b entry) int { return cmp.Compare(a.offset, b.offset) })
+	return mark, f.use(blocksSuffix, os.O_WRONLY, func(file *os.File) error {
+		end := uint64(0)
+		for _, e := range append(kept, entry{offset: uint64(f.size(blocksSuffix))}) {
+			// Fetched blocks have an index entry between them, which is not worth a system call.
+			if e.offset > end+entryBytes {
+				if err := disk.Free(file, int64(end), int64(e.offset-end)); err != nil {
+					return err
+				}
+			}
+			end = max(end, e.offset+uint64(e.length))
+		}
+		return nil
+	})
+}
+
+// copyBlocksTo copies the blocks that the index lists, without the space of removed blocks. It
+// copies a damaged block as it is, so that a check of the copy finds the damage.
+func (f files) copyBlocksTo(target files, copied func(bytes int64) error) error {
+	var data []byte
+	for first, end := uint64(0), f.blocks(); first < end; first += blocksAtOnce {
+		entries, err := f.entries(first, first+blocksAtOnce)
+		if err != nil {
+			return err
+		}
+		for i, e := range entries {
+			if e.length == 0 {
+				continue
+			}
+			data = append(data[:0], make([]byte, min(e.length, maxBlockBytes))...)
+			err := f.readAt(blocksSuffix, data, e.offset)
+			e.offset = 0
+			err = errors.Join(err, target.write(first+uint64(i), []entry{e}, data), copied(int64(len(data))))
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,66 @@
+package archive
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestTheLargestStreamLosesItsOldestBlocks(t *testing.T) {
+	small, large := newMemory("session-1"), newMemory("session-2")
+	large.width = 5000
+	r, peer := start(t, t.TempDir(), small, large), start(t, t.TempDir(), large)
+	r.o.Peers = slices.Values([]Peer{peer.Answer})
+	grow(small, 3000, r)
+	// The oldest blocks are fetched, so they are not at the beginning of the file.
+	grow(large, 20*BlockMessages+1, peer)
+	grow(large, 100*BlockMessages+1, r, peer)
+	r.fetchOlder()
+	r.makeRoom()
+	r.room = r.Bytes() - 1
+	r.makeRoom()
+	r.makeRoom()
+	if r.Bytes() > r.room*4/5 {
+		t.Errorf("%d of %d bytes are left", r.Bytes(), r.room)
+	}
+	grow(large, 110*BlockMessages+1, r)
+	r.fetchOlder()
+	r.has(small, 1)
+	r.has(large, 25*BlockMessages+1)
+	if len(r.warnings) != 1 || !strings.Contains(r.warnings[0], "session-2 were removed") {
+		t.Errorf("warnings: %q", r.warnings)
+	}
+
+	backup, progress := filepath.Join(t.TempDir(), "archive"), func(_, _ int64) {}
+	if err := Copy(t.Context(), r.o.Dir, backup, false, progress); err != nil {
+		t.Fatal(err)
+	}
+	if size := files(filepath.Join(backup, large.name)).size(blocksSuffix); size > r.room {
+		t.Errorf("the copy has %d bytes, so it includes the removed blocks", size)
+	}
+	for _, dir := range []string{r.o.Dir, backup} {
+		start(t, dir, large).has(large, 25*BlockMessages+1)
+		gaps, err := Check(t.Context(), dir, r.sources, progress)
+		if err != nil || len(gaps) != 1 || !gaps[0].Removed {
+			t.Errorf("%s has the gaps %+v: %v", dir, gaps, err)
+		}
+	}
+}
+
+type windowed struct{ *memory }
+
+func (windowed) Window() uint64 { return 6 * BlockMessages }
+
+func TestAFullDiskLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
+	m := newMemory("session-1")
+	r := start(t, t.TempDir(), windowed{m})
+	grow(m, 20*BlockMessages+1, r)
+	r.room = 0
+	r.makeRoom()
+	start(t, r.o.Dir, m).has(m, 14*BlockMessages+1)
+	r.makeRoom()
+	if len(r.warnings) != 1 {
+		t.Errorf("warnings: %q", r.warnings)
+	}
+}

@@ -1,0 +1,113 @@
+package archive
+
+import (
+	"errors"
+	"sync/atomic"
+)
+
+// A snapshot omits the messages that the archive has, and the journal before a snapshot is removed.
+// So those messages must be safe from a power cut before the snapshot gets its name. A replica
+// calls Flush before it saves a snapshot of its own, or adopts that of another replica. Later
+// messages need no such care, because a replay of the journal produces them again.
+
+var errInterrupted = errors.New("the replica stops before its archive is on disk")
+
+// Flush saves and syncs all complete blocks that are in memory. It calls pause between the steps of
+// that work, and gives up if pause returns false. It continues after a stream has failed.
+func (a *Archive) Flush(pause func() (goOn bool)) (failed error) {
+	var buffer []byte
+	for _, source := range a.o.Sources() {
+		if !pause() || a.closed.Load() {
+			return errInterrupted
+		}
+		s := a.stream(source.Name())
+		a.warn(s.checkEnds(source))
+		var err error
+		buffer, err = s.saveAll(source, buffer)
+		if err == nil {
+			err = s.sync()
+		}
+		if err != nil {
+			a.warn(err)
+			failed = err
+		}
+	}
+	return failed
+}
+
+// checkEnds reads the oldest and the newest saved block that memory still has. If that fails, the
+// files were deleted or cut short, and the next save writes the missing blocks again.
+func (s *stream) checkEnds(source Source) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	first, _ := source.Kept()
+	oldest := max(s.low.block, firstSavable(first))
+	if s.source != source || oldest >= s.high.block {
+		return nil
+	}
+	for _, block := range []uint64{oldest, s.high.block - 1} {
+		entries, err := s.files.entries(block, block+1)
+		if err == nil {
+			_, err = s.files.read(nil, block, entries[0])
+		}
+		if err != nil {
+			s.source = nil
+			return err
+		}
+	}
+	return nil
+}
+
+// saveAll saves the blocks that the source has at the time of the call.
+func (s *stream) saveAll(source Source, buffer []byte) (_ []byte, err error) {
+	first, next := source.Kept()
+	never := func() bool { return false }
+	for number := first; number < next && err == nil; number += savedAtOnce * BlockMessages {
+		buffer, err = s.save(source, buffer, 0, never, never)
+	}
+	return buffer, err
+}
+
+// sync returns when all blocks that were saved before the call are on disk. It does not hold s.mu
+// while it waits for the disk.
+func (s *stream) sync() error {
+	s.syncing.Lock()
+	defer s.syncing.Unlock()
+	s.mu.Lock()
+	written := s.unsynced.Swap(false)
+	synced, high := s.synced, s.high.block
+	s.mu.Unlock()
+	if synced == nil || !written && synced.Load() == high {
+		return nil
+	}
+	sync := s.files.syncContent
+	if synced.Load() == 0 {
+		sync = s.files.sync // the files may be new
+	}
+	if err := sync(); err != nil {
+		// The system may have dropped the blocks, and yet report success next time. So the next
+		// save must read them again.
+		s.mu.Lock()
+		s.source = nil
+		s.mu.Unlock()
+		return err
+	}
+	synced.Store(high)
+	return nil
+}
+
+// forgetSync notes that earlier syncs say nothing about the stream's present blocks. It replaces
+// the pointer, so that a sync that is still running does not count. The caller must hold s.mu.
+func (s *stream) forgetSync() { s.synced = new(atomic.Uint64) }
+
+// Synced returns the sequence number up to which the source's messages, from the number first on,
+// are safe from a power cut. It returns 0 if the archive lacks the message first.
+func (a *Archive) Synced(source Source, first uint64) uint64 {
+	s := a.stream(source.Name())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.source != source || s.low.block*BlockMessages >= first {
+		return 0
+	}
+	return s.synced.Load() * BlockMessages
+}
