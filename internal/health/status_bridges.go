@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// bridgeSilence is longer than a bridge needs to leave a frozen replica and to report to another.
+	// bridgeSilence gives a bridge the time to leave a frozen replica for another one.
 	bridgeSilence = 15 * time.Second
 	// bridgeLag is also the limit of the alert ExchangeBridgeBehind.
 	bridgeLag = 30 * time.Second

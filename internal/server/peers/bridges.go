@@ -37,7 +37,7 @@ type Bridges struct {
 }
 
 const (
-	// mostStreams bounds the reports. Beyond it, the oldest is dropped, and retired streams go first.
+	// mostStreams bounds the reports. Retired streams are dropped first, and then the oldest.
 	mostStreams = 64
 	// mostAhead is how far a report may be ahead of this replica's market. A later report is from
 	// before an operator has set the market's time back.
