@@ -21,6 +21,7 @@
 //	offers.go     the player's book: the file's quantities, less what others took
 //	steps.go      applies steps to that book; orders.go applies the market's reports
 //	requests.go   the OUCH requests that make the market equal to that book
+//	full_speed.go when the player need not wait for reports
 //	restore.go    enters the book again after a halt or a new day
 //	session.go    what the player does at a report, a new day or a refused login
 //	result.go     the summary and its warnings; reasons.go the reasons of rejects

@@ -131,7 +131,8 @@ func (b *recordedBook[K]) tradeAside(s step) {
 func (b *recordedBook[K]) takeFrom(o *recordedOrder, execution *step) {
 	b.lastID++
 	b.send(step{op: orderflow.IOC, instrument: o.instrument, id: b.lastID, side: opposite(o.side), price: o.price,
-		qty: execution.qty, unfitQty: execution.unfitQty, target: o.id, queued: o.behind != nil, aside: !o.sent})
+		qty: execution.qty, unfitQty: execution.unfitQty, target: o.id, queued: o.behind != nil, aside: !o.sent,
+		ofLevel: b.coverage == levelTotals})
 }
 
 // hiddenTrade counts a trade that no displayed order took part in. In a file with gaps, the trade

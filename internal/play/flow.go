@@ -65,6 +65,9 @@ type step struct {
 	// further recorded orders are behind the target, at the same price.
 	target uint64
 	queued bool
+	// ofLevel is set if the target is a level. A later opConfirm then says that the trade has
+	// really lowered the level.
+	ofLevel bool
 	// aside is set if the target is not in the market, and is entered just for this execution.
 	aside bool
 	// kept is set if the recorded book has the order after this step. A later Add may then have the
@@ -114,6 +117,8 @@ const (
 	// that back in the count, when the file shows that the order was open.
 	opStale
 	opNotStale
+	// opConfirm says that a line about a level has followed trades of qty at that level.
+	opConfirm
 	// opLevel gives the order that stands for a price level its open quantity, which is not above
 	// the recorded one.
 	opLevel

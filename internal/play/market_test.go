@@ -24,6 +24,7 @@ import (
 type market struct {
 	t       *testing.T
 	address string
+	speed   float64 // of the players
 
 	mu      sync.Mutex
 	book    *book.Market
@@ -47,8 +48,8 @@ func clientID(text string) (id book.ClientID) {
 }
 
 func newMarket(t *testing.T) *market {
-	m := &market{t: t, reports: map[uint16][]book.Event{}, book: book.NewMarket(book.Limits{Orders: 10_000,
-		ClientIDs: 40_000, PriceNodes: 2000, Instruments: 1, Participants: 2, Sessions: 3, Channels: 1,
+	m := &market{t: t, speed: 1e6, reports: map[uint16][]book.Event{}, book: book.NewMarket(book.Limits{
+		Orders: 10_000, ClientIDs: 40_000, PriceNodes: 2000, Instruments: 1, Participants: 2, Sessions: 3, Channels: 1,
 		MaxQty: 1 << 30})}
 	m.apply(book.Command{Kind: book.ListInstrument, ClientID: clientID(share.Symbol), Price: share.Tick,
 		Qty: share.Lot})
@@ -224,7 +225,7 @@ func (m *market) play(account string, contents ...[]byte) (result Result, notice
 		defer m.mu.Unlock()
 		m.opened()
 	}
-	result, err = Run(context.Background(), flow, Options{Session: session, Speed: 1e6, Opened: opened})
+	result, err = Run(context.Background(), flow, Options{Session: session, Speed: m.speed, Opened: opened})
 	if err != nil {
 		m.t.Fatal(err)
 	}

@@ -75,6 +75,13 @@ func (f *offer) placed() (qty int64) {
 	return qty
 }
 
+// useUp is called after the file's trades have lowered recorded by a quantity. The part of those
+// trades that the market lacked went to other traders instead. That part has now left the file too,
+// so it must not be subtracted from what the file adds later.
+func (f *offer) useUp(traded int64) {
+	f.taken -= max(min(traded, f.taken-f.recorded), 0)
+}
+
 // crosses reports whether an offer that comes in could trade with a resting one.
 func (f *offer) crosses(resting *offer) bool {
 	return f.instrument == resting.instrument && f.side != resting.side &&
@@ -103,7 +110,7 @@ func (p *player) mayEnter(f *offer) bool {
 		return false
 	}
 	return !slices.ContainsFunc(p.changed, func(other *offer) bool {
-		return other != f.target && f.crosses(other) && other.placed() > other.due()
+		return other != f.target && f.crosses(other) && other.placed() > other.due() && !p.willBeFilled(other)
 	})
 }
 

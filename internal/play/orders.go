@@ -79,6 +79,7 @@ func (p *player) changeOf(o *order) {
 func (p *player) accepted(o *order) {
 	p.endMatching()
 	o.accepted = true
+	p.noteReached(o.offer)
 	p.result.Accepted++
 	if !o.counted {
 		p.result.Orders++
@@ -94,6 +95,7 @@ func (p *player) endMatching() {
 func (p *player) rejected(o *order, r *ouch.Report) {
 	f, temporary := o.offer, isTemporary(r.RejectReason)
 	lots := float64(o.left() / f.lot)
+	p.hadReject = true
 	switch {
 	case f.postOnly && r.RejectReason == ouch.RejectCrossed:
 		p.result.Gone++

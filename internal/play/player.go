@@ -89,6 +89,10 @@ type player struct {
 	matching []*order
 	result   Result
 	hash     orderflow.TradeHash
+	// reached has the highest bid and the lowest offer of the flow that the market has accepted.
+	// hadReject is set once the market has rejected a request. See full_speed.go.
+	reached   map[bookSide]int64
+	hadReject bool
 	// half is the last execution, until the report of the trade's other side has come.
 	half struct {
 		match uint64
@@ -115,7 +119,7 @@ func Run(ctx context.Context, flow *Flow, o Options) (result Result, err error) 
 	p := &player{Options: o, flow: flow, fail: fail, wake: make(chan struct{}, 1), instruments: flow.instruments,
 		offers: map[uint64]*offer{}, byNumber: map[uint32]*order{}, missing: make([]list.List, len(flow.instruments)),
 		hash: orderflow.NewTradeHash(), result: Result{RejectedFor: map[string]int{}},
-		mark: ouch.MakeClOrdID("play " + rand.Text())}
+		mark: ouch.MakeClOrdID("play " + rand.Text()), reached: map[bookSide]int64{}}
 	o.Session.OnReport, o.Session.OnRefused, o.Session.OnSessionEnd = p.report, p.refused, p.sessionEnded
 	o.Session.OnUp = func(string) { p.notify() }
 	o.Session.OnDown = func(string) { p.result.Reconnected++ }

@@ -30,6 +30,7 @@ func checkFormats(t *testing.T, seed uint64) {
 
 func checkReplay(t *testing.T, files playtest.Files, whole bool) {
 	m := newMarket(t)
+	m.speed = Max
 	result, _ := m.play("FLOW", files.Contents...)
 	trades, resting := m.state()
 	if len(files.Trades) < 50 || whole && (len(files.Book) < 10 || len(files.Doubtful) > 0) {
@@ -177,6 +178,8 @@ func TestAnotherTraderInTheSameBook(t *testing.T) {
 			levelsHeader, "1,true,ask,0.1,9 2,false,ask,0.1,0 3,false,ask,0.1,8", "", "ask 8@10", 1},
 		"an order that grows gives only its growth": {"1,add,x,B,100,0.1",
 			mboHeader, "1,A,A,0.1,9,1 1,M,A,0.1,12,1", "", "bid 88@10", 2},
+		"an order that is filled up after a trade has all of the new quantity": {"1,add,x,B,9,0.1",
+			mboHeader, "1,A,A,0.1,9,1 1,A,A,0.1,1,2 2,F,A,0.1,5,1 2,M,A,0.1,4,1 3,M,A,0.1,9,1", "", "ask 1@10, ask 5@10", 1},
 		"an order that makes way returns without what it took": {"1,add,x,B,7,0.1",
 			mboHeader, "1,A,A,0.1,9,1 1,A,A,0.1,5,2 1,F,A,0.1,1,2", "ask 1@10", "ask 2@10, ask 4@10", 1},
 		"an order whose fill it got is reduced as recorded": {"1,add,x,B,30,0.1",
@@ -184,19 +187,22 @@ func TestAnotherTraderInTheSameBook(t *testing.T) {
 		"the next execution does not meet the order whose fill it got": {"1,add,x,B,30,0.1",
 			"", "1,1,1,50,1000,1 1,1,2,50,900,1 2,4,1,50,1000,1 2,4,2,40,900,1", "bid 20@10, bid 40@9", "bid 10@9", 1},
 	} {
-		t.Run(name, func(t *testing.T) {
-			m := newMarket(t)
-			m.play("BOT", lines(ownHeader, c.bot))
-			result, _ := m.play("FLOW", lines(c.header, c.lines))
-			trades, resting := m.state()
-			if describe(trades) != c.trades || describe(resting) != c.book || result.WithOthers != c.withOthers {
-				t.Errorf("trades %q, book %q, %+v", describe(trades), describe(resting), result)
-			}
-			differs := result.RecordedVolume != result.Volume-result.VolumeWithOthers
-			if differs && !strings.Contains(fmt.Sprint(result.Warnings), "were with other traders") {
-				t.Errorf("the warnings are %q", result.Warnings)
-			}
-		})
+		for _, speed := range []float64{1e6, Max} {
+			t.Run(fmt.Sprint(name, " at speed ", speed), func(t *testing.T) {
+				m := newMarket(t)
+				m.speed = speed
+				m.play("BOT", lines(ownHeader, c.bot))
+				result, _ := m.play("FLOW", lines(c.header, c.lines))
+				trades, resting := m.state()
+				if describe(trades) != c.trades || describe(resting) != c.book || result.WithOthers != c.withOthers {
+					t.Errorf("trades %q, book %q, %+v", describe(trades), describe(resting), result)
+				}
+				differs := result.RecordedVolume != result.Volume-result.VolumeWithOthers
+				if differs && !strings.Contains(fmt.Sprint(result.Warnings), "were with other traders") {
+					t.Errorf("the warnings are %q", result.Warnings)
+				}
+			})
+		}
 	}
 }
 
@@ -230,6 +236,23 @@ func TestALevelIsTakenOnceWhateverTradesTheFileHas(t *testing.T) {
 			lines(tradesHeader, trades))
 		if result.VolumeWithOthers != 10 || result.Rejected > 0 {
 			t.Errorf("trades %s: %+v", name, result)
+		}
+	}
+}
+
+func TestTheFilesTradesUseUpWhatOthersTook(t *testing.T) {
+	for name, c := range map[string]struct{ levels, trades, made, book string }{
+		"the level falls and grows": {"3,false,ask,0.1,5 4,false,ask,0.1,10 6,false,ask,0.1,5 7,false,ask,0.1,10",
+			"2,buy,0.1,5 5,buy,0.1,5", "ask 5@10", "ask 5@10"},
+		"one line has the trade and the growth": {"3,false,ask,0.1,11", "2,buy,0.1,5", "", "ask 6@10"},
+		"the whole level trades":                {"3,false,ask,0.1,8", "2,buy,0.1,10", "", "ask 8@10"},
+		"a cancel uses nothing up":              {"2,false,ask,0.1,4 4,false,ask,0.1,3 5,false,ask,0.1,10", "3,buy,0.1,1", "", "ask 1@10"},
+	} {
+		m := newMarket(t)
+		m.enter(book.Buy, 10, 10, book.Day)
+		m.play("FLOW", lines(levelsHeader, "1,true,ask,0.1,10 "+c.levels), lines(tradesHeader, c.trades))
+		if made, resting := m.state(); describe(made) != c.made || describe(resting) != c.book {
+			t.Errorf("%s: trades %q, book %q", name, describe(made), describe(resting))
 		}
 	}
 }

@@ -21,6 +21,8 @@ func (p *player) send(s *step) bool {
 		p.result.recordedLots += p.lots(s)
 	case opNotStale:
 		p.result.Stale--
+	case opConfirm:
+		return p.confirm(s)
 	case opStale, opSweep:
 		return p.sweep(s)
 	case orderflow.Add, opLevel:
@@ -161,13 +163,20 @@ func (p *player) execute(f *offer, s *step) bool {
 		f.target = p.newOffer(s.resting())
 	}
 	target, qty := f.target, s.qty
+	if target.taken > 0 && p.inDoubt(target) {
+		return false
+	}
 	if s.queued {
-		if p.inDoubt(target) || slices.ContainsFunc(target.orders, func(o *order) bool { return !o.accepted }) {
+		unanswered := slices.ContainsFunc(target.orders, func(o *order) bool { return !o.accepted })
+		if !p.meetsNobody(target, target.side) && (p.inDoubt(target) || unanswered) {
 			return false
 		}
 		qty = min(qty, target.placed())
 	}
 	target.recorded -= max(s.qty, 0)
+	if !s.ofLevel {
+		target.useUp(s.qty)
+	}
 	switch {
 	case !p.admit(s):
 	case qty == 0:
@@ -181,10 +190,21 @@ func (p *player) execute(f *offer, s *step) bool {
 	return true
 }
 
+// confirm lets the trades before a line about a level use up what others have taken from the level.
+func (p *player) confirm(s *step) bool {
+	if f := p.offers[s.id]; f != nil && f.taken > 0 {
+		if p.inDoubt(f) {
+			return false
+		}
+		f.useUp(s.qty)
+	}
+	return true
+}
+
 // executeAside plays an execution together with its resting order. Other traders may have taken the
 // same quantity under another line of the file, so that order is post-only.
 func (p *player) executeAside(f *offer, s *step) bool {
-	if len(p.changed) > 0 {
+	if slices.ContainsFunc(p.changed, func(other *offer) bool { return !p.willBeFilled(other) }) {
 		return false
 	}
 	if !p.admit(s) {

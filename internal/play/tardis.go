@@ -280,6 +280,9 @@ func (r *tardisReader) level(l *tardisLine) {
 		*start = r.message.number // a snapshot has each level once, so this is the next snapshot
 	}
 	r.advance(l)
+	if o, stated := r.book.open[l.key], r.stated[l.key]; o != nil && !stated.traded.IsZero() {
+		r.book.send(step{op: opConfirm, instrument: l.instrument, id: o.id, qty: stated.qty - o.qty})
+	}
 	delete(r.stated, l.key)
 	if l.qty != 0 {
 		r.stated[l.key] = statedLevel{qty: l.qty, number: l.number}
