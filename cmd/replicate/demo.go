@@ -64,6 +64,7 @@ func demoCommand(a application) *cobra.Command {
 func demo(out io.Writer, a application, o cluster.Options, length time.Duration, asJSON bool) error {
 	ctx, stop := untilInterrupted()
 	defer stop()
+	o.Sentinels = a.name == "redis"
 	c, err := cluster.Start(o)
 	if err != nil {
 		return err
@@ -119,6 +120,13 @@ func printDemo(out io.Writer, a application, c *cluster.Cluster, s cluster.Surve
 	}
 	if err := w.Flush(); err != nil {
 		return err
+	}
+	if c.Members[0].Sentinel != "" {
+		fmt.Fprint(out, "\nSentinels:")
+		for _, m := range c.Members {
+			fmt.Fprint(out, " ", m.Sentinel)
+		}
+		fmt.Fprintln(out)
 	}
 	fmt.Fprintln(out, "\nIn another terminal:")
 	host, port, _ := strings.Cut(s.Replicas[0].Clients, ":")

@@ -80,6 +80,27 @@ var cacheFixedCommands = []string{
 	"incr n 9223372036854775808\r\nincr n 1\r\ndecr n 18446744073709551615\r\nincr n 18446744073709551615\r\n",
 	"set n 0 0 2\r\n-1\r\nincr n 1\r\nset n 0 0 2\r\n-0\r\nincr n 1\r\nincr n -18446744073709551615\r\n",
 	"set n 0 0 600000\r\n1" + strings.Repeat(" ", 599999) + "\r\nincr n 1\r\nma n C1\r\n",
+	// In base64: "a b", "abc", three bytes with NUL and a line feed, and the longest key.
+	"ms YSBi 1 b k F4294967295\r\n1\r\nms YSBi 1 b MA\r\n2\r\nma YSBi b k v\r\nmg YSBi b f v\r\nget YSBi\r\n",
+	"md YSBi b k\r\nmg YSBi b k\r\nms YSBi 1 b T-1\r\n1\r\nmg YSBi b v\r\n",
+	"ms YWJj 1 b\r\n1\r\nget abc\r\ndelete abc\r\nmg YWJj b\r\nma AAr/ b N0 J7 k v\r\nmg AAr/ b v\r\n",
+	fmt.Sprintf("ms %s 1 b\r\n1\r\nmg %[1]s b k v\r\nmg %[1]sAAAA b\r\n", strings.Repeat("AAAA", 62)),
+	"mg YQ b\r\nmd YQ b\r\nms ==== 1 b\r\n1\r\nmg YQ b Tx\r\nmg YQ Tx b\r\n",
+}
+
+// An item whose key needs base64 reaches a replica through the log, and through a state transfer.
+func TestMemcachedBinaryKeys(t *testing.T) {
+	c, s := startMemcached(t, 64)
+	dialCache(t, "tcp", c.Members[s.Leader-1].Clients).expect(t, "ms ACAK 1 b F7 T9999\r\n1\r\n", "HD\r\n")
+	c.Kill(s.Leader)
+	if err := c.Restart(s.Leader); err != nil {
+		t.Fatal(err)
+	}
+	ready(t, c)
+	equal(t, c)
+	for _, m := range c.Members {
+		dialCache(t, "unix", cacheSocket(c, m.ID)).expect(t, "mg ACAK b f s\r\n", "HD f7 s1\r\n")
+	}
 }
 
 func startPlainMemcached(t *testing.T, memory int) (socket string) {

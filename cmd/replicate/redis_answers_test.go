@@ -27,7 +27,12 @@ type respConn struct {
 
 func respDial(t *testing.T, c *cluster.Cluster, id int) *respConn {
 	t.Helper()
-	conn, err := net.Dial("tcp", c.Members[id-1].Clients)
+	return respDialAddress(t, c.Members[id-1].Clients)
+}
+
+func respDialAddress(t *testing.T, address string) *respConn {
+	t.Helper()
+	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -76,3 +76,43 @@ func TestRedisSentinelClient(t *testing.T) {
 		s = ready(t, c)
 	}
 }
+
+// The port sentinel takes the greetings of rueidis and node-redis, names only other such ports as
+// Sentinels, and needs no leader.
+func TestRedisSentinelPort(t *testing.T) {
+	needs(t, "redis-server", "apt install redis-server")
+	c, s := start(t, cluster.Options{Application: "redis", Sentinels: true, Redis: cluster.Redis{Password: "secret"}})
+	leader, follower, third := c.Members[s.Leader-1], c.Members[s.Leader%3], c.Members[(s.Leader+1)%3]
+	conn := respDialAddress(t, follower.Sentinel)
+	conn.want("NOPROTO", "HELLO", "4")
+	conn.want("mode sentinel", "HELLO", "3")
+	conn.want("OK", "CLIENT", "TRACKING", "ON", "OPTIN")
+	conn.want("[unsubscribe +sdown 0]", "UNSUBSCRIBE", "+sdown")
+	conn.want("unknown command", "GET", "key")
+	conn.want(third.Sentinel, "SENTINEL", "sentinels", "redis")
+	conn.want("role-reported slave", "SENTINEL", "replicas", "redis")
+	respDial(t, c, follower.ID).want(third.Clients, "SENTINEL", "sentinels", "redis")
+
+	watcher := respDialAddress(t, follower.Sentinel)
+	watcher.want("[psubscribe [-+]slave 1]", "PSUBSCRIBE", "[-+]slave")
+	c.Kill(leader.ID)
+	watcher.want("[pmessage [-+]slave +slave slave " + leader.Clients)
+	c.Kill(third.ID)
+	respDialAddress(t, follower.Sentinel).want("[sentinel [redis]]", "ROLE")
+}
+
+func TestMistakesInTheSentinelAddress(t *testing.T) {
+	members := cluster.MembersAt([]string{"127.0.0.1"}, 6400)
+	for address, want := range map[string]string{
+		"6431": "not HOST:PORT", "127.0.0.2:6401": "the same port", members[0].State: "is used by state",
+	} {
+		members[0].Sentinel = address
+		cfg := cluster.Config{ID: 1, Members: members}
+		if err := cfg.Check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", address, err)
+		}
+	}
+	if cluster.CheckSentinels("memcached", members) == nil {
+		t.Error("Memcached takes the address")
+	}
+}

@@ -28,6 +28,7 @@ type Options struct {
 	RestartAfter time.Duration // when a replica that died is started again; 0: never
 	KeepLogs     bool
 	MaxClients   int
+	Sentinels    bool // each member gets the address sentinel
 	Redis        Redis
 	Memcached    Cache
 	Notice       func(line string)
@@ -165,8 +166,12 @@ func (c *Cluster) choosePorts() (err error) {
 	hosts := slices.Repeat([]string{"127.0.0.1"}, c.options.Replicas)
 	c.reserved, err = ports.Reserve(c.options.BasePort, func(base int) (addresses []string) {
 		c.Members = MembersAt(hosts, base)
-		for _, m := range c.Members {
+		for i, m := range c.Members {
 			addresses = append(addresses, m.Clients, m.State, m.Replication)
+			if c.options.Sentinels {
+				c.Members[i].Sentinel = net.JoinHostPort(hosts[i], fmt.Sprint(base+30+m.ID))
+				addresses = append(addresses, c.Members[i].Sentinel)
+			}
 		}
 		return addresses
 	})

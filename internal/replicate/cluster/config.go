@@ -64,6 +64,7 @@ type Member struct {
 	Clients     string `toml:"clients" json:"clients" comment:"clients connect here"`
 	State       string `toml:"state" json:"state" comment:"other replicas ask here for its state, by HTTP"`
 	Replication string `toml:"replication" json:"replication" comment:"where its memory is reached (tcp, verbs)"`
+	Sentinel    string `toml:"sentinel,omitempty" json:"sentinel,omitempty" comment:"optional, for Redis: clients in Sentinel mode ask here for the leader"`
 }
 
 // Redis is what only the application redis needs.
@@ -163,13 +164,20 @@ func (c *Config) checkAddresses(members []Member) error {
 	var all []error
 	users := map[string]string{}
 	for _, m := range members {
-		for _, a := range []struct{ key, address string }{{"clients", m.Clients}, {"state", m.State}, {"replication", m.Replication}} {
+		if m.Sentinel != "" && portOf(m.Sentinel) == portOf(m.Clients) {
+			all = append(all, fmt.Errorf("sentinel of member %d: clients has the same port; choose another one", m.ID))
+		}
+		for _, a := range []struct{ key, address string }{
+			{"clients", m.Clients}, {"state", m.State}, {"replication", m.Replication}, {"sentinel", m.Sentinel},
+		} {
 			name := fmt.Sprintf("%s of member %d", a.key, m.ID)
-			_, port, err := net.SplitHostPort(a.address)
+			if a.address == "" && a.key == "sentinel" {
+				continue
+			}
 			if a.address == "" && a.key == "replication" && c.Provider != "tcp" && c.Provider != "verbs" {
 				continue
 			}
-			if n, bad := strconv.Atoi(port); err != nil || bad != nil || n < 1 || n > 65535 {
+			if n := portOf(a.address); n < 1 || n > 65535 {
 				all = append(all, fmt.Errorf("%s: %q is not HOST:PORT; write it like 127.0.0.1:6401", name, a.address))
 			} else if other := users[a.address]; other != "" {
 				all = append(all, fmt.Errorf("%s: %s is used by %s already", name, a.address, other))
@@ -178,6 +186,23 @@ func (c *Config) checkAddresses(members []Member) error {
 		}
 	}
 	return errors.Join(all...)
+}
+
+// portOf returns the port of HOST:PORT, or 0 if the address has another form.
+func portOf(address string) int {
+	_, port, _ := net.SplitHostPort(address)
+	n, _ := strconv.Atoi(port)
+	return n
+}
+
+// CheckSentinels refuses the address sentinel for an application that would not use it.
+func CheckSentinels(application string, members []Member) error {
+	for _, m := range members {
+		if m.Sentinel != "" && application != "redis" {
+			return fmt.Errorf("sentinel of member %d: only Redis has Sentinels; leave it out", m.ID)
+		}
+	}
+	return nil
 }
 
 // heartbeat reads the setting; 0: there is none.

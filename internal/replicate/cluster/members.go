@@ -32,14 +32,16 @@ import (
 // of its own, and that one counts. Package membership changes it.
 
 // MemberKeys are the keys of a member's addresses.
-var MemberKeys = []string{"clients", "state", "replication"}
+var MemberKeys = []string{"clients", "state", "replication", "sentinel"}
 
 // Program describes an application for package membership.
 func (c *Config) Program(application string) *membership.Program {
 	return &membership.Program{
 		Serve: "replicate " + application + " serve", JoinFlags: c.joinFlags, Keys: MemberKeys, ReadFile: readMembers,
 		State: func(m membership.Member) string { return m.Addresses["state"] },
-		Check: func(all []membership.Member, _ membership.Member) error { return c.checkAddresses(membersOf(all)) },
+		Check: func(all []membership.Member, _ membership.Member) error {
+			return errors.Join(c.checkAddresses(membersOf(all)), CheckSentinels(application, membersOf(all)))
+		},
 	}
 }
 
@@ -58,7 +60,8 @@ func (m Member) Votes() bool { return m.Voter == nil || *m.Voter }
 
 // Listed returns the member as package membership has it.
 func (m Member) Listed() membership.Member {
-	addresses := map[string]string{"clients": m.Clients, "state": m.State, "replication": m.Replication}
+	addresses := map[string]string{"clients": m.Clients, "state": m.State, "replication": m.Replication,
+		"sentinel": m.Sentinel}
 	maps.DeleteFunc(addresses, func(_, address string) bool { return address == "" })
 	return membership.Member{ID: m.ID, Voter: m.Votes(), Addresses: addresses}
 }
@@ -73,7 +76,8 @@ func Listed(members []Member) (all []membership.Member) {
 
 func membersOf(list []membership.Member) (all []Member) {
 	for _, l := range list {
-		m := Member{ID: l.ID, Clients: l.Addresses["clients"], State: l.Addresses["state"], Replication: l.Addresses["replication"]}
+		m := Member{ID: l.ID, Clients: l.Addresses["clients"], State: l.Addresses["state"], Replication: l.Addresses["replication"],
+			Sentinel: l.Addresses["sentinel"]}
 		if !l.Voter {
 			m.Voter = new(false)
 		}

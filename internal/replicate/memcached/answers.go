@@ -90,6 +90,8 @@ func appendMetaFlags(out []byte, r *request, done *result) []byte {
 		switch {
 		case f[0] == 'O':
 			out = append(append(out, ' '), f...)
+		case f[0] == 'k' && m.has('b'):
+			out = fmt.Appendf(out, " k%s b", encodeKey(r.change.key))
 		case f[0] == 'k':
 			out = append(append(out, " k"...), r.change.key...)
 		case f[0] == 'c' && (hasItem || m.name == "ms"):

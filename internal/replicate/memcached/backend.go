@@ -61,7 +61,7 @@ func (b *backend) read(key string, withValue, bump bool) (present, error) {
 }
 
 func appendRead(dst []byte, key string, withValue, bump bool) []byte {
-	dst = append(append(append(dst, "mg "...), key...), " f t c s"...)
+	dst = append(append(append(dst, "mg "...), metaKey(key)...), " f t c s"...)
 	if withValue {
 		dst = append(dst, " v"...)
 	}

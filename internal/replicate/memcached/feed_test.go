@@ -141,8 +141,10 @@ func TestInvalidCommandsAreSkipped(t *testing.T) {
 	f, p, _ := startFeed(t)
 	f.add(set("kept", "1"), nil)
 	for _, key := range []string{"a\x00b", "", "a b", "a\nb", strings.Repeat("k", maxKey+1)} {
-		f.add(set(key, "md kept"), nil)
-		f.add((&item{key: "kept\x00" + key}).appendTo(nil, kindDelete), nil)
+		for _, command := range [][]byte{set(key, "md kept"), (&item{key: "kept\x00" + key}).appendTo(nil, kindDelete)} {
+			command[0] &^= binaryKey
+			f.add(command, nil)
+		}
 	}
 	f.add(set("cut", "")[:commandHeader+1], nil)
 	f.add([]byte{kindSet}, nil)
@@ -170,6 +172,10 @@ func TestFeedFailsWithoutServer(t *testing.T) {
 func TestCommandFormat(t *testing.T) {
 	command := (&item{"k", 7, 1_800_000_000, []byte("v")}).appendTo(nil, kindSet)
 	if got := fmt.Sprintf("%x", appendCommand(nil, command)); got != "11000000"+"01"+"07000000"+"00d2496b00000000"+"0100"+"6b76" {
+		t.Error(got)
+	}
+	command = (&item{key: " "}).appendTo(nil, kindDelete)
+	if got := fmt.Sprintf("%x", command); got != "12"+"00000000"+"0000000000000000"+"0100"+"20" {
 		t.Error(got)
 	}
 }

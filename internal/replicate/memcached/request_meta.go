@@ -2,6 +2,7 @@ package memcached
 
 import (
 	"bufio"
+	"encoding/base64"
 	"slices"
 	"strings"
 )
@@ -60,7 +61,7 @@ func parseMeta(name, key string, flags []string) request {
 		return answerWith(fault)
 	}
 	for _, f := range flags {
-		if strings.IndexByte("bREIhl", f[0]) >= 0 || f[0] == 'N' && name != "ma" {
+		if strings.IndexByte("REIhl", f[0]) >= 0 || f[0] == 'N' && name != "ma" {
 			return answerWith("CLIENT_ERROR the flag " + f[:1] + " is not replicated")
 		}
 	}
@@ -82,8 +83,8 @@ func parseMeta(name, key string, flags []string) request {
 	return r
 }
 
-// parseMetaFlags checks all flags, and reads their numbers into the change. letter is that of the
-// flag M; fault is the answer if a flag is wrong.
+// parseMetaFlags checks all flags, reads their numbers into the change, and decodes its key.
+// letter is that of the flag M; fault is the answer if a flag is wrong.
 func parseMetaFlags(flags []string, c *change) (letter byte, fault string) {
 	var seen [127]bool
 	for _, f := range flags {
@@ -93,7 +94,11 @@ func parseMetaFlags(flags []string, c *change) (letter byte, fault string) {
 		seen[f[0]] = true
 		token, ok, why := f[1:], true, badToken
 		switch f[0] {
-		case 'b', 'c', 'f', 'h', 'k', 'l', 'q', 's', 't', 'u', 'v', 'E', 'I', 'L', 'O', 'P':
+		case 'b':
+			key, err := base64.StdEncoding.DecodeString(c.key)
+			c.key = string(key)
+			ok, why = err == nil && len(key) > 0, "CLIENT_ERROR error decoding key"
+		case 'c', 'f', 'h', 'k', 'l', 'q', 's', 't', 'u', 'v', 'E', 'I', 'L', 'O', 'P':
 		case 'N', 'R', 'T':
 			_, ok = parseSigned(token)
 		case 'C':

@@ -15,6 +15,7 @@ func FuzzRequests(f *testing.F) {
 		"set a 1 2 3 noreply\r\nabc\r\nget a b\r\ngats 5 a\n", "cas a 0 -1 1 7\r\n1\r\nincr a 1\r\ndecr a +2\r\n",
 		"set a\x00b 0 0 1\r\nv\r\n", "append a\u3000b 0 0 1\r\nxyz\r\n", "delete a 0 noreply\r\ntouch a 4294967296\r\n",
 		"ms a 1 MA C5 T1 F2 c k Ox q\r\nx\r\nmg a t T5 v s f\r\nmd a C1 q\r\nma a N0 J5 D2 MD t v\r\nmn\r\n",
+		"ms AAr/ 1 b k\r\nx\r\nmg \r b\r\nmd YSBi b k\r\n",
 		"ms a 2147483645\r\n", "flush_all 0 noreply\r\nverbosity 1\r\nstats items\r\nversion\r\nGET / HTTP/1.1\r\n",
 	} {
 		f.Add(seed, "10")

@@ -24,6 +24,7 @@ import (
 	"exchange/internal/names"
 	"exchange/internal/replicate/behind"
 	"exchange/internal/replicate/cluster"
+	"exchange/internal/replicate/redis"
 
 	"github.com/rs/zerolog"
 )
@@ -32,6 +33,9 @@ import (
 // cluster although not all members answer. With leashed it also stops when standard input is
 // closed. After ErrReload the caller starts the program again.
 func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed bool) error {
+	if err := cluster.CheckSentinels(name, cfg.Members); err != nil {
+		return err
+	}
 	zerolog.TimeFieldFormat = time.RFC3339Nano
 	log := zerolog.New(os.Stderr).With().Timestamp().Int("replica", cfg.ID).Logger()
 	if err := ending.CloseFirst(); err != nil {
@@ -82,6 +86,16 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	if clients, err = listenTLS(clients, &cfg.Redis); err != nil {
 		return err
 	}
+	var sentinel net.Listener
+	if self.Sentinel != "" {
+		if sentinel, err = names.Listen(self.Sentinel); err != nil {
+			return fmt.Errorf("sentinel: %w", err)
+		}
+		defer sentinel.Close()
+		if sentinel, err = listenTLS(sentinel, &cfg.Redis); err != nil {
+			return err
+		}
+	}
 	others, err := names.Listen(self.State)
 	if err != nil {
 		return fmt.Errorf("state: %w", err)
@@ -104,6 +118,9 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	members := memberRoutes(&membership.Host{Program: cfg.Program(name), Cluster: cfg.Cluster, Replica: r}, cfg)
 	go func() { _ = http.Serve(others, handler(app, cfg, r, served, members)) }()
 	go func() { _ = served.Serve(clients, replica.Forward, app.Serve) }()
+	if app, isRedis := app.(*redis.Application); isRedis && sentinel != nil {
+		go app.ServeSentinel(sentinel)
+	}
 	var asked atomic.Bool // to stop
 	go func() {
 		ctx, stop := cli.UntilSignalled()

@@ -24,6 +24,9 @@ type sentinel struct {
 	status func() replica.Status
 	master atomic.Pointer[master]
 	known  sync.Map // members by id, also those that were removed: one of them may be the old master
+	// ownPort is the port of the address sentinel, or 0.
+	ownPort      atomic.Int64
+	lastClientID atomic.Int64
 }
 
 // master is the last leader that this replica knew.
@@ -34,7 +37,8 @@ type master struct {
 }
 
 const (
-	switchChannel = "+switch-master"
+	switchChannel  = "+switch-master"
+	replicaChannel = "+slave"
 	// masterEvery is how soon a new leader is announced.
 	masterEvery = 10 * time.Millisecond
 )
@@ -54,8 +58,23 @@ func newSentinel(r *replica.Replica, p *peers) *sentinel {
 	return s
 }
 
-// intercept passes a client on, and answers it if it turns out to be meant for a Sentinel.
+// ServeSentinel answers like a Sentinel on every connection of a listener, until the listener is
+// closed. These connections count towards the limit of clients.
+func (a *Application) ServeSentinel(l net.Listener) {
+	a.sentinel.ownPort.Store(portOf(l.Addr()))
+	_ = a.clients.Serve(l, replica.Forward, a.Serve)
+}
+
+func portOf(address net.Addr) int64 { return int64(address.(*net.TCPAddr).Port) }
+
+// intercept answers a client of the Sentinel's own port. It passes any other client on to the
+// leader, and takes that client back if its commands turn out to be meant for a Sentinel.
 func (s *sentinel) intercept(conn net.Conn, pass func(net.Conn)) {
+	if portOf(conn.LocalAddr()) == s.ownPort.Load() {
+		client := sentinelClient{sentinel: s, conn: conn, atOwnPort: true}
+		client.serve()
+		return
+	}
 	c := &caller{Conn: conn}
 	pass(c)
 	c.mu.Lock()
@@ -76,7 +95,12 @@ func (s *sentinel) address(id int) (host, port string) {
 	}
 	last, _ := s.known.Load(id)
 	m, _ := last.(cluster.Member)
-	host, port, _ = net.SplitHostPort(m.Clients)
+	return reachable(m, m.Clients)
+}
+
+// reachable splits an address of a member, and puts the member's host in place of a wildcard.
+func reachable(m cluster.Member, address string) (host, port string) {
+	host, port, _ = net.SplitHostPort(address)
 	if at, err := netip.ParseAddr(host); host == "" || err == nil && at.IsUnspecified() {
 		host, _, _ = net.SplitHostPort(m.State)
 	}
@@ -94,6 +118,14 @@ func (s *sentinel) switched(from, to int) string {
 	return s.cfg.Cluster + " " + oldHost + " " + oldPort + " " + host + " " + port
 }
 
+// demoted returns the message that says that the old master is a replica of the new master.
+func (s *sentinel) demoted(from, to int) string {
+	oldHost, oldPort := s.address(from)
+	host, port := s.address(to)
+	return fmt.Sprintf("slave %s %s %s @ %s %s %s", net.JoinHostPort(oldHost, oldPort), oldHost, oldPort,
+		s.cfg.Cluster, host, port)
+}
+
 // leader is the present one, or the last one while there is none; 0: there was none yet.
 func (s *sentinel) leader() (id int, present bool) {
 	if now := s.status(); now.Leader != 0 {
@@ -103,7 +135,7 @@ func (s *sentinel) leader() (id int, present bool) {
 }
 
 // query answers the command SENTINEL.
-func (s *sentinel) query(words []string) any {
+func (s *sentinel) query(words []string, atOwnPort bool) any {
 	if len(words) < 2 {
 		return errReply("ERR wrong number of arguments for 'sentinel' command")
 	}
@@ -133,23 +165,21 @@ func (s *sentinel) query(words []string) any {
 		return errReply("ERR No such master with that name")
 	case kind == "MASTER" || kind == "PRIMARY":
 		return s.describeMaster(leader, present)
+	case kind == "SENTINELS" && atOwnPort:
+		return s.describeOthers(s.cfg.ID, sentinelAddress, "sentinel")
 	case kind == "SENTINELS":
-		return s.describeOthers(s.cfg.ID, "sentinel")
+		return s.describeOthers(s.cfg.ID, clientsAddress, "sentinel")
 	case kind != "CKQUORUM":
 		host, port := s.address(leader)
-		return s.describeOthers(leader, "slave", "role-reported", "slave", "master-host", host, "master-port", port,
-			"master-link-status", "ok", "slave-priority", "100")
+		return s.describeOthers(leader, clientsAddress, "slave", "role-reported", "slave",
+			"master-host", host, "master-port", port, "master-link-status", "ok", "slave-priority", "100")
 	case s.status().Majority:
 		return simple("OK a majority of the replicas is reachable")
 	}
 	return errReply("NOQUORUM no majority of the replicas is reachable")
 }
 
-func (s *sentinel) describe(id int, name, flags string) fields {
-	host, port := s.address(id)
-	if name == "" {
-		name = net.JoinHostPort(host, port)
-	}
+func (s *sentinel) describe(id int, name, host, port, flags string) fields {
 	return fields{"name", name, "ip", host, "port", port, "runid", s.runID(id), "flags", flags}
 }
 
@@ -158,21 +188,26 @@ func (s *sentinel) describeMaster(id int, present bool) fields {
 	if !present {
 		flags = "s_down,master"
 	}
-	return append(s.describe(id, s.cfg.Cluster, flags), "role-reported", "master",
+	host, port := s.address(id)
+	return append(s.describe(id, s.cfg.Cluster, host, port, flags), "role-reported", "master",
 		"config-epoch", strconv.Itoa(s.master.Load().epoch), "num-slaves", others, "num-other-sentinels", others,
 		"quorum", strconv.Itoa(len(s.cfg.Voters())/2+1))
 }
 
-// describeOthers lists all members but one.
-func (s *sentinel) describeOthers(but int, role string, more ...any) []any {
+func clientsAddress(m cluster.Member) string  { return m.Clients }
+func sentinelAddress(m cluster.Member) string { return m.Sentinel }
+
+// describeOthers lists the members that have a kind of address, except for one member.
+func (s *sentinel) describeOthers(but int, address func(cluster.Member) string, role string, more ...any) []any {
 	all := []any{}
 	for _, m := range s.cfg.Current() {
 		flags := role
 		if s.peers.isDown(m.ID) {
 			flags = "s_down," + role
 		}
-		if m.ID != but {
-			all = append(all, append(s.describe(m.ID, "", flags), more...))
+		if m.ID != but && address(m) != "" {
+			host, port := reachable(m, address(m))
+			all = append(all, append(s.describe(m.ID, net.JoinHostPort(host, port), host, port, flags), more...))
 		}
 	}
 	return all

@@ -17,6 +17,9 @@ type sentinelClient struct {
 	*sentinel
 	conn net.Conn
 	in   []byte
+	id   int
+	// atOwnPort is set if the client has connected to the address sentinel.
+	atOwnPort bool
 
 	mu                 sync.Mutex // held while an answer or a message is made and written
 	resp3              bool
@@ -39,6 +42,7 @@ const (
 // serve answers until the client goes, or sends something that no client of a Sentinel does.
 func (c *sentinelClient) serve() {
 	c.channels, c.patterns = map[string]bool{}, map[string]bool{}
+	c.id = int(c.lastClientID.Add(1))
 	ended := make(chan struct{})
 	defer close(ended)
 	go c.announce(c.master.Load(), ended)
@@ -67,7 +71,7 @@ func (c *sentinelClient) execute(words []string) bool {
 	defer c.mu.Unlock()
 	switch name := upper([]byte(words[0])); name {
 	case "SENTINEL":
-		return c.send(c.query(words))
+		return c.send(c.query(words, c.atOwnPort))
 	case "SUBSCRIBE", "UNSUBSCRIBE":
 		return c.subscribe(c.channels, strings.ToLower(name), words[1:])
 	case "PSUBSCRIBE", "PUNSUBSCRIBE":
@@ -81,11 +85,9 @@ func (c *sentinelClient) execute(words []string) bool {
 		}
 		return c.send(simple("PONG"))
 	case "HELLO":
-		if len(words) > 1 {
-			c.resp3 = words[1] == "3"
-		}
-		protocol := map[bool]int{false: 2, true: 3}[c.resp3]
-		return c.send(fields{"server", "redis", "version", "7.0.0", "proto", protocol, "mode", "sentinel", "modules", []any{}})
+		return c.send(c.hello(words[1:]))
+	case "CLIENT":
+		return c.send(c.client(words[1:]))
 	case "INFO":
 		return c.send(c.info())
 	case "ROLE":
@@ -98,6 +100,34 @@ func (c *sentinelClient) execute(words []string) bool {
 	}
 	return c.send(errReply(fmt.Sprintf("ERR unknown command %.64q: this connection has asked for a Sentinel; "+
 		"use another one for data", words[0])))
+}
+
+// hello answers HELLO. It accepts any login, as AUTH does.
+func (c *sentinelClient) hello(arguments []string) any {
+	if len(arguments) > 0 {
+		if arguments[0] != "2" && arguments[0] != "3" {
+			return errReply("NOPROTO unsupported protocol version")
+		}
+		c.resp3 = arguments[0] == "3"
+	}
+	protocol := map[bool]int{false: 2, true: 3}[c.resp3]
+	return fields{"server", "redis", "version", "7.0.0", "proto", protocol, "id", c.id, "mode", "sentinel",
+		"modules", []any{}}
+}
+
+// client answers CLIENT. Libraries set a connection's options on servers and Sentinels alike. The
+// options have no effect here, because there are no keys and no list of clients.
+func (c *sentinelClient) client(arguments []string) any {
+	if len(arguments) == 0 {
+		return errReply("ERR wrong number of arguments for 'client' command")
+	}
+	switch upper([]byte(arguments[0])) {
+	case "ID":
+		return c.id
+	case "SETNAME", "SETINFO", "CAPA", "TRACKING", "NO-EVICT", "NO-TOUCH":
+		return simple("OK")
+	}
+	return errReply(fmt.Sprintf("ERR unknown subcommand %.64q of CLIENT at a Sentinel", arguments[0]))
 }
 
 func (c *sentinelClient) subscriptions() int { return len(c.channels) + len(c.patterns) }
@@ -127,7 +157,8 @@ func (c *sentinelClient) subscribe(set map[string]bool, command string, names []
 	return true
 }
 
-// announce sends a message for each master after the given one.
+// announce publishes each master after the given one. Like Redis Sentinel, it then publishes the
+// old master as a replica. Some clients, such as node-redis, subscribe only to that second event.
 func (c *sentinelClient) announce(last *master, ended <-chan struct{}) {
 	for {
 		select {
@@ -136,18 +167,27 @@ func (c *sentinelClient) announce(last *master, ended <-chan struct{}) {
 		case <-last.replaced:
 		}
 		now := c.master.Load()
-		text := c.switched(cmp.Or(last.id, now.id), now.id)
+		old := cmp.Or(last.id, now.id)
+		c.publish(switchChannel, c.switched(old, now.id))
+		if old != now.id {
+			c.publish(replicaChannel, c.demoted(old, now.id))
+		}
 		last = now
-		c.mu.Lock()
-		if c.channels[switchChannel] {
-			c.send(message{"message", switchChannel, text})
+	}
+}
+
+// publish sends a message for each subscription that matches the channel.
+func (c *sentinelClient) publish(channel, text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.channels[channel] {
+		c.send(message{"message", channel, text})
+	}
+	for pattern := range c.patterns {
+		// Redis allows a plain hyphen at the start of a class, and path.Match does not.
+		if matches, _ := path.Match(strings.ReplaceAll(pattern, "[-", `[\-`), channel); matches {
+			c.send(message{"pmessage", pattern, channel, text})
 		}
-		for pattern := range c.patterns {
-			if matches, _ := path.Match(pattern, switchChannel); matches {
-				c.send(message{"pmessage", pattern, switchChannel, text})
-			}
-		}
-		c.mu.Unlock()
 	}
 }
 

@@ -1,5 +1,5 @@
 // BullMQ over ioredis in Sentinel mode finishes all its jobs, none twice, while the replica that it
-// uses is killed five times.
+// uses is killed five times, and frozen once. The connections have the options of the manual.
 //   node jobs.js DEMO/cluster.json
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -28,8 +28,9 @@ async function until(holds) {
   while (!(await holds())) await sleep(100);
 }
 
-const sentinels = cluster().members.map((m) => ({ host: "127.0.0.1", port: Number(m.clients.split(":")[1]) }));
-const connect = () => new Redis({ name: "redis", sentinels, maxRetriesPerRequest: null }).on("error", () => {});
+const sentinels = cluster().members.map((m) => ({ host: "127.0.0.1", port: Number(m.sentinel.split(":")[1]) }));
+const manual = { name: "redis", sentinels, failoverDetector: true, sentinelCommandTimeout: 1000 };
+const connect = () => new Redis({ ...manual, maxRetriesPerRequest: null }).on("error", () => {});
 const connection = connect();
 const queue = new Queue("jobs", { connection: connect() }).on("error", () => {});
 
@@ -40,7 +41,7 @@ const work = async (job) => {
   runs.set(job.id, (runs.get(job.id) ?? 0) + 1);
   await sleep(10);
 };
-const options = { connection, concurrency: 8, lockDuration: 10_000, stalledInterval: 1000, maxStalledCount: kills };
+const options = { connection, concurrency: 8, lockDuration: 10_000, stalledInterval: 1000, maxStalledCount: kills + 1 };
 const worker = new Worker("jobs", work, options).on("error", () => {});
 
 // With its own id a job is added once, also when ioredis repeats the command.
@@ -58,10 +59,21 @@ async function progress() {
   await until(() => runs.size >= before + jobsBetweenKills && connection.status === "ready");
 }
 
+const usedReplica = () => cluster().replicas.find((r) => r.client.endsWith(`:${connection.stream.remotePort}`));
+
+// A frozen leader closes no connection, like a host that has lost its power.
+await until(ready);
+await progress();
+const frozen = usedReplica();
+process.kill(frozen.pid, "SIGSTOP");
+await progress();
+process.kill(frozen.pid, "SIGCONT");
+console.log(`went on without the frozen replica ${frozen.id}`);
+
 for (let kill = 1; kill <= kills; kill++) {
   await until(ready);
   await progress();
-  const used = cluster().replicas.find((r) => r.client.endsWith(`:${connection.stream.remotePort}`));
+  const used = usedReplica();
   process.kill(used.pid, "SIGKILL");
   console.log(`killed replica ${used.id} after ${runs.size} jobs`);
   await until(() => cluster().replicas[used.id - 1].pid !== used.pid);
