@@ -45,14 +45,14 @@ func (w *screen) draw(ctx context.Context) {
 	defer io.WriteString(w.out, leaveScreen)
 	tick := time.NewTicker(time.Second / framesPerSecond)
 	defer tick.Stop()
-	columns, rows, shown := 0, 0, uint64(0)
+	columns, rows, shown, closed := 0, 0, uint64(0), false
 	for first := true; ; first = false {
 		c, r := terminalSize(w.out)
 		w.Lock()
 		resized := c != columns || r != rows
 		columns, rows = c, r
-		if resized || first || w.Number != shown || w.above != nil {
-			shown = w.Number
+		if resized || first || w.Number != shown || w.Closed != closed || w.above != nil {
+			shown, closed = w.Number, w.Closed
 			frame := w.frame(columns, rows)
 			if resized {
 				frame = append([]byte(clearScreen), frame...)
@@ -71,7 +71,9 @@ func (w *screen) draw(ctx context.Context) {
 // frame is the picture for a terminal of this size; it never scrolls. Under the lock.
 func (w *screen) frame(columns, rows int) []byte {
 	footer := "waiting for the feed; Ctrl-C ends"
-	if w.From != "" {
+	if w.Closed {
+		footer = "waiting for the next day; Ctrl-C ends"
+	} else if w.From != "" {
 		footer = "feed from " + w.From + "; Ctrl-C ends"
 	}
 	frame := []byte(marketTape.Home)

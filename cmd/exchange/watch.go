@@ -38,11 +38,11 @@ func watchCommand() *cobra.Command {
 		Use: "watch SYMBOL", Short: "Show price levels and trades from the feed", Args: cobra.ExactArgs(1),
 		Long: `Builds a book from the feed, from its first message or from a snapshot, and shows it. If its replica
 fails, it continues at another replica with the next message. On a terminal it draws the price levels; otherwise, or
-with --plain, it prints a line for each event.
+with --plain, it prints a line for each event. When a day ends, it waits for the next day.
 
 --lines receives the MoldUDP64 lines of all replicas instead of SoupBinTCP, merges them, and requests messages that were lost on all
 of them. --capture saves the received data unchanged: the packets of SoupBinTCP, or with --lines each datagram after its length in
-two bytes (marketdata/testdata/decode.py reads both).`,
+two bytes (marketdata/testdata/decode.py reads both). A capture has one day, so with --capture the command ends with the day.`,
 		Example: "  exchange watch ABC\n  exchange watch ABC --plain --from-snapshot\n  exchange watch ABC --feed 127.0.0.1:9121,127.0.0.1:9122\n" +
 			"  exchange watch ABC --lines --capture day.mold\n  exchange watch ABC --feed venue.example:9161 --tls-authority venue.pem",
 		RunE: func(c *cobra.Command, args []string) error { return runWatch(c.OutOrStdout(), args[0], o) },
@@ -89,7 +89,12 @@ func runWatch(out io.Writer, symbol string, o watchOptions) (err error) {
 			}
 		}()
 	}
-	return o.show(newScreen(out, symbol, o.levels))
+	s := newScreen(out, symbol, o.levels)
+	err = o.show(s)
+	if s.Closed && o.Capture != nil {
+		onStandardError("the day has ended, and so has the capture in " + o.capture)
+	}
+	return err
 }
 
 // show follows the feed until Ctrl-C, and draws the screen or prints the events.

@@ -14,6 +14,7 @@
 //	stale_check.go  detects that a Soup's replica is cut off from the others
 //	snapshot.go     Snapshot, which fetches the books and the feed number to continue at
 //	market.go       Market, which applies the feed to a snapshot or to empty books
+//	next_session.go how a Market waits for the next trading day
 //
 // # When messages do not arrive
 //

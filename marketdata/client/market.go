@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/marketdata/depth"
+	"exchange/ouch/soupbin"
 )
 
 // Market follows the feed and maintains its order books. It works in these steps:
@@ -20,10 +21,11 @@ import (
 //  3. It starts again at step 1 if the feed has moved to a new session without ending the old one,
 //     unless a particular session was requested. With a Snapshot, it also starts again if no
 //     replica has the next message.
+//  4. When the session ends, Market returns, or waits for the next session if Ended says so.
 type Market struct {
 	// Exactly one of Soup and Mold must be set, as the source of the messages. Run decides at which
 	// message the source starts, so it overrides the source's From, FromNow and Join. It may also
-	// change a Soup's Session.
+	// change the source's Session.
 	Soup *Soup
 	Mold *Mold
 	// Snapshot, if not nil, is the source of the initial books. If it is nil, Market builds the
@@ -39,27 +41,41 @@ type Market struct {
 	// Handle, if not nil, is called with each message and its change, after the message was
 	// applied. The message's bytes are valid only during the call. An error ends Run.
 	Handle func(number uint64, message []byte, change *depth.Change) error
+	// Ended, if not nil, is called after the last message of a feed session, without the Guard. If
+	// it returns true, Market waits for the next trading day's session, and starts again with new
+	// books. A Mold then needs RequestServers or a Snapshot for the first messages.
+	Ended func() (goOn bool)
 }
 
 // lostAfter is how long a Market waits by default for a message that no replica provides, before it
 // fetches a new snapshot. Soup.NotServedAfter and Mold.LostAfter override it.
 const lostAfter = 2 * time.Second
 
-// Run follows the feed. It returns nil when the session ends, and the context's error when the
-// context ends. It returns an error if Handle fails, if a message contradicts the books (see
-// package depth), or if the Soup, Mold or Snapshot gives up.
+// Run follows the feed. It returns nil when the session ends, unless Ended tells it to go on, and
+// the context's error when the context ends. It returns an error if Handle fails, if a message
+// contradicts the books (see package depth), or if the Soup, Mold or Snapshot gives up.
 func (m *Market) Run(ctx context.Context) error {
 	if (m.Soup == nil) == (m.Mold == nil) {
 		return errors.New("feed client: a market needs either a Soup or a Mold")
 	}
 	anySession := m.Soup != nil && m.Soup.Session == "" || m.Mold != nil && m.Mold.Session == ""
+	next := ""
 	for {
-		err := m.follow(ctx)
+		followed, err := m.follow(ctx, next)
+		next = ""
 		switch {
 		case ctx.Err() != nil:
+		case err == nil && m.Ended != nil && m.Ended():
+			anySession = true
+			next, err = m.awaitSessionAfter(ctx, followed)
+			if err == nil {
+				continue
+			}
 		case errors.Is(err, ErrNewSession) && anySession:
 			if m.Soup != nil {
 				m.Soup.Session = ""
+			} else {
+				m.Mold.Session = ""
 			}
 			continue
 		case m.Snapshot != nil && (errors.Is(err, ErrLost) || errors.Is(err, ErrNotServed)):
@@ -70,7 +86,9 @@ func (m *Market) Run(ctx context.Context) error {
 }
 
 // follow gets the initial books, and applies the feed to them until the Soup or Mold returns.
-func (m *Market) follow(ctx context.Context) error {
+// A session id in next replaces that of the source. Without an error, follow returns the id of the
+// session that has ended.
+func (m *Market) follow(ctx context.Context, next string) (followed soupbin.Session, err error) {
 	var books *depth.Builder
 	guard := m.Guard
 	if guard == nil {
@@ -78,7 +96,7 @@ func (m *Market) follow(ctx context.Context) error {
 	}
 	begin := func(ctx context.Context) (from uint64, session string, err error) {
 		if m.Snapshot == nil {
-			books, from = depth.NewBuilder(), 1
+			books, from, session = depth.NewBuilder(), 1, next
 		} else {
 			taken, err := m.Snapshot.Take(ctx)
 			if err != nil {
@@ -108,7 +126,7 @@ func (m *Market) follow(ctx context.Context) error {
 	if m.Soup != nil {
 		from, session, err := begin(ctx)
 		if err != nil {
-			return err
+			return followed, err
 		}
 		m.Soup.From, m.Soup.FromNow = from, false
 		if session != "" {
@@ -117,12 +135,15 @@ func (m *Market) follow(ctx context.Context) error {
 		if m.Snapshot != nil && m.Soup.NotServedAfter == 0 {
 			m.Soup.NotServedAfter = lostAfter
 		}
-		return m.Soup.Run(ctx, handler)
+		return m.Soup.run(ctx, handler)
 	}
 	m.Mold.FromNow = false
 	if m.Snapshot != nil && m.Mold.LostAfter == 0 {
 		m.Mold.LostAfter = lostAfter
 	}
 	m.Mold.Join = begin
-	return m.Mold.Run(ctx, handler)
+	if err := m.Mold.Run(ctx, handler); err != nil {
+		return followed, err
+	}
+	return m.Mold.running.Load().receiver.Session(), nil
 }

@@ -32,7 +32,7 @@ type site struct {
 	line                      string
 	store                     *feed.Store
 	orders                    *orders
-	stop                      func()
+	stop, endSession          func()
 }
 
 func openSite(t *testing.T) *site {
@@ -71,6 +71,10 @@ func (s *site) begin(name string) {
 	line, err := moldudp64.NewPublisher(s.store, moldudp64.PublisherConfig{Session: day, From: 1, Heartbeat: 20 * time.Millisecond,
 		Destinations: []netip.AddrPort{netip.MustParseAddrPort(s.line)}})
 	must(err)
+	s.endSession = func() {
+		server.EndSession()
+		line.EndSession()
+	}
 	s.stop = func() {
 		line.Close()
 		requests.Close()
@@ -269,6 +273,42 @@ func TestAMarketGoesOnInTheNextSession(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// A Market that goes on after the proper end of a session gets each message of both days once.
+func TestAMarketWaitsForTheNextDay(t *testing.T) {
+	t.Parallel()
+	for _, over := range []string{"SoupBinTCP", "MoldUDP64"} {
+		t.Run(over, func(t *testing.T) {
+			s := openSite(t)
+			s.begin("DAY0001")
+			m := &Market{Soup: &Soup{Addresses: []string{deadTCP, s.soup}}}
+			if over == "MoldUDP64" {
+				m = &Market{Mold: &Mold{Lines: []string{s.line}, RequestServers: []string{s.requests}}}
+			}
+			var days, got atomic.Int32
+			m.Ended = func() bool { return days.Add(1) < 2 }
+			m.Handle = func(uint64, []byte, *depth.Change) error {
+				got.Add(1)
+				return nil
+			}
+			ended := make(chan error, 1)
+			go func() { ended <- m.Run(t.Context()) }()
+			s.publish(100)
+			testnet.Until(t, func() bool { return got.Load() >= 100 }, "no first day")
+			s.endSession()
+			testnet.Until(t, func() bool { return days.Load() > 0 }, "no end of the first day")
+			time.Sleep(100 * time.Millisecond) // the ended session is still served
+			s.stop()
+			s.begin("DAY0002")
+			s.publish(30)
+			testnet.Until(t, func() bool { return got.Load() >= 130 }, "no second day")
+			s.endSession()
+			if err := <-ended; err != nil || got.Load() != 130 {
+				t.Errorf("%d messages, %v", got.Load(), err)
+			}
+		})
 	}
 }
 

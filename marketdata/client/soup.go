@@ -118,12 +118,18 @@ type stream struct {
 // If the connected replica has no new messages while another replica has some, Run changes to that
 // other replica. See stale_check.go.
 func (s *Soup) Run(ctx context.Context, handler Handler) error {
+	_, err := s.run(ctx, handler)
+	return err
+}
+
+// run is Run, and also returns the id of the session that it has followed.
+func (s *Soup) run(ctx context.Context, handler Handler) (soupbin.Session, error) {
 	if len(s.Addresses) == 0 {
-		return errors.New("feed client: no address to connect to")
+		return soupbin.Session{}, errors.New("feed client: no address to connect to")
 	}
 	session, err := sessionNamed(s.Session)
 	if err != nil {
-		return err
+		return session, err
 	}
 	from := max(s.From, 1)
 	if s.FromNow {
@@ -131,7 +137,8 @@ func (s *Soup) Run(ctx context.Context, handler Handler) error {
 	}
 	r := &stream{soup: s, core: soupbin.MakeClient(session, from), handler: handler, start: time.Now(),
 		in: make([]byte, 0, receiveBuffer)}
-	return r.run(ctx)
+	err = r.run(ctx)
+	return r.core.Session(), err
 }
 
 // run follows the feed at one address after another, until Run has to return.

@@ -94,10 +94,7 @@ func (r *stream) inAnotherSession(ctx context.Context, address string) bool {
 	if !r.sessionSeen {
 		return false // the requested session may not have begun yet
 	}
-	there, _, err := r.soup.queryPosition(ctx, address, 0)
-	if err != nil {
-		there, _, err = r.soup.queryPosition(ctx, address, 1) // a replica with an empty feed rejects a login for 0
-	}
+	there, err := r.soup.sessionAt(ctx, address)
 	return err == nil && there != r.core.Session()
 }
 

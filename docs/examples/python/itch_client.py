@@ -1,4 +1,4 @@
-"""Print the day's trades in XYZ1 from the ITCH 5.0 feed, until Ctrl-C.
+"""Print the trades in XYZ1 from the ITCH 5.0 feed, day after day, until Ctrl-C.
 
 Usage: python3 itch_client.py HOST:PORT    (the ITCH address of any replica)
 """
@@ -12,20 +12,37 @@ from collections.abc import Iterator
 SYMBOL = b"XYZ1    "
 
 
-def feed(conn: socket.socket) -> Iterator[bytes]:
-    """Log in over SoupBinTCP, and yield each ITCH message from feed number 1 on."""
+def packets(conn: socket.socket) -> Iterator[bytes]:
+    """Log in over SoupBinTCP, and yield each packet from feed number 1 on."""
     login = f"L{'':6}{'':10}{'':10}{1:20}".encode()  # no user, password or session
     conn.sendall(struct.pack(">H", len(login)) + login)
     stream, last_sent = conn.makefile("rb"), time.monotonic()
     while length := stream.read(2):
         packet = stream.read(int.from_bytes(length, "big"))
-        if packet[:1] == b"S":
-            yield packet[1:]
-        elif packet[:1] in (b"J", b"+"):  # login rejected, or a text with the reason
+        yield packet
+        if packet[:1] in (b"J", b"+"):  # login rejected, or a text with the reason
             print(packet.decode(), file=sys.stderr)
         if time.monotonic() - last_sent >= 1:  # the exchange closes a silent connection
             conn.sendall(b"\x00\x01R")
             last_sent = time.monotonic()
+
+
+def feed(address: str) -> Iterator[bytes]:
+    """Yield each ITCH message. Each trading day is a session, which needs a new login."""
+    host, _, port = address.rpartition(":")
+    session = b""
+    while True:
+        with socket.create_connection((host, int(port)), timeout=30) as conn:
+            for packet in packets(conn):
+                if packet[:1] == b"S":
+                    yield packet[1:]
+                elif packet[:1] == b"A" and packet[1:11] != session:  # login accepted
+                    session = packet[1:11]
+                elif session and packet[:1] in b"ZAJ":  # the day is over, and no other has begun
+                    break
+            else:
+                sys.exit("the exchange closed the connection")
+        time.sleep(1)
 
 
 def trade(shares: int, price: int, decimals: int) -> None:
@@ -39,34 +56,33 @@ def trade(shares: int, price: int, decimals: int) -> None:
 
 
 def main(address: str) -> None:
-    host, _, port = address.rpartition(":")
     # An execution names only the resting order, so keep each order's shares and price.
     orders: dict[int, tuple[int, int]] = {}
     decimals = 0
-    with socket.create_connection((host, int(port)), timeout=30) as conn:
-        for m in feed(conn):
-            # A message begins with 11 bytes: type, instrument, tracking number, time.
-            kind, ref = m[:1], int.from_bytes(m[11:19], "big")
-            if kind == b"R" and m[11:19] == SYMBOL:  # the instrument is listed
-                (decimals,) = struct.unpack_from(">I", m, 34)
-            elif kind in b"AFP" and m[24:32] == SYMBOL:
-                shares, price = struct.unpack_from(">I8xI", m, 20)
-                if kind == b"P":  # a hidden order traded
+    for m in feed(address):
+        # A message begins with 11 bytes: type, instrument, tracking number, time.
+        kind, ref = m[:1], int.from_bytes(m[11:19], "big")
+        if kind == b"R" and m[11:19] == SYMBOL:  # the instrument is listed
+            (decimals,) = struct.unpack_from(">I", m, 34)
+        elif kind == b"S" and m[11:12] == b"O":  # a day begins, and adds its open orders anew
+            orders.clear()
+        elif kind in b"AFP" and m[24:32] == SYMBOL:
+            shares, price = struct.unpack_from(">I8xI", m, 20)
+            if kind == b"P":  # a hidden order traded
+                trade(shares, price, decimals)
+            else:  # an order was added
+                orders[ref] = shares, price
+        elif kind in b"EXUD" and ref in orders:  # D, deleted, needs only the pop
+            left, price = orders.pop(ref)
+            if kind == b"U":  # replaced, under a new order reference
+                ref, shares, price = struct.unpack_from(">QII", m, 19)
+                orders[ref] = shares, price
+            elif kind in b"EX":  # executed, or partly cancelled
+                (shares,) = struct.unpack_from(">I", m, 19)
+                if left > shares:
+                    orders[ref] = left - shares, price
+                if kind == b"E":
                     trade(shares, price, decimals)
-                else:  # an order was added
-                    orders[ref] = shares, price
-            elif kind in b"EXUD" and ref in orders:  # D, deleted, needs only the pop
-                left, price = orders.pop(ref)
-                if kind == b"U":  # replaced, under a new order reference
-                    ref, shares, price = struct.unpack_from(">QII", m, 19)
-                    orders[ref] = shares, price
-                elif kind in b"EX":  # executed, or partly cancelled
-                    (shares,) = struct.unpack_from(">I", m, 19)
-                    if left > shares:
-                        orders[ref] = left - shares, price
-                    if kind == b"E":
-                        trade(shares, price, decimals)
-    sys.exit("the exchange closed the connection")
 
 
 if __name__ == "__main__":

@@ -48,14 +48,17 @@ def messages(conn: socket.socket, address: str, request: bytes) -> Iterator[byte
             return
 
 
-def main(address: str) -> None:
+def follow_day(address: str, **start: int) -> None:
+    """Print trades, and return when the next trading day begins."""
     host, _, port = address.rpartition(":")
     request = {"type": "subscribe", "product_ids": ["XYZ1-USD"], "channels": ["matches"]}
     with socket.create_connection((host, int(port)), timeout=90) as conn:
-        for text in messages(conn, address, json.dumps(request).encode()):
+        for text in messages(conn, address, json.dumps(request | start).encode()):
             m = json.loads(text)
             if m["type"] in ("match", "last_match"):
                 print(f"trade {m['size']} at {m['price']}", flush=True)
+            elif m.get("message") == "the session of the feed is over":
+                return
             elif m["type"] == "error":
                 sys.exit(f"{m['message']}: {m.get('reason')}")
     sys.exit("the exchange closed the connection")
@@ -64,4 +67,6 @@ def main(address: str) -> None:
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    main(sys.argv[1])
+    follow_day(sys.argv[1])
+    while True:
+        follow_day(sys.argv[1], from_sequence=0)  # from the new day's first event

@@ -16,7 +16,6 @@ const tapeLinesPerSecond = 8
 
 // Trades shows a line for each trade of the feed, up to a rate, until the context ends.
 func Trades(ctx context.Context, addresses []string, show, notice func(line string)) {
-	books := depth.NewBuilder()
 	var second time.Time
 	shown := 0
 	soup := client.Soup{Addresses: addresses, Notice: func(n client.Notice) {
@@ -24,10 +23,10 @@ func Trades(ctx context.Context, addresses []string, show, notice func(line stri
 			notice("* feed: " + n.Address + " is gone; continuing at another replica")
 		}
 	}}
-	err := soup.Run(ctx, func(number uint64, message []byte) error {
-		change, err := books.ApplyBytes(message)
-		if err != nil || !change.Traded() {
-			return err
+	market := client.Market{Soup: &soup, Ended: func() bool { return true }}
+	market.Handle = func(number uint64, _ []byte, change *depth.Change) error {
+		if !change.Traded() {
+			return nil
 		}
 		if now := time.Now(); now.Sub(second) >= time.Second {
 			second, shown = now, 0
@@ -36,11 +35,11 @@ func Trades(ctx context.Context, addresses []string, show, notice func(line stri
 		if shown > tapeLinesPerSecond {
 			return nil
 		}
-		line := string(tape.AppendLine(nil, number, &change))
+		line := string(tape.AppendLine(nil, number, change))
 		show(textfile.Printable(strings.TrimSuffix(line, "\n")))
 		return nil
-	})
-	if err != nil && ctx.Err() == nil {
+	}
+	if err := market.Run(ctx); err != nil && ctx.Err() == nil {
 		notice("* tape ended: " + err.Error())
 	}
 }

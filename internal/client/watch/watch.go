@@ -80,10 +80,13 @@ type Watcher struct {
 	Books  *depth.Builder
 	Number uint64 // of the last message
 	From   string // the address that was connected last
+	// Closed is set between the end of a feed session and the start of the next one.
+	Closed bool
 	line   []byte
 }
 
-// Follow reads the feed until its session, the context or the Source's time ends.
+// Follow reads the feed from day to day, until the context or the Source's time ends. With a
+// Capture it ends with the feed session, because the readers of a capture expect one session.
 func (w *Watcher) Follow(ctx context.Context, s Source) error {
 	if s.For > 0 {
 		var cancel context.CancelFunc
@@ -92,6 +95,10 @@ func (w *Watcher) Follow(ctx context.Context, s Source) error {
 	}
 	market := s.market(w.notice)
 	market.Guard, market.Begun, market.Handle = w, w.begun, w.take
+	market.Ended = func() bool {
+		w.ended()
+		return s.Capture == nil
+	}
 	if err := market.Run(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("feed: %w", err)
 	}
@@ -124,10 +131,17 @@ func (w *Watcher) notice(n client.Notice) {
 
 // begun takes over the books at the start, and those that are taken anew.
 func (w *Watcher) begun(books *depth.Builder, next uint64) {
-	w.Books, w.Number = books, next-1
+	w.Books, w.Number, w.Closed = books, next-1, false
 	if next > 1 {
 		w.say("%d orders rest in all books, next message %d", books.Orders(), next)
 	}
+}
+
+func (w *Watcher) ended() {
+	w.Lock()
+	defer w.Unlock()
+	w.Closed = true
+	w.say("the day has ended")
 }
 
 func (w *Watcher) take(number uint64, _ []byte, change *depth.Change) (err error) {

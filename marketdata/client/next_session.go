@@ -1,0 +1,92 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"exchange/marketdata/moldudp64"
+	"exchange/ouch/soupbin"
+)
+
+// awaitSessionAfter returns the id of the next session when a replica has begun it. The replicas of
+// a closed market still serve the ended session, so a client that started again at once would get
+// that session's messages twice.
+func (m *Market) awaitSessionAfter(ctx context.Context, ended soupbin.Session) (string, error) {
+	if m.Soup != nil {
+		return m.Soup.awaitSessionAfter(ctx, ended)
+	}
+	return m.Mold.awaitSessionAfter(ctx, ended)
+}
+
+// awaitSessionAfter asks the replicas in turn.
+func (s *Soup) awaitSessionAfter(ctx context.Context, ended soupbin.Session) (string, error) {
+	pause := cmp.Or(max(s.RetryAfter, 0), defaultRetryAfter)
+	for answered := time.Now(); ; {
+		var err error
+		anyAnswer := false
+		for _, address := range s.Addresses {
+			var session soupbin.Session
+			session, err = s.sessionAt(ctx, address)
+			if err == nil && session != ended {
+				return session.String(), nil
+			}
+			anyAnswer = anyAnswer || err == nil
+		}
+		if anyAnswer {
+			answered = time.Now()
+		} else if s.GiveUpAfter > 0 && time.Since(answered) > s.GiveUpAfter {
+			return "", fmt.Errorf("feed client: session %s has ended, and no replica has answered for %v: %w",
+				ended, s.GiveUpAfter, err)
+		}
+		if pause, err = backOff(ctx, pause, s.RetryAtMost); err != nil {
+			return "", err
+		}
+	}
+}
+
+// sessionAt returns the id of a replica's current session.
+func (s *Soup) sessionAt(ctx context.Context, address string) (soupbin.Session, error) {
+	session, _, err := s.queryPosition(ctx, address, 0)
+	if err != nil {
+		session, _, err = s.queryPosition(ctx, address, 1) // a replica with an empty feed rejects a login for 0
+	}
+	return session, err
+}
+
+// awaitSessionAfter listens to the lines. It ignores End of Session, which a line repeats for
+// several earlier sessions.
+func (m *Mold) awaitSessionAfter(ctx context.Context, ended soupbin.Session) (string, error) {
+	var readers sync.WaitGroup
+	defer readers.Wait()
+	found := make(chan string, len(m.Lines))
+	for _, line := range m.Lines {
+		conn, err := listenToLine(line, m.Interface)
+		if err != nil {
+			return "", fmt.Errorf("feed client: line %s: %w", line, err)
+		}
+		defer conn.Close()
+		readers.Go(func() {
+			for datagram := make([]byte, largestUDP); ; {
+				n, err := conn.Read(datagram)
+				if errors.Is(err, net.ErrClosed) {
+					return
+				}
+				if p, err := moldudp64.Parse(datagram[:n]); err == nil && !p.End && p.Session != ended {
+					found <- p.Session.String()
+					return
+				}
+			}
+		})
+	}
+	select {
+	case session := <-found:
+		return session, nil
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+}
