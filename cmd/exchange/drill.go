@@ -76,7 +76,8 @@ func drillCommand() *cobra.Command {
 // whatIsChecked ends the help of each drill.
 const whatIsChecked = `Then it checks every order, every sequence number of FIX and OUCH, the feed of every replica,
 and the replicas' states. Exit status 3 if anything was lost, duplicated or numbered wrongly, or if replicas differ; 1
-if a request got no answer, a replica that did not fail closed a connection, or an objective of --slo was missed.`
+if a request got no answer, a replica that did not fail closed a connection, or an objective of --slo was missed.
+After Ctrl-C it checks and reports the finished runs, and the exit status is 2 at least.`
 
 func scenarioCommand(s drill.Scenario) *cobra.Command {
 	var d drillFlags
@@ -133,7 +134,7 @@ func suiteCommand() *cobra.Command {
 		Long: `Runs each scenario of drill list, with its own cluster and its own default of --durability. quick runs each twice, in a
 few minutes; full runs each 20 times, in about half an hour. Without --runs, operator-mistakes makes each of its mistakes.
 ` + whatIsChecked + `
-The worst scenario sets the exit status. After Ctrl-C the report has the scenarios that were finished, and the exit status is 2 at least.` +
+The worst scenario sets the exit status.` +
 			objectivesText(),
 		Example: "  exchange drill suite quick\n  exchange drill suite full --runs 50 --html report.html",
 	}
@@ -163,7 +164,8 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.IntVar(&d.o.REST, "rest", 2, fmt.Sprintf("pre-funded REST clients in leader-kill, 0 to %d; each sends a tenth of --rate", drill.MostRESTClients))
 	f.BoolVar(&d.o.Receivers, "receivers", false, "add four feed receivers that lose packets or join late from snapshots; their books must equal the engine's")
 	f.IntVar(&d.o.Window, "window", 16, "requests that each client keeps in flight")
-	f.IntVar(&d.o.Rate, "rate", 2000, "requests per second of each client at most; 0: as fast as the answers come")
+	f.IntVar(&d.o.Rate, "rate", 2000, "requests per second of each client at most; 0: as fast as the answers come. "+
+		"Without this flag, leader-kill saves memory: it sends a twentieth while the killed replica returns")
 	f.Uint64Var(&d.o.Seed, "seed", 0, "seed for the clients' orders and the timing of faults (default: a new one)")
 	testClusterFlags(f, &d.o.Cluster)
 	f.StringVar(&d.o.Serve, "serve", "", "which replicas have clients, as gateway.serve: all or leader (default: all)")
@@ -284,6 +286,7 @@ func (d *drillFlags) drill(c *cobra.Command, named []drill.Scenario, alone bool)
 			os.Exit(status) // it has said why
 		}
 	}
+	d.o.Light = !c.Flags().Changed("rate")
 	if err := d.begin(); err != nil {
 		return err
 	}
@@ -311,6 +314,8 @@ func (d *drillFlags) drill(c *cobra.Command, named []drill.Scenario, alone bool)
 		if !d.asJSON && d.files.Dir+d.files.Page+d.files.JUnit == "" {
 			onStandardError("the report is not saved; add --out DIR for files with JSON, text and charts")
 		}
+	} else if status == cli.ExitFailed && !d.asJSON {
+		fmt.Fprintln(c.OutOrStdout(), results.Outcome())
 	}
 	if status == 0 {
 		return errors.Join(wrong...)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/cli"
 	"exchange/internal/cluster"
 	"exchange/internal/lab/drill"
 
@@ -68,6 +69,9 @@ func runBadClients(out io.Writer, o drill.BadClientsOptions, asJSON bool) error 
 		err = printJSON(out, report)
 	default:
 		report.Print(out)
+	}
+	if err == nil && ctx.Err() != nil {
+		return cli.ErrStopped
 	}
 	if err == nil && !report.Passed() {
 		return failed(errors.New("drill bad-clients: bad clients affected the good ones; see the report"))

@@ -117,6 +117,23 @@ func TestInterruptedDrills(t *testing.T) {
 	}
 }
 
+func TestInterruptedDrillChecksItsRuns(t *testing.T) {
+	c := programCommand("drill", "leader-kill", "--runs", "1000", "--rate", "100", "--provider", "tcp")
+	var out, errs lockedBuffer
+	c.Stdout, c.Stderr = &out, &errs
+	if err := c.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer c.Process.Kill()
+	errs.wait(t, " of 1000", 1)
+	_ = c.Process.Signal(syscall.SIGINT)
+	_ = c.Wait()
+	if c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(out.String(), "ok    acknowledged orders lost") ||
+		strings.Contains(out.String(), "\n0 orders") || !strings.HasSuffix(out.String(), " runs\nunfinished\n") {
+		t.Errorf("%v:\n%s%s", c.ProcessState, out.String(), errs.String())
+	}
+}
+
 // Several scenarios that are interrupted have a report of those that were finished, and it does not
 // pass.
 func TestInterruptedSuite(t *testing.T) {
@@ -140,7 +157,7 @@ func TestInterruptedSuite(t *testing.T) {
 	_ = c.Wait()
 	saved, _, _ := run(t, "", "drill", "report", out)
 	if c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(saved, "handover") || strings.Contains(saved, "leader-kill") ||
-		!strings.Contains(saved, "interrupted after 1 of 3 scenarios") || !strings.HasSuffix(saved, "\nfail\n") {
+		!strings.Contains(saved, "interrupted after 1 of 3 scenarios") || !strings.HasSuffix(saved, "\nunfinished\n") {
 		t.Errorf("%v:\n%s\nsaved:\n%s", c.ProcessState, text.String(), saved)
 	}
 	if !strings.Contains(text.String(), "handover: pass, 0 lost, outage p50 ") {

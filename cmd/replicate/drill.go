@@ -44,11 +44,8 @@ Exit status 3 if it is not, or if replicas differ.`,
 			ctx, stop := untilInterrupted()
 			defer stop()
 			report, err := drill.Run(ctx, s, o)
-			if ctx.Err() != nil {
-				return cli.ErrStopped
-			}
 			if err != nil {
-				return failed(err)
+				return failed(cli.UnlessStopped(ctx, err))
 			}
 			if asJSON {
 				err = printJSON(c.OutOrStdout(), report)
@@ -60,6 +57,8 @@ Exit status 3 if it is not, or if replicas differ.`,
 				return err
 			case !report.Safe():
 				return unsafe(fmt.Errorf("drill %s: safety violation; see the report", s.Name))
+			case ctx.Err() != nil:
+				return cli.ErrStopped
 			case len(report.Unchecked) > 0:
 				return failed(fmt.Errorf("drill %s: %d histories could not be checked in time", s.Name, len(report.Unchecked)))
 			}

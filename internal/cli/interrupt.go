@@ -3,9 +3,12 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -47,6 +50,32 @@ func UntilInterrupted() (context.Context, context.CancelFunc) {
 // this way.
 func UntilSignalled() (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+}
+
+// Finishing is for a drill, which can check its finished runs only when no run is under way. The
+// caller starts no further run when interrupted is done, and does its work under the returned
+// context. That context ends with interrupted until the caller calls hasResult. After that call, it
+// ends only at a second signal, or at cancel.
+func Finishing(interrupted context.Context) (work context.Context, hasResult, cancel func()) {
+	work, cancel = context.WithCancel(context.WithoutCancel(interrupted))
+	var worthFinishing atomic.Bool
+	go func() {
+		defer cancel()
+		select {
+		case <-interrupted.Done():
+		case <-work.Done():
+		}
+		if work.Err() != nil || !worthFinishing.Load() {
+			return
+		}
+		fmt.Fprintln(os.Stderr, "\nfinishing this run, and checking the results; a second Ctrl-C ends at once")
+		// Programs such as timeout send one signal twice: to the process, and to its group.
+		time.Sleep(100 * time.Millisecond)
+		again, stop := signal.NotifyContext(work, endSignals()...)
+		defer stop()
+		<-again.Done()
+	}()
+	return work, func() { worthFinishing.Store(true) }, cancel
 }
 
 // ErrStopped ends a command that the user stopped before it had a result.

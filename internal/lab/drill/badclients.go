@@ -96,13 +96,14 @@ type badScene struct {
 }
 
 // RunBadClients measures good clients alone and beside each kind of bad ones, in turns.
-func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport, error) {
+func RunBadClients(ctx context.Context, o BadClientsOptions) (_ *BadClientsReport, err error) {
 	o.Cluster.Market, o.Cluster.RestartAfter = guessedMarket, 0
 	c, err := cluster.Start(o.Cluster)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Stop()
+	defer func() { err = WithHostLimit(c, err) }()
 	starting, cancel := context.WithTimeout(ctx, o.Patience)
 	defer cancel()
 	survey, err := c.WaitServing(starting)
@@ -111,7 +112,7 @@ func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport,
 	}
 	s := &badScene{o: o, cluster: c, file: c.Describe(), memory: map[int]int64{}, with: make([]answerTimes, len(badKinds))}
 	s.file.Leader = survey.Leader
-	s.report = BadClientsReport{Schema: drillSchema, Scenario: "bad-clients", Runs: o.Runs, Provider: o.Cluster.Provider, Durability: o.Cluster.Durability,
+	s.report = BadClientsReport{Schema: drillSchema, Scenario: "bad-clients", Provider: o.Cluster.Provider, Durability: o.Cluster.Durability,
 		Clients: o.Clients, MemoryBound: MemoryOfBadClients, Faults: []string{}}
 	running, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -130,7 +131,15 @@ func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport,
 		return nil, err
 	}
 	defer filler.Close()
-	if err := s.measure(ctx); err != nil {
+	err = s.measure(ctx)
+	if ctx.Err() != nil && s.report.Runs > 0 {
+		s.judge(survey.Leader)
+		if s.report.Passed() {
+			s.report.Verdict = unfinished
+		}
+		return &s.report, nil
+	}
+	if err != nil {
 		return nil, err
 	}
 	s.report.RingsKept = s.ringsKept(ctx)
@@ -161,6 +170,7 @@ func (s *badScene) measure(ctx context.Context) error {
 				s.o.Progress(run*len(badKinds) + k + 1)
 			}
 		}
+		s.report.Runs++
 	}
 	return nil
 }

@@ -24,6 +24,7 @@
 //	running.go         a drill on a cluster that runs already
 //	strike.go          one repetition: the fault, the next leader, the outages
 //	load.go            a client that keeps requests under way; load_fix.go, load_ouch.go
+//	light.go           how the default drill saves memory
 //	load_rest.go       a REST client that repeats its requests
 //	receivers.go       subscribers that keep books from the feed
 //	series.go          the list in which clients and receivers record what they get
@@ -44,6 +45,7 @@
 //	latency.go         answer times; fault_window.go those around the strikes
 //	timeline.go        what followed each strike, until all replicas vote again
 //	report.go          one drill's result; results.go several, as they are saved
+//	verdict.go         pass, fail or unfinished, and limits of the host
 //	measures.go        the figures with names, and objectives; compare.go compares two runs by them
 //	text.go            the results for a terminal; page.go for a browser; junit.go for CI
 //	suite.go           several scenarios with one report; files.go saves reports and logs

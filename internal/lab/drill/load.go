@@ -33,7 +33,7 @@ type load struct {
 	rng          *rand.Rand
 	stopping     bool
 	sent         int
-	began        int64 // monotonic ns of the first request
+	allowance    allowance
 	lastAnswered int64 // when the new order that was answered last was sent
 	blotter      *client.Blotter
 	entered      series[book.ClientID]
@@ -162,11 +162,7 @@ func (l *load) fill(now int64) {
 func (l *load) price() int64 { return loadMid + int64(l.rng.IntN(11)-5)*loadTick }
 
 func (l *load) withinRate() bool {
-	now := cluster.Monotonic()
-	if l.began == 0 {
-		l.began = now
-	}
-	return l.rate == 0 || float64(l.sent) <= float64(now-l.began)/1e9*float64(l.rate)
+	return l.rate == 0 || float64(l.sent) <= l.allowance.at(cluster.Monotonic(), l.rate)
 }
 
 // answered returns the operation that an answer completes; false: the id is not of a new order.

@@ -54,7 +54,7 @@ func runLosses(ctx context.Context, scenario Scenario, o Options) (*Report, erro
 	began := time.Now()
 	total.Loss = &Loss{Allowed: int64(replica.DefaultMaxBehind), Orders: []int{}}
 	var decided, outages []int64
-	for run := 0; o.done(run, began) < 1; run++ {
+	for run := 0; o.goesOn(run, began); run++ {
 		s := newScene(scenario, o, uint64(run))
 		s.report.Loss = total.Loss
 		if err := s.lose(ctx, &total); err != nil {
@@ -79,6 +79,7 @@ func (s *scene) lose(ctx context.Context, total *Report) (err error) {
 	s.cluster = s.own
 	defer s.own.Stop()
 	defer func() {
+		err = s.withHostLimit(err)
 		if ctx.Err() == nil && (err != nil || !total.Safe()) {
 			err = errors.Join(err, s.keepLogs())
 		}

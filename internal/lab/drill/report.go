@@ -141,7 +141,7 @@ type Report struct {
 	placed     []placed    // of all OUCH and REST clients
 	fills      []fill      // of all clients
 
-	// EndedEarly: the drill had no memory for its remaining runs.
+	// EndedEarly: the user or a limit of the host ended the drill before its last run.
 	EndedEarly bool `json:"ended_early,omitzero"`
 
 	Faults  []string `json:"faults"`

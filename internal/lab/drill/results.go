@@ -2,9 +2,12 @@ package drill
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
+
+	"exchange/internal/cli"
 )
 
 // Results are the drills of one command, as they are saved and shown.
@@ -99,6 +102,7 @@ func ReadResults(text []byte) (*Results, error) {
 func Failed(s Scenario, o Options, why error) *Report {
 	r := newReport(s, o)
 	r.Faults, r.Verdict = append(r.Faults, why.Error()), "fail"
+	r.EndedEarly = errors.Is(why, cli.ErrStopped) || errors.Is(why, errHostLimit)
 	return &r
 }
 

@@ -107,7 +107,7 @@ const logonPatience = 5 * time.Second
 // orders are cancelled.
 func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Report, error) {
 	o.Cluster = cluster.Options{Replicas: len(r.Addresses), Provider: r.File.Provider, Durability: r.File.Durability}
-	o.Clients, o.OUCH, o.REST = len(r.Sessions), 0, 0
+	o.Clients, o.OUCH, o.REST, o.Light = len(r.Sessions), 0, 0, false
 	s := newScene(scenario, o, 0)
 	s.cluster, s.report.Cluster, s.report.Symbol = r, r.File.Cluster, r.Symbol
 	starting, cancel := context.WithTimeout(ctx, o.Patience)

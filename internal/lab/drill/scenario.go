@@ -55,6 +55,8 @@ type Scenario struct {
 	resume, mend func(s *scene, leader int) error
 	// within is the report's field for the strike's times, if it has its own; see times.
 	within func(r *Report) *Distribution
+	// light is set if Options.Light applies.
+	light bool
 }
 
 // times returns the report's field for the times that follow the strikes.
@@ -102,6 +104,7 @@ var leaderScenarios = []Scenario{
 	{
 		Name: "leader-kill", Short: "kill -9 of the leader's process at a random moment, again and again",
 		rest:   true,
+		light:  true,
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Kill(leader, true) },
 		mend:   func(s *scene, leader int) error { return s.cluster.Restart(leader) },
 		within: func(r *Report) *Distribution { return &r.KillToFirstDecision },

@@ -52,8 +52,11 @@ type Options struct {
 	Logs string
 	// Memory bounds what the drill keeps of orders for its checks, bytes; 0: no bound.
 	Memory uint64
+	// Light saves memory in the scenarios that allow it; see light.go.
+	Light bool
 
-	silence time.Duration // Scenario.clientSilence
+	interrupted func() bool   // whether the user wants no further run; may be nil
+	silence     time.Duration // Scenario.clientSilence
 }
 
 // Values of Options.Serve.
@@ -75,6 +78,8 @@ func (o *Options) configure(scenario Scenario) {
 	if !scenario.rest {
 		o.REST = 0
 	}
+	o.Light = o.Light && scenario.light
+	light := o.Light
 	market, suspectAfter, restFirms := scenario.market, o.SuspectAfter, o.REST
 	if market == nil {
 		market = cluster.SampleMarket
@@ -83,6 +88,9 @@ func (o *Options) configure(scenario Scenario) {
 	o.Cluster.Poison = scenario.poison
 	o.Cluster.Market = func(c *config.Config) {
 		market(c)
+		if light {
+			lighten(c)
+		}
 		c.Timing.SuspectAfter = suspectAfter
 		for i := range restFirms {
 			c.Participants = append(c.Participants, restFirm(i))
@@ -96,6 +104,11 @@ func (o *Options) done(runs int, began time.Time) float64 {
 		return min(1, float64(time.Since(began))/float64(o.For))
 	}
 	return float64(runs) / float64(o.Runs)
+}
+
+// goesOn tells whether another run follows after so many runs.
+func (o *Options) goesOn(runs int, began time.Time) bool {
+	return o.done(runs, began) < 1 && (runs == 0 || o.interrupted == nil || !o.interrupted())
 }
 
 // steps is the highest number that Progress is called with.
@@ -187,6 +200,9 @@ func Run(ctx context.Context, scenario Scenario, o Options) (*Report, error) {
 		return runAt(ctx, o.Running, scenario, o)
 	}
 	o.configure(scenario)
+	if o.Light {
+		defer debug.SetGCPercent(debug.SetGCPercent(lightGCPercent))
+	}
 	if d := o.Cluster.Durability; scenario.onlyDisk && d != replica.DurabilityDisk {
 		return nil, cluster.StartError{Err: fmt.Errorf("with durability %s the cluster cannot continue by itself after each mistake: choose disk", d)}
 	}
@@ -231,6 +247,7 @@ func (s *scene) run(ctx context.Context) (report *Report, err error) {
 	s.cluster, s.own = c, c
 	defer c.Stop()
 	defer func() {
+		err = s.withHostLimit(err)
 		if ctx.Err() == nil && (err != nil || !report.Passed()) { // an interrupt is no failure
 			err = errors.Join(err, s.keepLogs())
 		}
@@ -264,7 +281,7 @@ func (s *scene) run(ctx context.Context) (report *Report, err error) {
 
 // repeat does the runs.
 func (s *scene) repeat(ctx context.Context) error {
-	for run, began := 0, time.Now(); s.o.done(run, began) < 1; run++ {
+	for run, began := 0, time.Now(); s.o.goesOn(run, began); run++ {
 		s.report.Runs = run + 1
 		if s.o.done(run+1, began) > 0.5 {
 			s.follow(s.joiners)
@@ -304,7 +321,8 @@ func (s *scene) outOfMemory(began time.Time) bool {
 		return false
 	}
 	s.report.EndedEarly = true
-	s.report.Faults = append(s.report.Faults, fmt.Sprintf("choose a lower --rate: after run %d the orders took more than %d MiB", s.report.Runs, s.o.Memory>>20))
+	s.report.Faults = append(s.report.Faults, fmt.Sprintf(
+		"a limit of this host: %d MiB of memory for orders; choose a lower --rate", s.o.Memory>>20))
 	return true
 }
 
@@ -344,6 +362,7 @@ func (s *scene) populate(ctx context.Context) error {
 		ports := s.wayIn(i, s.o.OUCH, cluster.Replica.OUCHAddress, cluster.Replica.OUCHRingAddress)
 		s.loads = append(s.loads, newOUCHLoad(file.OUCH[i], ports, cluster.ActiveSymbols, s.o, i).load)
 	}
+	s.slowLoadsFrom(cluster.Monotonic())
 	for _, l := range s.loads {
 		l.start(ctx, &s.work)
 	}

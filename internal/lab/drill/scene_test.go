@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"errors"
 	"runtime"
 	"strings"
 	"testing"
@@ -35,5 +36,29 @@ func TestADrillEndsBeforeItsMemory(t *testing.T) {
 		if ends != c.ends || r.Passed() == ends || strings.Contains(strings.Join(r.Faults, ""), "lower --rate") != ends {
 			t.Errorf("%+v: ends %v, %s, %q", c, ends, r.Verdict, r.Faults)
 		}
+	}
+}
+
+func TestALimitOfTheHostIsNoFailureOfTheExchange(t *testing.T) {
+	for log, want := range map[string]string{"fatal error: out of memory": unfinished, "panic: invariant": "fail"} {
+		err := withHostLimit(errors.New("no leader"), func(words string) bool { return strings.Contains(log, words) })
+		r := Failed(Scenarios[0], Options{}, err)
+		if r.Outcome() != want || r.Verdict != "fail" {
+			t.Errorf("%s: %s, %s, %v", log, r.Outcome(), r.Verdict, err)
+		}
+		r.Lost = 1
+		if r.Outcome() != "fail" {
+			t.Errorf("%s hides a lost order", log)
+		}
+	}
+}
+
+func TestASlowClientDoesNotCatchUpLater(t *testing.T) {
+	a := allowance{slowFrom: 2e9}
+	got := [4]float64{a.at(1e9, 2000), a.at(2e9, 2000), a.at(3e9, 2000)}
+	a.slowFrom = 0
+	got[3] = a.at(4e9, 2000)
+	if got != [4]float64{0, 2000, 2100, 4100} {
+		t.Error(got)
 	}
 }

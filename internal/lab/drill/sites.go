@@ -81,6 +81,10 @@ func RunSiteLoss(ctx context.Context, o SiteLossOptions, scratch string) (_ *Sit
 		return nil, err
 	}
 	defer s.cluster.Stop()
+	defer func() {
+		err = WithHostLimit(s.cluster, err)
+		s.report.conclude(err, ctx.Err() != nil)
+	}()
 	if _, err := s.awaitWhole(ctx, firstSite); err != nil {
 		return nil, err
 	}

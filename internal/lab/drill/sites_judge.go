@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -30,7 +31,20 @@ type SiteLossReport struct {
 	Runs   []SiteRun `json:"runs"`
 	// Faults is empty if every loss was shown before and listed afterwards, no id was used twice,
 	// and the planned moves lost nothing.
-	Faults []string `json:"faults"`
+	Faults  []string `json:"faults"`
+	Verdict string   `json:"verdict"` // pass, fail or unfinished
+}
+
+// conclude sets the verdict. err is what ended the drill early, or nil.
+func (r *SiteLossReport) conclude(err error, interrupted bool) {
+	switch {
+	case len(r.Faults) == 0 && err == nil:
+		r.Verdict = "pass"
+	case len(r.Faults) == 0 && (interrupted || errors.Is(err, errHostLimit)):
+		r.Verdict = unfinished
+	default:
+		r.Verdict = "fail"
+	}
 }
 
 // SiteRun is one takeover and one planned move.
@@ -265,4 +279,5 @@ func (r *SiteLossReport) Print(out io.Writer) {
 	if len(r.Faults) == 0 && len(r.Runs) > 0 {
 		fmt.Fprintln(out, "every loss was within the lag that was shown, and is listed; no id was used again; the moves lost nothing")
 	}
+	fmt.Fprintln(out, r.Verdict)
 }

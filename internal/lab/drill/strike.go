@@ -45,6 +45,7 @@ func (s *scene) attempt(ctx context.Context) error {
 	percent := debug.SetGCPercent(-1)
 	collect := sync.OnceFunc(func() { debug.SetGCPercent(percent) })
 	defer collect()
+	s.slowLoadsFrom(0)
 	s.awaitStrike(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -79,6 +80,7 @@ func (s *scene) attempt(ctx context.Context) error {
 		return err
 	}
 	s.phases.struck[len(s.phases.struck)-1] = at
+	s.slowLoadsFrom(at + int64(leastAround))
 	turn := Turn{}
 	missed := error(nil)
 	switch {

@@ -92,19 +92,18 @@ type Unsafe struct{ error }
 
 // Run does the scenarios in order, also after a failure, and adds their reports to the results.
 // between is called with each report but the last. wrong has an error for each drill that did not
-// pass. If the context ends, the results have the scenarios up to there: those may have taken an
+// pass. If the context ends, the results have the finished runs: those may have taken an
 // hour. They stay empty if there is nothing to report.
 func (u *Suite) Run(ctx context.Context, results *Results, between func(*Report)) (wrong []error) {
 	stepsBefore := 0
 	for i, s := range u.Scenarios {
 		o := u.options(s)
-		o.Progress = func(done int) { u.Progress(stepsBefore + done) }
-		report, err := Run(ctx, s, o)
+		report, err := u.runOne(ctx, s, o, stepsBefore)
 		if left, is := errors.AsType[leftOrders](err); is && ctx.Err() != nil {
 			results.Drills = nil
 			return []error{left}
 		}
-		if ctx.Err() != nil {
+		if ctx.Err() != nil && err != nil {
 			if i == 0 {
 				return []error{cli.ErrStopped}
 			}
@@ -112,6 +111,10 @@ func (u *Suite) Run(ctx context.Context, results *Results, between func(*Report)
 		}
 		if err != nil {
 			report, err = Failed(s, o, err), fmt.Errorf("drill %s: %w", s.Name, err)
+		} else if ctx.Err() != nil {
+			err = errors.Join(report.failure(), cli.ErrStopped)
+			report.EndedEarly, report.Verdict = true, "fail"
+			report.Faults = append(report.Faults, fmt.Sprintf("interrupted; the report has the first %d runs", report.Runs))
 		} else {
 			err = report.failure()
 		}
@@ -137,10 +140,26 @@ func (u *Suite) Run(ctx context.Context, results *Results, between func(*Report)
 	return wrong
 }
 
+// runOne does a scenario. If the context ends after the first run, the run under way is finished,
+// and all runs are checked.
+func (u *Suite) runOne(ctx context.Context, s Scenario, o Options, stepsBefore int) (*Report, error) {
+	work, hasResult, cancel := cli.Finishing(ctx)
+	defer cancel()
+	o.interrupted = func() bool { return ctx.Err() != nil }
+	o.Progress = func(done int) {
+		hasResult()
+		u.Progress(stepsBefore + done)
+	}
+	return Run(work, s, o)
+}
+
 // failure says why a drill did not pass; nil: it did.
 func (r *Report) failure() error {
 	if !r.Safe() {
 		return Unsafe{fmt.Errorf("drill %s: safety violation (seed %d); see the report", r.Scenario, r.Seed)}
+	}
+	if r.Outcome() == unfinished {
+		return fmt.Errorf("drill %s is unfinished: %s", r.Scenario, strings.Join(r.Faults, "; "))
 	}
 	var all []error
 	for _, o := range r.Broken() {

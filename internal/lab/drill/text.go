@@ -71,7 +71,7 @@ func (r *Report) Print(w io.Writer) {
 	}
 	t.objectives(r.Objectives)
 	t.faults(r.Faults)
-	t.end(w, r.Verdict)
+	t.end(w, r.Outcome())
 }
 
 // ClientsText counts the clients.
@@ -131,7 +131,7 @@ func (r *Results) Print(w io.Writer) {
 		}
 	}
 	t.faults(faults)
-	t.end(w, r.Verdict)
+	t.end(w, r.Outcome())
 }
 
 // median returns the median of a distribution as text, or "-" if nothing was measured.

@@ -41,7 +41,7 @@ func runUpgrades(ctx context.Context, scenario Scenario, o Options) (*Report, er
 	total.report.Runs = 0
 	one := o
 	one.Cluster.Older, one.Runs, one.For, one.Progress, one.Objectives = o.Older, 1, 0, nil, nil
-	for r := &total.report; r.Passed() && o.done(r.Runs, began) < 1; o.progress(r.Runs, began) {
+	for r := &total.report; r.Passed() && o.goesOn(r.Runs, began); o.progress(r.Runs, began) {
 		s := newScene(scenario, one, uint64(r.Runs))
 		s.leaderOnly = true
 		report, err := s.run(ctx)

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"exchange/internal/cli"
 	"exchange/internal/replicate/cluster"
 )
 
@@ -56,6 +57,7 @@ type Report struct {
 	AnswerMedian float64 `json:"answer_p50_ms"` // from a fault to the next answer of a client
 	AnswerLatest float64 `json:"answer_max_ms"`
 	Seconds      float64 `json:"seconds"`
+	Verdict      string  `json:"verdict"` // pass, fail or unfinished
 }
 
 // Safe tells whether nothing acknowledged was lost or out of date, and the replicas are equal.
@@ -79,7 +81,9 @@ writes      %d acknowledged, %d without an answer
 reads       %d, of %d keys: %s
 replicas    %s
 next answer p50 %.1f ms, max %.1f ms after the fault
-`, r.Application, r.Scenario, r.Runs, r.Clients, r.Seconds, r.Writes, r.Unknown, r.Reads, r.Keys, verdict, equal, r.AnswerMedian, r.AnswerLatest)
+%s
+`, r.Application, r.Scenario, r.Runs, r.Clients, r.Seconds, r.Writes, r.Unknown, r.Reads, r.Keys, verdict, equal, r.AnswerMedian, r.AnswerLatest,
+		r.Verdict)
 	return err
 }
 
@@ -91,8 +95,11 @@ type run struct {
 	ctx     context.Context
 }
 
-// Run starts a cluster, breaks it as often as asked, and checks everything.
-func Run(ctx context.Context, s Scenario, o Options) (*Report, error) {
+// Run starts a cluster, breaks it as often as asked, and checks everything. If the context ends
+// after the first run, Run finishes the run under way, and checks what there is.
+func Run(interrupted context.Context, s Scenario, o Options) (*Report, error) {
+	ctx, hasResult, cancel := cli.Finishing(interrupted)
+	defer cancel()
 	c, err := cluster.Start(o.Cluster)
 	if err != nil {
 		return nil, err
@@ -114,15 +121,18 @@ func Run(ctx context.Context, s Scenario, o Options) (*Report, error) {
 		r.load.run(loading, o.Clients)
 		close(loaded)
 	}()
-	for i := range o.Runs {
+	runs := 0
+	for runs < o.Runs && interrupted.Err() == nil {
+		runs++
 		if err := r.strike(s); err != nil {
-			return nil, fmt.Errorf("run %d: %w", i+1, err)
+			return nil, fmt.Errorf("run %d: %w", runs, err)
 		}
-		o.Progress(i + 1)
+		hasResult()
+		o.Progress(runs)
 	}
 	stop()
 	<-loaded
-	return r.report(s)
+	return r.report(s, runs)
 }
 
 func (r *run) ready() (cluster.Survey, error) {
@@ -168,7 +178,7 @@ func (r *run) pause(leader int) error {
 	return cmp.Or(r.sleep(20*time.Millisecond, time.Second), r.cluster.Resume(leader))
 }
 
-func (r *run) report(s Scenario) (*Report, error) {
+func (r *run) report(s Scenario, runs int) (*Report, error) {
 	if _, err := r.ready(); err != nil {
 		return nil, err
 	}
@@ -178,7 +188,7 @@ func (r *run) report(s Scenario) (*Report, error) {
 		return nil, err
 	}
 	out := &Report{
-		Schema: "replicate.drill/v1", Application: r.o.Cluster.Application, Scenario: s.Name, Runs: r.o.Runs, Clients: r.o.Clients,
+		Schema: "replicate.drill/v1", Application: r.o.Cluster.Application, Scenario: s.Name, Runs: runs, Clients: r.o.Clients,
 		EqualAt: r.equal(), Seconds: time.Since(r.load.history.began).Seconds(),
 	}
 	out.Wrong, out.Unchecked = r.load.history.check()
@@ -188,6 +198,14 @@ func (r *run) report(s Scenario) (*Report, error) {
 		r.load.history.print(os.Stderr, out.Wrong[0])
 	}
 	out.AnswerMedian, out.AnswerLatest = r.load.outages.Milliseconds()
+	switch {
+	case !out.Safe():
+		out.Verdict = "fail"
+	case runs < r.o.Runs || len(out.Unchecked) > 0:
+		out.Verdict = "unfinished"
+	default:
+		out.Verdict = "pass"
+	}
 	return out, nil
 }
 

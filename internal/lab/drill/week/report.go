@@ -164,7 +164,7 @@ func (r *Report) Print(out io.Writer) {
 		for _, f := range r.Findings {
 			fmt.Fprintf(out, "  ! %s: %s\n", f.Check, textfile.Printable(f.Text))
 		}
-		fmt.Fprintf(out, "\nUNFINISHED, so the records were not compared. %s\n", textfile.Printable(r.Error))
+		fmt.Fprintf(out, "\nThe records were not compared. %s\n%s\n", textfile.Printable(r.Error), r.Verdict)
 		return
 	}
 	if !r.KilledMidway && r.Venue == "" {
@@ -174,7 +174,7 @@ func (r *Report) Print(out io.Writer) {
 	for _, c := range r.Checks {
 		r.printCheck(out, c)
 	}
-	fmt.Fprintf(out, "\n%s\n", strings.ToUpper(r.Verdict))
+	fmt.Fprintf(out, "\n%s\n", r.Verdict)
 }
 
 // printSteps writes the venue of a drawn plan, and after a failure the steps that led there.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/lab/drill"
 	"exchange/internal/replicaapi"
 	"exchange/internal/wait"
 )
@@ -115,7 +116,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		return nil, ctx.Err()
 	}
 	if err != nil {
-		report.giveUp(fmt.Errorf("%s: %w", w.weekday(), err), w.incidentsSoFar())
+		report.giveUp(fmt.Errorf("%s: %w", w.weekday(), drill.WithHostLimit(w.cluster, err)), w.incidentsSoFar())
 	}
 	report.Took, report.KilledMidway = int64(time.Since(began)), w.killedMidway
 	return report, nil
