@@ -76,7 +76,7 @@ func TestOnlyProgramsAndTheLabReachTheServer(t *testing.T) {
 // The layers of docs/internals/ARCHITECTURE.md. A folder stands for all packages in and below it.
 const (
 	protocols = "fix ouch marketdata"
-	libraries = "book rdmaio consensus kv ring " + protocols
+	libraries = "book rdmaio consensus kv ring connect " + protocols
 	// replicaParts leaves out the small packages that libraries share, such as internal/disk.
 	replicaParts = "internal/daemon internal/server internal/state internal/replicaapi internal/gateway " +
 		"internal/logon internal/store internal/records internal/config internal/reference internal/admin " +

@@ -1,6 +1,5 @@
-// Package client is the trading client for FIX and OUCH. It finds the leader among the replicas'
-// addresses, and continues its session at the next leader. Orders by hand, the demo and the drills
-// use it.
+// Package client has the trading clients of `exchange client`, the demo and the drills. Package
+// connect keeps their sessions connected.
 //
 //	c := client.New(client.Options{Credentials: session, Addresses: addresses, OnReceived: show})
 //	go c.Run(ctx)
@@ -8,9 +7,7 @@
 //
 // The files:
 //
-//	session.go    one session over one connection after the other, for both protocols
-//	protocols.go  what differs between FIX and OUCH
-//	connect.go    the order and the pace in which addresses are tried
+//	protocols.go  FIX and OUCH sessions, and common OUCH requests
 //	blotter.go    a FIX client's own list of its orders, from reports alone
 //	sample.go     the demo's traders; sample_auction.go what they do in auctions
 //	desk/         the commands of `exchange client`

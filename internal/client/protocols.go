@@ -1,117 +1,24 @@
 package client
 
 import (
-	"cmp"
-	"errors"
-
+	"exchange/connect"
 	"exchange/fix"
 	"exchange/ouch"
 )
 
-// protocol drives an initiator over one connection at a time. The session's lock is held in each
-// call. Times are ns since the Unix epoch.
-type protocol interface {
-	// connect begins a connection with the logon.
-	connect(now int64)
-	// receive takes the result of one read, and passes its messages to the options' callback. An
-	// error ends the connection; reason is then what a user who was logged on is shown.
-	receive(now int64, b []byte, readErr error) (reason string, err error)
-	loggedOn() bool
-	// tick and logout return false if the connection has to be closed now.
-	tick(now int64) (open bool)
-	logout(now int64) (open bool)
-	// Bytes are to be sent; Sent forgets the first n of them.
-	Bytes() []byte
-	Sent(n int)
-}
-
-// Client is a FIX session, OUCHClient an OUCH account.
+// These are short names for the types of package connect.
 type (
-	Client     = Session[*fix.Initiator]
-	OUCHClient = Session[*ouch.Initiator]
+	Client      = connect.Session[*fix.Initiator]
+	OUCHClient  = connect.Session[*ouch.Initiator]
+	Options     = connect.Options
+	Credentials = connect.Credentials
 )
 
-// New makes a FIX client; Run connects it.
-func New(o Options) *Client {
-	i := fix.NewInitiator(fix.InitiatorConfig{
-		Sender: o.Sender, Target: o.Target, Username: o.Username, Password: o.Password,
-		HeartBtInt: o.HeartBtInt, AdoptNumbers: o.AdoptNumbers, LogonTimeout: int64(logonTimeout),
-		SentMessages: o.SentMessages, SentBytes: 256 * o.SentMessages, Silence: int64(o.Silence),
-	})
-	return &Client{o: o, Initiator: i, protocol: fixProtocol{i, o.OnReceived}}
-}
+// New returns a FIX client. Run connects it.
+func New(o Options) *Client { return connect.NewFIX(o) }
 
-type fixProtocol struct {
-	*fix.Initiator
-	onReceived func(*fix.Initiator, *fix.Received, int64)
-}
-
-func (p fixProtocol) connect(now int64) { p.Connect(now) }
-func (p fixProtocol) loggedOn() bool    { return p.Active() }
-func (p fixProtocol) tick(now int64) bool {
-	p.Tick(now)
-	return p.open()
-}
-func (p fixProtocol) logout(now int64) bool {
-	p.Logout(now)
-	return p.open()
-}
-
-func (p fixProtocol) open() bool {
-	closed, _ := p.Closed()
-	return !closed
-}
-
-func (p fixProtocol) receive(now int64, b []byte, readErr error) (string, error) {
-	if len(b) > 0 {
-		p.Receive(now, b)
-	}
-	if readErr != nil {
-		p.Hangup(now)
-	}
-	if received := p.Received(); p.onReceived != nil {
-		for i := range received {
-			p.onReceived(p.Initiator, &received[i], now)
-		}
-	}
-	if closed, reason := p.Closed(); closed {
-		return reason, cmp.Or(readErr, errors.New(reason))
-	}
-	return "", nil
-}
-
-// NewOUCH makes an OUCH client; Run connects it.
-func NewOUCH(o Options) *OUCHClient {
-	p := new(ouchProtocol)
-	cfg := ouch.InitiatorConfig{Username: o.Username, Password: o.Password, Number: o.Number, OnText: o.OnText,
-		OnSessionEnd: o.OnSessionEnd, Silence: int64(o.Silence)}
-	if o.OnReport != nil {
-		cfg.OnReport = func(number uint64, r *ouch.Report) { o.OnReport(p.Initiator, number, r, p.now) }
-	}
-	p.Initiator = ouch.NewInitiator(cfg)
-	return &OUCHClient{o: o, Initiator: p.Initiator, protocol: p}
-}
-
-type ouchProtocol struct {
-	*ouch.Initiator
-	now int64 // of the read whose messages are being passed on
-}
-
-func (p *ouchProtocol) connect(now int64)   { p.Connected(now) }
-func (p *ouchProtocol) loggedOn() bool      { return p.Ready() }
-func (p *ouchProtocol) tick(now int64) bool { return p.Tick(now) == nil }
-func (p *ouchProtocol) logout(now int64) bool {
-	p.Logout(now)
-	return false
-}
-
-func (p *ouchProtocol) receive(now int64, b []byte, readErr error) (string, error) {
-	p.now = now
-	if err := cmp.Or(p.Receive(now, b), readErr); err != nil {
-		return err.Error(), err
-	}
-	return "", nil
-}
+// NewOUCH returns an OUCH client. Run connects it.
+func NewOUCH(o Options) *OUCHClient { return connect.NewOUCH(o) }
 
 // OUCHOrder returns an EnterOrder or ReplaceOrder for a visible day order. The caller adds side and
 // symbol, or the number of the order that is replaced.

@@ -2,30 +2,28 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"log"
-	"net"
 	"os"
-	"time"
+	"strings"
 
+	"exchange/connect"
 	"exchange/ouch"
 )
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("arguments: a replica's OUCH address, and the password of OUCH1")
+		log.Fatal("arguments: the replicas' OUCH addresses with commas between them, and the password of OUCH1")
 	}
-	conn, err := net.Dial("tcp", os.Args[1])
-	check(err)
-	defer conn.Close()
-
 	order := ouch.Request{
 		Type: ouch.EnterOrder, Symbol: ouch.MakeSymbol("XYZ1"), Side: ouch.SideBuy, Quantity: 100,
 		Price: 10_0000, TimeInForce: ouch.TIFImmediate, // prices of shares have four implied decimals
 		Display: ouch.DisplayVisible, Capacity: ouch.CapacityAgency, Sweep: 'N', Cross: ouch.CrossNone,
 	}
 	left := order.Quantity
-	report := func(_ uint64, r *ouch.Report) {
+	ctx, done := context.WithCancel(context.Background())
+	report := func(_ *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
 		switch r.Type {
 		case ouch.Executed:
 			fmt.Printf("filled %d at %.2f\n", r.Quantity, float64(r.Price)/10_000)
@@ -36,29 +34,21 @@ func main() {
 		case ouch.Rejected:
 			log.Fatal("rejected: ", r.RejectReason)
 		}
-	}
-	// An Initiator has no socket and no clock: the caller moves the bytes and passes the time.
-	account := ouch.NewInitiator(ouch.InitiatorConfig{Username: "OUCH1", Password: os.Args[2], OnReport: report})
-	account.Connected(now())
-	for buf, sent := make([]byte, 4096), false; left > 0; {
-		if account.Ready() && !sent { // logged in, and the next free UserRefNum is known
-			_, err := account.Send(now(), &order)
-			check(err)
-			sent = true
+		if left == 0 {
+			done()
 		}
-		n, err := conn.Write(account.Bytes())
-		check(err)
-		account.Sent(n)
-		n, err = conn.Read(buf)
-		check(err)
-		check(account.Receive(now(), buf[:n]))
 	}
-}
-
-func now() int64 { return time.Now().UnixNano() }
-
-func check(err error) {
+	account, err := connect.OUCH(ctx, connect.Options{
+		Addresses: strings.Split(os.Args[1], ","), OnReport: report,
+		Credentials: connect.Credentials{Username: "OUCH1", Password: os.Args[2]},
+	})
 	if err != nil {
-		log.Fatalf("%v: check the password, and that this replica is the leader", err)
+		log.Fatal(err)
 	}
+	defer account.Close()
+	account.Do(func(i *ouch.Initiator, now int64) { _, err = i.Send(now, &order) })
+	if err != nil {
+		log.Fatal(err)
+	}
+	<-ctx.Done()
 }

@@ -1,4 +1,4 @@
-package client
+package connect
 
 import (
 	"context"
@@ -11,44 +11,53 @@ import (
 	"exchange/ouch"
 )
 
-// Credentials name a session as its client does. An OUCH account has no Sender and Target.
+// Credentials identify a session. Sender is the client's CompID (49), and Target is the exchange's
+// CompID (56). An OUCH account has neither.
 type Credentials struct{ Sender, Target, Username, Password string }
 
-// Options of a session. Each callback may be nil, and must not call the session's methods.
+// Options has the settings of a session. Each callback may be nil. The callbacks run one at a time,
+// and must not call the session's methods. While a callback runs, the session sends no heartbeats.
 type Options struct {
 	Credentials
-	// Addresses of all replicas' ports; the client goes from one to the next until one answers its
-	// logon.
+	// Addresses lists the replicas' ports as HOST:PORT, in the order of the replicas' ids. A path
+	// selects a connection through shared memory (see package ring).
 	Addresses []string
-	// TLS is the configuration for ports with TLS; nil: plain TCP.
+	// TLS is the configuration for ports with TLS. If it is nil, the session uses plain TCP.
 	TLS *tls.Config
-	// Clock is the time of day that the session's messages bear; nil: the host's.
+	// Clock supplies the time for messages and timers. The default is time.Now.
 	Clock func() time.Time
 	// OnRefused is called for each connection that could not be made, or ended before the session
 	// was logged on.
 	OnRefused func(address string, err error)
-	// OnUp and OnDown are called when the session is logged on, and when that connection is gone.
+	// OnUp is called after each accepted logon, and OnDown when that connection has ended.
 	OnUp   func(address string)
 	OnDown func(reason string)
-	// Silence is how long the exchange may send nothing before the client connects again; 0: the
-	// initiator's default. The protocol's own limit applies if that is shorter.
+	// Silence is how long the exchange may send nothing before the client connects again. The
+	// default is under 2 s. The protocol's own limit applies if that is shorter.
 	Silence time.Duration
 
-	// HeartBtInt (FIX) in seconds; 0: 30.
+	// Version (FIX) is the session's FIX version. The default is fix.FIX44.
+	Version *fix.Version
+	// HeartBtInt (FIX) is in seconds, and defaults to 30.
 	HeartBtInt uint16
-	// AdoptNumbers (FIX) lets a client that has not stored its sequence numbers take the venue's.
+	// AdoptNumbers (FIX) lets a client that has not stored its sequence numbers take those of the
+	// exchange (see fix.InitiatorConfig). The function FIX always sets it.
 	AdoptNumbers bool
-	// SentMessages (FIX) bounds what is kept for sending again; 0: fix's default.
+	// SentMessages (FIX) is how many of the newest requests are kept for a failover. Do not leave
+	// more requests than that unanswered. The default is 16,384.
 	SentMessages int
-	// OnReceived (FIX) gets each message, in order, before anything it makes the initiator send
-	// goes out. It may send through the initiator.
+	// OnReceived (FIX) gets each message in order, before the session confirms it to the exchange.
+	// Skip a message whose field Duplicate is set. The message is valid only during the call, which
+	// may send through the initiator.
 	OnReceived func(i *fix.Initiator, r *fix.Received, now int64)
 
-	// Number (OUCH) is the first message wanted of the stream; see ouch.InitiatorConfig.
+	// Number (OUCH) is the sequence number of the first report that the client wants. With 0, it
+	// gets only new reports (see ouch.InitiatorConfig).
 	Number uint64
-	// OnReport (OUCH) gets each message, in order. It may send through the initiator.
+	// OnReport (OUCH) gets each report, once and in order. The report is valid only during the
+	// call, which may send through the initiator.
 	OnReport func(i *ouch.Initiator, number uint64, r *ouch.Report, now int64)
-	// OnText (OUCH) gets the exchange's texts for people.
+	// OnText (OUCH) gets the text of each debug packet.
 	OnText func(text string)
 	// OnSessionEnd (OUCH) gets the unanswered requests of a session that a new day has ended.
 	OnSessionEnd func(unanswered []ouch.Request)
@@ -74,6 +83,9 @@ const (
 // protocol's initiator. Its methods may be called by any goroutine.
 type Session[I any] struct {
 	o Options
+	// The function stop ends the goroutine that FIX or OUCH has started, and waits for it. It is
+	// nil if the caller calls Run.
+	stop func()
 
 	mu sync.Mutex
 	// Initiator may be used within Do, Locked and the callbacks.
@@ -97,18 +109,23 @@ func (s *Session[I]) Locked(f func(now int64)) {
 	s.flush()
 }
 
-// Do is Locked for an f that takes the initiator.
+// Do calls f with the initiator and the time in ns since the Unix epoch, and then writes the
+// requests that f has made. During a failover, the initiator keeps them for the next connection.
 func (s *Session[I]) Do(f func(i I, now int64)) { s.Locked(func(now int64) { f(s.Initiator, now) }) }
 
-// Up tells whether the session is logged on.
+// Up reports whether the session is logged on.
 func (s *Session[I]) Up() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.up
 }
 
-// Run keeps the session going until the context ends, and then logs out.
+// Run keeps the session going until the context ends, and then logs out. Call it only for a session
+// from NewFIX or NewOUCH. It panics if the options have no address.
 func (s *Session[I]) Run(ctx context.Context) {
+	if len(s.o.Addresses) == 0 {
+		panic(errNoAddress)
+	}
 	keepConnected(ctx, s.o.Addresses, s.o.TLS, s.o.OnRefused, s.converse)
 }
 
