@@ -115,6 +115,7 @@ func (n *nights) start(engines []*engine, begins time.Time) error {
 	for _, e := range engines {
 		own := map[string]string{
 			"SenderCompID":  e.sender,
+			"ResetOnLogon":  "N",
 			"FileStorePath": filepath.Join(n.dir, "store-"+e.sender),
 			"StartTime":     begins.UTC().Format(time.TimeOnly),
 			"EndTime":       begins.UTC().Add(-time.Second).Format(time.TimeOnly),
