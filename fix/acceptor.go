@@ -231,6 +231,7 @@ func (a *Acceptor) Tick(now int64) {
 	switch a.state {
 	case stateConnected:
 		if now-t.started >= a.cfg.LogonTimeout {
+			a.noteIncomplete()
 			a.close("no Logon in time")
 		}
 	case stateContesting:
@@ -281,6 +282,7 @@ func (a *Acceptor) tickSession(now int64) {
 	silent := now - t.lastIn
 	switch {
 	case silent >= a.SilenceLimit():
+		a.noteIncomplete()
 		a.close("nothing received for 2.4 x HeartBtInt")
 		return
 	case silent >= t.heartbeat*6/5 && !t.testing:
@@ -315,6 +317,7 @@ func (a *Acceptor) Logout(now int64, text string) {
 // bytes that were sent.
 func (a *Acceptor) Hangup(now int64) {
 	a.start(now)
+	a.noteIncomplete()
 	a.close(ClosedByClient)
 }
 

@@ -3,7 +3,8 @@
 // client's end.
 //
 // Neither end has a socket, a clock, a goroutine or a logger. The caller passes in the received
-// bytes and the time, and then collects commands, bytes to send, and resend requests.
+// bytes and the time, and then collects commands, bytes to send, and resend requests. Package
+// connect does that for a client.
 //
 // Package book (called "the book" in comments) keeps everything that must outlive a connection:
 // sequence numbers, orders and client order ids. When an inbound message uses up its MsgSeqNum,
@@ -27,6 +28,7 @@
 //	clock_step.go         adjusts the timers when the clock steps
 //	logon.go              checks a Logon, and sends the session's events to the client
 //	logon_duplicate.go    a Logon for a session that already has a connection
+//	explain.go            says what a refused Logon or a garbled message should have been
 //	inbound.go            the session rules for received messages
 //	gap.go                buffers the messages that arrive after a gap
 //	resend.go             answers a ResendRequest

@@ -2,6 +2,7 @@ package fix
 
 import (
 	"bytes"
+	"strconv"
 
 	"exchange/book"
 )
@@ -31,7 +32,7 @@ func (a *Acceptor) readFrames(now int64) {
 		case frameMore:
 			return
 		case frameGarbled:
-			a.dropGarbled("no FIX message")
+			a.dropGarbled(garbledStart, nil)
 		case frameOversize:
 			if a.state == stateActive && a.framer.passOver() {
 				continue
@@ -49,13 +50,6 @@ func (a *Acceptor) readFrames(now int64) {
 	}
 }
 
-func (a *Acceptor) dropGarbled(why string) {
-	a.garbled++
-	if a.state == stateConnected {
-		a.close("first message garbled: " + why)
-	}
-}
-
 // oversize ends the connection because of a message that is too long and cannot be skipped. Either
 // its BodyLength is not plausible, or the session is not active.
 func (a *Acceptor) oversize(now int64) {
@@ -63,6 +57,8 @@ func (a *Acceptor) oversize(now int64) {
 	case stateActive:
 		a.logoutAndClose(now, "Message too long")
 		a.framer.drop()
+	case stateConnected:
+		a.refuseLogon("message too long", "a Logon of at most "+strconv.Itoa(a.cfg.MaxLogonFrame)+" bytes")
 	default:
 		a.close("message too long")
 	}
@@ -97,6 +93,7 @@ func (a *Acceptor) readFrame(now int64, frame []byte) {
 func (a *Acceptor) afterLogout(now int64, m *Message) {
 	seq, _ := parseUint(m.get(tagMsgSeqNum))
 	in := &inbound{m: m, seq: seq}
+	a.noteLogout(m)
 	switch {
 	case a.closeOnLogout:
 	case m.is(tagMsgType, '0') && m.has(tagTestReqID) && !a.session.Version.validate(m).found:
@@ -322,6 +319,7 @@ func (a *Acceptor) logoutWait() int64 {
 // answerLogout completes the command that answers the client's Logout, and begins to wait for the
 // client to disconnect. The session ends even if the Logout's MsgSeqNum is not the expected one.
 func (a *Acceptor) answerLogout(now int64, logout *Message, answer *book.Command) {
+	a.noteLogout(logout)
 	if saysTooLow(logout) {
 		answer.Reason = book.NumberTooLow
 	}

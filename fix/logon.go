@@ -21,7 +21,7 @@ import (
 // invalid, it closes the connection without an answer.
 func (a *Acceptor) firstMessage(now int64, m *Message) {
 	if !m.is(tagMsgType, 'A') {
-		a.close("first message is not a Logon")
+		a.refuseLogon("first message is not a Logon", "MsgType (35) A")
 		return
 	}
 	session, ok := a.dir.Session(m.get(tagSenderCompID), m.get(tagTargetCompID))
@@ -34,39 +34,41 @@ func (a *Acceptor) firstMessage(now int64, m *Message) {
 	m.ignore, m.echo = session.IgnoreTags, session.EchoTags
 	m.removeListedTags()
 	if string(m.valueAt(0)) != session.Version.BeginString {
-		a.close("wrong BeginString")
+		a.refuseLogon("wrong BeginString", "BeginString (8) "+session.Version.BeginString)
 		return
 	}
 	if f := session.Version.validate(m); f.found {
-		a.close("Logon refused: " + sessionRejectText(f.reason) + ", tag " + strconv.Itoa(int(f.tag)))
+		a.refuseLogon("Logon refused: "+sessionRejectText(f.reason)+", tag "+strconv.Itoa(int(f.tag)),
+			session.expectedField(f.tag, now))
 		return
 	}
 	if !a.inWindow(now, m) {
-		a.close("SendingTime of the Logon is out of its window")
+		a.refuseLogon("SendingTime of the Logon is out of its window", session.expectedField(tagSendingTime, now))
 		return
 	}
 	seq, _ := parseUint(m.get(tagMsgSeqNum))
 	if seq == 0 {
-		a.close("MsgSeqNum of the Logon is 0")
+		a.refuseLogon("MsgSeqNum of the Logon is 0", session.expectedField(tagMsgSeqNum, now))
 		return
 	}
 	if m.is(tagPossDupFlag, 'Y') && (!m.has(tagOrigSendingTime) || m.sentLater()) {
-		a.close("OrigSendingTime of the Logon is missing, or later than its SendingTime")
+		a.refuseLogon("OrigSendingTime of the Logon is missing, or later than its SendingTime",
+			"no PossDupFlag (43), or the first SendingTime in tag 122")
 		return
 	}
-	switch session.invalidLogonTag(m) {
+	switch tag := session.invalidLogonTag(m); tag {
 	case tagDefaultApplVerID:
-		a.close("DefaultApplVerID does not match the session's version")
+		a.refuseLogon("DefaultApplVerID does not match the session's version", session.expectedField(tag, now))
 		return
 	case tagEncryptMethod:
-		a.close("EncryptMethod is not 0")
+		a.refuseLogon("EncryptMethod is not 0", session.expectedField(tag, now))
 		return
 	case tagHeartBtInt:
-		a.close("HeartBtInt is out of its bounds")
+		a.refuseLogon("HeartBtInt is out of its bounds", session.expectedField(tag, now))
 		return
 	}
 	if session.Authenticate != nil && !session.Authenticate(m.get(tagUsername), m.get(tagPassword)) {
-		a.close("wrong Username or Password")
+		a.refuseLogon("wrong Username or Password", expectedCredentials(m))
 		return
 	}
 	a.resumeRate(now)

@@ -24,12 +24,12 @@ const (
 // is correct, it rejects the message. It drops any other frame as garbled.
 func (a *Acceptor) readMalformed(now int64, frame []byte, why garbledFrame) {
 	if a.state != stateActive || !hasValidFraming(frame) {
-		a.dropGarbled(string(why))
+		a.dropGarbled(why, frame)
 		return
 	}
 	f := a.msg.salvage(frame)
 	if !f.found {
-		a.dropGarbled(string(why))
+		a.dropGarbled(why, frame)
 		return
 	}
 	a.timers.lastIn, a.timers.testing = now, false

@@ -31,4 +31,8 @@ type Config struct {
 	// ResetAt is the time at which a demo was reset and began this market, in µs since the Unix
 	// epoch. It is 0 in any other market.
 	ResetAt int64
+	// ShowFIX makes a demo's replica log all FIX messages, except those of the sessions whose
+	// SenderCompID is in SampleTraders.
+	ShowFIX       bool
+	SampleTraders []string
 }

@@ -20,6 +20,7 @@
 //
 //	FIX Logon     fix_logon.go (authentication), fix_session.go (settings of a session),
 //	              silent_holders.go (the old connection is at a frozen replica)
+//	FIX log       fix_log.go (a client's mistakes), fix_message_log.go (all messages, for a demo)
 //	OUCH login    ouch_login.go, barrier.go (a replica that lags)
 //	both          logons.go (sessions and accounts), tls.go, refused_logons.go (their log lines),
 //	              outdated_logons.go and view_logon.go (logons whose clients have left)

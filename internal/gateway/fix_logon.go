@@ -25,6 +25,12 @@ type fixClient struct {
 	sender, target string
 	// beginString is the BeginString (8) of the session's FIX version.
 	beginString string
+	// The field expected says what a refused Logon should have had. It may be empty.
+	expected string
+	// The field password is that of the accepted Logon. It is kept to hide it in the log.
+	password string
+	// The field messages is nil unless Config.ShowFIX is set.
+	messages *messageLog
 }
 
 func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
@@ -42,6 +48,10 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 	adapter.NeedsDisk = e.directory.NeedsDisk
 	if e.cfg.ResetAt != 0 {
 		adapter.Farewell = c.numbersWereReset
+	}
+	if e.cfg.ShowFIX {
+		c.messages = &messageLog{Adapter: adapter, client: c}
+		return c.messages, c
 	}
 	return adapter, c
 }
@@ -64,15 +74,17 @@ func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	s := entry.fix
 	switch {
 	case s == nil:
-		c.why = errors.New("unknown SenderCompID or TargetCompID")
+		c.why = errUnknownCompID
 	case !c.comesFrom(s.networks):
 		c.why = errors.New("the address is not in the session's networks")
+		c.expected = fmt.Sprint("an address in ", s.networks)
 	case s.check == nil && s.certificate == "" && !c.cfg.Gateway.AllowNoCredentials && !c.fromThisHost():
 		c.why = errors.New(
 			"the session has no password_hash and no certificate, so its client may come from this host only, " +
 				"and not through a proxy")
 	case !certified(c.TLS(), s.certificate):
 		c.why = errors.New("no client certificate for the name that the session asks for")
+		c.expected = "TLS with a certificate for " + s.certificate
 	default:
 		c.beginLogon(entry)
 		config := s.config
@@ -93,6 +105,9 @@ func (c *fixClient) authenticate(s *fixSession, username, password []byte) bool 
 	}
 	return c.checked(c.sender, func() (right bool) {
 		c.Proof, right = s.check(username, password, c.lastProof(c.session), c.from)
+		if right {
+			c.password = string(password)
+		}
 		return right
 	})
 }
@@ -119,10 +134,11 @@ func (c *fixClient) Closed(reason string, fault error) {
 	if fault != nil {
 		c.why = fault
 	}
-	if !c.loggedOn && !c.Abandoned() && (c.sentLogon.Load() || c.why != nil || reason != fix.ClosedByClient) {
-		if line := c.refusedLogon(reason); line != nil {
-			line.Str("sender", c.logons.loggedCompID(c.sender)).Str("target", c.logons.loggedCompID(c.target)).
-				Msg("FIX logon refused")
-		}
+	if c.messages != nil {
+		c.messages.logRest()
+	}
+	tried := c.sentLogon.Load() || c.why != nil || c.expected != "" || reason != fix.ClosedByClient
+	if tried && !c.loggedOn && !c.Abandoned() {
+		c.logRefusedLogon(reason)
 	}
 }

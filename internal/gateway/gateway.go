@@ -44,6 +44,8 @@ type gateway struct {
 	// The field refused counts the connections that were refused at a limit. The limiter's own
 	// count lacks Gateway.MaxConnections, and includes connections that makeRoom then admitted.
 	refused atomic.Uint64
+	// Each kind of log lines has its own limit, so that many lines of one kind hide no others.
+	lines struct{ garbled, logouts, messages lineLimit }
 
 	mu sync.Mutex
 	// The field clients holds at most Gateway.MaxConnections clients, plus evicted clients that are

@@ -17,6 +17,7 @@ var (
 	_ fix.Listings            = (*fixClient)(nil)
 	_ fix.TradeLogSource      = (*fixClient)(nil)
 	_ fix.ZoneSource          = (*fixClient)(nil)
+	_ optional.FIXLog         = (*fixClient)(nil)
 	_ optional.Owners         = (*fixClient)(nil)
 	_ optional.Reductions     = (*fixClient)(nil)
 	_ optional.TradeHistories = (*fixClient)(nil)

@@ -12,37 +12,49 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// refusals limits the rate of log lines about refused logons and connections, so that a client that
-// keeps retrying cannot fill the server log.
-type refusals struct {
+// lineLimit limits the rate of one kind of log lines, so that a client cannot fill the server log.
+type lineLimit struct {
 	mu sync.Mutex
 	// The field since is the start of the current one-second window, in monotonic ns. The field
-	// lines counts the lines in that window, and skipped counts the refusals that were not logged
+	// lines counts the lines in that window, and skipped counts the lines that were not logged
 	// since the last line.
 	since   int64
 	lines   int
 	skipped int
 }
 
-// refusalsASecond is the maximum number of refusals that are logged per second.
-const refusalsASecond = 10
+// refusals is the limit that the refused logons and connections of all protocols share.
+type refusals = lineLimit
 
-// logRefusal starts the log line for a refused logon or connection. It returns nil if this second's
-// limit of lines is reached. A nil zerolog.Event is safe to use, and writes nothing.
-func (e *Entry) logRefusal(from netip.Addr, reason string) *zerolog.Event {
-	r, now := &e.refusals, e.on.Monotonic()
+const (
+	// refusalsASecond is the maximum number of refusals that are logged per second. Garbled
+	// messages and the texts of Logouts each have the same limit.
+	refusalsASecond = 10
+	// messagesASecond is the limit for Config.ShowFIX.
+	messagesASecond = 200
+)
+
+// start calls level to start a log line. It returns nil if this second's limit of lines is reached.
+// A nil zerolog.Event is safe to use, and writes nothing.
+func (r *lineLimit) start(now int64, limit int, level func() *zerolog.Event) *zerolog.Event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if now-r.since >= int64(time.Second) {
 		r.since, r.lines = now, 0
 	}
-	if r.lines == refusalsASecond {
+	if r.lines == limit {
 		r.skipped++
 		return nil
 	}
-	line := e.on.Log.Warn().Stringer("address", from).Str("reason", reason).Int("not_logged_before", r.skipped)
+	line := level().Int("not_logged_before", r.skipped)
 	r.lines, r.skipped = r.lines+1, 0
 	return line
+}
+
+// logRefusal starts the log line for a refused logon or connection, or returns nil at the limit.
+func (e *Entry) logRefusal(from netip.Addr, reason string) *zerolog.Event {
+	line := e.refusals.start(e.on.Monotonic(), refusalsASecond, e.on.Log.Warn)
+	return line.Stringer("address", from).Str("reason", reason)
 }
 
 // UnknownName replaces a name in the server log if the name might be a password that was typed into

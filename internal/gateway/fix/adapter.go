@@ -244,6 +244,13 @@ func (a *Adapter) Claim(session uint16) bool {
 	return true
 }
 
+// challenged is an Adapter, or a type that embeds an Adapter.
+type challenged interface {
+	Challenge(now, since int64) fix.Rival
+}
+
+var _ challenged = (*Adapter)(nil)
+
 // Rival checks with a TestRequest whether the session's current connection is alive, and closes
 // that connection if it does not answer. If it is alive, this adapter also begins to read the
 // session's reports, in order to receive the Logout that refuses the new connection.
@@ -257,7 +264,7 @@ func (a *Adapter) Rival(session uint16, now, since int64) (rival fix.Rival) {
 	now = max(now, a.conn.Wall())
 	holder.Visit(func(other eventloop.Adapter) {
 		ahead := holder.AheadOf(a.conn)
-		rival = other.(*Adapter).Challenge(now+ahead, since+ahead)
+		rival = other.(challenged).Challenge(now+ahead, since+ahead)
 		rival.AskedAt = now
 		if closed, _ := other.Closed(); closed {
 			holder.Cut() // Otherwise unsent output could keep the old connection open.
