@@ -26,7 +26,8 @@ func main() {
 	report := func(_ *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
 		switch r.Type {
 		case ouch.Executed:
-			fmt.Printf("filled %d at %.2f\n", r.Quantity, float64(r.Price)/10_000)
+			price := fmt.Sprintf("%d.%04d", r.Price/10_000, r.Price%10_000)
+			fmt.Printf("filled %d at %s\n", r.Quantity, strings.TrimSuffix(price, "00"))
 			left -= r.Quantity
 		case ouch.Canceled:
 			fmt.Println("not filled: cancelled")
