@@ -278,11 +278,11 @@ func (d *delivery) takeMissed(session uint16) iter.Seq2[Event, bool] {
 
 // reportsSection returns the snapshot section of the undelivered reports. The section is large, so
 // the state hash skips it and uses hashReports instead.
-func (d *delivery) reportsSection(sessions int) state.Section {
+func (d *delivery) reportsSection(sessions int, packed bool) state.Section {
 	return state.Section{Name: "undelivered", Empty: d.reports.len == 0, Large: true, Code: func(c *state.Codec) {
 		for number := range state.Each[uint16](c, sessions, sessions, "sessions with reports") {
 			for _, q := range d.periods[number].queues() {
-				d.reports.code(c, q)
+				d.reports.code(c, q, packed)
 			}
 			if c.Reading {
 				d.countPresumed(&d.periods[number])

@@ -100,15 +100,29 @@ func (q *reportQueue) all(yield func(int, *keptReport) bool) {
 // that were added to Event later (command_added_fields.go).
 const storedReportBytes = MaxEventLen + 8 + 1
 
+// packedReportBytes is about the size of a packed report with two UUIDs as its client order ids.
+const packedReportBytes = 128
+
+// snapshotBytes estimates the size of all queues in a snapshot.
+func (p *reportPool) snapshotBytes(rules rulesVersion) int {
+	if rules.packsUndelivered() {
+		return p.len * packedReportBytes
+	}
+	return p.len * storedReportBytes
+}
+
 // code writes a queue to a snapshot, or reads it from one. The format is the queue's length, and
-// then the three fields of each keptReport.
-func (p *reportPool) code(c *state.Codec, q *reportQueue) {
+// then the three fields of each keptReport, or its packed form (session_delivery_packed.go).
+func (p *reportPool) code(c *state.Codec, q *reportQueue, packed bool) {
+	write, read := writeReport, readReport
+	if packed {
+		var previous reportImage
+		write, read = previous.pack, previous.unpack
+	}
 	if c.Reading {
 		for range state.Each[uint32](c, 0, maxUndelivered, "undelivered reports") {
 			r := p.push(q)
-			n, err := DecodeEvent(c.Bytes, &r.Event)
-			c.Bytes = c.Bytes[n:]
-			c.Values(&r.number, &r.made)
+			err := read(c, r)
 			if err != nil || r.made > presumedRead {
 				c.Fail("an undelivered report: %v", err)
 			}
@@ -120,10 +134,21 @@ func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 		if i%state.ReadAtOnce == 0 && c.Stop != nil && c.Stop() {
 			return
 		}
-		c.Bytes = r.AppendTo(state.Grow(c.Bytes, MaxEventLen))
-		state.Value(c, &r.number)
-		state.Value(c, &r.made)
+		write(c, r)
 	}
+}
+
+func writeReport(c *state.Codec, r *keptReport) {
+	c.Bytes = r.AppendTo(state.Grow(c.Bytes, MaxEventLen))
+	state.Value(c, &r.number)
+	state.Value(c, &r.made)
+}
+
+func readReport(c *state.Codec, r *keptReport) error {
+	n, err := DecodeEvent(c.Bytes, &r.Event)
+	c.Bytes = c.Bytes[n:]
+	c.Values(&r.number, &r.made)
+	return err
 }
 
 func (q *reportQueue) hash(h uint64, stop func() bool) (_ uint64, ok bool) {

@@ -98,7 +98,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.delivery.periodsSection(sessions),
 		state.Section{Name: "gateways", Empty: m.gateways.empty(),
 			Code: func(c *state.Codec) { m.gateways.code(c, sessions) }},
-		m.delivery.reportsSection(sessions),
+		m.delivery.reportsSection(sessions, m.rules.packsUndelivered()),
 		state.Section{Name: "past days", Empty: m.past.Len() == 0, Code: m.past.Code, Large: true},
 		state.Section{Name: "reference", Empty: m.rules < ReferenceBehaviour, Code: m.codeReference, Large: true},
 		state.Section{Name: "venue", Empty: m.rules < VenueBehaviour, Code: m.codeVenue},
@@ -281,7 +281,7 @@ func appendChecksum(dst []byte, start int) []byte {
 // growing a large buffer costs as much as writing it.
 func (m *Market) snapshotBytes() int {
 	return 1<<16 + m.Resting()*int(levels.StoredBytes) + m.ids.SnapshotBytes() +
-		m.blotters.snapshotBytes() + m.past.SnapshotBytes() + m.delivery.reports.len*storedReportBytes +
+		m.blotters.snapshotBytes() + m.past.SnapshotBytes() + m.delivery.reports.snapshotBytes(m.rules) +
 		m.venue.trades.Len()*trades.StoredBytes + m.details.snapshotBytes(m.Resting())
 }
 
