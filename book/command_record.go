@@ -56,6 +56,7 @@ var recordKinds = [...]recordKind{
 	17: {IsolationBehaviour, reflect.TypeFor[InstrumentFees]()},
 	18: {IsolationBehaviour, reflect.TypeFor[ParticipantTerms]()},
 	19: {IsolationBehaviour, reflect.TypeFor[CoverRule]()},
+	20: {contractsBehaviour, reflect.TypeFor[AccountCancel]()},
 }
 
 // OnlyAboutCustomers reports whether c is a part of a Record that a back office sends all day. Such
@@ -67,7 +68,8 @@ func OnlyAboutCustomers(c *Command) bool {
 	}
 	switch recordKinds[c.Code].typ {
 	case reflect.TypeFor[ParticipantChange](), reflect.TypeFor[ParticipantRules](), reflect.TypeFor[ParticipantTerms](),
-		reflect.TypeFor[APIKeyChange](), reflect.TypeFor[Transfer](), reflect.TypeFor[ActionNote]():
+		reflect.TypeFor[APIKeyChange](), reflect.TypeFor[Transfer](), reflect.TypeFor[ActionNote](),
+		reflect.TypeFor[AccountCancel]():
 		return true
 	}
 	return false

@@ -54,11 +54,11 @@ type tradingDay struct {
 	// Market.waitsFor uses it to ignore a session's repeated cancels on disconnect, which could
 	// delay the auction for ever.
 	frozenFrom uint64
-	// The field limited is true if any field of InstrumentLimits is set. postOnly, auctionOnly and
-	// allOrNone count the instrument's open orders of those kinds. Snapshots do not store these
-	// four fields, because they can be recomputed.
-	limited                          bool
-	postOnly, auctionOnly, allOrNone int
+	// The field limited is true if any field of InstrumentLimits is set. postOnly, auctionOnly,
+	// allOrNone and stops count the instrument's open orders of those kinds. Snapshots do not store
+	// these five fields, because they can be recomputed.
+	limited                                 bool
+	postOnly, auctionOnly, allOrNone, stops int
 	// paidWith caches the currency with which each Side pays. The method Market.product fills it.
 	paidWith [2]string
 	fees     feeSchedule

@@ -51,7 +51,7 @@ type feeSchedule struct {
 }
 
 // AccountTerms has the exceptions that an operator has made for a participant: its own fee rates,
-// an exemption from required buying power, and the meaning of its orders' accounts.
+// exemptions from required buying power and from shares, and the meaning of its orders' accounts.
 type AccountTerms struct {
 	// Maker applies only if OwnMaker is true, and Taker only if OwnTaker is true. Such a rate
 	// replaces the instrument's rate in every instrument that has fees.
@@ -64,6 +64,9 @@ type AccountTerms struct {
 	// Omnibus says that the accounts of the participant's orders are different customers
 	// (reference_omnibus.go). It needs cluster version 16.
 	Omnibus bool `record:"omnibus"`
+	// WholeCapacity lets the participant fill the market's tables, of which it otherwise has only a
+	// share (order_quota.go). It needs cluster version 17.
+	WholeCapacity bool `record:"whole_capacity"`
 }
 
 // rates returns the fee rates that the participant pays in an instrument with the schedule s.

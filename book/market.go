@@ -336,7 +336,7 @@ func (m *Market) executeKind(kind CommandKind) {
 	case NewDay:
 		m.nextDay()
 	case Operate:
-		m.operate()
+		m.operate(*m.cmd, "")
 	case SetBounds:
 		m.setBounds()
 	case SealIDs:

@@ -236,11 +236,11 @@ func (m *Market) entryReason(own *clientid.Place) Reason {
 	case needsRoom && m.orderShareUsed(c.Session):
 		return ShareOfOrdersFull
 	case trailing.has(c.Type) && m.trailingUsed(c.Instrument, c.Session):
-		return ShareOfTrailingFull
+		return m.fullReason(c.Session, ShareOfTrailingFull)
 	case stops.has(c.Type) && m.stopsUsed(c.Instrument, c.Session):
 		return ShareOfStopsFull
 	case c.Conditions&AllOrNone != 0 && mayWait(c.Type, c.TIF) && m.allOrNoneUsed(c.Instrument, c.Session):
-		return ShareOfAllOrNoneFull
+		return m.fullReason(c.Session, ShareOfAllOrNoneFull)
 	}
 	if why := m.cmd.conditionsReason(m.counters.time, &m.ref); why != NoReason {
 		return why

@@ -45,7 +45,7 @@ func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 	v := m.venue.of[instrument]
 	own := v.positions.Get(m.sessions.All[session].Participant).AllOrNone
 	return m.rules.sharesAllOrNone() && int(own) >= mostAllOrNone-v.allOrNone &&
-		(v.allOrNone >= mostAllOrNone || !m.isAlone(session)) && !planted.Bug("all-or-none orders are all tried")
+		(v.allOrNone >= mostAllOrNone || !m.mayFillTables(session)) && !planted.Bug("all-or-none orders are all tried")
 }
 
 // nextAllOrNone returns the first resting all-or-none order that the incoming order o can fill with

@@ -48,7 +48,7 @@ var usualShares = shareSizes{stopsPerFirm, chargedSteps, singleParts, mostWaitin
 // in an instrument. Before TurnsBehaviour, the result is always false.
 func (m *Market) stopsUsed(instrument, session uint16) bool {
 	own := m.venue.of[instrument].positions.Get(m.sessions.All[session].Participant).Stops
-	return m.rules.sharesStops() && int(own) >= m.shares.stops && !m.isAlone(session) &&
+	return m.rules.sharesStops() && int(own) >= m.shares.stops && !m.mayFillTables(session) &&
 		!planted.Bug("a firm has any number of stops")
 }
 

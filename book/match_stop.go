@@ -101,17 +101,20 @@ func (m *Market) trigger(slot uint32) {
 
 // takesStop reports whether a stop that was triggered just before a call phase can join that call
 // phase. A pre-funded buy without a limit price cannot join, because the auction price, and so its
-// cost, has no upper bound.
+// cost, has no upper bound. Nor can a stop with funds, because an auction could exceed them.
 func (m *Market) takesStop(o *order) bool {
 	return m.venue.of[o.Instrument].phase.IsCall() && m.live(o.Instrument) && tifMayRest(o.tif()) &&
-		o.conditions()&AllOrNone == 0 && !m.buysWithoutHold(o)
+		o.conditions()&AllOrNone == 0 && !m.buysWithoutHold(o) && m.fundsOf(o) == 0
 }
 
 // joinCall handles a triggered stop whose matching was interrupted by the start of a call phase.
 // The order joins the call phase, unless it is a pre-funded buy without a limit price. Such a buy
-// waits for its stop price again, or is cancelled if its owner lacks the buying power.
+// waits for its stop price again, or is cancelled if its owner lacks the buying power. The rest of
+// a stop with funds is cancelled, like that of a market order with funds.
 func (m *Market) joinCall(slot uint32) {
 	switch o := m.order(slot); {
+	case m.fundsOf(o) != 0:
+		m.drop(slot, CallBegan)
 	case !m.buysWithoutHold(o):
 		m.collect(slot)
 	case m.canPay(o, m.orders.Terms(slot).Stop*int64(o.Open), 1):

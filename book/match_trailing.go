@@ -51,7 +51,7 @@ func (m *Market) trailingUsed(instrument, session uint16) bool {
 		own = int(b.of[participant])
 	}
 	return m.rules.sharesTrailingStops() && own >= mostTrailing-b.all &&
-		(b.all >= mostTrailing || !m.isAlone(session))
+		(b.all >= mostTrailing || !m.mayFillTables(session))
 }
 
 // trailFrom returns the stop price at the given distance from the last price: above it for a buy,

@@ -146,7 +146,7 @@ func newWaitingRequests(l *Limits) waitingRequests {
 // it may have.
 func (m *Market) waitingShareUsed(session uint16) bool {
 	own, left := m.waiting.ofFirm[m.sessions.All[session].Participant].len, m.shares.waiting-m.waiting.len
-	return own >= min(m.shares.waitingPerFirm, left) && (left <= 0 || !m.isAlone(session))
+	return own >= min(m.shares.waitingPerFirm, left) && (left <= 0 || !m.mayFillTables(session))
 }
 
 // named returns the session's waiting order or replacement with the given client order id, or nil.

@@ -47,12 +47,16 @@ type operations struct {
 }
 
 // operate executes an Operate command. It does nothing if the command has an unknown code,
-// participant, session or instrument, or if the cluster version is below OperateBehaviour.
-func (m *Market) operate() {
-	c, o := *m.cmd, &m.operations
+// participant, session or instrument, or if the cluster version is below OperateBehaviour. If the
+// account is not empty, only its orders are cancelled.
+func (m *Market) operate(c Command, account string) {
+	o := &m.operations
 	participant, isParticipant := m.ParticipantByName(c.OrigID.Text())
 	session, isSession := m.SessionByName(c.OrigID.Text())
 	s := sweep{why: CancelledByExchange, instrument: c.Instrument}
+	if account != "" {
+		s.only, s.pattern = onlyAccount, MakeClientID(account)
+	}
 	known := isParticipant
 	switch c.Code {
 	case OperateParticipant, OperateBlock, OperateUnblock:
@@ -71,7 +75,8 @@ func (m *Market) operate() {
 		return
 	}
 	m.operations.newAction(m.rules, m.counters.time,
-		Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})
+		Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID,
+			Subject: account})
 	o.restrict(c.Code, participant)
 	switch c.Code {
 	case OperateUnblock, OperateUnfreeze:
@@ -83,6 +88,34 @@ func (m *Market) operate() {
 		return
 	}
 	m.finishAction(o.count, 0)
+}
+
+// AccountCancel is the Record with which an operator cancels the orders of one account. It stands
+// for an Operate command, which has no room for the account. It needs cluster version 17.
+type AccountCancel struct {
+	Operator string `record:"operator"`
+	// Code is OperateParticipant or OperateSession, and Owner names that participant or session.
+	Code    byte   `record:"code"`
+	Owner   string `record:"owner"`
+	Account string `record:"account"`
+	// If Instrument is not 0, only orders in that instrument are cancelled.
+	Instrument uint16 `record:"instrument"`
+}
+
+func (r AccountCancel) apply(m *Market) Reason {
+	if r.Code != OperateParticipant && r.Code != OperateSession || max(len(r.Operator), len(r.Owner)) > ClientIDLen {
+		return MalformedRecord
+	}
+	if !IsAccount([]byte(r.Account)) {
+		return AccountInvalid
+	}
+	actions := m.operations.count
+	m.operate(Command{Code: r.Code, InSeq: m.cmd.InSeq, Instrument: r.Instrument,
+		ClientID: MakeClientID(r.Operator), OrigID: MakeClientID(r.Owner)}, r.Account)
+	if m.operations.count == actions {
+		return NoSuchEntry
+	}
+	return NoReason
 }
 
 // finishAction marks an action as done, stores how many orders it cancelled, and emits the Operated

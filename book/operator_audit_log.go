@@ -21,7 +21,7 @@ type Action struct {
 	Orders          int64 // how many orders the action has cancelled, once it is Done
 	Operator, About ClientID
 	// These fields are set only if Code is OperateNote. They have the same meaning as in an
-	// ActionNote.
+	// ActionNote. As an exception, the Subject of an AccountCancel is its account.
 	Verb, Subject, Result string
 	Refused               bool
 }

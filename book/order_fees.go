@@ -67,7 +67,7 @@ type ParticipantTerms struct {
 func (r ParticipantTerms) check(m *Market) Preview {
 	number, known := m.ref.ByName(r.Name)
 	switch {
-	case r.Omnibus && !m.rules.knowsOmnibus():
+	case r.Omnibus && !m.rules.knowsOmnibus(), r.WholeCapacity && !m.rules.grantsWholeCapacity():
 		return Preview{Reason: UnknownRecord}
 	case !known:
 		return Preview{Reason: UnknownParticipant}

@@ -29,7 +29,7 @@ func (s *story) feesRecord(words []string) Record {
 		return InstrumentFees{Name: words[1]}
 	case words[0] == "rates" && len(words) == 4:
 		return ParticipantTerms{words[1], AccountTerms{FeeRates{rate(words[2]), rate(words[3])}, words[2] != "-",
-			words[3] != "-", false, false}}
+			words[3] != "-", false, false, false}}
 	case words[0] == "exempt" && len(words) == 2:
 		return ParticipantTerms{words[1], AccountTerms{WithoutCover: true}}
 	case words[0] == "omnibus" && len(words) == 2:

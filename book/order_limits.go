@@ -213,6 +213,7 @@ func (m *Market) expose(o *order, sign int64) {
 	h.Orders += int32(sign)
 	if stops.has(o.typ()) {
 		h.Stops += int32(sign)
+		v.stops += int(sign)
 	}
 	if v.phase.IsCall() {
 		v.changed = 1

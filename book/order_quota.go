@@ -6,7 +6,22 @@ import "exchange/internal/planted"
 // so lock out the others. An order that can rest is accepted only while its participant has fewer
 // open orders than the table has free places. So a single participant gets at most half of the
 // table, and two that grow together get a third each. A participant with few orders is not affected
-// until the table is nearly full. No share applies to a participant that is alone (isAlone).
+// until the table is nearly full. Some participants have no shares (mayFillTables).
+
+// mayFillTables reports whether a session's participant is exempt from the shares of the market's
+// tables.
+func (m *Market) mayFillTables(session uint16) bool {
+	return m.accountOf(session).terms.WholeCapacity || m.isAlone(session)
+}
+
+// fullReason returns the reject reason for an order that finds no room in an instrument. That is
+// the given reason, unless the session's participant has no share.
+func (m *Market) fullReason(session uint16, share Reason) Reason {
+	if m.rules.namesFullBook() && m.mayFillTables(session) {
+		return BookFull
+	}
+	return share
+}
 
 // orderShareUsed reports whether a session's participant has used up its share of the table of open
 // orders. Before cluster version 4, the result is always false.
@@ -17,7 +32,7 @@ func (m *Market) orderShareUsed(session uint16) bool {
 // fillsOrderShare is the part of orderShareUsed that is needed only once half of the table is used.
 func (m *Market) fillsOrderShare(session uint16) bool {
 	left := m.maxOpenOrders - m.Resting()
-	return m.rules.sharesOpenOrders() && m.sessions.OpenOrders(session) >= left && !m.isAlone(session)
+	return m.rules.sharesOpenOrders() && m.sessions.OpenOrders(session) >= left && !m.mayFillTables(session)
 }
 
 // The time to compute an auction price grows with the number of price levels that cross. So from
@@ -48,7 +63,7 @@ func (m *Market) levelsUsed(o *order) bool {
 func (m *Market) nodesUsed(session uint16) bool {
 	left := m.orders.NodesLeft()
 	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.sharesPriceNodes() &&
-		!(m.orders.HasRoom() && m.isAlone(session)) && !planted.Bug("price nodes have no shares")
+		!(m.orders.HasRoom() && m.mayFillTables(session)) && !planted.Bug("price nodes have no shares")
 }
 
 // addsNode reports whether an order may need a new node in the index of price levels, although its
@@ -66,5 +81,5 @@ func (m *Market) addsNode(o *order) bool {
 func (m *Market) addsLevel(o *order) bool {
 	own := m.venue.of[o.Instrument].positions.Get(m.sessions.All[o.Session].Participant).Orders
 	return m.rules.sharesLevels() && own >= fewOrders && restingLadder(o) == o.Side &&
-		m.orders.Level(m.orders.LevelAt(o.Instrument, o.Side, o.Price)).Seen == 0 && !m.isAlone(o.Session)
+		m.orders.Level(m.orders.LevelAt(o.Instrument, o.Side, o.Price)).Seen == 0 && !m.mayFillTables(o.Session)
 }

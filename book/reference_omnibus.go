@@ -113,16 +113,20 @@ func (m *Market) setAccountTerms(participant uint16, terms AccountTerms) {
 }
 
 // omnibusSection returns the snapshot section that says which participants are omnibus
-// participants. It must come after the section of the other terms.
+// participants, and from cluster version 17 on, which have WholeCapacity. It must come after the
+// section of the other terms.
 func (m *Market) omnibusSection() state.Section {
 	accounts := m.ledger.accounts[1 : m.NumParticipants()+1]
-	used := m.customers.inUse && slices.ContainsFunc(accounts, func(a account) bool { return a.terms.Omnibus })
+	used := slices.ContainsFunc(accounts, func(a account) bool { return a.terms.Omnibus || a.terms.WholeCapacity })
 	return state.Section{Name: "omnibus", Empty: !used, Code: func(c *state.Codec) {
 		if c.Reading {
 			m.customers.inUse = true
 		}
 		for i := range accounts {
 			c.Values(&accounts[i].terms.Omnibus)
+			if m.rules.grantsWholeCapacity() {
+				c.Values(&accounts[i].terms.WholeCapacity)
+			}
 		}
 	}}
 }

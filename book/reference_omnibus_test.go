@@ -228,7 +228,7 @@ func TestOmnibusCustomersInABusyInstrument(t *testing.T) {
 	}
 }
 
-func TestOmnibusAloneHasNoShares(t *testing.T) {
+func TestAloneOrWithWholeCapacityThereAreNoShares(t *testing.T) {
 	for _, c := range []struct {
 		terms         string
 		orders, ids   int
@@ -240,18 +240,83 @@ func TestOmnibusAloneHasNoShares(t *testing.T) {
 		{"aon", 10_000, 10_000, mostAllOrNone / 2, mostAllOrNone},
 		{"stop=2000 trail=5", 10_000, 10_000, 10, mostTrailing},
 	} {
-		for line, want := range map[string]int{"tick": c.shared, "remove session B": c.alone} {
+		for line, want := range map[string]int{"tick": c.shared, "remove session B": c.alone, "whole": c.alone} {
 			s := webStory{&story{t: t, m: NewMarket(Limits{Orders: c.orders, ClientIDs: c.ids, PriceNodes: 1000, Participants: 2, Sessions: 2})}}
 			s.play("behaviour newest; list ABC tick=1 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER; system Q; A logon")
 			s.propose(omnibus("FIRM", true))
-			s.say(line)
+			if line == "whole" {
+				s.propose(ParticipantTerms{"FIRM", AccountTerms{WholeCapacity: true}})
+				s.m = restored(t, s.m.limits, s.m)
+			} else {
+				s.say(line)
+			}
 			s.m.shares.stops = 10
+			var last []Event
 			for i := range want + 1 {
-				s.m.Apply(new(s.command(strings.Fields(fmt.Sprintf("A enter o%d buy 1@900 %s", i, c.terms)))), nil)
+				last = s.m.Apply(new(s.command(strings.Fields(fmt.Sprintf("A enter o%d buy 1@900 %s", i, c.terms)))), nil)
+			}
+			if why := last[0].Reason; (why == BookFull || why == ClientIDsFull) != (want == c.alone) {
+				t.Errorf("%q after %q: the reason is %q", c.terms, line, why)
 			}
 			if got := int(s.m.Orders()); got != want {
 				t.Errorf("%q after %q: %d orders are accepted, want %d", c.terms, line, got, want)
 			}
 		}
+	}
+}
+
+func TestAnOperatorCancelsTheOrdersOfOneAccount(t *testing.T) {
+	for _, c := range []struct {
+		cancel AccountCancel
+		why    Reason
+		open   string
+	}{
+		{AccountCancel{"op", OperateParticipant, "FIRM", "ann", 0}, NoReason, "bob"},
+		{AccountCancel{"op", OperateParticipant, "FIRM", "ann", 1}, NoReason, "xyz bob"},
+		{AccountCancel{"op", OperateSession, "A", "ann", 0}, NoReason, "bob web"},
+		{AccountCancel{"op", OperateParticipant, "FIRM", "", 0}, AccountInvalid, "abc xyz bob web"},
+		{AccountCancel{"op", OperateParticipant, "NONE", "ann", 0}, NoSuchEntry, "abc xyz bob web"},
+		{AccountCancel{"op", OperateBlock, "FIRM", "ann", 0}, MalformedRecord, "abc xyz bob web"},
+	} {
+		for _, isOmnibus := range []bool{true, false} {
+			s := newOmnibusStory(t)
+			s.propose(omnibus("FIRM", isOmnibus))
+			s.m.sweeps.sizes = sizes{piece: 1, look: 1, end: 1}
+			s.forCustomer("ann", "A enter abc buy 1@9")
+			s.forCustomer("ann", "A enter xyz buy 1@9 XYZ")
+			s.forCustomer("bob", "A enter bob buy 1@9")
+			s.apply(customersOrder("ann", "web", Buy, 1))
+			why := s.propose(c.cancel)
+			s.finishWork()
+			if got := s.openIDs(); why != c.why || got != c.open {
+				t.Fatalf("%+v: %q, and %q are open", c, why, got)
+			}
+			if a := s.m.Actions(nil); why == NoReason && (a[0].Subject != "ann" || int(a[0].Orders) != 4-s.m.Resting()) {
+				t.Errorf("%+v: the audit log has %+v", c, a)
+			}
+		}
+	}
+}
+
+func TestATradeKeepsItsAccounts(t *testing.T) {
+	s := newOmnibusStory(t)
+	s.forCustomer("ended", "B enter a sell 1@1000")
+	s.play("B enter bare sell 1@1000")
+	s.forCustomer("before", "B enter b sell 5@1000")
+	s.apply(customersOrder("ann", "w1", Buy, 3))
+	s.forCustomer("after", "B replace c b 5@1000")
+	s.apply(customersOrder("bob", "w2", Buy, 1))
+	s.play("B replace d c 4@1000")
+	var got []string
+	trades, _ := s.m.TradesFrom(nil, 0, 10)
+	for _, trade := range trades {
+		for _, side := range []Side{Buy, Sell} {
+			if account, known := s.m.TradeAccount(&trade, side); known {
+				got = append(got, account)
+			}
+		}
+	}
+	if !slices.Equal(got, []string{"ann", "ended", "ann", "", "ann", "before", "bob", "after"}) {
+		t.Errorf("got %q", got)
 	}
 }

@@ -26,3 +26,17 @@ func (rules rulesVersion) releasesBeforePhase() bool { return rules >= contracts
 // freed before the check for resends. In version 16, that check ignores a new request with this
 // UserRefNum.
 func (rules rulesVersion) freesNumberFirst() bool { return rules >= contractsBehaviour }
+
+// grantsWholeCapacity reports whether a participant can have AccountTerms.WholeCapacity.
+func (rules rulesVersion) grantsWholeCapacity() bool { return rules >= contractsBehaviour }
+
+// namesFullBook reports whether a participant without shares gets BookFull when an instrument has
+// no room for another trailing stop or all-or-none order. In version 16, the reason names a share.
+func (rules rulesVersion) namesFullBook() bool { return rules >= contractsBehaviour }
+
+// keepsStopsWithFunds reports whether a stop with funds may have a time in force other than
+// ImmediateOrCancel, and so outlive the day.
+func (rules rulesVersion) keepsStopsWithFunds() bool { return rules >= contractsBehaviour }
+
+// repeatsRejectedFunds reports whether the reject of a REST order has the order's funds.
+func (rules rulesVersion) repeatsRejectedFunds() bool { return rules >= contractsBehaviour }

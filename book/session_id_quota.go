@@ -37,7 +37,7 @@ func (m *Market) idQuotaReason() Reason {
 // idShareReason returns ShareOfIDsFull if the command's session or its participant has used more
 // client order ids than are left.
 func (m *Market) idShareReason(left int) Reason {
-	if m.isAlone(m.cmd.Session) {
+	if m.mayFillTables(m.cmd.Session) {
 		return NoReason
 	}
 	s := &m.sessions.All[m.cmd.Session]

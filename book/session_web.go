@@ -132,7 +132,7 @@ func (m *Market) cancelWeb() {
 	c := m.copyCommandAs(Cancel)
 	switch o := m.WebOrder(c.Session, c.OrderID(), &c.OrigID); {
 	case o == nil:
-		m.refuseRequest(clientid.Place{}, 0, nil, UnknownOrder)
+		m.refuseRequest(m.ids.Look(c.Session, c.ClientID.raw()), 0, nil, UnknownOrder)
 	case o.Ended != 0:
 		m.refuseWebCancel(o, TooLateToCancel)
 	case c.Instrument != 0 && !m.ref.Succeeds(c.Instrument, o.Instrument):
@@ -155,7 +155,7 @@ func (m *Market) refuseWebCancel(o *WebOrder, why Reason) {
 	default:
 		over = m.outcomeOfOrder(o.ID)
 	}
-	m.refuseRequest(clientid.Place{}, slot, over, why)
+	m.refuseRequest(m.ids.Look(m.cmd.Session, m.cmd.ClientID.raw()), slot, over, why)
 }
 
 // enterWeb applies the Enter command of a web (REST) session. If a market order is limited by an
@@ -168,7 +168,7 @@ func (m *Market) enterWeb() {
 	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
 		c = m.copyCommandAs(Enter)
 		switch {
-		case c.Type == Stop && m.rules.hasStopsWithFunds() && c.TIF == ImmediateOrCancel && c.Funds() <= math.MaxInt64:
+		case c.Type == Stop && m.rules.allowsStopWithFunds(c.TIF) && c.Funds() <= math.MaxInt64:
 		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
 			c.Reason = UnsupportedOrder
 		case m.rules.sizesAfterChecks() && !planted.Bug("funds are sized before the checks"):
@@ -183,6 +183,23 @@ func (m *Market) enterWeb() {
 	}
 	m.enter()
 	m.sizing = sizing{}
+	if m.cmd.Funds() != 0 && m.rules.repeatsRejectedFunds() {
+		m.repeatFundsInReject()
+	}
+}
+
+// allowsStopWithFunds reports whether a stop with funds may have the given time in force.
+func (rules rulesVersion) allowsStopWithFunds(tif TimeInForce) bool {
+	return tif == ImmediateOrCancel && rules.hasStopsWithFunds() || tifMayRest(tif) && rules.keepsStopsWithFunds()
+}
+
+// repeatFundsInReject copies the command's funds into its reject, if the order was just rejected.
+// The records need them there, because an order that has waited is rejected by a later command.
+func (m *Market) repeatFundsInReject() {
+	e := &m.out[len(m.out)-1]
+	if e.Kind == Rejected && e.Session == m.cmd.Session && e.ClientID == m.cmd.ClientID {
+		e.setRejectedFunds(m.cmd.Funds())
+	}
 }
 
 // fundsOf returns the amount that an incoming order may trade for, if its client has limited that

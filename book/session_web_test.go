@@ -51,7 +51,8 @@ func (s webStory) propose(r Record) Reason {
 	for _, c := range commands {
 		events = s.apply(c)
 	}
-	return events[len(events)-1].Reason
+	isAnswer := func(e Event) bool { return e.Kind == RecordDone || e.Kind == RecordRefused }
+	return events[slices.IndexFunc(events, isAnswer)].Reason
 }
 
 func webLimit(id string, side Side, qty, price int64) Command {
@@ -287,5 +288,77 @@ func TestReadsAStoredBlotter(t *testing.T) {
 	}
 	if s.order("ended") != ended || s.order("open") != open || !slices.Equal(s.fills(), fills) || len(fills) != 2 {
 		t.Errorf("it has %+v, %+v and %v", s.order("ended"), s.order("open"), s.fills())
+	}
+}
+
+func TestRefusedWebCancelsWithTheirOwnIDs(t *testing.T) {
+	for _, order := range []string{"unknown", "ended"} {
+		s := newWebStory(t)
+		s.apply(webLimit("ended", Buy, 1, 100))
+		s.play("B enter s sell 1@100")
+		for _, id := range []string{"c1", "c2", "c1"} {
+			s.apply(Command{Kind: Cancel, Protocol: Web, Session: webSession, ClientID: name(id), OrigID: name(order)})
+		}
+		if got := s.m.ClientIDs(); got != 4 {
+			t.Errorf("%s: %d ids are used, want 4", order, got)
+		}
+		s.play("new-day DAY2")
+		restored(t, s.limits, s.m)
+	}
+}
+
+// lastingStop returns a good-till-cancelled stop for 10 lots, whose funds pay for 4 or 5.
+func lastingStop(id string) Command {
+	c := webLimit(id, Buy, 10, 0)
+	c.Type, c.StopPrice = Stop, 101
+	c.SetFunds(100 * 101 * 5)
+	return c
+}
+
+func TestAStopWithFundsOutlivesTheDay(t *testing.T) {
+	s := newWebStoryUnder(t, MakersBehaviour)
+	s.expect(lastingStop("old"), "rejected 0 "+UnsupportedOrder.String())
+	s.play("behaviour newest")
+	s.apply(lastingStop("stop"))
+	s.play("new-day DAY2; new-day DAY3")
+	s.m = restored(t, s.limits, s.m)
+	s.play("B enter s sell 20@101; B enter b buy 1@101")
+	if o := s.order("stop"); o.Cum != 5 || o.Ended == 0 {
+		t.Errorf("got %+v", o)
+	}
+}
+
+// The first stop begins a call phase, and the second is triggered by the same trade.
+func TestAStopWithFundsJoinsNoAuction(t *testing.T) {
+	s := newWebStory(t)
+	s.say("put instrument ABC tick=100 lot=1 reference=10000")
+	s.say("rules ABC dynamic_corridor=200 wide_corridor=2000 call_seconds=10 extension_seconds=5")
+	s.apply(lastingStop("first"))
+	s.apply(lastingStop("second"))
+	s.play("B enter s1 sell 2@101; B enter s2 sell 50@110; B enter b1 buy 1@101")
+	s.play("B enter b2 buy 1@110; phase ABC continuous")
+	s.finishWork()
+	if first, second := s.order("first"), s.order("second"); first.Cum != 1 || first.Reason != CallBegan || second.Cum != 4 {
+		t.Errorf("got %+v and %+v", first, second)
+	}
+}
+
+func TestARejectHasTheFundsOfAnOrderThatHasWaited(t *testing.T) {
+	s := newWebStory(t)
+	for i := range 10 {
+		s.play(fmt.Sprintf("B enter s%d sell 1@100", i))
+	}
+	s.m.work = work{left: 2, workSizes: workSizes{saved: 2, fill: 2, look: 1, atOnce: 6, retry: endless}}
+	s.play("A enter large buy 9@100")
+	c := webLimit("poor", Buy, 0, 0)
+	c.Type, c.TIF = MarketOrder, ImmediateOrCancel
+	c.SetFunds(123)
+	s.expect(c, "")
+	var events []Event
+	for s.m.Unfinished() != 0 {
+		events = append(events, s.apply(Command{Kind: Tick})...)
+	}
+	if !slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Rejected && e.RejectedFunds() == 123 }) {
+		t.Error("no reject has the funds")
 	}
 }

@@ -139,6 +139,36 @@ func (m *Market) remembersFields(session uint16, order, match uint64) bool {
 	return !spilled && history.Reaches(match)
 }
 
+// TradeAccount returns the account that one of a trade's orders had in that trade. An OUCH order
+// has none. The result known is false if the account has left memory.
+func (m *Market) TradeAccount(t *Trade, side Side) (account string, known bool) {
+	session, order := t.Sessions[side], t.OrderIDs[side]
+	if m.sessions.All[session].IsOUCH() {
+		return "", true
+	}
+	if o := m.WebOrder(session, order, nil); o != nil {
+		return o.Account.Text(), true
+	}
+	history := &m.venue.trades.Fields
+	original, _ := m.venue.trades.Origin(t.Match)
+	number, changed := history.At(order, original)
+	// A search by order id would build an index, which every later order would have to update.
+	slot, over := m.lookUpClientID(session, &t.ClientIDs[side])
+	switch {
+	case !history.Reaches(original):
+		return "", false
+	case changed:
+	case slot != 0 && m.order(slot).ID == order:
+		return string(m.accountOfOrder(slot)), true
+	case over != nil && over.ID == order:
+		number = over.Details
+	default:
+		return "", false
+	}
+	details, found := m.details.Get(number)
+	return details.Account(), found || number == 0
+}
+
 func (ve *venue) formerFieldsSection() state.Section {
 	h := &ve.trades.Fields
 	return state.Section{Name: "former fields", Empty: h.Len() == 0, Code: h.Code, Large: true}

@@ -17,6 +17,12 @@ func (c *Command) SetFunds(funds uint64) { c.NextIn = funds }
 // Funds returns the value that SetFunds has stored, or 0 if the order has no such bound.
 func (c *Command) Funds() uint64 { return c.NextIn }
 
+// RejectedFunds returns the funds of the REST order that a Rejected event refuses. It returns 0 if
+// the order had none, and before cluster version 17.
+func (e *Event) RejectedFunds() uint64 { return e.OldRef }
+
+func (e *Event) setRejectedFunds(funds uint64) { e.OldRef = funds }
+
 // SetAccount stores the account of a REST order, or the account whose orders a MassCancel or a
 // Status of all orders selects.
 func (c *Command) SetAccount(account ClientID) { c.OrigID = account }
