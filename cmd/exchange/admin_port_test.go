@@ -52,7 +52,7 @@ func TestOperationsOnThePortAdmin(t *testing.T) {
 	} {
 		says(0, "0 orders in ABC cancelled", "cancel-orders --symbol ABC", flags)
 		says(0, "is blocked", "block "+session.Participant, flags)
-		says(0, "may enter orders", "unblock "+session.Participant, flags)
+		says(0, "is not blocked now", "unblock "+session.Participant, flags)
 		says(0, "has no connection now", "disconnect "+session.Sender, flags)
 		says(0, name+": 0 orders in ABC cancelled", "actions", flags)
 		says(0, "is halted", "halt ABC", flags)

@@ -63,12 +63,14 @@ exchange's id, and goes to that order's days at once.
 		},
 	}
 	flags.add(c)
+	flags.addAccount(c)
 	c.Flags().StringVar(&id, "id", "", "show the history of the orders with this order id or client order id")
 	c.Flags().Uint64Var(&orderID, "order-id", 0, "show the history of the order with this exchange order "+
 		"id (FIX OrderID)")
-	for _, other := range []string{"id", "day", "from", "to", "symbol", "participant"} {
+	for _, other := range []string{"id", "day", "from", "to", "symbol", "participant", "account"} {
 		c.MarkFlagsMutuallyExclusive("order-id", other)
 	}
+	c.MarkFlagsMutuallyExclusive("id", "account") // A history would lack the rows of its other accounts.
 	return c
 }
 

@@ -47,6 +47,7 @@ The cancel of a trade is a further row with a negative quantity and value, so th
 		},
 	}
 	flags.add(c)
+	flags.addAccount(c)
 	return c
 }
 

@@ -59,10 +59,15 @@ func (e *exportFlags) add(c *cobra.Command) {
 	f.BoolVar(&e.fullSpeed, "full-speed", false, "keep the normal priority for processors and disks; this may delay a replica on this host")
 }
 
+// addAccount adds the flag --account. The ledger lacks it, because only participants have balances.
+func (e *exportFlags) addAccount(c *cobra.Command) {
+	c.Flags().StringVar(&e.selection.Account, "account", "", "only orders with this account, such as a broker's customer")
+}
+
 // check refuses wrong flags before any work is done.
 func (e *exportFlags) check(c *cobra.Command) error {
 	// An empty variable in a script must not select everything.
-	for _, name := range []string{"config", "day", "from", "to", "symbol", "participant", "id", "output", "format"} {
+	for _, name := range []string{"config", "day", "from", "to", "symbol", "participant", "account", "id", "output", "format"} {
 		if f := c.Flags().Lookup(name); f != nil && f.Changed && f.Value.String() == "" {
 			return fmt.Errorf("--%s is empty; give it a value, or leave it out", name)
 		}

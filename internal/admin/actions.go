@@ -25,6 +25,7 @@ type Action struct {
 	Participant string `json:"participant,omitempty"`
 	Session     string `json:"session,omitempty"`
 	Symbol      string `json:"symbol,omitempty"`
+	Account     string `json:"account,omitempty"`
 	Orders      int64  `json:"orders"` // that were cancelled
 	Done        bool   `json:"done"`   // false: more are being cancelled, or the result is not known
 	// Subject and Result are set for the actions that are none of cancel-orders, block, unblock,
@@ -71,6 +72,9 @@ func Describe(m *book.Market, a *book.Action) Action {
 	case book.OperateParticipant, book.OperateBlock, book.OperateUnblock, book.OperateFreeze, book.OperateUnfreeze:
 		s.Participant = a.About.Text()
 	}
+	if a.Code != book.OperateNote {
+		s.Account = a.Subject
+	}
 	s.Text = s.text()
 	if a.Code == book.OperateNote {
 		s.What, s.Subject, s.Result, s.Refused = a.Verb, a.Subject, a.Result, a.Refused
@@ -107,7 +111,7 @@ func (a *Action) text() string {
 	case "block":
 		return fmt.Sprintf("%s is blocked; %s cancelled", who, orders(a.Orders))
 	case "unblock":
-		return who + " may enter orders"
+		return who + " is not blocked now"
 	case "freeze":
 		return fmt.Sprintf("%s is frozen; %s cancelled", who, orders(a.Orders))
 	case "unfreeze":
@@ -117,6 +121,9 @@ func (a *Action) text() string {
 	}
 	if who != "" {
 		who = " of " + who
+	}
+	if a.Account != "" {
+		who += fmt.Sprintf(" with the account %q", a.Account)
 	}
 	if a.Symbol != "" {
 		who += " in " + a.Symbol
@@ -191,6 +198,9 @@ func act(r Replica, verb string, behaviour int, request url.Values, command acti
 		}
 		c, err := command(m, request)
 		c.Kind, c.ClientID, c.InSeq = book.Operate, book.MakeClientID(operator), id
+		if err == nil && request.Has("account") {
+			return cancelForAccount(r, m, &c, request.Get("account"))
+		}
 		return []book.Command{c}, err
 	}
 	repeated := false
@@ -249,7 +259,7 @@ func prepareCancelOrders(request url.Values) error {
 
 // checkNoneEmpty refuses an empty filter, such as an unset variable: it must not widen a cancel.
 func checkNoneEmpty(request url.Values) error {
-	for _, key := range []string{"participant", "session", "symbol"} {
+	for _, key := range []string{"participant", "session", "symbol", "account"} {
 		if request.Has(key) && request.Get(key) == "" {
 			return fmt.Errorf("%s is empty; give it a value, or leave it out", key)
 		}
@@ -264,6 +274,8 @@ func cancelOrders(m *book.Market, request url.Values) (c book.Command, err error
 	case err != nil:
 	case participant != "" && session != "":
 		err = errors.New("name a participant or a session, not both")
+	case request.Has("account") && participant+session == "":
+		err = errors.New("firms can have equal accounts; also name the account's participant or session")
 	case participant != "":
 		c, err = onParticipant(book.OperateParticipant)(m, request)
 	case session != "":
@@ -277,4 +289,23 @@ func cancelOrders(m *book.Market, request url.Values) (c book.Command, err error
 		c.Instrument, err = knownInstrument(m, symbol)
 	}
 	return c, err
+}
+
+// accountCancelBehaviour is the first cluster version with book.AccountCancel.
+const accountCancelBehaviour = 17
+
+// cancelForAccount returns the commands that do what c does, but only for one account.
+func cancelForAccount(r Replica, m *book.Market, c *book.Command, account string) ([]book.Command, error) {
+	if m.Behaviour() < accountCancelBehaviour {
+		return nil, tooOldFor(r, "a cancel for one account", accountCancelBehaviour)
+	}
+	if !book.IsAccount([]byte(account)) {
+		return nil, fmt.Errorf("an account has 1 to %d printable ASCII characters", book.ClientIDLen)
+	}
+	owner := c.OrigID.Text()
+	if session, _ := m.SessionByName(owner); c.Code == book.OperateSession && m.Session(session).Protocol == book.OUCH {
+		return nil, errors.New("OUCH orders have no account; leave it out")
+	}
+	return m.AppendRecord(nil, book.AccountCancel{Operator: c.ClientID.Text(), Code: c.Code, Owner: owner,
+		Account: account, Instrument: c.Instrument}, c.InSeq)
 }

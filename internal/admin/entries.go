@@ -59,7 +59,7 @@ var groups = []group{
 			"reports. Its balances stay until you withdraw them.",
 		columns: []string{"name", "group", "sessions", "blocked", "frozen",
 			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second",
-			"maker_fee", "taker_fee", "without_cover", "omnibus"}},
+			"maker_fee", "taker_fee", "without_cover", "omnibus", "whole_capacity"}},
 	{kind: reference.Session, short: "Add, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",
 		add:    "CLIENT3 --participant FIRM1 --may-reset --generate-password\n'CLIENT4>EXCHANGE' --participant FIRM1 --drop-copy --ask-password",
 		change: "CLIENT3 --generate-password\nCLIENT3 --networks 192.0.2.0/24,198.51.100.7 --cancel-on-disconnect=false",

@@ -63,6 +63,8 @@ last order is cancelled, and prints their number.`,
 				"or OUCH account"},
 			{Key: "symbol", Flag: "symbol", Usage: "only orders in this instrument; without other flags, those of " +
 				"all participants"},
+			{Key: "account", Flag: "account", Usage: "with a participant or session: only the FIX and REST orders " +
+				"with this account, such as a broker's customer"},
 			requestID,
 		},
 		Prepare: prepareCancelOrders,

@@ -65,6 +65,13 @@ func (s *tradeSearch) record(m *book.Market, r *book.TradeCancel) book.StoredTra
 	return stored
 }
 
+// setAccounts completes a trade's description with the accounts in its fills.
+func (s *tradeSearch) setAccounts(t *Trade) {
+	t.BuyAccount = book.Details{Fields: s.fields[book.Buy]}.Account()
+	t.SellAccount = book.Details{Fields: s.fields[book.Sell]}.Account()
+	t.AccountsUnknown = false
+}
+
 // readStored takes step 1 from the records. Nobody else cancels a trade meanwhile.
 func (e *tradeEdit) readStored() error {
 	s, session := tradeSearch{leftOut: map[uint64]bool{e.record.Match: true}, trade: book.Trade{Match: e.record.Match}}, ""

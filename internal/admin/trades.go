@@ -73,13 +73,34 @@ type Trade struct {
 	Buyer     string `json:"buyer"`
 	Seller    string `json:"seller"`
 	Cancelled bool   `json:"cancelled"`
+	// BuyAccount and SellAccount are the accounts that FIX and REST orders had in the trade.
+	BuyAccount  string `json:"buy_account,omitempty"`
+	SellAccount string `json:"sell_account,omitempty"`
+	// AccountsUnknown says that an account may be missing, because it has left memory.
+	AccountsUnknown bool `json:"accounts_unknown,omitempty"`
+}
+
+// parties names the buyer and the seller, with their accounts.
+func (t *Trade) parties() (buyer, seller string) {
+	name := func(participant, account string) string {
+		switch {
+		case account != "":
+			return fmt.Sprintf("%s for %q", participant, account)
+		case t.AccountsUnknown:
+			return participant + " for ?"
+		}
+		return participant
+	}
+	return name(t.Buyer, t.BuyAccount), name(t.Seller, t.SellAccount)
 }
 
 func describeTrade(m *book.Market, t *book.Trade) *Trade {
 	terms := termsOf(m, t.Instrument)
 	owner := func(side book.Side) string { return m.Participant(m.Session(t.Sessions[side]).Participant) }
+	buyAccount, knowsBuy := m.TradeAccount(t, book.Buy)
+	sellAccount, knowsSell := m.TradeAccount(t, book.Sell)
 	return &Trade{t.Match, t.Time, terms.Name, terms.Price(t.Price * terms.Tick), terms.Quantity(t.Qty * terms.Lot),
-		owner(book.Buy), owner(book.Sell), t.Cancelled}
+		owner(book.Buy), owner(book.Sell), t.Cancelled, buyAccount, sellAccount, !knowsBuy || !knowsSell}
 }
 
 // Trades is the answer with the newest trades, the oldest first.
@@ -95,8 +116,9 @@ func (all *Trades) Print(out io.Writer) {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "MATCH\tTIME (UTC)\tSYMBOL\tQTY\tPRICE\tBUYER\tSELLER\tCANCELLED")
 	for _, t := range all.Trades {
+		buyer, seller := t.parties()
 		fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t%v\n", t.Match, time.Unix(0, t.Time).UTC().Format("15:04:05.000"),
-			t.Symbol, t.Qty, t.Price, t.Buyer, t.Seller, t.Cancelled)
+			t.Symbol, t.Qty, t.Price, buyer, seller, t.Cancelled)
 	}
 	w.Flush()
 }
@@ -276,7 +298,7 @@ func (e *tradeEdit) run() error {
 		if err = e.readStored(); err == nil {
 			err = e.check()
 		}
-	} else if err == nil && e.ordersForgotten {
+	} else if err == nil && (e.ordersForgotten || e.result.Trade.AccountsUnknown) {
 		err = e.readAccounts()
 	}
 	switch {
@@ -306,6 +328,9 @@ func (e *tradeEdit) check() (err error) {
 		}
 		if e.trade.Match != 0 {
 			e.result.Trade = describeTrade(m, &e.trade)
+			if e.stored != nil {
+				e.stored.setAccounts(e.result.Trade)
+			}
 			if err = e.readCorrection(m); err == nil && e.stored != nil {
 				e.record.StoredTrade = e.stored.record(m, &e.record)
 			}
@@ -354,7 +379,8 @@ func (e *tradeEdit) corrects() bool { return e.price+e.qty != "" }
 // describe says what is done to the trade.
 func (e *tradeEdit) describe(is string) string {
 	t := e.result.Trade
-	text := fmt.Sprintf("trade %d (%s %s at %s, %s buys from %s) %s ", t.Match, t.Qty, t.Symbol, t.Price, t.Buyer, t.Seller, is)
+	buyer, seller := t.parties()
+	text := fmt.Sprintf("trade %d (%s %s at %s, %s buys from %s) %s ", t.Match, t.Qty, t.Symbol, t.Price, buyer, seller, is)
 	if !e.corrects() {
 		return text + "cancelled" + e.warning
 	}

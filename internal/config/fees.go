@@ -98,14 +98,14 @@ func (r InstrumentRules) WithFees(f book.InstrumentFees) InstrumentRules {
 func (p ParticipantLimits) Terms() (book.AccountTerms, error) {
 	rates, err := readRates(p.MakerFee, p.TakerFee)
 	return book.AccountTerms{FeeRates: rates, OwnMaker: p.MakerFee != "", OwnTaker: p.TakerFee != "",
-		WithoutCover: p.WithoutCover, Omnibus: p.Omnibus}, err
+		WithoutCover: p.WithoutCover, Omnibus: p.Omnibus, WholeCapacity: p.WholeCapacity}, err
 }
 
 // WithTerms is the inverse of Terms.
 func (p ParticipantLimits) WithTerms(t book.AccountTerms) ParticipantLimits {
 	p.MakerFee, p.TakerFee, p.WithoutCover = writeRate(t.Maker, t.OwnMaker), writeRate(t.Taker, t.OwnTaker),
 		t.WithoutCover
-	p.Omnibus = t.Omnibus
+	p.Omnibus, p.WholeCapacity = t.Omnibus, t.WholeCapacity
 	return p
 }
 

@@ -41,10 +41,11 @@ type ParticipantLimits struct {
 	MaxPosition        any `toml:"max_position,omitempty" comment:"The maximum position of the day in one instrument, with the open orders of its side, in whole shares or coins."`
 	MaxOrdersPerSecond any `toml:"max_orders_per_second,omitempty" comment:"The maximum number of orders and replacements per second."`
 	// The exceptions from the fees and from the rule for cover: see fees.go.
-	MakerFee     string `toml:"maker_fee,omitempty" comment:"The participant's own maker fee in all instruments that have fees, like 0.05%. A negative one is a rebate."`
-	TakerFee     string `toml:"taker_fee,omitempty" comment:"The participant's own taker fee in all instruments that have fees."`
-	WithoutCover bool   `toml:"without_cover,omitempty" comment:"The participant may trade before its first deposit, even if the market requires buying power."`
-	Omnibus      bool   `toml:"omnibus,omitempty" comment:"The accounts of the participant's orders are different customers, who may trade with each other. It can change only while the participant has no open orders."`
+	MakerFee      string `toml:"maker_fee,omitempty" comment:"The participant's own maker fee in all instruments that have fees, like 0.05%. A negative one is a rebate."`
+	TakerFee      string `toml:"taker_fee,omitempty" comment:"The participant's own taker fee in all instruments that have fees."`
+	WithoutCover  bool   `toml:"without_cover,omitempty" comment:"The participant may trade before its first deposit, even if the market requires buying power."`
+	Omnibus       bool   `toml:"omnibus,omitempty" comment:"The accounts of the participant's orders are different customers, who may trade with each other. It can change only while the participant has no open orders."`
+	WholeCapacity bool   `toml:"whole_capacity,omitempty" comment:"The participant is not limited to a firm's share of open orders, stops and ids. It can then leave no room for other participants."`
 }
 
 // limit joins a written limit with the integer that the book keeps.

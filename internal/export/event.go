@@ -66,7 +66,7 @@ type event struct {
 
 	// The order's terms after the event. side is empty if the event has no order.
 	side, orderType, timeInForce, conditions string
-	price, stopPrice, trail, budget          int64
+	price, stopPrice, trail, budget, funds   int64
 	quantity, display, minQuantity           int64
 	expires                                  int64
 
@@ -153,6 +153,10 @@ var eventColumns = slices.Concat([]column[event]{
 	{"feed_ref", table.Integer, func(e *event) table.Value { return id(e.feedRef) }},
 	// The fee of a fill. A trade cancel refunds the fee, so it has the opposite sign.
 	{"fee", table.Amount, func(e *event) table.Value { return e.fee }},
+	// The `funds` of a REST order: the most that it may spend or receive. The exchange may have
+	// computed `quantity` from this amount. The column is empty in a row about an ended order that
+	// has left memory.
+	{"funds", table.Amount, func(e *event) table.Value { return table.NonZero(e.funds) }},
 })
 
 // OrderTypeNames and TimeInForceNames are the names in all tables.
@@ -191,6 +195,10 @@ func (s *step) events(row *event, wanted func(*book.Event) bool, f func(*event) 
 		*row = event{time: e.Time, feedSession: s.feedSession, kind: kind, symbol: in.Symbol, reason: e.ReasonText(in.Decimals),
 			decimals: in.Decimals, party: s.parties.of(e, session, s.execSuffix), feedSeq: e.FeedSeq}
 		s.describe(row, e, in)
+		if !s.selectsAccount(row.account) {
+			continue
+		}
+		row.funds = scaled(s.fundsOf(e, session), 1)
 		s.at = i
 		if err := f(row); err != nil {
 			return err
@@ -386,6 +394,23 @@ func (s *step) describe(row *event, e *book.Event, in instrument) {
 			row.setState(e, in)
 		}
 	}
+}
+
+// fundsOf returns the funds of an event's order, or 0 if it has none.
+func (s *step) fundsOf(e *book.Event, session uint16) int64 {
+	switch {
+	case e.Type != book.MarketOrder && e.Type != book.Stop:
+	case e.OrderID != 0:
+		if o := s.Market.WebOrder(session, e.OrderID, nil); o != nil {
+			return o.Funds
+		}
+	case e.Kind != book.Rejected:
+	case e.RejectedFunds() != 0:
+		return int64(e.RejectedFunds())
+	case answers(e, s.Command) && s.Command.Protocol == book.Web: // before cluster version 17
+		return int64(s.Command.Funds())
+	}
+	return 0
 }
 
 // lacksOrdersFields reports whether an event rejects a request about an order, and may have the

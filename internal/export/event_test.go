@@ -202,3 +202,37 @@ mass-cancelled - - ann
 cancel-rejected ABC 1 ann
 mass-cancelled - - ann`)
 }
+
+func TestAnAccountSelectsRows(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	v.send(alice, order(name("a1"), book.Sell, abc, 1, 1000, book.Day), "1=ann|")
+	v.send(alice, order(name("a2"), book.Sell, abc, 1, 1000, book.Day), "1=eve|")
+	v.send(bob, order(name("b"), book.Buy, abc, 2, 1000, book.Day), "1=eve|")
+	got, _ := v.trades(Selection{Account: "eve"}, "trade_id")
+	expect(t, got, "1\n2")
+	got, _ = v.trades(Selection{Participant: "FIRM1", Account: "eve"}, "trade_id")
+	expect(t, got, "2")
+	got, _ = v.orders(Selection{Account: "ann"}, "event client_order_id")
+	expect(t, got, "accepted a1\nfilled a1")
+}
+
+func TestAnOrderForAnAmountHasItsFunds(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	key, err := v.market.AppendRecord(nil, book.APIKeyChange{APIKey: book.APIKey{ID: "k", Participant: "FIRM2", Settings: "{}"}}, 2)
+	must(t, err)
+	v.decide(key...)
+	v.send(alice, order(name("a"), book.Sell, abc, 100, 1000, book.Day))
+	for _, funds := range []uint64{9_9900, 123_4500} {
+		c := order(name("w"), book.Buy, abc, 0, 0, book.ImmediateOrCancel)
+		c.Type = book.MarketOrder
+		c.SetFunds(funds)
+		v.send(uint16(v.market.NumSessions()), c)
+	}
+	got, _ := v.orders(Selection{}, "event client_order_id quantity funds")
+	expect(t, got, `
+accepted a 100 -
+rejected w - 9.99
+accepted w 12 123.45
+filled a 100 -
+filled w 12 123.45`)
+}

@@ -141,6 +141,11 @@ func (s *step) selects(symbol string, session uint16) bool {
 			session != 0 && s.selectsOwner(s.parties.owner(session).participant, s.Market.Session(session).Participant))
 }
 
+// selectsAccount reports whether the selection has the orders of an account.
+func (s *step) selectsAccount(account string) bool {
+	return s.selection.Account == "" || s.selection.Account == account
+}
+
 // selectsOwner tells whether the selection has a participant. A name means the newest person that
 // has it, so no customer's statement has the rows of an earlier one.
 func (s *step) selectsOwner(name string, number uint16) bool {

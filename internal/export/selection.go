@@ -21,6 +21,8 @@ type Selection struct {
 	// From and To are times, in the market's zone unless they name one. To is not included.
 	From, To            string
 	Symbol, Participant string
+	// Account selects trades and order events. With a Participant, both must be of the same order.
+	Account string
 	// since tells the Participant from earlier persons with its name.
 	since uint64
 }

@@ -127,6 +127,12 @@ func (s *step) trades(t *trade, f func(*trade) error) error {
 		}
 		t.sides[resting.Side] = s.parties.of(resting, resting.Session, s.execSuffix)
 		t.sides[incoming.Side] = s.parties.of(incoming, incoming.Session, s.execSuffix)
+		selects := func(e *book.Event) bool {
+			return s.selects(in.Symbol, e.Session) && s.selectsAccount(t.sides[e.Side].account)
+		}
+		if !selects(resting) && !selects(incoming) {
+			continue
+		}
 		s.at = pair.At
 		if err := f(t); err != nil {
 			return err

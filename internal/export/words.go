@@ -179,6 +179,7 @@ func (e *event) termsText(zone *time.Location) string {
 	parts = []string{strings.Join(parts, " ")}
 	add(e.orderType != "", "%s", e.orderType)
 	add(e.budget != 0, "for %s in all", e.valueText(e.budget))
+	add(e.funds != 0, "for at most %s", e.valueText(e.funds))
 	add(e.stopPrice != 0, "stop price %s", e.priceText(e.stopPrice))
 	add(e.trail != 0, "trailing by %s", e.priceText(e.trail))
 	add(e.expires == 0 && e.timeInForce != "", "%s", timeInForceWords[e.timeInForce])

@@ -50,6 +50,8 @@ type Directory struct {
 	webSessions sync.Map
 	// webAccounts is true if the cluster version lets a REST order name an account.
 	webAccounts atomic.Bool
+	// lastingStops is true if the cluster version lets a stop with funds outlive the day.
+	lastingStops atomic.Bool
 	// The field omnibus maps the number of a REST session to true if its participant is an omnibus
 	// participant.
 	omnibus     sync.Map
@@ -96,6 +98,7 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 func (d *Directory) DescribedBy(m *book.Market) {
 	d.details.Store(m.Details())
 	d.webAccounts.Store(m.Behaviour() >= book.MakersBehaviour)
+	d.lastingStops.Store(m.Behaviour() > book.MakersBehaviour)
 	d.reducesOverRate.Store(m.Behaviour() >= book.MakersBehaviour)
 	if after, logs := m.TradeLogAfter(); logs {
 		d.tradeLogAfter.Store(&after)
@@ -189,6 +192,9 @@ func (d *Directory) WebSession(participant string) uint16 {
 
 // TakesWebAccounts reports whether a REST order can have an account.
 func (d *Directory) TakesWebAccounts() bool { return d.webAccounts.Load() }
+
+// KeepsStopsWithFunds reports whether a stop with funds can have a time in force other than IOC.
+func (d *Directory) KeepsStopsWithFunds() bool { return d.lastingStops.Load() }
 
 // IsOmnibus reports whether a web session belongs to an omnibus participant.
 func (d *Directory) IsOmnibus(session uint16) bool {

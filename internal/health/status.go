@@ -39,6 +39,7 @@ func Report(s Survey, full bool) []Line {
 	printReference(out, s)
 	printUnfiledLogins(out, s)
 	printUnbacked(out, s)
+	printLimits(out, s)
 	printDay(out, s)
 	printRecords(out, s)
 	printFeed(out, s)

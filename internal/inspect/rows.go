@@ -127,6 +127,8 @@ func recordText(record book.Record) string {
 		return change("", "fees of instrument", r.Name, "to %q, in millionths: %s", r.FeesTo, setFields(r.FeeRates))
 	case book.ParticipantTerms:
 		return change("", "terms of participant", r.Name, "%+v", r.AccountTerms)
+	case book.AccountCancel:
+		return fmt.Sprintf("%q cancels the orders of %q with the account %q", r.Operator, r.Owner, r.Account)
 	case book.CoverRule:
 		return fmt.Sprintf("buying power is required: %t", r.Required)
 	case book.Transfer:

@@ -142,6 +142,9 @@ func (f *following) possible(e *Entry) bool {
 
 // hasRulesFor tells whether the behaviour in force takes the rules of an entry.
 func (f *following) hasRulesFor(e *Entry) bool {
+	if e.hasWholeCapacity() {
+		return f.Behaviour >= wholeCapacityBehaviour
+	}
 	if e.isOmnibus() {
 		return f.Behaviour >= book.MakersBehaviour
 	}

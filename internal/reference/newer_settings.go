@@ -6,11 +6,21 @@ import (
 	"exchange/book"
 )
 
+// wholeCapacityBehaviour is the first cluster version with the setting whole_capacity.
+const wholeCapacityBehaviour = 17
+
+// hasWholeCapacity reports whether the entry is a participant without shares. The entry may be nil.
+func (e *Entry) hasWholeCapacity() bool { return e != nil && e.Settings["whole_capacity"] != "" }
+
 // checkStorable refuses an entry with a setting that older programs cannot read from the state, as
 // long as one of them may be a member. The entry may be nil.
 func (s *State) checkStorable(e *Entry) error {
 	if err := s.checkOmnibus(e); err != nil {
 		return err
+	}
+	if e.hasWholeCapacity() && s.Behaviour < wholeCapacityBehaviour {
+		return fmt.Errorf("%v: whole_capacity needs cluster version %d (`behaviour`) on all replicas; try again when "+
+			"exchange status shows it", e.Key, wholeCapacityBehaviour)
 	}
 	if e == nil || s.Behaviour >= book.IsolationBehaviour {
 		return nil

@@ -109,8 +109,8 @@ type Status struct {
 	OrdersLimit    int `json:"orders_limit"`
 	ClientIDsLimit int `json:"client_ids_limit"`
 	Sessions       int `json:"sessions"` // known
-	// the largest shares of a participant, and the limits that no setting raises; for the metrics
-	Limits []LimitUse `json:"-"`
+	// the largest shares of a participant, and the limits that no setting raises
+	Limits []LimitUse `json:"limits,omitempty"`
 	// sessions with a live connection, by the replicated state
 	Connected    int    `json:"connected"`
 	FeedNumber   uint64 `json:"feed_number"` // last

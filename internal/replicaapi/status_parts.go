@@ -172,7 +172,11 @@ type Unbacked struct {
 
 // LimitUse is a book.LimitUse: it says how near the market is to one of its limits.
 type LimitUse struct {
-	Name        string
-	Used, Most  int
-	Participant string
+	Name        string `json:"name"`
+	Used        int    `json:"used"`
+	Most        int    `json:"most"`
+	Participant string `json:"participant,omitempty"`
 }
+
+// IsNear reports whether more than 80 % of the limit is used, as the alert for limits does.
+func (u LimitUse) IsNear() bool { return 5*u.Used > 4*u.Most }

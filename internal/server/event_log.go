@@ -40,7 +40,11 @@ func (r *Replica) logActions(events []book.Event) {
 		if e := &events[i]; e.Kind == book.Operated {
 			a := admin.Describe(r.market, &book.Action{Done: true, Code: e.Code, Instrument: e.Instrument, Operator: e.ClientID,
 				About: e.OrigID})
-			r.log.Info().Str("operator", a.Operator).Str("action", a.What).Str("participant",
+			line := r.log.Info()
+			if done, _ := r.market.ActionByRequest(e.InSeq); done.Subject != "" {
+				line = line.Str("account", done.Subject)
+			}
+			line.Str("operator", a.Operator).Str("action", a.What).Str("participant",
 				a.Participant).Str("session", a.Session).
 				Str("symbol", a.Symbol).Int64("orders", e.Qty).Msg("an operator has acted")
 		} else if e.Kind == book.RecordDone && e.InSeq != 0 && e.Code == actionRecord {

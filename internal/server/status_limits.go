@@ -9,9 +9,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// A replica warns when a limit is used above warnAbove percent, as the alert for limits does. It
-// warns again only after the use has fallen below calmBelow percent.
-const warnAbove, calmBelow = 80, 70
+// A replica warns of a limit again only after its use has fallen below calmBelow percent.
+const calmBelow = 70
 
 // limitWatch follows how near the market is to the limits at which it refuses requests.
 type limitWatch struct {
@@ -34,7 +33,7 @@ func (w *limitWatch) update(m *book.Market, now int64, log *zerolog.Logger) {
 		switch {
 		case 100*u.Used < calmBelow*u.Most:
 			delete(w.warned, u.Name)
-		case 100*u.Used > warnAbove*u.Most && !w.warned[u.Name]:
+		case replicaapi.LimitUse(u).IsNear() && !w.warned[u.Name]:
 			w.warned[u.Name] = true
 			log.Warn().Str("limit", u.Name).Int("used", u.Used).Int("most", u.Most).Str("participant", u.Participant).
 				Msg("a limit is nearly reached, and requests will then be refused: see docs/reference/limits.md")

@@ -61,7 +61,8 @@ func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 	c.Price, c.StopPrice = f.ticks("price"), f.ticks("stop_price")
 	c.Qty, c.Display = f.lots("size"), f.lots("max_floor")
 	f.orderType(&c, market)
-	f.timeInForce(&c, g.on.Wall())
+	onlyIOC := c.Funds() != 0 && (c.Type != book.Stop || !g.on.Directory.KeepsStopsWithFunds())
+	f.timeInForce(&c, g.on.Wall(), onlyIOC)
 	if oid := p.take("client_oid"); oid != "" && oid != zeroUUID && !planted.Bug("a client_oid is ignored") {
 		var valid bool
 		c.ClientID, valid = clientID(oid)
@@ -132,9 +133,9 @@ const stopDirections = "a buy waits for the price to rise, and a sell for it to 
 
 // timeInForce sets the order's time in force and expiry. It also handles the parameter post_only,
 // because ccxt may send that option as the time in force "PO".
-func (f *orderForm) timeInForce(c *book.Command, now int64) {
+func (f *orderForm) timeInForce(c *book.Command, now int64, onlyIOC bool) {
 	usual := "GTC"
-	if c.Funds() != 0 {
+	if onlyIOC {
 		// The order must not wait for an auction, where it could cost more than its funds.
 		usual = "IOC"
 	} else if c.Type == book.MarketOrder {
@@ -148,12 +149,13 @@ func (f *orderForm) timeInForce(c *book.Command, now int64) {
 		word, postOnly = "GTC", true
 	case word == "GTD":
 		word = "GTT"
-	case word == "GTC" && (c.Type == book.MarketOrder || c.Funds() != 0):
+	case word == "GTC" && (c.Type == book.MarketOrder || onlyIOC):
 		// Many clients send GTC by default, even for a market order, which cannot rest in the book.
 		word = usual
 	}
 	c.TIF = book.TimeInForce(f.among("time_in_force", timesInForce, word))
-	f.need(c.Funds() == 0 || c.TIF == book.ImmediateOrCancel, "with funds, time_in_force must be IOC")
+	f.need(!onlyIOC || c.TIF == book.ImmediateOrCancel, "with funds, time_in_force must be IOC")
+	f.need(c.Funds() == 0 || c.TIF != book.FillOrKill, "with funds, time_in_force cannot be FOK")
 	if postOnly {
 		c.Conditions = book.PostOnly
 		f.need(c.Type == book.Limit && c.TIF != book.ImmediateOrCancel && c.TIF != book.FillOrKill,

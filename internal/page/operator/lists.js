@@ -15,10 +15,12 @@ const edits = (kind, key, row) => [act('Change', `${kind}/change`, { [key]: row[
 const setting = (title, key, className) => [title, (row) => row[key], className];
 /** @type {(title: string, key: string) => Column<Fields>} */
 const figure = (title, key) => [title, (row) => count(row[key]), 'number'];
+/** @type {(title: string, key: string) => Column<Fields>} */
+const account = (title, key) => [title, (trade) => trade[key] || (trade.accounts_unknown ? '?' : '')];
 /** @param {string} key */
 const limitName = (key) => key.replace('corridor', 'price band').replace('without_cover', 'without a check of buying power').replaceAll('_', ' ');
 /** @param {Fields} row */
-const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_|min_|fees_to|without_cover|omnibus)|_(corridor|fee)$/.test(key))
+const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_|min_|fees_to|without_cover|omnibus|whole_capacity)|_(corridor|fee)$/.test(key))
   .map(([key, value]) => `${limitName(key)} ${value}`).join(', ');
 
 /** @type {(title: string, kind: string) => List} */
@@ -73,7 +75,8 @@ export const lists = {
     actions: [act('Cancel by number', 'trade/cancel'), act('Correct by number', 'trade/correct')],
     columns: [
       setting('Match', 'match', 'number'), ['Time (UTC)', (t) => time(t.time_ns)], setting('Symbol', 'symbol'), setting('Quantity', 'qty', 'number'),
-      setting('Price', 'price', 'number'), setting('Buyer', 'buyer', 'participant'), setting('Seller', 'seller', 'participant'), ['State', (t) => (t.cancelled ? 'cancelled' : '')],
+      setting('Price', 'price', 'number'), setting('Buyer', 'buyer', 'participant'), setting('Seller', 'seller', 'participant'),
+      account("Buyer's account", 'buy_account'), account("Seller's account", 'sell_account'), ['State', (t) => (t.cancelled ? 'cancelled' : '')],
     ],
     buttons: (t) => (t.cancelled ? [] : [act('Cancel', 'trade/cancel', { match: t.match }), act('Correct', 'trade/correct', { match: t.match }, t)]),
   },
