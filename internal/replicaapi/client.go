@@ -125,8 +125,11 @@ func (c *Client) Send(q *fasthttp.Request, timeout time.Duration) (*fasthttp.Res
 		timeout = max(timeout, loginTimeout)
 	}
 	answer := new(fasthttp.Response)
+	deadline := time.Now().Add(timeout)
 	if err := c.buffered.DoTimeout(q, answer, timeout); err != nil {
-		return nil, err
+		ctx, cancel := context.WithDeadline(context.Background(), deadline)
+		defer cancel()
+		return nil, c.explain(ctx, q, err)
 	}
 	return answer, nil
 }

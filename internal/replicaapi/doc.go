@@ -22,4 +22,5 @@
 //	books.go         the books as text
 //	client.go        requests, with the login, TLS and timeouts
 //	send_once.go     requests that have no effect after they were given up
+//	refused.go       finds out that a replica has refused the caller's certificate
 package replicaapi

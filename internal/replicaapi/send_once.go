@@ -37,7 +37,7 @@ func (c *Client) SendOnce(ctx context.Context, q *fasthttp.Request, timeout time
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	}
-	return nil, err
+	return nil, c.explain(ctx, q, err)
 }
 
 // DoOnce is SendOnce for a request without headers of its own.
