@@ -32,6 +32,9 @@ type inclusion struct {
 	first, lines int
 }
 
+// Included returns the paths of the files that the configuration's file includes.
+func (c *Config) Included() []string { return c.included }
+
 // WithIncludes returns the text of the file at path, with the files that it includes in place.
 func WithIncludes(path string, text []byte) ([]byte, error) {
 	decoded, err := textfile.Decode(text)

@@ -42,9 +42,10 @@ func Diagnose(file string) ([]Check, error) {
 	all := append(hostChecks("/", cfg, false), cardChecks(cfg)...)
 	// A write to a hung disk would block this process until the disk continues.
 	if !slices.ContainsFunc(others, func(c Check) bool { return c.Name == hungDiskCheck(cfg.ID) }) {
-		all = append(all, diskChecks(cfg)...)
+		all = slices.Concat(all, diskChecks(cfg), userChecks(cfg, file))
 	}
 	all = append(all, safetyChecks(cfg)...)
+	all = append(all, hostFiles("/").ringCustomers(cfg, file)...)
 	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	others = append(append(others, referenceChecks(cfg, file)...), assetChecks(cfg)...)
 	return slices.Concat(all, portChecks(cfg, running), ringChecks(cfg, running), others), nil

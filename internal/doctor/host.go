@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -165,12 +164,7 @@ func diskChecks(cfg *config.Config) []Check {
 	if dir == "" {
 		return []Check{{"journal", OK, "none, with durability none", ""}}
 	}
-	for { // the replica makes the directory at its first start
-		if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) || dir == filepath.Dir(dir) {
-			break
-		}
-		dir = filepath.Dir(dir)
-	}
+	dir = nearestExisting(dir)
 	return []Check{syncCheck(dir), freeCheck(dir, cfg.MostNeeds().Disk)}
 }
 

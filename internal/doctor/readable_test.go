@@ -2,8 +2,10 @@ package doctor
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"exchange/internal/config"
@@ -24,6 +26,30 @@ func TestRootFindsAKeyThatTheReplicaCannotRead(t *testing.T) {
 		all := safetyChecks(&cfg)
 		if slices.ContainsFunc(all, func(c Check) bool { return c.State == Problem }) != want {
 			t.Errorf("a key of user %d: got %v, want a problem: %t", owner, all, want)
+		}
+	}
+}
+
+func TestRootFindsFilesThatWouldStopTheReplica(t *testing.T) {
+	const service = 999
+	t.Chdir(t.TempDir())
+	if os.Geteuid() != 0 || os.Chown(".", service, service) != nil {
+		t.Skip("only root can give files to another user")
+	}
+	cfg := config.Default()
+	cfg.Dir, cfg.Journal.Dir = ".", "own-disk"
+	for _, path := range []string{"replica-1.toml", "replica-1.id", "own-disk", "own-disk/epoch"} {
+		err := os.WriteFile(path, nil, 0o600)
+		if path == cfg.Journal.Dir {
+			err = errors.Join(os.Remove(path), os.Mkdir(path, 0o755))
+		}
+		got := userChecks(&cfg, "replica-1.toml")
+		if err != nil || got[0].State != Problem || !strings.Contains(fmt.Sprint(got), path) {
+			t.Errorf("root's %s: got %v, %v", path, got, err)
+		}
+		err = os.Chown(path, service, service)
+		if got := userChecks(&cfg, "replica-1.toml"); err != nil || got[0].State != OK {
+			t.Errorf("the user's %s: got %v, %v", path, got, err)
 		}
 	}
 }
