@@ -126,7 +126,11 @@ func Run(o Options) (err error) {
 		defer profiler.Close()
 	}
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
-	go followSignals(signals, r, o.File, own)
+	files := &reloader{replica: r, file: o.File, log: own}
+	go followSignals(signals, r, files.reload, own)
+	if err := listenForReloads(files.reload); err != nil {
+		own.Warn().Err(err).Msg("the result of a reload will be only in this log")
+	}
 	if o.Leashed {
 		go func() {
 			_, _ = io.Copy(io.Discard, os.Stdin)

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/advice"
+	"exchange/internal/cli/journald"
 	"exchange/internal/cli/shell"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
@@ -36,10 +38,34 @@ func openLog(o *Options, level string) (log zerolog.Logger, end func(), err erro
 	default:
 		return log, nil, fmt.Errorf("--log-format: %q; choose one of: %s, %s, %s", o.LogFormat, logAuto, logJSON, logText)
 	}
+	if journald.Reads(os.Stderr) {
+		out = prioritized{journal: os.Stderr, lines: out}
+	}
 	zerolog.TimeFieldFormat = time.RFC3339Nano
 	setLogLevel(level)
 	lines := newLogQueue(adviceFor(o.File).Writer(out), logLines)
 	return zerolog.New(lines).With().Timestamp().Logger(), lines.close, nil
+}
+
+// prioritized writes the priority of each JSON line to systemd's journal, and then passes the line
+// to the writer that formats it for the same stream.
+type prioritized struct{ journal, lines io.Writer }
+
+func (p prioritized) Write(line []byte) (int, error) {
+	level, _, _ := bytes.Cut(bytes.TrimPrefix(line, []byte(`{"level":"`)), []byte(`"`))
+	priority := journald.Error
+	switch string(level) {
+	case "trace", "debug":
+		priority = journald.Debug
+	case "info":
+		priority = journald.Info
+	case "warn":
+		priority = journald.Warning
+	}
+	if _, err := io.WriteString(p.journal, priority); err != nil {
+		return 0, err
+	}
+	return p.lines.Write(line)
 }
 
 // adviceFor returns the flag that the commands in the log need. A line is JSON when it gets the

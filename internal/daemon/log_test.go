@@ -16,3 +16,16 @@ func TestTextLogIsPrintable(t *testing.T) {
 		t.Errorf("%q", s)
 	}
 }
+
+func TestLinesForTheJournalHaveTheirPriority(t *testing.T) {
+	for level, want := range map[zerolog.Level]string{
+		zerolog.DebugLevel: "<7>{", zerolog.InfoLevel: "<6>{", zerolog.WarnLevel: "<4>{", zerolog.ErrorLevel: "<3>{",
+	} {
+		var out strings.Builder
+		log := zerolog.New(prioritized{&out, &out}).With().Int("replica", 1).Logger()
+		log.WithLevel(level).Msg("text")
+		if !strings.HasPrefix(out.String(), want) {
+			t.Errorf("%v: got %q, want %s first", level, out.String(), want)
+		}
+	}
+}

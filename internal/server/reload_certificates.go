@@ -229,8 +229,14 @@ func (r *Replica) certificateStatus() (s replicaapi.CertificateStatus) {
 	if expiries := r.cfg.ExpiriesInUse(); len(expiries) > 0 {
 		s.Expiries = expiries
 	}
-	if why := r.reloads.renewal.why.Load(); why != nil {
-		s.NotRenewed = *why
-	}
+	s.NotRenewed = r.NotRenewed()
 	return s
+}
+
+// NotRenewed says why the certificates of the last reload are not in use. It is "" if they are.
+func (r *Replica) NotRenewed() string {
+	if why := r.reloads.renewal.why.Load(); why != nil {
+		return *why
+	}
+	return ""
 }
