@@ -11,8 +11,11 @@ import (
 	host "exchange/consensus/replica"
 	"exchange/internal/backup"
 	"exchange/internal/cli/datadir"
+	"exchange/internal/cli/journald"
 	"exchange/internal/config"
+	"exchange/internal/disk"
 	"exchange/internal/machine"
+	"exchange/internal/owner"
 
 	"github.com/spf13/cobra"
 )
@@ -38,6 +41,7 @@ const allowGapsHelp = "continue even if older reports, feed messages or daily re
 func backupCommand() *cobra.Command {
 	var dir, config, to, days string
 	var asJSON bool
+	var keep int
 	var o backup.Options
 	c := &cobra.Command{
 		Use: "backup -o DIR", Short: "Back up the data of a running or stopped replica", Args: cobra.NoArgs,
@@ -46,7 +50,10 @@ archive, the older client order ids, the daily records, and a manifest with thei
 replica needs to start is missing or damaged, the command reports it and writes nothing (exit status 1). exchange
 journal verify checks a backup, exchange replay --journal shows what is in it, and exchange restore puts it back.
 
-The command prints the time of the last entry. With -c, it warns if the replica is behind a running cluster.`,
+The command prints the time of the last entry. With -c, it warns if the replica is behind a running cluster.
+
+With --keep, the backup gets a folder in DIR that is named by the time, and the oldest such backups there are removed. A backup that
+may be behind the cluster then removes none, and the exit status is 1. Give each replica a directory of its own.`,
 		Example: "  exchange backup -c replica-2.toml -o /backup/2027-01-31\n  exchange backup -c replica-2.toml -o /backup/noon --records 2",
 		RunE: func(c *cobra.Command, _ []string) error {
 			from, err := journalOf(dir, config)
@@ -55,6 +62,9 @@ The command prints the time of the last entry. With -c, it warns if the replica 
 			}
 			if to == "" {
 				return errors.New("-o DIR is missing: the directory to write")
+			}
+			if c.Flags().Changed("keep") && keep < 1 {
+				return fmt.Errorf("--keep %d: give the number of backups to keep, at least 1", keep)
 			}
 			o.RecordDays, err = recordDays(days)
 			if err != nil {
@@ -67,17 +77,47 @@ The command prints the time of the last entry. With -c, it warns if the replica 
 			if o.Config != nil {
 				o.Present = presentForBackup(*o.Config)
 			}
-			return copyAndSay(c.OutOrStdout(), backup.Write, from, to, o, asJSON)
+			if keep > 0 {
+				to = backup.NextIn(to)
+			}
+			return copyAndSay(journald.Output(c.OutOrStdout()), backupWriter(keep, c.ErrOrStderr()), from, to, o, asJSON)
 		},
 	}
 	c.Flags().StringVar(&dir, "journal", "", "directory of the replica's journal")
 	c.Flags().StringVarP(&config, "config", "c", "", "the replica's configuration file, which names the journal")
-	c.Flags().StringVarP(&to, "output", "o", "", "a new directory")
+	c.Flags().StringVarP(&to, "output", "o", "", "a new directory; with --keep, the directory of all backups")
+	c.Flags().IntVar(&keep, "keep", 0, "add the backup to those in the directory, and keep this many")
 	c.Flags().StringVar(&days, "records", "all", "the days of orders and trades to include: all, none, or the number of the newest ones")
 	c.Flags().BoolVar(&o.AllowGaps, "allow-gaps", false, allowGapsHelp)
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
 	c.MarkFlagsMutuallyExclusive("journal", "config")
 	return c
+}
+
+// backupWriter returns the copier for a value of --keep. It marks the time of a current backup for
+// the replica's metrics.
+func backupWriter(keep int, stderr io.Writer) copier {
+	return func(ctx context.Context, from, to string, o backup.Options) (c *backup.Copied, err error) {
+		if keep > 0 {
+			c, err = backup.Add(ctx, from, to, keep, o)
+		} else {
+			c, err = backup.Write(ctx, from, to, o)
+		}
+		if err != nil || o.Config == nil || !o.Present.IsIn(c) {
+			return c, err
+		}
+		if err := markBackup(o.Config); err != nil {
+			fmt.Fprintln(stderr, "warning: the replica's metrics will not show this backup:", err)
+		}
+		return c, nil
+	}
+}
+
+func markBackup(cfg *config.Config) error {
+	if err := disk.Replace(cfg.BackupMark(), nil); err != nil {
+		return err
+	}
+	return owner.Of(cfg.Dir, cfg.ID).Give(cfg.BackupMark())
 }
 
 // recordDays reads --records.
@@ -146,6 +186,7 @@ const afterRestore = `All later entries are given up. When the cluster runs:
 func restoreJournal(ctx context.Context, from, to string, o backup.Options) (*backup.Copied, error) {
 	c, err := backup.Restore(ctx, from, to, o)
 	if err == nil {
+		c.Warnings = append(c.Warnings, warnIfClosed(to)...)
 		c.Warnings = append(c.Warnings, forgetForeignArchives(o.Config)...)
 	}
 	if err == nil && o.FromCluster == "" { // the entries of another cluster cannot be compared
@@ -201,7 +242,7 @@ func copyAndSay(out io.Writer, do copier, from, to string, o backup.Options, asJ
 	defer stop()
 	o.Progress = stepProgress()
 	r, err := do(ctx, from, to, o)
-	if err = unlessStopped(ctx, err); errors.As(err, new(*backup.NotWhole)) {
+	if err = unlessStopped(ctx, err); errors.As(err, new(*backup.NotWhole)) || errors.Is(err, backup.ErrNotCurrent) {
 		return failed(err)
 	} else if err != nil {
 		return damaged(err)

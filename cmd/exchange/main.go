@@ -65,8 +65,8 @@ var commandGroups = []struct {
 		"records": recordsCommand, "trades": tradesCommand,
 	}},
 	{"Operate a cluster:", commandsByName{
-		"config": configCommand, "doctor": doctorCommand, "found": foundCommand, "serve": serveCommand,
-		"status": statusCommand, "top": topCommand, "version": versionCommand,
+		"config": configCommand, "doctor": doctorCommand, "found": foundCommand, "reload": reloadCommand,
+		"serve": serveCommand, "status": statusCommand, "top": topCommand, "version": versionCommand,
 	}},
 	{"Back up and recover:", commandsByName{
 		"backup": backupCommand, "journal": journalCommand, "recover": recoverCommand, "restore": restoreCommand,
@@ -112,6 +112,7 @@ and when the leader is killed, another one takes over within milliseconds withou
   exchange status                     the leader, and whether the replicas agree
   exchange watch ABC                  price levels and trades
   exchange client                     orders by hand`,
+		PersistentPreRun: becomeReplicaUser,
 	}
 	root.AddCommand(commands...)
 	usage.RefuseIdleFlags(root, flagRules)

@@ -95,6 +95,9 @@ func moveDays(c *cobra.Command, journalDir string, days []records.Folder, into s
 		err = unlessStopped(ctx, records.MoveStatements(ctx, journalDir, into))
 	}
 	warnings := []string{}
+	if len(moved) > 0 {
+		warnings = append(warnings, warnIfClosed(moved[0].Dir)...)
+	}
 	for _, dir := range archive.Missing {
 		warnings = append(warnings, fmt.Sprintf("%s %v; %s", dir, records.ErrMissingArchive, missingArchiveAdvice))
 	}

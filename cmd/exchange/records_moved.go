@@ -36,12 +36,7 @@ func noteMoveTarget(cfg *config.Config, dir string) error {
 	if err != nil || slices.Contains(all, dir) {
 		return err
 	}
-	name := moveTargetsFile(cfg)
-	err = journal.WriteFile(journal.SystemDisk(), name, []byte(strings.Join(append(all, dir), "\n")+"\n"))
-	if err != nil {
-		return err
-	}
-	return os.Chmod(name, 0o644) // an administrator may move the days of another user
+	return journal.WriteFile(journal.SystemDisk(), moveTargetsFile(cfg), []byte(strings.Join(append(all, dir), "\n")+"\n"))
 }
 
 // forgetForeignArchives stops a restored replica from waiting for directories of moved days that

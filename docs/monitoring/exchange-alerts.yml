@@ -58,6 +58,13 @@ groups:
         annotations:
           summary: A certificate in {{ $labels.setting }} of replica {{ $labels.replica }} expires within 2 days, or has expired.
           action: Renew it now. After it has expired, no client or replica can make a new connection with it.
+      - alert: ExchangeBackupsStopped
+        # The range keeps the time of a host that is down, and so takes no backups.
+        expr: time() - max by (job) (max_over_time(exchange_backup_timestamp_seconds[7d])) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: No replica has been backed up for 26 hours.
+          action: "`journalctl -u 'exchange-backup@*'` says why. Check the timer, and the free space for backups."
       - alert: ExchangeNotReady
         expr: exchange_ready == 0
         for: 1m

@@ -12,6 +12,7 @@
 //
 //	source.go    which kind a directory is
 //	copy.go      Write and Restore
+//	series.go    Add, for a directory that keeps the newest backups
 //	verify.go    Verify, and the checks of a journal
 //	needs.go     whether the archive and the ids have what the state needs
 //	present.go   warns if the replica is behind its running cluster

@@ -17,6 +17,9 @@ type Present struct {
 	Doubt string
 }
 
+// IsIn reports whether a backup is current: it has all that the cluster had committed.
+func (p Present) IsIn(c *Copied) bool { return p.Doubt == "" && c.Index >= p.Applied }
+
 // A running replica's disk follows the cluster within about a second. Write looks at the journal so
 // many times, with retryPause, before it takes what is there.
 const presentTries = 12

@@ -49,9 +49,9 @@ type claim struct {
 }
 
 // kinds of a replica's files. The replica makes those from incarnation to id, and a directory with
-// its journal; restore makes the last one, and a drill the one with requests for its disk.
+// its journal; restore, bridges and backup add the last three, and a drill the file disk.
 var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret", "token", "names", "members", "id",
-	"restored", "bridges"}
+	"restored", "bridges", "backed-up"}
 
 // journalKind ends the name of the directory with a replica's journal, and spareKind that of a
 // journal that a drill has moved or copied. hostKind ends that of a joined member's directory.

@@ -211,7 +211,6 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 func registerArchive(journalDir, archive string) (s *inventory, days int, err error) {
 	dir := filepath.Join(journalDir, Dir)
 	err = withLock(journalDir, func() error {
-		giveToOwnerOf(journalDir, dir)
 		return changeScope(dir, func(s *scope) { s.addArchive(archive) })
 	})
 	if err == nil {

@@ -50,26 +50,10 @@ func withLock(journalDir string, do func() error) error {
 	return do()
 }
 
-// giveToOwnerOf changes the owner of the named files to the owner of the file owned. If root moves
-// a replica's days, the replica's user must still be able to read them. For other callers than
-// root, it changes nothing.
-func giveToOwnerOf(owned string, names ...string) {
-	info, err := os.Stat(owned)
-	if err != nil || isOwn(owned) {
-		return
-	}
-	owner := info.Sys().(*syscall.Stat_t)
-	for _, name := range names {
-		_ = os.Lchown(name, int(owner.Uid), int(owner.Gid))
-	}
-}
-
 // writeList atomically replaces the file with the tombstones or the scope in a directory of
 // records.
 func writeList(dir, name string, list any) error {
-	err := writeChecked(filepath.Join(dir, name), list)
-	giveToOwnerOf(dir, filepath.Join(dir, name))
-	return err
+	return writeChecked(filepath.Join(dir, name), list)
 }
 
 // rename moves a file or a folder, and syncs both directories so that the move survives a power

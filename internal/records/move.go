@@ -70,14 +70,9 @@ func Move(ctx context.Context, day Folder, into string, progress func(done, tota
 	}
 	folder = filepath.Join(into, filepath.Base(day.Dir))
 	m := &meter{ctx: ctx, progress: progress, total: 2 * bytesOf(parts)}
-	var created []string
-	for dir := folder; isAbsent(dir); dir = filepath.Dir(dir) {
-		created = append(created, dir)
-	}
 	copies := map[string]*part{}
 	for _, p := range parts {
 		copies[p.dir], err = p.copyChecked(folder, m)
-		giveToOwnerOf(records, created...)
 		if err != nil {
 			// Rmdir removes the new folder only if it is still empty.
 			_ = syscall.Rmdir(folder)
@@ -137,9 +132,6 @@ func (p *part) copyChecked(folder string, m *meter) (*part, error) {
 	}
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir+newSuffix))
-	}
-	for _, name := range append(copied.dataFiles(), manifestName, ".") {
-		giveToOwnerOf(p.dir, filepath.Join(copied.dir, name))
 	}
 	return copied, copied.takePlace(dir)
 }

@@ -140,11 +140,10 @@ func originalDir(dir string) string {
 }
 
 // CutMoved tries to take the given-up entries out of a replica's moved days, and returns the
-// folders that may still have such entries. The replica may be running. CutMoved changes files only
-// if it runs as the replica's user, because the replica must be able to read the new files.
+// folders that may still have such entries. The replica may be running.
 func CutMoved(journalDir string) (uncut []string, err error) {
 	f := &partWriter{journalDir: journalDir}
-	if slices.ContainsFunc(readTombstones(f.dir()), tombstone.uncut) && isOwn(f.dir()) {
+	if slices.ContainsFunc(readTombstones(f.dir()), tombstone.uncut) {
 		unlock, err := lock(f.dir())
 		if err != nil {
 			return nil, err
@@ -161,9 +160,4 @@ func CutMoved(journalDir string) (uncut []string, err error) {
 		}
 	}
 	return slices.Compact(uncut), nil
-}
-
-func isOwn(dir string) bool {
-	info, err := os.Stat(dir)
-	return err == nil && int(info.Sys().(*syscall.Stat_t).Uid) == os.Geteuid()
 }

@@ -104,7 +104,6 @@ func (f statementFile) moveTo(ctx context.Context, folder string) error {
 	if err := copyFile(f.path, target, true, &meter{ctx: ctx}); err != nil {
 		return err
 	}
-	giveToOwnerOf(f.path, target)
 	if err := os.Symlink(target, link); err != nil {
 		return err
 	}

@@ -63,6 +63,18 @@ func journalDirMetrics(dir string) (all []metric) {
 	return all
 }
 
+// backupFigures returns a collector for the time of the file config.Config.BackupMark.
+func backupFigures(mark string) figures {
+	return disk.WithTimeout(journalDirTimeout, func() []metric {
+		info, err := os.Stat(mark)
+		if err != nil {
+			return nil
+		}
+		return []metric{gauge("exchange_backup_timestamp_seconds", "When `exchange backup -c` last wrote a current "+
+			"backup of this replica, since the Unix epoch. It is missing before the first backup.", info.ModTime().Unix())}
+	})
+}
+
 // recordsMetrics returns the metrics of the daily records, which are the files of each day's orders
 // and trades. s is nil if the replica keeps none.
 func recordsMetrics(s *records.Status) []metric {

@@ -99,7 +99,7 @@ func (r *Replica) metricsRegistry() *prometheus.Registry {
 	own := r.labelled(registry)
 	own.MustRegister(figures(r.figures), certificateFigures(r.Config), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	own.MustRegister(journalDirFigures(r.Config.JournalDir()))
+	own.MustRegister(journalDirFigures(r.Config.JournalDir()), backupFigures(r.Config.BackupMark()))
 	if r.Syncs != nil {
 		own.MustRegister(r.Syncs)
 	}

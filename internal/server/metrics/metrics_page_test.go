@@ -98,6 +98,7 @@ func registryWithEveryMetric(t *testing.T) *prometheus.Registry {
 	_, syncs := TimeSyncs(nil)
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(figures(func() []metric { return all }), certificateFigures(r.Config), syncs)
+	registry.MustRegister(backupFigures(t.TempDir()))
 	return registry
 }
 

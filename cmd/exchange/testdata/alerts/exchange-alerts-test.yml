@@ -44,6 +44,16 @@ tests:
           - {labels: '{alertname="ExchangeReplicaAway",job="down"}', value: 1}
           - {labels: '{alertname="ExchangeReplicaAway",job="back"}', value: 1}
           - {labels: '{alertname="ExchangeReplicaAway",job="exchange-new"}', value: 1}
+  - name: backups have stopped, unless another replica takes them
+    interval: 1h
+    input_series:
+      - {series: 'exchange_backup_timestamp_seconds{job="stopped",instance="a"}', values: '-93700'}
+      - {series: 'exchange_backup_timestamp_seconds{job="moved",instance="b"}', values: '-93700'}
+      - {series: 'exchange_backup_timestamp_seconds{job="moved",instance="c"}', values: '-86400'}
+    promql_expr_test:
+      - expr: 'count by (alertname, job) (ALERTS)'
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="ExchangeBackupsStopped",job="stopped"}', value: 1}]
   - name: a replica waits before a poisoned entry
     interval: 5s
     input_series:
