@@ -53,7 +53,7 @@ if [[ $packaged = *+* ]]; then
   exchange --version | grep -q "commit ${commit%.changed}" || fail "the program is not of $packaged"
 fi
 bash -c '. /usr/share/bash-completion/completions/exchange; complete -p exchange' > /dev/null
-systemd-analyze verify --man=no exchange@1.service exchange-retry@1.service
+systemd-analyze verify --man=no exchange{,-retry,-backup,-bridge}@1.service exchange-backup@1.timer
 
 step "three replicas, as the unit starts them"
 for id in 1 2 3; do

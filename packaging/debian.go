@@ -11,12 +11,16 @@ import (
 )
 
 const (
-	unitName      = "exchange@.service"
-	retryUnitName = "exchange-retry@.service"
-	docs          = "usr/share/doc/exchange"
+	unitName = "exchange@.service"
+	docs     = "usr/share/doc/exchange"
 	// maintainer has a reserved domain: the project has no address, and Debian's format needs one.
 	maintainer = "exchange maintainers <maintainers@exchange.example>"
 )
+
+// units has the files for systemd.
+var units = []string{
+	unitName, "exchange-retry@.service", "exchange-backup@.service", "exchange-backup@.timer", "exchange-bridge@.service",
+}
 
 // debian is a package for dpkg: an ar archive of its format's version, of what dpkg has to know,
 // and of the files.
@@ -57,11 +61,13 @@ func installed(p *programs, manual string) (files, error) {
 		return nil, err
 	}
 	from := map[string]string{
-		"usr/lib/systemd/system/" + unitName:      "packaging/" + unitName,
-		"usr/lib/systemd/system/" + retryUnitName: "packaging/" + retryUnitName,
-		"usr/lib/udev/rules.d/60-exchange.rules":  "packaging/exchange.rules",
-		"usr/share/lintian/overrides/exchange":    "packaging/debian/lintian-overrides",
-		docs + "/copyright":                       "packaging/debian/copyright",
+		"usr/lib/tmpfiles.d/exchange.conf":       "packaging/exchange.tmpfiles",
+		"usr/lib/udev/rules.d/60-exchange.rules": "packaging/exchange.rules",
+		"usr/share/lintian/overrides/exchange":   "packaging/debian/lintian-overrides",
+		docs + "/copyright":                      "packaging/debian/copyright",
+	}
+	for _, name := range units {
+		from["usr/lib/systemd/system/"+name] = "packaging/" + name
 	}
 	for _, name := range programNames {
 		completion := filepath.Join(manual, "completion")

@@ -75,8 +75,10 @@ func (t *tree) archive(p *programs, manual string) ([]byte, error) {
 	top := "exchange-" + t.version + "-" + p.system + "-" + p.arch
 	err := cmp.Or(f.addPrograms(top, p), f.addDocumentation(top, p), f.addAll(top, manual, "*"))
 	if err == nil && p.system == "linux" {
-		err = cmp.Or(f.add(top+"/systemd/"+unitName, 0o644, "packaging/"+unitName),
-			f.add(top+"/systemd/"+retryUnitName, 0o644, "packaging/"+retryUnitName))
+		err = f.add(top+"/systemd/tmpfiles.d/exchange.conf", 0o644, "packaging/exchange.tmpfiles")
+		for _, name := range units {
+			err = cmp.Or(err, f.add(top+"/systemd/"+name, 0o644, "packaging/"+name))
+		}
 	}
 	if err != nil {
 		return nil, err

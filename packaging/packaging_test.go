@@ -95,7 +95,8 @@ func TestDebianPackage(t *testing.T) {
 		{[]string{"--field", file}, []string{"Version: 1.2+3.abc\n", "Architecture: arm64\n", "Maintainer: " + maintainer + "\n"}},
 		{[]string{"--contents", file}, []string{
 			"-rwxr-xr-x root/root", "./usr/bin/exchange\n", "./usr/bin/replicate\n",
-			"./usr/lib/systemd/system/exchange-retry@.service\n",
+			"./usr/lib/systemd/system/exchange-retry@.service\n", "./usr/lib/tmpfiles.d/exchange.conf\n",
+			"/exchange-backup@.service\n", "/exchange-backup@.timer\n", "/exchange-bridge@.service\n",
 			"./usr/lib/systemd/system/exchange@.service\n", "./usr/share/man/man1/exchange.1.gz\n",
 			"./usr/share/doc/exchange/docs/operate/troubleshooting.md\n", "./usr/share/doc/exchange/changelog.gz\n",
 		}},
