@@ -84,7 +84,7 @@ const (
 		"internal/health"
 	tools = "cmd packaging internal/client internal/cluster internal/localcluster internal/demo internal/doctor " +
 		"internal/inspect internal/backup internal/play internal/export internal/bridge internal/lab " +
-		"internal/replicate"
+		"internal/replicate internal/install"
 )
 
 // apartRule says that no package of the folders in from may reach one of the folders in to.

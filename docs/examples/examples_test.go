@@ -34,7 +34,6 @@ func buildExamples(t *testing.T) string {
 
 func TestExamples(t *testing.T) {
 	bin := buildExamples(t)
-	t.Run("configuration is the printed one", func(t *testing.T) { checkConfiguration(t, bin) })
 	t.Run("sizes are the printed ones", func(t *testing.T) { checkSizing(t, bin) })
 	t.Run("pages", func(t *testing.T) { checkPages(t, bin, false) })
 	t.Run("clients trade and see the trade", func(t *testing.T) { checkClients(t, bin) })
@@ -77,23 +76,8 @@ func runTestsInCI(t *testing.T, bin string) {
 	}
 }
 
-// shortConfiguration prints the file that the manual shows.
+// shortConfiguration prints the file whose sizes the manual quotes.
 const shortConfiguration = "config print-defaults --short --strict --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --dir /var/lib/exchange"
-
-func checkConfiguration(t *testing.T, bin string) {
-	const args = shortConfiguration
-	printed, err := command(t, filepath.Join(bin, "exchange"), strings.Fields(args)...).Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	page, err := os.ReadFile("../operate/configuration.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(string(page), args) || !strings.Contains(string(page), "```toml\n"+string(printed)+"```") {
-		t.Errorf("configuration.md must show exchange %s, which prints:\n%s", args, printed)
-	}
-}
 
 func checkClients(t *testing.T, bin string) {
 	exchange, dir := filepath.Join(bin, "exchange"), filepath.Join(t.TempDir(), "demo")

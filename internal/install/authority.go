@@ -32,8 +32,8 @@ const (
 type authority struct {
 	certificate *x509.Certificate
 	key         crypto.PrivateKey
-	// trusted has the certificates in the authority's file, as PEM. It never has a key, even if that
-	// file does.
+	// trusted has the certificates in the authority's file, as PEM. It never has a key, even if
+	// that file does.
 	trusted []byte
 }
 
