@@ -165,7 +165,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.BoolVar(&d.o.Receivers, "receivers", false, "add four feed receivers that lose packets or join late from snapshots; their books must equal the engine's")
 	f.IntVar(&d.o.Window, "window", 16, "requests that each client keeps in flight")
 	f.IntVar(&d.o.Rate, "rate", 2000, "requests per second of each client at most; 0: as fast as the answers come. "+
-		"Without this flag, leader-kill saves memory: it sends a twentieth while the killed replica returns")
+		"Without this flag, leader-kill saves memory: it sends a fiftieth while the killed replica returns")
 	f.Uint64Var(&d.o.Seed, "seed", 0, "seed for the clients' orders and the timing of faults (default: a new one)")
 	testClusterFlags(f, &d.o.Cluster)
 	f.StringVar(&d.o.Serve, "serve", "", "which replicas have clients, as gateway.serve: all or leader (default: all)")

@@ -48,6 +48,7 @@ type restLoad struct {
 	stopping atomic.Bool
 	running  atomic.Int64 // goroutines that send
 	resent   atomic.Int64 // orders that were sent again after their answer
+	slowFrom atomic.Int64 // as in allowance
 
 	mu sync.Mutex
 	restRecord
@@ -103,9 +104,13 @@ func (l *restLoad) trade(ctx context.Context, sender int, o Options) {
 		if o.Rate == 0 {
 			continue
 		}
-		due := began.Add(restWindow * restRateShare * time.Second / time.Duration(o.Rate))
-		for !l.stopping.Load() && ctx.Err() == nil && time.Now().Before(due) {
-			wait.Sleep(ctx, min(time.Until(due), 100*time.Millisecond))
+		interval := restWindow * restRateShare * time.Second / time.Duration(o.Rate)
+		for !l.stopping.Load() && ctx.Err() == nil {
+			left := interval*time.Duration(share(cluster.Monotonic(), l.slowFrom.Load())) - time.Since(began)
+			if left <= 0 {
+				break
+			}
+			wait.Sleep(ctx, min(left, interval, 100*time.Millisecond))
 		}
 	}
 }

@@ -58,7 +58,7 @@ func TestASlowClientDoesNotCatchUpLater(t *testing.T) {
 	got := [4]float64{a.at(1e9, 2000), a.at(2e9, 2000), a.at(3e9, 2000)}
 	a.slowFrom = 0
 	got[3] = a.at(4e9, 2000)
-	if got != [4]float64{0, 2000, 2100, 4100} {
+	if got != [4]float64{0, 2000, 2040, 4040} {
 		t.Error(got)
 	}
 }

@@ -45,7 +45,6 @@ func (s *scene) attempt(ctx context.Context) error {
 	percent := debug.SetGCPercent(-1)
 	collect := sync.OnceFunc(func() { debug.SetGCPercent(percent) })
 	defer collect()
-	s.slowLoadsFrom(0)
 	s.awaitStrike(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -141,7 +140,9 @@ func (s *scene) attempt(ctx context.Context) error {
 
 // awaitStrike waits for the random moment of a strike.
 func (s *scene) awaitStrike(ctx context.Context) {
-	wait.Sleep(ctx, strikeAfterAtLeast+s.upTo(strikeWithin))
+	wait.Sleep(ctx, s.upTo(strikeWithin))
+	s.slowLoadsFrom(0)
+	wait.Sleep(ctx, strikeAfterAtLeast)
 }
 
 // upTo returns a random time below the limit.
