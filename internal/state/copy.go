@@ -19,8 +19,8 @@ const (
 	// piece that was cut off at its limit is always larger. For a transfer to finish, the stores
 	// must grow by less than storesFull while one piece is fetched.
 	storesFull = storesPiece / 4
-	// omitsReportsFrom is the first cluster version whose snapshots omit archived reports. A replica
-	// of an older release would adopt such a snapshot without having archived those reports.
+	// omitsReportsFrom is the first cluster version whose snapshots omit archived reports. An older
+	// release would adopt such a snapshot without having archived those reports.
 	omitsReportsFrom = 17
 )
 
