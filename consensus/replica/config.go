@@ -98,6 +98,10 @@ type Config struct {
 	// JournalDisk is the disk that the journal uses. If it is nil, the journal uses the operating
 	// system's files.
 	JournalDisk journal.Disk
+	// SmallJournal is for a host with little room. The journal's files then have 4 MiB in place of
+	// 64 MiB. So has its shared memory, unless LogBytes is more. Under heavy load, such a journal
+	// waits for its disk more often.
+	SmallJournal bool
 	// A follower saves a snapshot when one of three limits is reached since its last snapshot. It
 	// may save one earlier, so that the members do not all save at the same moment. The limits are:
 	//

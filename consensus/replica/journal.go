@@ -113,6 +113,12 @@ func (r *Replica) lockStorage() error {
 	if v, ok := r.app.(Versioned); ok {
 		s.version = v.BehaviourVersion
 	}
+	if r.cfg.SmallJournal {
+		const smallBytes = 4 << 20
+		// The ring must have room for four of the longest entries, and an entry takes less than a
+		// quarter of the log.
+		s.options.SegmentBytes, s.options.RingBytes = smallBytes, max(smallBytes, int64(r.cfg.LogBytes))
+	}
 	if r.cfg.simulated != nil {
 		s.options = r.cfg.simulated.journal
 	}

@@ -49,7 +49,7 @@ func NewStore(resting, nodes, instruments int, old *Store) Store {
 	n := resting + 2
 	s := Store{
 		orders: table.Make(n, old.orders), terms: table.Make(n, old.terms), levels: table.Make(n, old.levels),
-		nodes: newNodePool(nodes, old.nodes), ladders: make([][Ladders]Ladder, 1, instruments+1),
+		nodes: newNodePool(nodes, old.nodes), ladders: table.MakeSparse[[Ladders]Ladder](instruments + 1)[:1],
 		byName: table.NewChains(chainsPerOrder*n, old.byName), owners: table.Make(n, old.owners),
 		due: table.Make(n, old.due[:cap(old.due)])[:0], byID: newIDIndex(n, old.byID),
 	}

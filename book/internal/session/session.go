@@ -7,6 +7,7 @@ package session
 import (
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/state"
+	"exchange/book/internal/table"
 )
 
 // FIX, OUCH and Web are the values of State.Protocol. Web stands for REST.
@@ -88,8 +89,8 @@ type firm struct{ sessions, drops []uint16 }
 // NewTable returns an empty table with room for the given numbers of sessions and participants.
 // channels is how many OUCH sessions can use channels other than 0.
 func NewTable(sessions, participants, channels int) Table {
-	return Table{All: make([]State, 1, sessions+1), firms: make([]firm, participants+1),
-		channels: make([][maxChannels]Channel, 0, channels)}
+	return Table{All: table.MakeSparse[State](sessions + 1)[:1], firms: make([]firm, participants+1),
+		channels: table.MakeSparse[[maxChannels]Channel](channels)[:0]}
 }
 
 // Add adds a session, and returns its session number. It returns 0 if the table is full.

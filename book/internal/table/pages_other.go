@@ -4,6 +4,8 @@ package table
 
 import "unsafe"
 
+func pageBytes() uintptr { return largePage }
+
 func inLargePages(unsafe.Pointer, uintptr) {}
 
 func giveBack(unsafe.Pointer, uintptr) bool { return false }

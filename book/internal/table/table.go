@@ -18,17 +18,27 @@ import (
 func Make[T any](n int, old []T) []T {
 	size := uintptr(n) * unsafe.Sizeof(*new(T))
 	if len(old) == n {
-		if size < 2*largePage || !giveBack(unsafe.Pointer(unsafe.SliceData(old)), size) {
+		if size < 2*pageBytes() || !giveBack(unsafe.Pointer(unsafe.SliceData(old)), size) {
 			clear(old)
 		}
 		return old
 	}
 	t := make([]T, n)
-	if size >= 2*largePage {
+	if size >= 2*pageBytes() {
 		unload(unsafe.Pointer(unsafe.SliceData(t)), size)
 		inLargePages(unsafe.Pointer(unsafe.SliceData(t)), size)
 	}
 	return t
+}
+
+// MakeSparse returns a table of n zero elements, of which most markets use only a few. It never
+// asks for large pages. In a process that refuses those, the table takes no memory until it is
+// written.
+func MakeSparse[T any](n int) []T {
+	if pageBytes() == largePage {
+		return make([]T, n)
+	}
+	return Make[T](n, nil)
 }
 
 // largePage is the size in bytes of a large page, which Linux calls a transparent huge page.

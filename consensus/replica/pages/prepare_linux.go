@@ -32,6 +32,9 @@ func endPrepared() {
 // Call Prepare once, when the process starts. Later the heap contains used memory, which the
 // runtime would clear first. Gather ends the effect of Prepare.
 func Prepare(size int) {
+	if refused, err := unix.PrctlRetInt(unix.PR_GET_THP_DISABLE, 0, 0, 0, 0); err == nil && refused == 1 {
+		return // This process gets no large pages, so the range would only cost memory.
+	}
 	// The garbage collector allocates memory of its own when prepare runs it. A first, small range
 	// leaves room for that memory, so that it does not end up after the last guard allocation (see
 	// guards).
