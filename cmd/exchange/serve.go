@@ -19,6 +19,7 @@ func serveCommand() *cobra.Command {
 	o := daemon.Options{Terminal: onTerminal(os.Stderr), Colour: bool(colours(os.Stderr))}
 	var drillDisk, drillClock string
 	var ofDemo config.Demo
+	var disposable bool
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica, from a configuration file or as a new member", Args: cobra.NoArgs,
 		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. On SIGTERM a leader hands over to another
@@ -41,7 +42,7 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 				return errors.New("--config is missing; name the replica's file with -c FILE, or a running member with --id ID --join ADDRESS")
 			}
 			o.Drill = func(cfg *config.Config) {
-				cfg.Demo = ofDemo
+				cfg.Demo, cfg.Records.Disposable = ofDemo, disposable
 				useDrillFiles(cfg, drillDisk, drillClock)
 			}
 			return daemon.Run(o)
@@ -56,6 +57,8 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 	c.Flags().StringVar(&o.DrillPoison, "drill-poison", "", "panic at requests whose client id has this text")
 	c.Flags().StringVar(&ofDemo.OpeningFile, "demo-opening", "", "clients wait while this file exists")
 	c.Flags().Int64Var(&ofDemo.ResetAt, "demo-reset-at", 0, "when the demo was reset, in microseconds since 1970")
+	c.Flags().BoolVar(&disposable, "demo-disposable", false, "keep only the recent daily records")
+	_ = c.Flags().MarkHidden("demo-disposable")
 	_ = c.Flags().MarkHidden("demo-opening")
 	_ = c.Flags().MarkHidden("demo-reset-at")
 	_ = c.Flags().MarkHidden("drill-poison")

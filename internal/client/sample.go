@@ -39,9 +39,15 @@ func SampleShare(symbol string) SampleInstrument {
 
 // Sample traders' habits.
 const (
-	samplePause   = 20 * time.Millisecond
-	sampleOpenMax = 24 // orders each keeps open
+	sampleOpenMax = 32 // orders each keeps open
 	sampleDepth   = 8  // steps from the middle at most
+	// samplePause is the average time between two actions. The first openingActions follow each
+	// other faster, so that the books fill at once.
+	samplePause, openingPause = 300 * time.Millisecond, 20 * time.Millisecond
+	openingActions            = 150
+	// resetEvery is after how many actions a trader resets its sequence numbers. The exchange keeps
+	// a session's reports until then.
+	resetEvery = 4000
 )
 
 // sample is one trader: it quotes around a price that wanders, cancels and replaces what lies far
@@ -51,6 +57,7 @@ type sample struct {
 	rng      *rand.Rand
 	blotter  *Blotter
 	next     int
+	actions  int
 	mid      []int64 // by symbol
 	auctions auctionTrader
 }
@@ -77,9 +84,13 @@ func RunSample(ctx context.Context, o SampleOptions) {
 		if c.Up() {
 			c.Do(s.act)
 		}
+		pause := samplePause
+		if s.actions < openingActions {
+			pause = openingPause
+		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(samplePause/2 + time.Duration(s.rng.Int64N(int64(samplePause)))):
+		case <-time.After(pause/2 + rand.N(pause)):
 		}
 	}
 }
@@ -87,11 +98,6 @@ func RunSample(ctx context.Context, o SampleOptions) {
 // take follows the reports; the last price is where the trader thinks the market is.
 func (s *sample) take(_ *fix.Initiator, r *fix.Received, _ int64) {
 	s.blotter.Take(r)
-	// the demo may run for days: what is that old comes no more
-	if len(s.blotter.Executions) > 1<<16 {
-		clear(s.blotter.Executions)
-		clear(s.blotter.Answers)
-	}
 	if at := s.indexOf(r.Symbol); at >= 0 && r.Is("8") && r.ExecType == 'F' {
 		s.mid[at] = r.LastPx
 	}
@@ -105,10 +111,17 @@ func (s *sample) indexOf(symbol [8]byte) int {
 }
 
 func (s *sample) act(i *fix.Initiator, now int64) {
+	s.actions++
 	switch open := s.openIn(false); {
+	case s.actions%resetEvery == 0:
+		i.ResetNumbers(now)
+	case s.actions%resetEvery == resetEvery/2:
+		// A reset repeats the latest reports, so the trader forgets their ids between two resets.
+		clear(s.blotter.Executions)
+		clear(s.blotter.Answers)
 	case s.o.WithAuctions != nil && (!s.auctions.subscribed || s.rng.IntN(auctionEvery) == 0):
 		s.actInAuctions(i, now)
-	case open >= sampleOpenMax || open > 4 && s.rng.IntN(4) == 0:
+	case open >= sampleOpenMax || open > 4 && s.rng.IntN(8) == 0:
 		s.change(i, now, false)
 	default:
 		at := s.rng.IntN(len(s.o.Instruments))
@@ -130,8 +143,8 @@ func (s *sample) openIn(auctions bool) (count int) {
 func (s *sample) order(in *SampleInstrument, mid int64) *fix.Order {
 	o := &fix.Order{ClOrdID: []byte(s.id()), Symbol: []byte(in.Symbol), Side: book.Side(s.rng.IntN(2)), Qty: int64(1+s.rng.IntN(10)) * in.Size}
 	away := int64(1+s.rng.IntN(sampleDepth)) * in.Step
-	if s.o.Number%2 == 1 && s.rng.IntN(3) == 0 {
-		away, o.TIF = -int64(s.rng.IntN(4))*in.Step, book.ImmediateOrCancel
+	if s.o.Number%2 == 1 && s.rng.IntN(2) == 0 {
+		away, o.TIF = -int64(2+s.rng.IntN(4))*in.Step, book.ImmediateOrCancel
 	}
 	if o.Side == book.Buy {
 		away = -away

@@ -9,7 +9,7 @@ import (
 
 // Habits in an instrument with auctions.
 const (
-	auctionEvery   = 25 // one of so many actions is about it
+	auctionEvery   = 6  // one of so many actions is about it
 	auctionOpenMax = 32 // orders each keeps open there
 	// In a call, each trader's prices scatter by callScatter steps around an opinion of its own,
 	// which is about callOpinion steps away from the last price.

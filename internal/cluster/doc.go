@@ -14,6 +14,7 @@
 //	options.go     what cluster to start
 //	file.go        DIR/cluster.json, by which commands find a running cluster
 //	prepare.go     writes the replicas' files; configure.go changes one for its next start
+//	light.go       the bounds of a demo's memory and files
 //	ports.go       the replicas' ports; addresses.go their loopback addresses
 //	hosts.go       follows changes of members
 //	claim.go       which files in the directory belong to the cluster; lock.go, clean.go, trust.go

@@ -88,5 +88,5 @@ func (c *Cluster) demoArguments() []string {
 		return nil
 	}
 	return []string{"--demo-opening", filepath.Join(c.dir, openingName),
-		"--demo-reset-at", fmt.Sprint(c.base.Demo.ResetAt)}
+		"--demo-reset-at", fmt.Sprint(c.base.Demo.ResetAt), fmt.Sprint("--demo-disposable=", c.IsDisposable())}
 }

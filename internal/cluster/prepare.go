@@ -38,6 +38,9 @@ func (c *Cluster) prepare() error {
 		c.base.FitMemory(min(memory/3, tablesAtMost))
 	}
 	c.base.Provider, c.base.Durability = c.options.Provider, c.options.Durability
+	if c.options.Demo {
+		lighten(&c.base)
+	}
 	c.base.Gateway.Serve = c.options.Serve
 	if ringlink.Check() == nil && c.options.Older == "" {
 		c.base.Gateway.Rings = c.dir
@@ -81,6 +84,7 @@ func (c *Cluster) prepare() error {
 	c.chooseKeySeed(seed)
 	if c.options.Demo {
 		c.addOperator()
+		c.checkSharedMemory()
 	}
 	c.roster.Store(newRoster(0, c.base.Members))
 	err = c.writeReplicaFiles()

@@ -32,7 +32,7 @@ func (c *Config) Host() (replica.Config, error) {
 		}
 		on.SnapshotBytes, on.AwayBytes = uint64(c.Journal.SnapshotBytes), uint64(c.Journal.AwayBytes)
 		on.SnapshotEvery, on.SnapshotsKept = c.Journal.SnapshotEvery.D(), c.Journal.Snapshots
-		on.JournalDisk = c.JournalDisk
+		on.JournalDisk, on.SmallJournal = c.JournalDisk, c.InDemo()
 	} else {
 		on.LeftJournal = c.journalDir()
 	}
@@ -54,6 +54,10 @@ func (c *Config) Host() (replica.Config, error) {
 	}
 	return on, err
 }
+
+// InDemo reports whether a demo runs the replica. Such a replica shares a laptop with the others,
+// so it saves memory and disk space at some cost in speed.
+func (c *Config) InDemo() bool { return c.Demo.OpeningFile != "" }
 
 // BookLimits makes the state machine's bounds.
 func (c *Config) BookLimits() book.Limits {

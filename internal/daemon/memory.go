@@ -50,6 +50,25 @@ func obeyMemoryLimit(cfg *config.Config, limit int64, log zerolog.Logger) {
 		}()
 	}
 	debug.SetGCPercent(cfg.CollectorPercent(limit))
+	if cfg.InDemo() {
+		refuseLargePages()
+		go collectEarly()
+	}
+}
+
+// collectEarly returns garbage to the system whenever the resident memory has grown by an eighth.
+// The collector's own pace goes by what the tables reserve, so it lets several times as much
+// garbage gather as a demo has data.
+func collectEarly() {
+	var kept int64
+	for range time.Tick(time.Second) {
+		now := machine.Resident()
+		kept = min(kept, now)
+		if now > kept+kept/8 {
+			debug.FreeOSMemory()
+			kept = machine.Resident()
+		}
+	}
 }
 
 // memoryWatch collects garbage when the resident memory is beyond a share.

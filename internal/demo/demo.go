@@ -12,6 +12,7 @@
 //	state.go      what the market has now; operators.go follows what operators revoke
 //	actions.go    admin commands and faults at given times
 //	sample.go     the market without a file; short_day.go its instrument with auctions
+//	days.go       the new days that keep the sample market's files small
 //	page.go       the page and the routes for this host; orders.go its routes for orders
 //	control.go    the routes for tests, and their client
 //	public.go     the page for other hosts, and the ranking

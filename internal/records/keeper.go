@@ -22,6 +22,9 @@ type Policy struct {
 	MaxBytes int64
 	// KeepFree is the free disk space, in bytes, below which parts are removed too.
 	KeepFree int64
+	// DisposableAfter, unless 0, is the age at which nobody needs a part any more. MaxBytes then
+	// removes only parts of that age, and causes no warning.
+	DisposableAfter time.Duration
 }
 
 // KeeperOptions configure a Keeper. The functions may be called from any goroutine, and only

@@ -349,6 +349,23 @@ func TestADiskWithoutRoomForRecordsIsNamedAtOnce(t *testing.T) {
 	}
 }
 
+func TestDisposableRecordsGoWithoutAWarningButNotWhileTheyAreRecent(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 1, smallSegments)
+	r := v.replicas[0]
+	v.days(3, 50)
+	r.policy.Days, r.policy.MaxBytes, r.policy.DisposableAfter = 30, 1000, 10*oneDay
+	r.restart()
+	r.keeper.SetHasFunds(true)
+	for _, removed := range []int{0, 2} {
+		r.keeper.Trim()
+		if len(r.logged("removed:")) != removed || len(r.keeper.Status().Warnings) > 0 {
+			t.Fatalf("want %d removals, and no warning: %v", removed, r.log)
+		}
+		v.now = v.now.Add(r.policy.DisposableAfter)
+	}
+}
+
 func TestALoweredLimitWaitsForTheOperator(t *testing.T) {
 	t.Parallel()
 	v := newVenue(t, 1, smallSegments)

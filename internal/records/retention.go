@@ -121,7 +121,7 @@ func (r *trimPass) trim() (err error) {
 		p, why := r.parts[0], whyMaxBytes
 		if !r.now.Before(r.removalOf(p)) {
 			why = fmt.Sprintf("records.days = %d", r.o.Days)
-		} else if bytesOf(r.parts) <= allowed {
+		} else if bytesOf(r.parts) <= allowed || r.isRecent(p) {
 			break
 		}
 		if failed := r.remove(p, why); failed != nil {
@@ -129,6 +129,11 @@ func (r *trimPass) trim() (err error) {
 		}
 	}
 	return errors.Join(err, r.freeDisk(onDisk))
+}
+
+// isRecent reports whether Policy.DisposableAfter still protects a part.
+func (r *trimPass) isRecent(p *part) bool {
+	return r.o.DisposableAfter > 0 && r.now.Sub(p.Until) < r.o.DisposableAfter
 }
 
 // findRoom returns two limits for the size of the records, in bytes. The first follows from
@@ -140,7 +145,7 @@ func (r *trimPass) findRoom() (allowed, onDisk int64) {
 		r.started, r.startBytes = r.now, used
 	}
 	allowed = r.o.MaxBytes
-	if r.now.Sub(r.started) < startGrace {
+	if r.now.Sub(r.started) < startGrace && r.o.DisposableAfter == 0 {
 		allowed = max(allowed, r.startBytes)
 	}
 	r.mu.Unlock()
@@ -230,7 +235,8 @@ func (r *trimPass) publish(failed error) {
 	}
 	r.describeParts(&s, warn)
 	r.warnOfDisk(&s, warn)
-	s.NearlyFull = r.nearlyFull()
+	warnsOfSpace := r.o.DisposableAfter == 0 || r.limit == whyDiskShort
+	s.NearlyFull = warnsOfSpace && r.nearlyFull()
 	if s.NearlyFull && r.diskFull {
 		warn("space", "the journal's disk has less free than records.keep_free_bytes (%s), so the records get only %s; beyond that the oldest "+
 			"are removed, first those of day %s: free the disk, or lower that setting", Size(r.o.KeepFree), Size(r.room), r.parts[0].name())
@@ -238,7 +244,9 @@ func (r *trimPass) publish(failed error) {
 		warn("space", "the daily records take %s of the %s that %s allows; beyond that the oldest are removed, first those of day %s: "+
 			"move days elsewhere (exchange records move -c FILE --to DIR), or give them more room", Size(s.Bytes), Size(r.room), r.limit, r.parts[0].name())
 	}
-	r.warnOfLedger(&s, warn)
+	if warnsOfSpace {
+		r.warnOfLedger(&s, warn)
+	}
 	r.mu.Lock()
 	s.Gaps = len(r.gaps.shown)
 	for _, g := range r.gaps.shown[:min(s.Gaps, maxNamed)] {

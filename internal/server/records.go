@@ -34,6 +34,9 @@ const (
 	// recordsRest is how many times longer than a check or a failed attempt the next pause is at
 	// least, so that large records do not keep a disk or the network busy.
 	recordsRest = 5
+	// A demo that needs only its recent history keeps disposableBytes of daily records, but at least
+	// those of the last disposableAfter.
+	disposableBytes, disposableAfter = 32 << 20, time.Hour
 )
 
 // keptRecords has the replica's state for its daily records, the archive of each day's log entries
@@ -55,10 +58,13 @@ func (r *Replica) openRecords(on *replica.Config) {
 	dir, settings, venue := r.cfg.JournalDir(), r.cfg.Records, records.VenueOf(r.cfg)
 	venue.Histories = r.records.allHistories
 	r.records.wanted = make(chan struct{}, 1)
+	policy := records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes),
+		KeepFree: int64(settings.KeepFreeBytes)}
+	if settings.Disposable {
+		policy.MaxBytes, policy.DisposableAfter = disposableBytes, disposableAfter
+	}
 	r.records.keeper = records.NewKeeper(records.KeeperOptions{
-		JournalDir: dir, Venue: venue, SetAside: r.setAside,
-		Policy: records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes),
-			KeepFree: int64(settings.KeepFreeBytes)},
+		JournalDir: dir, Venue: venue, SetAside: r.setAside, Policy: policy,
 		Now: r.timeOfRecords,
 		Free: func() int64 {
 			if free, _, err := disk.Space(dir); err == nil {

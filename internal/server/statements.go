@@ -24,6 +24,8 @@ const (
 	// market's tables divided by memtableShare, but at least leastMemtable bytes. So a replica with
 	// low limits stays small.
 	memtableShare, leastMemtable = 8, 8 << 20
+	// demoMemtable is that limit in a demo.
+	demoMemtable = 2 << 20
 )
 
 // Ledger returns the reader of statements, which operators' requests and REST requests share.
@@ -37,9 +39,13 @@ func (r *Replica) newLedgerReader() *ledger.Reader {
 		return ledger.NewReader(nil)
 	}
 	asked, tables := time.Now(), book.Memory(r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs)
+	memtable := int(min(max(tables/memtableShare, leastMemtable), math.MaxInt32))
+	if r.cfg.InDemo() {
+		memtable = demoMemtable
+	}
 	return ledger.NewReader(&ledger.Source{
 		JournalDir:    dir,
-		MemtableBytes: int(min(max(tables/memtableShare, leastMemtable), math.MaxInt32)),
+		MemtableBytes: memtable,
 		Open: func() (*records.Reader, error) {
 			return records.Open([]string{dir}, records.Options{Limits: new(r.cfg.BookLimits())})
 		},

@@ -1,0 +1,54 @@
+package cluster
+
+import (
+	"fmt"
+	"time"
+
+	"exchange/internal/config"
+	"exchange/internal/disk"
+)
+
+// A demo must run all day on a laptop. These things grow while it trades, and each has a bound:
+//
+//   - Reports, feed messages and client order ids move from memory to the disk early (lighten).
+//   - On the disk, the sample traders' reports end when they reset their sequence numbers. The feed
+//     and the ids end with the trading day (package demo).
+//   - The journal ends at the older of two snapshots. Its entries move to the daily records, which
+//     a disposable demo cuts short, with their files for statements.
+//   - The replicas keep garbage, journal files and statements in memory small (Config.InDemo).
+//
+// None of these bounds refuses a request, so a demo still takes a benchmark or a recorded day.
+
+// lighten lowers the settings that say how much history a replica has in memory.
+func lighten(c *config.Config) {
+	c.Web.KeptEvents = 1 << 15
+	if c.JournalDir() == "" {
+		return // Without a journal, what leaves the memory is lost.
+	}
+	c.Limits.ReportsPerSession = 1 << 14
+	c.Feed.MaxKeptBytes = 32 << 20
+	c.Journal.IDsInMemory = 1 << 16
+	c.Journal.SnapshotEvery = config.Duration(5 * time.Minute)
+}
+
+// IsDisposable reports whether the cluster is a demo whose older history nobody needs. A market
+// that stays in its directory keeps all of it, and so does a lesson.
+func (c *Cluster) IsDisposable() bool {
+	return c.options.Demo && !c.options.lasts() && !c.options.Keeps
+}
+
+// journalSharedBytes is a little more than the shared memory of a demo's journal.
+const journalSharedBytes = 4<<20 + 64<<10
+
+// checkSharedMemory warns if the journals do not fit into /dev/shm. A killed replica then looks
+// like one whose host has lost power.
+func (c *Cluster) checkSharedMemory() {
+	needed := uint64(c.options.members()) * journalSharedBytes
+	free, size, err := disk.Space("/dev/shm")
+	if err != nil || size == 0 || free >= needed || c.base.JournalDir() == "" {
+		return
+	}
+	c.options.Notice(fmt.Sprintf("/dev/shm has %d MiB free, and the journals need %d MiB. If most replicas are "+
+		"killed at once, the market may wait for exchange recover; enlarge /dev/shm (docker run --shm-size)",
+		free>>20, needed>>20+1))
+}
