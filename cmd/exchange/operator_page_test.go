@@ -152,9 +152,11 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.click("#list", markup, "Block")
 	b.finish(`Done`)
 	b.shows("#list", markup+`\s+blocked`)
+	b.shows("#market-actions", "^Halt and more…$")
 	b.click("#market-actions", "", "Halt trading")
 	b.finish(`Done`)
 	b.shows("#alarms", "The whole market is halted")
+	b.shows("#market-actions", "^Resume trading")
 	b.shows("#verdict", "^The market does not trade: an operator has halted it")
 	s.untilStatus(0, "the whole market is halted")
 
@@ -250,7 +252,7 @@ func operatorOnPhone(b operatorBrowser, cluster string) {
 	b.eval(`window.fetch = () => Promise.reject(new TypeError('Failed to fetch')); 0`)
 	b.shows("#source", `^These figures are out of date: the replica cannot be reached. If that lasts, open`)
 	b.shows("#verdict", "^It is not known whether the market trades")
-	b.click("#market-actions", "", "Resume trading")
+	b.click("#market-actions", "", "Halt trading")
 	b.finish(`^No answer: the replica cannot be reached. The action may have been carried out.*audit log`)
 	b.until(`!/Failed to fetch|dial tcp/.test(document.body.innerText)`)
 }

@@ -48,7 +48,7 @@ func (v visit) makerEnters(orders string) {
 // owns waits for a balance.
 func (v visit) owns(currency, balance string) {
 	v.t.Helper()
-	v.has("#balance-rows", currency+`\s+`+balance+`\s`)
+	v.has("#balance-rows", currency+`\s+`+balance+`(\.00)?\s`)
 }
 
 func (v visit) seesTheFirstScreen() {
@@ -72,9 +72,9 @@ func (v visit) seesThePrice() {
 	v.tap("[name=side][value=sell]")
 	v.has("#estimate", "^You get about 74.25 USD for 10 ABC.*33.3 % below the best price.*shows only 10 ABC")
 	v.tap("[name=side][value=buy]")
-	v.has("#estimate", "^You pay about 252.5 USD for 20 ABC, with a fee of 2.5 USD")
+	v.has("#estimate", "^You pay about 252.50 USD for 20 ABC, with a fee of 2.50 USD")
 	v.tap("#enter")
-	v.has("#doubt[open]", "at 15, which is 50.0 % above the best price of 10.*252.5 USD")
+	v.has("#doubt[open]", "at 15, which is 50.0 % above the best price of 10.*252.50 USD")
 	v.press() // A second Enter goes back.
 	v.until("!document.querySelector('#doubt').open && !document.querySelector('#order-rows tr')")
 
@@ -82,18 +82,18 @@ func (v visit) seesThePrice() {
 	v.tap("#enter")
 	succeeds(v.t, "", "admin", "cancel-orders", "--participant", "MAKER", "--dir", v.dir)
 	v.makerEnters("sell ABC 1000@20.00 gtc")
-	v.has("#estimate", "^You pay about 404 USD")
+	v.has("#estimate", "^You pay about 404.00 USD")
 	v.tap("#doubt-send")
-	v.has("#doubt[open]", "^The price has changed.*404 USD")
+	v.has("#doubt[open]", "^The price has changed.*404.00 USD")
 	v.tap("#doubt-send")
 	v.owns("USD", "9,999,596")
 
 	// 100 USD would buy five shares, but not with their fee.
 	v.set("#type", "funds", "#funds", "100")
-	v.has("#estimate", "^You pay about 80.8 USD for 4 ABC")
+	v.has("#estimate", "^You pay about 80.80 USD for 4 ABC")
 	v.tap("#enter")
 	v.has("#order-rows", `^Buy ABC for 100 USD\s+market\s+4 at 20.00\s+filled`)
-	v.owns("USD", "9,999,515.2")
+	v.has("#balance-rows", `USD\s+9,999,515.20\s+0.00\s.*ABC\s+100,024.00\s`)
 }
 
 // ordersOnce moves the page's clocks itself, so that no result depends on the machine's speed.
@@ -164,11 +164,11 @@ func (v visit) keepsHerClick() {
 
 func (v visit) readsHerLedger() {
 	succeeds(v.t, "", "admin", "withdraw", "PAGE", "USD", "7", "--id", "wire-7", "--dir", v.dir)
-	v.has("#ledger-rows", `withdrawal\s+wire-7\s+-7 USD.*deposit\s+\S+\s+10,000,000 USD`)
+	v.has("#ledger-rows", `withdrawal\s+wire-7\s+-7(.00)? USD.*deposit\s+\S+\s+10,000,000(.00)? USD`)
 	v.makerEnters(strings.Repeat("sell ABC 1@18.00\n", 50))
 	v.eval(`{ const menu = document.querySelector('#ledger-of');
 		[...menu.options].find(o => o.text === 'Ledger of USD').selected = true; menu.dispatchEvent(new Event('change')) }`)
-	v.has("#ledger-rows", `^([^\n]*trade\s+ABC-USD\s+-18 USD[^\n]*(\n|$)){50}`)
+	v.has("#ledger-rows", `^([^\n]*trade\s+ABC-USD\s+-18(.00)? USD[^\n]*(\n|$)){50}`)
 	v.tap("#ledger-older")
-	v.has("#ledger-rows", `fee\s+ABC-USD\s+-4 USD\s+9,999,596\s.*deposit`)
+	v.has("#ledger-rows", `fee\s+ABC-USD\s+-4.00 USD\s+9,999,596.00\s.*deposit`)
 }

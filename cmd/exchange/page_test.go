@@ -77,6 +77,9 @@ func TestPage(t *testing.T) {
 		callPhaseInBrowser(t, b, dir)
 		auctionInBrowser(t, b, dir)
 		inBrowser(t, b, func(id string) { killWhenWhole(t, dir, id) })
+		if out, _, _ := run(t, "", "status", "--dir", dir); strings.Contains(out, "not backed") {
+			t.Errorf("the visitor's trades have caused a warning:\n%s", out)
+		}
 		keyInBrowser(t, b, dir, f)
 	})
 }
@@ -276,6 +279,11 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.insist()
 	b.until("/Buy 7 ABC.*filled/s.test(" + newest + ")")
 
+	// The few candles of a young market reach from the chart's first quarter to its last.
+	b.until(`(canvas => [0, 0.75].every(from => canvas.getContext('2d')
+		.getImageData(from * canvas.width, 0.85 * canvas.height, canvas.width / 4, 0.15 * canvas.height)
+		.data.some(shade => shade < 210)))(document.querySelector('#candles canvas'))`)
+
 	// An order that rests, until it is cancelled.
 	b.enter("#price", "1.00")
 	b.until("/1\\.00.*open/s.test(" + newest + ")")
@@ -306,7 +314,7 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	if killed[1] == "3" {
 		own = "connection was closed"
 	}
-	if said := b.eval(result); !strings.Contains(said, own) || !regexp.MustCompile(`after \d+ ms.*closed: [0-2] of 4`).MatchString(said) {
+	if said := b.eval(result); !strings.Contains(said, own) || !regexp.MustCompile(`paused for \d+ ms. Your orders are all there.*closed: [0-2] of 4`).MatchString(said) {
 		t.Errorf("the page says %q; want %q, the outage, and only the killed replica's traders", said, own)
 	}
 	b.eval("document.querySelector('#order-rows button').focus()")
@@ -333,6 +341,8 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.choose("BTC-USD")
 	b.until("/\\d{5}\\.\\d\\d\\s+0\\.0\\d+/.test(document.querySelector('#trade-rows tr')?.innerText)")
 	b.until("/\\d{5}\\.\\d\\d\\s+0\\.\\d+/.test(document.querySelector('#asks').innerText)")
+	b.until(`[...document.querySelectorAll('#sides td + td:not(:empty), #trade-rows td:nth-child(2)')]
+		.every(cell => /\.\d{5}$/.test(cell.textContent))`)
 	b.eval("document.querySelector('#quantity').value = '0.00007'")
 	b.enter("#price", "650000.01")
 	b.insist()
@@ -340,6 +350,13 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 
 	b.resize(phone)
 	b.fits("main > section:not([hidden], #markets)")
+	const onScreen = "(box => box.height > 0 && box.top >= 0 && box.bottom <= innerHeight)" +
+		"(document.querySelector('%s').getBoundingClientRect())"
+	b.eval("document.querySelector('#side-sell').click(); scrollTo(0, 0)")
+	b.until(fmt.Sprintf(onScreen, "#to-buy"))
+	b.tap("#to-buy")
+	b.until(fmt.Sprintf(onScreen, "#enter"))
+	b.has("#enter", "^Buy BTC")
 	for _, fault := range b.faults {
 		t.Errorf("the page has a fault: %s", fault)
 	}

@@ -2,7 +2,7 @@
 // In a call phase the two sides may overlap, so one table has the levels near the indicative price.
 
 import { child, drawList, id, write, writeCells } from './dom.js';
-import { decimalsOf, number } from './numbers.js';
+import { decimalsOf, number, quantitiesOf } from './numbers.js';
 
 /** @import { Auction } from './auction.js' */
 
@@ -75,6 +75,7 @@ export class Book {
   /** @type {Record<Side, Map<string, number>>} */
   levels = { buy: new Map(), sell: new Map() };
   live = false; // true while the levels follow a replica
+  quantity = quantitiesOf();
 
   /**
    * pick(price) is called when a price is clicked.
@@ -136,8 +137,10 @@ export class Book {
    * size}.
    * @param {Auction} auction
    * @param {Resting[]} own
+   * @param {Product} [product]
    */
-  draw(auction, own) {
+  draw(auction, own, product) {
+    this.quantity = quantitiesOf(product);
     const bids = this.sorted('buy');
     const asks = this.sorted('sell');
     const most = scaleOf(bids.slice(0, rows), asks.slice(0, rows));
@@ -166,7 +169,7 @@ export class Book {
     const shown = Array.from({ length: rows }, (_, i) => levels.at(side === 'sell' ? rows - 1 - i : i));
     drawList(id(side === 'buy' ? 'bids' : 'asks'), 'tr', shown, keyOf, (row, level) => {
       row.dataset.price = level?.text ?? '';
-      writeCells(row, level ? [level.text, number(level.size), number(level.total)] : ['', '', '']);
+      writeCells(row, level ? [level.text, this.quantity(level.size), this.quantity(level.total)] : ['', '', '']);
       row.style.setProperty('--part', `${level ? Math.min(100, (100 * level.total) / most) : 0}%`);
       row.classList.toggle('own', markOwn(row.cells[1], side, level, own) > 0);
     });
@@ -188,7 +191,7 @@ export class Book {
       const reached = { buy: prices.findLast((q, k) => k <= i && q.buy), sell: prices.find((q, k) => k >= i && q.sell) };
       for (const side of bothSides) {
         const cell = child(row, 'td', side === 'buy' ? 0 : 2);
-        write(cell, p?.[side] ? number(p[side].size) : '');
+        write(cell, p?.[side] ? this.quantity(p[side].size) : '');
         cell.style.setProperty('--part', `${p ? (100 * (reached[side]?.[side]?.total ?? 0)) / most : 0}%`);
         markOwn(cell, side, p?.[side], own);
       }

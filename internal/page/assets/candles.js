@@ -8,22 +8,27 @@ import { decimalsOf, number } from './numbers.js';
 /** @import { UTCTimestamp } from './lightweight-charts.js' */
 
 const shortest = 60; // seconds; the replicas keep none that are shorter
+const narrowest = 9; // pixels of a candle, unless the user zooms out
 
 export class Candles {
   /** @type {Candle[]} */
   all = [];
   counted = 0; // the id of the newest trade in the candles
   loads = 0;
+  moved = false; // true once the user has scrolled or zoomed these candles
 
   /** @param {HTMLElement} box */
   constructor(box) {
     this.box = box;
     this.seconds = 5;
-    this.chart = createChart(box, { autoSize: true, layout: { attributionLogo: false }, timeScale: { barSpacing: 9, rightOffset: 4 } }); // the page's foot has it
+    this.chart = createChart(box, { autoSize: true, layout: { attributionLogo: false }, timeScale: { fixLeftEdge: true, fixRightEdge: true } }); // the page's foot has it
     this.volumes = this.chart.addSeries(HistogramSeries, { priceScaleId: '', lastValueVisible: false, priceLineVisible: false });
     this.volumes.priceScale().applyOptions({ scaleMargins: { top: 0.8, bottom: 0 } }); // the lowest fifth
     this.series = this.chart.addSeries(CandlestickSeries, {});
     this.series.priceScale().applyOptions({ scaleMargins: { top: 0.08, bottom: 0.24 } });
+    this.chart.timeScale().subscribeSizeChange(() => this.fit());
+    box.addEventListener('wheel', () => { this.moved = true; }, { passive: true });
+    box.onpointermove = (event) => { this.moved ||= event.buttons > 0; };
     const dark = matchMedia('(prefers-color-scheme: dark)');
     dark.addEventListener('change', () => this.paint());
     this.paint();
@@ -50,6 +55,15 @@ export class Candles {
   clear() {
     this.show([]);
     this.counted = 0;
+    this.moved = false;
+  }
+
+  // fit fills the chart's width with the newest candles, however few there are.
+  fit() {
+    const count = this.all.length;
+    if (this.moved || count === 0) return;
+    const scale = this.chart.timeScale();
+    scale.setVisibleLogicalRange({ from: Math.max(0, count - 1 - Math.floor(scale.width() / narrowest)), to: count - 1 });
   }
 
   /** @param {Candle[]} candles */
@@ -73,7 +87,6 @@ export class Candles {
     /** @type {number[][] | null} */
     const known = seconds < shortest ? null : await ask(replica, `/products/${product}/candles?granularity=${seconds}`);
     if (this.loads !== load) return;
-    const fresh = !this.all.length;
     const all = trades().toReversed();
     /** @type {Candle[]} */
     const made = [];
@@ -90,7 +103,7 @@ export class Candles {
     this.counted = all.at(-1)?.id ?? 0;
     this.show([...older, ...made]);
     this.paint();
-    if (fresh) this.chart.timeScale().scrollToRealTime();
+    this.fit();
   }
 
   /**
@@ -103,6 +116,7 @@ export class Candles {
     const candle = this.grow(this.all, match);
     this.series.update(prices(candle));
     this.volumes.update(bar(candle));
+    this.fit();
     this.describe();
   }
 

@@ -37,7 +37,7 @@ function sweep(order, levels, lot, takerRate) {
  */
 function money(value, product) {
   const maximumFractionDigits = Math.min(12, Math.max(2, 5 - Math.floor(Math.log10(Math.abs(value)))));
-  return `${(value || 0).toLocaleString('en', { maximumFractionDigits })} ${product.quote_currency}`;
+  return `${(value || 0).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits })} ${product.quote_currency}`;
 }
 
 /**

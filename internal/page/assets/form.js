@@ -37,6 +37,14 @@ export class Form {
       this.edited();
     };
     id('doubt-back').onclick = () => id('doubt').close();
+    // On a phone the form is below the first screen, so two buttons in the header lead to it.
+    for (const side of ['buy', 'sell']) {
+      id(`to-${side}`).onclick = () => {
+        id(`side-${side}`).click();
+        id(`side-${side}`).focus({ preventScroll: true });
+        id('ticket').scrollIntoView();
+      };
+    }
   }
 
   /**

@@ -2,7 +2,7 @@
 
 import { reasonOf } from './answer.js';
 import { drawList, id, write, writeCells } from './dom.js';
-import { amount } from './numbers.js';
+import { amountsLike } from './numbers.js';
 
 /** @import { Account } from './account.js' */
 
@@ -13,8 +13,11 @@ const freshFor = 5000; // ms until the page is read again although no balance ha
 /** @type {Record<string, string>} */
 const transferKinds = { withdraw: 'withdrawal', internal_deposit: 'transfer', internal_withdraw: 'transfer' };
 
-/** @param {Booking} row */
-function cellsOf(row) {
+/**
+ * @param {Booking} row
+ * @param {(text: string) => string} amount
+ */
+function cellsOf(row, amount) {
   const sign = !row.kind && row.type.endsWith('withdraw') ? '-' : ''; // A transfer's amount has none.
   return [
     row.created_at.slice(0, 19).replace('T', ' '), row.kind ?? transferKinds[row.type] ?? row.type,
@@ -90,7 +93,8 @@ export class Ledger {
    * @param {Headers} headers
    */
   draw(rows, headers) {
-    drawList(id('ledger-rows'), 'tr', rows, (row) => row.id, (line, row) => writeCells(line, cellsOf(row)));
+    const amount = amountsLike(rows.flatMap((row) => [row.amount, row.balance ?? '']));
+    drawList(id('ledger-rows'), 'tr', rows, (row) => row.id, (line, row) => writeCells(line, cellsOf(row, amount)));
     this.older = headers.get('CB-AFTER') ?? '';
     id('ledger').classList.toggle('transfers', !id('ledger-of').value);
     id('ledger-older').hidden = rows.length < pageRows;

@@ -123,7 +123,7 @@ function trade(account, fields) {
 const market = cluster.replica ? null : new Market(() => id('firm').dataset.name, () => login?.afterReset());
 const login = cluster.token ? null : new Login(cluster.replicas, trade);
 if (cluster.token) { // a demo's own page alone has it
-  const key = await new Demo(cluster.token, feed).request('key');
+  const key = await new Demo(cluster.token, feed, orders).request('key');
   trade(await Account.open(cluster.replicas, key), { stp: 'none' }); // one visitor may play both sides
   showFirm(key.participant);
 }
@@ -245,8 +245,8 @@ function redraw() {
   });
   if (!changed) return;
   changed = false;
-  book.draw(auction, orders.resting());
-  trades.draw();
+  book.draw(auction, orders.resting(), form.product);
+  trades.draw(form.product);
   form.draw();
 }
 redraw();

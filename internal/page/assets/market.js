@@ -1,6 +1,7 @@
 // What a demo's pages know of its market: the ranking, the own firm's profit, and the resets.
 
 import { drawList, id, write, writeCells } from './dom.js';
+import { decimalsOf, padded } from './numbers.js';
 
 const every = 2000; // ms
 
@@ -50,9 +51,10 @@ export class Market {
     document.body.classList.add('ranked');
     id('ranking').hidden = false;
     write(id('ranking-value'), `Value in ${ranking.currency}`);
+    const decimals = Math.max(0, ...ranking.firms.map((f) => decimalsOf(this.money(f.value))));
     drawList(id('ranking-rows'), 'tr', ranking.firms, (f) => f.participant, (row, { rank, participant, value }) => {
       row.ariaCurrent = participant === this.firm() ? 'true' : null;
-      writeCells(row, [String(rank), participant, this.money(value)]);
+      writeCells(row, [String(rank), participant, padded(this.money(value), decimals)]);
     });
     this.drawStanding();
   }

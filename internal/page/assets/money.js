@@ -3,7 +3,7 @@
 import { mostToBuy, mostToSell } from './afford.js';
 import { drawList, id, write, writeCells } from './dom.js';
 import { Ledger } from './ledger.js';
-import { amount, number } from './numbers.js';
+import { amount, amountsLike, number } from './numbers.js';
 
 /** @import { Account } from './account.js' */
 
@@ -52,8 +52,9 @@ export class Money {
     const product = this.productOf(productId);
     const first = [product?.base_currency, product?.quote_currency];
     this.held = all.filter((a) => Number(a.balance) !== 0).sort((a, b) => first.indexOf(b.currency) - first.indexOf(a.currency));
+    const aligned = amountsLike(this.held.flatMap((a) => [a.balance, a.hold, a.available]));
     drawList(id('balance-rows'), 'tr', this.held, (a) => a.currency,
-      (row, a) => writeCells(row, [a.currency, amount(a.balance), amount(a.hold), amount(a.available)]));
+      (row, a) => writeCells(row, [a.currency, aligned(a.balance), aligned(a.hold), aligned(a.available)]));
     id('no-balances').hidden = this.held.length > 0;
     this.ledger.follow(all);
   }
@@ -66,9 +67,10 @@ export class Money {
     /** @type {Fill[]} */
     const fills = await account.request('GET', `/fills?after=older-&limit=${shownFills}`);
     if (!current()) return;
+    const fee = amountsLike(fills.map((f) => f.fee));
     drawList(id('fill-rows'), 'tr', fills, (f) => f.side + f.trade_id, (row, f) => writeCells(row, [
       `${f.side === 'buy' ? 'Bought' : 'Sold'} ${number(f.size)} ${this.symbolOf(f.product_id)}`, f.price,
-      `${amount(f.fee)} ${this.productOf(f.product_id)?.quote_currency ?? ''}`, f.created_at.slice(11, 19),
+      `${fee(f.fee)} ${this.productOf(f.product_id)?.quote_currency ?? ''}`, f.created_at.slice(11, 19),
     ]));
     id('no-fills').hidden = fills.length > 0;
   }
@@ -109,7 +111,7 @@ export class Money {
     if (side === 'sell') most = mostToSell(product, available);
     else if (offers.length > 0 && rates) most = mostToBuy(product, available, rates, offers);
     const limit = most && `\nYou can ${side} up to ${amount(most)} ${product.base_currency}`;
-    write(id('afford'), `${amount(available)} ${currency} available${limit}`);
+    write(id('afford'), `${amountsLike([available])(available)} ${currency} available${limit}`);
     if (forAmount) most = side === 'buy' ? available : '';
     id('use-most').value = most;
     id('use-most').disabled = !(Number(most) > 0);

@@ -25,6 +25,38 @@ export const decimalsOf = (price) => price.split('.')[1]?.length ?? 0;
 export const amount = (text) => text.replace(/\d+/, (whole) => BigInt(whole).toLocaleString('en'));
 
 /**
+ * padded adds zeros to a number until it has so many decimals. It leaves other text as it is.
+ * @param {string} text
+ * @param {number} decimals
+ */
+export function padded(text, decimals) {
+  if (!/^-?[\d,]+(\.\d+)?$/.test(text) || decimalsOf(text) >= decimals) return text;
+  const [whole, fraction = ''] = text.split('.');
+  return `${whole}.${fraction.padEnd(decimals, '0')}`;
+}
+
+/**
+ * amountsLike returns a function that writes all amounts of a column with the same decimals. It
+ * writes tenths as cents.
+ * @param {string[]} column
+ * @returns {(text: string) => string}
+ */
+export function amountsLike(column) {
+  const most = Math.max(0, ...column.map(decimalsOf));
+  return (text) => padded(amount(text), most === 1 ? 2 : most);
+}
+
+/**
+ * quantitiesOf returns a function that writes quantities with the decimals of a product's lot.
+ * @param {Product} [product]
+ * @returns {(size: number) => string}
+ */
+export function quantitiesOf(product) {
+  const decimals = decimalsOf(number(product?.base_increment ?? 1));
+  return (size) => padded(number(size), decimals);
+}
+
+/**
  * decimal reads what a user has typed; NaN: it has anything but digits and one point. A comma may
  * stand for a point or for thousands, so it is never guessed.
  * @param {string} text

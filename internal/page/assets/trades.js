@@ -2,7 +2,7 @@
 // replicas tell of the same trades fits together.
 
 import { drawList, writeCells } from './dom.js';
-import { number } from './numbers.js';
+import { quantitiesOf } from './numbers.js';
 
 const kept = 1000;
 const rows = 24; // shown
@@ -63,10 +63,12 @@ export class Trades {
     this.all.length = Math.min(this.all.length, kept);
   }
 
-  draw() {
+  /** @param {Product} [product] */
+  draw(product) {
+    const quantity = quantitiesOf(product);
     drawList(this.body, 'tr', this.all.slice(0, rows), (t) => t.id, (row, t) => {
       row.className = t.auction ? '' : t.bought ? 'up' : 'down';
-      writeCells(row, [`${t.auction ? 'Auction' : t.bought ? '▲' : '▼'} ${t.price}`, number(t.size), t.time.slice(11, 19)]);
+      writeCells(row, [`${t.auction ? 'Auction' : t.bought ? '▲' : '▼'} ${t.price}`, quantity(t.size), t.time.slice(11, 19)]);
     });
   }
 }

@@ -1,8 +1,9 @@
 // The top of the page: the verdict, the alarms and the latest events. The replica computes them in
-// the package health, as the command exchange status does.
+// the package health, as the command exchange status does. The market's buttons follow its state.
 
 import { reasonOf } from '../page/answer.js';
 import { child, drawList, id, write } from '../page/dom.js';
+import { drawActions } from './buttons.js';
 import { drawMembers } from './members.js';
 import { get } from './request.js';
 import { time } from './table.js';
@@ -15,6 +16,18 @@ function drawLine(target, { level, text }) {
   target.className = level;
   write(target, text[0].toUpperCase() + text.slice(1));
 }
+
+/** @param {boolean} halted */
+function drawMarketActions(halted) {
+  drawActions(id('market-actions'), 'The whole market', [
+    ...(halted ? [{ label: 'Resume trading', name: 'resume' }] : []), { label: 'Halt trading', name: 'halt' },
+    { label: 'Begin a new day', name: 'new-day' }, { label: 'End the day', name: 'end-day' },
+    { label: 'Apply a file', name: 'apply' },
+  ], 'Halt and more…');
+}
+
+// An operator must be able to halt also if no overview arrives.
+drawMarketActions(false);
 
 /** @param {Overview} overview */
 function draw(overview) {
@@ -31,6 +44,8 @@ function draw(overview) {
     drawLine(child(item, 'span', 1), { level: 'fact', text: e.text });
   });
   drawMembers(overview);
+  const current = overview.members.filter((m) => m.id === overview.leader || !overview.leader);
+  drawMarketActions(current.some((m) => m.status?.halted));
 }
 
 export async function drawHealth() {

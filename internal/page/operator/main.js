@@ -4,7 +4,6 @@ import { reasonOf } from '../page/answer.js';
 import { element, id } from '../page/dom.js';
 import { forbidden, onAction } from './action.js';
 import { loadList } from './browse.js';
-import { drawActions } from './buttons.js';
 import { drawHealth } from './health.js';
 import { drawHour } from './hour.js';
 import { poll, read } from './request.js';
@@ -21,11 +20,6 @@ async function saveExport() {
   }
 }
 
-drawActions(id('market-actions'), 'The whole market', [
-  { label: 'Resume trading', name: 'resume' }, { label: 'Halt trading', name: 'halt' },
-  { label: 'Begin a new day', name: 'new-day' }, { label: 'End the day', name: 'end-day' },
-  { label: 'Apply a file', name: 'apply' },
-], 'Halt and more…');
 id('export').hidden = forbidden('export');
 id('export').onclick = saveExport;
 

@@ -1,6 +1,7 @@
 // Tables, and the actions of their rows.
 
 import { child, drawList, element, write } from '../page/dom.js';
+import { decimalsOf, padded } from '../page/numbers.js';
 import { drawActions } from './buttons.js';
 
 /** @param {number} ns */
@@ -35,10 +36,12 @@ export function drawTable(table, columns, rows, keyOf, actionsOf) {
     table.createTHead().insertRow().append(...heads, element('td'));
     table.createTBody();
   }
+  const decimals = columns.map(([, value, className]) => (
+    className === 'number' ? Math.max(0, ...rows.map((row) => decimalsOf(String(value(row) ?? '')))) : 0));
   drawList(table.tBodies[0], 'tr', rows, keyOf, (line, row) => {
     for (const [i, [title, value, className = '']] of columns.entries()) {
       const cell = child(line, 'td', i);
-      const text = String(value(row) ?? '');
+      const text = padded(String(value(row) ?? ''), decimals[i]);
       cell.className = className;
       cell.dataset.title = title; // A narrow screen shows it beside the value.
       if (className === 'participant' && text) linkLedger(cell, text);
