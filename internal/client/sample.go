@@ -39,7 +39,7 @@ func SampleShare(symbol string) SampleInstrument {
 
 // Sample traders' habits.
 const (
-	sampleOpenMax = 32 // orders each keeps open
+	sampleOpenMax = 64 // orders each keeps open
 	sampleDepth   = 8  // steps from the middle at most
 	// samplePause is the average time between two actions. The first openingActions follow each
 	// other faster, so that the books fill at once.
@@ -143,7 +143,7 @@ func (s *sample) openIn(auctions bool) (count int) {
 func (s *sample) order(in *SampleInstrument, mid int64) *fix.Order {
 	o := &fix.Order{ClOrdID: []byte(s.id()), Symbol: []byte(in.Symbol), Side: book.Side(s.rng.IntN(2)), Qty: int64(1+s.rng.IntN(10)) * in.Size}
 	away := int64(1+s.rng.IntN(sampleDepth)) * in.Step
-	if s.o.Number%2 == 1 && s.rng.IntN(2) == 0 {
+	if s.o.Number%2 == 1 && s.rng.IntN(3) > 0 {
 		away, o.TIF = -int64(2+s.rng.IntN(4))*in.Step, book.ImmediateOrCancel
 	}
 	if o.Side == book.Buy {
