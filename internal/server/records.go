@@ -34,8 +34,8 @@ const (
 	// recordsRest is how many times longer than a check or a failed attempt the next pause is at
 	// least, so that large records do not keep a disk or the network busy.
 	recordsRest = 5
-	// A demo that needs only its recent history keeps disposableBytes of daily records, but at least
-	// those of the last disposableAfter.
+	// A demo that needs only its recent history keeps disposableBytes of daily records, but at
+	// least those of the last disposableAfter.
 	disposableBytes, disposableAfter = 32 << 20, time.Hour
 )
 
