@@ -117,7 +117,7 @@ const (
 	// that back in the count, when the file shows that the order was open.
 	opStale
 	opNotStale
-	// opConfirm says that a line about a level has followed trades of qty at that level.
+	// opConfirm says that a line shows a level lower by qty, after trades of at least as much.
 	opConfirm
 	// opLevel gives the order that stands for a price level its open quantity, which is not above
 	// the recorded one.

@@ -244,9 +244,9 @@ func TestTheFilesTradesUseUpWhatOthersTook(t *testing.T) {
 	for name, c := range map[string]struct{ levels, trades, made, book string }{
 		"the level falls and grows": {"3,false,ask,0.1,5 4,false,ask,0.1,10 6,false,ask,0.1,5 7,false,ask,0.1,10",
 			"2,buy,0.1,5 5,buy,0.1,5", "ask 5@10", "ask 5@10"},
-		"one line has the trade and the growth": {"3,false,ask,0.1,11", "2,buy,0.1,5", "", "ask 6@10"},
-		"the whole level trades":                {"3,false,ask,0.1,8", "2,buy,0.1,10", "", "ask 8@10"},
-		"a cancel uses nothing up":              {"2,false,ask,0.1,4 4,false,ask,0.1,3 5,false,ask,0.1,10", "3,buy,0.1,1", "", "ask 1@10"},
+		"the trade may belong to an earlier line": {"3,false,ask,0.1,11", "2,buy,0.1,5", "", "ask 1@10"},
+		"the whole level trades":                  {"3,false,ask,0.1,8 4,false,ask,0.1,10", "2,buy,0.1,10", "", "ask 2@10"},
+		"a cancel uses nothing up":                {"2,false,ask,0.1,4 4,false,ask,0.1,3 5,false,ask,0.1,10", "3,buy,0.1,1", "", "ask 1@10"},
 	} {
 		m := newMarket(t)
 		m.enter(book.Buy, 10, 10, book.Day)

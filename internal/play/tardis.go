@@ -281,7 +281,8 @@ func (r *tardisReader) level(l *tardisLine) {
 	}
 	r.advance(l)
 	if o, stated := r.book.open[l.key], r.stated[l.key]; o != nil && !stated.traded.IsZero() {
-		r.book.send(step{op: opConfirm, instrument: l.instrument, id: o.id, qty: stated.qty - o.qty})
+		// A trade may be reported after its line, so only a fall of the amount confirms it.
+		r.book.send(step{op: opConfirm, instrument: l.instrument, id: o.id, qty: stated.qty - max(o.qty, l.qty)})
 	}
 	delete(r.stated, l.key)
 	if l.qty != 0 {
