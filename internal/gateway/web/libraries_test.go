@@ -89,8 +89,9 @@ func TestAStopWaits(t *testing.T) {
 	r.expect(r.ann, post(`"side":"buy","size":"1","price":"9","stop_price":"9"`), 400, "would come in at once")
 	r.expect(r.ann, post(`"side":"sell","type":"market","size":"1","stop_price":"12","stop":"loss"`), 200, `"status":"done"`)
 
-	r.expect(r.bob, post(`"side":"buy","type":"market","funds":"110","stop_price":"11","client_oid":"f"`), 200,
+	r.expect(r.bob, post(`"side":"buy","type":"market","funds":"110","stop_price":"11","client_oid":"f","time_in_force":"GTC"`), 200,
 		`"size":"10"`, `"status":"active"`, `"time_in_force":"GTC"`)
+	r.expect(r.bob, post(`"side":"buy","type":"market","funds":"30","stop_price":"30"`), 200, `"time_in_force":"IOC"`)
 	r.expect(r.bob, post(`"side":"buy","type":"market","funds":"110","stop_price":"11","time_in_force":"FOK"`), 400, "cannot be FOK")
 	r.send(r.ann, post(`"side":"sell","price":"11","size":"1"`))
 	r.send(r.ann, post(`"side":"sell","price":"20","size":"50"`))

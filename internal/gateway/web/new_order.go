@@ -135,8 +135,9 @@ const stopDirections = "a buy waits for the price to rise, and a sell for it to 
 // because ccxt may send that option as the time in force "PO".
 func (f *orderForm) timeInForce(c *book.Command, now int64, onlyIOC bool) {
 	usual := "GTC"
-	if onlyIOC {
-		// The order must not wait for an auction, where it could cost more than its funds.
+	if c.Funds() != 0 {
+		// The order must not wait for an auction, where it could cost more than its funds. A stop
+		// with funds has the same default, so it ends with the day unless it names another value.
 		usual = "IOC"
 	} else if c.Type == book.MarketOrder {
 		usual = "DAY"
