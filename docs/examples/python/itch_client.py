@@ -51,19 +51,26 @@ def trade(shares: int, price: int, decimals: int) -> None:
     of_price = (decimals // 100 + 50) % 100 - 50 if decimals else 4
     of_shares = (decimals + 50) % 100 - 50
     quantity = f"{shares / 10**of_shares:.{max(of_shares, 0)}f}"
-    shown = max(of_price, 0) if decimals else 2
+    shown = max(of_price, 0) if decimals or price % 100 else 2
     print(f"trade {quantity} at {price / 10**of_price:.{shown}f}", flush=True)
 
 
 def main(address: str) -> None:
     # An execution names only the resting order, so keep each order's shares and price.
     orders: dict[int, tuple[int, int]] = {}
-    decimals = 0
+    decimals, instrument = 0, b""
     for m in feed(address):
         # A message begins with 11 bytes: type, instrument, tracking number, time.
         kind, ref = m[:1], int.from_bytes(m[11:19], "big")
         if kind == b"R" and m[11:19] == SYMBOL:  # the instrument is listed
             (decimals,) = struct.unpack_from(">I", m, 34)
+            instrument = m[1:3]
+        elif kind == b"Q" and m[1:3] == instrument:  # all trades of an auction
+            shares, price = struct.unpack_from(">Q8xI", m, 11)
+            if shares:
+                trade(shares, price, decimals)
+        elif kind == b"B" and m[1:3] == instrument:
+            print("cancelled: the trade with the match number", ref, flush=True)
         elif kind == b"S" and m[11:12] == b"O":  # a day begins, and adds its open orders anew
             orders.clear()
         elif kind in b"AFP" and m[24:32] == SYMBOL:
@@ -72,12 +79,12 @@ def main(address: str) -> None:
                 trade(shares, price, decimals)
             else:  # an order was added
                 orders[ref] = shares, price
-        elif kind in b"EXUD" and ref in orders:  # D, deleted, needs only the pop
+        elif kind in b"ECXUD" and ref in orders:  # D, deleted, needs only the pop
             left, price = orders.pop(ref)
             if kind == b"U":  # replaced, under a new order reference
                 ref, shares, price = struct.unpack_from(">QII", m, 19)
                 orders[ref] = shares, price
-            elif kind in b"EX":  # executed, or partly cancelled
+            elif kind in b"ECX":  # executed, executed in an auction, or partly cancelled
                 (shares,) = struct.unpack_from(">I", m, 19)
                 if left > shares:
                     orders[ref] = left - shares, price

@@ -26,11 +26,14 @@ func main() {
 		if change.Traded() && change.Book == books.Book("XYZ1") {
 			d := change.Book.Decimals  // 4 for prices and 0 for quantities, unless the instrument has others
 			shown := max(d.Price(), 0) // Decimals can be negative: with -3, the unit is 1,000.
-			if d == 0 {
+			if d == 0 && change.Price%100 == 0 {
 				shown = 2
 			}
 			fmt.Printf("trade %.*f at %.*f\n", max(d.Quantity(), 0), float64(change.Shares)/math.Pow10(d.Quantity()),
 				shown, float64(change.Price)/math.Pow10(d.Price()))
+		}
+		if change.Type == 'B' && change.Book == books.Book("XYZ1") {
+			fmt.Println("cancelled: the trade with the match number", change.Match)
 		}
 		return nil
 	}
