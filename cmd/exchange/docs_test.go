@@ -63,6 +63,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 	cfg.Timing.SuspectAfter, cfg.Web.MaxHTTPConnections, cfg.Access.MaxConnections = "off", 1, 1 // omitted if empty
 	cfg.Replication.TrafficClass, cfg.Replication.ServiceLevel, cfg.Replication.PartitionKey = 1, 1, 1
 	cfg.RolledOut, cfg.FoundsOnly, cfg.Gateway.Rings = true, true, "/run/exchange"
+	cfg.Limits.BatchCommands = 1
 	text, err := cfg.EncodeWithFunds()
 	if err != nil {
 		t.Fatal(err)
