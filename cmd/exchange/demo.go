@@ -21,8 +21,9 @@ import (
 // demoOptions are the flags of demo.
 type demoOptions struct {
 	demo.Options
-	length time.Duration
-	quiet  bool
+	length  time.Duration
+	quiet   bool
+	showFIX bool
 }
 
 func demoCommand() *cobra.Command {
@@ -93,6 +94,7 @@ with the same passwords. A market file with a ranking, or with --listen, makes d
 	f.BoolVar(&o.Fresh, "fresh", false, "remove the market that an earlier demo left in --dir")
 	f.BoolVar(&o.NATS, "nats", false, "also run a NATS server, and a bridge that publishes the trades and orders there")
 	f.BoolVar(&o.quiet, "quiet", false, "do not print the trades")
+	f.BoolVar(&o.showFIX, "show-fix", false, "print the FIX messages of your own sessions, without passwords")
 	f.StringVar(&o.MarketFile, "market", "", "a market file, or one of the samples "+strings.Join(market.Samples, ", "))
 	f.StringVar(&o.Listen, "listen", "", "also serve other hosts, over TLS, at this address or name of this host")
 	c.MarkFlagsMutuallyExclusive("market", "traders")
@@ -112,6 +114,9 @@ func runDemo(out io.Writer, o demoOptions) error {
 	defer stop()
 	o.Notice = func(line string) { print.painted(p.yellow, "* "+line) }
 	o.Say = print.say
+	if o.showFIX {
+		o.FIXMessage = print.say
+	}
 	if !o.quiet {
 		o.Trade = print.goOn
 	}

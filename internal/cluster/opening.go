@@ -88,5 +88,6 @@ func (c *Cluster) demoArguments() []string {
 		return nil
 	}
 	return []string{"--demo-opening", filepath.Join(c.dir, openingName),
+		fmt.Sprint("--demo-show-fix=", c.base.Demo.ShowFIX), "--demo-traders=" + strings.Join(c.base.Demo.SampleTraders, ","),
 		"--demo-reset-at", fmt.Sprint(c.base.Demo.ResetAt), fmt.Sprint("--demo-disposable=", c.IsDisposable())}
 }

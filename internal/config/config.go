@@ -230,13 +230,17 @@ func MemberAt(host string, base, id int) Member {
 		Mold: at(60), Replication: at(70)}
 }
 
-// Demo has the two facts that a replica needs to know of its demo.
+// Demo has the facts that a replica needs to know of its demo.
 type Demo struct {
 	// OpeningFile exists while the demo builds its market. Clients wait until it is gone.
 	OpeningFile string
 	// ResetAt is when the market took the place of another one, in µs since the Unix epoch. It is 0
 	// for a demo's first market.
 	ResetAt int64
+	// ShowFIX makes the replica log all FIX messages, except those of the sessions whose
+	// SenderCompID is in SampleTraders.
+	ShowFIX       bool
+	SampleTraders []string
 }
 
 // Encode writes the configuration as commented TOML.

@@ -17,6 +17,7 @@
 //	control.go    the routes for tests, and their client
 //	public.go     the page for other hosts, and the ranking
 //	handouts.go   what each firm needs to know
+//	client_log.go prints what the replicas log about the user's clients
 //	nats.go       a NATS server and a bridge
 package demo
 
@@ -46,6 +47,8 @@ type Options struct {
 	// Trade, unless nil, gets a line for each trade that a person can follow, and Say gets the news
 	// of that feed.
 	Trade, Say func(string)
+	// FIXMessage, unless nil, gets a line for each FIX message of the user's sessions.
+	FIXMessage func(string)
 }
 
 // Demo is a cluster that takes orders.
@@ -61,6 +64,7 @@ type Demo struct {
 	ctx     context.Context // of Start
 	page    *demoPage
 	public  *publicPage
+	clients *clientLog
 	// current is replaced by a reset, and resets counts those.
 	current atomic.Pointer[cluster.Cluster]
 	resets  atomic.Int64
@@ -91,6 +95,7 @@ func Start(ctx context.Context, o Options) (_ *Demo, err error) {
 	}
 	d.current.Store(c)
 	d.page = newDemoPage(d)
+	d.clients = newClientLog(d)
 	if d.hasHandouts() {
 		d.Handouts = filepath.Join(c.Dir(), handoutsFolder)
 	}
@@ -132,6 +137,7 @@ func (d *Demo) Run(ctx context.Context) error {
 	d.round.begin()
 	d.public.serve()
 	serving.Go(func() { d.page.serve(ctx) })
+	serving.Go(func() { d.clients.follow(ctx) })
 	select {
 	case <-ctx.Done():
 		return nil

@@ -61,9 +61,11 @@ func (s setup) olderFirms(files []string) (names []string) {
 func (s setup) Configure(c *config.Config) (builders []string, err error) {
 	if s.sample != nil {
 		s.logons = s.sample(c)
+		s.configureFIXLog(c)
 		return nil, nil
 	}
 	s.logons = s.market.Configure(c, s.passwordSeed())
+	s.configureFIXLog(c)
 	err = s.market.Check(c)
 	if err != nil {
 		return nil, fmt.Errorf("market %s: %w", s.options.MarketFile, err)

@@ -18,7 +18,7 @@ func orderEntry(c *config.Config) gateway.Config {
 		FIX: m.FIX, FIXTLS: m.FIXTLS, OUCH: m.OUCH, OUCHTLS: m.OUCHTLS, Gateway: c.Gateway, FIXSessions: c.FIXSessions,
 		OUCHAccounts: c.OUCHAccounts, Proxies: c.Access.Proxies(),
 		FeedSession: c.FeedSession, Currency: c.Web.Quote, InboxCommands: c.Limits.InboxCommands,
-		ResetAt: c.Demo.ResetAt,
+		ResetAt: c.Demo.ResetAt, ShowFIX: c.Demo.ShowFIX, SampleTraders: c.Demo.SampleTraders,
 	}
 }
 
