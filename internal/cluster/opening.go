@@ -82,9 +82,9 @@ func (c *Cluster) Open() error {
 	return c.describe()
 }
 
-// demoArguments are what the replicas of a demo get on their command line.
+// demoArguments are what the replicas of a demo, or of a light cluster, get on their command line.
 func (c *Cluster) demoArguments() []string {
-	if c.options.DemoMarket == nil {
+	if c.options.DemoMarket == nil && !c.options.Light {
 		return nil
 	}
 	return []string{"--demo-opening", filepath.Join(c.dir, openingName),

@@ -44,6 +44,8 @@ type Options struct {
 	// DrillDisks gives the replicas disks that lose what was not synced with the process, and do
 	// what AskDisk says.
 	DrillDisks bool
+	// Light makes the replicas save memory as those of a demo do.
+	Light bool
 	// Poison, unless empty, makes the replicas panic at requests whose client id has this text.
 	Poison string
 	// ClocksAhead, unless 0, is how far the replicas' clocks are ahead of the host's at their

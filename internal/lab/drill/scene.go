@@ -80,6 +80,7 @@ func (o *Options) configure(scenario Scenario) {
 	}
 	o.Light = o.Light && scenario.light
 	light := o.Light
+	o.Cluster.Light = light
 	market, suspectAfter, restFirms := scenario.market, o.SuspectAfter, o.REST
 	if market == nil {
 		market = cluster.SampleMarket
