@@ -40,3 +40,7 @@ func (rules rulesVersion) keepsStopsWithFunds() bool { return rules >= contracts
 
 // repeatsRejectedFunds reports whether the reject of a REST order has the order's funds.
 func (rules rulesVersion) repeatsRejectedFunds() bool { return rules >= contractsBehaviour }
+
+// packsUndelivered reports whether a snapshot stores each undelivered report as its difference from
+// the previous one (session_delivery_packed.go).
+func (rules rulesVersion) packsUndelivered() bool { return rules >= contractsBehaviour }

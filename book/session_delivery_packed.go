@@ -12,9 +12,6 @@ import (
 // A packed report begins with a uvarint that has one bit for each word of its reportImage that
 // differs. A varint with the difference follows for each of those words.
 
-// packsUndelivered reports whether snapshots store the undelivered reports in that form.
-func (rules rulesVersion) packsUndelivered() bool { return rules >= contractsBehaviour }
-
 // reportImage has the fields number and made of a keptReport, and then the words of its event.
 type reportImage [2 + eventWords]uint64
 
