@@ -34,7 +34,8 @@ func (f *reservedFile) WriteAt(b []byte, at int64) (int, error) {
 		return n, err
 	}
 	f.filled = end
-	if err != nil {
+	// After a long write, the zeros would help few syncs, and double the bytes for a busy disk.
+	if err != nil || len(b) >= zerosAhead/4 {
 		return n, err
 	}
 	// All replicas write the same records. With a random length, their slow syncs seldom coincide.
