@@ -51,9 +51,11 @@ const (
 	publishEvery  = int64(5 * time.Millisecond)
 	handoverEvery = int64(100 * time.Millisecond)
 	// applyFor limits how long one call of Replica.apply applies entries, in ns. The clock is read
-	// only once in clockEntries entries. A replica from Embed has no such limit.
+	// only once in clockEntries entries, and after each entry of more than clockBytes. A replica
+	// from Embed has no such limit.
 	applyFor     = int64(250 * time.Microsecond)
 	clockEntries = 4
+	clockBytes   = 8 << 10
 )
 
 // loop calls Turn again and again on a thread of its own, until the replica stops or leaves its
@@ -309,8 +311,10 @@ func (r *Replica) apply(now int64) (worked bool) {
 		r.updateNeeded()
 		return r.release(now)
 	}
+	lastBytes := 0
 	for n := range r.cfg.EntriesPerTurn {
-		if r.paced != nil && !r.paced.Room() || n%clockEntries == clockEntries-1 && !r.embedded && Now()-now > applyFor {
+		readsClock := n%clockEntries == clockEntries-1 || lastBytes > clockBytes
+		if r.paced != nil && !r.paced.Room() || readsClock && !r.embedded && Now()-now > applyFor {
 			break
 		}
 		e := r.take()
@@ -327,6 +331,7 @@ func (r *Replica) apply(now int64) (worked bool) {
 		if e.Payload[0]&kindMask == entryLead && !r.streaming() {
 			r.crowdedUntil = now + crowdedFor
 		}
+		lastBytes = len(e.Payload)
 		r.applyEntry(e.Payload)
 		worked = true
 	}

@@ -11,8 +11,8 @@ import (
 const (
 	// turnFor is the time after which one turn of an event loop stops serving further connections,
 	// in ns. It is short because the replica's loop must keep up its heartbeat, and propose the
-	// commands that were read.
-	turnFor = int64(200 * time.Microsecond)
+	// commands that were read. But it must be long enough to read a full batch under load.
+	turnFor = int64(800 * time.Microsecond)
 	// For the time ringsBusyFor after input from shared memory, the sockets are polled only once
 	// per socketsEvery. Both are in ns. The system call would otherwise add much to the latency of
 	// an order through shared memory.
