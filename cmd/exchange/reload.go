@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -69,6 +72,9 @@ func printReloaded(out io.Writer, r daemon.Reloaded) {
 // of the package. It sends the signal even if a certificate is wrong, because the replica refuses
 // only certificates that have changed. cfg is nil for a host that has not joined.
 func reloadBySignal(out io.Writer, cfg *config.Config, pid int) error {
+	if err := checkIsReplica(pid); err != nil {
+		return fmt.Errorf("--pid %d: %w; exchange status shows each replica's process id", pid, err)
+	}
 	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
 		return fmt.Errorf("--pid %d: %w; name the process of exchange serve, as its user or as root", pid, err)
 	}
@@ -78,4 +84,23 @@ func reloadBySignal(out io.Writer, cfg *config.Config, pid int) error {
 	}
 	faults, _ := cfg.CheckCertificates()
 	return failed(errors.Join(faults...))
+}
+
+// checkIsReplica refuses a process that /proc shows to be no replica. SIGHUP ends most programs.
+func checkIsReplica(pid int) error {
+	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	if err != nil {
+		return nil // The system has no /proc, or the signal will fail too.
+	}
+	args := strings.Split(string(line), "\x00")
+	name := filepath.Base(args[0])
+	isExchange := strings.Contains(name, "exchange") || name == filepath.Base(os.Args[0])
+	if !isExchange || !slices.Contains(args, "serve") {
+		return errors.New("that process is not exchange serve")
+	}
+	// A keeper has the arguments of its replica, and blocks the signal.
+	if title, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); string(title) == "keeper\n" {
+		return errors.New("that process is the keeper of a replica")
+	}
+	return nil
 }

@@ -4,7 +4,9 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 
 	"exchange/internal/cluster"
@@ -32,12 +34,41 @@ func TestReloadTellsItsResult(t *testing.T) {
 // After an upgrade of the package, the old program still runs, and has no socket for reloads.
 func TestReloadSignalsAnEarlierRelease(t *testing.T) {
 	file, _ := replicaConfig(t, func(*config.Config) {})
-	old := exec.CommandContext(t.Context(), "sleep", "300")
-	if err := old.Start(); err != nil {
-		t.Fatal(err)
-	}
+	old := idleProcess(t, "exchange", "exchange", "serve")
 	expectOutput(t, 0, []string{"reload", "-c", file, "--pid", fmt.Sprint(old.Process.Pid)}, "warning: SIGHUP was sent")
 	if err := old.Wait(); fmt.Sprint(err) != "signal: hangup" {
 		t.Errorf("the process has ended with %v", err)
 	}
+}
+
+func TestReloadSignalsNoOtherProcess(t *testing.T) {
+	file, _ := replicaConfig(t, func(*config.Config) {})
+	for _, other := range []*exec.Cmd{
+		idleProcess(t, "web", "web", "serve"),
+		idleProcess(t, "exchange", "exchange", "bridge"),
+		idleProcess(t, "keeper", "exchange", "serve"),
+	} {
+		refused(t, exitCannotRun, []string{"reload", "-c", file, "--pid", fmt.Sprint(other.Process.Pid)}, "that process is")
+		other.Process.Kill()
+		if err := other.Wait(); fmt.Sprint(err) != "signal: killed" {
+			t.Errorf("%v has ended with %v", other.Args, err)
+		}
+	}
+}
+
+// idleProcess starts a shell that /proc shows with another title, program name and command.
+func idleProcess(t *testing.T, title, name, command string) *exec.Cmd {
+	link := filepath.Join(t.TempDir(), title)
+	if err := os.Symlink("/bin/sh", link); err != nil {
+		t.Fatal(err)
+	}
+	p := exec.CommandContext(t.Context(), link, "-c", "echo; read line", command)
+	p.Args[0] = name
+	p.StdinPipe()
+	started, _ := p.StdoutPipe()
+	if err := p.Start(); err != nil {
+		t.Fatal(err)
+	}
+	fmt.Fscanln(started)
+	return p
 }
