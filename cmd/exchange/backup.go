@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"time"
 
@@ -52,8 +53,9 @@ journal verify checks a backup, exchange replay --journal shows what is in it, a
 
 The command prints the time of the last entry. With -c, it warns if the replica is behind a running cluster.
 
-With --keep, the backup gets a folder in DIR that is named by the time, and the oldest such backups there are removed. A backup that
-may be behind the cluster then removes none, and the exit status is 1. Give each replica a directory of its own.`,
+With --keep, the backup gets a folder in DIR that is named by the time, and the oldest such backups there are removed,
+unless they have another cluster id. A backup that may be behind the cluster then removes none, and the exit status is 1.
+Give each replica a directory of its own.`,
 		Example: "  exchange backup -c replica-2.toml -o /backup/2027-01-31\n  exchange backup -c replica-2.toml -o /backup/noon --records 2",
 		RunE: func(c *cobra.Command, _ []string) error {
 			from, err := journalOf(dir, config)
@@ -78,6 +80,7 @@ may be behind the cluster then removes none, and the exit status is 1. Give each
 				o.Present = presentForBackup(*o.Config)
 			}
 			if keep > 0 {
+				markFirstAttempt(o.Config)
 				to = backup.NextIn(to)
 			}
 			return copyAndSay(journald.Output(c.OutOrStdout()), backupWriter(keep, c.ErrOrStderr()), from, to, o, asJSON)
@@ -110,6 +113,18 @@ func backupWriter(keep int, stderr io.Writer) copier {
 			fmt.Fprintln(stderr, "warning: the replica's metrics will not show this backup:", err)
 		}
 		return c, nil
+	}
+}
+
+// markFirstAttempt gives a replica without a backup the mark with the time 0. So the alert also
+// reports a nightly backup that has never succeeded. cfg is nil without -c.
+func markFirstAttempt(cfg *config.Config) {
+	if cfg == nil {
+		return
+	}
+	// If the mark cannot be written, backupWriter warns.
+	if _, err := os.Stat(cfg.BackupMark()); errors.Is(err, os.ErrNotExist) && markBackup(cfg) == nil {
+		_ = os.Chtimes(cfg.BackupMark(), time.Time{}, time.Unix(0, 0))
 	}
 }
 

@@ -61,6 +61,8 @@ groups:
       - alert: ExchangeBackupsStopped
         # The range keeps the time of a host that is down, and so takes no backups.
         expr: time() - max by (job) (max_over_time(exchange_backup_timestamp_seconds[7d])) > 26 * 3600
+        # The time is 0 while the first nightly backup runs, and after it has failed.
+        for: 1h
         labels: {severity: warning}
         annotations:
           summary: No replica has been backed up for 26 hours.

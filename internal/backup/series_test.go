@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -34,5 +35,26 @@ func TestOnlyACurrentBackupReplacesOlderOnes(t *testing.T) {
 		if want := append([]string{name("01")}, step.want...); !errors.Is(err, step.fails) || !slices.Equal(got, want) {
 			t.Errorf("day %s: got %v and %v, want %v and %v", step.day, got, err, want, step.fails)
 		}
+	}
+}
+
+func TestASeriesRemovesOnlyItsOwnBackups(t *testing.T) {
+	dir := t.TempDir()
+	text, err := (&manifest{Format: manifestFormat, Cluster: "exchange", ClusterID: "another"}).encode()
+	must(t, err)
+	files := []string{"2020-01-01T000000Z/" + manifestName, "2020-01-02T000000Z", "unconfirmed/trades.csv"}
+	for _, name := range files {
+		must(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o700))
+		must(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
+	}
+	c, err := Add(t.Context(), unpack(t, newBackup), NextIn(dir), 1, options())
+	must(t, err)
+	for _, name := range files {
+		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
+			t.Error(err)
+		}
+	}
+	if !strings.HasSuffix(strings.Join(c.Warnings, "\n"), "remove them: 2020-01-01T000000Z") {
+		t.Errorf("the warnings are %q", c.Warnings)
 	}
 }

@@ -71,7 +71,8 @@ func backupFigures(mark string) figures {
 			return nil
 		}
 		return []metric{gauge("exchange_backup_timestamp_seconds", "When `exchange backup -c` last wrote a current "+
-			"backup of this replica, since the Unix epoch. It is missing before the first backup.", info.ModTime().Unix())}
+			"backup of this replica, since the Unix epoch. Before the first backup it is missing, "+
+			"or 0 if `backup --keep` has been tried.", info.ModTime().Unix())}
 	})
 }
 

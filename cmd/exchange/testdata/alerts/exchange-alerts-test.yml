@@ -54,6 +54,12 @@ tests:
       - expr: 'count by (alertname, job) (ALERTS)'
         eval_time: 10m
         exp_samples: [{labels: '{alertname="ExchangeBackupsStopped",job="stopped"}', value: 1}]
+      - expr: 'count by (job) (ALERTS{alertstate="firing"})'
+        eval_time: 59m
+        exp_samples: []
+      - expr: 'count by (job) (ALERTS{alertstate="firing"})'
+        eval_time: 61m
+        exp_samples: [{labels: '{job="stopped"}', value: 1}]
   - name: a replica waits before a poisoned entry
     interval: 5s
     input_series:
