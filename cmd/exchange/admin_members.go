@@ -29,10 +29,18 @@ func changeMembers(out io.Writer, addresses map[int]string, o *admin.Operation, 
 	return nil
 }
 
+// furtherHostAdvice follows the leader's advice to start a member by flags, in a cluster with TLS.
+const furtherHostAdvice = `
+  If config init wrote this cluster's files, start the member as a service instead. This prints the steps:
+  exchange config init --hosts HOST --id ID --out DIR`
+
 func driveMembers(out io.Writer, addresses map[int]string, o *admin.Operation, request url.Values, asJSON bool) (*membership.Progress, error) {
 	ctx, stop := untilInterrupted()
 	defer stop()
 	return cluster.ChangeMembers(ctx, addresses, o, request, func(line string) {
+		if strings.Contains(line, " --join https://") {
+			line += furtherHostAdvice
+		}
 		if asJSON {
 			onStandardError(line)
 		} else {

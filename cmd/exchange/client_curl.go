@@ -84,7 +84,11 @@ func (o *curlOptions) print(c *cobra.Command, configFile, dir string) error {
 		return fmt.Errorf("--request %q: write GET, POST or DELETE and a path without blanks, like 'GET /fills?limit=5'", request)
 	}
 	var options []string
-	if authority := c.Flag("tls-authority").Value.String(); authority != "" {
+	authority := c.Flag("tls-authority").Value.String()
+	if authority == "" && configFile != "" && strings.HasPrefix(replica, "https://") {
+		authority = authorityForClients(configFile)
+	}
+	if authority != "" {
 		options = []string{"--cacert", authority}
 		if !strings.HasPrefix(replica, "https://") {
 			return fmt.Errorf("--tls-authority: %s has no TLS; name the port http_tls with --http https://HOST:PORT", replica)

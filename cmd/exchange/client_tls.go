@@ -58,3 +58,21 @@ func isOfMemberHost(cfg *config.Config, shown []*x509.Certificate) bool {
 		return host != "" && authority.Verify(shown, host, x509.ExtKeyUsageServerAuth) == nil
 	})
 }
+
+// authorityForClients returns the file of the replicas' authority, if that authority has also
+// signed the certificate for clients. Otherwise the system's authorities apply, and it returns "".
+func authorityForClients(configFile string) string {
+	cfg, err := config.Load(configFile)
+	if err != nil {
+		return ""
+	}
+	authority, err := logon.LoadAuthority(cfg.Replication.TLSAuthority)
+	if err != nil {
+		return ""
+	}
+	shown, err := logon.LoadAuthority(cfg.Gateway.TLSCertificate)
+	if err != nil || authority.Verify(shown, "", x509.ExtKeyUsageServerAuth) != nil {
+		return ""
+	}
+	return cfg.Replication.TLSAuthority
+}

@@ -24,6 +24,7 @@ func TestSecuringAnExistingCluster(t *testing.T) {
 	members := s.cfg[1].Members // all configurations share this slice
 	for i := range members {
 		members[i].Admin = testnet.Address(t, "127.0.0.1")
+		members[i].HTTPTLS = testnet.Address(t, "127.0.0.1")
 	}
 	for id, c := range s.cfg {
 		folder := filepath.Join(venue, hosts[id-1])
@@ -50,4 +51,12 @@ func TestSecuringAnExistingCluster(t *testing.T) {
 	s.leader(1)
 	out := succeeds(t, "buy ABC 1@10.00\n", "client", "-c", s.file[1])
 	saysInOrder(t, out, "logged on at "+members[1].FIX, "accepted")
+
+	t.Log("printed commands fit these files")
+	for _, name := range []string{"API_KEY", "API_SECRET", "API_PASSPHRASE"} {
+		t.Setenv(name, "abcd")
+	}
+	expectOutput(t, 0, []string{"client", "--curl", "-c", s.file[2]}, "--cacert", s.cfg[2].Replication.TLSAuthority)
+	out, errs, _ := run(t, "", "admin", "member", "add", "5", "--host", "127.0.0.5", "--wait", "1ms", "-c", s.file[2])
+	saysInOrder(t, out+errs, "start it on its host", "exchange config init --hosts")
 }

@@ -96,6 +96,12 @@ func Renew(dir string, names []string) ([]Host, error) {
 	if len(names) > 0 {
 		hosts = slices.DeleteFunc(hosts, func(h Host) bool { return !slices.Contains(names, h.Name) })
 	}
+	for i := 1; i < len(hosts); i++ {
+		if hosts[i-1].ID == hosts[i].ID { // One folder may be a copy that saves the old keys.
+			return nil, fmt.Errorf("%s and %s have the same id; move the folder that is no host's out of %s",
+				hosts[i-1].Folder, hosts[i].Folder, dir)
+		}
+	}
 	for _, h := range hosts {
 		if err := h.writeCertificates(a); err != nil {
 			return nil, fmt.Errorf("%w; run the command again before you copy any file", err)

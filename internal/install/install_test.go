@@ -150,3 +150,11 @@ func TestARefusalChangesNothing(t *testing.T) {
 		t.Error("files have changed")
 	}
 }
+
+func TestRenewRefusesACopyOfAFolder(t *testing.T) {
+	dir, hosts := newVenue(t)
+	must(t, os.CopyFS(hosts[1].Folder+".old", os.DirFS(hosts[1].Folder)))
+	if _, err := Renew(dir, nil); err == nil || !strings.Contains(err.Error(), "the same id") {
+		t.Errorf("got %v", err)
+	}
+}
