@@ -82,6 +82,7 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.resize(desktop)
 	b.shows("#member-table", fmt.Sprintf(`%d\s+127.0.0.1:\d+\s+leader\s+%s.*yes.*GiB of`, leader, replicaapi.Version))
 	b.shows("main > :first-child", `^The market trades. The cluster survives 1 more failure: 3 of 3`)
+	b.until(`document.querySelector('#verdict').offsetHeight < 100`) // It has one line.
 	b.tap("#facts summary")
 	b.shows("#member-notes", fmt.Sprintf(`Cluster version: %d\n`, book.KnownBehaviour()))
 	mixedMembers(b)

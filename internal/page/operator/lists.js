@@ -16,7 +16,7 @@ const setting = (title, key, className) => [title, (row) => row[key], className]
 /** @type {(title: string, key: string) => Column<Fields>} */
 const figure = (title, key) => [title, (row) => count(row[key]), 'number'];
 /** @type {(title: string, key: string) => Column<Fields>} */
-const account = (title, key) => [title, (trade) => trade[key] || (trade.accounts_unknown ? '?' : '')];
+const account = (title, key) => [title, (trade) => trade[key] || (trade.accounts_unknown ? '?' : ''), 'long'];
 /** @param {string} key */
 const limitName = (key) => key.replace('corridor', 'price band').replace('without_cover', 'without a check of buying power').replaceAll('_', ' ');
 /** @param {Fields} row */
