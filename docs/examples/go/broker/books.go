@@ -103,7 +103,8 @@ func (b *books) take(e event, session string) {
 	case e.Key == "":
 	case !b.joined && e.Time.After(b.Last.Time), !b.joined && unsettled && b.Orders[e.ID] != nil:
 		log.Fatalf("the stream does not continue from the event %s of %v, so the books may be wrong. Refill the "+
-			"stream from that day. Or correct %s from the exchange's exports, and remove Last from it",
+			"stream from that day. Or correct %s only for the events that the stream lacks, and remove Last from it. "+
+			"The next run books the stream's new events",
 			b.Last.Key, b.Last.Time, b.path)
 	case !b.joined:
 	case unsettled && b.Orders[e.ID] != nil:
