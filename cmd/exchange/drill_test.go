@@ -134,6 +134,24 @@ func TestInterruptedDrillChecksItsRuns(t *testing.T) {
 	}
 }
 
+func TestInterruptedWeekHasAReport(t *testing.T) {
+	c := programCommand("drill", "week", "--requests", "5", "--stock", "none", "--provider", "tcp",
+		"--heartbeat", steadyHeartbeat.String())
+	var out, errs lockedBuffer
+	c.Stdout, c.Stderr = &out, &errs
+	if err := c.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer c.Process.Kill()
+	errs.wait(t, "day 1 of 7", 1)
+	_ = c.Process.Signal(syscall.SIGINT)
+	_ = c.Wait()
+	if c.ProcessState.ExitCode() != exitCannotRun || strings.Contains(out.String(), " ! ") ||
+		!strings.HasSuffix(out.String(), " of 7 days\nunfinished\n") {
+		t.Errorf("%v:\n%s%s", c.ProcessState, out.String(), errs.String())
+	}
+}
+
 // Several scenarios that are interrupted have a report of those that were finished, and it does not
 // pass.
 func TestInterruptedSuite(t *testing.T) {

@@ -120,7 +120,7 @@ func runWeek(out io.Writer, o week.Options, stock []string, asJSON bool) error {
 	case week.Disagrees:
 		return cli.WithStatus(exitUnsafe, errors.New("drill week: the records disagree: "+advice))
 	case week.Unfinished:
-		return failed(errors.New("drill week: the week was not played to its end: " + advice))
+		return failed(unlessStopped(ctx, errors.New("drill week: the week was not played to its end: "+advice)))
 	}
 	return err
 }

@@ -107,7 +107,7 @@ func (w *week) playFixed(ctx context.Context, report *Report) error {
 				return err
 			}
 		}
-		w.reportDay(report, i, day.what)
+		w.reportDay(ctx, report, i, day.what, w.incidentsSoFar())
 	}
 	all, err := w.collect(ctx)
 	if err == nil {
@@ -116,7 +116,11 @@ func (w *week) playFixed(ctx context.Context, report *Report) error {
 	return err
 }
 
-func (w *week) reportDay(report *Report, day int, what string) {
+// reportDay adds a finished day to the report. The findings are those of all days so far.
+func (w *week) reportDay(ctx context.Context, report *Report, day int, what string, findings []Finding) {
+	if ctx.Err() == nil {
+		w.ofFinishedDays = findings
+	}
 	report.Days = append(report.Days, Day{
 		Weekday: w.begins(day).Weekday().String(), Date: w.begins(day).Format(time.DateOnly),
 		Session: w.days[day].session, What: what,

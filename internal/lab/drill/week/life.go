@@ -146,7 +146,8 @@ func (l *life) playDay(ctx context.Context) error {
 	if err := l.act(ctx, l.plan[day][last]); err != nil {
 		return err
 	}
-	l.reportDay(l.report, day, l.plan[day][last].name)
+	l.keepFindings()
+	l.reportDay(ctx, l.report, day, l.plan[day][last].name, l.findings)
 	return nil
 }
 

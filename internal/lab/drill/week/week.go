@@ -60,13 +60,16 @@ type week struct {
 	absent  int // the replica that is away; 0: none
 	// killedMidway: the next leader had to finish the change of day in which one was killed.
 	killedMidway bool
+	// ofFinishedDays has the findings up to the last finished day. An interrupted week reports only
+	// these, because the interruption itself makes requests fail.
+	ofFinishedDays []Finding
 
 	mu        sync.Mutex
 	incidents []Finding
 }
 
 // Run plays the week. A week that cannot be played to its end has a report too, which says why. The
-// error is for a drill that could not begin, or was interrupted.
+// error is for a drill that could not begin.
 func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	began := time.Now()
 	playing, abandon := context.WithCancel(ctx)
@@ -113,9 +116,10 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	}
 	running.Wait()
 	if ctx.Err() != nil {
-		return nil, ctx.Err()
-	}
-	if err != nil {
+		report.Checks, report.Findings = []Check{}, []Finding{}
+		report.giveUp(fmt.Errorf("%s: interrupted after %d of %d days", w.weekday(), len(report.Days), o.Days()),
+			w.ofFinishedDays)
+	} else if err != nil {
 		report.giveUp(fmt.Errorf("%s: %w", w.weekday(), drill.WithHostLimit(w.cluster, err)), w.incidentsSoFar())
 	}
 	report.Took, report.KilledMidway = int64(time.Since(began)), w.killedMidway
