@@ -59,6 +59,8 @@ type clientLog struct {
 	// The field read has the number of bytes that were read of each log, by its path.
 	read   map[string]int64
 	buffer [logBytesAtOnce]byte
+	// The field notedRemoval is true once the user was told that old records are removed.
+	notedRemoval bool
 }
 
 // newClientLog skips the present lines, which may be those of an earlier demo. It must be called
@@ -87,9 +89,19 @@ func (l *clientLog) follow(ctx context.Context) {
 				var line clientLine
 				if json.Unmarshal(text, &line) == nil {
 					l.demo.printClientLine(&line)
+					l.noteRemoval(&line, c.IsDisposable())
 				}
 			}
 		}
+	}
+}
+
+// noteRemoval tells the user when a disposable demo first removes daily records.
+func (l *clientLog) noteRemoval(line *clientLine, disposable bool) {
+	if disposable && !l.notedRemoval && line.Message == "daily records are removed" {
+		l.notedRemoval = true
+		l.demo.options.Notice("from now on, the demo removes its oldest records, so exports and lists lack those " +
+			"trades; a demo with --dir and --durability disk keeps them")
 	}
 }
 

@@ -23,27 +23,38 @@ const (
 // changeDays begins the new days until the round ends. A failed attempt is repeated at the next
 // check.
 func (r *round) changeDays() {
-	session, began := "", time.Now()
+	var day tradingDay
 	for r.sleep(dayCheckEvery) {
-		s := cluster.Look(r.cluster.HTTP(), false)
-		leader := s.Status(s.Leader)
-		if leader == nil || leader.Halted || leader.Closed {
-			continue
-		}
-		if leader.FeedSession != session {
-			session, began = leader.FeedSession, time.Now()
-		}
-		age := time.Since(began)
-		if age < shortestDay || age < longestDay && (r.usersAreConnected(s) || r.usersHaveOrders()) {
-			continue
-		}
-		next, err := config.ScheduledSession(session)
-		if err == nil {
-			_, err = r.cluster.Perform("/v1/new-day", url.Values{"session": {next}})
-		}
-		if err == nil {
-			r.options.Notice(fmt.Sprintf("the trading day %s has begun, which keeps the demo's files small", next))
-		}
+		r.checkDay(&day, time.Now())
+	}
+}
+
+// tradingDay is a session of the feed, and the time of the first check that saw it.
+type tradingDay struct {
+	session string
+	began   time.Time
+}
+
+// checkDay updates the day, and begins the next day if that is due.
+func (r *round) checkDay(day *tradingDay, now time.Time) {
+	s := cluster.Look(r.cluster.HTTP(), false)
+	leader := s.Status(s.Leader)
+	if leader == nil || leader.Halted || leader.Closed {
+		return
+	}
+	if leader.FeedSession != day.session {
+		*day = tradingDay{leader.FeedSession, now}
+	}
+	age := now.Sub(day.began)
+	if age < shortestDay || age < longestDay && (r.usersAreConnected(s) || r.usersHaveOrders()) {
+		return
+	}
+	next, err := config.ScheduledSession(day.session)
+	if err == nil {
+		_, err = r.cluster.Perform("/v1/new-day", url.Values{"session": {next}})
+	}
+	if err == nil {
+		r.options.Notice(fmt.Sprintf("the trading day %s has begun, which keeps the demo's files small", next))
 	}
 }
 
