@@ -30,16 +30,13 @@ const (
 )
 
 // openArchive creates the archive, which keeps on disk the reports, feed messages and optional
-// order fields that no longer fit in memory. There is no archive if the replica has no journal, or
-// if journal.archive_bytes is 0.
+// order fields that no longer fit in memory. A replica archives nothing if it has no journal, or if
+// journal.archive_bytes is 0. But it still fetches the reports that its copy of the state omits.
 func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
-	if dir == "" {
-		return
-	}
 	details := &state.ArchivedDetails{Table: r.entry.Directory().DetailsTable}
 	opened := archive.New(archive.Options{
-		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsReconnecting,
+		Dir: r.archiveDir(), Peers: archivePeers(r.cfg), GiveWay: r.clientsReconnecting,
 		ExpiredParts: details.Expired,
 		Sources: func() []archive.Source {
 			all := append(details.Sources(), messages.Sources()...)
@@ -64,7 +61,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 				Msg("older reports or feed messages may be missing here: check the journal's disk and journal.archive_bytes")
 		},
 	})
-	if r.cfg.Journal.ArchiveBytes == 0 {
+	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
 		messages.ReadArchive(opened)
 		return
 	}
@@ -72,6 +69,24 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	messages.UseArchive(r.archive)
 	details.Archive = r.archive
 	r.entry.Directory().UseArchive(details.Get)
+}
+
+// archiveDir returns the archive's directory, which is created for the first block.
+func (r *Replica) archiveDir() string {
+	if dir := r.cfg.JournalDir(); dir != "" {
+		return filepath.Join(dir, config.ArchiveDir)
+	}
+	return r.cfg.Path(config.ArchiveDir)
+}
+
+// startArchive begins to save messages. A replica without a journal instead removes the reports
+// that it has fetched in its last run, so that they do not pile up.
+func (r *Replica) startArchive() {
+	if r.archive != nil {
+		r.archive.Start()
+	} else if r.cfg.JournalDir() == "" {
+		_ = archive.Remove(r.archiveDir()) // outdated blocks only take space
+	}
 }
 
 // FlushArchive puts all messages on disk that a snapshot may omit. It implements optional.Archiver.

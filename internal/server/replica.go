@@ -314,9 +314,7 @@ func (r *Replica) joined() {
 		r.gathered).Msg("replica started")
 	r.tookOver = r.loop.TookOver()
 	r.continueHistory(r.loop.History())
-	if r.archive != nil {
-		r.archive.Start()
-	}
+	r.startArchive()
 	if !learner {
 		if err := r.feed.Start(); err != nil {
 			r.fail(err)
