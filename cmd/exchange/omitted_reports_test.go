@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -105,5 +106,25 @@ func TestReportsThatSnapshotsOmitAreResent(t *testing.T) {
 	without.Journal.ArchiveBytes = 0
 	d.write(2, without)
 	d.startAll()
+	d.eachResends()
+}
+
+func TestAReplicaWithoutAJournalResendsOmittedReports(t *testing.T) {
+	t.Parallel()
+	d := &durable{NextOut: 1, served: newServed(t, omittingReports)}
+	d.startAll()
+	d.status()
+	d.enterBlocks()
+	d.stopAll()
+	d.startAll()
+	d.status()
+
+	d.signal(2, syscall.SIGINT)
+	_ = d.wait(2)
+	d.must(os.RemoveAll(d.journal(2)))
+	without := d.cfg[2]
+	without.Durability, without.Journal = "none", config.Default().Journal
+	d.write(2, without)
+	d.start(2)
 	d.eachResends()
 }
