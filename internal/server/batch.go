@@ -22,6 +22,9 @@ func (c *firmCounts) add(firm uint16) {
 
 // reset begins the next batch.
 func (c *firmCounts) reset() {
+	if c.most == 0 {
+		return
+	}
 	for _, firm := range c.firms {
 		c.of[firm] = 0
 	}

@@ -50,7 +50,8 @@ type takenRecords struct {
 	// clients must then use a stream too (serving.go).
 	amongGateways bool
 	// The field inEntry counts the commands of the current entry. The field inStream counts those
-	// that the leader has sent into its own stream since that was last empty.
+	// that the leader has sent into its own stream since that was last empty, while further
+	// commands were waiting.
 	inEntry, inStream firmCounts
 }
 
@@ -101,10 +102,11 @@ func (r *Replica) sendRequests() {
 	if !s.streamed || !r.entry.Serving() {
 		return
 	}
-	window := 0
-	if r.requestsWait() {
-		window = r.streamWindow()
+	if !r.requestsWait() {
+		r.ids.queue.Look()
+		return
 	}
+	window := r.streamWindow()
 	// The leader's stream must drain once a firm has its part of a batch in it. That needs no count
 	// if a firm may fill the whole batch.
 	batch := r.cfg.Limits.Batch()
@@ -126,12 +128,12 @@ func (r *Replica) sendRequests() {
 		}
 		r.streams.Send(s.record)
 		window -= len(s.record)
+		if !r.requestsWait() {
+			break
+		}
 		last := &commands[len(commands)-1]
 		if counts {
 			r.intake.inStream.add(r.entry.Firm(last.Session))
-		}
-		if !r.requestsWait() {
-			break
 		}
 		if r.endsTurn(last) {
 			s.longSent++
