@@ -3,6 +3,7 @@ package archive
 import (
 	"iter"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -69,6 +70,7 @@ func New(o Options) *Archive {
 // Start starts the goroutines that save, fetch and sync blocks. Saving has its own goroutine,
 // because messages could be dropped from memory unsaved while it waited for a sync or a peer.
 func (a *Archive) Start() {
+	a.removeOrphanedIndexes()
 	a.repeat(saveEvery, a.save)
 	a.repeat(fetchEvery, a.fetchOlder)
 	a.repeat(syncEvery, func() {
@@ -115,6 +117,16 @@ func (a *Archive) save() {
 		least := min(windowOf(source)/4/BlockMessages, unsavedBlocks)
 		a.buffer, err = a.stream(source.Name()).save(source, a.buffer, least, a.o.GiveWay, waits)
 		a.warn(err)
+	}
+}
+
+// removeOrphanedIndexes removes each index whose file of blocks is gone, as when an operator has
+// moved a damaged file away. The blocks then count as missing, and are fetched again.
+func (a *Archive) removeOrphanedIndexes() {
+	for name := range sizes(a.o.Dir) {
+		if f := a.files(name); f.size(blocksSuffix) < 0 {
+			a.warn(unlessMissing(os.Remove(string(f) + indexSuffix)))
+		}
 	}
 }
 
