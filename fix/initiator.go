@@ -76,16 +76,9 @@ const (
 //
 // An application message may be sent at any time. While the session is not logged on, the message
 // gets its sequence number and is stored. It goes out after the next Logon, or when the venue asks
-// for a resend. The venue never asks for a sequence number that was already used. So such a waiting
-// message follows the Logon under a new sequence number:
-//   - if the Initiator is new, and so does not know whether the session was used before;
-//   - if the sequence numbers are reset, set or adopted while the message waits;
-//   - with PossResend (97=Y), if a Logon is refused as too low while the message waits.
-//
-// Otherwise the message keeps its sequence number, so SetNumbers and Send can reload old messages.
-//
-// A reset drops a message that was stored before the last accepted Logon, transmitted, or loaded by
-// RestoreState, because the venue may have executed it. Ask for the status of such an order.
+// for a resend. If the sequence numbers are reset, set or adopted before a Logon is accepted, the
+// message gets a new sequence number. After that Logon, or if RestoreState has loaded it, it is
+// dropped instead, because the venue may have executed it. Ask for the status of such an order.
 //
 // Handle Received before you write Bytes. The answer to a TestRequest tells the venue that you have
 // all earlier reports. Drop a report with PossResend if you know its ExecID.
@@ -102,8 +95,8 @@ type Initiator struct {
 	// resetting is set while our request to reset the sequence numbers is unanswered. nextOut has
 	// then already restarted at 1, but nextIn has not.
 	resetting bool
-	// The field renumbers is set if the venue may never ask for the waiting messages. They then
-	// have the last sequence numbers before nextOut, and each Logon moves them up.
+	// The field renumbers is set if the venue may never ask for the stored messages, none of which
+	// has been transmitted. Each Logon then takes its sequence number before theirs.
 	renumbers bool
 	sent      sentStore
 	gap       gap
@@ -144,7 +137,7 @@ func NewInitiator(cfg InitiatorConfig) *Initiator {
 	}
 	return &Initiator{
 		cfg: cfg, nextIn: 1, nextOut: 1, sent: newSentStore(cfg.SentMessages, cfg.SentBytes),
-		framer: newFramer(MaxFrame, framerBuffer), renumbers: true,
+		framer: newFramer(MaxFrame, framerBuffer), renumbers: cfg.AdoptNumbers,
 		reason: "not connected", ctx: EncodeContext{Version: cfg.Version, Sender: cfg.Sender, Target: cfg.Target,
 			Precision: cfg.Precision},
 	}
@@ -239,25 +232,14 @@ func (i *Initiator) resetRefused(text string) {
 // giveUpSent drops the messages that were kept for resends, and sets the next outbound sequence
 // number. Messages that were never transmitted stay, and get new sequence numbers.
 func (i *Initiator) giveUpSent(nextOut uint64) {
-	i.sent.keepWaiting()
-	i.nextOut = i.sent.renumberWaiting(nextOut)
+	i.nextOut = i.sent.keepWaiting(nextOut)
 	i.renumbers = i.sent.count > 0
-}
-
-// leaveUsedNumbers makes the waiting messages follow the next Logon, because their sequence numbers
-// were already used. An earlier run of the program may have used them for the same messages, so
-// PossResend asks the venue to execute each message only once.
-func (i *Initiator) leaveUsedNumbers() {
-	for k := i.sent.count - i.sent.waiting(); k < i.sent.count; k++ {
-		i.sent.at(k).possResend = true
-	}
-	i.nextOut, i.renumbers = i.sent.renumberWaiting(i.nextOut), true
 }
 
 // logon sends a Logon with the next sequence number.
 func (i *Initiator) logon(now int64, reset bool) {
 	if i.renumbers {
-		i.nextOut -= uint64(i.sent.waiting())
+		i.nextOut -= uint64(i.sent.count)
 	}
 	i.logonSeq = i.nextOut
 	nextIn := i.nextIn
@@ -284,7 +266,7 @@ func (i *Initiator) logon(now int64, reset bool) {
 		}
 	})
 	if i.renumbers {
-		i.nextOut = i.sent.renumberWaiting(i.nextOut)
+		i.nextOut = i.sent.keepWaiting(i.nextOut)
 	}
 }
 
@@ -394,8 +376,6 @@ func (i *Initiator) Send(now int64, msgType string, body []byte) uint64 {
 	i.sent.add(seq, now, msgType, body, i.state != initiatorActive)
 	if i.state == initiatorActive {
 		i.transmit(now, seq, msgType, body, false, 0)
-	} else if i.renumbers && i.state == initiatorDown {
-		return seq + 1 // The next Logon moves the message up.
 	}
 	return seq
 }
@@ -408,12 +388,6 @@ func (i *Initiator) transmit(now int64, seq uint64, msgType string, body []byte,
 	e.fields(body)
 	i.out = e.finish()
 	i.timers.lastOut = now
-}
-
-func (i *Initiator) transmitStored(now int64, r *sentRecord, possDup bool) {
-	i.ctx.possResend = r.possResend
-	i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), possDup, r.time)
-	i.ctx.possResend = false
 }
 
 // resend answers a request for the sequence numbers in the range begin..end, where an end of 0
@@ -432,7 +406,7 @@ func (i *Initiator) resend(now int64, begin, end uint64) {
 		if r.seq > next {
 			i.out = encodeGapFill(i.out, next, r.seq, i.context(now, true))
 		}
-		i.transmitStored(now, r, true)
+		i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), true, r.time)
 		next = r.seq + 1
 	}
 	if next <= end {

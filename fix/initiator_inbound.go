@@ -212,7 +212,7 @@ func (i *Initiator) logonAnswer(now int64, m *Message, seq uint64, kind byte) {
 		r.waiting = false // The venue asks for an earlier message now, or has used its number.
 		if r.seq > i.logonSeq {
 			r.time = now
-			i.transmitStored(now, r, false)
+			i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), false, 0)
 		}
 	}
 }
@@ -231,8 +231,6 @@ func (i *Initiator) refused(m *Message, seq uint64) {
 	i.resetRefused(text)
 	if expected, ok := expectedIn(text); ok && i.cfg.AdoptNumbers {
 		i.SetNumbers(seq+1, expected)
-	} else if ok && !i.renumbers {
-		i.leaveUsedNumbers()
 	}
 	i.close("Logon refused: " + text)
 }

@@ -10,10 +10,8 @@ type sentRecord struct {
 	// msgType is the value of tag 35, padded with NUL.
 	msgType [2]byte
 	// The field waiting is set if the session has not been logged on since the message was stored.
-	waiting bool
-	// possResend is set if the message is sent with PossResend (97=Y).
-	possResend bool
-	off, size  int32
+	waiting   bool
+	off, size int32
 }
 
 // sentStore keeps a client's newest application messages for resends, up to a limit on their number
@@ -87,24 +85,17 @@ func (s *sentStore) from(seq uint64) int {
 	return sort.Search(s.count, func(i int) bool { return s.at(i).seq >= seq })
 }
 
-// waiting returns the number of waiting messages. They are always the newest messages.
-func (s *sentStore) waiting() int {
-	return s.count - sort.Search(s.count, func(i int) bool { return s.at(i).waiting })
-}
-
-// keepWaiting drops all messages but the waiting ones.
-func (s *sentStore) keepWaiting() {
-	for range s.count - s.waiting() {
-		s.evict()
+// keepWaiting drops the messages that have been transmitted, and numbers the others from seq on. It
+// returns the next free sequence number.
+func (s *sentStore) keepWaiting(seq uint64) uint64 {
+	kept := 0
+	for k := range s.count {
+		if r := *s.at(k); r.waiting {
+			r.seq = seq + uint64(kept)
+			*s.at(kept) = r
+			kept++
+		}
 	}
-}
-
-// renumberWaiting numbers the waiting messages from seq on, and returns the next free sequence
-// number.
-func (s *sentStore) renumberWaiting(seq uint64) uint64 {
-	for k := s.count - s.waiting(); k < s.count; k++ {
-		s.at(k).seq = seq
-		seq++
-	}
-	return seq
+	s.count = kept
+	return seq + uint64(kept)
 }
