@@ -55,8 +55,12 @@ func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, 
 func (s *storage) copySnapshotFrom(client *http.Client, m Member,
 	last consensus.Position) (at consensus.Position, err error) {
 	life := *s.r.life.Load()
-	// The application archives only the data of released entries.
-	newest := min(s.journal.Last().Index, s.r.Status().Released)
+	// The application archives only the data of released entries. A replica that has lost its
+	// snapshots has no state, and has released nothing. It takes any that fits its journal.
+	newest := s.journal.Last().Index
+	if status := s.r.Status(); status.State {
+		newest = min(newest, status.Released)
+	}
 	request := fmt.Sprintf("/v1/state?saved=%d&after=%d", newest, last.Index)
 	body, err := httpGet(life, client, m.State, request)
 	if err != nil {
