@@ -59,7 +59,7 @@ type clientLog struct {
 	// The field read has the number of bytes that were read of each log, by its path.
 	read   map[string]int64
 	buffer [logBytesAtOnce]byte
-	// The field notedRemoval is true once the user was told that old records are removed.
+	// The field notedRemoval is true once the demo has printed that old records are removed.
 	notedRemoval bool
 }
 

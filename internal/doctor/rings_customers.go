@@ -13,7 +13,7 @@ import (
 )
 
 // ringCustomers names the secrets that customers can read through the group of the rings'
-// directory. Release 1.2.0 told operators to give customers the group of the replica itself.
+// directory. Release 1.2.0 advised operators to give customers the group of the replica itself.
 func (h hostFiles) ringCustomers(cfg *config.Config, file string) []Check {
 	if cfg.Gateway.Rings == "" {
 		return nil
