@@ -184,6 +184,23 @@ func TestPagesThatOtherFilesName(t *testing.T) {
 var namesOtherDocs = map[string]bool{"docs_test.go": true, "packaging/pages_test.go": true,
 	"internal/page/assets/lightweight-charts.js": true}
 
+// The index of the design decisions has each of them once, with the title of its page.
+func TestEachDecisionIsInTheIndex(t *testing.T) {
+	index := strings.ReplaceAll(readFile(t, "docs/decisions/README.md"), "\n  ", " ")
+	pages, err := filepath.Glob("docs/decisions/[0-9]*.md")
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("%d decisions: %v", len(pages), err)
+	}
+	for _, page := range pages {
+		heading, _, _ := strings.Cut(readFile(t, page), "\n")
+		number, title, _ := strings.Cut(strings.TrimPrefix(heading, "# "), " ")
+		entry := "- [" + number + "](" + filepath.Base(page) + ") " + title + "\n"
+		if strings.Count(index, entry) != 1 {
+			t.Errorf("docs/decisions/README.md must have this entry once:\n%s", entry)
+		}
+	}
+}
+
 // A reader must find each page in the manual's index, or in the README.md of the page's folder.
 func TestEachPageIsInAnIndex(t *testing.T) {
 	pages := manualPages(t)
