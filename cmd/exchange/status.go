@@ -41,8 +41,10 @@ leader, or if the leader has acknowledged nothing for 3 s because it waits for d
   SNAPSHOT    a book snapshot continues from this message or a later one
   SESSIONS    connected sessions / all sessions
 
-Below the table follow the version and commit of each replica's program, and the cluster version: the set of features
-that is in effect. It rises when all members support a newer one.`,
+Below the table, two lines describe a healthy cluster. They end with the version of the leader's program, and the
+cluster version: the set of features that is in effect. Warnings, an unfinished upgrade, and the lag of other sites and
+of bridges always follow. With --full, or if the cluster is not healthy, all details are shown. --full makes clients wait
+while the whole state is hashed; --json and the operator's page have the details without that pause.`,
 		Example: "  exchange status\n  exchange status --dir /tmp/my-demo --json\n  exchange status -c replica-1.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			addresses, err := t.replicas()
@@ -82,7 +84,7 @@ that is in effect. It rises when all members support a newer one.`,
 	}
 	t.flags(c)
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
-	c.Flags().BoolVar(&full, "full", false, "also hash the whole state (stops each replica's loop for a moment)")
+	c.Flags().BoolVar(&full, "full", false, "show all details, and hash the whole state (stops each replica's loop for a moment)")
 	return c
 }
 
@@ -124,6 +126,13 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	if err := printTable(out, s, !onTerminal(out) || columns >= wideStatus); err != nil {
 		return err
 	}
+	if summary := health.Summary(s.Survey); summary != nil && !full {
+		fmt.Fprintln(out)
+		fmt.Fprintln(out, p.green(folded(out, summary[0].Text)))
+		printHealth(out, summary[1:])
+		return nil
+	}
+	printNonVoters(out, s)
 	if s.Leader != 0 {
 		fmt.Fprintln(out, "\nleader: "+p.green(fmt.Sprintf("replica %d", s.Leader)))
 	} else if st := loneFollower(s); st != nil {
@@ -133,7 +142,14 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	} else {
 		fmt.Fprintln(out, "\nleader: "+p.red("none"))
 	}
-	for _, line := range health.Report(s.Survey, full) {
+	printHealth(out, health.Report(s.Survey, full))
+	return nil
+}
+
+// printHealth prints each line in the colour of its level.
+func printHealth(out io.Writer, lines []health.Line) {
+	p := colours(out)
+	for _, line := range lines {
 		text := folded(out, line.Text)
 		switch line.Level {
 		case health.Alarm:
@@ -143,7 +159,6 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 		}
 		fmt.Fprintln(out, text)
 	}
-	return nil
 }
 
 // top is the greatest commit index.
@@ -190,7 +205,6 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 		fmt.Fprintln(w)
 	}
 	row("REPLICA", func(i int) any { return statusColumns[i].title })
-	var nonVoters []string
 	for _, r := range s.Replicas {
 		cells := slices.Repeat([]any{"-"}, len(statusColumns))
 		cells[1] = absent(&r)
@@ -198,17 +212,21 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 			cells = []any{st.PID, membership.RoleText(st.Role, r.NonVoter), st.Epoch, st.CommitIndex, st.AppliedIndex, top(s) - st.AppliedIndex, st.Commands,
 				cmp.Or(s.Hashes[r.ID], "-"), st.FeedNumber, st.Feed.SnapshotNext, fmt.Sprintf("%d/%d", st.Connected, st.Sessions), st.Durability}
 		}
+		row(r.ID, func(i int) any { return cells[i] })
+	}
+	return w.Flush()
+}
+
+// printNonVoters names the non-voters, because the table has no role for a replica that is down.
+func printNonVoters(out io.Writer, s cluster.Survey) {
+	var nonVoters []string
+	for _, r := range s.Replicas {
 		if r.NonVoter {
 			nonVoters = append(nonVoters, fmt.Sprint(r.ID))
 		}
-		row(r.ID, func(i int) any { return cells[i] })
-	}
-	if err := w.Flush(); err != nil {
-		return err
 	}
 	if len(nonVoters) > 0 {
 		fmt.Fprintf(out, "non-voters: %s (they never lead, and do not count towards a majority)\n",
 			strings.Join(nonVoters, ", "))
 	}
-	return nil
 }

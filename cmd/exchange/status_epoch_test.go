@@ -3,6 +3,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"exchange/internal/cluster"
@@ -41,7 +42,11 @@ func TestTermIsAsStatusExplainsIt(t *testing.T) {
 		}
 		last = next
 	}
-	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "  TERM  ", "handed over")
+	expectOutput(t, 0, []string{"status", "--full", "-c", s.file[1]}, "  TERM  ", "handed over")
+	s.until("status without --full leaves the details out", func() bool {
+		out, _, _ := run(t, "", "status", "-c", s.file[1])
+		return strings.Contains(out, "the market trades; ") && !strings.Contains(out, "handed over")
+	})
 	for id := range s.process {
 		s.end(id)
 	}

@@ -124,7 +124,7 @@ func TestWatchAndStatusOnATerminal(t *testing.T) {
 		if err := c.Wait(); err != nil {
 			t.Error(err)
 		}
-		shown.wait(t, "replica 3: ", 1)
+		shown.wait(t, "state hashes of", 1)
 		if strings.Contains(shown.String(), "\x1b[3") != coloured {
 			t.Errorf("%s: %q", environment, shown.String())
 		}

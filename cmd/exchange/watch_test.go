@@ -86,7 +86,7 @@ func TestWatchJoinsLate(t *testing.T) {
 	if said, ok := decode(t, capture); !ok || !strings.Contains(said, "3 orders rest") {
 		t.Errorf("the capture: %s", said)
 	}
-	out, errs, status = run(t, "", "status", "--dir", dir)
+	out, errs, status = run(t, "", "status", "--full", "--dir", dir)
 	if status != 0 || !strings.Contains(out, "feeds are equal message by message at least up to") || strings.Contains(out, "ALARM") {
 		t.Errorf("status %d:\n%s%s", status, out, errs)
 	}

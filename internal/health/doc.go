@@ -12,5 +12,6 @@
 //	verdict.go  whether the market trades, and how many more failures it survives
 //	line.go     a line of the report, and its level
 //	status*.go  the report, by subject
+//	summary.go  the short report of a healthy cluster
 //	events.go   the latest changes, such as those of the leader
 package health

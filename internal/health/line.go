@@ -1,6 +1,9 @@
 package health
 
-import "strings"
+import (
+	"io"
+	"strings"
+)
 
 // Level says how urgent a line is.
 type Level string
@@ -23,6 +26,19 @@ type report struct {
 	lines []Line
 	// begun is the printed text that has no end of line yet.
 	begun string
+	// brief leaves out the details.
+	brief bool
+}
+
+// details takes the facts that Summary leaves out, or has in its own words.
+func (r *report) details() io.Writer { return r.detailsUnless(false) }
+
+// detailsUnless is like details, but keeps a fact in the summary while it is unusual.
+func (r *report) detailsUnless(unusual bool) io.Writer {
+	if r.brief && !unusual {
+		return io.Discard
+	}
+	return r
 }
 
 func (r *report) alarm(text string) { r.lines = append(r.lines, Line{Alarm, text}) }

@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -16,8 +17,13 @@ import (
 // Report describes a cluster: facts, warnings and alarms. full adds the hashes of the whole state.
 func Report(s Survey, full bool) []Line {
 	out := new(report)
+	printReport(out, s, full)
+	return out.lines
+}
+
+func printReport(out *report, s Survey, full bool) {
 	if s.Agree && len(s.Hashes) > 0 {
-		fmt.Fprintf(out, "state hashes of %d replicas are equal at command %d\n", len(s.Hashes), s.CommonIndex)
+		fmt.Fprintf(out.details(), "state hashes of %d replicas are equal at command %d\n", len(s.Hashes), s.CommonIndex)
 	} else if !s.Agree {
 		for _, r := range s.Replicas {
 			out.alarm(fmt.Sprintf("ALARM: replica %d has state hash %s at command %d", r.ID, s.Hashes[r.ID], s.CommonIndex))
@@ -44,7 +50,7 @@ func Report(s Survey, full bool) []Line {
 	printRecords(out, s)
 	printFeed(out, s)
 	printBridges(out, s)
-	printChanges(out, s)
+	printChanges(out.details(), s)
 	leaderless, _ := s.NoQuorum()
 	for _, r := range s.Replicas {
 		if r.Waits != "" && s.Leader == 0 && strings.Contains(leaderless, r.Waits) {
@@ -64,7 +70,7 @@ func Report(s Survey, full bool) []Line {
 			out.alarm(fmt.Sprintf("replica %d acknowledges nothing: %s", r.ID, r.Status.Held))
 		}
 		if r.Status.Reason != "" {
-			fmt.Fprintf(out, "replica %d: %s\n", r.ID, r.Status.Reason)
+			fmt.Fprintf(out.details(), "replica %d: %s\n", r.ID, r.Status.Reason)
 		}
 		if full && r.Status.FullHash == "" {
 			fmt.Fprintf(out, "replica %d: no hash of the whole state: %s\n", r.ID, r.Status.FullHashMissing)
@@ -72,7 +78,6 @@ func Report(s Survey, full bool) []Line {
 			fmt.Fprintf(out, "replica %d: hash of the whole state %s after command %d\n", r.ID, r.Status.FullHash, r.Status.Commands)
 		}
 	}
-	return out.lines
 }
 
 // printStates names the replicas that have found a difference when they compared their states.
@@ -107,7 +112,7 @@ func printInForce(out *report, s Survey, leader *replicaapi.Status) {
 
 // printChanges says how often the leader changed and why, as the replica saw it that runs longest,
 // and how long a silent replica is waited for.
-func printChanges(out *report, s Survey) {
+func printChanges(out io.Writer, s Survey) {
 	var all map[string]uint64
 	var most, alarms uint64
 	var allowed int64
@@ -205,7 +210,7 @@ func printReference(out *report, s Survey) {
 func printDay(out *report, s Survey) {
 	for id, st := range s.Answers() {
 		if id == s.Leader || s.Leader == 0 {
-			fmt.Fprintf(out, "day: feed session %s\n", st.FeedSession)
+			fmt.Fprintf(out.details(), "day: feed session %s\n", st.FeedSession)
 			printSchedule(out, st.Schedule, s)
 			printPhases(out, st.Phases)
 			for _, line := range st.Busy.Lines() {
@@ -239,14 +244,14 @@ func printFeed(out *report, s Survey) {
 		}
 	}
 	if equalAt > 0 && !alarm {
-		fmt.Fprintf(out, "feeds are equal message by message at least up to %d\n", equalAt)
+		fmt.Fprintf(out.details(), "feeds are equal message by message at least up to %d\n", equalAt)
 	}
 }
 
 // printPhases counts the instruments by phase, unless all trade continuously.
 func printPhases(out *report, p replicaapi.PhasesStatus) {
 	if text := p.String(); text != "" {
-		fmt.Fprintln(out, "instruments: "+text)
+		fmt.Fprintln(out.detailsUnless(p.Instruments["halted"] > 0), "instruments: "+text)
 	}
 	if p.NeedOperator > 0 {
 		out.alarm(p.Alarm() + "; " + replicaapi.StuckCallAdvice)
@@ -257,7 +262,7 @@ func printPhases(out *report, p replicaapi.PhasesStatus) {
 func printSchedule(out *report, inForce replicaapi.ScheduleStatus, s Survey) {
 	if inForce.NextDay != 0 {
 		zone, _ := schedule.LoadZone(inForce.TimeZone)
-		fmt.Fprintf(out, "the next day begins on %s (%s)\n",
+		fmt.Fprintf(out.details(), "the next day begins on %s (%s)\n",
 			time.Unix(0, inForce.NextDay).In(zone).Format("Monday, 2006-01-02, at 15:04"), zone)
 	}
 	if inForce.Waits {

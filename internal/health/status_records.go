@@ -14,7 +14,7 @@ func printRecords(out *report, s Survey) {
 			continue
 		}
 		if r.ID == s.Leader {
-			fmt.Fprintf(out, "records: %s\n", r.Status.Records)
+			fmt.Fprintf(out.details(), "records: %s\n", r.Status.Records)
 		}
 		for _, warning := range r.Status.Records.Warnings {
 			replicas[warning] = append(replicas[warning], fmt.Sprint(r.ID))

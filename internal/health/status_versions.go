@@ -13,14 +13,15 @@ func printVersions(out *report, s Survey) {
 		programs[id] = st.Build.String()
 		inEffect, newest = max(inEffect, st.Behaviour), max(newest, st.Build.Behaviour)
 	}
-	for _, line := range release.Members(programs) {
-		fmt.Fprintln(out, line)
+	lines := release.Members(programs)
+	for _, line := range lines {
+		fmt.Fprintln(out.detailsUnless(len(lines) > 1), line)
 	}
 	switch {
 	case inEffect == 0: // no replica has a state yet
 	case inEffect < newest:
 		fmt.Fprintf(out, "cluster version: %d; %d takes effect when all members support it\n", inEffect, newest)
 	default:
-		fmt.Fprintf(out, "cluster version: %d\n", inEffect)
+		fmt.Fprintf(out.details(), "cluster version: %d\n", inEffect)
 	}
 }
