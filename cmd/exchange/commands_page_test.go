@@ -17,8 +17,8 @@ var _ = flag.Bool("rewrite", false, "write the generated page anew")
 
 const commandsIntroduction = "# Commands and flags of `exchange`\n\n" +
 	"`exchange COMMAND --help` also has a description and examples. [Using the commands](../commands.md)\n" +
-	"says how a command finds its cluster, and lists the exit statuses. Flags that many commands have are\n" +
-	"explained once, in [sets](#shared-flags) at the end.\n\n"
+	"says how a command finds its cluster, and lists the exit statuses. Each command has a table of its\n" +
+	"flags. If most commands of a group have the same flags, these are at the start of its section.\n\n"
 
 func TestGeneratedCommandsPage(t *testing.T) {
 	root := rootCommand()
@@ -31,99 +31,104 @@ func TestGeneratedCommandsPage(t *testing.T) {
 
 	var page strings.Builder
 	page.WriteString(commandsIntroduction + "| command | purpose |\n|---|---|\n")
-	all := generated.Commands(root)
 	for _, c := range root.Commands() {
 		if c.IsAvailableCommand() {
 			fmt.Fprintf(&page, "| [`%s`](#%[1]s) | %s |\n", c.Name(), c.Short)
 		}
 	}
-	shared := sharedFlagSets(all)
-	section := ""
+	all := generated.Commands(root)
+	var section string
+	var common []*pflag.Flag
 	for _, c := range all {
 		if c.Short == "" {
 			t.Errorf("%s has no help", c.CommandPath())
 		}
-		words := strings.Fields(c.CommandPath())[1:]
-		if words[0] != section {
-			section = words[0]
+		if sectionOf(c) != section {
+			section = sectionOf(c)
+			common = commonFlags(all, section)
 			fmt.Fprintf(&page, "\n## %s\n", section)
+			if len(common) > 0 {
+				fmt.Fprintf(&page, "The common flags of `%s`:\n%s", section, flagTable(common))
+			}
 		}
-		if len(words) > 1 {
-			fmt.Fprintf(&page, "\n### %s\n", strings.Join(words, " "))
+		if c.Parent() != root {
+			fmt.Fprintf(&page, "\n### %s\n", strings.TrimPrefix(c.CommandPath(), "exchange "))
 		}
-		describeCommand(&page, c, shared)
-	}
-	page.WriteString("\n## Shared flags\n")
-	for i, set := range shared {
-		fmt.Fprintf(&page, "\n### Set %d\n%s%s", i+1, generated.FlagTableHead, strings.Join(set.rows, ""))
+		describeCommand(&page, c, common)
 	}
 	generated.Check(t, "commands.md", page.String())
 }
 
-// describeCommand writes a command's purpose, links to its shared flags, and its other flags.
-func describeCommand(page *strings.Builder, c *cobra.Command, shared []*flagSet) {
+// describeCommand writes a command's purpose and flags. If the command has most of its section's
+// common flags, a link takes their place.
+func describeCommand(page *strings.Builder, c *cobra.Command, common []*pflag.Flag) {
 	fmt.Fprintf(page, "`%s %s`: %s.\n", c.Parent().CommandPath(), c.Use, c.Short)
-	var links, explained []string
-	for i, set := range shared {
-		if slices.Contains(set.commands, c) {
-			links = append(links, fmt.Sprintf("[%s](#set-%d)", set.title(), i+1))
-			explained = append(explained, set.rows...)
+	own := visibleFlags(c)
+	var lacks []string
+	for _, f := range common {
+		if found := c.Flags().Lookup(f.Name); found == nil || found.Hidden {
+			lacks = append(lacks, "`--"+f.Name+"`")
 		}
 	}
-	if len(links) > 0 {
-		fmt.Fprintf(page, "Shared flags: %s.\n", strings.Join(links, ", "))
-	}
-	own := ""
-	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden && !slices.Contains(explained, generated.FlagRow(f)) {
-			own += generated.FlagRow(f)
+	if 4*len(lacks) < len(common) {
+		fmt.Fprintf(page, "It has the [common flags of `%s`](#%[1]s)", sectionOf(c))
+		if len(lacks) > 0 {
+			page.WriteString(", except " + strings.Join(lacks, ", "))
 		}
-	})
-	if own != "" {
-		page.WriteString(generated.FlagTableHead + own)
+		page.WriteString(".\n")
+		own = slices.DeleteFunc(own, func(f *pflag.Flag) bool { return hasFlagRow(common, f) })
 	}
+	page.WriteString(flagTable(own))
 }
 
-// flagSet has flags that belong to exactly the same commands, with the same help in each.
-type flagSet struct {
-	commands    []*cobra.Command
-	names, rows []string
-}
-
-func (s *flagSet) title() string {
-	if len(s.names) > 3 {
-		return fmt.Sprintf("%s and %d more", s.names[0], len(s.names)-1)
-	}
-	return strings.Join(s.names, ", ")
-}
-
-// sharedFlagSets returns the sets that would repeat many rows if each command listed them.
-func sharedFlagSets(all []*cobra.Command) (sets []*flagSet) {
-	var distinct []*pflag.Flag
-	commandsOf := map[string][]*cobra.Command{}
-	for _, c := range all {
-		c.Flags().VisitAll(func(f *pflag.Flag) {
+// commonFlags returns the flags that most commands of a section have, with the same help. It
+// returns none if the commands or these flags are so few that each command can list them.
+func commonFlags(all []*cobra.Command, section string) (common []*pflag.Flag) {
+	group := slices.DeleteFunc(slices.Clone(all), func(c *cobra.Command) bool { return sectionOf(c) != section })
+	uses := map[string]int{}
+	for _, c := range group {
+		for _, f := range visibleFlags(c) {
 			row := generated.FlagRow(f)
-			if commandsOf[row] == nil && !f.Hidden {
-				distinct = append(distinct, f)
+			uses[row]++
+			if uses[row] == len(group)/2+1 {
+				common = append(common, f)
 			}
-			commandsOf[row] = append(commandsOf[row], c)
-		})
-	}
-	for _, f := range distinct {
-		row := generated.FlagRow(f)
-		i := slices.IndexFunc(sets, func(s *flagSet) bool { return slices.Equal(s.commands, commandsOf[row]) })
-		if i < 0 {
-			i = len(sets)
-			sets = append(sets, &flagSet{commands: commandsOf[row]})
 		}
-		sets[i].names = append(sets[i].names, "`--"+f.Name+"`")
-		sets[i].rows = append(sets[i].rows, row)
 	}
-	const maxRepeatedRows = 6
-	return slices.DeleteFunc(sets, func(s *flagSet) bool {
-		return (len(s.commands)-1)*len(s.rows) <= maxRepeatedRows
+	const few = 5
+	if len(group) <= few || len(common) <= few {
+		return nil
+	}
+	slices.SortFunc(common, func(a, b *pflag.Flag) int { return strings.Compare(a.Name, b.Name) })
+	return common
+}
+
+// sectionOf returns the first word after the program's name.
+func sectionOf(c *cobra.Command) string { return strings.Fields(c.CommandPath())[1] }
+
+func visibleFlags(c *cobra.Command) (flags []*pflag.Flag) {
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			flags = append(flags, f)
+		}
 	})
+	return flags
+}
+
+func hasFlagRow(flags []*pflag.Flag, f *pflag.Flag) bool {
+	row := generated.FlagRow(f)
+	return slices.ContainsFunc(flags, func(other *pflag.Flag) bool { return generated.FlagRow(other) == row })
+}
+
+func flagTable(flags []*pflag.Flag) string {
+	if len(flags) == 0 {
+		return ""
+	}
+	table := generated.FlagTableHead
+	for _, f := range flags {
+		table += generated.FlagRow(f)
+	}
+	return table
 }
 
 func TestTheHelpOfEachFlagIsComplete(t *testing.T) { generated.CheckFlagHelp(t, rootCommand()) }
