@@ -98,9 +98,12 @@ type Initiator struct {
 	// The field renumbers is set if the venue may never ask for the stored messages, none of which
 	// has been transmitted. Each Logon then takes its sequence number before theirs.
 	renumbers bool
-	sent      sentStore
-	gap       gap
-	timers    timers
+	// The field resumes is set if SetNumbers has continued an earlier run's session, until a
+	// Logon is accepted. That run may have transmitted the stored messages.
+	resumes bool
+	sent    sentStore
+	gap     gap
+	timers  timers
 
 	framer   framer
 	msg      Message
@@ -149,7 +152,16 @@ func (i *Initiator) Numbers() (nextIn, nextOut uint64) { return i.nextIn, i.next
 
 // SetNumbers sets both sequence numbers, and drops the messages that were kept for resends. Call it
 // only between connections. Messages that were never transmitted follow the next Logon.
+//
+// A restarted program may call SetNumbers, and then Send for its unanswered requests. If such a
+// request needs a new sequence number, it gets PossResend (97=Y), so that it is executed only once.
+// A new request is lost if the venue has used its sequence number, so send it only when Active.
 func (i *Initiator) SetNumbers(nextIn, nextOut uint64) {
+	i.setNumbers(nextIn, nextOut)
+	i.resumes = nextOut > 1 && i.answerSeq == 0
+}
+
+func (i *Initiator) setNumbers(nextIn, nextOut uint64) {
 	i.nextIn, i.resetting = max(nextIn, 1), false
 	i.giveUpSent(max(nextOut, 1))
 }
@@ -189,7 +201,7 @@ func (i *Initiator) Connect(now int64) {
 	i.out = i.out[:0]
 	i.timers = timers{started: now, lastIn: now, lastOut: now, heartbeat: int64(i.cfg.HeartBtInt) * nanosPerSecond}
 	if i.cfg.ResetOnLogon {
-		i.SetNumbers(1, 1)
+		i.setNumbers(1, 1)
 	} else if i.resetting {
 		i.giveUpSent(1)
 	}
@@ -234,6 +246,9 @@ func (i *Initiator) resetRefused(text string) {
 func (i *Initiator) giveUpSent(nextOut uint64) {
 	i.nextOut = i.sent.keepWaiting(nextOut)
 	i.renumbers = i.sent.count > 0
+	if i.resumes {
+		i.sent.markPossResend()
+	}
 }
 
 // logon sends a Logon with the next sequence number.
@@ -390,6 +405,12 @@ func (i *Initiator) transmit(now int64, seq uint64, msgType string, body []byte,
 	i.timers.lastOut = now
 }
 
+func (i *Initiator) transmitStored(now int64, r *sentRecord, possDup bool) {
+	i.ctx.possResend = r.possResend
+	i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), possDup, r.time)
+	i.ctx.possResend = false
+}
+
 // resend answers a request for the sequence numbers in the range begin..end, where an end of 0
 // means all later messages. It sends the stored messages again with 43=Y and OrigSendingTime, and
 // GapFills for all others.
@@ -406,7 +427,7 @@ func (i *Initiator) resend(now int64, begin, end uint64) {
 		if r.seq > next {
 			i.out = encodeGapFill(i.out, next, r.seq, i.context(now, true))
 		}
-		i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), true, r.time)
+		i.transmitStored(now, r, true)
 		next = r.seq + 1
 	}
 	if next <= end {

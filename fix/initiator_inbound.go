@@ -206,13 +206,13 @@ func (i *Initiator) logonAnswer(now int64, m *Message, seq uint64, kind byte) {
 	if next, ok := parseUint(m.get(tagNextExpectedMsgSeqNum)); ok && i.cfg.SendNextExpected && next < i.logonSeq {
 		i.resend(now, next, i.logonSeq) // the venue has sent tag 789 in place of a ResendRequest
 	}
-	i.renumbers = false
+	i.renumbers, i.resumes = false, false
 	for k := range i.sent.count {
 		r := i.sent.at(k)
 		r.waiting = false // The venue asks for an earlier message now, or has used its number.
 		if r.seq > i.logonSeq {
 			r.time = now
-			i.transmit(now, r.seq, string(trimNULs(r.msgType[:])), i.sent.body(r), false, 0)
+			i.transmitStored(now, r, false)
 		}
 	}
 }
@@ -222,7 +222,7 @@ func (i *Initiator) refused(m *Message, seq uint64) {
 	i.report(m, seq)
 	text := string(m.get(tagText))
 	if text == book.NumbersWereReset && i.cfg.AdoptNumbers {
-		i.SetNumbers(1, 1)
+		i.setNumbers(1, 1)
 	} else if text != book.NumbersWereReset && seq == i.nextIn {
 		// The venue's Logout uses up a sequence number, unless it says that the sequence numbers
 		// were reset.
@@ -230,7 +230,7 @@ func (i *Initiator) refused(m *Message, seq uint64) {
 	}
 	i.resetRefused(text)
 	if expected, ok := expectedIn(text); ok && i.cfg.AdoptNumbers {
-		i.SetNumbers(seq+1, expected)
+		i.setNumbers(seq+1, expected)
 	}
 	i.close("Logon refused: " + text)
 }

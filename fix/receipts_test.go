@@ -266,3 +266,33 @@ func TestAnInitiatorDoesNotReviveAnOrderThatTheVenuePassedOver(t *testing.T) {
 		i.SetNumbers(1, 1)
 	}
 }
+
+// A restarted program loads its unanswered order a, which was filled on the day before. The order x
+// is new. Neither can keep its sequence number.
+func TestAnInitiatorEntersNoReloadedOrderTwice(t *testing.T) {
+	for _, flags := range []uint8{0, book.ResetNumbers} {
+		for _, ownHeader := range []string{"", "97=Y|"} {
+			d := newDays(t)
+			d.logon(owner, 1).bid("a").send("0").send("0").drop()
+			d.sell(10)
+			d.newDay(flags)
+			i := NewInitiator(InitiatorConfig{Sender: "T", Target: "ISLD", AdoptNumbers: true, SendNextExpected: true})
+			i.SetNumbers(3, 2)
+			for _, id := range []string{"a", "x"} {
+				body := ownHeader + "11=" + id + "|55=ABC|54=1|38=10|40=2|44=10|59=1|60=20240229-23:59:58|"
+				i.Send(d.now, "D", []byte(strings.ReplaceAll(body, "|", "\x01")))
+			}
+			for range 2 {
+				i.Connect(d.now)
+				d.talk(i)
+			}
+			if got := d.market.Resting(); got != 1 {
+				t.Errorf("flags %d, header %q: %d orders rest, want 1", flags, ownHeader, got)
+			}
+			i.resend(d.now, 1, 0)
+			if got := Readable(i.Bytes()); strings.Count(got, "|97=Y") != 2 {
+				t.Errorf("flags %d, header %q: resent %s", flags, ownHeader, got)
+			}
+		}
+	}
+}

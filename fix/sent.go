@@ -1,6 +1,9 @@
 package fix
 
-import "sort"
+import (
+	"sort"
+	"strings"
+)
 
 // sentRecord describes one stored application message. Its body, without header and trailer, is in
 // sentStore.bytes at the offset off.
@@ -10,8 +13,10 @@ type sentRecord struct {
 	// msgType is the value of tag 35, padded with NUL.
 	msgType [2]byte
 	// The field waiting is set if the session has not been logged on since the message was stored.
-	waiting   bool
-	off, size int32
+	waiting bool
+	// possResend is set if the Initiator adds PossResend (97=Y) to the message.
+	possResend bool
+	off, size  int32
 }
 
 // sentStore keeps a client's newest application messages for resends, up to a limit on their number
@@ -83,6 +88,14 @@ func (s *sentStore) add(seq uint64, time int64, msgType string, body []byte, wai
 // from returns the index of the first stored message whose sequence number is at least seq.
 func (s *sentStore) from(seq uint64) int {
 	return sort.Search(s.count, func(i int) bool { return s.at(i).seq >= seq })
+}
+
+// markPossResend gives PossResend to each message whose body does not have that field.
+func (s *sentStore) markPossResend() {
+	for k := range s.count {
+		r := s.at(k)
+		r.possResend = !strings.Contains("\x01"+string(s.body(r)), "\x0197=")
+	}
 }
 
 // keepWaiting drops the messages that have been transmitted, and numbers the others from seq on. It
