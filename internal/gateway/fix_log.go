@@ -24,7 +24,7 @@ func (c *fixClient) NoteExpected(expected string) {
 }
 
 func (c *fixClient) logRefusedLogon(reason string) {
-	line := c.refusedLogon(reason)
+	line := c.refusedLogon(strings.TrimPrefix(reason, "Logon refused: "))
 	if line == nil {
 		return
 	}

@@ -59,6 +59,7 @@ func TestARefusedLogonIsLoggedWithWhatWasExpected(t *testing.T) {
 		"SendingTime (52) in UTC, within 2m0s":   with("52=20", "52=21"),
 		"MsgSeqNum (34) 1 or higher":             with("34=1", "34=0"),
 		"EncryptMethod (98) 0":                   with("98=0|", ""),
+		`"reason":"Required tag missing`:         with("108=30|", ""),
 		"HeartBtInt (108) from ":                 with("108=30", "108=9999"),
 		"only valid fields":                      with("98=0", "98=0|44=1|925=secret|95=8|96=a|secret"),
 		"has no tag 554":                         with("553=CLIENT1|554", "553"),
