@@ -16,7 +16,7 @@ func printLimits(out *report, s Survey) {
 				u.Used, u.Most, u.Name))
 		default:
 			out.warn(fmt.Sprintf("warning: %s has used %d of %d, its %s; at that limit, its orders are rejected. "+
-				"See whole_capacity and the other remedies in docs/reference/limits.md", u.Participant, u.Used, u.Most, u.Name))
+				"See the remedies in docs/reference/limits.md", u.Participant, u.Used, u.Most, u.Name))
 		}
 	}
 }
