@@ -165,7 +165,8 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.BoolVar(&d.o.Receivers, "receivers", false, "add four feed receivers that lose packets or join late from snapshots; their books must equal the engine's")
 	f.IntVar(&d.o.Window, "window", 16, "requests that each client keeps in flight")
 	f.IntVar(&d.o.Rate, "rate", 2000, "requests per second of each client at most; 0: as fast as the answers come. "+
-		"Without this flag, leader-kill saves memory: it sends a fiftieth while the killed replica returns")
+		"Without --rate, --slo, --out and --against, leader-kill saves memory: "+
+		"it sends a fiftieth while the killed replica returns")
 	f.Uint64Var(&d.o.Seed, "seed", 0, "seed for the clients' orders and the timing of faults (default: a new one)")
 	testClusterFlags(f, &d.o.Cluster)
 	f.StringVar(&d.o.Serve, "serve", "", "which replicas have clients, as gateway.serve: all or leader (default: all)")
@@ -268,6 +269,12 @@ func (d *drillFlags) choose(named []drill.Scenario) error {
 	return nil
 }
 
+// mayBeLight reports whether a drill may lower its load to save memory. Figures that are judged or
+// saved for a comparison need the full load, which the reports of earlier releases have too.
+func mayBeLight(f *pflag.FlagSet) bool {
+	return !slices.ContainsFunc([]string{"rate", "slo", "out", "against"}, f.Changed)
+}
+
 // drill does the scenarios and reports; the exit status is that of the worst.
 func (d *drillFlags) drill(c *cobra.Command, named []drill.Scenario, alone bool) error {
 	if err := d.attach(c); err != nil {
@@ -286,7 +293,7 @@ func (d *drillFlags) drill(c *cobra.Command, named []drill.Scenario, alone bool)
 			os.Exit(status) // it has said why
 		}
 	}
-	d.o.Light = !c.Flags().Changed("rate")
+	d.o.Light = mayBeLight(c.Flags())
 	if err := d.begin(); err != nil {
 		return err
 	}
