@@ -32,9 +32,9 @@ func lighten(c *config.Config) {
 }
 
 // IsDisposable reports whether the cluster is a demo whose older history nobody needs. A market
-// that stays in its directory keeps all of it, and so does a lesson.
+// that stays in its directory keeps all of it.
 func (c *Cluster) IsDisposable() bool {
-	return c.options.Demo && !c.options.lasts() && !c.options.Keeps
+	return c.options.Disposable && !c.options.lasts()
 }
 
 // journalSharedBytes is a little more than the shared memory of a demo's journal.

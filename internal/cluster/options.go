@@ -29,6 +29,9 @@ type Options struct {
 	DemoMarket DemoMarket
 	// Keeps makes a new demo with a Dir last, unless it is given a Durability.
 	Keeps bool
+	// Disposable lets a demo that does not last forget its older history. It is for the sample
+	// traders' market. In any other market, that history is the result of the user's test.
+	Disposable bool
 	// MarketFile names the file or the sample that Market follows; "": there is none.
 	MarketFile string
 	// Seed fixes the API keys and the operator's password; "": they are random.

@@ -89,6 +89,7 @@ func Start(ctx context.Context, o Options) (_ *Demo, err error) {
 		}
 	}
 	o.Demo, o.DemoMarket, o.Seed, o.Keeps = true, s, d.market.Demo.Seed, o.isLesson()
+	o.Disposable = o.File == nil && o.Traders > 0
 	c, err := cluster.Start(o.Options)
 	if err != nil {
 		return nil, err

@@ -208,7 +208,7 @@ func (r *round) begin() {
 	if r.options.File != nil || r.hasHandouts() {
 		r.work.Go(r.followOperators)
 	}
-	if r.options.File == nil && len(r.logons.Traders) > 0 && r.cluster.IsDisposable() {
+	if r.cluster.IsDisposable() {
 		r.work.Go(r.changeDays)
 	}
 	began := time.Now()
