@@ -88,6 +88,10 @@ func TestTheDayEnds(t *testing.T) {
 	if said, ok := decode(t, capture); !ok || !strings.Contains(said, "0 orders rest") {
 		t.Errorf("the capture: %s", said)
 	}
+	out, errs, status = run(t, "", "watch", "XYZ1", "--dir", dir, "--for", "30s")
+	if status != 0 || !strings.Contains(out, "add buy 100@10.00") || !strings.Contains(errs, "add --follow") {
+		t.Errorf("watch in a pipe does not end with the day: status %d: %s%s", status, out, errs)
+	}
 	for _, r := range f.Replicas { // late
 		last := uint64(0)
 		err := (&client.Soup{Addresses: []string{r.ITCH}}).Run(ctx, func(number uint64, _ []byte) error {

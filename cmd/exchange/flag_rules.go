@@ -15,6 +15,7 @@ var flagRules = []usage.FlagRule{
 
 	{Command: "watch", Flags: "interface", Needs: "lines"},
 	{Command: "watch", Flags: "feed", Excludes: "lines"},
+	{Command: "watch", Flags: "follow", Excludes: "capture"},
 	{Command: "watch", Flags: "levels", Excludes: "plain"},
 	{Command: "client", Flags: "fix sender target", Excludes: "ouch"},
 

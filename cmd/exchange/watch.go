@@ -38,7 +38,8 @@ func watchCommand() *cobra.Command {
 		Use: "watch SYMBOL", Short: "Show price levels and trades from the feed", Args: cobra.ExactArgs(1),
 		Long: `Builds a book from the feed, from its first message or from a snapshot, and shows it. If its replica
 fails, it continues at another replica with the next message. On a terminal it draws the price levels; otherwise, or
-with --plain, it prints a line for each event. When a day ends, it waits for the next day.
+with --plain, it prints a line for each event. The drawing goes on into the next day. The lines end with the day,
+unless you give --follow.
 
 --lines receives the MoldUDP64 lines of all replicas instead of SoupBinTCP, merges them, and requests messages that were lost on all
 of them. --capture saves the received data unchanged: the packets of SoupBinTCP, or with --lines each datagram after its length in
@@ -60,6 +61,7 @@ two bytes (marketdata/testdata/decode.py reads both). A capture has one day, so 
 	outfile.ForceFlag(f, &o.force)
 	o.secure.Flags(c)
 	f.BoolVar(&o.plain, "plain", false, "print one line for each event")
+	f.BoolVar(&o.NextDays, "follow", false, "go on into the next day also with --plain, or without a terminal")
 	f.IntVar(&o.levels, "levels", 10, "price levels of each side in the ladder, as many as fit")
 	f.DurationVar(&o.For, "for", 0, "end after this time (default: at Ctrl-C)")
 	return c
@@ -93,11 +95,14 @@ func runWatch(out io.Writer, symbol string, o watchOptions) (err error) {
 	err = o.show(s)
 	if s.Closed && o.Capture != nil {
 		onStandardError("the day has ended, and so has the capture in " + o.capture)
+	} else if s.Closed && !o.NextDays {
+		onStandardError("the day has ended; add --follow to go on into the next day")
 	}
 	return err
 }
 
-// show follows the feed until Ctrl-C, and draws the screen or prints the events.
+// show follows the feed until Ctrl-C, and draws the screen or prints the events. By default the
+// events end with the day, because scripts wait for that end.
 func (o *watchOptions) show(s *screen) error {
 	var drawing sync.WaitGroup
 	defer drawing.Wait()
@@ -106,6 +111,7 @@ func (o *watchOptions) show(s *screen) error {
 	if o.plain || !drawsOn(s.out) {
 		s.Events = s.out
 	} else {
+		o.NextDays = o.Capture == nil
 		drawing.Go(func() { s.draw(ctx) })
 	}
 	return failed(s.Follow(ctx, o.Source))

@@ -37,7 +37,8 @@ func TestFeedExamplesFollowIntoTheNextDay(t *testing.T) {
 	for _, c := range []*exec.Cmd{
 		command(t, filepath.Join(bin, "itch"), r.ITCH), command(t, "python3", "python/itch_client.py", r.ITCH),
 		command(t, filepath.Join(bin, "websocket"), r.HTTP), command(t, "python3", "python/websocket_client.py", r.HTTP),
-		command(t, exchange, "watch", "XYZ1", "--dir", dir), command(t, exchange, "watch", "XYZ1", "--dir", dir, "--lines"),
+		command(t, exchange, "watch", "XYZ1", "--dir", dir, "--follow"),
+		command(t, exchange, "watch", "XYZ1", "--dir", dir, "--follow", "--lines"),
 	} {
 		out, err := c.StdoutPipe()
 		if err == nil {

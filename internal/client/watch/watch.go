@@ -33,6 +33,9 @@ type Source struct {
 	Interface string
 	// Capture gets what was received, unchanged; may be nil.
 	Capture io.Writer
+	// NextDays makes Follow wait for the next day when a day ends. It does not suit a Capture,
+	// whose readers expect one feed session.
+	NextDays bool
 	// For bounds the whole time, GiveUpAfter the time in which no replica serves; 0: no bound.
 	For, GiveUpAfter time.Duration
 }
@@ -85,8 +88,8 @@ type Watcher struct {
 	line   []byte
 }
 
-// Follow reads the feed from day to day, until the context or the Source's time ends. With a
-// Capture it ends with the feed session, because the readers of a capture expect one session.
+// Follow reads the feed until the context or the Source's time ends. Without NextDays, it also
+// ends with the feed session.
 func (w *Watcher) Follow(ctx context.Context, s Source) error {
 	if s.For > 0 {
 		var cancel context.CancelFunc
@@ -97,7 +100,7 @@ func (w *Watcher) Follow(ctx context.Context, s Source) error {
 	market.Guard, market.Begun, market.Handle = w, w.begun, w.take
 	market.Ended = func() bool {
 		w.ended()
-		return s.Capture == nil
+		return s.NextDays
 	}
 	if err := market.Run(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("feed: %w", err)
@@ -141,7 +144,6 @@ func (w *Watcher) ended() {
 	w.Lock()
 	defer w.Unlock()
 	w.Closed = true
-	w.say("the day has ended")
 }
 
 func (w *Watcher) take(number uint64, _ []byte, change *depth.Change) (err error) {
