@@ -34,6 +34,7 @@
 //	leader   commands that a leader proposes by itself: start, days, phases, versions, ticks
 //	publish  the feed's ports and its MoldUDP64 publisher
 //	peers    the comparison with the other replicas: states, clocks, versions, settings
+//	ownfile  the comparison of the replica's configuration file with the reference data
 //	standby  how much data a takeover by another site would lose
 //	httpapi  the HTTP ports: access control, the status, operators' actions, the web pages
 //	metrics  /metrics, and the figures of the last hour for the operator's page
@@ -50,8 +51,7 @@
 //	background work        prefault.go statements.go sources.go
 //	after a restore        history.go history_exec_ids.go
 //	operators              operate.go mandate.go event_log.go resign.go
-//	configuration          own_file.go own_file_report.go reload.go members.go own_names.go
-//	                       provider.go own_file_revision.go
+//	configuration          own_file.go reload.go members.go own_names.go provider.go
 //	certificates           reload_certificates.go
 //	status and reads       status.go status_phases.go status_disk.go status_limits.go read_index.go
 //	                       status_customers.go

@@ -30,7 +30,7 @@ func (r *Replica) forLeader() leader.Replica {
 		LastTime: r.timeOfLog, AppliedAt: func() int64 { return r.loop.Progress().AppliedAt },
 		Peers: func() *peers.Monitor { return r.peers }, Plan: func() *peers.Plan { return r.plan },
 		NewestRules: r.host.newest, Secret: r.host.secret,
-		FileFollowed: &r.file.followed, UnwatchedFile: r.file.unwatched,
+		FileFollowed: &r.file.Followed, UnwatchedFile: r.file.Unwatched,
 		Opened: r.serveAsLeader, AppendChores: r.appendChores, SetTimeZones: r.entry.Directory().SetTimeZones,
 		CancelOnDisconnect: r.entry.CancelOnDisconnect, TakeOverCancel: r.entry.TakeOverCancel, Fail: r.fail,
 	}

@@ -29,7 +29,7 @@ func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 		return
 	}
 	for i := range events {
-		r.file.noteChange(&events[i])
+		r.file.NoteChange(&events[i])
 		switch e := &events[i]; {
 		case e.Kind == book.SessionAdded:
 			r.entry.Directory().FollowLogon(r.market, e.Session)
@@ -68,7 +68,7 @@ func changesOperator(e book.Event) bool {
 // sessions, accounts and operators that have no settings in the replicated state. Only the loop
 // calls it.
 func (r *Replica) readmit(file *config.Config) {
-	if !r.file.superseded.Load() {
+	if !r.file.Superseded() {
 		r.entry.Directory().Readmit(file.FIXSessions, file.OUCHAccounts)
 	}
 	r.operators.setFile(file.Operators)

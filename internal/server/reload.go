@@ -20,8 +20,6 @@ import (
 type reloads struct {
 	mu  sync.Mutex
 	now *config.Config // nil until the first reload
-
-	renewal renewal
 }
 
 // Reload applies a new configuration, which the caller must have checked. It returns the settings
@@ -40,7 +38,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 		old = r.cfg
 	}
 	// Load the certificates before anything is changed, because loading may fail.
-	certificates, err := r.loadCertificates(fresh)
+	certificates, err := r.renewal.load(fresh)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -72,11 +70,11 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 		// either. So do not report these settings as needing a restart.
 		next.Members, next.Join = fresh.Members, fresh.Join
 	}
-	r.file.reloaded(fresh)
+	r.file.Reloaded(fresh)
 	r.peers.Reloaded(next.SharedSettings())
-	changed = r.takeCertificates(certificates)
+	changed = r.renewal.take(certificates)
 	followCertificatePaths(&next, fresh)
-	changed = append(changed, slices.DeleteFunc(config.Differing(old, &next), r.file.hadNoEffect)...)
+	changed = append(changed, slices.DeleteFunc(config.Differing(old, &next), r.file.HadNoEffect)...)
 	r.reloads.now = &next
 	slices.Sort(changed)
 	restart = config.Differing(&next, fresh)
@@ -86,13 +84,16 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	return slices.Compact(changed), restart, nil
 }
 
+// NotRenewed says why the certificates of the last reload are not in use. It is "" if they are.
+func (r *Replica) NotRenewed() string { return r.renewal.whyNot() }
+
 // reloadOnlyCertificates is Reload for a replica whose loop does not run. A replica that has
 // started with expired or wrong certificates cannot join its cluster until it has new ones. The
 // caller holds reloads.mu.
 func (r *Replica) reloadOnlyCertificates(old, fresh *config.Config,
 	renewed renewedFiles) (changed, restart []string, err error) {
 	// Without renewed files, this call only drops the files that an earlier reload left waiting.
-	changed = r.takeCertificates(renewed)
+	changed = r.renewal.take(renewed)
 	if renewed.clients == nil && renewed.members == nil {
 		return nil, nil, errors.New("the replica is starting or stopping; send the signal again when it runs")
 	}

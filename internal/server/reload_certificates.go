@@ -17,6 +17,8 @@ import (
 	"exchange/internal/logon"
 	"exchange/internal/names"
 	"exchange/internal/replicaapi"
+
+	"github.com/rs/zerolog"
 )
 
 // A reload renews certificates and their authorities. Open connections outlive a wrong certificate,
@@ -37,8 +39,10 @@ const (
 	handshakeTimeout = 2 * time.Second
 )
 
-// renewal is the progress of the certificates of the last reload.
+// renewal takes the certificates of the last reload into use.
 type renewal struct {
+	cfg *config.Config
+	log zerolog.Logger
 	// refusing has the members that have refused the next files. A member stays in the set while it
 	// does not answer, so that a failure of the network ends no wait. reloads.mu guards the set.
 	refusing consensus.Seats
@@ -49,13 +53,13 @@ type renewal struct {
 // renewedFiles has the files that differ from those in use. The others are nil.
 type renewedFiles struct{ clients, members *logon.TLSFiles }
 
-// loadCertificates reads and checks the files that a reloaded configuration names.
-func (r *Replica) loadCertificates(fresh *config.Config) (renewedFiles, error) {
+// load reads and checks the files that a reloaded configuration names.
+func (r *renewal) load(fresh *config.Config) (renewedFiles, error) {
 	clients, clientsErr := loadRenewed(r.cfg.ClientsTLS(), fresh.ClientsTLS())
 	members, membersErr := loadRenewed(r.cfg.MembersTLS(), fresh.MembersTLS())
 	err := errors.Join(clientsErr, membersErr)
 	if err != nil {
-		r.reloads.renewal.why.Store(new(err.Error()))
+		r.why.Store(new(err.Error()))
 	}
 	return renewedFiles{clients, members}, err
 }
@@ -80,12 +84,10 @@ func loadRenewed(running, fresh config.TLSUse) (*logon.TLSFiles, error) {
 	return files, fresh.Check(files)
 }
 
-// takeCertificates returns the settings whose files it has taken into use. The caller holds
-// reloads.mu.
-func (r *Replica) takeCertificates(renewed renewedFiles) (changed []string) {
-	progress := &r.reloads.renewal
-	progress.refusing = 0
-	progress.why.Store(nil)
+// take returns the settings whose files it has taken into use. The caller holds reloads.mu.
+func (r *renewal) take(renewed renewedFiles) (changed []string) {
+	r.refusing = 0
+	r.why.Store(nil)
 	if renewed.clients != nil {
 		changed = useFiles(r.cfg.ClientsTLS(), renewed.clients)
 	}
@@ -93,7 +95,7 @@ func (r *Replica) takeCertificates(renewed renewedFiles) (changed []string) {
 		use.Shown.Next.Store(renewed.members)
 		changed = append(changed, r.tryNextFiles()...)
 	}
-	if why := progress.why.Load(); why != nil {
+	if why := r.why.Load(); why != nil {
 		r.log.Warn().Msgf("the old certificates stay in use for now: %s; %s", *why, replicaapi.CertificateAdvice)
 	}
 	return changed
@@ -114,8 +116,8 @@ func useFiles(use config.TLSUse, files *logon.TLSFiles) (changed []string) {
 
 // tryNextFiles takes the next files for replicas into use, unless a member refuses them. It returns
 // the settings that it has changed. The caller holds reloads.mu.
-func (r *Replica) tryNextFiles() []string {
-	use, progress := r.cfg.MembersTLS(), &r.reloads.renewal
+func (r *renewal) tryNextFiles() []string {
+	use := r.cfg.MembersTLS()
 	next := use.Shown.Next.Load()
 	if next == nil {
 		return nil
@@ -131,16 +133,16 @@ func (r *Replica) tryNextFiles() []string {
 	trying.Wait()
 	var refusing consensus.Seats
 	for i, m := range members {
-		if outcomes[i] == handshakeRefused || outcomes[i] == handshakeUnanswered && progress.refusing.Has(m.ID) {
+		if outcomes[i] == handshakeRefused || outcomes[i] == handshakeUnanswered && r.refusing.Has(m.ID) {
 			refusing = refusing.With(m.ID)
 		}
 	}
-	progress.refusing = refusing
+	r.refusing = refusing
 	if refusing != 0 {
-		progress.why.Store(new(fmt.Sprintf("with the new certificate and authority, TLS with replica %v fails", refusing)))
+		r.why.Store(new(fmt.Sprintf("with the new certificate and authority, TLS with replica %v fails", refusing)))
 		return nil
 	}
-	progress.why.Store(nil)
+	r.why.Store(nil)
 	return useFiles(use, next)
 }
 
@@ -153,7 +155,7 @@ const (
 )
 
 // tryWith finds out whether the next files would cut this replica off from a member.
-func (r *Replica) tryWith(m config.Member, next, inUse *logon.TLSFiles) handshakeOutcome {
+func (r *renewal) tryWith(m config.Member, next, inUse *logon.TLSFiles) handshakeOutcome {
 	outcome := r.handshake(m, next, logon.RenewalName)
 	if outcome == handshakeRefused && r.handshake(m, next, "") == handshakeAccepted {
 		return handshakeAccepted
@@ -165,7 +167,7 @@ func (r *Replica) tryWith(m config.Member, next, inUse *logon.TLSFiles) handshak
 }
 
 // handshake connects to a member with the given files, and sends nothing.
-func (r *Replica) handshake(m config.Member, files *logon.TLSFiles, serverName string) handshakeOutcome {
+func (r *renewal) handshake(m config.Member, files *logon.TLSFiles, serverName string) handshakeOutcome {
 	address := m.Admin
 	if address == "" && r.cfg.Provider == "tcp" {
 		address = m.Replication
@@ -194,17 +196,17 @@ func (r *Replica) handshake(m config.Member, files *logon.TLSFiles, serverName s
 	return handshakeUnanswered
 }
 
-// watchRenewal repeats tryNextFiles until the replica ends.
-func (r *Replica) watchRenewal(ended <-chan struct{}) {
+// watch repeats tryNextFiles until the replica ends. The lock reloading is reloads.mu.
+func (r *renewal) watch(ended <-chan struct{}, reloading sync.Locker) {
 	for r.cfg.MembersTLS().Configured {
 		select {
 		case <-ended:
 			return
 		case <-time.After(renewalEvery):
 		}
-		r.reloads.mu.Lock()
+		reloading.Lock()
 		changed := r.tryNextFiles()
-		r.reloads.mu.Unlock()
+		reloading.Unlock()
 		if len(changed) > 0 {
 			r.log.Info().Strs("changed", changed).Msg("the new certificates are in use")
 		}
@@ -225,17 +227,17 @@ func followCertificatePaths(now, fresh *config.Config) {
 	}
 }
 
-func (r *Replica) certificateStatus() (s replicaapi.CertificateStatus) {
+func (r *renewal) status() (s replicaapi.CertificateStatus) {
 	if expiries := r.cfg.ExpiriesInUse(); len(expiries) > 0 {
 		s.Expiries = expiries
 	}
-	s.NotRenewed = r.NotRenewed()
+	s.NotRenewed = r.whyNot()
 	return s
 }
 
-// NotRenewed says why the certificates of the last reload are not in use. It is "" if they are.
-func (r *Replica) NotRenewed() string {
-	if why := r.reloads.renewal.why.Load(); why != nil {
+// whyNot says why the certificates of the last reload are not in use. It is "" if they are.
+func (r *renewal) whyNot() string {
+	if why := r.why.Load(); why != nil {
 		return *why
 	}
 	return ""

@@ -22,11 +22,11 @@ func TestAReloadRenewsTheFilesForClients(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, fresh := &Replica{cfg: &cfg}, cfg
+		r, fresh := &renewal{cfg: &cfg}, cfg
 		certificate, key, trusting := selfSigned(t, t.TempDir())
 		fresh.Gateway.TLSClientAuthority = certificate
-		renewed, err := r.loadCertificates(&fresh)
-		if changed := r.takeCertificates(renewed); err != nil || !slices.Equal(changed, []string{"gateway.tls_client_authority"}) {
+		renewed, err := r.load(&fresh)
+		if changed := r.take(renewed); err != nil || !slices.Equal(changed, []string{"gateway.tls_client_authority"}) {
 			t.Fatalf("changed %v: %v", changed, err)
 		}
 		now, _ := port.GetConfigForClient(new(tls.ClientHelloInfo))
@@ -35,12 +35,12 @@ func TestAReloadRenewsTheFilesForClients(t *testing.T) {
 		}
 
 		time.Sleep(365 * 24 * time.Hour)
-		if _, err := r.loadCertificates(&fresh); err != nil {
+		if _, err := r.load(&fresh); err != nil {
 			t.Errorf("the expired certificate in use stops a reload: %v", err)
 		}
 		fresh.Gateway.TLSCertificate, fresh.Gateway.TLSKey = certificate, key
-		if _, err := r.loadCertificates(&fresh); err == nil || !strings.Contains(r.certificateStatus().NotRenewed, "expired") {
-			t.Errorf("another expired certificate: %v, %+v", err, r.certificateStatus())
+		if _, err := r.load(&fresh); err == nil || !strings.Contains(r.status().NotRenewed, "expired") {
+			t.Errorf("another expired certificate: %v, %+v", err, r.status())
 		}
 	})
 }

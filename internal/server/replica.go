@@ -22,6 +22,7 @@ import (
 	"exchange/internal/server/httpapi"
 	"exchange/internal/server/leader"
 	"exchange/internal/server/metrics"
+	"exchange/internal/server/ownfile"
 	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 	"exchange/internal/server/publish"
@@ -126,8 +127,9 @@ type Replica struct {
 	syncs   prometheus.Histogram
 	ended   sync.Once
 	reloads reloads
+	renewal renewal
 	members members
-	file    ownFile
+	file    *ownfile.File
 }
 
 // loop has the methods of replica.Replica that this package uses. Tests replace it with fakes.
@@ -266,7 +268,8 @@ func (r *Replica) assemble() {
 	r.journalSpace = spaceOf(r.cfg.JournalDir())
 	r.executor = state.NewExecutor()
 	r.then = r.followed
-	r.file.read(r.cfg)
+	r.file = ownfile.New(r.forOwnFile())
+	r.renewal = renewal{cfg: r.cfg, log: r.log}
 	r.market = book.NewMarket(r.host.limits)
 	messages := reports.New(r.cfg.Limits.ReportsPerSession)
 	r.entry = gateway.New(orderEntry(r.cfg), r.forOrderEntry(messages))
@@ -293,9 +296,8 @@ func (r *Replica) Run() error {
 	defer r.makeStatements()()
 	ended := make(chan struct{})
 	defer close(ended)
-	r.file.watched = true
-	go r.watchFile(ended)
-	go r.watchRenewal(ended)
+	r.file.Start(ended)
+	go r.renewal.watch(ended, &r.reloads.mu)
 	go pages.KeepAhead(ended, r.clientsReconnecting)
 	r.prefaulter.start(ended)
 	return r.loop.Run()

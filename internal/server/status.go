@@ -74,9 +74,9 @@ func (r *Replica) publishStatus(now int64) {
 		s.Standby = r.standby.Sites(r.cfg.Current(), r.cfg.ID, kept.Disks)
 	}
 	s.Card, s.CardProblems = r.loop.Card()
-	s.Reference = *r.file.status.Load()
+	s.Reference = r.file.Status()
 	s.Reference.Revision = m.ReferenceRevision()
-	r.file.revision.publish(m)
+	r.file.PublishRevision(m)
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))
 	}
@@ -105,7 +105,7 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.SettingsDiffer = r.peers.SettingsDiffer()
 	s.Bridges = r.peers.Bridges.Status()
 	s.Members = r.members.status.Load()
-	s.Strict, s.Certificates = r.cfg.Strict, r.certificateStatus()
+	s.Strict, s.Certificates = r.cfg.Strict, r.renewal.status()
 	s.ClusterID = r.loop.ClusterID()
 	s.Foreign = r.loop.Status().Foreign
 	s.Records = r.records.status()

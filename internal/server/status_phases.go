@@ -12,6 +12,9 @@ import (
 // a count visits. So counting takes the same small share of the time in a market of any size.
 const restPerEntry = int64(100 * time.Microsecond)
 
+// itemsNamed is how many items the status shows of a long list.
+const itemsNamed = 10
+
 // countedPhases has the number of instruments in each phase. Counting visits all instruments. So it
 // is done when a fresh status is requested after a command that may change a phase, and otherwise
 // at an interval that grows with the number of instruments.
@@ -49,7 +52,7 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 				continue
 			}
 			c.NeedOperator++
-			if len(c.First) < differencesNamed {
+			if len(c.First) < itemsNamed {
 				c.First = append(c.First, m.InstrumentEntry(number).Name)
 			}
 		}
@@ -67,7 +70,7 @@ func busyStatus(m *book.Market) replicaapi.BusyStatus {
 	all := m.Backlogs(nil)
 	status := replicaapi.BusyStatus{Instruments: len(all)}
 	slices.SortStableFunc(all, func(a, b book.Backlog) int { return b.Queued - a.Queued })
-	for _, b := range all[:min(len(all), differencesNamed)] {
+	for _, b := range all[:min(len(all), itemsNamed)] {
 		in := replicaapi.BusyInstrument{Symbol: m.InstrumentEntry(b.Instrument).Name, Queued: b.Queued}
 		if b.Participant != 0 {
 			in.Participant = m.Participant(b.Participant)

@@ -1,9 +1,10 @@
-package server
+package ownfile
 
 import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"exchange/internal/config"
@@ -17,19 +18,20 @@ import (
 func TestAnOfferedFileDoesNotWaitForAReplacedLeader(t *testing.T) {
 	for name, next := range map[string]int{"no leader": 0, "this replica leads": 1, "a third replica leads": 3} {
 		t.Run(name, func(t *testing.T) {
-			r := &Replica{cfg: transferConfig()}
+			var status atomic.Pointer[replicaapi.Status]
+			cfg := config.Default()
 			silent := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-				r.status.Store(&replicaapi.Status{Leader: next})
+				status.Store(&replicaapi.Status{Leader: next})
 				<-t.Context().Done()
 			}))
 			t.Cleanup(silent.Close)
-			r.cfg.ID = 1
-			r.cfg.Members = []config.Member{{ID: 1}, {ID: 2, HTTP: silent.Listener.Addr().String()}, {ID: 3}}
-			r.status.Store(&replicaapi.Status{Leader: 2})
-			r.file.read(r.cfg)
-			r.file.client = replicaapi.NewClient(replicaapi.Options{})
+			cfg.ID = 1
+			cfg.Members = []config.Member{{ID: 1}, {ID: 2, HTTP: silent.Listener.Addr().String()}, {ID: 3}}
+			status.Store(&replicaapi.Status{Leader: 2})
+			f := New(Replica{Config: &cfg, Status: status.Load})
+			f.client = replicaapi.NewClient(replicaapi.Options{})
 
-			if _, err := r.offerFile(r.file.file.Load(), 2); !errors.Is(err, errTryAgain) {
+			if _, err := f.offerFile(f.file.Load(), 2); !errors.Is(err, errTryAgain) {
 				t.Errorf("the offer ended with %q, want %q", err, errTryAgain)
 			}
 		})
@@ -38,8 +40,7 @@ func TestAnOfferedFileDoesNotWaitForAReplacedLeader(t *testing.T) {
 
 // The leader has followed a reload, and its answer was lost.
 func TestAReloadIsFollowedOnlyOnce(t *testing.T) {
-	var f ownFile
-	f.read(transferConfig())
+	f := New(Replica{Config: new(config.Default())})
 	started, edited := f.file.Load().Data, reference.NewData()
 	f.replace(edited)
 	first := f.offer(f.file.Load(), "")

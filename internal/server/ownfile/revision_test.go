@@ -1,4 +1,4 @@
-package server
+package ownfile
 
 import (
 	"testing"
@@ -13,9 +13,8 @@ func TestASignUpCausesNoComparisonOfTheFile(t *testing.T) {
 	cfg.Limits.Orders, cfg.Limits.ClientIDs, cfg.Participants = 100, 100, []string{"FILED"}
 	m := book.NewMarket(cfg.BookLimits())
 	m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), ClientID: book.MakeClientID("DAY1")}, nil)
-	var f ownFile
-	f.read(&cfg)
-	f.revision.publish(m)
+	f := New(Replica{Config: &cfg})
+	f.PublishRevision(m)
 	limits := book.ParticipantLimits{MaxOpenOrders: 1}
 	for _, step := range []struct {
 		record   book.Record
@@ -33,10 +32,10 @@ func TestASignUpCausesNoComparisonOfTheFile(t *testing.T) {
 		parts, _ := m.AppendRecord(nil, step.record, 0)
 		for _, c := range parts {
 			for _, e := range m.Apply(&c, nil) {
-				f.noteChange(&e)
+				f.NoteChange(&e)
 			}
 		}
-		f.revision.publish(m)
+		f.PublishRevision(m)
 		if compares := f.revision.published.Load() != before; compares != step.compares || m.ReferenceRevision() == inMarket {
 			t.Errorf("%+v is refused, or a comparison is %t", step.record, compares)
 		}

@@ -1,4 +1,4 @@
-package server
+package ownfile
 
 import (
 	"fmt"
@@ -10,11 +10,11 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// After each comparison of its file with the state (own_file.go), a replica reports the remaining
+// After each comparison of its file with the state (watch.go), a replica reports the remaining
 // differences in the server log, the status and the metrics.
 
 // reportFile reports the differences, except for the planned changes, which the leader has made.
-func (r *Replica) reportFile(state *reference.State, file *reference.File, planned []reference.Change,
+func (f *File) reportFile(state *reference.State, file *reference.File, planned []reference.Change,
 	answer *admin.Changes) error {
 	c, err := state.Compare(*file)
 	if err != nil {
@@ -31,17 +31,17 @@ func (r *Replica) reportFile(state *reference.State, file *reference.File, plann
 	c.Edits = slices.DeleteFunc(c.Edits, resolved)
 	c.Outdated = slices.DeleteFunc(c.Outdated, resolved)
 	if file.Before != nil && state.Managed {
-		r.reportReload(file, c, answer)
+		f.reportReload(file, c, answer)
 	}
-	if r.cfg.Join != "" { // The file of a host that has joined need not ever have had logins.
+	if f.r.Config.Join != "" { // The file of a host that has joined need not ever have had logins.
 		c.Unfiled = nil
 	}
-	r.publishDifferences(differencesOf(state, file.Data, c.Edits, answer), c.Unfiled)
+	f.publishDifferences(differencesOf(state, file.Data, c.Edits, answer), c.Unfiled)
 	return nil
 }
 
 // reportReload logs the edits of a reload that have not taken effect.
-func (r *Replica) reportReload(file *reference.File, c reference.Comparison, answer *admin.Changes) {
+func (f *File) reportReload(file *reference.File, c reference.Comparison, answer *admin.Changes) {
 	var logins, edits []string
 	var unchanged []reference.Kind
 	for _, change := range slices.Concat(c.Edits, c.Outdated, c.Unfiled) {
@@ -60,22 +60,22 @@ func (r *Replica) reportReload(file *reference.File, c reference.Comparison, ans
 	unchanged = slices.DeleteFunc(unchanged, func(k reference.Kind) bool {
 		return slices.ContainsFunc(answer.Changes, func(made admin.Change) bool { return made.Kind == k.String() })
 	})
-	r.file.mu.Lock()
-	r.file.unchanged = unchanged
-	r.file.mu.Unlock()
+	f.mu.Lock()
+	f.unchanged = unchanged
+	f.mu.Unlock()
 	if len(logins) > 0 {
-		r.log.Warn().Strs("logins", logins).Msg("these logins were deleted from the file, but stay valid; " +
+		f.r.Log.Warn().Strs("logins", logins).Msg("these logins were deleted from the file, but stay valid; " +
 			"to end one, use exchange admin session remove, account remove or operator remove")
 	}
 	if len(edits) > 0 {
-		r.log.Warn().Int("edits", len(edits)).Strs("first", edits[:min(len(edits), differencesNamed)]).
+		f.r.Log.Warn().Int("edits", len(edits)).Strs("first", edits[:min(len(edits), differencesNamed)]).
 			Msg("a reload does not make these edits; make them with exchange admin commands")
 	}
 }
 
-// hadNoEffect reports whether a setting is a section of reference data in which the last reload has
+// HadNoEffect reports whether a setting is a section of reference data in which the last reload has
 // made none of the edits.
-func (f *ownFile) hadNoEffect(setting string) bool {
+func (f *File) HadNoEffect(setting string) bool {
 	if strings.HasPrefix(setting, "participant_") {
 		setting = reference.Participant.Section()
 	}
@@ -114,7 +114,7 @@ func differencesOf(state *reference.State, file *reference.Data, edits []referen
 	return append(logins, others...)
 }
 
-func (r *Replica) publishDifferences(all []string, unfiled []reference.Change) {
+func (f *File) publishDifferences(all []string, unfiled []reference.Change) {
 	s := &replicaapi.ReferenceStatus{Differences: len(all), First: all[:min(len(all), differencesNamed)],
 		Unfiled: len(unfiled)}
 	for _, c := range unfiled[:min(len(unfiled), differencesNamed)] {
@@ -123,12 +123,12 @@ func (r *Replica) publishDifferences(all []string, unfiled []reference.Change) {
 	if len(all) > 0 {
 		s.Advice = replicaapi.ReferenceAdvice("FILE")
 	}
-	switch old := r.file.status.Swap(s); {
+	switch old := f.status.Swap(s); {
 	case old.Differences == s.Differences && slices.Equal(old.First, s.First):
 	case len(all) == 0:
-		r.log.Info().Msg("no edit of this replica's file is waiting any more")
+		f.r.Log.Info().Msg("no edit of this replica's file is waiting any more")
 	default:
-		r.log.Warn().Int("differences", s.Differences).Strs("first", s.First).
+		f.r.Log.Warn().Int("differences", s.Differences).Strs("first", s.First).
 			Msg("this replica's file differs from the cluster's reference data, which is in effect; " + s.Advice)
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package ownfile
 
 import (
 	"sync/atomic"
@@ -16,8 +16,8 @@ type fileRevision struct {
 	published atomic.Uint64
 }
 
-// noteChange is called with each event of a change of reference data.
-func (f *ownFile) noteChange(e *book.Event) {
+// NoteChange is called with each event of a change of reference data.
+func (f *File) NoteChange(e *book.Event) {
 	if e.Kind != book.ReferenceChanged {
 		return
 	}
@@ -27,13 +27,13 @@ func (f *ownFile) noteChange(e *book.Event) {
 	}
 }
 
-// publish passes the count to watchFile. The market's revision also rises with the number of
+// PublishRevision passes the count to watch. The market's revision also rises with the number of
 // participants and sessions, which only older cluster versions need: they count no changes.
-func (f *fileRevision) publish(m *book.Market) {
-	revision := m.ReferenceRevision() - f.ignored
+func (f *File) PublishRevision(m *book.Market) {
+	revision := m.ReferenceRevision() - f.revision.ignored
 	if m.Behaviour() >= book.ReferenceBehaviour {
 		// The high bit keeps the subtraction from repeating a count of an older cluster version.
 		revision = 1<<63 + revision - uint64(m.NumParticipants()+m.NumSessions())
 	}
-	f.published.Store(revision)
+	f.revision.published.Store(revision)
 }
