@@ -84,7 +84,7 @@ const (
 		"internal/health"
 	tools = "cmd packaging internal/client internal/cluster internal/localcluster internal/demo internal/doctor " +
 		"internal/inspect internal/backup internal/play internal/export internal/bridge internal/lab " +
-		"internal/replicate internal/install"
+		"internal/replicate internal/install internal/remote"
 )
 
 // apartRule says that no package of the folders in from may reach one of the folders in to.
@@ -104,6 +104,7 @@ var apartRules = []apartRule{
 	{"kv cmd/replicate internal/replicate internal/membership internal/localcluster", "book",
 		"the replicated applications do not contain the exchange"},
 	{"internal/gateway/eventloop", protocols, "the event loop serves protocols through their adapters"},
+	{"internal/remote", "internal/cluster", "requests work with any cluster, whoever has started it"},
 	{"internal/config", "internal/gateway", "the settings of logons are in internal/logon"},
 	{"internal/state", "internal/gateway", "the outbox notifies the gateways through state.Gateways"},
 	{libraries + " " + replicaParts + " " + tools, "internal/testprogram", "only tests build the programs"},

@@ -12,9 +12,9 @@ import (
 	"exchange/internal/cli"
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/membership"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -58,20 +58,21 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 					return err
 				}
 			}
-			addresses, err := t.replicas()
+			api := remote.NewClient()
+			addresses, err := t.replicas(api)
 			if err != nil {
 				return err
 			}
 			if o.ChangesMembers() {
-				return changeMembers(c.OutOrStdout(), addresses, o, request, asJSON)
+				return changeMembers(c.OutOrStdout(), api, addresses, o, request, asJSON)
 			}
 			if o.Takes(admin.FileKey) {
-				return applyFile(c.OutOrStdout(), addresses, o, request, args[0], asJSON)
+				return applyFile(c.OutOrStdout(), api, addresses, o, request, args[0], asJSON)
 			}
-			if err := askFirst(c, addresses, o, request); err != nil {
+			if err := askFirst(c, api, addresses, o, request); err != nil {
 				return failed(err)
 			}
-			answer, err := cluster.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
+			answer, err := api.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
 			if err != nil {
 				return failed(err)
 			}
@@ -199,12 +200,13 @@ func readFile(c *cobra.Command, name string, request url.Values) error {
 }
 
 // applyFile shows the changes that a file asks for, and makes them.
-func applyFile(out io.Writer, addresses map[int]string, o *admin.Operation, request url.Values, name string, asJSON bool) error {
+func applyFile(out io.Writer, api *remote.Client, addresses map[int]string, o *admin.Operation,
+	request url.Values, name string, asJSON bool) error {
 	var members *membership.Progress
 	if o == admin.Apply {
 		var more bool
 		var err error
-		members, more, err = applyMembers(out, addresses, request, asJSON)
+		members, more, err = applyMembers(out, api, addresses, request, asJSON)
 		switch {
 		case err != nil:
 			return failed(withFileName(err, name))
@@ -216,7 +218,7 @@ func applyFile(out io.Writer, addresses map[int]string, o *admin.Operation, requ
 	}
 	var advance func(int)
 	total := 0
-	changes, err := cluster.ApplyFile(addresses, o, request, func(planned *admin.Changes) {
+	changes, err := api.ApplyFile(addresses, o, request, func(planned *admin.Changes) {
 		total = len(planned.Changes)
 		if !asJSON {
 			planned.PrintChanges(out)

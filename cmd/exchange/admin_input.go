@@ -9,7 +9,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/cluster"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -66,12 +66,13 @@ func addHolidayFiles(c *cobra.Command, request url.Values) error {
 
 // askFirst asks an operation's question on a terminal, and returns an error unless the answer is
 // yes.
-func askFirst(c *cobra.Command, addresses map[int]string, o *admin.Operation, request url.Values) error {
+func askFirst(c *cobra.Command, api *remote.Client, addresses map[int]string, o *admin.Operation,
+	request url.Values) error {
 	if yes, _ := c.Flags().GetBool("yes"); o.Question == nil || yes || !onTerminal(c.InOrStdin()) {
 		return nil
 	}
 	question, err := o.Question(request, func(o *admin.Operation, request url.Values) (admin.Answer, error) {
-		return cluster.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
+		return api.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
 	})
 	if err != nil || question == "" {
 		return err

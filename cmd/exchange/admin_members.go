@@ -10,15 +10,16 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/cli"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/membership"
 	"exchange/internal/reference"
+	"exchange/internal/remote"
 )
 
 // changeMembers runs a command that changes members, and shows its steps as they are taken.
-func changeMembers(out io.Writer, addresses map[int]string, o *admin.Operation, request url.Values, asJSON bool) error {
-	p, err := driveMembers(out, addresses, o, request, asJSON)
+func changeMembers(out io.Writer, api *remote.Client, addresses map[int]string, o *admin.Operation,
+	request url.Values, asJSON bool) error {
+	p, err := driveMembers(out, api, addresses, o, request, asJSON)
 	switch {
 	case err != nil:
 		return failed(err)
@@ -34,10 +35,11 @@ const furtherHostAdvice = `
   If config init wrote this cluster's files, start the member as a service instead. This prints the steps:
   exchange config init --hosts HOST --id ID --out DIR`
 
-func driveMembers(out io.Writer, addresses map[int]string, o *admin.Operation, request url.Values, asJSON bool) (*membership.Progress, error) {
+func driveMembers(out io.Writer, api *remote.Client, addresses map[int]string, o *admin.Operation,
+	request url.Values, asJSON bool) (*membership.Progress, error) {
 	ctx, stop := untilInterrupted()
 	defer stop()
-	return cluster.ChangeMembers(ctx, addresses, o, request, func(line string) {
+	return api.ChangeMembers(ctx, addresses, o, request, func(line string) {
 		if strings.Contains(line, " --join https://") {
 			line += furtherHostAdvice
 		}
@@ -51,7 +53,8 @@ func driveMembers(out io.Writer, addresses map[int]string, o *admin.Operation, r
 
 // applyMembers is the part of admin apply for the members of a file. The result is nil if they are
 // those in force. more tells whether the file has reference data, too.
-func applyMembers(out io.Writer, addresses map[int]string, request url.Values, asJSON bool) (p *membership.Progress, more bool, err error) {
+func applyMembers(out io.Writer, api *remote.Client, addresses map[int]string,
+	request url.Values, asJSON bool) (p *membership.Progress, more bool, err error) {
 	text := []byte(request.Get(admin.FileKey))
 	file, err := config.ReadMembers(text)
 	if err != nil || len(file.Members) == 0 {
@@ -59,9 +62,9 @@ func applyMembers(out io.Writer, addresses map[int]string, request url.Values, a
 	}
 	data, err := reference.Parse(admin.FileName, text)
 	more = err != nil || !data.Empty()
-	now, err := cluster.ListMembers(addresses)
+	now, err := api.ListMembers(addresses)
 	switch {
-	case errors.Is(err, cluster.ErrOlderLeader) && more:
+	case errors.Is(err, remote.ErrOlderLeader) && more:
 		return nil, true, nil
 	case err != nil:
 		return nil, more, err
@@ -73,7 +76,7 @@ func applyMembers(out io.Writer, addresses map[int]string, request url.Values, a
 	case more: // a refusal of the reference data must come before any change
 		dry := maps.Clone(request)
 		dry.Set("dry_run", "true")
-		answer, err := cluster.Perform(addresses, admin.Apply, dry)
+		answer, err := api.Perform(addresses, admin.Apply, dry)
 		if err != nil {
 			return nil, more, err
 		}
@@ -89,7 +92,7 @@ func applyMembers(out io.Writer, addresses map[int]string, request url.Values, a
 			return nil, more, c.Unconfirmed()
 		}
 	}
-	p, err = driveMembers(out, addresses, admin.At("/v1/member/apply"), request, asJSON)
+	p, err = driveMembers(out, api, addresses, admin.At("/v1/member/apply"), request, asJSON)
 	if err == nil && !asJSON {
 		p.Finish(out)
 	}

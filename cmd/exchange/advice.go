@@ -8,6 +8,7 @@ import (
 	"exchange/internal/advice"
 	"exchange/internal/cli/shell"
 	"exchange/internal/cluster"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -78,9 +79,9 @@ func adviceTarget(c *cobra.Command, operates bool) advice.Target {
 
 // adviseLeader returns the output for a survey. If --http names a follower, the suggested commands
 // get the leader's address, because the follower would refuse them.
-func adviseLeader(c *cobra.Command, addresses map[int]string, s cluster.Survey) io.Writer {
+func adviseLeader(c *cobra.Command, api *remote.Client, addresses map[int]string, s cluster.Survey) io.Writer {
 	if t := adviceTarget(c, true); t.HTTP != "" {
-		if leader := cluster.UnaskedLeader(addresses, s); leader != "" {
+		if leader := api.UnaskedLeader(addresses, s); leader != "" {
 			t.HTTP = "--http " + shell.Word(leader)
 			return t.Writer(c.OutOrStdout())
 		}

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"exchange/internal/backup"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/remote"
 )
 
 // presentForBackup asks the running replicas how far they are. It takes a copy of the
 // configuration, because asking may change its members.
 func presentForBackup(cfg config.Config) backup.Present {
-	found := cluster.AskPresent(&cfg)
+	found := remote.AskPresent(&cfg)
 	p := backup.Present{Applied: found.Applied}
 	switch {
 	case found.CheckJournal(cfg.JournalDir()) != nil:

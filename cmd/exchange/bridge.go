@@ -12,7 +12,7 @@ import (
 	"exchange/internal/bridge"
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/cluster"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -100,7 +100,7 @@ func (t *target) forBridge(o *bridge.Options) (err error) {
 		o.Replicas, err = addressesOf("--http", t.http)
 		return err
 	case t.config != "":
-		cfg, err := cluster.Load(t.config)
+		cfg, err := remote.Load(t.config)
 		if err != nil {
 			return err
 		}

@@ -22,6 +22,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/client/desk"
 	"exchange/internal/cluster"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -132,11 +133,12 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 		d.Find = finder(told, nil)
 		return d, err
 	}
-	source, f, err := describedBy(o.config, o.dir)
+	api := remote.NewClient()
+	source, f, err := describedBy(api, o.config, o.dir)
 	if err != nil {
 		return d, err
 	}
-	d.Find = finder(told, f.Products())
+	d.Find = finder(told, f.Products(api))
 	if given == ringAddresses {
 		s.Addresses, err = ringsOf(f, rings)
 		if err != nil {

@@ -16,6 +16,7 @@ import (
 	"exchange/internal/cli/textfile"
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -124,7 +125,7 @@ func (o *curlOptions) key() (key rest.Key, err error) {
 // replica returns the URL of a web port, and the demo's description if the cluster is one.
 func (o *curlOptions) replica(configFile, dir string) (url string, demo *cluster.File, err error) {
 	if configFile != "" {
-		cfg, err := cluster.Load(configFile)
+		cfg, err := remote.Load(configFile)
 		if err != nil {
 			return "", nil, err
 		}

@@ -13,6 +13,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/doctor"
+	"exchange/internal/remote"
 )
 
 // stateOf gives the state of a check.
@@ -69,7 +70,7 @@ func TestDoctorOfACluster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	_, all = doctor.Cluster(cfg)
+	_, all = doctor.Cluster(remote.NewClient(), cfg)
 	if stateOf(t, all, "replica 2 dir") != doctor.Problem || slices.ContainsFunc(all, func(c doctor.Check) bool { return c.Name == "replica 3 dir" }) {
 		t.Errorf("replica 2 alone has another dir: %+v", all)
 	}

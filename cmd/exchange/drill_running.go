@@ -10,6 +10,7 @@ import (
 	"exchange/internal/cli/login"
 	"exchange/internal/cluster"
 	"exchange/internal/lab/drill"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -71,11 +72,12 @@ func (r *runningFlags) find(clients int) (*drill.Running, error) {
 	if _, err := os.Stat(filepath.Join(t.dir, cluster.FileName)); t.dir != "" && err != nil {
 		return nil, fmt.Errorf("no demo runs in %s; name the directory of one, or a replica's configuration", t.dir)
 	}
-	_, file, err := describedBy(t.config, t.dir)
+	api := remote.NewClient()
+	_, file, err := describedBy(api, t.config, t.dir)
 	if err != nil {
 		return nil, err
 	}
-	addresses, err := t.replicas()
+	addresses, err := t.replicas(api)
 	if err != nil {
 		return nil, err
 	}
@@ -83,6 +85,6 @@ func (r *runningFlags) find(clients int) (*drill.Running, error) {
 	if err != nil {
 		return nil, err
 	}
-	attached := &cluster.Attached{File: *file, Addresses: addresses, Dir: t.dir}
+	attached := &cluster.Attached{API: api, File: *file, Addresses: addresses, Dir: t.dir}
 	return drill.Attach(attached, r.symbol, r.sessions, clients, password)
 }

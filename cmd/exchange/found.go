@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"exchange/internal/cluster"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -21,13 +21,14 @@ not answer, or if a member has data. Do not put it into a script that runs at ea
 			if t.config == "" {
 				return errors.New("--config is missing; name the file of this host's replica with -c FILE")
 			}
-			cfg, err := t.logInWithFile("")
+			api := remote.NewClient()
+			cfg, err := t.logInWithFile(api, "")
 			if err != nil {
 				return err
 			}
 			ctx, stop := untilInterrupted()
 			defer stop()
-			s, created, err := cluster.Found(ctx, cfg, func(why string) { fmt.Fprintln(c.ErrOrStderr(), why) })
+			s, created, err := api.Found(ctx, cfg, func(why string) { fmt.Fprintln(c.ErrOrStderr(), why) })
 			if err != nil {
 				return failed(unlessStopped(ctx, err))
 			}

@@ -16,6 +16,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/remote"
 )
 
 // says runs a command with the file of replica 1, and checks its status and its output.
@@ -42,11 +43,11 @@ func (s *served) join(id int, dir, address string, flags ...string) {
 func (s *served) voting(n int) {
 	s.t.Helper()
 	s.until(fmt.Sprint(n, " replicas vote"), func() bool {
-		cfg, err := cluster.Load(s.file[1])
+		cfg, err := remote.Load(s.file[1])
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		v := cluster.Look(cluster.Addresses(cfg), false)
+		v := cluster.Look(remote.Addresses(cfg), false)
 		return v.Leader != 0 && v.Voters() == n
 	})
 }
@@ -54,7 +55,7 @@ func (s *served) voting(n int) {
 // member returns a member in force.
 func (s *served) member(id int) config.Member {
 	s.t.Helper()
-	cfg, err := cluster.Load(s.file[1])
+	cfg, err := remote.Load(s.file[1])
 	if err != nil {
 		s.t.Fatal(err)
 	}

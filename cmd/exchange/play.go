@@ -16,6 +16,7 @@ import (
 	"exchange/internal/cli/textfile"
 	"exchange/internal/cluster"
 	"exchange/internal/play"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -102,11 +103,12 @@ func (o *playOptions) run(c *cobra.Command, paths []string) (err error) {
 	if o.Loop && slices.Contains(paths, "-") {
 		return errors.New("--loop needs a file: standard input cannot be read again")
 	}
-	market, err := o.market()
+	api := remote.NewClient()
+	market, err := o.market(api)
 	if err != nil {
 		return err
 	}
-	file.Instruments, err = o.instruments(market)
+	file.Instruments, err = o.instruments(api, market)
 	if err != nil {
 		return err
 	}
@@ -115,7 +117,7 @@ func (o *playOptions) run(c *cobra.Command, paths []string) (err error) {
 		return err
 	}
 	defer flow.Close()
-	if err := o.chooseAccount(market, file.Instruments[0].Symbol); err != nil {
+	if err := o.chooseAccount(api, market, file.Instruments[0].Symbol); err != nil {
 		return err
 	}
 	ctx, stop := untilInterrupted()
@@ -138,7 +140,7 @@ func (o *playOptions) run(c *cobra.Command, paths []string) (err error) {
 }
 
 // market finds the cluster's addresses. Its description is read unless the flags have them all.
-func (o *playOptions) market() (f *cluster.File, err error) {
+func (o *playOptions) market(api *remote.Client) (f *cluster.File, err error) {
 	o.Session.TLS, err = o.secure.Config()
 	if err != nil {
 		return nil, err
@@ -157,7 +159,7 @@ func (o *playOptions) market() (f *cluster.File, err error) {
 	case !named && (o.ouch == "") != (o.http == ""):
 		return nil, errors.New("--ouch and --http belong together: OUCH does not send an instrument's tick and decimals")
 	case named || o.ouch == "":
-		if _, f, err = describedBy(o.config, o.dir); err != nil {
+		if _, f, err = describedBy(api, o.config, o.dir); err != nil {
 			return nil, err
 		}
 	default:
@@ -184,7 +186,7 @@ func (o *playOptions) market() (f *cluster.File, err error) {
 			return nil, err
 		}
 	} else {
-		cluster.LogIn("", "", o.Session.TLS)
+		api.LogIn("", "", o.Session.TLS)
 		f.Replicas = nil
 		for i, address := range web {
 			f.Replicas = append(f.Replicas, cluster.Replica{ID: i + 1, HTTP: address})
@@ -193,8 +195,8 @@ func (o *playOptions) market() (f *cluster.File, err error) {
 	return f, nil
 }
 
-func (o *playOptions) instruments(market *cluster.File) (all []play.Instrument, _ error) {
-	products := market.Products()
+func (o *playOptions) instruments(api *remote.Client, market *cluster.File) (all []play.Instrument, _ error) {
+	products := market.Products(api)
 	for _, symbol := range o.symbols {
 		listed, found, err := products.Find(symbol)
 		switch in := play.Instrument(listed); {
@@ -211,10 +213,10 @@ func (o *playOptions) instruments(market *cluster.File) (all []play.Instrument, 
 	return all, nil
 }
 
-func (o *playOptions) chooseAccount(market *cluster.File, symbol string) (err error) {
+func (o *playOptions) chooseAccount(api *remote.Client, market *cluster.File, symbol string) (err error) {
 	s := &o.Session
 	if s.Username == "" && market.Demo && o.passwordFile == "" {
-		account, err := market.AdmitPlayer(symbol)
+		account, err := market.AdmitPlayer(api, symbol)
 		if err != nil {
 			return failed(fmt.Errorf("the demo's account for the flow: %w", err))
 		}

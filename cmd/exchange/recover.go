@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
-	"exchange/internal/cluster"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -58,13 +58,13 @@ non-voter has more than they have, and while a member loads its journal. After a
 			if done, err := site.run(c, configFile, asJSON); done {
 				return err
 			}
-			cfg, err := cluster.Load(configFile)
+			cfg, err := remote.Load(configFile)
 			if err != nil {
 				return err
 			}
 			ctx, stop := untilInterrupted()
 			defer stop()
-			r, err := cluster.SurveyDisks(ctx, cfg)
+			r, err := remote.SurveyDisks(ctx, cfg)
 			if err != nil {
 				return err
 			}
@@ -113,7 +113,7 @@ func afterLoss(strict bool) string {
 
 // printRecovery prints what the members have; ordered: --continue-from was given, amended:
 // --set-aside.
-func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) error {
+func printRecovery(out io.Writer, r *remote.Recovery, ordered, amended bool) error {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "REPLICA\tRUNS\tEPOCH\tLAST ENTRY\tITS TIME\tEND")
 	for _, m := range r.Members {
@@ -171,13 +171,13 @@ func standingCells(m replica.Standing) string {
 	}
 	at := "-"
 	if m.Time != 0 {
-		at = cluster.Moment(time.Unix(0, m.Time))
+		at = remote.Moment(time.Unix(0, m.Time))
 	}
 	return fmt.Sprintf("%s\t%d\t%d\t%s\t%s", yes(m.Running), m.Epoch, m.Last.Index, at, end)
 }
 
 // printChoices says what each choice loses, and why the replicas wait.
-func printChoices(out io.Writer, r *cluster.Recovery) {
+func printChoices(out io.Writer, r *remote.Recovery) {
 	for _, m := range r.All() {
 		if m.Disputed { // The usual choices are refused, and their losses leave out the other site.
 			fmt.Fprintln(out, "the replicas wait:", m.Waits)
@@ -206,7 +206,7 @@ func printChoices(out io.Writer, r *cluster.Recovery) {
 }
 
 // printBest recommends the choice that loses least.
-func printBest(out io.Writer, r *cluster.Recovery) {
+func printBest(out io.Writer, r *remote.Recovery) {
 	if err := r.Refusal(); err != nil {
 		fmt.Fprintln(out, err)
 		fmt.Fprintln(out, "recommended: correct the certificate or the login, and run this command again")
@@ -229,7 +229,7 @@ func printBest(out io.Writer, r *cluster.Recovery) {
 		fmt.Fprintf(out, "recommended: start replica %d, which has most, and run this command again\n", holder.ID)
 		return
 	}
-	text := "recommended: " + cluster.Flags(*r.Best) + ", which loses least"
+	text := "recommended: " + remote.Flags(*r.Best) + ", which loses least"
 	if slices.ContainsFunc(r.Members, func(m replica.Standing) bool { return !m.Running }) {
 		text += ", unless you can start the voters that do not run"
 	}

@@ -10,10 +10,10 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/consensus/replica"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/export"
 	"exchange/internal/records"
+	"exchange/internal/remote"
 )
 
 // lostAnswer is the JSON object of recover --lost.
@@ -98,7 +98,7 @@ func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir, oldJo
 // compare asks the other members whether they have set more aside than the lists have.
 func (a *lostAnswer) compare(ctx context.Context, cfg *config.Config, own replica.Standing, losses []export.Loss,
 	lists []export.Lost) {
-	r, err := cluster.SurveyDisks(ctx, cfg)
+	r, err := remote.SurveyDisks(ctx, cfg)
 	if err != nil {
 		a.Doubts = append(a.Doubts, "the other members cannot be asked: "+err.Error())
 		return

@@ -11,7 +11,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/cluster"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -51,7 +51,7 @@ func operatorName(given string) string {
 
 // printPoison says which commands replicas wait before. It reports whether that is all there is to
 // say. If the command cannot be set aside, the other members may be able to continue.
-func printPoison(out io.Writer, r *cluster.Recovery) (complete bool) {
+func printPoison(out io.Writer, r *remote.Recovery) (complete bool) {
 	var entry uint64
 	for _, m := range r.All() {
 		if p := m.Poison; p != nil {
@@ -76,12 +76,12 @@ func printPoison(out io.Writer, r *cluster.Recovery) (complete bool) {
 	}
 	fmt.Fprintf(out, "to reject the command and continue with the market halted: add --set-aside %d\n", entry)
 	if silent != 0 {
-		fmt.Fprintf(out, "if the voters that do not run cannot come back, also add --without %s\n", cluster.IDs(silent))
+		fmt.Fprintf(out, "if the voters that do not run cannot come back, also add --without %s\n", remote.IDs(silent))
 	}
 	return true
 }
 
-func printCommandsSetAside(out io.Writer, r *cluster.Recovery) {
+func printCommandsSetAside(out io.Writer, r *remote.Recovery) {
 	for _, p := range r.CommandsSetAside {
 		fmt.Fprintln(out, textfile.Printable(fmt.Sprintf("%s: %s has set aside %v",
 			time.Unix(0, p.SetAside).UTC().Format(time.RFC3339), p.Operator, p)))

@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"exchange/consensus/replica"
-	"exchange/internal/cluster"
+	"exchange/internal/remote"
 )
 
 func TestRecoverOffersOnlyASetAsideThatIsPossible(t *testing.T) {
 	for _, executed := range []bool{false, true} {
 		var out strings.Builder
-		r := new(cluster.Recovery)
+		r := new(remote.Recovery)
 		r.Members = []replica.Standing{{ID: 1, Running: true, Poison: &replica.Poison{Entry: 7, Executed: executed}}}
 		r.Survivors.Standings = r.Members
 		if !printPoison(&out, r) || strings.Contains(out.String(), "--set-aside 7") == executed {

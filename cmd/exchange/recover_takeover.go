@@ -10,9 +10,9 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/membership"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -69,7 +69,7 @@ type takeOverAnswer struct {
 	From  int    `json:"from"`
 	Entry uint64 `json:"last_entry"`
 	// Loss is what the takeover gives up.
-	Loss cluster.Loss `json:"loss"`
+	Loss remote.Loss `json:"loss"`
 	// Confirms is true if the command confirms the last takeover, and begins no new history.
 	Confirms bool `json:"confirms,omitempty"`
 	// Refused says why there can be no takeover. TookOver is the time of the new history.
@@ -84,7 +84,7 @@ func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters con
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeOverPatience)
 	defer cancel()
-	r, err := cluster.SurveyDisks(ctx, cfg)
+	r, err := remote.SurveyDisks(ctx, cfg)
 	if err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func fenceAdvice(replaced consensus.Seats) string {
 	return fmt.Sprintf("Keep clients away from the replicas %v, and then add --yes", replaced)
 }
 
-func printSurvivors(out io.Writer, r *cluster.Recovery, voters consensus.Seats) {
+func printSurvivors(out io.Writer, r *remote.Recovery, voters consensus.Seats) {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "REPLICA\tSITE\tVOTES\tWILL VOTE\tRUNS\tEPOCH\tLAST ENTRY\tITS TIME\tEND")
 	for _, m := range membership.Of(r.Survivors.List.Members) {

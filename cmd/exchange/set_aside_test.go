@@ -13,6 +13,7 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/internal/cluster"
+	"exchange/internal/remote"
 )
 
 // The cluster continues from a replica that lacks four orders. Replica 1 takes part in that, and
@@ -39,7 +40,7 @@ func TestOperatorReadsWhatWasSetAside(t *testing.T) {
 	s.whole()
 	s.rest(0, 3, 1, 2, 3)
 
-	var all cluster.Recovery
+	var all remote.Recovery
 	decodeOutput(t, &all, "recover", "-c", s.file[3], "--json")
 	if len(all.SetAside[1]) != 1 || len(all.SetAside[2]) != 1 || len(all.SetAside[3]) != 0 {
 		t.Fatalf("replicas 1 and 2 have to have one folder each: %+v", all.SetAside)

@@ -12,6 +12,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/health"
 	"exchange/internal/membership"
+	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 
 	"github.com/spf13/cobra"
@@ -47,11 +48,12 @@ of bridges always follow. With --full, or if the cluster is not healthy, all det
 while the whole state is hashed; --json and the operator's page have the details without that pause.`,
 		Example: "  exchange status\n  exchange status --dir /tmp/my-demo --json\n  exchange status -c replica-1.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
-			addresses, err := t.replicas()
+			api := remote.NewClient()
+			addresses, err := t.replicas(api)
 			if err != nil {
 				return err
 			}
-			s := cluster.Look(addresses, full)
+			s := api.Look(addresses, full)
 			if asJSON {
 				err = printJSON(c.OutOrStdout(), struct {
 					Schema string `json:"schema"`
@@ -59,7 +61,7 @@ while the whole state is hashed; --json and the operator's page have the details
 					cluster.Survey
 				}{"exchange.status/v1", t.is, s})
 			} else {
-				err = printSurvey(adviseLeader(c, addresses, s), t.is, s, full)
+				err = printSurvey(adviseLeader(c, api, addresses, s), t.is, s, full)
 			}
 			switch {
 			case err != nil:

@@ -11,6 +11,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/failure"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -38,8 +39,8 @@ func (t *target) flags(c *cobra.Command) {
 	c.MarkFlagsMutuallyExclusive("dir", "config", "http")
 }
 
-// replicas gives the HTTP addresses by replica id.
-func (t *target) replicas() (map[int]string, error) {
+// replicas gives the HTTP addresses by replica id. It sets the login and the cluster of api.
+func (t *target) replicas(api *remote.Client) (map[int]string, error) {
 	addresses := map[int]string{}
 	if t.passwordFile != "" && t.operator == "" {
 		return nil, errors.New("--password-file has no effect without --operator; add that, or leave it out")
@@ -55,27 +56,27 @@ func (t *target) replicas() (map[int]string, error) {
 	if err := t.checkTLS(secure != nil); err != nil {
 		return nil, err
 	}
-	cluster.LogIn(t.operator, password, secure)
+	api.LogIn(t.operator, password, secure)
 	switch {
 	case t.http != "":
 		if _, err := addressesOf("--http", t.http); err != nil {
 			return nil, err
 		}
-		s, err := cluster.Ask(t.http, false)
-		if failure.Refused(err) || cluster.NotJoined(err) {
+		s, err := api.Ask(t.http, false)
+		if failure.Refused(err) || remote.NotJoined(err) {
 			return nil, err
 		} else if err != nil {
 			return nil, fmt.Errorf("%w; is a replica running there?", err)
 		}
 		addresses[s.ID] = t.http
-		cluster.Mean(s.Cluster, s.ClusterID)
+		api.Mean(s.Cluster, s.ClusterID)
 		t.is = "replica at " + t.http
 	case t.config != "":
-		cfg, err := t.logInWithFile(password)
+		cfg, err := t.logInWithFile(api, password)
 		if err != nil {
 			return nil, err
 		}
-		addresses = cluster.Addresses(cfg)
+		addresses = remote.Addresses(cfg)
 		t.is = "cluster " + cfg.Cluster + " of " + t.config
 	default:
 		dir, f, err := findCluster(t.dir)
@@ -85,16 +86,16 @@ func (t *target) replicas() (map[int]string, error) {
 		for _, r := range f.Replicas {
 			addresses[r.ID] = r.HTTP
 		}
-		cluster.MeanDemo(dir, f)
+		api.Mean("", f.StoredID(dir))
 		t.is = "demo in " + dir
 	}
 	return addresses, nil
 }
 
-// logInWithFile loads the configuration that -c names. Later requests are meant for its cluster,
-// and use its replica's certificate and token.
-func (t *target) logInWithFile(password string) (*config.Config, error) {
-	cfg, err := cluster.Load(t.config)
+// logInWithFile loads the configuration that -c names. Later requests of api are meant for its
+// cluster, and use its replica's certificate and token.
+func (t *target) logInWithFile(api *remote.Client, password string) (*config.Config, error) {
+	cfg, err := remote.Load(t.config)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +103,8 @@ func (t *target) logInWithFile(password string) (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	cluster.LogIn(t.operator, password, secure)
-	cluster.MeanLoaded(cfg)
+	api.LogIn(t.operator, password, secure)
+	api.MeanLoaded(cfg)
 	return cfg, nil
 }
 
@@ -114,19 +115,19 @@ func configFlag(c *cobra.Command, config *string) {
 }
 
 // describedBy reads which cluster it is: that of a replica's configuration, or a demo. The source
-// is where what is said of it stands.
-func describedBy(configFile, dir string) (source string, f *cluster.File, err error) {
+// is the file that describes it. With a configuration, describedBy also sets the cluster of api.
+func describedBy(api *remote.Client, configFile, dir string) (source string, f *cluster.File, err error) {
 	if configFile == "" {
 		if dir, f, err = findCluster(dir); err != nil {
 			return "", nil, err
 		}
 		return filepath.Join(dir, cluster.FileName), f, nil
 	}
-	cfg, err := cluster.Load(configFile)
+	cfg, err := remote.Load(configFile)
 	if err != nil {
 		return "", nil, err
 	}
-	cluster.MeanLoaded(cfg)
+	api.MeanLoaded(cfg)
 	file := cluster.FileOf(cfg)
 	return configFile, &file, nil
 }

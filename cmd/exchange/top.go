@@ -11,6 +11,7 @@ import (
 	"exchange/internal/client/watch"
 	"exchange/internal/cluster"
 	"exchange/internal/membership"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -31,12 +32,13 @@ replicas fail. In a pipe it prints the replicas once, as status does.
   CLIENTS    connected sessions`,
 		Example: "  exchange top\n  exchange top XYZ1 --dir /tmp/my-demo\n  exchange top ABC -c replica-1.toml",
 		RunE: func(c *cobra.Command, args []string) error {
-			addresses, err := t.replicas()
+			api := remote.NewClient()
+			addresses, err := t.replicas(api)
 			if err != nil {
 				return err
 			}
 			if !drawsOn(c.OutOrStdout()) {
-				return printSurvey(c.OutOrStdout(), t.is, cluster.Look(addresses, false), false)
+				return printSurvey(c.OutOrStdout(), t.is, api.Look(addresses, false), false)
 			}
 			if t.http != "" {
 				return errors.New("--http names one replica; use --dir or --config, which have all of them")
@@ -45,18 +47,18 @@ replicas fail. In a pipe it prints the replicas once, as status does.
 			symbol := ""
 			if len(args) > 0 {
 				symbol = args[0]
-			} else if _, f, err := describedBy(o.config, o.dir); err != nil {
+			} else if _, f, err := describedBy(api, o.config, o.dir); err != nil {
 				return err
 			} else if len(f.Instruments) == 0 {
 				return errors.New("the cluster has no instruments")
 			} else {
 				symbol = f.Instruments[0].Symbol
 			}
-			if symbol, err = o.complete(symbol); err != nil {
+			if symbol, err = o.complete(api, symbol); err != nil {
 				return err
 			}
 			s := newScreen(c.OutOrStdout(), symbol, 10)
-			go survey(s, addresses)
+			go survey(s, api, addresses)
 			return o.show(s)
 		},
 	}
@@ -65,11 +67,11 @@ replicas fail. In a pipe it prints the replicas once, as status does.
 }
 
 // survey asks the replicas until the program ends, and puts what they say above the ladder.
-func survey(w *screen, addresses map[int]string) {
+func survey(w *screen, api *remote.Client, addresses map[int]string) {
 	var before cluster.Survey
 	var asked time.Time
 	for tick := time.Tick(surveyEvery); ; <-tick {
-		s, now := cluster.Look(addresses, false), time.Now()
+		s, now := api.Look(addresses, false), time.Now()
 		lines := replicaLines(before, s, now.Sub(asked), colours(w.out))
 		w.Lock()
 		w.above = lines

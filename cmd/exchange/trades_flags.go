@@ -17,6 +17,7 @@ import (
 	"exchange/internal/export"
 	"exchange/internal/export/table"
 	"exchange/internal/gateway/idle"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -159,7 +160,7 @@ func (e *exportFlags) source() (s export.Source, err error) {
 		// On a host without that replica, the file still gives the limits for the directories.
 		if _, err := os.Stat(dir); len(dirs) == 0 || !errors.Is(err, os.ErrNotExist) {
 			dirs = append([]string{dir}, dirs...)
-			present := cluster.AskPresent(cfg)
+			present := remote.AskPresent(cfg)
 			s.Applied, s.FeedSession = present.Applied, present.FeedSession
 			err = present.CheckJournal(dir)
 			if err != nil {

@@ -19,6 +19,7 @@ import (
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/outfile"
 	"exchange/internal/client/watch"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -72,7 +73,7 @@ const feedPatience = 10 * time.Second
 
 func runWatch(out io.Writer, symbol string, o watchOptions) (err error) {
 	o.GiveUpAfter = feedPatience
-	if symbol, err = o.complete(symbol); err != nil {
+	if symbol, err = o.complete(remote.NewClient(), symbol); err != nil {
 		return err
 	}
 	if o.capture != "" {
@@ -119,7 +120,7 @@ func (o *watchOptions) show(s *screen) error {
 
 // complete reads the flags into the Source, and the cluster's description if they need it. It
 // gives the instrument's feed symbol.
-func (o *watchOptions) complete(symbol string) (_ string, err error) {
+func (o *watchOptions) complete(api *remote.Client, symbol string) (_ string, err error) {
 	o.TLS, err = o.secure.Config()
 	if err != nil {
 		return "", err
@@ -141,11 +142,11 @@ func (o *watchOptions) complete(symbol string) (_ string, err error) {
 		return "", errors.New("TLS needs the addresses --feed and --glimpse (itch_tls and glimpse_tls in the configuration); " +
 			"--lines are datagrams without TLS")
 	}
-	_, o.Cluster, err = describedBy(o.config, o.dir)
+	_, o.Cluster, err = describedBy(api, o.config, o.dir)
 	if err != nil {
 		return "", err
 	}
-	l, listed, _ := o.Cluster.Products().Find(symbol)
+	l, listed, _ := o.Cluster.Products(api).Find(symbol)
 	if known := o.Cluster.Symbols(); !listed {
 		const shown = 20
 		if len(known) > shown {

@@ -102,7 +102,7 @@ the FIX session as 'SENDER>TARGET'.`,
 }
 
 // Switchover has no NewAnswer: the leader answers with a Handover, and the command then waits for
-// the next leader (cluster.Perform).
+// the next leader (remote.Client.Perform).
 var Switchover = &Operation{
 	Name: "switchover", Short: "Make another replica the leader",
 	Long: `The leader waits until everything proposed is committed, and then hands over to the other replica. No order

@@ -12,12 +12,14 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 )
 
 // Attached is a cluster that somebody else has started, for one goroutine of a drill. Its methods
 // are those of Cluster. Signals reach only replicas on this host.
 type Attached struct {
+	API       *remote.Client // with the login for this cluster
 	File      File
 	Addresses map[int]string // for status and administration, by replica
 	Dir       string         // with the logs of a demo; empty: they are not known
@@ -26,8 +28,9 @@ type Attached struct {
 	paused int         // the replica that is stopped now; 0: none
 }
 
-func (a *Attached) Describe() File       { return a.File }
-func (a *Attached) HTTP() map[int]string { return a.Addresses }
+func (a *Attached) Describe() File         { return a.File }
+func (a *Attached) Client() *remote.Client { return a.API }
+func (a *Attached) HTTP() map[int]string   { return a.Addresses }
 
 func (a *Attached) Log(id int) string {
 	if a.Dir == "" {
@@ -37,7 +40,7 @@ func (a *Attached) Log(id int) string {
 }
 
 func (a *Attached) WaitServing(ctx context.Context) (Survey, error) {
-	return WaitFor(ctx, a.Addresses, func(s Survey) bool {
+	return a.API.WaitFor(ctx, a.Addresses, func(s Survey) bool {
 		return s.Leader != 0 && s.Voters() == len(a.Addresses) && s.AllServe()
 	})
 }
@@ -78,7 +81,7 @@ func (a *Attached) Ended(id int, patience time.Duration) error {
 
 // Process finds a replica's process on this host.
 func (a *Attached) Process(id int) (pid int, err error) {
-	s, err := Ask(a.Addresses[id], false)
+	s, err := a.API.Ask(a.Addresses[id], false)
 	if err != nil {
 		return 0, err
 	}
@@ -136,15 +139,16 @@ func listens(pid int, address string) bool {
 
 // HasOrders tells whether an instrument's book shows any orders.
 func (a *Attached) HasOrders(symbol string) (bool, error) {
+	const timeout = 10 * time.Second
 	at, name := a.File.Replicas[0].HTTP, url.PathEscape(symbol)
 	var products []product
-	if err := get(at, "/products", longTimeout, &products); err != nil {
+	if err := a.API.Get(at, "/products", timeout, &products); err != nil {
 		return false, err
 	}
 	for _, p := range products {
 		if p.Symbol == symbol || p.ID == name || p.Base == name {
 			var book struct{ Bids, Asks []any }
-			err := get(at, "/products/"+p.ID+"/book?level=1", longTimeout, &book)
+			err := a.API.Get(at, "/products/"+p.ID+"/book?level=1", timeout, &book)
 			return len(book.Bids)+len(book.Asks) > 0, err
 		}
 	}

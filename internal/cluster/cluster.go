@@ -266,7 +266,7 @@ func (c *Cluster) Dir() string { return c.dir }
 // cluster.json names a leader.
 func (c *Cluster) WaitServing(ctx context.Context) (Survey, error) {
 	var misfit error
-	s, err := waitFor(ctx, c.HTTP, func(s Survey) bool {
+	s, err := local.WaitForChanging(ctx, c.HTTP, func(s Survey) bool {
 		if !c.adopt(&s) && len(s.Replicas) == len(c.HTTP()) && s.Leader != 0 && c.allFollow(s) && s.AllServe() {
 			return true
 		}
@@ -319,26 +319,6 @@ func lastWords(path string) string {
 
 // wordsKept bounds what is shown of a log.
 const wordsKept = 2000
-
-// Voters counts the replicas that answer and vote.
-func (s Survey) Voters() (n int) {
-	for _, r := range s.Replicas {
-		if r.Status != nil && r.Status.Voter {
-			n++
-		}
-	}
-	return n
-}
-
-// Following counts the voters, and the members without a vote that have caught up.
-func (s Survey) Following() (n int) {
-	for _, st := range s.Answers() {
-		if st.Voter || st.NonVoter && st.Role == "follower" && st.Leader != 0 {
-			n++
-		}
-	}
-	return n
-}
 
 // Gateways lists the ids of the members without a vote.
 func (c *Cluster) Gateways() (ids []int) {

@@ -1,18 +1,21 @@
-// Package cluster runs the replicas of a cluster as processes of this host, and sends the requests
-// of commands to any running cluster. It writes the replicas' configuration, starts and restarts
-// them, kills them for a drill, and keeps DIR/cluster.json up to date. When it stops it removes its
-// files, except those of a lasting demo.
+// Package cluster runs the replicas of a cluster as processes of this host. It writes the replicas'
+// configuration, starts and restarts them, kills them for a drill, and keeps DIR/cluster.json up to
+// date. When it stops it removes its files, except those of a lasting demo. Package remote sends
+// the requests to these clusters, and to all others.
 //
 // A cluster on one host is a directory. A lock on DIR/cluster.lock says that the cluster runs, and
 // ends with its process. Replica processes watch a pipe from their parent and end when it does.
 // Shared memory and its sockets have no names in the file system, so a crash of everything leaves
 // none of them behind.
 //
-// # A cluster on this host
+// # Files
 //
 //	cluster.go     start, follow, stop; package localcluster supervises the processes
 //	options.go     what cluster to start
 //	file.go        DIR/cluster.json, by which commands find a running cluster
+//	products.go    the instruments that are listed now, which that file may lack
+//	requests.go    requests to the clusters that this process has started
+//	journals.go    where a demo's journals are
 //	prepare.go     writes the replicas' files; configure.go changes one for its next start
 //	light.go       the bounds of a demo's memory and files
 //	ports.go       the replicas' ports; addresses.go their loopback addresses
@@ -30,18 +33,4 @@
 //	faults.go      for drills: faults of disks and clocks, and the replicas' logs
 //	older.go       for drills: a replica runs another version of the program
 //	attached.go    for drills: a cluster that somebody else has started
-//
-// # Requests to any cluster
-//
-//	client.go      the process's one replicaapi.Client, and its login
-//	identity.go    a command acts only on the cluster that it was given
-//	query.go       questions to replicas; operate.go sends the operations of package admin
-//	leader.go      finds the leader, and notices that it was replaced
-//	refusal.go     the errors of replicas that a command cannot ask
-//	found.go       the operator's request to create a cluster
-//	members.go     the members in force, and changes of them
-//	products.go    the instruments that are listed now
-//	journals.go    where a demo's journals are, and how far the replicas have got
-//	recover.go     what the members have on disk, and the order to continue from one
-//	recover_poison.go  the order to set a poisoned command aside
 package cluster

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"exchange/consensus/replica"
 	"exchange/internal/apikey"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
@@ -150,6 +151,21 @@ func (f *File) Symbols() (all []string) {
 		all = append(all, i.Symbol)
 	}
 	return all
+}
+
+// StoredID returns the cluster's id, or "" if the replicas in dir do not agree on it. A cluster
+// without journals has a new id after each start, which a replica that was left out does not have.
+func (f *File) StoredID(dir string) string {
+	var ids []string
+	for _, r := range f.Replicas {
+		if id := replica.StoredClusterID(&replica.Config{Dir: dir, ID: r.ID}); id != "" {
+			ids = append(ids, id)
+		}
+	}
+	if len(slices.Compact(ids)) != 1 {
+		return ""
+	}
+	return ids[0]
 }
 
 // ReadFile reads the description of the cluster in dir.

@@ -35,7 +35,7 @@ func (c *Cluster) HTTP() map[int]string { return c.roster.Load().addresses }
 // adopt takes a newer list from a survey, and tells whether there was one.
 func (c *Cluster) adopt(s *Survey) bool {
 	for {
-		old, list := c.roster.Load(), s.newestList()
+		old, list := c.roster.Load(), s.NewestList()
 		if list.Version <= old.version {
 			return false
 		}

@@ -7,6 +7,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/reference"
+	"exchange/internal/remote"
 )
 
 // PlayerFirm is the participant of all flows that are played into a demo.
@@ -14,7 +15,7 @@ const PlayerFirm = "PLAY"
 
 // AdmitPlayer gives a demo an OUCH account for a flow in an instrument, unless it has it already.
 // Each instrument has its own account, because an account has one connection at a time.
-func (f *File) AdmitPlayer(symbol string) (Account, error) {
+func (f *File) AdmitPlayer(client *remote.Client, symbol string) (Account, error) {
 	if f.Operator == nil {
 		return Account{}, errors.New("this cluster is not a demo; name an OUCH account with --username")
 	}
@@ -26,9 +27,9 @@ func (f *File) AdmitPlayer(symbol string) (Account, error) {
 	}
 	// The participant may be there with limits that an operator has set. If it is missing after
 	// all, the next request says so.
-	_, _ = Perform(addresses, admin.At("/v1/participant/add"), url.Values{"operator": {demoOperator},
+	_, _ = client.Perform(addresses, admin.At("/v1/participant/add"), url.Values{"operator": {demoOperator},
 		"name": {PlayerFirm}, "without_cover": {"true"}})
-	_, err := Perform(addresses, admin.At("/v1/account/add"), url.Values{"operator": {demoOperator},
+	_, err := client.Perform(addresses, admin.At("/v1/account/add"), url.Values{"operator": {demoOperator},
 		"name": {account.Username}, "participant": {PlayerFirm}, reference.PasswordKey: {account.Hashed().PasswordHash}})
 	return Account{account.Username, account.Password}, err
 }

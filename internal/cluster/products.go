@@ -8,6 +8,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/fixedpoint"
+	"exchange/internal/remote"
 )
 
 // Listed is what a client of ITCH or OUCH has to know of an instrument.
@@ -45,7 +46,8 @@ const productsTimeout = 4 * time.Second
 // Products finds the instruments that a running cluster lists now, which its file may lack. Any
 // goroutine may use it.
 type Products struct {
-	file *File
+	file   *File
+	client *remote.Client
 
 	mu    sync.Mutex
 	asked time.Time
@@ -54,7 +56,7 @@ type Products struct {
 }
 
 // Products asks the replicas of the file.
-func (f *File) Products() *Products { return &Products{file: f} }
+func (f *File) Products(client *remote.Client) *Products { return &Products{file: f, client: client} }
 
 // Find takes a symbol or a feed symbol. While no replica has answered it takes the file's
 // instrument, and gives an error if there is none.
@@ -99,7 +101,7 @@ func (p *Products) ask() {
 	p.err = errors.New("no replica has a port http")
 	for _, at := range p.file.Addresses(Replica.HTTPAddress) {
 		var all []product
-		p.err = get(at, "/products", productsTimeout, &all)
+		p.err = p.client.Get(at, "/products", productsTimeout, &all)
 		if p.err == nil {
 			p.all = all
 			break

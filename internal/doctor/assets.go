@@ -6,18 +6,18 @@ import (
 	"net/url"
 
 	"exchange/internal/admin"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/remote"
 )
 
 // assetChecks names the instruments whose trades move other currencies than they publish, or that
 // share a product id or a balance. It looks at the leader's, or without a leader at the file's.
 // Of the leader's it also names those whose fees are coarse, or lower than their rebates.
-func assetChecks(cfg *config.Config) (checks []Check) {
-	listed, addresses := cfg, cluster.Addresses(cfg)
-	if survey := cluster.Look(addresses, false); survey.Leader != 0 &&
+func assetChecks(api *remote.Client, cfg *config.Config) (checks []Check) {
+	listed, addresses := cfg, remote.Addresses(cfg)
+	if survey := api.Look(addresses, false); survey.Leader != 0 &&
 		survey.Status(survey.Leader).Cluster == cfg.Cluster {
-		if answer, err := cluster.Perform(addresses, admin.At("/v1/export"), url.Values{}); err == nil {
+		if answer, err := api.Perform(addresses, admin.At("/v1/export"), url.Values{}); err == nil {
 			if inForce, _, err := config.ReadReference("the export", []byte(answer.(*admin.Export).File)); err == nil {
 				listed = inForce
 			}
@@ -31,7 +31,7 @@ func assetChecks(cfg *config.Config) (checks []Check) {
 	warn("currencies", listed.Disagreements(cfg.Web.Quote),
 		"before participants have funds in them, remove these instruments and add them again with --base and --quote")
 	if listed != cfg {
-		warn("fee units", coarseFees(listed, feeUnits(addresses), cfg.Web.Quote),
+		warn("fee units", coarseFees(listed, feeUnits(api, addresses), cfg.Web.Quote),
 			"a small trade pays more than its rate: set a min_value, or remove these instruments and add them again")
 		warn("fee rates", listed.FeeLosses(), "lower the rebates, or raise the fees")
 	}
@@ -39,8 +39,8 @@ func assetChecks(cfg *config.Config) (checks []Check) {
 }
 
 // feeUnits asks the leader for the unit of each instrument's fees. An older leader names none.
-func feeUnits(addresses map[int]string) map[string]string {
-	answer, err := cluster.Perform(addresses, admin.At("/v1/instrument/list"), url.Values{})
+func feeUnits(api *remote.Client, addresses map[int]string) map[string]string {
+	answer, err := api.Perform(addresses, admin.At("/v1/instrument/list"), url.Values{})
 	if err != nil {
 		return nil
 	}

@@ -11,12 +11,12 @@ import (
 	"syscall"
 	"time"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/failure"
 	"exchange/internal/membership"
 	"exchange/internal/names"
 	"exchange/internal/records"
+	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 )
 
@@ -25,20 +25,20 @@ const clockTolerance = 100 * time.Millisecond
 
 // Cluster asks the replicas of the configuration for their time, program and settings.
 // running: the one that is checked runs itself.
-func Cluster(cfg *config.Config) (running bool, all []Check) {
+func Cluster(api *remote.Client, cfg *config.Config) (running bool, all []Check) {
 	secure, err := cfg.InnerTLS()
 	if err != nil {
 		return false, []Check{{"cluster", Problem, err.Error(), "correct replication.tls_* in the configuration"}}
 	}
-	cluster.LogIn("", "", secure)
+	api.LogIn("", "", secure)
 	this := replicaapi.ThisBuild()
 	for _, m := range cfg.Current() {
 		name := fmt.Sprintf("replica %d", m.ID)
 		asked := time.Now()
-		s, err := cluster.Ask(cfg.Inner(m), false)
+		s, err := api.Ask(cfg.Inner(m), false)
 		answered := time.Now()
 		switch {
-		case cluster.NotJoined(err):
+		case remote.NotJoined(err):
 			state := Warning
 			if m.ID == cfg.ID {
 				running, state = true, Problem

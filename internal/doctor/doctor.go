@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/remote"
 )
 
 // States of a check.
@@ -33,12 +33,13 @@ func Diagnose(file string) ([]Check, error) {
 		cfg := config.Default()
 		return hostChecks("/", &cfg, true), nil
 	}
-	cfg, err := cluster.Load(file)
+	cfg, err := remote.Load(file)
 	if err != nil {
 		return nil, err
 	}
-	cluster.MeanLoaded(cfg)
-	running, others := Cluster(cfg)
+	api := remote.NewClient()
+	api.MeanLoaded(cfg)
+	running, others := Cluster(api, cfg)
 	all := append(hostChecks("/", cfg, false), cardChecks(cfg)...)
 	// A write to a hung disk would block this process until the disk continues.
 	if !slices.ContainsFunc(others, func(c Check) bool { return c.Name == hungDiskCheck(cfg.ID) }) {
@@ -47,7 +48,7 @@ func Diagnose(file string) ([]Check, error) {
 	all = append(all, safetyChecks(cfg)...)
 	all = append(all, hostFiles("/").ringCustomers(cfg, file)...)
 	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
-	others = append(append(others, referenceChecks(cfg, file)...), assetChecks(cfg)...)
+	others = append(append(others, referenceChecks(api, cfg, file)...), assetChecks(api, cfg)...)
 	return slices.Concat(all, portChecks(cfg, running), ringChecks(cfg, running), others), nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
+	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 )
 
@@ -76,7 +77,7 @@ func TestAWaitingReplicaRuns(t *testing.T) {
 	cfg := config.Default()
 	address := server.Listener.Addr().String()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1, HTTP: address}, {ID: 2, HTTP: address}}
-	running, all := Cluster(&cfg)
+	running, all := Cluster(remote.NewClient(), &cfg)
 	if !running || stateOf(t, all, "replica 1") != Problem || stateOf(t, all, "replica 2") != Warning {
 		t.Errorf("running is %v, and the checks are %+v", running, all)
 	}

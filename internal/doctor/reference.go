@@ -7,9 +7,9 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/reference"
+	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 )
 
@@ -18,10 +18,10 @@ const differencesNamed = 10
 
 // referenceChecks compares the reference data in a file, which no replica may have read yet, with
 // the leader's. There is no check without a leader whose rules keep reference data.
-func referenceChecks(cfg *config.Config, file string) []Check {
+func referenceChecks(api *remote.Client, cfg *config.Config, file string) []Check {
 	const name = "reference data"
-	addresses := cluster.Addresses(cfg)
-	survey := cluster.Look(addresses, false)
+	addresses := remote.Addresses(cfg)
+	survey := api.Look(addresses, false)
 	s := survey.Status(survey.Leader)
 	if s == nil || s.Cluster != cfg.Cluster || s.Behaviour < book.ReferenceBehaviour {
 		return nil
@@ -33,7 +33,7 @@ func referenceChecks(cfg *config.Config, file string) []Check {
 	if s.Behaviour >= book.MakersBehaviour { // An older leader would refuse the parameter.
 		request.Set(admin.OnlyEditsKey, fmt.Sprint(cfg.ID))
 	}
-	answer, err := cluster.Perform(addresses, admin.Apply, request)
+	answer, err := api.Perform(addresses, admin.Apply, request)
 	if err != nil {
 		return []Check{{name, Warning, "the file could not be applied: " + brief(err), "correct it; exchange admin " +
 			"export prints what is in effect"}}

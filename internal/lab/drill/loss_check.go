@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"exchange/internal/client"
-	"exchange/internal/cluster"
 )
 
 // inquire finds out whether a drill that did not come to its end did so because the exchange has
@@ -18,7 +17,7 @@ func (s *scene) inquire(ctx context.Context, why error) (*Report, error) {
 	}
 	s.work.Wait()
 	r := &s.report
-	survey, numbers := cluster.Look(s.cluster.HTTP(), false), []string{}
+	survey, numbers := s.cluster.Client().Look(s.cluster.HTTP(), false), []string{}
 	for _, l := range s.loads {
 		accepted, rejected := l.counts()
 		r.Acknowledged, r.Rejected = r.Acknowledged+accepted, r.Rejected+rejected

@@ -140,7 +140,7 @@ func (o operator) command(verb string, request url.Values, meanwhile func() erro
 	request.Set("operator", "drill")
 	other := make(chan error, 1)
 	go func() { other <- meanwhile() }()
-	_, err := cluster.ChangeMembers(o.ctx, maps.Clone(o.own.HTTP()), admin.At("/v1/member/"+verb), request, func(string) {})
+	_, err := o.own.Client().ChangeMembers(o.ctx, maps.Clone(o.own.HTTP()), admin.At("/v1/member/"+verb), request, func(string) {})
 	if err != nil {
 		return fmt.Errorf("admin member %s %s: %w", verb, request.Get("id"), err)
 	}

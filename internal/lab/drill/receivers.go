@@ -217,7 +217,7 @@ func (s *scene) engineBooks(ctx context.Context) (texts map[int]string, number u
 	err = s.wait(ctx, func() bool {
 		texts, number = map[int]string{}, 0
 		for id, address := range s.cluster.HTTP() {
-			text, at, err := cluster.Books(address)
+			text, at, err := s.cluster.Client().Books(address)
 			if err != nil || number != 0 && at != number {
 				return false
 			}

@@ -144,7 +144,7 @@ func (s *scene) awaitSilence(stopped int) {
 	others := maps.Clone(s.cluster.HTTP())
 	delete(others, stopped)
 	allowed := int64(0)
-	survey := cluster.Look(others, false)
+	survey := s.cluster.Client().Look(others, false)
 	for _, status := range survey.Answers() {
 		allowed = max(allowed, status.SilenceAllowed)
 	}
@@ -156,11 +156,11 @@ func (s *scene) awaitSilence(stopped int) {
 // matter of milliseconds. One that has lost the lead by itself in the meantime cannot.
 func (s *scene) handOver(ctx context.Context, leader int) (int64, error) {
 	for {
-		done, err := cluster.Switchover(s.cluster.HTTP()[leader], 0)
+		done, err := s.cluster.Client().Switchover(s.cluster.HTTP()[leader], 0)
 		if err == nil {
 			return done.At, nil
 		}
-		if now := cluster.Look(s.cluster.HTTP(), false); now.Leader != 0 && now.Leader != leader {
+		if now := s.cluster.Client().Look(s.cluster.HTTP(), false); now.Leader != 0 && now.Leader != leader {
 			return 0, errMissed
 		}
 		s.report.GivenUp++

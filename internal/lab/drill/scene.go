@@ -18,6 +18,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/logon"
+	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 	"exchange/internal/wait"
 	"exchange/ouch/soupbin"
@@ -143,6 +144,7 @@ const (
 type replicas interface {
 	Describe() cluster.File
 	HTTP() map[int]string
+	Client() *remote.Client
 	Log(id int) string
 	WaitServing(ctx context.Context) (cluster.Survey, error)
 	Kill(id int, hold bool) (at int64, err error)
@@ -417,7 +419,7 @@ func (s *scene) wait(ctx context.Context, ok func() bool, complaint string) erro
 
 // awaitLeader waits for a leader whose status is ok.
 func awaitLeader(ctx context.Context, c replicas, ok func(*replicaapi.Status) bool) (*replicaapi.Status, error) {
-	v, err := cluster.WaitFor(ctx, c.HTTP(), func(v cluster.Survey) bool { return v.Leader != 0 && ok(v.Status(v.Leader)) })
+	v, err := c.Client().WaitFor(ctx, c.HTTP(), func(v cluster.Survey) bool { return v.Leader != 0 && ok(v.Status(v.Leader)) })
 	return v.Status(v.Leader), err
 }
 

@@ -61,7 +61,7 @@ func (s *scene) attempt(ctx context.Context) error {
 		return err
 	}
 	old := leader.ID
-	cluster.HangUp()
+	s.cluster.Client().HangUp()
 	time.Sleep(afterSurvey)
 	s.struck = old
 	if s.scenario.whole || s.scenario.inTurn {
@@ -188,7 +188,7 @@ func (s *scene) succession(ctx context.Context, old int, at int64) error {
 	if s.scenario.Name != handoverScenario {
 		delete(others, old)
 	}
-	next, err := cluster.WaitFor(ctx, others, func(v cluster.Survey) bool {
+	next, err := s.cluster.Client().WaitFor(ctx, others, func(v cluster.Survey) bool {
 		if v.Leader == 0 {
 			return false
 		}

@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"net"
@@ -35,7 +35,7 @@ func TestAStoppedReplicaIsDescribed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	if r := lookAt(1, l.Addr().String(), false); r.Down || !strings.Contains(r.Error, "no answer in time") {
+	if r := NewClient().lookAt(1, l.Addr().String(), false); r.Down || !strings.Contains(r.Error, "no answer in time") {
 		t.Errorf("its status is %+v", r)
 	}
 }

@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"io"
@@ -23,7 +23,7 @@ func TestAnAnswerThatMayBeOldGivesAWarning(t *testing.T) {
 		}))
 		var warnings strings.Builder
 		address := replica.Listener.Addr().String()
-		_, _, err := requestOnce(&warnings, map[int]string{1: address}, address, admin.At("/v1/balances"), url.Values{})
+		_, _, err := NewClient().requestOnce(&warnings, map[int]string{1: address}, address, admin.At("/v1/balances"), url.Values{})
 		replica.Close()
 		if err != nil || warnings.String() != want {
 			t.Errorf("the warning is %q, want %q: %v", &warnings, want, err)

@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"encoding/json"
@@ -51,7 +51,7 @@ func TestACommandGoesToTheSuccessorOfAFrozenLeader(t *testing.T) {
 	}
 	for _, path := range []string{"/v1/deposit", "/v1/balances", "/v1/member/list"} {
 		addresses, executed := freezingLeader(t)
-		if _, err := Perform(addresses, admin.At(path), url.Values{}); err != nil || executed.Load() != 1 {
+		if _, err := NewClient().Perform(addresses, admin.At(path), url.Values{}); err != nil || executed.Load() != 1 {
 			t.Errorf("%s was executed %d times: %v", path, executed.Load(), err)
 		}
 	}
@@ -59,7 +59,7 @@ func TestACommandGoesToTheSuccessorOfAFrozenLeader(t *testing.T) {
 
 func TestACommandThatIsNotRepeatableEndsWithItsLeader(t *testing.T) {
 	addresses, executed := freezingLeader(t)
-	_, err := Perform(addresses, admin.At("/v1/new-day"), url.Values{})
+	_, err := NewClient().Perform(addresses, admin.At("/v1/new-day"), url.Values{})
 	if !errors.Is(err, replicaapi.ErrLeaderChanged) || !strings.Contains(err.Error(), "may have been done") ||
 		executed.Load() != 0 {
 		t.Errorf("the successor has executed it %d times: %v", executed.Load(), err)
@@ -81,7 +81,7 @@ func TestASwitchoverNeedsOnlyTheLeadersAddress(t *testing.T) {
 		}))
 		t.Cleanup(server.Close)
 		addresses := map[int]string{1: server.Listener.Addr().String()}
-		answer, err := Perform(addresses, admin.Switchover, url.Values{"to": {to}})
+		answer, err := NewClient().Perform(addresses, admin.Switchover, url.Values{"to": {to}})
 		if change, _ := answer.(*admin.LeaderChange); err != nil || change.To != 2 {
 			t.Errorf("to %q: got %v, %v", to, answer, err)
 		}

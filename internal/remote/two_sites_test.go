@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"encoding/json"
@@ -28,13 +28,12 @@ func TestCommandsGoToTheSiteThatHasTakenOver(t *testing.T) {
 		1: leader(replicaapi.Status{ID: 1, Epoch: 9}),
 		4: leader(replicaapi.Status{ID: 4, Epoch: 1, ContinuedAt: 7}),
 	}
-	Mean("", "")
-	defer Mean("", "")
-	meant.voters = meant.voters.With(4)
-	if s := lookForLeader(addresses); s.Leader != 4 || oldAsked.Load() > 0 {
+	c := NewClient()
+	c.meant.voters = c.meant.voters.With(4)
+	if s := c.lookForLeader(addresses); s.Leader != 4 || oldAsked.Load() > 0 {
 		t.Errorf("replica %d leads, and the old site was asked %d times", s.Leader, oldAsked.Load())
 	}
-	if s := Look(addresses, false); s.Leader != 4 {
+	if s := c.Look(addresses, false); s.Leader != 4 {
 		t.Errorf("replica %d leads, which has the higher term in the history before", s.Leader)
 	}
 }

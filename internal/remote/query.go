@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/consensus/replica"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
 	"exchange/internal/failure"
@@ -33,8 +34,9 @@ const (
 	fullPatience = 3 * time.Second
 )
 
-func get(address, path string, timeout time.Duration, into any) error {
-	return send(fasthttp.MethodGet, address, path, "", timeout, func(resp *fasthttp.Response) error {
+// Get decodes the JSON answer to a GET, and makes its strings printable.
+func (c *Client) Get(address, path string, timeout time.Duration, into any) error {
+	return c.send(fasthttp.MethodGet, address, path, "", timeout, func(resp *fasthttp.Response) error {
 		switch {
 		case len(resp.Header.Peek(replicaapi.WaitsHeader)) > 0:
 			return waits(textfile.Printable(string(resp.Body())))
@@ -65,18 +67,18 @@ func NotJoined(err error) bool { return err == errStarting || errors.As(err, new
 
 // Ask gives the status of the replica whose HTTP address it is. full asks for the hash of the whole
 // state too.
-func Ask(address string, full bool) (*replicaapi.Status, error) {
+func (c *Client) Ask(address string, full bool) (*replicaapi.Status, error) {
 	path, timeout := replicaapi.StatusPath, queryTimeout
 	if full {
 		path, timeout = replicaapi.StatusPath+"?full=1", longTimeout
 	}
 	s := new(replicaapi.Status)
-	err := get(address, path, timeout, s)
-	s.Heard = Monotonic()
+	err := c.Get(address, path, timeout, s)
+	s.Heard = replica.Now()
 	if err != nil {
 		return s, err
 	}
-	if err := checkMeant(address, s); err != nil {
+	if err := c.checkMeant(address, s); err != nil {
 		return new(replicaapi.Status), otherCluster{err}
 	}
 	return s, nil
@@ -84,9 +86,9 @@ func Ask(address string, full bool) (*replicaapi.Status, error) {
 
 // HashAt gives the replica's state hash after the command with the given index; "" if it is not
 // there (yet, or any more).
-func HashAt(address string, index uint64) (string, error) {
+func (c *Client) HashAt(address string, index uint64) (string, error) {
 	var answer replicaapi.StateHash
-	err := get(address, fmt.Sprintf("%s?index=%d", replicaapi.HashPath, index), queryTimeout, &answer)
+	err := c.Get(address, fmt.Sprintf("%s?index=%d", replicaapi.HashPath, index), queryTimeout, &answer)
 	return answer.Hash, err
 }
 
@@ -98,31 +100,31 @@ type ReplicaStatus = health.ReplicaStatus
 
 // Look asks all replicas, and for their state hashes at a common index. addresses: HTTP address by
 // replica id.
-func Look(addresses map[int]string, full bool) Survey {
+func (c *Client) Look(addresses map[int]string, full bool) Survey {
 	patience := queryTimeout
 	if full {
 		patience = fullPatience
 	}
-	s := survey(addresses, full, patience)
-	s.compare(addresses)
+	s := c.survey(addresses, full, patience)
+	c.compare(&s, addresses)
 	return s
 }
 
 // survey is Look without the state hashes. patience is that of askAll.
-func survey(addresses map[int]string, full bool, patience time.Duration) Survey {
-	return Survey{health.NewSurvey(askAll(addresses, full, patience))}
+func (c *Client) survey(addresses map[int]string, full bool, patience time.Duration) Survey {
+	return Survey{health.NewSurvey(c.askAll(addresses, full, patience))}
 }
 
 // askAll returns the replicas' answers in the order of their ids. Once a majority has answered, the
 // others get as much time again, and patience more. A request alone may have a much longer timeout,
 // for example because of its password.
-func askAll(addresses map[int]string, full bool, patience time.Duration) []ReplicaStatus {
+func (c *Client) askAll(addresses map[int]string, full bool, patience time.Duration) []ReplicaStatus {
 	ids, began := slices.Sorted(maps.Keys(addresses)), time.Now()
 	all, answers := make([]ReplicaStatus, len(ids)), make(chan ReplicaStatus, len(ids))
 	for i, id := range ids {
 		address := addresses[id]
 		all[i] = silentAt(id, address)
-		go func() { answers <- lookAt(id, address, full) }()
+		go func() { answers <- c.lookAt(id, address, full) }()
 	}
 	var late <-chan time.Time
 	missing := len(ids)/2 + 1
@@ -149,13 +151,13 @@ func silentAt(id int, address string) ReplicaStatus {
 		"; its process is stopped or overloaded, or the network has failed"}
 }
 
-func lookAt(id int, address string, full bool) ReplicaStatus {
-	status, err := Ask(address, full)
+func (c *Client) lookAt(id int, address string, full bool) ReplicaStatus {
+	status, err := c.Ask(address, full)
 	switch {
 	case err == nil:
 		return ReplicaStatus{ID: id, Status: status}
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return closedAt(id, address)
+		return c.closedAt(id, address)
 	case errors.Is(err, fasthttp.ErrTimeout):
 		return silentAt(id, address)
 	}
@@ -164,6 +166,26 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 	}
 	why, _ := err.(waits)
 	return ReplicaStatus{ID: id, Error: err.Error(), Starting: err == errStarting, Waits: string(why), Foreign: errors.As(err, new(otherCluster))}
+}
+
+// Voters counts the replicas that answer and vote.
+func (s Survey) Voters() (n int) {
+	for _, r := range s.Replicas {
+		if r.Status != nil && r.Status.Voter {
+			n++
+		}
+	}
+	return n
+}
+
+// Following counts the voters, and the members without a vote that have caught up.
+func (s Survey) Following() (n int) {
+	for _, st := range s.Answers() {
+		if st.Voter || st.NonVoter && st.Role == "follower" && st.Leader != 0 {
+			n++
+		}
+	}
+	return n
 }
 
 // AllServe tells whether each replica with gateway.serve = 'all' takes connections, as far as the
@@ -187,8 +209,8 @@ func (s *Survey) AllServe() bool {
 
 // Books gives the replica's books as the engine has them (replicaapi.AppendBooks), and the number
 // of the feed's last message before them.
-func Books(address string) (text string, feedNumber uint64, err error) {
-	err = send(fasthttp.MethodGet, address, replicaapi.BooksPath, "", longTimeout, func(resp *fasthttp.Response) (err error) {
+func (c *Client) Books(address string) (text string, feedNumber uint64, err error) {
+	err = c.send(fasthttp.MethodGet, address, replicaapi.BooksPath, "", longTimeout, func(resp *fasthttp.Response) (err error) {
 		if resp.StatusCode() != fasthttp.StatusOK {
 			return fmt.Errorf("books of %s: %s", address, resp.Body())
 		}
@@ -199,7 +221,7 @@ func Books(address string) (text string, feedNumber uint64, err error) {
 	return text, feedNumber, err
 }
 
-func (s *Survey) compare(addresses map[int]string) {
+func (c *Client) compare(s *Survey, addresses map[int]string) {
 	if s.CommonIndex == 0 {
 		return
 	}
@@ -208,7 +230,7 @@ func (s *Survey) compare(addresses map[int]string) {
 		if st.Role == "learner" {
 			continue
 		}
-		h, err := HashAt(addresses[id], s.CommonIndex)
+		h, err := c.HashAt(addresses[id], s.CommonIndex)
 		if failure.Refused(err) {
 			s.HashRefused = err.Error()
 		} else if err == nil && h != "" {
@@ -232,13 +254,14 @@ func (s *Survey) stands() string {
 }
 
 // WaitFor asks again and again until ok says yes.
-func WaitFor(ctx context.Context, addresses map[int]string, ok func(Survey) bool) (Survey, error) {
-	return waitFor(ctx, func() map[int]string { return addresses }, ok)
+func (c *Client) WaitFor(ctx context.Context, addresses map[int]string, ok func(Survey) bool) (Survey, error) {
+	return c.WaitForChanging(ctx, func() map[int]string { return addresses }, ok)
 }
 
-func waitFor(ctx context.Context, addresses func() map[int]string, ok func(Survey) bool) (Survey, error) {
+// WaitForChanging is WaitFor for a cluster whose members may change meanwhile.
+func (c *Client) WaitForChanging(ctx context.Context, addresses func() map[int]string, ok func(Survey) bool) (Survey, error) {
 	for {
-		s := Look(addresses(), false)
+		s := c.Look(addresses(), false)
 		if ok(s) {
 			return s, nil
 		}
@@ -269,9 +292,9 @@ func plainPorts(cfg *config.Config) map[string]string {
 
 // closedAt describes a replica at whose address nothing listens. It sends nothing to the port http,
 // because a request would show the command's login to the network.
-func closedAt(id int, address string) ReplicaStatus {
+func (c *Client) closedAt(id int, address string) ReplicaStatus {
 	down := ReplicaStatus{ID: id, Error: "no process answers at " + address, Down: true}
-	plain, known := meant.plainPorts[address]
+	plain, known := c.meant.plainPorts[address]
 	if !known {
 		return down
 	}

@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"context"
@@ -35,9 +35,9 @@ func Addresses(cfg *config.Config) map[int]string {
 	return addresses
 }
 
-// newestList returns the newest list that a replica of the survey has. It is empty if the members
+// NewestList returns the newest list that a replica of the survey has. It is empty if the members
 // were never changed.
-func (s *Survey) newestList() (list membership.List) {
+func (s *Survey) NewestList() (list membership.List) {
 	for _, st := range s.Answers() {
 		if m := st.Members; m != nil && m.Version > list.Version {
 			list.Version, list.Members = m.Version, m.Members
@@ -49,7 +49,7 @@ func (s *Survey) newestList() (list membership.List) {
 // Follow returns the addresses of the members that the survey shows, at the same kind of port as
 // those that it was made with.
 func (s *Survey) Follow(addresses map[int]string) map[int]string {
-	return samePorts(addresses, s.newestList().Members)
+	return samePorts(addresses, s.NewestList().Members)
 }
 
 func samePorts(addresses map[int]string, members []membership.Member) map[int]string {
@@ -80,12 +80,12 @@ var ErrOlderLeader = errors.New("the leader runs an older program, which lacks t
 var listMembers = admin.At("/v1/member/list")
 
 // ListMembers asks the leader, or without one any replica that answers.
-func ListMembers(addresses map[int]string) (*membership.Progress, error) {
-	return askForMembers(io.Discard, addresses)
+func (c *Client) ListMembers(addresses map[int]string) (*membership.Progress, error) {
+	return c.askForMembers(io.Discard, addresses)
 }
 
-func askForMembers(warnings io.Writer, addresses map[int]string) (*membership.Progress, error) {
-	s := lookForLeader(addresses)
+func (c *Client) askForMembers(warnings io.Writer, addresses map[int]string) (*membership.Progress, error) {
+	s := c.lookForLeader(addresses)
 	at := s.Leader
 	for id := range s.Answers() {
 		if at == 0 {
@@ -95,9 +95,9 @@ func askForMembers(warnings io.Writer, addresses map[int]string) (*membership.Pr
 	if at == 0 {
 		return nil, noLeader(s, "no replica answers")
 	}
-	answer, _, err := requestOnce(warnings, addresses, addresses[at], listMembers, url.Values{})
+	answer, _, err := c.requestOnce(warnings, addresses, addresses[at], listMembers, url.Values{})
 	if errors.Is(err, replicaapi.ErrLeaderChanged) {
-		return askForMembers(warnings, addresses)
+		return c.askForMembers(warnings, addresses)
 	}
 	p, _ := answer.(*membership.Progress)
 	return p, err
@@ -105,12 +105,12 @@ func askForMembers(warnings io.Writer, addresses map[int]string) (*membership.Pr
 
 // UnaskedLeader returns the address of a leader that a survey names but did not ask, for
 // the same kind of port. It returns "" if there is none, or if the members cannot be read.
-func UnaskedLeader(addresses map[int]string, s Survey) string {
+func (c *Client) UnaskedLeader(addresses map[int]string, s Survey) string {
 	for id, st := range s.Answers() {
 		if st.Leader == 0 || addresses[st.Leader] != "" {
 			continue
 		}
-		if answer, _, err := requestOnce(io.Discard, addresses, addresses[id], listMembers, url.Values{}); err == nil {
+		if answer, _, err := c.requestOnce(io.Discard, addresses, addresses[id], listMembers, url.Values{}); err == nil {
 			return samePorts(addresses, answer.(*membership.Progress).List().Members)[st.Leader]
 		}
 	}
@@ -119,7 +119,7 @@ func UnaskedLeader(addresses map[int]string, s Survey) string {
 
 // ChangeMembers repeats an operation at the leader until the members are as asked. addresses may
 // have one member only. They are replaced by those of the members at the end.
-func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Operation, request url.Values,
+func (c *Client) ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Operation, request url.Values,
 	show func(string)) (*membership.Progress, error) {
 	follow := func(members []membership.Member) {
 		all := maps.Clone(samePorts(addresses, members))
@@ -129,10 +129,10 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 	leader, knowsSender := 0, false
 	return membership.Drive(ctx, request, func(query url.Values) (*membership.Progress, error) {
 		if leader == 0 {
-			s := lookForLeader(addresses)
+			s := c.lookForLeader(addresses)
 			leader = s.Leader
 			if leader == 0 {
-				if p, err := ListMembers(addresses); err == nil {
+				if p, err := c.ListMembers(addresses); err == nil {
 					follow(p.List().Members)
 				}
 				if s.foreign() != "" {
@@ -148,11 +148,11 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 			}
 			knowsSender = s.Status(leader).Build.Behaviour >= book.MakersBehaviour
 		}
-		if knowsSender && meant.sender != 0 && o.Takes(admin.FileKey) { // an older leader refuses the key
+		if knowsSender && c.meant.sender != 0 && o.Takes(admin.FileKey) { // an older leader refuses the key
 			query = maps.Clone(query)
-			query.Set(membership.SenderKey, strconv.Itoa(meant.sender))
+			query.Set(membership.SenderKey, strconv.Itoa(c.meant.sender))
 		}
-		answer, answered, err := requestOnce(io.Discard, addresses, addresses[leader], o, query)
+		answer, answered, err := c.requestOnce(io.Discard, addresses, addresses[leader], o, query)
 		if !answered {
 			leader = 0
 			return nil, membership.Again(err)

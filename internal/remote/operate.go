@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"cmp"
@@ -33,27 +33,27 @@ const (
 )
 
 // Perform asks the leader among the replicas for an operation.
-func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (admin.Answer, error) {
-	return PerformAndWarn(io.Discard, addresses, o, request)
+func (c *Client) Perform(addresses map[int]string, o *admin.Operation, request url.Values) (admin.Answer, error) {
+	return c.PerformAndWarn(io.Discard, addresses, o, request)
 }
 
 // PerformAndWarn is like Perform, but writes a warning if the replica says that its answer may be
 // out of date.
-func PerformAndWarn(warnings io.Writer, addresses map[int]string, o *admin.Operation,
+func (c *Client) PerformAndWarn(warnings io.Writer, addresses map[int]string, o *admin.Operation,
 	request url.Values) (admin.Answer, error) {
 	if o == admin.Switchover {
 		to, err := strconv.Atoi(cmp.Or(request.Get("to"), "0"))
 		if err != nil {
 			return nil, fmt.Errorf("to: %q is not a replica of this cluster", request.Get("to"))
 		}
-		return changeLeader(addresses, to, request.Get("operator"))
+		return c.changeLeader(addresses, to, request.Get("operator"))
 	}
 	if o == listMembers {
-		return askForMembers(warnings, addresses)
+		return c.askForMembers(warnings, addresses)
 	}
-	address, foreign := leaderOf(addresses, o)
+	address, foreign := c.leaderOf(addresses, o)
 	if address == "" {
-		survey := Look(addresses, false)
+		survey := c.Look(addresses, false)
 		for id, s := range survey.Answers() {
 			if _, asked := addresses[s.Leader]; s.Leader != 0 && !asked && foreign == "" {
 				return nil, fmt.Errorf("replica %d does not lead; the leader is replica %d: give its address, or -c FILE", id, s.Leader)
@@ -62,7 +62,7 @@ func PerformAndWarn(warnings io.Writer, addresses map[int]string, o *admin.Opera
 		return nil, noLeader(survey, "there is no leader, so nothing can be committed")
 	}
 	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
-		answer, answered, err := requestOnce(warnings, addresses, address, o, request)
+		answer, answered, err := c.requestOnce(warnings, addresses, address, o, request)
 		switch {
 		case o.ReadOnly && errors.Is(err, replicaapi.ErrLeaderChanged) && time.Now().Before(until):
 		case answered || o.ReadOnly:
@@ -77,7 +77,7 @@ func PerformAndWarn(warnings io.Writer, addresses map[int]string, o *admin.Opera
 		}
 		request = maps.Clone(request)
 		o.MarkRepeated(request)
-		if next, foreign := leaderOf(addresses, o); next != "" {
+		if next, foreign := c.leaderOf(addresses, o); next != "" {
 			address = next
 		} else if foreign != "" {
 			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again%s", err, foreign)
@@ -87,8 +87,8 @@ func PerformAndWarn(warnings io.Writer, addresses map[int]string, o *admin.Opera
 
 // leaderOf returns the address at which to ask; empty: there is none. A replica that was named
 // alone may be read although it does not lead. foreign is that of the survey.
-func leaderOf(addresses map[int]string, o *admin.Operation) (address, foreign string) {
-	s := lookForLeader(addresses)
+func (c *Client) leaderOf(addresses map[int]string, o *admin.Operation) (address, foreign string) {
+	s := c.lookForLeader(addresses)
 	for _, address := range addresses {
 		if len(addresses) == 1 && o.ReadOnly && s.foreign() == "" {
 			return address, ""
@@ -99,7 +99,7 @@ func leaderOf(addresses map[int]string, o *admin.Operation) (address, foreign st
 
 // requestOnce sends one request to the replica at an address, which is one of addresses. answered
 // is false if it is not known whether the request was carried out.
-func requestOnce(warnings io.Writer, addresses map[int]string, address string, o *admin.Operation,
+func (c *Client) requestOnce(warnings io.Writer, addresses map[int]string, address string, o *admin.Operation,
 	request url.Values) (answer admin.Answer, answered bool, err error) {
 	query := maps.Clone(request)
 	delete(query, admin.FileKey)
@@ -109,7 +109,7 @@ func requestOnce(warnings io.Writer, addresses map[int]string, address string, o
 		delete(query, reference.PasswordKey)
 	}
 	answer = o.NewAnswer()
-	err = sendToLeader(addresses, address, o, query, body, operationTimeout, func(resp *fasthttp.Response) error {
+	err = c.sendToLeader(addresses, address, o, query, body, operationTimeout, func(resp *fasthttp.Response) error {
 		answered = resp.StatusCode() != fasthttp.StatusServiceUnavailable
 		if resp.StatusCode() == fasthttp.StatusNotFound {
 			return fmt.Errorf("%s: %w", o.Name, ErrOlderLeader)
@@ -127,12 +127,12 @@ const changesInRound = 2000
 
 // ApplyFile performs an operation that makes the changes of a file. It shows them first, and then
 // makes them in rounds. Each round begins with the state as it is, so it may be a new leader's.
-func ApplyFile(addresses map[int]string, o *admin.Operation, request url.Values, show func(*admin.Changes),
+func (c *Client) ApplyFile(addresses map[int]string, o *admin.Operation, request url.Values, show func(*admin.Changes),
 	progress func(done int)) (*admin.Changes, error) {
 	perform := func(key, value string) (*admin.Changes, error) {
 		round := maps.Clone(request)
 		round.Set(key, value)
-		answer, err := Perform(addresses, o, round)
+		answer, err := c.Perform(addresses, o, round)
 		changes, _ := answer.(*admin.Changes)
 		return changes, err
 	}
@@ -172,23 +172,23 @@ func decode(what string, answer any) func(*fasthttp.Response) error {
 
 // Switchover asks the leader at the HTTP address to hand over to the replica, 0: to whichever has
 // most. It returns when the leader has stepped down.
-func Switchover(address string, to int) (*admin.Handover, error) {
-	return switchover(map[int]string{0: address}, address, to, "")
+func (c *Client) Switchover(address string, to int) (*admin.Handover, error) {
+	return c.switchover(map[int]string{0: address}, address, to, "")
 }
 
-func switchover(addresses map[int]string, address string, to int, operator string) (*admin.Handover, error) {
+func (c *Client) switchover(addresses map[int]string, address string, to int, operator string) (*admin.Handover, error) {
 	o, h := admin.Switchover, new(admin.Handover)
 	query := url.Values{"to": {strconv.Itoa(to)}, "operator": {operator}}
-	return h, sendToLeader(addresses, address, o, query, "", switchoverTimeout, decode("hand over", h))
+	return h, c.sendToLeader(addresses, address, o, query, "", switchoverTimeout, decode("hand over", h))
 }
 
 // changeLeader has the leader hand over, and waits for the first decision of the next leader.
-func changeLeader(addresses map[int]string, to int, operator string) (admin.Answer, error) {
+func (c *Client) changeLeader(addresses map[int]string, to int, operator string) (admin.Answer, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), switchoverTimeout)
 	defer cancel()
-	survey := lookForLeader(addresses)
+	survey := c.lookForLeader(addresses)
 	if to != 0 && survey.Status(to) == nil { // the successor may be slow, or no voter
-		survey = Look(addresses, false)
+		survey = c.Look(addresses, false)
 	}
 	leader := survey.Status(survey.Leader)
 	switch {
@@ -201,12 +201,12 @@ func changeLeader(addresses map[int]string, to int, operator string) (admin.Answ
 	case to != 0 && len(addresses) > 1 && survey.Status(to) == nil:
 		return nil, fmt.Errorf("replica %d does not answer; see exchange status", to)
 	}
-	s, err := switchover(addresses, addresses[survey.Leader], to, operator)
+	s, err := c.switchover(addresses, addresses[survey.Leader], to, operator)
 	if err != nil {
 		return nil, err
 	}
 	successor, alone := 0, len(addresses) == 1
-	next, err := WaitFor(ctx, addresses, func(v Survey) bool {
+	next, err := c.WaitFor(ctx, addresses, func(v Survey) bool {
 		// With only the old leader's address, the command learns the successor from that replica.
 		if old := v.Status(s.From); alone && old != nil {
 			successor = old.Leader

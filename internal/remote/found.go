@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"context"
@@ -17,10 +17,10 @@ const foundTimeout = 30 * time.Second
 // Found asks the empty replicas of a configuration to create a cluster, and waits for its leader.
 // If a cluster runs already, nothing changes, and created is false. The caller has called
 // MeanLoaded. Before Found begins to wait, it calls waits once with the reason.
-func Found(ctx context.Context, cfg *config.Config, waits func(why string)) (s Survey, created bool, err error) {
+func (c *Client) Found(ctx context.Context, cfg *config.Config, waits func(why string)) (s Survey, created bool, err error) {
 	notified := false
 	for until := time.Now().Add(foundTimeout); ctx.Err() == nil; time.Sleep(repeatPause) {
-		s = Look(Addresses(cfg), false)
+		s = c.Look(Addresses(cfg), false)
 		if s.Leader != 0 {
 			return s, created, nil
 		}

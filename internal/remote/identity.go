@@ -1,9 +1,8 @@
-package cluster
+package remote
 
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,8 +15,8 @@ import (
 // Another cluster may answer at a member's address. A command acts only on the cluster that it was
 // given, and on none if it cannot tell which one that is.
 
-// meant is the cluster that is asked. What is not known is empty.
-var meant struct {
+// identity describes the cluster that a Client asks. What is not known is empty.
+type identity struct {
 	name, id string
 	// host is how a replica is asked whose status has no id; nil: it is not asked.
 	host *replica.Config
@@ -34,61 +33,43 @@ var meant struct {
 }
 
 // Mean sets the cluster that is asked from now on. It is called before anything is asked.
-func Mean(name, id string) {
-	meant.name, meant.id, meant.host, meant.voters, meant.rivals, meant.history = name, id, nil, 0, 0, 0
-	meant.sender, meant.plainPorts = 0, nil
-}
+func (c *Client) Mean(name, id string) { c.meant = identity{name: name, id: id} }
 
 // MeanLoaded is Mean for a configuration that Load has returned.
-func MeanLoaded(cfg *config.Config) {
-	Mean(cfg.Cluster, cfg.ClusterID())
-	meant.voters, meant.rivals, meant.sender = cfg.Seats(), cfg.Rivals(), cfg.ID
-	meant.plainPorts = plainPorts(cfg)
-	changeClient(func(o *replicaapi.Options) { o.Token = cfg.Token() })
+func (c *Client) MeanLoaded(cfg *config.Config) {
+	c.Mean(cfg.Cluster, cfg.ClusterID())
+	c.meant.voters, c.meant.rivals, c.meant.sender = cfg.Seats(), cfg.Rivals(), cfg.ID
+	c.meant.plainPorts = plainPorts(cfg)
+	c.changeOptions(func(o *replicaapi.Options) { o.Token = cfg.Token() })
 	if on, err := cfg.Host(); err == nil {
-		meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}
-		meant.history = replica.StoredHistory(&on)
-	}
-}
-
-// MeanDemo is Mean for the cluster in a directory. Without journals it has a new id after each
-// start, which a replica that was left out does not have.
-func MeanDemo(dir string, f *File) {
-	var ids []string
-	for _, r := range f.Replicas {
-		if id := replica.StoredClusterID(&replica.Config{Dir: dir, ID: r.ID}); id != "" {
-			ids = append(ids, id)
-		}
-	}
-	Mean("", "")
-	if len(slices.Compact(ids)) == 1 {
-		Mean("", ids[0])
+		c.meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}
+		c.meant.history = replica.StoredHistory(&on)
 	}
 }
 
 // checkMeant refuses the status of a replica of another cluster. The present program refuses such a
 // request by itself, unless the id is not known here.
-func checkMeant(address string, s *replicaapi.Status) error {
-	if meant.name != "" && s.Cluster != meant.name {
-		return fmt.Errorf("%s belongs to the cluster %q, not to %q", address, s.Cluster, meant.name)
+func (c *Client) checkMeant(address string, s *replicaapi.Status) error {
+	if c.meant.name != "" && s.Cluster != c.meant.name {
+		return fmt.Errorf("%s belongs to the cluster %q, not to %q", address, s.Cluster, c.meant.name)
 	}
 	id := s.ClusterID
-	if id == "" && meant.id != "" && meant.host != nil { // an earlier program has it in its list
+	if id == "" && c.meant.id != "" && c.meant.host != nil { // an earlier program has it in its list
 		ctx, cancel := context.WithTimeout(context.Background(), queryTimeout)
 		defer cancel()
-		one := *meant.host
+		one := *c.meant.host
 		one.Join = address
 		_, id, _ = replica.FindCluster(ctx, &one) // none if its list leads to a second cluster
 	}
-	if id != "" && meant.id != "" && id != meant.id {
-		return fmt.Errorf("%s belongs to the cluster with the id %s, not to %s", address, id, meant.id)
+	if id != "" && c.meant.id != "" && id != c.meant.id {
+		return fmt.Errorf("%s belongs to the cluster with the id %s, not to %s", address, id, c.meant.id)
 	}
-	if meant.rivals.Has(s.ID) {
+	if c.meant.rivals.Has(s.ID) {
 		return fmt.Errorf("%s belongs to a takeover that has no say here; keep clients away from it", address)
 	}
-	if s.Durability != "none" && s.ContinuedAt < meant.history {
+	if s.Durability != "none" && s.ContinuedAt < c.meant.history {
 		return fmt.Errorf("%s still has a history that the cluster gave up at %s; stop that replica, or let it reach "+
-			"the others", address, Moment(time.Unix(0, meant.history)))
+			"the others", address, Moment(time.Unix(0, c.meant.history)))
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package cluster
+package remote
 
 import (
 	"context"
@@ -25,27 +25,27 @@ const (
 
 // lookForLeader is Look for a command that needs only the leader. It asks the non-voters only if no
 // voter leads: they may be at a lost site, which is silent or still has a leader of its own.
-func lookForLeader(addresses map[int]string) Survey {
-	voters, patience := votersAmong(addresses), firstPatience
-	if meant.id == "" {
+func (c *Client) lookForLeader(addresses map[int]string) Survey {
+	voters, patience := c.votersAmong(addresses), firstPatience
+	if c.meant.id == "" {
 		patience = queryTimeout // only the other answers can show that two clusters are mixed up
 	}
-	s := survey(voters, false, patience)
+	s := c.survey(voters, false, patience)
 	for s.awaitsLeader() && patience < lastPatience {
 		time.Sleep(repeatPause)
 		patience *= 2
-		s = survey(voters, false, patience)
+		s = c.survey(voters, false, patience)
 	}
 	if s.Leader == 0 && len(voters) < len(addresses) {
-		return survey(addresses, false, queryTimeout)
+		return c.survey(addresses, false, queryTimeout)
 	}
 	return s
 }
 
 // votersAmong returns a copy of the voters' addresses, or of all if it is not known who votes.
-func votersAmong(addresses map[int]string) map[int]string {
+func (c *Client) votersAmong(addresses map[int]string) map[int]string {
 	voters := maps.Clone(addresses)
-	maps.DeleteFunc(voters, func(id int, _ string) bool { return !meant.voters.Has(id) })
+	maps.DeleteFunc(voters, func(id int, _ string) bool { return !c.meant.voters.Has(id) })
 	if len(voters) == 0 {
 		return maps.Clone(addresses)
 	}
@@ -64,13 +64,13 @@ func (s *Survey) awaitsLeader() bool {
 // whileLeading returns the context for a request to the leader at an address. The context ends with
 // replicaapi.ErrLeaderChanged when another replica leads, and the old leader has had time to
 // answer.
-func whileLeading(addresses map[int]string, address string, o *admin.Operation) (_ context.Context, stop func()) {
-	voters, alone := votersAmong(addresses), len(addresses) == 1
+func (c *Client) whileLeading(addresses map[int]string, address string, o *admin.Operation) (_ context.Context, stop func()) {
+	voters, alone := c.votersAmong(addresses), len(addresses) == 1
 	return wait.While(watchEvery, o.AnswerGrace(), replicaapi.ErrLeaderChanged, func() bool {
 		if alone {
 			return true
 		}
-		s := survey(voters, false, firstPatience)
+		s := c.survey(voters, false, firstPatience)
 		return s.Leader == 0 || voters[s.Leader] == address
 	})
 }
