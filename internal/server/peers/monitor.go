@@ -103,9 +103,9 @@ const (
 // New returns a Monitor. It sends no regular requests until Start is called.
 func New(r Replica) *Monitor {
 	s := &Monitor{r: r, cfg: r.Config, log: r.Log, client: replicaapi.NewClient(replicaapi.MemberOptions(r.Config)),
-		settings: r.Config.SharedSettings(), otherSettings: map[int][]string{},
 		tables: map[int]book.Bounds{r.Config.ID: r.Tables}, clocks: map[int]time.Duration{},
-		ahead: map[int]int64{}, kept: map[int]int64{}}
+		ahead: map[int]int64{}, kept: map[int]int64{}, otherSettings: map[int][]string{}}
+	s.Reloaded(r.Config.SharedSettings())
 	s.plans[r.Config.ID] = r.Plan
 	s.secret.path, s.secret.use = r.Config.Path("secret"), r.UseSecret
 	s.Bridges.path, s.Bridges.now = r.Config.Path("bridges"), s.marketTime

@@ -1,6 +1,9 @@
 package peers
 
-import "slices"
+import (
+	"slices"
+	"strconv"
+)
 
 // stateSettings lists the settings that are part of the replicated state from cluster version 12
 // on. Each replica then compares them with that state, and not with the other replicas'
@@ -40,8 +43,10 @@ func (s *Monitor) shared() map[string]string {
 	return s.settings // no copy is needed: the map is replaced, but never changed
 }
 
-// Reloaded stores the hashes of this replica's settings after a reload.
+// Reloaded stores the hashes of this replica's settings at its start, and after a reload. It adds
+// file_founds_only, which a reload does not change. Older programs ignore that name.
 func (s *Monitor) Reloaded(settings map[string]string) {
+	settings["file_founds_only"] = strconv.FormatBool(s.cfg.FoundsOnly)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.settings = settings
