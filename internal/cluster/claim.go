@@ -17,7 +17,9 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/cli/outfile"
+	"exchange/internal/config"
 	"exchange/internal/ringlink"
+	"exchange/internal/store/archive"
 )
 
 // claim is what a cluster has made in its directory. It stands in the lock file while the cluster
@@ -183,6 +185,9 @@ func (c *claim) remove(dir string, keepLogs bool) (kept []string) {
 	}
 	for id := 1; id <= c.Replicas; id++ {
 		_ = os.RemoveAll(filepath.Join(dir, fileName(id, hostKind))) // the directory stays then
+		if name := fileName(id, config.ArchiveDir); archive.Remove(filepath.Join(dir, name)) != nil {
+			kept = append(kept, name)
+		}
 		removeSocket(ringlink.Path(dir, id, ringlink.FIX))
 		removeSocket(ringlink.Path(dir, id, ringlink.OUCH))
 		for _, name := range []string{fileName(id, journalKind), fileName(id, spareKind)} {
