@@ -184,34 +184,54 @@ func TestThePrintedTextHasNoRetiredWords(t *testing.T) {
 	}
 }
 
-// A list of files in a package comment is read as complete. It may use * in a name.
+var (
+	sourceName = regexp.MustCompile(`(?:^|[^/\w*])([\w*]+\.go)\b`)
+	rowOfAList = regexp.MustCompile(`(?m)^\t[\w*]+\.go\b`)
+)
+
+// sourcesNamed returns the Go files that a text names, without tests.
+func sourcesNamed(text string) (names []string) {
+	for _, name := range sourceName.FindAllStringSubmatch(text, -1) {
+		if !strings.HasSuffix(name[1], "_test.go") {
+			names = append(names, name[1])
+		}
+	}
+	return names
+}
+
+// A list of files is read as complete. It may use * in a name. A public package has its list in a
+// README.md, because its comment is for its users. Other packages have the list in their comment.
 func TestAListOfFilesNamesEveryFile(t *testing.T) {
 	const listFrom = 5 // fewer names are examples
 	byPackage := map[string][]string{}
 	for _, file := range sourceFiles(t) {
 		byPackage[path.Dir(file)] = append(byPackage[path.Dir(file)], path.Base(file))
 	}
-	named, lists := regexp.MustCompile(`(?:^|[^/\w*])([\w*]+\.go)\b`), 0
+	lists := 0
 	for dir, files := range byPackage {
-		var listed []string
+		comment, public := "", false
 		for _, file := range files {
 			parsed, err := parser.ParseFile(token.NewFileSet(), path.Join(dir, file), nil, parser.PackageClauseOnly|parser.ParseComments)
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, name := range named.FindAllStringSubmatch(parsed.Doc.Text(), -1) {
-				if !strings.HasSuffix(name[1], "_test.go") {
-					listed = append(listed, name[1])
-				}
-			}
+			comment += parsed.Doc.Text()
+			public = parsed.Name.Name != "main" && !strings.Contains(dir, "internal/")
+		}
+		if public && rowOfAList.MatchString(comment) {
+			t.Errorf("the comment of package %s lists files: move the list to its README.md", dir)
+		}
+		listed := sourcesNamed(comment)
+		if readme, err := os.ReadFile(path.Join(dir, "README.md")); err == nil && public {
+			listed = sourcesNamed(string(readme))
 		}
 		if len(listed) < listFrom {
 			continue
 		}
 		lists++
-		for _, pattern := range listed {
+		for _, pattern := range slices.Concat(listed, sourcesNamed(comment)) {
 			if !slices.ContainsFunc(files, func(file string) bool { return matches(pattern, file) }) {
-				t.Errorf("the comment of package %s names %s, which it does not have", dir, pattern)
+				t.Errorf("the comment or README.md of package %s names %s, which it does not have", dir, pattern)
 			}
 		}
 		missing := slices.DeleteFunc(slices.Clone(files), func(file string) bool {
@@ -219,7 +239,7 @@ func TestAListOfFilesNamesEveryFile(t *testing.T) {
 				slices.ContainsFunc(listed, func(pattern string) bool { return matches(pattern, file) })
 		})
 		if len(missing) > 0 {
-			t.Errorf("the comment of package %s lists files, but not %s", dir, strings.Join(missing, " "))
+			t.Errorf("the comment or README.md of package %s lists files, but not %s", dir, strings.Join(missing, " "))
 		}
 	}
 	if lists < 5 {

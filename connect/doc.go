@@ -14,11 +14,4 @@
 // The packages fix and ouch have the messages and the session rules. This package adds the
 // connections and the clock. A request that is unanswered when the exchange resets the sequence
 // numbers is not sent again (see fix.Initiator and ouch.Initiator).
-//
-// The files:
-//
-//	logon.go      FIX and OUCH, which start a session and wait for its first logon
-//	session.go    the options, and a session's connections
-//	protocols.go  the differences between FIX and OUCH
-//	addresses.go  the order and the pace in which addresses are tried
 package connect

@@ -115,20 +115,6 @@
 // durable index. An application that reads at the leader must use Reconfirm, which waits until the
 // leader has caught up.
 //
-// # Other files
-//
-//	config.go          Config and its defaults
-//	log.go             the node's own log, a ring buffer
-//	next_poll.go       how long a caller may sleep if its transport wakes it
-//	peers.go           support for applications whose followers pass requests to the leader
-//	reconfirm.go       a leader checks that it still leads, without an entry in the log
-//	status.go          events, counters and the status
-//	leader_changes.go  counts changes of leader by their reason
-//	flapping.go        a leader whose link fails repeatedly hands over
-//	one_way.go         a replica that gets no answers does not block the others
-//	assert.go          checks invariants, and stops the node if one is violated
-//	inspect.go         accessors for simulations, tests and applications
-//
 // # Duties of an application that does not use package replica
 //
 //   - Give every start of a replica a higher Incarnation, and store it on disk before New. Set

@@ -13,62 +13,6 @@
 // the same sequence numbers, and a resend encodes the same event again. Market data is the
 // exception: its content is read when the message is sent, and a resend does not repeat it.
 //
-// # Files, in the order in which an order passes them
-//
-//	framer.go             cuts the received bytes into frames, and limits their size
-//	overlong.go           skips a message that is longer than the limit
-//	message.go            parses a frame into a table of fields
-//	malformed.go          rejects a message with fields that are not tag=value
-//	validate.go           checks the fields against the dictionary
-//	dictionary.go         the dictionary of each FIX version; table_*.go and tags.go are generated
-//	client_dictionary.go  the differences between the dictionaries of clients' engines
-//	acceptor.go           the states and timers of a connection
-//	throttle.go           the limit on the message rate
-//	over_rate.go          cancels and reductions above that rate
-//	clock_step.go         adjusts the timers when the clock steps
-//	logon.go              checks a Logon, and sends the session's events to the client
-//	logon_duplicate.go    a Logon for a session that already has a connection
-//	explain.go            says what a refused Logon or a garbled message should have been
-//	inbound.go            the session rules for received messages
-//	gap.go                buffers the messages that arrive after a gap
-//	resend.go             answers a ResendRequest
-//	refuse.go             submits a Reject or a BusinessMessageReject
-//	receipts.go           tracks which reports the client has received
-//	application.go        dispatches application messages by MsgType
-//	orders.go             turns D, F, G and H into a book.Command
-//	mass_requests.go      does the same for q and AF
-//	terms.go              reads side, order type, prices, quantities and time in force
-//	expire_date.go        converts between ExpireDate and a time
-//	details.go            fields that an order's reports echo, such as Account
-//	routing.go            routing fields, such as SenderSubID
-//	listed_tags.go        the tags that a session's settings ignore or echo
-//	refused_field.go      names the field for which an order is rejected
-//	pattern.go            with pattern_*.go: the fast path for a request like the previous one
-//	execution_reports.go  encodes ExecutionReport (8) and OrderCancelReject (9)
-//	originals.go          builds a drop copy from the bytes of the original report
-//	order_state.go        ExecType and OrdStatus
-//	exec_id.go            ExecID; report_ids.go exports the ids of reports
-//	reasons.go            the codes and texts of rejects
-//	fees.go               the fee of a fill
-//	mass_cancel.go        encodes OrderMassCancelReport (r)
-//	admin.go              EncodeEvent, the header, session messages and BusinessMessageReject (j)
-//	view_messages.go      packs the values of those messages into commands and events
-//	encoder.go            writes fields, BodyLength and CheckSum
-//	number.go             with timestamp.go and checksum.go: the formats of values
-//	vector_*.go           the checksum and the search for fields, with vector instructions
-//
-// # Other files
-//
-//	look-ups        directory.go (sessions), instrument.go (instruments and their prices)
-//	trade capture   trade_capture.go answers AD; trade_capture_reports.go encodes AQ and AE
-//	reference data  security_list.go, security_definition.go, security_updates.go
-//	market data     market_data.go (requests), market_messages.go (W, X, f and h),
-//	                market_phases.go (phases and auctions), trading_session.go,
-//	                market_resend.go (recovery after a GapFill)
-//	the client      initiator.go, initiator_inbound.go (received messages), client_messages.go
-//	                (orders and reports), sent.go (messages kept for a resend),
-//	                initiator_state.go (saving and restoring)
-//
 // # How a server uses an Acceptor
 //
 //  1. Call NewAcceptor for each new connection, on a replica that can submit commands to the log.

@@ -10,28 +10,6 @@
 // book.Event. So a new leader continues the same stream, byte for byte, and a client that logs in
 // with its next sequence number gets the rest.
 //
-// # Files
-//
-//	message.go     symbols, prices, one-letter codes and reject codes
-//	request.go     encodes and decodes the client's messages
-//	report.go      encodes and decodes the exchange's messages
-//	tags.go        the optional fields at the end of a message
-//	orders.go      turns a Request into a book.Command
-//	view_id.go     the OUCH fields that are stored in an order's client id
-//	events.go      turns a book.Event into a Report
-//	reasons.go     turns a book.Reason into an OUCH code
-//	details.go     adds MinQty, MaxFloor and ExpireTime to a Replaced report
-//	directory.go   how an Acceptor looks up accounts
-//	instrument.go  how an Acceptor looks up instruments
-//	acceptor.go    the exchange's end of a connection
-//	repeated.go    detects resent requests that have been answered
-//	clock_step.go  corrects an Acceptor's timers when the clock is set
-//	throttle.go    limits an account's rate of requests
-//	receipts.go    tracks which reports the client has received
-//	initiator.go   the client's end: it assigns UserRefNums, logs in again and resends
-//	pending.go     the client's unanswered requests and open orders
-//	delivered.go   lets the client drop the reports that a new session repeats
-//
 // # Terms
 //
 //   - An account is a user name with its password. In package book it is one session of a

@@ -46,15 +46,4 @@
 //
 // A record has a checksum of its header, and a chain: a running checksum over all payloads so far.
 // So a reader notices a record that is lost, changed or in the wrong place.
-//
-// # Other source files
-//
-//	opening    journal.go (Journal, Options), open.go, files.go (the list of segments), label.go
-//	writing    writer.go, roll.go (the next segment), sleep_*.go (how the writer waits),
-//	           appender.go, execution.go (how far the process has executed its entries)
-//	reading    reader.go, cursor.go, offsets.go, view.go (without opening the journal),
-//	           single_segment.go (a segment outside its journal)
-//	damage     damage.go, scan.go (finds it), repair.go, salvage.go (reads past it)
-//	removing   cut.go (Truncate, Begin, Prune), remove.go, sweep.go (rings of removed directories)
-//	the disk   disk.go (Disk), disk_*.go (the operating system's), small_file.go
 package journal

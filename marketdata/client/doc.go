@@ -6,16 +6,6 @@
 // message until the context or the feed session ends. Market runs a Soup or a Mold, and also
 // maintains the order books with package depth.
 //
-//	soup.go         Soup, which continues at the next replica after a lost connection
-//	mold.go         Mold, which merges lines and requests the messages that all lines lost
-//	silence.go      what a Mold does while its lines bring no messages
-//	dial.go         connecting, logging in, and pausing between attempts
-//	answers.go      combines the replicas' answers to logins when some replicas are down
-//	stale_check.go  detects that a Soup's replica is cut off from the others
-//	snapshot.go     Snapshot, which fetches the books and the feed number to continue at
-//	market.go       Market, which applies the feed to a snapshot or to empty books
-//	next_session.go how a Market waits for the next trading day
-//
 // # When messages do not arrive
 //
 //   - If all lines lose a packet, Mold requests the lost messages. It buffers up to 1,048,576 later

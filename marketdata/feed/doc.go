@@ -5,14 +5,6 @@
 // given feed number has the same bytes on every replica, and replicas verify that by comparing
 // Store.HashAt.
 //
-//	store.go     Store: the messages in large chunks; one writer calls Append and Publish
-//	reader.go    Reader: a cursor; a slow reader keeps at most one dropped chunk in memory
-//	archive.go   Archive: where readers find the messages that were dropped from memory
-//	follower.go  Follower: wakes a reader that waits for new messages
-//	days.go      the dates, which the messages do not contain
-//	hash.go      the rolling hash over all messages
-//	transfer.go  exports and loads the content, for a replica that has lost its memory
-//
 // The writer takes no lock and never waits. Published data never changes, so readers need no lock
 // either. A reader loads an atomic count of messages, and reads only the messages below that count.
 package feed

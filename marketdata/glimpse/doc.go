@@ -2,13 +2,6 @@
 // late. The snapshot ends with the feed number (the sequence number in the market data feed) at
 // which the subscriber continues.
 //
-//	snapshot_builder.go    Keeper: builds the order books from the feed store, in its own goroutine
-//	seed.go                gets the books again when the store has dropped messages that they need
-//	short_lived_orders.go  skips orders that were added and deleted while the books were behind
-//	snapshot.go            Image: a snapshot as packets, shared by all clients that ask at that time
-//	server.go              Server: serves the snapshot port
-//	end.go                 the message that ends a snapshot
-//
 // Each login gets its own SoupBinTCP stream, which starts at sequence number 1 and contains:
 //
 //  1. the latest System Event;

@@ -1,12 +1,6 @@
 // Package itch implements NASDAQ TotalView-ITCH 5.0, the message format of the market data feed. It
 // also encodes the state machine's events as ITCH messages.
 //
-//	message.go   Message, one struct with the fields of all message types
-//	encode.go    Append encodes a Message
-//	decode.go    Decode decodes a Message
-//	event.go     AppendEvent encodes a book.Event, with the same result on every replica
-//	phase.go     maps trading phases to the state and reason of a Trading Action, and back
-//
 // Integers are big-endian. Text is left-aligned and padded with spaces. Prices have four bytes, and
 // are in units of 1/10,000 unless the instrument has its own decimals. Times are in nanoseconds
 // since midnight UTC. A message contains neither its length nor its feed number, because SoupBinTCP

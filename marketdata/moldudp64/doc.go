@@ -1,14 +1,6 @@
 // Package moldudp64 implements MoldUDP64 1.00, which carries the feed in UDP datagrams. Each
 // datagram has the session id and the feed number of its first message.
 //
-//	packet.go        encodes and decodes packets: AppendHeader, AppendMessage, Parse, Request
-//	packetizer.go    fills a packet from the store
-//	publisher.go     Publisher: sends the packets, heartbeats and End of Session of one line
-//	sender_*.go      the sockets of a line; multicast_unix.go sets their multicast options
-//	requests.go      Requests: answers requests for lost messages; RequestServer adds the socket
-//	receiver.go      Receiver: merges lines and finds gaps; it has no socket
-//	rerequest.go     how a Receiver requests lost messages
-//
 // As in the specification, a packet is a datagram, and a block is a message with its length. A line
 // is one replica's copy of the feed, which other exchanges call feed A or feed B. All lines carry
 // the same messages, but may pack them differently. So receivers count messages and not packets.
