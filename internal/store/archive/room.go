@@ -13,6 +13,9 @@ import (
 // cutShare is the divisor for the share of its blocks that a stream loses in one step.
 const cutShare = 4
 
+// freeRange is a variable so that a test can play a file system without holes.
+var freeRange = disk.Free
+
 // HalfFull reports whether the archive may soon have to make room.
 func (a *Archive) HalfFull() bool { return a.Bytes() > a.o.MaxBytes()/2 }
 
@@ -85,7 +88,7 @@ func (s *stream) removableBytes(source Source, size int64) int64 {
 }
 
 // removeOldest removes a share of the stream's blocks. It removes all blocks of a part (parts.go),
-// and of a stream whose file system cannot free the beginning of a file.
+// and all but the window if the file system cannot free the beginning of a file.
 func (s *stream) removeOldest(source Source) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -101,7 +104,30 @@ func (s *stream) removeOldest(source Source) error {
 			return errors.Join(err, s.files.noteRemoved())
 		}
 	}
-	return errors.Join(s.removeAll(), s.files.noteRemoved())
+	return errors.Join(s.keepOnlyWindow(source), s.files.noteRemoved())
+}
+
+// keepOnlyWindow removes the stream's files, and writes the blocks of the source's window again.
+// Snapshots omit those blocks, so memory may lack them too. The caller must hold s.mu.
+func (s *stream) keepOnlyWindow(source Source) error {
+	first := s.low.block + s.removable(source)
+	if windowOf(source) == 0 || first == s.high.block {
+		return s.removeAll()
+	}
+	entries, err := s.files.entries(first, s.high.block)
+	var data, block []byte
+	for i := 0; i < len(entries) && err == nil; i++ {
+		block, err = s.files.read(block, first+uint64(i), entries[i])
+		entries[i].offset = uint64(len(data))
+		data = append(data, block...)
+	}
+	if err := errors.Join(err, s.removeAll()); err != nil {
+		return err
+	}
+	if err := s.files.write(first, entries, data); err != nil {
+		return err
+	}
+	return s.linkOlder()
 }
 
 // removeBefore frees the disk space of all blocks before the given one, and returns the mark before
@@ -116,7 +142,7 @@ func (f files) removeBefore(block uint64) (mark uint64, err error) {
 	_ = f.noteRemoved()
 	// The index changes first, so that it lists no removed block after a power cut.
 	err = f.use(indexSuffix, os.O_WRONLY, func(index *os.File) error {
-		return errors.Join(disk.Free(index, 0, int64(block*entryBytes)), disk.Sync(index))
+		return errors.Join(freeRange(index, 0, int64(block*entryBytes)), disk.Sync(index))
 	})
 	if err != nil {
 		return mark, err
@@ -127,7 +153,7 @@ func (f files) removeBefore(block uint64) (mark uint64, err error) {
 		for _, e := range append(kept, entry{offset: uint64(f.size(blocksSuffix))}) {
 			// Fetched blocks have an index entry between them, which is not worth a system call.
 			if e.offset > end+entryBytes {
-				if err := disk.Free(file, int64(end), int64(e.offset-end)); err != nil {
+				if err := freeRange(file, int64(end), int64(e.offset-end)); err != nil {
 					return err
 				}
 			}

@@ -1,10 +1,14 @@
 package archive
 
 import (
+	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"exchange/internal/disk"
 )
 
 func TestTheLargestStreamLosesItsOldestBlocks(t *testing.T) {
@@ -63,4 +67,10 @@ func TestAFullDiskLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
 	if len(r.warnings) != 1 {
 		t.Errorf("warnings: %q", r.warnings)
 	}
+}
+
+func TestAFileSystemWithoutHolesKeepsThoseBlocksToo(t *testing.T) {
+	freeRange = func(*os.File, int64, int64) error { return errors.ErrUnsupported }
+	defer func() { freeRange = disk.Free }()
+	TestAFullDiskLeavesTheBlocksThatSnapshotsOmit(t)
 }
