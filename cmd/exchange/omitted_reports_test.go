@@ -119,12 +119,20 @@ func TestAReplicaWithoutAJournalResendsOmittedReports(t *testing.T) {
 	d.startAll()
 	d.status()
 
-	d.signal(2, syscall.SIGINT)
-	_ = d.wait(2)
-	d.must(os.RemoveAll(d.journal(2)))
-	without := d.cfg[2]
-	without.Durability, without.Journal = "none", config.Default().Journal
-	d.write(2, without)
-	d.start(2)
+	// The last replica gets the reports from replicas that have no journal either.
+	for id := 1; id <= 3; id++ {
+		d.signal(id, syscall.SIGINT)
+		_ = d.wait(id)
+		d.must(os.RemoveAll(d.journal(id)))
+		without := d.cfg[id]
+		without.Durability, without.Journal = "none", config.Default().Journal
+		d.write(id, without)
+		d.start(id)
+		d.status()
+		d.until(fmt.Sprint("replica ", id, " fetches the reports"), func() bool {
+			fetched, _ := filepath.Glob(filepath.Join(without.Path(config.ArchiveDir), "*.index1"))
+			return len(fetched) > 0
+		})
+	}
 	d.eachResends()
 }

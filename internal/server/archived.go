@@ -121,11 +121,13 @@ func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 // archivedBlocks answers another replica's request for blocks of this replica's archive. The
 // request comes from archivePeers.
 func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
-	if r.archive == nil {
-		return nil, fmt.Errorf("%w: this replica has no archive", replica.ErrGone)
+	stored := r.archive
+	if stored == nil {
+		// A replica that archives nothing may have the last copy of reports that snapshots omit.
+		stored = archive.New(archive.Options{Dir: r.archiveDir()})
 	}
 	before, count := uint64(q.GetUintOrZero("before")), uint64(q.GetUintOrZero("count"))
-	blocks, err := r.archive.Answer(string(q.Peek("stream")), before, count)
+	blocks, err := stored.Answer(string(q.Peek("stream")), before, count)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", replica.ErrGone, err)
 	}

@@ -100,6 +100,10 @@ func (s *staged) Install() error {
 	r.followLogons()
 	r.publishHistories()
 	r.ledger.Reconcile()
+	if r.cfg.JournalDir() == "" {
+		// The other replicas may give up their journals next, and their archives with them.
+		r.outbox.Reports.FetchOmitted()
+	}
 	r.hashes.Store(r.market.Index(), r.market.StreamHash())
 	r.hashes.Publish()
 	return nil

@@ -13,6 +13,11 @@ import (
 // archive has not saved them yet. The limit equals a million reports, or about 70 MB.
 const unsavedChunks = 4096
 
+// replayedChunks limits the extra chunks of all sessions during a replay. It is enough for the
+// usual journal after a snapshot. A replica that was down may replay far more, and later fetches
+// the dropped reports from the others.
+const replayedChunks = 4 * unsavedChunks
+
 // UseArchive lets the store read older reports from an archive, which must save the streams from
 // Store.Sources. Call it before the first Append.
 func (s *Store) UseArchive(a *archive.Archive) { s.archive, s.saves = a, true }
@@ -81,6 +86,19 @@ func (s *Store) Available(session uint16) (first, next uint64) {
 	return s.archive.First(of), next
 }
 
+// FetchOmitted begins to fetch the reports that a snapshot has omitted, as far as they would fit in
+// memory. It does not wait for them.
+func (s *Store) FetchOmitted() {
+	if s.archive == nil {
+		return
+	}
+	go func() {
+		for place := range *s.sessions.Load() {
+			s.Available(SessionAt(place))
+		}
+	}()
+}
+
 // firstFitting returns the sequence number with which memory would begin if no snapshot had omitted
 // any reports.
 func (s *Store) firstFitting(of source) uint64 {
@@ -127,8 +145,15 @@ func (s *Store) readAvailable(of source, from uint64, dst []book.Event) (n int, 
 // call it.
 func (s *Store) chunksToKeep(r *sessionReports) int {
 	has, share := len(r.state.Load().chunks), s.share(r)
-	if !s.saves || has < share {
-		return share + s.extra
+	if has < share {
+		return share
+	}
+	if !s.saves {
+		if has < share+s.extra && s.lent < replayedChunks {
+			s.lent++
+			return has + 1
+		}
+		return min(has, share+s.extra)
 	}
 	if unsaved := r.unsaved(); unsaved < has {
 		return max(unsaved+1, share)

@@ -25,8 +25,9 @@ type Store struct {
 	archive *archive.Archive
 	// saves is true if the archive saves this store's reports, and is not only read.
 	saves bool
-	// extra is how many more chunks each session keeps in a clone (see Store.Clone).
-	extra int
+	// extra is how many more chunks each session may keep in a clone (see Store.Clone). lent counts
+	// those chunks of all sessions.
+	extra, lent int
 	// readers has the newest Reader of each session, indexed by Place.
 	readers [MaxSessions + 1]atomic.Pointer[Reader]
 
