@@ -76,23 +76,30 @@ plain sockets and an answer from each.`,
 
 func benchFailoverCommand() *cobra.Command {
 	var o bench.FailoverOptions
+	defaultHeartbeat := config.Default().Timing.HeartbeatInterval.D()
 	c := &cobra.Command{
 		Use: "failover", Short: "Time from the leader's death or stall to the next leader's first commit, by phase",
 		Long: `Starts three processes that only replicate, kills their leader (SIGKILL) or stops it (SIGSTOP) at
 random moments, and measures the phases of the change of leader: detection, permission, catch-up, first commit. A
 stopped leader is the experiment of the Mu paper.`,
-		Example: "  exchange bench failover\n  exchange bench failover --kills 1000 --stops 0 --json\n  exchange bench failover --kills 0 --suspect-after 500us\n  exchange bench failover --with-peers --svg failover.svg",
+		Example: "  exchange bench failover\n  exchange bench failover --kills 1000 --stops 0 --json\n  exchange bench failover --kills 0 --suspect-after 500us --heartbeat 150us\n  exchange bench failover --with-peers --svg failover.svg",
 	}
 	c.Flags().IntVar(&o.Kills, "kills", 200, "how often the leader is killed")
 	c.Flags().IntVar(&o.Stops, "stops", 200, "how often the leader is stopped")
 	c.Flags().DurationVar(&o.SuspectAfter, "suspect-after", replica.DefaultSuspectAfter,
 		"the shortest stall after which a leader is replaced, as timing.suspect_after; 0: after 14 heartbeats")
+	c.Flags().DurationVar(&o.Heartbeat, "heartbeat", defaultHeartbeat,
+		"as timing.heartbeat_interval; a host's delays raise the suspicion timeout to at most three heartbeats")
 	return asRaftBenchmark(c, &o.Setup, func() error {
 		if o.Kills == 0 && o.Stops == 0 {
 			return errors.New("--kills and --stops are both 0; choose at least one")
 		}
+		if err := within("--heartbeat", o.Heartbeat, 100*time.Microsecond, defaultHeartbeat); err != nil {
+			return err
+		}
 		if o.SuspectAfter != 0 {
-			if err := within("--suspect-after", o.SuspectAfter, config.MinSuspectAfter, 90*time.Millisecond); err != nil {
+			// Every leader is replaced after 14 heartbeats, so a longer time would have no effect.
+			if err := within("--suspect-after", o.SuspectAfter, config.MinSuspectAfter, 13*o.Heartbeat); err != nil {
 				return err
 			}
 		}

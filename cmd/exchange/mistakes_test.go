@@ -23,6 +23,7 @@ func TestMistypedCommands(t *testing.T) {
 		{"config", "a command is missing; choose one of: check, hash-password, init, print-defaults"}, {"config chekc", "did you mean `exchange config check`?"},
 		{"drill leader-kil", "did you mean `exchange drill leader-kill`?"}, {"drill", "leader-kill"}, {"bench rdam", "did you mean `exchange bench rdma`?"},
 		{"bench durability --policies paper", "choose none, memory, one-disk or disk"}, {"bench durability --clients 0", "--clients 0: choose 1 to 1024"},
+		{"bench failover --heartbeat 1us", "--heartbeat 1µs: choose"}, {"bench failover --heartbeat 150us", "--suspect-after 5ms: choose"},
 		{"admin swichover", "did you mean `exchange admin switchover`?"}, {"help config chek", "did you mean `exchange config check`?"}, {"help sing", `unknown command "sing"`},
 		{"demo --replcas 3", "did you mean --replicas?"}, {"demo -replicas 3", "did you mean --replicas?"}, {"status -json", "did you mean --json?"},
 		{"admin switchover --too 2", "did you mean --to?"}, {"demo --for 30", "a number with its unit is needed, like 500ms, 10s or 2m"},

@@ -20,7 +20,9 @@ type FailoverOptions struct {
 	Stops int // of the leader, with SIGSTOP
 	// SuspectAfter is the shortest stall after which the leader is replaced; 0: when it is silent.
 	SuspectAfter time.Duration
-	Progress     func(done int)
+	// Heartbeat is the members' timing.heartbeat_interval; 0: the default.
+	Heartbeat time.Duration
+	Progress  func(done int)
 }
 
 // Failover kills and stops the leader of three processes that do nothing but replicate, and times
@@ -43,6 +45,9 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 	b.members, err = newMembers(o.Provider, dir, failoverMembers)
 	if err != nil {
 		return nil, err
+	}
+	if o.Heartbeat != 0 {
+		b.members.Timing.HeartbeatInterval = config.Duration(o.Heartbeat)
 	}
 	defer b.peers.end()
 	for id := 1; id <= failoverMembers; id++ {

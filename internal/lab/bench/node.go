@@ -52,7 +52,7 @@ func newBenchNode(s member) (*benchNode, error) {
 		return nil, err
 	}
 	cfg := consensus.Config{Local: rdmaio.NodeID(s.ID), Incarnation: s.Incarnation, Learner: s.Incarnation > 1,
-		SuspectAfter: int64(s.SuspectAfter)}
+		SuspectAfter: int64(s.SuspectAfter), HeartbeatInterval: int64(s.Config.Timing.HeartbeatInterval)}
 	for _, m := range s.Config.Members {
 		cfg.Members = append(cfg.Members, rdmaio.NodeID(m.ID))
 	}
