@@ -9,7 +9,6 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"exchange/internal/cluster"
 	"exchange/internal/health"
 	"exchange/internal/membership"
 	"exchange/internal/remote"
@@ -58,7 +57,7 @@ while the whole state is hashed; --json and the operator's page have the details
 				err = printJSON(c.OutOrStdout(), struct {
 					Schema string `json:"schema"`
 					Target string `json:"target"`
-					cluster.Survey
+					remote.Survey
 				}{"exchange.status/v1", t.is, s})
 			} else {
 				err = printSurvey(adviseLeader(c, api, addresses, s), t.is, s, full)
@@ -92,7 +91,7 @@ while the whole state is hashed; --json and the operator's page have the details
 
 // loneFollower returns the status of the only replica that was asked, if it follows a leader and
 // reaches a majority. Otherwise it returns nil.
-func loneFollower(s cluster.Survey) *replicaapi.Status {
+func loneFollower(s remote.Survey) *replicaapi.Status {
 	for _, st := range s.Answers() {
 		if len(s.Replicas) == 1 && st.Role == "follower" && st.Leader != 0 && st.Majority && !st.Clock.Closed {
 			return st
@@ -102,7 +101,7 @@ func loneFollower(s cluster.Survey) *replicaapi.Status {
 }
 
 // leaderless says why nobody leads, and what to do.
-func (t *target) leaderless(s cluster.Survey) string {
+func (t *target) leaderless(s remote.Survey) string {
 	why, lost := s.NoQuorum()
 	switch {
 	case why == "":
@@ -121,7 +120,7 @@ func (t *target) leaderless(s cluster.Survey) string {
 // wideStatus is how many columns the whole table needs.
 const wideStatus = 125
 
-func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
+func printSurvey(out io.Writer, of string, s remote.Survey, full bool) error {
 	p := colours(out)
 	columns, _ := terminalSize(out)
 	fmt.Fprintln(out, of)
@@ -164,7 +163,7 @@ func printHealth(out io.Writer, lines []health.Line) {
 }
 
 // top is the greatest commit index.
-func top(s cluster.Survey) (top uint64) {
+func top(s remote.Survey) (top uint64) {
 	for _, st := range s.Answers() {
 		top = max(top, st.CommitIndex)
 	}
@@ -172,7 +171,7 @@ func top(s cluster.Survey) (top uint64) {
 }
 
 // absent says what a replica without a status does.
-func absent(r *cluster.ReplicaStatus) string {
+func absent(r *remote.ReplicaStatus) string {
 	if r.Waits != "" {
 		return "waiting"
 	}
@@ -195,7 +194,7 @@ var statusColumns = []struct {
 	{"STATE HASH", true}, {"FEED", false}, {"SNAPSHOT", true}, {"SESSIONS", false}, {"DURABILITY", true},
 }
 
-func printTable(out io.Writer, s cluster.Survey, wide bool) error {
+func printTable(out io.Writer, s remote.Survey, wide bool) error {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	row := func(first any, cell func(column int) any) {
 		fmt.Fprint(w, first)
@@ -220,7 +219,7 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 }
 
 // printNonVoters names the non-voters, because the table has no role for a replica that is down.
-func printNonVoters(out io.Writer, s cluster.Survey) {
+func printNonVoters(out io.Writer, s remote.Survey) {
 	var nonVoters []string
 	for _, r := range s.Replicas {
 		if r.NonVoter {
