@@ -132,8 +132,8 @@ func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 	// The next leader is another process, and here it knows no proofs either: every password is
 	// hashed, and the hashes take long.
 	resume := stopHashing(t)
-	v.do(func() { v.e.directory.checker.key[0]++ })
 	v.leadAnew()
+	v.forgetPasswords()
 	v.e.fix.disconnectAll("the leader changes")
 	v.gone(1)
 	back := v.call("CLIENT1", nil)
@@ -169,12 +169,8 @@ func TestFIXLogonOfAnEarlierLeadership(t *testing.T) {
 	a.expect("35=8", "150=0")
 	a.conn.Close()
 	v.gone(1)
-	checker := v.e.directory.checker
 	resume := stopHashing(t)
-	checker.mu.Lock()
-	checker.key[0]++ // so that the password has to be hashed
-	clear(checker.right)
-	checker.mu.Unlock()
+	v.forgetPasswords()
 	back := v.call("CLIENT1", nil)
 	back.seq = 3
 	back.send("A", logon)

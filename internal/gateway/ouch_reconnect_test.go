@@ -70,8 +70,8 @@ func TestOUCHLoginUnderWayEndsAnAbsence(t *testing.T) {
 	}
 	await(t, "the orders rest", func() bool { return v.orders(account) == 1 && v.orders(other) == 1 })
 	resume := stopHashing(t)
-	v.do(func() { v.e.directory.checker.key[0]++ }) // so that the password has to be hashed
 	v.leadAnew()
+	v.forgetPasswords()
 	v.e.ouch.disconnectAll("the leader changes")
 	back := &reader{t: t, soup: soupbin.MakeClient(soupbin.Session{}, 1)}
 	back.login(v.dial())

@@ -253,15 +253,22 @@ func (v *venue) do(f func()) bool {
 
 // leadAnew makes this the next leader, which has checked no password and missed nobody yet.
 func (v *venue) leadAnew() {
-	checker := v.e.directory.checker
-	checker.mu.Lock()
-	clear(checker.right)
-	checker.mu.Unlock()
+	v.forgetPasswords()
 	v.do(func() {
 		if err := v.e.Open(0); err != nil {
 			v.t.Error(err)
 		}
 	})
+}
+
+// forgetPasswords drops the cached digests and the directory's copy of the proofs, so that each
+// password has to be hashed again. A new leadership copies the proofs from the market again.
+func (v *venue) forgetPasswords() {
+	checker := v.e.directory.checker
+	checker.mu.Lock()
+	clear(checker.right)
+	checker.mu.Unlock()
+	v.e.directory.proofs.Store(new([]book.ClientID))
 }
 
 // pass lets so much time pass for who is absent, whatever the real clock says: a test that had to
