@@ -5,6 +5,7 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"exchange/consensus/replica"
@@ -34,13 +35,27 @@ func TestRecoveryKnowsARefusalWhateverItsWords(t *testing.T) {
 			}
 			defer server.Close()
 			on := replica.Config{ID: 1, Dir: t.TempDir(), Members: []replica.Member{{ID: 1, State: server.URL}}}
-			r, err := surveyMembers(t.Context(), &on, &config.Config{Dir: on.Dir})
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := surveyUntilAnswered(t, &on)
 			if err := r.couldNotAsk(); (err != nil) != c.refuses {
 				t.Errorf("got the error %v for %+v", err, r.Survivors.Standings)
 			}
 		})
 	}
+}
+
+// surveyUntilAnswered surveys a cluster of one member. On a busy machine, the member's answer can
+// come too late, which says nothing about how an answer is judged. So the member is asked again.
+func surveyUntilAnswered(t *testing.T, on *replica.Config) *Recovery {
+	t.Helper()
+	for range 20 {
+		r, err := surveyMembers(t.Context(), on, &config.Config{Dir: on.Dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.HasPrefix(r.Survivors.Standings[0].Error, "no answer in time") {
+			return r
+		}
+	}
+	t.Fatal("the member never answered in time")
+	return nil
 }
