@@ -303,6 +303,18 @@ type question struct {
 	shortcuts atomic.Int32
 }
 
+// tryLock takes the lock if it is free, and reports whether it has. Unlike lockWithin(0), it uses
+// no timer. The race detector of Go 1.26 can crash if two goroutines of a synctest bubble wait for
+// timers that are already due.
+func (l *diskLock) tryLock() bool {
+	select {
+	case l.slot() <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
 // deliver is a shortcut for messages about epochs. Waiting members ask each other 25 times a
 // second, so these messages would take most of a test's time. An epoch.Ask skips JSON and HTTP if
 // the same process answered the last message over HTTP, and neither side has changed its epoch
@@ -318,7 +330,7 @@ func (l link) deliver(to Member, out epoch.Message, byHTTP func() []epoch.Messag
 	asked, s := &l.from.asked[to.ID], p.replica.storage
 	last := asked.Load()
 	if out.Kind == epoch.Ask && last != nil && last.of == p && last.from == out.Info.Begun &&
-		last.shortcuts.Add(1) <= 31 && s != nil && !p.host.stalls() && s.mu.lockWithin(0) {
+		last.shortcuts.Add(1) <= 31 && s != nil && !p.host.stalls() && s.mu.tryLock() {
 		if s.agrees.Load() && s.file.Record.Begun == last.to {
 			defer s.mu.Unlock()
 			return s.stepLocked(func(m *epoch.Member) { m.Step(out) })
