@@ -24,7 +24,8 @@ func (h Host) member() config.Member {
 	local := config.MemberAt("127.0.0.1", basePort, h.ID)
 	return config.Member{
 		ID: h.ID, FIX: open.FIX, OUCH: open.OUCH, Replication: open.Replication,
-		ITCHTLS: secure.ITCH, HTTPTLS: secure.HTTP, ITCH: local.ITCH, HTTP: local.HTTP,
+		ITCHTLS: secure.ITCH, GlimpseTLS: secure.Glimpse, HTTPTLS: secure.HTTP,
+		ITCH: local.ITCH, HTTP: local.HTTP,
 		Admin: net.JoinHostPort(h.Name, strconv.Itoa(adminPort+h.ID)),
 	}
 }
@@ -51,7 +52,8 @@ gateway.tls_always = true # the ports fix and ouch use TLS
 `
 
 // memberLine is an inline table, so that a setting at the end of the file belongs to no member.
-const memberLine = "  {id=%d, fix=%q, ouch=%q, itch_tls=%q, http_tls=%q, admin=%q, replication=%q, itch=%q, http=%q},\n"
+const memberLine = "  {id=%d, fix=%q, ouch=%q, itch_tls=%q, glimpse_tls=%q, http_tls=%q, " +
+	"admin=%q, replication=%q, itch=%q, http=%q},\n"
 
 // foundingFile returns the configuration of one of a new cluster's hosts. It has no reference data,
 // because a sample session would be a login that nobody has asked for.
@@ -61,7 +63,7 @@ func (h Host) foundingFile(all []Host) []byte {
 	for _, host := range all {
 		m := host.member()
 		text = fmt.Appendf(text, memberLine,
-			m.ID, m.FIX, m.OUCH, m.ITCHTLS, m.HTTPTLS, m.Admin, m.Replication, m.ITCH, m.HTTP)
+			m.ID, m.FIX, m.OUCH, m.ITCHTLS, m.GlimpseTLS, m.HTTPTLS, m.Admin, m.Replication, m.ITCH, m.HTTP)
 	}
 	return append(text, "]\n"...)
 }

@@ -85,6 +85,17 @@ func TestEachFolderHasTheRecommendedSettings(t *testing.T) {
 	}
 }
 
+func TestEachMemberOffersSnapshotsOverTLS(t *testing.T) {
+	_, hosts := newVenue(t)
+	var got []string
+	for _, m := range load(t, hosts[0]).Members {
+		got = append(got, m.GlimpseTLS)
+	}
+	if want := "192.0.2.1:9241 b.example:9242 [2001:db8::3]:9243"; strings.Join(got, " ") != want {
+		t.Errorf("got %q, want %s", got, want)
+	}
+}
+
 func TestRenewReplacesOnlyCertificatesAndKeys(t *testing.T) {
 	dir, hosts := newVenue(t)
 	before := privateFiles(t, dir)
