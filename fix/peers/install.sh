@@ -10,7 +10,7 @@ cd "$(dirname "$0")"
 go -C quickfixgo build -o "$out/exchange-quickfixgo" ./pipe
 echo "built $out/exchange-quickfixgo"
 if [ -e /usr/include/quickfix/Application.h ] && command -v g++ > /dev/null; then
-	g++ -std=c++14 -O1 -w -o "$out/exchange-quickfix" quickfix/pipe.cc -lquickfix -lpthread
+	g++ -std=c++14 -O1 -w -o "$out/exchange-quickfix" quickfix/pipe.cc -lquickfix -lssl -lcrypto -lpthread
 	echo "built $out/exchange-quickfix"
 else
 	echo "exchange-quickfix is left out; for it: apt-get install g++ libquickfix-dev" >&2

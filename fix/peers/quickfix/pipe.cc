@@ -1,19 +1,20 @@
 // Runs one QuickFIX (C++) session, which `exchange drill week` controls through the standard input
 // and output. The engine itself keeps the sequence numbers and messages, reconnects and resends, as
 // it does for any user. fix/peers/README.md describes the format of the lines.
+#include "initiator.h"
+
 #include <quickfix/Application.h>
 #include <quickfix/FileStore.h>
 #include <quickfix/Session.h>
 #include <quickfix/SessionSettings.h>
-#include <quickfix/SocketInitiator.h>
 
 #include <atomic>
 #include <chrono>
+#include <cstdio>
 #include <cstdlib>
 #include <ctime>
 #include <iostream>
 #include <map>
-#include <mutex>
 #include <sstream>
 #include <stdexcept>
 #include <string>
@@ -21,7 +22,7 @@
 namespace {
 
 struct Options {
-  std::string addresses, sender, target, username, password, store, settings, clock = "0";
+  std::string addresses, sender, target, username, password, store, settings, authority, server_name, clock = "0";
 };
 
 // Utc formats a time, given in seconds since the Unix epoch, in UTC.
@@ -80,15 +81,15 @@ class Pipe : public FIX::Application {
     Print("out " + m.toString());
   }
 
+  // Print writes a line with one call, because the engine also prints lines during a TLS handshake.
   void Print(const std::string& line) {
-    std::lock_guard<std::mutex> lock(mutex_);
-    std::cout << line << std::endl;
+    std::printf("%s\n", line.c_str());
+    std::fflush(stdout);
   }
 
   const Options options_;
   std::atomic<long long> ahead_ns_;
   FIX::SessionID session_;
-  std::mutex mutex_;
 };
 
 // Settings returns the contents of QuickFIX's settings file. The engine reads the host's clock,
@@ -99,8 +100,9 @@ std::string Settings(const Options& o) {
   std::ostringstream s;
   s << "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=0\nSocketNodelay=Y\nHeartBtInt=30\n"
     << "CheckLatency=N\nUseDataDictionary=N\nFileStorePath=" << o.store << "\n"
-    << "StartTime=" << Utc(ends + 1, "%H:%M:%S") << "\nEndTime=" << Utc(ends, "%H:%M:%S") << "\n"
-    << "[SESSION]\nBeginString=FIX.4.4\nSenderCompID=" << o.sender << "\nTargetCompID=" << o.target << "\n";
+    << "StartTime=" << Utc(ends + 1, "%H:%M:%S") << "\nEndTime=" << Utc(ends, "%H:%M:%S") << "\n";
+  if (!o.authority.empty()) s << "CertificationAuthoritiesFile=" << o.authority << "\n";
+  s << "[SESSION]\nBeginString=FIX.4.4\nSenderCompID=" << o.sender << "\nTargetCompID=" << o.target << "\n";
   std::istringstream list(o.addresses);
   std::string address;
   for (int i = 0; std::getline(list, address, ','); i++) {
@@ -117,10 +119,10 @@ void Run(const Options& o) {
   FIX::SessionSettings settings = o.settings.empty() ? FIX::SessionSettings(text) : FIX::SessionSettings(o.settings);
   Pipe pipe(o);
   FIX::FileStoreFactory stores(settings);
-  FIX::SocketInitiator initiator(pipe, stores, settings);
-  initiator.start();
+  const auto initiator = NewInitiator(pipe, stores, settings);
+  initiator->start();
   for (std::string line; std::getline(std::cin, line);) pipe.Obey(line);
-  initiator.stop();
+  initiator->stop();
 }
 
 }  // namespace
@@ -134,7 +136,7 @@ int main(int argc, char** argv) {
   if (const char* password = std::getenv("EXCHANGE_PASSWORD")) o.password = password;
   const std::map<std::string, std::string*> flags = {{"--addresses", &o.addresses}, {"--sender", &o.sender},
     {"--target", &o.target}, {"--username", &o.username}, {"--store", &o.store}, {"--clock", &o.clock},
-    {"--settings", &o.settings}};
+    {"--settings", &o.settings}, {"--tls-authority", &o.authority}, {"--tls-name", &o.server_name}};
   for (int i = 1; i < argc; i += 2) {
     const auto known = flags.find(argv[i]);
     if (known == flags.end() || i + 1 == argc) {

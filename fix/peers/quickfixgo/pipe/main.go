@@ -123,7 +123,9 @@ func run() error {
 	flag.StringVar(&a.username, "username", "", "tag 553")
 	store := flag.String("store", "", "directory of the session's store")
 	ahead := flag.Int64("clock", 0, "how far the clock is ahead, ns")
-	own := flag.String("settings", "", "a file of settings, in place of --addresses, --sender, --target and --store")
+	authority := flag.String("tls-authority", "", "use TLS, and trust the authority in this file")
+	serverName := flag.String("tls-name", "exchange", "a name that the certificates of all replicas have")
+	own := flag.String("settings", "", "a file of settings, in place of all flags but --username and --clock")
 	flag.Parse()
 	if *name {
 		fmt.Println("quickfixgo")
@@ -132,6 +134,9 @@ func run() error {
 	a.password = os.Getenv("EXCHANGE_PASSWORD")
 	a.ahead.Store(*ahead)
 	text := configuration(*addresses, *sender, *target, *store)
+	if *authority != "" {
+		fmt.Fprintf(text, "SocketUseSSL=Y\nSocketCAFile=%s\nSocketServerName=%s\n", *authority, *serverName)
+	}
 	if *own != "" {
 		contents, err := os.ReadFile(*own)
 		if err != nil {
