@@ -14,8 +14,6 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	"exchange/internal/disk"
 )
 
 const (
@@ -107,10 +105,10 @@ func writePair(stem string, signer *authority, template *x509.Certificate) error
 	if err != nil {
 		return err
 	}
-	if err := disk.Replace(stem+".key", asPEM("PRIVATE KEY", private)); err != nil {
+	if err := replace(stem+".key", asPEM("PRIVATE KEY", private)); err != nil {
 		return err
 	}
-	return disk.Replace(stem+".pem", asPEM("CERTIFICATE", certificate))
+	return replace(stem+".pem", asPEM("CERTIFICATE", certificate))
 }
 
 func asPEM(kind string, der []byte) []byte {

@@ -1,12 +1,15 @@
 package install
 
 import (
+	"crypto/tls"
 	"crypto/x509"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"exchange/internal/config"
@@ -21,7 +24,7 @@ func must(t *testing.T, err error) {
 
 func newVenue(t *testing.T) (string, []Host) {
 	dir := filepath.Join(t.TempDir(), "venue [1]")
-	hosts, err := Create(dir, []string{"192.0.2.1", "b.example", "2001:db8::3"})
+	hosts, err := Create(dir, []string{"192.0.2.1", "b.example", "2001:db8::3"}, nil)
 	must(t, err)
 	return dir, hosts
 }
@@ -99,7 +102,7 @@ func TestEachMemberOffersSnapshotsOverTLS(t *testing.T) {
 func TestRenewReplacesOnlyCertificatesAndKeys(t *testing.T) {
 	dir, hosts := newVenue(t)
 	before := privateFiles(t, dir)
-	_, err := Renew(dir, []string{hosts[1].Name})
+	_, err := Renew(dir, []string{hosts[1].Name}, nil)
 	must(t, err)
 	for path, text := range privateFiles(t, dir) {
 		want := filepath.Dir(path) == hosts[1].Folder && path != configOf(hosts[1]) && filepath.Base(path) != "authority.pem"
@@ -115,12 +118,12 @@ func TestLaterFilesFollowAnEditedNameAndPort(t *testing.T) {
 	file := configOf(hosts[0])
 	edited := strings.NewReplacer(`"exchange"`, `"west"`, ":9191", ":443").Replace(privateFiles(t, dir)[file])
 	must(t, os.WriteFile(file, []byte(edited), 0o600))
-	_, err := Renew(dir, nil)
+	_, err := Renew(dir, nil, nil)
 	must(t, err)
 	load(t, hosts[0])
-	added, _, err := Add(dir, "192.0.2.4", 4)
+	added, err := Add(dir, "192.0.2.4", 4)
 	must(t, err)
-	text := privateFiles(t, dir)[configOf(added)]
+	text := privateFiles(t, dir)[configOf(added.Host)]
 	if !strings.Contains(text, `cluster = "west"`) || !strings.Contains(text, `join = "https://192.0.2.1:443"`) {
 		t.Errorf("the further host has:\n%s", text)
 	}
@@ -134,15 +137,15 @@ func TestARefusalChangesNothing(t *testing.T) {
 	before := privateFiles(t, dir)
 	errorOf := func(_ []Host, err error) error { return err }
 	add := func(dir, name string, id int) error {
-		_, _, err := Add(dir, name, id)
+		_, err := Add(dir, name, id)
 		return err
 	}
 	for want, err := range map[string]error{
-		"a cluster already":       errorOf(Create(dir, []string{"d"})),
-		"odd number":              errorOf(Create(fresh, []string{"a", "b"})),
-		"twice":                   errorOf(Create(fresh, []string{"a", "b", "a"})),
-		`"../c" is no host`:       errorOf(Create(fresh, []string{"a", "b", "../c"})),
-		`"" is no host`:           errorOf(Create(fresh, []string{"a", "b", ""})),
+		"a cluster already":       errorOf(Create(dir, []string{"d"}, nil)),
+		"odd number":              errorOf(Create(fresh, []string{"a", "b"}, nil)),
+		"twice":                   errorOf(Create(fresh, []string{"a", "b", "a"}, nil)),
+		`"../c" is no host`:       errorOf(Create(fresh, []string{"a", "b", "../c"}, nil)),
+		`"" is no host`:           errorOf(Create(fresh, []string{"a", "b", ""}, nil)),
 		`"a:9101" is no host`:     add(dir, "a:9101", 4),
 		`"0.0.0.0" is no host`:    add(dir, "0.0.0.0", 4),
 		`"10.0.0.300" is no host`: add(dir, "10.0.0.300", 4),
@@ -150,8 +153,10 @@ func TestARefusalChangesNothing(t *testing.T) {
 		"exists already":          add(dir, "b.example", 4),
 		"ids are 1 to 16":         add(dir, "d", 17),
 		"no host's folder":        add(fresh, "d", 4),
-		`folder of the host "d"`:  errorOf(Renew(dir, []string{"b.example", "d"})),
-		"read the authority":      errorOf(Renew(keyless, nil)),
+		`folder of the host "d"`:  errorOf(Renew(dir, []string{"b.example", "d"}, nil)),
+		`"a:443" is no host`:      errorOf(Renew(dir, nil, []string{"a:443"})),
+		`"https://a" is no host`:  errorOf(Create(fresh, []string{"a"}, []string{"https://a"})),
+		"read the authority":      errorOf(Renew(keyless, nil, nil)),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
@@ -165,7 +170,91 @@ func TestARefusalChangesNothing(t *testing.T) {
 func TestRenewRefusesACopyOfAFolder(t *testing.T) {
 	dir, hosts := newVenue(t)
 	must(t, os.CopyFS(hosts[1].Folder+".old", os.DirFS(hosts[1].Folder)))
-	if _, err := Renew(dir, nil); err == nil || !strings.Contains(err.Error(), "the same id") {
+	if _, err := Renew(dir, nil, nil); err == nil || !strings.Contains(err.Error(), "the same id") {
 		t.Errorf("got %v", err)
+	}
+}
+
+// namesForClients returns the names and addresses in a host's certificate for clients.
+func namesForClients(t *testing.T, h Host) string {
+	pair, err := tls.LoadX509KeyPair(h.Folder+"/server.pem", h.Folder+"/server.key")
+	must(t, err)
+	names := pair.Leaf.DNSNames
+	for _, ip := range pair.Leaf.IPAddresses {
+		names = append(names, ip.String())
+	}
+	return strings.Join(names, " ")
+}
+
+func TestAllHostsShareTheirNamesForClients(t *testing.T) {
+	dir := t.TempDir()
+	expect := func(h Host, want string) {
+		t.Helper()
+		if got := namesForClients(t, h); got != want {
+			t.Errorf("%s has the names %q, want %q", h.Name, got, want)
+		}
+	}
+	hosts, err := Create(dir, []string{"a", "b", "c"}, []string{"fix.example"})
+	must(t, err)
+	expect(hosts[1], "b exchange fix.example")
+	added, err := Add(dir, "d", 4)
+	must(t, err)
+	expect(added.Host, "d exchange fix.example")
+	if len(added.Outdated) > 0 {
+		t.Errorf("%v are outdated", added.Outdated)
+	}
+
+	_, err = Renew(dir, []string{"a", "d"}, []string{"192.0.2.9"})
+	must(t, err)
+	expect(hosts[0], "a exchange fix.example 192.0.2.9")
+	added, err = Add(dir, "e", 5)
+	must(t, err)
+	expect(added.Host, "e exchange fix.example 192.0.2.9")
+	if !slices.Equal(added.Outdated, []string{"b", "c"}) {
+		t.Errorf("%v are outdated", added.Outdated)
+	}
+
+	must(t, os.WriteFile(filepath.Join(dir, issuedFile), []byte("\ufeffpublic_names = []\r\n"), 0o600))
+	_, err = Renew(dir, nil, nil)
+	must(t, err)
+	expect(hosts[1], "b exchange")
+}
+
+func TestAddKnowsWhichIDsWereUsed(t *testing.T) {
+	dir, hosts := newVenue(t)
+	must(t, os.Remove(filepath.Join(dir, issuedFile))) // as release 1.3.0 has left the directory
+	must(t, os.RemoveAll(hosts[2].Folder))
+	for _, step := range []struct {
+		id     int
+		reused bool
+	}{{3, true}, {5, false}, {4, false}, {5, true}} {
+		added, err := Add(dir, "d", step.id)
+		must(t, err)
+		if added.Reused != step.reused {
+			t.Errorf("id %d: reused is %v", step.id, added.Reused)
+		}
+		must(t, os.RemoveAll(added.Folder))
+	}
+}
+
+func TestRenewedFilesKeepTheirOwnerAndMode(t *testing.T) {
+	dir, hosts := newVenue(t)
+	uid, gid := os.Geteuid(), os.Getegid()
+	if uid == 0 {
+		uid, gid = 999, 998
+	}
+	files := privateFiles(t, hosts[0].Folder)
+	for path := range files {
+		must(t, os.Chown(path, uid, gid))
+		must(t, os.Chmod(path, 0o640))
+	}
+	_, err := Renew(dir, nil, nil)
+	must(t, err)
+	for path := range files {
+		var file syscall.Stat_t
+		must(t, syscall.Stat(path, &file))
+		if int(file.Uid) != uid || int(file.Gid) != gid || file.Mode&0o777 != 0o640 {
+			t.Errorf("%s belongs to %d:%d, with the mode %o", path, file.Uid, file.Gid, file.Mode)
+		}
 	}
 }

@@ -107,6 +107,14 @@ func changedKeys(a, b Member) []string {
 const Advice = "the cluster's members override the file. To remove the difference, " +
 	"correct the file from admin member list --json. To change the members, see admin member --help"
 
+// OldKeyWarning is for an operator who gives a member's id to another host, in a cluster with TLS.
+// A replica's certificate names only the id, so the cluster cannot tell the two hosts apart.
+func OldKeyWarning(id int) string {
+	return fmt.Sprintf("an earlier host has had the id %[1]d, and its old key still works while member %[1]d exists: "+
+		"it can administer the market. Unless that key is erased, end its access: remove member %[1]d, and give "+
+		"the new host an id that no host has had. Or change the authority, as docs/operate/certificates.md says", id)
+}
+
 // Pending says which ports of a running member wait for its next start; empty: none.
 func Pending(started Member, inForce []Member) string {
 	m, is := Find(inForce, started.ID)
