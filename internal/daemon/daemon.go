@@ -20,6 +20,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/machine"
+	"exchange/internal/names"
 	"exchange/internal/server"
 	"exchange/internal/server/httpapi"
 )
@@ -100,6 +101,9 @@ func Run(o Options) (err error) {
 		own.Warn().Strs("names", names).Msg("waiting for this replica's own name to resolve")
 	}); err != nil {
 		return err
+	}
+	if found, advice, _ := cfg.LoopbackName(names.Lookup); found != "" {
+		own.Warn().Msg(found + "; " + advice)
 	}
 	if addresses := machine.AddressLimit(); cfg.FitAddresses(addresses) {
 		own.Warn().Int64("bytes", addresses).Int("orders", cfg.Limits.Orders).Int("client_ids", cfg.Limits.ClientIDs).

@@ -81,18 +81,28 @@ func dialAny(ctx context.Context, d *net.Dialer, found []netip.Addr, port string
 	return nil, err
 }
 
-// Numeric replaces the name in HOST:PORT by the address at which package net would listen: its
-// first one of IPv4, if it has one.
+// ListensAt returns the address at which package net would listen for a host: its first one of
+// IPv4, if it has one.
+func ListensAt(ctx context.Context, lookup LookupFunc, host string) (netip.Addr, error) {
+	found, err := lookup(ctx, host)
+	if err != nil {
+		return netip.Addr{}, err
+	}
+	first := slices.IndexFunc(found, func(at netip.Addr) bool { return at.Unmap().Is4() })
+	return found[max(first, 0)].Unmap(), nil
+}
+
+// Numeric replaces the name in HOST:PORT by the address of ListensAt.
 func Numeric(address string) (string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || host == "" {
 		return address, nil // whoever uses it reports what is wrong
 	}
-	found, err := Lookup(context.Background(), host)
+	at, err := ListensAt(context.Background(), Lookup, host)
 	if err != nil {
 		return "", err
 	}
-	return net.JoinHostPort(found[max(slices.IndexFunc(found, netip.Addr.Is4), 0)].String(), port), nil
+	return net.JoinHostPort(at.String(), port), nil
 }
 
 // Listen opens a TCP port at the address of Numeric.
