@@ -87,7 +87,11 @@ func initFurtherHost(out io.Writer, dir, name string, id int) error {
 	asked := added.Asked
 	fmt.Fprintf(out, "wrote %s\n", added.Folder)
 	fmt.Fprintf(out, "The host joins through %s. If that member is down, change join in the file.\n", asked.Name)
-	fmt.Fprintln(out, "\nAdd the member. If it replaces a host with the same id, write move for add:")
+	if added.Reused {
+		fmt.Fprintf(out, "\nAdd the member. If member %d still exists, write move for add:\n", id)
+	} else {
+		fmt.Fprintln(out, "\nAdd the member. If it replaces a lost host, first run admin member remove for that host:")
+	}
 	printOnHost(out, asked, fmt.Sprintf("exchange admin member add %d --host %s -c %s", id, name, asked.ConfigFile()))
 	fmt.Fprintln(out, "Install the package on the new host. Then copy the files, and start the replica:")
 	printHostStart(out, added.Host)

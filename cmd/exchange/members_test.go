@@ -139,7 +139,8 @@ func TestChangesOfMembers(t *testing.T) {
 func TestApplyReplacesAMemberOverTLS(t *testing.T) {
 	t.Parallel()
 	keys := t.TempDir()
-	certificates(t, keys, "authority", "replica-1.served", "replica-2.served", "replica-3.served", "replica-4.served")
+	certificates(t, keys, "authority", "replica-1.served", "replica-2.served", "replica-3.served", "replica-4.served",
+		"replica-5.served")
 	key := func(id int, kind string) string {
 		return filepath.Join(keys, fmt.Sprintf("replica-%d.served.%s", id, kind))
 	}
@@ -176,6 +177,20 @@ func TestApplyReplacesAMemberOverTLS(t *testing.T) {
 	s.says(0, "admin apply --yes "+file, "done: add member 4", "remove member 3", "add participant FIRM3")
 	s.says(0, "admin apply "+file, "nothing to change")
 	s.says(0, "status", "state hashes of 3 replicas are equal", "member 3 is only in the file")
+
+	t.Log("the removed member has no rights")
+	s.end(3)
+	if out, _, status := run(t, "", "admin", "halt", "-c", s.file[3]); status == 0 {
+		t.Errorf("the removed member may halt the market:\n%s", out)
+	}
+	s.ignoresHost(3, member(3).Admin, keys)
+
+	t.Log("a command that uses an id again says that the old key works")
+	s.says(0, "admin member add 3 --host 127.0.0.3 --dry-run", "the old key of member 3 still works")
+	s.says(0, "admin member move 2 --host 127.0.0.3 --dry-run", "the old key of member 2 still works")
+	if out := succeeds(t, "", "admin", "member", "add", "5", "--host", "127.0.0.5", "--dry-run", "-c", s.file[1]); strings.Contains(out, "old key") {
+		t.Errorf("a new id gets a warning:\n%s", out)
+	}
 }
 
 // No founder is left. The bridge, the client and a restore use the host that has joined.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"exchange/consensus"
 )
 
 func TestTheClusterGrowsAndShrinks(t *testing.T) {
@@ -179,6 +181,28 @@ func TestOnlyGrown(t *testing.T) {
 		}
 		if list.OnlyGrown() {
 			t.Errorf("%+v has not only grown", list)
+		}
+	}
+}
+
+func TestTheListRemembersWhoHasLeft(t *testing.T) {
+	list := Membership{Members: []Member{{ID: 1}, {ID: 2, NonVoter: true}, {ID: 3, NonVoter: true, State: "old-site:1"}}}
+	list.Succession = &Succession{Others: []string{"old-site:1"}}
+	for _, step := range []struct {
+		change Change
+		left   consensus.Seats
+	}{
+		{Change{RemoveMember, Member{ID: 2}}, 0b10},
+		{Change{RemoveMember, Member{ID: 3}}, 0b10}, // It may still run the history before the takeover.
+		{Change{AddMember, Member{ID: 4}}, 0b10},
+		{Change{AddMember, Member{ID: 2}}, 0},
+	} {
+		next, err := list.step(step.change)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if list, err = DecodeMembers(next.encode()); err != nil || list.Left != step.left {
+			t.Fatalf("after %v, %v have left, want %v: %v", step.change, list.Left, step.left, err)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"exchange/consensus"
+	"exchange/consensus/replica"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/membership"
 )
@@ -20,6 +21,8 @@ import (
 type inForce struct {
 	atomic.Pointer[[]Member]
 	id atomic.Pointer[func() string]
+	// left is the consensus.Seats of the members that have left the cluster.
+	left atomic.Uint32
 	// rivals is set only by a tool, before it shares the configuration.
 	rivals consensus.Seats
 }
@@ -33,6 +36,25 @@ func (c *Config) Follow(list []membership.Member) {
 	if list != nil {
 		c.inForce.Store(new(MembersOf(list)))
 	}
+}
+
+// FollowLeft takes from a list which members have left the cluster. It may be called when Follow
+// may.
+func (c *Config) FollowLeft(list replica.Membership) {
+	c.Follow(nil)
+	c.inForce.left.Store(uint32(list.Left))
+}
+
+// RecallLeft is FollowLeft with the list in the replica's directories. It must be called before any
+// request to a member, because the file may still name a host that has left.
+func (c *Config) RecallLeft(on *replica.Config) {
+	list, _ := replica.StoredMembers(on) // A replica that starts reports a damaged list.
+	c.FollowLeft(list)
+}
+
+// hasLeft reports whether the member with this id is known to have left the cluster.
+func (c *Config) hasLeft(id int) bool {
+	return c.inForce != nil && consensus.Seats(c.inForce.left.Load()).Has(id)
 }
 
 // Current lists the members in force. Any goroutine may call it, and none may change the list.
@@ -66,10 +88,12 @@ func (c *Config) FollowCluster() error {
 	if err != nil {
 		return nil // the tool reports wrong certificates when it needs them
 	}
-	list, rivals, id, err := membership.FindHistory(&on)
-	c.Follow(list)
+	c.RecallLeft(&on)
+	list, id, err := membership.FindNewest(&on)
+	c.Follow(membership.Changed(list))
+	c.FollowLeft(list)
 	c.Identify(func() string { return id })
-	c.inForce.rivals = rivals
+	c.inForce.rivals = list.Rivals
 	return err
 }
 

@@ -139,6 +139,11 @@ func Join(ctx context.Context, path string, waits func(why string)) error {
 	if secure, err = own.InnerTLS(); err != nil {
 		return err
 	}
+	if saved, err := Load(path); err == nil { // The host at the key join may have left meanwhile.
+		if on, err := saved.Host(); err == nil {
+			own.RecallLeft(&on)
+		}
+	}
 	return own.Program().Join(ctx, membership.Joining{
 		Own: replica.Config{ID: own.ID, Dir: own.Dir, Join: own.Join, StateTLS: secure, Waits: waits},
 		Host: func(settings []byte) (replica.Config, error) {
@@ -146,7 +151,7 @@ func Join(ctx context.Context, path string, waits func(why string)) error {
 			if err != nil {
 				return replica.Config{}, err
 			}
-			c.Members = nil
+			c.Members, c.inForce = nil, own.inForce
 			return c.Host()
 		},
 	})

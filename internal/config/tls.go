@@ -100,23 +100,31 @@ func (c *Config) InnerTLS() (*tls.Config, error) {
 func (c *Config) InnerTLSWith(files func() *logon.TLSFiles) *tls.Config {
 	t := &tls.Config{MinVersion: tls.VersionTLS13}
 	dialWith(t, files, func(s tls.ConnectionState) error {
-		if c.IsReplica(s.PeerCertificates[0]) {
-			return nil
+		switch id, left := c.ReplicaOf(s.PeerCertificates[0]); {
+		case id == 0:
+			return fmt.Errorf("the certificate is of no member of cluster %s", c.Cluster)
+		case left:
+			return fmt.Errorf("the certificate is of member %d, which has left the cluster", id)
 		}
-		return fmt.Errorf("the certificate is of no member of cluster %s", c.Cluster)
+		return nil
 	})
 	return t
 }
 
-// IsReplica tells whether a certificate is for a replica of this cluster. That need not be in the
-// list of members, which may be old.
-func (c *Config) IsReplica(certificate *x509.Certificate) bool {
-	for id := 1; id <= membership.MaxID; id++ {
-		if certificate.VerifyHostname(tcp.MemberName(rdmaio.NodeID(id), c.Cluster)) == nil {
-			return true
+// ReplicaOf returns the id of the replica of this cluster that a certificate is for, or 0. That id
+// need not be in the list of members, which may be old. If left is true, the member was removed. A
+// certificate for several ids has left only if all of them have.
+func (c *Config) ReplicaOf(certificate *x509.Certificate) (id int, left bool) {
+	for n := 1; n <= membership.MaxID; n++ {
+		if certificate.VerifyHostname(tcp.MemberName(rdmaio.NodeID(n), c.Cluster)) != nil {
+			continue
 		}
+		if !c.hasLeft(n) {
+			return n, false
+		}
+		id = n
 	}
-	return false
+	return id, id != 0
 }
 
 // Inner is where a member is asked for its status and state: the port admin, if there are

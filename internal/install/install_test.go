@@ -82,7 +82,7 @@ func TestEachFolderHasTheRecommendedSettings(t *testing.T) {
 		must(t, err)
 		must(t, replica.Authority.Verify(replica.Chain(), h.Name, x509.ExtKeyUsageServerAuth))
 		must(t, replica.Authority.Verify(server.Chain(), h.Name, x509.ExtKeyUsageServerAuth))
-		if c.IsReplica(server.Chain()[0]) {
+		if id, _ := c.ReplicaOf(server.Chain()[0]); id != 0 {
 			t.Errorf("%s: the certificate for clients is a replica's", h.Name)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/disk"
 	"exchange/internal/names"
@@ -236,25 +235,25 @@ func InForce(on *replica.Config) []Member {
 
 // FindCluster is InForce with the id and the error of replica.FindCluster.
 func FindCluster(on *replica.Config) (list []Member, id string, err error) {
-	list, _, id, err = FindHistory(on)
-	return list, id, err
+	newest, id, err := FindNewest(on)
+	return Changed(newest), id, err
 }
 
-// FindHistory is FindCluster with the replica.Membership.Rivals of the list.
-func FindHistory(on *replica.Config) (list []Member, rivals consensus.Seats, id string, err error) {
+// FindNewest is replica.FindCluster with a timeout.
+func FindNewest(on *replica.Config) (list replica.Membership, id string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
-	newest, id, err := replica.FindCluster(ctx, on)
-	return changed(newest), newest.Rivals, id, err
+	return replica.FindCluster(ctx, on)
 }
 
 // Stored is InForce for the directory alone.
 func Stored(on *replica.Config) []Member {
 	list, _ := replica.StoredMembers(on) // a replica that starts reports a damaged list
-	return changed(list)
+	return Changed(list)
 }
 
-func changed(list replica.Membership) []Member {
+// Changed returns the members of a list; nil: they were never changed.
+func Changed(list replica.Membership) []Member {
 	if list.Version == 0 {
 		return nil
 	}

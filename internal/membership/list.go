@@ -110,9 +110,9 @@ const Advice = "the cluster's members override the file. To remove the differenc
 // OldKeyWarning is for an operator who gives a member's id to another host, in a cluster with TLS.
 // A replica's certificate names only the id, so the cluster cannot tell the two hosts apart.
 func OldKeyWarning(id int) string {
-	return fmt.Sprintf("an earlier host has had the id %[1]d, and its old key still works while member %[1]d exists: "+
-		"it can administer the market. Unless that key is erased, end its access: remove member %[1]d, and give "+
-		"the new host an id that no host has had. Or change the authority, as docs/operate/certificates.md says", id)
+	return fmt.Sprintf("the id %[1]d is used again, so the old key of member %[1]d still works, and gives all rights. "+
+		"If that key is on a host that you no longer control, end its access: remove member %[1]d, and add "+
+		"the new host with a new id. Or change the authority, as docs/operate/certificates.md says", id)
 }
 
 // Pending says which ports of a running member wait for its next start; empty: none.

@@ -42,13 +42,16 @@ func (m *members) version() uint64 {
 // Config.Host.
 func (r *Replica) prepareMembers() error {
 	cfg := r.cfg
-	cfg.Follow(nil)
+	on, err := cfg.Host()
+	if err != nil {
+		return err
+	}
+	cfg.RecallLeft(&on)
 	if cfg.Join != "" {
 		return nil
 	}
 	r.members.file = config.Listed(cfg.Members)
-	on, err := cfg.Host()
-	if err == nil && cfg.RolledOut { // with the setting rolled_out, the ports come from the configuration file
+	if cfg.RolledOut { // with the setting rolled_out, the ports come from the configuration file
 		founders, err := membership.Founders(&on, r.members.file)
 		cfg.Members = slices.DeleteFunc(slices.Clone(cfg.Members), func(m config.Member) bool {
 			_, is := membership.Find(founders, m.ID)
@@ -60,11 +63,11 @@ func (r *Replica) prepareMembers() error {
 		}
 		return err
 	}
-	if i := slices.IndexFunc(cfg.Members, func(m config.Member) bool { return m.ID == cfg.ID }); err == nil && i >= 0 {
+	if i := slices.IndexFunc(cfg.Members, func(m config.Member) bool { return m.ID == cfg.ID }); i >= 0 {
 		cfg.Members = slices.Clone(cfg.Members)
 		cfg.Members[i] = config.MemberOf(cfg.Program().Listening(&on, r.members.file[i]))
 	}
-	return err
+	return nil
 }
 
 // membersChanged is called when a list of members takes effect. It publishes the list, and forgets
@@ -75,6 +78,7 @@ func (r *Replica) membersChanged(list replica.Membership) {
 	before := r.members.list
 	r.members.list = list
 	r.cfg.Follow(membership.Of(list.Members))
+	r.cfg.FollowLeft(list)
 	for id := 1; id <= membership.MaxID; id++ {
 		was, _ := before.Member(id)
 		if m, is := list.Member(id); id != r.cfg.ID && (!is || m.Since != was.Since) {

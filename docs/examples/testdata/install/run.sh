@@ -39,11 +39,14 @@ add_host() {
   mount -t proc proc "$root/proc"
   install "$here/host/systemctl" "$root/usr/bin/systemctl"
   ip netns add "$address"
-  ip link add "host$1" master switch up type veth peer eth0 netns "$address"
+  ip link add "host$1" type veth peer eth0 netns "$address"
   ip -n "$address" address add "$address/24" dev eth0
   ip -n "$address" link set eth0 up
   ip -n "$address" link set lo up
+  plug_in "$1"
 }
+
+plug_in() { ip link set "host$1" master switch up; }
 
 all_vote() {
   [ "$(ssh root@10.0.0.1 exchange admin member list -c /etc/exchange/replica-1.toml |
@@ -69,6 +72,7 @@ shows() {
 renewed() {
   eventually shows "$1" "925$2" server.pem
   eventually shows "$1" "919$2" "replica-$2.pem"
+  curl -fsS --noproxy '*' --cacert venue/authority.pem --resolve "exchange:925$2:$1" "https://exchange:925$2/healthz"
 }
 
 mkdir "$WORK"
@@ -114,30 +118,39 @@ still_trades
 echo "== replace a host"
 kill -KILL "$(cat 10.0.0.3/run/exchange@3.pid)"
 still_trades
-ip link delete host3
+ip link set host3 down
 printed replace | tee advice
 scp dist/*.deb root@10.0.0.7:exchange.deb
 ssh root@10.0.0.7 dpkg -i exchange.deb
 grep -F root@10.0.0.7 advice > "$steps/advised"
 printed advised
 eventually all_vote
-ssh root@10.0.0.7 exchange doctor -c /etc/exchange/replica-3.toml
+ssh root@10.0.0.7 exchange doctor -c /etc/exchange/replica-4.toml
 still_trades
 
+echo "== the lost host comes back, and has no rights"
+plug_in 3
+for words in 'admin deposit FIRM1 USD 1000000' 'admin export'; do
+  ! ssh root@10.0.0.3 exchange "$words" -c /etc/exchange/replica-3.toml || fail "the lost host may run $words"
+done
+ssh root@10.0.0.3 setpriv --reuid exchange --regid exchange --init-groups \
+  exchange serve -c /etc/exchange/replica-3.toml 2>&1 |
+  grep 'has left the cluster'
+
 echo "== renew, with the new host's address in the page's loop"
-cp venue/10.0.0.7/replica-3.pem before.pem
-sed -i 's/10\.0\.0\.\$n/10.0.0.${n\/3\/7}/g' "$steps/renew"
+cp venue/10.0.0.7/replica-4.pem before.pem
+sed -i 's/in 1 2 3/in 1 2 4/; s/10\.0\.0\.\$n/10.0.0.${n\/4\/7}/g' "$steps/renew"
 printed renew
-! cmp -s before.pem venue/10.0.0.7/replica-3.pem || fail "the certificate is the old one"
+! cmp -s before.pem venue/10.0.0.7/replica-4.pem || fail "the certificate is the old one"
 renewed 10.0.0.1 1
 renewed 10.0.0.2 2
-renewed 10.0.0.7 3
+renewed 10.0.0.7 4
 still_trades
 
 echo "== each order has traded once"
 touch stop
 wait "$client"
-echo orders | ssh root@10.0.0.7 "EXCHANGE_PASSWORD=$password" exchange client -c /etc/exchange/replica-3.toml
+echo orders | ssh root@10.0.0.7 "EXCHANGE_PASSWORD=$password" exchange client -c /etc/exchange/replica-4.toml
 [ "$(fills)" = "$(wc -l < sent)" ] || fail "$(fills) fills for $(wc -l < sent) orders"
-ssh root@10.0.0.7 exchange status --full -c /etc/exchange/replica-3.toml
+ssh root@10.0.0.7 exchange status --full -c /etc/exchange/replica-4.toml
 echo "$(fills) orders were filled"
