@@ -18,8 +18,8 @@ import (
 const loopbackTimeout = 2 * time.Second
 
 // LoopbackName says which of this replica's host names is a loopback address on this host, and what
-// to change. Both texts are empty if there is no such name, or if all other members are on this host
-// too. The result cutOff is true if another member is known to be on another host.
+// to change. Both texts are empty if there is no such name, or if all other members are on this
+// host too. The result cutOff is true if another member is known to be on another host.
 func (c *Config) LoopbackName(lookup names.LookupFunc) (found, advice string, cutOff bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), loopbackTimeout)
 	defer cancel()
