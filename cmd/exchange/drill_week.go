@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,8 @@ func weekCommand() *cobra.Command {
 		Use: "week", Short: week.Short, Args: cobra.NoArgs,
 		Long: `Starts a test cluster with a daily schedule, and plays Wednesday to Tuesday in about a minute. To end a
 day, it sets the clocks of its replicas and clients forward. The host's clock stays as it is.
+The cluster has the files of ` + "`exchange config init`" + `, with TLS and strict.
+Add --durability disk for the durability of those files too.
 
 The leader is killed during a change of day, a replica is down on Saturday, and all replicas are stopped
 over Sunday night. FIX clients keep their sequence numbers, reset them daily or weekly, come back with old
@@ -63,6 +66,7 @@ fix/peers/install.sh in the source tree builds them. The report says which took 
 	f.StringVar(&o.Cluster.Binary, "program", "", "the exchange program to test (default: this one)")
 	f.StringVar(&o.From, "from", "", "an older exchange program that a drawn plan begins with, and upgrades")
 	testClusterFlags(f, &o.Cluster)
+	f.Lookup("provider").Usage = "transport between the replicas: tcp, shm or verbs (default: tcp)"
 	serveFlag(f, &o.Cluster.Serve)
 	f.StringVar(&o.Cluster.Durability, "durability", replica.DurabilityMemory, "memory, one-disk or disk")
 	f.DurationVar(&o.Cluster.Heartbeat, "heartbeat", 0, heartbeatText+"; a drawn plan takes 50ms")
@@ -81,7 +85,8 @@ func runWeek(out io.Writer, o week.Options, stock []string, asJSON bool) error {
 	if o.Cluster.Durability == replica.DurabilityNone {
 		return errors.New("--durability none: a restart of all replicas needs journals; choose memory, one-disk or disk")
 	}
-	if err := chooseProvider(&o.Cluster.Provider, onStandardError); err != nil {
+	o.Cluster.Provider = cmp.Or(o.Cluster.Provider, "tcp")
+	if err := replica.CanRun(o.Cluster.Provider); err != nil {
 		return err
 	}
 	if _, err := exec.LookPath(o.Cluster.Binary); o.Cluster.Binary != "" && err != nil {

@@ -12,12 +12,14 @@ import (
 
 const sharedHost = "127.0.0.1"
 
+func ownAddress(id int) string { return fmt.Sprintf("127.0.77.%d", id) }
+
 // hostOf returns the address of the place with an id.
 func (c *Cluster) hostOf(id int) string {
 	if !c.options.OwnAddresses {
 		return sharedHost
 	}
-	host := fmt.Sprintf("127.0.77.%d", id)
+	host := ownAddress(id)
 	l, err := net.Listen("tcp", host+":0")
 	if err != nil {
 		return sharedHost
@@ -27,12 +29,12 @@ func (c *Cluster) hostOf(id int) string {
 }
 
 // environment returns the further variables of a member's process. A member that has left the list
-// stays on its last host.
+// stays on its last host, and so does an installed member, whose port http is on 127.0.0.1.
 func (c *Cluster) environment(id int) []string {
 	if !c.options.OwnAddresses || c.options.Hosts != nil {
 		return nil
 	}
-	if host, _, err := net.SplitHostPort(c.HTTP()[id]); err == nil {
+	if host, _, err := net.SplitHostPort(c.HTTP()[id]); err == nil && !c.options.Installed {
 		c.lastHosts.Store(id, host)
 	}
 	if host, known := c.lastHosts.Load(id); known && host != sharedHost {

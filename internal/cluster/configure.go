@@ -13,8 +13,7 @@ import (
 func (c *Cluster) Configure(id int, change func(*config.Config)) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	own := c.base
-	own.ID = id
+	own := c.replicaConfig(id)
 	change(&own)
 	text, err := own.Encode()
 	if err == nil {

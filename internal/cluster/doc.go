@@ -17,6 +17,7 @@
 //	requests.go    requests to the clusters that this process has started
 //	journals.go    where a demo's journals are
 //	prepare.go     writes the replicas' files; configure.go changes one for its next start
+//	installed.go   the settings and certificates of `exchange config init`, on one machine
 //	light.go       the bounds of a demo's memory and files
 //	ports.go       the replicas' ports; addresses.go their loopback addresses
 //	hosts.go       follows changes of members

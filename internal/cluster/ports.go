@@ -21,6 +21,9 @@ func (c *Cluster) choosePorts() (err error) {
 		return nil
 	}
 	c.reserved, err = ports.Reserve(c.options.BasePort, func(base int) (addresses []string) {
+		if c.options.Installed {
+			return c.moveInstalled(base)
+		}
 		c.places = nil
 		for id := 1; id <= c.options.members()+c.options.Spare; id++ {
 			m := c.memberAt(c.hostOf(id), base, id)

@@ -15,6 +15,7 @@ import (
 
 	"exchange/fix"
 	"exchange/internal/cluster"
+	"exchange/internal/remote"
 	"exchange/internal/wait"
 )
 
@@ -30,9 +31,13 @@ func (w *week) gather(ctx context.Context) (*facts, error) {
 	if err := w.awaitFeed(ctx, leader.FeedSession, leader.FeedNumber); err != nil {
 		return nil, err
 	}
+	// With strict, only the port admin gives the hashes of the state.
+	operator := remote.NewClient()
+	operator.LogIn("", "", w.operatorTLS)
+	defer operator.HangUp()
 	var survey cluster.Survey
 	if err := w.wait(ctx, "all replicas to apply the week", func() bool {
-		survey = cluster.Look(w.cluster.HTTP(), false)
+		survey = operator.Look(remote.Addresses(w.cluster.Base()), false)
 		return len(survey.Hashes) == w.o.Cluster.Replicas && survey.CommonIndex >= leader.Commands
 	}); err != nil {
 		return nil, err
@@ -89,7 +94,7 @@ func (w *week) askFigures(ctx context.Context, replica int, symbol string) (figu
 	}
 	var candles [][6]float64
 	var trades []struct{ Price, Size string }
-	product := fmt.Sprintf("http://%s/products/%s-%s/", w.cluster.HTTP()[replica], symbol, w.currency)
+	product := fmt.Sprintf("https://%s/products/%s-%s/", w.member(replica).HTTPTLS, symbol, w.currency)
 	span := fmt.Sprintf("&start=%d&end=%d", w.begins(-1).Unix(), w.begins(len(w.days)).Unix())
 	for path, into := range map[string]any{
 		"stats": &stats, "candles?granularity=86400" + span: &candles, fmt.Sprint("trades?limit=", recentTrades): &trades,
@@ -121,7 +126,7 @@ func units(price string) int64 {
 
 // get reads a JSON answer. A replica that is not ready is asked again.
 func (w *week) get(ctx context.Context, url string, into any) error {
-	web := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: w.o.Patience}
+	web := w.web(w.clientTLS)
 	var status int
 	var body []byte
 	if err := w.wait(ctx, "an answer to "+url, func() bool {

@@ -53,7 +53,8 @@ func (l *life) admitCustomer(ctx context.Context) error {
 
 // signed sends a request of the customer to a replica.
 func (l *life) signed(ctx context.Context, replica int, method, target string, body []byte, into any) (http.Header, error) {
-	said, header, err := l.call(ctx, replica, method, target, l.customer.key.Headers(l.now(), method, target, string(body)), body)
+	said, header, err := l.call(ctx, l.publicPort(replica), method, target,
+		l.customer.key.Headers(l.now(), method, target, string(body)), body)
 	return header, cmp.Or(err, json.Unmarshal(said, into))
 }
 

@@ -86,7 +86,7 @@ func (w *week) awaitVersion(ctx context.Context) (*replicaapi.Status, error) {
 
 // playFixed plays the fixed plan, and judges it.
 func (w *week) playFixed(ctx context.Context, report *Report) error {
-	leader, err := w.awaitVersion(ctx)
+	leader, err := w.createMarket(ctx)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@
 // result.
 //
 //	week.go         Run: start, play, collect, judge
+//	installation.go the files of `config init`, TLS, and the creation of the market
 //	days.go         what happens on each day, and in each night
 //	market.go       the venue's configuration, and the clients' roles
 //	trader.go       the orders of a client

@@ -33,7 +33,7 @@ const (
 func (s *subscribers) follow(ctx context.Context, address string) {
 	var stream soupbin.Client
 	for ctx.Err() == nil {
-		if conn, err := new(net.Dialer).DialContext(ctx, "tcp", address); err == nil {
+		if conn, err := s.w.dial(ctx, address); err == nil {
 			stop := context.AfterFunc(ctx, func() { conn.Close() })
 			if over := s.read(conn, &stream); over {
 				stream = soupbin.Client{}

@@ -67,7 +67,9 @@ func (l *life) switchover(ctx context.Context, r request) (err error) {
 		return err
 	}
 	_, timeout := l.awaitLeader(ctx, "a switchover", func(leader *replicaapi.Status, _ cluster.Survey) bool {
-		_, err = l.operate(ctx, "admin", r.verb, "--http", l.cluster.HTTP()[leader.ID])
+		_, err = l.operate(ctx, "admin", r.verb, "--http", "https://"+l.member(leader.ID).Admin,
+			"--operator", l.office.remote.name, "--password-file", l.passwordFile(),
+			"--tls-authority", l.authority(), "--tls-name", l.adminName(leader.ID))
 		return err == nil
 	})
 	if err != nil {

@@ -3,6 +3,7 @@ package week
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -26,16 +27,29 @@ func final(err error) bool {
 	return err == nil || refused && r.status <= http.StatusInternalServerError
 }
 
-// call sends one HTTP request to a replica.
-func (l *life) call(ctx context.Context, replica int, method, target string, header http.Header,
+// port is the address of an HTTPS port, with the TLS configuration of its client.
+type port struct {
+	address string
+	tls     *tls.Config
+}
+
+func (w *week) publicPort(replica int) port { return port{w.member(replica).HTTPTLS, w.clientTLS} }
+func (w *week) adminPort(replica int) port  { return port{w.member(replica).Admin, w.operatorTLS} }
+
+// web returns a client that makes a connection for each request.
+func (w *week) web(secure *tls.Config) *http.Client {
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: secure}, Timeout: w.o.Patience}
+}
+
+// call sends one HTTP request.
+func (l *life) call(ctx context.Context, to port, method, target string, header http.Header,
 	body []byte) ([]byte, http.Header, error) {
-	q, err := http.NewRequestWithContext(ctx, method, "http://"+l.cluster.HTTP()[replica]+target, bytes.NewReader(body))
+	q, err := http.NewRequestWithContext(ctx, method, "https://"+to.address+target, bytes.NewReader(body))
 	if err != nil {
 		return nil, nil, err
 	}
 	maps.Copy(q.Header, header)
-	web := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: l.o.Patience}
-	answer, err := web.Do(q)
+	answer, err := l.web(to.tls).Do(q)
 	if err != nil {
 		return nil, nil, err
 	}

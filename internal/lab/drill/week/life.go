@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -26,9 +25,8 @@ import (
 // A finding does not end the week. The seed fixes the plan, but not how the processes interleave.
 type life struct {
 	*week
-	plan    [][]action
-	report  *Report
-	scratch string // the directory of archives, backups and the bridge's stream
+	plan   [][]action
+	report *Report
 
 	customer customer
 	watcher  watcher
@@ -72,6 +70,7 @@ func (l *life) configure(c *config.Config) {
 	l.week.configure(c)
 	l.configureMakers(c)
 	l.logins.configure(c)
+	c.FoundsOnly = !l.reloads()
 	c.Participants = append(c.Participants, customerName)
 	for n := range idleCustomers {
 		c.Participants = append(c.Participants, idleCustomer(n))
@@ -90,14 +89,14 @@ func (l *life) configure(c *config.Config) {
 	}
 }
 
+// reloads reports whether the plan edits the logins in the replicas' files.
+func (l *life) reloads() bool {
+	return slices.ContainsFunc(slices.Concat(l.plan...), func(a action) bool { return a.name == "reload" })
+}
+
 // play plays the plan, and completes the report.
 func (l *life) play(ctx context.Context, report *Report) (err error) {
 	l.report, report.Venue = report, l.venue.String()
-	l.scratch, err = os.MkdirTemp("", "week-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(l.scratch)
 	defer l.stream.close()
 	err = l.open(ctx)
 	for err == nil && l.today < drawnDays {
@@ -117,14 +116,15 @@ func (l *life) play(ctx context.Context, report *Report) (err error) {
 
 // open funds the participants, and lets the clients in.
 func (l *life) open(ctx context.Context) error {
-	leader, err := l.awaitVersion(ctx)
+	leader, err := l.createMarket(ctx)
 	if err != nil {
 		return err
 	}
 	l.days = []tradingDay{{leader.FeedSession, l.begins(1)}}
 	l.customer.omnibus = leader.Behaviour >= book.MakersBehaviour
 	l.office.usesIDs = leader.Behaviour >= book.MakersBehaviour && l.o.From == ""
-	for _, do := range []func(context.Context) error{l.fundAll, l.admitCustomer, l.admitOmnibus, l.saveFile} {
+	for _, do := range []func(context.Context) error{l.fundAll, l.admitCustomer, l.admitOmnibus,
+		l.admitRemoteOperator, l.saveFile} {
 		if err := do(ctx); err != nil {
 			return err
 		}

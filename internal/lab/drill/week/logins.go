@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -24,6 +26,8 @@ import (
 	"exchange/internal/logon"
 	"exchange/internal/wait"
 	"exchange/ouch"
+	"exchange/rdmaio"
+	"exchange/rdmaio/tcp"
 )
 
 // login is a way in that is given out only to be revoked.
@@ -144,7 +148,7 @@ func (l *life) judgeLogins(ctx context.Context) {
 	for _, g := range l.logins.revoked {
 		for _, id := range l.running() {
 			attempts.Go(func() {
-				if l.works(ctx, g, id, loginTimeout) {
+				if l.works(ctx, g, id, loginTimeout) || g.kind == "operator" && l.listed(ctx, g, id) {
 					l.incident(checkLogins, "replica %d accepts the %s %s, which %s has revoked", id, g.kind, g.name, g.revokedBy)
 				}
 			})
@@ -186,29 +190,39 @@ func (l *life) lineWithSecret(log string) int {
 }
 
 func (l *life) listed(ctx context.Context, g login, replica int) bool {
-	said, _, _ := l.call(ctx, replica, http.MethodGet, "/v1/"+g.kind+"/list", nil, nil)
+	said, _, _ := l.call(ctx, l.adminPort(replica), http.MethodGet, "/v1/"+g.kind+"/list", nil, nil)
 	return bytes.Contains(said, []byte(g.name))
 }
 
-// works reports whether a replica accepts a login. A test cluster has no port for operators'
-// logins, so the list of operators stands in for it.
+// adminName returns the name in the certificate of a replica's port admin.
+func (l *life) adminName(replica int) string {
+	return tcp.MemberName(rdmaio.NodeID(replica), l.cluster.Base().Cluster)
+}
+
+// works reports whether a replica accepts a login.
 func (l *life) works(ctx context.Context, g login, replica int, timeout time.Duration) bool {
-	member, now := l.cluster.Members()[max(replica, 1)-1], l.now().UnixNano()
+	member, now := l.member(max(replica, 1)), l.now().UnixNano()
 	switch g.kind {
 	case "operator":
-		return l.listed(ctx, g, replica)
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		admin := port{member.Admin, &tls.Config{RootCAs: l.clientTLS.RootCAs, ServerName: l.adminName(member.ID)}}
+		basic := "Basic " + base64.StdEncoding.EncodeToString([]byte(g.name+":"+g.password))
+		_, _, err := l.call(ctx, admin, http.MethodGet, "/v1/instrument/list", http.Header{"Authorization": {basic}}, nil)
+		return err == nil
 	case "key":
-		_, _, err := l.call(ctx, replica, http.MethodGet, "/orders", g.key.Headers(l.now(), http.MethodGet, "/orders", ""), nil)
+		_, _, err := l.call(ctx, l.publicPort(member.ID), http.MethodGet, "/orders",
+			g.key.Headers(l.now(), http.MethodGet, "/orders", ""), nil)
 		return err == nil
 	case "account":
 		i := ouch.NewInitiator(ouch.InitiatorConfig{Username: g.name, Password: g.password, Number: 1})
 		i.Connected(now)
-		return converse(member.OUCH, i.Bytes(), timeout, func(b []byte) bool { return i.Receive(now, b) == nil && i.Ready() })
+		return l.converse(member.OUCH, i.Bytes(), timeout, func(b []byte) bool { return i.Receive(now, b) == nil && i.Ready() })
 	}
 	i := fix.NewInitiator(fix.InitiatorConfig{Sender: g.name, Target: cluster.Target, Password: g.password,
 		ResetOnLogon: true, SentMessages: 1, SentBytes: 256})
 	i.Connect(now)
-	return converse(member.FIX, i.Bytes(), timeout, func(b []byte) bool {
+	return l.converse(member.FIX, i.Bytes(), timeout, func(b []byte) bool {
 		i.Receive(now, b)
 		return i.Active()
 	})
@@ -216,8 +230,8 @@ func (l *life) works(ctx context.Context, g login, replica int, timeout time.Dur
 
 // converse sends a login, and passes on what it reads until done returns true. It reports whether
 // that happened before the connection or the time ended.
-func converse(address string, login []byte, timeout time.Duration, done func([]byte) bool) bool {
-	conn, err := net.DialTimeout("tcp", address, timeout)
+func (w *week) converse(address string, login []byte, timeout time.Duration, done func([]byte) bool) bool {
+	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: timeout}, "tcp", address, w.clientTLS)
 	if err != nil {
 		return false
 	}

@@ -34,6 +34,8 @@ type office struct {
 	frozen string
 	// usesIDs is true if requests may have an id, which older releases refuse.
 	usesIDs bool
+	// remote is the login of an operator who has no replica's files.
+	remote login
 }
 
 // audited is an action that the audit log must have. Each action has an operator's name of its own.
@@ -57,7 +59,7 @@ func (l *life) post(ctx context.Context, r request, words ...string) (said []byt
 	}
 	body, _ := json.Marshal(r.values)
 	send := func(replica int) ([]byte, error) {
-		said, _, err := l.call(ctx, replica, http.MethodPost, "/v1/"+r.verb,
+		said, _, err := l.call(ctx, l.adminPort(replica), http.MethodPost, "/v1/"+r.verb,
 			http.Header{"Content-Type": {"application/json"}}, body)
 		return said, err
 	}
@@ -241,6 +243,16 @@ func (l *life) applyFees(ctx context.Context, r request) error {
 	}
 	return err
 }
+
+// admitRemoteOperator adds the login by command, so that no reload of a file ends it.
+func (l *life) admitRemoteOperator(ctx context.Context) error {
+	g := newLogin("operator", "remote")
+	l.office.remote, l.office.secrets = g, append(l.office.secrets, g.password)
+	_, err := l.post(ctx, request{"operator/add", map[string]string{"name": g.name, "password_hash": g.hash()}})
+	return errors.Join(err, os.WriteFile(l.passwordFile(), []byte(g.password+"\n"), 0o600))
+}
+
+func (l *life) passwordFile() string { return filepath.Join(l.scratch, "password.txt") }
 
 func (l *life) savedFile() string { return filepath.Join(l.scratch, "reference.toml") }
 

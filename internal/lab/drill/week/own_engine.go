@@ -41,7 +41,7 @@ func (t *trader) sessionOptions(address func(cluster.Replica) string) client.Opt
 	file := t.w.cluster.Describe()
 	return client.Options{
 		Credentials: client.Credentials{Sender: t.name, Target: cluster.Target, Username: t.name, Password: t.password},
-		Addresses:   file.Addresses(address), Clock: t.w.now,
+		Addresses:   file.Addresses(address), TLS: t.w.clientTLS, Clock: t.w.now,
 		OnDown: func(reason string) {
 			t.locked(func() { t.trouble = reason })
 		},

@@ -35,7 +35,7 @@ type webBook struct {
 }
 
 func (l *life) askBook(ctx context.Context, replica int) (b webBook, _ error) {
-	said, _, err := l.call(ctx, replica, http.MethodGet, "/products/"+watched+"-"+l.currency+"/book?level=3", nil, nil)
+	said, _, err := l.call(ctx, l.publicPort(replica), http.MethodGet, "/products/"+watched+"-"+l.currency+"/book?level=3", nil, nil)
 	err = cmp.Or(err, json.Unmarshal(said, &b))
 	return b, err
 }
@@ -46,7 +46,8 @@ func (l *life) watch(ctx context.Context, replica int, w *watcher) error {
 	if err != nil {
 		return err
 	}
-	conn, _, err := new(websocket.Dialer).DialContext(ctx, "ws://"+l.cluster.HTTP()[replica]+"/ws", nil)
+	dialer := websocket.Dialer{TLSClientConfig: l.clientTLS}
+	conn, _, err := dialer.DialContext(ctx, "wss://"+l.member(replica).HTTPTLS+"/ws", nil)
 	if err != nil {
 		return err
 	}
@@ -151,7 +152,7 @@ func (l *life) snapshot(replica int) (map[level]int64, error) {
 	var in []byte
 	var messages [][]byte
 	now := time.Now().UnixNano()
-	if !converse(l.cluster.Members()[replica-1].Glimpse, stream.Login(nil, "drill", "", now), l.o.Patience, func(b []byte) bool {
+	if !l.converse(l.member(replica).GlimpseTLS, stream.Login(nil, "drill", "", now), l.o.Patience, func(b []byte) bool {
 		for in = append(in, b...); ; {
 			e, used, err := stream.Receive(in, now)
 			if err != nil || used == 0 {

@@ -47,6 +47,11 @@ func AskStock(ctx context.Context, program string) (Stock, error) {
 	if err != nil {
 		return Stock{}, fmt.Errorf("%s is no stock client: %w; fix/peers/install.sh builds them", program, err)
 	}
+	// A program that was built before the drill had TLS complains of the flag.
+	complaint, _ := exec.CommandContext(ctx, program, "--tls-name", "exchange", "--name").CombinedOutput()
+	if strings.Contains(string(complaint), "-tls-name") {
+		return Stock{}, fmt.Errorf("%s has no TLS; build it again with fix/peers/install.sh, or give --stock none", program)
+	}
 	return Stock{textfile.Printable(name), program}, nil
 }
 
@@ -63,14 +68,14 @@ type stockEngine struct {
 
 func (s Stock) newEngine(c *fixClient) engine { return &stockEngine{Stock: s, c: c} }
 
-func (e *stockEngine) store() string { return filepath.Join(e.c.t.w.stores, e.c.t.name) }
+func (e *stockEngine) store() string { return filepath.Join(e.c.t.w.scratch, "store-"+e.c.t.name) }
 
 func (e *stockEngine) connect() error {
 	t := e.c.t
 	file := t.w.cluster.Describe()
 	p := exec.Command(e.Program, "--addresses", strings.Join(file.Addresses(cluster.Replica.FIXAddress), ","),
 		"--sender", t.name, "--target", cluster.Target, "--username", t.name, "--store", e.store(),
-		"--clock", fmt.Sprint(t.w.ahead.Load()))
+		"--clock", fmt.Sprint(t.w.ahead.Load()), "--tls-authority", t.w.authority(), "--tls-name", t.w.clientTLS.ServerName)
 	p.Env = append(os.Environ(), "EXCHANGE_PASSWORD="+t.password)
 	input, err := p.StdinPipe()
 	if err != nil {

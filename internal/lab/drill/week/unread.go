@@ -3,6 +3,7 @@ package week
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"slices"
@@ -76,7 +77,7 @@ func (w *week) stopUnderSlowReader(ctx context.Context, replica int) error {
 type steppedConn struct {
 	client  *fixClient
 	session *fix.Initiator
-	socket  *net.TCPConn
+	socket  *tls.Conn
 	// unread has the bytes that have arrived, but that the session has not been given.
 	unread []byte
 	pings  int
@@ -107,11 +108,12 @@ func (c *steppedConn) now() int64 { return c.client.t.w.now().UnixNano() }
 
 // logOn reports whether the exchange has accepted a Logon at the address.
 func (c *steppedConn) logOn(address string) bool {
-	socket, err := net.DialTimeout("tcp", address, c.client.t.w.o.Patience)
+	w := c.client.t.w
+	socket, err := tls.DialWithDialer(&net.Dialer{Timeout: w.o.Patience}, "tcp", address, w.clientTLS)
 	if err != nil {
 		return false
 	}
-	c.socket, c.unread, c.ended = socket.(*net.TCPConn), nil, false
+	c.socket, c.unread, c.ended = socket, nil, false
 	c.session.Connect(c.now())
 	for !c.ended && !c.session.Active() {
 		c.fetch()
@@ -179,7 +181,8 @@ func (c *steppedConn) fill(ctx context.Context) error {
 
 // abort ends the connection with a TCP reset, as the kernel does for a socket with unread bytes.
 func (c *steppedConn) abort() {
-	_ = c.socket.SetLinger(0)
-	c.socket.Close()
+	raw := c.socket.NetConn().(*net.TCPConn)
+	_ = raw.SetLinger(0)
+	raw.Close()
 	c.session.Hangup(c.now())
 }

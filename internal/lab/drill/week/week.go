@@ -3,6 +3,7 @@ package week
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"os"
 	"slices"
@@ -44,9 +45,12 @@ type week struct {
 	cluster   *cluster.Cluster
 	traders   []*trader
 	feed      subscribers
-	stores    string // the directory of the stock engines' stores
+	scratch   string // the directory of the stock engines' stores, archives, backups and the bridge's stream
 	currency  string
 	abandoned <-chan struct{} // closed when nothing is worth waiting for any more
+
+	clientTLS   *tls.Config
+	operatorTLS *tls.Config // has the key of replica 1, like a command with its file
 
 	first time.Time    // midnight before the first day, in the market's zone
 	ahead atomic.Int64 // how far all clocks are ahead of the host's, ns
@@ -89,24 +93,28 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		configure, play = l.configure, l.play
 		o.Cluster.Heartbeat = cmp.Or(o.Cluster.Heartbeat, calmHeartbeat)
 	}
+	if !w.hasConfigInit(ctx) {
+		configure = withoutNewSettings(configure)
+	}
 	w.ahead.Store(int64(time.Until(w.first.Add(opening))))
 	o.Cluster.Market, o.Cluster.ClocksAhead = configure, time.Duration(w.ahead.Load())
-	o.Cluster.OwnAddresses, o.Cluster.Binary = true, w.program
+	o.Cluster.Installed, o.Cluster.OwnAddresses, o.Cluster.Binary = true, true, w.program
 	w.cluster, err = cluster.Start(o.Cluster)
 	if err != nil {
 		return nil, err
 	}
 	defer w.cluster.Stop()
-	if len(o.Stock) > 0 {
-		w.stores, err = os.MkdirTemp("", "fix-stores-")
-		if err != nil {
-			return nil, cluster.StartError{Err: err}
-		}
-		defer os.RemoveAll(w.stores)
+	if err := w.loadCertificates(); err != nil {
+		return nil, cluster.StartError{Err: err}
 	}
+	w.scratch, err = os.MkdirTemp("", "week-")
+	if err != nil {
+		return nil, cluster.StartError{Err: err}
+	}
+	defer os.RemoveAll(w.scratch)
 	var running sync.WaitGroup
 	for _, m := range w.cluster.Members() {
-		running.Go(func() { w.feed.follow(playing, m.ITCH) })
+		running.Go(func() { w.feed.follow(playing, m.ITCHTLS) })
 	}
 	report := w.newReport()
 	err = play(playing, report)
@@ -190,11 +198,8 @@ func (w *week) awaitLeader(ctx context.Context, what string,
 	var leader *replicaapi.Status
 	var died error
 	err := w.wait(ctx, what, func() bool {
-		for _, m := range w.cluster.Members() {
-			if !w.cluster.Process(m.ID).Alive() && !w.cluster.Held(m.ID) {
-				died = fmt.Errorf("replica %d has ended: %s", m.ID, w.cluster.LastWords(m.ID))
-				return true
-			}
+		if died = w.deadReplica(); died != nil {
+			return true
 		}
 		survey := cluster.Look(w.cluster.HTTP(), false)
 		leader = survey.Status(survey.Leader)
@@ -208,6 +213,16 @@ func (w *week) awaitLeader(ctx context.Context, what string,
 		return nil, died
 	}
 	return leader, err
+}
+
+// deadReplica returns an error if a replica has ended that the drill has not stopped.
+func (w *week) deadReplica() error {
+	for _, m := range w.cluster.Members() {
+		if !w.cluster.Process(m.ID).Alive() && !w.cluster.Held(m.ID) {
+			return fmt.Errorf("replica %d has ended: %s", m.ID, w.cluster.LastWords(m.ID))
+		}
+	}
+	return nil
 }
 
 // whole waits until all replicas vote, except the one that is away.
