@@ -37,6 +37,7 @@ func TestExamples(t *testing.T) {
 	t.Run("sizes are the printed ones", func(t *testing.T) { checkSizing(t, bin) })
 	t.Run("pages", func(t *testing.T) { checkPages(t, bin, false) })
 	t.Run("clients trade and see the trade", func(t *testing.T) { checkClients(t, bin) })
+	t.Run("clients use TLS", func(t *testing.T) { checkInstalled(t, bin) })
 	t.Run("a broker settles once", func(t *testing.T) { checkBroker(t, bin) })
 	t.Run("negative decimals", func(t *testing.T) { checkNegativeDecimals(t, bin) })
 	t.Run("tests in CI", func(t *testing.T) { checkTestsInCI(t, bin) })

@@ -1,10 +1,11 @@
 """Buy 100 XYZ1 at 10.00 over FIX 4.4, immediate or cancel, and print the reports.
 
-Usage: python3 fix_client.py HOST:PORT PASSWORD    (a replica's FIX address)
+Usage: python3 fix_client.py HOST:PORT PASSWORD [authority.pem]    (a replica's FIX address)
 """
 
 import itertools
 import socket
+import ssl
 import sys
 import time
 from collections.abc import Iterator
@@ -13,6 +14,15 @@ from typing import BinaryIO
 
 SOH = "\x01"
 Fields = dict[int, str]
+
+
+def connect(address: str, authority: str) -> socket.socket:
+    """Connect to HOST:PORT. Use TLS if authority names the cluster's authority.pem."""
+    host, _, port = address.rpartition(":")
+    conn = socket.create_connection((host, int(port)), timeout=30)
+    if authority:
+        return ssl.create_default_context(cafile=authority).wrap_socket(conn, server_hostname=host)
+    return conn
 
 
 def now() -> str:
@@ -42,9 +52,8 @@ def messages(stream: BinaryIO) -> Iterator[Fields]:
             fields = {}
 
 
-def main(address: str, password: str) -> None:
-    host, _, port = address.rpartition(":")
-    with socket.create_connection((host, int(port)), timeout=30) as conn:
+def main(address: str, password: str, authority: str = "") -> None:
+    with connect(address, authority) as conn:
         # 141=Y restarts both sequence numbers at 1, so this program stores none.
         logon = {98: "0", 108: "30", 141: "Y", 553: "CLIENT1", 554: password}
         order = {
@@ -78,10 +87,12 @@ def main(address: str, password: str) -> None:
             if m[151] == "0":  # LeavesQty: nothing is open any more
                 conn.sendall(encode("5", next(seq_nums), {}))
                 logged_out = True
-    sys.exit("the exchange closed the connection: check the password")
+    # A port with TLS and a wrong password both close the connection without an answer.
+    tls = "" if authority else "give authority.pem if the port has TLS, or else "
+    sys.exit(f"the exchange closed the connection: {tls}check the password")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
+    if len(sys.argv) not in (3, 4):
         sys.exit(__doc__)
-    main(sys.argv[1], sys.argv[2])
+    main(*sys.argv[1:])

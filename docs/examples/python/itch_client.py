@@ -1,15 +1,25 @@
 """Print the trades in XYZ1 from the ITCH 5.0 feed, day after day, until Ctrl-C.
 
-Usage: python3 itch_client.py HOST:PORT    (the ITCH address of any replica)
+Usage: python3 itch_client.py HOST:PORT [authority.pem]    (the ITCH address of any replica)
 """
 
 import socket
+import ssl
 import struct
 import sys
 import time
 from collections.abc import Iterator
 
 SYMBOL = b"XYZ1    "
+
+
+def connect(address: str, authority: str) -> socket.socket:
+    """Connect to HOST:PORT. Use TLS if authority names the cluster's authority.pem."""
+    host, _, port = address.rpartition(":")
+    conn = socket.create_connection((host, int(port)), timeout=30)
+    if authority:
+        return ssl.create_default_context(cafile=authority).wrap_socket(conn, server_hostname=host)
+    return conn
 
 
 def packets(conn: socket.socket) -> Iterator[bytes]:
@@ -27,12 +37,11 @@ def packets(conn: socket.socket) -> Iterator[bytes]:
             last_sent = time.monotonic()
 
 
-def feed(address: str) -> Iterator[bytes]:
+def feed(address: str, authority: str) -> Iterator[bytes]:
     """Yield each ITCH message. Each trading day is a session, which needs a new login."""
-    host, _, port = address.rpartition(":")
     session = b""
     while True:
-        with socket.create_connection((host, int(port)), timeout=30) as conn:
+        with connect(address, authority) as conn:
             for packet in packets(conn):
                 if packet[:1] == b"S":
                     yield packet[1:]
@@ -41,7 +50,7 @@ def feed(address: str) -> Iterator[bytes]:
                 elif session and packet[:1] in b"ZAJ":  # the day is over, and no other has begun
                     break
             else:
-                sys.exit("the exchange closed the connection")
+                sys.exit("the exchange closed the connection; a port with TLS needs authority.pem")
         time.sleep(1)
 
 
@@ -55,11 +64,11 @@ def trade(shares: int, price: int, decimals: int) -> None:
     print(f"trade {quantity} at {price / 10**of_price:.{shown}f}", flush=True)
 
 
-def main(address: str) -> None:
+def main(address: str, authority: str = "") -> None:
     # An execution names only the resting order, so keep each order's shares and price.
     orders: dict[int, tuple[int, int]] = {}
     decimals, instrument = 0, b""
-    for m in feed(address):
+    for m in feed(address, authority):
         # A message begins with 11 bytes: type, instrument, tracking number, time.
         kind, ref = m[:1], int.from_bytes(m[11:19], "big")
         if kind == b"R" and m[11:19] == SYMBOL:  # the instrument is listed
@@ -93,6 +102,6 @@ def main(address: str) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
+    if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
-    main(sys.argv[1])
+    main(*sys.argv[1:])

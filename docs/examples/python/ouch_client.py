@@ -1,9 +1,10 @@
 """Buy 100 XYZ1 at 10.00 over OUCH 5.0, immediate or cancel, and print the reports.
 
-Usage: python3 ouch_client.py HOST:PORT PASSWORD    (a replica's OUCH address)
+Usage: python3 ouch_client.py HOST:PORT PASSWORD [authority.pem]    (a replica's OUCH address)
 """
 
 import socket
+import ssl
 import struct
 import sys
 from collections.abc import Iterator
@@ -11,6 +12,15 @@ from typing import BinaryIO
 
 QUANTITY = 100
 PRICE = 10_0000  # prices of shares have four implied decimals
+
+
+def connect(address: str, authority: str) -> socket.socket:
+    """Connect to HOST:PORT. Use TLS if authority names the cluster's authority.pem."""
+    host, _, port = address.rpartition(":")
+    conn = socket.create_connection((host, int(port)), timeout=30)
+    if authority:
+        return ssl.create_default_context(cafile=authority).wrap_socket(conn, server_hostname=host)
+    return conn
 
 
 def packet(kind: bytes, payload: bytes = b"") -> bytes:
@@ -31,9 +41,8 @@ def enter_order(user_ref_num: int) -> bytes:
     return order + b"3YANN" + b"example".ljust(14) + struct.pack(">H", 0)
 
 
-def main(address: str, password: str) -> None:
-    host, _, port = address.rpartition(":")
-    with socket.create_connection((host, int(port)), timeout=30) as conn:
+def main(address: str, password: str, authority: str = "") -> None:
+    with connect(address, authority) as conn:
         # A blank session is the current one. Sequence number 0 asks for new messages only.
         conn.sendall(packet(b"L", f"{'OUCH1':6}{password:10}{'':10}{0:20}".encode()))
         left = QUANTITY
@@ -61,10 +70,10 @@ def main(address: str, password: str) -> None:
             if left == 0:
                 conn.sendall(packet(b"O"))  # log out
                 return
-    sys.exit("the exchange closed the connection")
+    sys.exit("the exchange closed the connection; a port with TLS needs authority.pem")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
+    if len(sys.argv) not in (3, 4):
         sys.exit(__doc__)
-    main(sys.argv[1], sys.argv[2])
+    main(*sys.argv[1:])

@@ -1,6 +1,6 @@
 """Print the last trade in XYZ1 and each new one from the WebSocket feed, until Ctrl-C.
 
-Usage: python3 websocket_client.py HOST:PORT    (the HTTP address of any replica)
+Usage: python3 websocket_client.py HOST:PORT [authority.pem]    (the HTTP address of any replica)
 
 A WebSocket library replaces send and messages. They are here so that nothing must be installed.
 """
@@ -9,10 +9,20 @@ import base64
 import json
 import os
 import socket
+import ssl
 import sys
 from collections.abc import Iterator
 
 TEXT, CLOSE, PING, PONG = 1, 8, 9, 10
+
+
+def connect(address: str, authority: str) -> socket.socket:
+    """Connect to HOST:PORT. Use TLS if authority names the cluster's authority.pem."""
+    host, _, port = address.rpartition(":")
+    conn = socket.create_connection((host, int(port)), timeout=90)
+    if authority:
+        return ssl.create_default_context(cafile=authority).wrap_socket(conn, server_hostname=host)
+    return conn
 
 
 def send(conn: socket.socket, opcode: int, payload: bytes) -> None:
@@ -31,7 +41,7 @@ def messages(conn: socket.socket, address: str, request: bytes) -> Iterator[byte
     )
     stream = conn.makefile("rb")
     if b" 101 " not in (status := stream.readline()):
-        sys.exit(f"no WebSocket at {address}: {status!r}")
+        sys.exit(f"no WebSocket at {address}: {status!r}; a port with TLS needs authority.pem")
     while stream.readline().strip():  # the rest of the HTTP header
         pass
     send(conn, TEXT, request)
@@ -48,11 +58,10 @@ def messages(conn: socket.socket, address: str, request: bytes) -> Iterator[byte
             return
 
 
-def follow_day(address: str, **start: int) -> None:
+def follow_day(address: str, authority: str = "", **start: int) -> None:
     """Print trades, and return when the next trading day begins."""
-    host, _, port = address.rpartition(":")
     request = {"type": "subscribe", "product_ids": ["XYZ1-USD"], "channels": ["matches"]}
-    with socket.create_connection((host, int(port)), timeout=90) as conn:
+    with connect(address, authority) as conn:
         for text in messages(conn, address, json.dumps(request | start).encode()):
             m = json.loads(text)
             if m["type"] in ("match", "last_match"):
@@ -65,8 +74,8 @@ def follow_day(address: str, **start: int) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
+    if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
-    follow_day(sys.argv[1])
+    follow_day(*sys.argv[1:])
     while True:
-        follow_day(sys.argv[1], from_sequence=0)  # from the new day's first event
+        follow_day(*sys.argv[1:], from_sequence=0)  # from the new day's first event

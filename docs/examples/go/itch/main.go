@@ -3,10 +3,13 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log"
 	"math"
 	"os"
+	"strings"
 
 	"exchange/marketdata/client"
 	"exchange/marketdata/depth"
@@ -14,11 +17,15 @@ import (
 
 func main() {
 	if len(os.Args) < 2 {
-		log.Fatal("arguments: the ITCH addresses of one or more replicas")
+		log.Fatal("arguments: the ITCH addresses of one or more replicas, and authority.pem for TLS")
+	}
+	soup := &client.Soup{Addresses: os.Args[1:]} // continues at the next address when a replica fails
+	if last := len(os.Args) - 1; strings.HasSuffix(os.Args[last], ".pem") {
+		soup.Addresses, soup.TLS = os.Args[1:last], trust(os.Args[last])
 	}
 	var books *depth.Builder
 	market := client.Market{
-		Soup:  &client.Soup{Addresses: os.Args[1:]},           // continues at the next address when a replica fails
+		Soup:  soup,
 		Begun: func(b *depth.Builder, _ uint64) { books = b }, // each day has new books
 		Ended: func() (goOn bool) { return true },
 	}
@@ -38,4 +45,15 @@ func main() {
 		return nil
 	}
 	log.Fatal(market.Run(context.Background()))
+}
+
+// trust returns the settings for TLS with the cluster's authority.pem.
+func trust(file string) *tls.Config {
+	pem, err := os.ReadFile(file)
+	if err != nil {
+		log.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem)
+	return &tls.Config{RootCAs: roots}
 }

@@ -2,6 +2,8 @@
 package main
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -10,21 +12,25 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 2 {
-		log.Fatal("argument: the HTTP address of any replica")
+	if len(os.Args) != 2 && len(os.Args) != 3 {
+		log.Fatal("arguments: the HTTP address of any replica, and authority.pem for TLS")
+	}
+	url := "ws://" + os.Args[1] + "/ws"
+	if len(os.Args) == 3 {
+		url, websocket.DefaultDialer.TLSClientConfig = "wss://"+os.Args[1]+"/ws", trust(os.Args[2])
 	}
 	const request = `{"type":"subscribe","product_ids":["XYZ1-USD"],"channels":["matches"]`
-	followDay(os.Args[1], request+`}`)
+	followDay(url, request+`}`)
 	for {
-		followDay(os.Args[1], request+`,"from_sequence":0}`) // from the new day's first event
+		followDay(url, request+`,"from_sequence":0}`) // from the new day's first event
 	}
 }
 
 // followDay prints trades, and returns when the next trading day begins.
-func followDay(address, request string) {
-	conn, _, err := websocket.DefaultDialer.Dial("ws://"+address+"/ws", nil)
+func followDay(url, request string) {
+	conn, _, err := websocket.DefaultDialer.Dial(url, nil)
 	if err != nil {
-		log.Fatal(err)
+		log.Fatal(err, "; a port with TLS needs authority.pem")
 	}
 	defer conn.Close()
 	for err = conn.WriteMessage(websocket.TextMessage, []byte(request)); err == nil; {
@@ -41,4 +47,15 @@ func followDay(address, request string) {
 		}
 	}
 	log.Fatal(err)
+}
+
+// trust returns the settings for TLS with the cluster's authority.pem.
+func trust(file string) *tls.Config {
+	pem, err := os.ReadFile(file)
+	if err != nil {
+		log.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem)
+	return &tls.Config{RootCAs: roots}
 }
