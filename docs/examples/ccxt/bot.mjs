@@ -1,6 +1,7 @@
 // A small trading bot on unmodified ccxt. It sells with the demo's first key and buys with the
 // second, one share at a time, and goes on at the next replica when a request fails.
 //   node bot.mjs DIR/cluster.json [ROUNDS]
+// For a cluster with TLS, NODE_EXTRA_CA_CERTS must name its authority.pem.
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import ccxt from 'ccxt';
@@ -11,9 +12,10 @@ const [seller, buyer] = cluster.api_keys.map(k =>
   new ccxt.coinbaseexchange({ apiKey: k.key, secret: k.secret, password: k.passphrase }));
 
 // ccxt has one URL, which is Coinbase's by default.
-let replica = cluster.replicas.findIndex(r => r.id === cluster.leader);
+let replica = Math.max(cluster.replicas.findIndex(r => r.id === cluster.leader), 0);
 function connect() {
-  const url = `http://${cluster.replicas[replica].http}`;
+  const { http, http_tls } = cluster.replicas[replica];
+  const url = http ? `http://${http}` : `https://${http_tls}`;
   for (const exchange of [seller, buyer]) exchange.urls.api = { public: url, private: url };
 }
 connect();

@@ -1,20 +1,19 @@
-// Checks what ccxt makes of fees, the ledger, deposits and withdrawals, at a running demo.
+// Checks what ccxt makes of fees, the ledger, deposits and withdrawals, at a running cluster.
 //   node money.js DIR/cluster.json EXCHANGE
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import path from 'node:path';
 import ccxt from 'ccxt';
 
 const [file, program] = process.argv.slice(2), cluster = JSON.parse(fs.readFileSync(file)), symbol = 'SOL/EUR';
-const admin = line => execFileSync(program, ['admin', ...line.split(' '), '--dir', path.dirname(file)]).toString();
+const admin = line => execFileSync(program, ['admin', ...line.split(' '), '-c', cluster.config]).toString();
 const like = (got, want) => assert.deepEqual(Object.fromEntries(Object.keys(want).map(k => [k, got?.[k]])), want);
 
 function customer(name, replica) {
   admin(`participant add ${name}`);
   const { key: apiKey, secret, passphrase: password } = JSON.parse(admin(`key add ${name} --json`));
   const e = new ccxt.coinbaseexchange({ apiKey, secret, password, enableRateLimit: false });
-  const url = `http://${cluster.replicas.at(replica).http}`;
+  const url = `https://${cluster.replicas.at(replica).http_tls}`;
   e.urls = { api: { public: url, private: url } };
   return e;
 }

@@ -1,16 +1,23 @@
 #!/bin/sh
-# Starts a demo and lets ccxt, unmodified from npm, read its order book, trades and ticker from every replica over REST and WebSocket.
-# Then ccxt trades, and the bot of the manual does so while the leader is killed.
+# Lets ccxt, unmodified from npm, trade over TLS on a cluster from `exchange config init`. The bot of the manual does so while the leader is killed.
 # calls.js tries every method of ccxt, and watched.js compares what it watches with what it fetches; SEED chooses its flow.
-# Needs Go, node 20.19 or later with npm, and the npm registry.
+# Then ccxt reads the order book, trades and ticker from every replica of a demo, over REST and WebSocket.
+# Needs Linux, Go, node 20.19 or later with npm, and the npm registry.
 set -eu
 cd "$(dirname "$0")/../../.."
 command -v npm >/dev/null || { echo "ccxt: npm is not installed: apt-get install nodejs npm" >&2; exit 2; }
 out=$(mktemp -d)
 demo=
-bot=
+stop_replicas() {
+	for file in "$out"/replica-?.pid; do
+		[ -e "$file" ] || continue
+		kill "$(cat "$file")" 2>/dev/null || true
+		wait "$(cat "$file")" 2>/dev/null || true
+		rm "$file"
+	done
+}
 finish() {
-	[ -z "$bot" ] || kill "$bot" 2>/dev/null || true
+	stop_replicas
 	[ -z "$demo" ] || { kill -INT "$demo" 2>/dev/null || true; wait "$demo" 2>/dev/null || true; }
 	rm -rf "$out"
 }
@@ -23,6 +30,57 @@ if [ -n "${EXCHANGE_PROGRAMS:-}" ]; then # CI has built it
 else
 	go build -o "$out/exchange" ./cmd/exchange
 fi
+
+# Three hosts from `config init`. One machine needs other directories and ports, smaller tables, and
+# timers that a busy processor can keep.
+"$out/exchange" config init --hosts 127.0.0.1,127.0.0.2,127.0.0.3 --out "$out/venue" >/dev/null
+# serve gives a replica its own session, and so its own share of the processors, as systemd does.
+serve() {
+	setsid "$out/exchange" serve -c "$out/replica-$1.toml" >>"$out/replica-$1.log" 2>&1 &
+	echo $! >"$out/replica-$1.pid"
+}
+for n in 1 2 3; do
+	host=$out/venue/127.0.0.$n
+	sed -e "s|/etc/exchange|$host|" -e "s|/var/lib/exchange|$host/data|" -e 's|:9\([12]..\)"|:22\1"|g' \
+		"$host/replica-$n.toml" - >"$out/replica-$n.toml" <<-END
+		limits.orders = 100000
+		limits.client_ids = 400000
+		timing.heartbeat_interval = "200ms"
+		timing.suspect_after = "200ms"
+		replication.unreachable = "6s"
+	END
+	serve $n
+done
+"$out/exchange" found -c "$out/replica-1.toml" || { tail "$out"/replica-?.log >&2; exit 1; }
+export NODE_EXTRA_CA_CERTS="$out/venue/authority.pem"
+cluster=$out/cluster.json
+timeout 120 node "$out/market.js" "$out/replica-1.toml" "$out/exchange" >"$cluster"
+timeout 120 node "$out/trade.js" "$cluster"
+timeout 120 node "$out/money.js" "$cluster" "$out/exchange"
+timeout 120 node "$out/calls.js" "$cluster"
+timeout 120 node "$out/paging.js" "$cluster"
+
+# The bot begins at the present leader, which is killed as soon as the bot has printed a line.
+leader=$("$out/exchange" status -c "$out/replica-1.toml" --json | node -p 'JSON.parse(fs.readFileSync(0)).leader')
+victim=$(cat "$out/replica-$leader.pid")
+sed "s/^{/{\"leader\":$leader,/" "$cluster" >"$out/bot.json"
+timeout 120 node "$out/bot.mjs" "$out/bot.json" 20 2>&1 | { read -r _; kill -9 "$victim"; cat; } >"$out/bot.log"
+if ! grep 'going on at replica' "$out/bot.log" || ! grep '^20 orders have bought 20 shares' "$out/bot.log"; then
+	cat "$out/bot.log" >&2
+	exit 1
+fi
+
+# This comes last, because it changes the leader.
+wait "$victim" 2>/dev/null || true
+serve "$leader"
+until "$out/exchange" status -c "$out/replica-1.toml" 2>/dev/null | grep -q 'state hashes of 3 replicas are equal'; do
+	kill -0 "$(cat "$out/replica-$leader.pid")" || { tail "$out/replica-$leader.log" >&2; exit 1; }
+	sleep 0.5
+done
+timeout 200 node "$out/watched.js" "$cluster" "${SEED:-1}"
+stop_replicas
+
+# The demo, which has no TLS: the market of its sample traders, and the same bot.
 "$out/exchange" demo --quiet --dir "$out/demo" --heartbeat 200ms --for 10m >"$out/demo.log" 2>&1 &
 demo=$!
 until [ -e "$out/demo/cluster.json" ] && grep -q '^directory' "$out/demo.log"; do
@@ -30,27 +88,7 @@ until [ -e "$out/demo/cluster.json" ] && grep -q '^directory' "$out/demo.log"; d
 	sleep 0.2
 done
 timeout 200 node "$out/read.js" "$out/demo/cluster.json" "$out/exchange" marketdata/testdata/auction-day.sh
-timeout 120 node "$out/trade.js" "$out/demo/cluster.json"
-timeout 120 node "$out/money.js" "$out/demo/cluster.json" "$out/exchange"
-timeout 120 node "$out/calls.js" "$out/demo/cluster.json"
-timeout 120 node "$out/paging.js" "$out/demo/cluster.json"
-
-leader=$(node -p 'const c = require(process.argv[1]); c.replicas.find(r => r.id === c.leader).pid' "$out/demo/cluster.json")
-timeout 120 node "$out/bot.mjs" "$out/demo/cluster.json" 20 >"$out/bot.log" 2>&1 &
-bot=$!
-until grep -qs '^round' "$out/bot.log"; do
-	kill -0 "$bot" 2>/dev/null || break
-	sleep 0.05
-done
-kill -9 "$leader"
-wait "$bot" || { cat "$out/bot.log" >&2; exit 1; }
-bot=
-grep 'going on at replica' "$out/bot.log"
-tail -1 "$out/bot.log"
-
-# This comes last, because it changes the leader. The demo has started the killed replica again by then.
-until "$out/exchange" status --dir "$out/demo" 2>/dev/null | grep -q 'state hashes of 3 replicas are equal'; do sleep 0.5; done
-timeout 200 node "$out/watched.js" "$out/demo/cluster.json" "${SEED:-1}"
+timeout 120 node "$out/bot.mjs" "$out/demo/cluster.json" 2
 
 # The bot of the README, in the sample sandbox.
 kill -INT "$demo"

@@ -1,4 +1,4 @@
-// Trades at a running demo with ccxt's class for Coinbase Exchange, and checks what ccxt makes of the answers.
+// Trades at a running cluster with ccxt's class for Coinbase Exchange, and checks what ccxt makes of the answers.
 // The seller, the buyer and the seller's WebSocket each use another replica.
 //   node trade.js DIR/cluster.json
 import assert from 'node:assert/strict';
@@ -8,12 +8,11 @@ import ccxt from 'ccxt';
 const cluster = JSON.parse(fs.readFileSync(process.argv[2]));
 const symbol = 'XYZ1/USD', pause = ms => new Promise(resolve => setTimeout(resolve, ms));
 
-async function client(key, replica, changed = {}) {
+function client(key, replica, changed = {}) {
   const { key: apiKey, secret, passphrase: password } = cluster.api_keys[key];
-  const [here, next] = [replica, replica + 1].map(i => cluster.replicas[i].http);
+  const [here, next] = [replica, replica + 1].map(i => cluster.replicas[i].http_tls);
   const e = new ccxt.pro.coinbaseexchange({ apiKey, secret, password, enableRateLimit: false, newUpdates: false, ...changed });
-  e.urls = { api: { public: `http://${here}`, private: `http://${here}`, ws: `ws://${next}/ws` } };
-  await e.loadHttpProxyAgent(); // for ws:// without TLS
+  e.urls = { api: { public: `https://${here}`, private: `https://${here}`, ws: `wss://${next}/ws` } };
   return e;
 }
 
@@ -30,7 +29,7 @@ async function until(holds) {
   while (!await holds()) await pause(10);
 }
 
-const seller = await client(0, 1), buyer = await client(1, 0);
+const seller = client(0, 1), buyer = client(1, 0);
 const watched = id => Object.values(seller.orders?.hashmap?.[symbol] ?? {}).find(o => o.id === id);
 let offer, funds;
 
@@ -91,7 +90,7 @@ await step('refusals become the right exceptions', async () => {
   for (const fields of [{ price: '1.005' }, { size: '0' }, { product_id: 'NONE-USD' }]) await assert.rejects(raw(fields), ccxt.InvalidOrder);
   await assert.rejects(seller.createOrder(symbol, 'limit', 'sell', funds.XYZ1.total, 1), ccxt.InsufficientFunds);
   for (const wrong of [{ apiKey: 'x' }, { secret: 'eA==' }, { password: 'x' }, { nonce: () => 1 }]) {
-    const stranger = await client(0, 0, wrong);
+    const stranger = client(0, 0, wrong);
     await assert.rejects(stranger.fetchBalance(), ccxt.AuthenticationError);
     await assert.rejects(stranger.watchOrders(symbol), ccxt.AuthenticationError);
   }

@@ -1,4 +1,4 @@
-// What calls.js and watched.js share: clients of ccxt at a running demo, and its operators' API.
+// What the checks share: clients of ccxt at the cluster that market.js describes, and its operators' API.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import ccxt from 'ccxt';
@@ -14,18 +14,19 @@ export async function until(holds) {
 }
 
 // client replaces all of ccxt's URLs: its defaults are Coinbase's hosts.
-export async function client({ key: apiKey, secret, passphrase: password }, replica) {
+export function client({ key: apiKey, secret, passphrase: password }, replica) {
   const e = new ccxt.pro.coinbaseexchange({ apiKey, secret, password, enableRateLimit: false, newUpdates: false, timeout: 30_000 });
-  const at = cluster.replicas[replica].http;
-  e.urls = { api: { public: `http://${at}`, private: `http://${at}`, ws: `ws://${at}/ws` } };
-  await e.loadHttpProxyAgent(); // for ws:// without TLS
+  const at = cluster.replicas[replica].http_tls;
+  e.urls = { api: { public: `https://${at}`, private: `https://${at}`, ws: `wss://${at}/ws` } };
   return e;
 }
 
 // admin asks the last replica, whichever leads, and returns the answer.
 export async function admin(action, parameters = {}) {
-  const answer = await fetch(`http://${cluster.replicas.at(-1).http}/v1/${action}`,
-    { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(parameters) });
+  const { username, password } = cluster.operator;
+  const headers = { 'Content-Type': 'application/json', Authorization: `Basic ${btoa(`${username}:${password}`)}` };
+  const answer = await fetch(`https://${cluster.replicas.at(-1).admin}/v1/${action}`,
+    { method: 'POST', headers, body: JSON.stringify(parameters) });
   const body = await answer.json();
   if (!answer.ok) throw Object.assign(new Error(`${action}: ${body.message}`), { status: answer.status });
   return body;
@@ -41,7 +42,7 @@ export async function firms(name) {
     for (const currency of [name, 'USD']) {
       await admin('deposit', { participant, currency, amount: 1_000_000, transfer_id: participant + currency });
     }
-    all.push(await client(await admin('key/add', { participant, max_rate: 0 }), i));
+    all.push(client(await admin('key/add', { participant, max_rate: 0 }), i));
     await until(async () => `${name}/USD` in await all[i].loadMarkets(true));
   }
   return all;
