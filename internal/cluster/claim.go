@@ -51,9 +51,10 @@ type claim struct {
 }
 
 // kinds of a replica's files. The replica makes those from incarnation to id, and a directory with
-// its journal; restore, bridges and backup add the last three, and a drill the file disk.
+// its journal; restore, bridges, backup and records move add the last four, and a drill the file
+// disk.
 var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret", "token", "names", "members", "id",
-	"restored", "bridges", "backed-up"}
+	"restored", "bridges", "backed-up", "moved"}
 
 // journalKind ends the name of the directory with a replica's journal, and spareKind that of a
 // journal that a drill has moved or copied. hostKind ends that of a joined member's directory.
