@@ -3,10 +3,13 @@ package tcp
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"time"
 
+	"exchange/internal/handshake"
 	"exchange/rdmaio"
 )
 
@@ -16,7 +19,7 @@ import (
 
 // serve handles one inbound connection: it completes the handshake, and returns when the connection
 // has ended.
-func (p *Provider) serve(conn net.Conn) {
+func (p *Provider) serve(conn net.Conn, welcomed func(rdmaio.NodeID)) {
 	if p.closing.Load() {
 		return // after the shutdown notice (askBye), the peer must not see this process as alive again
 	}
@@ -26,6 +29,7 @@ func (p *Provider) serve(conn net.Conn) {
 	if !p.greet(in) {
 		return
 	}
+	welcomed(in.from)
 	defer context.AfterFunc(p.dials, in.end)()
 	p.update(in.from, in.incarnation, func(of *peer) { of.inbound++ })
 	defer p.update(in.from, in.incarnation, func(of *peer) {
@@ -48,10 +52,12 @@ func (p *Provider) acceptingTLS() *tls.Config {
 // accepted the connection, whose stream is then detached.
 func (p *Provider) greet(in *inbound) (accepted bool) {
 	conn := in.stream.conn
-	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
+	_ = conn.SetDeadline(time.Now().Add(handshake.Limit))
 	if t, ok := conn.(*tls.Conn); ok {
 		if err := t.Handshake(); err != nil {
-			p.notice(0, fmt.Sprintf("%v was refused: %v", conn.RemoteAddr(), err))
+			if !hasLeft(err) {
+				p.notice(0, fmt.Sprintf("%v was refused: %v", conn.RemoteAddr(), err))
+			}
 			return false
 		}
 	}
@@ -69,6 +75,13 @@ func (p *Provider) greet(in *inbound) (accepted bool) {
 	_, err = conn.Write(a.encode())
 	in.open = err == nil && a.verdict == welcome && in.stream.detach() == nil && in.stream.join(p.set, in.serveInLoop) == nil
 	return in.open
+}
+
+// hasLeft reports whether a handshake has failed because its connection has ended or was silent.
+// Nobody was refused then. Each dial of Provider.probe ends in this way.
+func hasLeft(err error) bool {
+	call, is := errors.AsType[*net.OpError](err)
+	return errors.Is(err, io.EOF) || is && (call.Op == "read" || call.Op == "write")
 }
 
 // checkHello checks a peer's handshake message and returns the answer. If it accepts the message,

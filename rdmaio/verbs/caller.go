@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/internal/handshake"
 	"exchange/internal/names"
 )
 
@@ -27,12 +28,21 @@ type caller struct {
 	address string
 	met     uint64 // the incarnation that answered last, or 0
 	at      string // the IP address and port at which it answered
+	// patience is how long the next greeting may take. It grows while the peer accepts connections
+	// but answers late.
+	patience time.Duration
 }
 
 func (c *caller) run() {
 	pause := dialPause
+	c.patience = handshake.Short
 	for c.ctx.Err() == nil {
 		greeted, err := c.call()
+		if err == errNoAnswer {
+			c.patience = handshake.Longer(c.patience)
+		} else {
+			c.patience = handshake.Short
+		}
 		if greeted {
 			pause = dialPause
 		} else if errors.Is(err, syscall.ECONNREFUSED) {
@@ -89,7 +99,7 @@ func (c *caller) call() (greeted bool, err error) {
 
 func (c *caller) greet(conn net.Conn) error {
 	o := c.owner
-	if err := conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(c.patience)); err != nil {
 		return err
 	}
 	hello := greeting{
@@ -155,6 +165,9 @@ func (c *caller) listen(conn net.Conn) error {
 		m, err := f.message()
 		if err != nil {
 			return err
+		}
+		if m.kind == kindAdmitted && !c.peer.resolve(&m) {
+			m.kind = kindNotYet
 		}
 		c.peer.handleMessage(c.met, &m)
 	}

@@ -107,6 +107,30 @@ int x_to_init(struct ibv_qp *qp, const struct x_port *p, int pkey_index, int acc
 	return ibv_modify_qp(qp, &attr, IBV_QP_STATE | IBV_QP_PKEY_INDEX | IBV_QP_PORT | IBV_QP_ACCESS_FLAGS);
 }
 
+static struct ibv_ah_attr address_of(const struct x_port *p, const struct x_path *local, const struct x_end *remote)
+{
+	struct ibv_ah_attr a = {.dlid = remote->lid, .sl = p->service_level, .port_num = p->port};
+	if (!p->infiniband || local->gid_index || local->needs_grh || remote->needs_grh) {
+		a.is_global = 1;
+		memcpy(a.grh.dgid.raw, remote->gid, 16);
+		a.grh.sgid_index = local->gid_index;
+		a.grh.hop_limit = 64;
+		a.grh.traffic_class = p->traffic_class;
+	}
+	return a;
+}
+
+// The kernel looks up the Ethernet address for an address handle as it does for a queue pair, and
+// keeps the result in its table of neighbours. InfiniBand needs no such lookup.
+int x_resolve(struct ibv_pd *pd, const struct x_port *p, const struct x_path *local, const struct x_end *remote)
+{
+	if (p->infiniband)
+		return 0;
+	struct ibv_ah_attr a = address_of(p, local, remote);
+	struct ibv_ah *handle = ibv_create_ah(pd, &a);
+	return handle ? ibv_destroy_ah(handle) : errno;
+}
+
 int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_path *local,
 		const struct x_end *remote, uint32_t psn, int access, int timeout, int retries, int rnr)
 {
@@ -118,15 +142,8 @@ int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_path *l
 		.max_dest_rd_atomic = p->reads,
 		.min_rnr_timer = 12,
 		.qp_access_flags = access,
-		.ah_attr = {.dlid = remote->lid, .sl = p->service_level, .port_num = p->port},
+		.ah_attr = address_of(p, local, remote),
 	};
-	if (!p->infiniband || local->gid_index || local->needs_grh || remote->needs_grh) {
-		attr.ah_attr.is_global = 1;
-		memcpy(attr.ah_attr.grh.dgid.raw, remote->gid, 16);
-		attr.ah_attr.grh.sgid_index = local->gid_index;
-		attr.ah_attr.grh.hop_limit = 64;
-		attr.ah_attr.grh.traffic_class = p->traffic_class;
-	}
 	int error = ibv_modify_qp(qp, &attr, IBV_QP_STATE | IBV_QP_AV | IBV_QP_PATH_MTU | IBV_QP_DEST_QPN | IBV_QP_RQ_PSN |
 			IBV_QP_MAX_DEST_RD_ATOMIC | IBV_QP_MIN_RNR_TIMER | IBV_QP_ACCESS_FLAGS);
 	if (error)

@@ -191,6 +191,31 @@ func (q *rcPair) connect(
 	if errno != 0 {
 		return result("queue pair to INIT", errno)
 	}
+	local, r := cardPath(from, remote)
+	errno = C.x_to_ready(q.c, q.port.c, &local, &r, C.uint32_t(psn), accessFlags(a),
+		C.int(timeout), retryCount, rnrRetries)
+	if errno != 0 {
+		return fmt.Errorf("%s cannot connect GID %s to GID %s: queue pair to RTR and RTS: %w",
+			q.port.name, gidText(from.source.gid), gidText(remote.gid), syscall.Errno(errno))
+	}
+	return nil
+}
+
+// resolve returns when the kernel has the remote endpoint's Ethernet address, or has given up. It
+// does not use the card's queue pair, so any goroutine may call it. It leaves all other faults of
+// the path to connect, which reports them without waiting.
+func (q *rcPair) resolve(from *path, remote endpoint) error {
+	local, r := cardPath(from, remote)
+	errno := syscall.Errno(C.x_resolve(q.pd, q.port.c, &local, &r))
+	if errno != syscall.ETIMEDOUT && errno != syscall.EHOSTUNREACH {
+		return nil
+	}
+	return fmt.Errorf("%s cannot connect GID %s to GID %s: find the Ethernet address: %w",
+		q.port.name, gidText(from.source.gid), gidText(remote.gid), errno)
+}
+
+// cardPath converts both ends of a connection for the functions in device.c.
+func cardPath(from *path, remote endpoint) (C.struct_x_path, C.struct_x_end) {
 	local := C.struct_x_path{gid_index: C.int(from.source.index), mtu: C.int(from.mtu)}
 	if from.needsGRH {
 		local.needs_grh = 1
@@ -205,13 +230,7 @@ func (q *rcPair) connect(
 	if remote.needsGRH {
 		r.needs_grh = 1
 	}
-	errno = C.x_to_ready(q.c, q.port.c, &local, &r, C.uint32_t(psn), accessFlags(a),
-		C.int(timeout), retryCount, rnrRetries)
-	if errno != 0 {
-		return fmt.Errorf("%s cannot connect GID %s to GID %s: queue pair to RTR and RTS: %w",
-			q.port.name, gidText(from.source.gid), gidText(remote.gid), syscall.Errno(errno))
-	}
-	return nil
+	return local, r
 }
 
 func (q *rcPair) toError() error { return result("queue pair to ERROR", C.x_to_error(q.c)) }

@@ -50,6 +50,7 @@ struct x_end {
 // if it fails. The others return 0 or an errno.
 struct ibv_qp *x_create(struct ibv_pd *pd, struct ibv_cq *cq, int slots, int *error);
 int x_to_init(struct ibv_qp *qp, const struct x_port *p, int pkey_index, int access);
+int x_resolve(struct ibv_pd *pd, const struct x_port *p, const struct x_path *local, const struct x_end *remote);
 int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_path *local,
 		const struct x_end *remote, uint32_t psn, int access, int timeout, int retries, int rnr);
 int x_to_error(struct ibv_qp *qp);

@@ -414,9 +414,39 @@ static int flags_after(int before, int wanted)
 	return wanted;
 }
 
+// While ARP is held, the lookups of Ethernet addresses wait, except for the first arp_free of them.
+static _Atomic int arp_held, arp_free, arp_waiting;
+
+void fakecard_hold_arp(int on, int after) { arp_free = after; arp_held = on; }
+int fakecard_arp_waiting(void) { return arp_waiting; }
+
+static void await_arp(void)
+{
+	if (!arp_held || arp_free-- > 0)
+		return;
+	arp_waiting++;
+	while (arp_held)
+		usleep(1000);
+	arp_waiting--;
+}
+
+struct ibv_ah *ibv_create_ah(struct ibv_pd *pd, struct ibv_ah_attr *a)
+{
+	await_arp();
+	return calloc(1, sizeof(struct ibv_ah));
+}
+
+int ibv_destroy_ah(struct ibv_ah *handle)
+{
+	free(handle);
+	return 0;
+}
+
 int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 {
 	struct pair *p = (struct pair *)qp;
+	if (mask & IBV_QP_AV)
+		await_arp();
 	pthread_mutex_lock(&lock);
 	int error = mask & IBV_QP_STATE && !allowed(qp->state, a, mask) ? EINVAL :
 			mask & IBV_QP_STATE && a->qp_state == IBV_QPS_RESET && stuck ? EIO : 0;

@@ -7,6 +7,8 @@ package verbs
 void fakecard_hold(int on);
 void fakecard_refuse(int number);
 void fakecard_stick(int on);
+void fakecard_hold_arp(int on, int after);
+int fakecard_arp_waiting(void);
 */
 import "C"
 
@@ -20,6 +22,13 @@ func holdCard(on bool) { C.fakecard_hold(flag(on)) }
 // stickCard makes every attempt to reset or destroy a queue pair fail, until it is called with
 // false.
 func stickCard(on bool) { C.fakecard_stick(flag(on)) }
+
+// holdARP makes the lookups of Ethernet addresses wait, until it is called with false. The given
+// number of lookups still succeed at once.
+func holdARP(on bool, after int) { C.fakecard_hold_arp(flag(on), C.int(after)) }
+
+// awaitsARP reports whether a lookup of an Ethernet address waits.
+func awaitsARP() bool { return C.fakecard_arp_waiting() > 0 }
 
 func flag(on bool) C.int {
 	if on {

@@ -43,3 +43,28 @@ func TestAnEmptyGIDEntryIsAMissingLink(t *testing.T) {
 		t.Errorf("the replica would exit: %v", err)
 	}
 }
+
+// A reconnection looks up Ethernet addresses at both ends. The owner loops must not wait for that.
+// The gate's end makes two lookups, one to resolve and one to connect. The other end's follow.
+func TestTheLoopDoesNotWaitForARP(t *testing.T) {
+	for _, passed := range []int{0, 2} {
+		writer, owner := twoProcesses(t, false)
+		holdARP(true, passed)
+		rescue := time.AfterFunc(time.Minute, func() { holdARP(false, 0) })
+		if err := writer.pairs[0].Reset(); err != nil {
+			t.Fatal(err)
+		}
+		await(t, "a lookup waits", func() bool { return writer.pairs[0].State() == rdmaio.StateInit && awaitsARP() })
+		owner.set(t, readWrite)
+		writer.set(t, readWrite)
+		if !rescue.Stop() {
+			t.Fatalf("after %d lookups, a loop has waited for the next one", passed)
+		}
+		holdARP(false, 0)
+		meet(t, writer, owner)
+		writer.post(t, 1, 0, "written")
+		if got := writer.outcomes(t, 1); got != "1:0 " {
+			t.Errorf("the WRITE after the reconnection: %s", got)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"exchange/internal/handshake"
 	"exchange/rdmaio"
 )
 
@@ -26,12 +27,13 @@ type inbound struct {
 }
 
 // serveInbound answers a peer's requests to connect queue pairs, until the TCP connection ends.
-func (p *Provider) serveInbound(conn net.Conn) {
+func (p *Provider) serveInbound(conn net.Conn, welcomed func(rdmaio.NodeID)) {
 	v := &inbound{owner: p, conn: conn, wake: make(chan struct{}, 1), left: make(chan struct{})}
 	defer close(v.left)
 	if v.greet() != nil {
 		return
 	}
+	welcomed(v.peer.id)
 	v.peer.mu.Lock()
 	if older := v.peer.inbound; older != nil {
 		older.conn.Close()
@@ -59,7 +61,7 @@ func (p *Provider) serveInbound(conn net.Conn) {
 // A program that does not speak this protocol gets no answer.
 func (v *inbound) greet() error {
 	o := v.owner
-	if err := v.conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
+	if err := v.conn.SetDeadline(time.Now().Add(handshake.Limit)); err != nil {
 		return err
 	}
 	f, err := readFrame(v.conn)

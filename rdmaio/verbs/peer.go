@@ -160,13 +160,16 @@ func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, e
 			r.connectFailed(refused)
 		}
 	}()
+	notYet := message{kind: kindNotYet, pd: m.pd, attempt: m.attempt}
 	from, noPath := r.owner.port.findPath()
+	if noPath == nil && !r.resolve(m) {
+		return notYet, true, nil
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.incarnation != incarnation || r.dead {
 		return answer, false, fmt.Errorf("incarnation %d is not the present one", incarnation)
 	}
-	notYet := message{kind: kindNotYet, pd: m.pd, attempt: m.attempt}
 	g := r.gates[m.pd]
 	if g == nil || !g.open {
 		return notYet, true, nil
@@ -182,6 +185,26 @@ func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, e
 		return notYet, true, nil
 	}
 	return answer, true, nil
+}
+
+// resolve lets the kernel find the Ethernet address of the endpoint in a peer's message. It returns
+// false if nobody has answered for that address.
+//
+// On RoCE, connecting a queue pair waits up to a second for ARP if the kernel lacks the address.
+// The owner loop connects queue pairs, and needs the lock under which a gate is connected. So the
+// goroutine that receives the message waits here first, without that lock.
+func (r *peer) resolve(m *message) bool {
+	r.mu.Lock()
+	g := r.gates[m.pd]
+	r.mu.Unlock()
+	if g == nil {
+		return true // no queue pair will be connected
+	}
+	err := g.rc.resolve(r.owner.port.latest.Load(), m.end)
+	if err != nil {
+		r.connectFailed(err)
+	}
+	return err == nil
 }
 
 // generations returns a kindGate message for each queue pair through which the peer accesses this
