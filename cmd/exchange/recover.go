@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/remote"
 
@@ -157,9 +158,9 @@ func standingCells(m replica.Standing) string {
 	end := "complete"
 	switch {
 	case m.Error != "":
-		return fmt.Sprintf("%s\t-\t-\t-\t%s", yes(m.Running), m.Error)
+		return fmt.Sprintf("%s\t-\t-\t-\t%s", runs(m), m.Error)
 	case !m.HasJournal():
-		return fmt.Sprintf("%s\t-\t-\t-\tit has no state", yes(m.Running))
+		return fmt.Sprintf("%s\t-\t-\t-\tit has no state", runs(m))
 	case m.Poison != nil:
 		end = fmt.Sprintf("it does not execute entry %d", m.Poison.Entry)
 	case m.Epoch == 0:
@@ -173,7 +174,7 @@ func standingCells(m replica.Standing) string {
 	if m.Time != 0 {
 		at = remote.Moment(time.Unix(0, m.Time))
 	}
-	return fmt.Sprintf("%s\t%d\t%d\t%s\t%s", yes(m.Running), m.Epoch, m.Last.Index, at, end)
+	return fmt.Sprintf("%s\t%d\t%d\t%s\t%s", runs(m), m.Epoch, m.Last.Index, at, end)
 }
 
 // printChoices says what each choice loses, and why the replicas wait.
@@ -216,6 +217,12 @@ func printBest(out io.Writer, r *remote.Recovery) {
 		fmt.Fprintf(out, "recommended: wait until replica %d has loaded its journal, and run this command again\n", m.ID)
 		return
 	}
+	late := lateMembers(r)
+	if r.Best == nil && late != 0 {
+		fmt.Fprintf(out, "there is no choice yet: replica %v has not answered in time, and the market may be trading. "+
+			"Check the hosts and the network, and run this command again\n", late)
+		return
+	}
 	if r.Best == nil && !slices.ContainsFunc(r.All(), func(m replica.Standing) bool { return m.Running }) {
 		fmt.Fprintln(out, "there is no choice yet: start the replicas that have a journal. If they run, repair the network")
 		return
@@ -225,15 +232,40 @@ func printBest(out io.Writer, r *remote.Recovery) {
 		return
 	}
 	loss := r.Loss[r.Best.From]
+	if r.Member(loss.Holder).Late {
+		fmt.Fprintf(out, "recommended: run this command again when replica %d answers, which has most\n", loss.Holder)
+		return
+	}
 	if holder := r.Member(loss.Holder); loss.Holder != 0 && !holder.Running {
 		fmt.Fprintf(out, "recommended: start replica %d, which has most, and run this command again\n", holder.ID)
 		return
 	}
 	text := "recommended: " + remote.Flags(*r.Best) + ", which loses least"
-	if slices.ContainsFunc(r.Members, func(m replica.Standing) bool { return !m.Running }) {
+	if slices.ContainsFunc(r.Members, func(m replica.Standing) bool { return !m.Running && !m.Late }) {
 		text += ", unless you can start the voters that do not run"
 	}
+	if late != 0 {
+		text += fmt.Sprintf(". Replica %v has not answered in time: first find out whether it runs", late)
+	}
 	fmt.Fprintln(out, text)
+}
+
+// lateMembers returns the members that have not answered in time.
+func lateMembers(r *remote.Recovery) (late consensus.Seats) {
+	for _, m := range r.All() {
+		if m.Late {
+			late = late.With(m.ID)
+		}
+	}
+	return late
+}
+
+// runs is the column RUNS.
+func runs(m replica.Standing) string {
+	if m.Late || m.Refused && !m.Running {
+		return "unknown"
+	}
+	return yes(m.Running)
 }
 
 func yes(is bool) string {

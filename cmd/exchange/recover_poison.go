@@ -76,7 +76,7 @@ func printPoison(out io.Writer, r *remote.Recovery) (complete bool) {
 	}
 	fmt.Fprintf(out, "to reject the command and continue with the market halted: add --set-aside %d\n", entry)
 	if silent != 0 {
-		fmt.Fprintf(out, "if the voters that do not run cannot come back, also add --without %s\n", remote.IDs(silent))
+		fmt.Fprintf(out, "if the voters that do not answer cannot come back, also add --without %s\n", remote.IDs(silent))
 	}
 	return true
 }

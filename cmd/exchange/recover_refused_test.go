@@ -18,3 +18,13 @@ func TestRecoverRecommendsNoTakeoverFromMembersThatRefuse(t *testing.T) {
 		t.Error(&out)
 	}
 }
+
+func TestRecoverDoesNotSayThatALateMemberIsDown(t *testing.T) {
+	members := []replica.Standing{{ID: 1, Late: true, Epoch: 1}, {ID: 2, Late: true, Error: "no answer in time"}}
+	var out strings.Builder
+	r := &remote.Recovery{Members: members, Survivors: replica.Survivors{Standings: members}}
+	err := printRecovery(&out, r, false, false)
+	if err != nil || strings.Count(out.String(), " unknown ") != 2 || strings.Contains(out.String(), "start") {
+		t.Error(&out, err)
+	}
+}

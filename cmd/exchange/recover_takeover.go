@@ -78,6 +78,7 @@ type takeOverAnswer struct {
 }
 
 func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters consensus.Seats, yes, asJSON bool) error {
+	cfg.Follow(nil) // all requests then share their connections
 	on, err := cfg.Host()
 	if err != nil {
 		return err
@@ -85,6 +86,9 @@ func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters con
 	ctx, cancel := context.WithTimeout(ctx, takeOverPatience)
 	defer cancel()
 	r, err := remote.SurveyDisks(ctx, cfg)
+	if err == nil && lateMembers(r)&voters != 0 {
+		r, err = remote.SurveyDisks(ctx, cfg) // a slow handshake of the first survey serves this one
+	}
 	if err != nil {
 		return err
 	}

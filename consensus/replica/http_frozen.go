@@ -48,7 +48,6 @@ func (t withChecks) RoundTrip(q *http.Request) (*http.Response, error) {
 // freezes checks the member at a URL until the context ends. It returns true as soon as the member
 // counts as frozen. Any answer shows that the member runs, also a refusal.
 func (t withChecks) freezes(ctx context.Context, at *url.URL) bool {
-	defer t.checker.CloseIdleConnections()
 	for missed := 0; missed < checksMissed; {
 		select {
 		case <-ctx.Done():
@@ -62,9 +61,4 @@ func (t withChecks) freezes(ctx context.Context, at *url.URL) bool {
 		}
 	}
 	return true
-}
-
-// CloseIdleConnections passes the call of http.Client on to the wrapped RoundTripper.
-func (t withChecks) CloseIdleConnections() {
-	(&http.Client{Transport: t.RoundTripper}).CloseIdleConnections()
 }

@@ -14,7 +14,7 @@ func TestARequestEndsWhenItsMemberFreezes(t *testing.T) {
 	frozen := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }))
 	t.Cleanup(frozen.Close)
 	cfg := &Config{Dir: t.TempDir()}
-	client := &http.Client{Transport: withChecks{new(http.Transport), cfg.httpClient(time.Millisecond, 0)}}
+	client := &http.Client{Transport: withChecks{new(http.Transport), cfg.httpClient(time.Millisecond)}}
 	if _, err := httpGet(t.Context(), client, frozen.URL, "/v1/state"); !errors.Is(err, errSilent) {
 		t.Errorf("the request ended with %v", err)
 	}

@@ -102,11 +102,6 @@ func (t withSecrets) RoundTrip(q *http.Request) (*http.Response, error) {
 	return t.RoundTripper.RoundTrip(q)
 }
 
-// CloseIdleConnections passes the call of http.Client on to the wrapped RoundTripper.
-func (t withSecrets) CloseIdleConnections() {
-	(&http.Client{Transport: t.RoundTripper}).CloseIdleConnections()
-}
-
 // openMembers finds out whether another member still runs without a secret. That happens while the
 // replicas are upgraded, or get the secret, one at a time. Meanwhile client connections that other
 // members forward are accepted without the secret, because the clients still have to log in to the
@@ -129,8 +124,7 @@ func (o *openMembers) exist(cfg Config, members []Member) bool {
 		return o.some
 	}
 	cfg.Secrets, cfg.Members = nil, members
-	client := cfg.httpClient(askTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := cfg.httpClient(askTimeout)
 	answers := make(chan bool, len(cfg.Members))
 	for _, m := range cfg.Members {
 		go func() {

@@ -40,11 +40,6 @@ func (t withTimeout) RoundTrip(q *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// CloseIdleConnections passes the call of http.Client on to the wrapped RoundTripper.
-func (t withTimeout) CloseIdleConnections() {
-	(&http.Client{Transport: t.RoundTripper}).CloseIdleConnections()
-}
-
 // timedBody is the body of an answer. Closing it stops the request's timer.
 type timedBody struct {
 	io.ReadCloser

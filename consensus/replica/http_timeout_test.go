@@ -29,7 +29,6 @@ func TestAFarMemberMayAnswerLater(t *testing.T) {
 	ask := func(path string, allowance time.Duration) error {
 		client := &http.Client{Transport: withTimeout{new(http.Transport), limit,
 			func(net.Conn) time.Duration { return allowance }}}
-		defer client.CloseIdleConnections()
 		body, err := httpGet(t.Context(), client, server.URL, path)
 		if err == nil {
 			defer body.Close()

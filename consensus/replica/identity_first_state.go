@@ -127,8 +127,7 @@ func (r *Replica) compareFirstStates() error {
 	if r.firstState == 0 || r.start.used || r.hasHistory() || !r.votes() {
 		return nil
 	}
-	client := r.cfg.httpClient(askTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := r.cfg.httpClient(askTimeout)
 	others := r.others()
 	answers := make([]listAnswer, len(others))
 	var asking sync.WaitGroup

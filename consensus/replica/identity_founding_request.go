@@ -28,8 +28,7 @@ func RequestFounding(ctx context.Context, cfg *Config) error {
 	if !listed {
 		return fmt.Errorf("replica: ID %d is not in Members", cfg.ID)
 	}
-	client := cfg.httpClient(probeTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := cfg.httpClient(probeTimeout)
 	if err := getJSON(ctx, client, m.State, membersRequest(queryFound), 0, nil); err != nil {
 		return fmt.Errorf("replica %d: %w", m.ID, err)
 	}

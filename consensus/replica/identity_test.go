@@ -61,7 +61,7 @@ func TestAnotherClusterAtAMembersAddress(t *testing.T) {
 		if theirs == own {
 			t.Fatalf("both have the id %s", own)
 		}
-		_, refusal := c.services[1].Replica().askMember(c.services[1].Replica().cfg.httpClient(probeTimeout, 0), c.members[2])
+		_, refusal := c.services[1].Replica().askMember(c.services[1].Replica().cfg.httpClient(probeTimeout), c.members[2])
 		if refusal == nil || refusedBy(refusal) != theirs {
 			t.Fatalf("the other cluster does not refuse a request: %v", refusal)
 		}

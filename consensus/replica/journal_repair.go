@@ -116,8 +116,7 @@ func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(j
 		}
 		return err
 	}
-	client := s.r.cfg.httpClient(headerTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := s.r.cfg.httpClient(headerTimeout)
 	life, end := s.untilStopped()
 	defer end()
 	for began, said := time.Now(), (time.Time{}); ; time.Sleep(fetchPause) {

@@ -103,6 +103,7 @@ func getJSON(ctx context.Context, client *http.Client, address, request string, 
 	}
 	defer body.Close()
 	if into == nil {
+		_, _ = io.CopyN(io.Discard, body, maxList) // so that the connection serves the next request
 		return nil
 	}
 	text, err := io.ReadAll(io.LimitReader(body, maxBytes)) // reading to the end lets the client reuse the connection
@@ -142,8 +143,7 @@ func (c *Config) askList(ctx context.Context, client *http.Client, address, quer
 // until the context ends. The requests run in parallel, so that an address that does not answer
 // delays no other request.
 func (r *Replica) compareMembers(ctx context.Context) {
-	client := r.cfg.httpClient(askTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := r.cfg.httpClient(askTimeout)
 	var asking sync.Map // the addresses with a request in progress
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -201,8 +201,7 @@ func (r *Replica) membersToAsk() []Member {
 // waits for the answers. A host that was removed or moved can learn of that in this way, because
 // the members answer this request even if they refuse its others (see Admits).
 func (r *Replica) exchangeLists(timeout time.Duration, former ...Member) {
-	client := r.cfg.httpClient(timeout, 0)
-	defer client.CloseIdleConnections()
+	client := r.cfg.httpClient(timeout)
 	var all sync.WaitGroup
 	for _, m := range append(r.others(), former...) {
 		all.Go(func() { r.fetchList(context.Background(), client, m) })
@@ -248,9 +247,8 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	if err = cmp.Or(err, cfg.checkDirectories()); err != nil || cfg.Join == "" {
 		return list, err
 	}
-	client := cfg.httpClient(probeTimeout, 0)
+	client := cfg.httpClient(probeTimeout)
 	number := cfg.storedNumber()
-	defer client.CloseIdleConnections()
 	for said := (time.Time{}); ; {
 		why := fmt.Sprintf("replica %d is not a member. Add it to the cluster (member add)", cfg.ID)
 		_, was := list.Member(cfg.ID)
@@ -333,9 +331,8 @@ func CurrentMembers(ctx context.Context, cfg *Config) Membership {
 // takeover that was given up.
 func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string, err error) {
 	own, _ := StoredMembers(cfg) // after an error, the result has the members of cfg
-	client := cfg.httpClient(askTimeout, 0)
+	client := cfg.httpClient(askTimeout)
 	number := cfg.storedNumber()
-	defer client.CloseIdleConnections()
 	var mu sync.Mutex
 	newest = own
 	found := map[uint64]string{} // an address of each cluster that has answered, by secret number
@@ -469,8 +466,7 @@ func (r *Replica) MemberProgress() []MemberProgress {
 			if connected.Has(m.ID) {
 				timeout = connectedTimeout
 			}
-			client := r.cfg.httpClient(timeout, 0)
-			defer client.CloseIdleConnections()
+			client := r.cfg.httpClient(timeout)
 			ctx, stop := wait.While(tickEvery, 2*askTimeout, errSilent, func() bool {
 				return !connected.Has(m.ID) || r.inStep().Has(m.ID)
 			})

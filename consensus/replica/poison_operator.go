@@ -73,6 +73,9 @@ func maySetAside(all []Standing, entry uint64, without []int) (held Standing, er
 		case s.Error != "" && s.Running:
 			return held, fmt.Errorf("replica %d cannot say yet whether it has answered for entry %d: %s. Try again",
 				s.ID, entry, s.Error)
+		case s.Late && !slices.Contains(without, s.ID):
+			return held, fmt.Errorf("whether replica %d has answered for entry %d is not known: %s. "+
+				"Try again. If it cannot come back, accept that risk with --without %d", s.ID, entry, s.Error, s.ID)
 		case s.Error != "" && !slices.Contains(without, s.ID):
 			return held, fmt.Errorf("whether replica %d has answered for entry %d is not known: %s. "+
 				"Start it. If it cannot come back, accept that risk with --without %d", s.ID, entry, s.Error, s.ID)
@@ -148,7 +151,6 @@ func (c *Config) askDecisions(ctx context.Context, m Member) (all []Poison, err 
 
 // askJSON sends a request from http_requests.go to a member, and decodes the JSON answer.
 func (c *Config) askJSON(ctx context.Context, m Member, query string, into any) error {
-	client := c.httpClient(askTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := c.httpClient(askTimeout)
 	return getJSON(ctx, client, m.State, membersRequest(query), maxMessage, into)
 }

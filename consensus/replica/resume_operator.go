@@ -74,6 +74,9 @@ type Standing struct {
 	Time int64 `json:"time_ns,omitempty"`
 	// Refused is true if the cause of Error is a certificate or a login. The member may then run.
 	Refused bool `json:"refused,omitempty"`
+	// Late is true if the member has not answered in time. Running is then false, but the member
+	// may run: it may be overloaded, stopped or cut off, or its host may be down.
+	Late bool `json:"late,omitempty"`
 	// FirstState is a checksum of the state before the first entry, or 0 if it is not known.
 	FirstState uint64 `json:"first_state,omitempty"`
 }
@@ -171,8 +174,7 @@ func (c *Config) lastTime(j journalFiles, last uint64) (at int64) {
 // Survey asks each voter for the status of its journal (Standing). It gets the list of voters from
 // CurrentMembers.
 func Survey(ctx context.Context, cfg *Config) (all []Standing) {
-	client := cfg.httpClient(askTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := cfg.httpClient(askTimeout)
 	for _, m := range CurrentMembers(ctx, cfg).voters() {
 		all = append(all, cfg.askStanding(ctx, client, m))
 	}
@@ -188,7 +190,7 @@ func (c *Config) askStanding(ctx context.Context, client *http.Client, m Member)
 	case errors.Is(err, syscall.ECONNREFUSED):
 		s = Standing{ID: m.ID, Error: "no process answers at " + m.State}
 	case isTimeout(err):
-		s = Standing{ID: m.ID, Error: "no answer in time from " + m.State}
+		s = Standing{ID: m.ID, Error: "no answer in time from " + m.State, Late: true}
 	case err != nil:
 		s = c.refusedStanding(ctx, client, m, err)
 	}

@@ -25,8 +25,7 @@ const (
 // saves it. It returns ErrGone if it gets none but some member may have one later, or if there is
 // no other member. After other failures it returns the members' errors.
 func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, err error) {
-	client := s.r.cfg.httpClient(0, headerTimeout)
-	defer client.CloseIdleConnections()
+	client := s.r.cfg.httpClient(0)
 	gone := false
 	for m, failed := range s.r.probed(s.r.others()) {
 		at := last

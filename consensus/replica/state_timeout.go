@@ -29,8 +29,7 @@ var errSilent = errors.New("the other replica has stopped sending")
 // probe returns nil if the member answers at its address. An answer from another replica or cluster
 // is an error.
 func (r *Replica) probe(m Member) error {
-	client := r.cfg.httpClient(probeTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := r.cfg.httpClient(probeTimeout)
 	_, err := r.askMember(client, m)
 	return err
 }

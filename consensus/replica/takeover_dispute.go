@@ -110,8 +110,7 @@ func (s Survivors) confirm(ctx context.Context, cfg *Config) (now Standing, err 
 			members = append(members, s.List.Members[i])
 		}
 	}
-	client := cfg.httpClient(probeTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := cfg.httpClient(probeTimeout)
 	request := membersRequest(fmt.Sprintf("%s=%d", queryConfirm, s.List.TookOver))
 	_, _, err = orderTakeOver(ctx, client, members, request)
 	if err == nil {

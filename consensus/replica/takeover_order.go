@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -61,8 +63,7 @@ func FindSurvivors(ctx context.Context, cfg *Config) (s Survivors, err error) {
 const whyRival = "it belongs to a takeover that has no say here"
 
 func (c *Config) askStandings(ctx context.Context, members []Member) []Standing {
-	client := c.httpClient(askTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := c.httpClient(askTimeout)
 	all := make([]Standing, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
@@ -126,6 +127,8 @@ func (s Survivors) Check(voters consensus.Seats) error {
 		case !voters.Has(id):
 		case at < 0:
 			return fmt.Errorf("replica %d is not a member", id)
+		case s.Standings[at].Late:
+			return fmt.Errorf("replica %d cannot vote: %s. Try again, or leave it out", id, s.Standings[at].Error)
 		case s.Standings[at].Error != "":
 			return fmt.Errorf("replica %d cannot vote: %s. Start it, or leave it out", id, s.Standings[at].Error)
 		case s.Standings[at].Poison != nil:
@@ -172,8 +175,7 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 			before = max(before, m.TookOver)
 		}
 	}
-	client := cfg.httpClient(probeTimeout, 0)
-	defer client.CloseIdleConnections()
+	client := cfg.httpClient(probeTimeout)
 	request := membersRequest(fmt.Sprintf("%s=%d&survivors=%d&after=%d", queryTakeOver, voters, survivors, before))
 	ordered, unanswered, err := orderTakeOver(ctx, client, members, request)
 	if err == nil {
@@ -201,12 +203,17 @@ func orderTakeOver(ctx context.Context, client *http.Client, members []Member, r
 		}
 		// ctx must not cancel the request, because a cancelled request could arrive after its
 		// withdrawal.
+		var attempts atomic.Int32
+		counting := &httptrace.ClientTrace{GetConn: func(string) { attempts.Add(1) }}
 		err := askWithin(ctx, func(ctx context.Context) error {
-			return getJSON(ctx, client, m.State, request, 0, nil)
+			return getJSON(httptrace.WithClientTrace(ctx, counting), client, m.State, request, 0, nil)
 		})
+		// Package http repeats a request whose kept connection has broken. The error is then that
+		// of the last attempt, and the member may have received the first.
+		repeated := attempts.Load() > 1
 		switch {
 		case err == nil:
-		case errors.As(err, new(*url.Error)) && !errors.Is(err, syscall.ECONNREFUSED):
+		case repeated, errors.As(err, new(*url.Error)) && !errors.Is(err, syscall.ECONNREFUSED):
 			return members[:i+1], unanswered.With(m.ID), fmt.Errorf("replica %d does not answer: %w", m.ID, err)
 		default:
 			return members[:i], 0, fmt.Errorf("replica %d refuses the takeover: %w", m.ID, err)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/tls"
 	"math"
 
 	"exchange/book"
@@ -45,7 +46,7 @@ func (c *Config) Host() (replica.Config, error) {
 	if on.SuspectAfter == 0 && !c.Gateway.ServesAll() {
 		on.SuspectAfter = replica.SuspectNever
 	}
-	on.StateTLS, err = c.InnerTLS()
+	on.StateTLS, err = c.stateTLS()
 	if err != nil {
 		return on, err
 	}
@@ -53,6 +54,17 @@ func (c *Config) Host() (replica.Config, error) {
 		on.Provider.TLS, err = c.replicationTLS()
 	}
 	return on, err
+}
+
+// stateTLS is InnerTLS for Host. A tool gets the same value each time after Follow, so that its
+// requests share their connections (package httppool).
+func (c *Config) stateTLS() (*tls.Config, error) {
+	secure, err := c.InnerTLS()
+	if isTool := c.Replication.Shown == nil; secure == nil || !isTool || c.inForce == nil {
+		return secure, err
+	}
+	c.inForce.stateTLS.CompareAndSwap(nil, secure)
+	return c.inForce.stateTLS.Load(), nil
 }
 
 // InDemo reports whether a demo runs the replica. Such a replica shares a laptop with the others,

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"reflect"
@@ -25,6 +26,8 @@ type inForce struct {
 	left atomic.Uint32
 	// rivals is set only by a tool, before it shares the configuration.
 	rivals consensus.Seats
+	// stateTLS is a tool's replica.Config.StateTLS (see Config.stateTLS).
+	stateTLS atomic.Pointer[tls.Config]
 }
 
 // Follow makes a list the one in force; nil: that of the file. The first call comes before the
@@ -84,6 +87,7 @@ func (c *Config) ClusterID() string {
 // FollowCluster looks for the list in force and the cluster's id, for a tool whose file may be old.
 // After an error it is not clear which cluster the file means.
 func (c *Config) FollowCluster() error {
+	c.Follow(nil)
 	on, err := c.Host()
 	if err != nil {
 		return nil // the tool reports wrong certificates when it needs them

@@ -15,6 +15,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/disk"
+	"exchange/internal/httppool"
 	"exchange/internal/names"
 
 	"github.com/pelletier/go-toml/v2"
@@ -210,7 +211,7 @@ func getSettings(ctx context.Context, own *replica.Config, address string) ([]by
 		return nil, err
 	}
 	own.Authorize(q.Header)
-	client := http.Client{Timeout: askTimeout, Transport: &http.Transport{TLSClientConfig: own.StateTLS, DisableKeepAlives: true, DialContext: names.DialHTTP}}
+	client := http.Client{Timeout: askTimeout, Transport: httppool.Transport{TLS: own.StateTLS}}
 	answer, err := client.Do(q)
 	if err != nil {
 		return nil, err

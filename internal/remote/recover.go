@@ -165,6 +165,7 @@ func (r *Recovery) readDirectory(m replica.Standing) replica.Standing {
 		return m
 	}
 	stored.Running, stored.NonVoter, stored.Time = m.Running, m.NonVoter, state.LastTimeIn(dir)
+	stored.Late, stored.Refused = m.Late, m.Refused
 	if aside, _ := journal.ListAside(dir); len(aside) > 0 {
 		r.SetAside[m.ID] = aside
 	}
@@ -218,6 +219,11 @@ func (r *Recovery) ContinueFrom(ctx context.Context, from int) (*Recovery, error
 		return nil, fmt.Errorf("--continue-from %d: it is a non-voter; %s loses least", from, Flags(*r.Best))
 	case m.NonVoter:
 		return nil, fmt.Errorf("--continue-from %d: it is a non-voter; choose a voter, or see --take-over", from)
+	case m.Late:
+		return nil, fmt.Errorf("replica %d has not answered in time, so it is not known whether it runs: "+
+			"check its host and the network, and run this command again", from)
+	case m.Refused:
+		return nil, r.Refusal()
 	case !m.Running && m.Error == "": // Its directory is on this host.
 		return nil, fmt.Errorf("replica %d does not run: start it first", from)
 	case !m.Running:

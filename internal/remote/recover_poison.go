@@ -66,6 +66,8 @@ func (r *Recovery) waitsAfter(decision replica.Poison) (why string) {
 			return ""
 		case m.Waits != "":
 			why = m.Waits
+		case m.Late && why == "":
+			why = fmt.Sprintf("replica %d does not answer in time", m.ID)
 		case !m.Running && why == "":
 			why = fmt.Sprintf("replica %d does not run", m.ID)
 		}

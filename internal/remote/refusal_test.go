@@ -3,6 +3,7 @@ package remote
 import (
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -35,27 +36,32 @@ func TestRecoveryKnowsARefusalWhateverItsWords(t *testing.T) {
 			}
 			defer server.Close()
 			on := replica.Config{ID: 1, Dir: t.TempDir(), Members: []replica.Member{{ID: 1, State: server.URL}}}
-			r := surveyUntilAnswered(t, &on)
-			if err := r.couldNotAsk(); (err != nil) != c.refuses {
+			r, err := surveyMembers(t.Context(), &on, &config.Config{Dir: on.Dir})
+			if err != nil {
+				t.Fatal(err)
+			}
+			// On a busy host the answer may come too late, and the survey must then say so.
+			refuses := c.refuses && !r.Member(1).Late
+			if err := r.couldNotAsk(); (err != nil) != refuses {
 				t.Errorf("got the error %v for %+v", err, r.Survivors.Standings)
 			}
 		})
 	}
 }
 
-// surveyUntilAnswered surveys a cluster of one member. On a busy machine, the member's answer can
-// come too late, which says nothing about how an answer is judged. So the member is asked again.
-func surveyUntilAnswered(t *testing.T, on *replica.Config) *Recovery {
-	t.Helper()
-	for range 20 {
-		r, err := surveyMembers(t.Context(), on, &config.Config{Dir: on.Dir})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !strings.HasPrefix(r.Survivors.Standings[0].Error, "no answer in time") {
-			return r
-		}
+// The kernel accepts connections for a slow or stopped process, but no answer comes.
+func TestNobodyIsToldToStartALateReplica(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("the member never answered in time")
-	return nil
+	defer l.Close()
+	on := replica.Config{ID: 1, Dir: t.TempDir(), Members: []replica.Member{{ID: 1, State: l.Addr().String()}}}
+	r, err := surveyMembers(t.Context(), &on, &config.Config{Dir: on.Dir})
+	if err != nil || !r.Member(1).Late {
+		t.Fatalf("got %+v, %v", r.Members, err)
+	}
+	if _, err := r.ContinueFrom(t.Context(), 1); err == nil || strings.Contains(err.Error(), "start it") {
+		t.Errorf("--continue-from: %v", err)
+	}
 }

@@ -9,10 +9,12 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/handshake"
 	"exchange/internal/names"
 
 	"github.com/valyala/fasthttp"
@@ -63,6 +65,8 @@ type Client struct {
 	// caller, and has one connection for each request.
 	buffered fasthttp.Client
 	streamed http.Client
+	// securePorts has a *securePort for each address that buffered has asked with TLS.
+	securePorts sync.Map
 }
 
 // NewClient returns a client. It makes no connection yet.
@@ -70,7 +74,15 @@ func NewClient(o Options) *Client {
 	c := &Client{options: o}
 	c.buffered = fasthttp.Client{TLSConfig: o.TLS, DialTimeout: c.dial, MaxIdleConnDuration: idleTimeout,
 		MaxResponseBodySize: o.MaxAnswerBytes, NoDefaultUserAgentHeader: true}
-	c.streamed.Transport = &http.Transport{TLSClientConfig: o.TLS, DialContext: c.dialContext, DisableKeepAlives: true}
+	c.buffered.ConfigureClient = func(host *fasthttp.HostClient) error {
+		if host.IsTLS {
+			host.DialTimeout = c.dialTLS
+		}
+		return nil
+	}
+	// This transport keeps only the connections whose handshakes have ended after their requests.
+	c.streamed.Transport = &http.Transport{TLSClientConfig: o.TLS, DialContext: c.dialContext,
+		TLSHandshakeTimeout: handshake.Limit, IdleConnTimeout: idleTimeout}
 	return c
 }
 
@@ -97,7 +109,10 @@ func (c *Client) dialContext(ctx context.Context, network, address string) (net.
 }
 
 // CloseIdleConnections closes the connections that are kept for the next request.
-func (c *Client) CloseIdleConnections() { c.buffered.CloseIdleConnections() }
+func (c *Client) CloseIdleConnections() {
+	c.buffered.CloseIdleConnections()
+	c.streamed.CloseIdleConnections()
+}
 
 func (c *Client) hasPassword() bool { return c.options.Operator != "" && c.options.Password != "" }
 
@@ -174,6 +189,7 @@ func (c *Client) Open(ctx context.Context, address, path string) (*http.Response
 		return nil, err
 	}
 	c.setHeaders(q.Header.Set)
+	q.Close = true
 	return c.streamed.Do(q)
 }
 

@@ -22,5 +22,6 @@
 //	books.go         the books as text
 //	client.go        requests, with the login, TLS and timeouts
 //	send_once.go     requests that have no effect after they were given up
+//	late.go          TLS handshakes that outlive their requests
 //	refused.go       finds out that a replica has refused the caller's certificate
 package replicaapi

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"syscall"
 
 	"exchange/internal/failure"
@@ -13,16 +12,48 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// explain returns the cause of a failed request. In TLS 1.3, a client learns only by reading that
-// its certificate was refused, and fasthttp reports that alert as a closed connection. So explain
-// repeats the handshake, without a request.
+// In TLS 1.3, a client learns only by reading that its certificate was refused, and fasthttp
+// reports that alert as a closed connection.
+
+// alertConn is a connection that stores such an alert for explain.
+type alertConn struct {
+	*tls.Conn
+	port *securePort
+}
+
+func (c alertConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if failure.InTLS(err) {
+		c.port.alert.Store(new(err))
+	}
+	return n, err
+}
+
+func (c alertConn) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	if isReset(err) {
+		_, _ = c.Read(make([]byte, 1)) // the alert may have come before the reset
+	}
+	return n, err
+}
+
+func isReset(err error) bool {
+	return errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET)
+}
+
+// explain returns the cause of a failed request. If the connection was closed and no alert is
+// stored, explain repeats the handshake, without a request.
 func (c *Client) explain(ctx context.Context, q *fasthttp.Request, err error) error {
-	closed := errors.Is(err, fasthttp.ErrConnectionClosed) || errors.Is(err, syscall.EPIPE) ||
-		errors.Is(err, syscall.ECONNRESET)
-	if !closed || string(q.URI().Scheme()) != "https" {
+	if string(q.URI().Scheme()) != "https" {
 		return err
 	}
-	alert := c.alertAfterHandshake(ctx, fasthttp.AddMissingPort(string(q.URI().Host()), true))
+	address := fasthttp.AddMissingPort(string(q.URI().Host()), true)
+	var alert error
+	if stored := c.securePort(address).alert.Swap(nil); stored != nil {
+		alert = *stored
+	} else if errors.Is(err, fasthttp.ErrConnectionClosed) || isReset(err) {
+		alert = c.alertAfterHandshake(ctx, address)
+	}
 	if alert == nil {
 		return err
 	}
@@ -38,14 +69,7 @@ func (c *Client) alertAfterHandshake(ctx context.Context, address string) error 
 	if err != nil {
 		return nil
 	}
-	secure := c.options.TLS.Clone()
-	if secure == nil {
-		secure = new(tls.Config)
-	}
-	if secure.ServerName == "" {
-		secure.ServerName, _, _ = net.SplitHostPort(address)
-	}
-	conn := tls.Client(plain, secure)
+	conn := c.secure(plain, address)
 	if conn.Handshake() != nil {
 		return nil
 	}
