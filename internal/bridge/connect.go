@@ -10,12 +10,18 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
+	"exchange/internal/handshake"
 	"exchange/internal/wait"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 )
+
+// slowestHandshake is how long a NATS server may take for a handshake. It is less than
+// handshake.Limit, because a frozen server keeps the bridge from the next one for that long.
+const slowestHandshake = 10 * time.Second
 
 // connect waits for a NATS server. The connection then moves to other servers by itself.
 func connect(ctx context.Context, o *Options, k kinds, n *notices) (*stream, error) {
@@ -30,15 +36,20 @@ func connect(ctx context.Context, o *Options, k kinds, n *notices) (*stream, err
 	}
 	// A server with handshake_first says nothing before TLS, so both orders are tried in turn.
 	secure := strings.Contains(o.URL, "tls://") || o.Authority != "" || o.Certificate != ""
+	timeout := handshake.Short
 	for first := false; ; first = secure && !first {
-		handshake := func(o *nats.Options) error {
-			o.TLSHandshakeFirst = first
+		attempt := func(o *nats.Options) error {
+			o.TLSHandshakeFirst, o.Timeout = first, timeout
 			return nil
 		}
-		s.conn, err = nats.Connect(o.URL, append(options, handshake)...)
+		s.conn, err = nats.Connect(o.URL, append(options, attempt)...)
 		if err == nil {
 			break
-		} else if first && errors.As(err, new(tls.RecordHeaderError)) {
+		}
+		if first == secure { // Both orders have failed, and the server may be slow.
+			timeout = min(handshake.Longer(timeout), slowestHandshake)
+		}
+		if first && errors.As(err, new(tls.RecordHeaderError)) {
 			continue
 		} else if !unreachable(err) {
 			return nil, usagef("connect to NATS at %s: %w; check --nats, and the flags for credentials and TLS", hosts, err)
@@ -48,6 +59,7 @@ func connect(ctx context.Context, o *Options, k kinds, n *notices) (*stream, err
 			return nil, err
 		}
 	}
+	s.conn.Opts.Timeout = slowestHandshake // for later connections, which the library makes
 	s.api, err = jetstream.New(s.conn)
 	if err == nil {
 		s.answers, err = s.conn.SubscribeSync(s.inbox + ">")
@@ -88,6 +100,7 @@ func unreachable(err error) bool {
 func (s *stream) connectionOptions() ([]nats.Option, error) {
 	options := []nats.Option{
 		nats.Name("exchange bridge"), nats.MaxReconnects(-1), nats.ReconnectWait(retryPause),
+		nats.Dialer(&net.Dialer{Timeout: handshake.Short}),
 		nats.ReconnectBufSize(-1), // what fails is sent again anyway
 		nats.PingInterval(natsTimeout), nats.FlusherTimeout(natsTimeout), nats.NoCallbacksAfterClientClose(),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) { s.notices.trouble("the connection to NATS is lost: %v", err) }),

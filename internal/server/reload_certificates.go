@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,8 @@ import (
 	"exchange/consensus"
 	"exchange/internal/config"
 	"exchange/internal/failure"
+	"exchange/internal/handshake"
+	"exchange/internal/httppool"
 	"exchange/internal/logon"
 	"exchange/internal/names"
 	"exchange/internal/replicaapi"
@@ -31,13 +34,12 @@ import (
 //  4. The next files take effect when no member refuses them. Until then, step 3 is repeated.
 //
 // So with a new authority, all replicas keep their old files until the last one has been reloaded.
+//
+// A member that answers late may still refuse. The reload itself waits only for handshake.Short.
+// The next trial gives that member handshake.Limit, and only then does it count as down.
 
-const (
-	// renewalEvery is how often a replica tries files again that another member has refused.
-	renewalEvery = time.Second
-	// handshakeTimeout bounds one handshake with another member.
-	handshakeTimeout = 2 * time.Second
-)
+// renewalEvery is how often a replica tries files again that another member has refused.
+const renewalEvery = time.Second
 
 // renewal takes the certificates of the last reload into use.
 type renewal struct {
@@ -46,6 +48,8 @@ type renewal struct {
 	// refusing has the members that have refused the next files. A member stays in the set while it
 	// does not answer, so that a failure of the network ends no wait. reloads.mu guards the set.
 	refusing consensus.Seats
+	// late has the members whose handshakes the reload did not wait for. reloads.mu guards the set.
+	late consensus.Seats
 	// why is replicaapi.CertificateStatus.NotRenewed.
 	why atomic.Pointer[string]
 }
@@ -86,14 +90,14 @@ func loadRenewed(running, fresh config.TLSUse) (*logon.TLSFiles, error) {
 
 // take returns the settings whose files it has taken into use. The caller holds reloads.mu.
 func (r *renewal) take(renewed renewedFiles) (changed []string) {
-	r.refusing = 0
+	r.refusing, r.late = 0, 0
 	r.why.Store(nil)
 	if renewed.clients != nil {
 		changed = useFiles(r.cfg.ClientsTLS(), renewed.clients)
 	}
 	if use := r.cfg.MembersTLS(); use.Configured {
 		use.Shown.Next.Store(renewed.members)
-		changed = append(changed, r.tryNextFiles()...)
+		changed = append(changed, r.conclude(r.try(renewed.members, 0), true)...)
 	}
 	if why := r.why.Load(); why != nil {
 		r.log.Warn().Msgf("the old certificates stay in use for now: %s; %s", *why, replicaapi.CertificateAdvice)
@@ -105,6 +109,7 @@ func (r *renewal) take(renewed renewedFiles) (changed []string) {
 func useFiles(use config.TLSUse, files *logon.TLSFiles) (changed []string) {
 	old := use.Shown.InUse.Swap(files)
 	use.Shown.Next.Store(nil)
+	httppool.Renew()
 	if !files.SameChain(old) {
 		changed = append(changed, use.Certificate)
 	}
@@ -114,70 +119,99 @@ func useFiles(use config.TLSUse, files *logon.TLSFiles) (changed []string) {
 	return changed
 }
 
-// tryNextFiles takes the next files for replicas into use, unless a member refuses them. It returns
-// the settings that it has changed. The caller holds reloads.mu.
-func (r *renewal) tryNextFiles() []string {
-	use := r.cfg.MembersTLS()
-	next := use.Shown.Next.Load()
+// trial is the result of trying the next files for replicas with all other members.
+type trial struct {
+	files *logon.TLSFiles
+	// by has the members by the outcomes of their handshakes.
+	by [handshakeOutcomes]consensus.Seats
+}
+
+// try tries files with all other members. The members in the set awaited get handshake.Limit for
+// each handshake.
+func (r *renewal) try(next *logon.TLSFiles, awaited consensus.Seats) trial {
+	t := trial{files: next}
 	if next == nil {
-		return nil
+		return t
 	}
-	members := r.cfg.Current()
+	members, inUse := r.cfg.Current(), r.cfg.MembersTLS().Shown.InUse.Load()
 	outcomes := make([]handshakeOutcome, len(members))
 	var trying sync.WaitGroup
 	for i, m := range members {
+		timeout := handshake.Short
+		if awaited.Has(m.ID) {
+			timeout = handshake.Limit
+		}
 		if m.ID != r.cfg.ID {
-			trying.Go(func() { outcomes[i] = r.tryWith(m, next, use.Shown.InUse.Load()) })
+			trying.Go(func() { outcomes[i] = r.tryWith(m, next, inUse, timeout) })
 		}
 	}
 	trying.Wait()
-	var refusing consensus.Seats
 	for i, m := range members {
-		if outcomes[i] == handshakeRefused || outcomes[i] == handshakeUnanswered && r.refusing.Has(m.ID) {
-			refusing = refusing.With(m.ID)
-		}
+		t.by[outcomes[i]] = t.by[outcomes[i]].With(m.ID)
 	}
-	r.refusing = refusing
-	if refusing != 0 {
-		r.why.Store(new(fmt.Sprintf("with the new certificate and authority, TLS with replica %v fails", refusing)))
+	return t
+}
+
+// conclude takes the files of a trial into use, unless a member refuses them, or is late in a
+// reload's first trial. It returns the settings that it has changed. The caller holds reloads.mu.
+func (r *renewal) conclude(t trial, first bool) []string {
+	use := r.cfg.MembersTLS()
+	if t.files == nil || t.files != use.Shown.Next.Load() {
+		return nil // nothing waits, or another reload has come during the trial
+	}
+	silent := t.by[handshakeUnanswered] | t.by[handshakeLate]
+	r.refusing = t.by[handshakeRefused] | silent&r.refusing
+	r.late = 0
+	if first {
+		r.late = t.by[handshakeLate]
+	}
+	switch {
+	case r.refusing != 0:
+		r.why.Store(new(fmt.Sprintf("with the new certificate and authority, TLS with replica %v fails", r.refusing)))
+		return nil
+	case r.late != 0:
+		r.why.Store(new(fmt.Sprintf("replica %v has not answered yet, and gets %v more", r.late, handshake.Limit)))
 		return nil
 	}
 	r.why.Store(nil)
-	return useFiles(use, next)
+	return useFiles(use, t.files)
 }
 
 type handshakeOutcome int
 
 const (
 	handshakeUnanswered handshakeOutcome = iota
+	handshakeLate                        // the member's host has accepted the connection
 	handshakeAccepted
 	handshakeRefused
+	handshakeOutcomes // the number of outcomes
 )
 
 // tryWith finds out whether the next files would cut this replica off from a member.
-func (r *renewal) tryWith(m config.Member, next, inUse *logon.TLSFiles) handshakeOutcome {
-	outcome := r.handshake(m, next, logon.RenewalName)
-	if outcome == handshakeRefused && r.handshake(m, next, "") == handshakeAccepted {
+func (r *renewal) tryWith(m config.Member, next, inUse *logon.TLSFiles, timeout time.Duration) handshakeOutcome {
+	outcome := r.handshake(m, next, logon.RenewalName, timeout)
+	if outcome == handshakeRefused && r.handshake(m, next, "", timeout) == handshakeAccepted {
 		return handshakeAccepted
 	}
-	if outcome == handshakeRefused && r.handshake(m, inUse, "") == handshakeRefused {
+	if outcome == handshakeRefused && r.handshake(m, inUse, "", timeout) == handshakeRefused {
 		return handshakeAccepted // nothing can be lost, for example because the old files have expired
 	}
 	return outcome
 }
 
 // handshake connects to a member with the given files, and sends nothing.
-func (r *renewal) handshake(m config.Member, files *logon.TLSFiles, serverName string) handshakeOutcome {
+func (r *renewal) handshake(m config.Member, files *logon.TLSFiles, serverName string,
+	timeout time.Duration) handshakeOutcome {
 	address := m.Admin
 	if address == "" && r.cfg.Provider == "tcp" {
 		address = m.Replication
 	}
-	plain, err := names.Dial(context.Background(), &net.Dialer{Timeout: handshakeTimeout}, address)
+	plain, err := names.Dial(context.Background(), &net.Dialer{Timeout: handshake.Short}, address)
 	if err != nil {
 		return handshakeUnanswered
 	}
 	defer plain.Close()
-	_ = plain.SetDeadline(time.Now().Add(handshakeTimeout)) // if this fails, the handshake fails too
+	_ = plain.SetDeadline(time.Now().Add(timeout)) // if this fails, the handshake fails too
 	secure := r.cfg.InnerTLSWith(func() *logon.TLSFiles { return files })
 	secure.ServerName = serverName
 	conn := tls.Client(plain, secure)
@@ -192,11 +226,14 @@ func (r *renewal) handshake(m config.Member, files *logon.TLSFiles, serverName s
 		return handshakeRefused
 	case conn.ConnectionState().HandshakeComplete && (err == nil || errors.Is(err, io.EOF)):
 		return handshakeAccepted
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return handshakeLate
 	}
 	return handshakeUnanswered
 }
 
-// watch repeats tryNextFiles until the replica ends. The lock reloading is reloads.mu.
+// watch repeats the trial of the next files until the replica ends. The lock reloading is
+// reloads.mu. It is not held during a trial, so that a slow member delays no reload.
 func (r *renewal) watch(ended <-chan struct{}, reloading sync.Locker) {
 	for r.cfg.MembersTLS().Configured {
 		select {
@@ -205,7 +242,11 @@ func (r *renewal) watch(ended <-chan struct{}, reloading sync.Locker) {
 		case <-time.After(renewalEvery):
 		}
 		reloading.Lock()
-		changed := r.tryNextFiles()
+		next, awaited := r.cfg.MembersTLS().Shown.Next.Load(), r.refusing|r.late
+		reloading.Unlock()
+		t := r.try(next, awaited)
+		reloading.Lock()
+		changed := r.conclude(t, false)
 		reloading.Unlock()
 		if len(changed) > 0 {
 			r.log.Info().Strs("changed", changed).Msg("the new certificates are in use")

@@ -2,6 +2,7 @@ package server
 
 import (
 	"crypto/tls"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -43,4 +44,33 @@ func TestAReloadRenewsTheFilesForClients(t *testing.T) {
 			t.Errorf("another expired certificate: %v, %+v", err, r.status())
 		}
 	})
+}
+
+// Member 2 accepts connections, and is silent. Later its port is closed.
+func TestNewFilesForReplicasWaitForALateMember(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	cfg := config.Default()
+	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, Admin: l.Addr().String()}}
+	own := &cfg.Replication
+	own.TLSCertificate, own.TLSKey, _ = selfSigned(t, t.TempDir())
+	own.TLSAuthority, own.Shown = own.TLSCertificate, new(logon.Certificate)
+	old, err := own.LoadTLS()
+	if err != nil {
+		t.Fatal(err)
+	}
+	own.Shown.InUse.Store(old)
+	r, next := &renewal{cfg: &cfg}, *old
+	r.take(renewedFiles{members: &next})
+	if own.Shown.InUse.Load() != old || !strings.Contains(r.whyNot(), "replica 2 has not answered yet") {
+		t.Fatalf("the late member is not awaited: %q", r.whyNot())
+	}
+	l.Close()
+	r.conclude(r.try(&next, r.late), false)
+	if own.Shown.InUse.Load() != &next {
+		t.Errorf("a member that is down delays the new files: %q", r.whyNot())
+	}
 }

@@ -61,9 +61,10 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 	pause := cmp.Or(max(s.RetryAfter, 0), defaultRetryAfter)
 	start := time.Now()
 	answers := answers{said: make([]error, len(s.Addresses))}
+	var p tlsPatience
 	for at := 0; ; at++ {
 		address := s.Addresses[at%len(s.Addresses)]
-		taken, err := s.from(ctx, address, session)
+		taken, err := s.from(ctx, address, session, &p)
 		switch {
 		case err == nil:
 			notify(s.Notice, Notice{Kind: SnapshotTaken, Address: address, Number: taken.Next})
@@ -81,6 +82,7 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 				address, err)
 		}
 		if (at+1)%len(s.Addresses) == 0 {
+			p.nextRound()
 			if pause, err = backOff(ctx, pause, s.RetryAtMost); err != nil {
 				return nil, err
 			}
@@ -101,9 +103,9 @@ func sessionNamed(name string) (session soupbin.Session, err error) {
 }
 
 // from makes one attempt to fetch a snapshot from one address.
-func (s *Snapshot) from(ctx context.Context, address string, session soupbin.Session) (*Taken, error) {
+func (s *Snapshot) from(ctx context.Context, address string, session soupbin.Session, p *tlsPatience) (*Taken, error) {
 	core := soupbin.MakeClient(session, 1)
-	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(nil, s.Username, s.Password, 0))
+	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(nil, s.Username, s.Password, 0), p)
 	if err != nil {
 		return nil, err
 	}

@@ -97,6 +97,8 @@ type stream struct {
 	sessionSeen bool
 	// answers has each replica's answer to the latest login there. See answers.go.
 	answers answers
+	// patience has the timeout of the next TLS handshake.
+	patience tlsPatience
 	// silent is the time of the connection's last message, or of the connection's start if no
 	// message has arrived. If the silence lasts long, the client checks the other replicas. See
 	// stale_check.go.
@@ -184,6 +186,7 @@ func (r *stream) run(ctx context.Context) error {
 				r.core.NextNumber(), limit, address, err)
 		}
 		if (at+1)%len(r.soup.Addresses) == 0 {
+			r.patience.nextRound()
 			if pause, err = backOff(ctx, pause, r.soup.RetryAtMost); err != nil {
 				return err
 			}
@@ -196,7 +199,8 @@ func (r *stream) now() int64 { return int64(time.Since(r.start)) }
 // follow logs in at one address, and delivers messages until the connection ends. accepted is true
 // if the replica accepted the login.
 func (r *stream) follow(ctx context.Context, address string) (accepted bool, err error) {
-	conn, hangUp, err := logIn(ctx, address, r.soup.TLS, r.core.Login(nil, r.soup.Username, r.soup.Password, r.now()))
+	conn, hangUp, err := logIn(ctx, address, r.soup.TLS, r.core.Login(nil, r.soup.Username, r.soup.Password, r.now()),
+		&r.patience)
 	if err != nil {
 		return false, err
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"exchange/internal/connlimit"
+	"exchange/internal/handshake"
 	"exchange/marketdata/bulk"
 
 	"github.com/rs/zerolog"
@@ -266,8 +267,15 @@ func (p *Port) begin(c *portConn) {
 }
 
 // begin reads enough of the first request to see which of the port's servers must handle it. Read
-// returns these bytes again later.
+// returns these bytes again later. A TLS handshake comes first, and has its own timeout.
 func (c *portConn) begin() (head []byte, err error) {
+	if secure, ok := c.Conn.(*tls.Conn); ok {
+		_ = secure.SetDeadline(time.Now().Add(handshake.Limit))
+		if err := secure.Handshake(); err != nil {
+			return nil, err
+		}
+		_ = secure.SetDeadline(time.Time{})
+	}
 	_ = c.SetReadDeadline(time.Now().Add(httpReadTimeout))
 	head = make([]byte, 0, portHead)
 	for !showsSide(head) {
