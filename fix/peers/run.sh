@@ -1,8 +1,8 @@
 #!/bin/sh
-# Builds the exchange and the clients on quickfixgo and QuickFIX. It then kills the leader many times
+# Builds the exchange and the clients on quickfixgo and QuickFIX. It then kills replicas many times
 # while four clients of each engine trade. Needs g++ and libquickfix-dev. quickfixgo is downloaded
 # as a Go module.
-#   fix/peers/run.sh [KILLS [--gateways N | --haproxy docs/examples/haproxy.cfg]]
+#   fix/peers/run.sh [KILLS [--demo] [--gateways N | --haproxy docs/examples/haproxy.cfg]]
 set -eu
 cd "$(dirname "$0")/../.."
 kills=${1:-50}
@@ -19,5 +19,5 @@ else
 	go build -o "$out/exchange" ./cmd/exchange
 fi
 (cd fix/peers/quickfixgo && go build -o "$out/quickfixgo" ./client && go build -o "$out/drill" ./drill)
-g++ -std=c++14 -O1 -w -o "$out/quickfix" fix/peers/quickfix/client.cc -lquickfix -lpthread
+g++ -std=c++14 -w -o "$out/quickfix" fix/peers/quickfix/client.cc -lquickfix -lssl -lcrypto -lpthread
 "$out/drill" --exchange "$out/exchange" --clients "$(printf "$out/quickfixgo,$out/quickfix,%.0s" 1 2 3)$out/quickfixgo,$out/quickfix" --kills "$kills" "$@"

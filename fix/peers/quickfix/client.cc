@@ -1,21 +1,24 @@
 // A FIX client built on QuickFIX (C++). It enters orders until its standard input ends. It then
-// waits for the outstanding answers, and prints its result as one JSON object.
+// waits for the outstanding answers, and prints two lines of JSON: its result, and the trade id of
+// each fill. It answers each line of its input with its progress. After the line "stop", it enters
+// no more orders.
+#include "initiator.h"
+
 #include <quickfix/Application.h>
 #include <quickfix/FileStore.h>
 #include <quickfix/Log.h>
 #include <quickfix/Session.h>
 #include <quickfix/SessionSettings.h>
-#include <quickfix/SocketInitiator.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <cstdio>
 #include <ctime>
 #include <iostream>
 #include <map>
 #include <mutex>
 #include <set>
-#include <sstream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -23,11 +26,11 @@
 namespace {
 
 struct Options {
-  std::string addresses, sender = "CLIENT2", target = "EXCHANGE", username, password, store = ".", symbol = "XYZ2";
+  std::string settings, username, password, symbol = "XYZ2";
   int window = 50, every_us = 2000, patience_s = 60;
 };
 
-// kResting is the ClOrdID of the first order. Its price is far from all others, so it stays in the
+// kResting is the ClOrdID of the first order. Its price is below all others, so it stays in the
 // book, unless cancel on disconnect removes it because the client reconnects too late.
 const char kResting[] = "qfc-1";
 
@@ -76,6 +79,7 @@ class Client : public FIX::Application {
     if (type == "0") new_++;
     else if (type == "8") rejected_++;
     else {
+      if (type == "F") fills_[exec] = m.getField(527);
       if (id == kResting && (type == "4" || type == "C")) cancelled_.push_back(id);
       return;
     }
@@ -89,7 +93,7 @@ class Client : public FIX::Application {
     std::string id;
     {
       std::lock_guard<std::mutex> lock(mutex_);
-      if (!up_ || static_cast<int>(open_.size()) >= options_.window) return;
+      if (!up_ || stopped_ || static_cast<int>(open_.size()) >= options_.window) return;
       n = ++sent_;
       id = "qfc-" + std::to_string(n);
       open_.insert(id);
@@ -101,10 +105,12 @@ class Client : public FIX::Application {
     m.setField(38, "10");
     m.setField(40, "2");
     const bool resting = id == kResting;
-    m.setField(44, resting ? "0.01" : std::to_string(10 + n % 3) + ".0" + std::to_string(n % 7));
-    m.setField(54, resting ? "1" : std::to_string(1 + n % 2));
+    // Buys rest, and the sells between them take them away, so that the book stays small.
+    const bool buys = resting || n % 2 == 0;
+    m.setField(44, resting ? "9.50" : "10.00");
+    m.setField(54, buys ? "1" : "2");
     m.setField(55, options_.symbol);
-    m.setField(59, resting ? "1" : "3"); // immediate-or-cancel keeps the book small
+    m.setField(59, resting ? "1" : buys ? "0" : "3");
     m.setField(60, Now());
     FIX::Session::sendToTarget(m, session_);
   }
@@ -114,12 +120,24 @@ class Client : public FIX::Application {
     return static_cast<int>(open_.size());
   }
 
+  // Obey prints the client's progress for a line of its input. It prints with one call, because the
+  // engine also prints lines during a TLS handshake.
+  void Obey(const std::string& line) {
+    std::lock_guard<std::mutex> lock(mutex_);
+    stopped_ = stopped_ || line == "stop";
+    std::printf("{\"sent\":%d,\"answered\":%zu,\"fills\":%zu,\"logons\":%d}\n", sent_, done_.size(), fills_.size(), logons_);
+    std::fflush(stdout);
+  }
+
   void Say() {
     std::lock_guard<std::mutex> lock(mutex_);
     std::cout << "{\"engine\":\"quickfix\",\"sent\":" << sent_ << ",\"new\":" << new_ << ",\"rejected\":" << rejected_ << ",\"logons\":" << logons_
               << ",\"unanswered\":" << List(std::vector<std::string>(open_.begin(), open_.end())) << ",\"doubled\":" << List(doubled_)
               << ",\"too_low\":" << List(too_low_) << ",\"holes\":" << List(Holes()) << ",\"reused\":" << List(reused_)
               << ",\"cancelled\":" << List(cancelled_) << ",\"outage_p50_ms\":" << Outage(0.5) << ",\"outage_max_ms\":" << Outage(1) << "}" << std::endl;
+    std::string fills;
+    for (const auto& fill : fills_) fills += (fills.empty() ? "\"" : ",\"") + fill.first + "\":" + fill.second;
+    std::cout << "{" << fills << "}" << std::endl;
   }
 
  private:
@@ -185,38 +203,23 @@ class Client : public FIX::Application {
   const Options options_;
   FIX::SessionID session_;
   std::mutex mutex_;
-  bool up_ = false;
+  bool up_ = false, stopped_ = false;
   int sent_ = 0, new_ = 0, rejected_ = 0, logons_ = 0;
   int reported_in_ = 0; // the value of logons_ when the last report arrived
   std::chrono::steady_clock::time_point reported_;
   std::vector<double> outages_;
   std::set<std::string> open_, done_, execs_;
+  std::map<std::string, std::string> fills_; // the trade id of each ExecID
   std::map<int, std::string> numbers_;
   std::vector<std::string> doubled_, too_low_, reused_, cancelled_;
 };
-
-// Settings returns QuickFIX's settings file, as docs/reference/fix/sessions.md recommends it.
-std::string Settings(const Options& o) {
-  std::ostringstream s;
-  s << "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=0\nSocketNodelay=Y\nHeartBtInt=5\nFileStorePath=" << o.store
-    << "\nStartTime=00:00:00\nEndTime=00:00:00\nUseDataDictionary=N\nResetOnLogon=N\nResetOnLogout=N\nResetOnDisconnect=N\n"
-    << "[SESSION]\nBeginString=FIX.4.4\nSenderCompID=" << o.sender << "\nTargetCompID=" << o.target << "\n";
-  std::istringstream list(o.addresses);
-  std::string address;
-  for (int i = 0; std::getline(list, address, ','); i++) {
-    const size_t colon = address.rfind(':');
-    const std::string suffix = i ? std::to_string(i) : "";
-    s << "SocketConnectHost" << suffix << "=" << address.substr(0, colon) << "\nSocketConnectPort" << suffix << "=" << address.substr(colon + 1) << "\n";
-  }
-  return s.str();
-}
 
 }  // namespace
 
 int main(int argc, char** argv) {
   Options o;
-  std::map<std::string, std::string*> texts = {{"--addresses", &o.addresses}, {"--sender", &o.sender}, {"--target", &o.target},
-    {"--username", &o.username}, {"--password", &o.password}, {"--store", &o.store}, {"--symbol", &o.symbol}};
+  std::map<std::string, std::string*> texts = {{"--settings", &o.settings}, {"--username", &o.username},
+    {"--password", &o.password}, {"--symbol", &o.symbol}};
   for (int i = 1; i + 1 < argc; i += 2) {
     const auto known = texts.find(argv[i]);
     if (known == texts.end()) {
@@ -226,16 +229,14 @@ int main(int argc, char** argv) {
     *known->second = argv[i + 1];
   }
   try {
-    std::istringstream text(Settings(o));
-    FIX::SessionSettings settings(text);
+    FIX::SessionSettings settings(o.settings);
     Client client(o);
     FIX::FileStoreFactory stores(settings);
-    FIX::SocketInitiator initiator(client, stores, settings);
-    initiator.start();
+    const auto initiator = NewInitiator(client, stores, settings);
+    initiator->start();
     std::atomic<bool> over(false);
-    std::thread input([&over] {
-      char byte;
-      while (std::cin.get(byte)) {}
+    std::thread input([&over, &client] {
+      for (std::string line; std::getline(std::cin, line);) client.Obey(line);
       over = true;
     });
     while (!over) {
@@ -244,7 +245,7 @@ int main(int argc, char** argv) {
     }
     input.join();
     for (int i = 0; i < o.patience_s * 100 && client.Unanswered() > 0; i++) std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    initiator.stop();
+    initiator->stop();
     client.Say();
   } catch (const std::exception& e) {
     std::cerr << "quickfix client: " << e.what() << std::endl;

@@ -1,14 +1,13 @@
 // Command client enters orders with quickfixgo until its standard input ends. It then waits for the
-// outstanding answers, and prints its result as JSON.
+// outstanding answers, and prints two lines of JSON: its result, and the trade id of each fill. It
+// answers each line of its input with its progress. After the line "stop", it enters no more orders.
 package main
 
 import (
-	"bytes"
+	"bufio"
 	"encoding/json"
 	"flag"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"strings"
 	"sync"
@@ -40,10 +39,12 @@ type client struct {
 
 	mu      sync.Mutex
 	up      bool
+	stopped bool
 	session quickfix.SessionID
 	open    map[string]bool // ClOrdIDs without an answer
 	done    map[string]bool
 	execs   map[string]bool
+	fills   map[string]int // the trade id of each ExecID
 	numbers map[int]string // the content received under each sequence number
 	result  result
 }
@@ -57,6 +58,7 @@ const (
 	tagExecID   = quickfix.Tag(17)
 	tagText     = quickfix.Tag(58)
 	tagExecType = quickfix.Tag(150)
+	tagTradeID  = quickfix.Tag(527)
 	tagUsername = quickfix.Tag(553)
 	tagPassword = quickfix.Tag(554)
 	tagMsgType  = quickfix.Tag(35)
@@ -165,6 +167,9 @@ func (c *client) FromApp(m *quickfix.Message, _ quickfix.SessionID) quickfix.Mes
 		c.result.New++
 	case "8":
 		c.result.Rejected++
+	case "F":
+		c.fills[exec], _ = m.Body.GetInt(tagTradeID)
+		return nil
 	case "4", "C":
 		if id == resting {
 			c.result.Cancelled = append(c.result.Cancelled, id)
@@ -181,14 +186,14 @@ func (c *client) FromApp(m *quickfix.Message, _ quickfix.SessionID) quickfix.Mes
 	return nil
 }
 
-// resting is the ClOrdID of the first order. Its price is far from all others, so it stays in the
+// resting is the ClOrdID of the first order. Its price is below all others, so it stays in the
 // book, unless cancel on disconnect removes it because the client reconnects too late.
 const resting = "qfg-1"
 
 // enter sends one order, if the session is logged on and fewer than window orders are unanswered.
 func (c *client) enter(symbol string, window int) error {
 	c.mu.Lock()
-	if !c.up || len(c.open) >= window {
+	if !c.up || c.stopped || len(c.open) >= window {
 		c.mu.Unlock()
 		return nil
 	}
@@ -198,10 +203,12 @@ func (c *client) enter(symbol string, window int) error {
 	c.open[id] = true
 	session := c.session
 	c.mu.Unlock()
-	// All orders but the first are immediate-or-cancel, so that the book stays small.
-	price, side, force := fmt.Sprintf("%d.%02d", 10+n%3, n%7), fmt.Sprint(1+n%2), "3"
+	// Buys rest, and the sells between them take them away, so that the book stays small.
+	price, side, force := "10.00", "2", "3"
 	if id == resting {
-		price, side, force = "0.01", "1", "1"
+		price, side, force = "9.50", "1", "1"
+	} else if n%2 == 0 {
+		side, force = "1", "0"
 	}
 	m := quickfix.NewMessage()
 	m.Header.SetString(tagMsgType, "D")
@@ -223,6 +230,15 @@ func (c *client) unanswered() int {
 	return len(c.open)
 }
 
+// obey prints the client's progress for a line of its input.
+func (c *client) obey(line string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stopped = c.stopped || line == "stop"
+	fmt.Printf(`{"sent":%d,"answered":%d,"fills":%d,"logons":%d}`+"\n", c.result.Sent, len(c.done), len(c.fills),
+		c.result.Logons)
+}
+
 func main() {
 	if err := run(); err != nil {
 		fmt.Fprintln(os.Stderr, "quickfixgo client:", err)
@@ -231,21 +247,23 @@ func main() {
 }
 
 func run() error {
-	addresses := flag.String("addresses", "", "HOST:PORT,HOST:PORT,… of the exchange's replicas")
-	sender, target := flag.String("sender", "CLIENT1", "our CompID"),
-		flag.String("target", "EXCHANGE", "the exchange's CompID")
+	settingsFile := flag.String("settings", "", "the engine's file of settings")
 	username, password := flag.String("username", "", "tag 553"), flag.String("password", "", "tag 554")
-	store := flag.String("store", "", "directory of the session's store")
 	symbol := flag.String("symbol", "XYZ1", "what to trade")
 	window := flag.Int("window", 50, "orders without an answer at most")
 	every := flag.Duration("every", 2*time.Millisecond, "time between two orders")
 	timeout := flag.Duration("patience", 60*time.Second, "how long to wait for answers in the end")
 	flag.Parse()
 	c := &client{username: *username, password: *password, open: map[string]bool{}, done: map[string]bool{},
-		execs: map[string]bool{}, numbers: map[int]string{}}
+		execs: map[string]bool{}, fills: map[string]int{}, numbers: map[int]string{}}
 	c.result = result{Engine: "quickfixgo", Unanswered: []string{}, Doubled: []string{}, TooLow: []string{},
 		Reused: []string{}, Cancelled: []string{}}
-	settings, err := quickfix.ParseSettings(bytes.NewReader(configuration(*addresses, *sender, *target, *store)))
+	text, err := os.Open(*settingsFile)
+	if err != nil {
+		return err
+	}
+	defer text.Close()
+	settings, err := quickfix.ParseSettings(text)
 	if err != nil {
 		return err
 	}
@@ -258,7 +276,9 @@ func run() error {
 	}
 	over := make(chan struct{})
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
+		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+			c.obey(lines.Text())
+		}
 		close(over)
 	}()
 	tick := time.NewTicker(*every)
@@ -283,22 +303,9 @@ func run() error {
 		c.result.Unanswered = append(c.result.Unanswered, id)
 	}
 	c.result.Holes = c.holes()
-	return json.NewEncoder(os.Stdout).Encode(c.result)
-}
-
-// configuration returns the contents of quickfixgo's settings file.
-func configuration(addresses, sender, target, store string) []byte {
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=1\nHeartBtInt=5\nFileStorePath=%s\n"+
-		"ResetOnLogon=N\nResetOnLogout=N\nResetOnDisconnect=N\n", store)
-	fmt.Fprintf(&b, "[SESSION]\nBeginString=FIX.4.4\nSenderCompID=%s\nTargetCompID=%s\n", sender, target)
-	for i, address := range strings.Split(addresses, ",") {
-		host, port, _ := net.SplitHostPort(address)
-		suffix := ""
-		if i > 0 {
-			suffix = fmt.Sprint(i)
-		}
-		fmt.Fprintf(&b, "SocketConnectHost%s=%s\nSocketConnectPort%s=%s\n", suffix, host, suffix, port)
+	lines := json.NewEncoder(os.Stdout)
+	if err := lines.Encode(c.result); err != nil {
+		return err
 	}
-	return b.Bytes()
+	return lines.Encode(c.fills)
 }

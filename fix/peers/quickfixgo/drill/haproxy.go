@@ -53,18 +53,17 @@ func (b *balancer) replica(id, port int) string {
 }
 
 // startBalancer reconfigures the demo cluster for a proxy, and starts HAProxy in front of it. The
-// argument manual is the path of the documented haproxy.cfg. The argument file is the path of the
-// demo's cluster.json.
-func startBalancer(manual, file string, base int) (*balancer, error) {
-	b := &balancer{base: base}
+// argument manual is the path of the documented haproxy.cfg.
+func startBalancer(manual string, c *demo) (*balancer, error) {
+	b := &balancer{base: c.basePort}
 	text, err := os.ReadFile(manual)
 	if err != nil {
 		return nil, err
 	}
-	if err := b.reconfigure(file); err != nil {
+	if err := b.reconfigure(c); err != nil {
 		return nil, err
 	}
-	config := filepath.Join(filepath.Dir(file), "..", "haproxy.cfg")
+	config := filepath.Join(c.dir, "haproxy.cfg")
 	if err := os.WriteFile(config, []byte(b.moveHere(string(text))), 0o600); err != nil {
 		return nil, err
 	}
@@ -110,13 +109,13 @@ func (b *balancer) moveHere(text string) string {
 // reconfigure adds the proxy to each replica's configuration file, and restarts the replicas one at
 // a time. It lets the sessions accept only the clients' address. So a successful logon proves that
 // the replica uses the address in the PROXY header.
-func (b *balancer) reconfigure(file string) error {
-	d, err := waitLeader(file, 0)
+func (b *balancer) reconfigure(c *demo) error {
+	d, err := waitLeader(c, 0)
 	if err != nil {
 		return err
 	}
 	for _, r := range d.Replicas {
-		name := filepath.Join(filepath.Dir(file), fmt.Sprintf("replica-%d.toml", r.ID))
+		name := filepath.Join(c.home(), fmt.Sprintf("replica-%d.toml", r.ID))
 		old, err := os.ReadFile(name)
 		if err != nil {
 			return err
@@ -140,7 +139,7 @@ func (b *balancer) reconfigure(file string) error {
 		if err := await(b.replica(r.ID, webPort), "GET /readyz HTTP/1.0\r\n\r\n", "HTTP/1.1 200"); err != nil {
 			return err
 		}
-		if _, err := waitLeader(file, r.PID); err != nil {
+		if _, err := waitLeader(c, r.PID); err != nil {
 			return err
 		}
 	}

@@ -6,11 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -44,13 +41,11 @@ const (
 
 // nights has the demo and the sessions of a drill with --nights.
 type nights struct {
-	exchange string
-	file     string // the demo's cluster.json
-	dir      string // for the engines' settings and stores
-	manual   string // the text of the manual's quickfix.cfg
-	demo     *description
-	buyers   []*engine
-	seller   *engine
+	cluster
+	dir    string // for the engines' settings and stores
+	demo   *description
+	buyers []*engine
+	seller *engine
 }
 
 // run plays a number of nights with the given pipe programs.
@@ -96,7 +91,7 @@ func (n *nights) open(programs []string) error {
 		}
 	}
 	n.seller = session(programs[0])
-	if err := n.start(n.all(), time.Now().Add(12*time.Hour)); err != nil {
+	if err := n.start(n.all(), farNight()); err != nil {
 		return err
 	}
 	if err := awaitAll(n.all(), "log on", func(e *engine) bool { return e.up.Load() }); err != nil {
@@ -113,29 +108,9 @@ func (n *nights) all() []*engine { return append(slices.Clone(n.buyers), n.selle
 // start starts engines with the manual's settings, for a day that begins at the given time.
 func (n *nights) start(engines []*engine, begins time.Time) error {
 	for _, e := range engines {
-		own := map[string]string{
-			"SenderCompID":  e.sender,
-			"ResetOnLogon":  "N",
-			"FileStorePath": filepath.Join(n.dir, "store-"+e.sender),
-			"StartTime":     begins.UTC().Format(time.TimeOnly),
-			"EndTime":       begins.UTC().Add(-time.Second).Format(time.TimeOnly),
-		}
-		for i, suffix := range []string{"", "1", "2"} {
-			_, own["SocketConnectPort"+suffix], _ = net.SplitHostPort(n.demo.Replicas[i].FIX)
-		}
-		if e.resetsOnLogon {
-			own["ResetOnLogon"] = "Y"
-		}
-		text := n.manual
-		for key, value := range own {
-			line := regexp.MustCompile("(?m)^" + key + "=.*$")
-			if !line.MatchString(text) {
-				return fmt.Errorf("the manual's settings have no %s", key)
-			}
-			text = line.ReplaceAllLiteralString(text, key+"="+value)
-		}
-		file := filepath.Join(n.dir, e.sender+".cfg")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		s := settings{sender: e.sender, addresses: n.demo.addresses(false), begins: begins, resetsOnLogon: e.resetsOnLogon}
+		file, err := s.write(n.dir)
+		if err != nil {
 			return err
 		}
 		if err := e.start(file); err != nil {
@@ -199,7 +174,7 @@ func (n *nights) restartReplicas() error {
 	}
 	time.Sleep(lagFor)
 	for i := range n.demo.Replicas {
-		d, err := waitLeader(n.file, 0)
+		d, err := waitLeader(n.cluster, 0)
 		if err != nil {
 			return err
 		}
@@ -211,7 +186,7 @@ func (n *nights) restartReplicas() error {
 			return fmt.Errorf("replica %d has not stopped in %v", r.ID, waitTimeout)
 		}
 	}
-	_, err := waitLeader(n.file, 0)
+	_, err := waitLeader(n.cluster, 0)
 	return err
 }
 
@@ -231,7 +206,7 @@ func (n *nights) judge() (err error) {
 	}
 	passed := eventually(func() bool {
 		time.Sleep(time.Second) // an export is costly
-		exported, err = n.export()
+		exported, err = export(n.cluster)
 		return err == nil && !slices.ContainsFunc(n.all(), differs)
 	})
 	if err != nil {
@@ -251,8 +226,8 @@ func (n *nights) judge() (err error) {
 }
 
 // export returns the fills of each SenderCompID in the daily records, in the form of engine.fills.
-func (n *nights) export() (map[string]map[string]int64, error) {
-	text, err := n.command("trades", "--day", "all", "--format", "jsonl", "--full-speed")
+func export(c cluster) (map[string]map[string]int64, error) {
+	text, err := c.command("trades", "--day", "all", "--format", "jsonl", "--full-speed")
 	if err != nil {
 		return nil, err
 	}
@@ -277,18 +252,6 @@ func (n *nights) export() (map[string]map[string]int64, error) {
 		}
 	}
 	return fills, nil
-}
-
-// command runs a command of the exchange against the demo, and returns its standard output.
-func (n *nights) command(args ...string) ([]byte, error) {
-	var said bytes.Buffer
-	c := exec.Command(n.exchange, append(args, "--dir", filepath.Dir(n.file))...)
-	c.Stderr = &said
-	out, err := c.Output()
-	if err != nil {
-		return nil, fmt.Errorf("exchange %s: %w: %s", strings.Join(args, " "), err, &said)
-	}
-	return out, nil
 }
 
 // awaitAll waits until a condition holds for each engine.
