@@ -1,6 +1,7 @@
 // Command client enters orders with quickfixgo until its standard input ends. It then waits for the
 // outstanding answers, and prints two lines of JSON: its result, and the trade id of each fill. It
-// answers each line of its input with its progress. After the line "stop", it enters no more orders.
+// answers each line of its input with its progress. After the line "stop", it enters no more
+// orders.
 package main
 
 import (

@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// demo is a cluster that `exchange demo` runs. It has no TLS. Unless the drill plays nights, it uses
-// shared memory and the durability memory.
+// demo is a cluster that `exchange demo` runs. It has no TLS. Unless the drill plays nights, it
+// uses shared memory and the durability memory.
 type demo struct {
 	options
 	dir string

@@ -41,8 +41,8 @@ func (t *trading) loseHosts(c *installed) error {
 	return fmt.Errorf("an engine has never logged on at host %d", newHost)
 }
 
-// killInTurn kills each host, and boots it again when all clients have traded without it. It returns
-// the result of tradeWithout for the last host.
+// killInTurn kills each host, and boots it again when all clients have traded without it. It
+// returns the result of tradeWithout for the last host.
 func (t *trading) killInTurn(c *installed, hosts []*host) (moved map[string]int, err error) {
 	for _, h := range hosts {
 		if _, err := waitLeader(c, 0); err != nil {

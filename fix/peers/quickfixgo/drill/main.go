@@ -1,5 +1,5 @@
-// Command drill starts a cluster, and lets clients built on other FIX engines enter orders. It kills
-// replicas many times, and then checks the results that the clients report. With --nights, it
+// Command drill starts a cluster, and lets clients built on other FIX engines enter orders. It
+// kills replicas many times, and then checks the results that the clients report. With --nights, it
 // resets sequence numbers instead (nights.go).
 package main
 

@@ -32,7 +32,7 @@ func (t *trading) meetStranger(d *description) error {
 	return nil
 }
 
-// expectRefusal shows a certificate to a client, and returns nil if the client answers with an alert.
+// expectRefusal shows a certificate to a client, and returns nil if the client sends an alert.
 func expectRefusal(program string, s settings, certificate tls.Certificate, dir string) error {
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(hostAddress(1))})
 	if err != nil {
