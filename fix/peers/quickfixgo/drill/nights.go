@@ -243,7 +243,7 @@ func export(c cluster) (map[string]map[string]int64, error) {
 		if err := json.Unmarshal(line, &trade); err != nil {
 			return nil, err
 		}
-		for session, id := range map[string]string{trade.Buyer: trade.Bought, trade.Seller: trade.Sold} {
+		for id, session := range map[string]string{trade.Bought: trade.Buyer, trade.Sold: trade.Seller} {
 			sender, _, _ := strings.Cut(session, ">")
 			if fills[sender] == nil {
 				fills[sender] = map[string]int64{}
