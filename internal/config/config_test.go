@@ -311,3 +311,17 @@ func TestBadAccountsAreExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestAHeaderAfterDottedKeysOfItsTableIsOneClearError(t *testing.T) {
+	text := "gateway.serve = 'all'\n" + defaults(t)
+	_, err := Load(write(t, text))
+	var all *Error
+	if !errors.As(err, &all) || len(all.Problems) != 1 {
+		t.Fatalf("want one problem:\n%v", err)
+	}
+	problem := all.Problems[0]
+	if problem.Line != number(t, text, "[gateway]") ||
+		!strings.Contains(problem.Text, "[gateway] cannot follow gateway.serve in line 1") {
+		t.Fatal(err)
+	}
+}

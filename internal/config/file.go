@@ -236,6 +236,12 @@ func (f *configFile) decode() {
 				f.leaveOut(line)
 				continue
 			}
+			if dotted, found := f.places.dottedBefore(key, begin); found && f.isHeader(line) {
+				f.add(begin, "", fmt.Sprintf("[%s] cannot follow %s in line %d; remove this header, and write its keys "+
+					"beside that line, like %s.KEY = VALUE", key, dotted.key, dotted.line, key))
+				f.leaveOut(line)
+				continue
+			}
 			f.add(begin, key, explainValue(key, f.lines[line], wrong.Error()))
 			f.unread[key] = true
 			f.lines[line] = nil
@@ -255,12 +261,15 @@ func (f *configFile) decode() {
 
 // leaveOut takes a line out, and with a table's header all keys of the table.
 func (f *configFile) leaveOut(line int) {
-	isHeader := func() bool { return bytes.HasPrefix(bytes.TrimSpace(f.lines[line]), []byte("[")) }
-	whole := isHeader()
+	whole := f.isHeader(line)
 	f.lines[line] = nil
-	for line++; whole && line < len(f.lines) && !isHeader(); line++ {
+	for line++; whole && line < len(f.lines) && !f.isHeader(line); line++ {
 		f.lines[line] = nil
 	}
+}
+
+func (f *configFile) isHeader(line int) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(f.lines[line]), []byte("["))
 }
 
 func (f *configFile) unknownKeys(strict *toml.StrictMissingError) {

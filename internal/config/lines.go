@@ -137,6 +137,17 @@ func (p *places) at(line int) (begin int, key string) {
 	return begin, key
 }
 
+// dottedBefore finds a key such as gateway.serve that has begun the table before a line. TOML
+// allows no header for that table afterwards.
+func (p *places) dottedBefore(table string, line int) (place, bool) {
+	for _, v := range p.all {
+		if v.line < line && !v.table && strings.HasPrefix(v.key, table+".") {
+			return v, true
+		}
+	}
+	return place{}, false
+}
+
 // last is the line of the last key that was read.
 func (p *places) last() int {
 	if len(p.all) == 0 {
