@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"exchange/internal/handshake"
 	"exchange/internal/ringlink"
 	"exchange/ring"
 )
@@ -24,10 +25,11 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 	converse func(context.Context, net.Conn, string) (letIn, broke bool)) {
 	order := slices.Clone(addresses)
 	wasIn, turnedAway := false, 0
+	patience := handshake.Patience{First: dialTimeout}
 	for since, at := time.Now(), 0; ctx.Err() == nil; {
 		address := order[at]
-		socket, err := dial(address, secure)
-		if err != nil && refused != nil {
+		socket, err := dial(ctx, address, secure, &patience)
+		if err != nil && refused != nil && ctx.Err() == nil {
 			refused(address, err)
 		}
 		letIn, broke := false, false
@@ -37,6 +39,7 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 		if letIn {
 			order = slices.DeleteFunc(slices.Clone(addresses), func(other string) bool { return other == address })
 			since, at, wasIn = time.Now(), 0, true
+			patience.NextRound()
 			if broke {
 				order = append(order, address)
 			} else {
@@ -51,6 +54,7 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 		if at != 0 {
 			continue
 		}
+		patience.NextRound()
 		pause := min(max(time.Since(since)/pauseShare, firstPause), lastPause)
 		if !wasIn && turnedAway > 1 {
 			pause = min(time.Duration(turnedAway-1)*time.Second, refusedPause)
@@ -64,7 +68,7 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 
 // dial connects to a replica's port, with TLS if there is a configuration. An address that is a
 // path gives a connection through shared memory, which has no TLS.
-func dial(address string, secure *tls.Config) (net.Conn, error) {
+func dial(ctx context.Context, address string, secure *tls.Config, p *handshake.Patience) (net.Conn, error) {
 	if ringlink.IsPath(address) {
 		ctx, cancel := context.WithTimeout(context.Background(), dialTimeout)
 		defer cancel()
@@ -75,8 +79,9 @@ func dial(address string, secure *tls.Config) (net.Conn, error) {
 		return conn, nil
 	}
 	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: -1} // both protocols have heartbeats
-	if secure == nil {
-		return dialer.Dial("tcp", address)
+	conn, err := dialer.Dial("tcp", address)
+	if err != nil || secure == nil {
+		return conn, err
 	}
-	return tls.DialWithDialer(dialer, "tcp", address, secure)
+	return p.ShakeHands(ctx, conn, address, secure)
 }

@@ -2,7 +2,11 @@ package connect
 
 import (
 	"context"
+	"crypto/tls"
+	"io"
+	"log"
 	"net"
+	"net/http/httptest"
 	"slices"
 	"testing"
 	"time"
@@ -61,5 +65,29 @@ func TestAClientLeavesItsReplicaOnlyAfterABrokenConnection(t *testing.T) {
 	})
 	if want := []string{addresses[0], addresses[0], addresses[1], addresses[1]}; !slices.Equal(visited, want) {
 		t.Errorf("visited %v, not %v", visited, want)
+	}
+}
+
+func TestAClientReachesAReplicaWhoseHandshakesAreAllLate(t *testing.T) {
+	server := httptest.NewUnstartedServer(nil)
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		time.Sleep(dialTimeout + dialTimeout/5)
+		return nil, nil
+	}}
+	server.StartTLS()
+	defer server.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	reached := false
+	keepConnected(ctx, []string{server.Listener.Addr().String()}, &tls.Config{InsecureSkipVerify: true}, nil,
+		func(_ context.Context, c net.Conn, _ string) (letIn, broke bool) {
+			c.Close()
+			reached = true
+			cancel()
+			return true, false
+		})
+	if !reached {
+		t.Error("each handshake was given up")
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -15,11 +14,11 @@ import (
 
 // logIn connects to a replica's port and sends the login packet. It uses TLS if a TLS configuration
 // is given. The connection closes when the caller calls hangUp, or when the context ends.
-func logIn(ctx context.Context, address string, secure *tls.Config, login []byte, p *tlsPatience) (conn net.Conn,
-	hangUp func(), err error) {
+func logIn(ctx context.Context, address string, secure *tls.Config, login []byte, p *handshake.Patience) (
+	conn net.Conn, hangUp func(), err error) {
 	conn, err = (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
 	if err == nil && secure != nil {
-		conn, err = p.shakeHands(ctx, conn, address, secure)
+		conn, err = p.ShakeHands(ctx, conn, address, secure)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -34,42 +33,6 @@ func logIn(ctx context.Context, address string, secure *tls.Config, login []byte
 		return nil, nil, err
 	}
 	return conn, hangUp, nil
-}
-
-// tlsPatience has the timeout of a client's TLS handshakes. The timeout is short at first, so that
-// the client soon leaves a frozen replica. It grows with each round in which no replica has
-// completed a handshake and one was late, because all replicas may be slow.
-type tlsPatience struct {
-	timeout        time.Duration // 0 means handshake.Short
-	late, answered bool          // what has happened in this round through the addresses
-}
-
-// shakeHands returns the TLS connection on top of a new connection. It closes that after a failure.
-func (p *tlsPatience) shakeHands(ctx context.Context, plain net.Conn, address string,
-	secure *tls.Config) (net.Conn, error) {
-	if secure.ServerName == "" {
-		secure = secure.Clone()
-		secure.ServerName, _, _ = net.SplitHostPort(address)
-	}
-	ctx, cancel := context.WithTimeout(ctx, max(p.timeout, handshake.Short))
-	defer cancel()
-	conn := tls.Client(plain, secure)
-	if err := conn.HandshakeContext(ctx); err != nil {
-		plain.Close()
-		p.late = p.late || errors.Is(err, context.DeadlineExceeded)
-		return nil, err
-	}
-	p.answered = true
-	return conn, nil
-}
-
-// nextRound sets the timeout for the next round through the addresses.
-func (p *tlsPatience) nextRound() {
-	if p.late && !p.answered {
-		*p = tlsPatience{timeout: handshake.Longer(max(p.timeout, handshake.Short))}
-	} else {
-		*p = tlsPatience{}
-	}
 }
 
 // answerTimeout is the timeout for each read in readAnswer. It is long because a server sends no

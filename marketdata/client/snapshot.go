@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"exchange/internal/handshake"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/glimpse"
 	"exchange/ouch/soupbin"
@@ -61,7 +62,7 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 	pause := cmp.Or(max(s.RetryAfter, 0), defaultRetryAfter)
 	start := time.Now()
 	answers := answers{said: make([]error, len(s.Addresses))}
-	var p tlsPatience
+	var p handshake.Patience
 	for at := 0; ; at++ {
 		address := s.Addresses[at%len(s.Addresses)]
 		taken, err := s.from(ctx, address, session, &p)
@@ -82,7 +83,7 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 				address, err)
 		}
 		if (at+1)%len(s.Addresses) == 0 {
-			p.nextRound()
+			p.NextRound()
 			if pause, err = backOff(ctx, pause, s.RetryAtMost); err != nil {
 				return nil, err
 			}
@@ -103,7 +104,7 @@ func sessionNamed(name string) (session soupbin.Session, err error) {
 }
 
 // from makes one attempt to fetch a snapshot from one address.
-func (s *Snapshot) from(ctx context.Context, address string, session soupbin.Session, p *tlsPatience) (*Taken, error) {
+func (s *Snapshot) from(ctx context.Context, address string, session soupbin.Session, p *handshake.Patience) (*Taken, error) {
 	core := soupbin.MakeClient(session, 1)
 	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(nil, s.Username, s.Password, 0), p)
 	if err != nil {

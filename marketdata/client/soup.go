@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"exchange/internal/handshake"
 	"exchange/ouch/soupbin"
 )
 
@@ -98,7 +99,7 @@ type stream struct {
 	// answers has each replica's answer to the latest login there. See answers.go.
 	answers answers
 	// patience has the timeout of the next TLS handshake.
-	patience tlsPatience
+	patience handshake.Patience
 	// silent is the time of the connection's last message, or of the connection's start if no
 	// message has arrived. If the silence lasts long, the client checks the other replicas. See
 	// stale_check.go.
@@ -186,7 +187,7 @@ func (r *stream) run(ctx context.Context) error {
 				r.core.NextNumber(), limit, address, err)
 		}
 		if (at+1)%len(r.soup.Addresses) == 0 {
-			r.patience.nextRound()
+			r.patience.NextRound()
 			if pause, err = backOff(ctx, pause, r.soup.RetryAtMost); err != nil {
 				return err
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"exchange/internal/handshake"
 	"exchange/ouch/soupbin"
 )
 
@@ -106,7 +107,7 @@ func (s *Soup) queryPosition(ctx context.Context, address string, number uint64)
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
 	core := soupbin.MakeClient(soupbin.Session{}, number)
-	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(nil, s.Username, s.Password, 0), new(tlsPatience))
+	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(nil, s.Username, s.Password, 0), new(handshake.Patience))
 	if err != nil {
 		return session, 0, err
 	}

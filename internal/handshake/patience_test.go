@@ -1,4 +1,4 @@
-package client
+package handshake
 
 import (
 	"crypto/tls"
@@ -6,18 +6,16 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"exchange/internal/handshake"
 )
 
 func TestHandshakesGetMoreTimeWhileAllReplicasAreLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p tlsPatience
+		var p Patience
 		waited := func() time.Duration {
 			near, far := net.Pipe()
 			defer far.Close()
 			began := time.Now()
-			if _, err := p.shakeHands(t.Context(), near, "replica:1", new(tls.Config)); err == nil {
+			if _, err := p.ShakeHands(t.Context(), near, "replica:1", new(tls.Config)); err == nil {
 				t.Fatal("a silent replica has completed a handshake")
 			}
 			return time.Since(began)
@@ -26,12 +24,12 @@ func TestHandshakesGetMoreTimeWhileAllReplicasAreLate(t *testing.T) {
 			if first, second := waited(), waited(); first != seconds*time.Second || second != first {
 				t.Errorf("round %d: two replicas got %v and %v", round+1, first, second)
 			}
-			p.nextRound()
+			p.NextRound()
 		}
 		waited()
 		p.answered = true
-		p.nextRound()
-		if got := waited(); got != handshake.Short {
+		p.NextRound()
+		if got := waited(); got != Short {
 			t.Errorf("after another replica has answered, a frozen one got %v", got)
 		}
 	})
