@@ -54,6 +54,17 @@ func ringsOf(f *cluster.File, kind func(cluster.Replica) string) ([]string, erro
 	return all, nil
 }
 
+// orderPorts returns a description's addresses for FIX or OUCH, and their TLS settings. given has
+// the user's flags for TLS. One port without TLS is enough, because a login that works there may
+// need a password or a certificate at the other ports.
+func orderPorts(f *cluster.File, s cluster.Service, given *tls.Config) ([]string, *tls.Config, error) {
+	route, err := f.Route(s, given, 1)
+	if err != nil {
+		return nil, nil, err
+	}
+	return f.Addresses(route.Port), route.TLS, nil
+}
+
 // checkNoTLSOnRings refuses flags that would be without effect.
 func checkNoTLSOnRings(addresses []string, secure *tls.Config) error {
 	if secure != nil && slices.ContainsFunc(addresses, ringlink.IsPath) {

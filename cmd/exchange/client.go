@@ -117,9 +117,13 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	d = desk.Options{OUCH: o.ouch != "", Patience: o.patience, FailOnReject: o.failOnReject,
 		Session: client.Options{Credentials: o.session}}
 	s := &d.Session
-	flag, given, port, rings := "--fix", o.fix, cluster.Replica.FIXAddress, cluster.Replica.FIXRingAddress
+	s.TLS, err = o.secure.Config()
+	if err != nil {
+		return d, err
+	}
+	flag, given, service, rings := "--fix", o.fix, cluster.FIX, cluster.Replica.FIXRingAddress
 	if d.OUCH {
-		flag, given, port, rings = "--ouch", o.ouch, cluster.Replica.OUCHAddress, cluster.Replica.OUCHRingAddress
+		flag, given, service, rings = "--ouch", o.ouch, cluster.OUCH, cluster.Replica.OUCHRingAddress
 		s.Username = cmp.Or(s.Username, "OUCH1")
 	}
 	if given != ringAddresses && o.ouch != demoAddresses {
@@ -134,7 +138,7 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 		return d, err
 	}
 	api := remote.NewClient()
-	source, f, err := describedBy(api, o.config, o.dir)
+	source, f, err := describedBy(api, o.config, o.dir, s.TLS)
 	if err != nil {
 		return d, err
 	}
@@ -145,7 +149,10 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 			return d, fmt.Errorf("%s: %w", source, err)
 		}
 	} else if s.Addresses == nil {
-		s.Addresses = f.Addresses(port)
+		s.Addresses, s.TLS, err = orderPorts(f, service, s.TLS)
+		if err != nil {
+			return d, err
+		}
 	}
 	d.Symbols = f.Symbols()
 	if len(f.FIXSessions) == 0 && len(f.OUCH) == 0 {
@@ -207,10 +214,6 @@ const typeAhead = 1024
 
 func trade(in io.Reader, out io.Writer, o clientOptions) error {
 	d, err := o.deskOptions()
-	if err != nil {
-		return err
-	}
-	d.Session.TLS, err = o.sessionTLS()
 	if err != nil {
 		return err
 	}

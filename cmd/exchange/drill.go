@@ -242,6 +242,9 @@ func (d *drillFlags) begin() (err error) {
 	if o.Seed == 0 {
 		o.Seed = rand.Uint64()
 	}
+	if o.Running != nil {
+		return nil
+	}
 	return chooseProvider(&o.Cluster.Provider, onStandardError)
 }
 

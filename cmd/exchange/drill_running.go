@@ -73,7 +73,7 @@ func (r *runningFlags) find(clients int) (*drill.Running, error) {
 		return nil, fmt.Errorf("no demo runs in %s; name the directory of one, or a replica's configuration", t.dir)
 	}
 	api := remote.NewClient()
-	_, file, err := describedBy(api, t.config, t.dir)
+	_, file, err := describedBy(api, t.config, t.dir, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
@@ -115,8 +117,10 @@ func configFlag(c *cobra.Command, config *string) {
 }
 
 // describedBy reads which cluster it is: that of a replica's configuration, or a demo. The source
-// is the file that describes it. With a configuration, describedBy also sets the cluster of api.
-func describedBy(api *remote.Client, configFile, dir string) (source string, f *cluster.File, err error) {
+// is the file that describes it. With a configuration, the description has the ports that this host
+// can reach, and describedBy sets up api for their web ports. given has the user's flags for TLS,
+// and may be nil.
+func describedBy(api *remote.Client, configFile, dir string, given *tls.Config) (source string, f *cluster.File, err error) {
 	if configFile == "" {
 		if dir, f, err = findCluster(dir); err != nil {
 			return "", nil, err
@@ -128,8 +132,10 @@ func describedBy(api *remote.Client, configFile, dir string) (source string, f *
 		return "", nil, err
 	}
 	api.MeanLoaded(cfg)
-	file := cluster.FileOf(cfg)
-	return configFile, &file, nil
+	trusted, bad := cluster.ClientTLS(cfg) // only a port with TLS reports the error
+	api.LogIn("", "", cmp.Or(given, trusted))
+	own, _ := cfg.Member(cfg.ID)
+	return configFile, cluster.SeenFrom(cfg, &own, func() (*tls.Config, error) { return trusted, bad }), nil
 }
 
 // findCluster reads the description of a demo, and says on standard error which one it is if

@@ -1,15 +1,22 @@
 package main
 
 import (
+	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
+	"net/url"
+	"slices"
 	"strings"
 	"time"
 
+	"exchange/internal/admin"
 	"exchange/internal/cli/helptext"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/client/watch"
 	"exchange/internal/cluster"
+	"exchange/internal/config"
 	"exchange/internal/membership"
 	"exchange/internal/remote"
 
@@ -30,7 +37,8 @@ replicas fail. In a pipe it prints the replicas once, as status does.
   LAG        log entries that the replica has not executed yet
   ORDERS/S   orders accepted in the last second; TRADES/S: trades
   CLIENTS    connected sessions`,
-		Example: "  exchange top\n  exchange top XYZ1 --dir /tmp/my-demo\n  exchange top ABC -c replica-1.toml",
+		Example: "  exchange top\n  exchange top XYZ1 --dir /tmp/my-demo\n  exchange top ABC -c replica-1.toml\n" +
+			"  exchange top --http https://10.0.0.1:9191 --operator ann --tls-authority venue/authority.pem",
 		RunE: func(c *cobra.Command, args []string) error {
 			api := remote.NewClient()
 			addresses, err := t.replicas(api)
@@ -40,21 +48,25 @@ replicas fail. In a pipe it prints the replicas once, as status does.
 			if !drawsOn(c.OutOrStdout()) {
 				return printSurvey(c.OutOrStdout(), t.is, api.Look(addresses, false), false)
 			}
+			web := remote.NewClient()
+			var f *cluster.File
 			if t.http != "" {
-				return errors.New("--http names one replica; use --dir or --config, which have all of them")
-			}
-			o.dir, o.config = t.dir, t.config
-			symbol := ""
-			if len(args) > 0 {
-				symbol = args[0]
-			} else if _, f, err := describedBy(api, o.config, o.dir); err != nil {
-				return err
-			} else if len(f.Instruments) == 0 {
-				return errors.New("the cluster has no instruments")
+				f, addresses, err = t.members(api, web, addresses)
 			} else {
-				symbol = f.Instruments[0].Symbol
+				_, f, err = describedBy(web, t.config, t.dir, nil)
 			}
-			if symbol, err = o.complete(api, symbol); err != nil {
+			if err != nil {
+				return err
+			}
+			// Without snapshots, the book is built from the day's first message.
+			if err := o.Choose(f); err != nil && !errors.Is(err, watch.ErrNoSnapshots) {
+				return err
+			}
+			symbol, err := chosenSymbol(api, addresses, f, args)
+			if err != nil {
+				return err
+			}
+			if symbol, err = feedSymbol(web, f, symbol); err != nil {
 				return err
 			}
 			s := newScreen(c.OutOrStdout(), symbol, 10)
@@ -64,6 +76,63 @@ replicas fail. In a pipe it prints the replicas once, as status does.
 	}
 	t.flags(c)
 	return c
+}
+
+// members asks the replica of --http for all members. It returns their ports for clients, and the
+// addresses of the same kind as --http. It sets up web for their web ports.
+func (t *target) members(api, web *remote.Client, asked map[int]string) (*cluster.File, map[int]string, error) {
+	list, err := api.ListMembers(asked)
+	if err != nil {
+		return nil, nil, failed(err)
+	}
+	secure, err := t.secure.Config()
+	if err != nil {
+		return nil, nil, err
+	}
+	secure = cmp.Or(secure, &tls.Config{MinVersion: tls.VersionTLS12})
+	web.LogIn("", "", secure)
+	cfg := &config.Config{Members: config.MembersOf(list.List().Members)}
+	var here *config.Member
+	for i, m := range cfg.Members {
+		if asked[m.ID] != "" && isLoopback(t.http) {
+			here = &cfg.Members[i]
+		}
+	}
+	f := cluster.SeenFrom(cfg, here, func() (*tls.Config, error) { return secure, nil })
+	addresses := map[int]string{}
+	for _, r := range f.Replicas {
+		switch {
+		case strings.HasPrefix(t.http, "https://") && r.Admin != "":
+			addresses[r.ID] = "https://" + r.Admin
+		case r.HTTP != "" && !strings.HasPrefix(r.HTTP, "https://"):
+			addresses[r.ID] = r.HTTP
+		default:
+			return nil, nil, fmt.Errorf("--http %s: this host cannot reach that port of member %d; "+
+				"use -c, or https:// and the port admin", t.http, r.ID)
+		}
+	}
+	return f, addresses, nil
+}
+
+func isLoopback(address string) bool {
+	host, _, _ := net.SplitHostPort(strings.TrimPrefix(address, "https://"))
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
+}
+
+// chosenSymbol returns the instrument of the argument, or else the cluster's first one.
+func chosenSymbol(api *remote.Client, addresses map[int]string, f *cluster.File, args []string) (string, error) {
+	if known := slices.Concat(args, f.Symbols()); len(known) > 0 {
+		return known[0], nil
+	}
+	answer, err := api.Perform(addresses, admin.At("/v1/instrument/list"), url.Values{})
+	if err != nil {
+		return "", failed(fmt.Errorf("list the instruments: %w; name one", err))
+	}
+	rows := answer.(*admin.List).Rows
+	if len(rows) == 0 {
+		return "", errors.New("the cluster has no instruments")
+	}
+	return fmt.Sprint(rows[0]["symbol"]), nil
 }
 
 // survey asks the replicas until the program ends, and puts what they say above the ladder.

@@ -19,6 +19,7 @@ import (
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/outfile"
 	"exchange/internal/client/watch"
+	"exchange/internal/cluster"
 	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
@@ -46,16 +47,17 @@ unless you give --follow.
 of them. --capture saves the received data unchanged: the packets of SoupBinTCP, or with --lines each datagram after its length in
 two bytes (marketdata/testdata/decode.py reads both). A capture has one day, so with --capture the command ends with the day.`,
 		Example: "  exchange watch ABC\n  exchange watch ABC --plain --from-snapshot\n  exchange watch ABC --feed 127.0.0.1:9121,127.0.0.1:9122\n" +
-			"  exchange watch ABC --lines --capture day.mold\n  exchange watch ABC --feed venue.example:9161 --tls-authority venue.pem",
+			"  exchange watch ABC --lines --capture day.mold\n  exchange watch ABC --from-snapshot -c replica-1.toml\n" +
+			"  exchange watch ABC --feed venue.example:9221 --glimpse venue.example:9241 --tls-authority venue.pem",
 		RunE: func(c *cobra.Command, args []string) error { return runWatch(c.OutOrStdout(), args[0], o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.feed, "feed", "", "SoupBinTCP addresses of the feed, HOST:PORT[,…] (default: those of the demo that is running)")
+	f.StringVar(&o.feed, "feed", "", "SoupBinTCP addresses of the feed, HOST:PORT[,…] (default: those of the demo, or of -c)")
 	f.StringVar(&o.dir, "dir", "", "directory of a demo's cluster")
 	configFlag(c, &o.config)
 	f.BoolVar(&o.FromSnapshot, "from-snapshot", false, "begin with a snapshot of the books, not with the day's "+
 		"first message")
-	f.StringVar(&o.glimpse, "glimpse", "", "addresses of the snapshot ports, HOST:PORT[,…] (default: those of the demo that is running); implies --from-snapshot")
+	f.StringVar(&o.glimpse, "glimpse", "", "addresses of the snapshot ports, HOST:PORT[,…] (default: those of the demo, or of -c); implies --from-snapshot")
 	f.BoolVar(&o.Lines, "lines", false, "receive the MoldUDP64 lines of the running demo")
 	f.StringVar(&o.Interface, "interface", "", "network interface to join multicast groups on, with --lines (default: the system's choice)")
 	f.StringVar(&o.capture, "capture", "", "save the received data unchanged in this file")
@@ -73,7 +75,7 @@ const feedPatience = 10 * time.Second
 
 func runWatch(out io.Writer, symbol string, o watchOptions) (err error) {
 	o.GiveUpAfter = feedPatience
-	if symbol, err = o.complete(remote.NewClient(), symbol); err != nil {
+	if symbol, err = o.complete(symbol); err != nil {
 		return err
 	}
 	if o.capture != "" {
@@ -120,11 +122,12 @@ func (o *watchOptions) show(s *screen) error {
 
 // complete reads the flags into the Source, and the cluster's description if they need it. It
 // gives the instrument's feed symbol.
-func (o *watchOptions) complete(api *remote.Client, symbol string) (_ string, err error) {
+func (o *watchOptions) complete(symbol string) (_ string, err error) {
 	o.TLS, err = o.secure.Config()
 	if err != nil {
 		return "", err
 	}
+	o.GlimpseTLS = o.TLS
 	var bad error
 	o.Feed, bad = addressesOf("--feed", o.feed)
 	o.Glimpse, err = addressesOf("--glimpse", o.glimpse)
@@ -138,22 +141,38 @@ func (o *watchOptions) complete(api *remote.Client, symbol string) (_ string, er
 	if err = errors.Join(bad, err); err != nil || !o.NeedsCluster() {
 		return symbol, err
 	}
-	if o.TLS != nil {
-		return "", errors.New("TLS needs the addresses --feed and --glimpse (itch_tls and glimpse_tls in the configuration); " +
-			"--lines are datagrams without TLS")
+	if o.TLS != nil && o.Lines {
+		return "", errors.New("--lines are datagrams without TLS; leave out the flags for TLS")
 	}
-	_, o.Cluster, err = describedBy(api, o.config, o.dir)
-	if err != nil {
+	api := remote.NewClient()
+	_, f, err := describedBy(api, o.config, o.dir, o.TLS)
+	if errors.Is(err, cluster.ErrNone) && o.Feed != nil && !o.Lines {
+		return "", errors.New("--from-snapshot needs the snapshot ports too; name them with --glimpse")
+	} else if err != nil {
 		return "", err
 	}
-	l, listed, _ := o.Cluster.Products(api).Find(symbol)
-	if known := o.Cluster.Symbols(); !listed {
-		const shown = 20
-		if len(known) > shown {
-			known = append(known[:shown], "…")
-		}
-		return "", fmt.Errorf("unknown instrument %s: there are %s", symbol,
-			strings.Join(slices.DeleteFunc(known, func(s string) bool { return s == symbol }), ", "))
+	if err := o.Choose(f); err != nil {
+		return "", err
 	}
-	return cmp.Or(l.FeedSymbol, symbol), nil
+	return feedSymbol(api, f, symbol)
+}
+
+// feedSymbol returns the name that an instrument has on the feed.
+func feedSymbol(api *remote.Client, f *cluster.File, symbol string) (string, error) {
+	l, listed, err := f.Products(api).Find(symbol)
+	known := f.Symbols()
+	switch {
+	case listed:
+		return cmp.Or(l.FeedSymbol, symbol), nil
+	case len(known) == 0 && err != nil:
+		return "", failed(fmt.Errorf("the instrument %s: %w; is the cluster running?", symbol, err))
+	case len(known) == 0:
+		return "", fmt.Errorf("unknown instrument %s; see `exchange admin instrument list`", symbol)
+	}
+	const shown = 20
+	if len(known) > shown {
+		known = append(known[:shown], "…")
+	}
+	return "", fmt.Errorf("unknown instrument %s: there are %s", symbol,
+		strings.Join(slices.DeleteFunc(known, func(s string) bool { return s == symbol }), ", "))
 }

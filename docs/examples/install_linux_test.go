@@ -35,6 +35,7 @@ func TestInstallationAsPrinted(t *testing.T) {
 		"start":   commandsBelow(t, deploying, "Start the replicas"),
 		"create":  commandsBelow(t, deploying, "Create the market"),
 		"order":   commandsBelow(t, deploying, "Enter an order"),
+		"drill":   commandsBelow(t, pages["docs/operate/maintenance.md"], "Run a drill on your cluster"),
 		"renew":   commandsBelow(t, pages["docs/operate/certificates.md"], "Renew certificates"),
 		"replace": commandsBelow(t, pages["docs/operate/members.md"], "Replace a host"),
 	}

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/internal/admin"
+	"exchange/internal/config"
 	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 )
@@ -41,7 +43,7 @@ func (a *Attached) Log(id int) string {
 
 func (a *Attached) WaitServing(ctx context.Context) (Survey, error) {
 	return a.API.WaitFor(ctx, a.Addresses, func(s Survey) bool {
-		return s.Leader != 0 && s.Voters() == len(a.Addresses) && s.AllServe()
+		return s.Leader != 0 && s.Following() == len(a.Addresses) && s.AllServe()
 	})
 }
 
@@ -88,7 +90,33 @@ func (a *Attached) Process(id int) (pid int, err error) {
 	if !listens(s.PID, a.Addresses[id]) {
 		return 0, fmt.Errorf("replica %d is no process of this user on this host", id)
 	}
+	if s.PID == 1 { // the kernel drops signals that come from inside the container
+		return 0, fmt.Errorf("replica %d is the first process of its container", id)
+	}
 	return s.PID, nil
+}
+
+// ReadReferenceData puts the cluster's present instruments and FIX sessions into File. Commands may
+// have changed those of the description, which keeps only its passwords.
+func (a *Attached) ReadReferenceData() error {
+	answer, err := a.API.Perform(a.Addresses, admin.At("/v1/export"), url.Values{})
+	if err != nil {
+		return fmt.Errorf("read the instruments and sessions: %w", err)
+	}
+	now, _, err := config.ReadReference("the cluster's reference data", []byte(answer.(*admin.Export).File))
+	if err != nil {
+		return err
+	}
+	passwords := map[[2]string]string{}
+	for _, s := range a.File.FIXSessions {
+		passwords[[2]string{s.Sender, s.Target}] = s.Password
+	}
+	a.File.Instruments, a.File.FIXSessions = now.Instruments, nil
+	for _, s := range now.FIXSessions {
+		password := passwords[[2]string{s.Sender, s.Target}]
+		a.File.FIXSessions = append(a.File.FIXSessions, Session{s.Sender, s.Target, s.Username, password})
+	}
+	return nil
 }
 
 func (a *Attached) signal(id int, s syscall.Signal) (at int64, err error) {
@@ -140,7 +168,7 @@ func listens(pid int, address string) bool {
 // HasOrders tells whether an instrument's book shows any orders.
 func (a *Attached) HasOrders(symbol string) (bool, error) {
 	const timeout = 10 * time.Second
-	at, name := a.File.Replicas[0].HTTP, url.PathEscape(symbol)
+	at, name := a.Addresses[a.File.Replicas[0].ID], url.PathEscape(symbol)
 	var products []product
 	if err := a.API.Get(at, "/products", timeout, &products); err != nil {
 		return false, err

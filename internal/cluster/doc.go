@@ -13,6 +13,7 @@
 //	cluster.go     start, follow, stop; package localcluster supervises the processes
 //	options.go     what cluster to start
 //	file.go        DIR/cluster.json, by which commands find a running cluster
+//	reach.go       the ports that a client can reach, and their TLS
 //	products.go    the instruments that are listed now, which that file may lack
 //	requests.go    requests to the clusters that this process has started
 //	journals.go    where a demo's journals are
@@ -33,5 +34,5 @@
 //	sample.go      the sample market of the demo; keys.go API keys and deposits
 //	faults.go      for drills: faults of disks and clocks, and the replicas' logs
 //	older.go       for drills: a replica runs another version of the program
-//	attached.go    for drills: a cluster that somebody else has started
+//	attached.go    for drills: a cluster that somebody else has started; clocks.go its hosts' clocks
 package cluster

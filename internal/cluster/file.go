@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -43,14 +44,16 @@ type File struct {
 	Certificate string `json:"certificate,omitempty"`
 	// NATS is the URL of a demo's NATS server.
 	NATS string `json:"nats,omitempty"`
+
+	// trust is set by SeenFrom.
+	trust func() (*tls.Config, error)
 }
 
 // FileOf describes the cluster of a configuration: what is known without asking it.
 func FileOf(cfg *config.Config) File {
 	f := File{Cluster: cfg.Cluster, Provider: cfg.Provider, Durability: cfg.Durability, Instruments: cfg.Instruments, OUCH: []Account{}, FIXSessions: []Session{}}
 	for _, m := range cfg.Current() {
-		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, Admin: m.Admin, NonVoter: !m.Votes(),
-			FIXTLS: m.FIXTLS, OUCHTLS: m.OUCHTLS, ITCHTLS: m.ITCHTLS, GlimpseTLS: m.GlimpseTLS, HTTPTLS: m.HTTPTLS})
+		f.Replicas = append(f.Replicas, replicaOf(m))
 		if m.ID == cfg.ID { // the others may have other directories, or be on other hosts
 			f.Replicas[len(f.Replicas)-1].setRings(cfg.Gateway.Rings)
 		}
@@ -62,6 +65,14 @@ func FileOf(cfg *config.Config) File {
 		f.OUCH = append(f.OUCH, Account{a.Username, a.Password})
 	}
 	return f
+}
+
+func replicaOf(m config.Member) Replica {
+	return Replica{
+		ID: m.ID, NonVoter: !m.Votes(), FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest,
+		Glimpse: m.Glimpse, HTTP: m.HTTP, Admin: m.Admin,
+		FIXTLS: m.FIXTLS, OUCHTLS: m.OUCHTLS, ITCHTLS: m.ITCHTLS, GlimpseTLS: m.GlimpseTLS, HTTPTLS: m.HTTPTLS,
+	}
 }
 
 // Replica is one replica's process and addresses.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -99,7 +100,16 @@ func (p *Products) listed(symbol string) (l Listed, found bool) {
 // ask keeps the last answer if there is no new one.
 func (p *Products) ask() {
 	p.err = errors.New("no replica has a port http")
+	// A port without TLS is on this host or near it, so it comes first.
+	var plain, secure []string
 	for _, at := range p.file.Addresses(Replica.HTTPAddress) {
+		if strings.HasPrefix(at, "https://") {
+			secure = append(secure, at)
+		} else {
+			plain = append(plain, at)
+		}
+	}
+	for _, at := range append(plain, secure...) {
 		var all []product
 		p.err = p.client.Get(at, "/products", productsTimeout, &all)
 		if p.err == nil {

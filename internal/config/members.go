@@ -131,7 +131,7 @@ func (k *checker) address(m *Member, key string, a addressSetting, users map[str
 func (k *checker) hosts() {
 	var first, other *Member // on different hosts
 	for n := range k.Members {
-		if m := &k.Members[n]; other == nil && apart(&k.Members[0], m) {
+		if m := &k.Members[n]; other == nil && Apart(&k.Members[0], m) {
 			first, other = &k.Members[0], m
 		}
 	}
@@ -151,14 +151,31 @@ func (k *checker) hosts() {
 	}
 }
 
-// apart tells whether two members are on different hosts.
-func apart(a, b *Member) bool {
+// Apart tells whether two members are on different hosts.
+func Apart(a, b *Member) bool {
 	away, here := a.hosts()
 	other, otherHere := b.hosts()
 	if len(away) > 0 && len(other) > 0 {
 		return !slices.ContainsFunc(away, func(h string) bool { return slices.Contains(other, h) })
 	}
 	return len(away) == 0 && here && !otherHere || len(other) == 0 && otherHere && !here
+}
+
+// FromOtherHosts returns the member with the addresses that other hosts connect to. Its loopback
+// ports are left out, and a port that listens on all addresses gets the member's host.
+func (m Member) FromOtherHosts() Member {
+	own := m.host()
+	for key, value := range m.addressFields {
+		_, port, _ := net.SplitHostPort(value.String())
+		switch host := hostOf(value.String()); {
+		case key == "mold": // the member sends to these addresses
+		case host == "localhost", host == "" && own == "localhost":
+			value.SetString("")
+		case host == "":
+			value.SetString(net.JoinHostPort(own, port))
+		}
+	}
+	return m
 }
 
 // host names one host of the member's.

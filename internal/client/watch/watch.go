@@ -22,13 +22,15 @@ import (
 
 // Source says where the feed comes from, and for how long.
 type Source struct {
-	// Feed and Glimpse are the addresses of SoupBinTCP and of snapshots; nil: those of the Cluster.
+	// Feed and Glimpse are the addresses of SoupBinTCP and of snapshots. Choose fills in those that
+	// are nil.
 	Feed, Glimpse []string
-	Cluster       *cluster.File
-	TLS           *tls.Config
+	// TLS is for Feed, and GlimpseTLS for Glimpse. Each may be nil.
+	TLS, GlimpseTLS *tls.Config
+	cluster         *cluster.File
 	// FromSnapshot begins with the books as they are. Glimpse implies it.
 	FromSnapshot bool
-	// Lines takes the Cluster's MoldUDP64 lines in place of SoupBinTCP, on a network Interface.
+	// Lines takes the cluster's MoldUDP64 lines in place of SoupBinTCP, on a network Interface.
 	Lines     bool
 	Interface string
 	// Capture gets what was received, unchanged; may be nil.
@@ -40,31 +42,53 @@ type Source struct {
 	For, GiveUpAfter time.Duration
 }
 
-// NeedsCluster tells whether addresses have to come from the Cluster.
+// NeedsCluster tells whether addresses have to come from Choose.
 func (s *Source) NeedsCluster() bool {
 	return s.Feed == nil || s.Lines || s.FromSnapshot && s.Glimpse == nil
 }
 
+// ErrNoSnapshots is the error of Choose for a cluster that offers this host no snapshots.
+var ErrNoSnapshots = errors.New("no replica has a snapshot port that this host can reach; " +
+	"give each member one with `exchange admin member move ID --glimpse-tls HOST:PORT`, and restart it")
+
+// Choose takes the missing addresses from a cluster's description. It prefers ports that reach all
+// replicas, so that the feed continues when one fails.
+func (s *Source) Choose(f *cluster.File) error {
+	s.cluster = f
+	if s.Feed == nil && !s.Lines {
+		route, err := f.Route(cluster.ITCH, s.TLS, len(f.Replicas))
+		if err != nil {
+			return err
+		}
+		s.Feed, s.TLS = f.Addresses(route.Port), route.TLS
+	}
+	if s.Glimpse == nil && s.FromSnapshot {
+		route, err := f.Route(cluster.Glimpse, s.GlimpseTLS, len(f.Replicas))
+		if err != nil {
+			return err
+		}
+		s.Glimpse, s.GlimpseTLS = f.Addresses(route.Port), route.TLS
+		if s.Glimpse == nil {
+			return ErrNoSnapshots
+		}
+	}
+	return nil
+}
+
 func (s *Source) market(notice func(client.Notice)) *client.Market {
 	m := new(client.Market)
-	if s.Glimpse == nil && s.FromSnapshot {
-		s.Glimpse = s.Cluster.Addresses(cluster.Replica.GlimpseAddress)
-	}
-	if s.Glimpse != nil || s.FromSnapshot {
-		m.Snapshot = &client.Snapshot{Addresses: s.Glimpse, TLS: s.TLS, GiveUpAfter: s.GiveUpAfter}
+	if s.Glimpse != nil {
+		m.Snapshot = &client.Snapshot{Addresses: s.Glimpse, TLS: s.GlimpseTLS, GiveUpAfter: s.GiveUpAfter}
 	}
 	if !s.Lines {
-		if s.Feed == nil {
-			s.Feed = s.Cluster.Addresses(cluster.Replica.ITCHAddress)
-		}
 		m.Soup = &client.Soup{Addresses: s.Feed, TLS: s.TLS, GiveUpAfter: s.GiveUpAfter, Capture: s.Capture, Notice: notice}
 		return m
 	}
 	m.Mold = &client.Mold{
-		Interface: s.Interface, RequestServers: s.Cluster.Addresses(cluster.Replica.MoldRequestAddress),
+		Interface: s.Interface, RequestServers: s.cluster.Addresses(cluster.Replica.MoldRequestAddress),
 		Capture: s.Capture, Notice: notice,
 	}
-	for _, r := range s.Cluster.Replicas {
+	for _, r := range s.cluster.Replicas {
 		if line, _, _ := strings.Cut(r.Mold, ","); line != "" && !slices.Contains(m.Mold.Lines, line) {
 			m.Mold.Lines = append(m.Mold.Lines, line)
 		}

@@ -46,7 +46,7 @@ func (s *scene) replicaAt(address string) int {
 		s.replicasAt = map[string]int{}
 	}
 	for _, r := range s.cluster.Describe().Replicas {
-		for _, address := range []string{r.FIX, r.OUCH, r.FIXRing, r.OUCHRing} {
+		for _, address := range []string{r.FIX, r.FIXTLS, r.OUCH, r.FIXRing, r.OUCHRing} {
 			s.replicasAt[address] = r.ID
 		}
 	}

@@ -126,6 +126,11 @@ func (s *scene) restartInTurn(ctx context.Context, leader int) (at int64, err er
 
 // follower chooses one to strike.
 func (s *scene) follower(leader int) int {
+	if r := s.o.Running; r != nil {
+		followers := slices.DeleteFunc(r.targets(s.scenario), func(id int) bool { return id == leader })
+		s.struck = followers[s.rng.IntN(len(followers))]
+		return s.struck
+	}
 	s.struck = (leader+s.rng.IntN(s.o.Cluster.Replicas-1))%s.o.Cluster.Replicas + 1
 	return s.struck
 }

@@ -22,6 +22,7 @@
 //
 //	scene.go           cluster, clients, receivers and repetitions
 //	running.go         a drill on a cluster that runs already
+//	running_targets.go which of its replicas the drill can signal
 //	strike.go          one repetition: the fault, the next leader, the outages
 //	load.go            a client that keeps requests under way; load_fix.go, load_ouch.go
 //	light.go           how the default drill saves memory

@@ -2,6 +2,7 @@ package drill
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"slices"
@@ -17,6 +18,8 @@ import (
 // over SoupBinTCP from several replicas, going on at another one when a connection breaks, and on
 // every replica's MoldUDP64 line.
 type feedCheck struct {
+	secure *tls.Config // for SoupBinTCP; nil: without TLS
+
 	mu             sync.Mutex
 	after          uint64         // the number before the first one that is read
 	content        series[uint64] // by number from there; 0: never seen
@@ -45,8 +48,10 @@ func (f *feedCheck) see(number uint64, message []byte, from string) {
 
 const (
 	feedDialTimeout = time.Second
-	feedRetry       = 5 * time.Millisecond
-	feedBuffer      = 256 << 10
+	// feedHandshakeTimeout is long, because a busy replica answers late.
+	feedHandshakeTimeout = 30 * time.Second
+	feedRetry            = 5 * time.Millisecond
+	feedBuffer           = 256 << 10
 )
 
 // join adds so many streams, and returns the number of the first.
@@ -60,7 +65,7 @@ func (f *feedCheck) join(streams int) int {
 // follow continues a stream until the context ends, from one address to the next.
 func (f *feedCheck) follow(ctx context.Context, client *soupbin.Client, number, from int, addresses []string) {
 	for at := from; ctx.Err() == nil; at++ {
-		conn, err := net.DialTimeout("tcp", addresses[at%len(addresses)], feedDialTimeout)
+		conn, err := f.dial(ctx, addresses[at%len(addresses)])
 		if err == nil {
 			stop := context.AfterFunc(ctx, func() { conn.Close() })
 			if _, err := conn.Write(client.Login(nil, "drill", "", time.Now().UnixNano())); err == nil {
@@ -71,6 +76,14 @@ func (f *feedCheck) follow(ctx context.Context, client *soupbin.Client, number, 
 		}
 		wait.Sleep(ctx, feedRetry)
 	}
+}
+
+func (f *feedCheck) dial(ctx context.Context, address string) (net.Conn, error) {
+	if f.secure == nil {
+		return net.DialTimeout("tcp", address, feedDialTimeout)
+	}
+	dialer := tls.Dialer{Config: f.secure, NetDialer: &net.Dialer{Timeout: feedHandshakeTimeout}}
+	return dialer.DialContext(ctx, "tcp", address)
 }
 
 // read follows a stream that is logged in until its connection ends.

@@ -158,13 +158,13 @@ func (s *scene) handOver(ctx context.Context, leader int) (int64, error) {
 	for {
 		done, err := s.cluster.Client().Switchover(s.cluster.HTTP()[leader], 0)
 		if err == nil {
-			return done.At, nil
+			return done.At + s.clockOffsets[leader], nil
 		}
 		if now := s.cluster.Client().Look(s.cluster.HTTP(), false); now.Leader != 0 && now.Leader != leader {
 			return 0, errMissed
 		}
 		s.report.GivenUp++
-		if wait.Sleep(ctx, 20*time.Millisecond) != nil {
+		if wait.Sleep(ctx, handoverPause) != nil {
 			return 0, errors.Join(err, ctx.Err())
 		}
 	}

@@ -186,6 +186,7 @@ type scene struct {
 	plannedWaits []int64
 	commandTook  map[string]time.Duration // the last command admin member of each kind without a kill
 	replicasAt   map[string]int           // by the addresses for orders; see replicaAt
+	clockOffsets map[int]int64            // see cluster.Attached.ClockOffsets; nil: all replicas are on this host
 	leaderOnly   bool                     // for now only the leader serves, whatever the report says
 }
 
@@ -345,7 +346,7 @@ func newScene(scenario Scenario, o Options, run uint64) *scene {
 // populate starts the clients and the feed's receivers.
 func (s *scene) populate(ctx context.Context) error {
 	file := s.places()
-	s.followFeeds(ctx, 0)
+	s.followFeeds(ctx, cluster.Route{Port: cluster.Replica.ITCHAddress}, 0)
 	for _, r := range file.Replicas {
 		line, _, _ := strings.Cut(r.Mold, ",")
 		if err := s.feed.line(ctx, line); err != nil {
@@ -381,10 +382,10 @@ func (s *scene) places() cluster.File {
 }
 
 // followFeeds reads each replica's feed, from behind a number on.
-func (s *scene) followFeeds(ctx context.Context, after uint64) {
+func (s *scene) followFeeds(ctx context.Context, route cluster.Route, after uint64) {
 	file := s.places()
-	feeds := file.Addresses(cluster.Replica.ITCHAddress)
-	s.feed = &feedCheck{after: after, reached: slices.Repeat([]uint64{after}, len(feeds)), sessions: map[string]struct{}{}}
+	feeds := file.Addresses(route.Port)
+	s.feed = &feedCheck{secure: route.TLS, after: after, reached: slices.Repeat([]uint64{after}, len(feeds)), sessions: map[string]struct{}{}}
 	if s.scenario.Name == auctionScenario {
 		s.feed.auctions = new(auctionFeed)
 	}

@@ -33,6 +33,11 @@ func (s *scene) attempt(ctx context.Context) error {
 	if _, err := s.cluster.WaitServing(before); err != nil {
 		return err
 	}
+	if s.o.Running != nil {
+		if err := s.prepareRunning(before); err != nil {
+			return err
+		}
+	}
 	if err := s.wait(before, s.flowing, "no client gets answers"); err != nil {
 		return err
 	}
@@ -61,6 +66,9 @@ func (s *scene) attempt(ctx context.Context) error {
 		return err
 	}
 	old := leader.ID
+	if r := s.o.Running; r != nil && !r.canStrike(s.scenario, old) {
+		return errMissed
+	}
 	s.cluster.Client().HangUp()
 	time.Sleep(afterSurvey)
 	s.struck = old
@@ -193,12 +201,12 @@ func (s *scene) succession(ctx context.Context, old int, at int64) error {
 			return false
 		}
 		first := v.Status(v.Leader).FirstDecision
-		return first > at || first > 0 && old != 0 && v.Leader != old
+		return first > 0 && (first+s.clockOffsets[v.Leader] > at || old != 0 && v.Leader != old)
 	})
 	if err != nil {
 		return err
 	}
-	took := next.Status(next.Leader).FirstDecision - at
+	took := next.Status(next.Leader).FirstDecision + s.clockOffsets[next.Leader] - at
 	if took <= 0 || next.Leader == old {
 		return errMissed
 	}

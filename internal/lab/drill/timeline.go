@@ -160,7 +160,7 @@ func (f *feedCheck) firstFill(after int64) int64 {
 	fills := f.fills
 	f.fills = f.fills[:0]
 	for _, fill := range fills {
-		if fill.made >= after {
+		if min(fill.made, fill.came) >= after { // the leader's time of day may be ahead
 			return fill.came
 		}
 	}

@@ -147,6 +147,9 @@ renewed 10.0.0.2 2
 renewed 10.0.0.7 4
 still_trades
 
+# shellcheck source=docs/examples/testdata/install/tools.sh
+source "$here/tools.sh"
+
 echo "== each order has traded once"
 touch stop
 wait "$client"
