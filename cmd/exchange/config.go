@@ -30,9 +30,13 @@ func configCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(c.OutOrStdout(), "%s: valid: replica %d of %d, %d instruments, %d FIX sessions, %d OUCH accounts\n",
-				args[0], cfg.ID, len(cfg.Members), len(cfg.Instruments), len(cfg.FIXSessions), len(cfg.OUCHAccounts))
-			if seats := cfg.Seats(); seats.Count() < len(cfg.Members) {
+			place := fmt.Sprintf("replica %d of %d", cfg.ID, len(cfg.Members))
+			if cfg.Join != "" { // Its members are those of its last start, when it may not have voted yet.
+				place = fmt.Sprintf("replica %d, which gets the members from the cluster", cfg.ID)
+			}
+			fmt.Fprintf(c.OutOrStdout(), "%s: valid: %s, %d instruments, %d FIX sessions, %d OUCH accounts\n",
+				args[0], place, len(cfg.Instruments), len(cfg.FIXSessions), len(cfg.OUCHAccounts))
+			if seats := cfg.Seats(); cfg.Join == "" && seats.Count() < len(cfg.Members) {
 				fmt.Fprintf(c.OutOrStdout(), "voters: %v; the other members are non-voters\n", seats)
 			}
 			if !cfg.HasReferenceData() {

@@ -126,6 +126,8 @@ grep -F root@10.0.0.7 advice > "$steps/advised"
 printed advised
 eventually all_vote
 ssh root@10.0.0.7 exchange doctor -c /etc/exchange/replica-4.toml
+ssh root@10.0.0.7 exchange config check /etc/exchange/replica-4.toml | tee checked
+! grep -E 'non-voters|4 of 3' checked || fail "config check describes the members wrongly"
 still_trades
 
 echo "== the lost host comes back, and has no rights"
