@@ -37,8 +37,10 @@ func (r *refusal) note(address string, err error) {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		rank = nobodyListens
-	case errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed):
+	case errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF):
 		rank, reason = noAnswer, "it ended the connection without an answer to the logon"
+	case errors.Is(err, net.ErrClosed): // The client has closed the connection itself.
+		rank, reason = noAnswer, "it has not answered the logon in time"
 	}
 	r.set(rank, address+": "+reason)
 }
