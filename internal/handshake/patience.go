@@ -10,8 +10,8 @@ import (
 )
 
 // Patience has the timeout of the TLS handshakes of a client that tries several replicas in turn.
-// The timeout is short at first, so that the client soon leaves a frozen replica. It grows with each
-// round in which no replica has completed a handshake and one was late, because all may be slow.
+// The timeout is short at first, so that the client soon leaves a frozen replica. It grows with
+// each round in which no replica has completed a handshake and one was late: all may be slow.
 type Patience struct {
 	// First is the timeout in the first round. 0 means Short.
 	First time.Duration
