@@ -6,10 +6,11 @@ import (
 )
 
 // The table of order details has a hash index. Rebuilding that index would make one command
-// allocate a lot: 4 MiB at 262,144 entries. The test checks that neither a batch of 256 orders nor
-// a change of day allocates more than 256 KiB, however many entries the table has.
+// allocate a lot: 4 MiB at 262,144 entries. The test checks that neither a batch of 64 orders nor
+// a change of day allocates more than 256 KiB, however many entries the table has. The map's parts
+// grow at random moments, each by about 19 KB, so a larger batch could pass that bound by chance.
 func TestNoCommandRebuildsTheIndexOfDetails(t *testing.T) {
-	const details, step, mostBytes = 300_000, 256, 256 << 10
+	const details, step, mostBytes = 300_000, 64, 256 << 10
 	table := newDetailsTable(2 * details)
 	allocated := func(f func()) uint64 {
 		var before, after runtime.MemStats
