@@ -36,7 +36,7 @@ func (r *Results) WritePage(w io.Writer, before *Results) error {
 	}{r, nil, nil}
 	for _, d := range r.Drills {
 		page.Sections = append(page.Sections, section{
-			d, d.checks(), d.timeline(), d.times(),
+			d, d.shownChecks(), d.timeline(), d.times(),
 			d.rateChart(), d.latencyChart(), d.outageGroups(),
 		})
 	}
@@ -95,6 +95,15 @@ func (r *Report) checks() []check {
 		{"replicas with different states", r.Diverged, false},
 		{"replicas that did something unexpected", r.Unexpected, false},
 	}...)
+}
+
+// shownChecks returns the checks for a report. A drill that could not be done has checked nothing,
+// so its counts of 0 must not look like a pass.
+func (r *Report) shownChecks() []check {
+	if r.Unfinished() && r.Safe() {
+		return nil
+	}
+	return r.checks()
 }
 
 type timed struct {

@@ -100,6 +100,9 @@ func ReadResults(text []byte) (*Results, error) {
 
 // Failed is the report of a drill that could not be done to its end.
 func Failed(s Scenario, o Options, why error) *Report {
+	if o.Running != nil {
+		o = o.Running.described(o)
+	}
 	r := newReport(s, o)
 	r.Faults, r.Verdict = append(r.Faults, why.Error()), "fail"
 	r.EndedEarly = errors.Is(why, cli.ErrStopped) || errors.Is(why, errHostLimit)

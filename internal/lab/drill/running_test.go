@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"exchange/internal/cluster"
@@ -43,5 +44,17 @@ func TestALateAnswerToALogonIsNoRefusal(t *testing.T) {
 	l.refused("c:1", io.EOF)
 	if first := l.refusal.Load(); first == nil || first.why != "c:1: EOF" {
 		t.Errorf("the first refusal is %v", first)
+	}
+}
+
+func TestADrillThatCouldNotStartReportsItsClusterAndNoChecks(t *testing.T) {
+	c := &cluster.Attached{File: cluster.File{Provider: "tcp", Durability: "disk"}}
+	c.Addresses = map[int]string{1: "", 2: "", 4: ""}
+	o := Options{Clients: 4, OUCH: 2, Running: &Running{Attached: c, Sessions: make([]cluster.Session, 3)}}
+	var text strings.Builder
+	Failed(Scenarios[0], o, io.EOF).Print(&text)
+	if !strings.Contains(text.String(), "3 replicas over tcp, durability disk, 3 FIX and 0 OUCH") ||
+		strings.Contains(text.String(), "\nok ") {
+		t.Error(text.String())
 	}
 }
