@@ -54,10 +54,14 @@ func ringsOf(f *cluster.File, kind func(cluster.Replica) string) ([]string, erro
 	return all, nil
 }
 
-// orderPorts returns a description's addresses for FIX or OUCH, and their TLS settings. given has
-// the user's flags for TLS. One port without TLS is enough, because a login that works there may
-// need a password or a certificate at the other ports.
-func orderPorts(f *cluster.File, s cluster.Service, given *tls.Config) ([]string, *tls.Config, error) {
+// orderPorts returns the addresses for FIX or OUCH, and their TLS settings. The arguments named and
+// given have the user's addresses and flags for TLS, and may be nil. One port without TLS is
+// enough, because a login that works there may need a password or a certificate at the others.
+func orderPorts(f *cluster.File, s cluster.Service, named []string, given *tls.Config) ([]string, *tls.Config, error) {
+	if len(named) > 0 {
+		secure, err := f.TLSAt(s, named, given)
+		return named, secure, err
+	}
 	route, err := f.Route(s, given, 1)
 	if err != nil {
 		return nil, nil, err

@@ -148,8 +148,8 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 		if err != nil {
 			return d, fmt.Errorf("%s: %w", source, err)
 		}
-	} else if s.Addresses == nil {
-		s.Addresses, s.TLS, err = orderPorts(f, service, s.TLS)
+	} else {
+		s.Addresses, s.TLS, err = orderPorts(f, service, s.Addresses, s.TLS)
 		if err != nil {
 			return d, err
 		}

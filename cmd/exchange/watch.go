@@ -20,6 +20,7 @@ import (
 	"exchange/internal/cli/outfile"
 	"exchange/internal/client/watch"
 	"exchange/internal/cluster"
+	"exchange/internal/failure"
 	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
@@ -164,6 +165,8 @@ func feedSymbol(api *remote.Client, f *cluster.File, symbol string) (string, err
 	switch {
 	case listed:
 		return cmp.Or(l.FeedSymbol, symbol), nil
+	case len(known) == 0 && failure.InTLS(err):
+		return "", failed(fmt.Errorf("the instrument %s: %w; use -c on a replica's host, or give --tls-authority", symbol, err))
 	case len(known) == 0 && err != nil:
 		return "", failed(fmt.Errorf("the instrument %s: %w; is the cluster running?", symbol, err))
 	case len(known) == 0:

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net"
+	"slices"
 
 	"exchange/internal/config"
 	"exchange/internal/logon"
@@ -42,6 +43,16 @@ func SeenFrom(cfg *config.Config, here *config.Member, trust func() (*tls.Config
 // Service returns a replica's two ports for one protocol. Either may be empty.
 type Service func(Replica) (plain, secure string)
 
+func (s Service) plain(r Replica) string {
+	address, _ := s(r)
+	return address
+}
+
+func (s Service) secure(r Replica) string {
+	_, address := s(r)
+	return address
+}
+
 // The services that clients connect to.
 var (
 	FIX     Service = func(r Replica) (string, string) { return r.FIX, r.FIXTLS }
@@ -62,14 +73,7 @@ type Route struct {
 // and may be nil. Without such flags, the route has TLS only if the plain ports reach fewer than
 // enough replicas, and the other ports reach more.
 func (f *File) Route(s Service, given *tls.Config, enough int) (Route, error) {
-	plain := func(r Replica) string {
-		address, _ := s(r)
-		return address
-	}
-	secure := func(r Replica) string {
-		_, address := s(r)
-		return address
-	}
+	plain, secure := s.plain, s.secure
 	if given != nil {
 		// The description of a demo does not say whether its first port speaks TLS too.
 		return Route{func(r Replica) string { return cmp.Or(secure(r), plain(r)) }, given}, nil
@@ -83,6 +87,17 @@ func (f *File) Route(s Service, given *tls.Config, enough int) (Route, error) {
 		return Route{Port: plain}, nil // this user may read the configuration, but no certificate
 	}
 	return Route{secure, trusted}, err
+}
+
+// TLSAt returns the TLS settings for addresses that a user has named. Those are the given settings
+// of the user's flags. Without such flags, they are nil unless all addresses are ports with TLS.
+func (f *File) TLSAt(s Service, addresses []string, given *tls.Config) (*tls.Config, error) {
+	secure := f.Addresses(s.secure)
+	unlisted := func(address string) bool { return !slices.Contains(secure, address) }
+	if given != nil || f.trust == nil || slices.ContainsFunc(addresses, unlisted) {
+		return given, nil
+	}
+	return f.trust()
 }
 
 // ClientTLS returns the TLS settings of a client that has a replica's configuration. The client

@@ -49,7 +49,8 @@ func (s *Source) NeedsCluster() bool {
 
 // ErrNoSnapshots is the error of Choose for a cluster that offers this host no snapshots.
 var ErrNoSnapshots = errors.New("no replica has a snapshot port that this host can reach; " +
-	"give each member one with `exchange admin member move ID --glimpse-tls HOST:PORT`, and restart it")
+	"give each member one with `exchange admin member move ID --glimpse HOST:PORT`, and restart it. " +
+	"If clients use TLS, write --glimpse-tls")
 
 // Choose takes the missing addresses from a cluster's description. It prefers ports that reach all
 // replicas, so that the feed continues when one fails.
@@ -129,11 +130,15 @@ func (w *Watcher) Follow(ctx context.Context, s Source) error {
 	if err := market.Run(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("feed: %w", err)
 	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) && !s.Lines && w.From == "" {
-		return fmt.Errorf("no feed at %s within %v; is a replica running there, and is it the port itch?",
-			strings.Join(s.Feed, ", "), s.For)
+	switch {
+	case !errors.Is(ctx.Err(), context.DeadlineExceeded) || s.Lines || w.From != "":
+		return nil
+	case s.Glimpse != nil:
+		return fmt.Errorf("no snapshot at %s, or no feed at %s, within %v; are these the ports glimpse and itch "+
+			"of running replicas?", strings.Join(s.Glimpse, ", "), strings.Join(s.Feed, ", "), s.For)
 	}
-	return nil
+	return fmt.Errorf("no feed at %s within %v; is a replica running there, and is it the port itch?",
+		strings.Join(s.Feed, ", "), s.For)
 }
 
 func (w *Watcher) say(format string, args ...any) {

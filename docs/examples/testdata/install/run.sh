@@ -156,6 +156,8 @@ echo "== each order has traded once"
 touch stop
 wait "$client"
 echo orders | ssh root@10.0.0.7 "EXCHANGE_PASSWORD=$password" exchange client -c /etc/exchange/replica-4.toml
+echo orders | ssh root@10.0.0.7 "EXCHANGE_PASSWORD=$password" exchange client -c /etc/exchange/replica-4.toml \
+  --fix 10.0.0.2:9102
 [ "$(fills)" = "$(wc -l < sent)" ] || fail "$(fills) fills for $(wc -l < sent) orders"
 ssh root@10.0.0.7 exchange status --full -c /etc/exchange/replica-4.toml
 echo "$(fills) orders were filled"
