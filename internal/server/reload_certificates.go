@@ -36,7 +36,9 @@ import (
 // So with a new authority, all replicas keep their old files until the last one has been reloaded.
 //
 // A member that answers late may still refuse. The reload itself waits only for handshake.Short.
-// The next trial gives that member handshake.Limit, and only then does it count as down.
+// If the replica needs that member for a majority, the next trial gives it handshake.Limit, and
+// only then does it count as down. Otherwise the replica must not wait, because the members that
+// have accepted its next files may take their own into use at once.
 
 // renewalEvery is how often a replica tries files again that another member has refused.
 const renewalEvery = time.Second
@@ -152,8 +154,9 @@ func (r *renewal) try(next *logon.TLSFiles, awaited consensus.Seats) trial {
 	return t
 }
 
-// conclude takes the files of a trial into use, unless a member refuses them, or is late in a
-// reload's first trial. It returns the settings that it has changed. The caller holds reloads.mu.
+// conclude takes the files of a trial into use, unless a member refuses them, or a reload's first
+// trial lacks a majority because members are late. It returns the settings that it has changed. The
+// caller holds reloads.mu.
 func (r *renewal) conclude(t trial, first bool) []string {
 	use := r.cfg.MembersTLS()
 	if t.files == nil || t.files != use.Shown.Next.Load() {
@@ -162,7 +165,9 @@ func (r *renewal) conclude(t trial, first bool) []string {
 	silent := t.by[handshakeUnanswered] | t.by[handshakeLate]
 	r.refusing = t.by[handshakeRefused] | silent&r.refusing
 	r.late = 0
-	if first {
+	voters := r.cfg.Seats()
+	accepting := voters & t.by[handshakeAccepted].With(r.cfg.ID)
+	if first && r.refusing == 0 && accepting.Count() < voters.Majority() {
 		r.late = t.by[handshakeLate]
 	}
 	switch {

@@ -73,4 +73,13 @@ func TestNewFilesForReplicasWaitForALateMember(t *testing.T) {
 	if own.Shown.InUse.Load() != &next {
 		t.Errorf("a member that is down delays the new files: %q", r.whyNot())
 	}
+
+	cfg.Members = append(cfg.Members, config.Member{ID: 3})
+	withMajority := trial{files: new(next)}
+	withMajority.by[handshakeLate], withMajority.by[handshakeAccepted] = 0b010, 0b100
+	own.Shown.Next.Store(withMajority.files)
+	r.conclude(withMajority, true)
+	if own.Shown.InUse.Load() != withMajority.files {
+		t.Errorf("a frozen member parts the replica from a majority that has the new files: %q", r.whyNot())
+	}
 }
