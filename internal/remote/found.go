@@ -63,7 +63,7 @@ func errUnreached(s Survey) error {
 	if len(silentVoters(s)) == 0 {
 		return nil
 	}
-	return errors.New("if a voter runs and does not answer, run exchange doctor on its host: " +
+	return errors.New("if a voter runs and does not answer, run doctor on its host: " +
 		"/etc/hosts may give its name a loopback address there")
 }
 
