@@ -101,6 +101,9 @@ func initFurtherHost(out io.Writer, dir, name string, id int) error {
 	}
 	if added.Reused {
 		fmt.Fprintf(out, "\nwarning: %s\n", membership.OldKeyWarning(id))
+	} else if added.MaybeReused {
+		fmt.Fprintf(out, "\nwarning: release 1.3.0 wrote %s, and kept no record of removed members. If any host has had the id %d, %s\n",
+			dir, id, membership.OldKeyWarning(id))
 	}
 	return nil
 }

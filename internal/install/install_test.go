@@ -200,8 +200,8 @@ func TestAllHostsShareTheirNamesForClients(t *testing.T) {
 	added, err := Add(dir, "d", 4)
 	must(t, err)
 	expect(added.Host, "d exchange fix.example")
-	if len(added.Outdated) > 0 {
-		t.Errorf("%v are outdated", added.Outdated)
+	if len(added.Outdated) > 0 || added.Reused || added.MaybeReused {
+		t.Errorf("a new id needs no warning: %+v", added)
 	}
 
 	_, err = Renew(dir, []string{"a", "d"}, []string{"192.0.2.9"})
@@ -230,8 +230,8 @@ func TestAddKnowsWhichIDsWereUsed(t *testing.T) {
 	}{{3, true}, {5, false}, {4, false}, {5, true}} {
 		added, err := Add(dir, "d", step.id)
 		must(t, err)
-		if added.Reused != step.reused {
-			t.Errorf("id %d: reused is %v", step.id, added.Reused)
+		if added.Reused != step.reused || added.MaybeReused == step.reused {
+			t.Errorf("id %d: got %+v", step.id, added)
 		}
 		must(t, os.RemoveAll(added.Folder))
 	}

@@ -20,19 +20,20 @@ const issuedFile = "issued.toml"
 type issued struct {
 	PublicNames []string `toml:"public_names" comment:"Each host's certificate for clients has these names too. After an edit, run config init --renew."`
 	IDs         []int    `toml:"ids" comment:"A host has had a certificate for each of these ids."`
+	Incomplete  bool     `toml:"incomplete,omitempty" comment:"An earlier release may have issued certificates for other ids."`
 }
 
 // readIssued reads the directory's record. Release 1.3.0 wrote none, so the ids in the hosts'
-// configurations count too.
+// configurations count too, and the record of such a directory stays incomplete.
 func readIssued(dir string, hosts []Host) (*issued, error) {
 	path := filepath.Join(dir, issuedFile)
 	text, err := textfile.Read(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	i := new(issued)
+	i := &issued{Incomplete: err != nil && len(hosts) > 0}
 	if err := toml.NewDecoder(bytes.NewReader(text)).DisallowUnknownFields().Decode(i); err != nil {
-		return nil, fmt.Errorf("%s: %w; it has only the lists public_names and ids", path, err)
+		return nil, fmt.Errorf("%s: %w; it has only the keys public_names, ids and incomplete", path, err)
 	}
 	if err := checkPublicNames(path, i.PublicNames); err != nil {
 		return nil, err

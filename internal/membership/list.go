@@ -110,9 +110,10 @@ const Advice = "the cluster's members override the file. To remove the differenc
 // OldKeyWarning is for an operator who gives a member's id to another host, in a cluster with TLS.
 // A replica's certificate names only the id, so the cluster cannot tell the two hosts apart.
 func OldKeyWarning(id int) string {
-	return fmt.Sprintf("the id %[1]d is used again, so the old key of member %[1]d still works, and gives all rights. "+
-		"If that key is on a host that you no longer control, end its access: remove member %[1]d, and add "+
-		"the new host with a new id. Or change the authority, as docs/operate/certificates.md says", id)
+	return fmt.Sprintf("the id %[1]d is used again, so the old key of member %[1]d still works, and gives all rights, "+
+		"unless you have changed the authority since. If that key is on a host that you no longer control, "+
+		"end its access: remove member %[1]d, and add the new host with a new id. "+
+		"Or change the authority, as docs/operate/certificates.md says", id)
 }
 
 // Pending says which ports of a running member wait for its next start; empty: none.
