@@ -65,6 +65,8 @@ func checkInstalled(t *testing.T, bin string) {
 
 	for _, buyer := range []*exec.Cmd{
 		python("fix", host.FIX, password, authority), python("ouch", host.OUCH, password, authority),
+		command(t, filepath.Join(bin, "fix"), host.FIX, password, authority),
+		command(t, filepath.Join(bin, "ouch"), host.OUCH, password, authority),
 	} {
 		if out, err := buyer.Output(); err != nil || !strings.HasSuffix(string(out), "filled 100 at 10.00\n") {
 			t.Fatalf("%v: %v\n%s", buyer, err, out)

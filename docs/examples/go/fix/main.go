@@ -4,6 +4,8 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -15,8 +17,9 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("arguments: the replicas' FIX addresses with commas between them, and the password of CLIENT1")
+	if len(os.Args) != 3 && len(os.Args) != 4 {
+		log.Fatal("arguments: the replicas' FIX addresses with commas between them, the password of CLIENT1, " +
+			"and authority.pem for TLS")
 	}
 	order := fix.Order{
 		ClOrdID: []byte(rand.Text()), Symbol: []byte("XYZ1"), Side: book.Buy, Qty: 100,
@@ -39,7 +42,7 @@ func main() {
 		}
 	}
 	session, err := connect.FIX(ctx, connect.Options{
-		Addresses: strings.Split(os.Args[1], ","), OnReceived: report,
+		Addresses: strings.Split(os.Args[1], ","), TLS: trust(), OnReceived: report,
 		Credentials: connect.Credentials{Sender: "CLIENT1", Target: "EXCHANGE", Username: "CLIENT1", Password: os.Args[2]},
 	})
 	if err != nil {
@@ -48,4 +51,18 @@ func main() {
 	defer session.Close()
 	session.Do(func(i *fix.Initiator, now int64) { i.NewOrderSingle(now, &order) })
 	<-ctx.Done()
+}
+
+// trust returns the settings for TLS, or nil if no argument names the cluster's authority.pem.
+func trust() *tls.Config {
+	if len(os.Args) < 4 {
+		return nil
+	}
+	pem, err := os.ReadFile(os.Args[3])
+	if err != nil {
+		log.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem)
+	return &tls.Config{RootCAs: roots}
 }

@@ -3,6 +3,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -13,8 +15,9 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("arguments: the replicas' OUCH addresses with commas between them, and the password of OUCH1")
+	if len(os.Args) != 3 && len(os.Args) != 4 {
+		log.Fatal("arguments: the replicas' OUCH addresses with commas between them, the password of OUCH1, " +
+			"and authority.pem for TLS")
 	}
 	order := ouch.Request{
 		Type: ouch.EnterOrder, Symbol: ouch.MakeSymbol("XYZ1"), Side: ouch.SideBuy, Quantity: 100,
@@ -40,7 +43,7 @@ func main() {
 		}
 	}
 	account, err := connect.OUCH(ctx, connect.Options{
-		Addresses: strings.Split(os.Args[1], ","), OnReport: report,
+		Addresses: strings.Split(os.Args[1], ","), TLS: trust(), OnReport: report,
 		Credentials: connect.Credentials{Username: "OUCH1", Password: os.Args[2]},
 	})
 	if err != nil {
@@ -52,4 +55,18 @@ func main() {
 		log.Fatal(err)
 	}
 	<-ctx.Done()
+}
+
+// trust returns the settings for TLS, or nil if no argument names the cluster's authority.pem.
+func trust() *tls.Config {
+	if len(os.Args) < 4 {
+		return nil
+	}
+	pem, err := os.ReadFile(os.Args[3])
+	if err != nil {
+		log.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem)
+	return &tls.Config{RootCAs: roots}
 }
