@@ -86,7 +86,7 @@ func waitLeader(c cluster, not int) (d *description, err error) {
 			if s.PID != r.PID || !s.caughtUp() {
 				return false
 			}
-			if s.Role == "leader" {
+			if s.Role == "leader" && s.Serving { // A new leader takes no command before it serves.
 				d.leader = s.PID
 				leaders++
 			}
@@ -105,6 +105,7 @@ type status struct {
 	Role     string `json:"role"`
 	Voter    bool   `json:"voter"`
 	NonVoter bool   `json:"non_voter"`
+	Serving  bool   `json:"serving"`
 
 	answers bool // also set by a replica that is starting, which has no status yet
 }
