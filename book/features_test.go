@@ -141,7 +141,7 @@ var shown = map[string]feature{
 	"order status and possible resend": {"status outcomes", []string{
 		`(?m)^\w status `, `(?m)^\w status-all `, `possresend`, `(?m)^told `,
 	}},
-	"sequence numbers and duplicate detection": {"sessions numbered ouch_streams", []string{
+	"sequence numbers and duplicate detection": {"sessions numbered ouch_streams repeats", []string{
 		`(?m)^dropped `, `(?m) logon`, `\bouch\b`, `(?m)^sessions$`,
 	}},
 	"drop copies": {"dropcopy", []string{

@@ -12,7 +12,7 @@ import "fmt"
 // depends on a rule should call its named method instead of comparing versions.
 const (
 	firstBehaviour = 1
-	knownBehaviour = contractsBehaviour
+	knownBehaviour = repeatsBehaviour
 	// NewestBehaviour was the newest cluster version when it was introduced. It stays 9, because an
 	// exported constant must never change its value.
 	//
@@ -62,6 +62,9 @@ const (
 	// contractsBehaviour is the first version in which a FIX report counts as received only by
 	// proof, and in which a reset forgets an OUCH account's UserRefNums.
 	contractsBehaviour = 17
+	// repeatsBehaviour is the first version that repeats reports for a FIX client that has reset
+	// too early, and for an OUCH client whose old connection is still open.
+	repeatsBehaviour = 18
 )
 
 // rulesVersion is a cluster version. Its methods report which rules the version has.

@@ -132,7 +132,7 @@ func TestALoginOvertakesTheCloseOfTheEndedSession(t *testing.T) {
 	const filled = "O enter 1 buy 5@10; A enter a sell 5@10"
 	const read = filled + "; O heartbeats"
 	playNewest(t, []newestCase{
-		{"the close is late", read + "; day reset", "O logon", "again:1", ""},
+		{"the close is late", read + "; day reset", "O logon", "again:1", "again:1"},
 		{"no receipt covers the fill", filled + "; day reset", "O logon", "again:1", "again:1"},
 		{"the client dies before the reset", read + "; O disconnect; day reset", "O logon", "again:1", "again:1"},
 		{"the client dies after the reset", read + "; day reset; O disconnect", "O logon", "again:1", "again:1"},
@@ -142,9 +142,10 @@ func TestALoginOvertakesTheCloseOfTheEndedSession(t *testing.T) {
 	})
 }
 
+// In later versions, a replica that still runs confirms none either.
 func TestAFailedReplicaConfirmsNoExecutionAtAReset(t *testing.T) {
 	for code, want := range map[byte]string{GatewayAdvances: "", GatewayCloses: "again:1", GatewayOpens: "again:1"} {
-		s := newCrossing(t, int(KnownBehaviour()))
+		s := newCrossing(t, contractsBehaviour)
 		s.m.Apply(new(GatewayCommand(GatewayAdopts, 1, GatewayStream{Number: 1})), nil)
 		s.m.Apply(new(GatewayCommand(GatewayOpens, 2, GatewayStream{Number: 2})), nil)
 		s.answers("O enter 1 buy 5@10; A enter a sell 5@10; O heartbeats")

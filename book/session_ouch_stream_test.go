@@ -26,3 +26,39 @@ func TestEachStreamHasItsName(t *testing.T) {
 		}
 	}
 }
+
+func TestALoginWaitsForTheCloseOfTheEndedSession(t *testing.T) {
+	for end, want := range map[string]int{"closes": 0, "dies": 1, "hangs": 1} {
+		s := newCrossing(t, repeatsBehaviour)
+		s.answers("O enter 1 buy 5@10; A enter a sell 5@10; O heartbeats")
+		disconnect := s.command([]string{"O", "disconnect"})
+		read := Receipt{From: 1, To: s.m.Session(disconnect.Session).NextOut - 1}
+		s.answers("day reset")
+		first := s.m.Time() + 10*second
+		logIn := func(at int64) Event {
+			s.m = restored(t, s.limits, s.m)
+			c := s.command([]string{"O", "logon"})
+			c.Code, c.Time = SessionInUse, at
+			events := s.m.Apply(&c, nil)
+			return events[len(events)-1]
+		}
+		last := first + challengeTimeout/2
+		for _, at := range []int64{first, last} {
+			if e := logIn(at); e.Kind != CommandDropped || e.Code != SessionInUse {
+				t.Fatalf("the login does not wait: %s", s.event(&e))
+			}
+		}
+		switch end {
+		case "closes":
+			disconnect.Confirm(read)
+			s.m.Apply(&disconnect, nil)
+		case "dies":
+			s.m.Apply(&disconnect, nil)
+		case "hangs":
+			last = first + challengeTimeout
+		}
+		if e := logIn(last); e.Code != MsgLogon || e.OUCHLogin().Carried != want {
+			t.Errorf("the old client %s: got %s, want a login with %d reports", end, s.event(&e), want)
+		}
+	}
+}
