@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/gateway/eventloop"
@@ -97,6 +98,18 @@ func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 	account.Stream, account.Earliest = c.StreamName(account.Session), c.Earliest()
 	account.Gateway = c.g.e.cfg.ID
 	return account, true
+}
+
+// closeWait is how long a login may wait for the end of a connection that a reset has ended, in ns.
+// The market limits that wait too, but its time stands still while the leader's clock is behind.
+const closeWait = int64(time.Second)
+
+// Stamp implements eventloop.Owner. It adds the offer to wait for the account's old connection.
+func (c *ouchClient) Stamp(logon *book.Command) {
+	c.client.Stamp(logon)
+	if c.g.e.on.Monotonic()-c.logonRead < closeWait {
+		logon.Code = book.SessionInUse
+	}
 }
 
 // awaitOpening blocks a login until a demo has finished building its market. It returns false if

@@ -259,9 +259,9 @@ func TestOUCHReportsThatAHungClientHasNotReadAreCarriedOver(t *testing.T) {
 	}
 }
 
-// An execution that later packets have confirmed comes again only if the connection ends badly.
+// An execution that later packets have confirmed comes again unless the client closes in order.
 func TestOUCHExecutionsComeAgainOnlyAfterABadClose(t *testing.T) {
-	for _, end := range []string{"closes late", "dies", "hangs"} {
+	for _, end := range []string{"stays open", "dies", "hangs"} {
 		t.Run(end, func(t *testing.T) {
 			v := openDays(t)
 			session, _ := v.market.SessionByName("OUCH1")
@@ -277,9 +277,8 @@ func TestOUCHExecutionsComeAgainOnlyAfterABadClose(t *testing.T) {
 			}
 			v.beginDay("DAY2", book.ResetNumbers)
 			l.expect("day E", "Z")
-			if end == "closes late" {
-				v.logIn("", 0).expect("A DAY2 2")
-				v.logIn("", 1).expect("A DAY2 1", "day S")
+			if end == "stays open" {
+				v.logIn("", 0).expect("A DAY2 1", "E 0/1", "day S")
 				return
 			}
 			if end == "dies" {
@@ -295,6 +294,34 @@ func TestOUCHExecutionsComeAgainOnlyAfterABadClose(t *testing.T) {
 			v.logIn("", 1).expect("A DAY2 1", "E 0/1", "day S")
 		})
 	}
+}
+
+// A login that overtakes the close of the ended session waits for it, and gets nothing again.
+func TestOUCHLoginWaitsForALateClose(t *testing.T) {
+	defer func(before time.Duration) { clockSlower = before }(clockSlower)
+	clockSlower = 1000
+	v := openDays(t)
+	old := v.logIn("", 1)
+	old.enter(0, 1, 1)
+	old.expect("A DAY0000001 1", "day S", "A 0/1")
+	v.sell(1, 100)
+	v.beginDay("DAY2", book.ResetNumbers)
+	old.expect("E 0/1", "day E", "Z")
+	// The market's time stands still too, so that no limit can end the wait.
+	v.do(func() { v.apply(&book.Command{Kind: book.Tick, Time: time.Now().Add(time.Hour).UnixNano()}) })
+	l := v.logIn("", 1)
+	l.enter(0, 1, 1)
+	await(t, "the login is deferred", func() (is bool) {
+		v.do(func() { is = len(v.events) == 1 && v.events[0].Code == book.SessionInUse })
+		return is
+	})
+	old.Close()
+	session, _ := v.market.SessionByName("OUCH1")
+	await(t, "the order rests", func() bool {
+		v.e.ouch.each((*client).Tick)
+		return v.orders(session) == 1
+	})
+	l.expect("A DAY2 1", "day S", "A 0/1")
 }
 
 // sell lets OUCH2 sell to the orders of soupLine.enter.
