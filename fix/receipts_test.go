@@ -11,6 +11,9 @@ import (
 
 const heartBtInt = 30 * time.Second
 
+// held is how long the answer to a Logout waits if reports are unconfirmed.
+const held = time.Duration(closeDelay)
+
 // questions reads all messages, and returns the TestReqID fields of the TestRequests among them.
 func (v *visit) questions() (ids []string) {
 	for _, m := range v.read() {
@@ -64,18 +67,26 @@ func TestAReportComesAgainUnlessItsReceiptIsProved(t *testing.T) {
 		"it logs out, and waits":         {func(v *visit) { v.leave() }, false},
 		"it never answers, but waits":    {func(v *visit) { v.tick(heartBtInt).leave() }, false},
 		"it logs out, and does not wait": {func(v *visit) { v.send("5").close() }, true},
-		"it leaves the answer unread":    {func(v *visit) { v.send("5").tick(second).drop() }, true},
+		"it leaves the answer unread":    {func(v *visit) { v.send("5").tick(held).drop() }, true},
 		"it closes after the linger":     {func(v *visit) { v.send("5").tick(second).tick(second).close() }, true},
-		"it answers after its Logout":    {func(v *visit) { v.send("5").answer().drop() }, false},
-		"it answers during the linger":   {func(v *visit) { v.send("5").tick(second).answer().tick(second) }, false},
-		"it echoes the answer":           {func(v *visit) { v.send("5").tick(second).send("5").close() }, false},
-		"it logs out twice, unread":      {func(v *visit) { v.send("5").tick(second).send("5").drop() }, true},
+		"it closes just in time":         {func(v *visit) { v.send("5").tick(held).tick(600 * time.Millisecond).close() }, false},
+		"it gives up after a second":     {func(v *visit) { v.send("5").tick(held).tick(second - held).close() }, true},
+		"it answers after its Logout":    {func(v *visit) { v.tick(heartBtInt).send("5").answer().drop() }, false},
+		"it answers during the linger": {func(v *visit) {
+			v.tick(heartBtInt).send("5").tick(second).answer().tick(second)
+		}, false},
+		"the clock jumps before its close": {func(v *visit) {
+			v.send("5").tick(held).acceptor.ClockStepped(int64(time.Hour))
+			v.tick(time.Hour).close()
+		}, false},
+		"it echoes the answer":      {func(v *visit) { v.send("5").tick(held).send("5").close() }, false},
+		"it logs out twice, unread": {func(v *visit) { v.send("5").tick(held).send("5").drop() }, true},
 		"its GapFill replaces its answer": {func(v *visit) {
 			v.tick(heartBtInt).read()
 			v.send("4", fmt.Sprint("123=Y|36=", v.seq+1)).tick(heartBtInt).answer()
 		}, false},
 		"its next Logon overtakes its close": {func(v *visit) {
-			v.send("5").tick(second).acceptor.Challenge(v.d.now, v.d.now)
+			v.send("5").tick(held).acceptor.Challenge(v.d.now, v.d.now)
 			v.close()
 		}, false},
 
@@ -113,7 +124,7 @@ func TestOutputEndsEarlyOnlyForAClientThatAnswersNothing(t *testing.T) {
 			v.tick(heartBtInt).answer()
 		}
 		d.sell(1)
-		v.send("5").tick(time.Second)
+		v.send("5").tick(held)
 		if v.acceptor.EndsOutput(d.now) {
 			t.Error("the client had no time to ask for a resend")
 		}
@@ -156,18 +167,29 @@ func TestAProofReleasesTheAnswerToALogout(t *testing.T) {
 	d := newDays(t)
 	v := d.logon(owner, 1).bid("a")
 	d.sell(1)
-	v.send("5").gets("35=A", "150=0", "150=F", "35=1|112=1-4")
-	v.send("0", "112=1-4").gets("35=5")
+	v.tick(heartBtInt).send("5").gets("35=A", "150=0", "150=F", "35=0", "35=1|112=1-5")
+	v.send("0", "112=1-5").gets("35=5")
 	v.close()
-	d.logon(owner, v.seq).gets("35=A|34=6")
+	d.logon(owner, v.seq).gets("35=A|34=7")
+}
+
+func TestTheAnswerToALogoutIsTheNextMessage(t *testing.T) {
+	d := newDays(t)
+	for _, id := range []string{"a", "b", "c"} {
+		v := d.logon(owner, 1, "141=Y").bid(id)
+		d.sell(10)
+		v.gets("35=A", "150=0", "150=F")
+		v.send("5").tick(held).gets("35=5")
+		v.close()
+	}
 }
 
 func TestAnUnreadTestRequestIsNotResent(t *testing.T) {
 	d := newDays(t)
 	v := d.logon(owner, 1).bid("a")
 	d.sell(1)
-	v.send("5").close()
-	d.logon(owner, v.seq).send("2", "7=4|16=0").bid("b").gets("35=A|34=6", "35=4|34=4|36=7", "150=0")
+	v.tick(heartBtInt).send("5").close()
+	d.logon(owner, v.seq).send("2", "7=4|16=0").bid("b").gets("35=A|34=7", "35=4|34=4|36=8", "150=0")
 }
 
 func TestAClientThatIgnoresTestRequestsStays(t *testing.T) {
