@@ -41,6 +41,16 @@ func (m *Market) Streams() string { return m.day.streams.Text() }
 // the new time.
 func (m *Market) DayBegan() int64 { return m.day.began }
 
+// DayNumber returns a number that rises by 1 with each trading day. A client can tell from it
+// whether the market still recognizes a request that is repeated with PossResend. The result is 0
+// under a cluster version that does not recognize all such requests of yesterday.
+func (m *Market) DayNumber() uint64 {
+	if !m.rules.knowsPastRequests() {
+		return 0
+	}
+	return m.reference.days + 1
+}
+
 // nextDay applies a NewDay command. It takes these steps, and skips the system events that the day
 // has already had:
 //

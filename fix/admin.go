@@ -37,7 +37,8 @@ type EncodeContext struct {
 	originals  *Originals     // a cache of encoded reports, for their drop copies; nil if not used
 	days       *[]TradingDay  // the price limits for each instrument of the next SecurityList, or nil
 	dictionary ClientDictionary
-	possResend bool // adds PossResend (97=Y) to the next header
+	period     string // the RawData (96) of the next Logon, unless it is empty
+	possResend bool   // adds PossResend (97=Y) to the next header
 }
 
 // EncodeEvent appends the FIX message for an event that has a sequence number. The result depends
@@ -132,6 +133,9 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 	case book.MsgLogon:
 		e.char(tagEncryptMethod, '0')
 		e.uint(tagHeartBtInt, uint64(ev.FIXLogon().Heartbeat))
+		if ctx.period != "" {
+			e.rawData(ctx.period)
+		}
 		if ev.Flags&book.ResetNumbers != 0 && !ctx.ResetUnasked {
 			e.char(tagResetSeqNumFlag, 'Y')
 		}

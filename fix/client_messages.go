@@ -32,7 +32,8 @@ func (i *Initiator) SetDecimals(symbol string, d book.Decimals) {
 	i.decimals[symbol] = d
 }
 
-// NewOrderSingle sends a NewOrderSingle (D), and returns its sequence number.
+// NewOrderSingle sends a NewOrderSingle (D), and returns its sequence number. Like the other
+// requests, it returns 0 if the Initiator has not taken the message (see Send).
 func (i *Initiator) NewOrderSingle(now int64, o *Order) uint64 {
 	e := i.encodeOrder(now, o)
 	if o.Type == book.Budget {
@@ -96,13 +97,22 @@ const maxExecID = 48
 // zero, except for Reason.
 type Received struct {
 	// Seq is the MsgSeqNum. PossDup is set if the message has 43=Y. Duplicate is set if the
-	// sequence number was received before. The Initiator does not process the content of a
-	// duplicate, and the caller should not either.
+	// sequence number was received before. With InitiatorConfig.Recover, it is also set if the
+	// report was received under another sequence number. The Initiator does not process the content
+	// of a duplicate, and the caller should not either.
 	Seq                uint64
 	PossDup, Duplicate bool
 	// PossResend is set if the message has 97=Y. A report with the same ExecID may then have
 	// arrived under another sequence number.
 	PossResend bool
+	// InDoubt marks a BusinessMessageReject (j) that the Initiator has made itself, with Seq 0. The
+	// request with this ClOrdID may or may not have been executed, and is not sent again. Ask for
+	// the order's status.
+	InDoubt bool
+	// NewHistory marks the first Logon (A) after the exchange has given up a part of its past, as
+	// in a restore. Earlier reports may be void, so compare your orders and fills with the
+	// exchange's. This field and InDoubt need InitiatorConfig.Recover.
+	NewHistory bool
 	// MsgType is the value of tag 35, padded with NUL.
 	MsgType [2]byte
 	// NewSeqNo (36) and GapFill (123=Y) are the fields of a SequenceReset.

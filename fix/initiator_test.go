@@ -168,44 +168,40 @@ func describeReceived(r *Received) string {
 	return b.String()
 }
 
-func TestSentStore(t *testing.T) {
-	s := newSentStore(8, 100)
-	kept := map[uint64]string{}
-	for seq := uint64(1); seq < 2000; seq++ {
-		body := strings.Repeat(string(rune('a'+seq%26)), int(seq*7919%41))
-		s.add(seq, int64(seq), "D", []byte(body), false)
-		kept[seq] = body
-		total := 0
-		for k := 0; k < s.count; k++ {
-			r := s.at(k)
-			if got := string(s.body(r)); got != kept[r.seq] || r.time != int64(r.seq) {
-				t.Fatalf("after %d: message %d is %q, want %q", seq, r.seq, got, kept[r.seq])
+func TestAFullStoreDropsOnlyWhatTheVenueCannotLack(t *testing.T) {
+	for _, c := range []struct {
+		recovers, active bool
+		taken, kept      int
+	}{{false, false, 4, 4}, {false, true, maxSentMessages + 1, 4}, {true, false, 4, 4}, {true, true, maxSentMessages, maxSentMessages}} {
+		i, taken := NewInitiator(InitiatorConfig{SentMessages: 4, Recover: c.recovers}), 0
+		if c.active {
+			i.state = initiatorActive
+		}
+		for range maxSentMessages + 1 {
+			if i.Send(storyStart, "D", fmt.Appendf(nil, "11=%d\x01", taken)) != 0 {
+				taken++
 			}
-			total += int(r.size)
+			i.Sent(len(i.Bytes()))
 		}
-		if s.count == 0 || s.at(s.count-1).seq != seq {
-			t.Fatalf("after %d: the latest is not kept", seq)
+		if taken != c.taken || len(i.sent.records) != c.kept {
+			t.Fatalf("%+v: %d are taken, and %d kept", c, taken, len(i.sent.records))
 		}
-		if s.count < 8 && total < 100-41-41 && seq > 8 {
-			t.Fatalf("after %d: only %d messages, %d bytes are kept", seq, s.count, total)
+		for k, r := range i.sent.records {
+			if n := taken - c.kept + k; string(r.id) != fmt.Sprint(n) || r.seq != uint64(n+1) {
+				t.Fatalf("%+v: message %d has the body %q", c, r.seq, r.body)
+			}
 		}
-		oldest := s.at(0).seq
-		if s.from(0) != 0 || s.from(oldest+1) != 1 || s.from(seq+1) != s.count {
-			t.Fatalf("after %d: from", seq)
-		}
-	}
-	s.add(5000, 1, "D", make([]byte, 101), false)
-	if s.at(s.count-1).seq == 5000 {
-		t.Error("a body longer than the store is kept")
 	}
 }
 
 func TestInitiatorStateRoundTrip(t *testing.T) {
 	cfg := InitiatorConfig{Sender: "TW", Target: "ISLD", SentMessages: 4, SentBytes: 4096}
 	client := NewInitiator(cfg)
+	client.state = initiatorActive
 	for n := 0; n < 6; n++ {
 		client.NewOrderSingle(storyStart, &Order{ClOrdID: fmt.Appendf(nil, "o%d", n), Symbol: []byte("ABC"), Type: book.Limit, Price: 10000, Qty: 1})
 	}
+	client.Sent(len(client.Bytes()))
 	client.nextIn = 42
 	saved := client.AppendState([]byte("before"))[6:]
 	again := NewInitiator(cfg)

@@ -35,6 +35,8 @@ type Directory struct {
 	// tradeLogAfter points to the last match number before the trade log began. It is nil if the
 	// cluster version has no trade log.
 	tradeLogAfter atomic.Pointer[uint64]
+	// The field day is the value of book.Market.DayNumber.
+	day atomic.Uint64
 	// The field earliest is a recent value of the market's time, in ns since the Unix epoch. This
 	// replica's clock may be behind it. It decreases only when an operator sets the time back.
 	earliest atomic.Int64
@@ -93,10 +95,11 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 }
 
 // DescribedBy gives connections access to the market's table of the orders' optional fields, which
-// they need to encode reports. It also records which features the cluster version has, so it must
-// be called again when that version changes.
+// they need to encode reports. It also records the trading day, and which features the cluster
+// version has. So it must be called again when either changes.
 func (d *Directory) DescribedBy(m *book.Market) {
 	d.details.Store(m.Details())
+	d.day.Store(m.DayNumber())
 	d.webAccounts.Store(m.Behaviour() >= book.MakersBehaviour)
 	d.lastingStops.Store(m.Behaviour() > book.MakersBehaviour)
 	d.reducesOverRate.Store(m.Behaviour() >= book.MakersBehaviour)
@@ -106,6 +109,9 @@ func (d *Directory) DescribedBy(m *book.Market) {
 		d.tradeLogAfter.Store(nil)
 	}
 }
+
+// DayNumber implements optional.Days.
+func (d *Directory) DayNumber() uint64 { return d.day.Load() }
 
 // TradeLogAfter returns the last match number before the trade log began, or false if the cluster
 // version has no trade log. It is part of fix.TradeLogSource.

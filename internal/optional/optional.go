@@ -27,6 +27,18 @@ type TradeHistories interface {
 	MatchSuffix(match uint64) string
 }
 
+// Days is a directory of FIX sessions that counts the trading days.
+type Days interface {
+	// DayNumber returns the value of book.Market.DayNumber.
+	DayNumber() uint64
+}
+
+// Histories is a directory of OUCH accounts that knows the history of each command.
+type Histories interface {
+	// ExecIDSuffix is the method of fix.HistoryTable.
+	ExecIDSuffix(index uint64) string
+}
+
 // MarketTime is a directory of OUCH accounts that follows the market's time.
 type MarketTime interface {
 	// Earliest returns a lower bound for the timestamps of future reports.

@@ -1,0 +1,88 @@
+package fix
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"exchange/book"
+	"exchange/internal/optional"
+)
+
+// FIX has no session id, so sequence numbers alone cannot show a client that it has missed a reset
+// or a restore. A client may therefore ask for the period in the RawData (96) of its Logon. The
+// exchange answers in the same field. Other clients never see that field.
+
+const periodQuestion = "period"
+
+// period says to which series of messages a session's sequence numbers belong. The zero value means
+// that the venue has not said so.
+type period struct {
+	// The field reset changes with each reset of the sequence numbers. The field history changes
+	// with each restore, forced recovery or takeover.
+	reset, history string
+	// day counts the trading days from 1. It is 0 if the venue does not count them.
+	day uint64
+}
+
+func (p period) known() bool { return p.reset != "" }
+
+func (p period) String() string { return fmt.Sprintf("%s %s %d", p.reset, p.history, p.day) }
+
+func parsePeriod(text []byte) period {
+	words := strings.Fields(string(text))
+	if len(words) < 3 {
+		return period{}
+	}
+	day, _ := parseUint([]byte(words[2]))
+	return period{reset: words[0], history: words[1], day: day}
+}
+
+// periodOf returns the period that begins or continues with an accepted Logon.
+func (a *Acceptor) periodOf(logon *book.Event) period {
+	p := period{reset: fmt.Sprintf("R%d-%d", logon.Session, logon.FIXLogon().ResetAt), history: "H"}
+	if histories, has := a.dir.(HistoryTable); has {
+		p.history += histories.ExecIDSuffix(logon.Index)
+	}
+	if days, has := a.dir.(optional.Days); has {
+		p.day = days.DayNumber()
+	}
+	return p
+}
+
+func (e *encoder) rawData(text string) {
+	e.uint(tagRawDataLength, uint64(len(text)))
+	e.text(tagRawData, text)
+}
+
+// followPeriod compares the venue's Logon, which has the sequence number seq, with the last one. If
+// the old sequence numbers are void, the client reads from message 1, and queues its requests
+// again. It continues its own sequence numbers, which needs no right to reset. The result is true
+// if the venue has given up a part of its past.
+func (i *Initiator) followPeriod(logon *Message, seq uint64) (newHistory bool) {
+	was, is := i.period, parsePeriod(logon.get(tagRawData))
+	compares := was.known() && is.known()
+	reset := logon.is(tagResetSeqNumFlag, 'Y') || compares && is.reset != was.reset || !compares && seq == 1
+	newHistory = compares && is.history != was.history || !reset && seq < i.nextIn
+	i.period = is
+	if !reset && !newHistory {
+		if i.seen.since == 0 && i.nextIn > 1 && !was.known() && len(i.seen.runs) == 0 {
+			i.seen.since, _ = logon.time(tagSendingTime)
+		}
+		// A resend of a repeated request is safe only as long as the repetition itself.
+		if slices.ContainsFunc(i.sent.records, func(r sentRecord) bool { return r.possResend && !i.mayRepeat(&r) }) {
+			i.giveUpSent(i.nextOut)
+		}
+		return false
+	}
+	i.nextIn, i.rereadsTo = 1, 0
+	i.giveUpSent(i.nextOut)
+	i.sent.forgetNumbers()
+	if newHistory {
+		i.rereadsTo = seq
+		for k := range i.sent.records {
+			i.sent.records[k].day = 0 // The venue may have executed the request, and forgotten it.
+		}
+	}
+	return newHistory
+}
