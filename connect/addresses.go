@@ -9,61 +9,59 @@ import (
 
 	"exchange/internal/handshake"
 	"exchange/internal/ringlink"
+	"exchange/internal/wait"
 	"exchange/ring"
 )
 
-// keepConnected holds one conversation after the other until the context ends. converse tells
-// whether the client was let in, and whether the connection broke.
+const dialTimeout = time.Second
+
+// keepConnected holds one conversation after the other until the context ends.
 //
 // The replica with the lowest id leads next. So after a broken connection the addresses are tried
 // from the first one on, and the lost one last. After an orderly end the client stays at its
 // replica, where its next logon cannot overtake the receipt for the old connection.
-//
-// A client that was never let in and is turned away again may have a wrong password. It tries
-// seldom: failed logons delay the next one, also if that has the right password.
-func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, refused func(string, error),
-	converse func(context.Context, net.Conn, string) (letIn, broke bool)) {
-	order := slices.Clone(addresses)
-	wasIn, turnedAway := false, 0
+func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, dialFailed func(string, error),
+	converse func(context.Context, net.Conn, string) outcome) {
+	order := addresses
+	p := pace{since: time.Now(), refusals: map[string]refusal{}}
 	patience := handshake.Patience{First: dialTimeout}
-	for since, at := time.Now(), 0; ctx.Err() == nil; {
-		address := order[at]
-		socket, err := dial(ctx, address, secure, &patience)
-		if err != nil && refused != nil && ctx.Err() == nil {
-			refused(address, err)
-		}
-		letIn, broke := false, false
-		if err == nil {
-			letIn, broke = converse(ctx, socket, address)
-		}
-		if letIn {
-			order = slices.DeleteFunc(slices.Clone(addresses), func(other string) bool { return other == address })
-			since, at, wasIn = time.Now(), 0, true
-			patience.NextRound()
-			if broke {
-				order = append(order, address)
-			} else {
-				order = slices.Insert(order, 0, address)
+	round := func() (pause time.Duration) {
+		for _, address := range order {
+			if ctx.Err() != nil || !p.isDue(address) {
+				continue
 			}
-			continue
+			socket, err := dial(ctx, address, secure, &patience)
+			if err != nil {
+				delete(p.refusals, address)
+				if ctx.Err() == nil {
+					dialFailed(address, err)
+				}
+				continue
+			}
+			began := time.Now()
+			result := converse(ctx, socket, address)
+			if result.letIn {
+				order = orderAfter(addresses, address, result.broke)
+				return p.afterSession(result, time.Since(began))
+			}
+			p.afterFailure(address, result)
 		}
-		if err == nil && !wasIn {
-			turnedAway++
-		}
-		at = (at + 1) % len(order)
-		if at != 0 {
-			continue
+		return p.afterRound()
+	}
+	for ctx.Err() == nil {
+		if pause := round(); pause > 0 {
+			wait.Sleep(ctx, pause)
 		}
 		patience.NextRound()
-		pause := min(max(time.Since(since)/pauseShare, firstPause), lastPause)
-		if !wasIn && turnedAway > 1 {
-			pause = min(time.Duration(turnedAway-1)*time.Second, refusedPause)
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
 	}
+}
+
+func orderAfter(addresses []string, last string, broke bool) []string {
+	others := slices.DeleteFunc(slices.Clone(addresses), func(other string) bool { return other == last })
+	if broke {
+		return append(others, last)
+	}
+	return slices.Insert(others, 0, last)
 }
 
 // dial connects to a replica's port, with TLS if there is a configuration. An address that is a

@@ -1,0 +1,12 @@
+//go:build !unix || aix
+
+package connect
+
+import (
+	"errors"
+	"os"
+)
+
+func lockFile(*os.File) error {
+	return errors.New("it cannot be locked on this system; save the state with AppendState")
+}

@@ -1,0 +1,19 @@
+//go:build unix && !aix
+
+package connect
+
+import (
+	"errors"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// lockFile takes a lock that ends when the file is closed, or the process ends.
+func lockFile(f *os.File) error {
+	err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	if errors.Is(err, unix.EWOULDBLOCK) {
+		return errors.New("another program uses it; end that program first")
+	}
+	return err
+}

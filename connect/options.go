@@ -1,0 +1,67 @@
+package connect
+
+import (
+	"crypto/tls"
+	"time"
+
+	"exchange/fix"
+	"exchange/ouch"
+)
+
+// Credentials identify a session. Sender is the client's CompID (49), and Target is the exchange's
+// CompID (56). An OUCH account has neither.
+type Credentials struct{ Sender, Target, Username, Password string }
+
+// Options has the settings of a session. Each callback may be nil. The callbacks run one at a time,
+// and must not call the session's methods. While a callback runs, the session sends no heartbeats.
+type Options struct {
+	Credentials
+	// Addresses lists the replicas' ports as HOST:PORT, in the order of the replicas' ids. A path
+	// selects a connection through shared memory (see package ring).
+	Addresses []string
+	// TLS is the configuration for ports with TLS. If it is nil, the session uses plain TCP.
+	TLS *tls.Config
+	// StateFile names a file in which the session keeps its state, so that the program's next run
+	// continues it. The session saves after the callbacks, and before it writes to the exchange. It
+	// does not wait for the disk. Only one program at a time can use the file.
+	StateFile string
+	// Clock supplies the time for messages and timers. The default is time.Now.
+	Clock func() time.Time
+	// OnRefused is called for each connection that could not be made, or ended before the session
+	// was logged on.
+	OnRefused func(address string, err error)
+	// OnUp is called after each accepted logon, and OnDown when that connection has ended.
+	OnUp   func(address string)
+	OnDown func(reason string)
+	// Silence is how long the exchange may send nothing before the client connects again. The
+	// default is under 2 s. The protocol's own limit applies if that is shorter.
+	Silence time.Duration
+
+	// Version (FIX) is the session's FIX version. The default is fix.FIX44.
+	Version *fix.Version
+	// HeartBtInt (FIX) is in seconds, and defaults to 30.
+	HeartBtInt uint16
+	// AdoptNumbers (FIX) lets a client that has not stored its sequence numbers take those of the
+	// exchange (see fix.InitiatorConfig). The function FIX always sets it.
+	AdoptNumbers bool
+	// SentMessages (FIX) is how many requests may be unanswered before a session that is not logged
+	// on refuses the next one. The default is 16,384.
+	SentMessages int
+	// OnReceived (FIX) gets each message in order, before the session confirms it to the exchange.
+	// Skip a message whose field Duplicate is set. The message is valid only during the call, which
+	// may send through the initiator.
+	OnReceived func(i *fix.Initiator, r *fix.Received, now int64)
+
+	// Number (OUCH) is the sequence number of the first report that the client wants. With 0, it
+	// gets only new reports (see ouch.InitiatorConfig). A saved state takes its place. Prefer
+	// StateFile, because a sequence number alone does not survive a reset.
+	Number uint64
+	// OnReport (OUCH) gets each report, once and in order. The report is valid only during the
+	// call, which may send through the initiator.
+	OnReport func(i *ouch.Initiator, number uint64, r *ouch.Report, now int64)
+	// OnText (OUCH) gets the text of each debug packet.
+	OnText func(text string)
+	// OnSessionEnd (OUCH) gets the unanswered requests of a session that a new day or a restore has
+	// ended. They may have been executed, and are not sent again.
+	OnSessionEnd func(unanswered []ouch.Request)
+}

@@ -1,0 +1,103 @@
+package connect
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"exchange/internal/disk"
+	"exchange/internal/savedstate"
+)
+
+// A state file has a line with its version and the session's name, and then one state after the
+// other, each with its length. The last whole state counts. So a save is one write, and a crash in
+// the middle of it leaves the previous state.
+const (
+	stateFileHead = "exchange session state 1: %s\n"
+	// The file begins again when it has stateFileBytes, and at least stateFileStates states.
+	stateFileBytes  = 4 << 20
+	stateFileStates = 16
+)
+
+type stateFile struct {
+	path, head string
+	// The field lock keeps a second program away. It is a file of its own, because the state file
+	// is replaced now and then.
+	lock *os.File
+	// The field file is nil until the first save.
+	file *os.File
+	size int
+	// The field last is the newest saved state, with its length. It is empty if there is none.
+	last, spare []byte
+}
+
+// openStateFile locks a state file, and passes its state to restore, if it has one.
+func openStateFile(path, session string, restore func([]byte) error) (*stateFile, error) {
+	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	f := &stateFile{path: path, head: fmt.Sprintf(stateFileHead, session), lock: lock}
+	if err = lockFile(lock); err == nil {
+		err = f.load(restore)
+	}
+	if err != nil {
+		f.close()
+		return nil, err
+	}
+	return f, nil
+}
+
+func (f *stateFile) load(restore func([]byte) error) error {
+	all, err := os.ReadFile(f.path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(all) == 0 {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	states, ours := bytes.CutPrefix(all, []byte(f.head))
+	if !ours {
+		return fmt.Errorf("it does not begin with %q; give each session a file of its own", f.head)
+	}
+	var newest []byte
+	for r := (savedstate.Reader{Rest: states}); len(r.Rest) > 0; {
+		state := r.Text()
+		if _, whole := savedstate.Open(state, ""); whole {
+			newest = state
+		}
+	}
+	f.last = savedstate.AppendText(nil, newest)
+	return restore(newest)
+}
+
+// save stores a state, unless it is the last one.
+func (f *stateFile) save(state []byte) error {
+	f.last, f.spare = savedstate.AppendText(f.spare[:0], state), f.last
+	if bytes.Equal(f.last, f.spare) {
+		return nil
+	}
+	if f.file == nil || f.size > max(stateFileBytes, stateFileStates*len(state)) {
+		return f.replace()
+	}
+	n, err := f.file.Write(f.last)
+	f.size += n
+	return err
+}
+
+func (f *stateFile) replace() (err error) {
+	f.file.Close()
+	if err = disk.Replace(f.path, append([]byte(f.head), f.last...)); err != nil {
+		return err
+	}
+	f.size = len(f.last)
+	f.file, err = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0)
+	return err
+}
+
+func (f *stateFile) close() {
+	f.file.Close()
+	f.lock.Close()
+}
