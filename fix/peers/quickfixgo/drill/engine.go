@@ -35,6 +35,7 @@ type engine struct {
 	busy      atomic.Bool
 	up        atomic.Bool
 	orders    atomic.Int64
+	accepted  atomic.Int64 // the highest number in the ClOrdID of an accepted order
 	lastTrade atomic.Int64 // the highest trade id of all fills
 
 	mu       sync.Mutex
@@ -90,6 +91,10 @@ func (e *engine) read(output io.Reader) {
 		word, message, _ := strings.Cut(lines.Text(), " ")
 		if word == "up" || word == "down" {
 			e.up.Store(word == "up")
+		}
+		if word == "in" && field(message, "150") == "0" {
+			number, _ := strconv.ParseInt(strings.TrimPrefix(field(message, "11"), "o"), 10, 64)
+			e.accepted.Store(max(number, e.accepted.Load()))
 		}
 		if word != "in" || field(message, "150") != "F" {
 			continue
