@@ -123,6 +123,9 @@ func (c *ouchClient) awaitOpening() bool {
 // of future reports (see ouch.Account.Earliest).
 func (c *ouchClient) Earliest() int64 { return c.d.earliest.Load() }
 
+// ExecIDSuffix implements optional.Histories.
+func (c *ouchClient) ExecIDSuffix(index uint64) string { return c.d.ExecIDSuffix(index) }
+
 // ReducesOverRate reports whether an account may reduce an order while it exceeds its rate limit.
 func (c *ouchClient) ReducesOverRate() bool { return c.d.ReducesOverRate() }
 
