@@ -64,7 +64,7 @@ func TestTheDemoPrintsWhatAFIXClientDoes(t *testing.T) {
 	}
 }
 
-// buildInOwnModule builds a program in a module of its own, as docs/connect/connecting.md says.
+// buildInOwnModule builds a program in a module of its own, as docs/connect/go.md says.
 func buildInOwnModule(t *testing.T, source string) string {
 	root, err := filepath.Abs("../..")
 	if err != nil {

@@ -14,11 +14,10 @@ import (
 	"exchange/internal/config"
 )
 
-// checkInstalled runs the example clients over TLS, against the files of `exchange config init`.
-func checkInstalled(t *testing.T, bin string) {
-	if _, err := exec.LookPath("python3"); err != nil && os.Getenv("CI") == "" {
-		t.Skip(err)
-	}
+const password = "A-PASSWORD"
+
+// startInstalled starts a market from the files of `exchange config init`.
+func startInstalled(t *testing.T) *cluster.Cluster {
 	c, err := cluster.Start(cluster.Options{
 		Installed: true, OwnAddresses: true, Replicas: 1, Binary: program, Provider: "tcp", Durability: "disk",
 		Serve: "all", Heartbeat: 200 * time.Millisecond, Market: func(*config.Config) {},
@@ -26,14 +25,14 @@ func checkInstalled(t *testing.T, bin string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Stop()
-	const password = "A-PASSWORD"
+	t.Cleanup(c.Stop)
 	file := filepath.Join(t.TempDir(), "password.txt")
 	if err := os.WriteFile(file, []byte(password+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
-		"found", "admin instrument add XYZ1 --tick 0.01 --lot 1", "admin participant add BUYER", "admin participant add SELLER",
+		"found", "admin instrument add XYZ1 --tick 0.01 --lot 1", "admin instrument add XYZ2 --tick 0.01 --lot 1",
+		"admin participant add BUYER", "admin participant add SELLER",
 		"admin session add CLIENT1 --participant BUYER --may-reset --new-password-file " + file,
 		"admin session add CLIENT2 --participant SELLER --may-reset --new-password-file " + file,
 		"admin account add OUCH1 --participant BUYER --new-password-file " + file,
@@ -43,12 +42,27 @@ func checkInstalled(t *testing.T, bin string) {
 			t.Fatalf("%s: %v\n%s", line, err, out)
 		}
 	}
-	host, authority := c.Members()[0], c.Base().Replication.TLSAuthority
-	seller := command(t, program, "client", "--sender", "CLIENT2", "--fix", host.FIX, "--tls-authority", authority)
-	seller.Env, seller.Stdin = append(seller.Environ(), "EXCHANGE_PASSWORD="+password), strings.NewReader("sell XYZ1 1000@10.00\n")
+	return c
+}
+
+// sell enters the given orders for the participant SELLER.
+func sell(t *testing.T, c *cluster.Cluster, orders string) {
+	seller := command(t, program, "client", "--sender", "CLIENT2", "--fix", c.Members()[0].FIX,
+		"--tls-authority", c.Base().Replication.TLSAuthority)
+	seller.Env, seller.Stdin = append(seller.Environ(), "EXCHANGE_PASSWORD="+password), strings.NewReader(orders)
 	if out, err := seller.Output(); err != nil {
-		t.Fatalf("sell: %v\n%s", err, out)
+		t.Errorf("sell: %v\n%s", err, out)
 	}
+}
+
+// checkInstalled runs the example clients over TLS, against the files of `exchange config init`.
+func checkInstalled(t *testing.T, bin string) {
+	if _, err := exec.LookPath("python3"); err != nil && os.Getenv("CI") == "" {
+		t.Skip(err)
+	}
+	c := startInstalled(t)
+	host, authority := c.Members()[0], c.Base().Replication.TLSAuthority
+	sell(t, c, "sell XYZ1 1000@10.00\n")
 	python := func(name string, args ...string) *exec.Cmd {
 		return command(t, "python3", append([]string{"python/" + name + "_client.py"}, args...)...)
 	}
