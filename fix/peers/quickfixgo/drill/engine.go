@@ -35,7 +35,7 @@ type engine struct {
 	busy      atomic.Bool
 	up        atomic.Bool
 	orders    atomic.Int64
-	accepted  atomic.Int64 // the highest number in the ClOrdID of an accepted order
+	accepted  atomic.Int64 // how many orders were accepted since the last evening began
 	lastTrade atomic.Int64 // the highest trade id of all fills
 
 	mu       sync.Mutex
@@ -93,8 +93,7 @@ func (e *engine) read(output io.Reader) {
 			e.up.Store(word == "up")
 		}
 		if word == "in" && field(message, "150") == "0" {
-			number, _ := strconv.ParseInt(strings.TrimPrefix(field(message, "11"), "o"), 10, 64)
-			e.accepted.Store(max(number, e.accepted.Load()))
+			e.accepted.Add(1)
 		}
 		if word != "in" || field(message, "150") != "F" {
 			continue

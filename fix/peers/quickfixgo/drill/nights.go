@@ -202,6 +202,7 @@ func (n *nights) passNight(night int) error {
 // its old MsgSeqNum, and look like those of an engine that has missed the reset.
 func (n *nights) sendEveningOrders(plan nightPlan) error {
 	for _, e := range n.buyers {
+		e.accepted.Store(0)
 		for range eveningOrders {
 			e.order(e.symbol, smallBuy)
 		}
@@ -210,7 +211,8 @@ func (n *nights) sendEveningOrders(plan nightPlan) error {
 		return nil
 	}
 	return awaitAll(n.buyers, "enter its orders", func(e *engine) bool {
-		return e.resetsOnLogon || e.accepted.Load() == e.orders.Load()
+		e.order(e.symbol, smallBuy) // A program can drop orders while it reconnects.
+		return e.accepted.Load() >= eveningOrders
 	})
 }
 
