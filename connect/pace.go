@@ -18,7 +18,7 @@ const (
 	shortPause     = 50 * time.Millisecond
 	longPause      = time.Second
 	// refusedPause is the longest wait of a client that is turned away. The exchange delays logons
-	// for as long after a wrong password, so the client leaves room for one with the right password.
+	// for as long after a wrong password, so a client with the right password still gets a turn.
 	refusedPause = 5 * time.Second
 	// For refusedGrace, a refusal is retried like an outage. A proxy closes connections in the same
 	// way while the leader changes.

@@ -51,7 +51,7 @@ const (
 	seldom
 )
 
-// plan says which faults a seed has. Most seeds have only a few kinds, so that no kind hides others.
+// plan says which faults a seed has. Most seeds have only a few kinds, so that none hides others.
 type plan struct {
 	protocol                                                              book.Protocol
 	saves                                                                 int
