@@ -66,3 +66,21 @@ func TestADisplacedClientLearnsWhichRequestsAreLost(t *testing.T) {
 	old.talk()
 	expect(t, old.heard(), "J 2", "A 1", "J 1", "A 2", "A 3")
 }
+
+func TestAClientFollowsANewMarketWithTheSameSessionID(t *testing.T) {
+	c := newRecoveringClient(newVenue(t, "ONE"), 0)
+	c.send(order('B', 1, 10_0000))
+	c.talk()
+	c.v = newVenue(t, "ONE")
+	c.connect()
+	c.l.a.Receive(c.v.now, c.Bytes())
+	if c.Receive(c.v.now, c.l.turn()) == nil {
+		t.Fatal("the old sequence number is accepted")
+	}
+	c.connect()
+	c.send(order('B', 1, 10_0000))
+	c.talk()
+	c.send(order('B', 1, 10_0000))
+	c.talk()
+	expect(t, c.heard(), "A 1", "A 3")
+}
