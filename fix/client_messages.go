@@ -105,9 +105,9 @@ type Received struct {
 	// PossResend is set if the message has 97=Y. A report with the same ExecID may then have
 	// arrived under another sequence number.
 	PossResend bool
-	// InDoubt marks a BusinessMessageReject (j) that the Initiator has made itself, with Seq 0. The
-	// request with this ClOrdID may or may not have been executed, and is not sent again. Ask for
-	// the order's status.
+	// InDoubt marks a reject whose request may have been executed all the same. Ask for the status
+	// of the order with this ClOrdID. Either the venue has refused a repetition of the request, or
+	// the Initiator cannot repeat it, and has made a BusinessMessageReject (j) with Seq 0.
 	InDoubt bool
 	// NewHistory marks the first Logon (A) after the exchange has given up a part of its past, as
 	// in a restore. Earlier reports may be void, so compare your orders and fills with the

@@ -197,6 +197,8 @@ func (i *Initiator) takeAnswer(m *Message, answer *Received) bool {
 		if byNumber {
 			copy(answer.ClOrdID[:], r.id) // The program may know the request under another number.
 		}
+		// A repetition can be refused, for its rate or its age, although the original was executed.
+		answer.InDoubt = r.possResend && r.changesOrders() && (answer.Is("j") || answer.Is("9"))
 		seq, certain := r.seq, !r.doubtful
 		i.sent.remove(k)
 		if certain {

@@ -44,6 +44,8 @@ func newClientStory(t *testing.T, d *datadriven.TestData) *clientStory {
 			cfg.ResetOnLogon = true
 		case "next-expected":
 			cfg.SendNextExpected = true
+		case "recover":
+			cfg.Recover = true
 		case "adopt":
 			cfg.AdoptNumbers = true
 		case "no-heartbeats":
@@ -146,6 +148,8 @@ func describeReceived(r *Received) string {
 	}
 	put("dup", r.PossDup, "Y")
 	put("again", r.Duplicate, "Y")
+	put("doubt", r.InDoubt, "Y")
+	put("history", r.NewHistory, "new")
 	put("new", r.NewSeqNo != 0, r.NewSeqNo)
 	put("id", r.ClOrdID[0] != 0, string(trimNULs(r.ClOrdID[:])))
 	put("orig", r.OrigClOrdID[0] != 0, string(trimNULs(r.OrigClOrdID[:])))

@@ -62,8 +62,12 @@ func (e *encoder) rawData(text string) {
 func (i *Initiator) followPeriod(logon *Message, seq uint64) (newHistory bool) {
 	was, is := i.period, parsePeriod(logon.get(tagRawData))
 	compares := was.known() && is.known()
-	reset := logon.is(tagResetSeqNumFlag, 'Y') || compares && is.reset != was.reset || !compares && seq == 1
+	announced := logon.is(tagResetSeqNumFlag, 'Y')
+	reset := announced || compares && is.reset != was.reset || !compares && seq == 1 && i.continues
 	newHistory = compares && is.history != was.history || !reset && seq < i.nextIn
+	if seq == 1 && i.nextIn > 1 && !announced && !newHistory && !i.cfg.AdoptNumbers {
+		return false // The program resets by itself, and expects that nobody has logged on before.
+	}
 	i.period = is
 	if !reset && !newHistory {
 		if i.seen.since == 0 && i.nextIn > 1 && !was.known() && len(i.seen.runs) == 0 {
