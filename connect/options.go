@@ -42,7 +42,8 @@ type Options struct {
 	// HeartBtInt (FIX) is in seconds, and defaults to 30.
 	HeartBtInt uint16
 	// AdoptNumbers (FIX) lets a client that has not stored its sequence numbers take those of the
-	// exchange (see fix.InitiatorConfig). The function FIX always sets it.
+	// exchange (see fix.InitiatorConfig). Without it, the program must also follow a new day's
+	// reset itself. The function FIX and StateFile always set it.
 	AdoptNumbers bool
 	// SentMessages (FIX) is how many requests may be unanswered before a session that is not logged
 	// on refuses the next one. The default is 16,384.

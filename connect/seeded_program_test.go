@@ -37,7 +37,6 @@ type program struct {
 	lastMatch uint64
 	// crashIn counts the callbacks until the program crashes, if it is above 0.
 	crashIn int
-	closing bool
 }
 
 type crash struct{}
@@ -66,7 +65,7 @@ func (p *program) worked() {
 		p.save()
 	}
 	p.crashIn--
-	if p.crashIn == 0 && !p.closing {
+	if p.crashIn == 0 {
 		panic(crash{})
 	}
 }
@@ -95,6 +94,9 @@ func (p *program) give() {
 func (p *program) giveFIX(r *request, symbol string, qty int) bool {
 	o := fix.Order{ClOrdID: fmt.Append(nil, r.id), Symbol: []byte(symbol), Side: book.Buy, Type: book.Limit,
 		TIF: []book.TimeInForce{book.Day, book.GoodTillCancel}[p.rng.IntN(2)], Price: 10_0000, Qty: int64(qty)}
+	if symbol != "ABC" && qty == 1 { // The session layer rejects this order.
+		return p.fix.Send(p.now, "D", fmt.Appendf(nil, "11=%d\x01", r.id)) != 0
+	}
 	if r.cancels == nil {
 		return p.fix.NewOrderSingle(p.now, &o) != 0
 	}
@@ -131,7 +133,9 @@ func (p *program) onReceived(_ *fix.Initiator, m *fix.Received, _ int64) {
 	p.say("gets %s duplicate=%v", fix.Readable(m.Raw), m.Duplicate)
 	r := p.request(m.ClOrdID.Text())
 	switch {
-	case m.Duplicate, !m.Is("8") && !m.Is("9") && !m.Is("j"):
+	case m.Text == book.NumbersWereReset && !p.adopts:
+		p.fix.SetNumbers(1, 1)
+	case m.Duplicate, !m.Is("8") && !m.Is("9") && !m.Is("j") && !m.Is("3"):
 		return
 	case m.Is("j") && m.Seq == 0:
 		r.inDoubt = true
@@ -139,7 +143,7 @@ func (p *program) onReceived(_ *fix.Initiator, m *fix.Received, _ int64) {
 		p.fault("a request is refused: %s", m.Text)
 	case m.ExecType == 'F':
 		p.book(m.Match)
-	case m.ExecType == '8':
+	case m.ExecType == '8', m.Is("3"):
 		r.rejected = true
 	default:
 		p.noteAnswer(r)
@@ -224,7 +228,9 @@ func (p *program) leave(orderly bool) {
 
 // close logs out while the other firm keeps trading, and then saves the state.
 func (p *program) close() {
-	p.closing = true
+	if p.crashes && p.rng.IntN(2) == 0 {
+		p.crashIn = 1 + p.rng.IntN(6)
+	}
 	if p.wire != nil && !p.protocol.logout(p.now) {
 		p.flush()
 		p.leave(false)

@@ -136,6 +136,24 @@ func TestACrashInACallbackConfirmsNothing(t *testing.T) {
 	NewOUCH(Options{Addresses: []string{address}, Silence: time.Minute, OnText: func(string) { panic(crash{}) }}).Run(t.Context())
 }
 
+func TestAReportWhoseCallbackPanicsIsNotSaved(t *testing.T) {
+	o := Options{Credentials: own, StateFile: filepath.Join(t.TempDir(), "state"),
+		OnReceived: func(*fix.Initiator, *fix.Received, int64) { panic(crash{}) }}
+	s, w := NewFIX(o), newVenue(&plan{protocol: book.FIX}).accept()
+	s.Locked(func(int64) { s.protocol.connect(w.now) })
+	w.up = s.protocol.Bytes()
+	w.serve(func(n int) int { return n })
+	func() {
+		defer func() { _ = recover() }()
+		s.step(func(now int64) { s.receive(now, w.down, nil, "", new(outcome)) })
+	}()
+	s.Locked(func(int64) {})
+	s.end(ErrClosed)
+	if in, out := NewFIX(o).Initiator.Numbers(); in != 1 || out != 2 || !errors.Is(s.Err(), errPanicked) {
+		t.Errorf("the state has the sequence numbers %d and %d: %v", in, out, s.Err())
+	}
+}
+
 func TestAWrongPasswordFailsAfterOneRound(t *testing.T) {
 	rejected := soupbin.AppendPacket(nil, soupbin.LoginRejected, []byte{byte(soupbin.NotAuthorized)})
 	first, _ := listen(t, rejected)
