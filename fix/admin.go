@@ -133,9 +133,6 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 	case book.MsgLogon:
 		e.char(tagEncryptMethod, '0')
 		e.uint(tagHeartBtInt, uint64(ev.FIXLogon().Heartbeat))
-		if ctx.period != "" {
-			e.rawData(ctx.period)
-		}
 		if ev.Flags&book.ResetNumbers != 0 && !ctx.ResetUnasked {
 			e.char(tagResetSeqNumFlag, 'Y')
 		}
@@ -144,6 +141,9 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 		}
 		if ctx.Version.ApplVerID != "" {
 			e.text(tagDefaultApplVerID, ctx.Version.ApplVerID)
+		}
+		if ctx.period != "" {
+			e.rawData(ctx.period)
 		}
 	case codeHeartbeat, book.MsgTestRequest:
 		if asksForProof(ev) {

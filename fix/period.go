@@ -50,6 +50,7 @@ func (a *Acceptor) periodOf(logon *book.Event) period {
 	return p
 }
 
+// rawData must write the last field of a body, because logs hide all that follows RawData.
 func (e *encoder) rawData(text string) {
 	e.uint(tagRawDataLength, uint64(len(text)))
 	e.text(tagRawData, text)
