@@ -156,6 +156,25 @@ func TestInvalidCommandsAreSkipped(t *testing.T) {
 	p.expect(t, f, map[string]string{"kept": "1", "\r\t\u00a0": "2"})
 }
 
+func TestAnOldServerGetsNoKeyInBase64(t *testing.T) {
+	for version, old := range map[string]bool{"1.6.9": true, "1.6.6 Ubuntu": true, "1.6.10": false, "1.7.0": false} {
+		f, _, _ := startFeed(t)
+		f.plainKeysOnly = lacksBase64("VERSION " + version + "\r\n")
+		f.add(set("a b", "delete plain"), nil)
+		if commands := f.add(set("plain", "1"), nil); (commands == 1) != old {
+			t.Errorf("%s gets %d commands", version, commands)
+		}
+		tooLarge := "ms YSBi 2000000 b\r\n" + strings.Repeat("x", 2000000) + "\r\n"
+		for _, text := range []string{"ms YSBi 1 b q\r\nx\r\n", "md YQ== b\r\n", tooLarge} {
+			s := &session{server: &server{feed: f}}
+			r, err := readRequest(bufio.NewReader(strings.NewReader(text)))
+			if err != nil || s.execute(&r) != nil || s.run[0].changes() == old {
+				t.Errorf("%s answers %.20q with %q: %v", version, text, r.line, err)
+			}
+		}
+	}
+}
+
 func TestFeedFailsWithoutServer(t *testing.T) {
 	f, _, l := startFeed(t)
 	go f.run()

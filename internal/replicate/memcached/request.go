@@ -225,6 +225,7 @@ func parseSize(word string) (int, bool) {
 func readValue(in *bufio.Reader, r request, size int, evict bool) (request, error) {
 	if itemSize(r.change.key, r.change.flags, size) > maxItem {
 		refusal := answerWith(valueTooLarge)
+		refusal.meta = r.meta // the session may refuse a flag instead
 		if evict {
 			refusal.action, refusal.change = actionEvict, change{mode: modeDelete, key: r.change.key}
 		}

@@ -2,8 +2,11 @@ package memcached
 
 import (
 	"errors"
+	"fmt"
 	"net"
+	"slices"
 	"sync"
+	"time"
 
 	"exchange/internal/replicate/behind"
 )
@@ -29,12 +32,39 @@ func (a *Application) attachServer() error {
 		discard(err)
 		return err
 	}
+	version, err := askVersion(conn)
+	if err != nil {
+		conn.Close()
+		discard(err)
+		return err
+	}
 	s.feed = newFeed(conn, feedServer{s.connect, s.listItems, a.behind.Wake, discard}, a.feedLog)
+	s.feed.plainKeysOnly = lacksBase64(version)
 	go s.feed.run()
 	if old := a.server.Swap(s); old != nil {
 		old.feed.fail(errReplaced)
 	}
 	return nil
+}
+
+// versionTimeout bounds the wait for a new process's first answer.
+const versionTimeout = time.Minute
+
+func askVersion(conn net.Conn) (string, error) {
+	_ = conn.SetDeadline(time.Now().Add(versionTimeout))
+	answer, err := newBackend(conn, nil).ask(nil, "version")
+	if err != nil {
+		return "", fmt.Errorf("ask memcached for its version: %w", err)
+	}
+	return string(answer), conn.SetDeadline(time.Time{})
+}
+
+// lacksBase64 reports whether the answer to "version" names a release before 1.6.10. Such a server
+// refuses the line of a key in base64, and then executes the lines of the value as commands.
+func lacksBase64(version string) bool {
+	var v [3]int
+	_, err := fmt.Sscanf(version, "VERSION %d.%d.%d", &v[0], &v[1], &v[2])
+	return err == nil && slices.Compare(v[:], []int{1, 6, 10}) < 0
 }
 
 // connect opens a connection to the process, which may be about to start. It never returns one to

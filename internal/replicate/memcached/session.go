@@ -77,6 +77,9 @@ func (s *session) Read(b []byte) (int, error) {
 
 // execute executes one request, or adds it to the run. After an error the client gets no answer.
 func (s *session) execute(r *request) (err error) {
+	if s.server.feed.plainKeysOnly && r.meta.has('b') {
+		*r = answerWith("CLIENT_ERROR the flag b is not replicated")
+	}
 	if r.joinsRun() {
 		s.collect(r)
 		if len(s.run) < maxRun {
