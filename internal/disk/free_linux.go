@@ -20,3 +20,23 @@ func Free(f *os.File, offset, bytes int64) error {
 		}
 	}
 }
+
+// DataBytes returns the length of a file without its holes, or 0 if the file cannot be read. The
+// block count of stat would not do: XFS includes the space that it reserves behind a growing file.
+func DataBytes(path string) (bytes int64) {
+	f, err := os.Open(path)
+	if err != nil {
+		return 0
+	}
+	defer f.Close()
+	for end := int64(0); ; {
+		begin, err := f.Seek(end, unix.SEEK_DATA)
+		if err == nil {
+			end, err = f.Seek(begin, unix.SEEK_HOLE)
+		}
+		if err != nil {
+			return bytes
+		}
+		bytes += end - begin
+	}
+}
