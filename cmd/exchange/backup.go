@@ -17,6 +17,7 @@ import (
 	"exchange/internal/disk"
 	"exchange/internal/machine"
 	"exchange/internal/owner"
+	"exchange/internal/remote"
 
 	"github.com/spf13/cobra"
 )
@@ -78,6 +79,7 @@ Give each replica a directory of its own.`,
 			}
 			if o.Config != nil {
 				o.Present = presentForBackup(*o.Config)
+				o.Repair = remote.RepairArchive
 			}
 			if keep > 0 {
 				markFirstAttempt(o.Config)

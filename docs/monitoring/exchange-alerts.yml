@@ -150,6 +150,20 @@ groups:
         annotations:
           summary: The trade history of replica {{ $labels.replica }} has a gap that no other replica has filled.
           action: Run `exchange records` to see the gap. Mount a missing archive, free the disk, or copy those days from a backup.
+      - alert: ExchangeArchiveFetching
+        expr: exchange_archive_fetching_messages > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Replica {{ $labels.replica }} lacks older reports or feed messages, and has not fetched them yet.
+          action: Run `exchange status` to see which. Check the disk of `journal.dir`, and start or remove members that are down.
+      - alert: ExchangeArchiveGone
+        expr: exchange_archive_gone_messages > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Replica {{ $labels.replica }} lacks older reports or feed messages that no other replica has.
+          action: Run `exchange status` to see the sessions and sequence numbers. Tell their owners that a resend lacks them.
       - alert: ExchangeRecordsFailing
         expr: exchange_records_failing == 1
         for: 1m

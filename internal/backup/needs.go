@@ -191,8 +191,17 @@ func (s *source) checkBeside(ctx context.Context, dir string, n needs) error {
 	if err != nil {
 		return err
 	}
+	var repairable []archive.Gap
 	for _, gap := range gaps {
-		s.noteGap(gap)
+		// Only the replica's configuration tells for certain which messages its state needs.
+		spare := !gap.Needed && s.Repair != nil && s.kind == Replica && s.Config.Journal.ArchiveBytes > 0
+		s.noteGap(gap, spare)
+		if gap.State == archive.Fetching {
+			repairable = append(repairable, gap.Gap)
+		}
+	}
+	if len(repairable) > 0 && s.Repair != nil && s.kind == Replica {
+		s.Repair(ctx, *s.Config, repairable)
 	}
 	ids := filepath.Join(dir, config.IDsDir)
 	marks := slices.Compact(slices.Sorted(slices.Values(append(oldids.Marks(ids), n.ids...))))
@@ -211,12 +220,17 @@ func (s *source) checkBeside(ctx context.Context, dir string, n needs) error {
 	return nil
 }
 
-// noteGap decides whether a gap in the archive is a fault.
-func (s *source) noteGap(gap archive.Gap) {
+// noteGap decides whether a gap in the archive is a fault. A spare gap is one that the state does
+// not need, such as one in the feed of an earlier day. No replica would repair that.
+func (s *source) noteGap(gap archive.Finding, spare bool) {
 	f := Fault{File: filepath.Join(s.dir, config.ArchiveDir, gap.File), Offset: gap.Offset, Found: gap.Found, InArchive: true}
 	switch {
-	case gap.Removed || gap.Unwritten && s.kind == OldBackup: // older programs did not note a removal
-		s.warn("%s: %s: they were removed to make room (journal.archive_bytes)", f.File, f.Found)
+	case gap.State == archive.Removed || gap.Unwritten && s.kind == OldBackup: // older programs did not note a removal
+		s.warn("%s: messages %d to %d are missing: they were removed to make room (journal.archive_bytes)", f.File, gap.First, gap.Last)
+	case gap.State == archive.Gone:
+		s.warn("%s: %s: no replica has them", f.File, f.Found)
+	case spare:
+		s.warn("%s: the backup does not need them, but check this disk", f)
 	case s.AllowGaps:
 		s.warn("%s (--allow-gaps)", f)
 	default:

@@ -13,6 +13,7 @@ import (
 	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/store/archive"
 )
 
 // Options say how a directory is checked.
@@ -26,6 +27,9 @@ type Options struct {
 	RecordDays int
 	// Present lets Write warn of a replica that is behind its cluster.
 	Present Present
+	// Repair, if not nil, asks the running replica to fill gaps in its archive before Write tries
+	// again. It needs Config.
+	Repair func(context.Context, config.Config, []archive.Gap)
 	// FromCluster lets Restore take a backup of the cluster with that name or id.
 	FromCluster string
 	// Progress, if not nil, is told how far a step is.

@@ -123,6 +123,14 @@ func (d *Directory) Participant(session uint16) string {
 	return ""
 }
 
+// SessionName returns the name of a FIX session or an OUCH account, or "" if it has none.
+func (d *Directory) SessionName(session uint16) string {
+	if l := d.logons.byNumber[session].Load(); l != nil {
+		return l.name
+	}
+	return ""
+}
+
 // OwnerReplaced reports whether the name of the session's participant has since been given to a
 // different owner.
 func (d *Directory) OwnerReplaced(session uint16) bool {

@@ -48,6 +48,7 @@ func printReport(out *report, s Survey, full bool) {
 	printLimits(out, s)
 	printDay(out, s)
 	printRecords(out, s)
+	printArchives(out, s)
 	printFeed(out, s)
 	printBridges(out, s)
 	printChanges(out.details(), s)

@@ -10,6 +10,7 @@
 //	found.go           the operator's request to create a cluster
 //	members.go         the members in effect, and changes of them
 //	present.go         how far the replicas have got
+//	archive.go         has a replica repair its archive for a backup
 //	recover.go         what the members have on disk, and the request to continue from one
 //	recover_poison.go  the request to set a poisoned command aside
 package remote

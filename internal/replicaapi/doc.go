@@ -12,6 +12,7 @@
 //	routes.go        paths and headers
 //	status.go        the answer to /v1/status
 //	status_parts.go  its sections
+//	archive.go       the messages that an archive lacks
 //	standby.go       what a takeover by another site would lose
 //	bridges.go       how far the bridges have published
 //	clock.go         the market's time against the clocks

@@ -124,6 +124,8 @@ type Status struct {
 	ContinuedAt int64 `json:"continued_at_ns"`
 
 	Feed FeedStatus `json:"feed"`
+	// Archive is nil if the replica has none.
+	Archive *ArchiveStatus `json:"archive,omitempty"`
 	// Records is nil if the replica keeps none.
 	Records   *records.Status `json:"records,omitempty"`
 	Schedule  ScheduleStatus  `json:"schedule"`

@@ -3,6 +3,8 @@ package server
 import (
 	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -41,7 +43,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 		Sources: func() []archive.Source {
 			all := append(details.Sources(), messages.Sources()...)
 			// A short feed fits in memory and in a snapshot, so it need not be archived.
-			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages {
+			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages || store.First() > 1 {
 				all = append(all, state.ArchivedFeed{Store: store, Archive: r.archive})
 			}
 			return all
@@ -56,10 +58,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 			}
 			return most
 		},
-		Warn: func(err error) {
-			r.log.Warn().Err(err).
-				Msg("older reports or feed messages may be missing here: check the journal's disk and journal.archive_bytes")
-		},
+		Warn: r.logArchive,
 	})
 	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
 		messages.ReadArchive(opened)
@@ -103,7 +102,7 @@ func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(cfg))
 	return eachSource(cfg, client, func(m config.Member) archive.Peer {
 		return func(series string, before, count uint64) ([]byte, error) {
-			path := fmt.Sprintf("%s?stream=%s&before=%d&count=%d", replicaapi.ArchivePath, series, before, count)
+			path := replicaapi.ArchiveBlocksPath(series, before, count)
 			ctx, cancel := context.WithCancel(context.Background())
 			defer cancel()
 			late := time.AfterFunc(archiveTimeout, cancel)
@@ -119,17 +118,25 @@ func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 }
 
 // archivedBlocks answers another replica's request for blocks of this replica's archive. The
-// request comes from archivePeers.
+// request comes from archivePeers. It also answers a request for the archive's gaps.
 func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
-	stored := r.archive
+	stored, hasState := r.archive, r.loop.Status().State
+	if q.Has(replicaapi.ArchiveGapsKey) && stored != nil && hasState {
+		stored.CheckEnds()
+		text, err := json.Marshal(replicaapi.ArchiveGaps{Bytes: stored.Bytes(), Gaps: stored.Gaps()})
+		return bytes.NewReader(text), err
+	}
 	if stored == nil {
 		// A replica that archives nothing may have the last copy of reports that snapshots omit.
-		stored = archive.New(archive.Options{Dir: r.archiveDir()})
+		stored = archive.New(archive.Options{Dir: r.archiveDir(), Sources: func() []archive.Source { return nil }})
 	}
 	before, count := uint64(q.GetUintOrZero("before")), uint64(q.GetUintOrZero("count"))
 	blocks, err := stored.Answer(string(q.Peek("stream")), before, count)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", replica.ErrGone, err)
+	}
+	if len(blocks) == 0 && r.archive != nil && !hasState {
+		return nil, errors.New("this replica is loading its state, which may have the messages")
 	}
 	return bytes.NewReader(blocks), nil
 }

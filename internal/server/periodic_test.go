@@ -166,7 +166,7 @@ func (d *defaultDay) answer(n int) book.Event {
 
 // gaps takes a snapshot, and checks that the archive has everything that the snapshot needs, as a
 // backup does. It returns the missing ranges and the loaded snapshot.
-func (d *defaultDay) gaps() (gaps []archive.Gap, stored *state.Stored) {
+func (d *defaultDay) gaps() (gaps []archive.Finding, stored *state.Stored) {
 	d.Helper()
 	dir := d.r.cfg.Journal.Dir
 	flush(d.T, d.r)
@@ -231,7 +231,7 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 
 		d.overfill("session-1")
 		d.trade(100_000)
-		if gaps, _ := d.gaps(); len(gaps) != 1 || !gaps[0].Removed || !strings.Contains(d.log.String(), "session-1 were removed") {
+		if gaps, _ := d.gaps(); len(gaps) != 1 || gaps[0].State != archive.Removed || !strings.Contains(d.log.String(), "session-1 were removed") {
 			t.Errorf("after the session was removed: %+v\n%s", gaps, &d.log)
 		}
 

@@ -18,11 +18,10 @@ import (
 // holdingsTimeout is how long a member may take to say which daily records it has.
 const holdingsTimeout = 2 * time.Second
 
-// mayLeave implements membership.Host.MayLeave. It returns an error if the member with the given id
-// has daily records (journal entries of past days) that no other member has. A member that does not
-// answer may always be removed, because its host may be lost. mayLeave then returns a warning if
-// some records are missing on all other members.
-func (r *Replica) mayLeave(id int, down bool) (warning string, err error) {
+// recordsMayLeave returns an error if the member with the given id has daily records that no other
+// member has. A member that does not answer may always be removed, because its host may be lost.
+// The result is then a warning if some records are missing on all other members.
+func (r *Replica) recordsMayLeave(id int, down bool) (warning string, err error) {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	defer client.CloseIdleConnections()
 	members := r.cfg.Current()

@@ -109,6 +109,7 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.ClusterID = r.loop.ClusterID()
 	s.Foreign = r.loop.Status().Foreign
 	s.Records = r.records.status()
+	s.Archive = r.archiveStatus()
 	if r.cfg.Durability != "none" {
 		space := r.journalSpace()
 		s.DiskFree, s.DiskSize = space.free, space.size

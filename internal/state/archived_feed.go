@@ -19,7 +19,7 @@ type ArchivedFeed struct {
 	Archive *archive.Archive
 }
 
-func (ArchivedFeed) Name() string { return "feed" }
+func (ArchivedFeed) Name() string { return archive.FeedName }
 
 // Saved does nothing, because the feed store keeps messages for many seconds whether or not they
 // are archived.

@@ -11,6 +11,7 @@
 //	market.go       orders, trades, ports and limits
 //	feed.go         market data
 //	disk.go         the journal and the daily records
+//	archive.go      older messages, and those that are missing
 //	certificates.go when the certificates expire
 //	order_times.go  the latency of orders at the leader, which the loop measures
 //	sync_times.go   how long the journal's syncs take

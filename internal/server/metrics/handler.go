@@ -15,7 +15,6 @@ import (
 	"exchange/internal/server/ports"
 	"exchange/internal/server/publish"
 	"exchange/internal/state"
-	"exchange/internal/store/archive"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -47,7 +46,7 @@ type Replica struct {
 	Ports      *ports.Ports
 	Peers      *peers.Monitor
 	Feed       *publish.Feed
-	Archive    *archive.Archive // nil if there is no archive
+	Archive    func() *replicaapi.ArchiveStatus // returns nil if there is no archive
 	Rejections *state.Rejections
 	OrderTimes *OrderTimes
 	REST       RESTCounts           // may be nil
@@ -134,10 +133,7 @@ func (r *Replica) figures() []metric {
 	all = append(all, r.portMetrics()...)
 	all = append(all, r.REST.metrics()...)
 	all = append(all, recordsMetrics(r.Records())...)
-	if r.Archive != nil {
-		all = append(all, gauge("exchange_archive_bytes", "Disk space of older reports and feed messages.",
-			r.Archive.Bytes()))
-	}
+	all = append(all, archiveMetrics(r.Archive())...)
 	s := r.Status()
 	if s == nil {
 		return all

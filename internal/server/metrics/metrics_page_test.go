@@ -21,7 +21,6 @@ import (
 	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 	"exchange/internal/state"
-	"exchange/internal/store/archive"
 	"exchange/internal/testprogram/generated"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -122,7 +121,7 @@ func startingReplica(t *testing.T) *Replica {
 		Records:           func() *records.Status { return days },
 		Entry:             gateway.New(gateway.Config{Gateway: cfg.Gateway, InboxCommands: 1024}, gateway.Exchange{}),
 		Ports:             ports.New(&cfg, zerolog.Nop()),
-		Archive:           new(archive.Archive),
+		Archive:           func() *replicaapi.ArchiveStatus { return new(replicaapi.ArchiveStatus) },
 		REST:              func(visit func(string, int, int64, time.Duration)) { visit("POST", 200, 1, 0) },
 	}
 }

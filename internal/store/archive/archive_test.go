@@ -148,7 +148,9 @@ func TestBlocksOfAnotherHistoryAreNotRead(t *testing.T) {
 	dir, old := t.TempDir(), newMemory("feed")
 	grow(old, 20_000, start(t, dir, old))
 	other := &memory{name: "feed", next: 15_000, forks: 7000}
-	start(t, dir, other).has(other, 14_000)
+	forked := start(t, dir, other)
+	forked.Fetch(other, 1)
+	forked.has(other, 14_000)
 
 	restored := &memory{name: "feed", next: 7000, forks: 7000}
 	r := start(t, dir, restored)
@@ -170,9 +172,8 @@ func TestPeersGiveWhatWasMissed(t *testing.T) {
 	grow(foreign, 100_000, other)
 	grow(m, 10_000, stays, away)
 	grow(m, 100_000, stays)
-	away.has(m, 99_000)
 	away.o.Peers = slices.Values([]Peer{other.Answer})
-	away.fetchOlder()
+	away.Fetch(m, 1)
 	away.has(m, 99_000)
 	away.o.Peers, away.stream("feed").askAt = slices.Values([]Peer{other.Answer, stays.Answer}), time.Time{}
 	away.fetchOlder()

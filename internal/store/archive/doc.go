@@ -8,12 +8,17 @@
 // memory now. Outdated blocks do not link, so nothing has to be cleaned up after a restart, a reset
 // of sequence numbers, a new day or a restore.
 //
+// Each block has one State. A block that does not link or cannot be read is Fetching, until a peer
+// supplies it, or all peers have answered without it. Readers, Gaps and Check all use that state.
+//
 //	archive.go  saves all streams
+//	state.go    defines the states, and notes on disk which blocks are gone
+//	stream.go   links and saves a stream's blocks
+//	read.go     reads blocks, and finds damage
+//	peers.go    fetches blocks from another replica
 //	sync.go     makes the streams safe from a power cut before a snapshot relies on them
 //	room.go     limits the space that the streams take
-//	stream.go   links a stream's blocks, and reads them
-//	peers.go    fetches missing or damaged blocks from another replica
 //	parts.go    removes the expired streams of orders' optional fields
-//	check.go    verifies that a directory has all messages that a state relies on
+//	copy.go     copies a directory for a backup, and check.go verifies one
 //	files.go    defines the format on disk
 package archive

@@ -19,6 +19,9 @@ var freeRange = disk.Free
 // HalfFull reports whether the archive may soon have to make room.
 func (a *Archive) HalfFull() bool { return a.Bytes() > a.o.MaxBytes()/2 }
 
+// hasRoomAgain reports whether the limit has risen since the last removal, as after a full disk.
+func (a *Archive) hasRoomAgain() bool { return a.o.MaxBytes() > a.refetchAbove.Load() }
+
 // makeRoom keeps the archive within MaxBytes. It first removes the streams that have ended, and
 // then the oldest blocks of the largest stream. So a session that floods the archive loses its own
 // reports, and not those of other sessions.
@@ -45,6 +48,7 @@ func (a *Archive) makeRoom() {
 		}
 		name := toRemove(all)
 		s := a.stream(name)
+		a.refetchAbove.Store(most + total)
 		err := s.removeOldest(current[name])
 		a.warn(err)
 		if warned != name {
@@ -56,6 +60,8 @@ func (a *Archive) makeRoom() {
 			return
 		}
 		all[name] = s.removableBytes(current[name], s.files.bytes())
+		// The space that the removal itself has freed is no reason to fetch the blocks again.
+		a.refetchAbove.Store(most + most/8 + total - sum(all))
 	}
 }
 
@@ -74,7 +80,8 @@ func (s *stream) removable(source Source) uint64 {
 	}
 	_, next := source.Kept()
 	end := (next - 1 - min(next-1, windowOf(source))) / BlockMessages
-	return max(min(end, s.high.block), s.low.block) - s.low.block
+	low := s.lacking().firstWhole()
+	return max(min(end, s.high.block), low) - low
 }
 
 // removableBytes estimates how much of the stream's size counts towards MaxBytes.
@@ -84,7 +91,7 @@ func (s *stream) removableBytes(source Source, size int64) int64 {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return size / int64(max(s.high.block-s.low.block, 1)) * int64(s.removable(source))
+	return size / int64(max(s.high.block-s.lacking().firstWhole(), 1)) * int64(s.removable(source))
 }
 
 // removeOldest removes a share of the stream's blocks. It removes all blocks of a part (parts.go),
@@ -92,28 +99,31 @@ func (s *stream) removableBytes(source Source, size int64) int64 {
 func (s *stream) removeOldest(source Source) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.link(source)
 	blocks := (s.removable(source) + cutShare - 1) / cutShare
 	if blocks == 0 && windowOf(source) > 0 {
 		return nil
 	}
-	first := s.low.block + blocks
-	if _, part := serialOf(s.name); !part && blocks > 0 && first < s.high.block {
-		mark, err := s.files.removeBefore(first)
-		if !errors.Is(err, errors.ErrUnsupported) {
-			s.low, s.dropped = boundary{first, mark}, true
-			return errors.Join(err, s.files.noteRemoved())
+	low, window := s.lacking().firstWhole(), s.high.block
+	if windowOf(source) > 0 {
+		window = low + s.removable(source)
+	}
+	if _, part := serialOf(s.name); !part && blocks > 0 && low+blocks < s.high.block {
+		s.set(run{0, low + blocks, Removed})
+		// On a full disk, this note fails. It is written again when there is room.
+		_ = s.files.note(s.lacking())
+		if err := s.files.removeBefore(low + blocks); !errors.Is(err, errors.ErrUnsupported) {
+			return errors.Join(err, s.files.note(s.lacking()))
 		}
 	}
-	return errors.Join(s.keepOnlyWindow(source), s.files.noteRemoved())
+	s.set(run{0, window, Removed})
+	return errors.Join(s.keepOnly(window), s.files.note(s.lacking()))
 }
 
-// keepOnlyWindow removes the stream's files, and writes the blocks of the source's window again.
-// Snapshots omit those blocks, so memory may lack them too. The caller must hold s.mu.
-func (s *stream) keepOnlyWindow(source Source) error {
-	first := s.low.block + s.removable(source)
-	if windowOf(source) == 0 || first == s.high.block {
-		return s.removeAll()
-	}
+// keepOnly removes the stream's files, and writes the blocks from the given one on again. Snapshots
+// omit those blocks, so memory may lack them too. The caller must hold s.mu.
+func (s *stream) keepOnly(first uint64) error {
+	s.forgetSync()
 	entries, err := s.files.entries(first, s.high.block)
 	var data, block []byte
 	for i := 0; i < len(entries) && err == nil; i++ {
@@ -121,34 +131,28 @@ func (s *stream) keepOnlyWindow(source Source) error {
 		entries[i].offset = uint64(len(data))
 		data = append(data, block...)
 	}
-	if err := errors.Join(err, s.removeAll()); err != nil {
+	if err := errors.Join(err, s.files.remove()); err != nil || len(entries) == 0 {
 		return err
 	}
-	if err := s.files.write(first, entries, data); err != nil {
-		return err
-	}
-	return s.linkOlder()
+	return errors.Join(s.files.write(first, entries, data), s.files.sync())
 }
 
-// removeBefore frees the disk space of all blocks before the given one, and returns the mark before
-// that block. The files keep their length, so the other blocks keep their offsets.
-func (f files) removeBefore(block uint64) (mark uint64, err error) {
-	kept, err := f.entries(block, max(block+1, f.blocks()))
+// removeBefore frees the disk space of all blocks before the given one. The files keep their
+// length, so the other blocks keep their offsets.
+func (f files) removeBefore(block uint64) error {
+	kept, err := f.entries(block, max(block, f.blocks()))
 	if err != nil {
-		return 0, err
+		return err
 	}
-	mark = kept[0].before
-	// On a full disk, this note fails. The caller writes it again when there is room.
-	_ = f.noteRemoved()
 	// The index changes first, so that it lists no removed block after a power cut.
 	err = f.use(indexSuffix, os.O_WRONLY, func(index *os.File) error {
 		return errors.Join(freeRange(index, 0, int64(block*entryBytes)), disk.Sync(index))
 	})
 	if err != nil {
-		return mark, err
+		return err
 	}
 	slices.SortFunc(kept, func(a, b entry) int { return cmp.Compare(a.offset, b.offset) })
-	return mark, f.use(blocksSuffix, os.O_WRONLY, func(file *os.File) error {
+	return f.use(blocksSuffix, os.O_WRONLY, func(file *os.File) error {
 		end := uint64(0)
 		for _, e := range append(kept, entry{offset: uint64(f.size(blocksSuffix))}) {
 			// Fetched blocks have an index entry between them, which is not worth a system call.
@@ -161,29 +165,4 @@ func (f files) removeBefore(block uint64) (mark uint64, err error) {
 		}
 		return nil
 	})
-}
-
-// copyBlocksTo copies the blocks that the index lists, without the space of removed blocks. It
-// copies a damaged block as it is, so that a check of the copy finds the damage.
-func (f files) copyBlocksTo(target files, copied func(bytes int64) error) error {
-	var data []byte
-	for first, end := uint64(0), f.blocks(); first < end; first += blocksAtOnce {
-		entries, err := f.entries(first, first+blocksAtOnce)
-		if err != nil {
-			return err
-		}
-		for i, e := range entries {
-			if e.length == 0 {
-				continue
-			}
-			data = append(data[:0], make([]byte, min(e.length, maxBlockBytes))...)
-			err := f.readAt(blocksSuffix, data, e.offset)
-			e.offset = 0
-			err = errors.Join(err, target.write(first+uint64(i), []entry{e}, data), copied(int64(len(data))))
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }

@@ -46,7 +46,7 @@ func TestTheLargestStreamLosesItsOldestBlocks(t *testing.T) {
 	for _, dir := range []string{r.o.Dir, backup} {
 		start(t, dir, large).has(large, 25*BlockMessages+1)
 		gaps, err := Check(t.Context(), dir, r.sources, progress)
-		if err != nil || len(gaps) != 1 || !gaps[0].Removed {
+		if err != nil || len(gaps) != 1 || gaps[0].State != Removed {
 			t.Errorf("%s has the gaps %+v: %v", dir, gaps, err)
 		}
 	}
@@ -73,4 +73,42 @@ func TestAFileSystemWithoutHolesKeepsThoseBlocksToo(t *testing.T) {
 	freeRange = func(*os.File, int64, int64) error { return errors.ErrUnsupported }
 	defer func() { freeRange = disk.Free }()
 	TestAFullDiskLeavesTheBlocksThatSnapshotsOmit(t)
+}
+
+func TestRemovedBlocksComeBackWhenThereIsRoom(t *testing.T) {
+	_, r, _ := pair(t, "session-1")
+	r.room = 0
+	r.makeRoom()
+	r.fetchOlder()
+	if gaps := r.Gaps(); len(gaps) != 1 || gaps[0].State != Removed {
+		t.Fatalf("on a full disk, the gaps are %v", gaps)
+	}
+	r.room = 1 << 30
+	r.fetchOlder()
+	r.lacks()
+}
+
+// XFS reserves space behind a file that keeps growing. The stage power runs this test there.
+func TestAFullArchiveKeepsItsNewerHalf(t *testing.T) {
+	const fitting = 100
+	m := newMemory("session-1")
+	m.width = 10_000
+	r := start(t, t.TempDir(), m)
+	r.room = fitting * int64(m.width)
+	for blocks := uint64(fitting); blocks < 3*fitting; blocks += 10 {
+		grow(m, blocks*BlockMessages+1, r)
+		r.makeRoom()
+		if left := blocks - r.First(m)/BlockMessages; left < fitting*2/3 || left > fitting {
+			t.Fatalf("%d of %d blocks are left, and %d fit", left, blocks, fitting)
+		}
+	}
+
+	// A new replica learns that the missing blocks are no fault.
+	fresh := start(t, t.TempDir(), m)
+	fresh.o.Peers = slices.Values([]Peer{r.Answer})
+	fresh.Fetch(m, 1)
+	fresh.lacks(Gap{m.name, 1, r.First(m) - 1, Removed})
+	if len(fresh.warnings) > 0 {
+		t.Errorf("warnings: %q", fresh.warnings)
+	}
 }

@@ -19,6 +19,19 @@ tests:
       - {series: 'exchange_market_time_offset_seconds{job="exchange",instance="a",replica="1"}', values: '0.5x60'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 4m, exp_samples: [{labels: '{}', value: 0}]}
+  - name: an archive lacks messages for a moment, for long, or for good
+    interval: 1m
+    input_series:
+      - {series: 'exchange_archive_fetching_messages{job="exchange",replica="1"}', values: '0x15 256x4'}
+      - {series: 'exchange_archive_fetching_messages{job="exchange",replica="2"}', values: '256x20'}
+      - {series: 'exchange_archive_gone_messages{job="exchange",replica="2"}', values: '0x20'}
+      - {series: 'exchange_archive_gone_messages{job="exchange",replica="3"}', values: '0x15 256x4'}
+    promql_expr_test:
+      - expr: 'count by (alertname, replica) (ALERTS{alertstate="firing",alertname=~"ExchangeArchive.*"})'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ExchangeArchiveFetching",replica="2"}', value: 1}
+          - {labels: '{alertname="ExchangeArchiveGone",replica="3"}', value: 1}
   - name: each cluster has its own alerts, and other jobs have none
     interval: 1m
     input_series:

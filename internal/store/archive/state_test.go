@@ -1,0 +1,157 @@
+package archive
+
+import (
+	"os"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// pair returns two replicas that have 20 blocks of a stream. Memory has only the last three whole.
+// The first replica asks the second.
+func pair(t *testing.T, name string) (m *memory, r, peer *replica) {
+	m = newMemory(name)
+	r, peer = start(t, t.TempDir(), m), start(t, t.TempDir(), m)
+	r.o.Peers = slices.Values([]Peer{peer.Answer})
+	grow(m, 20*BlockMessages+1, r, peer)
+	return m, r, peer
+}
+
+func (r *replica) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *replica) spoil(m *memory, block uint64) {
+	f := r.files(m.name)
+	e, _, err := f.block(block)
+	r.must(err)
+	r.must(f.use(blocksSuffix, os.O_WRONLY, func(file *os.File) error {
+		_, err := file.WriteAt([]byte{0}, int64(e.offset))
+		return err
+	}))
+}
+
+// lacks checks that the running replica and a check of its files both find exactly these gaps.
+func (r *replica) lacks(want ...Gap) {
+	r.t.Helper()
+	found, err := Check(r.t.Context(), r.o.Dir, r.sources, func(_, _ int64) {})
+	r.must(err)
+	if !slices.Equal(r.Gaps(), want) || !slices.EqualFunc(found, want, func(f Finding, g Gap) bool { return f.Gap == g }) {
+		r.t.Fatalf("the replica has the gaps %v, and its files %v; want %v", r.Gaps(), found, want)
+	}
+}
+
+func TestDamageIsRepairedWithoutAReader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, r, _ := pair(t, "session-1")
+		path := string(r.files(m.name))
+		for _, harm := range []func(){
+			func() { r.spoil(m, 7) },
+			func() { r.must(os.RemoveAll(r.o.Dir)) },
+			func() { r.must(os.Remove(path + blocksSuffix)) },
+			func() { r.must(os.Truncate(path+indexSuffix, 100)) },
+		} {
+			harm()
+			r.patrol()
+			if gaps := r.Gaps(); len(gaps) != 1 || gaps[0].State != Fetching {
+				t.Fatalf("the gaps are %v", gaps)
+			}
+			r.save()
+			r.fetchOlder()
+			r.lacks()
+		}
+	})
+}
+
+func TestALostBlockIsReportedOnceAndHidesNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, r, peer := pair(t, "session-1")
+		path := string(peer.files(m.name)) + blocksSuffix
+		sound, err := os.ReadFile(path)
+		r.must(err)
+		r.spoil(m, 2)
+		peer.spoil(m, 2)
+		gone, restarted := Gap{m.name, 513, 768, Gone}, start(t, r.o.Dir, m)
+		for _, reader := range []*replica{r, r, restarted} {
+			lost, next := reader.Read(m, 600)
+			older, _ := reader.Read(m, 512)
+			if lost != nil || next != 769 || older == nil {
+				t.Fatalf("read %q, to continue at %d; the older block is %q", lost, next, older)
+			}
+			time.Sleep(warnEvery)
+			reader.fetchOlder()
+			reader.lacks(gone)
+		}
+		if said := append(r.warnings, restarted.warnings...); len(said) != 2 || said[1] != gone.Error() {
+			t.Errorf("want the damage and the loss, got %q", said)
+		}
+		r.must(os.WriteFile(path, sound, 0o600))
+		r.fetchOlder()
+		r.lacks()
+	})
+}
+
+func TestAReaderWaitsForASilentPeer(t *testing.T) {
+	for name, limit := range map[string]time.Duration{"session-1": fetchTimeout, FeedName: feedTimeout} {
+		for _, silence := range []time.Duration{limit / 2, 2 * limit} {
+			synctest.Test(t, func(t *testing.T) {
+				m, r, peer := pair(t, name)
+				var back atomic.Bool
+				time.AfterFunc(silence, func() { back.Store(true) })
+				r.o.Peers = slices.Values([]Peer{func(stream string, before, count uint64) ([]byte, error) {
+					if !back.Load() {
+						return nil, os.ErrDeadlineExceeded
+					}
+					return peer.Answer(stream, before, count)
+				}})
+				r.spoil(m, 0)
+				if data, _ := r.Read(m, 1); (data != nil) != (silence < limit) {
+					t.Fatalf("%s after a silence of %v: %q", name, silence, data)
+				} else if data == nil {
+					r.lacks(Gap{name, 1, 256, Fetching})
+				}
+				time.Sleep(silence + askEvery)
+				r.fetchOlder()
+				r.lacks()
+			})
+		}
+	}
+}
+
+func TestAPeerGivesBlocksThatItHasNotSavedYet(t *testing.T) {
+	ahead, behind := newMemory("session-1"), newMemory("session-1")
+	ahead.next, behind.next = inMemory+300, inMemory
+	r, peer := start(t, t.TempDir(), ahead), start(t, t.TempDir(), behind)
+	r.o.Peers = slices.Values([]Peer{peer.Answer})
+	r.has(ahead, 1)
+}
+
+func TestOwnOlderFilesFillAGap(t *testing.T) {
+	m, r, peer := pair(t, "session-1")
+	for block := range uint64(10) {
+		peer.spoil(m, block)
+	}
+	grow(m, 40*BlockMessages+1, peer)
+	r.has(m, 1)
+
+	// An operator moves the folder away, and puts it back.
+	alone, away := start(t, r.o.Dir, m), r.o.Dir+".away"
+	r.must(os.Rename(r.o.Dir, away))
+	alone.CheckEnds()
+	r.must(os.Rename(away, r.o.Dir))
+	alone.has(m, 1)
+}
+
+// The notes of each format stay readable. Release 1.3.0 has written the empty one.
+func TestStoredNotes(t *testing.T) {
+	for name, want := range map[string]runs{"empty": {{0, 9, Removed}}, "version1": {{0, 4, Removed}, {7, 8, Gone}}} {
+		if got := files("testdata/" + name).noted(9); !slices.Equal(got, want) {
+			t.Errorf("%s has %v, want %v", name, got, want)
+		}
+	}
+}
