@@ -3,7 +3,10 @@
 package main
 
 import (
+	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"exchange/internal/config"
@@ -35,5 +38,33 @@ func TestPowerCutAfterSnapshotsOmitReports(t *testing.T) {
 		p.boot(1, 2, 3)
 		p.serving(1, 2, 3)
 		d.eachResends()
+	})
+}
+
+// Besides the other kinds of harm, another program fills a replica's disk for a moment.
+func TestPowerArchivesResendEverything(t *testing.T) {
+	onEachFileSystem(t, func(t *testing.T, fs fileSystem) {
+		p := newPowered(t, fs, withTwoTraders)
+		h := startHarmedArchives(p.served, *powerSeed)
+		h.recover = func() { p.serving(1, 2, 3) }
+		h.run(archiveHarm{"a full disk", func(id int) {
+			p.until("the archive makes room, or the replica stops", func() bool {
+				p.disk(id).fill()
+				return strings.Contains(p.log[id].String(), "were removed") || !p.process[id].Alive()
+			})
+			p.disk(id).free()
+		}})
+	})
+}
+
+// The archive frees and measures parts of files, in which file systems differ.
+func TestPowerArchivesPassTheirOwnTests(t *testing.T) {
+	onEachFileSystem(t, func(t *testing.T, fs fileSystem) {
+		tests := exec.Command("go", "test", "-count=1", "-vet=off", "exchange/internal/store/archive")
+		dir := newLoopDisk(t, fs).dir
+		tests.Env = append(os.Environ(), "TMPDIR="+dir, "GOTMPDIR="+dir)
+		if out, err := tests.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
 	})
 }
