@@ -1,6 +1,6 @@
 #!/bin/sh
-# QuickFIX and quickfixgo, with the manual's settings, trade through the ends of their session time
-# and through rolling restarts. Needs g++ and libquickfix-dev.
+# QuickFIX and quickfixgo, with the manual's settings, trade through the ends of their session time,
+# busy stops, early resets and rolling restarts. Needs g++ and libquickfix-dev.
 #   fix/peers/nights.sh [NIGHTS]
 set -eu
 cd "$(dirname "$0")/../.."

@@ -35,6 +35,7 @@ type engine struct {
 	busy      atomic.Bool
 	up        atomic.Bool
 	orders    atomic.Int64
+	accepted  atomic.Int64 // how many orders were accepted since the last evening began
 	lastTrade atomic.Int64 // the highest trade id of all fills
 
 	mu       sync.Mutex
@@ -90,6 +91,9 @@ func (e *engine) read(output io.Reader) {
 		word, message, _ := strings.Cut(lines.Text(), " ")
 		if word == "up" || word == "down" {
 			e.up.Store(word == "up")
+		}
+		if word == "in" && field(message, "150") == "0" {
+			e.accepted.Add(1)
 		}
 		if word != "in" || field(message, "150") != "F" {
 			continue

@@ -20,7 +20,8 @@ import (
 //  2. A seller trades with all buyers until the end of the drill.
 //  3. In each night, the buyers reach their EndTime, and the exchange begins a day with a reset.
 //  4. Before every second night, all replicas restart in turn, while the buyers lag behind.
-//  5. In the end, each session must have exactly the fills that `exchange trades` lists.
+//  5. In some nights, the buyers are stopped while they are busy, or reset early (nightPlans).
+//  6. In the end, each session must have exactly the fills that `exchange trades` lists.
 
 const (
 	sellEvery = 4 * time.Millisecond
@@ -33,11 +34,37 @@ const (
 	lagFor = 3 * time.Second
 	// eveningOrders is how many orders each buyer sends before a night.
 	eveningOrders = 50
+	// busyBacklog is how many fills each buyer has not booked at a busy stop. Its pipe holds about
+	// half of them.
+	busyBacklog = 500
+	// busyStopAt is the part of a second at which a busy stop begins. QuickFIX counts whole
+	// seconds, so its default LogoutTimeout then ends while the exchange still awaits the close.
+	busyStopAt = 800 * time.Millisecond
 
 	largeBuy  = "54=1|38=900000|44=10.00|59=1|"
 	smallBuy  = "54=1|38=1|44=10.01|"
 	smallSell = "54=2|38=1|44=10.00|59=3|"
 )
+
+// nightPlan says how the buyers pass one night.
+type nightPlan struct {
+	// busyStop stops the buyers in the evening with many fills unread.
+	busyStop bool
+	// away starts them again only after their StartTime. The first reports that the exchange
+	// repeats are then new to them, so that they must not skip any.
+	away bool
+	// early is how long before the exchange the buyers reset their sequence numbers.
+	early time.Duration
+}
+
+// nightPlans are played in turn. Their count is odd, so each also follows a rolling restart.
+var nightPlans = []nightPlan{
+	{},
+	{},
+	{busyStop: true},
+	{away: true, early: 4 * time.Second},
+	{busyStop: true, early: 6 * time.Second},
+}
 
 // nights has the demo and the sessions of a drill with --nights.
 type nights struct {
@@ -46,6 +73,8 @@ type nights struct {
 	demo   *description
 	buyers []*engine
 	seller *engine
+	// defaultLogoutTimeout is true in half of the nights (see settings).
+	defaultLogoutTimeout bool
 }
 
 // run plays a number of nights with the given pipe programs.
@@ -56,6 +85,7 @@ func (n *nights) run(programs []string, count int) error {
 	stop := make(chan struct{})
 	go n.sell(stop)
 	for night := 1; night <= count; night++ {
+		n.defaultLogoutTimeout = night%20 < 10
 		if night%2 == 0 {
 			if err := n.restartReplicas(); err != nil {
 				return fmt.Errorf("before night %d: %w", night, err)
@@ -109,6 +139,7 @@ func (n *nights) all() []*engine { return append(slices.Clone(n.buyers), n.selle
 func (n *nights) start(engines []*engine, begins time.Time) error {
 	for _, e := range engines {
 		s := settings{sender: e.sender, addresses: n.demo.addresses(false), begins: begins, resetsOnLogon: e.resetsOnLogon}
+		s.defaultLogoutTimeout = n.defaultLogoutTimeout
 		file, err := s.write(n.dir)
 		if err != nil {
 			return err
@@ -144,10 +175,61 @@ func (n *nights) passNight(night int) error {
 	if err := n.awaitNewFills(); err != nil {
 		return err
 	}
+	plan := nightPlans[(night-1)%len(nightPlans)]
+	if err := n.sendEveningOrders(plan); err != nil {
+		return err
+	}
+	if err := n.stopBuyers(plan.busyStop); err != nil {
+		return err
+	}
+	begins := time.Now().Add(evening + 2*time.Second).Truncate(time.Second)
+	if plan.away {
+		begins = begins.Add(-evening)
+		time.Sleep(time.Until(begins))
+	}
+	if err := n.start(n.buyers, begins); err != nil {
+		return err
+	}
+	time.Sleep(time.Until(begins.Add(plan.early)))
+	if _, err := n.command("admin", "new-day", "--id", fmt.Sprint("night", night)); err != nil {
+		return err
+	}
+	return n.awaitNewFills()
+}
+
+// sendEveningOrders raises the buyers' sequence numbers, as the Heartbeats of a real day do. Before
+// an early reset, it waits until the orders have arrived. Otherwise an engine's retries could reach
+// its old MsgSeqNum, and look like those of an engine that has missed the reset.
+func (n *nights) sendEveningOrders(plan nightPlan) error {
 	for _, e := range n.buyers {
+		e.accepted.Store(0)
 		for range eveningOrders {
 			e.order(e.symbol, smallBuy)
 		}
+	}
+	if plan.early == 0 {
+		return nil
+	}
+	return awaitAll(n.buyers, "enter its orders", func(e *engine) bool {
+		e.order(e.symbol, smallBuy) // A program can drop orders while it reconnects.
+		return e.accepted.Load() >= eveningOrders
+	})
+}
+
+// stopBuyers stops the buyers' engines in an orderly way.
+func (n *nights) stopBuyers(busy bool) error {
+	for _, e := range n.buyers {
+		e.busy.Store(busy)
+		defer e.busy.Store(false)
+	}
+	if busy {
+		if err := n.fallBehind(); err != nil {
+			return err
+		}
+		stopAt := time.Now().Add(time.Second - busyStopAt).Truncate(time.Second).Add(busyStopAt)
+		time.Sleep(time.Until(stopAt))
+	}
+	for _, e := range n.buyers {
 		e.input.Close()
 	}
 	for _, e := range n.buyers {
@@ -155,15 +237,18 @@ func (n *nights) passNight(night int) error {
 			return err
 		}
 	}
-	begins := time.Now().Add(evening + 2*time.Second).Truncate(time.Second)
-	if err := n.start(n.buyers, begins); err != nil {
-		return err
+	return nil
+}
+
+// fallBehind keeps the buyers from booking fills, until each has a backlog.
+func (n *nights) fallBehind() error {
+	for _, e := range n.buyers {
+		e.mu.Lock()
+		defer e.mu.Unlock()
 	}
-	time.Sleep(time.Until(begins))
-	if _, err := n.command("admin", "new-day", "--id", fmt.Sprint("night", night)); err != nil {
-		return err
-	}
-	return n.awaitNewFills()
+	// The seller's orders count, and not its fills, because sellerLag cannot slow it down now.
+	enough := n.seller.orders.Load() + int64(busyBacklog*len(n.buyers))
+	return awaitAll([]*engine{n.seller}, "sell", func(e *engine) bool { return e.orders.Load() >= enough })
 }
 
 // restartReplicas stops one replica after another in an orderly way. The demo starts each again.

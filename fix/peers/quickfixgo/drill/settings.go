@@ -22,6 +22,8 @@ type settings struct {
 	resetsOnLogon bool
 	// reconnectsAtOnce sets ReconnectInterval=0, which only QuickFIX takes.
 	reconnectsAtOnce bool
+	// defaultLogoutTimeout sets the engines' default, which is shorter than the manual's value.
+	defaultLogoutTimeout bool
 }
 
 // farNight returns a start of the engines' day that no drill reaches.
@@ -52,6 +54,9 @@ func (s settings) write(dir string) (string, error) {
 	}
 	if s.reconnectsAtOnce {
 		own["ReconnectInterval"] = "0"
+	}
+	if s.defaultLogoutTimeout {
+		own["LogoutTimeout"] = "2"
 	}
 	text := forAddress.ReplaceAllString(string(manual), "") + s.addressLines()
 	if s.authority != "" {
