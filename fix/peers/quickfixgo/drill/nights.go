@@ -246,14 +246,9 @@ func (n *nights) fallBehind() error {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 	}
-	last := n.seller.lastTrade.Load()
-	for range busyBacklog {
-		last += int64(len(n.buyers))
-		if !eventually(func() bool { return n.seller.lastTrade.Load() >= last }) {
-			return fmt.Errorf("the seller has not traded in %v", waitTimeout)
-		}
-	}
-	return nil
+	// The seller's orders count, and not its fills, because sellerLag cannot slow it down now.
+	enough := n.seller.orders.Load() + int64(busyBacklog*len(n.buyers))
+	return awaitAll([]*engine{n.seller}, "sell", func(e *engine) bool { return e.orders.Load() >= enough })
 }
 
 // restartReplicas stops one replica after another in an orderly way. The demo starts each again.
