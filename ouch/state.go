@@ -38,8 +38,8 @@ func (i *Initiator) AppendState(dst []byte) []byte {
 }
 
 // RestoreState loads a state that AppendState has written, in place of InitiatorConfig.Number. It
-// turns InitiatorConfig.Recover on. Call it before the first connection. Until the exchange has
-// named the next UserRefNum, Send returns ErrNoNumber. An error leaves the Initiator unchanged.
+// turns InitiatorConfig.Recover on. Call it before the first connection. Until a login is accepted,
+// Send returns ErrNoNumber. An error leaves the Initiator unchanged.
 func (i *Initiator) RestoreState(src []byte) error {
 	values, ok := savedstate.Open(src, stateVersion1)
 	if !ok {
