@@ -156,6 +156,9 @@ func (p *program) onReport(_ *ouch.Initiator, number uint64, r *ouch.Report, _ i
 	p.say("gets %d %c UserRefNum=%d id=%s match=%d", number, r.Type, r.UserRefNum, r.ClOrdID.String(), r.Match)
 	switch r.Type {
 	case ouch.Executed:
+		if r.Side != 0 {
+			p.fault("an execution has the fields of another report: match %d", r.Match)
+		}
 		p.book(r.Match)
 	case ouch.Accepted:
 		p.noteAnswer(p.request(r.ClOrdID.String()))
@@ -183,6 +186,9 @@ func (p *program) book(match uint64) {
 	p.booked[match], p.fills[match], p.lastMatch = true, true, match
 	if !p.calm && p.rng.IntN(8) == 0 {
 		p.give()
+		if p.ouch != nil && !p.requests[len(p.requests)-1].taken {
+			p.fault("a hedge is refused: match %d", match)
+		}
 	}
 }
 

@@ -199,11 +199,13 @@ func TestAStateFileKeepsItsLastWholeState(t *testing.T) {
 	_ = os.Truncate(file, about.Size()-1)
 	expect(own, 2, "executed: 501")
 	expect(own, 0, "executed: 501")
-	expect(Credentials{Sender: "OTHER", Target: "EX"}, 1, "a file of its own")
+	expect(Credentials{Sender: "OTHER", Target: "EX"}, 1, "another session's")
 	holder := NewFIX(Options{Credentials: own, StateFile: file})
 	expect(own, 1, "another program uses it")
 	holder.end(ErrClosed)
 	_ = os.Truncate(file, 100)
+	expect(own, 1, "damaged")
+	_ = os.Truncate(file, 0)
 	expect(own, 1, "damaged")
 }
 

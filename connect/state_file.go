@@ -52,7 +52,7 @@ func openStateFile(path, session string, restore func([]byte) error) (*stateFile
 
 func (f *stateFile) load(restore func([]byte) error) error {
 	all, err := os.ReadFile(f.path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(all) == 0 {
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
@@ -60,7 +60,7 @@ func (f *stateFile) load(restore func([]byte) error) error {
 	}
 	states, ours := bytes.CutPrefix(all, []byte(f.head))
 	if !ours {
-		return fmt.Errorf("it does not begin with %q; give each session a file of its own", f.head)
+		return fmt.Errorf("it does not begin with %q, so it is damaged, or another session's", f.head)
 	}
 	var newest []byte
 	for r := (savedstate.Reader{Rest: states}); len(r.Rest) > 0; {
