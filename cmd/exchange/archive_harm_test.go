@@ -17,6 +17,7 @@ import (
 	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/client"
+	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -226,6 +227,34 @@ func TestOperatorsLearnWhatTheArchivesLack(t *testing.T) {
 		backup(id, "session-1.index1", "no replica has them")
 	}
 	h.untilSays("status", "gone from the archives of all replicas: messages 1 to", 1)
+}
+
+// Only a member that is down has the reports. The resend must still wait when its client leaves.
+func TestAWaitingResendDoesNotHoldUpCancelOnDisconnect(t *testing.T) {
+	t.Parallel()
+	h := startHarmedArchives(newServed(t, withTwoTraders), 1)
+	h.says(0, "admin session change C1 --cancel-on-disconnect --cancel-grace 1s")
+	h.end(3)
+	h.only = h.leader(3)
+	h.signal(3-h.only, syscall.SIGSTOP)
+	h.takeFolder(1)
+	h.takeFolder(2)
+	h.signal(3-h.only, syscall.SIGCONT)
+	buyer := h.traders[0]
+	h.connect(buyer, buyer.nextIn)
+	buyer.Do(func(i *fix.Initiator, now int64) {
+		i.NewOrderSingle(now, &fix.Order{ClOrdID: []byte("open"), Symbol: []byte("ABC"), Qty: 1, Price: 10_0000})
+	})
+	buyer.next()
+	buyer.Do(func(i *fix.Initiator, now int64) { i.Send(now, "2", []byte("7=1\x0116=0\x01")) })
+	buyer.end()
+	h.until("the order is cancelled", func() bool {
+		v := cluster.Look(h.addresses, false)
+		return v.Leader != 0 && v.Status(v.Leader).Resting == 0
+	})
+	if strings.Contains(h.log[h.only].String(), "a resend lacks") {
+		t.Error("the disconnect was noticed only when the resend had given up")
+	}
 }
 
 func TestAReplicaWithoutAJournalFollowsARestore(t *testing.T) {

@@ -17,8 +17,9 @@ import (
 // other members fetch them, and then goes on with a warning that names what they still lack.
 
 const (
-	// leaveWait is how long a removal waits. The command gives up after twice that time.
-	leaveWait = 10 * time.Second
+	// leaveWait is how long a removal waits. If the leader leaves, the next leader waits again, and
+	// the command gives up after 20 s.
+	leaveWait = 7 * time.Second
 	// leaveAgain is the time after which a request counts as a new removal, and waits again.
 	leaveAgain = time.Minute
 )
@@ -70,7 +71,7 @@ func (r *Replica) archiveMayLeave(id int, down bool) (warning string, err error)
 	warning = fmt.Sprintf("member %d may have the last copy of %s", id, strings.Join(texts, ", "))
 	fetched := slices.ContainsFunc(last, func(gap archive.Gap) bool { return gap.State != archive.Removed })
 	if fetched && !down && r.leavers.waits(id) {
-		err = membership.Again(errors.New(warning + ", which the others are fetching"))
+		err = membership.Again(errors.New(warning + ", which the others still lack"))
 	}
 	return warning + advice, err
 }

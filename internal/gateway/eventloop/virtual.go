@@ -70,7 +70,7 @@ func (v *Virtual) Wants() bool { return v.c.queued.Load() || len(v.c.commands) >
 // ended.
 func (v *Virtual) Look() (over bool) {
 	v.c.queued.Store(false)
-	v.c.tickDue = true
+	v.c.tickDue, v.c.postponed = true, false
 	v.c.followClock()
 	for v.c.step(v.c.group.cfg.Monotonic()) {
 	}

@@ -96,8 +96,34 @@ func TestALostBlockIsReportedOnceAndHidesNoOther(t *testing.T) {
 	})
 }
 
+func TestANewReplicaFetchesPastALostBlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, _, peer := pair(t, "session-1")
+		peer.spoil(m, 9)
+		dir := t.TempDir()
+		for range 2 {
+			r := start(t, dir, m)
+			r.o.Peers = slices.Values([]Peer{peer.Answer})
+			r.save()
+			if oldest, _ := r.Read(m, 1); oldest == nil {
+				t.Errorf("the gaps are %v", r.Gaps())
+			}
+			r.lacks(Gap{m.name, 9*BlockMessages + 1, 10 * BlockMessages, Gone})
+		}
+	})
+}
+
+func TestNobodyWaitsForRemovedBlocksWhileAPeerIsDown(t *testing.T) {
+	down := func(string, uint64, uint64) ([]byte, error) { return nil, os.ErrDeadlineExceeded }
+	full := func(string, uint64, uint64) ([]byte, error) { return []byte(Removed), nil }
+	a := New(Options{Peers: slices.Values([]Peer{down, full, down})})
+	if _, _, state := a.ask("session-1", boundary{block: 1}, 1); state != Removed {
+		t.Errorf("the blocks are %s", state)
+	}
+}
+
 func TestAReaderWaitsForASilentPeer(t *testing.T) {
-	for name, limit := range map[string]time.Duration{"session-1": fetchTimeout, FeedName: feedTimeout} {
+	for name, limit := range map[string]time.Duration{"session-1": fetchTimeout, FeedName: blockTimeout} {
 		for _, silence := range []time.Duration{limit / 2, 2 * limit} {
 			synctest.Test(t, func(t *testing.T) {
 				m, r, peer := pair(t, name)
@@ -110,7 +136,15 @@ func TestAReaderWaitsForASilentPeer(t *testing.T) {
 					return peer.Answer(stream, before, count)
 				}})
 				r.spoil(m, 0)
-				if data, _ := r.Read(m, 1); (data != nil) != (silence < limit) {
+				read := r.Poll
+				if name == FeedName {
+					read = r.Read
+				}
+				data, first := read(m, 1)
+				for ; first == 0; data, first = read(m, 1) {
+					time.Sleep(fetchEvery)
+				}
+				if (data != nil) != (silence < limit) {
 					t.Fatalf("%s after a silence of %v: %q", name, silence, data)
 				} else if data == nil {
 					r.lacks(Gap{name, 1, 256, Fetching})

@@ -69,7 +69,7 @@ func TestAReaderOutlivesItsGeneration(t *testing.T) {
 	}
 	var got [50]book.Event
 	for next := uint64(1); next <= last; {
-		n, first := reader.ReadAvailable(next, got[:])
+		n, first := reader.PollAvailable(next, got[:])
 		if n == 0 || first != next {
 			t.Fatalf("asked for %d of %d, got %d reports from %d", next, last, n, first)
 		}

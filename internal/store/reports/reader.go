@@ -45,9 +45,9 @@ func (r *Reader) Read(from uint64, dst []book.Event) (n int, first uint64) {
 	return r.within(func(of source) (int, uint64) { return of.read(from, dst) })
 }
 
-// ReadAvailable works like Store.ReadAvailable, but reads only the Reader's generation.
-func (r *Reader) ReadAvailable(from uint64, dst []book.Event) (n int, first uint64) {
-	return r.within(func(of source) (int, uint64) { return r.store.readAvailable(of, from, dst) })
+// PollAvailable works like Store.PollAvailable, but reads only the Reader's generation.
+func (r *Reader) PollAvailable(from uint64, dst []book.Event) (n int, first uint64) {
+	return r.within(func(of source) (int, uint64) { return r.store.readAvailable(of, from, dst, r.store.archive.Poll) })
 }
 
 // within calls read with the reports of the Reader's generation. If a reset hands those reports

@@ -35,7 +35,7 @@ func (s *Store) ReadTrades(day, from uint64, dst []book.Event, mayWait func() bo
 		if !mayWait() {
 			return 0, true
 		}
-		n, first = s.readAvailable(source{book.TradeLog, r, d.generation}, from, dst)
+		n, first = s.readAvailable(source{book.TradeLog, r, d.generation}, from, dst, s.archive.Read)
 	}
 	return n, n == 0 || first == from
 }
