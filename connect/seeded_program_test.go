@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -110,6 +111,9 @@ func (p *program) giveOUCH(r *request, symbol string, qty int) bool {
 		Display: ouch.DisplayVisible, Capacity: ouch.CapacityAgency, Sweep: 'N', Cross: ouch.CrossNone}
 	if r.cancels != nil {
 		q = ouch.Request{Type: ouch.CancelOrder, UserRefNum: r.cancels.number}
+	}
+	if channel := cmp.Or(r.cancels, r).id % 3; p.channels && channel != 0 {
+		q.Tags.Set(ouch.TagUserRefIdx, uint64(channel))
 	}
 	var err error
 	r.number, err = p.ouch.Send(p.now, &q)

@@ -56,7 +56,7 @@ type plan struct {
 	protocol                                                              book.Protocol
 	saves                                                                 int
 	heartbeat                                                             uint16
-	adopts, resetOnLogon                                                  bool
+	adopts, resetOnLogon, channels                                        bool
 	failovers, freezes, days, resets, restoring, crashes, closes, baskets bool
 }
 
@@ -85,6 +85,7 @@ func newWorld(seed uint64) *world {
 		heartbeat: []uint16{1, 30}[rng.IntN(2)], adopts: !often(4), failovers: often(2), freezes: often(2),
 		days: often(3), resets: often(2), restoring: often(4), crashes: often(2), closes: often(3), baskets: often(3)}
 	p.resetOnLogon = p.protocol == book.FIX && often(5)
+	p.channels = p.protocol == book.OUCH && often(2)
 	w := &world{plan: p, venue: newVenue(p), rng: rng, fills: map[uint64]bool{}, enteredIn: map[uint64]int{}}
 	w.backup = w.log
 	return w

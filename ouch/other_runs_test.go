@@ -84,3 +84,27 @@ func TestAClientFollowsANewMarketWithTheSameSessionID(t *testing.T) {
 	c.talk()
 	expect(t, c.heard(), "A 1", "A 3")
 }
+
+func TestAChannelMayBeginWhileTheLoginAwaitsAnAnswer(t *testing.T) {
+	c := &client{v: newVenue(t, "ONE")}
+	c.Initiator = NewInitiator(InitiatorConfig{Username: "ONE", Password: "secret", Number: 1, Recover: true})
+	sendIn := func(channel uint64) {
+		r := order('B', 1, 10_0000)
+		r.Tags.Set(TagUserRefIdx, channel)
+		c.send(r)
+	}
+	sendIn(1)
+	c.connect()
+	c.l.a.Receive(c.v.now, c.Bytes())
+	c.Sent(len(c.Bytes()))
+	c.l.turn()
+	c.v.run()
+	if err := c.Receive(c.v.now, c.l.turn()); err != nil || !c.soup.LoggedIn() || c.Ready() {
+		t.Fatalf("the login does not await the answer to its query: %v", err)
+	}
+	sendIn(2)
+	c.talk()
+	if _, open := c.AnyOrder(); open != 2 {
+		t.Errorf("%d orders are open", open)
+	}
+}
