@@ -151,8 +151,9 @@ func (r *Replica) standing() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// timedWithin is how many entries at the end of a journal lastTime reads.
-const timedWithin = 8
+// timedWithin is how many entries at the end of a journal lastTime reads. Each change of leader
+// adds entries without a time, and an orderly stop of all replicas has several such changes.
+const timedWithin = 64
 
 // lastTime returns the timestamp of the newest journal entry that has one. It reads only the last
 // few entries up to the index last, and returns 0 if it finds no timestamp.

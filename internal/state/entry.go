@@ -69,7 +69,7 @@ func EntryTime(entry []byte) int64 {
 // LastTimeIn returns the last nonzero EntryTime among the final few entries of the journal in dir.
 // It returns 0 if those entries have no commands, or cannot be read.
 func LastTimeIn(dir string) (at int64) {
-	const entriesRead = 8
+	const entriesRead = 64
 	view, err := journal.Inspect(dir, journal.Options{Disk: journal.ReadOnlyDisk()})
 	if err != nil {
 		return 0
