@@ -120,7 +120,8 @@ func TestRecordsOfARealCluster(t *testing.T) {
 	if got := accepted(t, d.journal(1)); !slices.Equal(got, want) {
 		t.Errorf("after the move: %v", got)
 	}
-	d.end(2) // or it may replace its only snapshot during the backups
+	// Replica 1 would repair the moved day. Replica 2 could replace its snapshot during a backup.
+	d.end(1, 2)
 	for _, pattern := range []string{archive + "/*-DAY3/*/market", whole + "/records/*-DAY3/*/market", d.journal(2) + "/records/*-DAY3/*/market"} {
 		files, _ := filepath.Glob(pattern)
 		d.must(os.Truncate(files[0], 100))
