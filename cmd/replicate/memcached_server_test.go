@@ -41,9 +41,11 @@ func TestMemcachedHangs(t *testing.T) {
 	hung := c.Members[s.Leader-1]
 	setInCache(t, hung, "before", "1")
 	var waiting []*cacheConn
-	for range 3 {
+	for range 4 { // the last client stays idle
 		conn := dialCache(t, "tcp", hung.Clients)
-		conn.expect(t, "mn\r\n", "MN\r\n")
+		for range 100 { // a session that polls takes over its sockets, and must close them itself
+			conn.expect(t, "touch before 0\r\n", "TOUCHED\r\n")
+		}
 		waiting = append(waiting, conn)
 	}
 	signalCacheServer(t, s, hung.ID, syscall.SIGSTOP)

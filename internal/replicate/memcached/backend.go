@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,12 +12,12 @@ import (
 // backend is a connection to this replica's server that only reads. After an error it is out of
 // step, and must be closed. All keys that it is given are valid.
 type backend struct {
-	conn  net.Conn
+	conn  io.Writer
 	in    *bufio.Reader
 	clock *serverClock
 }
 
-func newBackend(conn net.Conn, clock *serverClock) *backend {
+func newBackend(conn io.ReadWriter, clock *serverClock) *backend {
 	return &backend{conn, bufio.NewReaderSize(conn, maxLine), clock}
 }
 

@@ -20,6 +20,9 @@ import (
 type pickyServer struct {
 	mu     sync.Mutex
 	values map[string]string
+	// At the value "stall", the server stops in the middle of its answer. It sends on stalls when
+	// it has stopped, and once more before it continues.
+	stalls chan struct{}
 }
 
 func (p *pickyServer) serve(conn net.Conn) {
@@ -44,6 +47,12 @@ func (p *pickyServer) serve(conn net.Conn) {
 			answer = "HD"
 		}
 		p.mu.Unlock()
+		if value == "stall" {
+			_, _ = io.WriteString(conn, answer[:3])
+			answer = answer[3:]
+			p.stalls <- struct{}{}
+			p.stalls <- struct{}{}
+		}
 		_, _ = io.WriteString(conn, answer+"\r\n")
 	}
 }
@@ -69,7 +78,7 @@ func startFeed(t *testing.T) (*feed, *pickyServer, net.Listener) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &pickyServer{values: map[string]string{}}
+	p := &pickyServer{values: map[string]string{}, stalls: make(chan struct{})}
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			go p.serve(conn)
@@ -80,7 +89,8 @@ func startFeed(t *testing.T) (*feed, *pickyServer, net.Listener) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := newFeed(conn, feedServer{dial, p.keys, func() {}, func(error) {}}, zerolog.Nop())
+	server := feedServer{dial, p.keys, func() {}, func(error) {}, busySessions(1)}
+	f := newFeed(conn, server, zerolog.Nop())
 	t.Cleanup(func() {
 		f.fail(io.EOF)
 		l.Close()

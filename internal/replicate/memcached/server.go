@@ -38,7 +38,8 @@ func (a *Application) attachServer() error {
 		discard(err)
 		return err
 	}
-	s.feed = newFeed(conn, feedServer{s.connect, s.listItems, a.behind.Wake, discard}, a.feedLog)
+	fed := feedServer{s.connect, s.listItems, a.behind.Wake, discard, &a.busy}
+	s.feed = newFeed(conn, fed, a.feedLog)
 	s.feed.plainKeysOnly = lacksBase64(version)
 	go s.feed.run()
 	if old := a.server.Swap(s); old != nil {

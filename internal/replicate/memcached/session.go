@@ -18,7 +18,8 @@ import (
 //  4. collects the answer, which it sends before it waits for the client again.
 type session struct {
 	a       *Application
-	client  net.Conn
+	client  *socket
+	commits poller
 	lead    *lead
 	server  *server
 	backend *backend
@@ -42,11 +43,21 @@ func (a *Application) Serve(client net.Conn) {
 	if err != nil {
 		return
 	}
-	defer conn.Close()
-	defer context.AfterFunc(lead, func() { conn.Close() })()
+	s := &session{a: a, lead: lead, server: server, commits: poller{busy: &a.busy}}
+	s.client = newSocket(client, &a.busy)
+	s.client.idles = true
+	toServer := newSocket(conn, &a.busy)
+	s.backend = newBackend(toServer, &server.clock)
+	disconnect := func() {
+		s.client.close()
+		toServer.close()
+	}
+	defer disconnect()
+	defer context.AfterFunc(lead, disconnect)()
 	a.served.Add(1)
 	defer a.served.Add(-1)
-	s := &session{a: a, client: client, lead: lead, server: server, backend: newBackend(conn, &server.clock)}
+	a.busy.Add(1)
+	defer a.busy.Add(-1)
 	in := bufio.NewReaderSize(s, maxLine)
 	if first, err := in.Peek(1); err == nil && first[0] == binaryRequest {
 		s.refuseBinary(in)
@@ -166,9 +177,8 @@ const lingerTimeout = time.Second
 // hangUp sends the last answers, and discards the client's input for a moment. Closing with unread
 // input would reset the connection, and the client could lose the answers.
 func (s *session) hangUp() {
-	half, can := s.client.(interface{ CloseWrite() error })
-	if s.flush() == nil && can && half.CloseWrite() == nil {
-		_ = s.client.SetReadDeadline(time.Now().Add(lingerTimeout))
+	if s.flush() == nil && s.client.closeWrite() == nil {
+		s.client.setReadDeadline(time.Now().Add(lingerTimeout))
 		_, _ = io.Copy(io.Discard, s.client)
 	}
 }
