@@ -339,6 +339,7 @@ func (m *Market) followPrice(number uint16, b *backlog) bool {
 			return false
 		}
 		m.trail(number, p.price/tick)
+		m.spendOnTrailing(b, t)
 		if steps > 0 {
 			m.work.complete(steps)
 		}

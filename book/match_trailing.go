@@ -139,6 +139,7 @@ func (m *Market) trail(instrument uint16, price int64) {
 		slices.SortFunc(moving, m.orders.OlderFirst)
 		for _, slot := range moving {
 			m.moveStop(slot, price)
+			m.showProgress()
 		}
 		m.matching.moving = moving
 	}

@@ -52,6 +52,7 @@ func (m *Market) ordersOf(dst []uint32, sessions ...uint16) []uint32 {
 		dst = slices.Grow(dst, m.sessions.All[session].OpenOrders)
 		list, slot := m.lists.First(session, 0, lastList)
 		for slot != 0 {
+			m.showProgress()
 			dst = append(dst, slot)
 			slot = m.lists.Newer(slot)
 			if slot == 0 {
@@ -59,6 +60,13 @@ func (m *Market) ordersOf(dst []uint32, sessions ...uint16) []uint32 {
 			}
 		}
 	}
-	slices.SortFunc(dst, m.orders.OlderFirst)
+	compared := 0
+	slices.SortFunc(dst, func(a, b uint32) int {
+		compared++
+		if compared%progressEvery == 0 {
+			m.showProgress()
+		}
+		return m.orders.OlderFirst(a, b)
+	})
 	return dst
 }

@@ -32,6 +32,7 @@ func (m *Market) status() {
 		m.statusSlots = m.ordersOf(m.statusSlots, c.Session)
 	}
 	m.statusSlots = slices.DeleteFunc(m.statusSlots, func(slot uint32) bool {
+		m.showProgress()
 		o := m.order(slot)
 		return c.Instrument != 0 && o.Instrument != c.Instrument || c.Flags&OneSide != 0 && o.side() != c.Side ||
 			m.walkOf(slot) != nil && !m.venue.allocated(&m.orders, slot) ||
@@ -46,6 +47,7 @@ func (m *Market) status() {
 		e := m.orderEvent(Told, slot)
 		m.sendTold(e, StatusOfAll)
 		e.setStatusCount(StatusCount{Total: int64(len(m.statusSlots)), Following: int64(len(m.statusSlots) - 1 - i)})
+		m.showProgress()
 	}
 }
 

@@ -24,6 +24,9 @@ func (m *Market) copyReports(first int) {
 			e.setCopyOf(report)
 			m.send(e, session)
 		}
+		if i >= progressEvery {
+			m.showProgress()
+		}
 	}
 }
 

@@ -1,0 +1,151 @@
+package book
+
+import (
+	"slices"
+
+	"exchange/book/internal/levels"
+)
+
+// Most work is paid for by a request: an order rests once, and ends once. Some orders cause more
+// work than that, as often as their firm likes. This file reports such costly work to the caller,
+// who can then give each firm a share of the time:
+//
+//   - a fill that uses up an iceberg's displayed part, if the incoming order goes on matching. It
+//     counts for the iceberg's owner, who has chosen the size of the parts.
+//   - a dry run that leads to no trade.
+//   - an order's search among the all-or-none orders of its own firm.
+//   - a trade that makes the market check the trailing stops of the firm that has caused it.
+//
+// So only a firm's own orders count for it, and no firm can use up another firm's share for longer
+// than that firm's icebergs last.
+
+// A Meter observes the work of a Market. The market calls its methods while it applies a command,
+// so they must not use the market. A Meter has no influence on any result.
+type Meter interface {
+	// Spent reports costly work that a participant's orders have caused. A step is the work of
+	// examining one resting order, and a fill takes 128 steps. Spent is not called for omnibus
+	// participants and for those with WholeCapacity.
+	Spent(participant uint16, steps int)
+	// Progress is called at short intervals during a command that takes long.
+	Progress()
+}
+
+// SetMeter makes the market report its work to meter, which may be nil. A market that is restored
+// from a snapshot has no Meter.
+func (m *Market) SetMeter(meter Meter) { m.metering = metering{meter: meter} }
+
+// metering collects one participant's steps, so that the Meter is not called for each of them. It
+// is no part of the replicated state.
+type metering struct {
+	meter       Meter
+	participant uint16
+	steps       int
+}
+
+const (
+	// spentAtOnce is the number of collected steps at which they are passed to the Meter.
+	spentAtOnce = commandSteps
+	// progressEvery is how many events or comparisons a command may take without a call of
+	// Meter.Progress.
+	progressEvery = 256
+)
+
+// spend counts steps of costly work for a session's participant.
+func (m *Market) spend(session uint16, steps int) {
+	m.spendFor(m.sessions.All[session].Participant, steps)
+}
+
+func (m *Market) spendFor(participant uint16, steps int) {
+	t := &m.metering
+	if participant != t.participant {
+		m.passSpent()
+		t.participant = participant
+	}
+	t.steps += steps
+	if t.steps >= spentAtOnce {
+		m.passSpent()
+	}
+}
+
+// passSpent passes the collected steps to the Meter. An omnibus participant is exempt, because one
+// of its customers could otherwise make all others wait.
+func (m *Market) passSpent() {
+	t := &m.metering
+	if t.meter != nil && t.steps > 0 {
+		if terms := &m.ledger.accounts[t.participant].terms; !terms.Omnibus && !terms.WholeCapacity {
+			t.meter.Spent(t.participant, t.steps)
+		}
+	}
+	t.steps = 0
+}
+
+// spendOnTrailing counts the check of trailing stops for the participant whose request has begun
+// the instrument's matching. Only that participant's own stops count.
+func (m *Market) spendOnTrailing(b *backlog, t *trails) {
+	participant := b.owner
+	if s := m.sessionOf(); participant == 0 && s != nil {
+		participant = s.Participant
+	}
+	if int(participant) < len(t.of) {
+		m.spendFor(participant, int(t.of[participant])*moveSteps)
+	}
+}
+
+// showProgress is not inlined, so that it adds few instructions to the loops of ordinary orders.
+//
+//go:noinline
+func (m *Market) showProgress() {
+	if m.metering.meter != nil {
+		m.metering.meter.Progress()
+	}
+}
+
+// queuedExamined is how many of an instrument's queued orders OnlyWaiting examines.
+const queuedExamined = 64
+
+// OnlyWaiting reports whether nobody but the given participants waits for the market's unfinished
+// work. That is so if the work is only continuous matching, and all orders and requests that wait
+// for it are theirs. The next Tick can then be put off without delaying a cancel, a halt, an
+// auction or another firm's order. In doubt, the result is false.
+func (m *Market) OnlyWaiting(participants []uint16) bool {
+	if len(m.sweeps.asked)|len(m.sweeps.walkers)|len(m.venue.working) != 0 || m.opening.busy ||
+		m.orders.overdue(m.counters.time) || m.ids.Uncarried() != 0 {
+		return false
+	}
+	requests := 0
+	for _, participant := range participants {
+		requests += m.waiting.ofFirm[participant].len
+	}
+	if requests != m.waiting.len {
+		return false
+	}
+	for _, number := range m.matching.busy {
+		if !m.matchesOnlyFor(m.ref.Current(number), participants) {
+			return false
+		}
+	}
+	return true
+}
+
+// matchesOnlyFor reports whether an instrument's unfinished matching concerns only the queued
+// orders of the given participants.
+func (m *Market) matchesOnlyFor(number uint16, participants []uint16) bool {
+	v := m.venue.of[number]
+	if !m.tradesContinuously(number) || v.deferred.due || v.backlog.prices > 0 {
+		return false
+	}
+	if v.backlog.retry != [2]bool{} && !slices.Contains(participants, v.backlog.owner) {
+		return false
+	}
+	examined := 0
+	for queue := levels.Paused; queue < levels.Ladders; queue++ {
+		for slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0; slot = m.orders.After(slot) {
+			examined++
+			owner := m.sessions.All[m.order(slot).Session].Participant
+			if examined > queuedExamined || !slices.Contains(participants, owner) {
+				return false
+			}
+		}
+	}
+	return true
+}
