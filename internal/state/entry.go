@@ -103,6 +103,20 @@ func NewExecutor() Executor {
 	return Executor{commands: make([]book.Command, 0, decodedAtOnce), events: make([]book.Event, 0, 1024)}
 }
 
+// largestPiece is the number of events of an order with book.MaxFillsAtOnce fills against icebergs.
+// Each fill has two reports, their drop copies, the iceberg's next part and an entry in the trade
+// log.
+const largestPiece = 6*book.MaxFillsAtOnce + 64
+
+// Reserve gives the executor the memory for the events of the largest order that cannot be divided.
+// Growing the buffer during that order would take longer than matching it.
+func (x *Executor) Reserve() {
+	x.events = make([]book.Event, largestPiece)
+	for i := range x.events {
+		x.events[i].Index = 1 // a write makes the kernel provide the page
+	}
+}
+
 // Execute applies the commands of a payload to a market. It passes each command and its events to
 // the callback, as book.Market.ApplyInParts does. An error is either a *DecodeError or the error
 // that Before returned.

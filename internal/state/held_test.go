@@ -33,7 +33,7 @@ func TestHeldOutputIsBounded(t *testing.T) {
 			for i := range events {
 				events[i].OutSeq = 3*index - 2 + uint64(i)
 			}
-			h.add(events)
+			h.add(events, len(events))
 			h.released = max(index, 100) - 100
 			if index%7 == 0 {
 				h.release(file)
@@ -62,7 +62,7 @@ func BenchmarkHeldWhileReplaying(b *testing.B) {
 	next := uint64(1)
 	step := func() {
 		h.begin(next, payload)
-		h.add([]book.Event{{OutSeq: next}})
+		h.add([]book.Event{{OutSeq: next}}, 1)
 		h.trim(waiting*payload, file)
 		next++
 	}
