@@ -32,6 +32,7 @@
 // declares it in a struct of its own, which is also named Replica.
 //
 //	leader   commands that a leader proposes by itself: start, days, phases, versions, ticks
+//	share    each firm's share of the time for costly work
 //	publish  the feed's ports and its MoldUDP64 publisher
 //	peers    the comparison with the other replicas: states, clocks, versions, settings
 //	ownfile  the comparison of the replica's configuration file with the reference data
@@ -46,7 +47,7 @@
 //	called by the loop     replica.go leading.go consensus.go state_transfer.go poison.go
 //	wiring of the parts    leading.go publishing.go peers.go http.go outbox.go optional.go
 //	order entry            order_entry.go web_orders.go logons.go
-//	serving clients        serving.go streams.go batch.go
+//	serving clients        serving.go streams.go batch.go shares.go
 //	other data on disk     archived.go old_ids.go records.go records_removal.go not_a_backup.go
 //	                       archive_status.go archive_removal.go
 //	background work        prefault.go statements.go sources.go

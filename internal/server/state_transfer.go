@@ -93,7 +93,7 @@ func (s *staged) Install() error {
 	if r.market != r.placeholder {
 		r.memory.Retire(r.market)
 	}
-	r.market = s.Market
+	r.useMarket(s.Market)
 	r.ids.follow(r.market)
 	r.entry.Directory().DescribedBy(r.market)
 	r.namePeriods()

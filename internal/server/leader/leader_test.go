@@ -36,6 +36,7 @@ func newAlone(limits func(*book.Limits)) *alone {
 		NewestRules: true, Secret: 1, FileFollowed: new(atomic.Bool),
 		UnwatchedFile: func() *reference.File { return &reference.File{Replica: cfg.ID, Data: reference.OfConfig(&cfg)} },
 		Opened:        func() {}, SetTimeZones: func([]*time.Location) {},
+		Overdrawn:    func() []uint16 { return nil },
 		AppendChores: func(_ int64, queue []book.Command) []book.Command { return queue },
 	})
 	a.Begin()

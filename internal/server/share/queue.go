@@ -1,0 +1,131 @@
+package share
+
+import (
+	"slices"
+
+	"exchange/book"
+)
+
+// Inbox is the gateway's queue of clients' commands.
+type Inbox interface {
+	// Take moves the next command into c, and returns false if there is none.
+	Take(c *book.Command) bool
+	// Firm returns the participant of a session.
+	Firm(session uint16) uint16
+	// Hold makes the inbox refuse a session's further commands, or accept them again.
+	Hold(session uint16, holds bool)
+}
+
+// Queue stands behind the inbox, and holds back the new orders and replacements of overdrawn firms.
+//
+// A FIX or OUCH session's commands must keep their order, so all its later commands wait too. The
+// firm's other sessions can still cancel. REST requests are independent of each other, so only the
+// orders among them wait.
+type Queue struct {
+	inbox    Inbox
+	accounts *Accounts
+	most     int
+	// The field sessions lists the sessions with waiting commands, in the order of their turns.
+	sessions []*session
+	waiting  int
+	// The field inboxFirst alternates, so that commands which have waited do not go before all
+	// commands of other firms.
+	inboxFirst bool
+}
+
+// session has the waiting commands of one session, oldest first.
+type session struct {
+	number, firm uint16
+	commands     []book.Command
+}
+
+// NewQueue returns an empty queue. While it has most commands, it holds back no further session.
+func NewQueue(inbox Inbox, accounts *Accounts, most int) *Queue {
+	return &Queue{inbox: inbox, accounts: accounts, most: most}
+}
+
+// Holds reports whether any command waits in the queue.
+func (q *Queue) Holds() bool { return q.waiting != 0 }
+
+// Ready reports whether the queue has a command that need not wait any longer.
+func (q *Queue) Ready() bool { return q.waiting != 0 && q.nextTurn() >= 0 }
+
+// Take moves the next command that need not wait into c, from the queue or from the inbox. It
+// returns false if there is none.
+func (q *Queue) Take(c *book.Command) bool {
+	q.inboxFirst = !q.inboxFirst
+	if q.inboxFirst {
+		return q.takeNew(c) || q.takeHeld(c)
+	}
+	return q.takeHeld(c) || q.takeNew(c)
+}
+
+func (q *Queue) takeNew(c *book.Command) bool {
+	for q.inbox.Take(c) {
+		if !q.hold(c) {
+			return true
+		}
+	}
+	return false
+}
+
+// isHeldKind reports whether a command can add costly work.
+func isHeldKind(c *book.Command) bool { return c.Kind == book.Enter || c.Kind == book.Replace }
+
+// hold keeps a copy of the command if it has to wait, and reports whether it did.
+func (q *Queue) hold(c *book.Command) bool {
+	if c.Session == 0 || c.Protocol == book.Web && !isHeldKind(c) {
+		return false
+	}
+	at := slices.IndexFunc(q.sessions, func(s *session) bool { return s.number == c.Session })
+	if at < 0 {
+		firm := q.inbox.Firm(c.Session)
+		if !isHeldKind(c) || !q.accounts.IsOverdrawn(firm) || q.waiting >= q.most {
+			return false
+		}
+		at = len(q.sessions)
+		q.sessions = append(q.sessions, &session{number: c.Session, firm: firm})
+		q.inbox.Hold(c.Session, c.Protocol != book.Web)
+	} else if c.Protocol == book.Web && len(q.sessions[at].commands) >= webAtOnce {
+		return false
+	}
+	q.sessions[at].commands = append(q.sessions[at].commands, *c)
+	q.waiting++
+	return true
+}
+
+// webAtOnce is how many REST orders of one firm wait at most. Each occupies one of the places that
+// a gateway has for the REST requests of all firms, so a firm must not keep many of them.
+const webAtOnce = 256
+
+// nextTurn returns the position of the first session whose oldest command need not wait, or -1.
+func (q *Queue) nextTurn() int {
+	return slices.IndexFunc(q.sessions, func(s *session) bool {
+		return !isHeldKind(&s.commands[0]) || !q.accounts.IsOverdrawn(s.firm)
+	})
+}
+
+func (q *Queue) takeHeld(c *book.Command) bool {
+	at := q.nextTurn()
+	if at < 0 {
+		return false
+	}
+	s := q.sessions[at]
+	*c, s.commands = s.commands[0], s.commands[1:]
+	q.waiting--
+	q.sessions = slices.Delete(q.sessions, at, at+1)
+	if len(s.commands) > 0 {
+		q.sessions = append(q.sessions, s)
+	} else {
+		q.inbox.Hold(s.number, false)
+	}
+	return true
+}
+
+// Drop discards all waiting commands. It is called when their connections have been closed.
+func (q *Queue) Drop() {
+	for _, s := range q.sessions {
+		q.inbox.Hold(s.number, false)
+	}
+	q.sessions, q.waiting = nil, 0
+}
