@@ -23,9 +23,9 @@ func (m *Market) copyReports(first int) {
 			e := m.nextEvent()
 			e.setCopyOf(report)
 			m.send(e, session)
-		}
-		if i >= progressEvery {
-			m.showProgress()
+			if e.OutSeq%progressEvery == 0 {
+				m.showProgress()
+			}
 		}
 	}
 }
