@@ -25,9 +25,10 @@ without each kind of bad client. These leave REST books, the ITCH feed and OUCH 
 GLIMPSE snapshots again and again, guess passwords, and at all ports connect again and again, say nothing, or send
 garbage. They simulate other hosts, so their process has the lowest priority.
 
-It passes if the good clients' p99 is at most 3 times as long with bad clients (or below 2 ms), the leader stays the
-same, and no replica's memory grows beyond the limit in the report. Exit status 1 if not. With fewer or shorter runs,
-a single delay can determine the p99.
+It first times the longest piece of matching that cannot be divided: a fill-or-kill order with 4,096 fills. It passes
+if no kind of bad client raises the good clients' p99 by more than that time, the leader stays the same, and no
+replica's memory grows beyond the limit in the report. Exit status 1 if not. With fewer or shorter runs, a single
+delay can determine the p99.
 
 The host of a virtual machine may take its processors (steal time). Orders sent in a 100 ms interval with steal time
 are left out, unless they waited longer than the steal time explains. The columns "of all" include them.`,

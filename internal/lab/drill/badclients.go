@@ -21,15 +21,8 @@ import (
 // BadClientsShort says what the drill bad-clients does.
 const BadClientsShort = "clients that do not read, ask too much, connect too often or send garbage, beside good ones"
 
-// Bounds of the drill: what bad clients may do to good ones, and to a replica.
-const (
-	// slowerAtMost is how many times as long the good clients' p99 may be as without the bad ones;
-	// one below quickAnswer is good in any case: single turns of the scheduler count there.
-	slowerAtMost = 3
-	quickAnswer  = 2 * time.Millisecond
-	// MemoryOfBadClients is how many bytes of memory bad clients may cost a replica.
-	MemoryOfBadClients = 768 << 20
-)
+// MemoryOfBadClients is how many bytes of memory bad clients may cost a replica.
+const MemoryOfBadClients = 768 << 20
 
 // BadClientsOptions of the drill.
 type BadClientsOptions struct {
@@ -58,6 +51,10 @@ type BadClientsReport struct {
 	// Without are the good clients' times from order to answer without bad ones.
 	Without Distribution `json:"without_ns"`
 	Kinds   []BadKind    `json:"kinds"`
+	// Piece is how long the longest work takes that the exchange cannot divide. Limit is the
+	// highest p99 that bad clients may cause: Piece, plus the p99 without them.
+	Piece int64 `json:"piece_ns"`
+	Limit int64 `json:"limit_ns"`
 	// LeftOut is the part of all orders that is not judged, since the host of this virtual machine
 	// took its processors meanwhile. WithoutAll and WithAll include them.
 	LeftOut    float64      `json:"left_out"`
@@ -159,6 +156,10 @@ func (s *badScene) measure(ctx context.Context) error {
 	for _, r := range s.file.Replicas {
 		s.memory[r.ID] = machine.Private(r.PID)
 	}
+	s.report.Piece, err = s.timeLongestPiece(ctx)
+	if err != nil {
+		return fmt.Errorf("timing a fill-or-kill order: %w", err)
+	}
 	for run := range s.o.Runs {
 		for k := range badKinds {
 			s.spend(ctx, &s.without, nil)
@@ -229,14 +230,15 @@ func (s *badScene) judge(leader int) {
 	r := &s.report
 	fault := func(format string, args ...any) { r.Faults = append(r.Faults, fmt.Sprintf(format, args...)) }
 	r.Without, r.WithoutAll = distribution(s.without.judged()), distribution(s.without.all)
+	r.Limit = r.Without.P99 + r.Piece
 	judged, all := len(s.without.judged()), len(s.without.all)
 	for k, kind := range badKinds {
 		times := &s.with[k]
 		d := distribution(times.judged())
 		r.Kinds = append(r.Kinds, BadKind{kind.name, d, distribution(times.all), len(times.all)})
 		judged, all = judged+len(times.judged()), all+len(times.all)
-		if bound := max(slowerAtMost*r.Without.P99, int64(quickAnswer)); d.P99 > bound || len(times.all) == 0 {
-			fault("%s: the good clients' p99 is %s, and the limit %s", kind.name, milliseconds(d.P99), milliseconds(bound))
+		if d.P99 > r.Limit || len(times.all) == 0 {
+			fault("%s: the good clients' p99 is %s, and the limit %s", kind.name, milliseconds(d.P99), milliseconds(r.Limit))
 		}
 	}
 	r.LeftOut = float64(all-judged) / float64(max(all, 1))
@@ -270,7 +272,7 @@ func (s *badScene) judge(leader int) {
 	}
 }
 
-// Passed tells whether the good clients noticed nothing.
+// Passed reports whether the bad clients stayed within the drill's limits.
 func (r *BadClientsReport) Passed() bool { return r.Verdict == "pass" }
 
 // Print writes the report for people.
@@ -284,6 +286,7 @@ func (r *BadClientsReport) Print(w io.Writer) {
 	for _, k := range r.Kinds {
 		row(k.Name, k.With, k.WithAll)
 	}
+	fmt.Fprintf(w, "  longest undivided piece            %s (limit of p99: %s)\n", milliseconds(r.Piece), milliseconds(r.Limit))
 	fmt.Fprintf(w, "  orders not judged                  %.0f %% (steal time; \"of all\" has them)\n", 100*r.LeftOut)
 	fmt.Fprintf(w, "  changes of leader                  %d\n", r.LeaderChanges)
 	fmt.Fprintf(w, "  more memory of a replica           %d MB (limit: %d)\n", r.MoreMemory>>20, r.MemoryBound>>20)

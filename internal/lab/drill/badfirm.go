@@ -2,6 +2,7 @@ package drill
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -32,32 +33,49 @@ const costlyPause = 50 * time.Millisecond
 
 // costlyOrders plays costlyRounds in turn, and reads all its reports.
 func costlyOrders(ctx context.Context, s *badScene) {
-	account := s.file.FIXSessions[cluster.SampleTraders+1]
-	firm := fix.NewInitiator(fix.InitiatorConfig{Sender: account.Sender, Target: cluster.Target, HeartBtInt: 30, ResetOnLogon: true,
-		Username: account.Username, Password: account.Password, SentMessages: 16, SentBytes: 1 << 16})
-	conn := dial(ctx, s.ofLeader(cluster.Replica.FIXAddress)[0])
-	if conn == nil || logOn(conn, firm) != nil {
+	conn, firm, err := s.connectFirm(ctx, costlySession)
+	if err != nil {
 		return
 	}
 	go func() { _, _ = io.Copy(io.Discard, conn) }()
 	for round := 0; ctx.Err() == nil; round++ {
-		send := func(kind, fields string) {
-			now := time.Now()
-			s.costly++
-			text := fmt.Sprintf("11=costly-%d|55=%s|60=%s|%s|", s.costly, cluster.IdleSymbols[0], now.UTC().Format("20060102-15:04:05"), fields)
-			firm.Send(now.UnixNano(), kind, []byte(strings.ReplaceAll(text, "|", "\x01")))
-		}
 		for _, orders := range costlyRounds[round%len(costlyRounds)] {
 			for range orders.times {
-				send("D", orders.fields)
+				s.request(firm, "D", orders.fields)
 				if flush(conn, firm) != nil {
 					return
 				}
 			}
 		}
 		wait.Sleep(ctx, costlyPause)
-		send("q", "530=1")
+		s.request(firm, "q", "530=1")
 	}
+}
+
+// These are the positions of two firms' sessions in the cluster's list of FIX sessions.
+const (
+	costlySession = cluster.SampleTraders + 1
+	timingSession = cluster.SampleTraders + 2
+)
+
+// connectFirm logs a FIX session on at the leader. The connection ends with ctx.
+func (s *badScene) connectFirm(ctx context.Context, session int) (net.Conn, *fix.Initiator, error) {
+	account := s.file.FIXSessions[session]
+	firm := fix.NewInitiator(fix.InitiatorConfig{Sender: account.Sender, Target: cluster.Target, HeartBtInt: 30, ResetOnLogon: true,
+		Username: account.Username, Password: account.Password, SentMessages: 16, SentBytes: 1 << 16})
+	conn := dial(ctx, s.ofLeader(cluster.Replica.FIXAddress)[0])
+	if conn == nil {
+		return nil, nil, errors.New("the leader takes no connection")
+	}
+	return conn, firm, logOn(conn, firm)
+}
+
+// request queues a request in an instrument that the good clients do not trade.
+func (s *badScene) request(firm *fix.Initiator, msgType, fields string) {
+	now := time.Now()
+	s.costly++
+	text := fmt.Sprintf("11=costly-%d|55=%s|60=%s|%s|", s.costly, cluster.IdleSymbols[0], now.UTC().Format("20060102-15:04:05"), fields)
+	firm.Send(now.UnixNano(), msgType, []byte(strings.ReplaceAll(text, "|", "\x01")))
 }
 
 // logOn sends the Logon, and reads until it is answered.
