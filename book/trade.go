@@ -39,6 +39,13 @@ func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole b
 	return dst, !s.Dropped(max(from, s.Before+1))
 }
 
+// ForgetTrades drops the trades that the market keeps, so that later trades reuse their memory. The
+// dropped trades can no longer be listed, cancelled or corrected. Orders and statistics stay.
+//
+// ForgetTrades changes the state without a command, so a replica must never call it. It is for a
+// program that has the only copy of a market, and whose trading day never ends.
+func (m *Market) ForgetTrades() { m.venue.trades.NewDay(m.counters.match) }
+
 // LastMatch returns the newest match number.
 func (m *Market) LastMatch() uint64 { return m.counters.match }
 

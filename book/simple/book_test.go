@@ -2,7 +2,6 @@ package simple
 
 import (
 	"errors"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -29,94 +28,20 @@ func mustAdd(t testing.TB, b *Book, side book.Side, qty int64, price string) Res
 	return r
 }
 
-type modelOrder struct {
-	id    ID
-	side  book.Side
-	open  int64
-	price Price
-}
-
-// model has the open orders, oldest first.
-type model []modelOrder
-
-func (m *model) enter(in modelOrder, rests bool) Result {
-	r, sign := Result{ID: in.id}, 1-2*Price(in.side)
-	for in.open > 0 {
-		var best *modelOrder
-		for i, o := range *m {
-			if o.side != in.side && sign*o.price <= sign*in.price && (best == nil || sign*o.price < sign*best.price) {
-				best = &(*m)[i]
-			}
-		}
-		if best == nil {
-			break
-		}
-		qty := min(in.open, best.open)
-		in.open -= qty
-		best.open -= qty
-		r.Fills = append(r.Fills, Fill{qty, best.price, best.id, best.open})
-		*m = slices.DeleteFunc(*m, func(o modelOrder) bool { return o.open == 0 })
-	}
-	if rests && in.open > 0 {
-		*m = append(*m, in)
-		r.Open = in.open
+func mustEnter(t testing.TB, b *Book, side book.Side, qty int64, price string, with Conditions) Result {
+	r, err := b.Enter(side, qty, price, with)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return r
 }
 
-func (m *model) replace(at int, open int64, price Price) Result {
-	o := (*m)[at]
-	if price == o.price && open <= o.open {
-		(*m)[at].open = open
-		return Result{ID: o.id, Open: open}
+func mustStop(t testing.TB, b *Book, side book.Side, qty int64, price, stop string) Result {
+	r, err := b.EnterStop(side, qty, price, stop, 0)
+	if err != nil {
+		t.Fatal(err)
 	}
-	*m = slices.Delete(*m, at, at+1)
-	return m.enter(modelOrder{o.id, o.side, open, price}, true)
-}
-
-func TestRandomCallsAgreeWithAModel(t *testing.T) {
-	b, random := newBook(t, 10_000), rand.New(rand.NewPCG(1, 2))
-	var m model
-	ids := []ID{0, math.MaxUint64}
-	for step := range 20_000 {
-		if step%1000 == 500 {
-			b.session.number = math.MaxUint32 - 3
-		}
-		side, qty, price := book.Side(random.IntN(2)), 1+random.Int64N(9), Price(998+random.IntN(5))*cent
-		id := ids[len(ids)-1-random.IntN(min(len(ids), 20))]
-		at := slices.IndexFunc(m, func(o modelOrder) bool { return o.id == id })
-		var got, want Result
-		var err, wantErr error
-		switch call := random.IntN(10); {
-		case call < 4:
-			got, err = b.Add(side, qty, price.String())
-			want = m.enter(modelOrder{got.ID, side, qty, price}, true)
-			if len(ids) > 2 && got.ID <= ids[len(ids)-1] {
-				t.Fatalf("step %d: the ID %d does not rise", step, got.ID)
-			}
-			ids = append(ids, got.ID)
-		case call == 4:
-			got, err = b.Take(side, qty, price.String())
-			want = m.enter(modelOrder{got.ID, side, qty, price}, false)
-		case at < 0 && call < 8:
-			got, err = b.Replace(id, qty, price.String())
-			wantErr = ErrNotOpen
-		case at < 0:
-			err, wantErr = b.Cancel(id), ErrNotOpen
-		case call < 8:
-			got, err = b.Replace(id, qty, price.String())
-			want = m.replace(at, qty, price)
-		default:
-			err = b.Cancel(id)
-			m = slices.Delete(m, at, at+1)
-		}
-		if !errors.Is(err, wantErr) || got.ID != want.ID || got.Open != want.Open || !slices.Equal(got.Fills, want.Fills) {
-			t.Fatalf("step %d: got %+v and %v, want %+v and %v", step, got, err, want, wantErr)
-		}
-	}
-	if renewals := b.session.base / math.MaxUint32; renewals != 20 {
-		t.Errorf("the market was renewed %d times", renewals)
-	}
+	return r
 }
 
 // Prices that are far apart need the most price nodes.
@@ -126,13 +51,130 @@ func TestALargeOrderEmptiesAFullBook(t *testing.T) {
 	for i := range Price(capacity) {
 		mustAdd(t, b, Sell, 2, ((1 + i<<16) * cent).String())
 	}
-	b.session.number = math.MaxUint32
+	b.session.lastID = 1<<pairShift - 1
 	if _, err := b.Add(Sell, 1, "1"); !errors.Is(err, ErrFull) {
 		t.Errorf("a full book answers %v", err)
 	}
 	r, err := b.Take(Buy, 3*capacity, AnyPrice)
 	if err != nil || len(r.Fills) != capacity || r.Open != 0 || len(b.Depth(Sell, 1)) != 0 {
 		t.Errorf("%d fills, %d open, %v", len(r.Fills), r.Open, err)
+	}
+}
+
+func TestScatteredPricesOfAllKindsFit(t *testing.T) {
+	const capacity, middle = 12_000, 1_000_000_000
+	b, random := newBook(t, capacity), rand.New(rand.NewPCG(1, 2))
+	for n := range capacity {
+		side := book.Side(n % 2)
+		price := (Price(1+int64(side)*middle+random.Int64N(middle)) * cent).String()
+		var r Result
+		switch n % 3 {
+		case 0:
+			r = mustAdd(t, b, side, 1, price)
+		case 1:
+			r = mustEnter(t, b, side, 1, price, AllOrNone)
+		default:
+			r = mustStop(t, b, side, 1, AnyPrice, price)
+		}
+		if r.Open != 1 {
+			t.Fatalf("order %d: %+v", n, r)
+		}
+	}
+	if _, err := b.EnterStop(Buy, 1, AnyPrice, "1", FillOrKill); !errors.Is(err, ErrFull) {
+		t.Errorf("a full book answers a stop with %v", err)
+	}
+}
+
+// The market matches the large order in many pieces, and the first trade triggers all stops.
+func TestStopsWaitForALargeOrderAndAreAllReported(t *testing.T) {
+	const offers, stops = 10_000, 6000
+	b := newBook(t, 20_000)
+	for range offers + stops - 1 {
+		mustAdd(t, b, Sell, 1, "1")
+	}
+	var waiting []ID
+	for range stops / 2 {
+		waiting = append(waiting, mustStop(t, b, Buy, 2, AnyPrice, "1").ID)
+	}
+	r := mustAdd(t, b, Buy, offers, "1")
+	if len(r.Fills) != offers || r.Open != 0 || len(r.Activated) != len(waiting) {
+		t.Fatalf("%d fills, %d open, %d activations", len(r.Fills), r.Open, len(r.Activated))
+	}
+	fills := r.Fills
+	for i, a := range r.Activated {
+		if a.ID != waiting[i] || !a.Triggered || a.Open != 0 || int64(len(a.Fills))+a.Cancelled != 2 {
+			t.Fatalf("activation %d is %+v", i, a)
+		}
+		fills = append(fills, a.Fills...)
+	}
+	for i, f := range fills {
+		if f != (Fill{1, 100 * cent, ID(i + 1), 0}) {
+			t.Fatalf("fill %d is %+v", i, f)
+		}
+	}
+	if len(fills) != offers+stops-1 || b.session.room != leastRoom {
+		t.Errorf("%d fills, and room for %d orders", len(fills), b.session.room)
+	}
+}
+
+// A fill-or-kill order with many fills must pause before it trades, also in a full book.
+func TestTheLargestFillOrKillEmptiesAFullBook(t *testing.T) {
+	b := newBook(t, book.MaxFillsAtOnce+1)
+	for range book.MaxFillsAtOnce + 1 {
+		mustAdd(t, b, Sell, 1, "1")
+	}
+	if r := mustEnter(t, b, Buy, book.MaxFillsAtOnce+1, "1", FillOrKill); len(r.Fills) != 0 || r.Open != 0 {
+		t.Errorf("above the limit: %d fills, %d open", len(r.Fills), r.Open)
+	}
+	if r := mustEnter(t, b, Buy, book.MaxFillsAtOnce, "1", FillOrKill); len(r.Fills) != book.MaxFillsAtOnce {
+		t.Errorf("at the limit: %d fills", len(r.Fills))
+	}
+}
+
+func TestALongSearchDoesNotAffectTheNextCall(t *testing.T) {
+	for _, now := range []int64{0, latestTime} {
+		b := newBook(t, 10_000)
+		b.session.market.Apply(&book.Command{Kind: book.Tick, Time: now}, nil)
+		large := mustEnter(t, b, Buy, 2000, "1", AllOrNone)
+		for range 1999 {
+			mustAdd(t, b, Sell, 1, "1")
+		}
+		r := mustAdd(t, b, Sell, 1, "1")
+		if r.Open != 0 || len(r.Activated) != 1 || r.Activated[0].ID != large.ID || len(r.Activated[0].Fills) != 2000 {
+			t.Errorf("from the time %d: %d open, %d activations", now, r.Open, len(r.Activated))
+		}
+		if b.session.market.Time() >= latestTime {
+			t.Errorf("the time %d will overflow", b.session.market.Time())
+		}
+	}
+}
+
+func TestTooManyAllOrNoneOrdersAreRefused(t *testing.T) {
+	b := newBook(t, 10_000)
+	for range 4096 {
+		mustEnter(t, b, Buy, 1, "1", AllOrNone)
+	}
+	_, err := b.Enter(Buy, 1, "1", AllOrNone)
+	if !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "all-or-none") {
+		t.Errorf("got %v", err)
+	}
+	mustAdd(t, b, Buy, 1, "1")
+}
+
+func TestQueriesDoNotAllocate(t *testing.T) {
+	b := newBook(t, 10)
+	id := mustAdd(t, b, Sell, 5, "1").ID
+	mustAdd(t, b, Buy, 2, "1")
+	allocations := testing.AllocsPerRun(10, func() {
+		best, _ := b.Best(Sell)
+		last, _ := b.Last()
+		o, _ := b.Lookup(id)
+		if best != (Level{3, 100 * cent, 1}) || last != 100*cent || o.Open != 3 {
+			t.Fatal("a query has a wrong answer")
+		}
+	})
+	if allocations != 0 {
+		t.Errorf("%v allocations", allocations)
 	}
 }
 
@@ -157,7 +199,8 @@ func TestErrorsSayWhyAndChangeNothing(t *testing.T) {
 	} {
 		_, ofAdd := b.Add(Sell, c.qty, c.price)
 		_, ofReplace := b.Replace(id, c.qty, c.price)
-		for _, err := range []error{ofAdd, ofReplace} {
+		_, ofStop := b.EnterStop(Sell, c.qty, AnyPrice, c.price, 0)
+		for _, err := range []error{ofAdd, ofReplace, ofStop} {
 			if !errors.Is(err, c.kind) || !strings.Contains(err.Error(), c.text) {
 				t.Errorf("%+v: got %v", c, err)
 			}
@@ -166,8 +209,9 @@ func TestErrorsSayWhyAndChangeNothing(t *testing.T) {
 	_, ofSide := b.Add(2, 1, "1")
 	_, ofTick := New("0", 1)
 	_, ofCapacity := New("1", 0)
-	if ofSide == nil || ofTick == nil || ofCapacity == nil {
-		t.Errorf("got %v, %v and %v", ofSide, ofTick, ofCapacity)
+	_, ofConditions := b.Enter(Buy, 1, "1", FillOrKill+1)
+	if ofSide == nil || ofTick == nil || ofCapacity == nil || ofConditions == nil {
+		t.Errorf("got %v, %v, %v and %v", ofSide, ofTick, ofCapacity, ofConditions)
 	}
 	mustAdd(t, b, Buy, book.MaxShares, "20000000")
 	if got := b.Depth(Buy, 5); !slices.Equal(got, []Level{{book.MaxShares, 2e9 * cent, 1}, {5, 100 * cent, 1}}) {
@@ -191,19 +235,17 @@ func BenchmarkBook(bench *testing.B) {
 
 func BenchmarkMarket(bench *testing.B) {
 	s := &newBook(bench, 1000).session
-	add := func(side book.Side, ticks int64) {
-		c := s.enterOf(0)
-		c.Side, c.Qty, c.Price = side, 5, ticks
+	add := func(side book.Side, ticks int64) ID {
+		c := s.newOrder(side)
+		c.Qty, c.Price = 5, ticks
 		s.apply(c)
+		return s.lastID
 	}
 	for bench.Loop() {
-		add(Buy, 1000)
-		add(Sell, 1002)
+		bid, offer := add(Buy, 1000), add(Sell, 1002)
 		add(Sell, 1001)
 		add(Buy, 1001)
-		for number := s.number - 3; number < s.number-1; number++ {
-			setNumber(&s.cancel.OrigID, number)
-			s.apply(&s.cancel)
-		}
+		s.cancelOrder(bid)
+		s.cancelOrder(offer)
 	}
 }

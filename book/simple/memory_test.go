@@ -5,20 +5,12 @@ package simple
 import (
 	"flag"
 	"math/rand/v2"
-	"runtime"
 	"testing"
 
 	"exchange/book"
 )
 
 var orders = flag.Int("orders", 2_000_000, "how many orders the test of the memory enters")
-
-func liveBytes() uint64 {
-	var stats runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&stats)
-	return stats.HeapAlloc
-}
 
 func TestMillionsOfOrdersKeepMemoryLevel(t *testing.T) {
 	tenth := *orders / 10

@@ -12,7 +12,7 @@ type Price int64
 
 const priceDecimals = 8
 
-// AnyPrice is the price of a market order, for Book.Take.
+// AnyPrice is the price of a market order, for Take, Enter and EnterStop.
 const AnyPrice = "any"
 
 // String returns the price as a decimal, such as "10.01".
@@ -46,3 +46,5 @@ func (b *Book) ticksOf(text string) (int64, error) {
 	}
 	return int64(ticks), nil
 }
+
+func (b *Book) priceOf(ticks int64) Price { return Price(ticks) * b.tick }
