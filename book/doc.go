@@ -5,6 +5,8 @@
 // Market.Apply executes a committed Command, and appends the resulting Events to the caller's
 // slice. The example shows a first use, and docs/reference/book has the matching rules.
 //
+// For one instrument's order book without sessions and commands, use the package book/simple.
+//
 // The caller has two duties. A new market has the rules of cluster version 1, so its first command
 // should be a RaiseBehaviour. And one command does a bounded amount of work, so the caller must
 // apply Tick commands while Market.Unfinished is not 0.

@@ -115,7 +115,7 @@ func (s *teller) call(words []string) string {
 	return answer
 }
 
-// Each story is also played on the other side, in a book that moves to a new market after each call.
+// Each story is also played on the other side, with a move to a new market after each call.
 func TestStories(t *testing.T) {
 	for _, file := range []string{"stops.txt", "all_or_none.txt"} {
 		text, err := os.ReadFile(filepath.Join("testdata", file))
