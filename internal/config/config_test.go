@@ -137,6 +137,7 @@ func TestEachMistakeHasItsLine(t *testing.T) {
 		{"text without quotation marks", "spin = 'adaptive'", "spin = adaptive", "text needs quotation marks; write spin = 'adaptive'"},
 		{"typographic quotation marks", "spin = 'adaptive'", "spin = ‘adaptive’", "typographic quotation marks"},
 		{"a no-break space", "spin = 'adaptive'", "spin =\u00A0'adaptive'", "copied from a web page"},
+		{"a no-break space as indentation", "spin = 'adaptive'", "\u00A0spin = 'adaptive'", "copied from a web page"},
 		{"a path of Windows", "dir = 'exchange-data'", `dir = "C:\exchange\day"`, "use single ones"},
 		{"no value", "spin = 'adaptive'", "spin =", "no value after ="},
 		{"no equals sign", "spin = 'adaptive'", "spin 'adaptive'", "is neither KEY = VALUE nor [TABLE]"},

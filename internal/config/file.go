@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -148,7 +149,7 @@ func (f *configFile) parse() bool {
 		if begin := f.beginOf(line); begin < line {
 			line, what = begin, "the text or list that begins here does not end"
 		}
-		said := bytes.TrimSpace(f.lines[line])
+		said := bytes.Trim(f.lines[line], " \t\r\n") // a special space at either end may be the mistake
 		key, _, isValue := bytes.Cut(said, []byte("="))
 		switch name := strings.Trim(string(said), "[] \t"); {
 		case bytes.HasPrefix(said, []byte("[")) && slices.Contains(keysOf(reflect.TypeFor[Config]()), name):
@@ -318,6 +319,21 @@ func orRepeat(key string, line []byte) string {
 	return "keep one of them"
 }
 
+// SpecialSpaceAdvice explains a line for which HasSpecialSpace is true.
+const SpecialSpaceAdvice = "the line has a special space character that TOML does not accept, perhaps copied from " +
+	"a web page or a word processor; retype the line"
+
+// freeText matches the parts of a line in which TOML accepts any space: texts, and a comment.
+var freeText = regexp.MustCompile(`'[^']*'|"(\\.|[^"\\])*"|#.*`)
+
+// HasSpecialSpace reports whether a line of a TOML file has a no-break space, or another invisible
+// character that is not ASCII, outside its texts and its comment.
+func HasSpecialSpace(line string) bool {
+	return strings.ContainsFunc(freeText.ReplaceAllString(line, ""), func(r rune) bool {
+		return r > unicode.MaxASCII && unicode.In(r, unicode.White_Space, unicode.Cf)
+	})
+}
+
 // explainSyntax says what to write in place of a line that is no TOML. whole is the key with its
 // table.
 func explainSyntax(whole string, line []byte, what string) string {
@@ -325,9 +341,8 @@ func explainSyntax(whole string, line []byte, what string) string {
 	key, value, isValue := strings.Cut(strings.TrimSpace(string(line)), "=")
 	key, value = strings.TrimSpace(key), strings.TrimSpace(value)
 	switch {
-	case strings.ContainsFunc(string(line), func(r rune) bool { return r > '~' && unicode.IsSpace(r) }):
-		return "the line has a special space character that TOML does not accept, perhaps copied from a web page or " +
-			"a word processor; retype the line"
+	case HasSpecialSpace(string(line)):
+		return SpecialSpaceAdvice
 	case strings.ContainsAny(string(line), "“”„‘’‚«»"):
 		return fmt.Sprintf("%s: typographic quotation marks; write %s = '…' with plain ones", key, key)
 	case isValue && value == "":

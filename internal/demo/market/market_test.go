@@ -143,6 +143,12 @@ func TestAMistakeOfSyntaxOrTypeSaysWhatToWrite(t *testing.T) {
 		"[[flows]]\nfrom = 09:30:00":        "line 6: from needs a text",
 		"[[traders]]\nsymbols = 'ABC'":      "line 6: symbols needs a list of texts",
 		"[[actions]]\nfor = 'long'":         "line 6: for needs a duration",
+		"[demo]\nseed =\u00a0'A'":           "line 6: the line has a special space",
+		"[demo]\n\u200bseed = 'A'":          "line 6: the line has a special space",
+		"[[firms]]\ncount = 1\u202f000":     "line 6: the line has a special space",
+		"[[firms]]\u00a0\nname = 'A'":       "line 5: the line has a special space",
+		"[[firms]]\ncount = '\u00a0'":       "line 6: count needs a whole number",
+		"[[firms]]\nname = A #\u00a0":       "line 6: name needs a text",
 	} {
 		if _, err := load(t, listed+text); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s\ngives %v, and should say %s", text, err, says)

@@ -27,6 +27,8 @@ func explain(text []byte, wrong *toml.DecodeError) error {
 	}
 	advice := "write KEY = VALUE or [[TABLE]], and close each quotation mark and bracket above"
 	switch {
+	case config.HasSpecialSpace(line):
+		advice = config.SpecialSpaceAdvice
 	case table != nil && slices.Contains(ownKeys, table[1]):
 		advice = table[1] + " needs " + valueOf(table[1])
 	case key != nil && strings.Contains(wrong.Error(), "already"):
