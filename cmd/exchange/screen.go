@@ -86,7 +86,7 @@ func (w *screen) frame(columns, rows int) []byte {
 		rows--
 	}
 	if book := w.Books.Book(w.Symbol); book != nil && rows > 1 {
-		w.ladder.Width = columns
+		w.ladder.Width, w.ladder.Since = columns, w.Since
 		w.ladder.Levels, w.ladder.Trades = ladderSize(rows-1, w.levels)
 		picture := w.ladder.AppendFrame(nil, w.Number, book)
 		lines := bytes.SplitAfter(picture, []byte{'\n'})

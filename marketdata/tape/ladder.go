@@ -21,6 +21,9 @@ type Ladder struct {
 	Width int
 	// Color turns on ANSI colors. See ColorWanted.
 	Color bool
+	// Since says when the count of the volume began, if that was after the start of the day. Set it
+	// for a book from a snapshot, because a snapshot has no trades.
+	Since string
 
 	asks, bids []depth.Level
 	line       []byte
@@ -109,8 +112,8 @@ func (l *Ladder) decimals(b *depth.Book, trades int) int {
 	return places
 }
 
-// header writes the frame's first line: the symbol, the phase, the last price, the day's volume and
-// the feed number.
+// header writes the frame's first line: the symbol, the phase, the last price, the volume and the
+// feed number.
 func (l *Ladder) header(number uint64, b *depth.Book, places int) {
 	l.text(b.Symbol)
 	l.text("  " + phaseName(b))
@@ -119,6 +122,9 @@ func (l *Ladder) header(number uint64, b *depth.Book, places int) {
 	}
 	if b.Trades.Count > 0 {
 		l.text(fmt.Sprintf("  volume %s in %d trades", l.units.quantity(b.Trades.Volume), b.Trades.Count))
+		if l.Since != "" {
+			l.text(" since " + l.Since)
+		}
 	}
 	l.text("  #" + strconv.FormatUint(number, 10))
 }

@@ -110,7 +110,11 @@ type Watcher struct {
 	From   string // the address that was connected last
 	// Closed is set between the end of a feed session and the start of the next one.
 	Closed bool
-	line   []byte
+	// Since is the time of day from which the Books have the trades. It is empty if they have all
+	// trades of the day, and until the first message after a snapshot.
+	Since string
+	late  bool // the Books have begun after the day's first message
+	line  []byte
 }
 
 // Follow reads the feed until the context or the Source's time ends. Without NextDays, it also
@@ -164,6 +168,7 @@ func (w *Watcher) notice(n client.Notice) {
 // begun takes over the books at the start, and those that are taken anew.
 func (w *Watcher) begun(books *depth.Builder, next uint64) {
 	w.Books, w.Number, w.Closed = books, next-1, false
+	w.Since, w.late = "", next > 1
 	if next > 1 {
 		w.say("%d orders rest in all books, next message %d", books.Orders(), next)
 	}
@@ -177,6 +182,9 @@ func (w *Watcher) ended() {
 
 func (w *Watcher) take(number uint64, _ []byte, change *depth.Change) (err error) {
 	w.Number = number
+	if w.late && w.Since == "" {
+		w.Since = string(tape.AppendTime(nil, change.Timestamp, 0))
+	}
 	if w.Events != nil && (change.Book == nil || change.Book == w.Books.Book(w.Symbol)) {
 		w.line = tape.AppendLine(w.line[:0], number, change)
 		_, err = io.WriteString(w.Events, textfile.Printable(string(w.line)))
