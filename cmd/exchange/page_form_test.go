@@ -40,6 +40,32 @@ func TestAFirstVisit(t *testing.T) {
 	}
 }
 
+// A busy replica may not answer in time, although its feed goes on. The page must ask again.
+func TestTheChartGetsItsHistoryFromASlowReplica(t *testing.T) {
+	chromium := needChromium(t)
+	dir, f, _ := startMarket(t, "--market", writeMarket(t, thinMarket), "--replicas", "1")
+	v := visit{openPage(t, chromium, "about:blank"), dir}
+	v.makerEnters("buy ABC 7@10.00\nsell ABC 7@10.00\n")
+	v.call("Page.enable", nil, nil)
+	v.call("Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": `{
+		const real = fetch;
+		window.unanswered = new Set();
+		window.fetch = (url, options) => {
+			if (!/\/(trades|candles)/.test(url) || unanswered.has(url)) return real(url, options);
+			unanswered.add(url);
+			return new Promise((_, fail) => { options.signal.onabort = () => fail(options.signal.reason); });
+		};
+	}`}, nil)
+	v.call("Page.navigate", map[string]any{"url": f.Page}, nil)
+	const hasHistory = "document.querySelector('#candles')?.ariaLabel?.endsWith('close 10, volume 7') === true"
+	v.until("window.unanswered?.size === 1 && " + hasHistory)
+	v.eval("(list => { list.value = 60; list.onchange() })(document.querySelector('#interval'))")
+	v.until("unanswered.size === 2 && " + hasHistory)
+	for _, fault := range v.faults {
+		t.Errorf("the page has a fault: %s", fault)
+	}
+}
+
 func (v visit) makerEnters(orders string) {
 	v.t.Helper()
 	succeeds(v.t, orders, "client", "--sender", "MAKER", "--fail-on-reject", "--dir", v.dir)

@@ -80,12 +80,13 @@ export class Candles {
    * @param {Replica} replica
    * @param {string} product
    * @param {() => Trade[]} trades
+   * @param {number} timeout in ms
    */
-  async load(replica, product, trades) {
+  async load(replica, product, trades, timeout) {
     const { seconds } = this;
     const load = ++this.loads; // a later call takes its place
     /** @type {number[][] | null} */
-    const known = seconds < shortest ? null : await ask(replica, `/products/${product}/candles?granularity=${seconds}`);
+    const known = seconds < shortest ? null : await ask(replica, `/products/${product}/candles?granularity=${seconds}`, timeout);
     if (this.loads !== load) return;
     const all = trades().toReversed();
     /** @type {Candle[]} */

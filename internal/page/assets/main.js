@@ -21,6 +21,8 @@ import { Trades } from './trades.js';
 const redrawEvery = 100; // ms
 const longestPause = 1000; // ms between two redraws on a slow device
 const balancesEvery = 5000; // ms
+const historyTimeout = 3500; // ms for the first request for older trades or candles
+const historyPause = 500; // ms before the second request
 
 /** @type {Cluster} */
 const cluster = await (await fetch('/page/cluster')).json();
@@ -53,24 +55,21 @@ const form = new Form(orders, (side) => (
 
 /** @type {Feed} */
 const feed = new Feed(cluster.replicas, {
-  async begin(replica, now) {
+  begin(replica, now) {
     if (session !== now) trades.clear(); // a restored backup may have used trade ids again
     session = now;
     source = replica;
     if (lost) notice(`Replica ${lost.replica.id} ${lost.why}. Continued at replica ${replica.id}`, lost.replica, replica);
     else live(replica);
-    try {
-      const product = feed.product;
+    const product = feed.product;
+    loadHistory(async (timeout) => {
       const before = [...trades.all];
-      const known = await ask(replica, `/products/${product}/trades`);
+      const known = await ask(replica, `/products/${product}/trades`, timeout);
       if (product !== feed.product) return;
       trades.forget(before);
       trades.add(known);
-      await candles.load(replica, product, () => trades.all);
-      changed = true;
-    } catch {
-      // The connection ends for the same reason, and the next replica is asked.
-    }
+      await candles.load(replica, product, () => trades.all, timeout);
+    });
   },
   message(m) {
     if (m.type === 'ticker') markets.quote(m);
@@ -229,7 +228,27 @@ id('interval').onchange = () => {
 
 function reloadCandles() {
   candles.clear();
-  if (source) candles.load(source, feed.product, () => trades.all).catch(() => {}); // the next replica loads them
+  const replica = source;
+  if (replica) loadHistory((timeout) => candles.load(replica, feed.product, () => trades.all, timeout));
+}
+
+/**
+ * loadHistory calls load until that succeeds, and allows each try more time. A busy replica may be
+ * slow to answer although its feed goes on. The tries end with the feed's connection, because the
+ * next connection loads the history anew.
+ * @param {(timeout: number) => Promise<void>} load
+ */
+async function loadHistory(load) {
+  const { socket } = feed;
+  for (let tries = 1; socket && socket === feed.socket; tries++) {
+    try {
+      await load(tries * historyTimeout);
+      changed = true;
+      return;
+    } catch {
+      await new Promise((wait) => setTimeout(wait, tries * historyPause));
+    }
+  }
 }
 
 // A deposit or a new fee has no message in the channel user.
