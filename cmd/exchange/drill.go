@@ -312,6 +312,7 @@ func (d *drillFlags) drill(c *cobra.Command, named []drill.Scenario, alone bool)
 		At: time.Now().UTC().Truncate(time.Second),
 	})
 	wrong, status := d.o.Run(ctx, results, func(r *drill.Report) { aboveProgress(r.Summary()) }), 0
+	clearProgress()
 	for _, err := range wrong {
 		status = max(status, cli.StatusOf(failed(err)))
 		if errors.As(err, new(drill.Unsafe)) {
@@ -325,12 +326,22 @@ func (d *drillFlags) drill(c *cobra.Command, named []drill.Scenario, alone bool)
 			onStandardError("the report is not saved; add --out DIR for files with JSON, text and charts")
 		}
 	} else if status == cli.ExitFailed && !d.asJSON {
+		for _, r := range results.Drills {
+			warnOfBusyHost(r.Host)
+		}
 		fmt.Fprintln(c.OutOrStdout(), results.Outcome())
 	}
 	if status == 0 {
 		return errors.Join(wrong...)
 	}
 	return cli.WithStatus(status, errors.Join(wrong...))
+}
+
+// warnOfBusyHost says so if the host was busy during a drill whose report does not tell.
+func warnOfBusyHost(h *machine.HostUse) {
+	if warning := drill.HostWarning(h); warning != "" {
+		onStandardError(warning)
+	}
 }
 
 // again is the command that repeats a drill with the same seed.

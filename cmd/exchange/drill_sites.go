@@ -84,7 +84,10 @@ func runSiteLoss(out io.Writer, o drill.SiteLossOptions, asJSON bool) error {
 	o.Progress = progress("runs", o.Runs)
 	ctx, stop := untilInterrupted()
 	defer stop()
+	hostUse := drill.WatchHost()
 	report, err := drill.RunSiteLoss(ctx, o, scratch)
+	clearProgress()
+	warnOfBusyHost(hostUse())
 	if report != nil && asJSON {
 		err = errors.Join(err, printJSON(out, report))
 	} else if report != nil {

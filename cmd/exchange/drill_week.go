@@ -13,6 +13,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/cli"
+	"exchange/internal/lab/drill"
 	"exchange/internal/lab/drill/week"
 
 	"github.com/spf13/cobra"
@@ -110,7 +111,9 @@ func runWeek(out io.Writer, o week.Options, stock []string, asJSON bool) error {
 	o.Progress = func(done int, d week.Day) {
 		onStandardError(fmt.Sprintf("day %d of %d, %s: %s", done, o.Days(), d.Weekday, d.What))
 	}
+	hostUse := drill.WatchHost()
 	report, err := week.Run(ctx, o)
+	warnOfBusyHost(hostUse())
 	err = unlessStopped(ctx, err)
 	switch {
 	case err != nil:

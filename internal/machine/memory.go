@@ -1,5 +1,5 @@
 // Package machine reads how much memory this host has, how much of it this process may use, and how
-// much a process uses.
+// much a process uses. It also measures the processor time that other programs take.
 package machine
 
 import (

@@ -2,88 +2,21 @@ package bench
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
-	"strconv"
-	"strings"
-	"time"
+
+	"exchange/internal/machine"
 )
 
-const (
-	// tick is the unit of processor time in /proc.
-	tick = 10 * time.Millisecond
-	// A run is disturbed if it has lost more than disturbedPercent of one processor, and more than
-	// disturbedTicks, which rounding may give.
-	disturbedPercent, disturbedTicks = 5, 5
-	// kernelThread is a bit of the flags in /proc/PID/stat.
-	kernelThread = 0x200000
-)
+// toleratedPercent is how much of one processor a benchmark may lose without a warning.
+const toleratedPercent = 5
 
-// HostUse is the processor time that a benchmark could not have, in percent of one processor.
-type HostUse struct {
-	Others    float64 `json:"other_programs_percent"`
-	Stolen    float64 `json:"stolen_percent"` // by the hypervisor
-	Disturbed bool    `json:"disturbed"`
-}
+// WatchHost is machine.WatchHost for a benchmark.
+func WatchHost() func() *machine.HostUse { return machine.WatchHost(toleratedPercent) }
 
-// WatchHost is called before a benchmark. The function that it returns is called when all of the
-// benchmark's processes have ended, and returns nil if the system does not tell.
-func WatchHost() func() *HostUse {
-	proc, began := os.DirFS("/proc"), time.Now()
-	before, known := readHostTicks(proc, os.Getpid())
-	return func() *HostUse {
-		after, still := readHostTicks(proc, os.Getpid())
-		if !known || !still {
-			return nil
-		}
-		return after.since(before, time.Since(began))
-	}
-}
-
-func (h *HostUse) warning() string {
+// hostWarning returns the sentences about a disturbed run, or "".
+func hostWarning(h *machine.HostUse) string {
 	if h == nil || !h.Disturbed {
 		return ""
 	}
 	return fmt.Sprintf("The host disturbed this run: other programs took %.0f %% of a processor, and the hypervisor %.0f %%. "+
 		"The times are too long, above all p99; repeat the run on a quiet machine", h.Others, h.Stolen)
-}
-
-// hostTicks count since the host's start.
-type hostTicks struct{ others, stolen int64 }
-
-func (t hostTicks) since(before hostTicks, took time.Duration) *HostUse {
-	others, stolen := max(t.others-before.others, 0), max(t.stolen-before.stolen, 0)
-	percent := func(ticks int64) float64 { return 100 * float64(ticks) * float64(tick) / float64(took) }
-	return &HostUse{Others: percent(others), Stolen: percent(stolen),
-		Disturbed: others+stolen > disturbedTicks && percent(others+stolen) > disturbedPercent}
-}
-
-// readHostTicks reads the files of proc(5). A process that has ended is in the time of its parent.
-// The kernel's threads are left out, since they work for the benchmark too.
-func readHostTicks(proc fs.FS, self int) (t hostTicks, known bool) {
-	// numbers returns the fields that follow the last mark in a file; a text is 0.
-	numbers := func(file, mark string) (all []int64) {
-		text, _ := fs.ReadFile(proc, file) // a process may have ended
-		if at := strings.LastIndex(string(text), mark); at >= 0 {
-			for field := range strings.FieldsSeq(string(text[at+len(mark):])) {
-				n, _ := strconv.ParseInt(field, 10, 64)
-				all = append(all, n)
-			}
-		}
-		return all
-	}
-	const steal, flags, userTime = 7, 6, 11 // system time and both of the children follow the last
-	cpu := numbers("stat", "cpu ")
-	if len(cpu) <= steal {
-		return t, false
-	}
-	t.stolen = cpu[steal]
-	files, _ := fs.Glob(proc, "[0-9]*/stat")
-	for _, file := range files {
-		f := numbers(file, ")")
-		if len(f) > userTime+3 && f[flags]&kernelThread == 0 && file != fmt.Sprint(self, "/stat") {
-			t.others += f[userTime] + f[userTime+1] + f[userTime+2] + f[userTime+3]
-		}
-	}
-	return t, true
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/internal/cli/release"
+	"exchange/internal/machine"
 )
 
 // Setup says how the replicas of a benchmark run.
@@ -38,7 +39,7 @@ type Report struct {
 	// Notes say what is compared with what.
 	Notes []string `json:"notes,omitempty"`
 	// Host says what else the host did; nil: the system does not tell.
-	Host *HostUse `json:"host,omitempty"`
+	Host *machine.HostUse `json:"host,omitempty"`
 
 	comparisons []comparison // Ratios in words
 }

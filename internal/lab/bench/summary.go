@@ -155,7 +155,7 @@ func (s *Summary) Print(w io.Writer) {
 		}
 		fmt.Fprintf(w, "%s: %s\n", part.command, part.title)
 		printSentences(w, report.Orders)
-		printSentences(w, report.Host.warning())
+		printSentences(w, hostWarning(report.Host))
 		for _, row := range part.rows {
 			if f := row.in(report); f != nil {
 				fmt.Fprintf(w, line, row.text, nice(f.P50), nice(f.P99), nice(f.P999))

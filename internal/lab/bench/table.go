@@ -74,7 +74,7 @@ func (r *Report) Print(w io.Writer) {
 		fmt.Fprintln(w)
 		printSentences(w, note)
 	}
-	if warning := r.Host.warning(); warning != "" {
+	if warning := hostWarning(r.Host); warning != "" {
 		fmt.Fprintln(w)
 		printSentences(w, warning)
 	}

@@ -19,6 +19,7 @@ import (
 var crowdScenarios = []Scenario{
 	{
 		Name: "reconnect-storm", Short: fmt.Sprintf("kill -9 of the leader, and %d other FIX clients log on at that moment", stormClients()),
+		crowd: stormClients(),
 		market: func(c *config.Config) {
 			cluster.SampleMarket(c)
 			addStorm(c)

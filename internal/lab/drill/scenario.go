@@ -29,6 +29,8 @@ type Scenario struct {
 	stepwise bool
 	// spare is how many more members than at the start there may be.
 	spare int
+	// crowd is how many further clients are connected at the same time.
+	crowd int
 	// network: each replica has a network of its own. durable: a weaker durability than one-disk
 	// would lose orders by design.
 	network, durable bool

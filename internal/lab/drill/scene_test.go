@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 	"weak"
+
+	"exchange/internal/machine"
 )
 
 // A suite keeps each scenario's report to its end, and has no room for their orders.
@@ -49,6 +51,40 @@ func TestALimitOfTheHostIsNoFailureOfTheExchange(t *testing.T) {
 		r.Lost = 1
 		if r.Outcome() != "fail" {
 			t.Errorf("%s hides a lost order", log)
+		}
+	}
+}
+
+func TestACrowdNeedsOpenFiles(t *testing.T) {
+	storm := Scenario{crowd: 1000}
+	if err := storm.checkOpenFiles(1024); err == nil || !strings.Contains(err.Error(), "1024 open files") {
+		t.Errorf("with the usual limit: %v", err)
+	}
+	for _, s := range Scenarios {
+		if err := s.checkOpenFiles(ampleFiles); err != nil {
+			t.Errorf("%s with the limit that is advised: %v", s.Name, err)
+		}
+	}
+}
+
+func TestAReportNamesABusyHost(t *testing.T) {
+	const warning = "the host was busy: other work took 150 % of a processor, which lengthens pauses"
+	for host, busy := range map[*machine.HostUse]bool{
+		nil: false, {Others: 10}: false, {Others: 140, Stolen: 10, Disturbed: true}: true,
+	} {
+		results := NewResults(PageFacts{})
+		for range 2 { // One drill and several drills have different texts.
+			results.Add(&Report{Scenario: Scenarios[0].Name, Verdict: "pass", Host: host})
+			var text, page strings.Builder
+			results.Print(&text)
+			if err := results.WritePage(&page, nil); err != nil {
+				t.Fatal(err)
+			}
+			for _, shown := range []string{text.String(), page.String()} {
+				if strings.Contains(shown, warning) != busy {
+					t.Errorf("%+v:\n%s", host, shown)
+				}
+			}
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (o *Options) Fits(s Scenario) error {
 	case o.Cluster.Gateways > 0 && (s.whole || s.onlyDisk):
 		return errors.New("it ends a majority of the voters, which non-voters cannot hide; leave out --gateways")
 	case !s.network:
-		return nil
+		return s.checkOpenFiles(openFilesLimit())
 	case p != "" && p != "tcp":
 		return fmt.Errorf("its replicas are on networks of their own, which --provider %s cannot cross; choose tcp", p)
 	}
@@ -98,6 +98,7 @@ func (u *Suite) Run(ctx context.Context, results *Results, between func(*Report)
 	stepsBefore := 0
 	for i, s := range u.Scenarios {
 		o := u.options(s)
+		hostUse := WatchHost()
 		report, err := u.runOne(ctx, s, o, stepsBefore)
 		if left, is := errors.AsType[leftOrders](err); is && ctx.Err() != nil {
 			results.Drills = nil
@@ -117,6 +118,9 @@ func (u *Suite) Run(ctx context.Context, results *Results, between func(*Report)
 			report.Faults = append(report.Faults, fmt.Sprintf("interrupted; the report has the first %d runs", report.Runs))
 		} else {
 			err = report.failure()
+		}
+		if o.Running == nil {
+			report.Host = hostUse()
 		}
 		results.Add(report)
 		if err != nil {
