@@ -64,6 +64,40 @@ func TestTheDemoPrintsWhatAFIXClientDoes(t *testing.T) {
 	}
 }
 
+func TestTheDemoSaysWhoMayConnect(t *testing.T) {
+	d := launchDemo(t, "--replicas", "1", "--traders", "0", "--quiet")
+	r := d.file.Replicas[0]
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	o := connect.Options{Addresses: []string{r.FIX}, Credentials: firstClient(&d.file)}
+	o.Sender = "BANZAI"
+	go func() { _, _ = connect.FIX(ctx, o) }() // The exchange sends a stranger no reason to give up.
+	awaitPrinted(t, d.said, "of a configured session: CLIENT1, CLIENT2, CLIENT3, ")
+	cancel()
+
+	if _, err := soupLogin(r.OUCH, "NOONE", "secret", "", 1); err != nil {
+		t.Fatal(err)
+	}
+	awaitPrinted(t, d.said, "no such user name; this demo has OUCH1, OUCH2, OUCH3, OUCH4\n")
+
+	for _, origin := range []string{"http://" + r.HTTP, strings.TrimSuffix(d.file.Page, "/"), "http://localhost:3000"} {
+		request(t, "GET", "http://"+r.HTTP+"/products", map[string]string{"Origin": origin})
+	}
+	awaitPrinted(t, d.said, `its origin "http://localhost:3000" is not in the setting web.origins; list it as`)
+}
+
+// The demo's advice to a refused page must work.
+func TestAMarketFileLetsAPageIn(t *testing.T) {
+	const origin = "http://localhost:3000"
+	_, f, _ := startMarket(t, "--replicas", "1", "--market", writeMarket(t, "[web]\norigins = ['"+origin+"']"))
+	for _, origin := range []string{origin, strings.TrimSuffix(f.Page, "/")} {
+		answer, body := request(t, "GET", "http://"+f.Replicas[0].HTTP+"/products", map[string]string{"Origin": origin})
+		if answer.Header.Get("Access-Control-Allow-Origin") != origin || !strings.Contains(body, "ABC-USD") {
+			t.Errorf("a page from %s gets %v %s", origin, answer.Header, body)
+		}
+	}
+}
+
 // buildInOwnModule builds a program in a module of its own, as docs/connect/go.md says.
 func buildInOwnModule(t *testing.T, source string) string {
 	root, err := filepath.Abs("../..")

@@ -14,6 +14,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/wait"
 )
 
 const (
@@ -25,10 +26,18 @@ const (
 	shortestHidden = 6
 )
 
-// These are the messages of the log lines that a demo prints. Package gateway writes them.
+// These texts are in the log lines that a demo prints with an advice of its own.
+const (
+	pageRefused    = "web page refused"
+	unknownSender  = "the SenderCompID (49) of a configured session"
+	unknownAccount = "no such user name"
+)
+
+// These are the messages of the log lines that a demo prints. The packages gateway and httpapi
+// write them.
 var (
 	clientMistakes = []string{"FIX logon refused", "FIX connection refused", "garbled FIX message ignored",
-		"FIX Logout received", "OUCH login refused", "OUCH connection refused"}
+		"FIX Logout received", "OUCH login refused", "OUCH connection refused", pageRefused}
 	clientMessages = []string{"FIX in", "FIX out"}
 )
 
@@ -81,7 +90,7 @@ func (l *clientLog) follow(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case <-time.After(readLogsEvery):
+		case <-wait.Tick(readLogsEvery):
 		}
 		c := l.demo.Cluster()
 		for _, m := range c.Members() {
@@ -136,12 +145,53 @@ func (d *Demo) printClientLine(line *clientLine) {
 	case slices.Contains(d.sampleTraders(), line.Sender), slices.Contains(d.logons.Flows, line.Username),
 		slices.Contains(d.logons.Counterparties, line.Username):
 		// The demo's own clients retry by themselves, for example in a failover.
+	case line.Message == pageRefused:
+		d.options.Notice(line.String() + "; " + d.originsAdvice())
+	case line.Expected == unknownSender:
+		senders, _ := d.usersLogins()
+		d.options.Notice(line.String() + ": " + cmp.Or(someOf(senders), "this demo has none"))
+	case line.Reason == unknownAccount:
+		_, accounts := d.usersLogins()
+		d.options.Notice(line.String() + "; this demo has " + cmp.Or(someOf(accounts), "none"))
 	case strings.Contains(line.Reason, "Password"):
 		d.options.Notice(line.String() + "; this demo's passwords are in " + filepath.Join(d.Cluster().Dir(), cluster.FileName))
 	default:
 		line.Text = d.withoutPasswords(line.Text)
 		d.options.Notice(line.String())
 	}
+}
+
+// originsAdvice says how to set web.origins in this demo, which takes settings only from its market
+// file.
+func (d *Demo) originsAdvice() string {
+	advice := "list it as origins = ['…'] in a table [web] of the market file, and start the demo again"
+	if d.text == nil {
+		advice += " with --market FILE; `exchange demo sample sandbox` prints a file to begin with"
+	}
+	return advice
+}
+
+// usersLogins returns the SenderCompIDs and the OUCH user names that are meant for the user's
+// clients.
+func (d *Demo) usersLogins() (senders, accounts []string) {
+	f, own := d.Cluster().Describe(), slices.Concat(d.sampleTraders(), d.logons.Flows, d.logons.Counterparties)
+	isUsers := func(name, samplePrefix string) bool {
+		if d.options.File == nil { // The sample market also has logins for the traders of a drill.
+			return strings.HasPrefix(name, samplePrefix)
+		}
+		return !slices.Contains(own, name)
+	}
+	for _, s := range f.FIXSessions {
+		if isUsers(s.Sender, "CLIENT") {
+			senders = append(senders, s.Sender)
+		}
+	}
+	for _, a := range f.OUCH {
+		if isUsers(a.Username, "OUCH") {
+			accounts = append(accounts, a.Username)
+		}
+	}
+	return senders, accounts
 }
 
 // withoutPasswords hides the demo's passwords. A replica knows only their hashes, and so cannot

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -331,7 +332,10 @@ func TestWebSocketRules(t *testing.T) {
 			conn.Close()
 		}
 		if response == nil || response.StatusCode != status {
-			t.Errorf("origin %s: %v, %v", origin, response, err)
+			t.Fatalf("origin %s: %v, %v", origin, response, err)
+		}
+		if body, _ := io.ReadAll(response.Body); status == 403 && !strings.Contains(string(body), "web.origins") {
+			t.Errorf("origin %s is not told the setting: %s", origin, body)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func newServer(feed *market) *Server {
 }
 
 // mayRead reports whether the request's origin may read market data. It allows requests without an
-// Origin header, pages from this host, and the configured origins.
+// Origin header, pages from this host and port, and the configured origins.
 func (s *Server) mayRead(c *fasthttp.RequestCtx) bool {
 	origin := string(c.Request.Header.Peek("Origin"))
 	if origin == "" || slices.Contains(s.feed.cfg.Origins, "*") || slices.Contains(s.feed.cfg.Origins, origin) {
@@ -144,6 +144,11 @@ func named(m *ws.Market, name string) *ws.Product {
 func (s *Server) socket(c *fasthttp.RequestCtx) {
 	if s.feed.cfg.MaxConnections == 0 {
 		refuse(c, fasthttp.StatusServiceUnavailable, "WebSocket is not served here: web.max_connections is 0")
+		return
+	}
+	if !s.mayRead(c) {
+		refuse(c, fasthttp.StatusForbidden, fmt.Sprintf("a page from %q may not read this feed: add that origin to "+
+			"the setting web.origins", c.Request.Header.Peek("Origin")))
 		return
 	}
 	// If the handshake is invalid, Upgrade has already sent the error response.

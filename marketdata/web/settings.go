@@ -20,7 +20,7 @@ type Settings struct {
 	MessageBurst     int      `toml:"message_burst" comment:"How many messages may arrive in a burst."`
 	KeptEvents       int      `toml:"kept_events" comment:"Events kept for clients that resume after a sequence number, all products together, about 100 bytes each. Older ones are rebuilt from the feed, which takes longer."`
 	AllowPlain       bool     `toml:"allow_plain" comment:"Allows the http port without TLS on an address that other hosts can reach, which replicas on several hosts need. That port also serves the replica's whole state."`
-	Origins          []string `toml:"origins" comment:"Origins of web pages that may read this data from a browser, like \"https://example.com\"; \"*\": any. Pages of the same host and programs always may."`
+	Origins          []string `toml:"origins" comment:"Origins of web pages that may read this data from a browser, like \"https://example.com\"; \"*\": any. The replicas' own pages and programs other than browsers always may."`
 
 	MaxHTTPConnections int `toml:"max_http_connections,omitempty" comment:"HTTP connections at a time on each web port, for market data and orders. At the limit, a new connection closes an idle one, preferably one without an API key. Default: 1024; at most 16384."`
 }

@@ -22,6 +22,7 @@
 //	opening.go        making requests wait while a demo builds its market
 //	page.go           the public page
 //	page_call.go      the end time of a call phase, for the public page
+//	page_refused.go   logging the web pages that the setting web.origins keeps out
 //	operator_page.go  the operator's page
 //	no_answer.go      explaining to an operator why another member does not answer
 //	profiler.go       Go's profiler, on a port of its own

@@ -16,7 +16,11 @@ import (
 // market answers health checks, orders over REST, and requests for market data. If the parameter
 // roles is true, the answer to a health check may name the replica's role.
 func (h *Server) market(c *fasthttp.RequestCtx, roles bool) {
-	if !h.answerHealth(c, roles) && h.awaitOpening(c) && !h.r.Orders.Handle(c) {
+	if h.answerHealth(c, roles) {
+		return
+	}
+	h.logRefusedPage(c)
+	if h.awaitOpening(c) && !h.r.Orders.Handle(c) {
 		h.r.Feed.Handle(c)
 	}
 }

@@ -115,6 +115,8 @@ type Server struct {
 	members *replicaapi.Client
 	// calls limits the rate of requests to /page/call.
 	calls pacer
+	// refusedPages limits the lines of logRefusedPage.
+	refusedPages refusedPages
 }
 
 func newServer(r *Replica, lookup names.LookupFunc) *Server {
