@@ -12,7 +12,7 @@ import (
 	"exchange/internal/logon"
 )
 
-// banner is what a demo says of itself when it takes orders, in 15 lines of 80 columns for three
+// banner is what a demo says of itself when it takes orders, in 16 lines of 80 columns for three
 // replicas: processes and ports, what a client of one's own logs on with, and what to type next.
 func banner(dir string, named bool, leader int, serve string, f cluster.File, p paint) []string {
 	lines := []string{
@@ -33,7 +33,7 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 	if serve == logon.ServeLeader {
 		where = " at the leader's port"
 	}
-	lines = append(lines, "", p.bold("log on with your own client")+where+" (API keys, more: "+cluster.FileName+")")
+	lines = append(lines, p.bold("log on with your own client")+where+" (API keys, more: "+cluster.FileName+")")
 	const hashedPassword = "(as in the market file)"
 	// The sample market's first sessions and accounts are its traders'.
 	if len(f.FIXSessions) > 0 && f.Certificate == "" {
@@ -47,12 +47,24 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 			func(a cluster.Account) bool { return strings.HasPrefix(a.Username, "OUCH") }), 0)]
 		lines = append(lines, fmt.Sprintf("  OUCH 5.0  username %s, password %s", a.Username, cmp.Or(a.Password, hashedPassword)))
 	}
+	// The last replica is the last to lead, and so to be killed.
+	feed := "ws://" + f.Replicas[len(f.Replicas)-1].HTTP + "/ws"
+	lines = append(lines, p.explained("  WebSocket "+feed, "market data as JSON, without a login"))
 	self, in := self(), ""
 	if named {
 		in = " --dir " + quoted(dir)
 	}
 	lines = append(lines, p.bold("in another terminal"))
-	for _, c := range [][2]string{{"status", "the leader, and whether the replicas agree"}, {"top", "replicas, price levels and trades"}, {"client", "orders by hand"}} {
+	symbol := "SYMBOL"
+	if len(f.Instruments) > 0 {
+		symbol = quoted(f.Instruments[0].Symbol)
+	}
+	for _, c := range [][2]string{
+		{"watch " + symbol, "price levels and trades from the feed"},
+		{"top", "the same, together with the replicas"},
+		{"status", "the leader, and whether the replicas agree"},
+		{"client", "orders by hand"},
+	} {
 		lines = append(lines, p.explained("  "+self+" "+c[0]+in, c[1]))
 	}
 	return append(lines, p.explained("  kill -9 PID", "of the leader: another one takes over"))

@@ -73,6 +73,11 @@ func TestDemoOnATerminal(t *testing.T) {
 			t.Errorf("%q is not in the banner", logon)
 		}
 	}
+	for _, way := range []string{"WebSocket ws://" + f.Replicas[2].HTTP + "/ws", " watch ABC --dir "} {
+		if !strings.Contains(banner, way) {
+			t.Errorf("%q is not in the banner", way)
+		}
+	}
 	lines := strings.Split(banner, "\r\n")
 	for _, line := range lines {
 		if len(line) > 80 && !strings.Contains(line, dir) {

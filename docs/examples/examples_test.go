@@ -88,7 +88,7 @@ func checkClients(t *testing.T, bin string) {
 	waitForLine(t, demo, "kill -9")
 
 	seller := command(t, exchange, "client", "--dir", dir, "--sender", "CLIENT2")
-	seller.Stdin = strings.NewReader("sell XYZ1 1000@10.00\n")
+	seller.Stdin = strings.NewReader("sell XYZ1 1000@10.00\nsell XYZ2 7@20.00\nbuy XYZ2 7@20.00\n")
 	if out, err := seller.Output(); err != nil {
 		t.Fatalf("sell: %v\n%s", err, out)
 	}
@@ -126,6 +126,8 @@ func checkClients(t *testing.T, bin string) {
 			}
 			waitForLine(t, example("itch", follower.ITCH), "trade 100 at 10.00")
 			waitForLine(t, example("websocket", follower.HTTP), "trade 100 at 10.00")
+			waitForLine(t, example("itch", "XYZ2", follower.ITCH), "trade 7 at 20.00")
+			waitForLine(t, example("websocket", "XYZ2", follower.HTTP), "trade 7 at 20.00")
 			if language == "go" {
 				waitForLine(t, example("nats", file.NATS), "trade 100 at 10.00 in XYZ1")
 			}

@@ -38,7 +38,7 @@ func runPage(term *terminal, name string, p page, earlier bool) {
 	for _, b := range p.blocks {
 		hasCluster = hasCluster || b.mark == "run" && startsCluster.MatchString(b.text)
 		if b.mark == "file" {
-			term.writeFile(b.argument, b.text)
+			term.writeFile(b.argument, term.ownPorts(b.text))
 		}
 	}
 	if !hasCluster {

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -100,7 +101,7 @@ var (
 func (term *terminal) enter(line, input, shown string) (string, error) {
 	line = term.fillIn(line)
 	program, _, _ := strings.Cut(line, " ")
-	if _, err := exec.LookPath(program); err != nil && (program == "python3" || program == "curl") &&
+	if _, err := exec.LookPath(program); err != nil && slices.Contains([]string{"python3", "curl", "node"}, program) &&
 		os.Getenv("CI") == "" {
 		term.t.Skip(err)
 	}

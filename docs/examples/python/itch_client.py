@@ -1,6 +1,7 @@
-"""Print the trades in XYZ1 from the ITCH 5.0 feed, day after day, until Ctrl-C.
+"""Print an instrument's trades from the ITCH 5.0 feed, day after day, until Ctrl-C.
 
-Usage: python3 itch_client.py HOST:PORT [authority.pem]    (the ITCH address of any replica)
+Usage: python3 itch_client.py [SYMBOL] HOST:PORT [authority.pem]
+SYMBOL is like ABC or BTC-USD (default: XYZ1). HOST:PORT is the ITCH address of any replica.
 """
 
 import socket
@@ -9,8 +10,6 @@ import struct
 import sys
 import time
 from collections.abc import Iterator
-
-SYMBOL = b"XYZ1    "
 
 
 def connect(address: str, authority: str) -> socket.socket:
@@ -64,14 +63,15 @@ def trade(shares: int, price: int, decimals: int) -> None:
     print(f"trade {quantity} at {price / 10**of_price:.{shown}f}", flush=True)
 
 
-def main(address: str, authority: str = "") -> None:
+def main(symbol: str, address: str, authority: str = "") -> None:
+    name = symbol.encode().ljust(8)
     # An execution names only the resting order, so keep each order's shares and price.
     orders: dict[int, tuple[int, int]] = {}
     decimals, instrument = 0, b""
     for m in feed(address, authority):
         # A message begins with 11 bytes: type, instrument, tracking number, time.
         kind, ref = m[:1], int.from_bytes(m[11:19], "big")
-        if kind == b"R" and m[11:19] == SYMBOL:  # the instrument is listed
+        if kind == b"R" and m[11:19] == name:  # the instrument is listed
             (decimals,) = struct.unpack_from(">I", m, 34)
             instrument = m[1:3]
         elif kind == b"Q" and m[1:3] == instrument:  # all trades of an auction
@@ -82,7 +82,7 @@ def main(address: str, authority: str = "") -> None:
             print("cancelled: the trade with the match number", ref, flush=True)
         elif kind == b"S" and m[11:12] == b"O":  # a day begins, and adds its open orders anew
             orders.clear()
-        elif kind in b"AFP" and m[24:32] == SYMBOL:
+        elif kind in b"AFP" and m[24:32] == name:
             shares, price = struct.unpack_from(">I8xI", m, 20)
             if kind == b"P":  # a hidden order traded
                 trade(shares, price, decimals)
@@ -102,6 +102,9 @@ def main(address: str, authority: str = "") -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (2, 3):
+    args = sys.argv[1:]
+    if args and ":" in args[0]:
+        args.insert(0, "XYZ1")
+    if len(args) not in (2, 3):
         sys.exit(__doc__)
-    main(*sys.argv[1:])
+    main(*args)

@@ -1,6 +1,7 @@
-"""Print the last trade in XYZ1 and each new one from the WebSocket feed, until Ctrl-C.
+"""Print an instrument's last trade and each new one from the WebSocket feed, until Ctrl-C.
 
-Usage: python3 websocket_client.py HOST:PORT [authority.pem]    (the HTTP address of any replica)
+Usage: python3 websocket_client.py [SYMBOL] HOST:PORT [authority.pem]
+SYMBOL is like ABC or BTC-USD (default: XYZ1). HOST:PORT is the HTTP address of any replica.
 
 A WebSocket library replaces send and messages. They are here so that nothing must be installed.
 """
@@ -58,9 +59,10 @@ def messages(conn: socket.socket, address: str, request: bytes) -> Iterator[byte
             return
 
 
-def follow_day(address: str, authority: str = "", **start: int) -> None:
+def follow_day(symbol: str, address: str, authority: str = "", **start: int) -> None:
     """Print trades, and return when the next trading day begins."""
-    request = {"type": "subscribe", "product_ids": ["XYZ1-USD"], "channels": ["matches"]}
+    product = symbol if "-" in symbol else f"{symbol}-USD"
+    request = {"type": "subscribe", "product_ids": [product], "channels": ["matches"]}
     with connect(address, authority) as conn:
         for text in messages(conn, address, json.dumps(request | start).encode()):
             m = json.loads(text)
@@ -74,8 +76,11 @@ def follow_day(address: str, authority: str = "", **start: int) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (2, 3):
+    args = sys.argv[1:]
+    if args and ":" in args[0]:
+        args.insert(0, "XYZ1")
+    if len(args) not in (2, 3):
         sys.exit(__doc__)
-    follow_day(*sys.argv[1:])
+    follow_day(*args)
     while True:
-        follow_day(*sys.argv[1:], from_sequence=0)  # from the new day's first event
+        follow_day(*args, from_sequence=0)  # from the new day's first event

@@ -1,4 +1,4 @@
-// This program prints the trades in XYZ1 from the ITCH 5.0 feed, day after day, until Ctrl-C.
+// This program prints an instrument's trades from the ITCH 5.0 feed, day after day, until Ctrl-C.
 package main
 
 import (
@@ -16,12 +16,17 @@ import (
 )
 
 func main() {
-	if len(os.Args) < 2 {
-		log.Fatal("arguments: the ITCH addresses of one or more replicas, and authority.pem for TLS")
+	symbol, args := "XYZ1", os.Args[1:]
+	if len(args) > 0 && !strings.Contains(args[0], ":") {
+		symbol, args = args[0], args[1:]
 	}
-	soup := &client.Soup{Addresses: os.Args[1:]} // continues at the next address when a replica fails
-	if last := len(os.Args) - 1; strings.HasSuffix(os.Args[last], ".pem") {
-		soup.Addresses, soup.TLS = os.Args[1:last], trust(os.Args[last])
+	if len(args) == 0 {
+		log.Fatal("arguments: a symbol (default: XYZ1), the ITCH addresses of one or more replicas, " +
+			"and authority.pem for TLS")
+	}
+	soup := &client.Soup{Addresses: args} // continues at the next address when a replica fails
+	if last := len(args) - 1; strings.HasSuffix(args[last], ".pem") {
+		soup.Addresses, soup.TLS = args[:last], trust(args[last])
 	}
 	var books *depth.Builder
 	market := client.Market{
@@ -30,7 +35,7 @@ func main() {
 		Ended: func() (goOn bool) { return true },
 	}
 	market.Handle = func(_ uint64, _ []byte, change *depth.Change) error {
-		if change.Traded() && change.Book == books.Book("XYZ1") {
+		if change.Traded() && change.Book == books.Book(symbol) {
 			d := change.Book.Decimals  // 4 for prices and 0 for quantities, unless the instrument has others
 			shown := max(d.Price(), 0) // Decimals can be negative: with -3, the unit is 1,000.
 			if d == 0 && change.Price%100 == 0 {
@@ -39,7 +44,7 @@ func main() {
 			fmt.Printf("trade %.*f at %.*f\n", max(d.Quantity(), 0), float64(change.Shares)/math.Pow10(d.Quantity()),
 				shown, float64(change.Price)/math.Pow10(d.Price()))
 		}
-		if change.Type == 'B' && change.Book == books.Book("XYZ1") {
+		if change.Type == 'B' && change.Book == books.Book(symbol) {
 			fmt.Println("cancelled: the trade with the match number", change.Match)
 		}
 		return nil

@@ -1,4 +1,4 @@
-// This program prints the last trade in XYZ1 and each new one over WebSocket, until Ctrl-C.
+// This program prints an instrument's last trade and each new one over WebSocket, until Ctrl-C.
 package main
 
 import (
@@ -7,19 +7,27 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 
 	"github.com/fasthttp/websocket"
 )
 
 func main() {
-	if len(os.Args) != 2 && len(os.Args) != 3 {
-		log.Fatal("arguments: the HTTP address of any replica, and authority.pem for TLS")
+	product, args := "XYZ1", os.Args[1:]
+	if len(args) > 0 && !strings.Contains(args[0], ":") {
+		product, args = args[0], args[1:]
 	}
-	url := "ws://" + os.Args[1] + "/ws"
-	if len(os.Args) == 3 {
-		url, websocket.DefaultDialer.TLSClientConfig = "wss://"+os.Args[1]+"/ws", trust(os.Args[2])
+	if len(args) != 1 && len(args) != 2 {
+		log.Fatal("arguments: a symbol (default: XYZ1), the HTTP address of any replica, and authority.pem for TLS")
 	}
-	const request = `{"type":"subscribe","product_ids":["XYZ1-USD"],"channels":["matches"]`
+	url := "ws://" + args[0] + "/ws"
+	if len(args) == 2 {
+		url, websocket.DefaultDialer.TLSClientConfig = "wss://"+args[0]+"/ws", trust(args[1])
+	}
+	if !strings.Contains(product, "-") { // A product id has the currency of the prices, like BTC-USD.
+		product += "-USD"
+	}
+	request := `{"type":"subscribe","product_ids":["` + product + `"],"channels":["matches"]`
 	followDay(url, request+`}`)
 	for {
 		followDay(url, request+`,"from_sequence":0}`) // from the new day's first event
