@@ -14,6 +14,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
+	"exchange/internal/wait"
 )
 
 // Cluster is a running cluster. Its methods may be called by any goroutine.
@@ -156,6 +157,10 @@ const (
 	// quorumPatience is how long there may be no quorum before it is said: a change of leader is
 	// over by then.
 	quorumPatience = time.Second
+	// A survey costs all replicas processor time. So if they have logged nothing for calmAfter,
+	// follow surveys a healthy cluster only once in calmSurveyEvery.
+	calmAfter       = time.Second
+	calmSurveyEvery = 2 * time.Second
 )
 
 // follow keeps cluster.json's leader true, and tells of what a person has to know of.
@@ -163,6 +168,7 @@ func (c *Cluster) follow() {
 	// lacking is how long there has been no quorum after there was one.
 	// told: 1, that there is no quorum; 2, that none comes back
 	lacking, told := time.Duration(0), 0
+	var logs logWatch
 	for {
 		s := Look(c.HTTP(), false)
 		select {
@@ -191,8 +197,35 @@ func (c *Cluster) follow() {
 			told = news
 			c.options.Notice(why + ". " + c.remedy(s, lost))
 		}
-		time.Sleep(followEvery)
+		healthy := s.Leader != 0 && why == ""
+		for surveyed := time.Now(); ; {
+			<-wait.Tick(followEvery)
+			if !logs.isCalm(c) || !healthy || time.Since(surveyed) >= calmSurveyEvery {
+				break
+			}
+		}
 	}
+}
+
+// logWatch notices when the replicas write to their logs. They log each failure, and each change of
+// the leader or the members.
+type logWatch struct {
+	bytes     int64
+	changedAt time.Time
+}
+
+// isCalm reports whether the size of the logs has stayed the same for calmAfter.
+func (w *logWatch) isCalm(c *Cluster) bool {
+	var bytes int64
+	for _, m := range c.places {
+		if info, err := os.Stat(c.Log(m.ID)); err == nil {
+			bytes += info.Size()
+		}
+	}
+	if bytes != w.bytes {
+		w.bytes, w.changedAt = bytes, time.Now()
+	}
+	return time.Since(w.changedAt) >= calmAfter
 }
 
 // remedy is what to do without a quorum.

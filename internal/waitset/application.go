@@ -17,3 +17,12 @@ type Poller interface {
 	// as a client that writes into shared memory.
 	Polls() bool
 }
+
+// Dozer is implemented by a replica's application that can trade a little latency in a quiet
+// cluster for processor time. It matters only for a loop that has no Set, and so has to nap.
+type Dozer interface {
+	// Dozes is called once, when the replica is created. If it returns true, the loop may call the
+	// application only every 20 ms, unless the loop is woken or Polls is true.
+	Dozes() bool
+	Poller
+}

@@ -8,6 +8,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/names"
+	"exchange/internal/wait"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/moldudp64"
 	"exchange/ouch/soupbin"
@@ -130,12 +131,10 @@ func (l *moldLine) from() uint64 {
 
 // savePosition regularly saves the next feed number to be sent, until l is closed.
 func (l *moldLine) savePosition(p *moldudp64.Publisher) {
-	tick := time.NewTicker(savePositionEvery)
-	defer tick.Stop()
 	for {
 		l.place.note(p.Status().Next)
 		select {
-		case <-tick.C:
+		case <-wait.Tick(savePositionEvery):
 		case <-l.closed:
 			return
 		}
