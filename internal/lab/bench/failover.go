@@ -67,8 +67,9 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 		}
 		for run := range way.runs {
 			err := b.run(ctx, way.signal, &phases)
-			for ; errors.Is(err, errMissed); err = b.run(ctx, way.signal, &phases) {
+			for tries := 1; errors.Is(err, errMissed) && tries < mostTries; tries++ {
 				b.missed++
+				err = b.run(ctx, way.signal, &phases)
 			}
 			if err != nil {
 				return nil, fmt.Errorf("%s, run %d: %w", way.name, run+1, err)
@@ -130,6 +131,9 @@ type failoverBench struct {
 
 // errMissed: another led already when the strike came, as may be on a busy machine.
 var errMissed = errors.New("the struck process led no more")
+
+// mostTries is how many strikes in a row may miss before the benchmark gives up.
+const mostTries = 100
 
 func (b *failoverBench) start(id int) (err error) {
 	b.incarnations[id]++

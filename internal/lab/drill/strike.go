@@ -17,13 +17,24 @@ import (
 
 // once is one run.
 func (s *scene) once(ctx context.Context) error {
-	for {
-		err := s.attempt(ctx)
+	return s.repeatMissed(func() error { return s.attempt(ctx) })
+}
+
+// mostMisses is how many strikes in a row may miss before the drill gives up. A busy host makes a
+// few strikes miss.
+const mostMisses = 20
+
+// repeatMissed repeats an attempt whose strike has missed the leader, and counts the misses.
+func (s *scene) repeatMissed(attempt func() error) error {
+	for range mostMisses {
+		err := attempt()
 		if !errors.Is(err, errMissed) {
 			return err
 		}
 		s.report.Missed++
 	}
+	return fmt.Errorf("%d strikes in a row could not be measured, because the leader kept changing by itself; "+
+		"run the drill on a less busy host", mostMisses)
 }
 
 // attempt is one strike, and what follows.
