@@ -3,19 +3,15 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/remote"
-	"exchange/internal/replicaapi"
 )
 
 // Attached is a cluster that somebody else has started, for one goroutine of a drill. Its methods
@@ -129,40 +125,6 @@ func (a *Attached) signal(id int, s syscall.Signal) (at int64, err error) {
 	}
 	a.pids[id] = pid
 	return Monotonic(), syscall.Kill(pid, s)
-}
-
-// listens tells whether a process of this host has the port of an address of this host. The id that
-// a replica reports may be one of another host or container, and mean another process here.
-func listens(pid int, address string) bool {
-	u, err := url.Parse(replicaapi.URL(address))
-	if err != nil {
-		return false
-	}
-	at, err := net.ResolveUDPAddr("udp", u.Host)
-	if err != nil {
-		return false
-	}
-	local, err := net.ListenUDP("udp", &net.UDPAddr{IP: at.IP})
-	if err != nil {
-		return false
-	}
-	local.Close()
-	var sockets []string
-	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		text, _ := os.ReadFile(table)
-		for line := range strings.Lines(string(text)) {
-			const listening = "0A"
-			f := strings.Fields(line)
-			if len(f) > 9 && f[3] == listening && strings.HasSuffix(f[1], fmt.Sprintf(":%04X", at.Port)) {
-				sockets = append(sockets, "socket:["+f[9]+"]")
-			}
-		}
-	}
-	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
-	return slices.ContainsFunc(files, func(file string) bool {
-		target, _ := os.Readlink(file)
-		return slices.Contains(sockets, target)
-	})
 }
 
 // HasOrders tells whether an instrument's book shows any orders.
