@@ -63,6 +63,26 @@ func TestLeaderAndItsSuccessorAreKilled(t *testing.T) {
 	}
 }
 
+// A demo's replicas do not wait for their disks. If all are killed at once, their journals still
+// have every order in shared memory, so the market continues without `exchange recover`.
+func TestADemoContinuesAfterAllReplicasAreKilled(t *testing.T) {
+	dir := startDemo(t)
+	saysInOrder(t, succeeds(t, "buy XYZ1 100@10.00\n", "client", "--dir", dir), "accepted")
+	_, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.AllServe() })
+	killed := map[int]bool{}
+	for _, r := range f.Replicas {
+		killed[r.PID] = true
+		if err := syscall.Kill(r.PID, syscall.SIGKILL); err != nil {
+			t.Fatal(err)
+		}
+	}
+	waitFor(t, dir, func(s cluster.Survey) bool {
+		return s.Leader != 0 && !killed[s.Status(s.Leader).PID] && s.Voters() == 3 && s.AllServe()
+	})
+	saysInOrder(t, succeeds(t, "sell XYZ1 150@9.00\n", "client", "--dir", dir, "--sender", "CLIENT2"),
+		"filled 100@10.00, 100 done, 50 open")
+}
+
 // A buyer over FIX and a seller over REST trade with each other, and each gets the fill.
 func TestAnOrderOverFIXAndOneOverREST(t *testing.T) {
 	dir := startDemo(t)

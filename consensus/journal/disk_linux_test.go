@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"exchange/internal/disk"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -14,6 +16,7 @@ import (
 // and mapped, but the process dies when it writes to the missing pages. So mapFile must return an
 // error, and the journal then runs without shared memory.
 func TestTooLittleSharedMemory(t *testing.T) {
+	sharedMemory := disk.SharedMemory()
 	var has unix.Statfs_t
 	if err := unix.Statfs(sharedMemory, &has); err != nil || has.Blocks == 0 || has.Blocks*uint64(has.Bsize) >= 1<<40 {
 		t.Skipf("%s has no bound here: %v", sharedMemory, err)

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"exchange/internal/disk"
 )
 
 // appendsIn is the environment variable that gives a child process of TestKilled its journal's
@@ -41,8 +43,13 @@ func appendForever(dir string) {
 	}
 }
 
+// substituteMemory gives the test and its child processes a directory in place of shared memory, if
+// the system has none.
+func substituteMemory(t *testing.T) { t.Setenv(disk.SubstituteVariable, t.TempDir()) }
+
 // A process is killed repeatedly while it appends. Its journal must have every appended record.
 func TestKilled(t *testing.T) {
+	substituteMemory(t)
 	dir := t.TempDir()
 	last := uint64(0)
 	for range 5 {

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"exchange/internal/disk"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -25,7 +27,7 @@ const (
 )
 
 func memoryName(dir *unix.Stat_t) string {
-	return filepath.Join(sharedMemory, fmt.Sprintf("exchange-journal-%x-%x", dir.Dev, dir.Ino))
+	return filepath.Join(disk.SharedMemory(), fmt.Sprintf("exchange-journal-%x-%x", dir.Dev, dir.Ino))
 }
 
 // mountNamespace returns the name of this process's mount namespace, or "" if the system does not
@@ -48,7 +50,7 @@ func noteHome(ring []byte, dir string) {
 
 // Sweep removes the shared memory of killed replicas whose directories are gone.
 func Sweep() {
-	names, _ := filepath.Glob(filepath.Join(sharedMemory, memoryPattern))
+	names, _ := filepath.Glob(filepath.Join(disk.SharedMemory(), memoryPattern))
 	for _, name := range names {
 		f, err := os.OpenFile(name, os.O_RDONLY|unix.O_NOFOLLOW, 0)
 		if err != nil {

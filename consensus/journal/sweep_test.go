@@ -12,9 +12,7 @@ import (
 // The function Sweep removes the shared memory of killed replicas. It must keep the memory as long
 // as the replica's directory exists.
 func TestSweep(t *testing.T) {
-	if _, err := os.Stat(sharedMemory); err != nil {
-		t.Skip(err)
-	}
+	substituteMemory(t)
 	parent := t.TempDir()
 	ring := func(dir string) string {
 		dir = filepath.Join(parent, dir)
@@ -67,9 +65,7 @@ func TestSweep(t *testing.T) {
 // memory. The function Sweep must not remove the memory while it is in use. The new journal must
 // get a ring buffer of the full size, although the old memory is smaller.
 func TestMemoryOfAnEarlierDirectory(t *testing.T) {
-	if _, err := os.Stat(sharedMemory); err != nil {
-		t.Skip(err)
-	}
+	substituteMemory(t)
 	dir := t.TempDir()
 	m, err := SystemDisk().Memory(dir, 2*ringPage)
 	if err != nil || m.Volatile != "" {

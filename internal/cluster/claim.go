@@ -80,7 +80,7 @@ func newClaim(dir string, replicas int, directories []string) (*claim, error) {
 		}
 	}
 	var taken []string
-	names := slices.Collect(maps.Keys(c.Files))
+	names := append(slices.Collect(maps.Keys(c.Files)), memoryName)
 	for id := 1; id <= replicas; id++ {
 		names = append(names, fileName(id, journalKind), fileName(id, spareKind), fileName(id, hostKind))
 	}
@@ -196,6 +196,9 @@ func (c *claim) remove(dir string, keepLogs bool) (kept []string) {
 				kept = append(kept, name)
 			}
 		}
+	}
+	if removeSubstituteMemory(dir) != nil {
+		kept = append(kept, memoryName)
 	}
 	// Replicas that began again after a loss meet in an empty directory with a new name.
 	places, _ := filepath.Glob(filepath.Join(dir, replica.EpochPrefix+"[0-9]*"))

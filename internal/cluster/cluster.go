@@ -82,6 +82,10 @@ func newCluster(o Options) *Cluster {
 }
 
 func (c *Cluster) startReplicas() (*Cluster, error) {
+	if err := c.makeSubstituteMemory(); err != nil {
+		c.Stop()
+		return nil, StartError{err}
+	}
 	for id := 1; id <= c.options.members(); id++ {
 		if err := c.Supervisor.Restart(id); err != nil {
 			c.Stop()
@@ -101,7 +105,8 @@ func (c *Cluster) serve(id int, log string) localcluster.Command {
 		args = []string{"serve", "--id", fmt.Sprint(id), "--join", address.(string), "--dir", c.file(id, hostKind), "--leashed"}
 	}
 	return localcluster.Command{
-		Program: c.program(id), Args: append(args, c.demoArguments()...), Env: c.environment(id),
+		Program: c.program(id), Args: append(args, c.demoArguments()...),
+		Env: append(c.environment(id), c.substituteMemory()),
 		Log: log, SameSession: c.options.SameSession,
 	}
 }
@@ -352,6 +357,7 @@ func (c *Cluster) release() {
 	if c.hasMarket(c.claim) {
 		c.removeOwn(FileName)
 		c.removeOwn(openingName)
+		_ = removeSubstituteMemory(c.dir) // the next start tries again
 		c.lock.Close()
 		return
 	}

@@ -20,6 +20,7 @@
 //	prepare.go     writes the replicas' files; configure.go changes one for its next start
 //	installed.go   the settings and certificates of `exchange config init`, on one machine
 //	light.go       the bounds of a demo's memory and files
+//	memory.go      the journals' shared memory, and its substitute on macOS
 //	ports.go       the replicas' ports; addresses.go their loopback addresses
 //	hosts.go       follows changes of members
 //	claim.go       which files in the directory belong to the cluster; lock.go, clean.go, trust.go
@@ -35,4 +36,5 @@
 //	faults.go      for drills: faults of disks and clocks, and the replicas' logs
 //	older.go       for drills: a replica runs another version of the program
 //	attached.go    for drills: a cluster that somebody else has started; clocks.go its hosts' clocks
+//	port_owner.go  for drills: whether a process of this host listens at a replica's port
 package cluster

@@ -1,11 +1,9 @@
 package cluster
 
 import (
-	"fmt"
 	"time"
 
 	"exchange/internal/config"
-	"exchange/internal/disk"
 )
 
 // A demo must run all day on a laptop. These things grow while it trades, and each has a bound:
@@ -35,20 +33,4 @@ func lighten(c *config.Config) {
 // that stays in its directory keeps all of it.
 func (c *Cluster) IsDisposable() bool {
 	return c.options.Disposable && !c.options.lasts()
-}
-
-// journalSharedBytes is a little more than the shared memory of a demo's journal.
-const journalSharedBytes = 4<<20 + 64<<10
-
-// checkSharedMemory warns if the journals do not fit into /dev/shm. A killed replica then looks
-// like one whose host has lost power.
-func (c *Cluster) checkSharedMemory() {
-	needed := uint64(c.options.members()) * journalSharedBytes
-	free, size, err := disk.Space("/dev/shm")
-	if err != nil || size == 0 || free >= needed || c.base.JournalDir() == "" {
-		return
-	}
-	c.options.Notice(fmt.Sprintf("/dev/shm has %d MiB free, and the journals need %d MiB. If most replicas are "+
-		"killed at once, the market may wait for exchange recover; enlarge /dev/shm (docker run --shm-size)",
-		free>>20, needed>>20+1))
 }
