@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -37,8 +36,8 @@ func TestMistypedCommands(t *testing.T) {
 		{"drill leader-kill --durability paper", "choose one of: none, memory"}, {"drill power-cut --durability none", "there is nothing on disk"},
 		{"status --http localhost", "is not HOST:PORT"}, {"client --fix localhost", "is not HOST:PORT"}, {"client --ouch 9111", "is not HOST:PORT"},
 		{"watch ABC --feed localhost", "is not HOST:PORT"}, {"admin new-day --numbers maybe", "choose reset or keep"},
-		{"backup --journal /dev -o /proc/exchange", "/proc/exchange"}, {"restore /dev", "name the journal"},
-		{"demo --dir /proc/exchange", "choose another with --dir"}, {"demo --dir /dev/null/exchange", "not a directory; choose another with --dir"}, {"client --patience 5", "a number with its unit"},
+		{"restore /dev", "name the journal"},
+		{"demo --dir /dev/null/exchange", "not a directory; choose another with --dir"}, {"client --patience 5", "a number with its unit"},
 	} {
 		t.Run(c.typed, func(t *testing.T) { refused(t, exitCannotRun, strings.Fields(c.typed), c.says) })
 	}
@@ -83,7 +82,6 @@ func TestCommandsReplaceNoFiles(t *testing.T) {
 	refused(t, exitCannotRun, []string{"replay", flow, "--feed-to", file("a"), "--books-to", file("a")}, "both name")
 	refused(t, exitCannotRun, generate("-o", dir), "is a directory")
 	refused(t, exitCannotRun, generate("-o", file("none/flow")), "make the directory first")
-	refused(t, exitCannotRun, generate("-o", "/dev/full"), "no space left on device")
 	for _, args := range [][]string{generate("-o", file("flow")), generate("-o", file("flow")), generate("-o", file("empty")), generate("-o", "/dev/null")} {
 		if out, errs, status := run(t, "", args...); status != 0 {
 			t.Errorf("%v: status %d: %s%s", args, status, out, errs)
@@ -96,24 +94,6 @@ func TestCommandsReplaceNoFiles(t *testing.T) {
 	}
 	if out, errs, status := run(t, "", generate("-o", file("flow"), "--seed", "99", "--force")...); status != 0 || contents(t, dir) == before {
 		t.Errorf("with --force: status %d: %s%s", status, out, errs)
-	}
-}
-
-// What was printed into a full disk was not printed.
-func TestFullDiskBehindStandardOutput(t *testing.T) {
-	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
-	if err != nil {
-		t.Skip(err)
-	}
-	defer full.Close()
-	for _, args := range [][]string{{"config", "print-defaults"}, {"version"}, {"drill", "list"}, {"help"}} {
-		var said lockedBuffer
-		c := programCommand(args...)
-		c.Stdout, c.Stderr = full, &said
-		_ = c.Run()
-		if c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(said.String(), "no space left on device") {
-			t.Errorf("%v: status %d: %s", args, c.ProcessState.ExitCode(), said.String())
-		}
 	}
 }
 

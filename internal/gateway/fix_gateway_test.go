@@ -183,7 +183,7 @@ func TestFIXOverTLS(t *testing.T) {
 	authority, with, without := certificates(t, dir, "client-one")
 	v := openVenue(t, nil, func(c *Config) {
 		c.FIXTLS = "127.0.0.1:0"
-		c.FIX = "127.0.0.2:0"
+		c.FIX = "127.0.0.1:0"
 		c.Gateway.TLSCertificate, c.Gateway.TLSKey = filepath.Join(dir, "venue.pem"), filepath.Join(dir, "venue.key")
 		c.Gateway.TLSClientAuthority = authority
 		c.FIXSessions[0].Certificate = "client-one"

@@ -20,7 +20,7 @@ func TestFIXLogonTimeLimit(t *testing.T) {
 	dir := t.TempDir()
 	certificates(t, dir, "client-one")
 	v := openVenue(t, nil, func(c *Config) {
-		c.FIX, c.FIXTLS = "127.0.0.2:0", "127.0.0.1:0"
+		c.FIX, c.FIXTLS = "127.0.0.1:0", "127.0.0.1:0"
 		c.Gateway.TLSCertificate, c.Gateway.TLSKey = filepath.Join(dir, "venue.pem"), filepath.Join(dir, "venue.key")
 	})
 	silent, slow := v.call("CLIENT1", nil), v.call("CLIENT1", nil)

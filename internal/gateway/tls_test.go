@@ -78,7 +78,7 @@ func TestOUCHOverTLS(t *testing.T) {
 	authority, with, without := certificates(t, dir, "client-one")
 	v := openVenue(t, nil, func(c *Config) {
 		c.OUCHTLS = "127.0.0.1:0"
-		c.OUCH = "127.0.0.2:0"
+		c.OUCH = "127.0.0.1:0"
 		c.Gateway.TLSCertificate, c.Gateway.TLSKey = filepath.Join(dir, "venue.pem"), filepath.Join(dir, "venue.key")
 		c.Gateway.TLSClientAuthority = authority
 		c.OUCHAccounts[0].Certificate = "client-one"

@@ -1,7 +1,6 @@
 package tcp
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -15,7 +14,7 @@ func freeAddresses(t testing.TB, n rdmaio.NodeID) map[rdmaio.NodeID]string {
 	t.Helper()
 	all := map[rdmaio.NodeID]string{}
 	for id := rdmaio.NodeID(1); id <= n; id++ {
-		all[id] = testnet.Address(t, fmt.Sprintf("127.0.0.%d", id))
+		all[id] = testnet.Address(t, "127.0.0.1")
 	}
 	return all
 }
