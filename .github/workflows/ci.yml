@@ -1,4 +1,4 @@
-# All checks are in .ci/run, so that they also run on a developer's machine.
+# All checks are in .ci/, so that they also run on a developer's machine.
 name: CI
 
 on:
@@ -55,3 +55,18 @@ jobs:
         with:
           init-shell: none
       - run: bash .ci/run ${{ matrix.stage }}
+
+  # The README and the tutorial on a real Mac. The stage portability runs the same on Linux.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version: '1.26'
+      - run: go test ./...
+      - if: ${{ !cancelled() }}
+        run: sh .ci/macos/first-steps.sh
