@@ -67,7 +67,11 @@ func replicaConfig(t *testing.T, change func(*config.Config)) (file string, c co
 
 // No command replaces a file unless it is asked to.
 func TestCommandsReplaceNoFiles(t *testing.T) {
-	dir := t.TempDir()
+	// Some messages name a file by its real path, and on macOS the temporary directory has a link.
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
 	file := func(name string) string { return filepath.Join(dir, name) }
 	writeFiles(t, dir, map[string]string{"notes": "somebody's", "empty": ""})
 	small := []string{"--records", "200", "--prefill", "20"}
