@@ -1,5 +1,5 @@
 # One-line tasks. `make check` is what CI runs; `.ci/run --help` lists its stages.
-.PHONY: run test race drill simulate operators planted instructions budgets profile reference compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-verbs dist-check
+.PHONY: run test race drill simulate operators planted planted-copies planted-patches instructions budgets profile reference compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-verbs dist-check
 
 run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
@@ -11,7 +11,9 @@ simulate: ; go run ./cmd/exchange simulate --seeds 1-2000
 operators: ; go test ./consensus/replica -timeout 2h -run TestOperators -operators 1-800
 # Every package with such a test, so that a test that moves is still run.
 PLANTED = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestPlanted' .)))
-planted: ; go test -tags planted,long -timeout 30m -run Planted -v $(PLANTED)
+planted: ; sh internal/planted/patches.sh run go test -tags planted,long -timeout 30m -run Planted -v $(PLANTED)
+planted-copies: ; sh internal/planted/patches.sh copy
+planted-patches: ; sh internal/planted/patches.sh write
 instructions: ; go test -ldflags='-s=false -w=false' ./internal/lab/bench -run '^$$' -bench Instructions -benchtime 1x $(STORE)
 budgets: ; $(MAKE) instructions STORE=-store
 profile:

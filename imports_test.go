@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"maps"
+	"os"
 	"path"
 	"slices"
 	"strconv"
@@ -182,6 +183,35 @@ func TestEveryPermissionIsUsed(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Planted bugs are in patches (CONTRIBUTING.md), so that a reader of the product meets none.
+func TestOnlyBuildsWithPlantedBugsImportTheirSwitch(t *testing.T) {
+	found := 0
+	for file, imports := range importsByFile(t) {
+		if !slices.Contains(imports, "internal/planted") {
+			continue
+		}
+		found++
+		if !needsTag(t, file, "planted") {
+			t.Errorf("%s imports internal/planted: move the bug to testdata/planted.patch", file)
+		}
+	}
+	if found == 0 {
+		t.Error("nothing imports internal/planted: was it renamed?")
+	}
+}
+
+// needsTag reports whether the file's build constraint is the tag, or joins it to others with &&.
+func needsTag(t *testing.T, file, tag string) bool {
+	t.Helper()
+	source, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	line, _, _ := strings.Cut(string(source), "\n")
+	terms, constrained := strings.CutPrefix(line, "//go:build ")
+	return constrained && !strings.Contains(terms, "||") && slices.Contains(strings.Split(terms, " && "), tag)
 }
 
 func anyWithin(paths []string, folder string) bool {

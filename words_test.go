@@ -4,7 +4,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"maps"
 	"os"
 	"path"
@@ -154,9 +153,6 @@ func TestThePrintedTextHasNoRetiredWords(t *testing.T) {
 			t.Fatal(err)
 		}
 		ast.Inspect(parsed, func(n ast.Node) bool {
-			if call, is := n.(*ast.CallExpr); is {
-				return !strings.HasPrefix(types.ExprString(call.Fun), "planted.") // the name of a mutation
-			}
 			text, is := joinedLiteral(n)
 			if is && strings.ContainsAny(text, " \t") {
 				for kept := range keptTexts {

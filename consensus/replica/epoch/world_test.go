@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"exchange/consensus"
-	"exchange/internal/planted"
 )
 
 // The simulation runs whole clusters with their memory, journals and clients, in steps of one tick.
@@ -265,7 +264,7 @@ func (w *world) work() {
 			h.synced = h.synced + w.random.IntN(len(h.journal)-h.synced+1)
 		}
 		h.member.Stored(positionOf(h.journal[:h.synced]))
-		if h.voter && h.synced >= h.admitted || planted.Bug("counts before it has what was released") {
+		if h.voter && h.synced >= h.admitted {
 			h.member.Joined()
 		}
 	}
@@ -320,7 +319,7 @@ func (w *world) takeState(h *host, l *life) {
 			}
 			n = 0
 		}
-		if counts := h.record.Log == h.runs; len(other.journal) >= n && (!counts || len(other.journal) >= len(h.journal) || planted.Bug("state behind the journal")) {
+		if counts := h.record.Log == h.runs; len(other.journal) >= n && (!counts || len(other.journal) >= len(h.journal)) {
 			if counts && len(other.journal) < min(h.synced, len(w.released)) {
 				w.failf("the journal of replica %d counts, and loses acknowledged entries", h.id)
 			}

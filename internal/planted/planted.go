@@ -12,6 +12,17 @@ var (
 	shown   atomic.Bool
 )
 
+// patched reports whether the build has the patches. This package's own patch makes it true.
+const patched = false
+
+// Without the patches no bug can be switched on, so a test of a bug would prove nothing.
+func init() {
+	if !patched {
+		panic("this build has the tag planted, but not the planted bugs: use make planted, " +
+			"or put internal/planted/patches.sh run before the go command")
+	}
+}
+
 // Plant switches a bug on, and the previous one off. The empty name switches all bugs off. No code
 // that calls Bug may run meanwhile.
 func Plant(name string) { current = name }
