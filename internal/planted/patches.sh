@@ -21,10 +21,10 @@ patches() { find . -name '.?*' -prune -o -path '*/testdata/planted.patch' -print
 # copies DIR lists the Go files below DIR.
 copies() { (cd "$1" && find . -name '*.go' | cut -c3- | LC_ALL=C sort); }
 
-# apply DIR [OPTION] copies the files that the patches name into DIR, and patches the copies.
+# apply DIR copies the files that the patches name into DIR, and patches the copies. If a patch does
+# not apply, the hunks that do not fit go to .rej files, and apply fails.
 apply() {
   dir=$1
-  shift
   status=0
   for patch in $(patches); do
     sed -n 's|^+++ b/||p' "$patch" | while read -r file; do
@@ -32,7 +32,7 @@ apply() {
       mkdir -p "$dir/${file%/*}"
       cat "$file" > "$dir/$file"
     done || exit 1
-    plain_git -C "$dir" apply "$@" < "$patch" || status=1
+    plain_git -C "$dir" apply < "$patch" || plain_git -C "$dir" apply --reject < "$patch" || status=1
   done
   return "$status"
 }
@@ -50,7 +50,7 @@ run() {
 copy() {
   [ ! -e .planted ] || fail ".planted/ exists: run make planted-patches, or remove the folder"
   mkdir .planted
-  apply .planted --reject --quiet || fail "put these hunks into the copies by hand, and remove the files:
+  apply .planted || fail "put these hunks into the copies by hand, and remove the files:
 $(find .planted -name '*.rej')"
 }
 
