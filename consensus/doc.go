@@ -192,8 +192,8 @@
 // repeatedly or is cut off, WRITEs are torn, and majorities are lost. paper_test.go (replication
 // plane) and paper_background_test.go have a test for each claim of the paper, with its section.
 // rules_test.go covers rules that whole runs rarely need. random_test.go and overtaking_test.go
-// have random runs, and alloc_test.go checks that a command allocates nothing. With "make
-// planted", planted_test.go switches on one deliberate bug after the other, and expects its test to
+// have random runs, and alloc_test.go checks that a command allocates nothing. planted_test.go
+// switches on the deliberate bugs of testdata/planted.patch one by one, and expects their tests to
 // fail. model/ has the rules for permissions, prepare and early commits in Promela. early_test.go
 // counts the round trips until an entry is durable, and grant_test.go those of a change of leader.
 package consensus

@@ -32,7 +32,8 @@ apply() {
       mkdir -p "$dir/${file%/*}"
       cat "$file" > "$dir/$file"
     done || exit 1
-    plain_git -C "$dir" apply < "$patch" || plain_git -C "$dir" apply --reject < "$patch" || status=1
+    plain_git -C "$dir" apply < "$patch" ||
+      plain_git -C "$dir" apply --reject < "$patch" || status=1
   done
   return "$status"
 }
