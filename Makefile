@@ -35,7 +35,7 @@ fix-suites: ; sh fix/peers/suites.sh
 fix-42: ; sh fix/peers/fix42.sh
 fix-dictionaries: ; sh fix/peers/dictionaries.sh
 redis-suite: ; sh internal/replicate/redis/suite/run.sh
-alerts: ; sh cmd/exchange/testdata/alerts/check.sh
+alerts: ; sh internal/endtoend/testdata/alerts/check.sh
 dist:   ; go run ./packaging
 dist-verbs: ; go run ./packaging -verbs -o dist/verbs
 dist-check: dist ; packaging/check.sh

@@ -19,9 +19,9 @@ const module = "exchange"
 var dependencyOnlyIn = map[string][]string{
 	"github.com/rs/zerolog":             {"internal", "marketdata/web"},
 	"github.com/valyala/fasthttp":       {"internal", "marketdata/web"},
-	"github.com/fasthttp/websocket":     {"docs/examples", "cmd/exchange", "internal", "marketdata/web"},
+	"github.com/fasthttp/websocket":     {"docs/examples", "internal", "marketdata/web"},
 	"github.com/shopspring/decimal":     {"internal"},
-	"github.com/prometheus":             {"cmd/exchange", "internal/server"},
+	"github.com/prometheus":             {"internal/endtoend", "internal/server"},
 	"github.com/parquet-go/parquet-go":  {"internal/export/table", "internal/export/decimals_test.go"},
 	"github.com/nats-io/nats.go":        {"internal/bridge", "docs/examples", "internal/lab/drill/week"},
 	"github.com/nats-io/nats-server/v2": {"internal/demo", "internal/lab/drill/week"},

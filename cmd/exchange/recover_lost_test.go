@@ -9,7 +9,11 @@ import (
 )
 
 func TestTheListOfLossesNamesMembersThatHaveLeft(t *testing.T) {
-	cfg := newServed(t, func(*config.Config) {}).cfg[1]
+	cfg := config.Default()
+	cfg.ID, cfg.Dir, cfg.Provider, cfg.Members = 1, t.TempDir(), "tcp", nil
+	for id := 1; id <= 3; id++ {
+		cfg.Members = append(cfg.Members, config.MemberAt("127.0.0.1", 9100, id))
+	}
 	present := replica.Membership{Version: 2, Members: []replica.Member{{ID: 1}, {ID: 3, Since: 2}, {ID: 4}}}
 	former := formerMembers(&cfg, []export.Loss{{Places: []string{t.TempDir()}}}, present)
 	if len(former) != 2 || former[0].ID != 2 || former[1].ID != 3 {

@@ -46,7 +46,7 @@ func must(t *testing.T, err error) {
 func unpack(t *testing.T, stored [2]string) string {
 	t.Helper()
 	dir := t.TempDir()
-	if out, err := exec.Command("tar", "-xzf", "../../cmd/exchange/testdata/stored/"+stored[0]+".tar.gz", "-C", dir).CombinedOutput(); err != nil {
+	if out, err := exec.Command("tar", "-xzf", "../endtoend/testdata/stored/"+stored[0]+".tar.gz", "-C", dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	return filepath.Join(dir, stored[1])

@@ -20,7 +20,7 @@ import (
 const builtIn = "EXCHANGE_PROGRAMS"
 
 // Main is the TestMain of a package whose tests run a program of cmd/. It sets path to the program
-// before it runs them.
+// before it runs them. Go's cache forgets their results when the program's source changes.
 func Main(m *testing.M, name string, path *string) {
 	// Under nohup, and in the background of a script, the tests ignore these signals. The processes
 	// that they start would inherit that, unless there is a handler.
@@ -36,6 +36,9 @@ func Main(m *testing.M, name string, path *string) {
 	}
 	*path = filepath.Join(dir, name)
 	m.Run()
+	if err := dependOnSources(name); err != nil {
+		panic(fmt.Errorf("note the source files of %s: %w", name, err))
+	}
 }
 
 // build builds a program into a new directory, or ends the process.

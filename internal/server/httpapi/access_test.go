@@ -128,7 +128,7 @@ func TestAccessTable(t *testing.T) {
 			}
 		},
 		"http_public": func(t *testing.T) {
-			// TestAdministrationClosedOnHTTP in cmd/exchange checks the routes of this port.
+			// TestAdministrationClosedOnHTTP in internal/endtoend checks the routes of this port.
 			c := asked("GET", "/page/replica", "127.0.0.1", "127.0.0.1")
 			h.public(ports.PublicPage)(c)
 			if strings.TrimSpace(string(c.Response.Body())) != `{"id":1}` {
@@ -178,7 +178,7 @@ func TestAccessTable(t *testing.T) {
 		// The tests of shm and of the cluster check these two rows: SO_PEERCRED, and files of other
 		// users.
 		"@exchange-shm-*": func(*testing.T) {}, "replica-*": func(*testing.T) {},
-		// TestPage in cmd/exchange checks the demo's page.
+		// TestPage in internal/endtoend checks the demo's page.
 		"exchange demo": func(*testing.T) {},
 		// TestResetGivesTheSameMarket and TestClass check the demo's other routes and its public
 		// page.

@@ -1,0 +1,77 @@
+//go:build long
+
+package endtoend
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"exchange/internal/cluster"
+	"exchange/internal/lab/drill"
+)
+
+func TestDrillsInARunningCluster(t *testing.T) {
+	dir := startDemo(t, usualHeartbeat)
+	config := filepath.Join(dir, "replica-1.toml")
+	at := func(where, typed string) []string {
+		return append(strings.Fields("drill "+typed), "--rate", "200", "--cluster", where, "--allow-production")
+	}
+	refused(t, exitCannotRun, []string{"drill", "handover", "--cluster", dir}, "--allow-production")
+	refused(t, exitCannotRun, at(dir, "power-cut"), "needs a cluster of its own")
+	refused(t, exitCannotRun, at(dir, "handover --sessions NOBODY"), "no FIX session")
+	refused(t, exitCannotRun, at(config, "handover"), "--symbol and --sessions")
+	refused(t, exitCannotRun, at(config, "handover --symbol XYZ2 --sessions TRADER1"), "needs a password")
+	refused(t, exitCannotRun, at(t.TempDir(), "handover"), "no demo runs in")
+	refused(t, exitCannotRun, at(dir+"/gone", "handover"), "name the directory of a running demo")
+	if _, errs, status := run(t, "buy XYZ1 100@10.00\nquit\n", "client", "--dir", dir); status != 0 {
+		t.Fatal(errs)
+	}
+	_, file := waitFor(t, dir, func(s cluster.Survey) bool { return s.Voters() == 3 && s.Status(1).Resting == 1 })
+	refused(t, exitCannotRun, at(dir, "handover --symbol XYZ1"), "has open orders")
+
+	secrets := t.TempDir()
+	writeFiles(t, secrets, map[string]string{"password": file.FIXSessions[0].Password})
+	for _, args := range [][]string{
+		at(dir, "run leader-kill follower-kill"), // the second one finds the sessions used
+		at(config, "run handover --symbol XYZ2 --sessions TRADER1 --password-file "+secrets+"/password"),
+	} {
+		text, errs, status := run(t, "", append(args, "--runs", "1", "--json")...)
+		var results drill.Results
+		if err := json.Unmarshal([]byte(text), &results); err != nil || status != 0 {
+			t.Fatalf("%v: status %d, %v:\n%s%s", args, status, err, text, errs)
+		}
+		if r := results.Drills[0]; r.Acknowledged == 0 || r.FeedMessages == 0 || r.ClientOutage.Max == 0 {
+			t.Errorf("%v measured nothing: %s", args, text)
+		}
+	}
+
+	// Ctrl-C while a replica is stopped leaves it running, and only the other client's order.
+	c := programCommand(at(dir, "follower-slow --runs 1000")...)
+	if err := c.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer c.Process.Kill()
+	_, file = waitFor(t, dir, func(s cluster.Survey) bool { return s.Voters() == 3 && s.Status(1).Resting > 1 })
+	stopped := func(r cluster.Replica) bool {
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", r.PID))
+		return strings.Contains(string(stat), ") T ")
+	}
+	for began := time.Now(); !slices.ContainsFunc(file.Replicas, stopped); time.Sleep(time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			t.Fatal("no replica is stopped")
+		}
+	}
+	c.Process.Signal(syscall.SIGINT)
+	c.Wait()
+	if c.ProcessState.ExitCode() != exitCannotRun {
+		t.Errorf("the drill ended with %v", c.ProcessState)
+	}
+	waitFor(t, dir, func(s cluster.Survey) bool { return s.Voters() == 3 && s.Status(1).Resting == 1 })
+}
