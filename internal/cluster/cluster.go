@@ -14,12 +14,14 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
+	"exchange/internal/remote"
 )
 
 // Cluster is a running cluster. Its methods may be called by any goroutine.
 type Cluster struct {
 	*localcluster.Supervisor
 	options   Options
+	client    *remote.Client
 	dir       string
 	lock      *os.File
 	claim     *claim // what this cluster has made
@@ -71,7 +73,8 @@ func Start(o Options) (*Cluster, error) {
 }
 
 func newCluster(o Options) *Cluster {
-	c := &Cluster{options: o}
+	c := &Cluster{options: o, client: remote.NewClient()}
+	c.client.DialWith(o.Dial)
 	c.Supervisor = localcluster.NewSupervisor(localcluster.Options{
 		Launch: c.launch, Died: c.died, Restarted: c.restarted, RestartAfter: o.RestartAfter, StopTimeout: stopPatience,
 	})
@@ -164,7 +167,7 @@ func (c *Cluster) follow() {
 	// told: 1, that there is no quorum; 2, that none comes back
 	lacking, told := time.Duration(0), 0
 	for {
-		s := Look(c.HTTP(), false)
+		s := c.client.Look(c.HTTP(), false)
 		select {
 		case <-c.Stopping(): // the replicas end on purpose
 			return
@@ -266,7 +269,7 @@ func (c *Cluster) Dir() string { return c.dir }
 // cluster.json names a leader.
 func (c *Cluster) WaitServing(ctx context.Context) (Survey, error) {
 	var misfit error
-	s, err := local.WaitForChanging(ctx, c.HTTP, func(s Survey) bool {
+	s, err := c.client.WaitForChanging(ctx, c.HTTP, func(s Survey) bool {
 		if !c.adopt(&s) && len(s.Replicas) == len(c.HTTP()) && s.Leader != 0 && c.allFollow(s) && s.AllServe() {
 			return true
 		}

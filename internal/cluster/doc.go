@@ -15,7 +15,7 @@
 //	file.go        DIR/cluster.json, by which commands find a running cluster
 //	reach.go       the ports that a client can reach, and their TLS
 //	products.go    the instruments that are listed now, which that file may lack
-//	requests.go    requests to the clusters that this process has started
+//	requests.go    the client for requests to a cluster
 //	journals.go    where a demo's journals are
 //	prepare.go     writes the replicas' files; configure.go changes one for its next start
 //	installed.go   the settings and certificates of `exchange config init`, on one machine

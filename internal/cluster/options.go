@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"net"
 	"time"
 
 	"exchange/internal/config"
@@ -62,6 +63,8 @@ type Options struct {
 	Hosts    []string
 	FeedHost string
 	Within   func(id int, start func() error) error
+	// Dial connects to replicas that have networks of their own; nil: they have none.
+	Dial func(address string) (net.Conn, error)
 	// Sites are those of the members with Hosts, by id from 1; nil: none is named.
 	Sites []string
 	// OwnAddresses gives each member a loopback address of its own, unless there are Hosts.

@@ -57,7 +57,7 @@ func (r *round) sleep(length time.Duration) bool {
 func (r *round) do(a *market.Action) error {
 	ctx, cancel := context.WithTimeout(r.ctx, changePatience)
 	defer cancel()
-	s, err := cluster.WaitFor(ctx, r.cluster.HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
+	s, err := r.cluster.Client().WaitFor(ctx, r.cluster.HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
 	done := ""
 	switch {
 	case err != nil:

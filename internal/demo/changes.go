@@ -104,7 +104,7 @@ func (r *round) plan() (*changes, error) {
 func (r *round) awaitNewestRules() {
 	ctx, cancel := context.WithTimeout(r.ctx, leaderTimeout)
 	defer cancel()
-	_, _ = cluster.WaitFor(ctx, r.cluster.HTTP(), func(s cluster.Survey) bool {
+	_, _ = r.cluster.Client().WaitFor(ctx, r.cluster.HTTP(), func(s cluster.Survey) bool {
 		return s.Leader != 0 && s.Status(s.Leader).Behaviour >= int(book.KnownBehaviour())
 	})
 }

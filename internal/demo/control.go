@@ -62,7 +62,7 @@ func (d *Demo) awaitReady() error {
 		if stopped {
 			return errStopped
 		}
-		s := cluster.Look(c.HTTP(), false)
+		s := c.Client().Look(c.HTTP(), false)
 		if s.Leader != 0 && s.AllServe() && c.Describe().Leader == s.Leader {
 			return nil
 		}

@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"time"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -34,7 +33,7 @@ type tradingDay struct {
 
 // checkDay updates the day, and begins the next day if that is due.
 func (r *round) checkDay(day *tradingDay, now time.Time) {
-	s := cluster.Look(r.cluster.HTTP(), false)
+	s := r.cluster.Client().Look(r.cluster.HTTP(), false)
 	leader := s.Status(s.Leader)
 	if leader == nil || leader.Halted || leader.Closed {
 		return

@@ -29,7 +29,7 @@ func TestTheSampleMarketsDayHas24Hours(t *testing.T) {
 	r := startSample(t, 1)
 	session := func() (id string) {
 		testnet.Until(t, func() bool {
-			survey := cluster.Look(r.cluster.HTTP(), false)
+			survey := r.cluster.Client().Look(r.cluster.HTTP(), false)
 			if s := survey.Status(1); s != nil && !s.Closed {
 				id = s.FeedSession
 			}

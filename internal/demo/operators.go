@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"exchange/internal/apikey"
-	"exchange/internal/cluster"
 	"exchange/internal/demo/market"
 	"exchange/internal/reference"
 )
@@ -74,7 +73,7 @@ func (r *round) publishLogins() error {
 func (r *round) followOperators() {
 	var revision uint64
 	for said := ""; r.sleep(operatorsPoll); {
-		survey := cluster.Look(r.cluster.HTTP(), false)
+		survey := r.cluster.Client().Look(r.cluster.HTTP(), false)
 		leader := survey.Status(survey.Leader)
 		if leader == nil || leader.Reference.Revision == revision {
 			continue
@@ -94,7 +93,7 @@ func (r *round) followOperators() {
 // noteLastRevoked notes what operators have revoked since followOperators last looked. A reset is
 // also the way out of a cluster without a leader, so the older notes have to do then.
 func (r *round) noteLastRevoked() {
-	if r.options.isLesson() && cluster.Look(r.cluster.HTTP(), false).Leader != 0 {
+	if r.options.isLesson() && r.cluster.Client().Look(r.cluster.HTTP(), false).Leader != 0 {
 		r.publishing.Lock()
 		defer r.publishing.Unlock()
 		_ = r.publishLogins()

@@ -190,7 +190,7 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 		return nil, errors.New("the leader is changing already")
 	}
 	defer p.changing.Unlock()
-	s := cluster.Look(p.demo.Cluster().HTTP(), false)
+	s := p.demo.Cluster().Client().Look(p.demo.Cluster().HTTP(), false)
 	if s.Leader == 0 {
 		return nil, errors.New("there is no leader now; try again in a moment")
 	}
@@ -206,7 +206,7 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 	if how == "kill" {
 		_, err = p.demo.Cluster().Kill(s.Leader, false)
 	} else {
-		_, err = cluster.Switchover(p.demo.Cluster().HTTP()[s.Leader], successor(s, own))
+		_, err = p.demo.Cluster().Client().Switchover(p.demo.Cluster().HTTP()[s.Leader], successor(s, own))
 	}
 	if err == nil {
 		err = p.orders.probe(changePatience)
@@ -220,7 +220,7 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), changePatience)
 	defer cancel()
-	next, err := cluster.WaitFor(ctx, p.demo.Cluster().HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
+	next, err := p.demo.Cluster().Client().WaitFor(ctx, p.demo.Cluster().HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
 	own, closedNow := p.connection()
 	return &leaderChange{
 		From: s.Leader, To: next.Leader, Milliseconds: float64(took.Microseconds()) / 1000,

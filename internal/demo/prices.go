@@ -6,15 +6,13 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
-
-	"exchange/internal/cluster"
 )
 
 // flowSeed returns the seed of one of the round's generated flows.
 func (r *round) flowSeed(index int) uint64 {
 	var earlierTrades uint64
 	if r.cluster.Lasts() {
-		survey := cluster.Look(r.cluster.HTTP(), false)
+		survey := r.cluster.Client().Look(r.cluster.HTTP(), false)
 		for _, status := range survey.Answers() {
 			earlierTrades = max(earlierTrades, status.Trades)
 		}

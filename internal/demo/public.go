@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"exchange/internal/admin"
-	"exchange/internal/cluster"
 	"exchange/internal/demo/market"
 	"exchange/internal/page"
 
@@ -123,7 +122,7 @@ func (p *publicPage) answerMarket(c *fasthttp.RequestCtx) bool {
 }
 
 func (d *Demo) rank() (*admin.Ranking, error) {
-	answer, err := cluster.Perform(d.Cluster().HTTP(), admin.At("/v1/balances"),
+	answer, err := d.Cluster().Client().Perform(d.Cluster().HTTP(), admin.At("/v1/balances"),
 		url.Values{admin.ValueInKey: {d.market.Demo.Ranking}})
 	if err != nil {
 		return nil, err

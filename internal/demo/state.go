@@ -42,7 +42,7 @@ func (r *round) twice(step func() error) error {
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, leaderTimeout)
 	defer cancel()
-	_, err := cluster.WaitFor(ctx, r.cluster.HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
+	_, err := r.cluster.Client().WaitFor(ctx, r.cluster.HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
 	if err != nil {
 		return first
 	}

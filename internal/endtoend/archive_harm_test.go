@@ -17,7 +17,6 @@ import (
 	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/client"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -249,7 +248,7 @@ func TestAWaitingResendDoesNotHoldUpCancelOnDisconnect(t *testing.T) {
 	buyer.Do(func(i *fix.Initiator, now int64) { i.Send(now, "2", []byte("7=1\x0116=0\x01")) })
 	buyer.end()
 	h.until("the order is cancelled", func() bool {
-		v := cluster.Look(h.addresses, false)
+		v := anyCluster.Look(h.addresses, false)
 		return v.Leader != 0 && v.Status(v.Leader).Resting == 0
 	})
 	if strings.Contains(h.log[h.only].String(), "a resend lacks") {

@@ -64,9 +64,9 @@ func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 	d.readMarketData(1)
 	d.restart(func() { d.must(os.RemoveAll(c.Journal(2))) }, 2)
 	d.await("replica 2 to lead", func() bool {
-		leader := cluster.Look(c.HTTP(), false).Leader
+		leader := anyCluster.Look(c.HTTP(), false).Leader
 		if leader != 0 && leader != 2 {
-			_, _ = cluster.Switchover(c.HTTP()[leader], 2) // refused while it is behind
+			_, _ = anyCluster.Switchover(c.HTTP()[leader], 2) // refused while it is behind
 		}
 		return leader == 2
 	})
@@ -248,7 +248,7 @@ func (d longDay) readMarketData(id int) {
 	d.await("the book over REST", func() bool {
 		return strings.Contains(d.get(id, "/products/XYZ1-USD/book?level=2"), fmt.Sprintf(`"%d"`, 10*orders))
 	})
-	status, err := cluster.Ask(member.HTTP, false)
+	status, err := anyCluster.Ask(member.HTTP, false)
 	d.must(err)
 	if status.Feed.First == 1 {
 		d.Fatal("memory still has the whole feed")

@@ -13,7 +13,6 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/journal"
-	"exchange/internal/cluster"
 )
 
 func TestCommandsRefuseABackupThatIsNotWhole(t *testing.T) {
@@ -81,7 +80,7 @@ func TestNoHistoryUsesTheIDsOfAnother(t *testing.T) {
 	d.must(os.RemoveAll(d.journal((kept+1)%3 + 1)))
 	d.startAll()
 	d.until("all replicas wait", func() bool {
-		v := cluster.Look(d.addresses, false)
+		v := anyCluster.Look(d.addresses, false)
 		return v.Replicas[0].Waits != "" && v.Replicas[1].Waits != "" && v.Replicas[2].Waits != ""
 	})
 	expectOutput(t, 0, []string{"recover", "-c", d.file[kept], "--continue-from", fmt.Sprint(kept)})
@@ -90,7 +89,7 @@ func TestNoHistoryUsesTheIDsOfAnother(t *testing.T) {
 		d.until(fmt.Sprint("replica ", id, " leads"), func() bool {
 			leader := d.leader(0)
 			if leader != id {
-				_, _ = cluster.Switchover(d.addresses[leader], id) // refused while it is behind
+				_, _ = anyCluster.Switchover(d.addresses[leader], id) // refused while it is behind
 			}
 			return leader == id
 		})

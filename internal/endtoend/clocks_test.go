@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -65,7 +64,7 @@ func (c *clocked) stop() {
 // expectAhead checks how far the market's time is ahead of the true time, to an hour.
 func (c *clocked) expectAhead(want time.Duration) {
 	c.t.Helper()
-	v := cluster.Look(c.addresses, false)
+	v := anyCluster.Look(c.addresses, false)
 	if got := time.Until(time.Unix(0, v.Status(v.Leader).Time)); (got - want).Abs() > time.Hour {
 		c.t.Fatalf("the market's time is %v ahead, want %v", got, want)
 	}
@@ -82,7 +81,7 @@ func (c *clocked) awaitStatus(text string) {
 func (c *clocked) trade(price string) {
 	c.t.Helper()
 	c.until("all serve", func() bool {
-		v := cluster.Look(c.addresses, false)
+		v := anyCluster.Look(c.addresses, false)
 		return v.Leader != 0 && v.AllServe()
 	})
 	script := fmt.Sprintf("sell ABC 1@%s\nbuy ABC 1@%[1]s\nbuy ABC 1@1.00\n", price)
@@ -150,12 +149,12 @@ func TestADoubtedTimeKeepsTheMarketClosed(t *testing.T) {
 	c.setClocks(outage, 1, 3)
 	c.boot(1, 2) // The second clock has stood still.
 	c.says(1, "status", "orders may have expired, so the market stays closed", "Start all voters")
-	if v := cluster.Look(c.addresses, false); v.Status(1).Serving || v.Status(2).Serving || v.Status(v.Leader).Resting != 1 {
+	if v := anyCluster.Look(c.addresses, false); v.Status(1).Serving || v.Status(2).Serving || v.Status(v.Leader).Resting != 1 {
 		t.Errorf("the market is open, or has ended the order: %+v", v.Status(v.Leader))
 	}
 	c.boot(3)
 	c.until("the day order has ended", func() bool {
-		v := cluster.Look(c.addresses, false)
+		v := anyCluster.Look(c.addresses, false)
 		return v.Leader != 0 && v.Status(v.Leader).Resting == 0
 	})
 	c.trade("10.01")

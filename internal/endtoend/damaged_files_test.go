@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"exchange/internal/client/rest"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/records"
 )
@@ -186,7 +185,7 @@ func (h *harmed) startsAndVotes() (votes bool) {
 		case <-h.process[weakReplica].Exited():
 			return true
 		default:
-			votes = cluster.Look(h.addresses, false).Voters() == 3
+			votes = anyCluster.Look(h.addresses, false).Voters() == 3
 			return votes
 		}
 	})

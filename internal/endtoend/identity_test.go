@@ -9,13 +9,12 @@ import (
 	"path/filepath"
 	"testing"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
 func (s *served) clusterID() string {
 	s.leader(0)
-	return new(cluster.Look(s.addresses, false)).ClusterID()
+	return new(anyCluster.Look(s.addresses, false)).ClusterID()
 }
 
 // A test cluster with the same name leads at the addresses of a member that is stopped.
@@ -43,7 +42,7 @@ func TestCommandsReachOnlyTheirCluster(t *testing.T) {
 	refused(t, exitCannotRun, []string{"admin", "halt", "-c", fileWith(t, elsewhere)}, "not clear which cluster", own, theirs)
 	s.end(1, 2)
 	s.says(1, "admin halt", "no leader", theirs)
-	if st := new(cluster.Look(test.addresses, false)).Status(1); st == nil || st.Halted {
+	if st := new(anyCluster.Look(test.addresses, false)).Status(1); st == nil || st.Halted {
 		t.Errorf("the test cluster: %+v", st)
 	}
 
@@ -97,11 +96,11 @@ func TestMembersThatMissedChangesOverTLS(t *testing.T) {
 	s.end(1, 2)
 	s.start(3)
 	s.until("three of five voters continue", func() bool {
-		v := cluster.Look(s.addresses, false)
+		v := anyCluster.Look(s.addresses, false)
 		return v.Leader != 0 && v.Voters() == 3
 	})
 	s.start(2)
-	s.until("a fourth one votes", func() bool { return cluster.Look(s.addresses, false).Voters() == 4 })
+	s.until("a fourth one votes", func() bool { return anyCluster.Look(s.addresses, false).Voters() == 4 })
 	s.says(0, "admin member remove 1", "remove member 1")
 	s.start(1)
 	s.log[1].wait(t, "is not a member", 1)

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"exchange/book"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -33,7 +32,7 @@ func (s *served) withOrders(orders int, ids ...int) {
 func (s *served) settled(limit int) (resting int) {
 	s.t.Helper()
 	s.until("all replicas go by the same limit", func() bool {
-		v := cluster.Look(s.addresses, false)
+		v := anyCluster.Look(s.addresses, false)
 		if v.Leader == 0 || v.Voters() != 3 || !v.Agree {
 			return false
 		}

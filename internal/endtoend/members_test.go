@@ -14,7 +14,6 @@ import (
 
 	"exchange/internal/bridge/natstest"
 	"exchange/internal/client"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/remote"
 )
@@ -47,7 +46,7 @@ func (s *served) voting(n int) {
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		v := cluster.Look(remote.Addresses(cfg), false)
+		v := anyCluster.Look(remote.Addresses(cfg), false)
 		return v.Leader != 0 && v.Voters() == n
 	})
 }

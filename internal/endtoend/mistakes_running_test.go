@@ -164,7 +164,7 @@ func TestRunningReplicaKeepsItsDirectory(t *testing.T) {
 		replica.Process.Signal(syscall.SIGTERM)
 		replica.Wait()
 	}()
-	serving := func() bool { return cluster.Look(map[int]string{1: c.Members[0].HTTP}, false).Leader == 1 }
+	serving := func() bool { return anyCluster.Look(map[int]string{1: c.Members[0].HTTP}, false).Leader == 1 }
 	testnet.Until(t, serving, "nobody leads\n%s", &said)
 	refused(t, exitCannotRun, []string{"serve", "-c", file}, "already running")
 	refused(t, exitCannotRun, []string{"demo", "--dir", c.Dir}, "replica-1.incarnation", "choose another directory")

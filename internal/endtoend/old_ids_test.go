@@ -134,7 +134,7 @@ func (d *manyIDs) trade() {
 		}
 		if n%manyIDsInMemory == 0 {
 			d.await("the ids to leave the memory", func() bool {
-				v := cluster.Look(d.c.HTTP(), false)
+				v := anyCluster.Look(d.c.HTTP(), false)
 				return v.Leader != 0 && v.Status(v.Leader).ClientIDs <= manyIDsInMemory+1
 			})
 		}
@@ -162,9 +162,9 @@ func (d *manyIDs) check() {
 
 func (d *manyIDs) lead(id int) {
 	d.await(fmt.Sprint("the lead of replica ", id), func() bool {
-		leader := cluster.Look(d.c.HTTP(), false).Leader
+		leader := anyCluster.Look(d.c.HTTP(), false).Leader
 		if leader != 0 && leader != id {
-			_, _ = cluster.Switchover(d.c.HTTP()[leader], id) // refused while it is behind
+			_, _ = anyCluster.Switchover(d.c.HTTP()[leader], id) // refused while it is behind
 		}
 		return leader == id
 	})

@@ -112,7 +112,7 @@ func (v *omnibusVenue) awaitAll(open, trades int) (leader int) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(v.t.Context(), omnibusPatience)
 	defer cancel()
-	s, err := cluster.WaitFor(ctx, v.HTTP(), func(s cluster.Survey) bool {
+	s, err := anyCluster.WaitFor(ctx, v.HTTP(), func(s cluster.Survey) bool {
 		ready := 0
 		for _, r := range s.Answers() {
 			if r.Resting == open && r.Trades == uint64(trades) && r.Behaviour == r.Build.Behaviour {

@@ -96,7 +96,7 @@ func killWhenWhole(t *testing.T, dir, id string) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	whole, err := cluster.WaitFor(ctx, addresses, func(s cluster.Survey) bool { return s.Voters() == 3 })
+	whole, err := anyCluster.WaitFor(ctx, addresses, func(s cluster.Survey) bool { return s.Voters() == 3 })
 	if err == nil {
 		err = syscall.Kill(whole.Status(int(id[0]-'0')).PID, syscall.SIGKILL)
 	}

@@ -21,7 +21,7 @@ import (
 func booksOf(t *testing.T, dir string) string {
 	t.Helper()
 	_, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 })
-	text, _, err := cluster.Books(f.Addresses(cluster.Replica.HTTPAddress)[0])
+	text, _, err := anyCluster.Books(f.Addresses(cluster.Replica.HTTPAddress)[0])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
 )
@@ -108,7 +107,7 @@ func (p *powered) serving(ids ...int) (leader int) {
 	}
 	p.until(fmt.Sprint("the replicas ", ids, " serve"), func() bool {
 		p.revive(ids...)
-		v := cluster.Look(addresses, false)
+		v := anyCluster.Look(addresses, false)
 		leader = v.Leader
 		return leader != 0 && v.Following() == len(ids) && v.AllServe()
 	})
@@ -119,7 +118,7 @@ func (p *powered) serving(ids ...int) (leader int) {
 func (p *powered) status(id int) (s *replicaapi.Status) {
 	p.t.Helper()
 	p.until(fmt.Sprint("replica ", id, " answers"), func() bool {
-		v := cluster.Look(p.addresses, false)
+		v := anyCluster.Look(p.addresses, false)
 		s = v.Status(id)
 		return s != nil
 	})

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -127,7 +126,7 @@ func (p *powered) needsTakeOver() (needs bool) {
 	p.t.Helper()
 	p.until("the standby has a leader, or can take over", func() bool {
 		p.revive(2, 3)
-		if cluster.Look(p.addresses, false).Leader != 0 {
+		if anyCluster.Look(p.addresses, false).Leader != 0 {
 			return true
 		}
 		_, _, status := run(p.t, "", p.takeOverCommand()...)

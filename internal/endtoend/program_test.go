@@ -15,6 +15,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/cli"
+	"exchange/internal/remote"
 	"exchange/internal/testprogram"
 )
 
@@ -26,6 +27,9 @@ const (
 
 // program is the path of the program under test.
 var program string
+
+// anyCluster asks the replicas of all tests. It has no login, and expects no cluster id.
+var anyCluster = remote.NewClient()
 
 func TestMain(m *testing.M) { testprogram.Main(m, "exchange", &program) }
 

@@ -12,7 +12,6 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/journal"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/records"
 )
@@ -58,7 +57,7 @@ func TestRecordsOfARealCluster(t *testing.T) {
 		t.Helper()
 		for _, id := range ids {
 			d.until(fmt.Sprint("replica ", id, " has all days in folders"), func() bool {
-				v := cluster.Look(d.addresses, false)
+				v := anyCluster.Look(d.addresses, false)
 				s := v.Status(id)
 				return s != nil && s.Records.Gaps == 0 && s.Records.Days == day && slices.Equal(accepted(t, d.journal(id)), want)
 			})
@@ -181,7 +180,7 @@ func TestOrdersThatARecoveryGivesUpAreNoRecords(t *testing.T) {
 	s.start(1)
 	s.start(3)
 	s.until("replicas 1 and 3 wait for replica 2", func() bool {
-		v := cluster.Look(s.addresses, false)
+		v := anyCluster.Look(s.addresses, false)
 		return strings.Contains(v.Replicas[0].Waits, "replica 2 does not answer") && strings.Contains(v.Replicas[2].Waits, "replica 2 does not answer")
 	})
 	expectOutput(t, 0, []string{"recover", "-c", s.file[3], "--continue-from", "3"})

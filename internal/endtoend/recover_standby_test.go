@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -21,7 +20,7 @@ func withStandby(t *testing.T) *durable {
 func (d *durable) inStep(members int) {
 	d.t.Helper()
 	d.until("all members have all entries", func() bool {
-		v := cluster.Look(d.addresses, false)
+		v := anyCluster.Look(d.addresses, false)
 		if v.Leader == 0 || v.Following() != members || !v.AllServe() {
 			return false
 		}
@@ -59,7 +58,7 @@ func TestRecoverRecommendsWhatTheStandbyHas(t *testing.T) {
 	d.says(1, "recover --continue-from 2", "--take-over 1 loses least")
 	d.says(0, "recover --take-over 1 --yes", "have taken over")
 	d.inStep(3)
-	if v := cluster.Look(d.addresses, false); v.Status(1).Resting != 3 {
+	if v := anyCluster.Look(d.addresses, false); v.Status(1).Resting != 3 {
 		t.Errorf("%d orders rest, want 3", v.Status(1).Resting)
 	}
 	d.says(0, "admin actions", "new-history by takeover")
@@ -96,7 +95,7 @@ func TestASmallNonVoterStaysOut(t *testing.T) {
 		status, _ := d.ask(2, "/readyz")
 		return status == 200
 	})
-	if v := cluster.Look(d.addresses, false); v.Status(1).OrdersLimit != 1000 {
+	if v := anyCluster.Look(d.addresses, false); v.Status(1).OrdersLimit != 1000 {
 		t.Errorf("the market has room for %d orders", v.Status(1).OrdersLimit)
 	}
 }

@@ -105,7 +105,7 @@ func TestRecoverAfterLostDisks(t *testing.T) {
 		return os.RemoveAll(s.Journal(id))
 	})
 	s.each(s.Restart)
-	if _, err := cluster.WaitFor(s.ctx, s.HTTP(), func(v cluster.Survey) bool {
+	if _, err := anyCluster.WaitFor(s.ctx, s.HTTP(), func(v cluster.Survey) bool {
 		return v.Replicas[0].Waits != "" && v.Replicas[1].Waits != "" && v.Replicas[2].Waits != ""
 	}); err != nil {
 		t.Fatal(err)

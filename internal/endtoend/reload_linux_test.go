@@ -9,14 +9,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
 func TestReloadTellsItsResult(t *testing.T) {
 	s := newServed(t, func(c *config.Config) { c.Members = c.Members[:1] })
 	s.start(1)
-	status, err := cluster.Ask(s.addresses[s.leader(0)], false)
+	status, err := anyCluster.Ask(s.addresses[s.leader(0)], false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,6 @@ import (
 	"testing"
 	"time"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/testprogram"
 	"exchange/testnet"
@@ -93,7 +92,7 @@ func TestCommandsOverTLS(t *testing.T) {
 		replica.Process.Signal(syscall.SIGTERM)
 		replica.Wait()
 	}()
-	testnet.Until(t, func() bool { return cluster.Look(map[int]string{1: m.HTTP}, false).Leader != 0 }, "nobody leads\n%s", &said)
+	testnet.Until(t, func() bool { return anyCluster.Look(map[int]string{1: m.HTTP}, false).Leader != 0 }, "nobody leads\n%s", &said)
 	trusting := []string{"--tls-authority", pem("authority.pem")}
 	own := append([]string{"--tls-certificate", pem("own.pem"), "--tls-key", pem("own.key")}, trusting...)
 	overFIX, overOUCH := []string{"client", "--fix", m.FIXTLS, "--sender", "CLIENT1"}, []string{"client", "--ouch", m.OUCHTLS, "--username", "OUCH1", "--password", "change-me1"}

@@ -10,13 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
 // durabilities returns the configured durability of a member, and the one in force there.
 func (s *served) durabilities(id int) string {
-	survey := cluster.Look(map[int]string{id: s.member(id).HTTP}, false)
+	survey := anyCluster.Look(map[int]string{id: s.member(id).HTTP}, false)
 	for _, st := range survey.Answers() {
 		return st.Durability + ", " + st.InForce
 	}
@@ -58,7 +57,7 @@ func TestOnlyTheVotersFilesLowerTheDurability(t *testing.T) {
 			for _, id := range []int{1, 2, 3, 5} {
 				all[id] = s.member(id).HTTP
 			}
-			survey := cluster.Look(all, false)
+			survey := anyCluster.Look(all, false)
 			return survey.Voters() == 4
 		})
 	}

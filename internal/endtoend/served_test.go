@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
 	"exchange/internal/testprogram"
@@ -144,7 +143,7 @@ func (s *served) startAll() {
 func (s *served) leader(not int) (leader int) {
 	s.t.Helper()
 	s.until("somebody leads", func() bool {
-		leader = cluster.Look(s.addresses, false).Leader
+		leader = anyCluster.Look(s.addresses, false).Leader
 		return leader != 0 && leader != not
 	})
 	return leader
@@ -154,7 +153,7 @@ func (s *served) leader(not int) (leader int) {
 // begun.
 func (s *served) whole() int {
 	s.t.Helper()
-	s.until("all replicas vote", func() bool { return cluster.Look(s.addresses, false).Voters() == 3 })
+	s.until("all replicas vote", func() bool { return anyCluster.Look(s.addresses, false).Voters() == 3 })
 	return s.leader(0)
 }
 

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"exchange/consensus/journal"
-	"exchange/internal/cluster"
 	"exchange/internal/remote"
 )
 
@@ -31,7 +30,7 @@ func TestOperatorReadsWhatWasSetAside(t *testing.T) {
 	s.start(1)
 	s.start(3)
 	s.until("replicas 1 and 3 wait for replica 2", func() bool {
-		v := cluster.Look(s.addresses, false)
+		v := anyCluster.Look(s.addresses, false)
 		return strings.Contains(v.Replicas[0].Waits, "but replica 2 does not answer.") &&
 			strings.Contains(v.Replicas[2].Waits, "but replica 2 does not answer.")
 	})
@@ -99,7 +98,7 @@ func (s *served) rest(more, total int, ids ...int) {
 		s.t.Fatal("orders were rejected")
 	}
 	s.until(fmt.Sprintf("%d orders rest at replicas %v", total, ids), func() bool {
-		v := cluster.Look(s.addresses, false)
+		v := anyCluster.Look(s.addresses, false)
 		return !slices.ContainsFunc(ids, func(id int) bool { return v.Status(id) == nil || v.Status(id).Resting != total })
 	})
 }

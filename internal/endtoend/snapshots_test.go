@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/logon"
 )
@@ -20,7 +19,7 @@ func TestSnapshotsOfReplicasThatServe(t *testing.T) {
 	s := newServed(t, func(c *config.Config) { c.Gateway.Serve, c.Journal.SnapshotEntries = logon.ServeAll, 3 })
 	agree := func() {
 		s.until("all serve, with equal states", func() bool {
-			survey := cluster.Look(s.addresses, false)
+			survey := anyCluster.Look(s.addresses, false)
 			for _, st := range survey.Answers() {
 				if !st.Serving {
 					return false
@@ -57,13 +56,13 @@ func TestSnapshotsOfReplicasThatServe(t *testing.T) {
 		}
 	}
 	s.until("the journal of 3 begins anew", func() bool {
-		status, err := cluster.Ask(s.addresses[3], false)
+		status, err := anyCluster.Ask(s.addresses[3], false)
 		return err == nil && status.StoredIndex > 0
 	})
 	s.end(1, 2, 3)
 	s.startAll()
 	agree()
-	if survey := cluster.Look(s.addresses, false); survey.Status(3).Resting != 20 {
+	if survey := anyCluster.Look(s.addresses, false); survey.Status(3).Resting != 20 {
 		t.Errorf("%d of 20 orders rest", survey.Status(3).Resting)
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"exchange/internal/cluster"
 )
 
 // While replicas are configured differently, status names the durability in force: the leader's.
@@ -25,7 +23,7 @@ func TestStatusNamesTheDurabilityInForce(t *testing.T) {
 		says := fmt.Sprintf("durability %s is in effect, as configured at the leader; replica %d is configured with %s", c.inForce, c.other, c.otherHas)
 		s.until(says, func() bool {
 			if leader := s.leader(0); leader != c.leader {
-				_, _ = cluster.Switchover(s.addresses[leader], c.leader) // one that fails is asked for again
+				_, _ = anyCluster.Switchover(s.addresses[leader], c.leader) // one that fails is asked for again
 				return false
 			}
 			out, _, status := run(t, "", "status", "-c", s.file[2])

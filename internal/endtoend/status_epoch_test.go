@@ -5,8 +5,6 @@ package endtoend
 import (
 	"strings"
 	"testing"
-
-	"exchange/internal/cluster"
 )
 
 // What the help of status says of TERM is true, and a handover is counted as one.
@@ -16,7 +14,7 @@ func TestTermIsAsStatusExplainsIt(t *testing.T) {
 		t.Helper()
 		s.whole()
 		s.until("the leader answers", func() bool {
-			v := cluster.Look(s.addresses, false)
+			v := anyCluster.Look(s.addresses, false)
 			leader = v.Leader
 			if leader != 0 {
 				number = v.Status(leader).Epoch

@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"exchange/book"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -74,7 +73,7 @@ func (d *durable) pack(file string, ids ...int) {
 func (d *durable) allServe() {
 	d.t.Helper()
 	d.until("all replicas serve", func() bool {
-		v := cluster.Look(d.addresses, false)
+		v := anyCluster.Look(d.addresses, false)
 		return v.Leader != 0 && v.AllServe()
 	})
 }
@@ -152,13 +151,13 @@ func keepLastMember(t *testing.T, file string, takeOver bool) {
 	}
 	d.startAll()
 	d.until("all follow under cluster version 15", func() bool {
-		v := cluster.Look(d.addresses, false)
+		v := anyCluster.Look(d.addresses, false)
 		return v.Following() == 3 && v.AllServe() && v.Status(1).Behaviour >= book.TurnsBehaviour
 	})
 	trade(voter, 1)
 	if takeOver {
 		d.until("the other site has everything", func() bool {
-			s := new(cluster.Look(d.addresses, false)).Status(voter)
+			s := new(anyCluster.Look(d.addresses, false)).Status(voter)
 			return s != nil && len(s.Standby) == 1 && s.Standby[0].LagEntries == 0
 		})
 		d.end(voter)
@@ -168,7 +167,7 @@ func keepLastMember(t *testing.T, file string, takeOver bool) {
 	retry("admin", "member", "remove", "2")
 	retry("admin", "member", "remove", "3")
 	trade(1, 2)
-	s := new(cluster.Look(d.addresses, false)).Status(1)
+	s := new(anyCluster.Look(d.addresses, false)).Status(1)
 	d.Resting, d.FeedSession = s.Resting, s.FeedSession
 	d.end(1)
 	d.pack(file, 1)
@@ -190,7 +189,7 @@ func TestStoredLastMembersContinue(t *testing.T) {
 			expectOutput(t, 0, []string{"journal", "verify", "-c", d.file[1]}, "no damage")
 			d.start(1)
 			d.allServe()
-			s := new(cluster.Look(d.addresses, false)).Status(1)
+			s := new(anyCluster.Look(d.addresses, false)).Status(1)
 			if s.Resting != d.Resting || s.Trades != 2 || s.FeedSession != d.FeedSession {
 				t.Errorf("%d orders rest after %d trades in the feed session %s, want %d after 2 in %s",
 					s.Resting, s.Trades, s.FeedSession, d.Resting, d.FeedSession)

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -44,13 +43,13 @@ func keepAfterTakeOver(t *testing.T, file string) {
 	}
 	d.startAll()
 	d.until("all follow", func() bool {
-		v := cluster.Look(d.addresses, false)
+		v := anyCluster.Look(d.addresses, false)
 		return v.Following() == 3 && v.AllServe()
 	})
 	d.enter(ids(1)...)
 	sell(1, 1)
 	d.until("the other site has everything", func() bool {
-		v := cluster.Look(d.addresses, false)
+		v := anyCluster.Look(d.addresses, false)
 		st := v.Status(1)
 		return st != nil && len(st.Standby) == 1 && st.Standby[0].LagEntries == 0
 	})

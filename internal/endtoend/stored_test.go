@@ -17,7 +17,6 @@ import (
 	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/client"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
 )
@@ -98,7 +97,7 @@ func (d *durable) restore(backup string, says ...string) {
 // status waits until all replicas vote and name the same feed session, and gives the leader's.
 func (d *durable) status() (s *replicaapi.Status) {
 	d.until("all replicas vote in one feed session", func() bool {
-		v := cluster.Look(d.addresses, false)
+		v := anyCluster.Look(d.addresses, false)
 		if v.Leader == 0 || v.Voters() < 3 {
 			return false
 		}

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"exchange/internal/admin"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/ledger"
 )
@@ -26,7 +25,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	follow := func(leader int) {
 		t.Helper()
 		s.until("all follow, and the other site has everything", func() bool {
-			v := cluster.Look(s.addresses, false)
+			v := anyCluster.Look(s.addresses, false)
 			st := v.Status(v.Leader)
 			return v.Following() == 3 && st != nil && (v.Leader == 1) == (leader == 1) && len(st.Standby) == 1 && st.Standby[0].LagEntries == 0
 		})
@@ -60,9 +59,9 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	expectOutput(t, 0, []string{"recover", "-c", s.file[2]}, "2*", "--take-over")
 	expectOutput(t, 0, takeOver, "the longest journal is that of replica", "nothing was changed")
 	expectOutput(t, 0, append(takeOver, "--yes"), "the replicas 2, 3 have taken over")
-	v := cluster.Look(s.addresses, false)
+	v := anyCluster.Look(s.addresses, false)
 	s.until("the market continues halted", func() bool {
-		v = cluster.Look(s.addresses, false)
+		v = anyCluster.Look(s.addresses, false)
 		return v.Leader != 0 && v.Status(v.Leader).Halted
 	})
 	if st := v.Status(v.Leader); st.Resting != 5 || st.Orders != 5 {
@@ -79,7 +78,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	checkLost(t, s.file[1])
 	expectOutput(t, 0, []string{"admin", "member", "hand-over", "1", "-c", s.file[1]}, "promote member 1", "demote member 3")
 	follow(1)
-	if v := cluster.Look(s.addresses, false); !v.Agree || v.Status(1).Resting != 7 {
+	if v := anyCluster.Look(s.addresses, false); !v.Agree || v.Status(1).Resting != 7 {
 		t.Errorf("agree: %v; %d orders rest, want 7", v.Agree, v.Status(1).Resting)
 	}
 	expectOutput(t, 0, []string{"admin", "member", "move", "3", "--site", "north", "-c", s.file[1]})
@@ -96,7 +95,7 @@ func TestAReplicaMissesTwoTakeOvers(t *testing.T) {
 	follow := func(n int) {
 		t.Helper()
 		s.until("the replicas follow", func() bool {
-			v := cluster.Look(s.addresses, false)
+			v := anyCluster.Look(s.addresses, false)
 			return v.Leader != 0 && v.Following() == n
 		})
 	}
@@ -124,7 +123,7 @@ func TestAReplicaMissesTwoTakeOvers(t *testing.T) {
 	follow(3)
 	s.admin("", "deposit", "FIRM2", "USD", "1", "--id", "wire-0")
 	s.until("the other site has everything", func() bool {
-		v := cluster.Look(s.addresses, false)
+		v := anyCluster.Look(s.addresses, false)
 		st := v.Status(1)
 		return st != nil && len(st.Standby) == 1 && st.Standby[0].LagEntries == 0
 	})

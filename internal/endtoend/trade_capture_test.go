@@ -87,15 +87,15 @@ func TestTradeCaptureHasTheWholeDay(t *testing.T) {
 	d.restart(func() {}, 1, 2, 3)
 	ask("568=day\x01569=0\x01263=1\x01")
 	d.await("the first reports", func() bool { return reports.Load() > 0 })
-	d.restart(func() {}, cluster.Look(c.HTTP(), false).Leader)
+	d.restart(func() {}, anyCluster.Look(c.HTTP(), false).Leader)
 	trade(2)
 	allReported()
 
 	d.restart(func() { d.must(os.RemoveAll(c.Journal(2))) }, 2)
 	d.await("replica 2 to lead", func() bool {
-		leader := cluster.Look(c.HTTP(), false).Leader
+		leader := anyCluster.Look(c.HTTP(), false).Leader
 		if leader != 0 && leader != 2 {
-			_, _ = cluster.Switchover(c.HTTP()[leader], 2) // refused while it is behind
+			_, _ = anyCluster.Switchover(c.HTTP()[leader], 2) // refused while it is behind
 		}
 		return leader == 2
 	})

@@ -12,7 +12,6 @@ import (
 
 	"exchange/book"
 	"exchange/internal/client"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -86,7 +85,7 @@ func (u *upgrading) trade() {
 // votes waits until so many replicas vote, and the clients trade.
 func (u *upgrading) votes(voters int) {
 	u.t.Helper()
-	u.until(fmt.Sprint(voters, " replicas vote"), func() bool { return cluster.Look(u.addresses, false).Voters() == voters })
+	u.until(fmt.Sprint(voters, " replicas vote"), func() bool { return anyCluster.Look(u.addresses, false).Voters() == voters })
 	u.until("a founder leads", func() bool { // the clients know only the founders
 		if leader := u.leader(0); leader <= 3 {
 			return true
@@ -131,7 +130,7 @@ func (u *upgrading) finish() {
 		orders += o.accepted
 	}
 	u.until("all replicas have all orders, the newest rules and the id", func() bool {
-		v := cluster.Look(u.addresses, false)
+		v := anyCluster.Look(u.addresses, false)
 		for id := range u.addresses {
 			st := v.Status(id)
 			if st == nil || st.Resting != orders || st.Behaviour != int(book.KnownBehaviour()) || len(st.ClusterID) != 16 {

@@ -16,7 +16,6 @@ import (
 	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/client"
-	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/logon"
 	"exchange/ouch"
@@ -277,7 +276,7 @@ func TestRollingUpgrade(t *testing.T) {
 		}
 		orders += o.accepted
 	}
-	if status := new(cluster.Look(s.addresses, false)).Status(s.leader(0)); status.Resting != orders || len(status.StateDiffer) > 0 {
+	if status := new(anyCluster.Look(s.addresses, false)).Status(s.leader(0)); status.Resting != orders || len(status.StateDiffer) > 0 {
 		t.Errorf("%d of %d orders rest; replicas with another state: %v", status.Resting, orders, status.StateDiffer)
 	}
 	added := regexp.MustCompile(`"(base_max_size|max_slippage_percentage)":"\d+",`) // the oldest programs lack them

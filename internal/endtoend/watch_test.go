@@ -51,7 +51,7 @@ func TestWatchJoinsLate(t *testing.T) {
 	})
 	books := ""
 	for _, r := range f.Replicas {
-		text, number, err := cluster.Books(r.HTTP)
+		text, number, err := anyCluster.Books(r.HTTP)
 		// The calendar of the demo's instrument with auctions may have added messages since.
 		if err != nil || number < s.Replicas[0].Status.FeedNumber || strings.Count(text, "\n") != 3 || books != "" && text != books {
 			t.Errorf("books of replica %d at %d: %v\n%s", r.ID, number, err, text)

@@ -94,7 +94,7 @@ func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
 func daySettled(ctx context.Context, c *cluster.Cluster, replicas int) (cluster.Survey, error) {
 	ctx, cancel := context.WithTimeout(ctx, dayPatience)
 	defer cancel()
-	s, err := cluster.WaitFor(ctx, c.HTTP(), func(s cluster.Survey) bool {
+	s, err := c.Client().WaitFor(ctx, c.HTTP(), func(s cluster.Survey) bool {
 		leader := s.Status(s.Leader)
 		differs := func(r cluster.ReplicaStatus) bool {
 			return r.Status.Resting != leader.Resting || r.Status.Orders != leader.Orders

@@ -35,7 +35,7 @@ func dayRestarts(ctx context.Context, c *cluster.Cluster, s cluster.Survey, o Da
 		}
 		waiting, cancel := context.WithTimeout(ctx, dayPatience)
 		defer cancel()
-		s, err = cluster.WaitFor(waiting, c.HTTP(), func(s cluster.Survey) bool {
+		s, err = c.Client().WaitFor(waiting, c.HTTP(), func(s cluster.Survey) bool {
 			return s.Leader != 0 && s.Voters() == r.Replicas && s.Status(ids[0]).Resting == o.Open
 		})
 		r.Notes = append(r.Notes, fmt.Sprintf("%s killed and started at once: all vote again after %.1f s", who, time.Since(began).Seconds()))
@@ -43,7 +43,7 @@ func dayRestarts(ctx context.Context, c *cluster.Cluster, s cluster.Survey, o Da
 	}
 	calm, err := probe(ctx, c, func() error { // with as many requests for the status as during a restart
 		began := time.Now()
-		_, err := cluster.WaitFor(ctx, c.HTTP(), func(cluster.Survey) bool { return time.Since(began) > probeFor })
+		_, err := c.Client().WaitFor(ctx, c.HTTP(), func(cluster.Survey) bool { return time.Since(began) > probeFor })
 		return err
 	})
 	if err != nil {

@@ -118,7 +118,7 @@ type feedBench struct {
 
 // open connects to the feed of the replica that has the way's role now.
 func (m *feedBench) open(way feedWay) (*feedReader, error) {
-	leader, replicas := cluster.Look(m.cluster.HTTP(), false).Leader, m.cluster.Describe().Replicas
+	leader, replicas := m.cluster.Client().Look(m.cluster.HTTP(), false).Leader, m.cluster.Describe().Replicas
 	for _, r := range replicas {
 		if (r.ID == leader) == (way.from == "leader") {
 			return way.open(r)

@@ -209,7 +209,7 @@ func (s *scene) finishAuction(killed int) error {
 	); err != nil {
 		return err
 	}
-	if v := cluster.Look(s.cluster.HTTP(), false); !v.Agree {
+	if v := s.cluster.Client().Look(s.cluster.HTTP(), false); !v.Agree {
 		s.report.Diverged++
 		s.fault("auction %d: state hashes at command %d differ: %v", r.number, v.CommonIndex, v.Hashes)
 	}

@@ -242,7 +242,7 @@ func (s *badScene) judge(leader int) {
 		}
 	}
 	r.LeftOut = float64(all-judged) / float64(max(all, 1))
-	now := cluster.Look(s.cluster.HTTP(), false)
+	now := s.cluster.Client().Look(s.cluster.HTTP(), false)
 	for _, v := range now.Replicas {
 		if v.Status == nil {
 			fault("replica %d does not answer: %s", v.ID, v.Error)

@@ -86,7 +86,7 @@ func (s *scene) loseMajority(ctx context.Context, _ int) (int64, error) {
 	if err := inOrder(forEach(s.cut, ended...), forEach(s.ended, ended...)); err != nil {
 		return 0, err
 	}
-	_, err := cluster.WaitFor(ctx, s.cluster.HTTP(), func(v cluster.Survey) bool {
+	_, err := s.cluster.Client().WaitFor(ctx, s.cluster.HTTP(), func(v cluster.Survey) bool {
 		why, _ := v.NoQuorum()
 		return v.Leader == 0 && why != ""
 	})

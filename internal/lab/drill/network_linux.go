@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -146,7 +145,6 @@ func newNetwork(replicas int) (n *network, err error) {
 
 // close removes what is left of the networks when the replicas have ended.
 func (n *network) close() {
-	present.Store(nil)
 	for id, space := range n.spaces {
 		_ = ip(fmt.Sprintf("link del replica%d", id))
 		_ = space.Close()
@@ -199,22 +197,17 @@ func (n *network) awayFromHome(enter, f func() error) (err error) {
 	return err
 }
 
-// present is the network that there is; nil: none.
-var present atomic.Pointer[network]
-
 // dialReplica connects to a replica from its own host, as its operator would: this works during
 // each fault.
-func dialReplica(address string) (conn net.Conn, err error) {
+func (n *network) dialReplica(address string) (conn net.Conn, err error) {
 	host, _, _ := net.SplitHostPort(address)
-	if n := present.Load(); n != nil {
-		for id := range n.spaces {
-			if host == hostOf(id) {
-				err = n.within(id, func() (err error) {
-					conn, err = net.DialTimeout("tcp", address, dialPatience)
-					return err
-				})
-				return conn, err
-			}
+	for id := range n.spaces {
+		if host == hostOf(id) {
+			err = n.within(id, func() (err error) {
+				conn, err = net.DialTimeout("tcp", address, dialPatience)
+				return err
+			})
+			return conn, err
 		}
 	}
 	return net.DialTimeout("tcp", address, dialPatience)
@@ -227,9 +220,7 @@ func (n *network) settings(o *cluster.Options) {
 	for id := 1; id <= o.Replicas+o.Gateways; id++ {
 		o.Hosts = append(o.Hosts, hostOf(id))
 	}
-	o.FeedHost, o.Within = hubHost, n.within
-	present.Store(n)
-	cluster.DialWith(dialReplica)
+	o.FeedHost, o.Within, o.Dial = hubHost, n.within, n.dialReplica
 }
 
 // lose has packets from one replica to another lost; port: only those of connections to that port,

@@ -68,7 +68,7 @@ func (o operator) until(ok func(cluster.Survey) bool, ids ...int) (cluster.Surve
 	for _, id := range ids {
 		addresses[id] = o.own.HTTP()[id]
 	}
-	return cluster.WaitFor(o.ctx, addresses, ok)
+	return o.own.Client().WaitFor(o.ctx, addresses, ok)
 }
 
 // mustWait is a step that checks that the replicas take no orders, and that each gives a reason

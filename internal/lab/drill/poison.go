@@ -176,7 +176,7 @@ func (r *poisonRun) restartUntilHeld() error {
 			return err
 		}
 		held := 0
-		for _, replica := range cluster.Look(r.own.HTTP(), false).Replicas {
+		for _, replica := range r.own.Client().Look(r.own.HTTP(), false).Replicas {
 			if r.deaths[replica.ID] > 0 && replica.Waits != "" && r.entryIn(replica.Waits) {
 				held++
 			}
@@ -233,7 +233,7 @@ func (r *poisonRun) setAside() error {
 func (r *poisonRun) restartUntilWhole() (err error) {
 	if !wait.Until(r.ctx, func() bool {
 		err = r.restartEnded()
-		return err != nil || cluster.Look(r.own.HTTP(), false).Leader != 0
+		return err != nil || r.own.Client().Look(r.own.HTTP(), false).Leader != 0
 	}) {
 		return r.whole() // which says what the replicas wait for
 	}

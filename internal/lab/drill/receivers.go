@@ -153,7 +153,7 @@ func (r *receiver) reach(ctx context.Context, number uint64) error {
 	return failed
 }
 
-// text is its books as cluster.Books gives the engine's.
+// text is its books as Client.Books gives the engine's.
 func (r *receiver) text() string {
 	var b []byte
 	for _, k := range r.books.Books() {

@@ -203,7 +203,7 @@ func (r *referenceRun) admin(command string, settings ...string) error {
 // perform asks the leader until it succeeds, or the patience is over.
 func (o operator) perform(command string, request url.Values) (answer admin.Answer, err error) {
 	for {
-		if answer, err = cluster.Perform(o.cluster.HTTP(), admin.At("/v1/"+command), request); err == nil {
+		if answer, err = o.cluster.Client().Perform(o.cluster.HTTP(), admin.At("/v1/"+command), request); err == nil {
 			return answer, nil
 		}
 		if wait.Sleep(o.ctx, 50*time.Millisecond) != nil {

@@ -236,7 +236,7 @@ func (r *replayer) finish(ctx context.Context, c *cluster.Cluster, took time.Dur
 	if _, err := awaitLeader(ctx, c, idleLeader); err != nil {
 		return orderflow.Result{}, err
 	}
-	survey := cluster.Look(c.HTTP(), true)
+	survey := c.Client().Look(c.HTTP(), true)
 	leader := survey.Status(survey.Leader)
 	if leader == nil || !survey.Agree {
 		return orderflow.Result{}, fmt.Errorf("the replicas do not agree: %v", survey.Hashes)

@@ -80,7 +80,7 @@ func (k *Keep) keep(ctx context.Context, c *cluster.Cluster, l *listening) error
 	file := c.Describe()
 	books, last := "", uint64(0)
 	for _, r := range file.Replicas {
-		text, number, err := cluster.Books(r.HTTP)
+		text, number, err := c.Client().Books(r.HTTP)
 		switch {
 		case err != nil:
 			return err

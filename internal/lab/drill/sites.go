@@ -172,7 +172,7 @@ func (s *sites) look(site []int) cluster.Survey {
 	for _, id := range site {
 		addresses[id] = s.cluster.HTTP()[id]
 	}
-	return cluster.Look(addresses, false)
+	return s.cluster.Client().Look(addresses, false)
 }
 
 // await waits until something is so, for Options.Patience at most.

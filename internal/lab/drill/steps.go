@@ -73,9 +73,9 @@ func (o operator) killLeader() error {
 // makeLeader is a step that hands over until the replica leads.
 func (o operator) makeLeader(id int) func() error {
 	return func() error {
-		_, err := cluster.WaitFor(o.ctx, o.own.HTTP(), func(v cluster.Survey) bool {
+		_, err := o.own.Client().WaitFor(o.ctx, o.own.HTTP(), func(v cluster.Survey) bool {
 			if v.Leader != 0 && v.Leader != id {
-				_, _ = cluster.Switchover(o.own.HTTP()[v.Leader], id) // it is asked again
+				_, _ = o.own.Client().Switchover(o.own.HTTP()[v.Leader], id) // it is asked again
 			}
 			return v.Leader == id
 		})
@@ -87,7 +87,7 @@ func (o operator) makeLeader(id int) func() error {
 func (o operator) allShow(what string, fits func(*replicaapi.Status) bool) func() error {
 	differs := func(r cluster.ReplicaStatus) bool { return r.Status == nil || !fits(r.Status) }
 	return func() error {
-		_, err := cluster.WaitFor(o.ctx, o.own.HTTP(), func(v cluster.Survey) bool { return !slices.ContainsFunc(v.Replicas, differs) })
+		_, err := o.own.Client().WaitFor(o.ctx, o.own.HTTP(), func(v cluster.Survey) bool { return !slices.ContainsFunc(v.Replicas, differs) })
 		if err != nil {
 			return fmt.Errorf("not all replicas show %s: %w", what, err)
 		}

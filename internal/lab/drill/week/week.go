@@ -201,7 +201,7 @@ func (w *week) awaitLeader(ctx context.Context, what string,
 		if died = w.deadReplica(); died != nil {
 			return true
 		}
-		survey := cluster.Look(w.cluster.HTTP(), false)
+		survey := w.cluster.Client().Look(w.cluster.HTTP(), false)
 		leader = survey.Status(survey.Leader)
 		if leader != nil && leader.Serving && ok(leader, survey) {
 			return true
