@@ -18,6 +18,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/cli/outfile"
 	"exchange/internal/config"
+	"exchange/internal/replicafile"
 	"exchange/internal/ringlink"
 	"exchange/internal/store/archive"
 )
@@ -50,12 +51,6 @@ type claim struct {
 	ResetAt int64 `json:"reset_at,omitempty"`
 }
 
-// kinds of a replica's files. The replica makes those from incarnation to id, and a directory with
-// its journal; restore, bridges, backup and records move add the last four, and a drill the file
-// disk.
-var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret", "token", "names", "members", "id",
-	"restored", "bridges", "backed-up", "moved"}
-
 // journalKind ends the name of the directory with a replica's journal, and spareKind that of a
 // journal that a drill has moved or copied. hostKind ends that of a joined member's directory.
 const (
@@ -75,7 +70,7 @@ func newClaim(dir string, replicas int, directories []string) (*claim, error) {
 		c.Files[name] = ""
 	}
 	for id := 1; id <= replicas; id++ {
-		for _, kind := range kinds {
+		for _, kind := range replicafile.Kinds(replicafile.Claimed) {
 			c.Files[fileName(id, kind)] = ""
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/internal/records"
+	"exchange/internal/replicafile"
 )
 
 // Cleaned is a directory that Clean has looked after.
@@ -100,7 +101,7 @@ var servedText = regexp.MustCompile(`^[^ \n]+ +[0-9]{20}\n`)
 // the only copy of the orders.
 func cleanServed(dir string, patience time.Duration) (Cleaned, error) {
 	made := &claim{Files: map[string]string{}}
-	for _, kind := range []string{"incarnation", "line", "stored", "secret", "token", "members", "id", "bridges"} {
+	for _, kind := range replicafile.Kinds(replicafile.Cleaned) {
 		files, _ := filepath.Glob(filepath.Join(dir, "replica-*."+kind))
 		for _, f := range files {
 			if text, err := os.ReadFile(f); err == nil && (len(text) == 0 || servedText.Match(text)) {

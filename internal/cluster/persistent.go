@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"exchange/consensus/replica"
+	"exchange/internal/replicafile"
 )
 
 // A demo whose orders wait for a disk, in a directory of the user's choice, lasts: its files stay
@@ -71,7 +72,7 @@ func (c *Cluster) findMarket() error {
 func (c *Cluster) neededNames() []string {
 	names := slices.Clone(demoNames)
 	for id := 1; id <= c.options.members(); id++ {
-		for _, kind := range kinds {
+		for _, kind := range replicafile.Kinds(replicafile.Claimed) {
 			names = append(names, fileName(id, kind))
 		}
 	}

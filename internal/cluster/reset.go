@@ -8,6 +8,7 @@ import (
 
 	"exchange/internal/cli/outfile"
 	"exchange/internal/config"
+	"exchange/internal/replicafile"
 )
 
 // Reset kills the replicas, removes what they have stored, and starts them again. It returns the
@@ -53,10 +54,8 @@ func (c *Cluster) emptyMarket() error {
 	}
 	stored := claim{Run: c.claim.Run, Replicas: c.claim.Replicas, Files: map[string]string{}}
 	for id := 1; id <= stored.Replicas; id++ {
-		for _, kind := range kinds {
-			if kind != "toml" && kind != "log" {
-				stored.Files[fileName(id, kind)] = ""
-			}
+		for _, kind := range replicafile.Kinds(replicafile.Reset) {
+			stored.Files[fileName(id, kind)] = ""
 		}
 	}
 	if kept := stored.remove(c.dir, true); len(kept) > 0 {

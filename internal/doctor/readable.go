@@ -15,6 +15,7 @@ import (
 	"exchange/internal/cli/shell"
 	"exchange/internal/config"
 	"exchange/internal/owner"
+	"exchange/internal/replicafile"
 )
 
 // Root can use every file, so its own success says nothing about a replica of another user. The
@@ -97,7 +98,7 @@ func unusableData(cfg *config.Config, u owner.User) (paths []string) {
 	if len(paths) > 0 {
 		return paths
 	}
-	for _, kind := range []string{"incarnation", "id", "members", "line", "stored", "secret", "token", "cluster.toml"} {
+	for _, kind := range replicafile.Kinds(replicafile.Writable) {
 		paths = append(paths, firstUnusable(u, cfg.Path(kind))...)
 	}
 	if journal, err := filepath.EvalSymlinks(cfg.JournalDir()); err == nil && cfg.JournalDir() != "" {
