@@ -30,6 +30,7 @@ sys.stdout.buffer.write(urllib.request.urlopen("http://" + replica["http"] + "/v
 ./exchange watch XYZ3 --dir demo --plain --capture auctions.soup --for 2s > /dev/null
 ./exchange watch XYZ3 --dir demo --plain --capture auctions.mold --for 2s --lines > /dev/null
 for capture in auctions.soup '--mold auctions.mold'; do
+	# shellcheck disable=SC2086 # the flag and the file are two words
 	decode $capture --expect auctions.books 2>&1 | tee said
 	# 110 and 25 in auctions, 15 in the last one, and 200 corrected. The cancel has taken off 190.
 	# Broken are the cancelled fill, its auction, which is printed again, and the corrected trade.

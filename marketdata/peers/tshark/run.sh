@@ -13,7 +13,7 @@ for tool in tshark dumpcap python3; do
 done
 out=$(mktemp -d)
 trap 'kill $capturing $demo 2>/dev/null || true; wait; rm -rf "$out"' EXIT
-capturing= demo=
+capturing='' demo=''
 go build -o "$out/exchange" ./cmd/exchange
 cd "$out"
 
@@ -24,11 +24,11 @@ watch() { ./exchange watch ABC --plain "$@" >/dev/null; }
 phase() {
 	dumpcap -q -i lo -s 0 -B 64 -w "$1.pcapng" -f "portrange $((base + 1))-$((base + 69))" 2>dumpcap.log &
 	capturing=$!
-	for i in 1 2 3 4 5 6 7 8 9 10; do [ -s "$1.pcapng" ] && break; sleep 0.2; done
+	for _ in 1 2 3 4 5 6 7 8 9 10; do [ -s "$1.pcapng" ] && break; sleep 0.2; done
 	kill -0 $capturing 2>/dev/null || { echo "feed-tshark: nothing can be captured here:" >&2; cat dumpcap.log >&2; exit 1; }
 	./exchange demo --dir "$out/demo" --base-port "$base" --traders "$2" --quiet >demo.log 2>&1 &
 	demo=$!
-	for i in $(seq 100); do ./exchange status --dir demo >/dev/null 2>&1 && break; sleep 0.2; done
+	for _ in $(seq 100); do ./exchange status --dir demo >/dev/null 2>&1 && break; sleep 0.2; done
 	sleep 1
 	[ "$1" = quiet ] || sh "$here/marketdata/testdata/auction-day.sh" ./exchange demo >day.log
 	watch --dir demo --lines --for "${seconds}s" &

@@ -1,4 +1,5 @@
 #!/bin/busybox sh
+# shellcheck shell=dash
 # This is the guest's first process. It starts Soft-RoCE, runs the commands and prints their status.
 # run.sh fills in the paths.
 /bin/busybox --install -s /bin
@@ -10,6 +11,7 @@ mkdir -p /dev/shm
 mount -t tmpfs shm /dev/shm
 mount -t tmpfs tmp /tmp
 for m in /lib/modules/*.ko; do insmod "$m" || echo "guest: not loaded: $m"; done
+# shellcheck disable=SC2013 # the loop is over the words of one line
 for word in $(cat /proc/cmdline); do case $word in guest=*) export GUEST=${word#guest=} ;; guests=*) export GUESTS=${word#guests=} ;; esac; done
 ip=@IP@ rdma=@RDMA@
 export IP=$ip RDMA=$rdma
@@ -38,7 +40,7 @@ until $rdma link show | grep -q 'state ACTIVE'; do
 	sleep 0.1
 done
 ulimit -l unlimited
-cd /tmp
+cd /tmp || exit
 status=0
 for command in /commands/*; do
 	sh "$command" </dev/null

@@ -42,6 +42,7 @@ skip() { printf '\n*** SKIPPED: nothing was run on libibverbs: %s ***\n\n' "$*" 
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/exchange-guest.XXXXXX")
 running=()
+# shellcheck disable=SC2317 # the trap calls it
 finish() {
 	local p
 	for p in "${running[@]}"; do kill -9 "$p" 2>/dev/null || true; done
@@ -54,6 +55,7 @@ trap 'exit 5' INT TERM
 need=(qemu-system-x86_64 cpio depmod modprobe ip rdma busybox dpkg)
 packages=(qemu-system-x86 seabios ipxe-qemu libibverbs-dev ibverbs-providers ibverbs-utils busybox-static cpio kmod iproute2 rdma-core)
 PATH=$PATH:/sbin:/usr/sbin
+# shellcheck disable=SC2012 # these paths have no unusual characters
 rxe_library() { ls /usr/lib/*/libibverbs/librxe-rdmav*.so 2>/dev/null | head -1; }
 complete() {
 	local n

@@ -19,6 +19,7 @@ if [ -z "$binary" ]; then
 fi
 name=$(basename "$binary")
 tests='TestTwoDevices|TestBetweenProcesses|TestStaleWriter|TestRevocations|TestKill|TestWritesToA|TestStopped|TestBroken|TestWhoWas|TestLossOfPower'
+# shellcheck disable=SC2016 # the guest's shell expands the variables
 "$here/run.sh" -g 2 -t 900 -f "$binary" '
 	set -e
 	$RDMA link delete rxe0

@@ -96,6 +96,7 @@ printed order | tee ordered
 grep -q 'accepted: buy ABC 100@10.00' ordered || fail "the first order was not accepted"
 eventually all_vote
 for n in 1 2 3; do
+  # shellcheck disable=SC2029 # this shell knows the number, and the host knows the process
   user=$(ssh root@10.0.0.$n "stat -c %U /proc/\$(cat /run/exchange@$n.pid)")
   [ "$user" = exchange ] || fail "replica $n runs as $user"
 done
@@ -141,6 +142,7 @@ ssh root@10.0.0.3 setpriv --reuid exchange --regid exchange --init-groups \
 
 echo "== renew, with the new host's address in the page's loop"
 cp venue/10.0.0.7/replica-4.pem before.pem
+# shellcheck disable=SC2016 # the variable is that of the page's loop
 sed -i 's/in 1 2 3/in 1 2 4/; s/10\.0\.0\.\$n/10.0.0.${n\/4\/7}/g' "$steps/renew"
 printed renew
 ! cmp -s before.pem venue/10.0.0.7/replica-4.pem || fail "the certificate is the old one"

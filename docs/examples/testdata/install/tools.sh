@@ -18,6 +18,7 @@ restarting() {
   restarts=0
   while kill -0 $command 2> /dev/null; do
     if ! kill -0 "$(cat "$host/run/$unit.pid")" 2> /dev/null; then
+      # shellcheck disable=SC2029 # this shell knows the unit
       ssh "root@$host" systemctl start "$unit"
       restarts=$((restarts + 1))
     fi

@@ -4,8 +4,10 @@
 set -eu
 cd "$(dirname "$0")/../../../.."
 here=internal/replicate/redis/clients
-command -v npm >/dev/null && /usr/bin/python3 -c 'import redis' ||
-	{ echo "redis-clients: a client is missing: apt-get install nodejs npm python3-redis" >&2; exit 2; }
+if ! command -v npm >/dev/null || ! /usr/bin/python3 -c 'import redis'; then
+	echo "redis-clients: a client is missing: apt-get install nodejs npm python3-redis" >&2
+	exit 2
+fi
 out=$(mktemp -d)
 demo=
 finish() {

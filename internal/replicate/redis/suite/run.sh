@@ -56,4 +56,7 @@ failures=$(grep -c '^\[err\]\|^\[exception\]' "$out/suite.txt" || true)
 grep -A 4 '^\[err\]\|^\[exception\]' "$out/suite.txt" || true
 "$out/replicate" redis status --dir "$out/demo" --digest
 echo "redis-suite: $(grep -c '^\[ok\]' "$out/suite.txt") tests passed, $failures failed, $(grep -vc '^#\|^$' "$here/left-out.txt") left out"
-[ "$result" = 0 ] && [ "$failures" = 0 ] || { tail -n 5 "$out/suite.txt"; exit 1; }
+if [ "$result" != 0 ] || [ "$failures" != 0 ]; then
+	tail -n 5 "$out/suite.txt"
+	exit 1
+fi
