@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"exchange/internal/replicafile"
 )
 
 // Without a note, the first start of a new replica looks like the start of an existing one from the
@@ -29,6 +31,22 @@ func (p Paths) refuseNewDir(here string, found func(base string) bool) error {
 		}
 	}
 	return nil
+}
+
+// hasData tells whether the replica has run, joined or been restored with this base.
+func (p Paths) hasData(base string) bool {
+	for _, path := range p.relative() {
+		prefix, marks := "", []string{"epoch"}
+		if path == p.Dir {
+			prefix, marks = fmt.Sprintf("replica-%d.", p.ID), replicafile.Kinds(replicafile.Evidence)
+		}
+		for _, mark := range marks {
+			if exists(filepath.Join(base, *path, prefix+mark)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // ofEarlierProgram reports whether a base has data of a program that wrote no notes. Such a program
