@@ -12,13 +12,17 @@ import (
 // watchPlan looks at the schedule in the configuration files of a majority of the voters. It
 // proposes that schedule if it should replace the schedule in the log. With the setting
 // file_founds_only, the files give only the first schedule.
+//
+// The files of `config init` ask for no schedule, but the sessions' own reset rules hold only under
+// one. So the first such rule brings the default schedule into effect.
 func (l *Leader) watchPlan() {
 	plan, agreed := l.planOfMajority()
 	var changes []book.Command
 	fresh := false
 	_, _, hasSchedule := l.r.Market().Schedule()
+	needsDefault := !hasSchedule && plan.Silent && hasResetRules(l.r.Market())
 	switch {
-	case !agreed:
+	case !agreed && !needsDefault:
 	case l.r.Config.FoundsOnly && hasSchedule && reference.Founded(l.r.Market()):
 	case l.r.Market().Behaviour() >= book.ReferenceBehaviour:
 		if record := scheduleChange(l.r.Market(), plan.Schedule); record != nil {
@@ -44,6 +48,16 @@ func (l *Leader) watchPlan() {
 		l.r.Log.Info().Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
 			Msg("the schedule in the files of a majority takes effect")
 	}
+}
+
+// hasResetRules reports whether any session is to be reset daily or weekly by a rule of its own.
+func hasResetRules(m *book.Market) bool {
+	for session := uint16(1); int(session) <= m.NumSessions(); session++ {
+		if rule := m.ResetRule(session); rule == book.ResetDaily || rule == book.ResetWeekly {
+			return true
+		}
+	}
+	return false
 }
 
 // localZoneNote is the name of the book.Note that says which time zone "Local" means in this
