@@ -91,7 +91,7 @@ func (p *Provider) checkHello(h *hello, conn net.Conn, in *inbound) answer {
 	member := p.configuredAddress(h.from) != ""
 	switch {
 	case h.cluster != p.cfg.nameWithEpoch():
-		a.text = fmt.Sprintf("it belongs to cluster %q, this process to %q", h.cluster, p.cfg.nameWithEpoch())
+		a.text = fmt.Sprintf("the caller belongs to cluster %q, and member %d to %q", h.cluster, p.cfg.Local, p.cfg.nameWithEpoch())
 		return a
 	case h.to != p.cfg.Local:
 		a.text = fmt.Sprintf("it wants to reach member %d, this is %d: check the addresses", h.to, p.cfg.Local)

@@ -243,7 +243,7 @@ func TestStrangersAreRefused(t *testing.T) {
 		local, looks  rdmaio.NodeID
 		says          string
 	}{
-		{"another cluster", "other", 1, 2, `it belongs to cluster "other", this process to "test"`},
+		{"another cluster", "other", 1, 2, `the caller belongs to cluster "other", and member 2 to "test"`},
 		{"no member", "test", 3, 2, "member 3"},
 		{"mixed up addresses", "test", 1, 3, "wants to reach member 3, this is 2"},
 	} {
