@@ -15,6 +15,7 @@ import (
 //   - a dry run that leads to no trade.
 //   - an order's search among the all-or-none orders of its own firm.
 //   - a trade that makes the market check the trailing stops of the firm that has caused it.
+//   - a report that is repeated after a reset of the sequence numbers.
 //
 // So only a firm's own orders count for it, and no firm can use up another firm's share for longer
 // than that firm's icebergs last.
@@ -45,6 +46,8 @@ type metering struct {
 const (
 	// spentAtOnce is the number of collected steps at which they are passed to the Meter.
 	spentAtOnce = commandSteps
+	// repeatSteps is the work of repeating one report.
+	repeatSteps = fillSteps / 4
 	// progressEvery is how many events or comparisons a command may take without a call of
 	// Meter.Progress.
 	progressEvery = 256

@@ -24,7 +24,9 @@ type Inbox interface {
 type Queue struct {
 	inbox    Inbox
 	accounts *Accounts
-	most     int
+	// The function undelivered is book.Market.Undelivered.
+	undelivered func(session uint16) int
+	most        int
 	// The field sessions lists the sessions with waiting commands, in the order of their turns.
 	sessions []*session
 	waiting  int
@@ -40,8 +42,8 @@ type session struct {
 }
 
 // NewQueue returns an empty queue. While it has most commands, it holds back no further session.
-func NewQueue(inbox Inbox, accounts *Accounts, most int) *Queue {
-	return &Queue{inbox: inbox, accounts: accounts, most: most}
+func NewQueue(inbox Inbox, accounts *Accounts, undelivered func(session uint16) int, most int) *Queue {
+	return &Queue{inbox: inbox, accounts: accounts, undelivered: undelivered, most: most}
 }
 
 // Holds reports whether any command waits in the queue.
@@ -69,18 +71,33 @@ func (q *Queue) takeNew(c *book.Command) bool {
 	return false
 }
 
-// isHeldKind reports whether a command can add costly work.
-func isHeldKind(c *book.Command) bool { return c.Kind == book.Enter || c.Kind == book.Replace }
+// fewRepeats is how many undelivered reports a session may have and still log on without waiting.
+// So a firm's other sessions can log on to cancel.
+const fewRepeats = 4096
+
+// mayBeCostly reports whether a command can add costly work. A Logon or a reset can, because it may
+// repeat all undelivered reports of its session.
+func (q *Queue) mayBeCostly(c *book.Command) bool {
+	switch c.Kind {
+	case book.Enter, book.Replace:
+		return true
+	case book.Logon:
+		return q.undelivered(c.Session) > fewRepeats
+	case book.SessionMessage:
+		return c.Flags&book.ResetNumbers != 0 && q.undelivered(c.Session) > fewRepeats
+	}
+	return false
+}
 
 // hold keeps a copy of the command if it has to wait, and reports whether it did.
 func (q *Queue) hold(c *book.Command) bool {
-	if c.Session == 0 || c.Protocol == book.Web && !isHeldKind(c) {
+	if c.Session == 0 || c.Protocol == book.Web && !q.mayBeCostly(c) {
 		return false
 	}
 	at := slices.IndexFunc(q.sessions, func(s *session) bool { return s.number == c.Session })
 	if at < 0 {
 		firm := q.inbox.Firm(c.Session)
-		if !isHeldKind(c) || !q.accounts.IsOverdrawn(firm) || q.waiting >= q.most {
+		if !q.accounts.IsOverdrawn(firm) || !q.mayBeCostly(c) || q.waiting >= q.most {
 			return false
 		}
 		at = len(q.sessions)
@@ -101,7 +118,7 @@ const webAtOnce = 256
 // nextTurn returns the position of the first session whose oldest command need not wait, or -1.
 func (q *Queue) nextTurn() int {
 	return slices.IndexFunc(q.sessions, func(s *session) bool {
-		return !isHeldKind(&s.commands[0]) || !q.accounts.IsOverdrawn(s.firm)
+		return !q.accounts.IsOverdrawn(s.firm) || !q.mayBeCostly(&s.commands[0])
 	})
 }
 

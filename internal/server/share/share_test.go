@@ -103,7 +103,8 @@ func overdrawnQueue(most int, commands ...book.Command) (*Queue, *listInbox) {
 	a.Review(start)
 	a.Requested(2)
 	a.Spend(start, 1, 3*fillOrKill)
-	return NewQueue(inbox, a, most), inbox
+	undelivered := func(session uint16) int { return map[uint16]int{19: fewRepeats + 1}[session] }
+	return NewQueue(inbox, a, undelivered, most), inbox
 }
 
 func takeAll(q *Queue) (numbers []uint64) {
@@ -136,6 +137,16 @@ func TestOnlyOrdersAndWhatFollowsThemWait(t *testing.T) {
 	}
 	if got := fmt.Sprint(inbox.held); got != "map[10:false 12:false 13:false]" {
 		t.Errorf("the inbox still holds %s", got)
+	}
+}
+
+func TestOnlyALogonWithManyRepeatsWaits(t *testing.T) {
+	q, _ := overdrawnQueue(100,
+		book.Command{Session: 18, Kind: book.Logon},
+		book.Command{Session: 19, Kind: book.SessionMessage},
+		book.Command{Session: 19, Kind: book.Logon})
+	if got := takeAll(q); !slices.Equal(got, []uint64{1, 2}) {
+		t.Errorf("the commands %v pass", got)
 	}
 }
 
