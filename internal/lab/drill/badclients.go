@@ -90,6 +90,7 @@ type badScene struct {
 	with    []answerTimes
 	sent    uint32 // by the account that reads no reports
 	costly  int    // requests of the firm with the costliest orders
+	failure string // why the bad clients of the current turn could not act
 }
 
 // RunBadClients measures good clients alone and beside each kind of bad ones, in turns.
@@ -163,9 +164,12 @@ func (s *badScene) measure(ctx context.Context) error {
 	for run := range s.o.Runs {
 		for k := range badKinds {
 			s.spend(ctx, &s.without, nil)
-			s.spend(ctx, &s.with[k], func() { _, err = bad.Ask(badTurn{s.file, k, s.o.For}, s.o.For+s.o.Patience) })
+			s.spend(ctx, &s.with[k], func() { s.failure, err = bad.Ask(badTurn{s.file, k, s.o.For}, s.o.For+s.o.Patience) })
 			if err := cmp.Or(ctx.Err(), err); err != nil {
 				return fmt.Errorf("the bad clients' turn: %w", err)
+			}
+			if s.failure != "" {
+				s.report.Faults = append(s.report.Faults, badKinds[k].name+": "+s.failure)
 			}
 			if s.o.Progress != nil {
 				s.o.Progress(run*len(badKinds) + k + 1)

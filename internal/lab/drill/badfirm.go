@@ -35,6 +35,7 @@ const costlyPause = 50 * time.Millisecond
 func costlyOrders(ctx context.Context, s *badScene) {
 	conn, firm, err := s.connectFirm(ctx, costlySession)
 	if err != nil {
+		s.failure = "it cannot log on: " + err.Error()
 		return
 	}
 	go func() { _, _ = io.Copy(io.Discard, conn) }()
@@ -59,15 +60,26 @@ const (
 )
 
 // connectFirm logs a FIX session on at the leader. The connection ends with ctx.
-func (s *badScene) connectFirm(ctx context.Context, session int) (net.Conn, *fix.Initiator, error) {
+//
+// The session continues its sequence numbers, which it learns from a first, refused Logon. A reset
+// would repeat all fills of its earlier turns in one command, and the limit of this drill is not
+// for that work (docs/reference/limits.md).
+func (s *badScene) connectFirm(ctx context.Context, session int) (conn net.Conn, firm *fix.Initiator, err error) {
 	account := s.file.FIXSessions[session]
-	firm := fix.NewInitiator(fix.InitiatorConfig{Sender: account.Sender, Target: cluster.Target, HeartBtInt: 30, ResetOnLogon: true,
+	firm = fix.NewInitiator(fix.InitiatorConfig{Sender: account.Sender, Target: cluster.Target, HeartBtInt: 30, AdoptNumbers: true,
 		Username: account.Username, Password: account.Password, SentMessages: 16, SentBytes: 1 << 16})
-	conn := dial(ctx, s.ofLeader(cluster.Replica.FIXAddress)[0])
-	if conn == nil {
-		return nil, nil, errors.New("the leader takes no connection")
+	for range 2 {
+		conn = dial(ctx, s.ofLeader(cluster.Replica.FIXAddress)[0])
+		if conn == nil {
+			return nil, nil, errors.New("the leader takes no connection")
+		}
+		err = logOn(conn, firm)
+		if err == nil {
+			break
+		}
+		conn.Close()
 	}
-	return conn, firm, logOn(conn, firm)
+	return conn, firm, err
 }
 
 // request queues a request in an instrument that the good clients do not trade.

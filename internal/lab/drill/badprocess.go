@@ -13,8 +13,9 @@ import (
 const BadClientsCommand = "drill-bad-clients-peer"
 
 // badProcess runs the bad clients, and answers when their turn is over. They stand for other hosts,
-// so they share no runtime with the good ones, and their own work has the lowest priority.
-type badProcess = idle.Worker[badTurn, struct{}]
+// so they share no runtime with the good ones, and their own work has the lowest priority. The
+// answer says why they could not act, or is empty.
+type badProcess = idle.Worker[badTurn, string]
 
 // badTurn asks for one of badKinds.
 type badTurn struct {
@@ -26,11 +27,11 @@ type badTurn struct {
 // ActBadly is that process. It ends with its input.
 func ActBadly(turns io.Reader, done io.Writer) error {
 	var s badScene
-	return idle.Serve(turns, done, func(turn badTurn) struct{} {
-		s.file = turn.Cluster
+	return idle.Serve(turns, done, func(turn badTurn) string {
+		s.file, s.failure = turn.Cluster, ""
 		ctx, cancel := context.WithTimeout(context.Background(), turn.For)
 		defer cancel()
 		badKinds[turn.Kind].act(ctx, &s)
-		return struct{}{}
+		return s.failure
 	})
 }
