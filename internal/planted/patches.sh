@@ -21,24 +21,33 @@ patches() { find . -name '.?*' -prune -o -path '*/testdata/planted.patch' -print
 # copies DIR lists the Go files below DIR.
 copies() { (cd "$1" && find . -name '*.go' | cut -c3- | LC_ALL=C sort); }
 
+# patched_files lists the files that the patches name.
+patched_files() { for patch in $(patches); do sed -n 's|^+++ b/||p' "$patch"; done; }
+
+require_patched_files() {
+  for file in $(patched_files); do
+    [ -f "$file" ] || fail "a patch names $file, which is gone: correct the name in the patch"
+  done
+}
+
 # apply DIR copies the files that the patches name into DIR, and patches the copies. If a patch does
 # not apply, the hunks that do not fit go to .rej files, and apply fails.
 apply() {
   dir=$1
   status=0
+  for file in $(patched_files); do
+    mkdir -p "$dir/${file%/*}"
+    cat "$file" > "$dir/$file"
+  done
   for patch in $(patches); do
-    sed -n 's|^+++ b/||p' "$patch" | while read -r file; do
-      [ -f "$file" ] || fail "$patch names $file, which is gone: correct the name in the patch"
-      mkdir -p "$dir/${file%/*}"
-      cat "$file" > "$dir/$file"
-    done || exit 1
     plain_git -C "$dir" apply < "$patch" ||
-      plain_git -C "$dir" apply --reject < "$patch" || status=1
+      plain_git -C "$dir" apply --reject < "$patch" 2> /dev/null || status=1
   done
   return "$status"
 }
 
 run() {
+  require_patched_files
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
   apply "$work" || fail "a patch no longer applies: see 'Plant a bug' in CONTRIBUTING.md"
@@ -50,7 +59,9 @@ run() {
 
 copy() {
   [ ! -e .planted ] || fail ".planted/ exists: run make planted-patches, or remove the folder"
+  require_patched_files
   mkdir .planted
+  find . -name '.?*' -prune -o -name '*.go' -exec cksum {} + > .planted/checksums
   apply .planted || fail "put these hunks into the copies by hand, and remove the files:
 $(find .planted -name '*.rej')"
 }
@@ -85,10 +96,14 @@ write() {
   [ -d .planted ] || fail "there are no copies: run make planted-copies first"
   rejected=$(find .planted -name '*.rej')
   [ -z "$rejected" ] || fail "these hunks are not in the copies yet: $rejected"
+  for file in $(patched_files); do
+    [ -f ".planted/$file" ] || fail "$file has no copy, so its bugs would be lost"
+  done
   for file in $(copies .planted); do
     [ -f "$file" ] || fail ".planted/$file is not the copy of a file"
-    [ -z "$(find "$file" -newer ".planted/$file")" ] ||
-      fail "$file is newer than its copy, so the patch would undo the change: edit the copy too"
+    grep -qxF "$(cksum "./$file")" .planted/checksums ||
+      fail "$file has changed since it was copied, and the patch would undo that:
+move .planted/ away, run make planted-copies, and repeat your edits"
   done
   for patch in $(patches); do rm "$patch"; done
   for file in $(copies .planted); do

@@ -8,14 +8,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 )
 
 const (
 	scriptFile = "internal/planted/patches.sh"
 	sourceFile = "sum/sum.go"
 	copyFile   = ".planted/" + sourceFile
-	patchFile  = "sum/testdata/planted.patch"
 
 	// The two functions have equal bodies, so one line of context does not tell them apart.
 	body   = "\tn++\n\treturn n\n}\n"
@@ -53,6 +51,13 @@ func (r tree) write(name, text string) {
 		r.Fatal(err)
 	}
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		r.Fatal(err)
+	}
+}
+
+func (r tree) remove(name string) {
+	r.Helper()
+	if err := os.Remove(filepath.Join(r.dir, name)); err != nil {
 		r.Fatal(err)
 	}
 }
@@ -111,9 +116,7 @@ func TestAPatchThatNoLongerAppliesIsMended(t *testing.T) {
 	r.fails(copyFile+".rej", "copy")
 	r.fails("not in the copies yet", "write")
 	r.write(copyFile, edit(broken))
-	if err := os.Remove(filepath.Join(r.dir, copyFile+".rej")); err != nil {
-		t.Fatal(err)
-	}
+	r.remove(copyFile + ".rej")
 	r.succeeds("write")
 	r.succeeds("copy")
 	r.has(copyFile, edit(broken))
@@ -123,13 +126,20 @@ func TestEditsAreNotLost(t *testing.T) {
 	r := newTree(t, broken)
 	r.succeeds("copy")
 	r.fails(".planted/ exists", "copy")
-	later := time.Now().Add(time.Hour)
-	if err := os.Chtimes(filepath.Join(r.dir, sourceFile), later, later); err != nil {
-		t.Fatal(err)
-	}
-	r.fails("newer than its copy", "write")
-	if err := os.Remove(filepath.Join(r.dir, sourceFile)); err != nil {
-		t.Fatal(err)
-	}
-	r.fails(patchFile+" names "+sourceFile, "run", "true")
+	r.write(sourceFile, "// A mend.\n"+source)
+	r.write(copyFile, broken)
+	r.fails("has changed since it was copied", "write")
+	r.remove(copyFile)
+	r.fails("its bugs would be lost", "write")
+}
+
+func TestARenamedFileKeepsItsBugs(t *testing.T) {
+	r := newTree(t, broken)
+	r.remove(sourceFile)
+	r.fails("names "+sourceFile, "run", "true")
+	r.fails("names "+sourceFile, "copy")
+	r.fails("there are no copies", "write")
+	r.write(sourceFile, source)
+	r.succeeds("copy")
+	r.has(copyFile, broken)
 }
