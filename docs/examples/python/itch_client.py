@@ -67,10 +67,13 @@ def main(symbol: str, address: str, authority: str = "") -> None:
     name = symbol.encode().ljust(8)
     # An execution names only the resting order, so keep each order's shares and price.
     orders: dict[int, tuple[int, int]] = {}
-    decimals, instrument = 0, b""
+    decimals, instrument, warned = 0, b"", False
     for m in feed(address, authority):
         # A message begins with 11 bytes: type, instrument, tracking number, time.
         kind, ref = m[:1], int.from_bytes(m[11:19], "big")
+        if kind == b"A" and not instrument and not warned:
+            print(f"{symbol} is not listed so far; give a symbol like ABC", file=sys.stderr)
+            warned = True
         if kind == b"R" and m[11:19] == name:  # the instrument is listed
             (decimals,) = struct.unpack_from(">I", m, 34)
             instrument = m[1:3]

@@ -81,6 +81,7 @@ if __name__ == "__main__":
         args.insert(0, "XYZ1")
     if len(args) not in (2, 3):
         sys.exit(__doc__)
+    args[1] = args[1].removeprefix("ws://").removesuffix("/ws")  # as the demo prints it
     follow_day(*args)
     while True:
         follow_day(*args, from_sequence=0)  # from the new day's first event

@@ -29,12 +29,17 @@ func main() {
 		soup.Addresses, soup.TLS = args[:last], trust(args[last])
 	}
 	var books *depth.Builder
+	warned := false
 	market := client.Market{
 		Soup:  soup,
 		Begun: func(b *depth.Builder, _ uint64) { books = b }, // each day has new books
 		Ended: func() (goOn bool) { return true },
 	}
 	market.Handle = func(_ uint64, _ []byte, change *depth.Change) error {
+		if change.Type == 'A' && books.Book(symbol) == nil && !warned {
+			log.Printf("%s is not listed so far; give a symbol like ABC", symbol)
+			warned = true
+		}
 		if change.Traded() && change.Book == books.Book(symbol) {
 			d := change.Book.Decimals  // 4 for prices and 0 for quantities, unless the instrument has others
 			shown := max(d.Price(), 0) // Decimals can be negative: with -3, the unit is 1,000.

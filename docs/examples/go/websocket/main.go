@@ -20,9 +20,10 @@ func main() {
 	if len(args) != 1 && len(args) != 2 {
 		log.Fatal("arguments: a symbol (default: XYZ1), the HTTP address of any replica, and authority.pem for TLS")
 	}
-	url := "ws://" + args[0] + "/ws"
+	address := strings.TrimSuffix(strings.TrimPrefix(args[0], "ws://"), "/ws") // as the demo prints it
+	url := "ws://" + address + "/ws"
 	if len(args) == 2 {
-		url, websocket.DefaultDialer.TLSClientConfig = "wss://"+args[0]+"/ws", trust(args[1])
+		url, websocket.DefaultDialer.TLSClientConfig = "wss://"+address+"/ws", trust(args[1])
 	}
 	if !strings.Contains(product, "-") { // A product id has the currency of the prices, like BTC-USD.
 		product += "-USD"
