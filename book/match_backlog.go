@@ -157,6 +157,7 @@ func (m *Market) enqueue(slot uint32, queue uint8, minimum uint32, untriggered b
 		m.countQueuedStop(m.order(slot), 1)
 	}
 	m.matching.keep(m.order(slot).ID, a)
+	m.metering.queued.known = false
 	m.place(slot, queue, 0)
 }
 

@@ -10,15 +10,14 @@ import (
 // work than that, as often as their firm likes. This file reports such costly work to the caller,
 // who can then give each firm a share of the time:
 //
-//   - a fill that uses up an iceberg's displayed part, if the incoming order goes on matching. It
-//     counts for the iceberg's owner, who has chosen the size of the parts.
+//   - an incoming order uses up an iceberg's displayed part, and goes on matching.
 //   - a dry run that leads to no trade.
 //   - an order's search among the all-or-none orders of its own firm.
 //   - a trade that makes the market check the trailing stops of the firm that has caused it.
 //   - a report that is repeated after a reset of the sequence numbers.
 //
-// So only a firm's own orders count for it, and no firm can use up another firm's share for longer
-// than that firm's icebergs last.
+// The work counts for the firm whose request has caused it. So a firm whose orders only rest never
+// uses up its share, whatever other firms do.
 
 // A Meter observes the work of a Market. The market calls its methods while it applies a command,
 // so they must not use the market. A Meter has no influence on any result.
@@ -41,6 +40,7 @@ type metering struct {
 	meter       Meter
 	participant uint16
 	steps       int
+	queued      queuedFirms
 }
 
 const (
@@ -103,9 +103,6 @@ func (m *Market) showProgress() {
 	}
 }
 
-// queuedExamined is how many of an instrument's queued orders OnlyWaiting examines.
-const queuedExamined = 64
-
 // OnlyWaiting reports whether nobody but the given participants waits for the market's unfinished
 // work. That is so if the work is only continuous matching, and all orders and requests that wait
 // for it are theirs. The next Tick can then be put off without delaying a cancel, a halt, an
@@ -127,28 +124,45 @@ func (m *Market) OnlyWaiting(participants []uint16) bool {
 			return false
 		}
 	}
-	return true
+	isOther := func(participant uint16) bool { return !slices.Contains(participants, participant) }
+	return !slices.ContainsFunc(m.queuedParticipants(), isOther)
 }
 
-// matchesOnlyFor reports whether an instrument's unfinished matching concerns only the queued
-// orders of the given participants.
+// matchesOnlyFor reports whether an instrument's unfinished matching can affect only its queued
+// orders, or is a search that one of the given participants has begun.
 func (m *Market) matchesOnlyFor(number uint16, participants []uint16) bool {
 	v := m.venue.of[number]
-	if !m.tradesContinuously(number) || v.deferred.due || v.backlog.prices > 0 {
-		return false
+	return m.tradesContinuously(number) && !v.deferred.due && v.backlog.prices == 0 &&
+		(v.backlog.retry == [2]bool{} || slices.Contains(participants, v.backlog.owner))
+}
+
+// queuedFirms remembers whose orders are queued for matching. The queues can be long, and
+// OnlyWaiting is called very often.
+type queuedFirms struct {
+	participants []uint16
+	// The field known is cleared when an order is queued. The field piece is the count of pieces at
+	// which the participants were listed.
+	known bool
+	piece uint64
+}
+
+// queuedParticipants returns the owners of all orders that are queued for matching. The result may
+// include a participant whose order has been cancelled since the last piece.
+func (m *Market) queuedParticipants() []uint16 {
+	q := &m.metering.queued
+	if q.known && q.piece == m.sweeps.pieces {
+		return q.participants
 	}
-	if v.backlog.retry != [2]bool{} && !slices.Contains(participants, v.backlog.owner) {
-		return false
-	}
-	examined := 0
-	for queue := levels.Paused; queue < levels.Ladders; queue++ {
-		for slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0; slot = m.orders.After(slot) {
-			examined++
-			owner := m.sessions.All[m.order(slot).Session].Participant
-			if examined > queuedExamined || !slices.Contains(participants, owner) {
-				return false
+	*q = queuedFirms{q.participants[:0], true, m.sweeps.pieces}
+	for _, number := range m.matching.busy {
+		ladders := m.orders.Of(m.ref.Current(number))
+		for queue := levels.Paused; queue < levels.Ladders; queue++ {
+			for slot := m.orders.First(&ladders[queue]); slot != 0; slot = m.orders.After(slot) {
+				if owner := m.sessions.All[m.order(slot).Session].Participant; !slices.Contains(q.participants, owner) {
+					q.participants = append(q.participants, owner)
+				}
 			}
 		}
 	}
-	return true
+	return q.participants
 }

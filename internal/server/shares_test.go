@@ -50,6 +50,37 @@ func TestACostlyFirmGetsItsShareAtAnyReplica(t *testing.T) {
 	}
 }
 
+// The orders that give way to their firm's later requests are queued in the book, however many.
+func TestABurstOfCostlyOrdersGetsNoLargerShare(t *testing.T) {
+	s := newContest(t, firmsPlan{gateway: 1})
+	worst := s.clients["W1"]
+	sendLargest(worst, 1)
+	s.runBeside(20 * time.Millisecond)
+	sendLargest(worst, 100)
+	s.runBeside(800 * time.Millisecond)
+	if got := largestFilled(worst); got != 4 {
+		t.Errorf("%d orders are filled", got)
+	}
+}
+
+func TestTheTakerPaysForAnotherFirmsIcebergs(t *testing.T) {
+	s := newContest(t, firmsPlan{gateway: 1})
+	maker, taker := s.clients["L"], s.clients["W1"]
+	for range 24 {
+		maker.send("D", fmt.Sprintf("11=l%d|55=ABC|54=2|38=1000|111=1|40=2|44=10|60=%s", maker.next, maker.now()))
+	}
+	for range 6 {
+		s.runBeside(20 * time.Millisecond)
+		taker.send("D", fmt.Sprintf("11=w%d|55=ABC|54=1|38=4000|40=2|44=10|59=4|60=%s", taker.next, taker.now()))
+	}
+	s.runBeside(20 * time.Millisecond)
+	maker.send("D", "11=quote|55=DEF|54=2|38=1|40=2|44=50|60="+maker.now())
+	s.runBeside(20 * time.Millisecond)
+	if got := largestFilled(taker); got != 2 && got != 3 || maker.count("11=quote") != 1 {
+		t.Errorf("the taker has filled %d orders, and the maker has %d answers", got, maker.count("11=quote"))
+	}
+}
+
 func TestACostlyFirmThatIsAloneIsNotSlowed(t *testing.T) {
 	s := newContest(t, firmsPlan{gateway: 1})
 	worst := s.clients["W1"]
