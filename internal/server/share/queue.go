@@ -2,6 +2,7 @@ package share
 
 import (
 	"slices"
+	"time"
 
 	"exchange/book"
 )
@@ -16,6 +17,28 @@ type Inbox interface {
 	Hold(session uint16, holds bool)
 }
 
+// Session is what a Queue must know of a session.
+type Session struct {
+	// Undelivered is how many reports a reset would repeat.
+	Undelivered        int
+	CancelOnDisconnect bool
+	// Heartbeat is the interval of a FIX session, and otherwise 0.
+	Heartbeat time.Duration
+}
+
+// longestHold returns for how long a session's commands may wait, in ns. Its heartbeats and its
+// disconnect wait behind them. So a session with cancel on disconnect never waits, and a FIX
+// session not for so long that its client would give up.
+func (s Session) longestHold() int64 {
+	switch {
+	case s.CancelOnDisconnect:
+		return 0
+	case s.Heartbeat > 0:
+		return min(int64(s.Heartbeat/2), longestWait)
+	}
+	return longestWait
+}
+
 // Queue stands behind the inbox, and holds back the new orders and replacements of overdrawn firms.
 //
 // A FIX or OUCH session's commands must keep their order, so all its later commands wait too. The
@@ -24,26 +47,27 @@ type Inbox interface {
 type Queue struct {
 	inbox    Inbox
 	accounts *Accounts
-	// The function undelivered is book.Market.Undelivered.
-	undelivered func(session uint16) int
-	most        int
+	describe func(session uint16) Session
+	most     int
 	// The field sessions lists the sessions with waiting commands, in the order of their turns.
-	sessions []*session
+	sessions []*heldSession
 	waiting  int
 	// The field inboxFirst alternates, so that commands which have waited do not go before all
 	// commands of other firms.
 	inboxFirst bool
 }
 
-// session has the waiting commands of one session, oldest first.
-type session struct {
+// heldSession has the waiting commands of one session, oldest first.
+type heldSession struct {
 	number, firm uint16
 	commands     []book.Command
+	// The field until is when the commands pass although their firm is still overdrawn.
+	until int64
 }
 
 // NewQueue returns an empty queue. While it has most commands, it holds back no further session.
-func NewQueue(inbox Inbox, accounts *Accounts, undelivered func(session uint16) int, most int) *Queue {
-	return &Queue{inbox: inbox, accounts: accounts, undelivered: undelivered, most: most}
+func NewQueue(inbox Inbox, accounts *Accounts, describe func(session uint16) Session, most int) *Queue {
+	return &Queue{inbox: inbox, accounts: accounts, describe: describe, most: most}
 }
 
 // Holds reports whether any command waits in the queue.
@@ -82,9 +106,9 @@ func (q *Queue) mayBeCostly(c *book.Command) bool {
 	case book.Enter, book.Replace:
 		return true
 	case book.Logon:
-		return q.undelivered(c.Session) > fewRepeats
+		return q.describe(c.Session).Undelivered > fewRepeats
 	case book.SessionMessage:
-		return c.Flags&book.ResetNumbers != 0 && q.undelivered(c.Session) > fewRepeats
+		return c.Flags&book.ResetNumbers != 0 && q.describe(c.Session).Undelivered > fewRepeats
 	}
 	return false
 }
@@ -94,14 +118,18 @@ func (q *Queue) hold(c *book.Command) bool {
 	if c.Session == 0 || c.Protocol == book.Web && !q.mayBeCostly(c) {
 		return false
 	}
-	at := slices.IndexFunc(q.sessions, func(s *session) bool { return s.number == c.Session })
+	at := slices.IndexFunc(q.sessions, func(s *heldSession) bool { return s.number == c.Session })
 	if at < 0 {
 		firm := q.inbox.Firm(c.Session)
 		if !q.accounts.IsOverdrawn(firm) || !q.mayBeCostly(c) || q.waiting >= q.most {
 			return false
 		}
+		longest := q.describe(c.Session).longestHold()
+		if longest == 0 {
+			return false
+		}
 		at = len(q.sessions)
-		q.sessions = append(q.sessions, &session{number: c.Session, firm: firm})
+		q.sessions = append(q.sessions, &heldSession{number: c.Session, firm: firm, until: q.accounts.now + longest})
 		q.inbox.Hold(c.Session, c.Protocol != book.Web)
 	} else if c.Protocol == book.Web && len(q.sessions[at].commands) >= webAtOnce {
 		return false
@@ -117,8 +145,8 @@ const webAtOnce = 256
 
 // nextTurn returns the position of the first session whose oldest command need not wait, or -1.
 func (q *Queue) nextTurn() int {
-	return slices.IndexFunc(q.sessions, func(s *session) bool {
-		return !q.accounts.IsOverdrawn(s.firm) || !q.mayBeCostly(&s.commands[0])
+	return slices.IndexFunc(q.sessions, func(s *heldSession) bool {
+		return q.accounts.now >= s.until || !q.accounts.IsOverdrawn(s.firm) || !q.mayBeCostly(&s.commands[0])
 	})
 }
 

@@ -103,8 +103,8 @@ func overdrawnQueue(most int, commands ...book.Command) (*Queue, *listInbox) {
 	a.Review(start)
 	a.Requested(2)
 	a.Spend(start, 1, 3*fillOrKill)
-	undelivered := func(session uint16) int { return map[uint16]int{19: fewRepeats + 1}[session] }
-	return NewQueue(inbox, a, undelivered, most), inbox
+	sessions := map[uint16]Session{16: {CancelOnDisconnect: true}, 17: {Heartbeat: time.Second}, 19: {Undelivered: fewRepeats + 1}}
+	return NewQueue(inbox, a, func(session uint16) Session { return sessions[session] }, most), inbox
 }
 
 func takeAll(q *Queue) (numbers []uint64) {
@@ -147,6 +147,24 @@ func TestOnlyALogonWithManyRepeatsWaits(t *testing.T) {
 		book.Command{Session: 19, Kind: book.Logon})
 	if got := takeAll(q); !slices.Equal(got, []uint64{1, 2}) {
 		t.Errorf("the commands %v pass", got)
+	}
+}
+
+// A session's disconnect and its heartbeats would wait behind its orders.
+func TestASessionWaitsNoLongerThanItCan(t *testing.T) {
+	q, _ := overdrawnQueue(100,
+		book.Command{Session: 16, Kind: book.Enter},
+		book.Command{Session: 17, Kind: book.Enter},
+		book.Command{Session: 18, Kind: book.Enter})
+	for i, after := range []int64{0, int64(time.Second / 2), longestWait} {
+		for now := q.accounts.now; now <= start+after; now += int64(time.Second / 10) {
+			q.accounts.Review(now)
+			q.accounts.Requested(2)
+			q.accounts.Spend(now, 1, fillOrKill)
+		}
+		if got := takeAll(q); !slices.Equal(got, []uint64{uint64(i + 1)}) {
+			t.Errorf("after %v, the commands %v pass", time.Duration(after), got)
+		}
 	}
 }
 
