@@ -204,6 +204,18 @@ func (r *ring) release(at, index uint64) {
 	r.store(ringTail, at)
 }
 
+// finishRelease frees the records that are noted as synced. A process that is killed between the
+// two stores of release leaves them in the ring, and they must not be written again.
+func (r *ring) finishRelease() {
+	for {
+		rec, next, ok := r.read(r.load(ringTail), r.load(ringHead))
+		if !ok || rec.After.Index > r.load(ringStored) {
+			return
+		}
+		r.store(ringTail, next)
+	}
+}
+
 // records returns copies of the ring's records after a position. A running replica may overwrite
 // the records while they are being read, so the method stops at the first record that fails its
 // checks.

@@ -75,3 +75,29 @@ func TestRingIsHalfFull(t *testing.T) {
 		}
 	}
 }
+
+// A process may be killed between the two stores of ring.release.
+func TestAKillDuringAReleaseStoresNoRecordTwice(t *testing.T) {
+	substituteMemory(t)
+	dir, e := t.TempDir(), new(entries)
+	killed, err := Open(dir, Options{SegmentBytes: 64 << 10, RingBytes: 1 << 20, Manual: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, synced := range []bool{true, true, false} {
+		if !killed.Append(e.next("payload")) {
+			t.Fatal("the ring has no room")
+		}
+		for synced && killed.Work() {
+		}
+	}
+	killed.ring.store(ringTail, 0)
+	if err := killed.release(false); err != nil {
+		t.Fatal(err)
+	}
+	j := open(t, dir)
+	defer close_(t, j)
+	if last := j.Last().Index; last != 3 {
+		t.Errorf("the journal ends with record %d", last)
+	}
+}
