@@ -229,12 +229,17 @@ func (l *load) judge(r *Report, add func(string, ...any)) {
 		for why, n := range b.RejectedFor {
 			r.RejectedFor[why] += n
 		}
+		unanswered := 0
 		for _, id := range l.entered.all() {
-			if b.Answers[id] == 0 {
-				r.Unanswered++
+			if b.Answers[id] != 0 {
+				continue
+			}
+			unanswered++
+			if unanswered <= ordersNamed { // The report needs room for worse faults, such as a lost order.
 				fault("order %s was never answered", client.Text(id))
 			}
 		}
+		r.Unanswered += unanswered
 		for id, times := range b.Answers {
 			if times > 1 {
 				r.Doubled++
