@@ -27,6 +27,9 @@ func TestMassCancelBesideOthers(t *testing.T) {
 				}
 			})
 			t.Logf("%d requests, %[1]d commands, %d allocations", len(requests), allocations)
+			if allocations >= massCancellers {
+				t.Errorf("the mass cancels allocate %d times, and the instructions of that vary by a tenth", allocations)
+			}
 			if before != others+massCancellers*quotesOfEach || m.Resting() != others || m.Unfinished() != 0 {
 				t.Errorf("%d of %d orders rest; work is left: %v", m.Resting(), before, m.Unfinished() != 0)
 			}
@@ -54,6 +57,10 @@ func marketBeforeMassCancels(others int) (m *book.Market, requests []book.Comman
 		apply(book.Command{Kind: book.Logon, Session: session, InSeq: 1})
 		if firm > 1 {
 			orders, lowest = quotesOfEach, 900
+			// A session's first cancel allocates the store of its undelivered reports.
+			first := id(orders + 1)
+			apply(book.Command{Kind: book.Enter, Session: session, Epoch: 1, ClientID: first, Instrument: 1, Qty: 1,
+				Price: int64(lowest), TimeInForce: book.ImmediateOrCancel})
 			requests = append(requests,
 				book.Command{Kind: book.MassCancel, Session: session, Epoch: 1, ClientID: id(orders), Code: book.CancelOfSession})
 		}
