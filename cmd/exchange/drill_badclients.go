@@ -30,6 +30,9 @@ if no kind of bad client raises the good clients' p99 by more than that time, th
 replica's memory grows beyond the limit in the report. Exit status 1 if not. With fewer or shorter runs, a single
 delay can determine the p99.
 
+One kind is judged by the good clients' p50 instead: a firm that logs on with a reset again and again, while it has very
+many undelivered reports. Each such Logon takes longer than that piece, and the exchange only limits how often it comes.
+
 The host of a virtual machine may take its processors (steal time). Orders sent in a 100 ms interval with steal time
 are left out, unless they waited longer than the steal time explains. The columns "of all" include them.`,
 		Example: "  exchange drill bad-clients\n  exchange drill bad-clients --runs 5 --json",

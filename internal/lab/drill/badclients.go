@@ -241,8 +241,12 @@ func (s *badScene) judge(leader int) {
 		d := distribution(times.judged())
 		r.Kinds = append(r.Kinds, BadKind{kind.name, d, distribution(times.all), len(times.all)})
 		judged, all = judged+len(times.judged()), all+len(times.all)
-		if d.P99 > r.Limit || len(times.all) == 0 {
-			fault("%s: the good clients' p99 is %s, and the limit %s", kind.name, milliseconds(d.P99), milliseconds(r.Limit))
+		name, took := "p99", d.P99
+		if k == resetsKind { // One such Logon takes longer than the limit, so the exchange must make it rare.
+			name, took = "p50", d.P50
+		}
+		if took > r.Limit || len(times.all) == 0 {
+			fault("%s: the good clients' %s is %s, and the limit %s", kind.name, name, milliseconds(took), milliseconds(r.Limit))
 		}
 	}
 	r.LeftOut = float64(all-judged) / float64(max(all, 1))

@@ -53,6 +53,42 @@ func costlyOrders(ctx context.Context, s *badScene) {
 	}
 }
 
+// resetsKind is the place of resetsAgain in badKinds.
+const resetsKind = 13
+
+// resetsAgain logs the session of costlyOrders on with a reset of its sequence numbers, again and
+// again. That session confirms no report, so each Logon repeats all its fills in one command.
+func resetsAgain(ctx context.Context, s *badScene) {
+	config := s.firmConfig(costlySession)
+	config.ResetOnLogon = true
+	// The turn lasts until its last Logon is answered, which would otherwise delay the next turn.
+	answering, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.o.For+logonWaitsAtMost)
+	defer cancel()
+	answered := 0
+	for ctx.Err() == nil {
+		conn := dial(answering, s.ofLeader(cluster.Replica.FIXAddress)[0])
+		if conn == nil {
+			break
+		}
+		if logOn(conn, fix.NewInitiator(config)) == nil {
+			answered++
+		}
+		conn.Close()
+	}
+	if answered == 0 {
+		s.failure = "no Logon was answered"
+	}
+}
+
+// logonWaitsAtMost is more than the longest wait of a firm that is over its quota.
+const logonWaitsAtMost = 6 * time.Second
+
+func (s *badScene) firmConfig(session int) fix.InitiatorConfig {
+	account := s.file.FIXSessions[session]
+	return fix.InitiatorConfig{Sender: account.Sender, Target: cluster.Target, HeartBtInt: 30,
+		Username: account.Username, Password: account.Password, SentMessages: 16, SentBytes: 1 << 16}
+}
+
 // These are the positions of two firms' sessions in the cluster's list of FIX sessions.
 const (
 	costlySession = cluster.SampleTraders + 1
@@ -62,12 +98,11 @@ const (
 // connectFirm logs a FIX session on at the leader. The connection ends with ctx.
 //
 // The session continues its sequence numbers, which it learns from a first, refused Logon. A reset
-// would repeat all fills of its earlier turns in one command, and the limit of this drill is not
-// for that work (docs/reference/limits.md).
+// is a kind of its own (resetsAgain).
 func (s *badScene) connectFirm(ctx context.Context, session int) (conn net.Conn, firm *fix.Initiator, err error) {
-	account := s.file.FIXSessions[session]
-	firm = fix.NewInitiator(fix.InitiatorConfig{Sender: account.Sender, Target: cluster.Target, HeartBtInt: 30, AdoptNumbers: true,
-		Username: account.Username, Password: account.Password, SentMessages: 16, SentBytes: 1 << 16})
+	config := s.firmConfig(session)
+	config.AdoptNumbers = true
+	firm = fix.NewInitiator(config)
 	for range 2 {
 		conn = dial(ctx, s.ofLeader(cluster.Replica.FIXAddress)[0])
 		if conn == nil {

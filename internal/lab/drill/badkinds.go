@@ -39,6 +39,7 @@ var badKinds = []struct {
 	{"rings full of rubbish", rubbishInRings},
 	unreadRingsKind: {"rings that are not read", unreadRings},
 	{"ring clients that die", dyingRings},
+	resetsKind: {"a firm that resets all the time", resetsAgain},
 }
 
 // BadKinds is how many kinds there are.
