@@ -63,6 +63,42 @@ func TestABurstOfCostlyOrdersGetsNoLargerShare(t *testing.T) {
 	}
 }
 
+// A firm that keeps sending has a backlog for longer than any one order may wait.
+func TestALongBacklogGetsNoLargerShare(t *testing.T) {
+	s := newContest(t, firmsPlan{gateway: 1, cancelOnDisconnect: true})
+	worst := s.clients["W1"]
+	for range 8 {
+		for range 5 {
+			sendLargest(worst, 1)
+		}
+		s.runBeside(time.Second)
+	}
+	// The firm earns the steps of two such orders a second.
+	if got := largestFilled(worst); got < 15 || got > 22 || worst.closed {
+		t.Errorf("%d of 40 orders are filled in 8 s; the session is closed: %v", got, worst.closed)
+	}
+}
+
+func TestAHeldSessionsOrdersEndWhenItsClientLeaves(t *testing.T) {
+	for gateway := 1; gateway <= 2; gateway++ {
+		s := newContest(t, firmsPlan{gateway: gateway, cancelOnDisconnect: true})
+		worst := s.clients["W1"]
+		worst.send("D", "11=resting|55=DEF|54=2|38=1|40=2|44=50|60="+worst.now())
+		for range 12 {
+			sendLargest(worst, 1)
+			s.runBeside(20 * time.Millisecond)
+		}
+		if got := largestFilled(worst); got > 4 {
+			t.Fatalf("at replica %d, %d orders are filled, so the session is not held", gateway, got)
+		}
+		worst.venue.Hangup()
+		s.runBeside(300 * time.Millisecond)
+		if s.market().Session(1).Connected {
+			t.Errorf("at replica %d, the disconnect still waits", gateway)
+		}
+	}
+}
+
 func TestTheTakerPaysForAnotherFirmsIcebergs(t *testing.T) {
 	s := newContest(t, firmsPlan{gateway: 1})
 	maker, taker := s.clients["L"], s.clients["W1"]

@@ -50,6 +50,8 @@ func same(fields string) func(int) string { return func(int) string { return fie
 type firmsPlan struct {
 	gateway int
 	bursts  []burst
+	// The field cancelOnDisconnect applies to all sessions.
+	cancelOnDisconnect bool
 }
 
 func (p firmsPlan) String() string {
@@ -101,7 +103,8 @@ func newContest(t *testing.T, plan firmsPlan) *contest {
 		cfg.Instruments[1].Symbol = "DEF"
 		for _, sender := range senders {
 			cfg.FIXSessions = append(cfg.FIXSessions,
-				config.FIXSession{Sender: sender, Target: "EX", Username: "user", Participant: firms[sender]})
+				config.FIXSession{Sender: sender, Target: "EX", Username: "user", Participant: firms[sender],
+					CancelOnDisconnect: plan.cancelOnDisconnect})
 		}
 		usual := config.Default().Limits
 		cfg.Limits.InboxCommands, cfg.Limits.BatchCommands = usual.InboxCommands, usual.BatchCommands
@@ -221,7 +224,7 @@ func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 	var champions [2]firmsPlan
 	var records [2]int
 	for n := range plans {
-		plan := firmsPlan{1 + r.IntN(2), slices.Clone(champions[r.IntN(4)/3].bursts)}
+		plan := firmsPlan{gateway: 1 + r.IntN(2), bursts: slices.Clone(champions[r.IntN(4)/3].bursts)}
 		switch {
 		case n < len(first):
 			plan = first[n]
@@ -247,12 +250,12 @@ func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 
 // knownWorstFirms lists scenarios that have found bugs.
 var knownWorstFirms = []firmsPlan{
-	{1, []burst{{0, 100}, {2, 1}, {8, 1500}, {9, 1500}}}, // mass cancels while a large order is matched
-	{2, []burst{{0, 100}, {2, 1}, {9, 1500}}},
-	{1, []burst{{5, 8000}}},           // stops that use up the nodes of the price index
-	{1, []burst{{0, 200}, {10, 1}}},   // icebergs that slow down a legitimate large order
-	{1, []burst{{0, 5}, {4, 40_000}}}, // stops that can never fill
-	{2, []burst{{0, 200}, {3, 4000}}},
+	{gateway: 1, bursts: []burst{{0, 100}, {2, 1}, {8, 1500}, {9, 1500}}}, // mass cancels while a large order is matched
+	{gateway: 2, bursts: []burst{{0, 100}, {2, 1}, {9, 1500}}},
+	{gateway: 1, bursts: []burst{{5, 8000}}},           // stops that use up the nodes of the price index
+	{gateway: 1, bursts: []burst{{0, 200}, {10, 1}}},   // icebergs that slow down a legitimate large order
+	{gateway: 1, bursts: []burst{{0, 5}, {4, 40_000}}}, // stops that can never fill
+	{gateway: 2, bursts: []burst{{0, 200}, {3, 4000}}},
 }
 
 func TestTheWorstFirmDelaysOthersWithinTheBounds(t *testing.T) {

@@ -15,25 +15,22 @@ type Inbox interface {
 	Firm(session uint16) uint16
 	// Hold makes the inbox refuse a session's further commands, or accept them again.
 	Hold(session uint16, holds bool)
+	// Left reports whether the client of a held session has closed its connection, or is silent.
+	Left(session uint16) bool
 }
 
 // Session is what a Queue must know of a session.
 type Session struct {
 	// Undelivered is how many reports a reset would repeat.
-	Undelivered        int
-	CancelOnDisconnect bool
+	Undelivered int
 	// Heartbeat is the interval of a FIX session, and otherwise 0.
 	Heartbeat time.Duration
 }
 
-// longestHold returns for how long a session's commands may wait, in ns. Its heartbeats and its
-// disconnect wait behind them. So a session with cancel on disconnect never waits, and a FIX
-// session not for so long that its client would give up.
+// longestHold returns for how long a session may wait between two of its orders, in ns. The
+// heartbeats for a FIX client wait too, so the client must get a report before it would give up.
 func (s Session) longestHold() int64 {
-	switch {
-	case s.CancelOnDisconnect:
-		return 0
-	case s.Heartbeat > 0:
+	if s.Heartbeat > 0 {
 		return min(int64(s.Heartbeat/2), longestWait)
 	}
 	return longestWait
@@ -43,7 +40,8 @@ func (s Session) longestHold() int64 {
 //
 // A FIX or OUCH session's commands must keep their order, so all its later commands wait too. The
 // firm's other sessions can still cancel. REST requests are independent of each other, so only the
-// orders among them wait.
+// orders among them wait. No order waits once its client has left, because the session's
+// disconnect may have to cancel orders, and must come before its next Logon.
 type Queue struct {
 	inbox    Inbox
 	accounts *Accounts
@@ -61,7 +59,7 @@ type Queue struct {
 type heldSession struct {
 	number, firm uint16
 	commands     []book.Command
-	// The field until is when the commands pass although their firm is still overdrawn.
+	// The field until is when the next order passes although its firm is still overdrawn.
 	until int64
 }
 
@@ -103,15 +101,15 @@ const fewRepeats = 4096
 // repeat all undelivered reports of its session.
 func (q *Queue) mayBeCostly(c *book.Command) bool {
 	switch c.Kind {
-	case book.Enter, book.Replace:
-		return true
 	case book.Logon:
 		return q.describe(c.Session).Undelivered > fewRepeats
 	case book.SessionMessage:
 		return c.Flags&book.ResetNumbers != 0 && q.describe(c.Session).Undelivered > fewRepeats
 	}
-	return false
+	return isOrder(c)
 }
+
+func isOrder(c *book.Command) bool { return c.Kind == book.Enter || c.Kind == book.Replace }
 
 // hold keeps a copy of the command if it has to wait, and reports whether it did.
 func (q *Queue) hold(c *book.Command) bool {
@@ -124,12 +122,8 @@ func (q *Queue) hold(c *book.Command) bool {
 		if !q.accounts.IsOverdrawn(firm) || !q.mayBeCostly(c) || q.waiting >= q.most {
 			return false
 		}
-		longest := q.describe(c.Session).longestHold()
-		if longest == 0 {
-			return false
-		}
 		at = len(q.sessions)
-		q.sessions = append(q.sessions, &heldSession{number: c.Session, firm: firm, until: q.accounts.now + longest})
+		q.sessions = append(q.sessions, &heldSession{number: c.Session, firm: firm, until: q.deadline(c.Session)})
 		q.inbox.Hold(c.Session, c.Protocol != book.Web)
 	} else if c.Protocol == book.Web && len(q.sessions[at].commands) >= webAtOnce {
 		return false
@@ -139,6 +133,10 @@ func (q *Queue) hold(c *book.Command) bool {
 	return true
 }
 
+func (q *Queue) deadline(session uint16) int64 {
+	return q.accounts.now + q.describe(session).longestHold()
+}
+
 // webAtOnce is how many REST orders of one firm wait at most. Each occupies one of the places that
 // a gateway has for the REST requests of all firms, so a firm must not keep many of them.
 const webAtOnce = 256
@@ -146,7 +144,9 @@ const webAtOnce = 256
 // nextTurn returns the position of the first session whose oldest command need not wait, or -1.
 func (q *Queue) nextTurn() int {
 	return slices.IndexFunc(q.sessions, func(s *heldSession) bool {
-		return q.accounts.now >= s.until || !q.accounts.IsOverdrawn(s.firm) || !q.mayBeCostly(&s.commands[0])
+		next := &s.commands[0]
+		return q.accounts.now >= s.until || !q.accounts.IsOverdrawn(s.firm) || !q.mayBeCostly(next) ||
+			isOrder(next) && q.inbox.Left(s.number)
 	})
 }
 
@@ -158,6 +158,9 @@ func (q *Queue) takeHeld(c *book.Command) bool {
 	s := q.sessions[at]
 	*c, s.commands = s.commands[0], s.commands[1:]
 	q.waiting--
+	if c.Protocol != book.Web && q.mayBeCostly(c) { // a REST request must be answered in its own time
+		s.until = q.deadline(s.number)
+	}
 	q.sessions = slices.Delete(q.sessions, at, at+1)
 	if len(s.commands) > 0 {
 		q.sessions = append(q.sessions, s)

@@ -92,6 +92,7 @@ func (l *listInbox) Take(c *book.Command) bool {
 	return true
 }
 func (l *listInbox) Firm(session uint16) uint16      { return session / 10 }
+func (l *listInbox) Left(session uint16) bool        { return session == 16 }
 func (l *listInbox) Hold(session uint16, holds bool) { l.held[session] = holds }
 
 // overdrawnQueue returns a queue at which firm 1 is overdrawn. The commands get the numbers 1, 2, …
@@ -103,7 +104,7 @@ func overdrawnQueue(most int, commands ...book.Command) (*Queue, *listInbox) {
 	a.Review(start)
 	a.Requested(2)
 	a.Spend(start, 1, 3*fillOrKill)
-	sessions := map[uint16]Session{16: {CancelOnDisconnect: true}, 17: {Heartbeat: time.Second}, 19: {Undelivered: fewRepeats + 1}}
+	sessions := map[uint16]Session{17: {Heartbeat: time.Second}, 19: {Undelivered: fewRepeats + 1}}
 	return NewQueue(inbox, a, func(session uint16) Session { return sessions[session] }, most), inbox
 }
 
@@ -150,13 +151,16 @@ func TestOnlyALogonWithManyRepeatsWaits(t *testing.T) {
 	}
 }
 
-// A session's disconnect and its heartbeats would wait behind its orders.
+// A session's disconnect and its heartbeats would wait behind its orders. But only one order passes
+// at a time, or a firm that keeps sending would have no limit.
 func TestASessionWaitsNoLongerThanItCan(t *testing.T) {
 	q, _ := overdrawnQueue(100,
 		book.Command{Session: 16, Kind: book.Enter},
 		book.Command{Session: 17, Kind: book.Enter},
+		book.Command{Session: 17, Kind: book.Enter},
+		book.Command{Session: 18, Kind: book.Enter},
 		book.Command{Session: 18, Kind: book.Enter})
-	for i, after := range []int64{0, int64(time.Second / 2), longestWait} {
+	for i, after := range []int64{0, int64(time.Second / 2), int64(time.Second), longestWait, 2 * longestWait} {
 		for now := q.accounts.now; now <= start+after; now += int64(time.Second / 10) {
 			q.accounts.Review(now)
 			q.accounts.Requested(2)
