@@ -44,15 +44,15 @@ func TestExamples(t *testing.T) {
 	t.Run("tests in CI", func(t *testing.T) { checkTestsInCI(t, bin) })
 }
 
-// checkTestsInCI runs the two examples of docs/test/ci.md, and checks that the page links them.
+// checkTestsInCI runs the two tests of docs/test/sandbox.md, and checks that the page links them.
 func checkTestsInCI(t *testing.T, bin string) {
-	page, err := os.ReadFile("../test/ci.md")
+	page, err := os.ReadFile("../test/sandbox.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for file := range testsInCI {
 		if !strings.Contains(string(page), "](../examples/"+file+")") {
-			t.Errorf("ci.md must link %s", file)
+			t.Errorf("sandbox.md must link %s", file)
 		}
 	}
 	runTestsInCI(t, bin)
