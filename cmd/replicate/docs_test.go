@@ -14,7 +14,7 @@ func TestCommandsInTheDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages = append(pages, "../../docs/reference/replicated-servers.md", "../../docs/internals/replicate-tests.md")
+	pages = append(pages, "../../docs/reference/replicated-servers.md")
 	lines := 0
 	for _, page := range pages {
 		text, err := os.ReadFile(page)
