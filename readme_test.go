@@ -21,17 +21,6 @@ var readmeSources = map[string][]string{
 	"the highest rate":          {"| requests a second / | highest rate / 0", "| requests a second / | highest rate / 3"},
 }
 
-// paperSources has the sources of the column "ours" in docs/reference/mu-paper.md, in their order.
-var paperSources = []string{
-	"| from proposal / | Mu / 0", "| from proposal / | Mu / 1",
-	"| election / | with huge pages / 0", "| election / | with huge pages / 1",
-	"| election / | stalled / 0", "| election / | stalled / 1",
-	"| over a ring / | one replica / 0", "| over a ring / | three replicas / 0",
-	"| store / | kv with one replica / 0", "| store / | replicated kv / 0",
-	"| store / | one plain Redis / 0", "| store / | replicated Redis / 0",
-	"| store / | one plain Memcached / 0", "| store / | replicated Memcached / 0",
-}
-
 // figuresIn returns the numbers of a text, each with its unit of time if it has one.
 func figuresIn(text string) []string {
 	return regexp.MustCompile(`\d+(\.\d+)?( [nµm]?s\b)?`).FindAllString(strings.ReplaceAll(text, ",", ""), -1)
@@ -92,23 +81,6 @@ func TestFiguresOfTheReadme(t *testing.T) {
 	floor := measuredFigure(performance, "| one order / | FIX, installed / 2")
 	if len(falseFigures(strings.ReplaceAll(readme, own, floor), performance)) == 0 {
 		t.Error("a figure of another row is accepted")
-	}
-}
-
-func TestFiguresBesideThePaper(t *testing.T) {
-	performance := readFile(t, "docs/reference/performance.md")
-	figures, _, _ := strings.Cut(readFile(t, "docs/reference/mu-paper.md"), "\n## Mechanisms\n")
-	var claimed, measured []string
-	for line := range strings.Lines(figures) {
-		if cells := strings.Split(line, "|"); len(cells) > 3 {
-			claimed = append(claimed, figuresIn(cells[3])...)
-		}
-	}
-	for _, source := range paperSources {
-		measured = append(measured, measuredFigure(performance, source))
-	}
-	if !slices.Equal(claimed, measured) {
-		t.Errorf("mu-paper.md has %q, and performance.md %q", claimed, measured)
 	}
 }
 

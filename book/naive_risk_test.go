@@ -12,7 +12,7 @@ import (
 
 // The naive market is a simple second implementation, against which the tests compare Market. This
 // file has its limits, funds and trade cancels, written from docs/reference/book and
-// docs/reference/funds.md. It keeps no running totals of holds, values or positions: each check
+// docs/venue/funds.md. It keeps no running totals of holds, values or positions: each check
 // goes through all open orders and all trades of the day. Values are in 1/10,000 of a dollar, so a
 // tick is worth 100.
 

@@ -14,6 +14,5 @@
 //		// Orders are taken here too, but those at the leader are answered sooner.
 //	}
 //
-// docs/connect/rings.md describes the setting. docs/reference/rings.md has the layout for clients
-// in other languages.
+// docs/connect/rings.md describes the setting, and has the layout for clients in other languages.
 package ring

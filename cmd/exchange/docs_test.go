@@ -145,4 +145,4 @@ var jsonKeys = map[string]bool{"client_oid": true, "from_sequence": true, "clust
 // be stories, or fields of messages.
 var settingsAlone = regexp.MustCompile(`/(operate|reference/fix)/|/(README|promises|concepts)\.md|` +
 	`/venue/(days|halting|instruments|participants|operators|reference-data)\.md|` +
-	`/reference/(ouch|marketdata|itch|limits|access|configuration-files|membership|storage)`)
+	`/reference/(ouch|marketdata|itch|limits|access|membership|storage)`)

@@ -29,7 +29,7 @@ type brokerVenue struct {
 	trades                   int
 }
 
-// checkBrokerRepairs takes the back end through the recipes of docs/connect/bridge-repair.md. After
+// checkBrokerRepairs takes the back end through the recipes of docs/connect/bridge.md. After
 // each, its books must be exact, or it must have stopped.
 func checkBrokerRepairs(t *testing.T, bin string) {
 	v := newBrokerVenue(t, bin)

@@ -12,7 +12,7 @@ const fieldsPage = "docs/reference/generated/fix-fields.md"
 const fieldsPageHead = `# FIX messages, field by field
 
 This page lists the fields that the exchange reads and sends in each FIX message. A field without a
-note has its standard FIX meaning, or is explained in [the FIX reference](../fix/README.md).
+note has its standard FIX meaning, or is explained in [the FIX reference](../fix/sessions.md).
 
 | notation | meaning |
 |---|---|

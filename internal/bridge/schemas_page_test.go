@@ -119,7 +119,7 @@ func (d documentedTopic) section(t *testing.T, s *publishedSchema, source string
 	names := s.names[len(commonFields):]
 	if d.exported {
 		return text + "\n" + wrapped(fmt.Sprintf("Its other fields are the [columns](export-columns.md#%s) of the "+
-			"export, as [JSON Lines](../records.md#formats) has them: `%s`.", strings.ToLower(d.title), strings.Join(names, "`, `")))
+			"export, as [JSON Lines](../../venue/records.md#formats) has them: `%s`.", strings.ToLower(d.title), strings.Join(names, "`, `")))
 	}
 	// The fields follow the topic's variable, in the call that adds the message.
 	_, call, _ := strings.Cut(source, definition[1]+", ")

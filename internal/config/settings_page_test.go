@@ -17,7 +17,7 @@ const settingsIntroduction = `# Settings
 
 This page lists every setting of a replica's configuration file.
 [configuration.md](../../operate/configuration.md) has a file to copy, and
-[changing-settings.md](../../operate/changing-settings.md) applies a change to a running cluster.
+says [how to change a setting](../../operate/configuration.md#change-a-setting) of a running cluster.
 
 Your file needs only the settings that differ from the defaults, and its own lists of members,
 instruments, participants and sessions. Write a duration as a string with a unit, such as '250ms'.

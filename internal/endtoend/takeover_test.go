@@ -14,7 +14,7 @@ import (
 	"exchange/internal/ledger"
 )
 
-// The steps of docs/operate/site-loss.md, with one voter at the first site and two members at the
+// The steps of docs/operate/second-site.md, with one voter at the first site and two members at the
 // second.
 func TestASecondSiteTakesOver(t *testing.T) {
 	t.Parallel()

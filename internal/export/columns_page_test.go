@@ -20,7 +20,7 @@ const columnsIntroduction = `# Columns of the exports
 
 Each table lists the columns in the order in which an [export](../../venue/records.md) writes them.
 Read columns by name, because future releases may add columns.
-[Exports and daily records](../records.md#formats) says how each format writes the types, and how to
+[The page on exports](../../venue/records.md#formats) says how each format writes the types, and how to
 read cancelled trades and opening balances.
 `
 

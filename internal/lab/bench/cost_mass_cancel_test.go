@@ -60,7 +60,7 @@ func marketBeforeMassCancels(others int) (m *book.Market, requests []book.Comman
 			// A session's first cancel allocates the store of its undelivered reports.
 			first := id(orders + 1)
 			apply(book.Command{Kind: book.Enter, Session: session, Epoch: 1, ClientID: first, Instrument: 1, Qty: 1,
-				Price: int64(lowest), TimeInForce: book.ImmediateOrCancel})
+				Price: int64(lowest), TIF: book.ImmediateOrCancel})
 			requests = append(requests,
 				book.Command{Kind: book.MassCancel, Session: session, Epoch: 1, ClientID: id(orders), Code: book.CancelOfSession})
 		}

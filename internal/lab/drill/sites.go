@@ -19,7 +19,7 @@ import (
 	"exchange/internal/wait"
 )
 
-// One run of site-loss, with the commands of docs/operate/site-loss.md:
+// One run of site-loss, with the commands of docs/operate/second-site.md:
 //
 //  1. Clients trade at the first site, and the second one follows over a slow link.
 //  2. The link is cut. The first site goes on for a moment, and in every second run it dies then.

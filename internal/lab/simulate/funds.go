@@ -13,7 +13,7 @@ import (
 
 // In half of the seeds with newcomers (reference_changes.go), a cashier makes deposits and
 // withdrawals for their firms. It repeats a transfer at each new leader until it is answered, and
-// now and then afterwards. The rules here (docs/reference/funds.md) follow the balances from the
+// now and then afterwards. The rules here (docs/venue/funds.md) follow the balances from the
 // records and the reports alone. Amounts are in 1/10,000.
 
 const (

@@ -1,4 +1,4 @@
-// The largest order that a balance covers, by the rules of docs/reference/funds.md. All numbers
+// The largest order that a balance covers, by the rules of docs/venue/funds.md. All numbers
 // come and go as decimal texts. The arithmetic is exact, because an order that is one lot too large
 // is rejected.
 

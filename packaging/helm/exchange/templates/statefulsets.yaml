@@ -9,7 +9,7 @@
   {{- $claim := (first .spec.volumeClaimTemplates).spec }}
   {{- $size = $claim.resources.requests.storage }}
   {{- if ne ($claim.storageClassName | default "") $set.storage.className }}
-    {{- fail (printf "%ss.storage.className cannot change while the StatefulSet exists; set it back to %q, or see \"Change the volumes\" in docs/operate/kubernetes-resizing.md" $role ($claim.storageClassName | default "")) }}
+    {{- fail (printf "%ss.storage.className cannot change while the StatefulSet exists; set it back to %q, or see \"Change the volumes\" in docs/operate/kubernetes-updates.md" $role ($claim.storageClassName | default "")) }}
   {{- end }}
 {{- end }}
 ---
