@@ -167,6 +167,24 @@ func TestProofOfAMember(t *testing.T) {
 	}
 }
 
+// A removed member may still serve clients after its takeover was given up.
+func TestAnOutsiderOfATakeoverRaisesAWarning(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start(1, 2, 3)
+	c.clusterID()
+	r := c.services[1].Replica()
+	c.wait("the cluster runs", r.lives)
+	request := "/v1/state/members?list&at=site2:9204" + proof(r.identity.number.Load())
+	r.Admits(request + `&has={"version":1}`)
+	if text := r.describeRival(); text != "" {
+		t.Errorf("a host without a takeover gets the warning %q", text)
+	}
+	c.wait("the warning names the host", func() bool {
+		r.Admits(request + `&has={"version":2,"took_over":5}`)
+		return strings.Contains(r.describeRival(), `"site2:9204" belongs to a takeover`)
+	})
+}
+
 // A service manager restarts a replica that has lost the disk with its journal. Command-line tools
 // and a restore must still find the cluster id in its Config.Dir afterwards.
 func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
