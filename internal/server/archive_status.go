@@ -62,6 +62,8 @@ func (r *Replica) describeGap(gap archive.Gap) replicaapi.ArchiveGap {
 func (r *Replica) logArchive(err error) {
 	var gap archive.Gap
 	switch {
+	case errors.Is(err, archive.ErrDamaged):
+		r.log.Warn().Err(err).Msg("a part of the archive is damaged, so it is fetched from another replica: check the journal's disk")
 	case !errors.As(err, &gap):
 		r.log.Warn().Err(err).
 			Msg("older reports or feed messages may be missing here: check the journal's disk and journal.archive_bytes")

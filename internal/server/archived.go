@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/disk"
@@ -38,7 +39,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
 	details := &state.ArchivedDetails{Table: r.entry.Directory().DetailsTable}
 	opened := archive.New(archive.Options{
-		Dir: r.archiveDir(), Peers: archivePeers(r.cfg), GiveWay: r.clientsReconnecting,
+		Dir: r.archiveDir(), Peers: r.withOwnDoubt(archivePeers(r.cfg)), GiveWay: r.clientsReconnecting,
 		ExpiredParts: details.Expired,
 		Sources: func() []archive.Source {
 			all := append(details.Sources(), messages.Sources()...)
@@ -94,6 +95,26 @@ func (r *Replica) FlushArchive(pause func() (goOn bool)) error {
 		return nil
 	}
 	return r.archive.Flush(pause)
+}
+
+// withOwnDoubt adds a last peer that fails while this replica catches up. Such a replica may ask
+// for the blocks of sequence numbers that were reset since, which no member has any more. A peer
+// that fails keeps the archive from reporting those blocks as lost.
+func (r *Replica) withOwnDoubt(members iter.Seq[archive.Peer]) iter.Seq[archive.Peer] {
+	own := func(string, uint64, uint64) ([]byte, error) {
+		if role := r.loop.Status().Role; role == "starting" || role == consensus.Learner.String() {
+			return nil, errors.New("this replica is catching up")
+		}
+		return nil, nil
+	}
+	return func(yield func(archive.Peer) bool) {
+		for peer := range members {
+			if !yield(peer) {
+				return
+			}
+		}
+		yield(own)
+	}
 }
 
 // archivePeers returns, for each other member, a function that downloads blocks from that member's

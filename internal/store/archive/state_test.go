@@ -157,6 +157,26 @@ func TestAReaderWaitsForASilentPeer(t *testing.T) {
 	}
 }
 
+func TestEachSessionWhoseResendSkipsIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		first, second := newMemory("session-1"), newMemory("session-2")
+		r := start(t, t.TempDir(), first, second)
+		r.o.Peers = slices.Values([]Peer{func(string, uint64, uint64) ([]byte, error) { return nil, os.ErrDeadlineExceeded }})
+		for _, m := range []*memory{first, second} {
+			grow(m, 20*BlockMessages+1, r)
+			r.spoil(m, 0)
+			r.Poll(m, 1)
+		}
+		time.Sleep(fetchTimeout)
+		for _, m := range []*memory{first, second} {
+			r.Poll(m, 1)
+			if skipped := (Gap{m.name, 1, 256, Fetching}); !slices.Contains(r.warnings, skipped.Error()) {
+				t.Errorf("%q is not among the warnings %q", skipped, r.warnings)
+			}
+		}
+	})
+}
+
 func TestAPeerGivesBlocksThatItHasNotSavedYet(t *testing.T) {
 	ahead, behind := newMemory("session-1"), newMemory("session-1")
 	ahead.next, behind.next = inMemory+300, inMemory
