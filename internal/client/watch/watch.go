@@ -63,7 +63,12 @@ func (s *Source) Choose(f *cluster.File) error {
 		}
 		s.Feed, s.TLS = f.Addresses(route.Port), route.TLS
 	}
-	if s.Glimpse == nil && s.FromSnapshot {
+	if s.Glimpse != nil {
+		var err error
+		s.GlimpseTLS, err = f.TLSAt(cluster.Glimpse, s.Glimpse, s.GlimpseTLS)
+		return err
+	}
+	if s.FromSnapshot {
 		route, err := f.Route(cluster.Glimpse, s.GlimpseTLS, len(f.Replicas))
 		if err != nil {
 			return err

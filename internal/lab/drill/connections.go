@@ -68,6 +68,9 @@ func (s *scene) returnHome(ctx context.Context) error {
 				wait.Sleep(ctx, undisturbed) // its home does not serve yet
 			}
 			if err := l.reconnect(ctx); err != nil {
+				if first := l.refusal.Load(); first != nil {
+					err = fmt.Errorf("%w; its first refusal was at %s", err, first.why)
+				}
 				return fmt.Errorf("client %s cannot return to replica %d: %w", l.name, s.replicaAt(l.home), err)
 			}
 		}

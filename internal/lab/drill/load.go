@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/book"
@@ -27,6 +28,8 @@ type load struct {
 	addresses []string
 	logOut    func() // ends the session that start began, and waits for that
 	logOn     func() // begins it again
+	// The field refusal is the first one that a FIX client has met.
+	refusal atomic.Pointer[refusal]
 	silence
 
 	// The session's lock guards the rest.

@@ -38,7 +38,7 @@ func TestOnlyReplicasOfThisHostAreStruck(t *testing.T) {
 }
 
 func TestALateAnswerToALogonIsNoRefusal(t *testing.T) {
-	l := new(fixLoad)
+	l := &fixLoad{load: new(load)}
 	l.refused("a:1", &net.OpError{Op: "read", Err: net.ErrClosed})
 	l.refused("b:1", &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded})
 	l.refused("c:1", io.EOF)
