@@ -17,7 +17,7 @@ import (
 //   - a report that is repeated after a reset of the sequence numbers.
 //
 // The work counts for the firm whose request has caused it. So a firm whose orders only rest never
-// uses up its share, whatever other firms do.
+// uses up its share, whatever other firms do. A triggered stop counts as its own firm's request.
 
 // A Meter observes the work of a Market. The market calls its methods while it applies a command,
 // so they must not use the market. A Meter has no influence on any result.

@@ -169,7 +169,8 @@ func (r RejectReason) String() string {
 // CancelReason is the reason in a Canceled report.
 type CancelReason byte
 
-// The cancel reasons that this exchange sends. docs/reference/ouch-messages.md lists their causes.
+// The cancel reasons that this exchange sends. docs/reference/generated/ouch-fields.md lists
+// their causes.
 const (
 	CanceledByUser       CancelReason = 'U'
 	CanceledImmediate    CancelReason = 'I'

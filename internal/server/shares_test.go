@@ -99,6 +99,28 @@ func TestAHeldSessionsOrdersEndWhenItsClientLeaves(t *testing.T) {
 	}
 }
 
+func TestASecondLogonDoesNotDisplaceAHeldSession(t *testing.T) {
+	for at := 1; at <= 2; at++ {
+		s := newContest(t, firmsPlan{gateway: 1})
+		worst := s.clients["W1"]
+		for range 12 {
+			sendLargest(worst, 1)
+			s.runBeside(20 * time.Millisecond)
+		}
+		rival, answered := s.dialFIX(at, "W1", worst.next), false
+		for range 100 {
+			s.runBeside(20 * time.Millisecond)
+			if !answered && worst.count("112=TEST") > 0 {
+				worst.send("0", "112=TEST")
+				answered = true
+			}
+		}
+		if worst.closed || !answered || rival.count("35=5") != 1 {
+			t.Errorf("the session is closed: %v; a Logon at replica %d gets:\n%s", worst.closed, at, rival)
+		}
+	}
+}
+
 func TestTheTakerPaysForAnotherFirmsIcebergs(t *testing.T) {
 	s := newContest(t, firmsPlan{gateway: 1})
 	maker, taker := s.clients["L"], s.clients["W1"]

@@ -61,7 +61,10 @@ func (a *Accounts) Spend(now int64, firm uint16, steps int) {
 		latest = now
 	}
 	s := &a.spenders[at]
-	s.earnedAt = min(max(s.earnedAt, now-mostSaved)+int64(steps)*stepTime*sharers, latest)
+	cost := int64(steps) * stepTime
+	earnedAt := max(s.earnedAt, now-mostSaved) + cost
+	beyondSaved := min(max(earnedAt-now, 0), cost)
+	s.earnedAt = min(earnedAt+beyondSaved*(sharers-1), latest)
 	if s.earnedAt > now && !a.IsOverdrawn(firm) {
 		a.overdrawn = append(a.overdrawn, firm)
 	}

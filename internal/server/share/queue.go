@@ -15,26 +15,18 @@ type Inbox interface {
 	Firm(session uint16) uint16
 	// Hold makes the inbox refuse a session's further commands, or accept them again.
 	Hold(session uint16, holds bool)
-	// Left reports whether the client of a held session has closed its connection, or is silent.
+	// Left reports whether the client of a session that Hold has blocked is gone.
 	Left(session uint16) bool
 }
 
-// Session is what a Queue must know of a session.
-type Session struct {
-	// Undelivered is how many reports a reset would repeat.
-	Undelivered int
-	// Heartbeat is the interval of a FIX session, and otherwise 0.
-	Heartbeat time.Duration
-}
-
-// longestHold returns for how long a session may wait between two of its orders, in ns. The
-// heartbeats for a FIX client wait too, so the client must get a report before it would give up.
-func (s Session) longestHold() int64 {
-	if s.Heartbeat > 0 {
-		return min(int64(s.Heartbeat/2), longestWait)
-	}
-	return longestWait
-}
+const (
+	// longestOrderWait is how long a FIX or OUCH session waits at most between two of its orders, in
+	// ns. A Logon at another replica takes the session over if it sends nothing for a second.
+	longestOrderWait = int64(time.Second / 2)
+	// readAtMost is how many commands of a session wait before its connection stops reading. Until
+	// then, the connection sees a Logout or a close, and checks the times and rates of arrival.
+	readAtMost = 1024
+)
 
 // Queue stands behind the inbox, and holds back the new orders and replacements of overdrawn firms.
 //
@@ -45,8 +37,9 @@ func (s Session) longestHold() int64 {
 type Queue struct {
 	inbox    Inbox
 	accounts *Accounts
-	describe func(session uint16) Session
-	most     int
+	// The field undelivered returns how many of a session's reports a reset would repeat.
+	undelivered func(session uint16) int
+	most        int
 	// The field sessions lists the sessions with waiting commands, in the order of their turns.
 	sessions []*heldSession
 	waiting  int
@@ -59,13 +52,15 @@ type Queue struct {
 type heldSession struct {
 	number, firm uint16
 	commands     []book.Command
-	// The field until is when the next order passes although its firm is still overdrawn.
+	// The field until is when the next command passes although its firm is still overdrawn.
 	until int64
+	// The field left is true if the commands include the end of their connection.
+	left bool
 }
 
 // NewQueue returns an empty queue. While it has most commands, it holds back no further session.
-func NewQueue(inbox Inbox, accounts *Accounts, describe func(session uint16) Session, most int) *Queue {
-	return &Queue{inbox: inbox, accounts: accounts, describe: describe, most: most}
+func NewQueue(inbox Inbox, accounts *Accounts, undelivered func(session uint16) int, most int) *Queue {
+	return &Queue{inbox: inbox, accounts: accounts, undelivered: undelivered, most: most}
 }
 
 // Holds reports whether any command waits in the queue.
@@ -78,10 +73,10 @@ func (q *Queue) Ready() bool { return q.waiting != 0 && q.nextTurn() >= 0 }
 // returns false if there is none.
 func (q *Queue) Take(c *book.Command) bool {
 	q.inboxFirst = !q.inboxFirst
-	if q.inboxFirst {
-		return q.takeNew(c) || q.takeHeld(c)
+	if !q.inboxFirst && q.takeHeld(c) {
+		return true
 	}
-	return q.takeHeld(c) || q.takeNew(c)
+	return q.takeNew(c) || q.takeHeld(c)
 }
 
 func (q *Queue) takeNew(c *book.Command) bool {
@@ -102,18 +97,33 @@ const fewRepeats = 4096
 func (q *Queue) mayBeCostly(c *book.Command) bool {
 	switch c.Kind {
 	case book.Logon:
-		return q.describe(c.Session).Undelivered > fewRepeats
+		return q.undelivered(c.Session) > fewRepeats
 	case book.SessionMessage:
-		return c.Flags&book.ResetNumbers != 0 && q.describe(c.Session).Undelivered > fewRepeats
+		return c.Flags&book.ResetNumbers != 0 && q.undelivered(c.Session) > fewRepeats
 	}
 	return isOrder(c)
 }
 
 func isOrder(c *book.Command) bool { return c.Kind == book.Enter || c.Kind == book.Replace }
 
+// isProbe reports whether the exchange sends a message that checks a connection or refuses a second
+// one. Such a message has no place among the client's commands, and cannot wait.
+func isProbe(c *book.Command) bool {
+	const heartbeat = '0'
+	return c.Kind == book.SessionMessage && c.InSeq == 0 &&
+		(c.Code == heartbeat || c.Code == book.MsgTestRequest || c.Code == book.MsgLogout && c.Reason == book.ForRival)
+}
+
+// endsConnection reports whether the client of a session's earlier commands is leaving. An OUCH
+// Logon replaces the old connection without a Disconnect.
+func endsConnection(c *book.Command) bool {
+	return c.Kind == book.Disconnect || c.Kind == book.Logon && c.Epoch == 0 ||
+		c.Kind == book.SessionMessage && c.Code == book.MsgLogout
+}
+
 // hold keeps a copy of the command if it has to wait, and reports whether it did.
 func (q *Queue) hold(c *book.Command) bool {
-	if c.Session == 0 || c.Protocol == book.Web && !q.mayBeCostly(c) {
+	if c.Session == 0 || c.Protocol == book.Web && !isOrder(c) || isProbe(c) {
 		return false
 	}
 	at := slices.IndexFunc(q.sessions, func(s *heldSession) bool { return s.number == c.Session })
@@ -123,18 +133,26 @@ func (q *Queue) hold(c *book.Command) bool {
 			return false
 		}
 		at = len(q.sessions)
-		q.sessions = append(q.sessions, &heldSession{number: c.Session, firm: firm, until: q.deadline(c.Session)})
-		q.inbox.Hold(c.Session, c.Protocol != book.Web)
-	} else if c.Protocol == book.Web && len(q.sessions[at].commands) >= webAtOnce {
+		q.sessions = append(q.sessions, &heldSession{number: c.Session, firm: firm, until: q.deadline(c)})
+	}
+	s := q.sessions[at]
+	if c.Protocol == book.Web && len(s.commands) >= webAtOnce {
 		return false
 	}
-	q.sessions[at].commands = append(q.sessions[at].commands, *c)
+	s.commands, s.left = append(s.commands, *c), s.left || endsConnection(c)
 	q.waiting++
+	if c.Protocol != book.Web && (len(s.commands) >= readAtMost || q.waiting >= q.most) {
+		q.inbox.Hold(c.Session, true)
+	}
 	return true
 }
 
-func (q *Queue) deadline(session uint16) int64 {
-	return q.accounts.now + q.describe(session).longestHold()
+// deadline returns until when a command may wait, if it is its session's next one from now on.
+func (q *Queue) deadline(c *book.Command) int64 {
+	if isOrder(c) && c.Protocol != book.Web {
+		return q.accounts.now + longestOrderWait
+	}
+	return q.accounts.now + longestWait
 }
 
 // webAtOnce is how many REST orders of one firm wait at most. Each occupies one of the places that
@@ -146,7 +164,7 @@ func (q *Queue) nextTurn() int {
 	return slices.IndexFunc(q.sessions, func(s *heldSession) bool {
 		next := &s.commands[0]
 		return q.accounts.now >= s.until || !q.accounts.IsOverdrawn(s.firm) || !q.mayBeCostly(next) ||
-			isOrder(next) && q.inbox.Left(s.number)
+			isOrder(next) && (s.left || q.inbox.Left(s.number))
 	})
 }
 
@@ -158,8 +176,8 @@ func (q *Queue) takeHeld(c *book.Command) bool {
 	s := q.sessions[at]
 	*c, s.commands = s.commands[0], s.commands[1:]
 	q.waiting--
-	if c.Protocol != book.Web && q.mayBeCostly(c) { // a REST request must be answered in its own time
-		s.until = q.deadline(s.number)
+	if c.Protocol != book.Web && len(s.commands) > 0 { // REST requests wait side by side
+		s.until = q.deadline(&s.commands[0])
 	}
 	q.sessions = slices.Delete(q.sessions, at, at+1)
 	if len(s.commands) > 0 {

@@ -104,8 +104,8 @@ func overdrawnQueue(most int, commands ...book.Command) (*Queue, *listInbox) {
 	a.Review(start)
 	a.Requested(2)
 	a.Spend(start, 1, 3*fillOrKill)
-	sessions := map[uint16]Session{17: {Heartbeat: time.Second}, 19: {Undelivered: fewRepeats + 1}}
-	return NewQueue(inbox, a, func(session uint16) Session { return sessions[session] }, most), inbox
+	undelivered := map[uint16]int{19: fewRepeats + 1}
+	return NewQueue(inbox, a, func(session uint16) int { return undelivered[session] }, most), inbox
 }
 
 func takeAll(q *Queue) (numbers []uint64) {
@@ -129,7 +129,7 @@ func TestOnlyOrdersAndWhatFollowsThemWait(t *testing.T) {
 	if got := takeAll(q); !slices.Equal(got, []uint64{1, 4, 6, 8, 9}) || q.Ready() {
 		t.Errorf("the commands %v pass", got)
 	}
-	if got := fmt.Sprint(inbox.held); got != "map[10:true 12:false 13:true]" {
+	if got := fmt.Sprint(inbox.held); got != "map[]" {
 		t.Errorf("the inbox holds %s", got)
 	}
 	q.accounts.Review(start + longestWait)
@@ -151,16 +151,14 @@ func TestOnlyALogonWithManyRepeatsWaits(t *testing.T) {
 	}
 }
 
-// A session's disconnect and its heartbeats would wait behind its orders. But only one order passes
-// at a time, or a firm that keeps sending would have no limit.
+// Only one order passes at a time, or a firm that keeps sending would have no limit.
 func TestASessionWaitsNoLongerThanItCan(t *testing.T) {
 	q, _ := overdrawnQueue(100,
 		book.Command{Session: 16, Kind: book.Enter},
 		book.Command{Session: 17, Kind: book.Enter},
 		book.Command{Session: 17, Kind: book.Enter},
-		book.Command{Session: 18, Kind: book.Enter},
-		book.Command{Session: 18, Kind: book.Enter})
-	for i, after := range []int64{0, int64(time.Second / 2), int64(time.Second), longestWait, 2 * longestWait} {
+		book.Command{Session: 19, Kind: book.Logon})
+	for i, after := range []int64{0, longestOrderWait, 2 * longestOrderWait, longestWait} {
 		for now := q.accounts.now; now <= start+after; now += int64(time.Second / 10) {
 			q.accounts.Review(now)
 			q.accounts.Requested(2)
@@ -169,6 +167,37 @@ func TestASessionWaitsNoLongerThanItCan(t *testing.T) {
 		if got := takeAll(q); !slices.Equal(got, []uint64{uint64(i + 1)}) {
 			t.Errorf("after %v, the commands %v pass", time.Duration(after), got)
 		}
+	}
+}
+
+func TestTheEndOfAConnectionLetsItsOrdersPass(t *testing.T) {
+	for _, end := range []book.Command{{Kind: book.Disconnect}, {Kind: book.SessionMessage, Code: book.MsgLogout}, {Kind: book.Logon}} {
+		end.Session = 10
+		q, _ := overdrawnQueue(100, book.Command{Session: 10, Kind: book.Enter}, book.Command{Session: 10, Kind: book.MassCancel}, end)
+		if got := takeAll(q); !slices.Equal(got, []uint64{1, 2, 3}) {
+			t.Errorf("with a command of kind %v, the commands %v pass", end.Kind, got)
+		}
+	}
+}
+
+func TestOnlyALongBacklogStopsTheConnection(t *testing.T) {
+	for orders, want := range map[int]bool{readAtMost - 1: false, readAtMost: true} {
+		q, inbox := overdrawnQueue(2*readAtMost, slices.Repeat([]book.Command{{Session: 10, Kind: book.Enter}}, orders)...)
+		takeAll(q)
+		if inbox.held[10] != want {
+			t.Errorf("with %d orders, the inbox holds the session: %v", orders, !want)
+		}
+	}
+}
+
+func TestAFirmSpendsItsSavingsAtTheFullRate(t *testing.T) {
+	var a Accounts
+	a.Review(start)
+	a.Requested(9)
+	a.Spend(start, 1, 3*fillOrKill)
+	a.Spend(start, 2, 900_000)
+	if !a.IsOverdrawn(1) || a.IsOverdrawn(2) {
+		t.Errorf("the firms %v are overdrawn", a.Overdrawn())
 	}
 }
 
