@@ -6,6 +6,8 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -197,4 +199,32 @@ func TestWhatOnlyOneReplicaHas(t *testing.T) {
 	if only, found := onlyAt(old, added); found {
 		t.Errorf("after the gap is filled, only the old member has %+v", only)
 	}
+}
+
+// No checksum connects the days before a lost day to a replica's own entries, and their holder may
+// have missed that the cluster gave them up. So only an operator may copy them.
+func TestDaysBeforeALostDayAreCopiedByHand(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 2, smallSegments)
+	one, two := v.replicas[0], v.replicas[1]
+	v.days(5, 20)
+	must(t, one.tend())
+	must(t, two.tend())
+	before := one.folder(2)
+	for _, folder := range []string{one.folder(3), two.folder(3), two.folder(2)} {
+		must(t, os.RemoveAll(folder))
+	}
+	if err := two.tend(); err == nil || !strings.Contains(err.Error(), "no other replica has") {
+		t.Fatalf("the replica has not named the lost day: %v", err)
+	}
+	if got, _ := v.replay(v.open(two.dir), Span{}); slices.Contains(got, v.tradesOf(2, 2)[0]) {
+		t.Error("the replica has fetched a day that it cannot verify")
+	}
+	v.expectWhole(v.open(two.dir, one.dir), Span{Session: "DAY2"}, v.tradesOf(2, 2))
+
+	must(t, os.CopyFS(filepath.Join(two.dir, Dir, filepath.Base(before)), os.DirFS(before)))
+	if err := two.tend(); err == nil || two.keeper.Status().Gaps != 1 {
+		t.Errorf("the lost day is no gap: %v; %+v", err, two.keeper.Status())
+	}
+	v.expectWhole(v.open(two.dir), Span{Session: "DAY2"}, v.tradesOf(2, 2))
 }
