@@ -125,7 +125,16 @@ func (e *edit) guardAgainstFile(s *reference.State, file *reference.Data, planne
 	if len(undone) > 0 {
 		object("the file undoes what commands have done ("+someOf(undone)+")", cfg.Strict)
 	}
+	a.warnOfRegained(s.Regained(planned))
 	return err
+}
+
+// warnOfRegained adds a warning that names the access which a file gives back, if there is any.
+func (a *Changes) warnOfRegained(names []string) {
+	if len(names) > 0 {
+		a.Warnings = append(a.Warnings, "the file gives earlier access back ("+someOf(names)+
+			"); check that it is not an old copy")
+	}
 }
 
 var importInstruments = changing(Operation{

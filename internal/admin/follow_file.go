@@ -102,6 +102,7 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 	if err := e.preview(planned); err != nil {
 		return nil, err
 	}
+	a.warnOfRegained(state.Regained(planned))
 	onRecord := len(a.Changes) > 0 && (f.Before != nil || !founds(state, a.Changes))
 	e.note.Subject = brief(a.Overview())
 	if onRecord {

@@ -131,6 +131,31 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	s.differences(third, 0)
 }
 
+// The leader finds what the file gives back, and the follower that has the file logs the warning.
+func TestAReloadWarnsOfAccessThatReturns(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, nil)
+	s.startAll()
+	leader := s.whole()
+	s.until("the rules keep reference data", func() bool {
+		status, _ := s.ask(leader, "/v1/export")
+		return status == 200
+	})
+	follower := leader%3 + 1
+	old := s.cfg[follower]
+	edited := old
+	edited.FIXSessions = slices.Clone(old.FIXSessions)
+	edited.FIXSessions[0].DropCopy = !old.FIXSessions[0].DropCopy
+	s.write(follower, edited)
+	s.signal(follower, syscall.SIGHUP)
+	s.until("the SIGHUP is on record", func() bool {
+		return strings.Contains(s.admin("", "actions"), "SIGHUP (change session")
+	})
+	s.write(follower, old)
+	s.signal(follower, syscall.SIGHUP)
+	s.log[follower].wait(t, "the file gives earlier access back (drop_copy of session", 1)
+}
+
 // Under older rules a SIGHUP shuts an account out. The old file of a replica that comes later does
 // not admit the account again, not even at that replica.
 func TestAnAccountStaysShutOutWhenTheRulesRise(t *testing.T) {

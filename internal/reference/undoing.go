@@ -15,6 +15,7 @@ import (
 //   - A start or a reload leaves out a change that undoes a command or revives a login (files.go).
 //   - The command apply names such a change, and may need a confirmation (State.Undone).
 //   - A difference that only undoes commands is no alarm (comparison.go).
+//   - A start, a reload and apply warn of other access that a file gives back (State.Regained).
 
 // undoing says what a change would undo.
 type undoing struct {
@@ -26,6 +27,8 @@ type undoing struct {
 	revives bool
 	// widens is true if the change gives a login back networks or trades that were taken from it.
 	widens bool
+	// regained lists the settings whose earlier values give a login back other access.
+	regained []string
 }
 
 // undoes judges the change from one entry to another. One of the two may be nil.
@@ -45,6 +48,9 @@ func (s *State) undoes(have, wanted *Entry) undoing {
 		u.outdated = u.outdated && by == byCommand
 		u.revives = u.revives || returnsAccess(have, wanted, setting.Key, by)
 		u.widens = u.widens || by != 0 && widensReach(setting)
+		if by != 0 && grantsAccess(setting) {
+			u.regained = append(u.regained, setting.Key)
+		}
 	}
 	return u
 }
@@ -128,6 +134,15 @@ func returnsAccess(have, wanted *Entry, setting string, by source) bool {
 	return false
 }
 
+// grantsAccess reports whether a change of a role, a certificate or drop_copy lets somebody do
+// more. Both values of drop_copy do: one shows a participant's reports, and one allows orders.
+func grantsAccess(c SettingChange) bool {
+	if c.Key == "role" {
+		return !logon.Role(c.From).Includes(logon.Role(c.To))
+	}
+	return c.Key == "certificate" || c.Key == "drop_copy"
+}
+
 // widensAccess reports whether a login would reach another participant's orders or trades, or may
 // log on from further addresses.
 func widensAccess(have, wanted *Entry) bool {
@@ -165,4 +180,19 @@ func (s *State) Undone(changes []Change) (revived, widened, undone []string, err
 		}
 	}
 	return revived, widened, undone, nil
+}
+
+// Regained names each role, certificate and drop_copy that the changes would give back. An
+// edited old copy of a file looks like an operator's wish to give them back, so the callers only
+// warn. The state must have read the entries' past values, as it has after Follow or Undone.
+func (s *State) Regained(changes []Change) (names []string) {
+	for _, c := range changes {
+		if c.Action() != "change" {
+			continue
+		}
+		for _, setting := range s.undoes(c.From, c.To).regained {
+			names = append(names, setting+" of "+c.Key.String())
+		}
+	}
+	return names
 }

@@ -278,6 +278,9 @@ func (f *File) compareFile(file *reference.File, leader int) error {
 	if answer.Done > 0 {
 		f.r.Log.Info().Int("changes", answer.Done).Str("first", answer.Overview()).
 			Msg("this replica's file has changed the reference data")
+		for _, warning := range answer.Warnings {
+			f.r.Log.Warn().Msg(warning)
+		}
 	}
 	if state.Managed && len(planned) == 0 && !f.superseded.Swap(true) {
 		f.r.DropFileLogins()
