@@ -448,7 +448,7 @@ func TestAnOrderThatIsHeldIsNotDenied(t *testing.T) {
 	r.expect(r.bob, post(`"side":"buy","price":"0.50","size":"1"`), 200)
 	r.expect(r.ann, post(`"side":"buy","price":"0.50","size":"1"`), 200)
 	bob := r.directory.WebSession("BOB")
-	r.gateway.on.Overdrawn = func(session uint16) bool { return session == bob }
+	r.g.on.Overdrawn = func(session uint16) bool { return session == bob }
 	for _, request := range []string{"GET /orders/client:held", "DELETE /orders/client:held"} {
 		r.expect(r.bob, request, 503, "quota of time")
 		r.expect(r.ann, request, 404)
