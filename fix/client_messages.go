@@ -71,6 +71,9 @@ func (i *Initiator) OrderCancelReplaceRequest(now int64, o *Order) uint64 {
 func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 	e, d := encoderOn(i.scratch[:0]), i.decimals[string(o.Symbol)]
 	e.bytes(tagClOrdID, o.ClOrdID)
+	if i.ctx.Version.isFIX42 { // Only this version requires HandlInst.
+		e.char(tagHandlInst, '1') // automated execution
+	}
 	e.decimal(tagOrderQty, o.Qty, d.Quantity(), 0)
 	if v := i.ctx.Version; o.TIF == book.OnClose {
 		e.char(tagOrdType, ordTypeIn(o.Type, o.TIF, v))
