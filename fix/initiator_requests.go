@@ -216,6 +216,10 @@ func (i *Initiator) askForProof(now int64) {
 	if k == i.sent.numbered || now-max(i.sent.records[k].time, i.proofAskedAt, i.timers.started) < proofAfter {
 		return
 	}
+	i.sendProofRequest(now)
+}
+
+func (i *Initiator) sendProofRequest(now int64) {
 	i.proofAskedAt = now
 	id := proofPrefix + strconv.FormatUint(i.nextOut, 10)
 	i.admin(now, "1", func(e *encoder) { e.text(tagTestReqID, id) })
