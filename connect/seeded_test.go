@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/fix"
 	"exchange/ouch"
 )
 
@@ -54,6 +55,7 @@ const (
 // plan says which faults a seed has. Most seeds have only a few kinds, so that none hides others.
 type plan struct {
 	protocol                                                              book.Protocol
+	version                                                               *fix.Version
 	saves                                                                 int
 	heartbeat                                                             uint16
 	adopts, resetOnLogon, channels                                        bool

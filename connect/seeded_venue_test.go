@@ -263,7 +263,8 @@ type fixDirectory struct{ *wire }
 
 func (d fixDirectory) Session(_, _ []byte) (fix.SessionConfig, bool) {
 	resets := d.plan.resetOnLogon
-	return fix.SessionConfig{Number: ownSession, Sender: "OWN", Target: "EX", ResetOnLogon: resets, MayReset: resets}, true
+	return fix.SessionConfig{Number: ownSession, Sender: "OWN", Target: "EX", Version: d.plan.version,
+		ResetOnLogon: resets, MayReset: resets}, true
 }
 
 func (d fixDirectory) Claim(uint16) bool {

@@ -31,19 +31,7 @@ func overPipe[I any](t *testing.T, s *Session[I], protocol book.Protocol) (v *ve
 	v = newVenue(&plan{protocol: protocol})
 	time.Sleep(time.Until(time.Unix(0, v.now)))
 	near, far := net.Pipe()
-	go func() {
-		defer far.Close()
-		for w, b := v.accept(), make([]byte, 4096); !w.ended(); {
-			n, err := far.Read(b)
-			if err != nil {
-				return
-			}
-			w.up = append(w.up, b[:n]...)
-			w.serve(func(n int) int { return n })
-			_, _ = far.Write(w.down)
-			w.down = nil
-		}
-	}()
+	go v.accept().serveSocket(far)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan outcome)
 	go func() { ended <- s.converse(ctx, near, "pipe") }()
