@@ -25,7 +25,7 @@ const (
 	longestOrderWait = int64(time.Second / 2)
 	// readAtMost is how many commands of a session wait before its connection stops reading. Until
 	// then, the connection sees a Logout or a close, and checks the times and rates of arrival.
-	readAtMost = 1024
+	readAtMost = 8192
 )
 
 // Queue stands behind the inbox, and holds back the new orders and replacements of overdrawn firms.
