@@ -106,7 +106,7 @@ func TestLimitsInTheManual(t *testing.T) {
 		{book.MaxCalendars, []string{limits + "calendars | #,"}},
 		{maxHolidays, []string{limits + "# holidays"}},
 		{of("book/internal/trades.MaxCancels"), []string{limits + "trades | # in a day"}},
-		{book.KeptTrades, []string{limits + "trade-cancel.md) | the newest # |"}},
+		{book.KeptTrades, []string{limits + "cancel-a-trade.md) | the newest # |"}},
 		{book.MaxSettings, []string{limits + "# bytes as JSON"}},
 		{c.Limits.Orders / 1e6, []string{limits + "`limits.orders`, by default # million"}},
 		{c.Limits.ClientIDs / 1e6, []string{limits + "in memory, by default # million"}},

@@ -20,8 +20,8 @@ type Inbox interface {
 }
 
 const (
-	// longestOrderWait is how long a FIX or OUCH session waits at most between two of its orders, in
-	// ns. A Logon at another replica takes the session over if it sends nothing for a second.
+	// longestOrderWait is how long a FIX or OUCH session waits at most between two of its orders,
+	// in ns. A Logon at another replica takes the session over if it sends nothing for a second.
 	longestOrderWait = int64(time.Second / 2)
 	// readAtMost is how many commands of a session wait before its connection stops reading. Until
 	// then, the connection sees a Logout or a close, and checks the times and rates of arrival.
