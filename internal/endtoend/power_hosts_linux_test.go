@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -127,8 +129,8 @@ func (p *powered) status(id int) (s *replicaapi.Status) {
 
 // job is a command that runs on a host, and that a power cut ends.
 type job struct {
-	signal func(syscall.Signal)
-	ended  chan struct{}
+	process *os.Process
+	ended   chan struct{}
 	// These fields may be read when ended is closed.
 	output bytes.Buffer
 	status int // -1 if the command was killed
@@ -136,16 +138,17 @@ type job struct {
 
 func (p *powered) begin(args ...string) *job {
 	c := programCommand(args...)
-	j := &job{ended: make(chan struct{}), signal: func(s syscall.Signal) { _ = c.Process.Signal(s) }}
+	j := &job{ended: make(chan struct{})}
 	c.Stdout, c.Stderr = &j.output, &j.output
 	noError(p.t, c.Start())
+	j.process = c.Process
 	go func() {
 		_ = c.Wait() // The status has the outcome.
 		j.status = c.ProcessState.ExitCode()
 		close(j.ended)
 	}()
 	p.t.Cleanup(func() {
-		j.signal(syscall.SIGKILL)
+		_ = j.process.Kill() // It may have ended.
 		<-j.ended
 	})
 	return j
@@ -171,10 +174,14 @@ func (p *powered) cutWithin(span time.Duration, jobs ...*job) {
 func (p *powered) cut(jobs ...*job) {
 	signal := func(s syscall.Signal) {
 		for _, j := range jobs {
-			j.signal(s)
+			if !j.hasEnded() {
+				signalEachThread(j.process.Pid, s)
+			}
 		}
-		for id := range p.process {
-			p.signal(id, s)
+		for _, process := range p.process {
+			if process.Alive() {
+				signalEachThread(process.PID(), s)
+			}
 		}
 	}
 	wait := func() {
@@ -187,4 +194,15 @@ func (p *powered) cut(jobs ...*job) {
 		}
 	}
 	cutPower(p.t, slices.Collect(maps.Values(p.disks)), signal, wait)
+}
+
+// signalEachThread makes a signal reach all threads before it returns. Linux gives a process's
+// SIGSTOP to one thread, and the others run on until that one gets a processor.
+func signalEachThread(pid int, s syscall.Signal) {
+	_ = syscall.Kill(pid, s) // This one also covers a thread that begins meanwhile.
+	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	for _, thread := range threads {
+		id, _ := strconv.Atoi(thread.Name())
+		_ = syscall.Tgkill(pid, id, s) // The thread may have ended.
+	}
 }
