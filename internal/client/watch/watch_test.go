@@ -1,10 +1,13 @@
 package watch
 
 import (
+	"crypto/tls"
 	"strings"
 	"testing"
 	"time"
 
+	"exchange/internal/cluster"
+	"exchange/internal/config"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
 	"exchange/marketdata/tape"
@@ -35,6 +38,23 @@ func TestAVolumeAfterASnapshotSaysSinceWhen(t *testing.T) {
 		ladder := tape.Ladder{Since: w.Since}
 		if frame := ladder.AppendFrame(nil, w.Number, w.Books.Book("ABC")); !strings.Contains(string(frame), day.want) {
 			t.Errorf("%q is not in\n%s", day.want, frame)
+		}
+	}
+}
+
+func TestANamedSnapshotPortGetsTLSIfItNeedsIt(t *testing.T) {
+	const plain, secure = "127.0.0.1:1", "127.0.0.1:2"
+	cfg, trusted := config.Default(), new(tls.Config)
+	own := &cfg.Members[0]
+	own.Glimpse, own.GlimpseTLS = plain, secure
+	f := cluster.SeenFrom(&cfg, own, func() (*tls.Config, error) { return trusted, nil })
+	for address, want := range map[string]*tls.Config{plain: nil, secure: trusted} {
+		s := Source{Glimpse: []string{address}}
+		if err := s.Choose(f); err != nil {
+			t.Fatal(err)
+		}
+		if got := s.market(nil).Snapshot.TLS; got != want {
+			t.Errorf("the snapshot client for %s uses TLS: %v", address, got != nil)
 		}
 	}
 }
