@@ -27,6 +27,15 @@ func (s *contest) runBeside(d time.Duration) {
 	}
 }
 
+// overdraw makes the firm WORST wait at replica 1 for the longest time, which is 5 s. The debt of a
+// real order ends after half a second, and the session's whole backlog then passes.
+func (s *contest) overdraw() {
+	sendLargest(s.clients["W1"], 1)
+	s.runBeside(100 * time.Millisecond)
+	r := s.all[1].r
+	r.shares.accounts.Spend(s.net.Now(), r.entry.Firm(1), 100_000_000)
+}
+
 // largestFilled returns how many orders of sendLargest a client has seen filled.
 func largestFilled(p *fixPeer) int { return p.count("14=4000") }
 
@@ -79,6 +88,18 @@ func TestALongBacklogGetsNoLargerShare(t *testing.T) {
 	}
 }
 
+func TestAHeldSessionEntersOneOrderEveryHalfSecond(t *testing.T) {
+	s := newContest(t, firmsPlan{gateway: 1, cancelOnDisconnect: true})
+	s.overdraw()
+	worst := s.clients["W1"]
+	before := worst.count("150=0")
+	sendLargest(worst, 2)
+	s.runBeside(1750 * time.Millisecond)
+	if got := worst.count("150=0") - before; got != 3 {
+		t.Errorf("%d of 10 orders are accepted, want 3", got)
+	}
+}
+
 func TestAHeldSessionsOrdersEndWhenItsClientLeaves(t *testing.T) {
 	for gateway := 1; gateway <= 2; gateway++ {
 		s := newContest(t, firmsPlan{gateway: gateway, cancelOnDisconnect: true})
@@ -102,7 +123,8 @@ func TestAHeldSessionsOrdersEndWhenItsClientLeaves(t *testing.T) {
 func TestASecondLogonDoesNotDisplaceAHeldSession(t *testing.T) {
 	for at := 1; at <= 2; at++ {
 		s := newContest(t, firmsPlan{gateway: 1})
-		worst := s.clients["W1"]
+		worst, r := s.clients["W1"], s.all[1].r
+		s.overdraw()
 		for range 12 {
 			sendLargest(worst, 1)
 			s.runBeside(20 * time.Millisecond)
@@ -117,6 +139,9 @@ func TestASecondLogonDoesNotDisplaceAHeldSession(t *testing.T) {
 		}
 		if worst.closed || !answered || rival.count("35=5") != 1 {
 			t.Errorf("the session is closed: %v; a Logon at replica %d gets:\n%s", worst.closed, at, rival)
+		}
+		if !r.shares.queue.Holds() || !r.isOverdrawn(1) {
+			t.Errorf("with a Logon at replica %d, the session is no longer held", at)
 		}
 	}
 }
