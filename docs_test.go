@@ -115,7 +115,7 @@ func anchors(text string) map[string]bool {
 }
 
 // madeByPrograms are files that are not in the tree.
-var madeByPrograms = map[string]bool{"cluster.json": true, "replica-N.toml": true}
+var madeByPrograms = map[string]bool{"cluster.json": true, "demo-record.json": true, "replica-N.toml": true}
 
 // manualPages lists the pages in all folders of docs/, except the design decisions.
 func manualPages(t *testing.T) (pages []string) {
