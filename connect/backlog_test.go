@@ -160,6 +160,37 @@ func TestASlowProgramConfirmsItsReportsAtClose(t *testing.T) {
 	}
 }
 
+// The exchange may take a costly firm's orders one by one, and the TestRequest waits behind them.
+// Only the Logout ends that, and lets cancel on disconnect begin.
+func TestCloseDoesNotWaitForOrdersThatTheExchangeHolds(t *testing.T) {
+	v := newVenue(&plan{protocol: book.FIX})
+	s := NewFIX(Options{Credentials: own})
+	w := logOnAt(v, s)
+	var held [][]byte
+	for id := range 40 {
+		bid(s.Initiator, v.now, id)
+		held = append(held, slices.Clone(s.protocol.Bytes()))
+		s.protocol.Sent(len(s.protocol.Bytes()))
+	}
+	began := v.now
+	s.protocol.logout(v.now)
+	for _, order := range held {
+		s.protocol.tick(v.now)
+		v.now += int64(50 * time.Millisecond)
+		w.up = append(w.up, order...)
+		w.serve(func(n int) int { return n })
+		_, _ = s.protocol.receive(v.now, w.down, nil)
+		w.down = nil
+		if !s.protocol.loggedOn() {
+			break
+		}
+	}
+	waited, written := time.Duration(v.now-began), fix.Readable(s.protocol.Bytes())
+	if waited.Round(time.Millisecond) != 500*time.Millisecond || !strings.Contains(written, "|35=5|") {
+		t.Errorf("after %v, the session has written %s", waited, written)
+	}
+}
+
 func TestCloseWaitsFiveSecondsForASilentExchange(t *testing.T) {
 	s := NewFIX(Options{Credentials: own})
 	w := logOnAt(newVenue(&plan{protocol: book.FIX}), s)
