@@ -26,6 +26,9 @@ const (
 	// readAtMost is how many commands of a session wait before its connection stops reading. Until
 	// then, the connection sees a Logout or a close, and checks the times and rates of arrival.
 	readAtMost = 8192
+	// passSteps is what a firm pays when a waiting order passes. The market reports an order's own
+	// work only after the commit, so without this price the whole backlog would enter the log first.
+	passSteps = 16
 )
 
 // Queue stands behind the inbox, and holds back the new orders and replacements of overdrawn firms.
@@ -176,6 +179,9 @@ func (q *Queue) takeHeld(c *book.Command) bool {
 	s := q.sessions[at]
 	*c, s.commands = s.commands[0], s.commands[1:]
 	q.waiting--
+	if isOrder(c) {
+		q.accounts.Spend(q.accounts.now, s.firm, passSteps)
+	}
 	if c.Protocol != book.Web && len(s.commands) > 0 { // REST requests wait side by side
 		s.until = q.deadline(&s.commands[0])
 	}

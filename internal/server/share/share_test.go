@@ -214,3 +214,20 @@ func TestAFullQueueKeepsEachSessionsOrder(t *testing.T) {
 		t.Error("Drop leaves the session held")
 	}
 }
+
+// The market reports an order's work only after the commit. A backlog that passed at once would be
+// in the log by then, however costly it is.
+func TestWaitingOrdersDoNotPassAtOnce(t *testing.T) {
+	q, _ := overdrawnQueue(2000, slices.Repeat([]book.Command{{Session: 10, Kind: book.Enter}}, 1000)...)
+	passed, most := 0, 0
+	for now := start; now < start+int64(700*time.Millisecond); now += int64(100 * time.Microsecond) {
+		q.accounts.Review(now)
+		q.accounts.Requested(2)
+		count := len(takeAll(q))
+		passed += count
+		most = max(most, count)
+	}
+	if passed != 1000 || most != 7 {
+		t.Errorf("%d orders have passed, and up to %d in 100 µs", passed, most)
+	}
+}
