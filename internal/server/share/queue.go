@@ -27,7 +27,7 @@ const (
 	// then, the connection sees a Logout or a close, and checks the times and rates of arrival.
 	readAtMost = 8192
 	// passSteps is what a firm pays when a waiting order passes. The market reports an order's own
-	// work only after the commit, so without this price the whole backlog would enter the log first.
+	// work only after the commit, so the whole backlog would otherwise enter the log first.
 	passSteps = 16
 )
 
