@@ -90,11 +90,11 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 		<-on.stopped
 		r.entry.Close()
 	})
-	client, err := net.Dial("tcp", cfg.Members[0].OUCH)
-	for end := time.Now().Add(time.Minute); err != nil && time.Now().Before(end); time.Sleep(time.Millisecond) {
-		// The port refuses connections until the replica leads.
-		client, err = net.Dial("tcp", cfg.Members[0].OUCH)
+	// Until the replica leads, the port refuses connections. On macOS, it accepts and closes them.
+	for serving, end := false, time.Now().Add(time.Minute); !serving && time.Now().Before(end); {
+		r.do(func() { serving = r.entry.Serving() })
 	}
+	client, err := net.Dial("tcp", cfg.Members[0].OUCH)
 	if err != nil {
 		t.Fatal(err)
 	}
