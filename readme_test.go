@@ -17,7 +17,7 @@ var readmeSources = map[string][]string{
 	"a FIX order":               {"| one order / | FIX, installed / 0", "| one order / | FIX, installed / 4"},
 	"the clients' pause":        {"| the leader | / | is killed / 0", "| the leader | / | hands over / 0"},
 	"the other replicas' pause": {"| the leader | / | stalls / 0", "| the leader | / | hands over / 1"},
-	"the tail":                  {"| at a fixed rate / | installed, 2,299 / 1", "| at a fixed rate / | installed, 2,299 / 5"},
+	"the tail":                  {"| at a fixed rate / | installed, 2,553 / 1", "| at a fixed rate / | installed, 2,553 / 5"},
 	"the highest rate":          {"| requests a second / | highest rate / 0", "| requests a second / | highest rate / 3"},
 }
 
