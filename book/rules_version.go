@@ -12,7 +12,7 @@ import "fmt"
 // depends on a rule should call its named method instead of comparing versions.
 const (
 	firstBehaviour = 1
-	knownBehaviour = olderPriceBehaviour
+	knownBehaviour = SafeBehaviour
 	// NewestBehaviour was the newest cluster version when it was introduced. It stays 9, because an
 	// exported constant must never change its value.
 	//
@@ -68,6 +68,8 @@ const (
 	// olderPriceBehaviour is the first version in which two all-or-none orders trade at the price
 	// of the older one.
 	olderPriceBehaviour = 19
+	// SafeBehaviour is the first version in which an order needs cover without any setting.
+	SafeBehaviour = 20
 )
 
 // rulesVersion is a cluster version. Its methods report which rules the version has.
