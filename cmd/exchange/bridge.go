@@ -114,10 +114,11 @@ func (t *target) forBridge(o *bridge.Options) (err error) {
 		}
 		return err
 	}
-	_, f, err := findCluster(t.dir)
+	dir, f, err := findCluster(t.dir)
 	if err != nil {
 		return err
 	}
+	o.Token = func() string { return f.Token(dir) }
 	for _, r := range slices.Backward(f.Replicas) {
 		o.Replicas = append(o.Replicas, r.HTTP)
 	}

@@ -27,7 +27,7 @@ func weekCommand() *cobra.Command {
 		Use: "week", Short: week.Short, Args: cobra.NoArgs,
 		Long: `Starts a test cluster with a daily schedule, and plays Wednesday to Tuesday in about a minute. To end a
 day, it sets the clocks of its replicas and clients forward. The host's clock stays as it is.
-The cluster has the files of ` + "`exchange config init`" + `, with TLS and strict.
+The cluster has the files of ` + "`exchange config init`" + `, with TLS.
 Add --durability disk for the durability of those files too.
 
 The leader is killed during an end-of-day rollover, a replica is down on Saturday, and all replicas are stopped

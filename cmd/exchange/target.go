@@ -89,6 +89,7 @@ func (t *target) replicas(api *remote.Client) (map[int]string, error) {
 			addresses[r.ID] = r.HTTP
 		}
 		api.Mean("", f.StoredID(dir))
+		api.UseToken(f.Token(dir))
 		t.is = "demo in " + dir
 	}
 	return addresses, nil
@@ -125,6 +126,7 @@ func describedBy(api *remote.Client, configFile, dir string, given *tls.Config) 
 		if dir, f, err = findCluster(dir); err != nil {
 			return "", nil, err
 		}
+		api.UseToken(f.Token(dir))
 		return filepath.Join(dir, cluster.FileName), f, nil
 	}
 	cfg, err := remote.Load(configFile)

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -86,7 +87,7 @@ func newCluster(o Options) *Cluster {
 }
 
 func (c *Cluster) startReplicas() (*Cluster, error) {
-	if err := c.makeSubstituteMemory(); err != nil {
+	if err := cmp.Or(c.makeSubstituteMemory(), c.shareToken()); err != nil {
 		c.Stop()
 		return nil, StartError{err}
 	}
@@ -94,6 +95,12 @@ func (c *Cluster) startReplicas() (*Cluster, error) {
 		if err := c.Supervisor.Restart(id); err != nil {
 			c.Stop()
 			return nil, StartError{err}
+		}
+	}
+	for _, m := range c.base.Members {
+		// The caller bootstraps an installed cluster, as its operator would.
+		if m.Votes() && !c.continues && !c.options.Installed {
+			go c.bootstrap(m)
 		}
 	}
 	go c.follow()

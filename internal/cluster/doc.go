@@ -16,6 +16,7 @@
 //	reach.go       the ports that a client can reach, and their TLS
 //	products.go    the instruments that are listed now, which that file may lack
 //	requests.go    the client for requests to a cluster
+//	bootstrap.go   asks the empty replicas to begin; the token of all replicas
 //	journals.go    where a demo's journals are
 //	prepare.go     writes the replicas' files; configure.go changes one for its next start
 //	installed.go   the settings and certificates of `exchange config init`, on one machine

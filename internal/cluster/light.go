@@ -29,6 +29,13 @@ func lighten(c *config.Config) {
 	c.Journal.SnapshotEvery = config.Duration(5 * time.Minute)
 }
 
+// limitRecords bounds the files of a cluster on one host, whose market is not real. It also lets
+// the cluster trade on a laptop whose disk is nearly full.
+func limitRecords(c *config.Config) {
+	c.Records.Days, c.Records.MaxBytes, c.Journal.ArchiveBytes = 30, 64<<30, 32<<30
+	c.Records.KeepFreeBytes = 256 << 20
+}
+
 // IsDisposable reports whether the cluster is a demo whose older history nobody needs. A market
 // that stays in its directory keeps all of it.
 func (c *Cluster) IsDisposable() bool {

@@ -69,8 +69,9 @@ type Options struct {
 	Sites []string
 	// OwnAddresses gives each member a loopback address of its own, unless there are Hosts.
 	OwnAddresses bool
-	// Installed starts from the files of `exchange config init`. Unless Market clears FoundsOnly,
-	// its reference data is only in Base, and the caller creates the market.
+	// Installed starts from the files of `exchange config init`, and the caller bootstraps the
+	// cluster. Unless Market clears FoundsOnly, its reference data is only in Base, and the caller
+	// creates the market.
 	Installed bool
 	// Notice is told one line for each change a person would want to know of; may be nil.
 	Notice func(string)

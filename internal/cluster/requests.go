@@ -2,7 +2,7 @@ package cluster
 
 import "exchange/internal/remote"
 
-// Client returns the client for requests to the cluster, which need no login.
+// Client returns the client for requests to the cluster. It has the replicas' token.
 func (c *Cluster) Client() *remote.Client { return c.client }
 
 // These are the answers of the client's Look.

@@ -64,7 +64,7 @@ func (r *round) startNATS() (err error) {
 		n.stop()
 		return err
 	}
-	o := bridge.Options{URL: n.server.ClientURL(), MemoryBytes: natsBytes}
+	o := bridge.Options{URL: n.server.ClientURL(), MemoryBytes: natsBytes, Token: d.Base().Token}
 	for _, replica := range slices.Backward(r.file.Replicas) {
 		o.Replicas = append(o.Replicas, replica.HTTP)
 	}

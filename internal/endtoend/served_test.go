@@ -2,19 +2,24 @@ package endtoend
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"exchange/consensus/journal"
+	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
+	"exchange/internal/logon"
+	"exchange/internal/remote"
 	"exchange/internal/testprogram"
 	"exchange/testnet"
 )
@@ -30,10 +35,22 @@ type served struct {
 	addresses map[int]string
 	program   string // empty: the one under test
 	only      int    // the replica at which streamOrders logs on; 0: any
+	// begun is set when there has been a leader. Until then, each replica that starts is asked to
+	// bootstrap the cluster. A test that bootstraps by itself sets it before the first start.
+	begun atomic.Bool
 }
 
 // servedPatience bounds the wait for the end of a replica; no test depends on how long that takes.
 const servedPatience = 60 * time.Second
+
+// testConfig returns the settings that the tests choose in place of the defaults: orders do not
+// wait for a disk, only the leader has clients, and the FIX sessions have no passwords.
+func testConfig() config.Config {
+	c := config.Default()
+	c.Durability, c.Gateway.Serve, c.Gateway.AllowNoCredentials = "memory", logon.ServeLeader, true
+	c.Records.KeepFreeBytes = 256 << 20 // The tests also run on a small disk.
+	return c
+}
 
 // newServed writes the configurations; nothing runs yet. The tables are small, and the timing is
 // such that a busy host does not change the leader. A test of size or of failover changes that.
@@ -41,7 +58,7 @@ func newServed(t *testing.T, change func(*config.Config)) *served {
 	s := &served{t: t, cfg: map[int]config.Config{}, file: map[int]string{}, process: map[int]*localcluster.Process{},
 		log: map[int]logFile{}, addresses: map[int]string{}}
 	t.Cleanup(journal.Sweep) // what killed ones have left, when their directories are removed
-	c := config.Default()
+	c := testConfig()
 	c.Cluster, c.Provider, c.Members = "served", "tcp", nil
 	c.Limits.Orders, c.Limits.ClientIDs, c.Journal.IDsInMemory = 4096, 16384, 4096
 	c.Timing.HeartbeatInterval, c.Timing.SuspectAfter = config.Duration(steadyHeartbeat), "off"
@@ -97,6 +114,9 @@ func (s *served) launch(id int, program string, args ...string) {
 		s.t.Fatal(err)
 	}
 	s.process[id], s.log[id] = p, log
+	if own, listed := s.cfg[id]; listed {
+		go s.bootstrap(own, p)
+	}
 	s.t.Cleanup(func() {
 		_ = p.Signal(syscall.SIGCONT)
 		_ = p.Signal(syscall.SIGINT) // a killed replica would leave its journal's memory behind
@@ -107,6 +127,23 @@ func (s *served) launch(id int, program string, args ...string) {
 			s.t.Logf("replica %d:\n%s", id, log)
 		}
 	})
+}
+
+// bootstrap sends a replica the request of `exchange found`, until there has been a leader.
+func (s *served) bootstrap(own config.Config, p *localcluster.Process) {
+	for accepted := false; !s.begun.Load() && p.Alive(); time.Sleep(50 * time.Millisecond) {
+		on, err := own.Host() // It reads the token, which the replica writes at its start.
+		if err == nil {
+			err = replica.RequestFounding(context.Background(), &on)
+		}
+		switch {
+		case err == nil:
+			accepted = true
+			time.Sleep(time.Second) // A request applies for five seconds.
+		case accepted: // The replica has the cluster's data now.
+			return
+		}
+	}
 }
 
 // signal sends a signal to a replica, unless it has ended.
@@ -146,6 +183,7 @@ func (s *served) leader(not int) (leader int) {
 		leader = anyCluster.Look(s.addresses, false).Leader
 		return leader != 0 && leader != not
 	})
+	s.begun.Store(true)
 	return leader
 }
 
@@ -162,9 +200,31 @@ func (s *served) until(what string, ok func() bool) {
 	testnet.Until(s.t, ok, "it did not happen: %s", what)
 }
 
-// ask gives a replica's answer; 0: there is none.
+// token returns a replica's token, which is the login at the port http.
+func (s *served) token(id int) string { return new(s.cfg[id]).Token() }
+
+// client returns a client that logs in with a replica's token.
+func (s *served) client(id int) *remote.Client {
+	c := remote.NewClient()
+	c.UseToken(s.token(id))
+	return c
+}
+
+// ask gives a replica's answer to a request with its token; 0: there is none.
 func (s *served) ask(id int, path string) (status int, body string) {
-	resp, err := http.Get("http://" + s.addresses[id] + path)
+	return s.askWith(s.token(id), id, path)
+}
+
+// askWith is ask with any token; "": with none.
+func (s *served) askWith(token string, id int, path string) (status int, body string) {
+	q, err := http.NewRequest(http.MethodGet, "http://"+s.addresses[id]+path, nil)
+	if err != nil {
+		return 0, err.Error()
+	}
+	if token != "" {
+		q.Header.Set(config.TokenHeader, token)
+	}
+	resp, err := http.DefaultClient.Do(q)
 	if err != nil {
 		return 0, err.Error()
 	}

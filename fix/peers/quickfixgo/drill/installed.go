@@ -18,7 +18,7 @@ const (
 )
 
 // installed is a cluster that the commands of docs/operate/deploying.md and members.md make. It has
-// TLS, strict and the durability disk, and its files have no reference data.
+// TLS and the durability disk, and its files have no reference data.
 type installed struct {
 	options
 	dir    string

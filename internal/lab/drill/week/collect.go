@@ -31,7 +31,7 @@ func (w *week) gather(ctx context.Context) (*facts, error) {
 	if err := w.awaitFeed(ctx, leader.FeedSession, leader.FeedNumber); err != nil {
 		return nil, err
 	}
-	// With strict, only the port admin gives the hashes of the state.
+	// With TLS between replicas, only the port admin gives the hashes of the state.
 	operator := remote.NewClient()
 	operator.LogIn("", "", w.operatorTLS)
 	defer operator.HangUp()

@@ -33,7 +33,7 @@ func (w *week) hasConfigInit(ctx context.Context) bool {
 func withoutNewSettings(configure func(*config.Config)) func(*config.Config) {
 	return func(c *config.Config) {
 		configure(c)
-		c.Strict, c.FoundsOnly = false, false
+		c.FoundsOnly = false
 	}
 }
 
@@ -62,7 +62,7 @@ func (w *week) dial(ctx context.Context, address string) (net.Conn, error) {
 // createMarket founds the cluster, and gives it the reference data. It returns the leader's status.
 func (w *week) createMarket(ctx context.Context) (*replicaapi.Status, error) {
 	base := w.cluster.Base()
-	if base.Strict {
+	if w.hasConfigInit(ctx) { // An older release bootstraps by itself.
 		if err := w.found(ctx); err != nil {
 			return nil, err
 		}

@@ -181,7 +181,7 @@ func (w *week) restore(ctx context.Context) error {
 	if err == nil {
 		_, err = w.whole(ctx)
 	}
-	if err == nil && w.cluster.Base().Strict { // The restored market is halted.
+	if err == nil { // The restored market is halted.
 		_, err = w.admin(ctx, "resume")
 	}
 	return err
