@@ -83,7 +83,8 @@ func TestStoredClustersOfReleasesContinue(t *testing.T) {
 	if file := os.Getenv("KEEP_CLUSTER"); file != "" {
 		keepCluster(t, file)
 	}
-	for _, name := range []string{"cluster-1bca3a00", "cluster-78b740cc", "cluster-da455184", "cluster-a069a170"} {
+	for _, name := range []string{"cluster-1bca3a00", "cluster-78b740cc", "cluster-da455184", "cluster-a069a170",
+		"cluster-0c908b75"} {
 		t.Run(name, func(t *testing.T) { continueStoredCluster(t, name) })
 	}
 }

@@ -77,7 +77,7 @@ func TestStoredBackupAfterATakeOverContinues(t *testing.T) {
 		keepAfterTakeOver(t, file)
 	}
 	for _, name := range []string{"backup-68152c4d", "backup-1bca3a00", "backup-78b740cc", "backup-da455184",
-		"backup-a069a170"} {
+		"backup-a069a170", "backup-0c908b75"} {
 		t.Run(name, func(t *testing.T) {
 			d := newDurable(t).withOUCH(func(*config.Config) {})
 			d.restore(filepath.Join(d.unpack(name), "backup"))

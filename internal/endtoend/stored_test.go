@@ -28,6 +28,9 @@ type durable struct {
 	Resting     int      `json:"resting"`
 	NextOut     uint64   `json:"next_out"`
 	ExecIDs     []string `json:"exec_ids"`
+
+	// Exports has what the stored release has printed, by command.
+	Exports map[string]string `json:"exports,omitempty"`
 }
 
 func newDurable(t *testing.T) *durable {
