@@ -60,24 +60,24 @@ func configCommand() *cobra.Command {
 func printDefaultsCommand() *cobra.Command {
 	var hosts, gateways []string
 	var dir string
-	var short, strict bool
+	var short bool
 	id := 1
 	c := &cobra.Command{
 		Use: "print-defaults", Short: "Print a configuration with comments", Args: cobra.NoArgs,
 		Long: `Prints the configuration of a replica with its common settings and their meanings: for three replicas on
-this host, or with --hosts for one on each host. With --hosts the replicas and ports use no TLS, which is right only on a
-separate network. For a cluster with TLS, use exchange config init.
+this host, or with --hosts for one on each host. A replica opens ports for other hosts only after you have
+set up TLS, or on a private network set allow_plain. For a cluster with TLS, use exchange config init.
+The sample FIX sessions can log on once you have given them passwords.
 
---short prints only what a first cluster needs, in 25 lines: three hosts, a journal on disk, two instruments and two FIX sessions.
+--short prints only what a first cluster needs, in 25 lines: three hosts, two instruments and two FIX sessions.
 Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you can try it on one Linux machine.`,
 		Example: `  exchange config print-defaults > replica-1.toml
-  exchange config print-defaults --short --strict --hosts 10.0.0.1,10.0.0.2,10.0.0.3 > replica-1.toml
+  exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 > replica-1.toml
   exchange config print-defaults --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 2 > replica-2.toml
   exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --gateways 10.0.0.4 --id 4`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg := config.Default()
-			cfg.ID, cfg.Gateway.Serve = id, logon.ServeAll
-			cfg.Strict = strict
+			cfg.ID, cfg.OUCHAccounts = id, nil // Their passwords are known.
 			encode := cfg.EncodeWithFunds
 			if short {
 				encode = cfg.EncodeShort
@@ -113,10 +113,17 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 				for _, host := range gateways {
 					cfg.Members = append(cfg.Members, config.MemberAt(host, 9100, len(cfg.Members)+1).WithoutVote())
 				}
-				cfg.Gateway.AllowPlain, cfg.Feed.AllowPlain, cfg.Web.AllowPlain, cfg.Replication.AllowPlain = true, true, true, true
 			}
-			if err := cfg.Check(); err != nil {
+			plain := cfg
+			plain.Gateway.AllowPlain, plain.Feed.AllowPlain = true, true
+			plain.Web.AllowPlain, plain.Replication.AllowPlain = true, true
+			if err := plain.Check(); err != nil {
 				return err
+			}
+			if cfg.Check() != nil {
+				fmt.Fprintln(c.ErrOrStderr(), "The replica does not start until its ports have TLS: "+
+					"see exchange config init. On a private network, you can instead set "+
+					"allow_plain in replication, gateway, feed and web.")
 			}
 			text, err := encode()
 			if err != nil {
@@ -129,7 +136,8 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 	c.Flags().StringSliceVar(&hosts, "hosts", nil, "the replicas' hosts, ADDRESS[,ADDRESS…]")
 	c.Flags().StringSliceVar(&gateways, "gateways", nil, "hosts of non-voters that serve clients, ADDRESS[,ADDRESS…]")
 	c.Flags().BoolVar(&short, "short", false, "print only the settings that a first cluster needs")
-	c.Flags().BoolVar(&strict, "strict", false, "write strict = true, which turns dangerous defaults into refusals; recommended")
+	c.Flags().Bool("strict", false, "has no effect")
+	_ = c.Flags().MarkHidden("strict") // Scripts from the manual of 1.5.0 give it.
 	c.Flags().IntVar(&id, "id", id, "the replica that the configuration is for, from 1")
 	c.Flags().StringVar(&dir, "dir", "", "directory for the replica's files (default: exchange-data in the working directory)")
 	return c

@@ -22,7 +22,7 @@ func configInitCommand() *cobra.Command {
 		Use: "init --hosts HOSTS --out DIR", Short: "Write the configuration and the certificates of each host", Args: cobra.NoArgs,
 		SuggestFor: []string{"init"},
 		Long: `Writes a folder for each host of a new cluster, and prints the next steps. A folder's files belong in /etc/exchange on its
-host. They set durability disk, strict, file_founds_only, and TLS on all ports that other hosts reach.
+host. They set TLS on all ports that other hosts reach.
 
 The certificates are valid for two years. A new authority signs them, unless DIR has authority.pem and authority.key already. The
 authority's key is in no host's folder. Keep DIR: --id adds the folder of a further host to it, and --renew replaces the certificates

@@ -14,7 +14,7 @@ func foundCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "found -c FILE", Short: "Bootstrap a new cluster from empty replicas that wait", Args: cobra.NoArgs,
 		SuggestFor: []string{"bootstrap"},
-		Long: `With strict = true, replicas with empty directories wait, because their disks may just not be mounted. Start all
+		Long: `Replicas with empty directories wait, because their disks may just not be mounted. Start all
 voters, and run this command once, on a voter's host. It waits up to 30 s for the first leader. It creates nothing if a voter does
 not answer, or if a member has data. Do not put it into a script that runs at each start.`,
 		Example: "  exchange found -c replica-1.toml",

@@ -28,9 +28,9 @@ replica before it stops. SIGHUP reads the configuration again. The log level, ce
 changed or removed sessions, accounts and operators, and new instruments and participants, take effect at once in the
 whole cluster. The log names the changes that need a restart or an exchange admin command.
 
-A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. If all
-voters answer and no member has any state, they bootstrap a new cluster; with strict = true, only after exchange found.
---found bootstraps one also with strict, and without the missing voters. Use it only if the
+A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. Otherwise
+it waits, because its disk may just not be mounted. To bootstrap a new cluster, start all voters and run exchange found.
+--found bootstraps one at the start, even without the missing voters. Use it only if the
 cluster has never run, or if its orders are lost. With durability none, start all voters with --found after all have ended.
 
 A new host of a running cluster needs no file: give it --id and --join, and add it with exchange admin member add. It gets the

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 
@@ -10,7 +9,7 @@ import (
 
 // Access holds the settings that say who may use what is not public (access.go).
 type Access struct {
-	HTTPAdministration string   `toml:"http_administration" comment:"Who may use status, metrics, state transfer and administration on the http port. members: clients on the members' hosts, including a proxy there that adds no header; but see strict. none: nobody; replicas and commands then use the admin port, which needs replication.tls_*."`
+	HTTPAdministration string   `toml:"http_administration" comment:"Who may use status, metrics, state transfer and administration on the http port. members: clients on the members' hosts; all but monitoring also needs a replica's token, or with TLS between replicas the admin port. none: nobody; replicas and commands then use the admin port, which needs replication.tls_*."`
 	MetricsNetworks    []string `toml:"metrics_networks" comment:"Addresses or CIDR networks that may also read /metrics, and nothing else, on the ports http and admin without a login: the hosts of Prometheus."`
 	ProxyNetworks      []string `toml:"proxy_networks" comment:"Addresses or CIDR networks of load balancers. Their connections must begin with the PROXY protocol (version 1 or 2), and the client address in its header is used. This applies to all TCP ports for clients, except http and admin."`
 	MaxConnections     int      `toml:"max_connections,omitempty" comment:"Connections at a time for /v1/ and /metrics, on each port. At the limit, a new connection closes an idle one, preferably one without a login. Default: 256; from 32 to 4096."`
@@ -88,23 +87,4 @@ func (k *checker) access() {
 // AsksOverTLS reports whether all members are asked at their ports admin, with certificates.
 func (c *Config) AsksOverTLS() bool {
 	return !slices.ContainsFunc(c.Current(), func(m Member) bool { return c.Inner(m) == m.HTTP })
-}
-
-// OpenAdministration describes the risk if other hosts or clients with rings reach a port http that
-// also administers, and says what to do. Both are empty if there is no such port.
-func (c *Config) OpenAdministration() (risk, advice string) {
-	const closeIt = "set strict = true, or with TLS between replicas access.http_administration = 'none'"
-	switch m, _ := c.Member(c.ID); {
-	case c.Access.Closed() || c.Strict && c.AsksOverTLS():
-	case c.Strict && c.Gateway.Rings != "":
-		return "gateway.rings: clients run on this host, and without TLS a program there can pose as a replica",
-			"set replication.tls_*, and give all members the port admin"
-	case c.Strict:
-	case c.Gateway.Rings != "":
-		return "gateway.rings: clients run on this host, where every program can administer the market and read its state", closeIt
-	case !loopback(m.HTTP):
-		return fmt.Sprintf("other hosts reach http = %q, where every program on a member's host, also a proxy, can administer the market and read its state", m.HTTP),
-			"give proxies and the public the port http_public of [[members]], and " + closeIt
-	}
-	return "", ""
 }

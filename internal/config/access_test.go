@@ -23,39 +23,21 @@ func TestAccessThatCannotWork(t *testing.T) {
 	}
 }
 
-func TestOpenAdministrationIsWarnedOf(t *testing.T) {
-	for _, c := range []struct {
-		http, administration string
-		warned               bool
-	}{
-		{"127.0.0.1:9151", AdministrationMembers, false}, {"10.0.0.1:9151", AdministrationMembers, true},
-		{":9151", AdministrationMembers, true}, {"10.0.0.1:9151", AdministrationNone, false},
-	} {
-		cfg := Default()
-		cfg.Members[0].HTTP, cfg.Access.HTTPAdministration = c.http, c.administration
-		all := strings.Join(cfg.Warnings(""), "\n")
-		if warned := strings.Contains(all, "http_public") && strings.Contains(all, "http_administration"); warned != c.warned {
-			t.Errorf("%+v: %s", c, all)
-		}
-	}
-}
-
 // Clients with rings have accounts on the replica's host.
-func TestRingsAreWarnedOf(t *testing.T) {
+func TestRingsWithoutTLSAreWarnedOf(t *testing.T) {
 	c := Default()
 	c.Gateway.Rings = "/run/exchange"
-	expect := func(want string) {
-		t.Helper()
-		if _, advice := c.OpenAdministration(); !strings.Contains(advice, want) || want == "" && advice != "" {
-			t.Errorf("the advice is %q, want %q", advice, want)
-		}
+	warned := func() bool {
+		return strings.Contains(strings.Join(c.Warnings(""), "\n"), "pose as a replica")
 	}
-	expect("strict = true")
-	c.Strict = true
-	expect("replication.tls_*")
+	if !warned() {
+		t.Error("no warning without TLS")
+	}
 	c.Replication.TLSCertificate = "own.pem"
 	for i := range c.Members {
 		c.Members[i].Admin = "127.0.0.1:9191"
 	}
-	expect("")
+	if warned() {
+		t.Error("a warning with TLS")
+	}
 }

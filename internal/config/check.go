@@ -120,7 +120,7 @@ func (k *checker) choices() {
 		{"provider", k.Provider, []string{"shm", "tcp", "verbs"}},
 		{"durability", k.Durability, durabilities},
 		{"spin", k.Spin, []string{"busy", "adaptive", "park"}},
-		{"gateway.serve", cmp.Or(k.Gateway.Serve, logon.ServeLeader), []string{logon.ServeAll, logon.ServeLeader}},
+		{"gateway.serve", cmp.Or(k.Gateway.Serve, logon.ServeAll), []string{logon.ServeAll, logon.ServeLeader}},
 		{"gateway.time_precision", k.Gateway.TimePrecision, []string{"ms", "us"}},
 		{"access.http_administration", k.Access.HTTPAdministration, []string{AdministrationMembers, AdministrationNone}},
 		{"log_level", k.LogLevel, []string{"debug", "info", "warn", "error"}},

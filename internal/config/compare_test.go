@@ -12,6 +12,7 @@ import (
 // Replicas of two versions compare these hashes during an upgrade. These are of version 0.1.0.
 func TestHashesOfSettingsStayTheSame(t *testing.T) {
 	c := Default()
+	c.Durability = "memory"
 	want := map[string]string{
 		"day":           "fa5a95044077f212",
 		"durability":    "810392ff0198eca9",

@@ -24,7 +24,7 @@ type Config struct {
 	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. With shm, all replicas of a cluster share it. Two clusters must not share one."`
 	Join        string               `toml:"join,omitempty" comment:"For a host that joins a running cluster, in place of members: one member's http address, or https:// and its admin address. The host gets the members and all settings that its file lacks from there."`
 	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and applies them with a rolling restart. A starting replica then follows a rollback of its file, and takes its client ports from the file."`
-	Strict      bool                 `toml:"strict,omitempty" comment:"true: five dangerous defaults become refusals. An empty replica does not bootstrap a cluster by itself, apply needs --yes to undo a command, a restored market is halted, an operator chooses between two sites that have traded, and an account on the host gives no right to administer."`
+	Strict      bool                 `toml:"-"`
 	FoundsOnly  bool                 `toml:"file_founds_only,omitempty" comment:"true: this file's reference data is used only to bootstrap the cluster. After that, no reload or restart changes the data; only exchange admin does. Set it at all replicas."`
 	Provider    string               `toml:"provider" comment:"The transport by which replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
 	Durability  string               `toml:"durability" comment:"Where an order is stored before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals are written to disk shortly after. one-disk: one replica has synced it too. disk: a majority has synced it."`
@@ -42,7 +42,7 @@ type Config struct {
 	FollowsJumps bool `toml:"-" json:"-"`
 	// TestMarket is set if a demo or a drill runs the replica. No file can set it.
 	TestMarket bool `toml:"-" json:"-"`
-	// begin a new cluster although not all members answer: only by the command line, for one start
+	// Found bootstraps a cluster, even if not all voters answer. Only the command line sets it.
 	Found       bool   `toml:"-"`
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`
 
@@ -100,7 +100,7 @@ type Member struct {
 	Mold        string `toml:"mold" comment:"Where this replica's MoldUDP64 line is sent: a multicast group, or receivers as HOST:PORT[,HOST:PORT…]. Empty: no line."`
 	MoldRequest string `toml:"mold_request" comment:"Where this replica answers requests for lost MoldUDP64 messages. Empty: nowhere."`
 	Glimpse     string `toml:"glimpse" comment:"Snapshots of the books for late subscribers, over SoupBinTCP. Empty: none."`
-	HTTP        string `toml:"http" comment:"Market data over WebSocket and REST, and orders and balances for API keys. For clients on the members' hosts also status, metrics, state transfer and administration; see access.http_administration."`
+	HTTP        string `toml:"http" comment:"Market data over WebSocket and REST, and orders and balances for API keys. For clients on the members' hosts also status and metrics, and with a replica's token state transfer and administration; see access.http_administration."`
 	HTTPPublic  string `toml:"http_public" comment:"The port for a reverse proxy: market data over WebSocket and REST, orders and balances for API keys, the page and health checks. It serves no administration. Empty: none."`
 	Admin       string `toml:"admin" comment:"Status, metrics, state transfer and administration, for [[operators]] and the other replicas, over TLS with replication.tls_*. Empty: none."`
 	Replication string `toml:"replication" comment:"Where the other replicas connect to access this one's memory; shm needs none."`
@@ -179,13 +179,14 @@ type (
 	Duration = textfile.Duration
 )
 
-// Default is a cluster of three replicas on this host, as `exchange config print-defaults`
-// writes it.
+// Default has the value of each setting that a file leaves out. Its lists are a sample: three
+// replicas on this host, and a small market. No file inherits them. The OUCH accounts are only for
+// tests, because their passwords are known.
 func Default() Config {
 	c := Config{
-		Cluster: "exchange", ID: 1, Dir: "exchange-data", Provider: "shm", Durability: "memory", Spin: "adaptive",
+		Cluster: "exchange", ID: 1, Dir: "exchange-data", Provider: "shm", Durability: "disk", Spin: "adaptive",
 		FollowerNap: defaultFollowerNap, KeepAwake: true, Realtime: true,
-		LogLevel: "info", FeedSession: "DAY0000001",
+		Strict: true, LogLevel: "info", FeedSession: "DAY0000001",
 		Instruments:  []Instrument{NewInstrument("ABC", "0.01", int64(1)), NewInstrument("DEF", "0.01", int64(1))},
 		Participants: []string{"FIRM1", "FIRM2"},
 		FIXSessions: []FIXSession{
@@ -215,6 +216,7 @@ func Default() Config {
 			ReportsPerSession: 1 << 17,
 		},
 	}
+	c.Gateway.Serve = logon.ServeAll
 	for id := 1; id <= 3; id++ {
 		c.Members = append(c.Members, MemberAt("127.0.0.1", 9100, id))
 	}

@@ -74,7 +74,7 @@ func TestLimitsInTheManual(t *testing.T) {
 	fill, saved, earned := of("book.fillSteps"), of("book.savedSteps"), of("book.commandSteps")
 	ordersIn := func(memory int64) int {
 		small := Default()
-		small.Dir, small.Gateway.Serve = t.TempDir(), "all"
+		small.Dir = t.TempDir()
 		small.FitContainer(memory)
 		return small.Limits.Orders
 	}

@@ -217,16 +217,16 @@ func (f *configFile) decode() {
 		f.config = Default()
 		f.config.Members, f.config.Instruments, f.config.Participants, f.config.FIXSessions,
 			f.config.OUCHAccounts = nil, nil, nil, nil, nil
-		if err := toml.NewDecoder(bytes.NewReader(f.base)).DisallowUnknownFields().Decode(&f.config); err != nil {
+		if err := f.decodeBase(); err != nil {
 			f.add(0, "", fmt.Sprintf("the cluster's settings: %v; run the same version as the members", err))
 			return
 		}
 		err := toml.NewDecoder(bytes.NewReader(f.text())).DisallowUnknownFields().Decode(&f.config)
-		var strict *toml.StrictMissingError
+		var unknown *toml.StrictMissingError
 		var wrong *toml.DecodeError
 		switch {
-		case errors.As(err, &strict):
-			f.unknownKeys(strict)
+		case errors.As(err, &unknown):
+			f.unknownKeys(unknown)
 			f.read = true
 			return
 		case errors.As(err, &wrong):
@@ -260,6 +260,22 @@ func (f *configFile) decode() {
 	}
 }
 
+// decodeBase reads the cluster's settings. A member of the last release may send removed keys. They
+// are ignored whatever their values, because this host's operator cannot edit them.
+func (f *configFile) decodeBase() error {
+	err := toml.NewDecoder(bytes.NewReader(f.base)).DisallowUnknownFields().Decode(&f.config)
+	unknown, is := errors.AsType[*toml.StrictMissingError](err)
+	if !is {
+		return err
+	}
+	for i := range unknown.Errors {
+		if _, removed := removedKeys[strings.Join(unknown.Errors[i].Key(), ".")]; !removed {
+			return err
+		}
+	}
+	return nil
+}
+
 // leaveOut takes a line out, and with a table's header all keys of the table.
 func (f *configFile) leaveOut(line int) {
 	whole := f.isHeader(line)
@@ -273,11 +289,14 @@ func (f *configFile) isHeader(line int) bool {
 	return bytes.HasPrefix(bytes.TrimSpace(f.lines[line]), []byte("["))
 }
 
-func (f *configFile) unknownKeys(strict *toml.StrictMissingError) {
-	for i := range strict.Errors {
-		e := &strict.Errors[i]
+func (f *configFile) unknownKeys(unknown *toml.StrictMissingError) {
+	for i := range unknown.Errors {
+		e := &unknown.Errors[i]
 		line, _ := e.Position()
 		key := e.Key()
+		if f.checkRemoved(line, strings.Join(key, ".")) {
+			continue
+		}
 		table, _ := fieldType(reflect.TypeFor[Config](), strings.Join(key[:len(key)-1], "."))
 		f.add(line, "", fmt.Sprintf("unknown key %q%s", strings.Join(key, "."),
 			whichKey(key[len(key)-1], table)))

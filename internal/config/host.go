@@ -16,7 +16,7 @@ func (c *Config) Host() (replica.Config, error) {
 		HeartbeatInterval: c.Timing.HeartbeatInterval.D(), CommitPush: c.Timing.CommitPush.D(),
 		MaxLogPin: c.Timing.MaxLogPin.D(),
 		Spin:      c.Spin, FollowerNap: c.FollowerNap.D(), Realtime: c.Realtime, DurabilityFollows: c.durabilityFollows,
-		FoundOnRequest: c.Strict, YieldOnRequest: c.Strict, Tool: "exchange", Secrets: c.tokenSecrets(),
+		Durability: c.Durability, Tool: "exchange", Secrets: c.tokenSecrets(),
 		Provider: replica.Provider{
 			Name: c.Provider, Unreachable: c.Replication.Unreachable.D(),
 			Device: c.Replication.Device, Port: c.Replication.Port, GIDIndex: c.Replication.GIDIndex,
@@ -25,7 +25,7 @@ func (c *Config) Host() (replica.Config, error) {
 		},
 	}
 	if c.JournalDir() != "" {
-		on.Journal, on.Durability = c.JournalDir(), c.Durability
+		on.Journal = c.JournalDir()
 		on.MaxBehindEntries, on.MaxBehind = uint64(c.Journal.MaxBehindEntries), c.Journal.MaxBehind.D()
 		on.SnapshotEntries = uint64(c.Journal.SnapshotEntries)
 		if on.SnapshotEntries == 0 {

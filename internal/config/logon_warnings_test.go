@@ -15,8 +15,6 @@ func TestWarningsOfLogonsThatCannotWork(t *testing.T) {
 		}
 	}
 	warns("")
-	c.Members[0].FIX, c.Gateway.AllowNoCredentials = "192.0.2.1:1", true
-	warns("like A>X: whoever reaches the port")
 	sessions[0].Certificate = "a"
 	warns("like A>X, and cannot log on; set gateway.tls_client_authority")
 	c.Gateway.TLSClientAuthority, c.Members[0].OUCH = "authority.pem", ""

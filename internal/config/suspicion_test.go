@@ -14,7 +14,7 @@ func TestSuspectAfter(t *testing.T) {
 		want        time.Duration
 		says        string
 	}{
-		{"all", "", 0, ""}, {"", "", replica.SuspectNever, ""}, {"all", "off", replica.SuspectNever, ""}, {"", "1ms", time.Millisecond, ""},
+		{"all", "", 0, ""}, {"leader", "", replica.SuspectNever, ""}, {"all", "off", replica.SuspectNever, ""}, {"", "1ms", time.Millisecond, ""},
 		{"", "5", 0, "like '5ms'"}, {"", "0s", 0, "write 'off'"}, {"", "98ms", 0, "has no effect"},
 	} {
 		cfg := Default()

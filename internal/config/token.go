@@ -14,9 +14,8 @@ import (
 )
 
 // Each replica has a random token in its directory, which only its own user can read. The replica
-// sends the token with its requests, and so do commands with its file. With the setting strict,
-// the port http asks for a member's token (internal/server/httpapi/tokens.go). A replica without
-// strict has a token too, so that a rolling restart can turn the setting on.
+// sends the token with its requests, and so do commands with its file. The port http asks for a
+// member's token (internal/server/httpapi/tokens.go).
 
 // TokenHeader is the HTTP header with a token. Package replica uses it for its Config.Secrets.
 const TokenHeader = "Cluster-Secret"

@@ -34,9 +34,6 @@ func (c *Config) Warnings(file string) (all []string) {
 			warn("ouch_accounts: %s has a default password; choose one, and keep only its hash (exchange config hash-password --ouch)", a.Username)
 		}
 	}
-	if risk, advice := c.OpenAdministration(); risk != "" {
-		warn("%s; %s", risk, advice)
-	}
 	if c.JournalDir() == "" && c.Records.Days > 0 && c.Records != defaultRecords() {
 		warn("[records] has no effect with durability %s: there is no journal, so no orders and trades are kept", c.Durability)
 	}
@@ -62,7 +59,7 @@ func (c *Config) Warnings(file string) (all []string) {
 // defaultFollowerNap is the default of the setting follower_nap.
 const defaultFollowerNap = Duration(400 * time.Microsecond)
 
-// defaultPassword begins the passwords of Default.
+// defaultPassword begins the passwords of Default, which earlier releases wrote into new files.
 const defaultPassword = "change-me"
 
 func (c *Config) hasSecrets() bool {
@@ -112,7 +109,6 @@ func closingCommand(path string) string {
 // which may be the file's or a command's.
 func (c *Config) LogonWarnings(sessions []FIXSession, accounts []OUCHAccount) (all []string) {
 	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
-	c.warnOfSessions(warn, sessions)
 	var certified []string
 	for _, s := range sessions {
 		if s.Certificate != "" {
@@ -135,30 +131,6 @@ func (c *Config) LogonWarnings(sessions []FIXSession, accounts []OUCHAccount) (a
 	return all
 }
 
-// warnOfSessions names the FIX sessions that ask for no credentials, where others could reach them.
-func (c *Config) warnOfSessions(warn func(string, ...any), sessions []FIXSession) {
-	m, _ := c.Member(c.ID)
-	if loopback(m.FIX) && (m.FIXTLS == "" || loopback(m.FIXTLS)) || c.Gateway.TLSClientAuthority != "" {
-		return
-	}
-	var open []string
-	for _, s := range sessions {
-		if s.PasswordHash == "" && s.Certificate == "" {
-			open = append(open, s.Name())
-		}
-	}
-	if len(open) == 0 {
-		return
-	}
-	names := strings.Join(open[:min(len(open), 5)], ", ")
-	if c.Gateway.AllowNoCredentials {
-		warn("fix_sessions: %d without password_hash and certificate, like %s: whoever reaches the port can trade for them", len(open), names)
-	} else {
-		warn("fix_sessions: %d without password_hash and certificate, like %s: only clients on this host can use them",
-			len(open), names)
-	}
-}
-
 func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 	g, r := &c.Gateway, &c.Replication
 	m, _ := c.Member(c.ID)
@@ -179,6 +151,10 @@ func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 	if r.AllowPlain && r.TLSCertificate == "" && c.Provider == "tcp" && !loopback(m.Replication) {
 		warn("replication.allow_plain: whoever reaches %s can take a replica's place; set replication.tls_*",
 			m.Replication)
+	}
+	if g.Rings != "" && !c.AsksOverTLS() {
+		warn("gateway.rings: clients run on this host, and without TLS a program there can pose " +
+			"as a replica; set replication.tls_*, and give all members the port admin")
 	}
 	faults, expiries := c.CheckCertificates()
 	for _, fault := range faults {

@@ -29,7 +29,7 @@ import (
 type Options struct {
 	File    string // the configuration
 	Join    Join   // in place of File
-	Found   bool   // begin a new cluster although not all members answer
+	Found   bool   // bootstrap a cluster, even if not all voters answer
 	Leashed bool   // end when standard input is closed
 	// Drill, unless nil, replaces the disk or the clock in the configuration before the replica
 	// opens them.

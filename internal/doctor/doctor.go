@@ -47,7 +47,7 @@ func Diagnose(file string) ([]Check, error) {
 	}
 	all = append(all, safetyChecks(cfg)...)
 	all = append(all, hostFiles("/").ringCustomers(cfg, file)...)
-	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
+	all = append(all, Names(cfg), membersCheck(cfg))
 	others = append(append(others, referenceChecks(api, cfg, file)...), assetChecks(api, cfg)...)
 	return slices.Concat(all, portChecks(cfg, running), ringChecks(cfg, running), others), nil
 }

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"time"
 
@@ -10,14 +9,12 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-const strictAdvice = "set strict = true in the files of all replicas, and do a rolling restart"
-
-// safetyChecks looks at the setting strict, and at the certificates' files.
-func safetyChecks(cfg *config.Config) []Check {
-	all := []Check{{"strict", OK, "dangerous defaults are refused", ""}}
-	if !cfg.Strict {
-		all[0] = Check{"strict", Warning, "it is off, so hosts without their disks open an empty market, " +
-			"and a restored market trades at once", strictAdvice}
+// safetyChecks looks at the certificates' files, and at a lack of TLS beside clients on this host.
+func safetyChecks(cfg *config.Config) (all []Check) {
+	if cfg.Gateway.Rings != "" && !cfg.AsksOverTLS() {
+		all = append(all, Check{"access", Warning,
+			"gateway.rings: clients run on this host, and without TLS a program there can pose as a replica",
+			"set replication.tls_*, and give all members the port admin"})
 	}
 	faults, expiries := cfg.CheckCertificates()
 	for _, fault := range faults {
@@ -35,11 +32,7 @@ func safetyChecks(cfg *config.Config) []Check {
 }
 
 // runningSafetyChecks is safetyChecks for what a running replica has loaded.
-func runningSafetyChecks(cfg *config.Config, name string, s *replicaapi.Status) (all []Check) {
-	if s.Strict != cfg.Strict {
-		found := fmt.Sprintf("it runs with strict = %v, and this file says %v", s.Strict, cfg.Strict)
-		all = append(all, Check{name + " strict", Warning, found, strictAdvice})
-	}
+func runningSafetyChecks(name string, s *replicaapi.Status) (all []Check) {
 	for _, warning := range s.CertificateWarnings() {
 		all = append(all, Check{name + " certificates", Warning, warning, replicaapi.CertificateAdvice})
 	}

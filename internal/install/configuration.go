@@ -43,10 +43,7 @@ gateway.tls_key = "%[3]s/server.key"
 const sharedSettings = `
 # Keep the rest the same on all hosts. More settings: exchange config print-defaults
 provider = "tcp"
-durability = "disk" # an order is acknowledged when a majority has synced it to disk
-strict = true # refuses dangerous defaults; bootstrap the cluster once with: exchange found
 file_founds_only = true # after that, only exchange admin changes instruments, firms and logins
-gateway.serve = "all" # every replica takes orders over FIX, OUCH and REST
 gateway.tls_always = true # the ports fix and ouch use TLS
 # access.metrics_networks = ["192.0.2.9"] # the hosts of Prometheus
 `

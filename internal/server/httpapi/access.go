@@ -30,7 +30,7 @@ import (
 //
 //  1. On the port admin: operators with a name and a password, and the other replicas.
 //  2. On the port http: clients on this host or on another member's host, unless
-//     access.http_administration is 'none'. With the setting strict, see tokens.go.
+//     access.http_administration is 'none'. All but monitoring also needs a token (tokens.go).
 //  3. On both ports, for /metrics only: clients in access.metrics_networks.
 //  4. On the ports http_public and http_tls: nobody.
 //

@@ -22,12 +22,13 @@ import (
 )
 
 // asked builds a request that a test can pass to a handler. The parameter from is the client's IP
-// address. The optional login has the form "name:password".
+// address. The optional login has the form "name:password". The request has the server's token.
 func asked(method, uri, host, from string, login ...string) *fasthttp.RequestCtx {
 	var q fasthttp.Request
 	q.Header.SetMethod(method)
 	q.SetRequestURI(uri)
 	q.Header.SetHost(host)
+	q.Header.Set(config.TokenHeader, withToken().Token())
 	if len(login) > 0 {
 		q.Header.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(login[0])))
 	}

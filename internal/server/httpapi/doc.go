@@ -6,7 +6,7 @@
 //	server.go         the ports, and what they need from the replica
 //	routes.go         which handler gets a request
 //	access.go         who may use the replica's own routes
-//	tokens.go         what the setting strict adds to that on the port http
+//	tokens.go         which of these routes need a token on the port http
 //	identity.go       requests that are meant for another cluster
 //	logins.go         the leader's check that an operator's login is still valid
 //	roles.go          what an operator's role allows

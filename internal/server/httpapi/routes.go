@@ -27,7 +27,7 @@ func (h *Server) market(c *fasthttp.RequestCtx, roles bool) {
 
 // handle is the handler of the plain HTTP port (the setting "http"). It serves market data and
 // orders to everybody. It serves the replica's own routes, such as status and metrics, only to the
-// clients that access.atPlainPort admits.
+// clients that access.atPlainPort and checkToken admit.
 func (h *Server) handle(c *fasthttp.RequestCtx) {
 	if !web.IsInner(c.Path()) {
 		h.answerPublic(c, ports.PlainPage)

@@ -21,10 +21,18 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
+// withToken is the configuration that all these servers copy, so that they have one token.
+var withToken = sync.OnceValue(func() *config.Config {
+	cfg := config.Default()
+	cfg.DrawToken()
+	return &cfg
+})
+
 // startingServer returns the Server of a replica that has no status yet. It opens no ports, because
 // the tests call its handlers directly.
 func startingServer() *Server {
-	cfg := config.Default()
+	cfg := *withToken()
+	cfg.Members = config.Default().Members // Tests change this list.
 	status := func() *replicaapi.Status { return nil }
 	messages := reports.New(cfg.Limits.ReportsPerSession)
 	entry := gateway.New(gateway.Config{ID: cfg.ID, Gateway: cfg.Gateway, InboxCommands: cfg.Limits.InboxCommands},

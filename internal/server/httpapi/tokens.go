@@ -20,7 +20,7 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// With the setting strict, a request on the port http gains no rights by its source address:
+// A request on the port http gains no rights by its source address:
 //
 //  1. The routes for monitoring stay open to the members' hosts.
 //  2. If the members use certificates, all other routes are served only on the port admin.
@@ -36,7 +36,7 @@ const tokenHashTimeout = 2 * time.Second
 var monitored = []string{replicaapi.StatusPath, replicaapi.BooksPath, replicaapi.FeedHashPath,
 	replicaapi.LastHourPath, replicaapi.TokenHashPath, web.MetricsPath, admin.OpenAPIPath}
 
-var errNoToken = errors.New("with strict = true, an account on a member's host gives no right to administer; " +
+var errNoToken = errors.New("an account on a member's host gives no right to administer; " +
 	"run the command as the replica's user, and give --config " +
 	"the file of a running replica on this host, or log in at the port admin with --operator")
 
@@ -53,7 +53,6 @@ type tokens struct {
 	own     string // the hash of this replica's token
 	client  *replicaapi.Client
 	members [rdmaio.MaxNodes + 1]memberToken // by member id
-	warned  sync.Once
 }
 
 // memberToken is what a replica has learned about one member's token.
@@ -74,19 +73,11 @@ func newTokens(cfg *config.Config) *tokens {
 
 func hashOfToken(token []byte) string { return fmt.Sprintf("%x", sha256.Sum256(token)) }
 
-// checkToken applies the setting strict to a request that access.atPlainPort has admitted.
+// checkToken applies these rules to a request that access.atPlainPort has admitted.
 func (h *Server) checkToken(c *fasthttp.RequestCtx) error {
 	cfg, path, query := h.r.Config, string(c.Path()), c.QueryArgs()
 	token := c.Request.Header.Peek(config.TokenHeader)
 	switch {
-	case !cfg.Strict:
-		if len(token) == 0 && c.IsPost() && !cfg.TestMarket {
-			h.tokens.warned.Do(func() {
-				h.r.Log.Warn().Stringer("address", c.RemoteAddr()).Str("request", forLog(c)).
-					Msg("a program administers the market without a login; strict = true refuses that")
-			})
-		}
-		return nil
 	case slices.Contains(monitored, path) && !query.Has("full"):
 		return nil
 	case cfg.AsksOverTLS() && path == membership.SettingsPath:

@@ -16,7 +16,6 @@ import (
 func (l *Leader) stepStart(now int64) bool {
 	if l.r.Market().Phase() == 0 {
 		l.founding.due = true
-		l.warnOfFounding()
 		l.queue = append(l.queue, l.foundingBounds()...)
 		l.queue = append(l.queue, book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
 	} else if l.awaitsFirstRules(now) || l.awaitsFile() {
@@ -26,14 +25,6 @@ func (l *Leader) stepStart(now int64) bool {
 	}
 	l.asked = l.r.Market().Index() + uint64(len(l.queue))
 	return len(l.queue) > 0
-}
-
-// warnOfFounding logs that the replicas create a market although no operator has asked for it.
-func (l *Leader) warnOfFounding() {
-	if cfg := l.r.Config; !cfg.Strict && !cfg.Found && !cfg.TestMarket {
-		l.r.Log.Warn().Msg("the replicas have no data, and create a new, empty market. If a market has run here, " +
-			"stop them and mount their disks. With strict = true, empty replicas wait for an operator")
-	}
 }
 
 // AppendStart appends the commands that the market still needs in order to open as cfg says. They
