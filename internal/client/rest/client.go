@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"exchange/internal/apikey"
+	"exchange/internal/fixedpoint"
 )
 
 // Key is an API key as `exchange admin key add` shows it. The Secret is in base64.
@@ -33,9 +34,10 @@ func (k Key) sign(timestamp, method, target, body string) string {
 	return apikey.Sign(secret, timestamp, method, target, []byte(body))
 }
 
-// Headers sign a request. The target is the path with the query.
+// Headers sign a request. The target is the path with the query. The timestamp has microseconds,
+// because the exchange takes two equal orders with one timestamp for copies of one request.
 func (k Key) Headers(now time.Time, method, target, body string) http.Header {
-	timestamp, h := strconv.FormatInt(now.Unix(), 10), http.Header{}
+	timestamp, h := fixedpoint.Format(now.UnixMicro(), 6, 0), http.Header{}
 	h.Set("CB-ACCESS-KEY", k.Key)
 	h.Set("CB-ACCESS-PASSPHRASE", k.Passphrase)
 	h.Set("CB-ACCESS-TIMESTAMP", timestamp)

@@ -84,7 +84,8 @@ func New(on Exchange) *Gateway {
 // call holds an authenticated HTTP request and its parameters.
 type call struct {
 	login
-	http *fasthttp.RequestCtx
+	http      *fasthttp.RequestCtx
+	signature string
 	// id is the part of the request's path that matches {id} in the route.
 	id     string
 	params params
@@ -193,7 +194,7 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	}
 	// All products are spot products, so the filter market_type=spot can be ignored.
 	c.params = slices.DeleteFunc(c.params, func(p param) bool { return p == param{"market_type", "spot"} })
-	c.id = id
+	c.id, c.signature = id, request.signature
 	if strings.Contains(id, "%") {
 		c.id = unescaped(id)
 	}

@@ -10,7 +10,7 @@ import (
 
 func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 	undirected := !slices.ContainsFunc(c.params, func(p param) bool { return p.name == "stop" && p.value != "" })
-	command, bad := g.newOrder(&c.params)
+	command, bad := g.newOrder(&c.params, c.signature)
 	command.SetAccount(c.account)
 	if bad == nil && command.StopPrice != 0 && undirected {
 		bad = g.checkStopWaits(c, &command)
@@ -42,11 +42,18 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 	return g.appendOrder(dst, &r.order, c.key.Participant), nil
 }
 
-// appendRepeated answers a request whose client_oid belongs to an earlier order. It appends that
-// order if the terms match. Otherwise it refuses the request, so that the client does not believe
-// that a new order was entered. Sizes are not compared, because self-trade prevention and trade
-// cancels change them. Prices are compared only if the instrument's tick size is unchanged.
+// appendRepeated answers a request whose client order id belongs to an earlier order. It appends
+// that order if the terms match. Otherwise it refuses the request, so that the client does not
+// believe that a new order was entered. Sizes are not compared, because self-trade prevention and
+// trade cancels change them. Prices are compared only if the instrument's tick size is unchanged.
+//
+// Without a client_oid, the request may be a copy, or a second equal order with the same timestamp.
+// Both have the same bytes, so only a refusal misleads neither client.
 func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, first *book.WebOrder) ([]byte, *refusal) {
+	if command.ClientID[0] == generatedID {
+		return dst, invalid("duplicate request: an equal request with the same timestamp has entered the order %s. "+
+			"No new order was entered: give each order its own client_oid", appendOrderID(nil, first.ID))
+	}
 	asked := g.product(command.Instrument)
 	sameTick := command.Instrument == first.Instrument
 	var field string

@@ -39,7 +39,7 @@ func FuzzNewOrder(f *testing.F) {
 				t.Fatalf("got %q, want %q", got, want)
 			}
 		}
-		c, bad := g.newOrder(&p)
+		c, bad := g.newOrder(&p, "")
 		if bad != nil || g.product(c.Instrument).id != "ABC-USD" {
 			return
 		}

@@ -34,6 +34,7 @@ type replica struct {
 	url     string
 	market  *public.Server
 	serving atomic.Bool
+	posts   atomic.Int64
 	// the keys of the participants ANN and BOB
 	ann, bob rest.Key
 
@@ -192,7 +193,11 @@ func (r *replica) send(key rest.Key, request string, change ...func(*http.Reques
 	method, target, _ := strings.Cut(request, " ")
 	target, body, _ := strings.Cut(target, " ")
 	q, _ := http.NewRequest(method, r.url+target, strings.NewReader(body))
-	q.Header = key.Headers(now, method, target, body)
+	signedAt := now
+	if method == "POST" { // Equal orders with one timestamp would be copies of one request.
+		signedAt = now.Add(time.Duration(r.posts.Add(1)) * time.Microsecond)
+	}
+	q.Header = key.Headers(signedAt, method, target, body)
 	for _, f := range change {
 		f(q)
 	}

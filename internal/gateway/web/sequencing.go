@@ -2,7 +2,6 @@ package web
 
 import (
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -80,9 +79,6 @@ func (g *Gateway) execute(c *book.Command) (*request, *refusal) {
 	}
 	defer place.Store(nil)
 	c.Protocol, c.InSeq = book.Web, r.token
-	if c.Kind == book.Enter && c.ClientID[0] == 0 {
-		strconv.AppendUint(append(c.ClientID[:0], generatedID), r.token, 10)
-	}
 	timeout := time.NewTimer(answerWithin)
 	defer timeout.Stop()
 	for {

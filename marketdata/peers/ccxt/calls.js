@@ -3,15 +3,15 @@
 //   node calls.js DIR/cluster.json
 import assert from 'node:assert/strict';
 import ccxt from 'ccxt';
-import { firms, like, pause, subscribed, until } from './venue.js';
+import { firms, like, newID, pause, subscribed, until } from './venue.js';
 
 const symbol = 'CALLS/USD', [e, other] = await firms('CALLS');
 e.userAgent = 'my-bot/1.0'; // many bots set their own
 const ids = all => all.map(item => item.id);
 const notOffered = call => assert.rejects(call, error => error.constructor === ccxt.ExchangeError && /not offered/.test(error.message));
 const trade = async (size = 1) => {
-  await other.createOrder(symbol, 'limit', 'sell', size, 10, { max_floor: '1' });
-  return e.createOrder(symbol, 'limit', 'buy', size, 10);
+  await other.createOrder(symbol, 'limit', 'sell', size, 10, { max_floor: '1', ...newID() });
+  return e.createOrder(symbol, 'limit', 'buy', size, 10, newID());
 };
 
 // entered checks a new order, and cancels it if it is open.
@@ -23,7 +23,7 @@ async function entered(call, want) {
 
 // marketOrder lets the other firm take the other side of a market order of 2.
 async function marketOrder(side, call) {
-  await other.createOrder(symbol, 'limit', side === 'buy' ? 'sell' : 'buy', 2, 10);
+  await other.createOrder(symbol, 'limit', side === 'buy' ? 'sell' : 'buy', 2, 10, newID());
   await entered(call(), { side, type: 'market', status: 'closed', filled: 2, average: 10 });
 }
 
@@ -108,8 +108,8 @@ const calls = {
 
   createOrder: () => entered(e.createOrder(symbol, 'limit', 'buy', 1, 8), { ...limit, price: 8 }),
   createLimitOrder: () => entered(e.createLimitOrder(symbol, 'sell', 1, 12), { ...limit, side: 'sell' }),
-  createLimitBuyOrder: () => entered(e.createLimitBuyOrder(symbol, 1, 8), { ...limit, side: 'buy' }),
-  createLimitSellOrder: () => entered(e.createLimitSellOrder(symbol, 1, 12), { ...limit, side: 'sell' }),
+  createLimitBuyOrder: () => entered(e.createLimitBuyOrder(symbol, 2, 8), { ...limit, side: 'buy' }),
+  createLimitSellOrder: () => entered(e.createLimitSellOrder(symbol, 2, 12), { ...limit, side: 'sell' }),
   createMarketOrder: () => marketOrder('buy', () => e.createMarketOrder(symbol, 'buy', 2, 10)),
   createMarketBuyOrder: () => marketOrder('buy', () => e.createMarketBuyOrder(symbol, 2)),
   createMarketSellOrder: () => marketOrder('sell', () => e.createMarketSellOrder(symbol, 2)),

@@ -14,7 +14,7 @@ const keys = ['SELLER', 'BUYER'].map(firm => {
   for (const currency of ['USD', ...symbols]) run(`admin deposit ${firm} ${currency} 1000000 --id ${firm}-${currency}`);
   return run(`admin key add ${firm} --max-rate 0`);
 });
-const { password } = run('admin operator add ann');
+const { password } = run('admin operator add ann --role admin');
 const { members } = run('admin member list');
 console.log(JSON.stringify({
   config, api_keys: keys, operator: { username: 'ann', password },

@@ -2,7 +2,7 @@
 // one, with and without paginate, and with a loop that stops at a short page.
 //   node paging.js DIR/cluster.json
 import assert from 'node:assert/strict';
-import { firms, pause } from './venue.js';
+import { firms, newID, pause } from './venue.js';
 
 const symbol = 'PAGES/USD', [e, other] = await firms('PAGES'), ownAgent = e.userAgent;
 const sweeps = [30, 3, 45, 7, 60, 1, 33, 41, 9, 52, 27], fills = sweeps.reduce((a, b) => a + b), resting = 120;
@@ -53,7 +53,7 @@ async function whole(name, reading, count, mayFail = false) {
 for (const size of sweeps) await sweep(size);
 for (let entered = 0; entered < resting; entered += 8) {
   await pause(3);
-  await Promise.all(Array.from({ length: 8 }, () => e.createOrder(symbol, 'limit', 'buy', 1, 9)));
+  await Promise.all(Array.from({ length: 8 }, () => e.createOrder(symbol, 'limit', 'buy', 1, 9, newID())));
 }
 const lists = [
   { method: 'fetchMyTrades', name: symbol, path: 'fills', query: { product_id: 'PAGES-USD' }, count: fills },

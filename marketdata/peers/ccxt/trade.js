@@ -38,7 +38,8 @@ await step('the channel user begins', async () => {
   seller.watchOrders(symbol).then(() => { begun = true; });
   seller.watchMyTrades(symbol);
   // ccxt does not tell when a subscription holds
-  await until(async () => await seller.createOrder(symbol, 'limit', 'buy', 1, 1, { timeInForce: 'IOC' }) && begun);
+  await until(async () => await seller.createOrder(symbol, 'limit', 'buy', 1, 1, { timeInForce: 'IOC', clientOrderId: crypto.randomUUID() })
+    && begun);
 });
 
 await step('a limit order rests, holds funds, and is made once', async () => {
@@ -83,6 +84,14 @@ await step('stops, pages and cancel all', async () => {
   assert.deepEqual(ids(await buyer.fetchOpenOrders(symbol, undefined, undefined, { paginate: true, maxEntriesPerRequest: 2 })), ids(open));
   assert.deepEqual((await buyer.cancelAllOrders(symbol))[0].info.sort(), ids(open));
   assert.equal((await buyer.fetchClosedOrders(symbol, open[0].timestamp)).length, open.length);
+});
+
+await step('a signed request enters one order', async () => {
+  const now = buyer.nonce(), frozen = client(1, 0, { nonce: () => now });
+  const { id } = await frozen.createOrder(symbol, 'limit', 'buy', 1, 5);
+  await assert.rejects(frozen.createOrder(symbol, 'limit', 'buy', 1, 5),
+    error => error instanceof ccxt.ExchangeError && error.message.includes('duplicate request') && error.message.includes(id));
+  assert.deepEqual((await buyer.cancelAllOrders(symbol))[0].info, [id]);
 });
 
 await step('refusals become the right exceptions', async () => {

@@ -8,6 +8,9 @@ export const pause = ms => new Promise(resolve => setTimeout(resolve, ms));
 export const pick = (from, keys) => Object.fromEntries(keys.map(k => [k, from?.[k]]));
 export const like = (got, want) => assert.deepEqual(pick(got, Object.keys(want)), want);
 
+// newID is the parameter that tells an order from an equal one of the same second.
+export const newID = () => ({ clientOrderId: crypto.randomUUID() });
+
 // until waits for something that the WebSocket brings. run.sh bounds the time.
 export async function until(holds) {
   while (!await holds()) await pause(10);
@@ -52,5 +55,5 @@ export async function firms(name) {
 export async function subscribed(e, symbol) {
   let begun = false;
   e.watchOrders(symbol).then(() => { begun = true; });
-  await until(async () => await e.createOrder(symbol, 'limit', 'buy', 1, 0.01, { timeInForce: 'IOC' }) && begun);
+  await until(async () => await e.createOrder(symbol, 'limit', 'buy', 1, 0.01, { timeInForce: 'IOC', ...newID() }) && begun);
 }
