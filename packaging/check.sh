@@ -59,7 +59,7 @@ step "three replicas, as the unit starts them"
 for id in 1 2 3; do
   exchange config print-defaults --dir /var/lib/exchange --id $id > /etc/exchange/replica-$id.toml
   "${as_service[@]}" exchange config check /etc/exchange/replica-$id.toml 2> /tmp/warnings
-  ! grep -v 'has a default password' /tmp/warnings || fail "warnings of a new configuration"
+  ! grep . /tmp/warnings || fail "warnings of a new configuration"
 done
 "${as_service[@]}" exchange doctor -c /etc/exchange/replica-1.toml
 start=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/exchange@.service)
@@ -69,15 +69,20 @@ for id in 1 2 3; do
   replicas+=($!)
 done
 for ((n = 0; ; n++)); do
-  exchange status -c /etc/exchange/replica-1.toml > /tmp/status 2>&1 && break
+  { exchange found -c /etc/exchange/replica-1.toml &&
+    exchange status -c /etc/exchange/replica-1.toml; } > /tmp/status 2>&1 && break
   [ $n -lt 1500 ] || { cat /tmp/status; tail -n 5 /tmp/replica-*.log; fail "no leader"; }
   for p in "${replicas[@]}"; do kill -0 "$p" || { tail -n 5 /tmp/replica-*.log; fail "a replica ended"; }; done
   sleep 0.2
 done
 cat /tmp/status
+export EXCHANGE_PASSWORD=$RANDOM-$RANDOM-$RANDOM
+exchange admin session change CLIENT1 -c /etc/exchange/replica-1.toml \
+  --password-hash "$(echo "$EXCHANGE_PASSWORD" | exchange config hash-password)"
 printf 'buy ABC 100@10.00\norders\nquit\n' |
   exchange client --patience 2m -c /etc/exchange/replica-2.toml | tee /tmp/orders
 grep -q '100 open' /tmp/orders || fail "the order is not open"
+unset EXCHANGE_PASSWORD
 kill "${replicas[@]}"
 for p in "${replicas[@]}"; do wait "$p" || fail "a replica stopped with status $?"; done
 

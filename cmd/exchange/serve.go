@@ -24,9 +24,9 @@ func serveCommand() *cobra.Command {
 		Use: "serve -c FILE", Short: "Run one replica, from a configuration file or as a new member", Args: cobra.NoArgs,
 		SuggestFor: []string{"start"},
 		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. On SIGTERM a leader hands over to another
-replica before it stops. SIGHUP reads the configuration again. The log level, certificates and their authorities change at once. Added,
-changed or removed sessions, accounts and operators, and new instruments and participants, take effect at once in the
-whole cluster. The log names the changes that need a restart or an exchange admin command.
+replica before it stops. SIGHUP reads the configuration again. The log level, certificates and their authorities change at once. The log
+names the changes that need a restart. The file's reference data only bootstraps the market, so a reload fails if it has
+an edit that exchange admin has not made.
 
 A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. Otherwise
 it waits, because its disk may just not be mounted. To bootstrap a new cluster, start all voters and run exchange found.

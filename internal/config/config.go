@@ -23,7 +23,7 @@ type Config struct {
 	ID          int                  `toml:"id" comment:"This replica, 1..16. It must be one of the members."`
 	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. With shm, all replicas of a cluster share it. Two clusters must not share one."`
 	Join        string               `toml:"join,omitempty" comment:"For a host that joins a running cluster, in place of members: one member's http address, or https:// and its admin address. The host gets the members and all settings that its file lacks from there."`
-	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and applies them with a rolling restart. A starting replica then follows a rollback of its file, and takes its client ports from the file."`
+	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and applies them with a rolling restart. A starting replica then takes its client ports from the file, and leaves out the members that the cluster does not have yet."`
 	Strict      bool                 `toml:"-"`
 	FoundsOnly  bool                 `toml:"file_founds_only,omitempty" comment:"true: this file's reference data is used only to bootstrap the cluster. After that, no reload or restart changes the data; only exchange admin does. Set it at all replicas."`
 	Provider    string               `toml:"provider" comment:"The transport by which replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`

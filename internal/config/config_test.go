@@ -153,7 +153,7 @@ func TestEachMistakeHasItsLine(t *testing.T) {
 		{"a blank in the cluster's name", "cluster = 'exchange'", "cluster = 'my exchange'", "without blanks"},
 		{"an unknown participant", "participant = 'FIRM1'", "participant = 'FIRM'", "choose one of: FIRM1, FIRM2"},
 		{"a session's own setting", "time_precision = ''", "time_precision = 'ns'", "choose one of: ms, us"},
-		{"who serves", "time_precision = 'ms'", "serve = 'followers'", "choose one of: all, leader"},
+		{"who serves", "serve = 'all'", "serve = 'followers'", "choose one of: all, leader"},
 		{"the same key twice", "provider = 'shm'", "dir = 'other'", "dir is already set in line "},
 		{"a table twice", "[timing]", "[feed]", "feed is already set in line "},
 		{"yes", "realtime = true", "realtime = yes", "true or false is needed"},

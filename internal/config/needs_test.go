@@ -31,7 +31,7 @@ func TestFitContainer(t *testing.T) {
 		{436, 5_000_000, 5_000_000, 4, false},
 	} {
 		cfg := Default()
-		cfg.Limits.Orders = c.set
+		cfg.Limits.Orders, cfg.Gateway.Serve = c.set, "leader"
 		lowered, fits := cfg.FitContainer(c.mib << 20)
 		if cfg.Limits.Orders != c.orders || len(lowered) != c.lower || fits != c.fits || cfg.Check() != nil {
 			t.Errorf("%+v: %v, fits: %v, %v", c, lowered, fits, cfg.Check())

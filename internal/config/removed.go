@@ -18,10 +18,8 @@ var removedKeys = map[string]removedKey{
 	"strict": {true, "empty replicas always wait for exchange found, and administration always " +
 		"needs a login or a replica's files; give a login to each program that administers " +
 		"through the port http, and remove this line"},
-	"file_founds_only": {true, "a file's reference data only bootstraps the cluster; " +
-		"remove this line, and make later changes with exchange admin apply"},
-	"rolled_out": {false, "a restart no longer changes reference data or members; " +
-		"remove this line, and change them with exchange admin apply and exchange admin member"},
+	"file_founds_only": {true, "a file now only bootstraps the market; remove this line, and " +
+		"change reference data with the commands of exchange admin, or with exchange admin apply"},
 }
 
 // checkRemoved reports whether a key of the file is a removed one. It notes a problem if the

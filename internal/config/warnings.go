@@ -50,7 +50,6 @@ func (c *Config) Warnings(file string) (all []string) {
 		}
 	}
 	all = append(all, c.Disagreements(c.Web.Quote)...)
-	all = append(all, c.FeeLosses()...)
 	all = append(all, c.LogonWarnings(c.FIXSessions, c.OUCHAccounts)...)
 	c.warnOfTLS(warn, time.Now())
 	return all

@@ -15,8 +15,9 @@ import (
 // The steps of docs/operate/security.md give a running cluster the certificates of config init.
 func TestSecuringAnExistingCluster(t *testing.T) {
 	s := newServed(t, func(c *config.Config) {
-		c.Cluster, c.Strict, c.Durability, c.Gateway.Serve = "exchange", true, "disk", "all"
+		c.Cluster, c.Durability, c.Gateway.Serve = "exchange", "disk", "all"
 	})
+	s.begun.Store(true)
 	s.startAll()
 	s.foundAsAdvised()
 	venue, hosts := t.TempDir(), []string{"first", "127.0.0.1", "third"}

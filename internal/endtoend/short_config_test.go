@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"exchange/internal/cli/login"
+	"exchange/internal/logon"
 	"exchange/internal/testprogram"
 )
 
@@ -16,6 +18,7 @@ import (
 // in their journals.
 func TestShortConfigurationStarts(t *testing.T) {
 	s := newServed(t, nil)
+	s.begun.Store(true)
 	base := testprogram.BasePort(t, "127.0.0.1", "127.0.0.2", "127.0.0.3")
 	dir := t.TempDir()
 	for id := 1; id <= 3; id++ {
@@ -33,7 +36,13 @@ func TestShortConfigurationStarts(t *testing.T) {
 		s.addresses[id] = fmt.Sprintf("127.0.0.%d:%d", id, base+50+id)
 	}
 	s.startAll()
+	s.untilSays("found", "runs", 1)
 	s.whole()
+	for _, sender := range []string{"CLIENT1", "CLIENT2"} {
+		succeeds(t, "", "admin", "session", "change", sender, "-c", s.file[1],
+			"--password-hash", logon.HashPassword("a password", logon.PassingHashCost))
+	}
+	t.Setenv(login.PasswordVariable, "a password")
 	out, errs, status := run(t, "buy ABC 100@10.00\n", "client", "-c", s.file[1], "--sender", "CLIENT1")
 	if status != 0 || !strings.Contains(out, "accepted: buy ABC 100@10.00") {
 		t.Errorf("status %d:\n%s%s", status, out, errs)
@@ -47,14 +56,19 @@ func TestShortConfigurationStarts(t *testing.T) {
 	}
 }
 
-// With other hosts' addresses the short configuration passes the check too.
-func TestShortConfigurationForOtherHosts(t *testing.T) {
-	text, _, _ := run(t, "", "config", "print-defaults", "--short", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--id", "2")
-	file := filepath.Join(t.TempDir(), "replica.toml")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if out, errs, status := run(t, "", "config", "check", file); status != 0 || !strings.Contains(out, "replica 2 of 3") {
-		t.Errorf("status %d:\n%s%s", status, out, errs)
+// A printed file has no password, and opens no port to other hosts until the operator allows that.
+func TestPrintedConfigurationsForOtherHosts(t *testing.T) {
+	allowing := strings.NewReplacer("allow_plain = false", "allow_plain = true",
+		"# replication.", "replication.", "# gateway.", "gateway.", "# feed.", "feed.", "# web.", "web.")
+	for _, short := range []string{"--short=true", "--short=false"} {
+		text, errs, _ := run(t, "", "config", "print-defaults", short, "--id", "2",
+			"--hosts", "10.0.0.1,10.0.0.2,10.0.0.3")
+		if strings.Contains(text, "change-me") || !strings.Contains(errs, "allow_plain") {
+			t.Errorf("%s:\n%s%s", short, text, errs)
+		}
+		dir := t.TempDir()
+		writeFiles(t, dir, map[string]string{"printed": text, "allowed": allowing.Replace(text)})
+		refused(t, exitCannotRun, []string{"config", "check", filepath.Join(dir, "printed")}, "without TLS")
+		expectOutput(t, 0, []string{"config", "check", filepath.Join(dir, "allowed")}, "replica 2 of 3")
 	}
 }

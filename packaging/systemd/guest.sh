@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The guest of check.sh runs this script at both of its boots. The first boot installs the old
-# package and upgrades it. The second one tries the new units. The market has strict and TLS.
+# package and upgrades it. The second one tries the new units. The market has TLS.
 set -Eeu
 [ -e /root/new.deb ] || { echo "this script changes the system: run check.sh instead" >&2; exit 2; }
 file=/etc/exchange/replica-1.toml
@@ -52,7 +52,7 @@ reloads() {
 first_boot() {
   step "install the old package"
   dpkg -i /root/old.deb
-  exchange config print-defaults --short --strict --hosts 127.0.0.1 --dir /var/lib/exchange |
+  exchange config print-defaults --short --hosts 127.0.0.1 --dir /var/lib/exchange |
     sed '/^replication.allow_plain/d; s/replication="[^"]*"/&, admin="127.0.0.1:9191", ouch="127.0.0.1:9111"/' > $file
   cat >> $file <<'SETTINGS'
 replication.tls_certificate = '/etc/exchange/replica-1.pem'

@@ -135,7 +135,7 @@ func TestTheTreasuryExemptsFromBuyingPower(t *testing.T) {
 
 func TestOnlyAnAdminReadsHashesOrRecovers(t *testing.T) {
 	for _, path := range []string{replicaapi.StatePath, replicaapi.StoresPath, replicaapi.EntriesPath, replicaapi.MembersPath,
-		replicaapi.RecordsPath, replicaapi.LogPath, "/v1/export", "/v1/settings", "/v1/follow-file", "/v1/later"} {
+		replicaapi.RecordsPath, replicaapi.LogPath, "/v1/export", "/v1/settings", "/v1/later"} {
 		if role := roleFor([]byte(path)); role != logon.Admin {
 			t.Errorf("%s needs %s", path, role)
 		}

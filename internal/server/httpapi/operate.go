@@ -23,9 +23,6 @@ import (
 func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	var result any
 	request, isJSON, err := requestOf(c, o)
-	if err == nil && o == admin.FollowFile && !h.r.FileFollowed() {
-		err = leader.ErrNotLeader
-	}
 	if err == nil && !o.ReadOnly {
 		_, password, _ := basicLogin(c)
 		err = admin.CheckSecrets(request, h.r.Entry.Directory().Keys(), password)
@@ -44,7 +41,7 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 		result, err = h.r.Operate(o, request, loginOf(c))
 	}
 	answerOperation(c, result, err)
-	if status := c.Response.StatusCode(); !o.ReadOnly && o != admin.FollowFile &&
+	if status := c.Response.StatusCode(); !o.ReadOnly &&
 		(status == fasthttp.StatusConflict || status == fasthttp.StatusServiceUnavailable) {
 		h.nameLeader(c)
 	}

@@ -39,6 +39,7 @@ func (s *served) foundAsAdvised() {
 	s.t.Helper()
 	s.untilSays("status", " waiting ", 3)
 	said := s.untilSays("status", "does not bootstrap a cluster by itself", 1)
+	s.untilSays("doctor", "does not bootstrap a cluster by itself", 1)
 	out, errs, status := run(s.t, "", suggestedIn(s.t, said, "found")...)
 	if status != 0 || !strings.Contains(out, "runs now") || !strings.Contains(errs, "waiting up to") {
 		s.t.Errorf("exchange found: status %d\n%s%s", status, out, errs)
@@ -78,9 +79,10 @@ func (s *served) removeAll(path string) {
 	}
 }
 
-// A strict cluster without TLS is created, refuses strangers, loses its disks, and is restored.
-func TestStrictCluster(t *testing.T) {
-	s := newServed(t, func(c *config.Config) { c.Strict, c.Durability = true, "disk" })
+// A cluster without TLS is created, refuses strangers, loses its disks, and is restored.
+func TestOnlyAnOperatorBootstraps(t *testing.T) {
+	s := newServed(t, func(c *config.Config) { c.Durability = "disk" })
+	s.begun.Store(true)
 	s.startAll()
 	s.foundAsAdvised()
 	s.says(0, "found", "runs already")
@@ -99,7 +101,7 @@ func TestStrictCluster(t *testing.T) {
 	for path, want := range map[string]int{"/v1/status": 200, "/metrics": 200, "/v1/status?full=1": 403,
 		"/v1/state": 403, "/v1/log": 403, "/v1/export": 403, "/v1/hash?index=1": 403, "/v1/state/members?found": 403,
 		"/v1/state/members?list=;&standing": 403, "/v1/state/members?list&message": 403} {
-		if status, body := s.ask(1, path); status != want {
+		if status, body := s.askWith("", 1, path); status != want {
 			t.Errorf("%s: %d %.80s", path, status, body)
 		}
 	}
@@ -152,8 +154,9 @@ func TestStrictCluster(t *testing.T) {
 }
 
 // Without journals, one voter with --found is the operator's request. A new host joins as advised.
-func TestStrictClusterWithoutJournals(t *testing.T) {
-	s := newServed(t, func(c *config.Config) { c.Strict, c.Durability = true, "none" })
+func TestBootstrapWithoutJournals(t *testing.T) {
+	s := newServed(t, func(c *config.Config) { c.Durability = "none" })
+	s.begun.Store(true)
 	s.start(1)
 	s.start(2)
 	s.untilSays("status", "does not bootstrap a cluster by itself", 1)
