@@ -348,6 +348,12 @@ const (
 	AccountFixed
 	// OmnibusWithOrders refuses a change of AccountTerms.Omnibus while orders are open.
 	OmnibusWithOrders
+	// NoDeposit rejects or ends an order that needs cover, because its participant is neither
+	// pre-funded nor exempt (order_cover.go).
+	NoDeposit
+	// DisksFull means that too few replicas have disk space. The leader then marks each Enter and
+	// Replace with this reason. Cancels still work.
+	DisksFull
 	reasons
 )
 

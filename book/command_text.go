@@ -140,6 +140,9 @@ var reasonTexts = [reasons]string{
 
 	BeyondOrderLimit: "the price is beyond what an order of the trade allows",
 	NotCovered:       "cover is required, and the trade no longer moves the balances of a participant",
+
+	NoDeposit: "insufficient funds: the operator must book a deposit, or exempt the participant with --without-cover",
+	DisksFull: "the exchange's disks are full: only cancels are accepted",
 }
 
 // String returns a description of the reason, which is suitable for the FIX field Text (58).

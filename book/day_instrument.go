@@ -59,6 +59,9 @@ type tradingDay struct {
 	// these five fields, because they can be recomputed.
 	limited                                 bool
 	postOnly, auctionOnly, allOrNone, stops int
+	// hasKeptCurrency is true if the base or the quote is kept in balances (order_cover.go). A
+	// restore recomputes it.
+	hasKeptCurrency bool
 	// paidWith caches the currency with which each Side pays. The method Market.product fills it.
 	paidWith [2]string
 	fees     feeSchedule

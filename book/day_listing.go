@@ -56,7 +56,9 @@ func (m *Market) list(id *ClientID, tick, lot int64) Reason {
 		m.ref.NumbersLeft() == 0:
 		return InstrumentsFull
 	}
-	m.announce(m.newInstrument(refdata.Instrument{Symbol: symbol, Tick: tick, Lot: lot}, symbol, 0), *id)
+	number := m.newInstrument(refdata.Instrument{Symbol: symbol, Tick: tick, Lot: lot}, symbol, 0)
+	m.announce(number, *id)
+	m.coverListing(number)
 	return NoReason
 }
 

@@ -21,7 +21,12 @@ type ledger struct {
 	booked         bookedTransfers
 	lasting        lastingIDs
 	rows           newestRows
-	coverRequired  bool
+	// coverRequired is true if orders need cover in all instruments. The field kept has the sorted
+	// currencies in which they need it anyway (order_cover.go). The field refused is for
+	// Accounts.Refused, and snapshots leave it out.
+	coverRequired bool
+	kept          []string
+	refused       participantSet
 	// charges is true once any instrument has had fees. checksAll is true once buying power has
 	// been required, or any instrument has had a MinValue or fees that limit an order's value.
 	// Neither is ever reset. They let a market that never used these features skip the checks.

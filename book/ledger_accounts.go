@@ -57,16 +57,17 @@ func (a Accounts) Rates(participant, instrument uint16) FeeRates {
 	return a.m.ledger.accounts[participant].rates(&a.m.venue.of[instrument].fees)
 }
 
-// CoverRequired reports whether buying power is mandatory. The market then rejects the orders of
-// participants that are neither pre-funded nor exempt. A CoverRule changes this setting.
+// CoverRequired reports whether orders need cover in all instruments, even in those without a
+// currency that is kept in balances. A CoverRule changes this setting.
 func (a Accounts) CoverRequired() bool { return a.m.ledger.coverRequired }
 
 // TradesWithoutCover reports whether a participant can trade although it is not pre-funded. Such a
-// participant can trade while it has open orders. Unless it was removed, it can also trade if the
-// market does not require buying power, or has exempted it.
+// participant can trade while it has open orders. Unless it was removed, it can also trade if it is
+// exempt. Without CoverRequired, it can trade the currencies that are not kept in balances.
 func (a Accounts) TradesWithoutCover(participant uint16) bool {
 	p := &a.m.ledger.accounts[participant]
-	return !p.funded && (p.orders > 0 || !a.m.ref.Participants[participant].Retired && !a.m.ledger.lacksFunds(p))
+	mayEnter := !a.m.ref.Participants[participant].Retired && (p.terms.WithoutCover || !a.CoverRequired())
+	return !p.funded && (p.orders > 0 || mayEnter)
 }
 
 // Unbacked returns the currencies in which the sum of all balances exceeds the deposits minus the

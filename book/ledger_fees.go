@@ -17,8 +17,8 @@ import (
 //     that is reserved for a buy includes the fee at that rate.
 //  2. The fee of each fill is rounded once, in the venue's favour (units.fee). The fills of a
 //     buy for an amount of money share one rounding (units.addedFee).
-//  3. Rounding never takes more than a buyer has, and a rebate never takes more than the payee has
-//     available.
+//  3. Rounding never takes more than a buyer has. A rebate is at most the fee of the trade's other
+//     side. Before cluster version 20, it may also take what the payee has available.
 //  4. The trade stores the fees that were charged, so that a trade cancel returns exactly those.
 
 const (
@@ -58,8 +58,8 @@ type AccountTerms struct {
 	FeeRates
 	OwnMaker bool `record:"own_maker"`
 	OwnTaker bool `record:"own_taker"`
-	// WithoutCover lets the participant trade without being pre-funded, even if the market requires
-	// buying power.
+	// WithoutCover lets the participant trade without being pre-funded, even where orders need
+	// cover.
 	WithoutCover bool `record:"without_cover"`
 	// Omnibus says that the accounts of the participant's orders are different customers
 	// (reference_omnibus.go). It needs cluster version 16.
@@ -191,7 +191,9 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 		fees.Rates[side] = min(r.Taker, o.FeeBound)
 		inForce += r.Taker
 	}
-	if rules.paysRebatesAsParty() {
+	if rules.paysRebatesFromFees() {
+		fees.Rates = withoutNewLoss(fees.Rates, 0)
+	} else if rules.paysRebatesAsParty() {
 		fees.Rates = withoutNewLoss(fees.Rates, inForce)
 	}
 	fees = p.feesAt(fees, f.price, f.lots)
@@ -206,7 +208,7 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 	case rules.paysRebatesAsParty() && (s.payee == f.parties[Buy] || s.payee == f.parties[Sell]):
 		l.limitRebateOfParty(p, f, &fees)
 	default:
-		l.limitRebates(p, f.parties, &fees)
+		l.limitRebates(p, f.parties, &fees, rules)
 	}
 	return fees
 }
@@ -215,7 +217,8 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 // old orders. An order from before a rise of the rates pays no more than its FeeBound, while the
 // other side could get the full current rebate. So the rebate is lowered until the trade costs the
 // participant that collects the fees no more than it would at the current rates. The arguments are
-// the rates of the trade's two sides, and the sum of their current rates without the FeeBounds.
+// the rates of the trade's two sides, and the sum of their current rates without the FeeBounds. With
+// a sum of 0, the trade costs that participant nothing.
 func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
 	for side, rate := range rates {
 		if rate < 0 {
@@ -241,13 +244,13 @@ func (w *wallet) roomForFee(p *product, f *fill) Amount {
 	return room.Sub(p.cost(uint64(rest), o.FeeBound))
 }
 
-// limitRebates caps a trade's rebates at the fee that the other side pays plus the available
-// balance of the payee, which is the participant that collects the fees. If the payee is itself the
-// buyer or seller, its balance does not count. From cluster version 15 on, limitRebateOfParty
-// handles that case instead.
-func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) {
+// limitRebates caps a trade's rebates at the fee that the other side pays. Before cluster version
+// 20, the available balance of the payee, which is the participant that collects the fees, counts
+// too, unless the payee is itself the buyer or seller. From cluster version 15 on,
+// limitRebateOfParty handles that case instead.
+func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees, rules rulesVersion) {
 	pot := p.feeAmount(max(fees.Amounts[Buy], fees.Amounts[Sell], 0))
-	if payee := uint16(fees.Payee); payee != parties[Buy] && payee != parties[Sell] {
+	if payee := uint16(fees.Payee); payee != parties[Buy] && payee != parties[Sell] && !rules.paysRebatesFromFees() {
 		pot = pot.Add(l.accounts[payee].available(p.paidWith[Buy]))
 	}
 	for side, fee := range fees.Amounts {

@@ -109,27 +109,23 @@ func TestNoPieceIsPutOffUntilRequestsAreRejected(t *testing.T) {
 	}
 }
 
-// A mass cancel spares an order that cannot rest. Such an order must not trade seconds later.
-func TestNoPieceIsPutOffForOrdersFromBeforeAMassCancel(t *testing.T) {
-	s := sharesStory(t)
-	s.many(1, "B enter s sell 1000@9 ABC show=1; A enter b buy 600@9 ABC ioc; A enter waits buy 300@9 ABC ioc")
-	s.many(1, "B mass-cancel other session XYZ")
-	if !s.m.OnlyWaiting([]uint16{1}) {
-		t.Fatal("the piece may not wait")
-	}
-	s.many(1, "A mass-cancel own session; C enter later1 sell 1000@10 ABC show=1; C enter later2 buy 1100@10 ABC")
-	for range 20 {
-		if !s.m.OnlyWaiting([]uint16{1}) {
-			s.many(1, "tick")
+// The first order is being matched, and the others wait for it.
+func TestNoImmediateOrderTradesAfterItsMassCancel(t *testing.T) {
+	for _, order := range []string{"600@9 ABC ioc", "600@market ABC"} {
+		s := sharesStory(t)
+		s.many(1, "B enter s sell 1000@9 ABC show=1; A enter b buy "+order+"; A enter waits buy 300@9 ABC fok; "+
+			"A enter rests buy 1@9 ABC; A mass-cancel own session")
+		before := s.m.Trades()
+		s.many(200, "tick")
+		if before >= 600 || s.m.Trades() != before || s.m.Resting() != 1 {
+			t.Errorf("%s: %d trades before the answer, %d in the end; %d orders are open", order, before,
+				s.m.Trades(), s.m.Resting())
 		}
-	}
-	if trades := s.m.Trades(); trades < 900 || trades >= 2000 {
-		t.Errorf("the pieces wait after %d trades; the earlier orders have 900, and the later ones 1,100", trades)
 	}
 }
 
 // A market maker that pulls its quotes must not thereby lift the deferral of its large order.
-func TestAMassCancelThatSparesNothingKeepsADeferral(t *testing.T) {
+func TestAMassCancelOfOtherOrdersKeepsADeferral(t *testing.T) {
 	for _, c := range []struct{ order, massCancel string }{
 		{"A enter b buy 600@9 ABC ioc", "A mass-cancel own session XYZ"},
 		{"A enter b buy 600@9 ABC", "A mass-cancel own session XYZ"},
@@ -143,8 +139,8 @@ func TestAMassCancelThatSparesNothingKeepsADeferral(t *testing.T) {
 	}
 }
 
-// The spared order waits behind an earlier mass cancel, so its instrument is not busy yet.
-func TestNoPieceIsPutOffForASparedOrderThatBeginsLater(t *testing.T) {
+// The order waits behind an earlier mass cancel, so its instrument is not busy yet.
+func TestAMassCancelEndsAnImmediateOrderThatWaitsForAnother(t *testing.T) {
 	s := sharesStory(t)
 	s.many(2000, "A enter q# buy 1@5 XYZ")
 	s.many(1, "B enter s sell 1000@9 ABC show=1; A mass-cancel own session XYZ; A enter b buy 1000@9 ABC ioc")
@@ -152,12 +148,8 @@ func TestNoPieceIsPutOffForASparedOrderThatBeginsLater(t *testing.T) {
 		t.Fatal("the order does not wait for the mass cancel")
 	}
 	s.many(1, "A mass-cancel second session ABC")
-	for range 200 {
-		if !s.m.OnlyWaiting([]uint16{1}) {
-			s.many(1, "tick")
-		}
-	}
-	if trades := s.m.Trades(); trades != 1000 {
-		t.Errorf("the pieces wait after %d of 1,000 trades", trades)
+	s.many(200, "tick")
+	if s.m.Trades() != 0 || s.m.Unfinished() != 0 {
+		t.Errorf("%d trades; unfinished: %d", s.m.Trades(), s.m.Unfinished())
 	}
 }

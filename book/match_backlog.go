@@ -119,9 +119,6 @@ type backlog struct {
 	// nextRequest clears charges and wayUntil.
 	charges  []charge
 	wayUntil uint64
-	// The field sparedBy is the index up to which a mass cancel may have spared orders that still
-	// wait here, or 0. Only OnlyWaiting reads it, so it is no part of the replicated state.
-	sparedBy uint64
 }
 
 // tradedPrice is a trade price in the instrument's units, not in ticks. The field trails is true if
@@ -334,9 +331,6 @@ func (m *Market) workOff(number uint16) (done bool) {
 		case ladders[levels.Elected].Best != 0:
 			goesOn = m.nextTurn(number, levels.Elected)
 		case m.nextRequest(number) != nil:
-			if b.line.first.index > b.sparedBy && ladders[levels.Arrived].Best == 0 {
-				b.sparedBy = 0
-			}
 			goesOn = m.serve(number, b.line.first)
 		case ladders[levels.Arrived].Best != 0:
 			goesOn = m.nextTurn(number, levels.Arrived)

@@ -104,8 +104,7 @@ func (m *Market) showProgress() {
 // work. That is so if the work is only continuous matching, and all orders and requests that wait
 // for it are theirs. The next Tick can then be put off without delaying a cancel, a halt, an
 // auction or another firm's order. In doubt, the result is false. It is also false once many
-// requests wait, because the limit on waiting requests would soon reject further ones, and while
-// orders are left that a mass cancel has spared.
+// requests wait, because the limit on waiting requests would soon reject further ones.
 func (m *Market) OnlyWaiting(participants []uint16) bool {
 	if len(m.sweeps.asked)|len(m.sweeps.walkers)|len(m.venue.working) != 0 || m.opening.busy ||
 		m.orders.overdue(m.counters.time) || m.ids.Uncarried() != 0 {
@@ -131,34 +130,14 @@ func (m *Market) OnlyWaiting(participants []uint16) bool {
 // orders, or is a search that one of the given participants has begun.
 func (m *Market) matchesOnlyFor(number uint16, participants []uint16) bool {
 	v := m.venue.of[number]
-	return m.tradesContinuously(number) && !v.deferred.due && v.backlog.prices == 0 && v.backlog.sparedBy == 0 &&
+	return m.tradesContinuously(number) && !v.deferred.due && v.backlog.prices == 0 &&
 		(v.backlog.retry == [2]bool{} || slices.Contains(participants, v.backlog.owner))
-}
-
-// noteSpared is called for a session's mass cancel, which leaves the earlier orders that cannot
-// rest. They must end soon after its answer, so the work of their instruments is not put off. The
-// argument is the mass cancel's instrument, or 0 for all.
-func (m *Market) noteSpared(instrument uint16) {
-	s := m.sessionOf()
-	if len(m.matching.busy) == 0 || s == nil {
-		return
-	}
-	if m.waiting.ofFirm[s.Participant].len == 0 && !slices.Contains(m.queuedFirms().immediate, s.Participant) {
-		return
-	}
-	for _, number := range m.matching.busy {
-		if instrument == 0 || m.ref.Current(number) == m.ref.Current(instrument) {
-			m.venue.of[number].backlog.sparedBy = m.counters.index
-		}
-	}
 }
 
 // queuedFirms remembers whose orders are queued for matching. The queues can be long, and
 // OnlyWaiting is called very often.
 type queuedFirms struct {
 	participants []uint16
-	// The field immediate has those participants whose queued orders include one that cannot rest.
-	immediate []uint16
 	// The field known is cleared when an order is queued. The field piece is the count of pieces at
 	// which the participants were listed.
 	known bool
@@ -172,18 +151,14 @@ func (m *Market) queuedFirms() *queuedFirms {
 	if q.known && q.piece == m.sweeps.pieces {
 		return q
 	}
-	*q = queuedFirms{q.participants[:0], q.immediate[:0], true, m.sweeps.pieces}
+	*q = queuedFirms{q.participants[:0], true, m.sweeps.pieces}
 	for _, number := range m.matching.busy {
 		ladders := m.orders.Of(m.ref.Current(number))
 		for queue := levels.Paused; queue < levels.Ladders; queue++ {
 			for slot := m.orders.First(&ladders[queue]); slot != 0; slot = m.orders.After(slot) {
-				o := m.order(slot)
-				owner := m.sessions.All[o.Session].Participant
+				owner := m.sessions.All[m.order(slot).Session].Participant
 				if !slices.Contains(q.participants, owner) {
 					q.participants = append(q.participants, owner)
-				}
-				if !rests(o.typ(), o.tif()) && !slices.Contains(q.immediate, owner) {
-					q.immediate = append(q.immediate, owner)
 				}
 			}
 		}

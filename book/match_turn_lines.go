@@ -65,10 +65,6 @@ func (m *Market) changeLine(r *waitingRequest, to place) {
 	m.leaveLine(r)
 	r.place = to
 	m.joinLine(r)
-	if r.isSpared && to == behindMatching { // Its instrument may not have been busy for noteSpared.
-		b := &m.venue.of[r.instrument].backlog
-		b.sparedBy = max(b.sparedBy, r.index)
-	}
 }
 
 // firstPlace returns the line in which a new request waits, if it has to wait.

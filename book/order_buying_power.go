@@ -2,11 +2,18 @@ package book
 
 import "cmp"
 
-// CoverRule is the Record that turns the requirement for buying power (require-cover) on or off. If
-// Required is true, a participant that is not pre-funded cannot enter an order, change an order's
-// price or raise its quantity. A participant's AccountTerms can exempt it. Open orders stay open.
+// CoverRule is the Record of the command require-cover. If Required is true, orders need cover in
+// all instruments, and not only where a currency is kept in balances (order_cover.go). Before
+// cluster version 20, open orders without cover stay open.
 type CoverRule struct {
 	Required bool `record:"required"`
+}
+
+func (r CoverRule) check(m *Market) (p Preview) {
+	if r.Required && !m.ledger.coverRequired {
+		p.Orders, _ = m.uncoveredIn(m.instrumentsWithoutKeptCurrency())
+	}
+	return p
 }
 
 func (r CoverRule) apply(m *Market) Reason {
@@ -14,6 +21,7 @@ func (r CoverRule) apply(m *Market) Reason {
 		l.coverRequired = r.Required
 		l.checksAll = true
 		m.reference.countChange(m.rules)
+		m.endUncoveredIn(m.instrumentsWhere(m.needsCover))
 	}
 	return NoReason
 }

@@ -58,7 +58,8 @@ func (r InstrumentFees) apply(m *Market) Reason {
 	return NoReason
 }
 
-// ParticipantTerms is the Record that replaces a participant's AccountTerms. Open orders stay open.
+// ParticipantTerms is the Record that replaces a participant's AccountTerms. Open orders stay open,
+// unless they lose their cover with the participant's exemption.
 type ParticipantTerms struct {
 	Name string `record:"name"`
 	AccountTerms
@@ -74,7 +75,11 @@ func (r ParticipantTerms) check(m *Market) Preview {
 	case !r.valid():
 		return Preview{Reason: FeesInvalid}
 	}
-	return Preview{Reason: m.omnibusReason(number, r.Omnibus)}
+	p := Preview{Reason: m.omnibusReason(number, r.Omnibus)}
+	if a := &m.ledger.accounts[number]; p.Reason == NoReason && !a.funded && a.terms.WithoutCover && !r.WithoutCover {
+		p.Orders = m.ordersNeedingCover(number)
+	}
+	return p
 }
 
 func (r ParticipantTerms) apply(m *Market) Reason {
@@ -82,6 +87,7 @@ func (r ParticipantTerms) apply(m *Market) Reason {
 	if m.ledger.accounts[number].terms != r.AccountTerms {
 		m.setAccountTerms(number, r.AccountTerms)
 		m.changed(OfParticipant, number, r.Name)
+		m.endUncoveredOf(number)
 	}
 	return NoReason
 }

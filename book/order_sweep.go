@@ -93,9 +93,10 @@ const (
 	ofAll
 	ofDay // orders that end with the trading day
 	ofPostOnly
-	ofAuction // auction-only orders, except on-close orders that still wait outside the book
-	ofClose   // all auction-only orders: on-open, on-reopen and on-close
-	ofTIF     // orders whose time in force equals sweep.code
+	ofAuction   // auction-only orders, except on-close orders that still wait outside the book
+	ofClose     // all auction-only orders: on-open, on-reopen and on-close
+	ofTIF       // orders whose time in force equals sweep.code
+	ofUncovered // orders that lack cover (order_cover.go)
 	sweepScopes
 )
 
@@ -205,9 +206,6 @@ func (m *Market) sweep(s sweep) {
 	var lastRequest uint64
 	if m.waiting.len != 0 {
 		lastRequest = m.acceptSwept(&s)
-	}
-	if s.why == UserRequest {
-		m.noteSpared(s.instrument)
 	}
 	s.last = m.counters.order
 	if s.whose < ofAll && m.rules.walksOwnOrders() {

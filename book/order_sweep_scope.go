@@ -42,6 +42,8 @@ func (m *Market) selects(s *sweep, o *order) bool {
 		return forAuction(o.tif())
 	case ofTIF:
 		return o.TIF == s.code
+	case ofUncovered:
+		return m.lacksCover(m.accountOf(o.Session), o.Instrument)
 	}
 	return true
 }

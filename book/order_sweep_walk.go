@@ -156,10 +156,9 @@ func (m *Market) isWalkedBy(w *walk, slot uint32) bool {
 	return !m.spares(&w.sweep, o.typ(), o.tif()) || m.venue.collects(o.Instrument, o.tif())
 }
 
-// spares reports whether the sweep s leaves an order alone because the order cannot rest. In a
-// quiet market, such an order has ended before its owner's next request. So a client's mass cancel
-// is not meant for it, even if the order still waits or is being matched. A market order can
-// rest in a call phase, which the caller must check.
+// spares reports whether the sweep s leaves an order alone because the order cannot rest. In the
+// cluster versions 16 to 19, a client's mass cancel does that, even if the order still waits or is
+// being matched. A market order can rest in a call phase, which the caller must check.
 func (m *Market) spares(s *sweep, typ OrderType, tif TimeInForce) bool {
 	return s.why == UserRequest && m.rules.sparesImmediateOrders() && !mayWait(typ, tif) && !forAuction(tif)
 }

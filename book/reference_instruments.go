@@ -171,6 +171,9 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	if m.InstrumentEntry(number) != before {
 		m.changed(OfInstrument, number, e.Name)
 	}
+	if announced == 0 {
+		m.coverListing(number)
+	}
 	return NoReason
 }
 

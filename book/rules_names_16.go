@@ -15,7 +15,10 @@ func (rules rulesVersion) endsVoidsFirst() bool { return rules >= MakersBehaviou
 func (rules rulesVersion) endsWithdrawnAtOnce() bool { return rules >= MakersBehaviour }
 
 // sparesImmediateOrders reports whether a client's mass cancel leaves the orders that cannot rest.
-func (rules rulesVersion) sparesImmediateOrders() bool { return rules >= MakersBehaviour }
+// From cluster version 20 on, it cancels them again.
+func (rules rulesVersion) sparesImmediateOrders() bool {
+	return rules >= MakersBehaviour && rules < SafeBehaviour
+}
 
 // waitsForAuctions reports whether a request waits for a running auction instead of being rejected.
 func (rules rulesVersion) waitsForAuctions() bool { return rules >= MakersBehaviour }

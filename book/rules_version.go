@@ -111,11 +111,15 @@ func (m *Market) raiseBehaviour() {
 		if !m.rules.remembersEarlierNumbers() && to.remembersEarlierNumbers() {
 			m.sessions.BeginDays()
 		}
+		beginsCover := !m.rules.requiresCover() && to.requiresCover()
 		m.rules = to
 		m.details.renews = to.renewsDetails()
 		m.applyBounds()
 		if m.day.session == (ClientID{}) && len(m.cmd.ClientID.Text()) <= maxFeedSession {
 			m.day.session = textOnly(&m.cmd.ClientID)
+		}
+		if beginsCover {
+			m.beginCover()
 		}
 	}
 }

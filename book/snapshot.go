@@ -129,6 +129,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.omnibusSection(),
 		m.blotters.accountsSection(),
 		m.aliases.section(sessions),
+		m.ledger.keptSection(),
 		m.ledger.lasting.section(), // must stay last: AppendSnapshot writes this section separately, after all others
 	)
 }

@@ -17,7 +17,7 @@ import (
 //     unless the seller's limit price allows more. The same bound applies to raising the price for
 //     a buyer with neither a limit price nor a budget. From cluster version 16 on, such a buyer or
 //     seller takes any price, unless its fee could then reach the cap (maxOrderFees).
-//  4. If buying power is required, the change must not move money that would not be booked to a
+//  4. If the orders need cover, the change must not move money that would not be booked to a
 //     participant's balances. An example is a participant that is no longer pre-funded.
 //     ledger.coverReason lists the exceptions.
 //  5. No balance may change for a removed participant whose name now belongs to another person,
@@ -51,7 +51,7 @@ func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 		return BeyondOrderLimit
 	case m.isReplacedWithFunds(s.parties[Buy]) || m.isReplacedWithFunds(s.parties[Sell]):
 		return ParticipantRemoved
-	case m.ledger.coverRequired && m.ledger.involvesFunds(s.parties):
+	case m.needsCover(t.Instrument) && m.ledger.involvesFunds(s.parties):
 		return m.ledger.coverReason(reversalLegs(m.product(t.Instrument), s, price, lots), s.match)
 	}
 	return NoReason

@@ -1,0 +1,245 @@
+package book
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// A participant that is not pre-funded has no balances, so its trades would put money into other
+// participants' balances that nobody has paid in. From cluster version 20 on, these rules prevent
+// that:
+//
+//  1. A currency is kept in balances from its first deposit or transfer on. Fees alone do not
+//     count, because a market without funds credits them too.
+//  2. If a listed instrument exchanges a kept currency for another one, that one is kept too,
+//     because any trade can put it into a balance. So a trade never changes which currencies are
+//     kept.
+//  3. An order in an instrument with a kept currency needs cover: its participant must be
+//     pre-funded, or exempt (AccountTerms.WithoutCover). A CoverRule extends this to all
+//     instruments.
+//  4. When open orders lose their cover, a sweep ends them. They are void until it reaches them.
+//  5. A FundsEnd releases the currencies that no balance has any more.
+
+// lacksCover reports whether the owner of an account may not trade in an instrument.
+func (m *Market) lacksCover(a *account, instrument uint16) bool {
+	return a.needsDeposit() && m.needsCover(instrument)
+}
+
+func (m *Market) needsCover(instrument uint16) bool {
+	return m.ledger.coverRequired || m.venue.of[instrument].hasKeptCurrency
+}
+
+// refuseUncovered returns the reject reason for a session's order that lacks cover.
+func (m *Market) refuseUncovered(session uint16) Reason {
+	m.ledger.refused.set(m.sessions.All[session].Participant, true)
+	if !m.rules.requiresCover() {
+		return InsufficientFunds
+	}
+	return NoDeposit
+}
+
+// linkedTo returns what follows from keeping further currencies: those currencies together with the
+// linked ones, and the instruments that get their first kept currency. It changes nothing. A
+// removed instrument links no currencies, but is in the result, because its trades can be cancelled.
+func (m *Market) linkedTo(currencies []string, marketCurrency string) (all map[string]bool, instruments []uint16) {
+	all = map[string]bool{}
+	for _, currency := range currencies {
+		all[currency] = true
+	}
+	left := m.instrumentsWithoutKeptCurrency()
+	for count := 0; count != len(all); {
+		count = len(all)
+		left = slices.DeleteFunc(left, func(number uint16) bool {
+			e := m.ref.entry(number)
+			base, quote := e.Moves(marketCurrency)
+			if !all[base] && !all[quote] {
+				return false
+			}
+			if !e.Retired {
+				all[base], all[quote] = true, true
+			}
+			instruments = append(instruments, number)
+			return true
+		})
+	}
+	return all, instruments
+}
+
+func (m *Market) instrumentsWithoutKeptCurrency() []uint16 {
+	return m.instrumentsWhere(func(number uint16) bool { return !m.venue.of[number].hasKeptCurrency })
+}
+
+// instrumentsWhere returns the current numbers of the instruments that pass a test.
+func (m *Market) instrumentsWhere(test func(uint16) bool) (numbers []uint16) {
+	for number := 1; number < len(m.venue.of); number++ {
+		if m.ref.Entries[number].Next == 0 && test(uint16(number)) {
+			numbers = append(numbers, uint16(number))
+		}
+	}
+	return numbers
+}
+
+// keep adds currencies and the linked ones to the kept currencies. It returns the instruments that
+// have got their first kept currency.
+func (m *Market) keep(currencies ...string) []uint16 {
+	if len(currencies) == 0 {
+		return nil
+	}
+	l := &m.ledger
+	all, instruments := m.linkedTo(currencies, l.marketCurrency)
+	for _, currency := range slices.Sorted(maps.Keys(all)) {
+		if at, found := slices.BinarySearch(l.kept, currency); !found {
+			l.kept = slices.Insert(l.kept, at, currency)
+		}
+	}
+	for _, number := range instruments {
+		m.venue.of[number].hasKeptCurrency = true
+	}
+	return instruments
+}
+
+// keepOnly replaces the kept currencies, and so computes hasKeptCurrency of all instruments anew.
+func (m *Market) keepOnly(currencies []string) {
+	m.ledger.kept = nil
+	for _, v := range m.venue.of {
+		v.hasKeptCurrency = false
+	}
+	m.keep(currencies...)
+}
+
+// isFirst reports whether the transfer is the first that puts its currency into a balance.
+func (r *Transfer) isFirst(m *Market) bool {
+	return m.rules.requiresCover() && (!r.Withdraw || r.To != "") && !m.ledger.keeps(r.Currency) &&
+		!m.ledger.isBooked(r.ID)
+}
+
+// coverListing is called for an instrument that has just been listed.
+func (m *Market) coverListing(number uint16) {
+	if len(m.ledger.kept) == 0 {
+		return
+	}
+	if base, quote := m.Currencies(number); m.ledger.keeps(base) || m.ledger.keeps(quote) {
+		m.endUncoveredIn(m.keep(base, quote))
+	}
+}
+
+// beginCover is called when the cluster version begins to require cover. It keeps the currencies
+// that are in balances, unless they are only fees that nobody has deposited.
+func (m *Market) beginCover() {
+	l, held := &m.ledger, map[string]bool{}
+	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
+		getsFees := m.venue.paysFeesTo(number)
+		for _, b := range l.accounts[number].balances {
+			if !b.isEmpty() && (!getsFees || l.deposited(b.Currency).negated().IsNegative()) {
+				held[b.Currency] = true
+			}
+		}
+	}
+	m.keep(slices.Collect(maps.Keys(held))...)
+	m.endUncoveredIn(m.instrumentsWhere(m.needsCover))
+}
+
+// releaseCurrencies stops keeping the currencies that no balance has, except the linked ones.
+func (m *Market) releaseCurrencies() {
+	l := &m.ledger
+	if len(l.kept) == 0 {
+		return
+	}
+	var held []string
+	for _, s := range l.supplies {
+		if s.Deposited != s.Unfunded && l.keeps(s.Currency) {
+			held = append(held, s.Currency)
+		}
+	}
+	m.keepOnly(held)
+}
+
+// countOrders counts a participant's open orders in some instruments.
+func (m *Market) countOrders(instruments []uint16, participant uint16) (orders int) {
+	if m.ledger.accounts[participant].orders == 0 {
+		return 0
+	}
+	for _, number := range instruments {
+		orders += int(m.venue.of[number].positions.Get(participant).Orders)
+	}
+	return orders
+}
+
+// uncoveredIn counts the open orders that lack cover if the given instruments need it, and returns
+// their owners.
+func (m *Market) uncoveredIn(instruments []uint16) (orders int, owners []uint16) {
+	if !m.rules.requiresCover() || len(instruments) == 0 {
+		return 0, nil
+	}
+	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
+		if !m.ledger.accounts[number].needsDeposit() {
+			continue
+		}
+		if own := m.countOrders(instruments, number); own != 0 {
+			orders += own
+			owners = append(owners, number)
+		}
+	}
+	return orders, owners
+}
+
+// ordersNeedingCover counts the open orders that a participant loses if it is neither pre-funded
+// nor exempt.
+func (m *Market) ordersNeedingCover(participant uint16) int {
+	if !m.rules.requiresCover() || m.ledger.accounts[participant].orders == 0 {
+		return 0
+	}
+	return m.countOrders(m.instrumentsWhere(m.needsCover), participant)
+}
+
+// endUncoveredIn is called when some instruments have begun to need cover.
+func (m *Market) endUncoveredIn(instruments []uint16) {
+	_, owners := m.uncoveredIn(instruments)
+	m.endUncovered(owners...)
+}
+
+// endUncoveredOf is called when a participant may have lost its funds or its exemption.
+func (m *Market) endUncoveredOf(participant uint16) {
+	if m.ledger.accounts[participant].needsDeposit() && m.ordersNeedingCover(participant) != 0 {
+		m.endUncovered(participant)
+	}
+}
+
+// endUncovered starts a sweep of all orders that lack cover, if any participant has such orders.
+func (m *Market) endUncovered(owners ...uint16) {
+	for _, participant := range owners {
+		m.ledger.refused.set(participant, true)
+	}
+	if len(owners) != 0 {
+		m.sweep(sweep{whose: ofUncovered, why: NoDeposit})
+	}
+}
+
+// NeedsCover reports whether orders need cover in some currency, or in all instruments.
+func (a Accounts) NeedsCover() bool { return a.m.ledger.coverRequired || len(a.m.ledger.kept) != 0 }
+
+// KeepsCurrencyOf reports whether an instrument's base or quote is kept in balances. Its orders
+// then need cover, whatever a CoverRule says.
+func (a Accounts) KeepsCurrencyOf(instrument uint16) bool {
+	return a.m.venue.of[instrument].hasKeptCurrency
+}
+
+// NewlyKept returns the instruments whose currencies would be kept in balances because of a
+// transfer, and are not kept yet.
+func (a Accounts) NewlyKept(t Transfer) []uint16 {
+	if !t.isFirst(a.m) {
+		return nil
+	}
+	_, instruments := a.m.linkedTo([]string{t.Currency}, cmp.Or(a.m.ledger.marketCurrency, t.MarketCurrency))
+	return instruments
+}
+
+// Refused returns the participants whose orders this program has rejected or cancelled for lack of
+// a deposit, and that still have neither a deposit nor an exemption. The list is only for the
+// operator's information, and is no part of the replicated state.
+func (a Accounts) Refused() []uint16 {
+	return slices.DeleteFunc(slices.Clone(a.m.ledger.refused), func(participant uint16) bool {
+		return !a.m.ledger.accounts[participant].needsDeposit()
+	})
+}
