@@ -180,7 +180,7 @@ or damaged backup is refused (exit status 1).`,
 			err = copyAndSay(c.OutOrStdout(), restoreJournal, args[0], to, o, asJSON)
 			if err == nil && !asJSON {
 				fmt.Fprint(c.OutOrStdout(), afterRestore)
-				fmt.Fprintln(c.OutOrStdout(), afterLoss(o.Config.Strict))
+				fmt.Fprintln(c.OutOrStdout(), beginsHalted)
 			}
 			return err
 		},
@@ -300,3 +300,6 @@ func stepProgress() func(step string, done, total int64) {
 		}
 	}
 }
+
+// beginsHalted follows a restore and a forced recovery.
+const beginsHalted = "the market begins halted, and pays nothing out: reconcile it, and then run exchange admin resume"

@@ -35,23 +35,22 @@ func (r *Replica) continueHistory(history time.Time) {
 	}
 }
 
-// haltIfStrict takes the commands with which a new leader records a restore or a forced recovery,
-// if there are any. With the setting strict, it appends a halt of the whole market. The halt is
-// also due if the last leader failed between the two.
-func (r *Replica) haltIfStrict(first []book.Command) []book.Command {
+func (r *Replica) haltIfStrict(first []book.Command) []book.Command { return r.haltAfterLoss(first) }
+
+// haltAfterLoss takes the commands with which a new leader records a restore or a forced recovery,
+// if there are any, and appends a halt of the whole market. The halt is also due if the last leader
+// failed between the two. During this halt, package admin pays nothing out.
+func (r *Replica) haltAfterLoss(first []book.Command) []book.Command {
 	marks := r.outbox.HistoryMarks()
 	endsWithMark := len(marks) > 0 && marks[len(marks)-1].Index == r.market.Index()
 	switch {
 	case len(first) == 0 && !endsWithMark:
 	case r.market.Phase() == 0: // an empty market has nothing to reconcile
 	case r.market.Halted() || r.followsTakeOver(): // a takeover halts the market by itself
-	case r.cfg.Strict:
-		r.log.Warn().Msg("the market is halted, because it may lack orders, cancels and changes of logins. " +
-			"Reconcile it, and then run exchange admin resume")
-		return append(first, book.Command{Kind: book.TradingAction, Code: book.StateHalted})
 	default:
-		r.log.Warn().Msg("the market opens, although it may lack orders, cancels and changes of logins. " +
-			"To reconcile it first, run exchange admin halt. With strict = true, it begins halted")
+		r.log.Warn().Msg("the market is halted and pays nothing out, because it may lack orders, cancels, " +
+			"withdrawals and changes of logins. Reconcile it, and then run exchange admin resume")
+		return append(first, book.Command{Kind: book.TradingAction, Code: book.StateHalted})
 	}
 	return first
 }

@@ -149,18 +149,14 @@ func (r *Replica) raiseTo(rules int) []book.Command {
 // markLikeTakeOver returns the commands that record a restore in the log, if a member may still run
 // a release without the cluster version book.TurnsBehaviour. After a restore, the market must skip
 // the ids that the lost commands may have used. In such a release, only the command that records a
-// takeover does that, so the result uses that command. The commands after it make up for three side
+// takeover does that, so the result uses that command. The commands after it make up for two side
 // effects:
 //
 //   - The takeover command counts as a Logout, so some sessions keep orders that a disconnect would
 //     cancel.
-//   - It halts the market.
 //   - It leaves no line in the audit log.
 func (r *Replica) markLikeTakeOver(mark book.Command) []book.Command {
 	all := r.entry.AppendSparedCancels([]book.Command{book.AsTakeOver(mark)}, r.market)
-	if !r.market.Halted() {
-		all = append(all, book.Command{Kind: book.TradingAction, Code: book.StateTrading})
-	}
 	note := book.ActionNote{Operator: "exchange", Verb: "new-history", Subject: "by restore or recover --continue-from",
 		Result: fmt.Sprintf("what had happened after command %d is given up", r.market.Index())}
 	noted, err := r.market.AppendRecord(all, note, 0)

@@ -104,7 +104,7 @@ func TestARestoreSkipsIDsUnderThePreviousRules(t *testing.T) {
 	}
 	apply(r.raiseTo(book.IsolationBehaviour))
 	apply(r.markLikeTakeOver(state.MarkCommand(uint64(taggedHistory.UnixNano()))))
-	if book.LastOrderID(r.market) < 1<<36 || r.market.Halted() || r.market.Behaviour() != book.IsolationBehaviour {
+	if book.LastOrderID(r.market) < 1<<36 || !r.market.Halted() || r.market.Behaviour() != book.IsolationBehaviour {
 		t.Errorf("order id %d, halted: %v, rules %d", book.LastOrderID(r.market), r.market.Halted(), r.market.Behaviour())
 	}
 	if all := r.market.Actions(nil); len(all) != 1 || all[0].Verb != "new-history" {
@@ -112,8 +112,8 @@ func TestARestoreSkipsIDsUnderThePreviousRules(t *testing.T) {
 	}
 }
 
-// With strict, a restored market is halted even if its first leader fails right after the mark.
-func TestAStrictMarketIsHaltedAfterARestore(t *testing.T) {
+// A restored market is halted even if its first leader fails right after the mark.
+func TestAMarketIsHaltedAfterARestore(t *testing.T) {
 	r := bareReplica(transferConfig())
 	r.loop = restoredLoop{}
 	apply := func(commands ...book.Command) {
@@ -124,17 +124,13 @@ func TestAStrictMarketIsHaltedAfterARestore(t *testing.T) {
 	apply(book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
 	apply(r.raiseTo(book.TurnsBehaviour)...)
 	mark := []book.Command{state.MarkCommand(uint64(taggedHistory.UnixNano()))}
-	if len(r.haltIfStrict(mark)) != 1 {
-		t.Error("the market is halted without strict")
-	}
-	r.cfg.Strict = true
-	apply(r.haltIfStrict(mark)[0])
-	apply(r.haltIfStrict(nil)...)
+	apply(r.haltAfterLoss(mark)[0])
+	apply(r.haltAfterLoss(nil)...)
 	if !r.market.Halted() {
 		t.Error("the second leader does not halt the market")
 	}
 	apply(book.Command{Kind: book.TradingAction, Code: book.StateTrading})
-	if len(r.haltIfStrict(nil)) > 0 {
+	if len(r.haltAfterLoss(nil)) > 0 {
 		t.Error("a later leader halts the resumed market")
 	}
 }
