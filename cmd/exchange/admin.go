@@ -62,27 +62,26 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if o.ChangesMembers() {
-				return changeMembers(c.OutOrStdout(), api, addresses, o, request, asJSON)
-			}
-			if o.Takes(admin.FileKey) {
-				return applyFile(c.OutOrStdout(), api, addresses, o, request, args[0], asJSON)
-			}
-			if err := askFirst(c, api, addresses, o, request); err != nil {
-				return failed(err)
-			}
-			answer, err := api.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
-			if err != nil {
-				return failed(err)
-			}
-			if a, is := answer.(admin.Revealer); is {
-				a.Reveal(generated)
-			}
-			if asJSON {
-				return printJSON(c.OutOrStdout(), cli.WithSchema(o.Schema, answer))
-			}
-			answer.Print(c.OutOrStdout())
-			return nil
+			return askIfUnconfirmed(c, request, func() error {
+				if o.ChangesMembers() {
+					return changeMembers(c.OutOrStdout(), api, addresses, o, request, asJSON)
+				}
+				if o.Takes(admin.FileKey) {
+					return applyFile(c.OutOrStdout(), api, addresses, o, request, args[0], asJSON)
+				}
+				answer, err := api.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
+				if err != nil {
+					return failed(err)
+				}
+				if a, is := answer.(admin.Revealer); is {
+					a.Reveal(generated)
+				}
+				if asJSON {
+					return printJSON(c.OutOrStdout(), cli.WithSchema(o.Schema, answer))
+				}
+				answer.Print(c.OutOrStdout())
+				return nil
+			})
 		},
 	}
 	parameterFlags(c, o)

@@ -9,7 +9,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/remote"
+	"exchange/internal/failure"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -42,9 +42,6 @@ func inputFlags(c *cobra.Command, o *admin.Operation) {
 		c.Flags().StringArray(holidaysFile, nil,
 			"`file` with a holiday on each line, like 2027-01-01 New Year; its dates add to those of --holidays")
 	}
-	if o.Question != nil {
-		c.Flags().Bool("yes", false, "do not ask first on a terminal")
-	}
 }
 
 // addHolidayFiles adds the dates of the command's files to the request.
@@ -64,26 +61,22 @@ func addHolidayFiles(c *cobra.Command, request url.Values) error {
 	return nil
 }
 
-// askFirst asks an operation's question on a terminal, and returns an error unless the answer is
-// yes.
-func askFirst(c *cobra.Command, api *remote.Client, addresses map[int]string, o *admin.Operation,
-	request url.Values) error {
-	if yes, _ := c.Flags().GetBool("yes"); o.Question == nil || yes || !onTerminal(c.InOrStdin()) {
-		return nil
-	}
-	question, err := o.Question(request, func(o *admin.Operation, request url.Values) (admin.Answer, error) {
-		return api.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
-	})
-	if err != nil || question == "" {
+// askIfUnconfirmed calls send. If the leader refuses the request for lack of a yes, it asks the
+// person at the terminal, adds the yes to the request, and calls send again.
+func askIfUnconfirmed(c *cobra.Command, request url.Values, send func() error) error {
+	err := send()
+	refusal, needsYes := errors.AsType[failure.Unconfirmed](err)
+	if !needsYes || !onTerminal(c.InOrStdin()) {
 		return err
 	}
-	fmt.Fprintf(c.ErrOrStderr(), "%s. This cannot be undone. Continue? [y/N] ", question)
+	fmt.Fprintf(c.ErrOrStderr(), "%s. Continue? [y/N] ", refusal.Reason())
 	answer, _ := bufio.NewReader(c.InOrStdin()).ReadString('\n') // the end of input is no yes
 	answer = strings.ToLower(strings.TrimSpace(answer))
 	if answer != "y" && answer != "yes" {
-		return errors.New("nothing was changed; to confirm, answer yes or use --yes")
+		return failed(errors.New("not confirmed; to confirm, answer yes or use --yes"))
 	}
-	return nil
+	request.Set(admin.YesKey, "true")
+	return send()
 }
 
 // listFlag is a text flag with commas between its parts, whose repetitions add up.

@@ -11,6 +11,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/cli"
 	"exchange/internal/config"
+	"exchange/internal/failure"
 	"exchange/internal/membership"
 	"exchange/internal/reference"
 	"exchange/internal/remote"
@@ -87,7 +88,7 @@ func applyMembers(out io.Writer, api *remote.Client, addresses map[int]string,
 			return nil, more, fmt.Errorf("nothing was changed, because the file changes the reference data, and its members "+
 				"may be old: %s. Correct them by admin member list, or apply a copy without members. "+
 				"If the file's members are right, run admin member apply first", differences)
-		case c.NeedsYes != "" && !request.Has("yes") && !request.Has("dry_run"):
+		case c.NeedsYes != "" && !request.Has(admin.YesKey) && !request.Has("dry_run"):
 			c.NeedsYes += ", and the members would change too (" + differences + ")"
 			return nil, more, c.Unconfirmed()
 		}
@@ -101,5 +102,9 @@ func applyMembers(out io.Writer, api *remote.Client, addresses map[int]string,
 
 // withFileName puts the name of a command's file into an error about it.
 func withFileName(err error, name string) error {
-	return errors.New(strings.Replace(err.Error(), admin.FileName, name, 1))
+	text := strings.Replace(err.Error(), admin.FileName, name, 1)
+	if errors.As(err, new(failure.Unconfirmed)) {
+		return failure.Unconfirmed(text)
+	}
+	return errors.New(text)
 }

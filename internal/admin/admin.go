@@ -22,6 +22,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/ledger"
+	"exchange/internal/logon"
 )
 
 // Operation is one thing that an operator can ask for.
@@ -35,8 +36,6 @@ type Operation struct {
 	// Hash replaces a password in a request by its hash, and returns the password if it has
 	// generated one. It is nil if the operation takes no password.
 	Hash func(url.Values) (generated string, err error)
-	// Question is asked first on a terminal. It may be nil.
-	Question Question
 	// ReadOnly operations are asked for with GET, all others with POST.
 	ReadOnly bool
 	// Recorded operations have the parameter operator, and the state keeps that name.
@@ -90,6 +89,8 @@ var _, _ Revealer = (*Changes)(nil), (*NewKey)(nil)
 // loop: they must not wait, and must not keep the market.
 type Replica interface {
 	Config() *config.Config
+	// Role is the role of the operator who asks. Whoever has a replica's files is an admin.
+	Role() logon.Role
 	// Read calls f, and returns when the durability policy lets out what f has seen.
 	Read(f func(m *book.Market, leads bool)) error
 	// Propose has the leader propose the commands that f makes. It does not wait for the decision.
@@ -161,11 +162,7 @@ func (o *Operation) AnswerGrace() time.Duration {
 
 // At returns the operation with a route; nil: there is none.
 func At(path string) *Operation {
-	if path == FollowFile.Path() {
-		return FollowFile
-	} else if path == countGoodTill.Path() {
-		return countGoodTill
-	} else if path == listPersons.Path() {
+	if path == listPersons.Path() {
 		return listPersons
 	}
 	for _, o := range Operations {

@@ -9,12 +9,14 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/ledger"
+	"exchange/internal/logon"
 )
 
 // oneMarket is a Replica that applies commands at once, unless it loses the lead with them.
 type oneMarket struct {
 	*book.Market
 	cfg       config.Config
+	role      logon.Role
 	losesLead bool
 	// recordsLeft is after how many records of an Editor the lead is lost; 0: never.
 	recordsLeft int
@@ -55,6 +57,7 @@ func (r *oneMarket) Apply(c *book.Command, events []book.Event) []book.Event {
 func (r *oneMarket) Ledger() *ledger.Reader             { return ledger.NewReader(nil) }
 func (r *oneMarket) Config() *config.Config             { return &r.cfg }
 func (r *oneMarket) ConfirmClocks(int64) (int64, error) { return 0, nil }
+func (r *oneMarket) Role() logon.Role                   { return r.role }
 func (r *oneMarket) Outdated() string                   { return "" }
 func (r *oneMarket) ServedAs(session string) string     { return session }
 func (r *oneMarket) HandOver(int) (*Handover, error)    { return nil, ErrStopping }
@@ -131,7 +134,10 @@ func TestWrongRequestsChangeNothing(t *testing.T) {
 		"block?operator=a%0Ab":                                  "control characters",
 		"unblock?operator=o":                                    `participant "" is not known`,
 		"cancel-orders?operator=o":                              "name a participant, a session or a symbol",
-		"new-day?session=DAY1":                                  "current session",
+		"new-day?session=DAY0":                                  "came before the current one",
+		"new-day":                                               "new-day needs an id",
+		"new-day?session=":                                      "new-day needs an id",
+		"deposit?participant=FIRM&currency=USD&amount=1":        "the id is missing",
 		"new-day?reset=perhaps":                                 "use true or false",
 		"switchover?to=9":                                       "not a replica of this cluster",
 		"block?operator=o&participant=ANN":                      "its participant is FIRM",

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"exchange/book"
+	"exchange/internal/failure"
 	"exchange/internal/membership"
 	"exchange/internal/reference"
 )
@@ -147,9 +148,7 @@ func changes(n int) string {
 }
 
 // Unconfirmed is the refusal of changes that need a yes.
-func (a *Changes) Unconfirmed() error {
-	return fmt.Errorf("nothing was changed, because %s; to confirm, repeat the command with --yes", a.NeedsYes)
-}
+func (a *Changes) Unconfirmed() error { return failure.NeedsYes(a.NeedsYes) }
 
 // plan is what an operation wants changed.
 type plan struct {
@@ -169,7 +168,7 @@ type plan struct {
 // changeOptions are the parameters of every change.
 var changeOptions = []Parameter{
 	{Key: "dry_run", Flag: "dry-run", Bool: true, Usage: "show what would change, and change nothing"},
-	{Key: "yes", Flag: "yes", Bool: true, Usage: "confirm a change that cancels open orders or removes many entries"},
+	yesFor("a change that cancels open orders or removes many entries"),
 }
 
 // LimitKey bounds the changes of one request, so that a client can show progress.
@@ -218,7 +217,7 @@ func readOptions(o *Operation, request url.Values) (e *edit, err error) {
 			err = errors.New("it is given twice")
 		case key == "dry_run":
 			e.dryRun, err = trueOrFalse(value)
-		case key == "yes":
+		case key == YesKey:
 			e.yes, err = trueOrFalse(value)
 		case key == LimitKey:
 			e.limit, err = strconv.Atoi(value)
@@ -318,9 +317,6 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 		e.answer.Warnings = append(e.answer.Warnings, e.Config().LogonWarnings(reference.Logons(planned))...)
 		e.answer.Warnings = append(e.answer.Warnings, state.NameWarnings(planned)...)
 		e.answer.Warnings = append(e.answer.Warnings, state.FeeWarnings(planned)...)
-		if loss := state.FeeLoss(planned); loss != "" {
-			e.answer.Warnings = append(e.answer.Warnings, loss)
-		}
 		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)), e.warnOfLeftPhases(planned))
 	}
 	if err == nil && p.wholeFile {

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"fmt"
-	"net/url"
 	"testing"
 
 	"exchange/book"
@@ -24,7 +23,7 @@ func (r ticking) Read(f func(*book.Market, bool)) error {
 }
 
 func TestTheDayWaitsForAClosingAuctionBehindManyExpiries(t *testing.T) {
-	for _, route := range []string{"new-day", "end-day"} {
+	for _, route := range []string{"new-day?request_id=a", "end-day?yes=true"} {
 		r := openMarket()
 		limits := r.cfg
 		limits.Limits.Orders, limits.Limits.ClientIDs = 2000, 2000
@@ -45,7 +44,7 @@ func TestTheDayWaitsForAClosingAuctionBehindManyExpiries(t *testing.T) {
 			enter(book.Buy, 900, book.GoodTillDate, 5)
 		}
 		r.apply(book.Command{Kind: book.Tick, Time: 5})
-		if _, err := At("/v1/"+route).Serve(ticking{r}, url.Values{"operator": {"ann"}}); err != nil {
+		if err := serve(t, ticking{r}, route); err != nil {
 			t.Fatal(route, err)
 		}
 		if last := r.Bands(1).Reference; last != 1000 {

@@ -97,10 +97,6 @@ func TestAPartOfTheStateGivesTheSamePlan(t *testing.T) {
 			for _, c := range planned {
 				records = append(records, c.Records()...)
 			}
-			// The loss may name another participant with the same rate.
-			for i, warning := range e.answer.Warnings {
-				e.answer.Warnings[i], _, _ = strings.Cut(warning, " of FIRM")
-			}
 			return records, fmt.Sprint(err, e.answer.Changes, e.answer.Warnings)
 		}
 		records, text := outcome()
@@ -112,7 +108,7 @@ func TestAPartOfTheStateGivesTheSamePlan(t *testing.T) {
 		request.Set("yes", "true")
 		_ = serve(t, r, g.kind.String()+"/"+verb+"?"+request.Encode()) // Many drawn commands are refused.
 	}
-	for _, text := range []string{"pays more rebates", "did you mean", "exists already", "had this name", "none yet"} {
+	for _, text := range []string{"did you mean", "exists already", "had this name", "none yet"} {
 		if !strings.Contains(seen, text) {
 			t.Errorf("no command has said %q", text)
 		}

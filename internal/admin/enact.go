@@ -15,8 +15,8 @@ type enactment struct {
 	subject, result string
 	// record runs on the leader's loop. It gives the record; nil: the state is as asked already.
 	record func(*book.Market) (book.Record, error)
-	// explain adds to the reason of a refusal. It runs on the loop, and may be nil.
-	explain func(*book.Market, book.Reason) string
+	// explain makes the error for a refusal by the book. It runs on the loop, and may be nil.
+	explain func(*book.Market, book.Reason) error
 }
 
 // enact puts an operation on record, and returns when its record is applied.
@@ -60,11 +60,11 @@ func enact(r Replica, verb string, request url.Values, a *enactment) error {
 			return fmt.Errorf("%w: %w", ErrUndecided, err)
 		}
 		if why := events[0].Reason; why != book.NoReason {
-			text := why.String()
+			refusal = errors.New(why.String())
 			if a.explain != nil {
-				_ = editor.Look(func(m *book.Market) { text += a.explain(m, why) }) // the reason alone will do
+				_ = editor.Look(func(m *book.Market) { refusal = a.explain(m, why) }) // the reason alone will do
 			}
-			return l.refused(errors.New(text))
+			return l.refused(refusal)
 		}
 	}
 	l.complete(a.result, 0)

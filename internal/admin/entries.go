@@ -61,7 +61,7 @@ var groups = []group{
 			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second",
 			"maker_fee", "taker_fee", "without_cover", "omnibus", "whole_capacity"}},
 	{kind: reference.Session, short: "Add, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",
-		add:    "CLIENT3 --participant FIRM1 --may-reset --generate-password\n'CLIENT4>EXCHANGE' --participant FIRM1 --drop-copy --ask-password",
+		add:    "CLIENT3 --participant FIRM1 --may-reset\n'CLIENT4>EXCHANGE' --participant FIRM1 --drop-copy --ask-password",
 		change: "CLIENT3 --generate-password\nCLIENT3 --networks 192.0.2.0/24,198.51.100.7 --cancel-on-disconnect=false",
 		changeHelp: "Changing the participant or --drop-copy cancels the session's orders and logs it out, and its " +
 			"sequence numbers begin at 1.",
@@ -73,7 +73,7 @@ var groups = []group{
 		removal:    "Its open orders are cancelled with reports, and it is logged out.",
 		columns:    []string{"name", "participant", "firm", "max_rate", "connected", "next_in", "next_out", "orders", "shut_out"}},
 	{kind: reference.Operator, short: "Add and remove operators, and change their passwords and roles", one: "an operator", name: "ann",
-		add: "ann\nbob --role treasury --ask-password", change: "ann --generate-password\nann --role viewer", columns: []string{"name", "role"}},
+		add: "ann --role admin\nbob --role treasury --ask-password", change: "ann --generate-password\nann --role viewer", columns: []string{"name", "role"}},
 }
 
 // GroupHelp returns the help of the group that a word begins.
@@ -127,11 +127,15 @@ func (g group) nameKey() string {
 }
 
 func (g group) passwordHelp() string {
+	const generatedHelp = "Without a flag for the password, one is generated and shown once."
 	switch g.kind {
 	case reference.Session:
-		return "NAME is SENDER>TARGET, or SENDER alone with the target of the other sessions. Without a password or a certificate, only clients on the replica's host can log on."
-	case reference.Account, reference.Operator:
-		return "Without a flag for the password, one is generated and shown once."
+		return "NAME is SENDER>TARGET, or SENDER alone with the target of the other sessions. Without " +
+			"--certificate or a flag for the password, a password is generated and shown once."
+	case reference.Account:
+		return generatedHelp
+	case reference.Operator:
+		return generatedHelp + " Without --role, the operator is a viewer."
 	}
 	return ""
 }
@@ -142,6 +146,9 @@ func settingParameters(k reference.Kind) (all []Parameter) {
 			Usage: cmp.Or(strings.ReplaceAll(s.Comment, "`", ""), fmt.Sprintf("As %s of %s in the configuration.", s.Key, k.Section()))}
 		if s.Type.Kind() == reflect.Slice {
 			p.Usage += " Put commas between several, or repeat the flag."
+		}
+		if s.Key == roleKey {
+			p.Usage, _, _ = strings.Cut(p.Usage, " Empty:") // Only a file can leave the role empty.
 		}
 		all = append(all, p)
 		if s.Key == reference.PasswordKey {
@@ -162,7 +169,13 @@ func (g group) operation(verb, short, long, examples string, parameters []Parame
 		return o
 	}
 	serve := o.Serve
-	o.Hash = func(request url.Values) (string, error) { return hashPassword(g.kind, verb == "add", request) }
+	o.Hash = func(request url.Values) (string, error) {
+		// The command does this before it sends the request, so it holds at an older leader too.
+		if err := completeRole(g.kind, verb == "add", request); err != nil {
+			return "", err
+		}
+		return hashPassword(g.kind, verb == "add", request)
+	}
 	o.Serve = func(r Replica, request url.Values) (any, error) {
 		generated, err := o.Hash(request)
 		if err != nil {
@@ -177,10 +190,26 @@ func (g group) operation(verb, short, long, examples string, parameters []Parame
 	return o
 }
 
+const roleKey = "role"
+
+// completeRole gives a new operator the least role, unless the request names one. An operator that
+// is stored without a role is an admin, so a command never stores an empty one.
+func completeRole(k reference.Kind, adds bool, request url.Values) error {
+	switch {
+	case k != reference.Operator:
+	case request.Has(roleKey) && request.Get(roleKey) == "":
+		return errors.New("the role is empty; choose viewer, market, treasury or admin")
+	case adds && !request.Has(roleKey):
+		request.Set(roleKey, string(logon.Viewer))
+	}
+	return nil
+}
+
 // hashPassword replaces the password in a request by its hash. It returns a generated password.
 func hashPassword(k reference.Kind, adds bool, request url.Values) (generated string, err error) {
 	password, typed, hashed := request.Get(PasswordKey), request.Has(PasswordKey), request.Has(reference.PasswordKey)
 	generate := request.Get(GenerateKey) == "true"
+	certified := k == reference.Session && request.Get("certificate") != ""
 	switch {
 	case typed && hashed || generate && (typed || hashed):
 		return "", errors.New("the password is given in two ways; choose one")
@@ -188,7 +217,7 @@ func hashPassword(k reference.Kind, adds bool, request url.Values) (generated st
 		return "", errors.New(GenerateKey + ": use true or false")
 	case typed && password == "":
 		return "", errors.New("the password is empty")
-	case generate || adds && !typed && !hashed && k != reference.Session:
+	case generate || adds && !typed && !hashed && !certified:
 		password = rand.Text()
 		if k == reference.Account {
 			password = password[:logon.OUCHPasswordLen]
@@ -236,7 +265,6 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 		case verb == "add" && g.kind == reference.Participant:
 			return addParticipant(s, a, key, settings, request)
 		}
-		a.Warnings = append(a.Warnings, typedWarnings(settings)...)
 		return put(s, key, settings, verb == "add")
 	}
 	return p, checkTyped(settings)

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -15,35 +14,46 @@ import (
 
 	"exchange/book"
 	"exchange/internal/cli/spelling"
+	"exchange/internal/failure"
 )
 
 // TransferIDKey has the id of a deposit or withdrawal. Requests with one id are booked once.
 const TransferIDKey = "transfer_id"
+
+const heldPayoutsHelp = `
+
+After a restore, a forced recovery or a site failover, the command is refused until exchange admin
+resume. Only an admin can confirm it with --yes, to book again what the market has lost.`
 
 var fundsOperations = []*Operation{
 	transferring(Operation{
 		Name: "deposit", Short: "Add to a participant's balance in a currency, or in shares",
 		Long: `From its first deposit on, a participant is pre-funded: its orders are checked against its buying
 power, over every protocol, and trades change its balances. It must have no open order at the first deposit. CURRENCY
-is what a listed instrument trades, like ABC or BTC, or is priced in, like USD.`,
-		Example:    "  exchange admin deposit FIRM1 USD 1000000\n  exchange admin deposit FIRM1 ABC 500 --id wire-4711 --json",
-		Parameters: []Parameter{{Key: "participant"}},
+is what a listed instrument trades, like ABC or BTC, or is priced in, like USD.
+
+A participant without a deposit cannot trade a currency that is kept in balances, unless it has
+--without-cover. So the first deposit of a currency needs --yes if it would end such orders.`,
+		Example:    "  exchange admin deposit FIRM1 USD 1000000 --id wire-4710\n  exchange admin deposit FIRM1 ABC 500 --id wire-4711 --json",
+		Parameters: []Parameter{{Key: "participant"}, yesFor("a deposit that ends other participants' orders")},
 	}),
 	transferring(Operation{
 		Name: "withdraw", Short: "Withdraw from a participant's available balance",
 		Long: `Funds on hold for open orders cannot be withdrawn. The participant's orders still need buying power
 afterwards: see exchange admin end-funds. You need --yes if the total withdrawals of a currency would exceed its total
-deposits.`,
-		Example: "  exchange admin withdraw FIRM1 USD 2500.50\n  exchange admin withdraw FIRM1 ABC 100 --id wire-4712 --json",
+deposits.` + heldPayoutsHelp,
+		Example: "  exchange admin withdraw FIRM1 USD 2500.50 --id wire-4712\n" +
+			"  exchange admin withdraw FIRM1 ABC 100 --id wire-4713 --json",
 		Parameters: []Parameter{{Key: "participant"},
-			{Key: "yes", Flag: "yes", Bool: true, Usage: "allow withdrawals beyond the total deposits " +
-				"of the currency"}},
+			yesFor("a withdrawal beyond the total deposits of the currency, or from a restored market")},
 	}),
 	transferring(Operation{
 		Name: "transfer", Short: "Move an amount from one participant to another",
-		Long:       "Both balances change at once, or neither does. FROM must have the amount available. For TO it counts like a deposit.",
-		Example:    "  exchange admin transfer FIRM1 FIRM2 USD 250 --id move-17\n  exchange admin transfer HOUSE FIRM1 USD 12.50 --json",
-		Parameters: []Parameter{{Key: "from"}, {Key: "to"}},
+		Long: "Both balances change at once, or neither does. FROM must have the amount available. For TO it " +
+			"counts like a deposit." + heldPayoutsHelp,
+		Example: "  exchange admin transfer FIRM1 FIRM2 USD 250 --id move-17\n" +
+			"  exchange admin transfer HOUSE FIRM1 USD 12.50 --id refund-3 --json",
+		Parameters: []Parameter{{Key: "from"}, {Key: "to"}, yesFor("a transfer in a restored market")},
 	}),
 	listTransfers, listLedger, requireCover, freeze, unfreeze,
 	strict(Operation{
@@ -55,9 +65,9 @@ participants that are not pre-funded have got by trading. The rest is the sum of
 		ReadOnly:   true, Schema: "exchange.balances/v1", NewAnswer: func() Answer { return new(Balances) }, Serve: withRanking(serveBalances),
 	}),
 	strict(Operation{
-		Name: "end-funds", Short: "Let a pre-funded participant trade unchecked again",
-		Long: "Its orders are then not checked for buying power, until its next deposit. Withdraw all its " +
-			"balances first.",
+		Name: "end-funds", Short: "End a participant's pre-funded state",
+		Long: "Withdraw all its balances first. It can then trade in a currency that is kept in balances only " +
+			"with --without-cover.",
 		Example:    "  exchange admin end-funds FIRM1",
 		Parameters: []Parameter{{Key: "participant"}}, Recorded: true, Repeatable: true,
 		Schema: "exchange.funds-end/v1", NewAnswer: func() Answer { return new(EndedFunds) }, Serve: serveEndFunds,
@@ -73,13 +83,10 @@ After a change of leader the command asks again by itself, and books the amount 
 it the same --id. exchange admin actions shows the ids.`
 	o.Parameters = append(o.Parameters, Parameter{Key: "currency"}, Parameter{Key: "amount"},
 		Parameter{Key: TransferIDKey, Flag: "id",
-			Usage: "your reference of up to 128 characters; a repeated command with the same id is booked only " +
-				"once (default: a new id)"},
+			Usage: "required: your reference of up to 128 characters; a repeated command with the same id is " +
+				"booked only once"},
 		Parameter{Key: "dry_run", Flag: "dry-run", Bool: true, Usage: "show the balances afterwards, and book nothing"})
 	o.Prepare = func(request url.Values) error {
-		if !request.Has(TransferIDKey) {
-			request.Set(TransferIDKey, rand.Text())
-		}
 		_, err := requestedTransfer(o.Name, request)
 		return err
 	}
@@ -99,18 +106,21 @@ var transferID = regexp.MustCompile(`^[A-Za-z0-9._:/-]{1,128}$`)
 
 func requestedTransfer(verb string, request url.Values) (t book.Transfer, err error) {
 	amount, err := book.ParseAmount(request.Get("amount"))
-	insist, wrongYes := strconv.ParseBool(cmp.Or(request.Get("yes"), "false"))
+	insist, wrongYes := strconv.ParseBool(cmp.Or(request.Get(YesKey), "false"))
 	t = book.Transfer{ID: request.Get(TransferIDKey),
 		Participant: cmp.Or(request.Get("participant"), request.Get("from")),
 		Currency:    request.Get("currency"), Amount: amount.String(), Withdraw: verb != "deposit", To: request.Get("to"),
-		Insist: insist}
+		Insist: insist && verb == "withdraw"}
 	switch {
 	case err != nil || amount == book.Amount{}:
 		return t, fmt.Errorf("amount %q: %v", request.Get("amount"), book.AmountInvalid)
 	case wrongYes != nil:
-		return t, fmt.Errorf("yes %q: use true or false", request.Get("yes"))
+		return t, fmt.Errorf("yes %q: use true or false", request.Get(YesKey))
 	case verb == "transfer" && (t.To == "" || t.To == t.Participant):
 		return t, errors.New("a transfer needs two different participants")
+	case t.ID == "":
+		return t, fmt.Errorf("the id is missing, so a repeat would be booked again; give your own reference "+
+			"with --id (%s)", TransferIDKey)
 	case !transferID.MatchString(t.ID):
 		return t, fmt.Errorf("%s %q: give each transfer an id of 1 to 128 letters, digits and . _ : / -, so that it "+
 			"is idempotent", TransferIDKey, t.ID)
@@ -147,10 +157,18 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 		if err = cmp.Or(unknown, err); err != nil {
 			return nil, err
 		}
+		if t.Withdraw {
+			if err := checkPayout(m, r.Role(), request); err != nil {
+				return nil, err
+			}
+		}
 		a.First = !m.HasFunds(other)
-		return t, knownCurrency(m, t.Currency, t.MarketCurrency, number)
+		if err := knownCurrency(m, t.Currency, t.MarketCurrency, number); err != nil {
+			return nil, err
+		}
+		return t, confirmTransfer(m, t, request)
 	}
-	e.explain = func(m *book.Market, why book.Reason) string { return explainTransfer(m, &t, why) }
+	e.explain = func(m *book.Market, why book.Reason) error { return explainTransfer(m, &t, why) }
 	if dryRun, err := trueOrFalse(cmp.Or(request.Get("dry_run"), "false")); err != nil {
 		return nil, BadRequest{fmt.Errorf("dry_run: %w", err)}
 	} else if dryRun {
@@ -181,14 +199,14 @@ func wasBooked(m *book.Market, verb, subject string) bool {
 		m.Booked(subject[at+len(beforeTransferID):])
 }
 
-func explainTransfer(m *book.Market, t *book.Transfer, why book.Reason) string {
+func explainTransfer(m *book.Market, t *book.Transfer, why book.Reason) error {
 	switch why {
 	case book.InsufficientFunds:
 		b := balanceOf(m, t.Participant, t.Currency)
-		return fmt.Sprintf(": %s has %s %s available, and open orders hold %s", t.Participant, b.Available, b.Currency,
-			b.Hold)
+		return fmt.Errorf("%v: %s has %s %s available, and open orders hold %s", why, t.Participant, b.Available,
+			b.Currency, b.Hold)
 	case book.ParticipantFrozen:
-		return explainFrozen(m, t)
+		return errors.New(why.String() + explainFrozen(m, t))
 	case book.NotDeposited:
 		var left book.Amount
 		for _, s := range m.Supplies() {
@@ -196,10 +214,10 @@ func explainTransfer(m *book.Market, t *book.Transfer, why book.Reason) string {
 				left = s.Deposited
 			}
 		}
-		return fmt.Sprintf(": deposits less withdrawals are %v %s, and the rest of the balance came from "+
-			"participants that are not pre-funded; to confirm, repeat the command with --yes", left, t.Currency)
+		return failure.NeedsYes(fmt.Sprintf("deposits less withdrawals are %v %s, and the rest of the balance "+
+			"came from participants that are not pre-funded", left, t.Currency))
 	}
-	return ""
+	return errors.New(why.String())
 }
 
 // holder finds a participant that is admitted, or was removed with funds.
@@ -314,11 +332,6 @@ func (a *Transferred) Print(out io.Writer) {
 	for _, warning := range a.Warnings {
 		fmt.Fprintln(out, "warning:", warning)
 	}
-	if len(a.WithoutCover) > 0 {
-		fmt.Fprintf(out, "warning: still trading without a check of buying power: %s; see exchange admin "+
-			"require-cover --help\n",
-			someOf(a.WithoutCover))
-	}
 }
 
 // Supply accounts for the whole of a currency: Deposited is Balances plus Unfunded.
@@ -427,7 +440,7 @@ type EndedFunds struct {
 
 func (a *EndedFunds) Print(out io.Writer) {
 	if a.Refused {
-		fmt.Fprintf(out, "%s is not pre-funded: the market requires buying power, so its orders are refused\n", a.Participant)
+		fmt.Fprintf(out, "%s is not pre-funded: its orders that need buying power are refused\n", a.Participant)
 		return
 	}
 	fmt.Fprintf(out, "%s is not pre-funded: its orders are not checked for buying power\n", a.Participant)

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 
@@ -20,7 +19,7 @@ func (a *Transferred) preview(r Replica, e *enactment, t *book.Transfer) (refusa
 			return
 		}
 		if why := m.Preview(record).Reason; why != book.NoReason {
-			refusal = errors.New(why.String() + e.explain(m, why))
+			refusal = e.explain(m, why)
 			return
 		}
 		var change book.Amount

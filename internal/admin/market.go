@@ -27,7 +27,7 @@ type MarketAnswer struct {
 	Halted bool `json:"halted"`
 	// TradingPhase describes the instrument's phase, like "continuous" or "opening call".
 	TradingPhase string `json:"trading_phase,omitempty"`
-	// Repeated is true if a new-day did nothing, because an earlier request had its id.
+	// Repeated is true if a new-day did nothing, because an earlier request had its id or session.
 	Repeated bool `json:"repeated,omitempty"`
 
 	text func(*MarketAnswer) string
@@ -87,7 +87,7 @@ func awaitMarket(r Replica, symbol string, reached func(*book.Market) bool) (a *
 
 func newDayText(a *MarketAnswer) string {
 	if a.Repeated {
-		return repeatText + "; the feed's session is " + a.FeedSession
+		return repeatText + " or session; the feed's session is " + a.FeedSession
 	}
 	return "the next day has begun; the feed's session is " + a.FeedSession
 }
@@ -115,6 +115,15 @@ func prepareNewDay(request url.Values) error {
 	default:
 		return fmt.Errorf("--numbers %s; choose reset or keep", numbers)
 	}
+	return checkDayIsNamed(request)
+}
+
+// checkDayIsNamed refuses a new-day that could not be told from its own repeat.
+func checkDayIsNamed(request url.Values) error {
+	if !hasID(request) && request.Get("session") == "" {
+		return errors.New("new-day needs an id, so that a repeat begins no further day; give --id (request_id), " +
+			"such as the date, or name the next session with --feed-session (session)")
+	}
 	return nil
 }
 
@@ -124,6 +133,18 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 		if reset, err = strconv.ParseBool(request.Get("reset")); err != nil {
 			return nil, BadRequest{errors.New("reset: use true or false")}
 		}
+	}
+	if err := checkDayIsNamed(request); err != nil {
+		return nil, BadRequest{err}
+	}
+	repeated := false
+	if err := r.Read(func(m *book.Market, _ bool) {
+		repeated = session != "" && (session == m.FeedSession() || session == m.NextDay())
+	}); err != nil {
+		return nil, err
+	}
+	if repeated {
+		return awaitEarlierDay(r)
 	}
 	commands := func(m *book.Market) (_ []book.Command, err error) {
 		if m.Behaviour() < book.DayBehaviour {
@@ -148,6 +169,15 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 	return changeAfterCloses(r, commands, begun)
 }
 
+// awaitEarlierDay answers a repeated new-day, when the day of the first request has begun.
+func awaitEarlierDay(r Replica) (*MarketAnswer, error) {
+	a, err := awaitMarket(r, "", func(m *book.Market) bool { return m.NextDay() == "" && !m.Opening() })
+	if err == nil {
+		a.Repeated = true
+	}
+	return a, err
+}
+
 // EndOfDay lists what the market is ready for of a day's end: M, at which the day's orders end and
 // no further one is taken; the end of those that would outlive the day, so that nothing is left
 // that a message behind C could be about; E and C. Each waits until the orders that end with the
@@ -170,7 +200,10 @@ func EndOfDay(m *book.Market, q []book.Command) []book.Command {
 	return q
 }
 
-func serveEndDay(r Replica, _ url.Values) (any, error) {
+func serveEndDay(r Replica, request url.Values) (any, error) {
+	if err := confirmEndOfDay(r, request); err != nil {
+		return nil, err
+	}
 	return changeAfterCloses(r, func(m *book.Market) ([]book.Command, error) { return EndOfDay(m, nil), nil },
 		func(m *book.Market) bool { return m.Phase() == book.EndOfMessages })
 }
@@ -195,6 +228,8 @@ func setTradingState(state byte) func(Replica, url.Values) (any, error) {
 				return nil, errors.New("the market is not open; only an open market can be halted")
 			case !whole && state == book.StateTrading && m.Halted():
 				return nil, errors.New("the whole market is halted; end that first, with exchange admin resume")
+			case whole:
+				return marketAction(m, state)
 			}
 			return []book.Command{{Kind: book.TradingAction, Instrument: number, Code: state}}, nil
 		}, func(m *book.Market) bool {

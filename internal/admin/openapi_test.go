@@ -92,7 +92,7 @@ func TestAnswersFitTheDescription(t *testing.T) {
 		`withdraw {"participant":"NEW","currency":"USD","amount":"1","transfer_id":"b"}`,
 		`operator/add {"name":"ann","role":"viewer","dry_run":true}`,
 		`instrument/import {"file":"symbol,tick\nXYZ,0.01\n"}`,
-		`halt {"symbol":"ABC"}`, `block {"participant":"FIRM"}`, `new-day {"reset":"keep"}`,
+		`halt {"symbol":"ABC"}`, `block {"participant":"FIRM"}`, `new-day {"reset":"keep","request_id":"a"}`,
 	} {
 		path, body, _ := strings.Cut(request, " ")
 		o := At("/v1/" + path)
@@ -141,7 +141,7 @@ func TestRolesOfOperations(t *testing.T) {
 		logon.Treasury: "deposit withdraw participant/add participant/change participant/remove key/add key/remove " +
 			"end-funds require-cover",
 		logon.Admin: "operator/add operator/change apply export switchover member/add instrument/add session/add " +
-			"account/change follow-file",
+			"account/change",
 	} {
 		for name := range strings.FieldsSeq(names) {
 			if got := At("/v1/" + name).Role(); got != role {

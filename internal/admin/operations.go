@@ -19,24 +19,26 @@ var marketOperations = []*Operation{
 		Name: "new-day", Short: "End-of-day rollover: begin the next trading day",
 		Long: `The day's orders end with reports; good-till-cancelled and good-till-date orders stay. Client order ids
 can be used again. The feed's session ends, and the next one begins with the instruments and the orders that stay. It
-is one command: all of it is done, or nothing. To begin days on a schedule, use [day] in the configuration.`,
-		Example: "  exchange admin new-day\n  exchange admin new-day --feed-session DAY0000007 --numbers reset",
+is one command: all of it is done, or nothing. To begin days on a schedule, use [day] in the configuration.
+
+Give --id or --feed-session. A repeat with the same value begins no further day.`,
+		Example: "  exchange admin new-day --id 2027-03-01\n  exchange admin new-day --feed-session DAY0000007 --numbers reset",
 		Parameters: []Parameter{
 			{Key: "session", Flag: "feed-session", Usage: "id of the feed's next session, 1 to 10 letters and digits (default: the number at the end of the current one, plus 1)"},
 			{Key: "reset", Flag: "numbers", Usage: "reset: clients are logged out, and the sequence numbers of all " +
 				"sessions begin at 1; keep: sessions continue (default: each session's reset_numbers, or day.reset_numbers)"},
 			requestID,
 		},
-		Prepare: prepareNewDay, Serve: serveNewDay,
+		Prepare: prepareNewDay, Repeatable: true, Serve: serveNewDay,
 	}, newDayText),
 	market(Operation{
 		Name: "end-day", Short: "End the trading day and the feed's session",
 		Long: `Market hours end (M): all open orders are cancelled, including good-till orders, and no new ones are
 accepted. Then system hours end (E), and messages (C), which is the last message of the feed: its readers receive End
 of Session. Clients stay connected and can read what they missed. The next day begins with exchange admin new-day.
-end-day cannot be undone; repeating it changes nothing. On a terminal it asks first if good-till orders are open.`,
-		Example: "  exchange admin end-day\n  exchange admin end-day -c replica-1.toml --json",
-		Serve:   serveEndDay, Question: askBeforeEndOfDay,
+end-day cannot be undone; repeating it changes nothing. It needs --yes if good-till orders are open.`,
+		Example:    "  exchange admin end-day\n  exchange admin end-day --yes -c replica-1.toml --json",
+		Parameters: []Parameter{yesFor("that good-till orders are cancelled")}, Serve: serveEndDay,
 	}, dayEnded),
 	market(Operation{
 		Name: "halt", Short: "Halt an instrument or the whole market; open orders stay, and can be cancelled",
@@ -45,7 +47,8 @@ end-day cannot be undone; repeating it changes nothing. On a terminal it asks fi
 	}, tradingState),
 	market(Operation{
 		Name: "resume", Short: "Resume trading in an instrument or in the whole market",
-		Long:       "Without a symbol it ends a halt of the whole market. Instruments that were halted one by one stay halted.",
+		Long: `Without a symbol it ends a halt of the whole market. Instruments that were halted one by one stay halted.
+After a restore, a forced recovery or a site failover, it also lets withdrawals and transfers continue.`,
 		Example:    "  exchange admin resume ABC\n  exchange admin resume",
 		Parameters: []Parameter{symbolOrMarket}, Serve: setTradingState(book.StateTrading),
 	}, tradingState),

@@ -92,11 +92,7 @@ func (l *line) newDayOnce(commands func(*book.Market) ([]book.Command, error),
 		return nil, err
 	}
 	if ended {
-		a, err := awaitMarket(l, "", func(m *book.Market) bool { return m.NextDay() == "" && !m.Opening() })
-		if err == nil {
-			a.Repeated = true
-		}
-		return a, err
+		return awaitEarlierDay(l)
 	}
 	return changeAfterCloses(l, func(m *book.Market) ([]book.Command, error) {
 		all, err := commands(m)

@@ -37,6 +37,22 @@ func TestANewDayWithAnIDBeginsOnceWhereverTheLeaderDies(t *testing.T) {
 	}
 }
 
+func TestANamedDayBeginsOnceWhereverTheLeaderDies(t *testing.T) {
+	for commands, died := 0, true; died; commands++ {
+		r := openMarket()
+		_ = serve(t, &dying{r, commands}, "new-day?session=MON")
+		died, r.losesLead = r.losesLead, false
+		if err := serve(t, r, "new-day?session=MON"); err != nil || r.FeedSession() != "MON" {
+			t.Fatalf("death after %d commands: session %s, error %v", commands, r.FeedSession(), err)
+		}
+		before := r.NextFeedSeq()
+		said := (&story{t: t, r: r}).ask("new-day?session=MON", nil)
+		if !strings.HasPrefix(said, repeatText) || r.NextFeedSeq() != before {
+			t.Errorf("death after %d commands: the repeat says %s", commands, said)
+		}
+	}
+}
+
 func TestAnEmptyIDIsRefused(t *testing.T) {
 	if err := serve(t, openMarket(), "new-day?request_id="); !errors.As(err, new(BadRequest)) {
 		t.Errorf("got %v", err)

@@ -59,7 +59,7 @@ func typedValues(request url.Values) (all []string) {
 func CheckSecrets(request url.Values, keys *apikey.Table, ownPassword string) error {
 	request = maps.Clone(request)
 	id := request.Get(TransferIDKey)
-	request.Del(TransferIDKey) // the command line generates an id in the form of a password
+	request.Del(TransferIDKey) // a random id may have the form of a password
 	var words []string
 	for _, value := range typedValues(request) {
 		if secretForm.MatchString(value) || strings.ContainsAny(passwordForm.FindString(value), "234567") {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/failure"
 	"exchange/internal/fixedpoint"
 	"exchange/internal/reference"
 )
@@ -21,7 +22,7 @@ import (
 // A trade is cancelled or corrected in these steps, with the sole right to propose records:
 //
 //  1. find the trade in the state, or else in the day's records (stored_trade.go);
-//  2. check the request against it; a dry run ends here;
+//  2. check the request against it; a dry run ends here, and so does what lacks a needed yes;
 //  3. put the request on record, and propose it.
 //
 // A request is on record only if the trade was not cancelled before. So the last line about a
@@ -44,15 +45,16 @@ corrected. Nothing returns to the book. The cancel cannot be undone; repeating i
 	})
 
 	// CorrectTrade gives a trade another price or a lower quantity.
-	CorrectTrade = askBeforeCorrection(tradeOperation(Operation{
+	CorrectTrade = tradeOperation(Operation{
 		Name: "trade correct", Short: "Give a trade of the day another price or a lower quantity",
 		Long: `The trade is cancelled, and a trade of the same two orders follows under a new match number. That one
-can be cancelled or corrected again. Repeating the command changes nothing. On a terminal it asks first if the price
+can be cancelled or corrected again. Repeating the command changes nothing. It needs --yes if the price
 is more than 10 % from the trade's. A price above the buyer's limit is refused.`,
 		Example: "  exchange admin trade correct 4711 --price 9.99\n  exchange admin trade correct 4711 --qty 50 --dry-run",
 		Parameters: append([]Parameter{{Key: "price", Flag: "price", Usage: "the corrected price"},
-			{Key: "qty", Flag: "qty", Usage: "the corrected quantity, at most the original one"}}, tradeParameters...),
-	}))
+			{Key: "qty", Flag: "qty", Usage: "the corrected quantity, at most the original one"},
+			yesFor("a price that is far from the trade's")}, tradeParameters...),
+	})
 
 	listTrades = &Operation{
 		Name: "trade list", Short: "List the newest trades, with their match numbers",
@@ -186,7 +188,7 @@ type TradeChange struct {
 	// Repeated: an earlier request has done this.
 	Repeated bool   `json:"repeated"`
 	Text     string `json:"text"`
-	// Doubt says why the correction may be a typing error.
+	// Doubt says why the correction may be a typing error, and so needs a yes.
 	Doubt string `json:"doubt,omitempty"`
 }
 
@@ -306,6 +308,11 @@ func (e *tradeEdit) run() error {
 		err = e.repeat()
 	case err == nil && e.dryRun:
 		e.result.DryRun, e.result.Text = true, "dry run: "+e.describe("would be")
+		if e.result.Doubt != "" {
+			e.result.Text += "; that needs --yes, because " + e.result.Doubt
+		}
+	case err == nil && e.result.Doubt != "" && !e.yes:
+		return failure.NeedsYes(e.result.Doubt)
 	case err == nil:
 		err = e.propose()
 	}

@@ -79,11 +79,3 @@ func (e *edit) setPrice(symbol string) error {
 	e.answer.Changes = append(e.answer.Changes, change)
 	return nil
 }
-
-// typedWarnings warns of an empty role, which may be a script's variable that was not set.
-func typedWarnings(settings map[string]string) []string {
-	if role, given := settings["role"]; given && role == "" {
-		return []string{"role is empty, so this operator is an admin; for fewer rights, use viewer, market or treasury"}
-	}
-	return nil
-}

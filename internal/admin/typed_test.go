@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"net/url"
 	"strings"
 	"testing"
 
@@ -51,34 +50,13 @@ func TestTypedSettingsThatMeanSomethingElse(t *testing.T) {
 		"calendar/add?name=A&continuous=9:30&close=4:00":  "write 16:00 for the afternoon, or 04:00",
 		"calendar/add?name=B&continuous=9:30&close=04:00": "1 change made",
 		"calendar/add?name=C&continuous=18:00&close=3:00": "1 change made",
-		"operator/add?name=ann&role=&password=secret12":   "warning: role is empty",
+		"operator/add?name=ann&role=&password=secret12":   "the role is empty",
+		"operator/add?name=bob":                           "role viewer",
+		"session/add?name=NEW1&participant=FIRM1":         "password, shown only now",
 		"phase?symbol=ABC&phase=closing-call":             "ABC: closing call",
 	} {
 		if said := s.ask(request, nil); !strings.Contains(said, says) {
 			t.Errorf("%s: %s", request, said)
 		}
-	}
-}
-
-func TestQuestions(t *testing.T) {
-	s := traded(t)
-	ask := func(route, query, want string) {
-		t.Helper()
-		request, _ := url.ParseQuery(query)
-		got, err := At("/v1/"+route).Question(request, func(o *Operation, request url.Values) (Answer, error) {
-			answer, err := At(o.Path()).Serve(s.r, request)
-			return answer.(Answer), err
-		})
-		if err != nil || !strings.Contains(got, want) || (got == "") != (want == "") {
-			t.Errorf("%s?%s asks %q, error %v", route, query, got, err)
-		}
-	}
-	ask("trade/correct", "match=1&price=9.95", "")
-	ask("end-day", "", "1 order would be cancelled")
-	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 100, 4)
-	ask("trade/correct", "match=2&price=1.05", "was at 10.00, and 1.05 is more than 10 %")
-	ask("end-day", "", "")
-	if len(s.r.CancelledTrades()) != 0 {
-		t.Error("a question has changed a trade")
 	}
 }

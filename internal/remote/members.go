@@ -126,7 +126,8 @@ func (c *Client) ChangeMembers(ctx context.Context, addresses map[int]string, o 
 		clear(addresses)
 		maps.Copy(addresses, all)
 	}
-	leader, knowsSender := 0, false
+	leader := 0
+	var status *replicaapi.Status // of the leader
 	return membership.Drive(ctx, request, func(query url.Values) (*membership.Progress, error) {
 		if leader == 0 {
 			s := c.lookForLeader(addresses)
@@ -146,8 +147,13 @@ func (c *Client) ChangeMembers(ctx context.Context, addresses map[int]string, o 
 				}
 				return nil, membership.ErrNoLeader
 			}
-			knowsSender = s.Status(leader).Build.Behaviour >= book.MakersBehaviour
+			status = s.Status(leader)
 		}
+		query, err := requestFor(status, o, query)
+		if err != nil {
+			return nil, err
+		}
+		knowsSender := status.Build.Behaviour >= book.MakersBehaviour
 		if knowsSender && c.meant.sender != 0 && o.Takes(admin.FileKey) { // an older leader refuses the key
 			query = maps.Clone(query)
 			query.Set(membership.SenderKey, strconv.Itoa(c.meant.sender))

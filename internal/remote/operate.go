@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"exchange/internal/admin"
+	"exchange/internal/failure"
 	"exchange/internal/reference"
 	"exchange/internal/replicaapi"
 
@@ -51,18 +52,22 @@ func (c *Client) PerformAndWarn(warnings io.Writer, addresses map[int]string, o 
 	if o == listMembers {
 		return c.askForMembers(warnings, addresses)
 	}
-	address, foreign := c.leaderOf(addresses, o)
+	address, seen := c.leaderOf(addresses, o)
 	if address == "" {
 		survey := c.Look(addresses, false)
 		for id, s := range survey.Answers() {
-			if _, asked := addresses[s.Leader]; s.Leader != 0 && !asked && foreign == "" {
+			if _, asked := addresses[s.Leader]; s.Leader != 0 && !asked && seen.foreign() == "" {
 				return nil, fmt.Errorf("replica %d does not lead; the leader is replica %d: give its address, or -c FILE", id, s.Leader)
 			}
 		}
 		return nil, noLeader(survey, "there is no leader, so nothing can be committed")
 	}
 	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
-		answer, answered, err := c.requestOnce(warnings, addresses, address, o, request)
+		query, err := requestFor(seen.Status(seen.Leader), o, request)
+		if err != nil {
+			return nil, err
+		}
+		answer, answered, err := c.requestOnce(warnings, addresses, address, o, query)
 		switch {
 		case o.ReadOnly && errors.Is(err, replicaapi.ErrLeaderChanged) && time.Now().Before(until):
 		case answered || o.ReadOnly:
@@ -77,24 +82,24 @@ func (c *Client) PerformAndWarn(warnings io.Writer, addresses map[int]string, o 
 		}
 		request = maps.Clone(request)
 		o.MarkRepeated(request)
-		if next, foreign := c.leaderOf(addresses, o); next != "" {
-			address = next
-		} else if foreign != "" {
+		if next, now := c.leaderOf(addresses, o); next != "" {
+			address, seen = next, now
+		} else if foreign := now.foreign(); foreign != "" {
 			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again%s", err, foreign)
 		}
 	}
 }
 
 // leaderOf returns the address at which to ask; empty: there is none. A replica that was named
-// alone may be read although it does not lead. foreign is that of the survey.
-func (c *Client) leaderOf(addresses map[int]string, o *admin.Operation) (address, foreign string) {
+// alone may be read although it does not lead. The survey says who leads.
+func (c *Client) leaderOf(addresses map[int]string, o *admin.Operation) (string, Survey) {
 	s := c.lookForLeader(addresses)
 	for _, address := range addresses {
 		if len(addresses) == 1 && o.ReadOnly && s.foreign() == "" {
-			return address, ""
+			return address, s
 		}
 	}
-	return addresses[s.Leader], s.foreign()
+	return addresses[s.Leader], s
 }
 
 // requestOnce sends one request to the replica at an address, which is one of addresses. answered
@@ -163,6 +168,9 @@ func (c *Client) ApplyFile(addresses map[int]string, o *admin.Operation, request
 // decode reads the answer to an operation. A refusal is an error that begins with what.
 func decode(what string, answer any) func(*fasthttp.Response) error {
 	return func(resp *fasthttp.Response) error {
+		if len(resp.Header.Peek(failure.UnconfirmedHeader)) > 0 {
+			return fmt.Errorf("%s: %w", what, failure.Unconfirmed(resp.Body()))
+		}
 		if resp.StatusCode() != fasthttp.StatusOK {
 			return fmt.Errorf("%s: %s", what, resp.Body())
 		}

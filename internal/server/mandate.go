@@ -5,6 +5,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
+	"exchange/internal/logon"
 	"exchange/internal/server/leader"
 )
 
@@ -32,6 +33,17 @@ func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
 		}
 	}
 	return o.Serve(m, request)
+}
+
+// Role implements admin.Replica. A login that has changed meanwhile gets the least role.
+func (m *mandate) Role() logon.Role {
+	if m.login.Name == "" {
+		return logon.Admin
+	}
+	if role, holds := m.r.operators.Role(m.login.Name, m.login.Credentials); holds {
+		return role
+	}
+	return logon.Viewer
 }
 
 func (m *mandate) holds() bool { return m.begun || !m.r.leader.Revokes(m.login) }

@@ -10,6 +10,7 @@ import (
 	"exchange/consensus"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/logon"
 	"exchange/internal/records"
 	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
@@ -20,6 +21,7 @@ import (
 type operated struct{ r *Replica }
 
 func (o operated) Config() *config.Config { return o.r.cfg }
+func (o operated) Role() logon.Role       { return logon.Admin }
 func (o operated) NewRequest() uint64     { return rand.Uint64()>>1 + 1 }
 func (o operated) Outdated() string       { return o.r.peers.Outdated() }
 func (o operated) FeedSession() string {

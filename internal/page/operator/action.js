@@ -63,11 +63,13 @@ export async function openAction({ name, fixed = {}, present = {} }) {
   const danger = dangerOf(name);
   current = { path, fixed, danger, previews: parameters.some((p) => p.Key === 'dry_run') };
   const movesMoney = parameters.some((p) => p.Key === 'transfer_id');
-  // The operator gives yes herself, unless a dry run says when it is needed.
-  const asksYes = movesMoney || !current.previews;
-  const asked = parameters.filter((p) => (!unasked.includes(p.Key) || (p.Key === 'yes' && asksYes)) && !(p.Key in fixed));
-  // A second click after a lost answer repeats the id, and so books nothing twice.
-  if (movesMoney) current.sent = { transfer_id: `page-${crypto.getRandomValues(new Uint32Array(3)).join('-')}` };
+  // For money, the operator gives yes herself. Otherwise a dry run says when it is needed.
+  const asked = parameters.filter((p) => (!unasked.includes(p.Key) || (p.Key === 'yes' && movesMoney)) && !(p.Key in fixed));
+  // A second click after a lost answer repeats the id, and so books nothing twice and begins no second day.
+  const requestID = `page-${crypto.getRandomValues(new Uint32Array(3)).join('-')}`;
+  if (movesMoney) current.sent = { transfer_id: requestID };
+  if (name === 'new-day') current.sent = { request_id: requestID };
+  if (name === 'end-day') current.sent = { yes: true }; // She confirms by typing the cluster's name.
   const folded = asked.length > longForm ? asked.filter((p) => !main.includes(p.Key)) : [];
   /** @param {Parameter[]} some */
   const fields = (some) => some.map((p) => field(p, current.sent?.[p.Key] ?? present[p.Key]));
@@ -151,7 +153,6 @@ function describeTransfer(t) {
     `The ${t.action === 'withdraw' ? 'withdrawal' : t.action} of ${t.amount} ${t.currency} is booked${t.repeated ? ' already, and not again' : ''} (id ${t.transfer_id}).`,
     ...[t, t.to].filter(Boolean).map((b) => `${b.participant} has ${b.balance} ${b.currency}, of which ${b.available} are available.`),
     ...warningLines(t.warnings),
-    t.without_cover?.length && `Warning: still trading without a check of buying power: ${t.without_cover.join(', ')}`,
   ].filter(Boolean).join('\n');
 }
 
@@ -199,7 +200,7 @@ async function submit(event) {
   try {
     const answer = await post(action.path, values, file);
     if (action !== current) return;
-    Object.assign(action, { previewed: preview, needsYes: Boolean(answer.needs_yes) });
+    Object.assign(action, { previewed: preview, needsYes: Boolean(answer.needs_yes || answer.doubt) });
     show(describe(answer), preview && (answer.changes?.length || ((answer.trade || answer.transfer_id) && !answer.repeated)) ? 'Carry out' : undefined);
     id('action-close').focus();
   } catch (error) {

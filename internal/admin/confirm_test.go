@@ -1,0 +1,55 @@
+package admin
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/failure"
+)
+
+// endingDay is a replica whose leader takes the further steps of a day's end.
+type endingDay struct{ *oneMarket }
+
+func (r endingDay) Read(f func(*book.Market, bool)) error {
+	if r.Phase() != book.StartOfMarketHours {
+		r.apply(EndOfDay(r.Market, nil)...)
+	}
+	return r.oneMarket.Read(f)
+}
+
+func TestTheLeaderRequiresAYes(t *testing.T) {
+	for _, c := range []struct {
+		request, why string
+		done         func(*oneMarket) bool
+	}{
+		{"end-day?operator=ann", "1 order would be cancelled", func(r *oneMarket) bool { return r.Resting() == 0 }},
+		{"trade/correct?match=2&price=1.05", "was at 10.00, and 1.05 is more than 10 %",
+			func(r *oneMarket) bool { return len(r.CancelledTrades()) > 0 }},
+	} {
+		s := traded(t)
+		s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 100, 5) // The seller's low limit allows the correction.
+		request, r := c.request, endingDay{s.r}
+		for _, no := range []string{"", "&yes=false"} {
+			err := serve(t, r, request+no)
+			if !errors.As(err, new(failure.Unconfirmed)) || !strings.Contains(err.Error(), c.why) || c.done(s.r) {
+				t.Errorf("%s: done is %t, error %v", request+no, c.done(s.r), err)
+			}
+		}
+		if err := serve(t, r, request+"&yes=true"); err != nil || !c.done(s.r) {
+			t.Errorf("%s with a yes: done is %t, error %v", request, c.done(s.r), err)
+		}
+	}
+}
+
+func TestHarmlessRequestsNeedNoYes(t *testing.T) {
+	s := traded(t)
+	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 100, 1)
+	if err := serve(t, s.r, "trade/correct?match=2&price=9.95"); err != nil {
+		t.Error(err)
+	}
+	if err := serve(t, endingDay{openMarket()}, "end-day"); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,30 @@
+package remote
+
+import (
+	"errors"
+	"net/url"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/admin"
+	"exchange/internal/failure"
+	"exchange/internal/replicaapi"
+)
+
+func TestAnOlderLeaderDestroysNothingWithoutAYes(t *testing.T) {
+	older := &replicaapi.Status{Build: replicaapi.Build{Behaviour: book.SafeBehaviour - 1}}
+	newer := &replicaapi.Status{Build: replicaapi.Build{Behaviour: book.SafeBehaviour}}
+	yes := url.Values{admin.YesKey: {"true"}}
+	for _, route := range []string{"end-day", "trade/correct", "member/remove", "member/move"} {
+		o := admin.At("/v1/" + route)
+		if _, err := requestFor(older, o, url.Values{}); !errors.As(err, new(failure.Unconfirmed)) {
+			t.Errorf("%s goes to an older leader without a yes: %v", route, err)
+		}
+		if sent, err := requestFor(older, o, yes); err != nil || sent.Has(admin.YesKey) {
+			t.Errorf("%s: an older leader gets %v, error %v", route, sent, err)
+		}
+		if sent, err := requestFor(newer, o, yes); err != nil || !sent.Has(admin.YesKey) {
+			t.Errorf("%s: a new leader gets %v, error %v", route, sent, err)
+		}
+	}
+}
