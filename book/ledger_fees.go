@@ -18,7 +18,8 @@ import (
 //  2. The fee of each fill is rounded once, in the venue's favour (units.fee). The fills of a
 //     buy for an amount of money share one rounding (units.addedFee).
 //  3. Rounding never takes more than a buyer has. A rebate is at most the fee of the trade's other
-//     side. Before cluster version 20, it may also take what the payee has available.
+//     side. It may also take what the payee has available if the payee itself is that side, and
+//     before cluster version 20.
 //  4. The trade stores the fees that were charged, so that a trade cancel returns exactly those.
 
 const (
@@ -191,7 +192,8 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 		fees.Rates[side] = min(r.Taker, o.FeeBound)
 		inForce += r.Taker
 	}
-	if rules.paysRebatesFromFees() {
+	isParty := s.payee == f.parties[Buy] || s.payee == f.parties[Sell]
+	if rules.paysRebatesFromFees() && !isParty {
 		fees.Rates = withoutNewLoss(fees.Rates, 0)
 	} else if rules.paysRebatesAsParty() {
 		fees.Rates = withoutNewLoss(fees.Rates, inForce)
@@ -205,7 +207,7 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 	}
 	switch {
 	case min(fees.Amounts[Buy], fees.Amounts[Sell]) >= 0:
-	case rules.paysRebatesAsParty() && (s.payee == f.parties[Buy] || s.payee == f.parties[Sell]):
+	case rules.paysRebatesAsParty() && isParty:
 		l.limitRebateOfParty(p, f, &fees)
 	default:
 		l.limitRebates(p, f.parties, &fees, rules)

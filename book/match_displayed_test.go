@@ -55,6 +55,7 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 	h.propose(InstrumentChange{InstrumentSpec: InstrumentSpec{Name: "ABC", Tick: 100, Lot: 1, ReferencePrice: perhaps(100 * 100)}})
 	h.propose(APIKeyChange{APIKey: APIKey{"k", "FIRM", "{}"}})
 	if public.IntN(2) == 0 {
+		h.propose(exempt("OTHER"))
 		h.propose(Transfer{"1", "FIRM", "USD", oneOf(public, "0.5", "1.04", "7", "1000"), false, "USD", "", false})
 		h.propose(Transfer{"2", "FIRM", "ABC", oneOf(public, "3", "1000"), false, "USD", "", false})
 	}

@@ -90,6 +90,7 @@ func newTurnFlow(t *testing.T, seed uint64, behaviour int) *turnFlow {
 	}
 	switch {
 	case f.hasFunds:
+		f.say("exempt OTHER", "exempt THIRD")
 		f.say("deposit a FIRM 300 ABC", "deposit b FIRM 3 USD", "limits THIRD max_open_orders=6 max_position=60",
 			"limits OTHER max_open_value=30000 max_day_value=900000")
 	case f.hasRate:

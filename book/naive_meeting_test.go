@@ -168,7 +168,7 @@ func (n *naive) clearWayOfRequest(o naiveOrder) {
 	n.nextIn[o.Session]-- // the void orders end before the request's sequence number is consumed
 	defer func() { n.nextIn[o.Session]++ }()
 	f, trades := n.firmOf(&o), !o.waits && !n.collects(&o)
-	hasLimits := f.funded || f.ParticipantLimits != ParticipantLimits{} || n.listings[o.Instrument].InstrumentLimits != InstrumentLimits{}
+	hasLimits := n.needsCover || f.funded || f.ParticipantLimits != ParticipantLimits{} || n.listings[o.Instrument].InstrumentLimits != InstrumentLimits{}
 	switch {
 	case !n.live(o.Instrument) || o.Qty < 1, !trades && (n.reference(o.Instrument) != 0 || !hasLimits):
 	case !trades, o.Type == MarketToLimit && o.Price == 0:

@@ -22,6 +22,7 @@ type naiveFirm struct {
 	ParticipantLimits
 	passed   []int64 // the second of each request that has recently counted against the order rate
 	funded   bool
+	exempt   bool
 	since    uint64           // the last match number before the first deposit
 	balances map[uint16]int64 // indexed by instrument; the key 0 is for money
 }
@@ -118,7 +119,7 @@ func (n *naive) because(e *Event, why Reason) {
 	if why.IsLimit() {
 		n.flow.saw(fmt.Sprintf("%v: %v", e.Kind, why))
 		e.Shown = n.breached
-	} else if why == InsufficientFunds {
+	} else if why == InsufficientFunds || why == NoDeposit {
 		n.flow.saw(fmt.Sprintf("%v: %v", e.Kind, why))
 	}
 }
@@ -139,6 +140,8 @@ func (n *naive) limitFault(o, old *naiveOrder) Reason {
 	case above(n.entryValue(o, o.Qty), l.MaxValue),
 		n.work.on && old != nil && above(o.notional*naiveTick+n.entryValue(o, o.open()), l.MaxValue):
 		return AboveMaxValue
+	case n.lacksCover(o):
+		return NoDeposit
 	case f.funded && o.Side == Buy && o.Price == 0 && !o.isStop() && n.collects(o):
 		return FundsNeedLimit
 	case f.funded && !n.covered(o, old):
@@ -229,6 +232,25 @@ func (n *naive) covered(o, old *naiveOrder) bool {
 	return amount <= n.availableTo(n.firmOf(o), currency, old)
 }
 
+func (n *naive) lacksCover(o *naiveOrder) bool {
+	return n.needsCover && !n.firmOf(o).funded && !n.firmOf(o).exempt
+}
+
+// endUncovered starts to cancel the orders of a firm that have lost their cover, and returns their
+// count. The firm nil stands for all firms.
+func (n *naive) endUncovered(f *naiveFirm) (orders int64) {
+	for _, o := range n.orders {
+		if n.lacksCover(o) && (f == nil || n.firmOf(o) == f) {
+			orders++
+		}
+	}
+	if orders != 0 {
+		n.sweep(&naiveSweep{why: NoDeposit, means: n.lacksCover,
+			saw: func(*naiveOrder) string { return "an order loses its cover" }})
+	}
+	return orders
+}
+
 // record applies a command that carries an encoded change (see Record), such as a deposit. It
 // supports only the kinds of change that the tests generate at random.
 func (n *naive) record(c *Command) {
@@ -236,7 +258,7 @@ func (n *naive) record(c *Command) {
 	if !last {
 		return
 	}
-	why, subject := NoReason, ""
+	why, subject, orders := NoReason, "", int64(0)
 	number := func(instrument string) uint16 { return uint16(instrument[1] - '0') }
 	changed := func(of byte, number uint16, subject string) {
 		e := n.event(ReferenceChanged)
@@ -274,13 +296,25 @@ func (n *naive) record(c *Command) {
 		}
 	case Transfer:
 		subject, why = r.ID, n.transfer(&r)
+		if n.fromVersion20 && why == NoReason && !n.needsCover {
+			n.needsCover = true
+			orders = n.endUncovered(nil)
+		}
+	case ParticipantTerms:
+		firm := slices.Index(n.firms, name(r.Name))
+		subject = r.Name
+		if f := &n.accounts[firm]; f.exempt != r.WithoutCover {
+			f.exempt = r.WithoutCover
+			changed(OfParticipant, uint16(firm), r.Name)
+			orders = n.endUncovered(f)
+		}
 	case TradeCancel:
 		why = n.cancelTrade(&r)
 	default:
 		why = MalformedRecord
 	}
 	e := n.event(RecordDone)
-	e.Code, e.InSeq, e.ClientID, e.Reason = c.Code, c.InSeq, name(subject), why
+	e.Code, e.InSeq, e.ClientID, e.Reason, e.Qty = c.Code, c.InSeq, name(subject), why, orders
 	if why != NoReason {
 		n.flow.saw(fmt.Sprintf("%T: %v", record, why))
 		e.Kind = RecordRefused
@@ -346,6 +380,9 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	if n.fromVersion15 && code == Correction && !n.allowsPrice(t, price, qty) {
 		return BeyondOrderLimit
 	}
+	if n.movesUncovered(t, qty-t.qty, price*qty-t.price*t.qty) {
+		return NotCovered
+	}
 	t.cancelled = true
 	n.settle(t, -t.qty, -t.qty*t.price)
 	n.amend(TradeCancelled, code, t, t, -t.qty)
@@ -364,6 +401,15 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 		n.retrail(i)
 	}
 	return NoReason
+}
+
+// movesUncovered reports whether changing a trade's shares and money would move them between a
+// pre-funded firm and a firm that has neither funds nor an exemption. It assumes that a firm which
+// gets its funds after a trade is exempt.
+func (n *naive) movesUncovered(t *naiveTrade, qty, sum int64) bool {
+	a, b := t.orders[0], t.orders[1]
+	return (qty != 0 || sum != 0) &&
+		(n.firmOf(a).funded && n.lacksCover(b) || n.firmOf(b).funded && n.lacksCover(a))
 }
 
 // allowsPrice reports whether a trade may be corrected to the given price. It checks only the order

@@ -38,6 +38,7 @@ type naive struct {
 	closes      [4]naiveTrade   // the last trade before today
 	accounts    [4]naiveFirm
 	deposited   [10]int64 // indexed by currency, like naiveFirm.balances
+	needsCover  bool      // true after a deposit under version 20; all instruments share their quote
 	hasCalendar bool
 	records     RecordReader
 	breached    int64 // the value of the exceeded limit, after a check has failed
@@ -49,6 +50,7 @@ type naive struct {
 
 	maxOrders, maxIDs int
 	shared            bool              // true if each session has only a share of the day's ids
+	fromVersion20     bool              // true from the cluster version SafeBehaviour on
 	fromVersion19     bool              // true from the cluster version olderPriceBehaviour on
 	fromVersion16     bool              // true from the cluster version MakersBehaviour on
 	fromVersion15     bool              // true from the cluster version TurnsBehaviour on

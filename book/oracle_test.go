@@ -200,6 +200,7 @@ func (o *oracle) endInPieces(most int) {
 		if most > 5 {
 			rules = knownBehaviour
 			o.naive.fromVersion15, o.naive.fromVersion16, o.naive.fromVersion19 = true, true, true
+			o.naive.fromVersion20 = true
 		}
 		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: rules}, nil)
 		w := naiveWork{on: true, left: most, earned: 1, saved: most, atOnce: 3 + most}

@@ -47,6 +47,7 @@ func TestOracleWithPhases(t *testing.T) {
 		"a request meets an auction's fills", "a stop waits again", "replace: a held order",
 		fmt.Sprintf("amended by {%v,%v}: over %s", TradeCancelled, Filled, truth),
 		fmt.Sprintf("book.TradeCancel: {%v;%v;%v}", UnknownTrade, TradeCancelledAlready, FundsGone),
+		"an order loses its cover", fmt.Sprint("rejected: ", NoDeposit),
 		fmt.Sprintf("book.Transfer: {%v;%v}", InsufficientFunds, OrdersWithoutFunds),
 	} {
 		for _, what := range each(pattern) {
@@ -70,6 +71,10 @@ func (f *flow) found(m *Market) {
 			ReferencePrice: f.mid[i] * naiveTick}})
 		f.propose(f.instrumentRules(i))
 	}
+	if f.n.fromVersion20 {
+		f.exempt("FIRM", true)
+		f.exempt("STRANGER", true)
+	}
 	for _, currency := range []string{"USD", "I1", "I2"} {
 		f.propose(Transfer{"first " + currency, "SISTER", currency,
 			map[bool]string{true: "20000", false: "300"}[currency == "USD"], false, "USD", "", false})
@@ -77,6 +82,12 @@ func (f *flow) found(m *Market) {
 }
 
 func (f *flow) propose(r Record) { f.pending, _ = f.venue.AppendRecord(f.pending, r, 0) }
+
+// exempt gives a firm its exemption from cover, or takes it away.
+func (f *flow) exempt(firm string, is bool) {
+	number, _ := f.venue.ParticipantByName(firm)
+	f.propose(ParticipantTerms{firm, AccountTerms{WithoutCover: is, Omnibus: f.n.customers.omnibus[number]}})
+}
 
 // perhaps returns value in a third of the cases, and otherwise 0.
 func (f *flow) perhaps(value int64) int64 { return value * int64(f.r.IntN(3)/2) }
@@ -113,6 +124,8 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	case k >= 60 && k < 75 && l.phase.IsCall():
 		f.now = max(f.now, n.time) + second
 		return Command{Kind: CallTimer, Instrument: i, Time: f.now}, true
+	case n.fromVersion20 && (k == 953 || k > 900 && !n.accounts[1].exempt): // FIRM never gets funds
+		f.exempt("FIRM", !n.accounts[1].exempt)
 	case k < 954:
 		return c, false
 	case k < 956: // an order arrives during a mass cancel by the exchange

@@ -9,6 +9,7 @@ import (
 // storyWithFee returns a market with a taker fee, in which values and fees have the same unit.
 func storyWithFee(t *testing.T, version int, rate int32) webStory {
 	s := newWebStoryUnder(t, version)
+	s.propose(exempt("FIRM"))
 	s.propose(Transfer{ID: "in", Participant: "OTHER", Currency: "ABC", Amount: "1000000", MarketCurrency: "USD"})
 	wantEqual(t, NoReason, s.propose(InstrumentFees{"ABC", FeeRates{Taker: rate}, "OTHER", "USD"}))
 	return s
@@ -51,7 +52,7 @@ func TestABuyForAnAmountCostsNoMore(t *testing.T) {
 			}
 		}
 	}
-	if exceeded[15] == 0 || exceeded[16] != 0 {
+	if exceeded[15] == 0 || exceeded[knownBehaviour] != 0 {
 		t.Errorf("orders that cost more than their funds, by cluster version: %v", exceeded)
 	}
 }

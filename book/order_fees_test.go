@@ -31,13 +31,19 @@ func (s *story) feesRecord(words []string) Record {
 		return ParticipantTerms{words[1], AccountTerms{FeeRates{rate(words[2]), rate(words[3])}, words[2] != "-",
 			words[3] != "-", false, false, false}}
 	case words[0] == "exempt" && len(words) == 2:
-		return ParticipantTerms{words[1], AccountTerms{WithoutCover: true}}
+		return exempt(words[1])
+	case words[0] == "no-terms" && len(words) == 2:
+		return ParticipantTerms{Name: words[1]}
 	case words[0] == "omnibus" && len(words) == 2:
 		return omnibus(words[1], true)
 	case words[0] == "cover" && len(words) == 2:
 		return CoverRule{words[1] == "on"}
 	}
 	return nil
+}
+
+func exempt(participant string) Record {
+	return ParticipantTerms{participant, AccountTerms{WithoutCover: true}}
 }
 
 func (s *story) ledgerRows() (out string) {
@@ -140,7 +146,7 @@ func TestRowsExplainEveryBalanceWhileFeesChange(t *testing.T) {
 			switch k := r.IntN(100); {
 			case step == 0:
 				a.venueFlow, f.applied = f, a.follow
-				for _, line := range []string{"participant HOUSE", "deposit a FIRM 0.3 USD", "deposit b FIRM 30 ABC"} {
+				for _, line := range []string{"participant HOUSE", "exempt OTHER", "deposit a FIRM 0.3 USD", "deposit b FIRM 30 ABC"} {
 					f.line(line)
 				}
 			case k < 3 || step == 1:

@@ -63,6 +63,9 @@ func (m *Market) checkFunds() error {
 	}
 	for n := uint16(1); int(n) <= m.NumParticipants(); n++ {
 		for _, b := range m.Balances(n) {
+			if m.rules.requiresCover() && !m.ledger.charges && !m.ledger.keeps(b.Currency) {
+				return fmt.Errorf("participant %d has %v, which is not kept", n, b)
+			}
 			if b.Hold.IsNegative() || b.Available().IsNegative() || !m.HasFunds(n) {
 				return fmt.Errorf("participant %d has %v", n, b)
 			}
@@ -73,6 +76,9 @@ func (m *Market) checkFunds() error {
 	for slot := range m.orders.All {
 		o := m.order(slot)
 		n := m.Session(o.Session).Participant
+		if m.rules.requiresCover() && m.lacksCover(m.accountOf(o.Session), o.Instrument) && !m.isVoid(slot) {
+			return fmt.Errorf("order %d can trade without cover", o.ID)
+		}
 		if !m.HasFunds(n) {
 			continue
 		}
@@ -121,7 +127,7 @@ func TestFundsAreConservedAndNeverNegative(t *testing.T) {
 			seen[why] += count
 		}
 	}
-	for _, why := range []Reason{InsufficientFunds, FundsNeedLimit, OrdersWithoutFunds, FundsLeft} {
+	for _, why := range []Reason{InsufficientFunds, FundsNeedLimit, OrdersWithoutFunds, FundsLeft, NoDeposit} {
 		if seen[why] == 0 {
 			t.Errorf("the flow never had %q", why)
 		}

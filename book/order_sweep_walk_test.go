@@ -42,10 +42,6 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 		{offers, "B enter n buy 1@102 ABC post", "n accepted 1/1, then"},
 		{offers, "B enter n buy 1@best ABC", "n accepted 1/1, live filled 0/1, n filled 0/1, then"},
 		{"O enter 1 buy 1@90 ABC post; " + offers, "O replace 2 1 1@102 post", "2 replaced 1/1, then"},
-		// Orders that cannot rest.
-		{large, "B enter h sell 1@90 ABC ioc; B mass-cancel m session", "m mass-cancelled 0/0, then, h accepted 1/1, h filled 0/1"},
-		{large, "B enter h sell 1@market ABC; B mass-cancel m session; phase ABC intraday",
-			"m mass-cancelled 0/0, then, h accepted 1/1, h" + gone},
 		// A reduction behind a waiting Replace.
 		{"O enter 1 sell 99@110 ABC; " + large, "O replace 2 1 99@130; O cancel 2 10", "1" + cut + ", then, 1 filled 0/10"},
 		{"O enter 1 sell 99@110 ABC; " + large, "O replace 2 1 99@130; O modify 1 0 code=S", "1 cancelled 0/99 cancelled on request, then"},
@@ -201,5 +197,20 @@ func TestReadsWhatTheSixteenthVersionWrote(t *testing.T) {
 	const want = "3" + gone + ", then, c" + gone + ", m mass-cancelled 0/3, n accepted 1/1"
 	if got := s.reportsOfOther("O cancel 2 0"); got != want || s.m.Resting() != 1 {
 		t.Errorf("%d orders rest after\n%s", s.m.Resting(), got)
+	}
+}
+
+func TestAMassCancelEndsWaitingOrdersThatCannotRest(t *testing.T) {
+	const (
+		large = "A enter bid buy 9@90 ABC; A enter s sell 1000@100 ABC show=1; A enter large buy 2000@120 ABC ioc"
+		gone  = "h accepted 1/1, h cancelled 0/1 cancelled on request"
+	)
+	for lines, spared := range map[string]string{
+		"B enter h sell 1@90 ABC ioc; B mass-cancel m session":                     "h accepted 1/1, h filled 0/1",
+		"B enter h sell 1@90 ABC fok; B mass-cancel m participant":                 "h accepted 1/1, h filled 0/1",
+		"B enter h sell 1@market ABC; B mass-cancel m session; phase ABC intraday": gone,
+	} {
+		wantEqual(t, gone+", m mass-cancelled 0/1, then", makersStory(t, SafeBehaviour, large).reportsOfOther(lines))
+		wantEqual(t, "m mass-cancelled 0/0, then, "+spared, makersStory(t, SafeBehaviour-1, large).reportsOfOther(lines))
 	}
 }

@@ -63,7 +63,7 @@ import (
 //	calendar|rules|limits NAME [FIELD=VALUE ...]
 //	cancel-trade MATCH [FIELD=VALUE ...]
 //	deposit|withdraw ID PARTICIPANT AMOUNT CURRENCY
-//	end-funds|omnibus PARTICIPANT
+//	end-funds|omnibus|exempt|no-terms PARTICIPANT
 //
 // A session's commands begin with its name, such as A. A digit in place of the name is a session
 // number, which may be retired. The ID or NAME "-" stands for an empty id.

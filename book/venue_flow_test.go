@@ -121,6 +121,9 @@ func playVenueFlow(t *testing.T, version int, seed uint64, steps int, inPieces, 
 		if withFunds && (step < 4 || ofFunds.IntN(12) == 0) {
 			f.line(randomTransfer(ofFunds, step))
 		}
+		if withFunds && f.m.rules.requiresCover() && step%100 == 5 {
+			f.line(oneOf(ofFunds, "exempt ", "exempt ", "no-terms ") + "OTHER")
+		}
 	})
 }
 

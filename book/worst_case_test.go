@@ -98,6 +98,8 @@ func (a *attack) begin() {
 	}
 	a.propose(APIKeyChange{APIKey: APIKey{"w", "WORST", "{}"}})
 	a.propose(APIKeyChange{APIKey: APIKey{"f", "FUNDED", "{}"}})
+	a.propose(exempt("WORST"))
+	a.propose(exempt("OTHER"))
 	a.propose(Transfer{"1", "FUNDED", "USD", "20000", false, "USD", "", false})
 }
 
