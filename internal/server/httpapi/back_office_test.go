@@ -99,10 +99,10 @@ func TestJSONRequests(t *testing.T) {
 	for request, want := range map[string]string{
 		`deposit {"participant":"A","currency":"USD","amount":123456789012.345678,"transfer_id":"t","operator":"eve"}`: "amount=123456789012.345678&currency=USD&operator=admin&participant=A&transfer_id=t",
 		`session/add {"name":"S","networks":["10.0.0.1","10.0.0.2"],"may_reset":true,"version":null}`:                  "may_reset=true&name=S&networks=10.0.0.1%2C10.0.0.2&operator=admin",
-		`apply {"file":"x","dry_run":true}`: "dry_run=true&file=x&operator=admin",
-		`new-day {"reset":"keep"}`:          "operator=admin&reset=false",
-		`halt {}`:                           "operator=admin",
-		`halt symbol=ABC`:                   "operator=admin&symbol=ABC",
+		`apply {"file":"x","dry_run":true}`:         "dry_run=true&file=x&operator=admin",
+		`new-day {"reset":"keep","request_id":"a"}`: "operator=admin&request_id=a&reset=false",
+		`halt {}`:         "operator=admin",
+		`halt symbol=ABC`: "operator=admin&symbol=ABC",
 		// The following requests are refused.
 		`deposit {"participant":"A","currency":"USD","amount":"1"}`: "", `halt {"symbl":"ABC"}`: "", `halt ["ABC"]`: "",
 		`halt {"symbol":"ABC"`: "", `halt {"symbol":{}}`: "", `halt {"symbol":"ABC","symbol":null}`: "",

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/internal/admin"
+	"exchange/internal/failure"
 	"exchange/internal/ledger"
 	"exchange/internal/membership"
 	"exchange/internal/server/leader"
@@ -60,6 +61,9 @@ func answerOperation(c *fasthttp.RequestCtx, result any, err error) {
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
 	case errors.Is(err, ledger.ErrGap):
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
+	case errors.As(err, new(failure.Unconfirmed)):
+		c.Error(err.Error(), fasthttp.StatusConflict)
+		c.Response.Header.Set(failure.UnconfirmedHeader, "true")
 	default:
 		c.Error(err.Error(), fasthttp.StatusConflict)
 	}

@@ -12,7 +12,8 @@ import (
 // A request with an invalid parameter is refused, and changes nothing.
 func TestWhatOperatorsMistype(t *testing.T) {
 	h := startingServer()
-	for _, path := range []string{"/v1/switchover?to=two", "/v1/switchover?to=-1", "/v1/switchover?to=9", "/v1/switchover?to=257", "/v1/new-day?reset=perhaps", "/v1/new-day?reset"} {
+	for _, path := range []string{"/v1/switchover?to=two", "/v1/switchover?to=-1", "/v1/switchover?to=9", "/v1/switchover?to=257", "/v1/new-day?request_id=a&reset=perhaps",
+		"/v1/new-day?request_id=a&reset"} {
 		c := asked("POST", path, "localhost", "127.0.0.1")
 		h.handle(c)
 		if c.Response.StatusCode() != fasthttp.StatusBadRequest {

@@ -59,10 +59,6 @@ type Replica struct {
 	// Operate executes an operator's request. It fails if the login is no longer valid when the
 	// request's first command is queued.
 	Operate func(o *admin.Operation, request url.Values, login leader.Login) (any, error)
-	// FileFollowed reports whether the changes of reference data that this replica's configuration
-	// file asks for have been made. It also returns true if this replica, as the leader, has tried
-	// to make them and failed.
-	FileFollowed func() bool
 	// ReadIndex returns the index of the last committed entry, or nil unless a majority confirms in
 	// time that this replica leads. AwaitApplied waits until an entry is applied. read_index.go
 	// uses both.

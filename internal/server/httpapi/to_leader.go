@@ -115,6 +115,9 @@ func (h *Server) askLeader(c *fasthttp.RequestCtx, to config.Member, o *admin.Op
 	c.SetStatusCode(a.StatusCode())
 	c.SetContentTypeBytes(a.Header.ContentType())
 	c.SetBody(a.Body())
+	if v := a.Header.Peek(failure.UnconfirmedHeader); len(v) > 0 {
+		c.Response.Header.SetBytesV(failure.UnconfirmedHeader, v)
+	}
 	return nil
 }
 

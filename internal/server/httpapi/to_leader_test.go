@@ -54,7 +54,7 @@ func TestAnActionDoesNotWaitForAReplacedLeader(t *testing.T) {
 		status     int
 		executed   int32
 	}{
-		"a new day is not repeated":         {"/v1/new-day", "{}", 3, fasthttp.StatusBadGateway, 0},
+		"a halt is not repeated":            {"/v1/halt", "{}", 3, fasthttp.StatusBadGateway, 0},
 		"a new participant is not repeated": {"/v1/participant/add", `{"name":"ANN"}`, 3, fasthttp.StatusBadGateway, 0},
 		"a deposit goes to the successor":   {"/v1/deposit", deposit, 3, fasthttp.StatusOK, 1},
 		"the follower is the successor":     {"/v1/deposit", deposit, 1, fasthttp.StatusOK, 1},
