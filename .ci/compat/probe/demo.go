@@ -10,8 +10,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"time"
+
+	"exchange/internal/config"
 )
 
 const (
@@ -33,10 +34,13 @@ type demo struct {
 	// ctx is done when the demo ends.
 	ctx  context.Context
 	file clusterFile
+	// token is the first replica's, and is the login for the operators' routes.
+	token string
 }
 
 // clusterFile is the demo's cluster.json.
 type clusterFile struct {
+	Cluster  string
 	Leader   int
 	Replicas []struct{ HTTP string }
 	Keys     []apiKey `json:"api_keys"`
@@ -58,10 +62,7 @@ func probeDemo(program, steps string, seen, wanted *lineSet, complete func() boo
 
 	// The long heartbeat keeps the leader on a busy host.
 	args := []string{"demo", "--dir", d.values["dir"], "--traders", "0", "--durability", "memory",
-		"--heartbeat", "100ms", "--for", lifetime}
-	if help, _ := exec.Command(program, "demo", "--help").Output(); bytes.Contains(help, []byte("--nats")) {
-		args = append(args, "--nats")
-	}
+		"--heartbeat", "100ms", "--for", lifetime, "--nats"}
 	output, err := os.Create(filepath.Join(work, "output"))
 	if err != nil {
 		return nil, err
@@ -85,17 +86,19 @@ func probeDemo(program, steps string, seen, wanted *lineSet, complete func() boo
 	if err := d.awaitStart(output.Name(), ended); err != nil {
 		return nil, err
 	}
+	first := config.Config{Cluster: d.file.Cluster, Dir: d.values["dir"], ID: 1}
+	d.token = first.Token()
 	return d.runSteps(steps, complete), nil
 }
 
-// readyText is what a demo prints when it is ready: how to end it, or at 224094b what to try.
-var readyText = regexp.MustCompile(`Ctrl-C|and then: +kill -9`)
+// readyText is a part of what a demo prints when it is ready.
+const readyText = "Ctrl-C"
 
 // awaitStart waits until the demo is ready.
 func (d *demo) awaitStart(outputFile string, ended <-chan struct{}) error {
 	for deadline := time.After(timeout); ; {
 		output, _ := os.ReadFile(outputFile)
-		if readyText.Match(output) {
+		if bytes.Contains(output, []byte(readyText)) {
 			text, err := os.ReadFile(filepath.Join(d.values["dir"], "cluster.json"))
 			if err != nil {
 				return err

@@ -16,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"exchange/internal/config"
 )
 
 // stepPrefix begins the line which says that a step has succeeded.
@@ -149,7 +151,9 @@ func (d *demo) requestAt(address, name, method, target, body string) error {
 	if err != nil {
 		return err
 	}
-	if len(d.file.Keys) > 0 && !strings.HasPrefix(target, "/v1/") {
+	if strings.HasPrefix(target, "/v1/") || target == "/" {
+		request.Header.Set(config.TokenHeader, d.token)
+	} else if len(d.file.Keys) > 0 {
 		login := d.file.Keys[0].login(method, target, body)
 		request.Header.Set("CB-ACCESS-KEY", login["key"])
 		request.Header.Set("CB-ACCESS-PASSPHRASE", login["passphrase"])
