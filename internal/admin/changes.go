@@ -340,8 +340,8 @@ func (e *edit) preview(planned []reference.Change) error {
 		}
 		change := Change{Action: c.Action(), Kind: c.Kind.String(), Name: c.Name, Settings: c.Settings(),
 			Difference: c.Difference(), Understood: c.Understood(), returns: bringsBack(&c)}
-		if c.From != nil && (c.Kind != reference.Participant || c.To == nil) {
-			touched = append(touched, touchedEntry{len(e.answer.Changes), c.From, c.Record()})
+		if record := endingRecord(&c); record != nil {
+			touched = append(touched, touchedEntry{len(e.answer.Changes), c.From, record})
 		}
 		e.answer.Changes = append(e.answer.Changes, change)
 	}
@@ -384,7 +384,11 @@ func (e *edit) decide(planned []reference.Change) error {
 			}
 			a.Done++
 			if !c.NextDay {
-				a.Orders, c.Orders = a.Orders-c.Orders+int(events[i].Qty), int(events[i].Qty)
+				ended := 0
+				for _, event := range own {
+					ended += int(event.Qty)
+				}
+				a.Orders, c.Orders = a.Orders-c.Orders+ended, ended
 			}
 		}
 	}

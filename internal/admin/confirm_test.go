@@ -53,3 +53,23 @@ func TestHarmlessRequestsNeedNoYes(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestOrdersLoseTheirCoverOnlyWithAYes(t *testing.T) {
+	const deposit = "deposit?participant=FIRM2&currency=USD&amount=5&transfer_id=a"
+	for _, requests := range [][]string{
+		{deposit},
+		{"participant/change?name=FIRM1&without_cover=true", deposit,
+			"participant/change?name=FIRM1&without_cover=false"},
+	} {
+		s, last := traded(t), requests[len(requests)-1]
+		must(t, s.r, requests[:len(requests)-1]...)
+		err := serve(t, s.r, last)
+		if !errors.As(err, new(failure.Unconfirmed)) || !strings.Contains(err.Error(), "1 order ") || s.r.Resting() != 1 {
+			t.Errorf("%s leaves %d orders; error %v", last, s.r.Resting(), err)
+		}
+		said := s.ask(last+"&yes=true", nil)
+		if s.r.Resting() != 0 || last != deposit && !strings.Contains(said, "ends 1 order") {
+			t.Errorf("%s with a yes leaves %d orders: %s", last, s.r.Resting(), said)
+		}
+	}
+}

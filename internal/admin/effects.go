@@ -12,6 +12,23 @@ type touchedEntry struct {
 	record book.Record
 }
 
+// endingRecord returns the record of a change that may end orders, or nil if it has none. A
+// participant that stays loses orders only with its exemption from cover.
+func endingRecord(c *reference.Change) book.Record {
+	if c.From == nil {
+		return nil
+	}
+	if c.Kind != reference.Participant || c.To == nil {
+		return c.Record()
+	}
+	for _, record := range c.Records() {
+		if _, is := record.(book.ParticipantTerms); is {
+			return record
+		}
+	}
+	return nil
+}
+
 // previewsInLook bounds the previews in one look at the market, while orders wait.
 const previewsInLook = 64
 
@@ -22,7 +39,7 @@ func (e *edit) previewEffects(touched []touchedEntry) (err error) {
 	preview := func(m *book.Market, t touchedEntry) (hasOrders bool) {
 		change, p := &e.answer.Changes[t.change], m.Preview(t.record)
 		change.Orders, change.NextDay = p.Orders+p.OrdersNextDay, p.Pending
-		if t.entry.Kind == reference.Participant {
+		if t.entry.Kind == reference.Participant && change.Action == "remove" {
 			if keys == nil {
 				keys = keysByParticipant(m)
 			}

@@ -434,7 +434,7 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 // EndedFunds is the answer to end-funds.
 type EndedFunds struct {
 	Participant string `json:"participant"`
-	// Refused: the market requires cover, so the participant cannot trade.
+	// Refused is true if the participant now lacks the cover that orders need.
 	Refused bool `json:"orders_refused,omitempty"`
 }
 
@@ -452,7 +452,7 @@ func serveEndFunds(r Replica, request url.Values) (any, error) {
 	return a, enact(r, "end-funds", request, &enactment{subject: name, result: "done",
 		record: func(m *book.Market) (book.Record, error) {
 			number, err := holder(m, name)
-			a.Refused = book.AccountsOf(m).CoverRequired() && !book.AccountsOf(m).Terms(number).WithoutCover
+			a.Refused = book.AccountsOf(m).NeedsCover() && !book.AccountsOf(m).Terms(number).WithoutCover
 			return book.FundsEnd{Participant: name}, err
 		}})
 }
