@@ -131,7 +131,8 @@ func (g group) passwordHelp() string {
 	switch g.kind {
 	case reference.Session:
 		return "NAME is SENDER>TARGET, or SENDER alone with the target of the other sessions. Without " +
-			"--certificate or a flag for the password, a password is generated and shown once."
+			"--certificate or a flag for the password, a password is generated and shown once. With " +
+			"--password-hash '' it has none, and logs on only with gateway.allow_no_credentials."
 	case reference.Account:
 		return generatedHelp
 	case reference.Operator:

@@ -59,7 +59,7 @@ func TestACommandGoesToTheSuccessorOfAFrozenLeader(t *testing.T) {
 
 func TestACommandThatIsNotRepeatableEndsWithItsLeader(t *testing.T) {
 	addresses, executed := freezingLeader(t)
-	_, err := NewClient().Perform(addresses, admin.At("/v1/new-day"), url.Values{})
+	_, err := NewClient().Perform(addresses, admin.At("/v1/halt"), url.Values{})
 	if !errors.Is(err, replicaapi.ErrLeaderChanged) || !strings.Contains(err.Error(), "may have been done") ||
 		executed.Load() != 0 {
 		t.Errorf("the successor has executed it %d times: %v", executed.Load(), err)

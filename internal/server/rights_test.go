@@ -70,8 +70,8 @@ func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
 	refusesAll := func(when string, editing bool) {
 		t.Helper()
 		queued := r.leader.Queued()
-		for route, query := range map[string]string{"block": "participant=FIRM", "halt": "", "switchover": "", "new-day": "",
-			"participant/add": "name=NEW", "key/add": "participant=FIRM", "member/remove": "id=3"} {
+		for route, query := range map[string]string{"block": "participant=FIRM", "halt": "", "switchover": "",
+			"new-day": "session=NEXT", "participant/add": "name=NEW", "key/add": "participant=FIRM", "member/remove": "id=3"} {
 			request, _ := url.ParseQuery(query + "&operator=ann")
 			if editing && strings.Contains(route, "/") {
 				continue // this request would block, because the test holds the leader's Editor
