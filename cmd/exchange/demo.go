@@ -133,7 +133,7 @@ func runDemo(out io.Writer, o demoOptions) error {
 	f := c.Describe()
 	said := append(pageLines(d, f, p), banner(c.Dir(), o.Dir != "", d.Leader, o.Serve, f, p)...)
 	if o.File != nil {
-		warnings := append(o.File.CurrencyWarnings(), o.File.FeeWarnings()...)
+		warnings := o.File.CurrencyWarnings()
 		if o.Listen != "" {
 			warnings = append(warnings, o.File.NetworkWarnings()...)
 		}

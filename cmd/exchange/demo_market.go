@@ -3,10 +3,12 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,19 +59,39 @@ func readAdminLine(a *market.Action) error {
 	if err := c.ParseFlags(rest); err != nil {
 		return fmt.Errorf("%w; see `exchange %s --help`", err, c.CommandPath())
 	}
+	a.Operation = strings.TrimPrefix(c.CommandPath(), "admin ")
+	if err := completeAction(a, c); err != nil {
+		return err
+	}
 	if f := c.Flags(); f.Changed("dir") || f.Changed("config") || f.Changed("http") {
 		return errors.New("an action is for this demo; leave out --dir, --config and --http")
 	}
 	if err := cmp.Or(c.ValidateArgs(c.Flags().Args()), c.ValidateFlagGroups()); err != nil {
 		return fmt.Errorf("%w; see `exchange %s --help`", err, c.CommandPath())
 	}
-	a.Operation = strings.TrimPrefix(c.CommandPath(), "admin ")
 	o := admin.At("/v1/" + strings.ReplaceAll(a.Operation, " ", "/"))
 	a.Request = typedParameters(o, c)
 	if o.Prepare == nil {
 		return nil
 	}
 	return o.Prepare(maps.Clone(a.Request))
+}
+
+// completeAction adds the flags that protect an operator from a repetition or a slip. The demo runs
+// an action once in each round, and nobody is there to answer a question.
+func completeAction(a *market.Action, c *cobra.Command) error {
+	flag, value := "", ""
+	switch a.Operation {
+	case "deposit", "withdraw", "transfer", "new-day":
+		flag, value = "id", "action-"+rand.Text()[:12]
+	case "end-day", "trade correct":
+		flag, value = "yes", "true"
+	}
+	if flag == "" || c.Flags().Changed(flag) {
+		return nil
+	}
+	a.Words = slices.Insert(a.Words, 0, "--"+flag+"="+value)
+	return c.Flags().Set(flag, value)
 }
 
 // typedParameters returns a command's arguments and flags by the keys of its operation. Unlike

@@ -78,7 +78,7 @@ func checkBrokerRepairs(t *testing.T, bin string) {
 	t.Log("a new stream that leaves out a trade cancel, and then a complete one")
 	kill(v.bridge)
 	v.run("admin trade cancel 3")
-	v.run("admin new-day")
+	v.run("admin new-day --id second")
 	must(t, js.DeleteStream(t.Context(), "EXCHANGE"))
 	v.awaitRecords("DAY0000002")
 	v.startBridge("--from-day", "DAY0000002")
@@ -122,7 +122,7 @@ func newBrokerVenue(t *testing.T, bin string) *brokerVenue {
 	text, err := c.Encode()
 	must(t, err)
 	must(t, os.WriteFile(v.file("replica.toml"), text, 0o600))
-	v.startReplica()
+	v.startReplica("--found")
 	v.run("admin participant add HOUSE")
 	v.run("admin participant add BROKER --omnibus")
 	v.run("admin instrument add XYZ1 --tick 0.005 --lot 1 --maker-fee=-0.05% --taker-fee 0.1% --fees-to HOUSE")
@@ -156,8 +156,8 @@ func kill(c *exec.Cmd) {
 	_ = c.Wait()
 }
 
-func (v *brokerVenue) startReplica() {
-	v.replica = v.start(v.exchange("serve"))
+func (v *brokerVenue) startReplica(flags ...string) {
+	v.replica = v.start(v.exchange(append([]string{"serve"}, flags...)...))
 	natstest.Await(v.t, "an open market", func() error { return v.exchange("admin", "resume").Run() })
 }
 

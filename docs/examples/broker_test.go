@@ -45,7 +45,7 @@ func checkBrokerKills(t *testing.T, bin string) {
 		must(t, err)
 		return out
 	}
-	run("admin participant add BROKER --omnibus")
+	run("admin participant add BROKER --omnibus --without-cover")
 	must(t, os.WriteFile(key, run("admin key add BROKER --max-rate 0 --json"), 0o600))
 	file, err := cluster.ReadFile(demo)
 	must(t, err)

@@ -80,7 +80,7 @@ func runTestsInCI(t *testing.T, bin string) {
 }
 
 // shortConfiguration prints the file whose sizes the manual quotes.
-const shortConfiguration = "config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --dir /var/lib/exchange"
+const shortConfiguration = "config print-defaults --short --hosts 127.0.0.1,127.0.0.2,127.0.0.3 --dir /var/lib/exchange"
 
 func checkClients(t *testing.T, bin string, released bool) {
 	exchange, dir := filepath.Join(bin, "exchange"), filepath.Join(t.TempDir(), "demo")

@@ -4,6 +4,7 @@ package examples_test
 
 import (
 	"bytes"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -64,7 +65,7 @@ func checkHedger(t *testing.T, bin string) {
 		time.Sleep(time.Duration(rng.IntN(3000)) * time.Microsecond)
 		kill(hedger)
 		if round == 1 {
-			operator("admin new-day --numbers reset")
+			operator("admin new-day --numbers reset --id " + fmt.Sprint(rand.Uint64()))
 		}
 	}
 	hedger = start("hedger", c.Members()[0].FIX, "hedging")

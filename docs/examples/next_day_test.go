@@ -62,9 +62,9 @@ func TestFeedExamplesFollowIntoTheNextDay(t *testing.T) {
 		}
 	}
 	trade("11")
-	run("admin new-day", "")
+	run("admin new-day --id second", "")
 	trade("22")
 	run("admin end-day", "")
-	run("admin new-day", "")
+	run("admin new-day --id third", "")
 	trade("33")
 }

@@ -5,6 +5,7 @@ package examples_test
 import (
 	"bytes"
 	"encoding/csv"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -51,7 +52,8 @@ func checkRestarts(t *testing.T, bin string) {
 				_ = p.Wait()
 			}
 		}
-		if out, err := command(t, program, "admin", "new-day", "--numbers", "reset", "-c", c.Config(1)).Output(); err != nil {
+		if out, err := command(t, program, "admin", "new-day", "--id", fmt.Sprint(rand.Uint64()),
+			"--numbers", "reset", "-c", c.Config(1)).Output(); err != nil {
 			t.Fatalf("new-day: %v\n%s", err, out)
 		}
 	}

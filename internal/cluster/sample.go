@@ -35,7 +35,7 @@ var (
 )
 
 // SampleMarket fills in instruments, participants and sessions of the demo. The passwords are made
-// for this run.
+// for this run. The participants have no funds, and trade on credit beside those that have some.
 func SampleMarket(c *config.Config) {
 	c.Instruments = nil
 	for _, s := range append(append([]string(nil), ActiveSymbols...), IdleSymbols...) {
@@ -66,6 +66,10 @@ func SampleMarket(c *config.Config) {
 	}
 	account("OT", OUCHTraders, LoadFirm)
 	account("OUCH", FreeAccounts)
+	c.ParticipantLimits = map[string]config.ParticipantLimits{}
+	for _, name := range c.Participants {
+		c.ParticipantLimits[name] = config.ParticipantLimits{WithoutCover: true}
+	}
 }
 
 // demoOperator logs in at a demo's ports admin.

@@ -8,7 +8,6 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/demo/market"
-	"exchange/internal/reference"
 )
 
 // apply takes step 3 of changes.go.
@@ -38,7 +37,9 @@ func (c *changes) apply() error {
 		}
 	}
 	c.record.NoteApplied(c.cluster.Base())
-	c.report(planned)
+	if c.options.File != nil {
+		c.report(planned)
+	}
 	return c.saveRecord()
 }
 
@@ -70,17 +71,7 @@ func (c *changes) preview() (planned []admin.Change, err error) {
 		cause := strings.TrimPrefix(strings.ReplaceAll(err.Error(), admin.FileName, "the result"), "apply: ")
 		return nil, c.refusal(fmt.Errorf("%s\nUndo that edit, or start an empty market with --fresh", cause))
 	}
-	planned = answer.(*admin.Changes).Changes
-	losses := c.market.FeeWarnings()
-	if len(losses) > 0 && slices.ContainsFunc(planned, changesFees) {
-		return nil, c.refusal(fmt.Errorf("%s; correct the fees", losses[0]))
-	}
-	return planned, nil
-}
-
-func changesFees(change admin.Change) bool {
-	return slices.ContainsFunc(change.Settings,
-		func(s reference.SettingChange) bool { return strings.HasSuffix(s.Key, "_fee") })
+	return answer.(*admin.Changes).Changes, nil
 }
 
 // removeKeys removes the keys of the leaving firms. A firm may stay as a participant of the file's
@@ -129,7 +120,7 @@ func (c *changes) makeChanges(planned []admin.Change) error {
 	_, err := c.perform(admin.Apply.Path(), url.Values{admin.FileKey: {string(c.next.Export())}, "yes": {"true"}})
 	if err != nil {
 		return fmt.Errorf("only a part of %s was applied: %w; correct the file, and start the demo again",
-			c.options.MarketFile, err)
+			c.source(), err)
 	}
 	return nil
 }
@@ -154,15 +145,18 @@ func (c *changes) setPrices(planned []admin.Change) error {
 
 // setCover follows an edit of funds.require_cover.
 func (c *changes) setCover([]admin.Change) error {
-	required, state := c.cluster.Base().Funds.RequireCover, "off"
+	required := c.cluster.Base().Funds.RequireCover
 	if required == c.record.RequireCover {
 		return nil
 	}
 	if required {
-		state = "on"
+		_, err := c.perform("/v1/require-cover", url.Values{"state": {"on"}})
+		return err
 	}
-	_, err := c.perform("/v1/require-cover", url.Values{"state": {state}})
-	return err
+	// The leader refuses this if every instrument has a currency that is kept in balances. That does
+	// no harm, because the firms without funds are exempt by now.
+	_, _ = c.perform("/v1/require-cover", url.Values{"state": {"off"}})
+	return nil
 }
 
 // report tells the user what the file has changed, and what it has not brought back.

@@ -36,18 +36,16 @@ type changes struct {
 	joining, returning, leaving []string
 }
 
-// followFile makes the market agree with the file. A new market does so from its start.
+// followFile makes the market agree with the file. A new market does so from its start. The sample
+// market counts as a file, which a newer program may have edited.
 func (r *round) followFile() (err error) {
-	r.wanted = reference.NewData() // the replicas follow the sample market by their own files
-	if r.options.File != nil {
-		r.wanted, _, err = parseExport(string(reference.OfConfig(r.cluster.Base()).Export()))
-	}
+	r.wanted, _, err = parseExport(string(reference.OfConfig(r.cluster.Base()).Export()))
 	if err != nil || !r.cluster.Continues() {
 		r.market.Record.NoteApplied(r.cluster.Base())
 		return err
 	}
 	c, err := r.plan()
-	if err != nil || r.options.File == nil {
+	if err != nil {
 		return err
 	}
 	err = cmp.Or(c.checkJoining(), c.checkFunds(), c.checkHoldings(), c.checkDecimals())
@@ -59,8 +57,10 @@ func (r *round) followFile() (err error) {
 
 func (c *changes) refusal(why error) error {
 	return fmt.Errorf("the market in %s cannot continue with %s, and stays as it was: %w", c.cluster.Dir(),
-		c.options.MarketFile, why)
+		c.source(), why)
 }
+
+func (c *changes) source() string { return cmp.Or(c.options.MarketFile, "the sample market") }
 
 // plan takes step 1.
 func (r *round) plan() (*changes, error) {
@@ -73,12 +73,8 @@ func (r *round) plan() (*changes, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &changes{round: r, merge: merge{applied: r.wanted, wanted: r.wanted, now: now, record: r.market.Record,
+	c := &changes{round: r, merge: merge{wanted: r.wanted, now: now, record: r.market.Record,
 		removed: r.gone}}
-	if r.options.File == nil {
-		r.noteRevoked(now, r.wanted)
-		return c, nil
-	}
 	c.applied, c.appliedInstruments, err = parseExport(c.record.Reference)
 	if err != nil {
 		return nil, err

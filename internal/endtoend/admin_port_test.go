@@ -58,7 +58,7 @@ func TestOperationsOnThePortAdmin(t *testing.T) {
 		says(0, "is halted", "halt ABC", flags)
 		says(0, "ABC trades", "resume ABC", flags)
 		says(0, "the day has ended", "end-day", flags)
-		says(0, "the next day has begun", "new-day", flags)
+		says(0, "the next day has begun", "new-day --id day-of-"+name, flags)
 	}
 	secure, err := new(s.cfg[1]).InnerTLS()
 	if err != nil {

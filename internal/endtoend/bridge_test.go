@@ -95,7 +95,7 @@ func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 		grows()
 		if round%4 == 0 {
 			waitFor(t, dir, whole)
-			if _, errs, status := run(t, "", "admin", "new-day", "--dir", dir); status != 0 {
+			if _, errs, status := run(t, "", "admin", "new-day", "--id", freshID(), "--dir", dir); status != 0 {
 				t.Fatalf("new-day: %s", errs)
 			}
 		}

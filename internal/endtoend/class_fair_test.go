@@ -83,7 +83,7 @@ func TestClassKeepsItsBackstops(t *testing.T) {
 	team := rest.New(rest.KeyOf(f.APIKeys[0]), "http://"+f.Replicas[0].HTTP)
 	for _, commands := range [][]string{
 		{"phase DEF closed", "phase DEF continuous"},
-		{"new-day"},
+		{"new-day --id second"},
 		{"halt DEF", "resume DEF", "phase DEF continuous"},
 	} {
 		for _, command := range commands {

@@ -23,7 +23,8 @@ func TestClientLogsOnToWhatAnOperatorHasAdded(t *testing.T) {
 	for _, what := range []string{"session add ACME1 --may-reset", "account add ACME2"} {
 		must(password+"\n", "admin "+what+" --participant OUTSIDE1 --ask-password", "--dir", dir)
 	}
-	must("", "admin session add OPEN1 --may-reset --participant OUTSIDE1", "--dir", dir)
+	generated := decoded[struct{ Password string }](t,
+		must("", "admin session add NEW1 --may-reset --participant OUTSIDE1 --json", "--dir", dir)).Password
 
 	config := filepath.Join(dir, "replica-1.toml")
 	for _, c := range []struct{ login, flag, path string }{
@@ -31,7 +32,7 @@ func TestClientLogsOnToWhatAnOperatorHasAdded(t *testing.T) {
 		{"--sender ACME1 --password " + password, "-c", config},
 		{"--ouch demo --username ACME2 --password " + password, "--dir", dir},
 		{"--ouch demo --username ACME2 --password " + password, "-c", config},
-		{"--sender OPEN1", "-c", config},
+		{"--sender NEW1 --password " + generated, "-c", config},
 	} {
 		if out := must("buy XYZ1 1@1.00\n", "client "+c.login, c.flag, c.path); !strings.Contains(out, "accepted") {
 			t.Errorf("%s %s: the order is not accepted:\n%s", c.login, c.flag, out)

@@ -167,7 +167,7 @@ func TestTheMarketReturnsFromAWrongTime(t *testing.T) {
 	c := newClocked(t)
 	c.boot(1, 2, 3)
 	c.trade("10.00")
-	c.says(0, "admin deposit P3 USD 7")
+	c.says(0, "admin deposit P3 USD 7 --id wire-1")
 	c.stop()
 	c.setClocks(holiday, 1, 2, 3)
 	c.boot(1, 2, 3)

@@ -91,11 +91,11 @@ func (h *harmed) playDays() {
 	for day := 1; day <= 4; day++ {
 		h.ExecIDs, h.NextOut = nil, 1
 		h.enter(fmt.Sprint("buy", day))
-		admin("deposit", "ANN", "ABC", "5")
+		admin("deposit", "ANN", "ABC", "5", "--id", freshID())
 		_, err := rest.New(h.ann, "http://"+h.addresses[1]).Create(h.t.Context(),
 			rest.NewOrder{ProductID: "ABC-USD", Side: "sell", Price: "10", Size: "1"})
 		h.must(err)
-		admin("new-day", "--numbers", "reset")
+		admin("new-day", "--id", freshID(), "--numbers", "reset")
 		h.until("the day is closed", func() bool {
 			closed, _ := records.Closed(h.journal(weakReplica))
 			return len(closed) == day

@@ -142,7 +142,7 @@ func TestTheNextDayBegins(t *testing.T) {
 		t.Errorf("a bad id: status %d: %s", status, errs)
 	}
 	session, err := survey.Status(survey.Leader).FeedSession, error(nil)
-	out, errs, status := run(t, "", "admin", "new-day", "--dir", dir)
+	out, errs, status := run(t, "", "admin", "new-day", "--id", freshID(), "--dir", dir)
 	if status != 0 || strings.Contains(out, session) || !strings.Contains(out, "the next day has begun") {
 		t.Fatalf("new-day: status %d: %s%s", status, out, errs)
 	}

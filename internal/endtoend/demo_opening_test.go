@@ -202,5 +202,5 @@ func TestNoReaderResumesAcrossAReset(t *testing.T) {
 	}
 	c.begin(class) // the next lesson is the same market
 	resumes(session, sequence, true)
-	c.lists("new-day", session[:6]+"0002")
+	c.lists("new-day --id second", session[:6]+"0002")
 }

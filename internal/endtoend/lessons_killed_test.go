@@ -29,7 +29,7 @@ func (c *course) killDuring(text, route string, hasBegun func(admin.Answer) bool
 		f, err := cluster.ReadRunning(c.dir)
 		var answer admin.Answer
 		if err == nil {
-			answer, err = anyCluster.Perform(map[int]string{1: f.Replicas[0].HTTP}, admin.At(route), url.Values{})
+			answer, err = demoClient(f, c.dir).Perform(map[int]string{1: f.Replicas[0].HTTP}, admin.At(route), url.Values{})
 		}
 		if err == nil && hasBegun(answer) {
 			break

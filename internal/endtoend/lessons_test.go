@@ -111,7 +111,7 @@ func (c *course) admin(line string) string {
 // ask is admin without a process, for the answers that a test needs often.
 func (c *course) ask(route string, request url.Values) admin.Answer {
 	c.Helper()
-	answer, err := anyCluster.Perform(map[int]string{1: c.file.Replicas[0].HTTP}, admin.At(route), request)
+	answer, err := demoClient(c.file, c.dir).Perform(map[int]string{1: c.file.Replicas[0].HTTP}, admin.At(route), request)
 	if err != nil {
 		c.Fatal(err)
 	}

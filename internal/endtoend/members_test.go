@@ -49,6 +49,7 @@ func (s *served) voting(n int) {
 		v := anyCluster.Look(remote.Addresses(cfg), false)
 		return v.Leader != 0 && v.Voters() == n
 	})
+	s.begun.Store(true)
 }
 
 // member returns a member in force.
@@ -187,6 +188,8 @@ func TestApplyReplacesAMemberOverTLS(t *testing.T) {
 	t.Log("a command that uses an id again says that the old key works")
 	s.says(0, "admin member add 3 --host 127.0.0.3 --dry-run", "the old key of member 3 still works")
 	s.says(0, "admin member move 2 --host 127.0.0.3 --dry-run", "the old key of member 2 still works")
+	s.says(1, "admin member add 3 --host 127.0.0.3", "nothing was changed", "--yes")
+	s.says(1, "admin member move 2 --host 127.0.0.3", "nothing was changed", "--yes")
 	if out := succeeds(t, "", "admin", "member", "add", "5", "--host", "127.0.0.5", "--dry-run", "-c", s.file[1]); strings.Contains(out, "old key") {
 		t.Errorf("a new id gets a warning:\n%s", out)
 	}

@@ -154,7 +154,7 @@ func TestServeExplainsWhatIsWrong(t *testing.T) {
 func TestRunningReplicaKeepsItsDirectory(t *testing.T) {
 	t.Parallel()
 	file, c := replicaConfig(t, func(*config.Config) {})
-	replica := programCommand("serve", "-c", file)
+	replica := programCommand("serve", "-c", file, "--found")
 	var said lockedBuffer
 	replica.Stderr = &said
 	if err := replica.Start(); err != nil {

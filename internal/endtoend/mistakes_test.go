@@ -52,7 +52,7 @@ func TestMistypedCommands(t *testing.T) {
 // One replica by itself, from a configuration that a test may spoil.
 func replicaConfig(t *testing.T, change func(*config.Config)) (file string, c config.Config) {
 	t.Helper()
-	c = config.Default()
+	c = testConfig()
 	c.Cluster, c.Dir, c.Provider = "mistakes", filepath.Join(t.TempDir(), "data"), "tcp"
 	c.Members = []config.Member{config.MemberAt("127.0.0.1", testprogram.BasePort(t, "127.0.0.1"), 1)}
 	change(&c)
@@ -113,11 +113,14 @@ func TestConfigCheck(t *testing.T) {
 	refused(t, exitCannotRun, []string{"config", "check", filepath.Join(dir, "bad.toml")}, "2 errors\n  line ", "provider: \"smh\"", "has no port from 1 to 65535")
 }
 
-// Configurations for several hosts are good as they are written.
+// Configurations for several hosts are good once their user has accepted ports without TLS.
 func TestConfigurationForHosts(t *testing.T) {
 	for id := 1; id <= 3; id++ {
 		text, errs, status := run(t, "", "config", "print-defaults", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--id", fmt.Sprint(id))
 		file := filepath.Join(t.TempDir(), "replica.toml")
+		writeFiles(t, filepath.Dir(file), map[string]string{"replica.toml": text})
+		refused(t, exitCannotRun, []string{"config", "check", file}, "allow_plain")
+		text = strings.ReplaceAll(text, "allow_plain = false", "allow_plain = true")
 		writeFiles(t, filepath.Dir(file), map[string]string{"replica.toml": text})
 		if out, _, ok := run(t, "", "config", "check", file); status != 0 || ok != 0 || !strings.Contains(out, fmt.Sprintf("replica %d of 3", id)) || !strings.Contains(text, "'10.0.0.3:9173'") {
 			t.Errorf("status %d and %d: %s%s", status, ok, out, errs)

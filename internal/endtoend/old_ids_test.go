@@ -90,7 +90,7 @@ func TestOlderIDsAreKnownAllDay(t *testing.T) {
 	end = d.run(d.client.Run)
 	d.check()
 
-	if _, errs, status := run(t, "", "admin", "new-day", "--dir", c.Dir()); status != 0 {
+	if _, errs, status := run(t, "", "admin", "new-day", "--id", freshID(), "--dir", c.Dir()); status != 0 {
 		t.Fatal(errs)
 	}
 	if m := d.ask((*fix.Initiator).NewOrderSingle, "order-1", ""); m.ExecType != '0' {
@@ -164,7 +164,7 @@ func (d *manyIDs) lead(id int) {
 	d.await(fmt.Sprint("the lead of replica ", id), func() bool {
 		leader := anyCluster.Look(d.c.HTTP(), false).Leader
 		if leader != 0 && leader != id {
-			_, _ = anyCluster.Switchover(d.c.HTTP()[leader], id) // refused while it is behind
+			_, _ = d.c.Client().Switchover(d.c.HTTP()[leader], id) // refused while it is behind
 		}
 		return leader == id
 	})

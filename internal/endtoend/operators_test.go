@@ -4,7 +4,6 @@ package endtoend
 
 import (
 	"net/http"
-	"syscall"
 	"testing"
 
 	"exchange/internal/config"
@@ -12,8 +11,8 @@ import (
 )
 
 // An operator who was added by a command logs in at every replica, also at one that waits alone
-// with its journal. One who was removed does not, whatever the file says. A new name in a file is a
-// way in.
+// with its journal. One who was removed does not, whatever the file says. Nor does a new name in a
+// file.
 func TestOperatorsOfTheState(t *testing.T) {
 	s := newServed(t, func(c *config.Config) {
 		c.Durability, c.Operators, c.OUCHAccounts = "disk", []config.Operator{operatorNamed("ann")}, nil
@@ -36,22 +35,14 @@ func TestOperatorsOfTheState(t *testing.T) {
 		s.awaitLogin(id, "ann", false)
 	}
 
-	cfg := s.cfg[1]
-	cfg.Operators = append(cfg.Operators, operatorNamed("rescue"))
-	s.write(1, cfg)
-	s.signal(1, syscall.SIGHUP)
-	for id := 1; id <= 3; id++ {
-		s.awaitLogin(id, "rescue", true)
-	}
-	s.awaitLogin(1, "ann", false)
-
 	(&durable{served: s}).stopAll()
+	cfg := s.cfg[1]
 	cfg.Operators = append(cfg.Operators, operatorNamed("alone"))
 	s.write(1, cfg)
 	s.start(1)
 	s.awaitLogin(1, "bob", true)
 	s.awaitLogin(1, "ann", false)
-	s.awaitLogin(1, "alone", true)
+	s.awaitLogin(1, "alone", false)
 }
 
 func operatorNamed(name string) config.Operator {

@@ -28,7 +28,7 @@ func ownedReplica(t *testing.T) *served {
 
 // serveByHand runs the replica until it leads. A leash would make it a demo's replica.
 func (s *served) serveByHand() {
-	replica := programCommand("serve", "-c", s.file[1])
+	replica := programCommand("serve", "-c", s.file[1], "--found")
 	replica.Stderr = s.t.Output()
 	if err := replica.Start(); err != nil {
 		s.t.Fatal(err)

@@ -40,7 +40,8 @@ func newPowered(t *testing.T, fs fileSystem, change func(*config.Config)) *power
 		c.Participants = append(c.Participants, powerBuyer, powerSeller, powerSaver)
 		c.Limits.Orders, c.Limits.ClientIDs = 1<<18, 1<<20
 		c.Journal.SnapshotEntries, c.Journal.IDsInMemory = 150, 200
-		c.Records.KeepFreeBytes = 256 << 20
+		// The FIX and the OUCH client have no funds.
+		c.ParticipantLimits = map[string]config.ParticipantLimits{"FIRM1": {WithoutCover: true}}
 		if change != nil {
 			change(c)
 		}
@@ -113,6 +114,7 @@ func (p *powered) serving(ids ...int) (leader int) {
 		leader = v.Leader
 		return leader != 0 && v.Following() == len(ids) && v.AllServe()
 	})
+	p.begun.Store(true)
 	return leader
 }
 

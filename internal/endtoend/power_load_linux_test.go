@@ -20,6 +20,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
+	"exchange/internal/config"
 )
 
 // The buyer and the seller trade one share of ABC at a time over REST. The saver only gets
@@ -36,6 +37,7 @@ type powerLoad struct {
 	*powered
 	keys     map[string]rest.Key
 	urls     []string
+	tokens   []string                // of the replicas at urls
 	sessions map[string]*orderStream // by the export's name of the session
 	requests atomic.Int64            // numbers the ids of orders and deposits
 	pausing  atomic.Bool
@@ -54,13 +56,13 @@ func (p *powered) newLoad() *powerLoad {
 	l := &powerLoad{powered: p, keys: map[string]rest.Key{}, sessions: map[string]*orderStream{},
 		orders: map[string]string{}, trades: map[string]string{}}
 	for id := 1; id <= 3; id++ {
-		l.urls = append(l.urls, "http://"+p.addresses[id])
+		l.urls, l.tokens = append(l.urls, "http://"+p.addresses[id]), append(l.tokens, p.token(id))
 	}
 	for _, name := range []string{powerBuyer, powerSeller} {
 		l.keys[name] = decoded[rest.Key](p.t, p.admin("", "key", "add", name, "--max-rate", "0", "--json"))
 	}
-	p.admin("", "deposit", powerBuyer, "USD", "100000000")
-	p.admin("", "deposit", powerSeller, "ABC", "10000000")
+	p.admin("", "deposit", powerBuyer, "USD", "100000000", "--id", freshID())
+	p.admin("", "deposit", powerSeller, "ABC", "10000000", "--id", freshID())
 	p.t.Cleanup(l.clients.Wait) // The test's context has ended by then.
 	return l
 }
@@ -162,7 +164,14 @@ func (l *powerLoad) deposit(ctx context.Context) error {
 	body := fmt.Sprintf(`{"participant":%q,"currency":"USD","amount":"1","transfer_id":%q}`, powerSaver, id)
 	office := http.Client{Timeout: 10 * time.Second}
 	for try := 0; ctx.Err() == nil; try++ {
-		answer, err := office.Post(l.urls[try%len(l.urls)]+"/v1/deposit", "application/json", strings.NewReader(body))
+		at := try % len(l.urls)
+		request, err := http.NewRequest(http.MethodPost, l.urls[at]+"/v1/deposit", strings.NewReader(body))
+		if err != nil {
+			return err
+		}
+		request.Header.Set("Content-Type", "application/json")
+		request.Header.Set(config.TokenHeader, l.tokens[at])
+		answer, err := office.Do(request)
 		if err == nil {
 			text, _ := io.ReadAll(answer.Body)
 			answer.Body.Close()

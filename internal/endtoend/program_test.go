@@ -3,6 +3,7 @@ package endtoend
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -15,6 +16,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/cli"
+	"exchange/internal/cluster"
 	"exchange/internal/remote"
 	"exchange/internal/testprogram"
 )
@@ -32,6 +34,16 @@ var program string
 var anyCluster = remote.NewClient()
 
 func TestMain(m *testing.M) { testprogram.Main(m, "exchange", &program) }
+
+// demoClient returns a client with the token of the demo in a directory.
+func demoClient(f *cluster.File, dir string) *remote.Client {
+	c := remote.NewClient()
+	c.UseToken(f.Token(dir))
+	return c
+}
+
+// freshID returns the value of --id for a command that is not meant as a repetition.
+func freshID() string { return rand.Text() }
 
 // programCommand prepares a run of the program that cannot outlive the test's process.
 func programCommand(args ...string) *exec.Cmd {

@@ -40,6 +40,7 @@ func TestRenewalOfCertificates(t *testing.T) {
 	for id := range s.cfg {
 		use(id, id, old, old)
 	}
+	s.begun.Store(true)
 	s.startAll()
 	s.foundAsAdvised()
 	s.says(0, "status", "replica 2: replication.tls_authority: a certificate expires at")

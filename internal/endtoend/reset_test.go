@@ -25,7 +25,7 @@ func TestAFillOutlivesResets(t *testing.T) {
 	must("buy XYZ1 137@10.00 gtc\nquit\n", "client", "--sender", "CLIENT1")
 	must("sell XYZ1 137@10.00\nquit\n", "client", "--sender", "CLIENT2")
 	for range 2 {
-		must("", "admin", "new-day", "--numbers", "reset")
+		must("", "admin", "new-day", "--id", freshID(), "--numbers", "reset")
 	}
 	before, _ := waitFor(t, dir, func(s cluster.Survey) bool { return s.Agree && s.Leader != 0 })
 	killed := before.Status(before.Leader).PID
@@ -38,6 +38,6 @@ func TestAFillOutlivesResets(t *testing.T) {
 		if strings.Contains(out, " 137") != comes {
 			t.Errorf("the fill should come: %v\n%s", comes, out)
 		}
-		must("", "admin", "new-day", "--numbers", "reset")
+		must("", "admin", "new-day", "--id", freshID(), "--numbers", "reset")
 	}
 }

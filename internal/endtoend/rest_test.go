@@ -80,7 +80,7 @@ func TestRESTOrdersSurviveTheLeader(t *testing.T) {
 	if ids[0] != ids[1] || ids[0] != ids[2] {
 		t.Fatal("one client_oid has several orders")
 	}
-	if _, errs, status := run(t, "", "admin", "new-day", "--dir", dir); status != 0 {
+	if _, errs, status := run(t, "", "admin", "new-day", "--id", freshID(), "--dir", dir); status != 0 {
 		t.Fatal(errs)
 	}
 	_, f = waitFor(t, dir, func(now cluster.Survey) bool {

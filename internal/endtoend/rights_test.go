@@ -104,7 +104,9 @@ func TestRightsAndReadsAtAFollower(t *testing.T) {
 	}
 	s.signal(slow, syscall.SIGSTOP)
 	for _, target := range []string{"/v1/key/remove?key=" + key.Key, "/v1/operator/remove?yes=true&name=ann"} {
-		if code, text := sendOnly(t, request("POST", members[leader-1].HTTP, target, ""))(); code != http.StatusOK {
+		q := request("POST", members[leader-1].HTTP, target, "")
+		q.Header.Set(config.TokenHeader, s.token(leader))
+		if code, text := sendOnly(t, q)(); code != http.StatusOK {
 			t.Errorf("%s: %d %s", target, code, text)
 		}
 	}

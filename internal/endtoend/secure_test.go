@@ -70,7 +70,7 @@ func TestCommandsOverTLS(t *testing.T) {
 	pem := func(name string) string { return filepath.Join(dir, name) }
 	base := testprogram.BasePort(t, "127.0.0.1")
 	at := func(offset int) string { return fmt.Sprintf("127.0.0.1:%d", base+offset) }
-	c := config.Default()
+	c := testConfig()
 	m := config.MemberAt("127.0.0.1", base, 1)
 	m.FIXTLS, m.OUCHTLS, m.ITCHTLS, m.GlimpseTLS = at(2), at(12), at(22), at(42)
 	c.Cluster, c.Dir, c.Members = "over-tls", pem("cluster"), []config.Member{m}
@@ -82,7 +82,7 @@ func TestCommandsOverTLS(t *testing.T) {
 	if err := os.WriteFile(pem("replica.toml"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	replica := programCommand("serve", "-c", pem("replica.toml"))
+	replica := programCommand("serve", "-c", pem("replica.toml"), "--found")
 	var said lockedBuffer
 	replica.Stderr = &said
 	if err := replica.Start(); err != nil {

@@ -96,8 +96,10 @@ func TestARelativeDirIsFoundFromElsewhere(t *testing.T) {
 		p.Dir = dir
 		return p
 	}
+	s.begun.Store(true) // This process would look for the token in its own working directory.
 	for _, dir := range []string{home, other} {
-		s.launch(1, "sh", "-c", `cd "$0" && exec "$@"`, dir, program, "serve", "-c", s.file[1])
+		s.launch(1, "sh", "-c", `cd "$0" && exec "$@"`, dir, program, "serve", "-c", s.file[1],
+			fmt.Sprint("--found=", dir == home))
 		s.voting(1)
 		s.end(1)
 	}

@@ -43,21 +43,16 @@ func TestSignalsOfAReplica(t *testing.T) {
 	c := s.cfg[leader]
 	c.LogLevel, c.Limits.InboxCommands = "debug", 2*c.Limits.InboxCommands
 	c.Gateway.TLSCertificate, c.Gateway.TLSKey = filepath.Join(dir, "second.pem"), filepath.Join(dir, "second.key")
-	c.OUCHAccounts = append([]config.OUCHAccount(nil), c.OUCHAccounts...)
-	c.OUCHAccounts[0].Password = "another1"
 	s.write(leader, c)
 	s.signal(leader, syscall.SIGHUP)
 	s.log[leader].wait(t, "configuration reloaded", 1)
-	for _, want := range []string{`"changed":["gateway.tls_certificate","gateway.tls_key","log_level","ouch_accounts"]`, `"need_restart":["limits.inbox_commands"]`} {
+	for _, want := range []string{`"changed":["gateway.tls_certificate","gateway.tls_key","log_level"]`, `"need_restart":["limits.inbox_commands"]`} {
 		if !strings.Contains(s.log[leader].String(), want) {
 			t.Errorf("the log does not have %s", want)
 		}
 	}
 	if second := shown(); second.Cmp(first) == 0 {
 		t.Error("the port shows the old certificate")
-	}
-	if out, errs, _ := run(t, "quit\n", "client", "--ouch", "demo", "-c", s.file[leader]); !strings.Contains(out+errs, "logged in") {
-		t.Errorf("with the new password: %s%s", out, errs)
 	}
 
 	c.LogLevel = "loud"
@@ -68,9 +63,8 @@ func TestSignalsOfAReplica(t *testing.T) {
 		t.Errorf("after a wrong file: %d %s", status, said)
 	}
 
-	// The logins of another cluster's file do not take effect.
+	// Another cluster's file does not take effect.
 	c.LogLevel, c.Cluster = "debug", "staging"
-	c.OUCHAccounts[0].Password = "staging1"
 	s.write(leader, c)
 	s.signal(leader, syscall.SIGHUP)
 	s.log[leader].wait(t, "put the right file back", 1)

@@ -37,7 +37,7 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 	}
 	must("buy ABC 500@20.05 gtc\nquit\n", "client", "--dir", dir, "--sender", "CLIENT1")
 	must("sell ABC 100@20.00\nquit\n", "client", "--dir", dir, "--ouch", "demo", "--username", f.OUCH[0].Username)
-	must("", "admin", "new-day", "--dir", dir)
+	must("", "admin", "new-day", "--id", freshID(), "--dir", dir)
 	must("sell ABC 50@20.05\nquit\n", "client", "--dir", dir, "--sender", "CLIENT2")
 
 	follower := f.Replicas[survey.Leader%3]
@@ -105,6 +105,6 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 	has(must("", "trades", "--full-speed", "-c", leader, "--dir", backup), "2 trades")
 
 	// Its last whole day is not yesterday once the day has changed again.
-	must("", "admin", "new-day", "--dir", dir)
+	must("", "admin", "new-day", "--id", freshID(), "--dir", dir)
 	refused(t, exitFailed, []string{"trades", "--full-speed", "-c", config, "--day", "yesterday"}, "these records end in the day")
 }

@@ -65,11 +65,11 @@ func (f *File) Configure(c *config.Config, seed string) Logons {
 		}
 	}
 	a.addOwnFirm(PageFirm)
+	if !c.Funds.RequireCover {
+		a.exemptUnfunded()
+	}
 	return a.Logons
 }
-
-// FeeWarnings names the rates by which firms could earn without risk.
-func (f *File) FeeWarnings() []string { return f.reference.FeeLosses() }
 
 // CurrencyWarnings names the instruments whose currencies are not what their names suggest.
 func (f *File) CurrencyWarnings() []string { return f.reference.Disagreements(f.reference.Web.Quote) }
@@ -106,13 +106,30 @@ func (a *accounts) addParticipant(name string) {
 	}
 }
 
-// addOwnFirm adds a participant of the demo. It may have no funds, so it is exempt where cover is
-// required.
+// addOwnFirm adds a participant of the demo. It may have no funds, so it needs no cover.
 func (a *accounts) addOwnFirm(name string) {
+	a.exempt(name)
+	a.addParticipant(name)
+}
+
+// exemptUnfunded lets the participants to which the file gives no funds trade on credit. The page's
+// firm has funds in every currency, so their orders would need cover even in a file without funds.
+func (a *accounts) exemptUnfunded() {
+	funded := map[string]bool{}
+	for _, firm := range a.firms {
+		funded[firm.Name] = len(firm.Funds) > 0
+	}
+	for _, name := range a.Participants {
+		if !funded[name] {
+			a.exempt(name)
+		}
+	}
+}
+
+func (a *accounts) exempt(name string) {
 	limits := a.ParticipantLimits[name]
 	limits.WithoutCover = true
 	a.ParticipantLimits[name] = limits
-	a.addParticipant(name)
 }
 
 // password returns the password of a login: the given one, or else the one that the login has had,

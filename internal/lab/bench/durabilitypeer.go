@@ -40,7 +40,8 @@ func runDurabilityPeer(o durabilitySettings, in io.Reader, out io.Writer) error 
 	if len(addresses) != 2*durabilityMembers || id < 1 || id > durabilityMembers {
 		return errors.New("two addresses for each member are needed")
 	}
-	cfg := replica.Config{Cluster: "bench", ID: id, Dir: o.Dir, Durability: o.Policy, Provider: replica.Provider{Name: o.Provider}}
+	cfg := replica.Config{Cluster: "bench", ID: id, Dir: o.Dir, Durability: o.Policy, Found: id == 1,
+		Provider: replica.Provider{Name: o.Provider}}
 	if o.Policy != replica.DurabilityNone {
 		cfg.Journal = fmt.Sprintf("%s/%d.journal", o.Dir, id)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
+	"exchange/internal/logon"
 	"exchange/internal/server"
 	"exchange/rdmaio"
 	"exchange/rdmaio/shm"
@@ -255,6 +256,7 @@ type member struct {
 func newMembers(provider, dir string, n int) (config.Config, error) {
 	c := config.Default()
 	c.Cluster, c.Dir, c.Provider, c.Members = "bench", dir, provider, nil
+	c.Durability, c.Gateway.Serve = "memory", logon.ServeLeader
 	addresses, err := localcluster.FreeAddresses(n)
 	for i, address := range addresses {
 		c.Members = append(c.Members, config.Member{ID: i + 1, Replication: address})

@@ -41,6 +41,9 @@ func REST(ctx context.Context, o RESTOptions) (*Report, error) {
 	v.cluster, err = cluster.Start(o.clusterOptions(r.Replicas, func(c *config.Config) {
 		v.market(c)
 		c.Limits.ClientIDs = config.Default().Limits.ClientIDs
+		for _, name := range c.Participants { // The FIX clients have no funds.
+			c.ParticipantLimits[name] = config.ParticipantLimits{WithoutCover: true}
+		}
 		c.Participants = append(c.Participants, restFirms[:]...)
 		c.Instruments = append(c.Instruments, config.NewInstrument(restSymbol, "0.01", 1))
 	}))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
 	"sync/atomic"
 	"time"
 
@@ -26,7 +27,7 @@ import (
 //  3. Each session says which of its messages the exchange knows. An order whose acknowledgement
 //     came later is lost. The first one must have come within what the policy allows before the
 //     cut.
-//  4. A new client trades.
+//  4. The operator has resumed the market, and a new client trades.
 
 // loses tells whether the scenario may cost acknowledged orders.
 func (s *Scenario) loses(durability string) bool {
@@ -124,6 +125,10 @@ func (s *scene) lose(ctx context.Context, total *Report) (err error) {
 	}
 	leader, err := awaitLeader(whole, s.cluster, anyLeader)
 	if err != nil {
+		return err
+	}
+	// A market that has continued from one replica is halted.
+	if _, err := (operator{s, whole}).perform("resume", url.Values{"operator": {"drill"}}); err != nil {
 		return err
 	}
 	lost := 0

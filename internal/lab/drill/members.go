@@ -138,6 +138,9 @@ func (o operator) changeMembers(verb string, request url.Values, kill bool, befo
 // command runs admin member, and beside it another step.
 func (o operator) command(verb string, request url.Values, meanwhile func() error) error {
 	request.Set("operator", "drill")
+	if admin.At("/v1/member/" + verb).Takes("yes") {
+		request.Set("yes", "true") // The drill removes members that it has killed.
+	}
 	other := make(chan error, 1)
 	go func() { other <- meanwhile() }()
 	_, err := o.own.Client().ChangeMembers(o.ctx, maps.Clone(o.own.HTTP()), admin.At("/v1/member/"+verb), request, func(string) {})

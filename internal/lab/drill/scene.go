@@ -74,9 +74,7 @@ func (o *Options) configure(scenario Scenario) {
 	if scenario.leaderServes {
 		o.Serve = ServeLeader
 	}
-	if o.Serve == ServeAll { // without the key only the leader serves
-		o.Cluster.Serve = ServeAll
-	}
+	o.Cluster.Serve = o.Serve
 	o.silence, o.Cluster.OwnAddresses = scenario.clientSilence(), true
 	if !scenario.rest {
 		o.REST = 0

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/admin"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
@@ -231,8 +233,7 @@ func (s *sites) watchLag(ctx context.Context, run *SiteRun) error {
 func (s *sites) loseSite(ctx context.Context, run *SiteRun) (lost lostSite, err error) {
 	s.link.cut(true)
 	lost.transfer = fmt.Sprint("lost-", len(s.report.Runs))
-	if _, err := s.operate(ctx, firstSite[0], "admin", "deposit", "OUTSIDE1", "USD", "1", "--id", lost.transfer,
-		"--http", s.leaderAddress(ctx, firstSite)); err != nil {
+	if err := s.deposit(ctx, lost.transfer); err != nil {
 		return lost, err
 	}
 	wait.Sleep(ctx, time.Duration(s.random.IntN(200))*time.Millisecond)
@@ -252,11 +253,17 @@ func (s *sites) loseSite(ctx context.Context, run *SiteRun) (lost lostSite, err 
 	return lost, err
 }
 
-func (s *sites) leaderAddress(ctx context.Context, site []int) string {
-	if leader, err := s.leaderOf(ctx, site); err == nil {
-		return s.cluster.HTTP()[leader.ID]
+// deposit books a deposit at the first site. It asks only the leader, because the other site would
+// not answer.
+func (s *sites) deposit(ctx context.Context, id string) error {
+	leader, err := s.leaderOf(ctx, firstSite)
+	if err != nil {
+		return err
 	}
-	return s.cluster.HTTP()[site[0]] // the command says that it does not lead
+	_, err = s.cluster.Client().Perform(map[int]string{leader.ID: s.cluster.HTTP()[leader.ID]}, admin.At("/v1/deposit"),
+		url.Values{"operator": {"drill"}, "participant": {"OUTSIDE1"}, "currency": {"USD"}, "amount": {"1"},
+			admin.TransferIDKey: {id}})
+	return err
 }
 
 // acknowledged returns the acknowledgements of the present clients.

@@ -132,7 +132,7 @@ func (c *installed) replace(lost *host, id int) error {
 	if err := c.writeFiles(id); err != nil {
 		return err
 	}
-	if _, err := c.command("admin", "member", "remove", fmt.Sprint(lost.id)); err != nil {
+	if _, err := c.command("admin", "member", "remove", fmt.Sprint(lost.id), "--yes"); err != nil {
 		return err
 	}
 	return c.addHost(id, false)

@@ -37,6 +37,7 @@ func main() {
 func settings(id, port int, dir string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "cluster = 'fix42'\nid = %d\ndir = '%s'\nparticipants = ['FIRM1', 'FIRM2']\n", id, dir)
+	b.WriteString("durability = 'memory'\n\n[gateway]\nserve = 'leader'\nallow_no_credentials = true\n")
 	for i := 1; i <= replicas; i++ {
 		fmt.Fprintf(&b, "\n[[members]]\nid = %d\nfix = '127.0.0.1:%d'\nitch = '127.0.0.1:%d'\n"+
 			"http = '127.0.0.1:%d'\nreplication = '127.0.0.1:%d'\nmold = ''\n",
@@ -85,6 +86,9 @@ func run(exchange, client, dictionary string, port int) (err error) {
 			_ = c.Process.Signal(syscall.SIGINT)
 			_ = c.Wait()
 		}()
+	}
+	if said, err := exec.Command(exchange, "found", "-c", filepath.Join(dir, "replica-1.toml")).CombinedOutput(); err != nil {
+		return fmt.Errorf("exchange found: %w: %s", err, said)
 	}
 	if _, err := leader(port, 0); err != nil {
 		return err

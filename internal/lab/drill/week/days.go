@@ -366,7 +366,8 @@ func (w *week) nightWithoutReplicas(ctx context.Context) error {
 // operatorsNewDay ends the last day, so that its orders end too.
 func (w *week) operatorsNewDay(ctx context.Context) error {
 	w.days[w.today].ends = w.morning // it has no set time
-	said, err := w.operate(ctx, "admin", "new-day", "--numbers", "keep", "-c", w.cluster.Config(1))
+	said, err := w.operate(ctx, "admin", "new-day", "--id", "last-day", "--numbers", "keep",
+		"-c", w.cluster.Config(1))
 	if err != nil {
 		// The leader may have changed meanwhile. Then only the session tells whether the day has.
 		if leader, bad := w.whole(ctx); bad != nil || leader.FeedSession == w.days[w.today].session {

@@ -20,21 +20,15 @@ import (
 // check the name that the hosts' certificates share. The operator uses the port admin. The files
 // have no reference data: `exchange found` and `exchange admin apply` create the market.
 //
-// The market is in the files only where the week needs it there: for a plan that reloads edited
-// files, and for a release that is older than `exchange config init`.
+// The market is in the files only for a release that is older than `exchange config init`.
+
+// olderInitSettings are what `exchange config init` wrote before these became the only behaviour.
+const olderInitSettings = "strict = true\nfile_founds_only = true\n"
 
 // hasConfigInit reports whether the first program knows the settings that `config init` writes.
 func (w *week) hasConfigInit(ctx context.Context) bool {
 	help, _ := w.operate(ctx, "config", "init", "--help") // The start of the cluster reports a broken program.
 	return bytes.Contains(help, []byte("config init"))
-}
-
-// withoutNewSettings returns a configuration that a release without `config init` can read.
-func withoutNewSettings(configure func(*config.Config)) func(*config.Config) {
-	return func(c *config.Config) {
-		configure(c)
-		c.FoundsOnly = false
-	}
 }
 
 // loadCertificates reads the authority for the clients, and replica 1's key for the operator.
@@ -61,17 +55,16 @@ func (w *week) dial(ctx context.Context, address string) (net.Conn, error) {
 
 // createMarket founds the cluster, and gives it the reference data. It returns the leader's status.
 func (w *week) createMarket(ctx context.Context) (*replicaapi.Status, error) {
-	base := w.cluster.Base()
-	if w.hasConfigInit(ctx) { // An older release bootstraps by itself.
+	if !w.marketInFiles { // An older release bootstraps by itself.
 		if err := w.found(ctx); err != nil {
 			return nil, err
 		}
 	}
 	leader, err := w.awaitVersion(ctx)
-	if err != nil || !base.FoundsOnly {
+	if err != nil || w.marketInFiles {
 		return leader, err
 	}
-	text, err := base.Encode()
+	text, err := w.cluster.Base().Encode()
 	if err != nil {
 		return nil, err
 	}

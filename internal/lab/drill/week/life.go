@@ -69,9 +69,7 @@ func newLife(w *week) *life {
 func (l *life) configure(c *config.Config) {
 	l.week.configure(c)
 	l.configureMakers(c)
-	l.logins.configure(c)
-	c.FoundsOnly = !l.reloads()
-	c.Participants = append(c.Participants, customerName)
+	c.Participants = append(c.Participants, guest, customerName)
 	for n := range idleCustomers {
 		c.Participants = append(c.Participants, idleCustomer(n))
 	}
@@ -87,11 +85,6 @@ func (l *life) configure(c *config.Config) {
 	if l.venue.unscheduled {
 		c.Day.BeginsAt = ""
 	}
-}
-
-// reloads reports whether the plan edits the logins in the replicas' files.
-func (l *life) reloads() bool {
-	return slices.ContainsFunc(slices.Concat(l.plan...), func(a action) bool { return a.name == "reload" })
 }
 
 // play plays the plan, and completes the report.

@@ -8,23 +8,17 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
-	"fmt"
 	"net"
 	"net/http"
 	"os"
-	"regexp"
-	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"exchange/fix"
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
-	"exchange/internal/config"
 	"exchange/internal/logon"
-	"exchange/internal/wait"
 	"exchange/ouch"
 	"exchange/rdmaio"
 	"exchange/rdmaio/tcp"
@@ -39,8 +33,7 @@ type login struct {
 }
 
 type logins struct {
-	given   login   // by the present action
-	inFiles []login // that the replicas' files still have
+	given   login // by the present action
 	revoked []login
 }
 
@@ -56,17 +49,6 @@ func newLogin(kind, name string) login {
 }
 
 func (g login) hash() string { return logon.HashPassword(g.password, logon.PassingHashCost) }
-
-func (s *logins) configure(c *config.Config) {
-	c.Participants = append(c.Participants, guest)
-	for n := range 2 {
-		session, operator := newLogin("session", fmt.Sprint("FILED", n)), newLogin("operator", fmt.Sprint("filed", n))
-		s.inFiles = append(s.inFiles, session, operator)
-		c.FIXSessions = append(c.FIXSessions, config.FIXSession{Sender: session.name, Target: cluster.Target,
-			Participant: guest, PasswordHash: session.hash(), MayReset: true})
-		c.Operators = append(c.Operators, config.Operator{Name: operator.name, PasswordHash: operator.hash()})
-	}
-}
 
 // changeLogin adds a login, gives it a new password, or removes it. A new login must work: that
 // shows that the attempts with revoked ones could succeed.
@@ -95,51 +77,6 @@ func (l *life) changeLogin(ctx context.Context, r request) error {
 	return cmp.Or(l.wait(ctx, "the new login to work", func() bool {
 		return l.works(ctx, next, l.cluster.Describe().Leader, l.o.Patience)
 	}), l.saveFile(ctx))
-}
-
-// reload deletes one login of a kind from the files, or all of that kind, and reloads the replicas.
-// Such a login is revoked, unless a log says that it stays.
-func (l *life) reload(ctx context.Context, r request) error {
-	kind, all := strings.CutSuffix(r.values["without"], "s")
-	var deleted []login
-	l.logins.inFiles = slices.DeleteFunc(l.logins.inFiles, func(g login) bool {
-		goes := g.kind == kind && (all || deleted == nil)
-		if goes {
-			deleted = append(deleted, g)
-		}
-		return goes
-	})
-	gone := func(name string) bool {
-		return !slices.ContainsFunc(l.logins.inFiles, func(g login) bool { return g.name == name })
-	}
-	for _, id := range l.running() {
-		if err := cmp.Or(l.cluster.Configure(id, func(c *config.Config) {
-			c.Operators = slices.DeleteFunc(slices.Clone(c.Operators), func(o config.Operator) bool { return gone(o.Name) })
-			c.FIXSessions = slices.DeleteFunc(slices.Clone(c.FIXSessions), func(s config.FIXSession) bool {
-				return s.Participant == guest && gone(s.Sender)
-			})
-		}), l.cluster.Process(id).Signal(syscall.SIGHUP)); err != nil {
-			return err
-		}
-	}
-	for _, g := range deleted {
-		stays := false
-		if l.wait(ctx, "the reload", func() bool {
-			wait.Sleep(ctx, retryEvery)
-			log, _ := os.ReadFile(l.cluster.Log(1))
-			stays = regexp.MustCompile(g.name + ".*stay|stay.*" + g.name).Match(log)
-			return stays || !l.listed(ctx, g, 1)
-		}) != nil {
-			l.incident(checkLogins, "the files have lost %d %ss, but %s is listed after the reload, and no log says so",
-				len(deleted), kind, g.name)
-			break
-		}
-		if !stays {
-			g.revokedBy = r.verb
-			l.logins.revoked = append(l.logins.revoked, g)
-		}
-	}
-	return nil
 }
 
 // judgeLogins tries each revoked login at each replica.

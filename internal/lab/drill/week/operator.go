@@ -244,11 +244,12 @@ func (l *life) applyFees(ctx context.Context, r request) error {
 	return err
 }
 
-// admitRemoteOperator adds the login by command, so that no reload of a file ends it.
+// admitRemoteOperator adds the login of an operator who has no replica's files.
 func (l *life) admitRemoteOperator(ctx context.Context) error {
 	g := newLogin("operator", "remote")
 	l.office.remote, l.office.secrets = g, append(l.office.secrets, g.password)
-	_, err := l.post(ctx, request{"operator/add", map[string]string{"name": g.name, "password_hash": g.hash()}})
+	_, err := l.post(ctx, request{"operator/add",
+		map[string]string{"name": g.name, "role": "admin", "password_hash": g.hash()}})
 	return errors.Join(err, os.WriteFile(l.passwordFile(), []byte(g.password+"\n"), 0o600))
 }
 
@@ -299,6 +300,10 @@ func (l *life) endDay(ctx context.Context) error {
 			o.closed = true
 		}
 	}
-	_, err := l.post(ctx, parseStep("end-day"))
+	step := "end-day yes=true" // Good-till orders are open.
+	if l.program == l.o.From { // An older release does not know the key.
+		step = "end-day"
+	}
+	_, err := l.post(ctx, parseStep(step))
 	return err
 }

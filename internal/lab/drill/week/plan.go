@@ -30,7 +30,7 @@ var actions = []action{
 	{"disconnect", "disconnect session=$CLIENT", ""},
 	{"bust", "trade/cancel symbol=$SYMBOL; trade/correct symbol=$SYMBOL", ""},
 	{"money", "transfer from=$FIRM to=ANN; withdraw participant=ANN", ""},
-	{"buying power", "require-cover state=on; require-cover state=off", ""},
+	{"buying power", "require-cover state=on", ""},
 	{"risk limit", "participant/change name=$FIRM max_open_orders=20; trade; " +
 		"participant/change name=$FIRM max_open_orders=", "would exceed"},
 	{"customer", "participant/add name=P$N; deposit participant=P$N; participant/remove name=P$N yes=true; " +
@@ -47,11 +47,11 @@ var actions = []action{
 	{"session", "session/add name=S$N participant=GUEST may_reset=true; session/change name=S$N; " +
 		"session/remove name=S$N", ""},
 	{"account", "account/add name=A$N participant=GUEST; account/change name=A$N; account/remove name=A$N", ""},
-	{"operator", "operator/add name=clerk$N; operator/change name=clerk$N role=viewer; operator/remove name=clerk$N", ""},
+	{"operator", "operator/add name=clerk$N role=admin; operator/change name=clerk$N role=viewer; " +
+		"operator/remove name=clerk$N", ""},
 	{"key", "key/add participant=GUEST; key/remove", ""},
 	{"fees", "apply customers=$COUNT rate=0.0$N1%", ""},
 	{"old file", "apply-old-file", ""},
-	{"reload", "reload without=$ENTRIES", ""},
 	{"switchover", "switchover", ""},
 	{"vote", "member/demote id=$REPLICA; member/promote id=$REPLICA", ""},
 	{"kill", "kill id=$REPLICA; start id=$REPLICA", ""},
@@ -110,7 +110,7 @@ var verbs = map[string]verb{
 	"session/add": (*life).changeLogin, "session/change": (*life).changeLogin, "session/remove": (*life).changeLogin,
 	"account/add": (*life).changeLogin, "account/change": (*life).changeLogin, "account/remove": (*life).changeLogin,
 	"operator/add": (*life).changeLogin, "operator/remove": (*life).changeLogin,
-	"key/add": (*life).changeLogin, "key/remove": (*life).changeLogin, "reload": (*life).reload,
+	"key/add": (*life).changeLogin, "key/remove": (*life).changeLogin,
 	"switchover": (*life).switchover, "member/demote": (*life).changeVote, "member/promote": (*life).changeVote,
 	"kill": (*life).takeDown, "stop": (*life).takeDown, "start": (*life).start, "stall": (*life).stall,
 	"erase": (*life).erase, "damage": (*life).damageDay, "unmount": (*life).unmount, "backup": (*life).backup,
@@ -184,7 +184,6 @@ func drawPlan(rng *rand.Rand, v venue, replicas int, upgrade bool) [][]action {
 				"$CLIENT", pick(rng, "STEADY", "OUCH", "MAKER", "OMAKER", "COPY"),
 				"$REPLICA", fmt.Sprint(1+rng.IntN(replicas)), "$WEAK", fmt.Sprint(weak),
 				"$COUNT", fmt.Sprint(1+rng.IntN(idleCustomers)), "$WEEKDAY", pick(rng, "Monday", "Saturday"),
-				"$ENTRIES", pick(rng, "session", "operator", "operators"),
 			).Replace(a.steps)
 			days[day] = append(days[day], a)
 		}

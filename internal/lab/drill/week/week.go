@@ -39,6 +39,9 @@ type Options struct {
 
 // week is one run of the drill.
 type week struct {
+	// marketInFiles is set for a first program that has no `exchange config init`.
+	marketInFiles bool
+
 	o         Options
 	venue     venue
 	program   string // runs the operator's commands
@@ -93,8 +96,10 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		configure, play = l.configure, l.play
 		o.Cluster.Heartbeat = cmp.Or(o.Cluster.Heartbeat, calmHeartbeat)
 	}
-	if !w.hasConfigInit(ctx) {
-		configure = withoutNewSettings(configure)
+	w.marketInFiles = !w.hasConfigInit(ctx)
+	o.Cluster.MarketInFiles = w.marketInFiles
+	if o.From != "" && !w.marketInFiles {
+		o.Cluster.FileHead = olderInitSettings
 	}
 	w.ahead.Store(int64(time.Until(w.first.Add(opening))))
 	o.Cluster.Market, o.Cluster.ClocksAhead = configure, time.Duration(w.ahead.Load())
