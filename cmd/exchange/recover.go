@@ -89,7 +89,7 @@ restore, --lost writes the orders, trades, transfers and operators' actions that
 			}
 			err = printRecovery(c.OutOrStdout(), r, from != 0, aside.entry != 0)
 			if r.Accepted != nil {
-				fmt.Fprintln(c.OutOrStdout(), afterLoss(cfg.Strict))
+				fmt.Fprintln(c.OutOrStdout(), beginsHalted)
 			}
 			return err
 		},
@@ -103,14 +103,6 @@ restore, --lost writes the orders, trades, transfers and operators' actions that
 	c.MarkFlagsMutuallyExclusive("dir", "config")
 	c.MarkFlagsMutuallyExclusive("continue-from", "set-aside", "take-over", "lost")
 	return c
-}
-
-// afterLoss says whether the market trades after a restore or a forced recovery.
-func afterLoss(strict bool) string {
-	if strict {
-		return "the market begins halted: reconcile it, and then run exchange admin resume"
-	}
-	return "warning: the market opens at once, with the orders and logins of that moment; with strict = true it begins halted"
 }
 
 // printRecovery prints what the members have; ordered: --continue-from was given, amended:
