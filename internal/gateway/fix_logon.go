@@ -8,12 +8,14 @@ import (
 
 	"exchange/book"
 	"exchange/fix"
-	"exchange/internal/gateway/admission"
 	"exchange/internal/gateway/eventloop"
 	fixadapter "exchange/internal/gateway/fix"
 )
 
 var fixProtocol = protocol{name: "FIX", adapt: newFIXClient, refusal: fixRefusal, answersLogon: true}
+
+var errNoCredentials = errors.New("the session has no password and no certificate; the operator must run " +
+	"`exchange admin session change NAME --generate-password`, or set gateway.allow_no_credentials")
 
 // fixClient authenticates the Logon of one FIX connection. It implements fix.Directory for the
 // connection's acceptor.
@@ -78,10 +80,9 @@ func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	case !c.comesFrom(s.networks):
 		c.why = errors.New("the address is not in the session's networks")
 		c.expected = fmt.Sprint("an address in ", s.networks)
-	case s.check == nil && s.certificate == "" && !c.cfg.Gateway.AllowNoCredentials && !c.fromThisHost():
-		c.why = errors.New(
-			"the session has no password_hash and no certificate, so its client may come from this host only, " +
-				"and not through a proxy")
+	case !s.hasSecret && !c.cfg.Gateway.AllowNoCredentials:
+		// No address is trusted, because a tunnel or a proxy makes any client look local.
+		c.why = errNoCredentials
 	case !certified(c.TLS(), s.certificate):
 		c.why = errors.New("no client certificate for the name that the session asks for")
 		c.expected = "TLS with a certificate for " + s.certificate
@@ -113,14 +114,21 @@ func (c *fixClient) authenticate(s *fixSession, username, password []byte) bool 
 	})
 }
 
-// fromThisHost reports whether the client runs on the replica's host. A simulated client always
-// counts as local. A client behind a proxy never does, because a loopback address in the proxy's
-// header refers to the proxy's host.
-func (c *fixClient) fromThisHost() bool {
-	if c.proxied {
-		return false
+// Refusal implements optional.Refusals. It tells a client that its session lacks credentials,
+// because nothing that the client sends can help. Other refusals get no answer.
+//
+// QuickFIX counts every Logout as its next incoming message, so each retry would make it skip a
+// report. A client that continues its sequence numbers gets a BusinessMessageReject instead, which
+// it logs but does not count. Package connect, which asks for its period, counts neither.
+func (c *fixClient) Refusal(logon []byte) []byte {
+	if !errors.Is(c.why, errNoCredentials) {
+		return nil
 	}
-	return !c.from.IsValid() || c.from.IsLoopback() || c.from == admission.AddressOf(c.Socket().LocalAddr())
+	now := time.Unix(0, c.g.e.on.Wall())
+	if string(fixField(logon, "34")) == "1" || string(fixField(logon, "96")) == "period" {
+		return fixRefusal(c.why, logon, now)
+	}
+	return fixAnswer("j", fmt.Sprintf("58=%s\x01372=A\x01380=0\x01", c.why), logon, now)
 }
 
 // compIDShown is the maximum number of bytes of a CompID that the server log shows.

@@ -16,6 +16,9 @@ type fixSession struct {
 	config      fix.SessionConfig
 	networks    []netip.Prefix
 	certificate string
+	// The field hasSecret is true if the session needs a password or a certificate. A user name is
+	// no secret.
+	hasSecret bool
 	// The function check verifies Username and Password, and returns a password proof (see
 	// logonChecker). The parameter last is the proof of the session's previous Logon. The function
 	// is nil if the session requires neither field.
@@ -44,7 +47,8 @@ func (c *Config) session(number uint16, s logon.FIXSession, stored bool, checker
 	if s.TimePrecision == "us" || s.TimePrecision == "" && g.TimePrecision == "us" {
 		sc.Precision = fix.Microseconds
 	}
-	session := fixSession{config: sc, networks: networks, certificate: s.Certificate}
+	session := fixSession{config: sc, networks: networks, certificate: s.Certificate,
+		hasSecret: s.PasswordHash != "" || s.Certificate != ""}
 	if s.Username != "" || s.PasswordHash != "" {
 		session.check = authenticate(s, stored, checker)
 	}

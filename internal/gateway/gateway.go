@@ -116,7 +116,6 @@ func (g *gateway) admit(socket net.Conn, p *orderPort) *client {
 		return nil
 	}
 	c := &client{g: g, acceptedAt: g.e.on.Monotonic(), from: admission.AddressOf(socket.RemoteAddr())}
-	_, c.proxied = socket.(*proxied.Conn)
 	g.e.loops.Connect(socket, p.secure, func(conn *eventloop.Conn) (eventloop.Adapter, eventloop.Owner) {
 		c.Conn = conn
 		return g.adaptUndecided(c)
@@ -161,8 +160,6 @@ type client struct {
 	*eventloop.Conn
 	g    *gateway
 	from netip.Addr
-	// The field proxied is true if the client's address was taken from a PROXY header.
-	proxied bool
 	// acceptedAt is the time at which the connection was admitted, in monotonic ns.
 	acceptedAt int64
 	// sentLogon is true once the client's logon has been read.

@@ -21,6 +21,7 @@ var (
 	_ optional.FIXLog         = (*fixClient)(nil)
 	_ optional.Owners         = (*fixClient)(nil)
 	_ optional.Reductions     = (*fixClient)(nil)
+	_ optional.Refusals       = (*fixClient)(nil)
 	_ optional.Standbys       = (*fixClient)(nil)
 	_ optional.TradeHistories = (*fixClient)(nil)
 	_ rate.History            = (*fixClient)(nil)

@@ -61,12 +61,12 @@ func TestRulesAboutAddressesUseTheClientOfAProxy(t *testing.T) {
 }
 
 func TestAProxyOpensNoSessionWithoutCredentials(t *testing.T) {
-	v := behindProxy(t, nil, func(*Config) {})
+	v := behindProxy(t, nil, func(c *Config) { c.Gateway.AllowNoCredentials = false })
 	unnamed := v.call("CLIENT1", nil)
 	_, _ = io.WriteString(unnamed.conn, "PROXY UNKNOWN\r\n")
 	for _, c := range []*fixCaller{unnamed, v.callFor("CLIENT1", "127.0.0.1"), v.callFor("CLIENT1", "192.0.2.7")} {
 		c.send("A", fixLogon)
-		c.refused()
+		c.expect("35=5", "58="+errNoCredentials.Error())
 	}
 }
 

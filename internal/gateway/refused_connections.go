@@ -103,16 +103,21 @@ func (g *gateway) refuse(socket net.Conn, p *orderPort, why error) {
 	admission.Refuse(socket, g.answersLogon, func(received []byte) []byte { return g.refusal(why, received, now) })
 }
 
-// fixRefusal builds a Logout that carries the reason for a refusal. It takes the FIX version and
-// the CompIDs from the received bytes, which are normally a Logon. It returns nil if any of those
-// fields is missing.
+// fixRefusal builds a Logout that carries the reason for a refusal.
 func fixRefusal(why error, received []byte, now time.Time) []byte {
+	return fixAnswer("5", fmt.Sprintf("58=%s\x01", why), received, now)
+}
+
+// fixAnswer builds a message for a client that is not logged on. It takes the FIX version and the
+// CompIDs from the received bytes, which are normally a Logon. It returns nil if any of those
+// fields is missing.
+func fixAnswer(msgType, fields string, received []byte, now time.Time) []byte {
 	begin, sender, target := fixField(received, "8"), fixField(received, "49"), fixField(received, "56")
 	if begin == nil || sender == nil || target == nil {
 		return nil
 	}
-	body := fmt.Appendf(nil, "35=5\x0134=1\x0149=%s\x0152=%s\x0156=%s\x0158=%s\x01", target,
-		now.UTC().Format("20060102-15:04:05.000"), sender, why)
+	body := fmt.Appendf(nil, "35=%s\x0134=1\x0149=%s\x0152=%s\x0156=%s\x01%s", msgType, target,
+		now.UTC().Format("20060102-15:04:05.000"), sender, fields)
 	message := fmt.Appendf(nil, "8=%s\x019=%d\x01%s", begin, len(body), body)
 	sum := byte(0)
 	for _, b := range message {

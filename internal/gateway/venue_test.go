@@ -40,8 +40,10 @@ type venue struct {
 
 // testConfig has two firms with a FIX session and an OUCH account each, and a drop-copy session.
 func testConfig() Config {
+	settings := logon.DefaultSettings()
+	settings.Serve, settings.AllowNoCredentials = logon.ServeLeader, true
 	return Config{
-		FIX: "127.0.0.1:0", OUCH: "127.0.0.1:0", Gateway: logon.DefaultSettings(), FeedSession: "DAY0000001", Currency: "USD", InboxCommands: 8192,
+		FIX: "127.0.0.1:0", OUCH: "127.0.0.1:0", Gateway: settings, FeedSession: "DAY0000001", Currency: "USD", InboxCommands: 8192,
 		FIXSessions: []logon.FIXSession{
 			{Sender: "CLIENT1", Target: "EXCHANGE", Participant: "FIRM1", MayReset: true},
 			{Sender: "CLIENT2", Target: "EXCHANGE", Participant: "FIRM2", MayReset: true, CancelOnDisconnect: true},

@@ -11,7 +11,7 @@ type Duration = textfile.Duration
 
 // Settings are the keys of the table [gateway].
 type Settings struct {
-	Serve string `toml:"serve,omitempty" comment:"When this replica takes orders over FIX, OUCH and REST. all: in every role, and a change of leader closes no connection. leader, or no value: only while it leads."`
+	Serve string `toml:"serve,omitempty" comment:"When this replica takes orders over FIX, OUCH and REST. all: in every role, and a change of leader closes no connection. leader: only while it leads."`
 	Rings string `toml:"rings,omitempty" comment:"The directory with the sockets at which programs on this host get shared-memory connections (IPC) for FIX and OUCH, as an absolute path. It needs Linux. Empty: there are none."`
 
 	HeartbeatMin         Duration `toml:"heartbeat_min" comment:"The lowest HeartBtInt that a client may choose."`
@@ -35,21 +35,21 @@ type Settings struct {
 	TLSKey             string   `toml:"tls_key" comment:"PEM file with the key of tls_certificate."`
 	TLSClientAuthority string   `toml:"tls_client_authority" comment:"PEM file with the authority of clients' certificates, which FIX and OUCH clients then need: ports without TLS are closed. Empty: no certificate needed."`
 	TLSAlways          bool     `toml:"tls_always" comment:"The addresses fix and ouch use TLS too."`
-	AllowNoCredentials bool     `toml:"allow_no_credentials" comment:"FIX sessions without password_hash and certificate may be used from other hosts too. Otherwise they are for clients on this host."`
+	AllowNoCredentials bool     `toml:"allow_no_credentials" comment:"FIX sessions without password_hash and certificate may log on. Whoever reaches a FIX port or ring can then trade for them."`
 	AllowPlain         bool     `toml:"allow_plain" comment:"Allows FIX, OUCH and orders over REST without TLS on addresses that other hosts can reach. Others on the network can then read passwords and orders."`
 
 	// Shown is the certificate of a running replica; nil: it stays as it is.
 	Shown *Certificate `toml:"-"`
 }
 
-// The values of Settings.Serve. No value means ServeLeader.
+// The values of Settings.Serve. No value means ServeAll.
 const (
 	ServeLeader = "leader"
 	ServeAll    = "all"
 )
 
 // ServesAll reports whether the replica takes connections in every role.
-func (s *Settings) ServesAll() bool { return s.Serve == ServeAll }
+func (s *Settings) ServesAll() bool { return s.Serve != ServeLeader }
 
 // DefaultSettings returns the values of [gateway] for keys that a file does not set.
 func DefaultSettings() Settings {
@@ -70,7 +70,7 @@ type FIXSession struct {
 	Target             string `toml:"target" json:"target" comment:"Our CompID, the client's TargetCompID."`
 	Participant        string `toml:"participant" json:"participant" comment:"The participant that the session belongs to."`
 	Username           string `toml:"username" json:"username" comment:"Checked against tag 553 when not empty."`
-	PasswordHash       string `toml:"password_hash" json:"-" comment:"argon2id hash of the password (tag 554), from exchange config hash-password. Empty: no password is required, and without a certificate clients have to be on this host."`
+	PasswordHash       string `toml:"password_hash" json:"-" comment:"argon2id hash of the password (tag 554), from exchange config hash-password. Empty: the session needs a certificate, or gateway.allow_no_credentials."`
 	CancelOnDisconnect bool   `toml:"cancel_on_disconnect" json:"cancel_on_disconnect" comment:"Cancels the session's open orders if it stays disconnected for cancel_grace."`
 	MayReset           bool   `toml:"may_reset" json:"may_reset" comment:"The client may reset sequence numbers (141=Y)."`
 

@@ -46,6 +46,12 @@ type Standbys interface {
 	StandbyTicket() string
 }
 
+// Refusals is the directory of one FIX connection that may tell its client why it has no session.
+type Refusals interface {
+	// Refusal returns the last message for a Logon whose session the directory has refused, or nil.
+	Refusal(logon []byte) []byte
+}
+
 // Counted is a connection that counts towards the limits of its port and of its address.
 type Counted interface {
 	// Uncount ends that, because the connection now counts towards another limit.
