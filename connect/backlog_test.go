@@ -106,7 +106,7 @@ func TestOUCHReturnsBeforeTheReportsOfEarlierDays(t *testing.T) {
 	}
 	saved := Options{StateFile: filepath.Join(t.TempDir(), "state")}
 	run(saved, 0, 0)
-	all, _ := run(Options{}, orders, 0)
+	all, _ := run(Options{AdoptNumbers: true}, orders, 0)
 	for _, o := range []Options{{Number: 1}, saved} {
 		v.newDay(0)
 		sent, accepted := run(o, 1, len(all))

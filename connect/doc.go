@@ -6,7 +6,7 @@
 //  2. A running program gets each report once and in order, also across a reset of the sequence
 //     numbers.
 //  3. A program that restarts from its saved state misses no report. It may get again those that it
-//     handled after the state was saved.
+//     handled after the state was saved. Without a state, it skips reports only if it asks to.
 //  4. Reading never waits for writing, and memory is bounded: Do waits for a slow connection, and a
 //     full store refuses the next request.
 //  5. A failure that lasts is visible in Session.Err, and is retried with growing pauses.

@@ -36,7 +36,7 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 	for want, o := range map[string]Options{
 		"needs Sender":       {},
 		"Addresses is empty": {Credentials: session},
-		"only for OUCH":      {Credentials: session, Number: 1},
+		"only for OUCH":      {Credentials: session, OnText: func(string) {}},
 	} {
 		if _, err := FIX(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

@@ -26,6 +26,15 @@ type Options struct {
 	// save syncs only when it rewrites the file: at the first save, and after each 4 MiB of states.
 	// Only one program at a time can use the file. The name may be a symbolic link.
 	StateFile string
+	// Number and AdoptNumbers say where a program without a saved state begins, if its session was
+	// used before. With neither, such a session ends with an error, so that no report is skipped.
+	//
+	// Number is the sequence number of the first message that the program wants. With 1, it gets
+	// all reports since the last reset, also those that an earlier run has handled.
+	Number uint64
+	// AdoptNumbers skips the earlier reports, unless Number is set. A session from NewFIX needs
+	// AdoptNumbers, Number or StateFile to follow a new day's reset by itself.
+	AdoptNumbers bool
 	// Clock supplies the time for messages and timers. The default is time.Now.
 	Clock func() time.Time
 	// OnRefused is called for each connection that could not be made, or ended before the session
@@ -43,10 +52,6 @@ type Options struct {
 	Version *fix.Version
 	// HeartBtInt (FIX) is in seconds, and defaults to 30.
 	HeartBtInt uint16
-	// AdoptNumbers (FIX) lets a client that has not stored its sequence numbers take those of the
-	// exchange (see fix.InitiatorConfig). Without it, the program must also follow a new day's
-	// reset itself. The function FIX and StateFile always set it.
-	AdoptNumbers bool
 	// SentMessages (FIX) is how many requests may be unanswered before a session that is not logged
 	// on refuses the next one. The default is 16,384.
 	SentMessages int
@@ -55,10 +60,6 @@ type Options struct {
 	// may send through the initiator.
 	OnReceived func(i *fix.Initiator, r *fix.Received, now int64)
 
-	// Number (OUCH) is the sequence number of the first report that the client wants. With 0, it
-	// gets only new reports (see ouch.InitiatorConfig). A saved state takes its place. Prefer
-	// StateFile, because a sequence number alone does not survive a reset.
-	Number uint64
 	// OnReport (OUCH) gets each report, once and in order. The report is valid only during the
 	// call, which may send through the initiator.
 	OnReport func(i *ouch.Initiator, number uint64, r *ouch.Report, now int64)

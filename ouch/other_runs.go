@@ -87,3 +87,30 @@ func (i *Initiator) settleEarlierOrders() {
 		}
 	}
 }
+
+// unusedCheck looks at the messages from before the first login, for InitiatorConfig.Unused. Even
+// an account that nobody has used has the System Events of each day.
+type unusedCheck struct {
+	active bool
+	// The field carried is set if reports precede the session's first System Event, and begun once
+	// that event has come.
+	carried, begun bool
+}
+
+// take reports whether a message must be hidden from the program. The error is ErrUsed if that
+// would skip a report about an order.
+func (u *unusedCheck) take(r *Report, isOld bool) (hide bool, err error) {
+	switch {
+	case !u.active || !isOld:
+		return false, nil
+	case r.Type == SystemEvent:
+		u.begun = true
+		return !u.carried, nil // After carried reports, the program needs to see where they end.
+	case r.Type == QueryAnswer:
+		return true, nil
+	case u.begun:
+		return true, ErrUsed
+	}
+	u.carried = true
+	return false, nil
+}

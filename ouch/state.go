@@ -22,8 +22,12 @@ var errState = errors.New("ouch: the saved state is damaged or of another versio
 // OnReport, the state counts that report as handled. The state lacks the open orders.
 func (i *Initiator) AppendState(dst []byte) []byte {
 	start, session := len(dst), cmp.Or(i.refused, &i.soup).Session()
+	next := i.NextMessage()
+	if i.unused.active { // The next run must make the whole check again.
+		session, next = soupbin.Session{}, 0
+	}
 	dst = savedstate.AppendText(append(dst, stateVersion1...), session[:])
-	dst = savedstate.AppendNumbers(dst, i.NextMessage())
+	dst = savedstate.AppendNumbers(dst, next)
 	for k := range i.channelStates {
 		dst = savedstate.AppendNumbers(dst, uint64(i.channelStates[k].next))
 	}
@@ -50,8 +54,10 @@ func (i *Initiator) RestoreState(src []byte) error {
 	copy(session[:], r.Text())
 	cfg.Number, cfg.Recover = r.Number(), true
 	s := NewInitiator(cfg)
-	s.soup = soupbin.MakeClient(session, cfg.Number)
-	s.soup.Silence = cfg.Silence
+	if !s.unused.active {
+		s.soup = soupbin.MakeClient(session, cfg.Number)
+		s.soup.Silence = cfg.Silence
+	}
 	for k := range s.channelStates {
 		l := &s.channelStates[k]
 		l.next = uint32(r.Number())

@@ -17,8 +17,12 @@ type (
 // New returns a FIX client. Run connects it.
 func New(o Options) *Client { return connect.NewFIX(o) }
 
-// NewOUCH returns an OUCH client. Run connects it.
-func NewOUCH(o Options) *OUCHClient { return connect.NewOUCH(o) }
+// NewOUCH returns an OUCH client. Run connects it. Our tools keep no state, so the client gets only
+// new reports, unless Options.Number asks for earlier ones.
+func NewOUCH(o Options) *OUCHClient {
+	o.AdoptNumbers = true
+	return connect.NewOUCH(o)
+}
 
 // OUCHOrder returns an EnterOrder or ReplaceOrder for a visible day order. The caller adds side and
 // symbol, or the number of the order that is replaced.

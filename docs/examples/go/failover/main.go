@@ -19,7 +19,7 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	o := connect.Options{Addresses: os.Args[1:]}
+	o := connect.Options{Addresses: os.Args[1:], AdoptNumbers: true} // Skip the reports of earlier runs.
 	o.Sender, o.Target = "CLIENT1", "EXCHANGE"
 	o.Username, o.Password = "CLIENT1", os.Getenv("EXCHANGE_PASSWORD")
 	o.OnReceived = func(_ *fix.Initiator, m *fix.Received, _ int64) {

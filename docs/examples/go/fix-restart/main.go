@@ -20,7 +20,7 @@ import (
 
 func main() {
 	ctx, _ := signal.NotifyContext(context.Background(), os.Interrupt)
-	o := connect.Options{Addresses: os.Args[1:], StateFile: "fix.state"}
+	o := connect.Options{Addresses: os.Args[1:], StateFile: "fix.state", Number: 1} // Without a state, read all.
 	o.Sender, o.Target = "CLIENT1", "EXCHANGE"
 	o.Username, o.Password = "CLIENT1", os.Getenv("EXCHANGE_PASSWORD")
 	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM([]byte(os.Getenv("EXCHANGE_AUTHORITY"))) {

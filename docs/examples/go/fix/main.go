@@ -43,7 +43,8 @@ func main() {
 	}
 	session, err := connect.FIX(ctx, connect.Options{
 		Addresses: strings.Split(os.Args[1], ","), TLS: trust(), OnReceived: report,
-		Credentials: connect.Credentials{Sender: "CLIENT1", Target: "EXCHANGE", Username: "CLIENT1", Password: os.Args[2]},
+		Credentials:  connect.Credentials{Sender: "CLIENT1", Target: "EXCHANGE", Username: "CLIENT1", Password: os.Args[2]},
+		AdoptNumbers: true, // Skip the reports of earlier runs, whose orders have ended.
 	})
 	if err != nil {
 		log.Fatal(err)

@@ -18,7 +18,7 @@ import (
 
 func main() {
 	ctx, _ := signal.NotifyContext(context.Background(), os.Interrupt)
-	o := connect.Options{Addresses: os.Args[1:], StateFile: "ouch.state"}
+	o := connect.Options{Addresses: os.Args[1:], StateFile: "ouch.state", Number: 1} // Without a state, read all.
 	o.Username, o.Password = "OUCH1", os.Getenv("EXCHANGE_PASSWORD")
 	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM([]byte(os.Getenv("EXCHANGE_AUTHORITY"))) {
 		o.TLS = &tls.Config{RootCAs: roots}

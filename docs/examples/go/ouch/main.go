@@ -44,7 +44,8 @@ func main() {
 	}
 	account, err := connect.OUCH(ctx, connect.Options{
 		Addresses: strings.Split(os.Args[1], ","), TLS: trust(), OnReport: report,
-		Credentials: connect.Credentials{Username: "OUCH1", Password: os.Args[2]},
+		Credentials:  connect.Credentials{Username: "OUCH1", Password: os.Args[2]},
+		AdoptNumbers: true, // Skip the reports of earlier runs, whose orders have ended.
 	})
 	if err != nil {
 		log.Fatal(err)
