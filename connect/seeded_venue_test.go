@@ -251,12 +251,10 @@ func (w *wire) serve(some func(int) int) {
 
 func (w *wire) hangUp() {
 	w.hungUp = true
-	switch confirms := w.orderly && len(w.down) == 0 || w.plan.proxy; {
-	case w.fix != nil && confirms:
-		w.fix.EndOfInput(w.now)
+	switch {
 	case w.fix != nil:
 		w.fix.Hangup(w.now)
-	case confirms:
+	case w.orderly && len(w.down) == 0 || w.plan.proxy:
 		w.ouch.HangupInOrder("closed")
 	default:
 		w.ouch.Hangup("reset")

@@ -8,7 +8,7 @@ func (a *Acceptor) ClockStepped(by int64) {
 	for _, instant := range [...]*int64{
 		&t.started, &t.lastIn, &t.lastOut, &t.logoutBy, &t.asked, &t.challenged,
 		&a.logon.arrived, &a.contested.since, &a.contested.until, &a.gap.since,
-		&a.receipts.askAt, &a.receipts.loggedOutAt,
+		&a.receipts.askAt,
 	} {
 		if *instant != 0 {
 			*instant += by

@@ -47,7 +47,7 @@ func (d *days) resetEarly(refusals, fills int, logsOut bool) *visit {
 	v := d.logon(owner, seq)
 	for numberIn(v.read()[0], "34") < expected {
 		if logsOut {
-			v.send("5", "58=MsgSeqNum too low").close()
+			v.send("5", "58=MsgSeqNum too low").drop()
 		}
 		d.sell(1)
 		fills++

@@ -11,9 +11,6 @@ import (
 
 const heartBtInt = 30 * time.Second
 
-// held is how long the answer to a Logout waits if reports are unconfirmed.
-const held = time.Duration(closeDelay)
-
 // questions reads all messages, and returns the TestReqID fields of the TestRequests among them.
 func (v *visit) questions() (ids []string) {
 	for _, m := range v.read() {
@@ -30,6 +27,15 @@ func (v *visit) answer() *visit {
 	for _, id := range v.questions() {
 		v.send("0", id)
 	}
+	return v
+}
+
+// fillGap sends a GapFill for the client's messages from the given one on.
+func (v *visit) fillGap(from int) *visit {
+	next := v.seq
+	v.seq = from
+	v.send("4", fmt.Sprint("43=Y|122=<now>|123=Y|36=", next))
+	v.seq = next
 	return v
 }
 
@@ -53,7 +59,6 @@ func TestAReportComesAgainUnlessItsReceiptIsProved(t *testing.T) {
 		"the replica dies":             {func(*visit) {}, true},
 		"it answers, and breaks off":   {func(v *visit) { v.tick(heartBtInt).answer().drop() }, false},
 		"it answers, the replica dies": {func(v *visit) { v.tick(heartBtInt).answer() }, false},
-		"it sends, and closes":         {func(v *visit) { v.tick(heartBtInt).send("0").close() }, true},
 		"it sends, the replica dies":   {func(v *visit) { v.tick(heartBtInt).send("0") }, true},
 		"it sends other TestReqIDs": {func(v *visit) {
 			v.tick(heartBtInt).send("0", "112=TEST").send("0", "112=1-99").send("0", "112=2-4")
@@ -64,35 +69,29 @@ func TestAReportComesAgainUnlessItsReceiptIsProved(t *testing.T) {
 			v.d.logon(v.session.Number, v.drop().seq).tick(heartBtInt).answer()
 		}, false},
 
-		"it logs out, and waits":         {func(v *visit) { v.leave() }, false},
-		"it never answers, but waits":    {func(v *visit) { v.tick(heartBtInt).leave() }, false},
-		"it logs out, and does not wait": {func(v *visit) { v.send("5").close() }, true},
-		"it leaves the answer unread":    {func(v *visit) { v.send("5").tick(held).drop() }, true},
-		"it closes after the linger":     {func(v *visit) { v.send("5").tick(second).tick(second).close() }, true},
-		"it closes just in time":         {func(v *visit) { v.send("5").tick(held).tick(600 * time.Millisecond).close() }, false},
-		"it gives up after a second":     {func(v *visit) { v.send("5").tick(held).tick(second - held).close() }, true},
-		"it answers after its Logout":    {func(v *visit) { v.tick(heartBtInt).send("5").answer().drop() }, false},
-		"it answers during the linger": {func(v *visit) {
-			v.tick(heartBtInt).send("5").tick(second).answer().tick(second)
-		}, false},
-		"the clock jumps before its close": {func(v *visit) {
-			v.send("5").tick(held).acceptor.ClockStepped(int64(time.Hour))
-			v.tick(time.Hour).close()
-		}, false},
-		"it echoes the answer":      {func(v *visit) { v.send("5").tick(held).send("5").close() }, false},
-		"it logs out twice, unread": {func(v *visit) { v.send("5").tick(held).send("5").drop() }, true},
+		"it logs out, and answers":     {func(v *visit) { v.send("5").answer().drop() }, false},
+		"it answers only the last one": {func(v *visit) { v.tick(heartBtInt).leave() }, false},
+		"it logs out, and closes":      {func(v *visit) { v.send("5").drop() }, true},
+		"a proxy reads for it":         {func(v *visit) { v.send("5").tick(second / 2).read(); v.drop() }, true},
+		"it answers after the linger":  {func(v *visit) { v.send("5").tick(second).answer() }, true},
+		"it answers during the linger": {func(v *visit) { v.send("5").tick(second / 2).answer().tick(second) }, false},
+		"it resends its Logout":        {func(v *visit) { v.send("5").fillGap(3).drop() }, false},
+		"it resends something else":    {func(v *visit) { v.send("5").fillGap(1).drop() }, true},
+		"it resends before a resend":   {func(v *visit) { v.send("5").send("2", "7=1|16=0").fillGap(3).drop() }, true},
+		"it echoes the answer":         {func(v *visit) { v.send("5").answer().send("5") }, false},
+		"it logs out twice, unread":    {func(v *visit) { v.send("5").send("5").drop() }, true},
 		"its GapFill replaces its answer": {func(v *visit) {
 			v.tick(heartBtInt).read()
 			v.send("4", fmt.Sprint("123=Y|36=", v.seq+1)).tick(heartBtInt).answer()
 		}, false},
-		"its next Logon overtakes its close": {func(v *visit) {
-			v.send("5").tick(held).acceptor.Challenge(v.d.now, v.d.now)
-			v.close()
+		"its next Logon overtakes its answer": {func(v *visit) {
+			v.send("5").acceptor.Challenge(v.d.now, v.d.now)
+			v.answer().drop()
 		}, false},
 
 		"it ignores the day's Logout":   {func(v *visit) { v.endDay().tick(second).answer().send("5") }, true},
 		"it answers the day's Logout":   {func(v *visit) { v.endDay().answer().send("5") }, false},
-		"its Logout crosses the day's":  {func(v *visit) { v.endDay().send("5").close() }, true},
+		"its Logout crosses the day's":  {func(v *visit) { v.endDay().send("5").drop() }, true},
 		"it resets inside, and leaves":  {func(v *visit) { v.resetInside().leave() }, false},
 		"it resets inside, and answers": {func(v *visit) { v.resetInside().tick(heartBtInt).answer() }, false},
 		"that reset breaks off":         {func(v *visit) { v.resetInside().drop() }, true},
@@ -140,33 +139,22 @@ func TestALogoutMayCrossATestRequest(t *testing.T) {
 	d.logon(owner, 1, "141=Y").gets("35=A")
 }
 
-func TestAProofReleasesTheAnswerToALogout(t *testing.T) {
+func TestALogoutGetsQuestionsOnlyIfReportsAreUnconfirmed(t *testing.T) {
 	d := newDays(t)
-	v := d.logon(owner, 1).bid("a")
+	d.logon(owner, 1).bid("a").send("5").gets("35=A", "150=0", "35=5")
+	v := d.logon(owner, 1, "141=Y")
 	d.sell(1)
-	v.tick(heartBtInt).send("5").gets("35=A", "150=0", "150=F", "35=0", "35=1|112=1-5")
-	v.send("0", "112=1-5").gets("35=5")
-	v.close()
-	d.logon(owner, v.seq).gets("35=A|34=7")
-}
-
-func TestTheAnswerToALogoutIsTheNextMessage(t *testing.T) {
-	d := newDays(t)
-	for _, id := range []string{"a", "b", "c"} {
-		v := d.logon(owner, 1, "141=Y").bid(id)
-		d.sell(10)
-		v.gets("35=A", "150=0", "150=F")
-		v.send("5").tick(held).gets("35=5")
-		v.close()
-	}
+	v.send("5").gets("35=A", "150=F", "35=1|112=2-3", "35=2|7=2|16=0", "35=5")
+	v = d.logon(owner, 1, "141=Y").tick(heartBtInt).answer()
+	v.send("5").gets("35=5")
 }
 
 func TestAnUnreadTestRequestIsNotResent(t *testing.T) {
 	d := newDays(t)
 	v := d.logon(owner, 1).bid("a")
 	d.sell(1)
-	v.tick(heartBtInt).send("5").close()
-	d.logon(owner, v.seq).send("2", "7=4|16=0").bid("b").gets("35=A|34=7", "35=4|34=4|36=8", "150=0")
+	v.tick(heartBtInt).send("5").drop()
+	d.logon(owner, v.seq).send("2", "7=4|16=0").bid("b").gets("35=A|34=9", "35=4|34=4|36=10", "150=0")
 }
 
 func TestAClientThatIgnoresTestRequestsStays(t *testing.T) {

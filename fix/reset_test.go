@@ -179,13 +179,13 @@ func (v *visit) bid(id string, more ...string) *visit {
 	return v.send("D", append([]string{buying(id), "59=1"}, more...)...)
 }
 
+// leave logs out, and answers the last TestRequest, if there is one. It consumes no message.
 func (v *visit) leave() *visit {
 	v.send("5")
-	if v.acceptor.receipts.heldLogout != nil {
-		v.tick(time.Duration(closeDelay))
+	if r := &v.acceptor.receipts; r.awaitsAnswer() {
+		v.send("0", fmt.Sprintf("112=%d-%d", v.acceptor.epoch, r.asked))
 	}
-	v.close()
-	return v
+	return v.drop()
 }
 
 // tick lets some time pass, and runs the connection's timers.
@@ -196,17 +196,11 @@ func (v *visit) tick(while time.Duration) *visit {
 	return v
 }
 
-// drop breaks the connection, without a Logout.
+// drop ends the connection, without a Logout.
 func (v *visit) drop() *visit {
 	v.acceptor.Hangup(v.d.now)
 	v.d.settle()
 	return v
-}
-
-// close ends the connection without a Logout, and with nothing unread.
-func (v *visit) close() {
-	v.acceptor.EndOfInput(v.d.now)
-	v.d.settle()
 }
 
 // read returns the messages that the client has received since the last call, each in the form

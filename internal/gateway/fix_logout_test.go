@@ -2,17 +2,12 @@ package gateway
 
 import (
 	"fmt"
-	"io"
 	"net"
-	"strings"
 	"testing"
-
-	"exchange/internal/gateway/eventloop"
 )
 
-// QuickFIX shuts its socket down before it closes it. So the end of its input arrives before the
-// TCP reset that shows unread data.
-func TestFIXCloseWithUnreadDataConfirmsNothing(t *testing.T) {
+// A proxy reads all that the exchange sends, and closes in order, although its client has crashed.
+func TestFIXCloseAfterTheLogoutConfirmsNothing(t *testing.T) {
 	t.Parallel()
 	v := openVenue(t, nil, func(c *Config) { c.FIXSessions[0].MayReset = true })
 	c := v.call("CLIENT1", nil)
@@ -21,17 +16,11 @@ func TestFIXCloseWithUnreadDataConfirmsNothing(t *testing.T) {
 	for _, field := range []string{"35=A", "150=0", "150=4"} {
 		c.expect(field)
 	}
-	holder := v.e.loops.Holder(1)
 	c.send("5", "")
-	for seen, b := "", []byte{0}; !strings.HasSuffix(seen, "35=5"); seen += string(b) {
-		if _, err := io.ReadFull(c.conn, b); err != nil {
-			t.Fatal(err)
-		}
+	for _, field := range []string{"35=1", "35=2", "35=5"} {
+		c.expect(field)
 	}
-	holder.Visit(func(eventloop.Adapter) { // The gateway reads only after both calls.
-		_ = c.conn.(*net.TCPConn).CloseWrite()
-		c.conn.Close()
-	})
+	c.conn.Close()
 
 	c = v.call("CLIENT1", nil)
 	c.send("A", fixLogon+"141=Y|")
