@@ -1,6 +1,9 @@
 package book
 
 import (
+	"encoding/json"
+	"slices"
+
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/refdata"
 	"exchange/book/internal/state"
@@ -81,4 +84,68 @@ func (m *Market) refusesOldLogon() bool {
 	e.Session, e.InSeq, e.Reason = c.Session, c.InSeq, why
 	e.setGateway(c.Gateway())
 	return true
+}
+
+// endsRevokedSessions reports whether a change of a session's credentials ends its connection.
+func (rules rulesVersion) endsRevokedSessions() bool { return rules >= SafeBehaviour }
+
+// access has the keys of SessionSpec.Settings that decide who may log on. The market reads no other
+// key of that JSON object.
+type access struct {
+	Username     string   `json:"username"`
+	PasswordHash string   `json:"password_hash"`
+	Certificate  string   `json:"certificate"`
+	Networks     []string `json:"networks"`
+}
+
+// revokes reports whether a client that has logged on under the settings was might be refused under
+// the settings is. The market does not know the client's address, so any network that leaves the
+// list counts. A session that gets its first settings had the same ones from a file.
+func revokes(was, is string) bool {
+	var old, next access
+	if json.Unmarshal([]byte(was), &old) != nil || json.Unmarshal([]byte(is), &next) != nil {
+		return false
+	}
+	dropped := func(network string) bool { return !slices.Contains(next.Networks, network) }
+	return next.PasswordHash != old.PasswordHash ||
+		next.Username != "" && next.Username != old.Username ||
+		next.Certificate != "" && next.Certificate != old.Certificate ||
+		len(next.Networks) > 0 && (len(old.Networks) == 0 || slices.ContainsFunc(old.Networks, dropped))
+}
+
+// endRevoked must be called before a session gets new settings. If they revoke the old credentials,
+// it answers the session's waiting requests, and ends its connection. The market then drops all
+// later commands of that connection, at whichever gateway it is. Open orders stay.
+func (m *Market) endRevoked(number uint16, settings string) {
+	if !m.rules.endsRevokedSessions() || !revokes(m.reference.sessions[number].settings, settings) {
+		return
+	}
+	m.refuseWaitingOf(number, CredentialsChanged)
+	m.closeSessionFor(number, CredentialsChanged)
+}
+
+// closeSessionFor ends a session's connection, if it has one, and tells the client the reason. OUCH
+// has no Logout with a text, so the event carries the reason.
+func (m *Market) closeSessionFor(number uint16, why Reason) {
+	s := &m.sessions.All[number]
+	toldByEvent := s.Connected && s.IsOUCH()
+	m.closeSession(number, why.String(), false)
+	if toldByEvent {
+		closed := &m.out[len(m.out)-1]
+		closed.Reason = why
+		closed.setLastOutbound(s.NextOut - 1)
+	}
+}
+
+// refuseWaitingOf answers at once all requests of a session that are queued for busy instruments.
+func (m *Market) refuseWaitingOf(session uint16, why Reason) {
+	var requests []*waitingRequest
+	for r := m.waiting.ofFirm[m.sessions.All[session].Participant].first; r != nil; r = r.links[ofFirm].behind {
+		if r.Session == session {
+			requests = append(requests, r)
+		}
+	}
+	for _, r := range requests {
+		m.refuseWaiting(r, why)
+	}
 }

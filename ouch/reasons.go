@@ -40,7 +40,7 @@ func rejectReason(e *book.Event) RejectReason {
 	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull, book.TooManyMassCancels,
 		book.AuctionUnderWay:
 		return RejectProcessing
-	case book.NotAuthorized, book.ParticipantBlocked:
+	case book.NotAuthorized, book.ParticipantBlocked, book.CredentialsChanged:
 		return RejectNotAuthorized
 	case book.WouldTrade:
 		return RejectCrossed

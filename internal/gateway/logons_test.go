@@ -86,10 +86,16 @@ func TestFIXSessionsFollowTheState(t *testing.T) {
 
 	s.PasswordHash = logon.HashPassword("second", logon.PassingHashCost)
 	v.putSession(s)
-	c.alive()
+	c.expect("35=5", "58="+book.CredentialsChanged.String())
+	c.refused()
 	v.refuses("NEW", fixLogon+"554=first|")
-	c = v.again(c, fixLogon+"554=second|")
+	c = v.call("NEW", nil)
+	c.seq = 2
+	c.send("A", fixLogon+"554=second|")
 	c.expect("35=A")
+	s.MayReset = true
+	v.putSession(s)
+	c.alive()
 
 	c.send("D", "11=left|"+restingBuy)
 	c.expect("35=8", "150=0")
@@ -255,10 +261,15 @@ func TestOUCHAccountsFollowTheState(t *testing.T) {
 	}
 	v.putAccount(a)
 	r := v.tryLogin("nEW", "First")
-	a.Password, a.Firm = "second", "TWO"
+	a.Firm = "TWO"
 	v.putAccount(a)
-	if r == nil || v.tryLogin("NEW", "first") != nil || r.rest(1).Type != ouch.Accepted {
-		t.Fatal("a connection must keep the settings of its login, and the next login must have the new ones")
+	if r == nil || r.rest(1).Type != ouch.Accepted {
+		t.Fatal("a connection must keep the settings of its login")
+	}
+	a.Password = "second"
+	v.putAccount(a)
+	if got := r.last(); got != "+"+book.CredentialsChanged.String() || v.tryLogin("NEW", "first") != nil {
+		t.Errorf("the client with the old password gets %q", got)
 	}
 	r = v.tryLogin("NEW", "second")
 	if r.rest(2).Type != ouch.Rejected {

@@ -137,6 +137,8 @@ type standbyAdapter struct {
 	ticket   string
 	session  uint16
 	replica  int
+	// The field access is the session's logonEntry.access, for which the ticket was valid.
+	access string
 	// The field called is set by the replica's loop when the session may move.
 	called atomic.Bool
 	// These are the times of the last echo and the last heartbeat, in monotonic ns.
@@ -173,12 +175,17 @@ func (a *standbyAdapter) accept(greeting string) bool {
 		return false
 	}
 	a.ticket, a.session, a.replica = ticket, session, replica
+	a.access = a.currentAccess()
 	if !g.standbys.add(a) {
 		return false
 	}
 	a.c.leave()
 	a.sendHeartbeat(g.e.on.Monotonic())
 	return true
+}
+
+func (a *standbyAdapter) currentAccess() string {
+	return a.c.g.e.directory.logons.byNumber[a.session].Load().access
 }
 
 func (a *standbyAdapter) sendHeartbeat(now int64) {
@@ -190,7 +197,7 @@ func (a *standbyAdapter) Tick() {
 	switch now := a.c.g.e.on.Monotonic(); {
 	case a.called.Load():
 		a.move()
-	case now-a.receivedAt > int64(standby.Timeout):
+	case now-a.receivedAt > int64(standby.Timeout), a.ticket != "" && a.access != a.currentAccess():
 		a.c.Abandon()
 	case a.ticket != "" && now-a.sentAt >= int64(standby.HeartbeatEvery):
 		a.sendHeartbeat(now)
