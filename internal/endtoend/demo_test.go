@@ -89,7 +89,7 @@ func waitFor(t *testing.T, dir string, ok func(cluster.Survey) bool) (s cluster.
 		for _, r := range f.Replicas {
 			addresses[r.ID] = r.HTTP
 		}
-		s = anyCluster.Look(addresses, false)
+		s = demoClient(f, dir).Look(addresses, false)
 		return ok(s) && f.Leader == s.Leader
 	}, "the cluster does not come to the state waited for: %+v", &s)
 	return s, f
