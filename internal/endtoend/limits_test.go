@@ -32,7 +32,7 @@ func (s *served) withOrders(orders int, ids ...int) {
 func (s *served) settled(limit int) (resting int) {
 	s.t.Helper()
 	s.until("all replicas go by the same limit", func() bool {
-		v := anyCluster.Look(s.addresses, false)
+		v := s.survey()
 		if v.Leader == 0 || v.Voters() != 3 || !v.Agree {
 			return false
 		}

@@ -23,7 +23,7 @@ func TestMembersWithoutAVote(t *testing.T) {
 	s.start(2)
 	var survey cluster.Survey
 	s.until("2 follows under the newest rules", func() bool {
-		survey = anyCluster.Look(s.addresses, false)
+		survey = s.survey()
 		return survey.Following() == 2 && len(survey.Hashes) == 2 && survey.Status(2).Behaviour == int(book.KnownBehaviour())
 	})
 	if own := survey.Status(2); !survey.Agree || own.Voter || len(own.Records.Warnings) > 0 {
@@ -40,7 +40,7 @@ func TestMembersWithoutAVote(t *testing.T) {
 	expectOutput(t, 1, []string{"status", "-c", s.file[2]}, "no quorum: 0 of 1 voters")
 	s.start(1)
 	s.until("1 continues, and 2 follows it", func() bool {
-		survey = anyCluster.Look(s.addresses, false)
+		survey = s.survey()
 		return survey.Leader == 1 && survey.Following() == 2
 	})
 }

@@ -255,7 +255,7 @@ func (l *powerLoad) checkStates(ids []int) {
 	last := l.status(leader).AppliedIndex
 	var v cluster.Survey
 	l.until("the replicas have stored all entries", func() bool {
-		v = anyCluster.Look(l.addresses, false)
+		v = l.survey()
 		return !slices.ContainsFunc(ids, func(id int) bool {
 			s := v.Status(id)
 			return s == nil || s.StoredIndex < last || s.Records.Gaps > 0

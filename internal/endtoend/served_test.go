@@ -210,6 +210,12 @@ func (s *served) client(id int) *remote.Client {
 	return c
 }
 
+// survey asks all replicas with the leader's token. Without a token, they give no hashes.
+func (s *served) survey() remote.Survey {
+	leader := anyCluster.Look(s.addresses, false).Leader
+	return s.client(max(leader, 1)).Look(s.addresses, false)
+}
+
 // ask gives a replica's answer to a request with its token; 0: there is none.
 func (s *served) ask(id int, path string) (status int, body string) {
 	return s.askWith(s.token(id), id, path)

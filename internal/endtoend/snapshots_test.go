@@ -19,7 +19,7 @@ func TestSnapshotsOfReplicasThatServe(t *testing.T) {
 	s := newServed(t, func(c *config.Config) { c.Gateway.Serve, c.Journal.SnapshotEntries = logon.ServeAll, 3 })
 	agree := func() {
 		s.until("all serve, with equal states", func() bool {
-			survey := anyCluster.Look(s.addresses, false)
+			survey := s.survey()
 			for _, st := range survey.Answers() {
 				if !st.Serving {
 					return false
@@ -62,7 +62,7 @@ func TestSnapshotsOfReplicasThatServe(t *testing.T) {
 	s.end(1, 2, 3)
 	s.startAll()
 	agree()
-	if survey := anyCluster.Look(s.addresses, false); survey.Status(3).Resting != 20 {
+	if survey := s.survey(); survey.Status(3).Resting != 20 {
 		t.Errorf("%d of 20 orders rest", survey.Status(3).Resting)
 	}
 }
