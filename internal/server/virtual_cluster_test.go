@@ -56,6 +56,7 @@ func newVirtualCluster(t *testing.T, serve [3]string, change ...func(*VirtualCon
 			OUCHAccounts: []config.OUCHAccount{{Username: "O1", Password: "secret", Participant: "FIRM"}},
 		}
 		cfg.Instruments[0].Symbol, cfg.Gateway.Serve = "ABC", serve[id-1]
+		cfg.Gateway.AllowNoCredentials = true
 		cfg.Gateway.ReconnectGrace, cfg.Gateway.CancelGrace = config.Duration(virtualGrace), config.Duration(virtualGrace)
 		for _, name := range []string{"A", "B", "C"} {
 			cfg.FIXSessions = append(cfg.FIXSessions, config.FIXSession{Sender: name, Target: "EX", Username: "user",
