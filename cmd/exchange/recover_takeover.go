@@ -143,7 +143,8 @@ func fenceAdvice(replaced consensus.Seats) string {
 	if replaced == 0 {
 		return "To carry out the site failover, add --yes"
 	}
-	return fmt.Sprintf("Keep clients away from the replicas %v, and then add --yes", replaced)
+	return fmt.Sprintf("Keep clients away from the replicas %v, and then add --yes. "+
+		"That also discards all that they trade from now on", replaced)
 }
 
 func printSurvivors(out io.Writer, r *remote.Recovery, voters consensus.Seats) {

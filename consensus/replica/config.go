@@ -72,8 +72,8 @@ type Config struct {
 	// through it.
 	Dir string
 
-	// Journal is the directory of this replica's journal. If it is empty, the replica keeps
-	// everything in memory only.
+	// Journal is the directory of this replica's journal. It is required, unless Durability is
+	// DurabilityNone.
 	Journal string
 	// LeftJournal is for a replica that runs without a journal. It is the directory in which the
 	// replica may have kept a journal under an earlier Durability. The replica marks that journal
@@ -81,8 +81,8 @@ type Config struct {
 	LeftJournal string
 	// Durability says which copies of an entry must exist before any answer to it is sent:
 	// DurabilityNone, DurabilityMemory, DurabilityOneDisk or DurabilityDisk. The default is
-	// DurabilityMemory with a journal, and DurabilityNone without one. The policy in effect is
-	// lowered only when a majority of the voters is configured with a weaker policy.
+	// DurabilityDisk. The policy in effect is lowered only when a majority of the voters is
+	// configured with a weaker policy.
 	Durability string
 	// DurabilityFollows is set if no operator chose Durability for this replica, and the value was
 	// copied from Replica.ClusterDurability. Such a value neither raises nor lowers the durability
@@ -182,19 +182,13 @@ type Config struct {
 	// election begins, if the system allows that.
 	Realtime bool
 
-	// Found lets a replica with an empty directory begin (found) a new cluster although not all
-	// members answer. If a cluster already existed, its acknowledged entries are lost. Replicas
+	// Found bootstraps (founds) a new cluster, even if not all voters answer. Replicas with empty
+	// directories never do that by themselves, because their disks may just not be mounted: they
+	// wait until one voter has Found, gets RequestFounding, or has a restored backup. Set Found for
+	// one start only. If a cluster already existed, its acknowledged entries are lost. Replicas
 	// without a journal may also use Found after they have run before. For that, all voters must
 	// answer and must set Found.
 	Found bool
-	// FoundOnRequest keeps a replica with an empty directory from beginning a new cluster by
-	// itself, because its disk may just not be mounted. The replica waits until an operator calls
-	// RequestFounding, or starts a voter with Found or with a restored backup.
-	FoundOnRequest bool
-	// YieldOnRequest protects a replica that has run since a takeover without knowing of it. If the
-	// takeover has had an outage, the replica follows it only after an operator has repeated
-	// Survivors.TakeOver. Until then, neither site starts once it has reached the other.
-	YieldOnRequest bool
 	// Tool is the name of a program with the commands status, found, recover, backup and restore.
 	// Messages for the operator then name these commands. If Tool is empty, they name none.
 	Tool string
@@ -205,9 +199,9 @@ type Config struct {
 	// starts.
 	Joined func()
 	// Over is called after Stop, on a replica without a journal. It returns true if the application
-	// no longer needs the replicated state. The next start of these members then begins a new
-	// cluster, as with empty directories. A nil Over counts as false. A replica with a journal
-	// always continues from the journal.
+	// no longer needs the replicated state. These members then start next time as with empty
+	// directories. A nil Over counts as false. A replica with a journal always continues from the
+	// journal.
 	Over func() bool
 	// Ready is called during the start, after the directory is locked and before the transport is
 	// opened. If it fails, the start is not counted in Dir. Open the application's ports in Ready.

@@ -11,6 +11,8 @@
 //
 // # What the package does for an application
 //
+//   - Replicas with empty directories wait until an operator bootstraps a cluster (Config.Found,
+//     RequestFounding). So hosts that boot without their disks serve no empty state.
 //   - It counts every start of a replica. A replica that has lost its memory is a learner: it does
 //     not vote until it has caught up with the committed state.
 //   - A new leader first proposes an entry of its own, and answers clients only when it has applied
@@ -27,14 +29,14 @@
 //
 // # Durability
 //
-// With Config.Journal, every committed entry also goes to a journal on disk. Config.Durability says
+// Every committed entry also goes to a journal on disk (Config.Journal). Config.Durability says
 // which copies of an entry must exist before the entry is released, that is, before its results may
 // leave a replica:
 //
 //	none       the memory of a majority; no journal
 //	memory     the same, while a journal is at most MaxBehindEntries and MaxBehind behind
 //	one-disk   the memory of a majority and one disk
-//	disk       the disks of a majority
+//	disk       the disks of a majority; the default
 //
 // The state machine executes an entry at once, and only its output waits. A Service delays its
 // answers in this way. An Application that sends anything itself implements Releaser. When the
@@ -109,8 +111,9 @@
 // message about epochs (epoch_members.go). A replica that starts asks for the lists before it
 // takes part in any epoch. The rules in takeover_rivals.go then decide. The replica ignores
 // a takeover that was given up. While its own cluster runs, it also ignores a takeover that does
-// not run, or that has had an outage since the operator's command. With Config.YieldOnRequest, it
-// may also wait for the operator (takeover_dispute.go). Otherwise it follows:
+// not run, or that has had an outage since the operator's command. After such an outage, a replica
+// that may have entries which the takeover lacks waits for the operator (takeover_dispute.go).
+// Otherwise it follows:
 //
 //   - A voter of the old site leaves its epoch, even if it has a leader (resume.go). It sets aside
 //     the entries that the new history lacks (storage.yield in takeover.go, and

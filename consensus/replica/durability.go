@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -33,12 +34,7 @@ const (
 // completeDurability fills in the defaults of the durability settings, and checks that the policy
 // fits Config.Journal.
 func (c *Config) completeDurability() error {
-	if c.Durability == "" {
-		c.Durability = DurabilityNone
-		if c.Journal != "" {
-			c.Durability = DurabilityMemory
-		}
-	}
+	c.Durability = cmp.Or(c.Durability, DurabilityDisk)
 	if c.MaxBehindEntries == 0 {
 		c.MaxBehindEntries = DefaultMaxBehindEntries
 	}
@@ -52,7 +48,8 @@ func (c *Config) completeDurability() error {
 		}
 	case DurabilityMemory, DurabilityOneDisk, DurabilityDisk:
 		if c.Journal == "" {
-			return fmt.Errorf("replica: Durability %s needs a journal: set Journal to a directory", c.Durability)
+			return fmt.Errorf("replica: Durability %s needs a journal: set Journal to a directory. "+
+				"To keep the state only in memory, set Durability to none", c.Durability)
 		}
 	default:
 		return fmt.Errorf("replica: Durability %q is unknown: set %s, %s, %s or %s",

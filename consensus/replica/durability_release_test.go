@@ -502,8 +502,9 @@ func TestEndedCallsAreForgotten(t *testing.T) {
 
 func TestDurabilityIsChecked(t *testing.T) {
 	for _, c := range []struct{ journal, policy, want, says string }{
-		{"", "", DurabilityNone, ""},
-		{"dir", "", DurabilityMemory, ""},
+		{"", "", "", "set Durability to none"},
+		{"", DurabilityNone, DurabilityNone, ""},
+		{"dir", "", DurabilityDisk, ""},
 		{"dir", DurabilityDisk, DurabilityDisk, ""},
 		{"", DurabilityDisk, "", "needs a journal"},
 		{"dir", DurabilityNone, "", "keeps no journal"},

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log"
 	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -40,6 +41,8 @@ func Example() {
 		Cluster: "counter",
 		ID:      1,
 		Dir:     dir,
+		Journal: filepath.Join(dir, "journal"),
+		Found:   true, // only for the first start of a new cluster
 		Members: []replica.Member{{ID: 1, State: "127.0.0.1:0", Replication: "127.0.0.1:0"}},
 	}, &counter{})
 	if err != nil {

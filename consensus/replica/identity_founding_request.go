@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,7 @@ import (
 	"time"
 )
 
-// With Config.FoundOnRequest, empty replicas begin a cluster only when an operator asks for it:
+// Empty replicas begin a cluster only when an operator asks for it:
 //
 //  1. The operator asks one voter: by RequestFounding, by Config.Found, or by restoring a backup.
 //  2. That voter says so in its answers to the other members (listAnswer.Founds).
@@ -20,9 +21,9 @@ import (
 // foundingRequestLasts is how long a request of RequestFounding applies.
 const foundingRequestLasts = 5 * time.Second
 
-// RequestFounding permits replicas with Config.FoundOnRequest to begin a new cluster within the
-// next five seconds. They do so only if all voters answer and none has data. Repeat the call until
-// the cluster has a leader. It returns an error if the replica cfg.ID has not accepted the request.
+// RequestFounding permits empty replicas to bootstrap a new cluster within the next five seconds.
+// They do so only if all voters answer and none has data. Repeat the call until the cluster has a
+// leader. It returns an error if the replica cfg.ID has not accepted the request.
 func RequestFounding(ctx context.Context, cfg *Config) error {
 	m, listed := cfg.member(cfg.ID)
 	if !listed {
@@ -58,7 +59,7 @@ func (r *Replica) askedToFound() bool {
 // cluster, and no voter has one.
 func (r *Replica) awaitsFoundingRequest() bool {
 	ofPeer := r.identity.peerRequested.Load()
-	return r.cfg.FoundOnRequest && !r.askedToFound() && (ofPeer == nil || time.Since(*ofPeer) >= rememberFor)
+	return !r.askedToFound() && (ofPeer == nil || time.Since(*ofPeer) >= rememberFor)
 }
 
 // whyNoFoundingRequest returns the reason of a replica that waits for an operator's request. It
@@ -69,5 +70,5 @@ func (r *Replica) whyNoFoundingRequest() string {
 	}
 	return "this replica has an empty directory, and does not bootstrap a cluster by itself. " +
 		"If the cluster has run before, start its other members, or stop this replica and mount its disk. " +
-		"Only if it has never run, start all voters and bootstrap it" + r.cfg.hint("found")
+		"Only if it has never run, start all voters and bootstrap it" + cmp.Or(r.cfg.hint("found"), " (--found)")
 }

@@ -39,6 +39,8 @@ type storage struct {
 	// error that prevents reading, or nil.
 	view   *journal.View
 	unread error
+	// endAtStart is the end of s.view when the directory was locked. It never changes.
+	endAtStart consensus.Position
 	// s.opened is set once s.journal and s.member are set. s.agrees is set while s.member may
 	// exchange messages about epochs with the other members.
 	opened, agrees atomic.Bool
@@ -133,7 +135,11 @@ func (r *Replica) lockStorage() error {
 		return s.wrapError(err)
 	}
 	r.storage, r.gate.journal = s, s
-	return s.wrapError(s.checkOwner())
+	err = s.checkOwner()
+	if s.view != nil {
+		s.endAtStart = s.view.Last()
+	}
+	return s.wrapError(err)
 }
 
 // wrapError adds the journal's directory, and any advice, to an error.

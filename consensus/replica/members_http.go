@@ -52,9 +52,8 @@ type listAnswer struct {
 	// replaced the voters.
 	Begun *epoch.Epoch `json:"begun,omitempty"`
 	Claim epoch.Claim  `json:"claim,omitempty"`
-	// Since is when the member last began to run in its history, in ns since the Unix epoch. It is
-	// sent only with Config.YieldOnRequest.
-	Since uint64 `json:"since,omitempty"`
+	// Last is the end of the member's journal, or the zero value if it has none of its cluster.
+	Last consensus.Position `json:"last,omitzero"`
 	// FirstState is the checksum of the application's state before the first entry. It is sent only
 	// while the field History is false.
 	FirstState uint64 `json:"first_state,omitempty"`
@@ -70,7 +69,7 @@ func (r *Replica) answerList(q url.Values) (io.WriterTo, error) {
 	a := listAnswer{
 		Cluster: r.cfg.Cluster, List: &list, Numbers: true, Number: number,
 		History: r.hasHistory(), Votes: r.votes(), Lives: status.Majority && status.Leader != 0,
-		Claim: r.claim(), Since: r.rivals.since.Load(),
+		Claim: r.claim(), Last: r.journalEnd(),
 	}
 	if s := r.storage; s != nil && s.agrees.Load() && list.TookOver != 0 {
 		a.Begun = new(s.record().Begun)

@@ -193,9 +193,9 @@ func TestTheListRemembersWhoHasLeft(t *testing.T) {
 		left   consensus.Seats
 	}{
 		{Change{RemoveMember, Member{ID: 2}}, 0b10},
-		{Change{RemoveMember, Member{ID: 3}}, 0b10}, // It may still run the history before the takeover.
-		{Change{AddMember, Member{ID: 4}}, 0b10},
-		{Change{AddMember, Member{ID: 2}}, 0},
+		{Change{RemoveMember, Member{ID: 3}}, 0b110}, // A takeover has replaced this one.
+		{Change{AddMember, Member{ID: 4}}, 0b110},
+		{Change{AddMember, Member{ID: 2}}, 0b100},
 	} {
 		next, err := list.step(step.change)
 		if err != nil {

@@ -236,6 +236,7 @@ func (s *site) start(h *host) {
 		h.ended = StartError{fmt.Errorf("host %s cannot listen on %s", h.address, own.State)}
 		return
 	}
+	keepAskingToFound(p.replica)
 	h.process.Store(p)
 	go func() { p.done <- p.replica.Run() }()
 }

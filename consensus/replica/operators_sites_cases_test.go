@@ -120,6 +120,10 @@ func (o *operator) bootBesideOldSite(voters, standby []*host) {
 		h.fenced = false
 	}
 	o.start(standby...)
+	o.run(stillRuns+time.Second, nil)
+	if err := o.takeOver(standby[0], seatsOf(standby), func() {}); err != nil {
+		o.find("the takeover is not confirmed: %v%s", err, o.describe())
+	}
 	o.awaitLeader("the takeover does not continue")
 	o.bringBack()
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"exchange/consensus"
+	"exchange/consensus/replica/epoch"
 	"exchange/testnet"
 )
 
@@ -21,7 +23,6 @@ func TestOnlyAnOperatorChoosesBetweenSitesThatHaveTraded(t *testing.T) {
 	choices := []func(o *operator, voters, standby []*host){(*operator).stayWithOldSite, (*operator).confirmTakeOver}
 	for seed := range len(meetings) * len(choices) {
 		o := withTwoSites(t, uint64(seed), DurabilityDisk, func(o *operator, voters, standby []*host) {
-			o.yieldOnRequest()
 			o.settle()
 			o.failedTakeOver(voters, standby)
 			meetings[seed/len(choices)](o, voters, standby)
@@ -36,12 +37,15 @@ func TestOnlyAnOperatorChoosesBetweenSitesThatHaveTraded(t *testing.T) {
 	}
 }
 
-// An old site that was down all the time has nothing that the takeover's command did not give up.
-func TestASiteThatHasNotTradedFollowsATakeOver(t *testing.T) {
+// An old site whose journals end where the takeover continues has nothing to lose.
+func TestASiteWithoutFurtherEntriesFollowsATakeOver(t *testing.T) {
 	o := withTwoSites(t, 1, DurabilityDisk, func(o *operator, voters, standby []*host) {
-		o.yieldOnRequest()
 		o.settle()
-		o.loseWithOrders(voters, standby)
+		o.tradeMuch()
+		o.run(time.Second, nil)
+		o.end(killed, voters...)
+		o.accepted[0] = listedLoss{unknown: true}
+		o.takeOverWithFaults(standby)
 		o.end(stopped, standby...)
 		o.bringBack()
 	})
@@ -50,12 +54,49 @@ func TestASiteThatHasNotTradedFollowsATakeOver(t *testing.T) {
 	}
 }
 
-// yieldOnRequest sets Config.YieldOnRequest for all later starts.
-func (o *operator) yieldOnRequest() {
-	change := o.change
-	o.change = func(cfg *Config) {
-		change(cfg)
-		cfg.YieldOnRequest = true
+// The old site trades on behind a cut link, and so has not started since the takeover. By the
+// clocks it looks like a site that was down all the time, as does one whose clocks are behind.
+func TestASiteThatTradedWithoutARestartWaitsForTheOperator(t *testing.T) {
+	for seed, choose := range []func(*operator, []*host, []*host){(*operator).stayWithOldSite, (*operator).confirmTakeOver} {
+		o := withTwoSites(t, uint64(seed), DurabilityDisk, func(o *operator, voters, standby []*host) {
+			o.settle()
+			o.separate(voters)
+			for _, h := range standby {
+				h.fenced = true
+			}
+			o.run(3*time.Second, nil)
+			if err := o.takeOver(standby[0], seatsOf(standby), func() {}); err != nil {
+				o.find("the standby does not take over: %v", err)
+			}
+			o.tradeMuch()
+			o.end(stopped, o.hosts...)
+			o.separate(nil)
+			o.start(o.hosts...)
+			o.waitsForChoice(o.hosts)
+			if o.finding == nil {
+				choose(o, voters, standby)
+			}
+		})
+		if o.finding != nil {
+			t.Errorf("seed %d: %v\n%s", seed, o.finding, strings.Join(o.log, "\n"))
+		}
+	}
+}
+
+func TestWhichJournalsATakeOverMayLack(t *testing.T) {
+	at := func(index uint64) consensus.Position { return consensus.Position{Index: index} }
+	second := epoch.TakeOver{At: 20, Base: at(200)}
+	second.Earlier[0] = epoch.Fork{At: 10, Base: at(100)}
+	for _, c := range []struct {
+		tookOver, last uint64
+		votes, want    bool
+	}{
+		{10, 201, false, true}, {10, 200, true, false}, {10, 150, false, false}, {10, 150, true, true},
+		{0, 150, false, true}, {0, 100, true, false}, {0, 0, true, false},
+	} {
+		if got := mayLack(second, c.tookOver, at(c.last), c.votes); got != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
 	}
 }
 

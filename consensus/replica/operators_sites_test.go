@@ -61,9 +61,6 @@ func operateSites(t *testing.T, seed uint64) *operator {
 	}
 	policy := []string{DurabilityDisk, DurabilityMemory, DurabilityOneDisk}[seed%3]
 	return withTwoSites(t, seed, policy, func(o *operator, active, standby []*host) {
-		if seed%4 == 3 {
-			o.yieldOnRequest()
-		}
 		for round := 0; round < 3 && o.finding == nil; round++ {
 			o.settle()
 			if o.random.IntN(3) == 0 {

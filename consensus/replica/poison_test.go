@@ -136,6 +136,7 @@ func (c *poisoned) start(ids ...int) {
 		if err != nil {
 			c.t.Fatal(err)
 		}
+		keepAskingToFound(r)
 		l, err := net.Listen("tcp", c.members[id-1].State)
 		if err != nil {
 			c.t.Fatal(err)

@@ -68,6 +68,7 @@ func (w *world) start(id int) {
 	var err error
 	s.replica, err = Embed(Config{
 		Cluster: "test", ID: id, Members: []Member{{ID: 1}, {ID: 2}, {ID: 3}}, LogBytes: 1 << 16, MaxPayload: 1 << 10, HeartbeatInterval: 50_000,
+		Durability: DurabilityNone,
 	}, s, provider, w.starts[id], w.starts[id] > 1, func() { w.wants[id] = true })
 	if err != nil {
 		w.t.Fatal(err)

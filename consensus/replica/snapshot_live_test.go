@@ -94,6 +94,7 @@ func (c *laggingTrio) start(m Member, members []Member) *laggingRelay {
 		c.t.Fatal(err)
 	}
 	a.r = r
+	keepAskingToFound(r)
 	l, err := names.Listen(m.State)
 	if err != nil {
 		c.t.Fatal(err)

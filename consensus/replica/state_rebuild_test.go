@@ -69,6 +69,7 @@ func runHeldRelay(t *testing.T, cfg Config) *heldRelay {
 		t.Fatal(err)
 	}
 	app.r = r
+	keepAskingToFound(r)
 	go func() { _ = r.Run() }()
 	t.Cleanup(func() {
 		close(app.goOn)

@@ -80,6 +80,7 @@ func (p relayProcess) run() (err error) {
 	if err != nil {
 		return err
 	}
+	keepAskingToFound(a.r)
 	mux := http.NewServeMux()
 	mux.Handle("/", a.r.Handler())
 	mux.HandleFunc("/relay", func(w http.ResponseWriter, q *http.Request) {

@@ -43,7 +43,8 @@ func newRelays(t *testing.T, members int, fabric sim.Config, change func(*relay)
 		apps: make([]*relay, members+1), starts: make([]uint64, members+1),
 		paused: make([]bool, members+1), wants: make([]bool, members+1),
 		cfg: Config{
-			Cluster: "test", LogBytes: 1 << 18, MaxPayload: 1 << 10, HeartbeatInterval: 30_000, ringBytes: 1 << 10,
+			Durability: DurabilityNone,
+			Cluster:    "test", LogBytes: 1 << 18, MaxPayload: 1 << 10, HeartbeatInterval: 30_000, ringBytes: 1 << 10,
 			StreamSilence: 4 * time.Millisecond, Leaderless: 6 * time.Millisecond, MaxLogPin: 2 * time.Millisecond,
 		},
 	}

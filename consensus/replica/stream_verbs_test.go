@@ -17,6 +17,7 @@ import (
 // test uses the transport "tcp".
 func TestStreamsInOneThread(t *testing.T) {
 	cfg := Config{Cluster: "test", Provider: Provider{Name: "tcp", Unreachable: time.Minute}, LogBytes: 1 << 20}
+	cfg.Durability = DurabilityNone
 	cfg.StreamSilence, cfg.Leaderless, cfg.MaxLogPin, cfg.SuspectAfter = time.Hour, time.Hour, time.Hour, SuspectNever
 	host := "127.0.0.1"
 	if card := os.Getenv("REPLICA_CARD"); card != "" {

@@ -14,12 +14,13 @@ import (
 )
 
 // The members that took over may fail, and the old voters may return without knowing of them. The
-// old voters then acknowledge entries that the operator's command has not given up. With
-// Config.YieldOnRequest, only the operator chooses between the two histories:
+// old voters then acknowledge entries that the operator's command has not given up. No clock can
+// tell those entries from the ones that the command has given up, because the sites' clocks may
+// differ. So only the operator chooses between the two histories:
 //
-//  1. A replica that has run since a takeover does not follow it, if that takeover has had an
-//     outage (epoch.Lapsed). The replica "disputes" the takeover.
-//  2. The members of the takeover see the dispute in that replica's answers (listAnswer.Since).
+//  1. A replica that may have entries which a takeover lacks does not follow that takeover, if the
+//     takeover has had an outage (epoch.Lapsed). The replica "disputes" the takeover.
+//  2. The members of the takeover see the dispute in that replica's answers (listAnswer.Last).
 //  3. A group that runs keeps running. A group that does not run waits, even if the other group
 //     falls silent, because the link may have failed. A restart forgets the dispute.
 //  4. The operator gives the takeover up, or confirms it by repeating its command. A confirmed
@@ -31,17 +32,40 @@ type dispute struct {
 	rival takeOverNews // the other group's news, whose takeover is earlier or later than this replica's
 }
 
-// noteSince remembers when this replica last began to run in its history.
-func (r *Replica) noteSince(record *epoch.Record) {
-	if r.cfg.YieldOnRequest {
-		r.rivals.since.Store(record.Since)
+// journalEnd returns the end of this replica's journal. It returns the zero value if the replica
+// has no journal that belongs to its cluster. Any goroutine may call it.
+func (r *Replica) journalEnd() consensus.Position {
+	s := r.storage
+	switch {
+	case s == nil || !r.identity.journal.Load():
+		return consensus.Position{}
+	case s.opened.Load():
+		return s.journal.Last()
 	}
+	return s.endAtStart
+}
+
+// mayLack reports whether the history of the takeover t may lack entries of a member that has
+// missed it. That member's journal ends at last, and its own last takeover was at the time
+// tookOver.
+func mayLack(t epoch.TakeOver, tookOver uint64, last consensus.Position, votes bool) bool {
+	base := t.Base
+	for _, missed := range t.Earlier {
+		if missed.At > tookOver && missed.Base.Index < base.Index {
+			base = missed.Base
+		}
+	}
+	// A journal that ends before the base may differ too: after a power cut, the old voters write
+	// new entries in place of those that only the other site had stored (storage.lastCommon). The
+	// voters have all those entries, so a non-voter need not dispute for them.
+	return last.Index > base.Index || votes && last.Index > 0 && last != base
 }
 
 // noteDisputeBy records whether another member's answer disputes this replica's takeover.
 func (r *Replica) noteDisputeBy(a *listAnswer, news takeOverNews) {
 	own, v := r.Members().TookOver, &r.rivals
-	if news.at < own && a.Since > own && a.Claim != epoch.GivenUp {
+	t := v.takeOver.Load()
+	if t != nil && news.at < own && a.Claim != epoch.GivenUp && mayLack(*t, news.at, a.Last, a.Votes) {
 		v.mu.Lock()
 		defer v.mu.Unlock()
 		v.byOlder = dispute{time.Now(), news}
@@ -63,10 +87,10 @@ func (r *Replica) awaitsChoice() error {
 	switch {
 	case r.running.Load() || time.Since(ownRan) < rememberFor:
 	case stands(ofLater) && ofLater.rival.at > list.TookOver && !list.ignores(ofLater.rival):
-		return fmt.Errorf("this replica has run since a site failover that replica %d follows"+choices,
+		return fmt.Errorf("this replica may have run since a site failover that replica %d follows"+choices,
 			ofLater.rival.from.ID)
 	case stands(byOlder) && claim == epoch.Lapsed:
-		return fmt.Errorf("replica %d has run with the old voters since the site failover"+choices,
+		return fmt.Errorf("replica %d may have run with the old voters since the site failover"+choices,
 			byOlder.rival.from.ID)
 	}
 	return nil
@@ -75,7 +99,7 @@ func (r *Replica) awaitsChoice() error {
 // mayBeConfirmed reports whether an operator may confirm this replica's takeover. A group that runs
 // does not ask the members that it has removed, so it may not know of their dispute.
 func (r *Replica) mayBeConfirmed() bool {
-	return r.claim() == epoch.Lapsed && (r.awaitsChoice() != nil || r.cfg.YieldOnRequest && r.lives())
+	return r.claim() == epoch.Lapsed && (r.awaitsChoice() != nil || r.lives())
 }
 
 // answerConfirmation answers queryConfirm. The argument is the time of the takeover.
@@ -89,8 +113,9 @@ func (r *Replica) answerConfirmation(tookOver string) (io.WriterTo, error) {
 }
 
 // Confirms reports whether TakeOver would confirm the last takeover instead of beginning a new
-// history (see Config.YieldOnRequest). The given members must be the present voters, and the old
-// voters must have no leader.
+// history. After an outage of the members that took over, the old voters discard entries only on
+// such a confirmation. The given members must be the present voters, and the old voters must have
+// no leader.
 func (s Survivors) Confirms(voters consensus.Seats) bool {
 	var lapsed consensus.Seats
 	for _, m := range s.Standings {

@@ -21,6 +21,7 @@ type trio struct {
 	dir     string
 	members []Member
 	change  func(*Config)
+	unasked bool          // true if no operator asks the replicas to bootstrap a cluster
 	late    time.Duration // the delay before a replica answers an HTTP request
 	// refuses, if not nil, may answer an HTTP request in place of the replica. It returns false to
 	// let the replica answer.
@@ -86,6 +87,9 @@ func (c *trio) start(ids ...int) {
 		s, err := OpenMachine(cfg, c.machines[id])
 		if err != nil {
 			c.t.Fatal(err)
+		}
+		if !c.unasked {
+			keepAskingToFound(s.Replica())
 		}
 		own, _ := s.Replica().cfg.member(cfg.ID)
 		l, err := names.Listen(own.State)

@@ -39,6 +39,7 @@ func (s smallBook) replica(c *cluster, id int) ([]string, error) {
 		"-durability", s.durability(c),
 		"-spin", c.setting.server,
 		"-suspect-after", c.setting.timeout.String(),
+		s.found(c, id),
 	}, nil
 }
 
@@ -70,12 +71,17 @@ func (w wholeExchange) replica(c *cluster, id int) ([]string, error) {
 		}
 	}
 	file := c.dirOf(id) + ".toml"
-	return []string{c.exchange, "serve", "-c", file}, os.WriteFile(file, text, 0o600)
+	return []string{c.exchange, "serve", "-c", file, w.found(c, id)}, os.WriteFile(file, text, 0o600)
 }
 
 // overTCP is what the library and the exchange share. A replica has OUCH at the first port plus its
 // id, and HTTP ten ports higher.
 type overTCP struct{}
+
+// found returns the flag with which the first start of replica 1 bootstraps the cluster.
+func (overTCP) found(c *cluster, id int) string {
+	return "--found=" + strconv.FormatBool(id == 1 && c.replicas[id] == nil)
+}
 
 func (overTCP) durability(c *cluster) string {
 	if c.entrant.syncs {

@@ -31,10 +31,16 @@ type cluster struct {
 func start(t *testing.T, name string) *cluster {
 	t.Helper()
 	c := begin(t, name)
-	for id := 1; id <= 3; id++ {
-		c.start(id)
-	}
+	c.settings = []string{"-durability", replica.DurabilityNone}
+	c.bootstrap()
 	return c
+}
+
+// bootstrap starts a new cluster as the manual does.
+func (c *cluster) bootstrap() {
+	c.start(1, "-found")
+	c.start(2)
+	c.start(3)
 }
 
 // begin builds the program, and returns a cluster without any process. Processes that are started
@@ -85,8 +91,9 @@ func freePorts(t *testing.T) int {
 // that cannot do that.
 var endsWithParent *syscall.SysProcAttr
 
-func (c *cluster) start(id int) {
-	p := exec.Command(c.program, append([]string{"-id", strconv.Itoa(id), "-dir", c.dir, "-port", strconv.Itoa(c.port)}, c.settings...)...)
+func (c *cluster) start(id int, flags ...string) {
+	flags = append(flags, c.settings...)
+	p := exec.Command(c.program, append([]string{"-id", strconv.Itoa(id), "-dir", c.dir, "-port", strconv.Itoa(c.port)}, flags...)...)
 	p.Stderr, p.SysProcAttr = os.Stderr, endsWithParent
 	if err := p.Start(); err != nil {
 		c.t.Fatal(err)
@@ -203,19 +210,20 @@ func TestReplicaWithoutItsDirectory(t *testing.T) {
 	}
 }
 
-// Without --found, a new cluster begins only when all members answer, because a missing member may
-// be the only one that has the state of an existing cluster.
-func TestNewClusterWaitsForAll(t *testing.T) {
+// Without --found, no new cluster begins, because the disks of an existing one may not be mounted.
+func TestNewClusterWaitsForTheOperator(t *testing.T) {
 	c := begin(t, "counter")
-	c.start(1)
-	c.start(2)
+	for id := 1; id <= 3; id++ {
+		c.start(id)
+	}
 	time.Sleep(time.Second)
-	for id := 1; id <= 2; id++ {
+	for id := 1; id <= 3; id++ {
 		if s, err := c.status(id); err != nil || s.Role != "starting" {
-			t.Fatalf("replica %d with a member missing: %+v, %v", id, s, err)
+			t.Fatalf("replica %d without --found: %+v, %v", id, s, err)
 		}
 	}
-	c.start(3)
+	c.kill(3)
+	c.start(3, "-found")
 	c.want(1, "7", "7")
 }
 

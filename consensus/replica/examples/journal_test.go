@@ -20,9 +20,7 @@ import (
 func durable(t *testing.T, name, durability string) *cluster {
 	c := begin(t, name)
 	c.settings = []string{"-journal", filepath.Join(c.dir, "journal"), "-durability", durability}
-	for id := 1; id <= 3; id++ {
-		c.start(id)
-	}
+	c.bootstrap()
 	c.leader()
 	return c
 }

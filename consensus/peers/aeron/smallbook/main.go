@@ -30,6 +30,7 @@ func main() {
 	flag.StringVar(&cfg.Durability, "durability", replica.DurabilityMemory, "memory or disk")
 	flag.StringVar(&cfg.Spin, "spin", replica.SpinAdaptive, "adaptive, busy or park")
 	flag.DurationVar(&cfg.SuspectAfter, "suspect-after", 0, "how soon a stalled leader is replaced")
+	flag.BoolVar(&cfg.Found, "found", false, "bootstrap a new cluster")
 	flag.Parse()
 	address := func(ports, id int) string { return fmt.Sprintf("127.0.0.1:%d", *port+ports+id) }
 	cfg.Journal = filepath.Join(cfg.Dir, "journal")

@@ -1,12 +1,13 @@
 // Command counter replicates a sum over three processes on one host. A client sends numbers to any
 // replica, one on each line, and gets the new sum back for each.
 //
-//	go run ./counter -id 1 &  go run ./counter -id 2 &  go run ./counter -id 3 &
+//	go run ./counter -id 1 -found &  go run ./counter -id 2 &  go run ./counter -id 3 &
 //	printf '40\n2\n' | nc -q1 localhost 28001
 package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"flag"
@@ -39,13 +40,13 @@ func main() {
 	id := flag.Int("id", 1, "this replica, 1 to 3")
 	dir := flag.String("dir", filepath.Join(os.TempDir(), "counter"), "directory of the cluster")
 	port := flag.Int("port", 28000, "clients connect to port+1 to port+3; the six ports after those are the replicas' own")
-	journal := flag.String("journal", "", "directory for the journals; without one, everything is only in memory")
-	durability := flag.String("durability", "", "with a journal: memory, one-disk or disk (replica.Config)")
+	journal := flag.String("journal", "", "directory for the journals (default: journal in -dir)")
+	durability := flag.String("durability", "disk", "disk, one-disk, memory, or none for no journal (replica.Config)")
 	found := flag.Bool("found", false, "begin a new cluster; only if it has never run, or its data is lost")
 	flag.Parse()
 	cfg := replica.Config{Cluster: "counter", ID: *id, Dir: *dir, Durability: *durability, Found: *found}
-	if *journal != "" {
-		cfg.Journal = filepath.Join(*journal, strconv.Itoa(*id))
+	if *durability != replica.DurabilityNone {
+		cfg.Journal = filepath.Join(cmp.Or(*journal, filepath.Join(*dir, "journal")), strconv.Itoa(*id))
 	}
 	cfg.Waits = func(why string) { log.Print(why) }
 	for m := 1; m <= 3; m++ {

@@ -1,12 +1,13 @@
 // Command kv replicates a key-value map over three processes on one host. A client sends these
 // lines to any replica: SET KEY VALUE, GET KEY or DEL KEY.
 //
-//	go run ./kv -id 1 &  go run ./kv -id 2 &  go run ./kv -id 3 &
+//	go run ./kv -id 1 -found &  go run ./kv -id 2 &  go run ./kv -id 3 &
 //	printf 'SET color blue\nGET color\n' | nc -q1 localhost 28101
 package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/gob"
 	"flag"
@@ -55,13 +56,13 @@ func main() {
 	id := flag.Int("id", 1, "this replica, 1 to 3")
 	dir := flag.String("dir", filepath.Join(os.TempDir(), "kv"), "directory of the cluster")
 	port := flag.Int("port", 28100, "clients connect to port+1 to port+3; the six ports after those are the replicas' own")
-	journal := flag.String("journal", "", "directory for the journals; without one, everything is only in memory")
-	durability := flag.String("durability", "", "with a journal: memory, one-disk or disk (replica.Config)")
+	journal := flag.String("journal", "", "directory for the journals (default: journal in -dir)")
+	durability := flag.String("durability", "disk", "disk, one-disk, memory, or none for no journal (replica.Config)")
 	found := flag.Bool("found", false, "begin a new cluster; only if it has never run, or its data is lost")
 	flag.Parse()
 	cfg := replica.Config{Cluster: "kv", ID: *id, Dir: *dir, Durability: *durability, Found: *found}
-	if *journal != "" {
-		cfg.Journal = filepath.Join(*journal, strconv.Itoa(*id))
+	if *durability != replica.DurabilityNone {
+		cfg.Journal = filepath.Join(cmp.Or(*journal, filepath.Join(*dir, "journal")), strconv.Itoa(*id))
 	}
 	cfg.Waits = func(why string) { log.Print(why) }
 	for m := 1; m <= 3; m++ {
