@@ -53,9 +53,10 @@ theirs. Keys have 16 bytes, values up to 1000. The client is the Go package exch
 func applicationCommand(a application) *cobra.Command {
 	c := &cobra.Command{
 		Use: a.name, Short: a.short, Long: a.long,
-		Example: fmt.Sprintf("  replicate %[1]s demo\n  replicate %[1]s config --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 1 > replica.toml\n  replicate %[1]s serve -c replica.toml", a.name),
+		Example: fmt.Sprintf("  replicate %[1]s demo\n  replicate %[1]s config --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 1 > replica.toml\n  replicate %[1]s serve -c replica.toml\n  replicate %[1]s found -c replica.toml", a.name),
 	}
-	c.AddCommand(demoCommand(a), serveCommand(a), configCommand(a), statusCommand(a), adminCommand(a), drillCommand(a), benchCommand(a))
+	c.AddCommand(demoCommand(a), serveCommand(a), configCommand(a), foundCommand(a), statusCommand(a), recoverCommand(a),
+		adminCommand(a), drillCommand(a), benchCommand(a))
 	for _, command := range a.more {
 		c.AddCommand(command())
 	}

@@ -104,7 +104,7 @@ func redisLeader(t *testing.T, c *cluster.Cluster, not int) (leader int) {
 func TestRedisScriptsAnswerAfterTheDecision(t *testing.T) {
 	needs(t, "redis-server", "apt install redis-server")
 	c, s := start(t, cluster.Options{Application: "redis", Provider: "tcp", Heartbeat: 200 * time.Millisecond,
-		Redis: cluster.Redis{Settings: []string{"user app on >pw ~* &* +@all -@dangerous"}}})
+		Secret: "secret", Redis: cluster.Redis{Settings: []string{"user app on >pw ~* &* +@all -@dangerous"}}})
 	const script = "redis.call('RPUSH', 'jobs', ARGV[1]) return {[ARGV[2]] = ARGV[3]}"
 	answers := [][]string{{"ok", "QUEUED"}, {"err", "BUSY no"}, {"err", "NOPERM no"}, {"err", "ERR unknown job"}}
 	var clients []*respConn
@@ -128,7 +128,7 @@ func TestRedisScriptsAnswerAfterTheDecision(t *testing.T) {
 	defer signalFollowers(syscall.SIGCONT)
 	for _, m := range c.Members {
 		if m.ID != s.Leader {
-			probe := cluster.Config{Members: []cluster.Member{m}}
+			probe := cluster.Config{Cluster: "redis", Secret: "secret", Members: []cluster.Member{m}}
 			testnet.Until(t, func() bool { return probe.Ask(false).Replicas[0].Error != "" }, "not in time: the follower stops")
 		}
 	}

@@ -136,16 +136,21 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-// The file that config prints is one that serve reads.
+// The file that config prints is one that serve reads. It serves no other host until it is edited.
 func TestPrintedConfiguration(t *testing.T) {
-	out, status := run(t, nil, "redis", "config", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--id", "2")
+	out, err := testprogram.Command(t.Context(), program, "redis", "config", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--id", "2").Output()
+	must(t, err)
 	file := filepath.Join(t.TempDir(), "replica.toml")
-	if err := os.WriteFile(file, []byte(out), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(file, out, 0o600))
 	c, err := cluster.ReadConfig(file)
-	if err != nil || status != 0 {
-		t.Fatalf("exit status %d, %v\n%s", status, err, out)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if len(c.Secret) < 20 || c.Durability != "disk" || c.Journal != "/var/lib/replicate/journal-2" {
+		t.Errorf("secret %q, durability %q, journal %q", c.Secret, c.Durability, c.Journal)
+	}
+	if said, status := run(t, nil, "redis", "serve", "-c", file); status != cli.ExitCannotRun || !strings.Contains(said, "set password") {
+		t.Errorf("serve without a password: exit status %d, %s", status, said)
 	}
 	if m, err := c.Member(); err != nil || m.Clients != "10.0.0.2:6402" {
 		t.Errorf("%+v, %v", m, err)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/consensus/replica"
 	"exchange/internal/cli/datadir"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/membership"
@@ -24,8 +26,8 @@ func serveCommand(a application) *cobra.Command {
 	var leashed, found bool
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica from a configuration file", Args: cobra.NoArgs,
-		Long: `Runs one replica until SIGINT or SIGTERM. A new cluster begins when all voters of the configuration
-run. A replica that restarts gets the state of another replica, while the others continue.
+		Long: `Runs one replica until SIGINT or SIGTERM. The replicas of a new cluster wait for the command
+found. A replica that restarts gets the state of another replica, while the others continue.
 
 A new host of a running cluster needs no file: give it --id and --join, and add it with admin member add. It gets the cluster's
 settings from that member, and keeps them in --dir. The same command starts it again, also when that member is gone.`,
@@ -71,7 +73,7 @@ settings from that member, and keeps them in --dir. The same command starts it a
 	c.Flags().StringVar(&join, "join", "", "in place of -c: a running member's state address")
 	c.Flags().IntVar(&id, "id", 0, "with --join: this member's id")
 	c.Flags().StringVar(&dir, "dir", "replicate-data", "with --join: the directory for this member's settings and journal")
-	c.Flags().StringVar(&secretFile, "secret-file", "", "with --join: file whose first line is the cluster's secret, or without one the password of Redis")
+	c.Flags().StringVar(&secretFile, "secret-file", "", "with --join: file whose first line is the cluster's secret, or without one the password of [redis]")
 	c.Flags().StringVar(&name, "cluster", "", "with --secret-file: the cluster's name (default: "+a.name+")")
 	for _, flag := range []string{"join", "id", "dir", "secret-file", "cluster"} {
 		c.MarkFlagsMutuallyExclusive("config", flag)
@@ -111,6 +113,8 @@ func configCommand(a application) *cobra.Command {
 	var id, base int
 	c := &cobra.Command{
 		Use: "config", Short: "Print the configuration file of a replica", Args: cobra.NoArgs,
+		Long: `Unless all hosts are loopback addresses, the file gets a random secret, which all members need. So run this
+command once, copy the file to the other hosts, and change only its id there.`,
 		Example: fmt.Sprintf("  replicate %s config --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 1 > replica.toml", a.name),
 		RunE: func(c *cobra.Command, _ []string) error {
 			all := strings.Split(hosts, ",")
@@ -118,11 +122,18 @@ func configCommand(a application) *cobra.Command {
 				return fmt.Errorf("--hosts needs an odd number of hosts, and --id is one of them: 1 to %d", len(all))
 			}
 			cfg := cluster.Config{
-				Cluster: a.name, ID: id, Dir: "/var/lib/replicate", Provider: "tcp", Journal: fmt.Sprintf("/var/lib/replicate/journal-%d", id), Durability: "memory",
+				Cluster: a.name, ID: id, Dir: "/var/lib/replicate", Provider: "tcp", Durability: replica.DurabilityDisk,
 				Members: cluster.MembersAt(all, base),
 			}
 			if err := cfg.Check(); err != nil {
 				return err
+			}
+			if !cluster.OnOneHost(cfg.Members) {
+				cfg.Secret = rand.Text()
+				fmt.Fprintln(c.ErrOrStderr(), "all members need this file's secret: copy the file to the other hosts, and change only its id")
+			}
+			if err := cfg.CheckAccess(a.name, cfg.Members[id-1]); err != nil {
+				fmt.Fprintln(c.ErrOrStderr(), "edit the file before serve:", err)
 			}
 			return cfg.Write(c.OutOrStdout())
 		},

@@ -42,7 +42,7 @@ func statusCommand(a application) *cobra.Command {
 				return unsafe(fmt.Errorf("replicas %d and %d have different data at the same offset; keep their directories and logs", one, other))
 			}
 			if err == nil && s.Leader == 0 {
-				return failed(errors.New("no replica serves clients: see the reasons above"))
+				return failed(errors.New("no replica serves clients: see the reasons above. " + cluster.Commands(a.name)))
 			}
 			return err
 		},

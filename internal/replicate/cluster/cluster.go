@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,8 +10,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
+	"exchange/consensus/replica"
 	"exchange/internal/localcluster"
 )
 
@@ -28,6 +31,7 @@ type Options struct {
 	RestartAfter time.Duration // when a replica that died is started again; 0: never
 	KeepLogs     bool
 	MaxClients   int
+	Secret       string
 	Sentinels    bool // each member gets the address sentinel
 	Redis        Redis
 	Memcached    Cache
@@ -43,6 +47,7 @@ type Cluster struct {
 	made      bool         // the directory is this cluster's own
 	reserved  net.Listener // see localcluster.Ports
 	described File         // what cluster.json has
+	begun     atomic.Bool  // set once the cluster has had a leader
 }
 
 const (
@@ -60,7 +65,7 @@ func configName(id int) string  { return fmt.Sprintf("replica-%d.toml", id) }
 func logName(id int) string     { return fmt.Sprintf("replica-%d.log", id) }
 func journalName(id int) string { return fmt.Sprintf("journal-%d", id) }
 
-// Start starts the processes of a cluster.
+// Start starts the processes of a cluster. The first WaitReady bootstraps it.
 func Start(o Options) (*Cluster, error) {
 	if o.Notice == nil {
 		o.Notice = func(string) {}
@@ -133,6 +138,7 @@ func (c *Cluster) writeConfig(id int) error {
 	cfg := Config{
 		Cluster: c.options.Application, ID: id, Dir: filepath.Join(c.dir, stateDir), Provider: c.options.Provider, Members: c.Members,
 		MaxClients: c.options.MaxClients, Redis: c.options.Redis, Memcached: c.options.Memcached,
+		Durability: cmp.Or(c.options.Durability, replica.DurabilityNone), Secret: c.options.Secret,
 	}
 	if c.options.Heartbeat > 0 {
 		cfg.Heartbeat = c.options.Heartbeat.String()
@@ -140,8 +146,8 @@ func (c *Cluster) writeConfig(id int) error {
 	if c.options.HungAfter > 0 {
 		cfg.ServerTimeout = c.options.HungAfter.String()
 	}
-	if d := c.options.Durability; d != "" && d != "none" {
-		cfg.Durability, cfg.Journal = d, filepath.Join(c.dir, journalName(id))
+	if cfg.Durability != replica.DurabilityNone {
+		cfg.Journal = filepath.Join(c.dir, journalName(id))
 	}
 	if err := cfg.Check(); err != nil {
 		return err
@@ -253,8 +259,16 @@ func (c *Cluster) Stop() {
 func (c *Cluster) WaitReady(ctx context.Context) (Survey, error) {
 	for {
 		s := c.Ask(false)
+		if s.Leader != 0 {
+			c.begun.Store(true)
+		}
 		if s.Ready() {
 			return s, nil
+		}
+		if !c.begun.Load() {
+			if cfg, err := DemoConfig(c.dir); err == nil {
+				_ = cfg.requestFounding(ctx) // The replica may not listen yet.
+			}
 		}
 		for _, m := range c.Members {
 			if !c.Process(m.ID).Alive() && c.options.RestartAfter == 0 && !c.Held(m.ID) {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,21 +27,24 @@ import (
 // Config is the configuration file of one replica. Everything except ID must be equal at all
 // members.
 type Config struct {
-	Cluster        string   `toml:"cluster" comment:"the same name at all members"`
-	ID             int      `toml:"id" comment:"this replica, one of the members below"`
-	Dir            string   `toml:"dir" comment:"kept as long as the cluster; with the transport shm, replicas of one host share it"`
-	Join           string   `toml:"join,omitempty" comment:"for a host that joins a running cluster, in place of members: one member's state address"`
-	Provider       string   `toml:"provider" comment:"transport between the replicas: shm (one host), tcp or verbs; empty: shm, or tcp where shm cannot run"`
-	Journal        string   `toml:"journal" comment:"directory of this replica's journal; empty: everything is only in memory"`
-	Durability     string   `toml:"durability" comment:"with a journal, where a write is stored before its answer: memory, one-disk or disk"`
-	Heartbeat      string   `toml:"heartbeat" comment:"interval at which replicas read each other's heartbeat; raise it on slow machines; empty: 7ms"`
-	MaxClients     int      `toml:"max_clients" comment:"connections of clients at one replica; 0: 9000, with kv 256; fewer if ulimit -n is too low"`
-	Secret         string   `toml:"secret" comment:"replicas and status need it at the port state, which gives all data; empty: the password of Redis, if there is one"`
-	PreviousSecret string   `toml:"previous_secret" comment:"also accepted, during a rolling restart that changes the secret or password"`
-	ServerTimeout  string   `toml:"server_timeout,omitempty" comment:"a leader hands over when its Redis or Memcached does not answer for this long; empty: 30s"`
-	Members        []Member `toml:"members"`
-	Redis          Redis    `toml:"redis"`
-	Memcached      Cache    `toml:"memcached"`
+	Cluster        string `toml:"cluster" comment:"the same name at all members"`
+	ID             int    `toml:"id" comment:"this replica, one of the members below"`
+	Dir            string `toml:"dir" comment:"kept as long as the cluster; with the transport shm, replicas of one host share it"`
+	Join           string `toml:"join,omitempty" comment:"for a host that joins a running cluster, in place of members: one member's state address"`
+	Provider       string `toml:"provider" comment:"transport between the replicas: shm (one host), tcp or verbs; empty: shm, or tcp where shm cannot run"`
+	Journal        string `toml:"journal" comment:"directory of this replica's journal; empty: journal-ID in dir"`
+	Durability     string `toml:"durability" comment:"where a write is stored before its answer: disk, one-disk, memory, or none for no journal; empty: disk"`
+	Heartbeat      string `toml:"heartbeat" comment:"interval at which replicas read each other's heartbeat; raise it on slow machines; empty: 7ms"`
+	MaxClients     int    `toml:"max_clients" comment:"connections of clients at one replica; 0: 9000, with kv 256; fewer if ulimit -n is too low"`
+	Secret         string `toml:"secret" comment:"replicas and status need it at the port state, which gives all data; empty: password of [redis], if that is set"`
+	PreviousSecret string `toml:"previous_secret" comment:"also accepted, during a rolling restart that changes the secret or password"`
+	ServerTimeout  string `toml:"server_timeout,omitempty" comment:"a leader hands over when its Redis or Memcached does not answer for this long; empty: 30s"`
+	// Releases before 2.0 refuse this key, also in the settings for a host that joins.
+	AllowNoCredentials bool `toml:"allow_no_credentials,omitempty" comment:"true: serve clients of other hosts without a password"`
+
+	Members   []Member `toml:"members"`
+	Redis     Redis    `toml:"redis"`
+	Memcached Cache    `toml:"memcached"`
 
 	inForce   *atomic.Pointer[[]Member] // nil: Members are in force
 	clusterID string                    // of the cluster that a command means; empty: not known
@@ -95,12 +99,21 @@ func ReadConfig(path string) (*Config, error) {
 		c, err = c.readJoined(text)
 	}
 	if err == nil {
+		c.completeJournal()
 		err = c.Check()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("config %s: %w", path, err)
 	}
 	return c, nil
+}
+
+// completeJournal gives the replica a journal in its directory, unless the file names another one,
+// or asks for none.
+func (c *Config) completeJournal() {
+	if c.Journal == "" && c.Durability != replica.DurabilityNone {
+		c.Journal = filepath.Join(c.Dir, journalName(c.ID))
+	}
 }
 
 // DataPaths are the settings that may be relative in the file of the configuration.

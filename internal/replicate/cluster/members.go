@@ -39,8 +39,9 @@ func (c *Config) Program(application string) *membership.Program {
 	return &membership.Program{
 		Serve: "replicate " + application + " serve", JoinFlags: c.joinFlags, Keys: MemberKeys, ReadFile: readMembers,
 		State: func(m membership.Member) string { return m.Addresses["state"] },
-		Check: func(all []membership.Member, _ membership.Member) error {
-			return errors.Join(c.checkAddresses(membersOf(all)), CheckSentinels(application, membersOf(all)))
+		Check: func(all []membership.Member, changed membership.Member) error {
+			return errors.Join(c.checkAddresses(membersOf(all)), CheckSentinels(application, membersOf(all)),
+				c.CheckAccess(application, membersOf([]membership.Member{changed})[0]))
 		},
 	}
 }
@@ -168,17 +169,16 @@ func (c *Config) over(text, settings []byte) (*Config, error) {
 		return nil, fmt.Errorf("the cluster's settings: %w; run the same version as the members", err)
 	}
 	shared, join := all.Dir, cmp.Or(all.Join, c.Join)
-	if all.Durability == replica.DurabilityNone {
-		all.Durability, all.Journal = "", ""
-	} else if all.Journal != "" || all.Durability != "" {
-		all.Journal = filepath.Join(c.Dir, journalName(c.ID))
+	if all.Durability == replica.DurabilityNone && c.Journal != "" {
+		all.Durability = ""
 	}
 	all.copyFile, all.durabilityFollows = membership.SettingsFile(c.Dir, c.ID), c.Durability == "" && c.Journal == ""
 	if all.Redis.Password == theSecret {
 		all.Redis.Password = c.Secret
 	}
 	err := all.decode(text)
-	all.Join, all.Dir, all.Journal = join, c.Dir, cmp.Or(c.Journal, all.Journal) // they may have been relative
+	all.Join, all.Dir, all.Journal = join, c.Dir, c.Journal // they may have been relative
+	all.completeJournal()
 	if provider, _ := replica.BestProvider(); cmp.Or(all.Provider, provider) == "shm" {
 		all.Dir = shared // the members find each other there
 	}

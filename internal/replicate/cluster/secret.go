@@ -1,70 +1,26 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 )
 
 // secrets returns those of which a request to the port state needs one. Without the setting secret
-// they are the passwords of Redis: nobody is to get the data with less than a client needs.
+// it is the password of Redis: nobody is to get the data with less than a client needs.
 func (c *Config) secrets() []string {
-	all := []string{c.Secret}
-	if c.Secret == "" {
-		all = c.Redis.passwords()
+	secret := cmp.Or(c.Secret, c.Redis.Password)
+	switch {
+	case secret == "":
+		return nil
+	case c.PreviousSecret == "":
+		return []string{secret}
 	}
-	if c.PreviousSecret != "" && len(all) > 0 {
-		all = append(all, c.PreviousSecret)
-	}
-	return all
-}
-
-// passwords returns those of Redis' default user, also where settings has them.
-func (r *Redis) passwords() []string {
-	if r.Password != "" {
-		return []string{r.Password}
-	}
-	return passwordsIn(strings.Join(r.Settings, "\n"), maxIncludes)
-}
-
-// maxIncludes bounds how deep files include others.
-const maxIncludes = 8
-
-// passwordsIn reads settings of Redis, and the files that they name. Redis itself reports a file
-// that cannot be read.
-func passwordsIn(settings string, depth int) (all []string) {
-	for line := range strings.Lines(settings) {
-		var found []string
-		switch words := strings.Fields(line); {
-		case len(words) > 1 && depth > 0 && (strings.EqualFold(words[0], "include") || strings.EqualFold(words[0], "aclfile")):
-			files, _ := filepath.Glob(strings.Trim(strings.Join(words[1:], " "), `"'`))
-			for _, name := range files {
-				text, _ := os.ReadFile(name)
-				all = append(all, passwordsIn(string(text), depth-1)...)
-			}
-		case len(words) > 1 && strings.EqualFold(words[0], "requirepass"):
-			found = []string{strings.Join(words[1:], " ")}
-		case len(words) > 2 && strings.EqualFold(words[0], "user") && words[1] == "default":
-			for _, rule := range words[2:] {
-				rule = strings.Trim(rule, `"'`)
-				if strings.HasPrefix(rule, ">") || strings.HasPrefix(rule, "#") {
-					found = append(found, rule[1:])
-				}
-			}
-		}
-		for _, password := range found {
-			password = strings.Trim(password, `"'`)
-			if password != "" {
-				all = append(all, password)
-			}
-		}
-	}
-	return all
+	return []string{secret, c.PreviousSecret}
 }
 
 func (c *Config) checkSecrets() error {
@@ -74,19 +30,67 @@ func (c *Config) checkSecrets() error {
 	return nil
 }
 
-// OpenState returns a warning if the port state gives all data to other hosts, or to those whom
-// Redis would refuse. Empty: it does not.
-func (c *Config) OpenState() string {
-	self, _ := c.Member()
-	host, _, _ := net.SplitHostPort(self.State)
-	at, err := netip.ParseAddr(host)
-	local := host == "localhost" || err == nil && at.IsLoopback()
-	guarded := c.Redis.ClientCA != "" || slices.ContainsFunc(c.Redis.Settings, func(line string) bool {
-		name, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(line)), " ")
-		return name == "user" || name == "include" || name == "aclfile"
-	})
-	if len(c.secrets()) > 0 || local && !guarded {
-		return ""
+// CheckAccess refuses a member whose ports would give the data to other hosts without a secret or a
+// password, or to those whom Redis would refuse. Only a replica checks this, so that a command can
+// still use an older file.
+func (c *Config) CheckAccess(application string, m Member) error {
+	return errors.Join(c.checkMemberPorts(m), c.checkClientPorts(application, m))
+}
+
+func (c *Config) checkMemberPorts(m Member) error {
+	const advice = "set the same secret in the files of all members"
+	switch {
+	case len(c.secrets()) > 0:
+		return nil
+	case c.Redis.hasOwnLogins():
+		return errors.New("secret is not set, so the port state would give all data to clients that Redis refuses; " +
+			advice + ". In a rolling upgrade, use the password of requirepass or of the user default, if there is one")
+	case reachesOtherHosts(m.State):
+		return fmt.Errorf("secret is not set, so other hosts could read all data at state = %q; %s", m.State, advice)
+	case reachesOtherHosts(m.Replication) && c.Provider != "shm":
+		return fmt.Errorf("secret is not set, and other hosts reach replication = %q; %s", m.Replication, advice)
 	}
-	return fmt.Sprintf("whoever reaches state = %q can read all data; set secret at all members", self.State)
+	return nil
+}
+
+func (c *Config) checkClientPorts(application string, m Member) error {
+	addresses := []string{m.Clients, m.Sentinel}
+	open := slices.IndexFunc(addresses, reachesOtherHosts)
+	// Without a certificate of its own, the replica uses no TLS, and so asks for none.
+	certifies := c.Redis.ClientCA != "" && c.Redis.Certificate != ""
+	switch {
+	case open < 0 || c.AllowNoCredentials:
+		return nil
+	case application != "redis":
+		return fmt.Errorf("other hosts could read and change all data at %s, because clients of %s have no password; "+
+			"let only trusted hosts reach that address, and put allow_no_credentials = true at the top of the file",
+			addresses[open], application)
+	case c.Redis.Password == "" && !certifies:
+		return fmt.Errorf("other hosts could use %s without a password; set password or tls_client_ca in [redis]. "+
+			"If Redis' own settings require a login, or only trusted hosts reach that address, "+
+			"put allow_no_credentials = true at the top of the file", addresses[open])
+	}
+	return nil
+}
+
+// hasOwnLogins reports whether Redis may ask its clients for something else than Redis.Password.
+func (r *Redis) hasOwnLogins() bool {
+	return r.ClientCA != "" || slices.ContainsFunc(slices.Collect(strings.Lines(strings.Join(r.Settings, "\n"))),
+		func(line string) bool {
+			words := strings.Fields(strings.ToLower(line))
+			return len(words) > 0 && slices.Contains([]string{"requirepass", "user", "aclfile", "include"}, words[0])
+		})
+}
+
+// reachesOtherHosts reports whether a port at this address may be open to other hosts. A host name
+// counts as open, because it may stand for any address.
+func reachesOtherHosts(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	at, err := netip.ParseAddr(host)
+	return address != "" && host != "localhost" && (err != nil || !at.IsLoopback())
+}
+
+// OnOneHost reports whether only this host reaches the members.
+func OnOneHost(members []Member) bool {
+	return !slices.ContainsFunc(members, func(m Member) bool { return reachesOtherHosts(m.State) })
 }

@@ -1,42 +1,62 @@
 package cluster
 
 import (
-	"os"
-	"path/filepath"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
 func TestSecrets(t *testing.T) {
-	included := filepath.Join(t.TempDir(), "more.conf")
-	if err := os.WriteFile(included, []byte("requirepass p\r\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	settings := func(lines ...string) Redis { return Redis{Settings: lines} }
 	for _, c := range []struct {
-		cfg    Config
-		state  string
-		want   []string
-		warned bool
+		cfg  Config
+		want []string
 	}{
-		{Config{}, "127.0.0.1:1", nil, false},
-		{Config{}, "10.0.0.1:1", nil, true},
-		{Config{Secret: "s", Redis: Redis{Password: "p"}}, "10.0.0.1:1", []string{"s"}, false},
-		{Config{PreviousSecret: "old", Redis: Redis{Password: "p"}}, "10.0.0.1:1", []string{"p", "old"}, false},
-		{Config{Redis: settings("maxmemory 1gb", `RequirePass "a b"`)}, "10.0.0.1:1", []string{"a b"}, false},
-		{Config{Redis: settings("user default on >p ~* +@all", "user ann on >q")}, "10.0.0.1:1", []string{"p"}, false},
-		{Config{Redis: settings("include " + included)}, "10.0.0.1:1", []string{"p"}, false},
-		{Config{Redis: settings("aclfile missing.acl")}, "127.0.0.1:1", nil, true},
-		{Config{Redis: settings(`requirepass ""`)}, "127.0.0.1:1", nil, false},
-		{Config{Redis: settings("user default off", "user ann on >q")}, "127.0.0.1:1", nil, true},
-		{Config{Redis: Redis{ClientCA: "ca.pem"}}, "127.0.0.1:1", nil, true},
+		{Config{}, nil},
+		{Config{Secret: "s", Redis: Redis{Password: "p"}}, []string{"s"}},
+		{Config{PreviousSecret: "old", Redis: Redis{Password: "p"}}, []string{"p", "old"}},
+		{Config{Redis: Redis{Settings: []string{"requirepass p"}}}, nil},
 	} {
-		c.cfg.Members = []Member{{State: c.state}}
-		if got, warning := c.cfg.secrets(), c.cfg.OpenState(); !slices.Equal(got, c.want) || (warning != "") != c.warned {
-			t.Errorf("%+v: %q, warning %q", c.cfg, got, warning)
+		if got := c.cfg.secrets(); !slices.Equal(got, c.want) {
+			t.Errorf("%+v: %q", c.cfg, got)
 		}
 	}
 	if (&Config{PreviousSecret: "old"}).checkSecrets() == nil {
 		t.Error("previous_secret alone is accepted")
+	}
+}
+
+func TestOtherHostsNeedASecretAndAPassword(t *testing.T) {
+	const noSecret, noPassword, noLogins = "secret is not set", "set password", "allow_no_credentials = true"
+	local, far := MembersAt([]string{"127.0.0.1"}, 6400)[0], MembersAt([]string{"10.0.0.1"}, 6400)[0]
+	settings := func(lines ...string) Config { return Config{Redis: Redis{Settings: lines}} }
+	for _, c := range []struct {
+		application string
+		cfg         Config
+		member      Member
+		says        string
+	}{
+		{"redis", settings("maxmemory 1gb"), local, ""},
+		{"kv", Config{}, Member{Clients: "localhost:1", State: "[::1]:2"}, ""},
+		{"redis", settings("maxmemory 1gb\n RequirePass\tp"), local, noSecret},
+		{"redis", settings("user default off"), local, noSecret},
+		{"redis", settings("include more.conf"), local, noSecret},
+		{"redis", Config{Redis: Redis{ClientCA: "ca.pem"}}, local, noSecret},
+		{"kv", Config{}, Member{State: "db1:2"}, noSecret},
+		{"kv", Config{}, Member{Replication: ":3"}, noSecret},
+		{"kv", Config{AllowNoCredentials: true}, far, noSecret},
+		{"redis", Config{Secret: "s"}, Member{Clients: "0.0.0.0:1"}, noPassword},
+		{"redis", Config{Secret: "s"}, Member{Sentinel: "10.0.0.1:4"}, noPassword},
+		{"redis", Config{Secret: "s", Redis: Redis{ClientCA: "ca.pem"}}, far, noPassword},
+		{"redis", Config{Secret: "s", Redis: Redis{ClientCA: "ca.pem", Certificate: "own.pem"}}, far, ""},
+		{"redis", Config{Redis: Redis{Password: "p"}}, far, ""},
+		{"memcached", Config{Redis: Redis{Password: "p"}}, far, noLogins},
+		{"kv", Config{Secret: "s"}, far, noLogins},
+		{"memcached", Config{Secret: "s", AllowNoCredentials: true}, far, ""},
+	} {
+		err := c.cfg.CheckAccess(c.application, c.member)
+		if (err == nil) != (c.says == "") || !strings.Contains(fmt.Sprint(err), c.says) {
+			t.Errorf("%s with %+v at %+v: %v", c.application, c.cfg, c.member, err)
+		}
 	}
 }

@@ -50,7 +50,7 @@ func allLost(s cluster.Survey) bool {
 func reload(r *replica.Replica, cfg *cluster.Config, log zerolog.Logger) {
 	if cfg.Journal == "" {
 		log.Error().Msg("no replica has the data in its server, and this one has no journal; " +
-			"to begin without data, stop all replicas, remove their dir, and start them")
+			"to begin without data, stop all replicas, remove their dir, start them, and run found")
 		return
 	}
 	log.Warn().Msg("no replica has the data in its server; this one starts again and loads its journal")

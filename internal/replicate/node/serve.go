@@ -51,17 +51,17 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	if err != nil {
 		return err
 	}
+	if err := cfg.CheckAccess(name, self); err != nil {
+		return err
+	}
 	cfg.Follow(nil)
 	on.MembersChanged = func(list replica.Membership) {
 		cfg.Follow(membership.Of(list.Members))
 		log.Info().Uint64("version", list.Version).Int("members", len(list.Members)).Stringer("voters", list.Seats()).
 			Strs("file_differences", cfg.Differences()).Msg("a list of members is in effect")
 	}
-	if warning := cfg.OpenState(); warning != "" {
-		log.Warn().Msg(warning)
-	}
 	on.Found = found
-	on.Waits = func(why string) { log.Info().Msg(why) }
+	on.Waits = func(why string) { log.Info().Str("commands", cluster.Commands(name)).Msg(why) }
 	on.Damaged = func(why error, from int) {
 		log.Warn().Err(why).Int("repaired_from", from).Msg("the journal was damaged; check the disk")
 	}
