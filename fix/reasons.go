@@ -89,12 +89,12 @@ func ordRejReason(r book.Reason) uint64 {
 	switch r {
 	case book.UnknownInstrument, book.InstrumentRemoved:
 		return 1
-	case book.MarketClosed, book.InstrumentHalted, book.InstrumentClosed, book.NotInCall, book.OpeningCallOnly,
+	case book.MarketClosed, book.DisksFull, book.InstrumentHalted, book.InstrumentClosed, book.NotInCall, book.OpeningCallOnly,
 		book.IntradayCallOnly, book.AuctionUnderWay:
 		return 2
 	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull,
 		book.ShareOfTrailingFull, book.ShareOfAllOrNoneFull, book.ShareOfStopsFull, book.ShareOfWaitingFull,
-		book.InsufficientFunds, book.FundsNeedLimit:
+		book.InsufficientFunds, book.FundsNeedLimit, book.NoDeposit:
 		return 3
 	case book.DuplicateClientID:
 		return 6

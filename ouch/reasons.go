@@ -31,14 +31,14 @@ func rejectReason(e *book.Event) RejectReason {
 	case book.AboveMaxValue:
 		return RejectMaxValue
 	case book.AboveMaxOpenOrders, book.AboveMaxOpenValue, book.AboveMaxDayValue, book.AboveMaxPosition,
-		book.InsufficientFunds, book.FundsNeedLimit:
+		book.InsufficientFunds, book.FundsNeedLimit, book.NoDeposit:
 		return RejectExposure
 	case book.AboveMaxOrderRate:
 		return RejectTooManyMessages
 	case book.InstrumentHalted:
 		return RejectHalted
 	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull, book.TooManyMassCancels,
-		book.AuctionUnderWay:
+		book.AuctionUnderWay, book.DisksFull:
 		return RejectProcessing
 	case book.NotAuthorized, book.ParticipantBlocked, book.CredentialsChanged:
 		return RejectNotAuthorized
@@ -63,7 +63,7 @@ func cancelReason(r book.Reason) CancelReason {
 	case book.Expired, book.ExpireTimePast:
 		return CanceledTimeout
 	case book.NotAuthorized, book.CancelledByExchange, book.InstrumentRemoved, book.ParticipantRemoved,
-		book.SessionRemoved, book.SessionMoved, book.NoLongerFits:
+		book.SessionRemoved, book.SessionMoved, book.NoLongerFits, book.NoDeposit:
 		return CanceledBySupervisor
 	case book.SelfTradePrevented:
 		return CanceledSelfMatch
