@@ -24,26 +24,18 @@ type founding struct {
 }
 
 // askEvery is how often the leader asks the other replicas for their cluster versions, while a new
-// market stays closed because a setting needs a newer version.
+// market stays closed because it needs a newer version.
 const askEvery = int64(time.Second)
 
 // awaitsFirstRules reports whether a new market must stay closed because its first cluster version
 // is not settled yet. It asks the other replicas, and queues the command that raises the version.
 func (l *Leader) awaitsFirstRules(now int64) bool {
 	f, m := &l.founding, l.r.Market()
-	// If the configuration requires buying power, the market must not open under an older cluster
-	// version, which would accept orders without it. Check this even if this leader did not create
-	// the market (f.due is false). An earlier leader may have created it, and then waited at this
-	// same check. A file that only founds the market needs a newer version too, because the oldest
-	// version cannot store all of its reference data.
-	setting := ""
-	if l.r.Config.Funds.RequireCover {
-		setting = "funds.require_cover"
-	} else if l.r.Config.FoundsOnly {
-		setting = "file_founds_only"
-	}
-	lacksRules := setting != "" && m.Behaviour() < book.IsolationBehaviour &&
-		m.Phase() == book.StartOfMessages && m.NumInstruments() == 0
+	// The oldest version cannot store all reference data, and a file is read only once. Check this
+	// even if this leader did not create the market (f.due is false). An earlier leader may have
+	// created it, and then waited at this same check.
+	lacksRules := m.Behaviour() < book.IsolationBehaviour && m.Phase() == book.StartOfMessages &&
+		m.NumInstruments() == 0
 	switch {
 	case !f.due && !lacksRules || l.r.Peers() == nil:
 		return false
@@ -58,7 +50,7 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	}
 	l.r.Peers().AssumeNewest()
 	if lacksRules && l.r.Peers().KnownByAll() < book.IsolationBehaviour {
-		l.warnOfOldRules(setting, "the market stays closed")
+		l.warnOfOldRules("a new market", "it stays closed")
 		if now-f.askedAt >= askEvery {
 			f.answered = nil
 		}
@@ -69,14 +61,14 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	return len(l.queue) > 0 || lacksRules
 }
 
-// warnOfOldRules logs, once per leadership, that the cluster version in effect is too old for a
-// setting. The argument until says what happens until the version is raised.
-func (l *Leader) warnOfOldRules(setting, until string) {
+// warnOfOldRules logs, once per leadership, that the cluster version in effect is too old for
+// the given subject. The argument until says what happens until the version is raised.
+func (l *Leader) warnOfOldRules(subject, until string) {
 	if l.founding.warned || l.r.Peers() == nil {
 		return
 	}
 	l.founding.warned = true
 	l.r.Log.Warn().Msgf("%s needs cluster version %d (`behaviour`) on all replicas "+
 		"(%s). Until then %s",
-		setting, book.IsolationBehaviour, l.r.Peers().Outdated(), until)
+		subject, book.IsolationBehaviour, l.r.Peers().Outdated(), until)
 }

@@ -12,32 +12,17 @@ import (
 	"exchange/internal/server/peers"
 )
 
-func TestANewMarketThatRequiresCoverWaitsForItsRules(t *testing.T) {
+func TestANewMarketRequiresCoverBeforeItOpens(t *testing.T) {
 	m := foundWithLateMember(t, func(c *config.Config) { c.Funds.RequireCover = true })
 	if !book.AccountsOf(m).CoverRequired() {
 		t.Error("the market has opened without requiring cover")
 	}
 }
 
-func TestAFileThatOnlyFoundsWaitsForItsRules(t *testing.T) {
-	m := foundWithLateMember(t, func(c *config.Config) { c.FoundsOnly = true })
+func TestANewMarketWaitsForItsRules(t *testing.T) {
+	m := foundWithLateMember(t, func(*config.Config) {})
 	if m.SessionEntry(1).Settings == "" {
 		t.Error("the market has opened without the settings of its sessions")
-	}
-}
-
-func TestAFileThatOnlyFoundsGivesOnlyTheFirstSchedule(t *testing.T) {
-	for foundsOnly, want := range map[bool]string{true: "17:00", false: "18:00"} {
-		a := newAlone(func(*book.Limits) {})
-		a.r.Config.FoundsOnly = foundsOnly
-		for i, at := range []string{"17:00", "18:00"} {
-			a.withDay(config.Day{BeginsAt: at})
-			a.Begin()
-			a.runUntil(int64(3 + 3*i))
-		}
-		if s := a.ScheduleStatus(); s.BeginsAt != want || s.FileDiffers != foundsOnly {
-			t.Errorf("with file_founds_only = %v: %+v", foundsOnly, s)
-		}
 	}
 }
 
