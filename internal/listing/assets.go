@@ -89,13 +89,27 @@ func (a *Assets) withCurrencies(s Spec) (Spec, error) {
 	case halves != nil && s.Base == "" && s.Quote == halves[2] && currencyCode.MatchString(halves[1]):
 		s.Base = halves[1]
 	case halves != nil:
-		return s, &Error{"base", fmt.Sprintf("%s may be a currency pair or a single asset, so it needs both base and quote: "+
-			"--base %s --quote %s to trade %[2]s for %[3]s, or --base %s --quote %s to trade %[1]s itself",
-			s.Symbol, halves[1], halves[2], separators.Replace(s.Symbol), a.currency)}
+		return s, ambiguous(halves, a.currency)
 	case t.likeShare() && strings.ContainsAny(s.Symbol, "-/") && currencyCode.MatchString(separators.Replace(s.Symbol)):
 		s.Base = separators.Replace(s.Symbol)
 	}
 	return s, nil
+}
+
+// ambiguous returns the refusal of a symbol that pairLike has matched.
+func ambiguous(halves []string, currency string) error {
+	return &Error{"base", fmt.Sprintf("%s may be a currency pair or a single asset, so it needs both base and quote: "+
+		"--base %s --quote %s to trade %[2]s for %[3]s, or --base %s --quote %s to trade %[1]s itself",
+		halves[0], halves[1], halves[2], separators.Replace(halves[0]), currency)}
+}
+
+// Guess returns an error if an instrument that is listed as it stands looks like a pair, but would
+// be traded as a single asset that nobody has named. Such an instrument must not move balances.
+func (t Terms) Guess(currency string) error {
+	if halves := pairLike.FindStringSubmatch(t.Name); halves != nil && t.isShare(currency) {
+		return ambiguous(halves, currency)
+	}
+	return nil
 }
 
 // clash returns the key and the text of the first conflict of an instrument with those that were

@@ -62,6 +62,7 @@ type holdings struct {
 	currencies                map[string]bool // of which anybody has a balance
 	trading                   map[string]bool // the participants that have open orders
 	removed                   []listing.Terms
+	needsCover                bool // orders need cover in some currency
 	// assets has the instruments so far, once a command has listed one.
 	assets *listing.Assets
 }
@@ -73,6 +74,7 @@ func newHoldings() holdings {
 
 func (h *holdings) readParticipant(m *book.Market, number uint16) {
 	name := m.Participant(number)
+	h.needsCover = book.AccountsOf(m).NeedsCover()
 	for _, b := range m.Balances(number) {
 		h.balances[name], h.currencies[b.Currency] = true, true
 	}
@@ -156,6 +158,18 @@ func (s *State) AtRisk(changes []Change) string {
 			", ")+")")
 	}
 	return strings.Join(risks, ", and ")
+}
+
+// checkCurrencies refuses a new instrument whose currencies would be a guess, if the market keeps
+// balances. In a market without funds, the first deposit makes this check.
+func (s *State) checkCurrencies(c *Change) error {
+	if !s.held.needsCover || c.Understood() == "" {
+		return nil
+	}
+	if err := c.To.terms.Guess(s.currency); err != nil {
+		return fmt.Errorf("%v: %w", c.Key, err)
+	}
+	return nil
 }
 
 // checkPayee checks that the participant that gets an instrument's fees is among all entries, and
