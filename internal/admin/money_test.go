@@ -33,7 +33,7 @@ func TestAnOperatorMovesMoneyAndSetsFees(t *testing.T) {
 	r := openMarket()
 	for _, step := range [][2]string{
 		{"participant/add?name=HOUSE", "HOUSE"},
-		{"deposit?participant=HOUSE&currency=USD&amount=100&transfer_id=a", "still trading without a check of buying power: FIRM"},
+		{"deposit?participant=HOUSE&currency=USD&amount=100&transfer_id=a", "HOUSE has 100 USD"},
 		{"transfer?from=HOUSE&to=FIRM&currency=USD&amount=101&transfer_id=b", "HOUSE has 100 USD available"},
 		{"transfer?from=HOUSE&to=HOUSE&currency=USD&amount=1&transfer_id=b", "two different participants"},
 		{"transfer?from=HOUSE&to=FIRM&currency=USD&amount=101&transfer_id=b&dry_run=true", "HOUSE has 100 USD available"},
@@ -101,31 +101,6 @@ func expectAnswers(t *testing.T, r Replica, steps [][2]string) {
 	for _, step := range steps {
 		if got := printed(t, r, step[0]); !strings.Contains(got, step[1]) {
 			t.Errorf("%s: %s; want %q", step[0], got, step[1])
-		}
-	}
-}
-
-func TestRatesThatEarnWithoutRiskAreSetWithAWarning(t *testing.T) {
-	r := openMarket()
-	for _, step := range [][2]string{
-		{"participant/add?name=HOUSE&taker_fee=0%", ""},
-		{"instrument/change?symbol=ABC&maker_fee=-0.2%&taker_fee=0.1%&fees_to=HOUSE", "warning: in ABC"},
-		{"instrument/change?symbol=ABC&maker_fee=0.2%&taker_fee=-0.1%", "both sides of an auction"},
-		{"instrument/change?symbol=ABC&maker_fee=-0.1%&taker_fee=0.1%", ""},
-		{"instrument/change?symbol=ABC&fees_to=FIRM", "the taker fee 0% of HOUSE"},
-		{"instrument/change?symbol=ABC&maker_fee=0.1%&fees_to=HOUSE", ""},
-		{"participant/add?name=MM&maker_fee=-0.1001%", "warning: in ABC"},
-		{"participant/change?name=MM&maker_fee=-0.02%", ""},
-		{"instrument/add?symbol=DEF&tick=0.01&taker_fee=0.01%&fees_to=HOUSE&yes=true", "warning: in DEF, HOUSE pays"},
-		{"participant/change?name=MM&without_cover=true", ""},
-		{"participant/change?name=FIRM&taker_fee=0.3%", ""},
-		{"participant/change?name=FIRM&taker_fee=", "warning: in DEF"},
-		{"participant/add?name=VIP&taker_fee=0.01%", "the maker fee -0.02% of MM and the taker fee 0.01% of VIP"},
-	} {
-		got := printed(t, r, step[0])
-		warns := strings.Contains(got, "or a friend")
-		if !strings.Contains(got, "1 change made") || !strings.Contains(got, step[1]) || warns != (step[1] != "") {
-			t.Errorf("%s: %s; want the change, and the warning %q", step[0], got, step[1])
 		}
 	}
 }

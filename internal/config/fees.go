@@ -16,7 +16,7 @@ import (
 
 // Funds holds the settings of balances and cover.
 type Funds struct {
-	RequireCover bool `toml:"require_cover" comment:"Check the buying power of every participant, even before its first deposit, unless it has without_cover. To turn this off, remove it from all files and run exchange admin require-cover off."`
+	RequireCover bool `toml:"require_cover" comment:"Orders need buying power in all instruments, even before the first deposit of their currencies. Where a currency is kept in balances, they always need it. To turn this off, remove it from all files and run exchange admin require-cover off."`
 }
 
 // DemoFirm matches the participants that the demo of a market file adds for itself: those of its

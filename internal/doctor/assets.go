@@ -12,7 +12,7 @@ import (
 
 // assetChecks names the instruments whose trades move other currencies than they publish, or that
 // share a product id or a balance. It looks at the leader's, or without a leader at the file's.
-// Of the leader's it also names those whose fees are coarse, or lower than their rebates.
+// Of the leader's it also names those whose fees are coarse.
 func assetChecks(api *remote.Client, cfg *config.Config) (checks []Check) {
 	listed, addresses := cfg, remote.Addresses(cfg)
 	if survey := api.Look(addresses, false); survey.Leader != 0 &&
@@ -33,7 +33,6 @@ func assetChecks(api *remote.Client, cfg *config.Config) (checks []Check) {
 	if listed != cfg {
 		warn("fee units", coarseFees(listed, feeUnits(api, addresses), cfg.Web.Quote),
 			"a small trade pays more than its rate: set a min_value, or remove these instruments and add them again")
-		warn("fee rates", listed.FeeLosses(), "lower the rebates, or raise the fees")
 	}
 	return checks
 }
