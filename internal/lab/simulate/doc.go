@@ -94,6 +94,7 @@
 // their own terms, the price is inside the collar that held for them, and no limit is passed.
 //
 // With funds: after each command the balances and holds are those that transfers and reports give.
+// A firm with neither a deposit nor an exemption trades no currency that is in a balance.
 // None is negative, and trading changes no currency's sum. A repeated transfer is booked once.
 //
 // Where every replica takes clients:

@@ -13,7 +13,8 @@ import (
 
 // In half of the seeds with newcomers (reference_changes.go), a cashier makes deposits and
 // withdrawals for their firms. It repeats a transfer at each new leader until it is answered, and
-// now and then afterwards. The rules here (docs/venue/funds.md) follow the balances from the
+// now and then afterwards. Between the transfers, it gives the second firm an exemption from cover,
+// and sometimes takes it away. The rules here (docs/venue/funds.md) follow the balances from the
 // records and the reports alone. Amounts are in 1/10,000.
 
 const (
@@ -21,6 +22,8 @@ const (
 	// transferRequest marks the cashier's records.
 	transferRequest = 0x66756e
 	whole           = 10_000
+	// otherClientsQuote is in no balance, so the other clients must trade on without deposits.
+	otherClientsQuote = "CHF"
 )
 
 // funds is the cashier of such a seed, and the rules. Its methods do nothing on nil.
@@ -32,6 +35,8 @@ type funds struct {
 	open       bool
 	askedUnder uint64
 	nextAt     int64
+	// termsAfter is the count of transfers at which the exemption was last proposed.
+	termsAfter int
 
 	records  book.RecordReader
 	booked   map[string]bool
@@ -76,6 +81,15 @@ func (f *funds) step(l *replica) {
 		return
 	}
 	w, now := f.w, f.w.net.Now()
+	if !f.open && f.termsAfter < len(f.transfers) {
+		terms := book.ParticipantTerms{Name: addedFirms[1]}
+		terms.WithoutCover = len(f.transfers)%5 != 0
+		if parts, err := l.v.Market().AppendRecord(nil, terms, transferRequest); err == nil && l.v.ProposeRecord(parts) {
+			w.say(l.id, "is asked for %+v", terms)
+			f.termsAfter = len(f.transfers)
+		}
+		return
+	}
 	if !f.open && now >= f.nextAt && len(f.transfers) < maxTransfers {
 		f.transfers, f.open, f.askedUnder = append(f.transfers, f.draw()), true, 0
 	}
@@ -102,7 +116,7 @@ func (f *funds) draw() book.Transfer {
 	}
 	t := book.Transfer{ID: fmt.Sprint("T", len(f.transfers)), Participant: addedFirms[rng.IntN(20)/19],
 		Currency: currenciesOf(addedInstruments[rng.IntN(6)/5])[side], Amount: fmt.Sprint(amount), Withdraw: rng.IntN(4) == 0,
-		MarketCurrency: "USD"}
+		MarketCurrency: otherClientsQuote}
 	if len(f.transfers)%4 == 3 {
 		t.ID = strings.Repeat("0", 128-len(t.ID)) + t.ID
 	}
@@ -125,9 +139,11 @@ func (f *funds) follow(m *book.Market, cmd *book.Command, events []book.Event) [
 		}
 	}
 	if cmd.Kind == book.RecordPart && cmd.InSeq == transferRequest {
-		if t, last := f.records.Read(cmd); last {
+		if record, last := f.records.Read(cmd); last {
 			at := slices.IndexFunc(events, func(e book.Event) bool { return e.Kind == book.RecordDone || e.Kind == book.RecordRefused })
-			f.transfer(m, t.(book.Transfer), events[at].Reason)
+			if t, is := record.(book.Transfer); is {
+				f.transfer(m, t, events[at].Reason)
+			}
 			events = slices.Delete(slices.Clone(events), at, at+1)
 		}
 	}
@@ -196,7 +212,15 @@ func (f *funds) report(m *book.Market, e *book.Event) {
 		return [2]int64{book.Buy: ticks * in.Tick, book.Sell: whole}[side] * lots * in.Lot
 	}
 	pays := holding{firm, paid[e.Side]}
+	needsDeposit := !f.funded[firm] && !book.AccountsOf(m).Terms(m.Session(e.Session).Participant).WithoutCover
 	switch {
+	case e.Reason == book.NoDeposit:
+		f.w.came[uncoveredOrders]++
+		if !needsDeposit || !f.wasDeposited(paid) {
+			f.w.violated("command %d: an order of %s in %s needs no deposit, and is refused", e.Index, firm, in.Name)
+		}
+	case e.Kind == book.Filled && needsDeposit && f.isInBalances(paid):
+		f.w.violated("command %d: %s trades %s without cover", e.Index, firm, in.Name)
 	case e.Reason == book.InsufficientFunds:
 		f.w.came[uncoveredOrders]++
 		if !f.funded[firm] || cost(e.Side, e.Price, e.Qty) <= f.available(pays) {
@@ -214,6 +238,23 @@ func (f *funds) report(m *book.Market, e *book.Event) {
 	if e.Leaves == 0 {
 		delete(f.orders, e.OrderID)
 	}
+}
+
+// wasDeposited reports whether either currency of an instrument has ever had a deposit.
+func (f *funds) wasDeposited(currencies [2]string) bool {
+	_, quote := f.deposited[currencies[book.Buy]]
+	_, base := f.deposited[currencies[book.Sell]]
+	return base || quote
+}
+
+// isInBalances reports whether any firm has either currency of an instrument.
+func (f *funds) isInBalances(currencies [2]string) bool {
+	for h, amount := range f.balances {
+		if amount != 0 && slices.Contains(currencies[:], h.currency) {
+			return true
+		}
+	}
+	return false
 }
 
 // compare checks that the market's funds are those of the rules and of the ledger's rows, and not

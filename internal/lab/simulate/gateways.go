@@ -89,6 +89,7 @@ func (p *plan) configureGateways(c *config.Config) {
 		}
 		c.Members = append(c.Members, m)
 	}
+	c.Gateway.Serve, c.Gateway.AllowNoCredentials = logon.ServeLeader, true
 	if p.servesAll(c.ID) {
 		c.Gateway.Serve, c.Timing.SuspectAfter = logon.ServeAll, time.Duration(p.gateways.suspectAfter).String()
 	}

@@ -94,7 +94,8 @@ func (n *newcomer) take(m *fix.Received) {
 	if m.Is("A") {
 		w.came[newcomerLogons]++
 	}
-	if m.Is("8") && string(valueOf(m.Raw, "58")) == book.InsufficientFunds.String() {
+	why := string(valueOf(m.Raw, "58"))
+	if m.Is("8") && (why == book.InsufficientFunds.String() || why == book.NoDeposit.String()) {
 		n.proved = n.proved || o.proves // cover is checked behind the tick and the lot
 	}
 	if !m.Is("8") || m.OrderID == 0 {

@@ -186,7 +186,7 @@ func (c *changes) report(m *book.Market, e *book.Event) {
 	case o == nil || o.price != now.price || o.qty != now.qty || o.firm != now.firm || o.cum+e.LastQty*in.Lot != now.cum:
 		c.w.violated("command %d: order %d was %+v, and is reported as %+v", e.Index, e.OrderID, o, now)
 		return
-	case e.Kind == book.Cancelled && e.Reason >= book.InstrumentRemoved:
+	case e.Kind == book.Cancelled && e.Reason >= book.InstrumentRemoved && e.Reason != book.NoDeposit:
 		c.w.came[endedByChanges]++
 		if !o.ends {
 			c.w.violated("command %d: order %d, %+v, is cancelled: %v", e.Index, e.OrderID, *o, e.Reason)

@@ -29,7 +29,6 @@ type rushOrder struct {
 	id                  book.ClientID
 	session, instrument uint16
 	expire              int64
-	canRest             bool
 	// ended says what has ended the order; empty: nothing has.
 	ended string
 }
@@ -99,8 +98,7 @@ func (r *rushRules) followSeller(c *book.Command, number uint16, s book.Session)
 func (r *rushes) followRequest(m *book.Market, c *book.Command, events []book.Event) {
 	switch c.Kind {
 	case book.Enter:
-		r.waiting[c.ClientID] = &rushOrder{id: c.ClientID, session: c.Session, instrument: c.Instrument, expire: c.Expire,
-			canRest: c.TIF != book.ImmediateOrCancel}
+		r.waiting[c.ClientID] = &rushOrder{id: c.ClientID, session: c.Session, instrument: c.Instrument, expire: c.Expire}
 	case book.Cancel:
 		r.end("its cancel was sequenced", func(o *rushOrder) bool { return o.session == c.Session && o.id == c.OrigID })
 		if !slices.ContainsFunc(events, func(e book.Event) bool { return e.ClientID == c.ClientID }) {
@@ -109,7 +107,7 @@ func (r *rushes) followRequest(m *book.Market, c *book.Command, events []book.Ev
 	case book.MassCancel:
 		refused := slices.ContainsFunc(events, func(e book.Event) bool { return e.Kind == book.MassCancelled && e.Reason != 0 })
 		r.end("its mass cancel was sequenced", func(o *rushOrder) bool {
-			return o.session == c.Session && o.instrument == c.Instrument && o.canRest && !refused
+			return o.session == c.Session && o.instrument == c.Instrument && !refused
 		})
 	}
 }
@@ -176,16 +174,10 @@ func (r *rushes) countMeeting(c *book.Command, events []book.Event) {
 			r.w.came[rushesDisconnected]++
 		}
 	}
-	switch {
-	case c.Kind == book.MassCancel:
-		for _, o := range r.orders {
-			if o != nil && o.session == c.Session && !o.canRest { // the mass cancel has spared this order
-				r.w.came[rushesMassCancelled]++
-			}
-		}
-	case c.Kind == book.SetPhase:
+	switch c.Kind {
+	case book.SetPhase:
 		r.w.came[rushesClosed]++
-	case c.Kind == book.NewDay:
+	case book.NewDay:
 		r.w.came[rushesAtNight]++
 	}
 }

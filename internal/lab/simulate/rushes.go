@@ -146,8 +146,7 @@ func (r *rushes) begin(o obstacle) {
 }
 
 // buy sends the large order, and a small one that waits behind it. A seller that is to meet its
-// cancel on disconnect leaves first. Only the small order can rest, so a mass cancel ends only that
-// order.
+// cancel on disconnect leaves first.
 func (r *rushes) buy() {
 	r.bought = true
 	if r.obstacle == disconnect && r.seller.link != nil {
