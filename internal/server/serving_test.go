@@ -509,6 +509,8 @@ func TestAReceiptAtAFollowerCounts(t *testing.T) {
 			if loggedOut {
 				a.send("5", "58=done")
 				a.await("35=5", 1)
+				a.send("0", "112="+a.values("112")[0])
+				c.run(time.Millisecond)
 				a.venue.EndOfInput()
 				again = 0
 			} else {
