@@ -123,8 +123,9 @@ func (c *client) checkConnection(l *link) {
 }
 
 // checkRecovery: after the recovery that follows a Logon, nothing is asked for or sent again.
+// The exchange asks again only for a Logout, as a proof of receipt.
 func (s *fixSession) checkRecovery(m *fix.Received) {
-	if l := s.c.link; l != nil && l.recovered && (m.Is("2") || m.Duplicate || m.PossDup && !m.Is("4")) {
+	if l := s.c.link; l != nil && l.recovered && (m.Is("2") && s.Active() || m.Duplicate || m.PossDup && !m.Is("4")) {
 		s.c.w.violated("%s has not lost its connection to replica %d, and gets %s", s.c.name, l.server+1, fix.Readable(m.Raw))
 	}
 }
