@@ -11,10 +11,6 @@ import (
 // printArchives names the messages that replicas cannot send again. A loss that several replicas
 // report is named once.
 func printArchives(out *report, s Survey) {
-	oneHasAll := false
-	for _, st := range s.Answers() {
-		oneHasAll = oneHasAll || st.Archive != nil && len(st.Archive.Gaps) == 0
-	}
 	named := map[string]bool{}
 	for id, st := range s.Answers() {
 		a := st.Archive
@@ -33,12 +29,9 @@ func printArchives(out *report, s Survey) {
 			named[gone] = true
 			out.warn("gone from the archives of all replicas: " + gone + ". They cannot be sent again")
 		}
-		switch removed := gapsText(a, archive.Removed, a.Removed); {
-		case a.DiskShort && oneHasAll:
-			out.warn(fmt.Sprintf("the archive of replica %d lacks %s, because its disk is short. "+
-				"Free the disk, and the replica fetches them again", id, removed))
-		case a.Removed > 0:
-			fmt.Fprintf(out.details(), "replica %d: a full archive has removed %s\n", id, removed)
+		if a.Removed > 0 {
+			fmt.Fprintf(out.details(), "replica %d: a full archive has removed %s\n", id,
+				gapsText(a, archive.Removed, a.Removed))
 		}
 	}
 }

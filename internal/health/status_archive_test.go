@@ -13,15 +13,13 @@ func TestArchivesInTheReport(t *testing.T) {
 	gap := func(state archive.State) []replicaapi.ArchiveGap {
 		return []replicaapi.ArchiveGap{{Gap: archive.Gap{First: 1, Last: 256, State: state}, Of: "the feed"}}
 	}
-	gone, short := status{Gone: 300, Gaps: gap(archive.Gone)}, status{Removed: 256, DiskShort: true, Gaps: gap(archive.Removed)}
+	gone := status{Gone: 300, Gaps: gap(archive.Gone)}
 	for _, c := range []struct {
 		first, second status
 		warning       string
 	}{
 		{status{Fetching: 256, Gaps: gap(archive.Fetching)}, status{}, "replica 1 is fetching messages 1 to 256 of the feed"},
 		{gone, gone, "messages 1 to 256 of the feed, and 44 more messages"},
-		{short, status{}, "its disk is short"},
-		{short, short, ""},
 		{status{Removed: 256, Gaps: gap(archive.Removed)}, status{}, ""},
 	} {
 		out := &report{brief: true}

@@ -13,8 +13,6 @@ type ArchiveStatus struct {
 	Fetching uint64 `json:"fetching"`
 	Gone     uint64 `json:"gone"`
 	Removed  uint64 `json:"removed"`
-	// DiskShort is true if messages were removed, and the disk's free space is the archive's limit.
-	DiskShort bool `json:"disk_short,omitempty"`
 	// CannotSave is the error that keeps new messages from being saved, such as a full disk.
 	CannotSave string `json:"cannot_save,omitempty"`
 	// Gaps lists the first few gaps of each state.

@@ -36,10 +36,6 @@ func (r *Replica) archiveStatus() *replicaapi.ArchiveStatus {
 	if err := r.archive.CannotSave(); err != nil {
 		s.CannotSave = err.Error()
 	}
-	if s.Removed > 0 {
-		space := r.journalSpace()
-		s.DiskShort = space.size > 0 && space.free < uint64(r.cfg.Journal.ArchiveBytes)
-	}
 	return s
 }
 

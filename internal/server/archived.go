@@ -16,7 +16,6 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
-	"exchange/internal/disk"
 	"exchange/internal/replicaapi"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
@@ -53,11 +52,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 			if !r.loop.Status().State {
 				return math.MaxInt64 // without a state, all streams would seem to have ended
 			}
-			most := int64(r.cfg.Journal.ArchiveBytes)
-			if free, _, err := disk.Space(dir); err == nil {
-				most = min(most, int64(free)) // the archive must not take the disk space that the journal needs
-			}
-			return most
+			return int64(r.cfg.Journal.ArchiveBytes)
 		},
 		Warn: r.logArchive,
 	})

@@ -19,9 +19,6 @@ var freeRange = disk.Free
 // HalfFull reports whether the archive may soon have to make room.
 func (a *Archive) HalfFull() bool { return a.Bytes() > a.o.MaxBytes()/2 }
 
-// hasRoomAgain reports whether the limit has risen since the last removal, as after a full disk.
-func (a *Archive) hasRoomAgain() bool { return a.o.MaxBytes() > a.refetchAbove.Load() }
-
 // makeRoom keeps the archive within MaxBytes. It first removes the streams that have ended, and
 // then the oldest blocks of the largest stream. So a session that floods the archive loses its own
 // reports, and not those of other sessions.
@@ -48,7 +45,7 @@ func (a *Archive) makeRoom() {
 		}
 		name := toRemove(all)
 		s := a.stream(name)
-		a.refetchAbove.Store(most + total)
+		a.madeRoom.Store(true)
 		err := s.removeOldest(current[name])
 		a.warn(err)
 		if warned != name {
@@ -60,8 +57,6 @@ func (a *Archive) makeRoom() {
 			return
 		}
 		all[name] = s.removableBytes(current[name], s.files.bytes())
-		// The space that the removal itself has freed is no reason to fetch the blocks again.
-		a.refetchAbove.Store(most + most/8 + total - sum(all))
 	}
 }
 

@@ -56,7 +56,7 @@ type windowed struct{ *memory }
 
 func (windowed) Window() uint64 { return 6 * BlockMessages }
 
-func TestAFullDiskLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
+func TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
 	m := newMemory("session-1")
 	r := start(t, t.TempDir(), windowed{m})
 	grow(m, 20*BlockMessages+1, r)
@@ -72,19 +72,22 @@ func TestAFullDiskLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
 func TestAFileSystemWithoutHolesKeepsThoseBlocksToo(t *testing.T) {
 	freeRange = func(*os.File, int64, int64) error { return errors.ErrUnsupported }
 	defer func() { freeRange = disk.Free }()
-	TestAFullDiskLeavesTheBlocksThatSnapshotsOmit(t)
+	TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit(t)
 }
 
-func TestRemovedBlocksComeBackWhenThereIsRoom(t *testing.T) {
-	_, r, _ := pair(t, "session-1")
+func TestRemovedBlocksComeBackWithAHigherLimit(t *testing.T) {
+	m, r, peer := pair(t, "session-1")
 	r.room = 0
 	r.makeRoom()
 	r.fetchOlder()
 	if gaps := r.Gaps(); len(gaps) != 1 || gaps[0].State != Removed {
-		t.Fatalf("on a full disk, the gaps are %v", gaps)
+		t.Fatalf("in a full archive, the gaps are %v", gaps)
 	}
-	r.room = 1 << 30
+	r = start(t, r.o.Dir, m)
+	r.o.Peers = slices.Values([]Peer{peer.Answer})
+	r.save()
 	r.fetchOlder()
+	r.has(m, 1)
 	r.lacks()
 }
 
