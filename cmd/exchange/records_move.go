@@ -69,7 +69,7 @@ disk. If the directory has lost all days that were moved there, nothing is moved
 	c.Flags().StringVar(&into, "to", "", "the directory that gets a folder for each day")
 	c.Flags().StringVar(&session, "day", "", "only the day with this feed session (default: all closed days)")
 	c.Flags().IntVar(&leave, "leave", 0, "keep this many of the newest closed days in place")
-	c.Flags().BoolVar(&forget, "forget-missing", false, "give up missing oldest days, and each directory that has lost all its moved days")
+	c.Flags().BoolVar(&forget, "forget-missing", false, "give up days that no replica has, and each directory that has lost all its moved days")
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
 	c.MarkFlagsMutuallyExclusive("day", "leave")
 	return c

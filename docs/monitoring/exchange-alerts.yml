@@ -123,26 +123,26 @@ groups:
         expr: exchange_records_expiring == 1
         labels: {severity: info}
         annotations:
-          summary: Replica {{ $labels.replica }} removes a day of its trade history within three days.
+          summary: Replica {{ $labels.replica }} removes a day of its trade history, with its ledger and audit log, within three days.
           action: To keep the day, run `exchange records move`, take a backup, or raise `records.days`.
-      - alert: ExchangeLedgerExpires
-        expr: exchange_records_ledger_removal_timestamp_seconds
-        labels: {severity: warning}
-        annotations:
-          summary: Replica {{ $labels.replica }} removes the ledger and the audit log of day {{ $labels.day }} at {{ $value | humanizeTimestamp }}.
-          action: Raise the limit that `exchange status` names, or run `exchange records move`, or save the day with `exchange ledger` and `exchange ledger --audit-log`.
       - alert: ExchangeRecordsNearlyFull
         expr: exchange_records_nearly_full == 1
         labels: {severity: warning}
         annotations:
-          summary: The trade history of replica {{ $labels.replica }} is near its size limit. At the limit, the oldest days are removed.
+          summary: The trade history of replica {{ $labels.replica }} is running out of room. At `records.max_bytes`, the oldest days are removed. On short disks, new orders are refused.
           action: Run `exchange records move`, free space on the journal's disk, or raise `records.max_bytes`.
       - alert: ExchangeRecordsDiskShort
         expr: exchange_records_disk_short == 1
         labels: {severity: critical}
         annotations:
-          summary: The disk of replica {{ $labels.replica }} is short. Within an hour it may remove days that no other replica has.
+          summary: The disk of replica {{ $labels.replica }} is short. New orders are refused while no majority of the voters has room.
           action: Free the disk of `journal.dir`, or run `exchange records move`.
+      - alert: ExchangeOrdersRefused
+        expr: exchange_disks_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: Replica {{ $labels.replica }} reports that too few voters have disk space. Only cancels are accepted.
+          action: Free the disks of `journal.dir`, or run `exchange records move`. Trading then resumes by itself.
       - alert: ExchangeRecordsGap
         expr: exchange_records_gaps > 0
         for: 1h

@@ -39,6 +39,7 @@ func printReport(out *report, s Survey, full bool) {
 	printMembers(out, s)
 	printStandby(out, s)
 	printTime(out, s)
+	printRefusedOrders(out, s)
 	printFullDisks(out, s)
 	printHungDisks(out, s)
 	printCertificates(out, s)
@@ -275,8 +276,7 @@ func printSchedule(out *report, inForce replicaapi.ScheduleStatus, s Survey) {
 	for id, st := range s.Answers() {
 		if st.Schedule.FileDiffers {
 			out.alarm(fmt.Sprintf("the [day] settings of replica %d are not in effect: "+
-				"the schedule changes by exchange admin schedule change, or when a majority of the replicas "+
-				"run with the same settings and without file_founds_only", id))
+				"use exchange admin schedule change, or correct the file and restart the replica", id))
 		}
 	}
 }

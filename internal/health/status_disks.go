@@ -21,6 +21,17 @@ func (s *Survey) Held() error {
 		"start the replicas that are down, and check the journals' disks", leader.HeldFor.Round(time.Second))
 }
 
+// disksFull says why the leader refuses new orders, and what to do.
+const disksFull = "new orders are refused, because too few voters have records.keep_free_bytes free. " +
+	"Cancels still work. Free the journals' disks, and trading resumes by itself"
+
+// printRefusedOrders raises an alarm if the leader refuses new orders for lack of disk space.
+func printRefusedOrders(out *report, s Survey) {
+	if leader := s.Status(s.Leader); leader != nil && leader.DisksFull {
+		out.alarm(disksFull)
+	}
+}
+
 // printHungDisks names the replicas whose journal stores nothing.
 func printHungDisks(out *report, s Survey) {
 	for id, st := range s.Answers() {

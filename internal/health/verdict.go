@@ -28,6 +28,8 @@ func (s *Survey) Verdict() Line {
 	switch why := whyPaused(leader); {
 	case leader.Clock.Closed:
 		v = Line{Alarm, stands + leader.Clock.Problem() + "."}
+	case leader.DisksFull:
+		v = Line{Alarm, stands + disksFull + "."}
 	case why != "":
 		v = Line{Warning, stands + why + "."}
 	}

@@ -20,7 +20,7 @@ import (
 func (g tombstone) archive() string { return filepath.Dir(g.MovedTo) }
 
 func (p *part) asMoved() tombstone {
-	return tombstone{dayRange: p.dayRange, When: time.Now().UTC(), MovedTo: p.day(), Guarded: true}
+	return tombstone{dayRange: p.dayRange, When: time.Now().UTC(), MovedTo: p.day()}
 }
 
 func isAbsent(name string) bool {
@@ -186,7 +186,8 @@ var ErrMissingArchive = errors.New("has none of the days that were moved there")
 // UseArchive registers a directory as an archive of a replica, before days are moved there. Days
 // that are already in the directory become part of the records, either now or when the replica has
 // fetched the later days. If forget is true, the replica stops expecting the days of missing
-// archives, and any missing days before its oldest day. The replica may be running.
+// archives, and any missing days before its oldest day. It also lets lists go on without the
+// present gaps that no other replica can fill. The replica may be running.
 func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) {
 	dir := filepath.Join(journalDir, Dir)
 	if archive, err = outside(archive, journalDir); err != nil {
@@ -198,12 +199,22 @@ func UseArchive(journalDir, archive string, forget bool) (a Archive, err error) 
 	case err != nil:
 		return a, err
 	case forget:
-		return a, withLock(journalDir, func() error { return forgetArchives(dir, s.missing) })
-	case slices.Contains(s.missing, archive) && !isInherited(s.tombstones, archive):
+		return a, withLock(journalDir, func() error {
+			return errors.Join(changeScope(dir, s.forgetGaps), forgetArchives(dir, s.missing))
+		})
+	case slices.Contains(s.missing, archive):
 		return a, fmt.Errorf("%s %w", archive, ErrMissingArchive)
 	}
 	a.Missing = s.missing
 	return a, nil
+}
+
+// forgetGaps notes in the scope that the operator gives up the inventory's gaps.
+func (s *inventory) forgetGaps(in *scope) {
+	in.Forgotten = nil
+	for _, g := range s.gaps {
+		in.Forgotten = append(in.Forgotten, Entries{First: g.First, Last: g.Last})
+	}
 }
 
 // registerArchive adds an archive to the scope, and adopts the days there that the records lack. It

@@ -18,7 +18,7 @@ import (
 //     replica with a new disk learns where the records begin.
 //  3. It fetches the last missing part of each gap, the newest gap first (fetch.go).
 //  4. It stops expecting the entries before its oldest part when they are older than Policy.Days,
-//     or when the last replica that had them has removed them.
+//     or when the last replica that had them has removed them on purpose.
 //  5. It removes the damaged parts that fetched parts have replaced.
 
 // agreeEvery is how often a replica asks the others again where the records begin, as long as one
@@ -33,6 +33,9 @@ func (k *Keeper) Fill(ctx context.Context, peers iter.Seq[Peer], filled func(ses
 		return nil
 	}
 	others := k.askOthers(ctx, peers)
+	if !k.knownShortage().since.IsZero() {
+		k.Trim()
+	}
 	s, remains := k.refreshGaps()
 	if s != nil && (!k.agreed || s.first == 0) {
 		remains = k.agree(s, others)
@@ -79,7 +82,7 @@ func (k *Keeper) needsOthers() bool {
 // gapBelow returns the newest gap that ends before an entry and should be fetched, or nil.
 func (s *inventory) gapBelow(entry uint64) *gapDetails {
 	for _, g := range slices.Backward(s.gaps) {
-		if g.Last < entry && !g.tombstone.retired() && !s.isUnmounted(&g) && !g.outOfReach {
+		if g.Last < entry && !g.tombstone.retired() && !s.isUnmounted(&g) {
 			return &g
 		}
 	}
@@ -120,7 +123,8 @@ func (k *Keeper) isOld(until time.Time) bool {
 }
 
 // hasLapsed reports whether the replica can stop expecting a gap before its oldest part. That is so
-// if the entries are too old to keep, or if they were removed and no other replica has them.
+// if the entries are too old to keep, or if they were removed on purpose and no other replica has
+// them.
 func (k *Keeper) hasLapsed(s *inventory, g *gapDetails, o others) bool {
 	if !g.leading || g.next == nil || len(g.damaged) > 0 || len(archivesBefore(s.tombstones, g.Last)) > 0 {
 		return false
@@ -128,7 +132,7 @@ func (k *Keeper) hasLapsed(s *inventory, g *gapDetails, o others) bool {
 	if k.isOld(g.To) && len(o.answers) >= o.silent && g.Last < o.archivedFrom(s) {
 		return true
 	}
-	return o.allLack(g.Last) && (g.tombstone.Why != "" || o.anyRemoved(g.Last))
+	return o.allLack(g.Last) && (g.tombstone.retired() || o.anyRemoved(g.Last))
 }
 
 // fetchFromAny asks one peer after another for the last part of a gap, until a download succeeds.

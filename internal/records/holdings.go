@@ -18,13 +18,13 @@ type Holdings struct {
 	// moved to an archive.
 	Own   []Entries `json:"own"`
 	Moved []Entries `json:"moved"`
-	// Removed lists the entries that were deleted for their age or for lack of space. No other
-	// replica has to keep them.
+	// Removed lists the entries that were deleted on purpose, by a setting or by the operator. No
+	// other replica has to keep them.
 	Removed []Entries `json:"removed,omitempty"`
 	// Gaps lists the entries that are damaged or missing at present. They also appear in Moved if
 	// their archive is only unmounted or unreadable.
 	Gaps []Entries `json:"gaps,omitempty"`
-	// Short says that the replica may soon remove some of its own entries for lack of space.
+	// Short says that the replica may soon remove some of its own entries to make room.
 	Short bool `json:"short,omitempty"`
 }
 
@@ -67,6 +67,9 @@ func (h Holdings) readable() []Entries {
 // Holdings lists the entries that this replica has. It reads the journal before the parts, so that
 // it does not miss entries that move from the journal to a part meanwhile.
 func (k *Keeper) Holdings() (h Holdings, err error) {
+	// The shortage is read first. If it were read last, Trim could remove a listed part meanwhile,
+	// and so end the shortage. The asking replica would then rely on a part that is gone.
+	h.Short = k.Status().NearlyFull || !k.knownShortage().since.IsZero()
 	if view, unread := inspect(k.o.JournalDir); unread == nil {
 		if bases := basesOf(view); len(bases) > 0 {
 			h.Own = append(h.Own, Entries{Session: bases[0].session, First: bases[0].at.Index + 1, Last: math.MaxUint64})
@@ -81,7 +84,6 @@ func (k *Keeper) Holdings() (h Holdings, err error) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	h.Short = k.status.NearlyFull || !k.shortage.since.IsZero()
 	for _, g := range k.gaps.shown {
 		h.Gaps = append(h.Gaps, Entries{First: g.First, Last: g.Last})
 	}
@@ -92,6 +94,8 @@ func (k *Keeper) Holdings() (h Holdings, err error) {
 			// A moved day before the beginning of the records counts as removed, because the
 			// operator has deleted it.
 			h.Moved = append(h.Moved, e)
+		case g.Why == whyDiskShort && g.Last >= k.gaps.first:
+			// The replica has relied on another copy, which must therefore still exist.
 		default:
 			h.Removed = append(h.Removed, e)
 		}

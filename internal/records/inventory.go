@@ -47,8 +47,9 @@ type gapDetails struct {
 	// tombstone is the newest tombstone of a part that had the gap's last entry. It is zero if
 	// there is none.
 	tombstone tombstone
-	// outOfReach is true if the gap is shown, but is neither fetched nor awaited by lists.
-	outOfReach bool
+	// forgotten is true if the operator has agreed to go on without the gap's entries, in case no
+	// replica has them.
+	forgotten bool
 }
 
 // beginInventory lists the parts on the replica's own disk. It reads the tombstones afterwards, so
@@ -186,7 +187,7 @@ func (s *inventory) addGap(g gapDetails, before *part) {
 			g.tombstone = left
 		}
 	}
-	g.outOfReach = s.isOutOfReach(&g)
+	g.forgotten = covers(s.scope.Forgotten, g.First, g.Last)
 	g.Gap = (&catalog{parts: s.parts, tombstones: s.tombstones, replica: true}).explain(g.Gap, nil)
 	s.gaps = append(s.gaps, g)
 }

@@ -59,13 +59,16 @@ func takeInventory(journalDir string) (s *inventory, err error) {
 }
 
 // store copies the first expected entry and the archives' directories into the scope, so that they
-// survive a loss of the tombstones.
+// survive a loss of the tombstones. It drops the forgotten gaps that have been filled.
 func (s *inventory) store(to *scope) {
 	if to.First != s.scope.First {
 		// Another goroutine or process has changed the scope since the inventory was taken.
 		return
 	}
 	to.First = s.first
+	to.Forgotten = slices.DeleteFunc(to.Forgotten, func(e Entries) bool {
+		return slices.Contains(s.scope.Forgotten, e) && covers(storedIn(s.parts), e.First, e.Last)
+	})
 	for _, dir := range archivesOf(s.tombstones) {
 		to.addArchive(dir)
 	}
@@ -81,10 +84,20 @@ func (k *Keeper) changed() {
 	}
 }
 
-// Awaits reports whether the missing entries from first to last can be expected to come back. They
-// cannot if they were removed on purpose, if no replica has them, or if they are out of reach in an
-// inherited archive. The result known is false if the Keeper has not noticed yet that they are
-// missing. Awaits does not wait for the disk.
+// adviceIfLost returns the end of a gap's warning if no replica can fill the gap, and otherwise "".
+// The caller must hold k.mu.
+func (k *Keeper) adviceIfLost(g Gap) string {
+	if !slices.Contains(k.lost, g.Last) {
+		return ""
+	}
+	return ". No other replica has them: copy the day's folder from a backup. Without one, lists that need " +
+		"the day fail until you give it up (exchange records move -c FILE --to DIR --forget-missing)"
+}
+
+// Awaits reports whether the missing entries from first to last still belong to the records. They
+// do not if they were removed on purpose, or if no replica has them and the operator has given them
+// up. The result known is false if the Keeper has not noticed yet that they are missing. Awaits
+// does not wait for the disk.
 func (k *Keeper) Awaits(first, last uint64) (awaits, known bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -92,7 +105,7 @@ func (k *Keeper) Awaits(first, last uint64) (awaits, known bool) {
 	for _, g := range k.gaps.all {
 		if g.First <= last && first <= g.Last {
 			known = true
-			awaits = awaits || !g.tombstone.retired() && !g.outOfReach && !slices.Contains(k.lost, g.Last)
+			awaits = awaits || !g.tombstone.retired() && !(g.forgotten && slices.Contains(k.lost, g.Last))
 		}
 	}
 	return awaits, known

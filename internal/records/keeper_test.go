@@ -10,6 +10,7 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/journal"
+	"exchange/internal/config"
 )
 
 // expectDays checks that each day's folder has that day whole, without any other file.
@@ -136,8 +137,8 @@ func TestNothingIsPrunedWhileTheRecordsCannotBeWritten(t *testing.T) {
 		t.Errorf("%+v, %v", r.keeper.Status(), r.log)
 	}
 	r.diskSize = r.policy.KeepFree / 8
-	if _, prune := r.keeper.Keep(r.journal); !prune {
-		t.Error("the journal is to fill its disk")
+	if _, prune := r.keeper.Keep(r.journal); prune {
+		t.Error("the journal may drop the only copy of its entries")
 	}
 	r.diskSize = 1 << 40
 	must(t, os.Remove(obstacle))
@@ -266,38 +267,47 @@ func (v *venue) fill() {
 	v.snapshot()
 }
 
-// One endless day stays within its space, and within that of the disk.
+// One endless day stays within its space.
 func TestTheOldestRecordsGoForSpaceAfterAWarning(t *testing.T) {
 	t.Parallel()
-	for setting, limit := range map[string]func(*member){
-		"records.max_bytes":       func(r *member) { r.policy.MaxBytes = 20 << 20 },
-		"records.keep_free_bytes": func(r *member) { r.diskSize = r.policy.KeepFree + 20<<20 },
-	} {
-		v := newVenue(t, 1, 1<<20)
-		r := v.replicas[0]
-		limit(r)
-		r.restart()
-		for warnedAt := -1; len(r.logged("removed: DAY1 by "+setting)) < 2; {
-			v.fill()
-			if r.keeper.Status().DiskShort {
-				v.now = v.now.Add(leastAlarm)
-				r.keeper.Trim()
-			}
-			if size := sizeOf(t, filepath.Join(r.dir, Dir)); size > 20<<20+4096 || v.at.Index > 20_000 {
-				t.Fatalf("%s: the records take %d bytes", setting, size)
-			}
-			if warnedAt < 0 && r.keeper.Status().NearlyFull {
-				warnedAt = len(r.log)
-				if warnedAt != 1 || !strings.Contains(r.log[0], setting) {
-					t.Errorf("%s: %v", setting, r.log)
-				}
-			}
+	v := newVenue(t, 1, 1<<20)
+	r := v.replicas[0]
+	r.policy.MaxBytes = 20 << 20
+	r.restart()
+	for warnedAt := -1; len(r.logged("removed: DAY1 by "+whyMaxBytes)) < 2; {
+		v.fill()
+		if size := sizeOf(t, filepath.Join(r.dir, Dir)); size > 20<<20+4096 || v.at.Index > 20_000 {
+			t.Fatalf("the records take %d bytes", size)
 		}
-		got, _ := v.expectGap(v.open(r.dir), Span{}, "was removed on 2027-03-01 ("+setting+")")
-		if len(got) < len(v.trades)/2 || !slices.Equal(got, v.trades[len(v.trades)-len(got):]) {
-			t.Errorf("%s: %d of %d trades are left", setting, len(got), len(v.trades))
+		if warnedAt < 0 && r.keeper.Status().NearlyFull {
+			warnedAt = len(r.log)
+			if warnedAt != 1 || !strings.Contains(r.log[0], whyMaxBytes) {
+				t.Errorf("%v", r.log)
+			}
 		}
 	}
+	got, _ := v.expectGap(v.open(r.dir), Span{}, "was removed on 2027-03-01 ("+whyMaxBytes+")")
+	if len(got) < len(v.trades)/2 || !slices.Equal(got, v.trades[len(v.trades)-len(got):]) {
+		t.Errorf("%d of %d trades are left", len(got), len(v.trades))
+	}
+}
+
+func TestNoDayIsRemovedByDefault(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 1, smallSegments)
+	r, usual := v.replicas[0], config.Default().Records
+	r.policy = Policy{Days: usual.Days, MaxBytes: int64(usual.MaxBytes), KeepFree: int64(usual.KeepFreeBytes)}
+	r.restart()
+	v.days(3, 5)
+	v.snapshot()
+	for range 3 {
+		v.now = v.now.AddDate(20, 0, 0)
+		r.keeper.Trim()
+	}
+	if s := r.keeper.Status(); len(r.log) > 0 || !s.NextRemoval.IsZero() {
+		t.Errorf("%+v; %v", s, r.log)
+	}
+	v.expectWhole(v.open(r.dir), Span{}, v.trades)
 }
 
 func TestASnapshotBeforeTheFirstCommandBeginsNoDay(t *testing.T) {
@@ -342,8 +352,10 @@ func TestADiskWithoutRoomForRecordsIsNamedAtOnce(t *testing.T) {
 	v := newVenue(t, 1, smallSegments)
 	r := v.replicas[0]
 	r.diskSize = r.policy.KeepFree / 2
-	v.days(1, 1)
-	v.snapshot()
+	r.keeper.Trim() // There are no records yet.
+	if !r.keeper.LacksRoom() {
+		t.Error("the replica takes orders until its first snapshot")
+	}
 	if len(r.log) != 1 || !strings.Contains(r.log[0], "records.keep_free_bytes") {
 		t.Errorf("%v", r.log)
 	}
@@ -356,7 +368,6 @@ func TestDisposableRecordsGoWithoutAWarningButNotWhileTheyAreRecent(t *testing.T
 	v.days(3, 50)
 	r.policy.Days, r.policy.MaxBytes, r.policy.DisposableAfter = 30, 1000, 10*oneDay
 	r.restart()
-	r.keeper.SetHasFunds(true)
 	for _, removed := range []int{0, 2} {
 		r.keeper.Trim()
 		if len(r.logged("removed:")) != removed || len(r.keeper.Status().Warnings) > 0 {

@@ -26,7 +26,7 @@ type others struct {
 }
 
 // askOthers asks all other replicas for their Holdings. If this replica's disk is short of space,
-// askOthers also remembers which entries are safe elsewhere, so that Trim can remove those first.
+// askOthers also remembers which entries are safe elsewhere, so that Trim can remove those.
 func (k *Keeper) askOthers(ctx context.Context, peers iter.Seq[Peer]) (o others) {
 	now := k.o.Now()
 	k.mu.Lock()

@@ -37,9 +37,6 @@ func TestAnArchiveWithoutPermissionIsShownAndAwaited(t *testing.T) {
 		if !awaits || !known || len(r.logged("chown -R")) != 1 {
 			t.Errorf("%s: awaited %t, known %t; %v; %v", pattern, awaits, known, err, r.log)
 		}
-		// When root moved days with release 1.1.0, only root could read the new folders.
-		r.inherit()
-		r.expectNoWait(1)
 		setMode(0o700)
 		must(t, r.tend())
 		r.expectSound()

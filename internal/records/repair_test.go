@@ -246,7 +246,7 @@ func TestAMissingArchiveIsAnError(t *testing.T) {
 	v.expectWhole(v.open(r.dir), Span{}, v.tradesOf(3, v.day))
 }
 
-func TestADayThatEveryArchiveHasLostIsNotAwaited(t *testing.T) {
+func TestADayThatEveryArchiveHasLostIsAwaitedUntilItIsGivenUp(t *testing.T) {
 	t.Parallel()
 	v := newVenue(t, 2, smallSegments)
 	one, two := v.replicas[0], v.replicas[1]
@@ -273,12 +273,21 @@ func TestADayThatEveryArchiveHasLostIsNotAwaited(t *testing.T) {
 	must(t, os.Rename(archives[1]+"-away", archives[1]))
 	lastCopy, backup := filepath.Join(archives[1], folder), filepath.Join(scratch(t), folder)
 	must(t, os.Rename(lastCopy, backup))
-	expectAwaited("both archives have lost the day", false)
+	expectAwaited("both archives have lost the day", true)
+	if warnings := one.keeper.Status().Warnings; !strings.Contains(warnings[0], "--forget-missing") {
+		t.Errorf("the warning names no way on: %q", warnings)
+	}
+	_, err := UseArchive(one.dir, archives[0], true)
+	must(t, err)
+	expectAwaited("the operator has given the day up", false)
 
 	must(t, os.Rename(backup, lastCopy))
 	must(t, two.tend())
 	must(t, one.tend())
 	one.expectSound()
+
+	must(t, errors.Join(os.RemoveAll(lastCopy), os.RemoveAll(filepath.Join(archives[0], folder))))
+	expectAwaited("the day is lost a second time", true)
 }
 
 // The day of the backup has ended and was moved before the restore, so it is then in two places.
@@ -458,9 +467,9 @@ func TestAShortDiskLosesFirstWhatComesBack(t *testing.T) {
 		t.Errorf("the older file for statements has not gone first: %v", one.log)
 	}
 	one.leaveFree(one.policy.KeepFree / 2)
-	must(t, one.tend())
+	err := one.tend()
 	one.expectRemoved(2, 3)
-	if err := one.tend(); err == nil || !one.keeper.Status().DiskShort || one.keeper.Status().Gaps != 1 {
+	if err == nil || !one.keeper.Status().DiskShort || one.keeper.Status().Gaps != 1 {
 		t.Errorf("%v; %+v", err, one.keeper.Status())
 	}
 	v.expectGap(v.open(one.dir), Span{}, "free the disk")
@@ -472,27 +481,65 @@ func TestAShortDiskLosesFirstWhatComesBack(t *testing.T) {
 	}
 }
 
-func TestTheLastCopyGoesOnlyAfterAnAlarm(t *testing.T) {
+func TestTheLastCopyStaysOnAFullDisk(t *testing.T) {
 	t.Parallel()
-	v, one, two := largeDays(t)
-	for _, r := range v.replicas {
-		r.leaveFree(r.policy.KeepFree - 1<<20)
-		r.keeper.Trim()
-	}
-	for _, r := range v.replicas {
-		must(t, r.tend())
-		r.expectRemoved()
-		if len(r.logged("free the disk now")) != 1 {
-			t.Errorf("%v", r.log)
+	v, _, _ := largeDays(t)
+	leaveFree := func(bytes int64, warning string, lacksRoom bool) {
+		t.Helper()
+		for _, r := range v.replicas {
+			r.leaveFree(bytes)
+			r.keeper.Trim()
+		}
+		v.now = v.now.Add(oneDay)
+		for _, r := range v.replicas {
+			must(t, r.tend())
+			r.expectRemoved()
+			warnings := strings.Join(r.keeper.Status().Warnings, "")
+			if r.keeper.LacksRoom() != lacksRoom || !strings.Contains(warnings, warning) || warning == "" && warnings != "" {
+				t.Errorf("with %d bytes free, LacksRoom is %t: %q", bytes, r.keeper.LacksRoom(), warnings)
+			}
 		}
 	}
-	two.leaveFree(two.policy.journalReserve() - 1<<20)
-	two.keeper.Trim()
-	two.expectRemoved(1)
-	v.now = v.now.Add(leastAlarm)
-	must(t, one.tend())
+	keepFree := v.replicas[0].policy.KeepFree
+	leaveFree(keepFree*3/2, "will soon have less free", false)
+	leaveFree(keepFree-1<<20, "has less free", true)
+	leaveFree(0, "has less free", true)
+	leaveFree(3*keepFree, "", false)
+}
+
+func TestTwoShortReplicasKeepOneCopy(t *testing.T) {
+	t.Parallel()
+	v, one, two := largeDays(t)
+	one.leaveFree(one.policy.KeepFree - 1<<20)
+	one.keeper.Trim()
+	if one.keeper.LacksRoom() {
+		t.Error("the replica holds up orders before it has tried to make room")
+	}
+	// The second disk runs short after its replica has answered, and before the first one removes.
+	one.keeper.askOthers(t.Context(), slices.Values([]Peer{two.peer(nil)}))
+	two.leaveFree(0)
+	must(t, two.tend())
+	one.keeper.Trim()
+	must(t, two.tend())
 	one.expectRemoved(1)
-	v.expectWhole(v.open(one.dir), Span{}, v.tradesOf(2, v.day))
+	two.expectRemoved()
+	if one.keeper.LacksRoom() || !two.keeper.LacksRoom() {
+		t.Errorf("%v; %v", one.log, two.log)
+	}
+	v.expectWhole(v.open(two.dir), Span{}, v.trades)
+
+	// If the other copy is lost after all, the records must not simply begin later.
+	must(t, os.RemoveAll(two.folder(1)))
+	for _, r := range v.replicas {
+		r.leaveFree(3 * r.policy.KeepFree)
+		must(t, r.keeper.Scrub(t.Context()))
+	}
+	for _, r := range v.replicas {
+		err := r.tend()
+		if awaits, _ := r.keeper.Awaits(1, 2); err == nil || !awaits {
+			t.Errorf("awaited %t; %v", awaits, err)
+		}
+	}
 }
 
 func TestStatementsFollowTheirDays(t *testing.T) {

@@ -5,12 +5,13 @@ import (
 	"time"
 )
 
-// When the journal's disk has less than Policy.KeepFree free, the replica frees it in this order:
+// A replica never removes the last copy of an entry for lack of space. When the journal's disk has
+// less than Policy.KeepFree free, it takes these steps:
 //
 //  1. It removes files for statements, which it can make again (statements.go).
 //  2. It removes the parts that another replica has, and fetches them again when there is room.
-//  3. It raises an alarm. It removes the other parts only when the alarm has stood for leastAlarm,
-//     or when the journal is about to run out of space.
+//  3. It reports that it lacks room (Keeper.LacksRoom). The leader refuses new orders if too few
+//     voters have room.
 //
 // A replica does not rely on the copy at another replica that is short of space too. Each replica
 // records its own shortage before it asks the others. So two replicas never both remove a part
@@ -18,7 +19,6 @@ import (
 
 const (
 	whyDiskShort = "records.keep_free_bytes"
-	leastAlarm   = time.Hour
 	// answersLast is how long a replica relies on the other replicas' answers about the entries
 	// that they have.
 	answersLast = time.Minute
@@ -34,8 +34,23 @@ type shortage struct {
 	asked     time.Time
 }
 
-// journalReserve returns the free space, in bytes, that the journal needs even if days must be
-// removed for it.
+// isElsewhere reports whether other replicas with enough room have recently had all entries from
+// first to last.
+func (s shortage) isElsewhere(now time.Time, first, last uint64) bool {
+	return now.Sub(s.asked) < answersLast && covers(s.elsewhere, first, last)
+}
+
+func (k *Keeper) knownShortage() shortage {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.shortage
+}
+
+// LacksRoom reports whether the journal's disk had less than Policy.KeepFree free at the last Trim,
+// although the replica had removed all that it may remove. Any goroutine may call it.
+func (k *Keeper) LacksRoom() bool { return k.lacksRoom.Load() }
+
+// journalReserve returns the free space, in bytes, that the records always leave to the journal.
 func (p Policy) journalReserve() int64 { return max(p.KeepFree/4, min(journalNeeds, p.KeepFree)) }
 
 // roomToFetch returns the largest size, in bytes, of a part that may be fetched now. It leaves a
@@ -50,37 +65,27 @@ func (k *Keeper) roomToFetch(replaces bool) int64 {
 	return min(most, max((free-k.o.KeepFree)/100*warnPercent, leastRoom-k.Status().Bytes))
 }
 
-// freeDisk removes parts to shrink the records to the allowed number of bytes. It begins with parts
-// that another replica has. It removes other parts only after the alarm has lasted for leastAlarm,
-// or if the journal needs the space.
-func (r *trimPass) freeDisk(allowed int64) error {
-	known := r.noteShortage(bytesOf(r.parts) > allowed)
-	if known.since.IsZero() {
-		return nil
-	}
-	isElsewhere := func(p *part) bool {
-		return r.now.Sub(known.asked) < answersLast && covers(known.elsewhere, p.First, p.reach())
-	}
-	if err := r.removeForDisk(allowed, isElsewhere); err != nil {
-		return err
-	}
-	r.noteShortage(bytesOf(r.parts) > allowed)
-	r.publish(nil)
-	most := allowed
-	if r.now.Sub(known.since) < leastAlarm {
-		most = max(allowed, bytesOf(r.parts)+r.o.Free()-r.o.journalReserve())
-	}
-	err := r.removeForDisk(most, func(*part) bool { return true })
-	r.noteShortage(bytesOf(r.parts) > allowed)
-	return err
+// measureDisk finds out how much space the records may use before the disk is short.
+func (r *trimPass) measureDisk() {
+	r.onDisk = bytesOf(r.parts) + r.o.Free() - r.o.KeepFree
+	r.room = min(r.o.MaxBytes, max(r.onDisk, leastRoom))
 }
 
-func (r *trimPass) removeForDisk(allowed int64, may func(*part) bool) error {
+// spare returns the disk's free space beyond Policy.KeepFree. It is negative if the disk is short.
+// It counts removed parts as free at once, although some file systems free them only later.
+func (r *trimPass) spare() int64 { return r.onDisk - bytesOf(r.parts) }
+
+// canShrink reports whether the records are large enough that the removal of a part would help.
+func (r *trimPass) canShrink() bool { return len(r.parts) > 1 && bytesOf(r.parts) > leastRoom }
+
+// freeDisk removes parts that another replica has, the oldest first, until the disk has room.
+func (r *trimPass) freeDisk() error {
+	known := r.knownShortage()
 	for _, p := range slices.Clone(r.parts) {
-		if bytesOf(r.parts) <= allowed || p == newest(r.parts) {
+		if r.spare() >= 0 || !r.canShrink() || p == newest(r.parts) {
 			break
 		}
-		if !may(p) {
+		if !known.isElsewhere(r.now, p.First, p.reach()) {
 			continue
 		}
 		if err := r.remove(p, whyDiskShort); err != nil {
@@ -90,28 +95,40 @@ func (r *trimPass) removeForDisk(allowed int64, may func(*part) bool) error {
 	return nil
 }
 
-func (r *trimPass) noteShortage(short bool) shortage {
+// noteShortage records whether the disk is short after this pass. A replica that has not yet asked
+// the others for copies may still be able to make room, so it does not hold up orders yet. It waits
+// for their answers only while half of Policy.KeepFree is left.
+func (r *trimPass) noteShortage() {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !short || len(r.parts) < 2 {
+	short := r.spare() < 0
+	begins := short && r.shortage.since.IsZero()
+	if !short {
 		r.shortage = shortage{}
-	} else if r.shortage.since.IsZero() {
+	} else if begins {
 		r.shortage.since = r.now
 	}
-	return r.shortage
+	mayRecover := r.shortage.asked.IsZero() && r.canShrink() && -r.spare() < r.o.KeepFree/2
+	r.lacksRoom.Store(short && !mayRecover)
+	r.mu.Unlock()
+	if begins {
+		r.changed()
+	}
 }
 
-// warnOfDisk adds warnings to the Status if a full disk threatens the last copy of a day, or has
-// caused the removal of files for statements.
+// warnOfDisk adds warnings to the Status if the disk will soon be short, if it is short, or if it
+// has caused the removal of files for statements.
 func (r *trimPass) warnOfDisk(s *Status, warn func(topic, format string, values ...any)) {
-	r.mu.Lock()
-	since := r.shortage.since
-	r.mu.Unlock()
-	if !since.IsZero() {
-		s.DiskShort = true
-		warn("disk", "the journal's disk has less free than records.keep_free_bytes (%s). Even days that no other replica "+
-			"has will be removed from %s on, or as soon as only %s are free: free the disk now, or move days elsewhere "+
-			"(exchange records move -c FILE --to DIR)", Size(r.o.KeepFree), since.Add(leastAlarm).UTC().Format(time.RFC3339), Size(r.o.journalReserve()))
+	const outlook = "New orders are refused while no majority of the voters has room. Free the disk, or move days " +
+		"elsewhere (exchange records move -c FILE --to DIR)"
+	keepFree := Size(r.o.KeepFree)
+	if r.spare() < 0 {
+		s.DiskShort, s.NearlyFull = true, true
+		warn("disk", "the journal's disk has less free than records.keep_free_bytes (%s). %s, or lower that setting",
+			keepFree, outlook)
+	} else if r.spare() < r.o.KeepFree || r.nearlyFull(r.onDisk) {
+		s.NearlyFull = true
+		warn("disk soon", "the journal's disk will soon have less free than records.keep_free_bytes (%s). %s",
+			keepFree, outlook)
 	}
 	if dropped := r.droppedStatements.Load(); dropped > 0 {
 		s.DiskShort = true

@@ -25,6 +25,9 @@ type scope struct {
 	First uint64 `json:"first_entry,omitempty"`
 	// Archives are the directories that the operator has named for moved days.
 	Archives []string `json:"archives,omitempty"`
+	// Forgotten lists the gaps that existed when the operator last used --forget-missing, and that
+	// are not filled yet.
+	Forgotten []Entries `json:"forgotten,omitempty"`
 	// Damaged has an error text for each file in which Scrub has found damage, keyed by the file's
 	// fingerprint.
 	Damaged map[string]string `json:"damaged,omitempty"`
@@ -89,7 +92,7 @@ func (p *part) fingerprint(name string) string {
 func (s *scope) beginning(left []tombstone) (first, floor uint64) {
 	left = slices.DeleteFunc(slices.Clone(left), func(g tombstone) bool { return g.Last < g.First })
 	slices.SortStableFunc(left, func(a, b tombstone) int { return cmp.Compare(a.First, b.First) })
-	missing := awaitedArchives(left)
+	missing := missingArchives(left)
 	first, floor = s.First, 1
 	for _, g := range left {
 		if g.MovedTo != "" && (slices.Contains(missing, g.archive()) || !isAbsent(g.MovedTo)) {

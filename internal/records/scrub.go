@@ -13,8 +13,10 @@ import (
 // replicas still have the entries. It reads each file after a start, when the file is new or has
 // changed, and then at intervals. The newest files come first.
 const (
-	scrubEvery      = oneDay
-	scrubMovedEvery = 30 * oneDay
+	scrubEvery = oneDay
+	// scrubOldEvery is the interval for moved parts, and for parts that are older than it. A daily
+	// check of years of records would never get to the oldest files.
+	scrubOldEvery = 30 * oneDay
 	// scrubAgain is how soon a file that failed its check is read again, because the error may be
 	// temporary.
 	scrubAgain = 10 * time.Minute
@@ -80,7 +82,7 @@ func (k *Keeper) scrubPart(p *part, m *meter) {
 			if m.ctx.Err() != nil || hasVanished(fault) {
 				return
 			}
-			last = scrubResult{now.Add(p.scrubInterval(fault)), c.at, fault}
+			last = scrubResult{now.Add(p.scrubInterval(now, fault)), c.at, fault}
 			k.scrubbed[p.fingerprint(name)] = last
 		}
 		if last.fault != nil {
@@ -90,12 +92,12 @@ func (k *Keeper) scrubPart(p *part, m *meter) {
 	}
 }
 
-func (p *part) scrubInterval(fault error) time.Duration {
+func (p *part) scrubInterval(now time.Time, fault error) time.Duration {
 	switch {
 	case fault != nil:
 		return scrubAgain
-	case p.moved:
-		return scrubMovedEvery
+	case p.moved || now.Sub(p.Until) > scrubOldEvery:
+		return scrubOldEvery
 	}
 	return scrubEvery
 }

@@ -21,9 +21,6 @@ type tombstone struct {
 	Why string `json:"why,omitempty"`
 	// MovedTo is the day's folder in the archive. It is empty for a removed part.
 	MovedTo string `json:"moved_to,omitempty"`
-	// Guarded is true for a moved part, unless a release up to 1.1.0 has moved it
-	// (archives_inherited.go).
-	Guarded bool `json:"guarded,omitempty"`
 	// GivenUp is true if the part had entries after Last, which a restore or a recovery has given
 	// up.
 	GivenUp bool `json:"given_up,omitempty"`

@@ -24,6 +24,8 @@ type StateHash struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	// Tables are the sizes of the replica's tables; zero: an older program.
 	Tables book.Bounds `json:"tables"`
+	// LacksRoom is true if the replica's disk has less than records.keep_free_bytes free.
+	LacksRoom bool `json:"lacks_room,omitempty"`
 	// Schedule is that of the replica's file, if the asking replica has another one.
 	Schedule *schedule.Plan `json:"schedule,omitempty"`
 	// Secret is the replica's secret for proofs of logons; empty: an older program.

@@ -76,6 +76,8 @@ type Status struct {
 	Disks         []replica.Disk `json:"disks,omitempty"` // the leader knows all
 	// HeldFor is how long entries have waited for disks while the replica has released none.
 	HeldFor time.Duration `json:"held_ns,omitempty"`
+	// DisksFull is true if too few voters have disk space, so that new orders are refused.
+	DisksFull bool `json:"disks_full,omitempty"`
 	// DiskHung is how long the replica's journal has synced nothing. It is 0 unless the disk hangs.
 	DiskHung time.Duration `json:"disk_hung_ns,omitempty"`
 	// Strict is the replica's setting strict.

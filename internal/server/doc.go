@@ -49,7 +49,7 @@
 //	order entry            order_entry.go web_orders.go logons.go
 //	serving clients        serving.go streams.go silent_gateways.go batch.go shares.go
 //	other data on disk     archived.go old_ids.go records.go records_removal.go not_a_backup.go
-//	                       archive_status.go archive_removal.go
+//	                       archive_status.go archive_removal.go full_disks.go
 //	background work        prefault.go statements.go sources.go
 //	after a restore        history.go history_exec_ids.go
 //	operators              operate.go mandate.go event_log.go resign.go

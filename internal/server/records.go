@@ -209,6 +209,9 @@ type noRecordsError struct{ error }
 
 func (noRecordsError) Is(target error) bool { return target == replica.ErrGone }
 
+// lacksRoom reports whether the journal's disk is short of space that the replica cannot free.
+func (k *keptRecords) lacksRoom() bool { return k.keeper != nil && k.keeper.LacksRoom() }
+
 // status returns the status of the daily records, or nil if the replica keeps none.
 func (k *keptRecords) status() *records.Status {
 	if k.keeper == nil {

@@ -43,7 +43,7 @@ func (r *Replica) publishStatus(now int64) {
 		Schema: "exchange.replica/v1", Cluster: r.cfg.Cluster, ID: r.cfg.ID, PID: os.Getpid(), Provider: r.cfg.Provider,
 		Durability: r.cfg.Durability, Fencing: r.loop.Fencing(),
 		Role: n.Role.String(), Leader: int(n.Leader), Voter: n.Voter, NonVoter: kept.NonVoter, Serving: r.entry.Serving(),
-		Serve: cmp.Or(r.cfg.Gateway.Serve, logon.ServeLeader), ServeWhy: r.whyNotServing(),
+		Serve: cmp.Or(r.cfg.Gateway.Serve, logon.ServeAll), ServeWhy: r.whyNotServing(),
 		Incarnation: incarnation, Epoch: n.Epoch, Reason: n.Reason, Majority: n.Majority,
 		LeaderChanges: map[string]uint64{
 			"first": n.Changes.First, "died": n.Changes.Died, "silent": n.Changes.Silent,
@@ -91,9 +91,7 @@ func (r *Replica) publishStatus(now int64) {
 	if h, err := r.outbox.Feed.HashAt(s.FeedNumber); err == nil {
 		s.FeedHash = replicaapi.HashText(h)
 	}
-	if r.records.keeper != nil {
-		r.records.keeper.SetHasFunds(book.AccountsOf(r.market).InUse())
-	}
+	s.DisksFull = r.disksFull
 	r.entry.SetLeader(s.Leader)
 	r.logHungDisk(s)
 	s.Closed = m.Phase() != book.StartOfMarketHours
@@ -110,7 +108,7 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.SettingsDiffer = r.peers.SettingsDiffer()
 	s.Bridges = r.peers.Bridges.Status()
 	s.Members = r.members.status.Load()
-	s.Strict, s.Certificates = r.cfg.Strict, r.renewal.status()
+	s.Certificates = r.renewal.status()
 	s.ClusterID = r.loop.ClusterID()
 	s.Foreign = r.loop.Status().Foreign
 	s.Records = r.records.status()

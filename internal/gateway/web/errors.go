@@ -77,9 +77,9 @@ func (g *Gateway) refusalOf(e *book.Event) *refusal {
 		return errDone
 	case book.UnknownInstrument, book.InstrumentRemoved:
 		return errProduct
-	case book.InsufficientFunds:
+	case book.InsufficientFunds, book.NoDeposit:
 		return errFunds
-	case book.MarketClosed, book.InstrumentHalted, book.InstrumentClosed:
+	case book.MarketClosed, book.InstrumentHalted, book.InstrumentClosed, book.DisksFull:
 		return invalid("Cancel only mode: %v", why)
 	case book.AuctionUnderWay, book.BookFull, book.TooManyMassCancels:
 		return refuse(fasthttp.StatusServiceUnavailable, "%v", why)

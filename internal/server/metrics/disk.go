@@ -19,6 +19,7 @@ func diskMetrics(s *replicaapi.Status) []metric {
 			s.Held != ""),
 		flag("exchange_disk_hung", "1: the journal has stored none of its waiting entries for 5 s.",
 			s.DiskHung > 0),
+		flag("exchange_disks_full", "1: too few voters have disk space, so new orders are refused.", s.DisksFull),
 		flag("exchange_durability_lowered", "1: a stronger durability was in effect within the last 24 hours.",
 			s.LoweredFrom != ""),
 	}
@@ -85,12 +86,12 @@ func recordsMetrics(s *records.Status) []metric {
 	all := []metric{
 		gauge("exchange_records_folders", "Days of orders and trades on this replica's disk.", s.Days),
 		gauge("exchange_records_bytes", "Disk space used by the daily records.", s.Bytes),
-		gauge("exchange_records_room_bytes", "Disk space beyond which the oldest daily records are removed.", s.RoomBytes),
+		gauge("exchange_records_room_bytes", "Disk space that the daily records may use.", s.RoomBytes),
 		flag("exchange_records_expiring", "1: the oldest day of the daily records expires within three days.", s.Expiring),
-		flag("exchange_records_nearly_full", "1: the oldest daily records will soon be removed "+
-			"for lack of space.", s.NearlyFull),
-		flag("exchange_records_disk_short", "1: the journal's disk is so full that older lists are refused, "+
-			"or that a day's only copy may be removed.", s.DiskShort),
+		flag("exchange_records_nearly_full", "1: the daily records will soon reach records.max_bytes, "+
+			"or the journal's disk will soon be short.", s.NearlyFull),
+		flag("exchange_records_disk_short", "1: the journal's disk has less than records.keep_free_bytes free, "+
+			"or is so full that older lists are refused.", s.DiskShort),
 		gauge("exchange_records_gaps", "Gaps in this replica's daily records.", s.Gaps),
 		flag("exchange_records_failing", "1: entries cannot be added to the daily records, or old days "+
 			"cannot be removed.", s.Failing),
@@ -99,12 +100,6 @@ func recordsMetrics(s *records.Status) []metric {
 	if !s.NextRemoval.IsZero() {
 		all = append(all, gauge("exchange_records_next_removal_timestamp_seconds",
 			"When the oldest day of the daily records expires, since the Unix epoch.", s.NextRemoval.Unix()))
-	}
-	if s.LedgerLoss != nil {
-		all = append(all, gauge("exchange_records_ledger_removal_timestamp_seconds",
-			"When the ledger and the audit log of a day are removed, since the Unix epoch. "+
-				"It is present only if the market has funds, and the removal is near.",
-			s.LedgerLoss.At.Unix(), "day", s.LedgerLoss.Day))
 	}
 	return all
 }

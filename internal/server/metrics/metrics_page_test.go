@@ -112,7 +112,7 @@ func startingReplica(t *testing.T) *Replica {
 	}
 	cfg.Gateway.Shown = new(logon.Certificate)
 	cfg.Gateway.Shown.InUse.Store(&logon.TLSFiles{Pair: tls.Certificate{Certificate: [][]byte{certificateUntil(t, 1000)}}})
-	days := &records.Status{NextRemoval: time.Unix(1000, 0), LedgerLoss: new(records.LedgerLoss)}
+	days := &records.Status{NextRemoval: time.Unix(1000, 0)}
 	return &Replica{
 		Config:            &cfg,
 		Status:            func() *replicaapi.Status { return nil },

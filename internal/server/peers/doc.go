@@ -10,6 +10,7 @@
 //	versions.go        the newest cluster version that all replicas support
 //	settings.go        the settings that must be equal at all replicas
 //	tables.go          the sizes of all replicas' tables
+//	disks.go           whether enough voters have disk space
 //	schedules.go       the schedule in the configuration files of a majority
 //	proof_secret.go    the shared key for remembering checked passwords
 //	bridges.go         how far the bridges have published

@@ -3,6 +3,7 @@ package peers
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/book"
@@ -35,6 +36,8 @@ type Replica struct {
 	// EpochID identifies the epoch that the replica runs in, and returns 0 between two epochs. It
 	// may be nil if there is only one epoch.
 	EpochID func() uint64
+	// LacksRoom reports whether this replica's disk is short of space. It may be nil.
+	LacksRoom func() bool
 	// UseSecret gives the gateway the key for its proofs that a password was checked (see
 	// proofSecret).
 	UseSecret func(secret []byte)
@@ -64,6 +67,7 @@ type Monitor struct {
 
 	clockTicker   ticker.Ticker
 	firstReadings firstReadings
+	disksFull     atomic.Bool
 
 	mu         sync.Mutex
 	equalAt    uint64   // the last command at which all replicas that answered were equal
@@ -84,6 +88,7 @@ type Monitor struct {
 	settings      map[string]string   // the hashes of this replica's settings, by name
 	otherSettings map[int][]string    // by replica id: the settings in which it differs
 	tables        map[int]book.Bounds // by replica id: its table sizes in its last answer
+	disks         [17]voterDisk       // by replica id: whether it lacked room in its last answer
 	plans         [17]*Plan           // by replica id: the schedule in its configuration file, or nil if unknown
 }
 
@@ -148,7 +153,7 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 	answer := &replicaapi.StateHash{Cluster: s.cfg.Cluster, Index: command, Hash: replicaapi.HashText(hash),
 		Behaviour: int(book.KnownBehaviour()), Wall: HostTime(s.cfg).UnixNano(), Kept: s.keptTime(),
 		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command)),
-		EpochID: new(s.epochID()), Bridges: s.Bridges.all()}
+		EpochID: new(s.epochID()), Bridges: s.Bridges.all(), LacksRoom: s.lacksRoom()}
 	if own := s.r.Plan; plan != "" && plan != own.Hash && !own.Silent {
 		answer.Schedule = &own.Plan
 	}
@@ -180,11 +185,12 @@ func (s *Monitor) historyAt(command uint64) int64 {
 	return 0
 }
 
-// Learn stores what another replica's answer says about its table sizes, schedule, secret, cluster
-// version, clocks, settings and bridges. The last argument is when the request was sent.
+// Learn stores what another replica's answer says about its table sizes, disk, schedule, secret,
+// cluster version, clocks, settings and bridges. The last argument is when the request was sent.
 func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 	s.Bridges.merge(answer.Bridges...)
 	s.noteTables(id, answer.Tables)
+	s.noteDisk(id, answer.LacksRoom, asked)
 	s.notePlan(id, answer)
 	s.warnOfSecret(s.secret.offer(answer.Secret))
 	s.noteVersion(id, answer.Behaviour)
@@ -222,6 +228,7 @@ func (s *Monitor) compare() {
 	}
 	asking.Wait()
 	s.followClocks()
+	s.judgeDisks(time.Now())
 	if err := s.judge(command, hashes); err != nil {
 		s.r.Fail(err)
 	}
@@ -330,6 +337,7 @@ func (s *Monitor) Forget(id int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.known[id], s.answers[id], s.plans[id] = 0, false, nil
+	s.disks[id] = voterDisk{}
 	delete(s.tables, id)
 	delete(s.clocks, id)
 	delete(s.otherSettings, id)

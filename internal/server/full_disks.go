@@ -1,0 +1,28 @@
+package server
+
+import "exchange/book"
+
+// While too few voters have disk space (peers.Monitor.DisksFull), the leader marks each new order
+// and each replacement with the reason book.DisksFull as it proposes it. The mark is in the log, so
+// all replicas reject the same requests, and the market needs no state for it. Cancels and
+// operators' commands get no mark.
+
+// followDisks decides whether this replica refuses new orders when it leads. Programs that do not
+// know book.SafeBehaviour do not know the reason either.
+func (r *Replica) followDisks() {
+	full := r.peers.DisksFull() && r.market.Behaviour() >= book.SafeBehaviour
+	if full && !r.disksFull {
+		r.log.Error().Msg("too few voters have records.keep_free_bytes free, so new orders are refused; " +
+			"free the journals' disks, or move days elsewhere (exchange records move -c FILE --to DIR)")
+	} else if !full && r.disksFull {
+		r.log.Info().Msg("enough voters have disk space again, so new orders are accepted")
+	}
+	r.disksFull = full
+}
+
+// refuseForSpace marks a new order or a replacement for rejection, unless it has another reason.
+func refuseForSpace(c *book.Command) {
+	if (c.Kind == book.Enter || c.Kind == book.Replace) && c.Reason == book.NoReason {
+		c.Reason = book.DisksFull
+	}
+}
