@@ -2,10 +2,12 @@ package ledger
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"exchange/internal/records"
 )
@@ -15,8 +17,8 @@ import (
 var ErrGap = errors.New("this replica's records or statements have a gap; ask another replica, or try again later")
 
 // refusalFor returns the error for a query that needs the items of a hole. It returns nil if the
-// hole's log entries are permanently gone. The query then succeeds, and its answer says from which
-// time on it is complete.
+// operator has removed the hole's log entries or has given them up, so that they no longer belong
+// to the records. The query then succeeds, and its answer says from which time on it is complete.
 func (s *store) refusalFor(h *hole) error {
 	k := s.keeper()
 	if h == nil || k == nil {
@@ -25,13 +27,22 @@ func (s *store) refusalFor(h *hole) error {
 	awaits, known := k.Awaits(h.from.Entry.Index+1, h.to.Entry.Index)
 	switch {
 	case awaits || !known && k.LacksRoomForStatements():
-		return ErrGap
+		return fmt.Errorf("%w. The items %s are missing", ErrGap, h.period())
 	case !known:
 		// The query should wait: either the builder fills the hole, or the keeper's next check of
 		// the records finds out why the entries are missing.
 		return ErrMaking
 	}
 	return nil
+}
+
+// period names the days and times of a hole's items.
+func (h *hole) period() string {
+	text := func(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339) }
+	if h.from.Time == 0 {
+		return "until " + text(h.to.Time)
+	}
+	return "from " + text(h.from.Time) + " until " + text(h.to.Time)
 }
 
 // mayFill reports whether the disk has enough free space to rebuild missing segments.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"exchange/internal/records"
@@ -37,7 +38,8 @@ func TestAListFailsWhileItsArchiveIsMissing(t *testing.T) {
 	for err = ErrMaking; err == ErrMaking; {
 		_, err = s.reader.List(s.look, Query{Participant: customer(0), Limit: 10_000})
 	}
-	if newest := s.list(Query{Participant: customer(0), Limit: 10}); err != ErrGap || len(newest.Rows) != 10 {
+	if newest := s.list(Query{Participant: customer(0), Limit: 10}); !errors.Is(err, ErrGap) ||
+		!strings.Contains(err.Error(), "The items until 20") || len(newest.Rows) != 10 {
 		t.Errorf("all rows: %v; the newest: %+v", err, newest)
 	}
 	rename(archive+"-away", archive)
