@@ -27,6 +27,9 @@ func reloadCommand() *cobra.Command {
 		Long: `Checks the file, has the replica read its configuration and certificates again, and prints what has changed. If the
 replica refuses them, nothing changes, and the exit status is 1. systemctl reload runs this command.
 
+A reload changes no reference data. It fails if the file has an edit of that data which the cluster lacks: run
+exchange admin apply first.
+
 A replica reports no result if it runs release 1.2.0 or an earlier one, waits to join, or does not run on Linux. The command then
 sends SIGHUP, checks the certificates itself, and prints a warning.`,
 		Example: "  exchange reload -c replica-1.toml --pid 4711",

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"exchange/internal/cli/textfile"
@@ -22,7 +21,7 @@ const (
 	// FileName stands in errors for the name of a request's file.
 	FileName = config.FileName
 	// OnlyEditsKey makes apply leave out the entries in which the file is merely older than a
-	// command. The doctor uses it in a dry run. Its value may be the id of the file's replica.
+	// command. The doctor uses it in a dry run.
 	OnlyEditsKey = "only_edits"
 )
 
@@ -37,8 +36,8 @@ calendars removes all calendars. --yes is needed if orders would end, or if the
 file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section. It is also
 needed to remove a participant with balances or API keys, and to list an instrument whose currencies or product id disagree.
 
---yes is also needed if the file is another cluster's, or if it brings back a revoked login or password. If the file undoes any other command,
-apply warns, and with the setting strict it needs --yes. So edit a fresh export.
+--yes is also needed if the file is another cluster's, if it brings back revoked access, or if it undoes a command or an earlier apply.
+So edit a fresh export. An operator without the key role is an admin, and adding one needs --yes too.
 
 If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing,
 demoting or moving a member needs --yes. After any change of members, a file may be out of date, so one run may change
@@ -95,46 +94,41 @@ func planEdits(file *reference.Data, request url.Values) (plan, error) {
 	if request.Get("dry_run") != "true" {
 		return plan{}, errors.New(OnlyEditsKey + " needs dry_run=true")
 	}
-	replica, _ := strconv.ParseUint(request.Get(OnlyEditsKey), 10, 8) // No replica has the id 0.
 	return plan{data: file, changes: func(s *reference.State, _ *Changes) ([]reference.Change, error) {
-		c, err := s.Compare(reference.File{Replica: int(replica), Data: file})
+		c, err := s.Compare(file)
 		return c.Edits, err
 	}}, nil
 }
 
-// guardAgainstFile warns if a file is another cluster's or undoes later changes, and asks for a
-// confirmation.
+// guardAgainstFile asks for a confirmation if a file is another cluster's, undoes later changes, or
+// makes an admin without saying so.
 func (e *edit) guardAgainstFile(s *reference.State, file *reference.Data, planned []reference.Change) error {
 	a, cfg := &e.answer, e.Config()
-	object := func(why string, needsYes bool) {
+	object := func(why string) {
 		a.Warnings = append(a.Warnings, why)
-		if needsYes {
-			a.NeedsYes = strings.TrimPrefix(a.NeedsYes+", and "+why, ", and ")
-		}
+		a.NeedsYes = strings.TrimPrefix(a.NeedsYes+", and "+why, ", and ")
 	}
 	if file.Cluster != "" && file.Cluster != cfg.Cluster && len(planned) > 0 {
-		object(fmt.Sprintf("the file belongs to the cluster %q, but this cluster is %q", file.Cluster, cfg.Cluster), true)
+		object(fmt.Sprintf("the file belongs to the cluster %q, but this cluster is %q", file.Cluster, cfg.Cluster))
 	}
-	revived, widened, undone, err := s.Undone(planned)
+	revived, undone, err := s.Undone(planned)
 	if len(revived) > 0 {
-		object("the file brings back revoked access ("+someOf(revived)+")", true)
-	}
-	if len(widened) > 0 {
-		object("the file brings back revoked networks or trade_capture ("+someOf(widened)+")", cfg.Strict)
+		object("the file brings back revoked access (" + someOf(revived) + ")")
 	}
 	if len(undone) > 0 {
-		object("the file undoes what commands have done ("+someOf(undone)+")", cfg.Strict)
+		object("the file undoes what commands have done (" + someOf(undone) + ")")
 	}
-	a.warnOfRegained(s.Regained(planned))
+	var admins []string
+	for _, c := range planned {
+		if c.Kind == reference.Operator && c.To != nil && c.To.Settings["role"] == "" &&
+			(c.From == nil || c.From.Settings["role"] != "") {
+			admins = append(admins, c.Key.String())
+		}
+	}
+	if len(admins) > 0 {
+		object("an operator without the key role becomes an admin (" + someOf(admins) + ")")
+	}
 	return err
-}
-
-// warnOfRegained adds a warning that names the access which a file gives back, if there is any.
-func (a *Changes) warnOfRegained(names []string) {
-	if len(names) > 0 {
-		a.Warnings = append(a.Warnings, "the file gives earlier access back ("+someOf(names)+
-			"); check that it is not an old copy")
-	}
 }
 
 var importInstruments = changing(Operation{

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -62,85 +61,12 @@ func TestOlderRulesRefuseAndAreCompleted(t *testing.T) {
 	}
 }
 
-// Files change the schedule until a command has. Then they must agree with it first, and cannot go
-// back to what the command has replaced.
-func TestFilesDoNotUndoASchedule(t *testing.T) {
-	r := openMarket()
-	follow := func(ofFiles, want string) {
-		t.Helper()
-		for range 2 {
-			if record := reference.FollowSchedule(r.Market, config.Day{BeginsAt: ofFiles}.Schedule()); record != nil {
-				_, _ = r.Decide([]book.Record{record})
-			}
-		}
-		if s, _, _ := r.Schedule(); s.BeginsAt != want {
-			t.Errorf("with %s in the files, days begin at %s, want %s", ofFiles, s.BeginsAt, want)
-		}
-	}
-	follow("20:00", "20:00")
-	follow("21:00", "21:00")
-	if err := serve(t, r, "schedule/change?begins_at=22:00"); err != nil {
-		t.Fatal(err)
-	}
-	follow("21:00", "22:00")
-	follow("20:00", "22:00")
-	if !reference.ScheduleIsCommanded(r.Market) {
-		t.Error("the files are not known to be older than the command")
-	}
-	follow("22:00", "22:00")
-	if reference.ScheduleIsCommanded(r.Market) {
-		t.Error("the files count as older than the command, although they agree with it")
-	}
-	follow("21:00", "22:00")
-	follow("23:00", "23:00")
-}
-
-func TestAScheduleFromTheFilesIsOnRecord(t *testing.T) {
-	r := openMarket()
-	for _, at := range []string{"20:00", "21:00"} {
-		next := config.Day{BeginsAt: at}.Schedule()
-		r.apply(AppendScheduleNote(nil, r.Market, next)...)
-		_, _ = r.Decide([]book.Record{next})
-	}
-	if all := r.Actions(nil); len(all) != 1 || all[0].Result != "begins_at 20:00 -> 21:00" {
-		t.Errorf("the audit log has %+v", all)
-	}
-}
-
-// The first reload deletes an account by mistake, and the second puts it back. The offer of the
-// first reaches the leader last.
-func TestAnAbandonedOfferUndoesNoNewerReload(t *testing.T) {
-	r, cfg := emptyMarket(book.KnownBehaviour()), config.Default()
-	name, whole := cfg.OUCHAccounts[0].Username, reference.OfConfig(&cfg)
-	cfg.OUCHAccounts = cfg.OUCHAccounts[1:]
-	short := reference.OfConfig(&cfg)
-	for _, offer := range []struct {
-		before, now  *reference.Data
-		reload, last string
-		err          error
-		stays        bool
-	}{
-		{nil, whole, "", "", nil, true},
-		{whole, whole, "second", "", nil, true},
-		{whole, short, "first", "", ErrUndecided, true},
-		{whole, short, "third", "second", nil, false},
-	} {
-		_, err := FollowFile.Serve(r, FileRequest(reference.File{Replica: 1, Before: offer.before, Data: offer.now,
-			Reload: offer.reload, LastReload: &offer.last}))
-		exported, _ := export.Serve(r, nil)
-		if stays := strings.Contains(exported.(*Export).File, name); !errors.Is(err, offer.err) || stays != offer.stays {
-			t.Errorf("reload %q: the account stays: %v, error %v", offer.reload, stays, err)
-		}
-	}
-}
-
 func TestAnOldFileIsKnownAfterManyChanges(t *testing.T) {
 	r := emptyMarket(book.KnownBehaviour())
 	file := func(password, rate int) url.Values {
 		return url.Values{FileKey: {fmt.Sprintf("participants = ['F']\n"+
 			"ouch_accounts = [{username='O', password='word%d', participant='F', max_rate=%d}]", password, rate)}}
 	}
-	r.cfg.Strict = true
 	for n := range 80 {
 		if _, err := Apply.Serve(r, file(n, min(1+n, 3))); err != nil {
 			t.Fatalf("change %d: %v", n, err)

@@ -22,22 +22,20 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 // below it are its answer. Lines with "#" are comments, and those with "|" belong to a file.
 //
 //	$ file NAME [OTHER OLD NEW …]  a file: the lines with "|", or another one with words replaced
-//	$ start N NAME, $ sighup N NAME  replica N reads the file; its differences follow
+//	$ start N NAME                 replica N starts with the file, and leads; its differences follow
+//	$ reload N NAME                the edits for which replica N refuses to reload the file
 //	$ open, $ order SESSION SYMBOL TICKS LOTS  the market opens; a good-till-cancelled order to buy
 //	$ sell SESSION SYMBOL TICKS LOTS  the same, to sell
 //	$ trade SESSION SYMBOL TICKS LOTS  an order to sell that need not rest
 //	$ old SESSION PARTICIPANT      a FIX session as older rules have added it, without settings
-//	$ members N …                  the cluster has these members now
-//	$ strict true|false            the setting strict
 //	$ forget KIND NAME             an entry has no past values, as under release 1.1.0
-//	$ unmark KIND NAME             an entry is not marked as a file's, as under release 1.1.0
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
 type story struct {
 	t     *testing.T
 	r     *oneMarket
 	texts map[string]string
-	files [8]*reference.File // by replica
+	files [8]*reference.Data // by replica
 }
 
 func TestStories(t *testing.T) {
@@ -99,8 +97,10 @@ func (s *story) step(verb string, args []string) string {
 				s.texts[args[0]] = strings.ReplaceAll(s.texts[args[0]], args[i], args[i+1])
 			}
 		}
-	case "start", "sighup":
-		return s.read(s.number(args[0]), args[1], verb == "sighup")
+	case "start":
+		return s.start(s.number(args[0]), s.data(args[1]))
+	case "reload":
+		return s.reload(s.number(args[0]), s.data(args[1]))
 	case "open":
 		s.r.apply(book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
 	case "order":
@@ -112,31 +112,14 @@ func (s *story) step(verb string, args []string) string {
 	case "old":
 		s.r.apply(book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID(args[1])},
 			book.Command{Kind: book.AddSession, ClientID: book.MakeClientID(args[0]), OrigID: book.MakeClientID(args[1]), Protocol: book.FIX})
-	case "members":
-		s.members(args)
-	case "strict":
-		s.r.cfg.Strict = args[0] == "true"
 	case "forget":
 		_, _ = s.r.Decide([]book.Record{book.Note{Name: "was " + strings.Join(args, " ")}})
-	case "unmark":
-		_, _ = s.r.Decide([]book.Record{book.Note{Name: strings.Join(args, " ")}})
 	case "die":
 		s.r.recordsLeft = s.number(args[0])
 	default:
 		return s.ask(verb, args)
 	}
 	return ""
-}
-
-func (s *story) members(ids []string) {
-	var members []config.Member
-	var files [len(s.files)]*reference.File
-	for _, text := range ids {
-		id := s.number(text)
-		members, files[id] = append(members, config.Member{ID: id}), s.files[id]
-	}
-	s.r.cfg.Follow(config.Listed(members))
-	s.files = files
 }
 
 func (s *story) text(name string) string {
@@ -203,42 +186,31 @@ func (s *story) ask(request string, file []string) string {
 	return strings.ReplaceAll(out.String(), "1970-01-01 00:00:00  ", "")
 }
 
-// read gives a replica a file. Then all replicas follow their files, as running ones do, until none
-// changes anything.
-func (s *story) read(replica int, name string, signal bool) string {
+func (s *story) data(name string) *reference.Data {
 	cfg, _, err := config.ReadReference(name, []byte(s.text(name)))
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	file := &reference.File{Replica: replica, Data: reference.OfConfig(cfg), RolledOut: cfg.RolledOut}
-	if signal {
-		file.Before = s.files[replica].Data
-	}
-	s.files[replica] = file
-	var out strings.Builder
-	for round, revision := 0, uint64(0); revision != s.r.ReferenceRevision(); round++ {
-		revision = s.r.ReferenceRevision()
-		if round > 3 {
-			s.t.Fatalf("the files go on changing the state:\n%s", &out)
-		}
-		for _, f := range append([]*reference.File{file}, s.files[:]...) {
-			if f == nil {
-				continue
-			}
-			answer, err := FollowFile.Serve(s.r, FileRequest(*f))
-			if err != nil {
-				fmt.Fprintln(&out, "error:", err)
-				continue
-			}
-			f.Before = nil
-			answer.(*Changes).PrintChanges(&out)
-		}
-	}
-	state, err := reference.Read(s.r.Look, "USD", file.Data)
+	return reference.OfConfig(cfg)
+}
+
+func (s *story) state(file *reference.Data) *reference.State {
+	state, err := reference.Read(s.r.Look, "USD", file)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	compared, err := state.Compare(*file)
+	return state
+}
+
+func (s *story) start(replica int, file *reference.Data) string {
+	s.files[replica] = file
+	answer, err := Follow(s.r, reference.File{Replica: replica, Data: file})
+	if err != nil {
+		return "error: " + err.Error()
+	}
+	var out strings.Builder
+	answer.PrintChanges(&out)
+	compared, err := s.state(file).Compare(file)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -253,4 +225,14 @@ func (s *story) read(replica int, name string, signal bool) string {
 	list("older:", compared.Outdated)
 	list("stays:", compared.Unfiled)
 	return out.String()
+}
+
+func (s *story) reload(replica int, file *reference.Data) (refusals string) {
+	for _, c := range s.state(file).Unapplied(s.files[replica], file) {
+		refusals += "refused: " + c.Difference() + "\n"
+	}
+	if refusals == "" {
+		s.files[replica] = file
+	}
+	return refusals
 }

@@ -23,8 +23,6 @@ type Change struct {
 	Problem    error
 	history    *history   // nil: it stays
 	pastValues pastValues // nil: they stay
-	// endsSighting is true if the change removes an entry that has a sighting.
-	endsSighting bool
 	// sameCustomer: a removed participant comes back. saysSame: the record has to say so.
 	sameCustomer, saysSame bool
 }
@@ -114,16 +112,13 @@ func (c *Change) Record() book.Record {
 }
 
 // Records returns the records to propose. The history comes first: a leader may die between the
-// two, and a change without its history could be undone by an old file.
+// two, and an old file could undo a change without its history unnoticed.
 func (c *Change) Records() (all []book.Record) {
 	if c.history != nil {
 		all = append(all, book.Note{Name: c.Key.String(), Text: c.history.note()})
 	}
 	if c.pastValues != nil {
 		all = append(all, book.Note{Name: pastValuesNote(c.Key), Text: strings.Join(c.pastValues, " ")})
-	}
-	if c.endsSighting {
-		all = append(all, book.Note{Name: sightingNote(c.Key)})
 	}
 	if r := c.Record(); r != nil {
 		all = append(all, r)
@@ -267,7 +262,7 @@ func (s *State) Removal(key Key) (changes []Change) {
 	return ordered(changes)
 }
 
-// Commanded gives changes the histories that keep files from undoing them.
+// Commanded gives changes the histories by which apply recognizes a file that would undo them.
 func (s *State) Commanded(changes []Change) ([]Change, error) {
 	if err := s.recall(changes); err != nil {
 		return nil, err
@@ -275,8 +270,7 @@ func (s *State) Commanded(changes []Change) ([]Change, error) {
 	for i := range changes {
 		c := &changes[i]
 		c.pastValues = s.pastValues[c.Key].after(byCommand, c.From, c.To)
-		c.endsSighting = c.To == nil && s.sightings[c.Key].files != 0
-		if c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil ||
+		if c.Kind.isLogin() || c.Kind == Schedule || c.To == nil ||
 			(c.changesRules() || c.moneyRecord() != nil) && !c.To.hasRules() {
 			c.history = new(s.histories[c.Key].after(byCommand, c.From, c.To))
 		}

@@ -1,6 +1,11 @@
 package reference
 
-import "slices"
+import (
+	"maps"
+	"slices"
+
+	"exchange/internal/config"
+)
 
 // Comparison sorts the differences between the state and a replica's file.
 type Comparison struct {
@@ -9,21 +14,21 @@ type Comparison struct {
 	// Outdated are the differences in which the file is merely older than a command.
 	Outdated []Change
 	// Unfiled are the removals of logins that came from a file, if this file no longer has their
-	// section, and of commands' logins that a file with FoundsOnly lacks. A venue may want both.
+	// section, and of commands' logins that the file's section lacks. A venue may want both.
 	Unfiled []Change
 }
 
 // Compare returns the differences between the state and a file.
-func (s *State) Compare(file File) (c Comparison, err error) {
-	changes := s.Differences(file.Data)
+func (s *State) Compare(file *Data) (c Comparison, err error) {
+	changes := s.Differences(file)
 	if err := s.recallAudited(changes); err != nil {
 		return c, err
 	}
 	for _, change := range changes {
 		switch {
-		case !s.isOutdated(file, &change):
+		case !s.undoes(change.From, change.To).outdated:
 			c.Edits = append(c.Edits, change)
-		case file.FoundsOnly && change.RemovesLogin(): // Nobody records whether the file ever had it.
+		case change.RemovesLogin(): // Nobody records whether the file ever had it.
 			c.Unfiled = append(c.Unfiled, change)
 		default:
 			c.Outdated = append(c.Outdated, change)
@@ -31,32 +36,36 @@ func (s *State) Compare(file File) (c Comparison, err error) {
 	}
 	for _, k := range loginKinds {
 		for _, e := range s.entries[k] {
-			if removal := (Change{Key: e.Key, From: e}); !file.Data.has[k] && !s.isOutdated(file, &removal) {
-				c.Unfiled = append(c.Unfiled, removal)
+			if !file.has[k] && s.addedBy(e.Key) != byCommand {
+				c.Unfiled = append(c.Unfiled, Change{Key: e.Key, From: e})
 			}
 		}
 	}
 	return c, nil
 }
 
-// isOutdated is false for anything that was deleted from the file, even if a command has added it.
-// Whoever has deleted it must learn that it stays.
-func (s *State) isOutdated(file File, c *Change) bool {
-	deleted := c.RemovesLogin() && (s.histories[c.Key].files&(1<<file.Replica) != 0 || file.AsksFor(c))
-	return !deleted && !s.lacksSighted(file, c) && s.undoes(c.From, c.To).outdated
-}
-
 // RemovesLogin reports whether the change removes a session, an account or an operator.
-func (c *Change) RemovesLogin() bool { return c.Kind.followsFiles() && c.Action() == "remove" }
+func (c *Change) RemovesLogin() bool { return c.Kind.isLogin() && c.Action() == "remove" }
 
-// AsksFor reports whether a difference comes from an edit that is being reloaded.
-func (f File) AsksFor(c *Change) bool {
-	if f.Before == nil {
-		return false
-	}
-	old, now := f.Before.Entry(c.Key), f.Data.Entry(c.Key)
-	if old == nil || now == nil {
-		return old != now
-	}
-	return slices.ContainsFunc(c.Settings(), func(s SettingChange) bool { return old.Settings[s.Key] != now.Settings[s.Key] })
+// Unapplied returns the differences between the state and a replica's file that come from the edits
+// since an earlier version of that file. What the edits have not touched may be outdated.
+func (s *State) Unapplied(before, now *Data) []Change {
+	before, now = before.whole(), now.whole()
+	return slices.DeleteFunc(s.Differences(now), func(c Change) bool {
+		from, to := before.Entry(c.Key), now.Entry(c.Key)
+		if from == nil || to == nil || c.From == nil || c.Problem != nil {
+			return equal(from, to)
+		}
+		return !slices.ContainsFunc(c.Settings(), func(s SettingChange) bool {
+			return from.Settings[s.Key] != to.Settings[s.Key]
+		})
+	})
 }
+
+// whole returns the data with all sections, so that deleting a whole section counts as an edit.
+func (d *Data) whole() *Data {
+	return WholeData(append(slices.Concat(d.entries[:]...), newEntry(config.Day{}))...)
+}
+
+// Equal reports whether two files have the same entries.
+func (d *Data) Equal(other *Data) bool { return maps.EqualFunc(d.byKey, other.byKey, equal) }

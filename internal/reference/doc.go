@@ -11,8 +11,8 @@
 //
 // An Entry is one instrument, session or the like. Data holds entries in the shape of a
 // configuration file, and State those of a market. undoing.go judges what a file would undo, and
-// files.go says what a replica's file changes without a command. fee_losses.go has the fee rates
-// that cause a warning, and persons.go the rule for the name of a removed participant.
+// files.go says how a replica's file bootstraps a market. persons.go has the rule for the name of a
+// removed participant.
 //
 // A command about one entry reads only the Part of the state that it needs.
 package reference

@@ -90,8 +90,7 @@ func keyOf(f reflect.StructField) string {
 // loginKinds are the kinds that give access, the most powerful first.
 var loginKinds = []Kind{Operator, Session, Account}
 
-// followsFiles tells whether an edit of a file changes or removes entries of the kind.
-func (k Kind) followsFiles() bool { return slices.Contains(loginKinds, k) }
+func (k Kind) isLogin() bool { return slices.Contains(loginKinds, k) }
 
 // Settings lists the settings of the kind, in the order of the configuration.
 func (k Kind) Settings() []Setting { return settingsOfKinds[k] }

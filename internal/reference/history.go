@@ -7,28 +7,23 @@ import (
 	"strings"
 )
 
-// source says how a change came about. A source never undoes the change of a higher one.
+// source says how a change came about. Notes of releases up to 1.5.0 also have two lower sources:
+// '1' is a file at the start of its replica, and '2' a file at a reload.
 type source byte
 
-const (
-	byStart   source = '1' // a file, at the start of its replica
-	bySIGHUP  source = '2'
-	byCommand source = '3'
-)
+const byCommand source = '3'
 
-// history is what the state remembers of an entry, so that an old file cannot undo a change. The
-// book keeps it as a note, also after the entry is removed.
+// history is what the state remembers of an entry, so that apply can tell when an old file would
+// undo a change. The book keeps it as a note, also after the entry is removed.
 type history struct {
-	// files has a bit for each replica whose file has had the entry as it is now. A login that
-	// was deleted from a file, but has to stay, has that file's bit too.
+	// files has the bit of the replica whose file has added the entry, or has left it shut out.
 	files uint64
 	// past has the versions that were replaced, the oldest first: each is a source and a version.
 	// A replaced password has a version of its own, in front of its entry's.
 	past []string
 }
 
-// versionsKept bounds history.past. A file that has kept an older version has no bit in
-// history.files, and so changes nothing.
+// versionsKept bounds history.past.
 const versionsKept = 32
 
 func parseHistory(note string) (h history) {
@@ -53,11 +48,6 @@ func (h history) replacedBy(version string) source {
 		return source(h.past[i][0])
 	}
 	return 0
-}
-
-// hadPassword reports whether an entry would bring back a password that was replaced.
-func (h history) hadPassword(have, wanted *Entry) bool {
-	return h.replacedBy(wanted.passwordNotIn(have)) != 0
 }
 
 // removedBy tells which source has removed an entry that does not exist; 0: it has never existed.

@@ -99,7 +99,7 @@ func (s *State) differingLogins(other *Data) (keys []Key) {
 
 // recall reads what the market remembers of the entries that are changed or removed.
 func (s *State) recall(changes []Change) error {
-	var unread, changed, sighted []Key
+	var unread, changed []Key
 	for _, c := range changes {
 		if _, read := s.histories[c.Key]; !read && c.From != nil {
 			unread = append(unread, c.Key)
@@ -107,12 +107,6 @@ func (s *State) recall(changes []Change) error {
 		if c.Action() == "change" {
 			changed = append(changed, c.Key)
 		}
-		if c.From != nil && !c.Kind.followsFiles() {
-			sighted = append(sighted, c.Key)
-		}
-	}
-	if err := s.readSightings(sighted); err != nil {
-		return err
 	}
 	if err := s.ReadHistories(unread...); err != nil {
 		return err

@@ -21,7 +21,7 @@ func (s *State) recallAudited(changes []Change) error {
 		return err
 	}
 	unexplained := slices.DeleteFunc(slices.Clone(changes), func(c Change) bool {
-		return c.Action() != "change" || c.Kind.followsFiles() || s.undoes(c.From, c.To).outdated
+		return c.Action() != "change" || c.Kind.isLogin() || s.undoes(c.From, c.To).outdated
 	})
 	if len(unexplained) == 0 {
 		return nil

@@ -74,14 +74,3 @@ func (s *State) heir(e *Entry) string {
 	}
 	return ""
 }
-
-// mayMeanRemoved reports whether a file's entry may give a removed participant's login access to
-// the new customer with that name. That is so if the entry was removed, now belongs to another
-// participant, or returns to earlier settings or an earlier password.
-func (s *State) mayMeanRemoved(h history, have, wanted *Entry) bool {
-	if s.heir(wanted) == "" {
-		return false
-	}
-	return have == nil || have.Settings["participant"] != wanted.Settings["participant"] ||
-		h.replacedBy(wanted.version()) != 0 || h.hadPassword(have, wanted)
-}

@@ -32,9 +32,8 @@ type State struct {
 	look      Look
 	founded   bool
 
-	// pastValues and sightings are read only for the entries that need them.
+	// pastValues are read only for the entries that need them.
 	pastValues map[Key]pastValues
-	sightings  map[Key]sighting
 	// removedNames has the names of the participants that were removed, and can come back.
 	removedNames map[string]bool
 	// inherited has the names that have gone from a removed participant to a new person.
@@ -87,7 +86,7 @@ func Read(look Look, currency string, other *Data) (*State, error) {
 func ReadPart(look Look, currency string, other *Data, part Part) (*State, error) {
 	s := &State{Data: NewData(), orders: map[Key]int{}, histories: map[Key]history{},
 		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look,
-		removedNames: map[string]bool{}, inherited: map[string]bool{}, sightings: map[Key]sighting{}}
+		removedNames: map[string]bool{}, inherited: map[string]bool{}}
 	var c copied
 	var only selection
 	err := look(func(m *book.Market) {
@@ -223,7 +222,7 @@ func (s *State) keysWithHistory(other *Data) []Key {
 		keys = append(keys, e.Key)
 	}
 	for k := range Schedule {
-		for i := 0; i < len(s.entries[k]) && k.followsFiles(); i++ {
+		for i := 0; i < len(s.entries[k]) && k.isLogin(); i++ {
 			keys = append(keys, s.entries[k][i].Key)
 		}
 		for _, e := range other.entries[k] {
@@ -254,9 +253,9 @@ func (s *State) readNotes(keys []Key, name func(Key) string) ([]string, error) {
 	return notes, err
 }
 
-// AwaitsFirstFile reports whether a new cluster has yet to take its reference data from a file.
+// awaitsFirstFile reports whether a new cluster has yet to take its reference data from a file.
 // Older rules may have added the instruments already, and sessions without their settings.
-func (s *State) AwaitsFirstFile() bool {
+func (s *State) awaitsFirstFile() bool {
 	logins := len(s.entries[Session]) + len(s.entries[Account]) + len(s.entries[Operator])
 	return logins == 0 && (len(s.entries[Instrument]) == 0 || len(s.ShutOut) > 0)
 }

@@ -12,10 +12,8 @@ import (
 // The cluster owns its reference data, and any file may be outdated. So each change that a file
 // asks for is judged by what it would undo. State.undoes is the only judge:
 //
-//   - A start or a reload leaves out a change that undoes a command or revives a login (files.go).
-//   - The command apply names such a change, and may need a confirmation (State.Undone).
+//   - The command apply names such a change, and needs a confirmation (State.Undone).
 //   - A difference that only undoes commands is no alarm (comparison.go).
-//   - A start, a reload and apply warn of other access that a file gives back (State.Regained).
 
 // undoing says what a change would undo.
 type undoing struct {
@@ -25,10 +23,6 @@ type undoing struct {
 	outdated bool
 	// revives is true if the change brings back access that was revoked.
 	revives bool
-	// widens is true if the change gives a login back networks or trades that were taken from it.
-	widens bool
-	// regained lists the settings whose earlier values give a login back other access.
-	regained []string
 }
 
 // undoes judges the change from one entry to another. One of the two may be nil.
@@ -46,17 +40,12 @@ func (s *State) undoes(have, wanted *Entry) undoing {
 		by := cmp.Or(s.valueReplacedBy(wanted, setting.Key), s.versionReplacedBy(have, wanted, setting.Key))
 		u.by = max(u.by, by)
 		u.outdated = u.outdated && by == byCommand
-		u.revives = u.revives || returnsAccess(have, wanted, setting.Key, by)
-		u.widens = u.widens || by != 0 && widensReach(setting)
-		if by != 0 && grantsAccess(setting) {
-			u.regained = append(u.regained, setting.Key)
-		}
+		u.revives = u.revives || by != 0 && grantsAccess(wanted, setting)
 	}
 	return u
 }
 
-// additionUndoes judges an entry that the state lacks. A login that a file has removed may come
-// back with a new password, because that gives the former holder no access.
+// additionUndoes judges an entry that the state lacks.
 func (s *State) additionUndoes(wanted *Entry) undoing {
 	h := s.histories[wanted.Key]
 	removedBy := h.removedBy()
@@ -64,19 +53,16 @@ func (s *State) additionUndoes(wanted *Entry) undoing {
 		_, shutOut := s.orders[wanted.Key]
 		return undoing{revives: shutOut && h.files != 0}
 	}
-	passwordBy := s.valueReplacedBy(wanted, PasswordKey)
-	renewed := removedBy != byCommand && wanted.Settings[PasswordKey] != "" && passwordBy == 0
-	return undoing{by: max(removedBy, passwordBy), outdated: removedBy == byCommand,
-		revives: wanted.Kind.followsFiles() && !renewed}
+	return undoing{by: removedBy, outdated: removedBy == byCommand, revives: wanted.Kind.isLogin()}
 }
 
-// addedBy returns the source that has added an entry of the state, or 0 for a start. A login's
+// addedBy returns the source that has added an entry, or 0 for the bootstrap. A login's
 // history names the source. Any other entry comes from a command unless a file has marked it
 // (MarkFiled). So signing up a customer needs no note, and entries from releases without these
 // marks are protected too.
 func (s *State) addedBy(key Key) source {
 	switch h := s.histories[key]; {
-	case key.Kind.followsFiles():
+	case key.Kind.isLogin():
 		return h.replacedBy(absent)
 	case s.Managed && key.Kind != Schedule && h.files == 0:
 		return byCommand
@@ -87,7 +73,7 @@ func (s *State) addedBy(key Key) source {
 // MarkFiled marks the calendars, instruments and participants that a replica's file adds.
 func MarkFiled(changes []Change, replica int) {
 	for i := range changes {
-		if c := &changes[i]; c.Action() == "add" && !c.Kind.followsFiles() {
+		if c := &changes[i]; c.Action() == "add" && !c.Kind.isLogin() {
 			c.history = &history{files: 1 << replica}
 		}
 	}
@@ -101,7 +87,7 @@ func (s *State) valueReplacedBy(e *Entry, setting string) source {
 	switch {
 	case setting == PasswordKey && value != "":
 		by = max(by, h.replacedBy(shortHash(value)))
-	case value == "" && !e.Kind.followsFiles():
+	case value == "" && !e.Kind.isLogin():
 		by = cmp.Or(by, s.addedBy(e.Key)) // The entry may have been added with the setting.
 	}
 	return cmp.Or(by, h.replacedBy(e.version()))
@@ -120,41 +106,21 @@ func (s *State) versionReplacedBy(have, wanted *Entry, setting string) source {
 	return s.histories[have.Key].replacedBy(shortHash(settings))
 }
 
-// returnsAccess reports whether a login regains access if one setting returns to its wanted value.
-// The argument by is the source that has replaced that value.
-func returnsAccess(have, wanted *Entry, setting string, by source) bool {
-	switch setting {
+// grantsAccess reports whether a change of a login's setting lets somebody do more. Both values of
+// drop_copy do: one shows a participant's reports, and one allows orders. A login without networks
+// may log on from everywhere.
+func grantsAccess(wanted *Entry, c SettingChange) bool {
+	switch c.Key {
 	case PasswordKey:
-		return by != 0 && (wanted.Settings[PasswordKey] != "" || wanted.Settings["certificate"] == "")
-	case "certificate":
-		return by == byCommand
+		return c.To != "" || wanted.Settings["certificate"] == ""
 	case "role":
-		return by == byCommand && !logon.Role(have.Settings[setting]).Includes(logon.Role(wanted.Settings[setting]))
-	}
-	return false
-}
-
-// grantsAccess reports whether a change of a role, a certificate or drop_copy lets somebody do
-// more. Both values of drop_copy do: one shows a participant's reports, and one allows orders.
-func grantsAccess(c SettingChange) bool {
-	if c.Key == "role" {
 		return !logon.Role(c.From).Includes(logon.Role(c.To))
+	case "networks":
+		return c.From != "" && grows(c.From, c.To)
+	case "trade_capture":
+		return c.To != "" && grows(c.From, c.To)
 	}
 	return c.Key == "certificate" || c.Key == "drop_copy"
-}
-
-// widensAccess reports whether a login would reach another participant's orders or trades, or may
-// log on from further addresses.
-func widensAccess(have, wanted *Entry) bool {
-	from, to := have.Settings, wanted.Settings
-	return from["participant"] != to["participant"] || grows(from["networks"], to["networks"]) ||
-		to["trade_capture"] != "" && grows(from["trade_capture"], to["trade_capture"])
-}
-
-// widensReach reports whether a change allows further networks, or shows further trades. A login
-// without networks may log on from everywhere.
-func widensReach(c SettingChange) bool {
-	return (c.Key == "networks" && c.From != "" || c.Key == "trade_capture" && c.To != "") && grows(c.From, c.To)
 }
 
 // grows reports whether the second list has an item that the first lacks.
@@ -163,36 +129,19 @@ func grows(from, to string) bool {
 	return slices.ContainsFunc(strings.Split(to, ","), func(item string) bool { return !slices.Contains(listed, item) })
 }
 
-// Undone names the logins whose revoked access the changes would bring back, the logins that would
-// regain networks or trades, and the other entries in which the changes would undo a command.
-func (s *State) Undone(changes []Change) (revived, widened, undone []string, err error) {
+// Undone names the logins whose revoked access the changes would bring back, and the other entries
+// in which the changes would undo a command.
+func (s *State) Undone(changes []Change) (revived, undone []string, err error) {
 	if err := s.recallAudited(changes); err != nil {
-		return nil, nil, nil, err
+		return nil, nil, err
 	}
 	for _, c := range changes {
 		switch u := s.undoes(c.From, c.To); {
 		case u.revives:
 			revived = append(revived, c.Key.String())
-		case u.widens:
-			widened = append(widened, c.Key.String())
 		case u.by == byCommand:
 			undone = append(undone, c.Key.String())
 		}
 	}
-	return revived, widened, undone, nil
-}
-
-// Regained names each role, certificate and drop_copy that the changes would give back. An
-// edited old copy of a file looks like an operator's wish to give them back, so the callers only
-// warn. The state must have read the entries' past values, as it has after Follow or Undone.
-func (s *State) Regained(changes []Change) (names []string) {
-	for _, c := range changes {
-		if c.Action() != "change" {
-			continue
-		}
-		for _, setting := range s.undoes(c.From, c.To).regained {
-			names = append(names, setting+" of "+c.Key.String())
-		}
-	}
-	return names
+	return revived, undone, nil
 }

@@ -149,21 +149,31 @@ func TestNoOrderIsSequencedIntoADayThatIsOver(t *testing.T) {
 func TestAChangedScheduleHoldsFromItsNextTime(t *testing.T) {
 	s, early := newScheduled(t, scheduledConfig("23:00")), scheduledConfig("17:00")
 	s.at("01 18:00")
-	s.lead(early, early, scheduledConfig("23:00"))
+	s.lead(early, early, early)
+	s.expect("DAY0000001")
+	if status := s.r.leader.ScheduleStatus(); !status.FileDiffers || status.BeginsAt != "23:00" {
+		t.Errorf("the files have changed the schedule: %+v", status)
+	}
+	s.changeSchedule(early)
 	s.expect("DAY0000001")
 	s.at("02 16:59")
 	s.expect("DAY0000001")
 	s.at("02 17:00")
 	s.expect("DAY0000002")
 
-	// The day that was missed under the old schedule still begins, although the configurations no
-	// longer have a schedule.
-	none := scheduledConfig("")
-	s.at("03 18:00")
-	s.lead(none, none, none)
-	s.expect("DAY0000003")
+	s.changeSchedule(scheduledConfig(""))
 	s.at("09 18:00")
-	s.expect("DAY0000003")
+	s.expect("DAY0000002")
+}
+
+// changeSchedule proposes the record of the command admin schedule change.
+func (s *scheduled) changeSchedule(to *config.Config) {
+	if err := s.r.leader.Propose(func(m *book.Market) ([]book.Command, error) {
+		return m.AppendRecord(nil, to.Day.Schedule(), 0)
+	}); err != nil {
+		s.t.Fatal(err)
+	}
+	s.turns()
 }
 
 func TestOneReplicasFileDoesNotChangeTheSchedule(t *testing.T) {

@@ -2,16 +2,14 @@ package leader
 
 import (
 	"exchange/book"
-	"exchange/internal/admin"
 	"exchange/internal/reference"
 	"exchange/internal/replicaapi"
 	"exchange/internal/schedule"
 	"exchange/internal/server/peers"
 )
 
-// watchPlan looks at the schedule in the configuration files of a majority of the voters. It
-// proposes that schedule if it should replace the schedule in the log. With the setting
-// file_founds_only, the files give only the first schedule.
+// watchPlan gives a market that has no schedule the one in the configuration files of a majority of
+// the voters. After that, only commands change the schedule.
 //
 // The files of `config init` ask for no schedule, but the sessions' own reset rules hold only under
 // one. So the first such rule brings the default schedule into effect.
@@ -23,16 +21,13 @@ func (l *Leader) watchPlan() {
 	needsDefault := !hasSchedule && plan.Silent && hasResetRules(l.r.Market())
 	switch {
 	case !agreed && !needsDefault:
-	case l.r.Config.FoundsOnly && hasSchedule && reference.Founded(l.r.Market()):
 	case l.r.Market().Behaviour() >= book.ReferenceBehaviour:
 		if record := scheduleChange(l.r.Market(), plan.Schedule); record != nil {
 			if note, is := record.(book.Note); is && note.Name == localZoneNote {
 				l.day.looked = 0 // run again as soon as the time zone is stored, to propose the schedule
 				l.asked = l.r.Market().Index() + 1
 			}
-			if next, is := record.(book.Schedule); is {
-				changes, fresh = admin.AppendScheduleNote(nil, l.r.Market(), next), true
-			}
+			_, fresh = record.(book.Schedule)
 			changes, _ = l.r.Market().AppendRecord(changes, record, 0)
 		}
 	case plan.Hash != l.day.plan:
@@ -65,29 +60,27 @@ func hasResetRules(m *book.Market) bool {
 // that note.
 const localZoneNote = "local time zone"
 
-// scheduleChange returns the next change that is needed to bring the configured schedule, ofFiles,
-// into effect. It returns nil if none is needed.
+// scheduleChange returns the next change that is needed to bring a market's first schedule,
+// ofFiles, into effect. It returns nil if none is needed.
 //
 // A schedule with the time zone "Local" takes two changes. The first is a book.Note with the name
 // of this host's time zone. The second is the schedule with that name in place of "Local". If the
 // name is unknown, the schedule keeps "Local".
 func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
-	record := reference.FollowSchedule(m, ofFiles)
-	wanted, isNew := record.(book.Schedule)
-	if record == nil {
-		wanted, _, _ = m.Schedule()
+	wanted, _, decided := m.Schedule()
+	if !decided {
+		wanted = ofFiles
 	}
-	if !schedule.IsLocal(wanted.TimeZone) {
-		return record
-	}
-	wanted.TimeZone = m.Note(localZoneNote)
-	switch {
-	case wanted.TimeZone == "" && schedule.LocalName() == "":
-		return record
-	case wanted.TimeZone == "":
+	switch zone := m.Note(localZoneNote); {
+	case !schedule.IsLocal(wanted.TimeZone):
+	case zone != "":
+		wanted.TimeZone = zone
+		return wanted
+	case schedule.LocalName() != "":
 		return book.Note{Name: localZoneNote, Text: schedule.LocalName()}
-	case isNew:
-		return reference.FollowSchedule(m, wanted)
+	}
+	if decided {
+		return nil
 	}
 	return wanted
 }

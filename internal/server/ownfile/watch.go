@@ -1,29 +1,18 @@
-// Package ownfile follows the reference data in a replica's own configuration file.
+// Package ownfile compares the reference data in a replica's own configuration file with the
+// replicated state, whenever either of them changes.
 //
-// Each replica compares the reference data in its own configuration file with the replicated state,
-// whenever either of them changes. To follow a file means to make the changes that the file is
-// allowed to make (reference.State.Follow).
-//
-//  1. If the file was reloaded or would change something, the replica sends it to the leader, which
-//     compares the file with its own state, and proposes the changes.
+//  1. If the market is yet to be bootstrapped, the leader adds the entries of its own file
+//     (reference.State.Follow). No file changes the reference data after that.
 //  2. The remaining differences are reported (report.go).
+//  3. A reload is refused if the file has an edit that the state lacks (reload.go).
 //
-// Before cluster version 12 (book.ReferenceBehaviour), some settings were not part of the
-// replicated state. A leader tries to follow its own file before it opens the market, and before it
-// follows the file of any other replica. So those settings come from the file of the first leader
-// under version 12.
-//
-// So clients may be waiting for the comparison of a replica that has just become the leader. No
-// wait for an answer, and no pause before a retry, may outlast a change of leader.
+// A leader follows its file before it opens the market. So clients may be waiting for the
+// comparison of a replica that has just become the leader, and no pause before a retry may outlast
+// a change of leader.
 package ownfile
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
-	"math/rand/v2"
-	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,7 +23,6 @@ import (
 	"exchange/internal/wait"
 
 	"github.com/rs/zerolog"
-	"github.com/valyala/fasthttp"
 )
 
 const (
@@ -46,20 +34,14 @@ const (
 	// pause is fileRest times as long as the comparison took, but at most longestRest.
 	fileRest    = 4
 	longestRest = 5 * time.Second
-	// fileRetry is the shortest pause after a failed comparison. fileTimeout is the timeout of a
-	// request to the leader.
-	fileRetry   = 100 * time.Millisecond
-	fileTimeout = time.Minute
+	// fileRetry is the shortest pause after a failed comparison.
+	fileRetry = 100 * time.Millisecond
 	// differencesEvery is how often the comparison is repeated while there are differences. Some
 	// changes become possible only when open orders have ended.
 	differencesEvery = 30 * time.Second
-	// reloadTimeout is how long a reload waits for the file's changes to take effect.
-	reloadTimeout = 2 * time.Second
 	// differencesNamed is how many items the server log and the status show of a long list, such as
 	// the list of differences.
 	differencesNamed = 10
-	// unansweredKept bounds File.unanswered.
-	unansweredKept = 8
 )
 
 // Replica has the parts of the replica that a File needs.
@@ -93,21 +75,12 @@ type File struct {
 	// then on, only the state decides which sessions and accounts may log on.
 	superseded atomic.Bool
 	status     atomic.Pointer[replicaapi.ReferenceStatus]
-	// mu is held while the value of file is replaced. It also guards unchanged, which has the kinds
-	// of entries in which the last reload has made none of its edits.
-	mu        sync.Mutex
-	unchanged []reference.Kind
-	// Only watch uses the remaining fields. The list unanswered has the reloads that were
-	// offered to a leader, which may or may not have followed one of them.
-	unanswered []*reference.File
-	client     *replicaapi.Client
 }
 
 // New takes the reference data from the replica's configuration.
 func New(r Replica) *File {
 	f, cfg := &File{r: r}, r.Config
-	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg), RolledOut: cfg.RolledOut,
-		FoundsOnly: cfg.FoundsOnly})
+	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg)})
 	f.status.Store(new(replicaapi.ReferenceStatus))
 	return f
 }
@@ -125,68 +98,8 @@ func (f *File) Status() replicaapi.ReferenceStatus { return *f.status.Load() }
 // Superseded reports whether only the state decides which sessions and accounts may log on.
 func (f *File) Superseded() bool { return f.superseded.Load() }
 
-// Reloaded stores the file's new content after a SIGHUP. It then waits up to reloadTimeout for the
-// changes to take effect.
-func (f *File) Reloaded(cfg *config.Config) {
-	f.replace(reference.OfConfig(cfg))
-	for until := time.Now().Add(reloadTimeout); f.file.Load().Before != nil && time.Now().Before(until); {
-		time.Sleep(fileEvery)
-	}
-}
-
-func (f *File) replace(data *reference.Data) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	next := *f.file.Load()
-	if next.Before == nil { // otherwise the edits of an earlier SIGHUP are still pending
-		next.Before = next.Data
-	}
-	next.Data, next.Reload = data, fmt.Sprint(rand.Uint64())
-	f.file.Store(&next)
-	f.unchanged = nil
-}
-
-// done is called when the changes from the given file have been made. After a SIGHUP, the field
-// Before holds the file's previous content, which is not needed any more. So done returns a copy of
-// the file without that field, and stores it. If a reload has replaced the file meanwhile, that
-// reload's edits now count from the given file.
-func (f *File) done(file *reference.File) *reference.File {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.unanswered = nil
-	next := &reference.File{Replica: file.Replica, Data: file.Data, RolledOut: file.RolledOut,
-		FoundsOnly: file.FoundsOnly}
-	if !f.file.CompareAndSwap(file, next) {
-		newer := *f.file.Load()
-		newer.Before = file.Data
-		f.file.Store(&newer)
-	}
-	return next
-}
-
-// offer returns what to send to the leader, given the id of the last reload that the state has. If
-// that reload is the file's own, its edits are not made a second time, because they could undo a
-// newer change. If it is an earlier reload whose answer was lost, offer returns nil, and the caller
-// must load the file again.
-func (f *File) offer(file *reference.File, lastReload string) *reference.File {
-	offer := *file
-	offer.LastReload = &lastReload
-	earlier := slices.IndexFunc(f.unanswered, func(sent *reference.File) bool { return sent.Reload == lastReload })
-	switch {
-	case file.Before == nil || file.Reload == lastReload:
-		offer.Before, offer.Reload = nil, ""
-	case earlier >= 0:
-		f.done(f.unanswered[earlier])
-		return nil
-	case !slices.Contains(f.unanswered, file):
-		f.unanswered = append(f.unanswered[max(0, len(f.unanswered)+1-unansweredKept):], file)
-	}
-	return &offer
-}
-
 // watch keeps comparing the configuration file with the state until the channel ended is closed.
 func (f *File) watch(ended <-chan struct{}) {
-	f.client = replicaapi.NewClient(replicaapi.MemberOptions(f.r.Config))
 	var compared *reference.File
 	var revision uint64
 	// The variable at is the time when the last comparison began. The variable rested is the
@@ -218,7 +131,7 @@ func (f *File) watch(ended <-chan struct{}) {
 		err := f.compareFile(file, s.Leader)
 		rest := min(fileRest*time.Since(at), longestRest)
 		if err == nil {
-			compared = f.done(file)
+			compared = file
 			revision = current
 			rested = time.Now().Add(rest)
 			logged = false
@@ -240,90 +153,60 @@ func (f *File) watch(ended <-chan struct{}) {
 	}
 }
 
-// errTryAgain means that the leader cannot take a file yet, or has been replaced. That is normal
-// during a change of leader, so it is not logged.
-var errTryAgain = errors.New("the leader cannot take the file now")
+// errTryAgain means that the market is being bootstrapped by another replica, or that this replica
+// has lost the leadership. That is normal, so it is not logged.
+var errTryAgain = errors.New("this replica cannot bootstrap the market now")
 
-// compareFile compares the configuration file with the replicated state once. It asks the leader to
-// make the changes that the file may make, and then publishes the remaining differences.
+// compareFile compares the configuration file with the replicated state once, and publishes the
+// differences. Before that, the leader of a new market adds the file's entries.
 func (f *File) compareFile(file *reference.File, leader int) error {
-	lastReload, err := admin.LastReload(f.r.Look, file.Replica)
-	if err != nil {
-		return err
-	}
-	offer := f.offer(file, lastReload)
-	if offer == nil {
-		return errTryAgain
-	}
-	state, err := reference.Read(f.r.Look, f.r.Config.Web.Quote, file.Data)
-	if err != nil {
-		return err
-	}
-	var planned []reference.Change
-	answer := new(admin.Changes)
-	if state.Managed {
-		planned = state.Follow(*offer, f.r.Config)
-	}
-	sightings, err := state.NewSightings(*offer)
-	if err != nil {
-		return err
-	}
-	if state.Ignores(*file) {
-		f.r.FollowOperators() // The file's operators count no longer.
-	} else if len(planned) > 0 || len(sightings) > 0 || state.Managed && offer.Before != nil {
-		if answer, err = f.offerFile(offer, leader); err != nil {
-			return err
+	state, err := f.readState(file.Data)
+	if err == nil && state.TakesFile() {
+		if err = f.bootstrap(file, leader); err == nil {
+			state, err = f.readState(file.Data)
 		}
 	}
-	if answer.Done > 0 {
-		f.r.Log.Info().Int("changes", answer.Done).Str("first", answer.Overview()).
-			Msg("this replica's file has changed the reference data")
-		for _, warning := range answer.Warnings {
-			f.r.Log.Warn().Msg(warning)
-		}
+	if err != nil {
+		return err
 	}
-	if state.Managed && len(planned) == 0 && !f.superseded.Swap(true) {
+	if state.Managed && !f.superseded.Swap(true) {
 		f.r.DropFileLogins()
 	}
+	f.r.FollowOperators() // The file's operators count only until the market is bootstrapped.
 	f.Followed.Store(state.Managed)
 	if state.Managed || state.Opened {
-		return f.reportFile(state, file, planned, answer)
+		return f.reportFile(state, file.Data)
 	}
 	return nil
 }
 
-// offerFile asks the leader to make the file's changes, and returns the leader's answer. If this
-// replica is the leader, it makes the changes itself.
-func (f *File) offerFile(file *reference.File, leader int) (*admin.Changes, error) {
-	if leader == f.r.Config.ID {
-		answer, err := admin.Follow(f.r.Operated, *file)
-		if errors.Is(err, admin.ErrUndecided) || errors.Is(err, admin.ErrStopping) {
-			err = errTryAgain
-		}
-		return answer, err
-	}
-	a, err := f.sendFile(file, leader)
-	answer := new(admin.Changes)
-	switch {
-	case err != nil:
-		return nil, err
-	case a.StatusCode() == fasthttp.StatusServiceUnavailable:
-		return nil, errTryAgain
-	case a.StatusCode() != fasthttp.StatusOK:
-		return nil, fmt.Errorf("replica %d: %s", leader, a.Body())
-	}
-	return answer, json.Unmarshal(a.Body(), answer)
+func (f *File) readState(file *reference.Data) (*reference.State, error) {
+	return reference.Read(f.r.Look, f.r.Config.Web.Quote, file)
 }
 
-// sendFile sends the file to the leader, and waits for the answer. It returns errTryAgain as soon
-// as that replica is no longer the leader, because a leader that stalls or is cut off closes no
-// connection. No leader follows the abandoned offer after a newer reload (admin.Follow).
-func (f *File) sendFile(file *reference.File, leader int) (*fasthttp.Response, error) {
-	m, _ := f.r.Config.Member(leader)
-	ctx, stop := wait.While(fileEvery, 0, errTryAgain, func() bool { return f.r.Status().Leader == leader })
-	defer stop()
-	return f.client.DoOnce(ctx, admin.FollowFile.Method(), f.r.Config.Inner(m), admin.FollowFile.Path(),
-		admin.FileRequest(*file).Encode(), fileTimeout)
+// bootstrap adds the entries of the file, if this replica is the leader.
+func (f *File) bootstrap(file *reference.File, leader int) error {
+	if leader != f.r.Config.ID {
+		return errTryAgain
+	}
+	answer, err := admin.Follow(f.r.Operated, *file)
+	if errors.Is(err, admin.ErrUndecided) {
+		return errTryAgain
+	} else if err != nil {
+		return err
+	}
+	f.Followed.Store(true)
+	if answer.Done > 0 {
+		f.r.Log.Info().Int("changes", answer.Done).Str("first", answer.Overview()).
+			Msg("this replica's file has given the market its first reference data")
+	}
+	for _, c := range answer.Changes {
+		if c.Refused != "" {
+			f.r.Log.Error().Str("reason", c.Refused).Msgf("the market opens without the file's %s %s; "+
+				"add it with exchange admin", c.Kind, c.Name)
+		}
+	}
+	return nil
 }
 
 // Unwatched returns the file's reference data if watch does not run, and nil otherwise. In a

@@ -1,9 +1,6 @@
 package peers
 
-import (
-	"slices"
-	"strconv"
-)
+import "slices"
 
 // stateSettings lists the settings that are part of the replicated state from cluster version 12
 // on. Each replica then compares them with that state, and not with the other replicas'
@@ -43,10 +40,8 @@ func (s *Monitor) shared() map[string]string {
 	return s.settings // no copy is needed: the map is replaced, but never changed
 }
 
-// Reloaded stores the hashes of this replica's settings at its start, and after a reload. It adds
-// file_founds_only, which a reload does not change. Older programs ignore that name.
+// Reloaded stores the hashes of this replica's settings at its start, and after a reload.
 func (s *Monitor) Reloaded(settings map[string]string) {
-	settings["file_founds_only"] = strconv.FormatBool(s.cfg.FoundsOnly)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.settings = settings
