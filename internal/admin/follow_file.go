@@ -21,7 +21,7 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 	if err != nil {
 		return nil, err
 	}
-	planned := state.Follow(f, r.Config())
+	planned := state.Follow(f)
 	reference.MarkFiled(planned, f.Replica)
 	if err := e.preview(planned); err != nil {
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"exchange/book"
-	"exchange/internal/config"
 	"exchange/internal/listing"
 )
 
@@ -28,7 +27,7 @@ func Founded(m *book.Market) bool {
 // TakesFile reports whether the leader's file is to bootstrap the market now. A market that has
 // opened before cluster version 12 still needs a file once, for the settings of its sessions.
 func (s *State) TakesFile() bool {
-	return s.Managed && (!s.founded || s.awaitsFirstFile() && slices.ContainsFunc(s.ShutOut, s.isUnsettled))
+	return s.Managed && (!s.founded || s.AwaitsFirstFile() && slices.ContainsFunc(s.ShutOut, s.isUnsettled))
 }
 
 // isUnsettled reports whether no file has been asked for the settings of a session in ShutOut.
@@ -44,7 +43,7 @@ type following struct {
 
 // Follow returns the changes by which a file bootstraps the market. After they are made, it returns
 // none. So the next leader completes a bootstrap that was interrupted.
-func (s *State) Follow(file File, _ *config.Config) []Change {
+func (s *State) Follow(file File) []Change {
 	if !s.TakesFile() {
 		return nil
 	}

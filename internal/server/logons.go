@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"exchange/book"
-	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/logon"
 	"exchange/internal/reference"
@@ -64,36 +63,16 @@ func changesOperator(e book.Event) bool {
 	return e.Kind == book.ReferenceChanged && e.Code == book.OfOperator
 }
 
-// readmit takes the credentials from a reloaded configuration file. They apply only to the
-// sessions, accounts and operators that have no settings in the replicated state. Only the loop
-// calls it.
-func (r *Replica) readmit(file *config.Config) {
-	if !r.file.Superseded() {
-		r.entry.Directory().Readmit(file.FIXSessions, file.OUCHAccounts)
-	}
-	r.operators.setFile(file.Operators)
-	r.operators.follow(r.market)
-}
-
 // operatorLogins has the operators who may log in at the admin port. These are the operators in
-// this replica's newest replicated state. An operator in the configuration file counts too, if that
-// name has never been in the state. So a replica that has not loaded the state admits all operators
-// of its file. If all passwords are lost, adding a new operator to the file restores access.
+// this replica's newest replicated state. Until that state is of a bootstrapped market, an operator
+// in the configuration file counts too, if that name has never been in the state.
 type operatorLogins struct {
 	*gateway.Operators
 
 	mu   sync.Mutex
 	file []logon.Operator
-	// If foundsOnly is true, the file's operators do not count in a market that has been founded.
+	// Unused.
 	foundsOnly bool
-}
-
-// setFile stores the operators of the configuration file. They take effect with the next call of
-// the method follow.
-func (o *operatorLogins) setFile(all []logon.Operator) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.file = all
 }
 
 // follow rebuilds the list of operators from a market and the configuration file. Only the
@@ -102,6 +81,6 @@ func (o *operatorLogins) follow(m *book.Market) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.Admit(m.Operators(), slices.DeleteFunc(slices.Clone(o.file), func(of logon.Operator) bool {
-		return o.foundsOnly && reference.Founded(m) || leader.HadOperator(m, of.Name)
+		return reference.Founded(m) || leader.HadOperator(m, of.Name)
 	}))
 }

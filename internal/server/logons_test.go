@@ -76,8 +76,7 @@ func TestOperatorsFollowTheState(t *testing.T) {
 	}
 	admits(restarted, "bob:file", "eve:state")
 
-	edited := *cfg
-	edited.Operators = []config.Operator{operatorWith("ann", "file"), operatorWith("eve", "file"), operatorWith("new", "file")}
-	r.readmit(&edited)
-	admits(r, "eve:state", "new:file")
+	r.Apply((&book.Command{Kind: book.SystemEvent, Code: book.StartOfSystemHours}).AppendTo(nil))
+	r.operators.follow(r.market)
+	admits(r, "eve:state")
 }

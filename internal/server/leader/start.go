@@ -94,7 +94,7 @@ func (l *Leader) awaitsFile() bool {
 		return true
 	}
 	if !l.proposedFile {
-		for _, c := range state.Follow(*file, l.r.Config) {
+		for _, c := range state.Follow(*file) {
 			for _, record := range c.Records() {
 				// Skip a change whose encoding is too long, because the book would refuse it.
 				l.queue, _ = m.AppendRecord(l.queue, record, 0)

@@ -71,10 +71,10 @@ type File struct {
 	// Followed is true once the changes from the file have been made since the replica
 	// started. A leader also sets the flag after a failed attempt, so that the market can open.
 	Followed atomic.Bool
-	// The flag superseded is true once the replicated state has all changes from the file. From
-	// then on, only the state decides which sessions and accounts may log on.
-	superseded atomic.Bool
-	status     atomic.Pointer[replicaapi.ReferenceStatus]
+	status   atomic.Pointer[replicaapi.ReferenceStatus]
+	// The flag superseded is true once only the state decides which sessions and accounts may log
+	// on. Only watch uses it.
+	superseded bool
 }
 
 // New takes the reference data from the replica's configuration.
@@ -94,9 +94,6 @@ func (f *File) Start(ended <-chan struct{}) {
 
 // Status returns the differences that the last comparison has found.
 func (f *File) Status() replicaapi.ReferenceStatus { return *f.status.Load() }
-
-// Superseded reports whether only the state decides which sessions and accounts may log on.
-func (f *File) Superseded() bool { return f.superseded.Load() }
 
 // watch keeps comparing the configuration file with the state until the channel ended is closed.
 func (f *File) watch(ended <-chan struct{}) {
@@ -169,7 +166,8 @@ func (f *File) compareFile(file *reference.File, leader int) error {
 	if err != nil {
 		return err
 	}
-	if state.Managed && !f.superseded.Swap(true) {
+	if state.Managed && !f.superseded {
+		f.superseded = true
 		f.r.DropFileLogins()
 	}
 	f.r.FollowOperators() // The file's operators count only until the market is bootstrapped.
