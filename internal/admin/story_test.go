@@ -97,10 +97,8 @@ func (s *story) step(verb string, args []string) string {
 				s.texts[args[0]] = strings.ReplaceAll(s.texts[args[0]], args[i], args[i+1])
 			}
 		}
-	case "start":
-		return s.start(s.number(args[0]), s.data(args[1]))
-	case "reload":
-		return s.reload(s.number(args[0]), s.data(args[1]))
+	case "start", "reload":
+		return s.read(s.number(args[0]), args[1], verb == "reload")
 	case "open":
 		s.r.apply(book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
 	case "order":
@@ -186,12 +184,16 @@ func (s *story) ask(request string, file []string) string {
 	return strings.ReplaceAll(out.String(), "1970-01-01 00:00:00  ", "")
 }
 
-func (s *story) data(name string) *reference.Data {
+// read gives a replica a file, at its start or by a reload.
+func (s *story) read(replica int, name string, reloads bool) string {
 	cfg, _, err := config.ReadReference(name, []byte(s.text(name)))
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return reference.OfConfig(cfg)
+	if reloads {
+		return s.reload(replica, reference.OfConfig(cfg))
+	}
+	return s.start(replica, reference.OfConfig(cfg))
 }
 
 func (s *story) state(file *reference.Data) *reference.State {

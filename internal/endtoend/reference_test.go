@@ -44,8 +44,8 @@ func (s *served) differences(id, want int) {
 	})
 }
 
-// Commands and a SIGHUP at a follower change the whole cluster. A restart with the old file and
-// another leader undo nothing, and only the differences that no command explains are named.
+// Commands change the whole cluster. A restart with an edited old file and another leader undo
+// nothing, and only the differences that no command explains are named.
 func TestReferenceDataOfACluster(t *testing.T) {
 	t.Parallel()
 	s := newServed(t, nil)
@@ -67,16 +67,13 @@ func TestReferenceDataOfACluster(t *testing.T) {
 		!strings.Contains(errs, "--new-password-file") {
 		t.Errorf("the operator's password in the place of the session's: status %d: %s", status, errs)
 	}
+	s.signal(follower, syscall.SIGHUP)
+	s.log[follower].wait(t, "configuration reloaded", 1) // although the file is older than the commands
+
 	edited := old
 	edited.OUCHAccounts = slices.Clone(old.OUCHAccounts)
-	edited.OUCHAccounts[0].Password = "reloaded"
+	edited.OUCHAccounts[0].Password = "edited"
 	s.write(follower, edited)
-	s.signal(follower, syscall.SIGHUP)
-	s.until("the SIGHUP is on record", func() bool {
-		return strings.Contains(s.admin("", "actions"), "SIGHUP (change account OUCH1): 1 change")
-	})
-
-	s.write(follower, old)
 	s.signal(follower, syscall.SIGINT)
 	_ = s.wait(follower)
 	s.start(follower)
@@ -90,20 +87,20 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	s.signal(leader, syscall.SIGINT)
 	_ = s.wait(leader)
 	s.leader(leader)
-	for name, password := range map[string]string{"NEW": added.Password, "OUCH1": "reloaded", "OUCH2": "typed"} {
+	for name, password := range map[string]string{"NEW": added.Password, "OUCH1": old.OUCHAccounts[0].Password, "OUCH2": "typed"} {
 		if !s.logsIn(name, password) {
-			t.Errorf("%s cannot log in with its new password", name)
+			t.Errorf("%s cannot log in with its password", name)
 		}
 	}
-	if s.logsIn("OUCH1", old.OUCHAccounts[0].Password) {
-		t.Error("the old file has brought a password back")
+	if s.logsIn("OUCH1", "edited") {
+		t.Error("a restart has changed a password")
 	}
 	for _, command := range []string{"status", "doctor"} {
 		out, _, _ := run(t, "", command, "-c", s.file[follower])
 		if !strings.Contains(out, "account OUCH1") {
 			t.Errorf("%s does not name the account in which the files disagree:\n%s", command, out)
 		}
-		for _, unwanted := range []string{"account NEW", "instrument DEF", "admin apply", "different settings"} {
+		for _, unwanted := range []string{"account NEW is", "instrument DEF", "admin apply", "different settings"} {
 			if strings.Contains(out, unwanted) {
 				t.Errorf("%s says %q:\n%s", command, unwanted, out)
 			}
@@ -114,81 +111,17 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	bare.Instruments, bare.Participants, bare.FIXSessions, bare.OUCHAccounts = nil, nil, nil, nil
 	s.write(follower, bare)
 	s.signal(follower, syscall.SIGHUP)
-	s.differences(follower, 0)
-	s.log[follower].wait(t, "deleted from the file, but stay valid", 1)
-	if out, _, _ := run(t, "", "status", "-c", s.file[follower]); !strings.Contains(out, "logins that stay valid") {
-		t.Errorf("status does not name the deleted logins:\n%s", out)
-	}
+	s.log[follower].wait(t, "account OUCH1 is in the cluster only, and stays valid", 1)
 	if out := s.admin(s.admin("", "export"), "apply", "-"); !strings.Contains(out, "nothing to change") || !s.logsIn("NEW", added.Password) {
 		t.Errorf("after a file without reference data, applying an export says: %s", out)
 	}
 	third := 6 - leader - follower
 	if _, errs, status := run(t, "", "admin", "apply", s.file[third], "-c", s.file[third]); status != 1 ||
-		!strings.Contains(errs, "revoked access (account OUCH1, account OUCH2)") {
+		!strings.Contains(errs, "revoked access (account OUCH2)") {
 		t.Errorf("an old file without --yes: status %d: %s", status, errs)
 	}
 	s.admin("", "apply", s.file[third], "--yes")
 	s.differences(third, 0)
-}
-
-// The leader finds what the file gives back, and the follower that has the file logs the warning.
-func TestAReloadWarnsOfAccessThatReturns(t *testing.T) {
-	t.Parallel()
-	s := newServed(t, nil)
-	s.startAll()
-	leader := s.whole()
-	s.until("the rules keep reference data", func() bool {
-		status, _ := s.ask(leader, "/v1/export")
-		return status == 200
-	})
-	follower := leader%3 + 1
-	old := s.cfg[follower]
-	edited := old
-	edited.FIXSessions = slices.Clone(old.FIXSessions)
-	edited.FIXSessions[0].DropCopy = !old.FIXSessions[0].DropCopy
-	s.write(follower, edited)
-	s.signal(follower, syscall.SIGHUP)
-	s.until("the SIGHUP is on record", func() bool {
-		return strings.Contains(s.admin("", "actions"), "SIGHUP (change session")
-	})
-	s.write(follower, old)
-	s.signal(follower, syscall.SIGHUP)
-	s.log[follower].wait(t, "the file gives earlier access back (drop_copy of session", 1)
-}
-
-// Under older rules a SIGHUP shuts an account out. The old file of a replica that comes later does
-// not admit the account again, not even at that replica.
-func TestAnAccountStaysShutOutWhenTheRulesRise(t *testing.T) {
-	t.Parallel()
-	s := newServed(t, func(c *config.Config) { c.Gateway.Serve = "all" })
-	gone, stays := s.cfg[3].OUCHAccounts[0], s.cfg[3].OUCHAccounts[1]
-	s.start(1, "--found")
-	s.start(2, "--found")
-	s.leader(0)
-	for id := 1; id <= 2; id++ {
-		edited := s.cfg[id]
-		edited.OUCHAccounts = edited.OUCHAccounts[1:]
-		s.write(id, edited)
-		s.until("the replica is ready", func() bool {
-			status, _ := s.ask(id, "/readyz")
-			return status == 200
-		})
-		s.signal(id, syscall.SIGHUP)
-		s.log[id].wait(t, "configuration reloaded", 1)
-	}
-	if !s.logsIn(stays.Username, stays.Password) || s.logsIn(gone.Username, gone.Password) {
-		t.Errorf("after the SIGHUP, %s should log in and %s should not", stays.Username, gone.Username)
-	}
-
-	s.start(3)
-	s.whole()
-	s.log[3].wait(t, "account "+gone.Username+" is in the file only", 1)
-	third := s.cfg[3].Members[2]
-	logsInThere := func(a config.OUCHAccount) bool {
-		out, errs, _ := run(t, "quit\n", "client", "--ouch", third.OUCH, "--username", a.Username, "--password", a.Password)
-		return strings.Contains(out+errs, "logged in")
-	}
-	s.until("replica 3 admits only the account that stays", func() bool { return logsInThere(stays) && !logsInThere(gone) })
 }
 
 // A large file is applied in rounds, and the command goes on at the next leader.

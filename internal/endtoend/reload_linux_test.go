@@ -25,6 +25,13 @@ func TestReloadTellsItsResult(t *testing.T) {
 	s.write(1, c)
 	expectOutput(t, 0, reload, "changed settings: log_level", "only with a restart: limits.inbox_commands")
 
+	gone := c.OUCHAccounts[0].Username
+	c.OUCHAccounts = c.OUCHAccounts[1:]
+	s.write(1, c)
+	refused(t, exitFailed, reload, "account "+gone+" is in the cluster only, and stays valid")
+	s.admin("", "apply", s.file[1])
+	expectOutput(t, 0, reload, "changed settings: none")
+
 	c.Cluster, c.Dir = "staging", t.TempDir() // Only the running replica knows that this is wrong.
 	s.write(1, c)
 	refused(t, exitFailed, reload, "put the right file back")

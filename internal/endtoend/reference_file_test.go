@@ -12,10 +12,10 @@ import (
 )
 
 // The edited files change, delete and add logins, and add a participant.
-func TestAFileThatOnlyFoundsChangesNothingLater(t *testing.T) {
+func TestAFileChangesNothingAfterTheBootstrap(t *testing.T) {
 	t.Parallel()
 	s := newServed(t, func(c *config.Config) {
-		c.FoundsOnly, c.Durability, c.Operators = true, "disk", []config.Operator{operatorNamed("ann")}
+		c.Durability, c.Operators = "disk", []config.Operator{operatorNamed("ann")}
 		for i := range c.Members {
 			c.Members[i].Admin, c.Members[i].Glimpse = c.Members[i].Glimpse, "" // This port is free.
 		}
@@ -27,10 +27,10 @@ func TestAFileThatOnlyFoundsChangesNothingLater(t *testing.T) {
 		founded, _, _ = run(t, "", "admin", "export", "-c", s.file[1])
 		return strings.Contains(founded, "[day]")
 	})
-	expectNoChange := func(after string) {
+	expectNoChange := func(after string, differences int) {
 		t.Helper()
 		for id := 1; id <= 3; id++ {
-			s.differences(id, 5)
+			s.differences(id, differences)
 			s.awaitLogin(id, "ann", true)
 			s.awaitLogin(id, "eve", false)
 		}
@@ -49,10 +49,9 @@ func TestAFileThatOnlyFoundsChangesNothingLater(t *testing.T) {
 		c.Day.TimeZone = "Asia/Tokyo"
 		s.write(id, c)
 		s.signal(id, syscall.SIGHUP)
-		s.log[id].wait(t, "deleted from the file, but stay valid", 1)
-		s.log[id].wait(t, "a reload does not make these edits", 1)
+		s.log[id].wait(t, "make these changes with exchange admin apply", 1)
 	}
-	expectNoChange("a reload")
+	expectNoChange("a reload", 0)
 
 	s.end(1, 2, 3)
 	s.start(1)
@@ -60,7 +59,7 @@ func TestAFileThatOnlyFoundsChangesNothingLater(t *testing.T) {
 	s.start(2)
 	s.start(3)
 	s.whole()
-	expectNoChange("a restart")
+	expectNoChange("a restart", 5)
 
 	s.admin("", "apply", s.file[1], "--yes")
 	s.differences(1, 0)
