@@ -69,7 +69,7 @@ func startControlPlane(t *testing.T) *controlPlane {
 	k.until("the API server is ready", func() error { return k.call("GET", "/readyz", "", nil) })
 	k.start("kube-controller-manager", k.command("kube-controller-manager", "--leader-elect=false", "--secure-port=0",
 		"--kubeconfig="+k.write("controller", strings.Replace(kubeconfig, "secret", "other", 1)),
-		"--controllers=statefulset,serviceaccount,disruption,garbagecollector,pvc-protection"))
+		"--controllers=statefulset,job,serviceaccount,disruption,garbagecollector,pvc-protection"))
 	k.run("kubectl", "create", "namespace", namespace)
 	k.run("kubectl", "label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
 	return k
@@ -150,6 +150,7 @@ func (k *controlPlane) get(path string, into any) error { return k.call("GET", p
 // server is a process that start has started.
 type server struct {
 	command *exec.Cmd
+	log     string
 	done    chan struct{} // closed when it has ended
 	stopped bool
 }
@@ -181,7 +182,7 @@ func (k *controlPlane) start(name string, c *exec.Cmd) *server {
 	k.must(err)
 	c.Stdout, c.Stderr, c.SysProcAttr = log, log, &syscall.SysProcAttr{Setsid: true}
 	k.must(c.Start())
-	s := &server{command: c, done: make(chan struct{})}
+	s := &server{command: c, log: log.Name(), done: make(chan struct{})}
 	go func() {
 		_ = c.Wait()
 		close(s.done)

@@ -16,6 +16,8 @@ type release struct {
 	password string // of the session CLIENT1
 	bids     int    // the size of all orders so far
 	changed  string // the values that were set while a voter was down, each after a comma
+	// chartsCertificate is true once the clients' ports have the certificate that the chart makes.
+	chartsCertificate bool
 }
 
 // The controller begins an update at the highest number, and does not look at the lower ones.
@@ -29,11 +31,12 @@ var plainChanges = []string{
 	"services.clientsAt=all,updates=manual,voters.podAnnotations.by=hand",
 	"updates=automatic",
 	"image.repository=example.com/exchange,image.tag=next,image.pullPolicy=Always,image.pullSecrets={registry}",
-	forBothRoles("separateNodes=required", "resources.limits.memory=8Gi", "resources.requests.cpu=2"),
+	forBothRoles("separateNodes=preferred", "resources.limits.memory=8Gi", "resources.requests.cpu=2"),
 	forBothRoles("nodeSelector.disk=fast", "tolerations[0].operator=Exists", "podAnnotations.owner=venue",
 		"priorityClassName=system-cluster-critical"),
 	"config.log_level=warn",
-	"strict=true",
+	"applyReferenceData=false,backup.schedule=@yearly,backup.keep=3,backup.size=1Ti,backup.claim=own",
+	"applyReferenceData=true",
 }
 
 func forBothRoles(values ...string) string {
@@ -55,6 +58,7 @@ func (r *release) changesWithOneVoterDown() {
 	r.growsAndShrinks()
 	r.growsVolumes()
 	r.changesClass()
+	r.changesReferenceData()
 	r.survivesWrongValues()
 	r.replacesPodOfDeletedNode()
 	var notes string
@@ -63,25 +67,23 @@ func (r *release) changesWithOneVoterDown() {
 	}
 	withoutTLS := regexp.MustCompile(`REVISION: (\d+)`).FindStringSubmatch(notes)[1]
 	r.change("tls.membersSecret=own,tls.clientsSecret=own")
-	r.change("config.fix_sessions[0].sender=OTHER,config.fix_sessions[0].target=EXCHANGE," +
-		"config.fix_sessions[0].participant=FIRM2")
+	r.change("config.participants={FIRM1,FIRM2,NEW,LATE,LAST}")
 	r.eachServiceLeadsTo(r.pods["market-voter-1"])
 	r.hasChangedEachValue()
 
 	r.t.Log("the voter returns, and the update goes on")
 	r.bringVoterBack()
-	r.awaitSession("FILED", false)
 	r.upgrade("updates=automatic")
 	r.listensAtTheServices()
 
-	r.t.Log("a rollback waits for a voter too, leaves the pods their files, and brings a session back")
+	r.t.Log("a rollback waits for a voter too, leaves the pods their files, and changes no reference data")
 	r.takeVoterDown()
 	r.change("config.log_level=error")
 	r.run("helm", "rollback", "market", withoutTLS)
 	r.keepsItsVoters()
 	r.restartContainer("market-voter-1")
 	r.bringVoterBackOnNewVolume()
-	r.awaitSession("FILED", true)
+	r.expectListed("participant", "LAST", true)
 	r.listensAtTheServices()
 	if r.run("kubectl", "get", "secret", "market-members-tls", "-o", "jsonpath={.data}") != certificate {
 		r.t.Error("an upgrade has replaced the members' certificate")
@@ -160,12 +162,14 @@ func (r *release) replacesPodOfDeletedNode() {
 func (r *release) upgrade(values string) string {
 	r.t.Helper()
 	// The API server checks the objects anyway, and Helm's own check takes most of its time.
-	return r.run("helm", "upgrade", "market", "exchange", "--reuse-values", "--disable-openapi-validation",
+	notes, err := r.helm("upgrade", "market", "exchange", "--reuse-values", "--disable-openapi-validation",
 		"--set", values)
+	r.must(err)
+	return notes
 }
 
 func (r *release) refuses(values, why string) {
-	_, err := r.try("helm", "upgrade", "market", "exchange", "--reuse-values", "--set", values)
+	_, err := r.helm("upgrade", "market", "exchange", "--reuse-values", "--set", values)
 	if !strings.Contains(fmt.Sprint(err), why) {
 		r.t.Fatalf("%s: %v, want an error with %q", values, err, why)
 	}
@@ -216,6 +220,9 @@ func (r *release) restartContainer(name string) {
 func (r *release) trades(name string) {
 	p := r.pods[name]
 	flags := []string{"--tls-authority", "/etc/exchange-members/ca.crt", "--tls-name", "replica-1.exchange"}
+	if r.chartsCertificate {
+		flags = []string{"--tls-authority", "/etc/exchange-clients/ca.crt", "--tls-name", "market-orders.venue.svc"}
+	}
 	if strings.HasPrefix(p.at("http-tls"), "no port") {
 		flags = nil
 	}
@@ -262,11 +269,4 @@ func (r *release) eachServiceLeadsTo(p *pod) {
 			r.t.Errorf("%s has only the ports %v, at which %s does not listen", name, ports, p.name)
 		}
 	}
-}
-
-func (r *release) awaitSession(sender string, exists bool) {
-	r.until(fmt.Sprint("the session ", sender, " exists: ", exists), func() error {
-		list, err := r.pods["market-voter-1"].exchange("admin", "session", "list")
-		return unless(err == nil && strings.Contains(list, sender) == exists, fmt.Sprint(list, err))
-	})
 }

@@ -21,13 +21,16 @@ func TestChart(t *testing.T) {
 	k.run("helm", "install", "market", "exchange", "-f", k.write("market.yaml", `
 voters: {storage: {className: growing}}
 gateways: {count: 1, storage: {className: growing}}
+tls: {allowPlain: true}
+backup: {schedule: '0 0 29 2 *'}
 config: # the timers are for a busy machine
   timing: {heartbeat_interval: 200ms, suspect_after: "off"}
   replication: {unreachable: 10s}
   limits: {orders: 100000, client_ids: 400000}
   spin: park
   keep_awake: false
-  fix_sessions: [{sender: FILED, target: EXCHANGE, participant: FIRM2}]
+  records: {keep_free_bytes: 268435456}
+  ouch_accounts: [{username: FILED, password: secret1, participant: FIRM2}]
 `))
 	n := startNode(k)
 
@@ -43,6 +46,14 @@ config: # the timers are for a busy machine
 	}
 	for _, p := range pods {
 		p.publish()
+	}
+	var founded string
+	k.until("the cluster is bootstrapped", func() (err error) {
+		founded, err = pods[0].exchange("found")
+		return err
+	})
+	if !strings.Contains(founded, "runs now") {
+		t.Errorf("the replicas have not waited for an operator: %s", founded)
 	}
 	awaitReady(pods)
 	for _, port := range []string{"http", "http-public"} {
@@ -73,6 +84,7 @@ config: # the timers are for a busy machine
 	awaitBids(pods, "500")
 
 	r := &release{node: n, password: password, bids: 500}
+	r.takesBackup()
 	r.changesWithOneVoterDown()
 
 	t.Log("all pods end at once, and return with the members' old certificate")
@@ -86,12 +98,15 @@ config: # the timers are for a busy machine
 	r.trades("market-gateway-0")
 	awaitBids(slices.Collect(maps.Values(n.pods)), fmt.Sprint(r.bids))
 
-	t.Log("a new release continues with the volumes, and adds thousands of instruments")
+	t.Log("a new release continues with the volumes, has TLS, and gets thousands of instruments")
 	values, instruments := k.write("last.yaml", k.run("helm", "get", "values", "market", "-o", "yaml")), largeMarket(k)
 	k.run("helm", "uninstall", "market")
 	r.followUntil("the pods have ended", func() error { return unless(len(n.pods) == 0, "a pod runs") })
-	k.run("helm", "install", "market", "exchange", "-f", values, "-f", instruments)
+	k.run("helm", "install", "market", "exchange", "-f", values, "-f", instruments, "--set", "tls.allowPlain=false")
+	r.chartsCertificate = true
 	r.awaitUpdate()
+	_, err := n.pods["market-voter-0"].exchange("admin", "apply", "/etc/exchange/settings.toml", "--yes")
+	k.must(err)
 	r.until("all instruments are listed", func() error {
 		list, err := n.pods["market-voter-1"].exchange("admin", "instrument", "list")
 		return unless(strings.Contains(list, "S4999"), fmt.Sprint(strings.Count(list, "\n"), " lines: ", err))
@@ -104,12 +119,15 @@ config: # the timers are for a busy machine
 
 	t.Log("a second release gets its own name, and both keep their names")
 	namesEachCluster(k)
+
+	t.Log("an upgrade from the chart of 1.5.0 names its steps")
+	namesTheStepsOfAnUpgrade(k)
 }
 
 // largeMarket writes values with 5,000 instruments.
 func largeMarket(k *controlPlane) (path string) {
 	var values strings.Builder
-	values.WriteString("config:\n  instruments:\n")
+	values.WriteString("config:\n  instruments:\n  - {symbol: ABC, tick: '0.01', lot: 1}\n")
 	for i := range 5000 {
 		fmt.Fprintf(&values, "  - {symbol: S%d, tick: '0.01', lot: 1, reference_price: '%d', collar: 10%%}\n", i, 10+i%977)
 	}
@@ -118,18 +136,18 @@ func largeMarket(k *controlPlane) (path string) {
 
 func refusesWrongValues(k *controlPlane) {
 	for values, why := range map[string]string{
-		"voters.count=4":                    "must be odd",
-		"voters.count=5,gateways.count=12":  "at most 16",
-		"voters.storage.size=100GB":         "size",
-		"updates=never":                     "updates",
-		"config.dir=/data":                  "config.dir is set by the chart",
-		"voters.podAnnotations.port=9151":   "podAnnotations",
-		"voter.count=5":                     "voter",
-		"strict=true,config.strict=false":   "config.strict is set by the chart",
-		"config.provider=shm":               "config.provider is set by the chart",
-		"config.gateway.serve=leader":       "config.gateway.serve is set by the chart",
-		"services.orders.type=LoadBalancer": "without TLS",
-		"services.clientsAt=gateways":       "gateways.count is 0",
+		"voters.count=4":                   "must be odd",
+		"voters.count=5,gateways.count=12": "at most 16",
+		"voters.storage.size=100GB":        "size",
+		"updates=never":                    "updates",
+		"config.dir=/data":                 "config.dir is set by the chart",
+		"voters.podAnnotations.port=9151":  "podAnnotations",
+		"voter.count=5":                    "voter",
+		"strict=true":                      "strict is gone",
+		"config.provider=shm":              "config.provider is set by the chart",
+		"config.gateway.serve=leader":      "config.gateway.serve is set by the chart",
+		"backup.keep=0":                    "keep",
+		"services.clientsAt=gateways":      "gateways.count is 0",
 	} {
 		if _, err := k.try("helm", "template", "exchange", "--set", values); err == nil ||
 			!strings.Contains(err.Error(), why) {

@@ -14,7 +14,7 @@ import (
 // voter was deleted while another one was not ready.
 func (n *node) follow() {
 	var list struct{ Items []podObject }
-	n.until("the API server lists the pods", func() error { return n.get(core+"pods", &list) })
+	n.until("the API server lists the pods", func() error { return n.get(core+"pods?labelSelector=!job-name", &list) })
 	for name, p := range n.pods {
 		if slices.ContainsFunc(list.Items, func(o podObject) bool { return o.Metadata.UID == p.uid }) {
 			continue

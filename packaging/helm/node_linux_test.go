@@ -31,6 +31,8 @@ type node struct {
 	// reported has the pods that the API server takes for ready.
 	reported map[string]bool
 	removed  map[string]bool // the pods of removed members that have not exited for that yet
+	// jobOutput is what the last pod of a Job has printed.
+	jobOutput string
 }
 
 type probe struct{ HTTPGet struct{ Path, Port string } }

@@ -12,18 +12,19 @@ image:
 # Kubernetes 1.30. manual, and on older versions: you delete the pods, one at a time.
 updates: automatic
 
-# true turns dangerous defaults into refusals (docs/operate/strict.md), and is recommended. A new
-# release then waits until you create its market with the command that Helm prints.
-strict: false
+# true: `helm upgrade` applies a change of the reference data in config, by `exchange admin apply`.
+# false: that data only bootstraps the market, and you change it with commands.
+applyReferenceData: true
 
 # The voters have the ids 1, 2, 3 and so on.
 voters:
   count: 3
-  # required: each voter needs a node of its own. preferred: voters share nodes if they must.
-  separateNodes: preferred
+  # required: each voter needs a node of its own. preferred: voters share nodes if they must, and
+  # one node's failure may then take a majority.
+  separateNodes: required
   # After a change of the size, Helm prints the command that lets the volumes grow.
   storage:
-    size: 50Gi
+    size: 200Gi
     className: ""
   # A replica fits its tables to the memory limit. A CPU limit would stall the leader.
   resources:
@@ -39,7 +40,7 @@ gateways:
   count: 0
   separateNodes: preferred
   storage:
-    size: 50Gi
+    size: 200Gi
     className: ""
   resources:
     requests: {cpu: "1", memory: 4Gi}
@@ -48,6 +49,15 @@ gateways:
   tolerations: []
   podAnnotations: {}
   priorityClassName: ""
+
+# Backups of the first voter, on a volume of their own.
+backup:
+  # As in a crontab. Empty: no backups.
+  schedule: "0 4 * * *"
+  keep: 7
+  size: 500Gi
+  # A claim of your own, such as one at another site. Empty: the chart makes one of that size.
+  claim: ""
 
 services:
   # Where the Services send clients: all, or gateways.
@@ -60,9 +70,9 @@ tls:
   # A Secret with tls.crt, tls.key and ca.crt for the replicas' connections to each other.
   # Empty: the chart makes one, and keeps it.
   membersSecret: ""
-  # A Secret with tls.crt and tls.key for the clients' ports. Empty: clients use no TLS.
+  # A Secret with tls.crt and tls.key for the clients' ports. Empty: the chart makes one, and keeps it.
   clientsSecret: ""
-  # Allows a Service other than ClusterIP without clientsSecret.
+  # true, without clientsSecret: clients use no TLS, so the network sees their passwords.
   allowPlain: false
 
 # The DNS domain of the Kubernetes cluster.
@@ -75,5 +85,3 @@ config:
   instruments:
     - {symbol: ABC, tick: "0.01", lot: 1}
   participants: [FIRM1, FIRM2]
-  fix_sessions: []
-  ouch_accounts: []

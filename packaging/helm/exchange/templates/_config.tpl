@@ -28,10 +28,7 @@ would write a lot of 1 as 1.0. */}}
 {{- $_ = set $own "feed" (dict "allow_plain" true) -}}
 {{- $_ = set $own "web" (dict "allow_plain" true) -}}
 {{- $_ = set $own "gateway" (dict "serve" "all" "allow_plain" true) -}}
-{{- if .Values.strict -}}
-  {{- $_ = set $own "strict" true -}}
-{{- end -}}
-{{- if .Values.tls.clientsSecret -}}
+{{- if include "exchange.clientsSecret" . -}}
   {{- $_ = set $own "gateway" (dict "serve" "all" "allow_plain" false "tls_always" true
     "tls_certificate" "/etc/exchange-clients/tls.crt" "tls_key" "/etc/exchange-clients/tls.key") -}}
 {{- end -}}

@@ -12,7 +12,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 
 {{/* exchange.ports are the same in every pod. Their names are those of the configuration file. */}}
 {{- define "exchange.ports" -}}
-{{ include "exchange.portsWithTLS" .Values.tls.clientsSecret }}
+{{ include "exchange.portsWithTLS" (include "exchange.clientsSecret" .) }}
 {{- end }}
 
 {{/* exchange.portsWithTLS takes whether the clients use TLS. */}}
@@ -35,6 +35,11 @@ http_public: 9181
 
 {{- define "exchange.membersSecret" -}}
 {{ .Values.tls.membersSecret | default (printf "%s-members-tls" .Release.Name) }}
+{{- end }}
+
+{{/* exchange.clientsSecret is empty if the clients use no TLS. */}}
+{{- define "exchange.clientsSecret" -}}
+{{ .Values.tls.clientsSecret | default (.Values.tls.allowPlain | ternary "" (print .Release.Name "-clients-tls")) }}
 {{- end }}
 
 {{/* exchange.ready takes a pod, and is not empty if that pod is ready. */}}

@@ -17,7 +17,7 @@ spec:
     {{- range list "replication" "admin" "http" }}
     - {name: {{ . }}, port: {{ get $ports . }}}
     {{- end }}
-{{- $tls := not (empty .Values.tls.clientsSecret) }}
+{{- $tls := not (empty (include "exchange.clientsSecret" .)) }}
 {{- $plain := dict "orders" (list "fix" "ouch") "feed" (list "itch" "glimpse") "web" (list "http_public") }}
 {{- $secure := dict "orders" (list "fix" "ouch") "feed" (list "itch_tls" "glimpse_tls") "web" (list "http_tls") }}
 {{- /* An update that turns TLS on or off may wait for a voter, or stop at a wrong Secret. No pod
@@ -36,8 +36,6 @@ has the new ports then, so the Services keep the earlier ports too. */}}
 {{- $mayBePlain := or (eq $service.type "ClusterIP") $.Values.tls.allowPlain }}
 {{- if and $switches $mayBePlain }}
   {{- $keys = concat (get $plain $name) (get $secure $name) | uniq }}
-{{- else if not (or $tls $mayBePlain) }}
-  {{- fail (printf "services.%s would be open to other networks without TLS; set tls.clientsSecret, or tls.allowPlain" $name) }}
 {{- end }}
 ---
 apiVersion: v1

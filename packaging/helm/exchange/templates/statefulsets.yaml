@@ -1,4 +1,4 @@
-{{- $configSecret := include "exchange.configSecret" . }}
+{{- include "exchange.checkUpgrade" . }}
 {{- range $role := list "voter" "gateway" }}
 {{- $set := get $.Values (print $role "s") }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: %s" (include "exchange.selector" $) $role }}
@@ -34,28 +34,14 @@ spec:
   template:
     metadata:
       labels: {{- $selector | nindent 8 }}
+        exchange/chart: "2"
       {{- with $set.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
+      {{- include "exchange.podBasics" $ | nindent 6 }}
       # A leader hands over at SIGTERM.
       terminationGracePeriodSeconds: 30
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 999
-        runAsGroup: 999
-        fsGroup: 999
-        # Otherwise each start would open the journal's files to the group.
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      {{- with $.Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ quote . }}
-        {{- end }}
-      {{- end }}
       {{- with $set.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
@@ -72,8 +58,7 @@ spec:
           {{- end }}
       containers:
         - name: exchange
-          image: {{ printf "%s:%s" $.Values.image.repository $.Values.image.tag | quote }}
-          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          {{- include "exchange.containerBasics" $ | nindent 10 }}
           args: [serve, -c, /etc/exchange/$(POD).toml]
           env:
             - name: POD
@@ -98,34 +83,16 @@ spec:
             periodSeconds: 2
             failureThreshold: 2
           resources: {{- toYaml $set.resources | nindent 12 }}
-          securityContext:
-            readOnlyRootFilesystem: true
-            allowPrivilegeEscalation: false
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/exchange}
-            - {name: tmp, mountPath: /tmp}
             - {name: shm, mountPath: /dev/shm}
-            - {name: config, mountPath: /etc/exchange, readOnly: true}
-            - {name: members-tls, mountPath: /etc/exchange-members, readOnly: true}
-            {{- if $.Values.tls.clientsSecret }}
-            - {name: clients-tls, mountPath: /etc/exchange-clients, readOnly: true}
-            {{- end }}
+            {{- include "exchange.fileMounts" $ | nindent 12 }}
       volumes:
-        - name: tmp
-          emptyDir: {}
+        {{- include "exchange.fileVolumes" $ | nindent 8 }}
         # The journal's entries that are not on disk yet survive a killed container here. They need
         # more than the 64 MiB that a pod has by default.
         - name: shm
           emptyDir: {medium: Memory, sizeLimit: 256Mi}
-        - name: config
-          secret: {secretName: {{ $configSecret }}, defaultMode: 288} # mode 0440
-        - name: members-tls
-          secret: {secretName: {{ include "exchange.membersSecret" $ | quote }}, defaultMode: 288}
-        {{- with $.Values.tls.clientsSecret }}
-        - name: clients-tls
-          secret: {secretName: {{ quote . }}, defaultMode: 288}
-        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
