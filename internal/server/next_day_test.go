@@ -263,7 +263,7 @@ func TestNewDayNamesTheSessionThatBegan(t *testing.T) {
 		if o.Name != "new-day" {
 			continue
 		}
-		answer, err := o.Serve(heldOutput{operated{s.r}}, url.Values{})
+		answer, err := o.Serve(heldOutput{operated{s.r}}, url.Values{"session": {"DAY0000002"}})
 		if err != nil || answer.(*admin.MarketAnswer).FeedSession != "DAY0000002" {
 			t.Errorf("%+v, %v", answer, err)
 		}

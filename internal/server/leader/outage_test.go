@@ -168,7 +168,7 @@ func (a *alone) withDay(d config.Day) {
 
 func TestAnExtendedCloseComesBeforeTheNextDay(t *testing.T) {
 	a := inCall(t, book.Calendar{ClosingCall: 1, Close: 60})
-	a.withDay(config.Day{BeginsAt: "00:01", TimeZone: "UTC"})
+	a.record(t, config.Day{BeginsAt: "00:01", TimeZone: "UTC"}.Schedule())
 	a.enter(2, book.Command{Side: book.Buy, Type: book.MarketOrder, TIF: book.OnClose, Qty: 2})
 	day := a.market.FeedSession()
 	a.runUntil(61)
