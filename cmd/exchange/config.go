@@ -150,7 +150,8 @@ func printNeeds(out io.Writer, cfg *config.Config) {
 	fmt.Fprintf(out, "memory: at most %s: %s for %d open orders, %s for client order ids,\n", gib(n.Memory), gib(n.Orders), cfg.Limits.Orders, gib(n.IDs))
 	fmt.Fprintf(out, "  %s for reports, %s for the feed, %s while a snapshot is saved, %s for the rest\n", gib(n.Reports), gib(n.Feed), gib(n.Copy), gib(n.Others))
 	if n.Disk > 0 {
-		fmt.Fprintf(out, "disk: at most %s in %s\n", gib(n.Disk), cfg.JournalDir())
+		fmt.Fprintf(out, "disk: at most %s in %s, plus the daily records and the archive if they have no limit\n",
+			gib(n.Disk), cfg.JournalDir())
 	}
 	fmt.Fprintln(out, "not counted: what exchange admin has added, trades, candles, undelivered reports and statements")
 }

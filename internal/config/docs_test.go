@@ -142,7 +142,6 @@ func TestLimitsInTheManual(t *testing.T) {
 		{of("internal/gateway/web.maxWhole"), []string{"connect/bots.md: up to # items", "reference/rest-lists.md: #"}},
 		{of("internal/demo/market.maxFirms"), []string{"reference/market-file.md: at most # firms"}},
 		{of("internal/play.maxRecorded"), []string{"test/replaying.md: at most # of"}},
-		{int(c.Records.MaxBytes >> 30), []string{"operate/sizing.md: default of # GiB"}},
 		{ordersIn(512 << 20), []string{"operate/sizing.md: 512 MiB, `limits.orders` becomes #."}},
 		{ordersIn(4 << 30), []string{"operate/sizing.md: 4 GiB it becomes #."}},
 	} {
@@ -165,15 +164,15 @@ func TestFormulasInTheManual(t *testing.T) {
 	session := c.Needs(0, 0)
 	c.Instruments = append(c.Instruments, Instrument{})
 	for pattern, bytes := range map[string]int64{
-		`(?:memory \||:) (\d+) × open orders`:              book.Memory(1, 0),
-		`(?:memory \||:) \d+ × open orders \+ (\d+) ×`:     book.Memory(0, 1),
-		`saved \| (\d+) × open orders`:                     book.SnapshotBytes(1, 0),
-		`saved \| \d+ × open orders \+ (\d+) ×`:            book.SnapshotBytes(0, 1),
-		`in memory \+ (\d+) × client order ids on disk`:    int64(sourceConstant(t, "internal/store/oldids.MemoryPerID")),
-		"max_bytes` \\+ (\\d+) × client order ids on disk": IDBytes,
-		`on disk \+ ([\d,]+) × instruments`:                c.Needs(0, 0).Others - session.Others,
-		`\(([\d,]+) \+ \d+ × .reports_per_session`:         session.Others - empty.Others,
-		`(\d+) × .reports_per_session`:                     (session.Reports - empty.Reports) / int64(c.Limits.ReportsPerSession),
+		`(?:memory \||:) (\d+) × open orders`:               book.Memory(1, 0),
+		`(?:memory \||:) \d+ × open orders \+ (\d+) ×`:      book.Memory(0, 1),
+		`saved \| (\d+) × open orders`:                      book.SnapshotBytes(1, 0),
+		`saved \| \d+ × open orders \+ (\d+) ×`:             book.SnapshotBytes(0, 1),
+		`in memory \+ (\d+) × client order ids on disk`:     int64(sourceConstant(t, "internal/store/oldids.MemoryPerID")),
+		"free_bytes` \\+ (\\d+) × client order ids on disk": IDBytes,
+		`on disk \+ ([\d,]+) × instruments`:                 c.Needs(0, 0).Others - session.Others,
+		`\(([\d,]+) \+ \d+ × .reports_per_session`:          session.Others - empty.Others,
+		`(\d+) × .reports_per_session`:                      (session.Reports - empty.Reports) / int64(c.Limits.ReportsPerSession),
 	} {
 		found := regexp.MustCompile(pattern).FindAllStringSubmatch(page, -1)
 		if found == nil {

@@ -19,7 +19,7 @@ type Needs struct {
 	// the program, the log, instruments, connections, and memory that waits to be used again
 	Others int64 `json:"others_bytes"`
 	Memory int64 `json:"memory_bytes"` // all of these
-	Disk   int64 `json:"disk_bytes"`   // snapshots, entries, the archive and the records
+	Disk   int64 `json:"disk_bytes"`   // snapshots, entries, and limited archives and records
 }
 
 // IDBytes is the most that a client order id takes on disk.
@@ -52,12 +52,22 @@ func (c *Config) Needs(orders, ids int) Needs {
 		// One snapshot more than are kept, while it is written; as many entries as one may be
 		// behind, and those for a replica that is away.
 		n.Disk = int64(c.Journal.Snapshots+1)*(snapshot+n.Feed+n.Reports) +
-			int64(c.Journal.AwayBytes+c.Journal.SnapshotBytes+c.Journal.ArchiveBytes) + c.idsOnDiskAtMost()*IDBytes
+			int64(c.Journal.AwayBytes+c.Journal.SnapshotBytes) + limited(c.Journal.ArchiveBytes) +
+			c.idsOnDiskAtMost()*IDBytes
 	}
 	if c.KeepsRecords() {
-		n.Disk += int64(c.Records.MaxBytes)
+		n.Disk += limited(c.Records.MaxBytes) + int64(c.Records.KeepFreeBytes)
 	}
 	return n
+}
+
+// limited returns a limit of disk space, or 0 if there is none. The data then grows with the
+// trading.
+func limited(bytes int) int64 {
+	if bytes == unlimitedBytes {
+		return 0
+	}
+	return int64(bytes)
 }
 
 // referenceBytes is what the file's instruments take once they have traded, and its sessions and

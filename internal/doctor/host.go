@@ -154,7 +154,7 @@ func diskChecks(cfg *config.Config) []Check {
 		return []Check{{"journal", OK, "none, with durability none", ""}}
 	}
 	dir = nearestExisting(dir)
-	return []Check{syncCheck(dir), freeCheck(dir, cfg.MostNeeds().Disk)}
+	return []Check{syncCheck(dir), freeCheck(dir, cfg)}
 }
 
 func syncCheck(dir string) Check {
@@ -194,8 +194,9 @@ func measureSyncs(dir string) (took []time.Duration, err error) {
 	return took, nil
 }
 
-func freeCheck(dir string, needs int64) Check {
+func freeCheck(dir string, cfg *config.Config) Check {
 	const name = "free disk space"
+	needs := cfg.MostNeeds().Disk
 	free, _, err := disk.Space(dir)
 	text := fmt.Sprintf("%s; full tables take %s", GiB(int64(free)), GiB(needs))
 	switch {
@@ -203,6 +204,9 @@ func freeCheck(dir string, needs int64) Check {
 		return Check{name, OK, errNotKnown.Error(), ""}
 	case free < leastFree:
 		return Check{name, Problem, text, "free space in " + dir + ": a replica whose disk is full stops"}
+	case cfg.KeepsRecords() && int64(free) < int64(cfg.Records.KeepFreeBytes):
+		return Check{name, Problem, text, "free space in " + dir + ", or lower records.keep_free_bytes: " +
+			"new orders are refused while no majority of the voters has that much free"}
 	case int64(free) < needs:
 		return Check{name, Warning, text, "use a larger disk for journal.dir, or lower the limits"}
 	}

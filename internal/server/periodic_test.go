@@ -70,6 +70,7 @@ func (l decidingLoop) Fail(err error)           { l.t.Error(err) }
 func openDefaultDay(t *testing.T) *defaultDay {
 	cfg := config.Default()
 	cfg.Members, cfg.Journal.Dir = cfg.Members[:1], t.TempDir()
+	cfg.Journal.ArchiveBytes = 32 << 30 // overfill needs a limit.
 	d, on := &defaultDay{T: t, inSeq: 1}, decidingLoop{newTestLoop(), t}
 	r := &Replica{cfg: &cfg, hashes: peers.NewHashes(peers.HashesKept), loop: on,
 		log: zerolog.New(&d.log).Level(zerolog.WarnLevel)}
