@@ -79,7 +79,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	checkLost(t, s.file[1])
 	expectOutput(t, 0, []string{"admin", "member", "hand-over", "1", "-c", s.file[1]}, "promote member 1", "demote member 3")
 	follow(1)
-	if v := anyCluster.Look(s.addresses, false); !v.Agree || v.Status(1).Resting != 7 {
+	if v := s.survey(); !v.Agree || v.Status(1).Resting != 7 {
 		t.Errorf("agree: %v; %d orders rest, want 7", v.Agree, v.Status(1).Resting)
 	}
 	expectOutput(t, 0, []string{"admin", "member", "move", "3", "--site", "north", "-c", s.file[1]})

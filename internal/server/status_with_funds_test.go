@@ -70,7 +70,7 @@ func runSingleReplica(t *testing.T) *Replica {
 	free := func() string { return testnet.Address(t, "127.0.0.1") }
 	cfg := config.Default()
 	cfg.Dir, cfg.Provider = t.TempDir(), "tcp"
-	cfg.KeepAwake, cfg.Realtime = false, false
+	cfg.KeepAwake, cfg.Realtime, cfg.Found = false, false, true
 	cfg.Limits.Orders, cfg.Limits.ClientIDs, cfg.Journal.IDsInMemory = 1<<12, 1<<14, 1<<13
 	cfg.Members = []config.Member{{ID: 1, Replication: free(), FIX: free(), OUCH: free(), HTTP: free()}}
 	r, err := Open(&cfg, zerolog.Nop())

@@ -192,14 +192,12 @@ func (a *Application) Polls() bool { return a.leads && len(a.links) > 0 }
 // Status says how far the store is.
 func (a *Application) Status(digest bool) (s cluster.Application, err error) {
 	s = cluster.Application{Serving: a.serving.Load(), Clients: a.served.Load()}
-	ran := a.replica.Do(func() {
+	// A replica that waits for an operator runs no loop, and must still show its status.
+	a.replica.Do(func() {
 		s.Offset = a.table.commands
 		if digest {
 			s.Digest = fmt.Sprintf("%016x", a.table.digest())
 		}
 	})
-	if !ran {
-		return s, replica.ErrStopping
-	}
 	return s, nil
 }
