@@ -5,6 +5,7 @@ package endtoend
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/internal/admin"
 	"exchange/internal/config"
 )
 
@@ -23,6 +25,7 @@ func keepCluster(t *testing.T, file string) {
 	d.startAll()
 	d.until("cluster version 15", func() bool { return d.status().Behaviour >= book.TurnsBehaviour })
 	d.allServe()
+	d.exempt("P1", "P2")
 	round := func(n, orders int) {
 		guest := fmt.Sprint("GUEST", n)
 		for _, command := range []string{
@@ -70,6 +73,17 @@ func (d *durable) pack(file string, ids ...int) {
 	d.must(exec.Command("tar", append([]string{"-czf", file, "--owner=0", "--group=0", "-C", dir}, names...)...).Run())
 }
 
+// exempt lets firms trade on credit beside P3's funds. It asks replica 1 at this test's address,
+// which a stored list of members may not have.
+func (d *durable) exempt(firms ...string) {
+	d.t.Helper()
+	for _, firm := range firms {
+		_, err := d.client(1).Perform(d.addresses, admin.At("/v1/participant/change"),
+			url.Values{"name": {firm}, "without_cover": {"true"}})
+		d.must(err)
+	}
+}
+
 func (d *durable) allServe() {
 	d.t.Helper()
 	d.until("all replicas serve", func() bool {
@@ -99,6 +113,7 @@ func continueStoredCluster(t *testing.T, name string) {
 			s.Resting, s.Trades, s.FeedSession, d.Resting, d.FeedSession)
 	}
 	d.allServe()
+	d.exempt("P1", "P2")
 	answers := d.enter("o1-0", "o1-399", "o2-4", "new")
 	for i, m := range answers[:3] {
 		if m.ExecType != '8' || m.Reason != 6 {
@@ -155,6 +170,7 @@ func keepLastMember(t *testing.T, file string, takeOver bool) {
 		v := anyCluster.Look(d.addresses, false)
 		return v.Following() == 3 && v.AllServe() && v.Status(1).Behaviour >= book.TurnsBehaviour
 	})
+	d.exempt("P1", "P2")
 	trade(voter, 1)
 	if takeOver {
 		d.until("the other site has everything", func() bool {
@@ -197,7 +213,9 @@ func TestStoredLastMembersContinue(t *testing.T) {
 			}
 			// With -c, the commands would use the stored addresses instead of this test's.
 			own := d.cfg[1].Members[0]
-			saysInOrder(t, succeeds(t, "", "admin", "balances", "P3", "--http", own.HTTP), "USD", "200.5")
+			_, balances := d.ask(1, "/v1/balances?participant=P3")
+			saysInOrder(t, balances, "USD", "200.5")
+			d.exempt("P1", "P2")
 			client := []string{"client", "--ouch", own.OUCH, "--username", "OUCH1", "--password", "secret"}
 			saysInOrder(t, succeeds(t, "sell ABC 1@10.00\n", client...), "filled 1@10.00")
 		})

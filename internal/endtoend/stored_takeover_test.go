@@ -46,6 +46,7 @@ func keepAfterTakeOver(t *testing.T, file string) {
 		v := anyCluster.Look(d.addresses, false)
 		return v.Following() == 3 && v.AllServe()
 	})
+	d.exempt("P1", "P2")
 	d.enter(ids(1)...)
 	sell(1, 1)
 	d.until("the other site has everything", func() bool {
@@ -85,6 +86,7 @@ func TestStoredBackupAfterATakeOverContinues(t *testing.T) {
 				t.Errorf("%d orders rest after %d trades, want %d after 20", s.Resting, s.Trades, d.Resting)
 			}
 			saysInOrder(t, d.admin("", "balances", "P3"), "USD", "200.5")
+			d.exempt("P1", "P2")
 			saysInOrder(t, succeeds(t, "sell ABC 1@10.00\n", "client", "--ouch", "demo", "-c", d.file[1]), "filled 1@10.00")
 		})
 	}

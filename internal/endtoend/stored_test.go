@@ -87,7 +87,7 @@ func (d *durable) startStored(name string) {
 	d.startAll()
 }
 
-// restore restores a backup on the stopped replicas, and starts them.
+// restore restores a backup on the stopped replicas, starts them, and resumes the market.
 func (d *durable) restore(backup string, says ...string) {
 	d.t.Helper()
 	for id := 1; id <= 3; id++ {
@@ -95,6 +95,8 @@ func (d *durable) restore(backup string, says ...string) {
 		expectOutput(d.t, 0, []string{"restore", backup, "-c", d.file[id]}, says...)
 	}
 	d.startAll()
+	d.whole()
+	d.admin("", "resume")
 }
 
 // status waits until all replicas vote and name the same feed session, and gives the leader's.

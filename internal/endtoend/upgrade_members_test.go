@@ -130,7 +130,7 @@ func (u *upgrading) finish() {
 		orders += o.accepted
 	}
 	u.until("all replicas have all orders, the newest rules and the id", func() bool {
-		v := anyCluster.Look(u.addresses, false)
+		v := u.survey()
 		for id := range u.addresses {
 			st := v.Status(id)
 			if st == nil || st.Resting != orders || st.Behaviour != int(book.KnownBehaviour()) || len(st.ClusterID) != 16 {
