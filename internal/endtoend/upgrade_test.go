@@ -77,7 +77,7 @@ func roomForStreams(c *config.Config) {
 }
 
 // streamOrders logs a client on, over OUCH if it has no Sender. Its orders rest.
-func (s *served) streamOrders(who client.Credentials, symbol string) *orderStream {
+func (s *served) streamOrders(who client.Credentials, symbol string, change ...func(*client.Options)) *orderStream {
 	o := new(orderStream)
 	options := client.Options{Credentials: who, Number: 1,
 		OnUp: func(string) { o.locked(func() { o.logons++ }) },
@@ -94,6 +94,9 @@ func (s *served) streamOrders(who client.Credentials, symbol string) *orderStrea
 	}
 	day := longDay{T: s.t, ctx: s.t.Context()}
 	options.Addresses = s.orderPorts(who)
+	for _, f := range change {
+		f(&options)
+	}
 	if who.Sender != "" {
 		c := client.New(options)
 		o.up, o.end, o.next = c.Up, day.run(c.Run), func() {

@@ -1,0 +1,130 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"exchange/book"
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/remote"
+	"exchange/internal/replicaapi"
+)
+
+// upgradeChecks names the steps that a cluster needs before this program replaces an older one.
+// They are the changelog's steps. A step that the cluster shows to be missing is a problem.
+func upgradeChecks(api *remote.Client, cfg *config.Config) []Check {
+	addresses := remote.Addresses(cfg)
+	survey := api.Look(addresses, false)
+	leader := survey.Status(survey.Leader)
+	if leader == nil || leader.Cluster != cfg.Cluster || leader.Behaviour >= book.SafeBehaviour {
+		return nil
+	}
+	var all []Check
+	if own := survey.Status(cfg.ID); own != nil {
+		all = changedDefaults(cfg, own)
+	}
+	market, funds, err := askMarket(api, addresses)
+	if err != nil {
+		return append(all, Check{"upgrade", Problem, "the market could not be checked: " + brief(err),
+			"run doctor again before you upgrade"})
+	}
+	for _, name := range uncovered(market, funds, cfg.Web.Quote) {
+		all = append(all, Check{"upgrade: cover", Problem,
+			name + " has no deposit, so the upgrade cancels and rejects its orders wherever funds are kept",
+			fmt.Sprintf("book a deposit, or run `exchange admin participant change %s --without-cover`", name)})
+	}
+	for _, s := range market.FIXSessions {
+		if s.PasswordHash == "" && s.Certificate == "" && !cfg.Gateway.AllowNoCredentials {
+			all = append(all, Check{"upgrade: password", Problem,
+				s.Name() + " has no password and no certificate, so an upgraded replica refuses its logon",
+				fmt.Sprintf("run `exchange admin session change '%s' --generate-password`, or set "+
+					"gateway.allow_no_credentials", s.Name())})
+		}
+	}
+	return append(all, stepsOfPrograms...)
+}
+
+// stepsOfPrograms are the steps that only the programs' owners can check.
+var stepsOfPrograms = []Check{
+	{"upgrade: ids", Warning, "deposit, withdraw, transfer and new-day will be refused without an id",
+		"add --id to these commands in your scripts"},
+	{"upgrade: confirmations", Warning, "a command that destroys something will need a yes without a terminal too",
+		"add --yes where your scripts mean that, as in end-day, trade correct and member remove"},
+	{"upgrade: new logins", Warning, "a new session will get a password, and a new operator the role viewer",
+		"let your scripts keep the password of session add, and give operator add a --role"},
+	{"upgrade: clients", Warning, "equal REST orders with one timestamp will count as one request, and a " +
+		"Go program on connect will no longer skip reports", "give each order a client_oid, and each such program a StateFile"},
+}
+
+// changedDefaults compares a running replica with its file, as this program reads that file.
+func changedDefaults(cfg *config.Config, s *replicaapi.Status) (all []Check) {
+	changes := func(setting, from, to string) {
+		if from != to {
+			all = append(all, Check{"upgrade: " + setting, Warning, fmt.Sprintf("it will change from '%s' to '%s'", from, to),
+				fmt.Sprintf("to prevent that, set %s = '%s' at all replicas", setting, from)})
+		}
+	}
+	changes("durability", s.Durability, cfg.Durability)
+	changes("gateway.serve", s.Serve, cmp.Or(cfg.Gateway.Serve, "all"))
+	if s.Records != nil && s.Records.KeepDays > 0 && s.Records.KeepDays != cfg.Records.Days {
+		all = append(all, Check{"upgrade: records", Warning,
+			fmt.Sprintf("days will no longer be removed after %d days, and a full disk will stop new orders", s.Records.KeepDays),
+			"run `exchange records move` daily, or set records.days"})
+	}
+	if !s.Strict {
+		all = append(all, Check{"upgrade: administration", Warning,
+			"the port http will refuse administration without a login, and empty replicas will wait",
+			"give each script and bridge -c FILE or an operator's login, and bootstrap new clusters with `exchange found`"})
+	}
+	return all
+}
+
+// askMarket returns the leader's reference data and balances.
+func askMarket(api *remote.Client, addresses map[int]string) (*config.Config, *admin.Balances, error) {
+	export, err := api.Perform(addresses, admin.At("/v1/export"), url.Values{})
+	if err != nil {
+		return nil, nil, err
+	}
+	market, _, err := config.ReadReference("the export", []byte(export.(*admin.Export).File))
+	if err != nil {
+		return nil, nil, err
+	}
+	funds, err := api.Perform(addresses, admin.At("/v1/balances"), url.Values{})
+	if err != nil {
+		return nil, nil, err
+	}
+	return market, funds.(*admin.Balances), nil
+}
+
+// uncovered returns the participants that trade today, and whose orders lack cover in some
+// instrument once the cluster version has risen. It follows Market.beginCover in package book.
+func uncovered(market *config.Config, funds *admin.Balances, currency string) []string {
+	if funds.CoverRequired || !tradesKeptCurrency(market, funds, currency) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(market.Participants), func(name string) bool {
+		return slices.Contains(funds.Participants, name) || market.ParticipantLimits[name].WithoutCover
+	})
+}
+
+// tradesKeptCurrency reports whether an instrument has a currency that is kept in balances. Fees
+// that nobody has deposited do not count.
+func tradesKeptCurrency(market *config.Config, funds *admin.Balances, currency string) bool {
+	traded, getsFees, deposited := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, i := range market.Instruments {
+		if t, err := i.Terms(); err == nil {
+			base, quote := t.Moves(currency)
+			traded[base], traded[quote], getsFees[i.FeesTo] = true, true, true
+		}
+	}
+	for _, s := range funds.Currencies {
+		deposited[s.Currency] = s.Deposited != "0" && !strings.HasPrefix(s.Deposited, "-")
+	}
+	return slices.ContainsFunc(funds.Balances, func(b admin.Balance) bool {
+		return traded[b.Currency] && (deposited[b.Currency] || !getsFees[b.Participant])
+	})
+}
