@@ -35,8 +35,6 @@ func (r *Replica) continueHistory(history time.Time) {
 	}
 }
 
-func (r *Replica) haltIfStrict(first []book.Command) []book.Command { return r.haltAfterLoss(first) }
-
 // haltAfterLoss takes the commands with which a new leader records a restore or a forced recovery,
 // if there are any, and appends a halt of the whole market. The halt is also due if the last leader
 // failed between the two. During this halt, package admin pays nothing out.
