@@ -80,7 +80,7 @@ type Status struct {
 	DisksFull bool `json:"disks_full,omitempty"`
 	// DiskHung is how long the replica's journal has synced nothing. It is 0 unless the disk hangs.
 	DiskHung time.Duration `json:"disk_hung_ns,omitempty"`
-	// Strict is the replica's setting strict.
+	// Strict is set only by a replica of release 1.5.0 or older. Doctor reads it before an upgrade.
 	Strict bool `json:"strict,omitempty"`
 	// Certificates describes the certificates in use.
 	Certificates CertificateStatus `json:"certificates,omitzero"`
