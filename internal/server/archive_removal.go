@@ -14,7 +14,7 @@ import (
 )
 
 // A member that leaves may have the last copy of archived messages. Its removal waits while the
-// other members fetch them, and then goes on with a warning that names what they still lack.
+// other members fetch them. It then needs --yes, after a warning that names what they still lack.
 
 const (
 	// leaveWait is how long a removal waits. If the leader leaves, the next leader waits again, and

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -19,8 +20,9 @@ import (
 const holdingsTimeout = 2 * time.Second
 
 // recordsMayLeave returns an error if the member with the given id has daily records that no other
-// member has. A member that does not answer may always be removed, because its host may be lost.
-// The result is then a warning if some records are missing on all other members.
+// member has. A member that does not answer causes no error, because its host may be lost. Unless
+// the other members have shown that they have all records, the result is then a warning, and the
+// removal needs --yes.
 func (r *Replica) recordsMayLeave(id int, down bool) (warning string, err error) {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	defer client.CloseIdleConnections()
@@ -43,6 +45,10 @@ func (r *Replica) recordsMayLeave(id int, down bool) (warning string, err error)
 		}
 	}
 	lacking := records.Lacking(all)
+	hasSome := func(h records.Holdings) bool { return len(h.Own) > 0 }
+	if r.cfg.KeepsRecords() && !slices.ContainsFunc(all, hasSome) {
+		lacking = []string{"named any"}
+	}
 	if len(own.Own) == 0 && len(lacking) > 0 {
 		return fmt.Sprintf("it did not say which daily records it has, and no other member has %s. "+
 			"Keep its journal's directory: exchange trades --dir reads it", strings.Join(lacking, ", and ")), nil
@@ -52,7 +58,7 @@ func (r *Replica) recordsMayLeave(id int, down bool) (warning string, err error)
 		return "", nil
 	}
 	return "", membership.Again(fmt.Errorf("only member %d has the daily records of day %s, from entry %d on. The others "+
-		"fetch them, unless records.days or their room forbids it: run the command again later. Or move the days "+
+		"fetch them, unless records.days or their free space forbids it: run the command again later. Or move the days "+
 		"elsewhere on that member's host (exchange records move -c FILE --to DIR), or stop the member to remove it without them",
 		id, only.Session, only.First))
 }
