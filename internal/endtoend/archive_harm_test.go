@@ -213,7 +213,7 @@ func TestOperatorsLearnWhatTheArchivesLack(t *testing.T) {
 	h.signal(1, syscall.SIGCONT)
 	h.untilSays("status", "is fetching messages 1 to", 2)
 	h.untilSays("admin member remove 3 --dry-run", "member 3 may have the last copy of messages 1 to", 1)
-	h.says(0, "admin member remove 3", "warning")
+	h.says(0, "admin member remove 3 --yes", "warning")
 
 	const session = "of session C1>EX (session-1)"
 	for id := 1; id <= 2; id++ {

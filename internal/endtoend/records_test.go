@@ -50,7 +50,7 @@ func TestRecordsOfARealCluster(t *testing.T) {
 		d.ExecIDs, d.NextOut = nil, 1
 		d.enter(fmt.Sprint("a", day), fmt.Sprint("b", day))
 		want = append(want, fmt.Sprintf("DAY%d/a%d", day, day), fmt.Sprintf("DAY%d/b%d", day, day))
-		expectOutput(t, 0, []string{"admin", "new-day", "-c", d.file[1], "--numbers", "reset"})
+		expectOutput(t, 0, []string{"admin", "new-day", "--id", freshID(), "-c", d.file[1], "--numbers", "reset"})
 		day++
 	}
 	hasAll := func(ids ...int) {
@@ -141,7 +141,7 @@ func TestOperatorsAreWarnedOfARemoval(t *testing.T) {
 	}
 	d.startAll()
 	d.status()
-	expectOutput(t, 0, []string{"admin", "new-day", "-c", d.file[1]})
+	expectOutput(t, 0, []string{"admin", "new-day", "--id", freshID(), "-c", d.file[1]})
 	const warning = "the daily records of DAY1 will be removed"
 	d.until("replica 1 warns", func() bool {
 		expiring, _ := figure(d.scrape(1), "exchange_records_expiring")
@@ -173,7 +173,7 @@ func TestOrdersThatARecoveryGivesUpAreNoRecords(t *testing.T) {
 	s.end(3)
 	s.leader(3)
 	s.rest(4, 7, 1, 2)
-	expectOutput(t, 0, []string{"admin", "new-day", "-c", s.file[1]})
+	expectOutput(t, 0, []string{"admin", "new-day", "--id", freshID(), "-c", s.file[1]})
 	s.until("the first day is closed", func() bool { return folders(1) == 2 && folders(2) == 2 })
 	s.end(1, 2)
 

@@ -36,7 +36,7 @@ funds = { ABC = 10_000_000 }`)
 		if bought := order(ann, "buy", 50, ""); i == 0 {
 			first = bought
 			succeeds(t, "", "admin", "trade", "cancel", "2", "--dir", dir)
-			succeeds(t, "", "admin", "new-day", "--dir", dir)
+			succeeds(t, "", "admin", "new-day", "--id", freshID(), "--dir", dir)
 		}
 	}
 	fills, err := ann.Fills(t.Context(), nil)
