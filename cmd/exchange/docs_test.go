@@ -62,7 +62,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 	cfg.Operators = []config.Operator{{}}
 	cfg.Timing.SuspectAfter, cfg.Web.MaxHTTPConnections, cfg.Access.MaxConnections = "off", 1, 1 // omitted if empty
 	cfg.Replication.TrafficClass, cfg.Replication.ServiceLevel, cfg.Replication.PartitionKey = 1, 1, 1
-	cfg.RolledOut, cfg.FoundsOnly, cfg.Gateway.Rings = true, true, "/run/exchange"
+	cfg.RolledOut, cfg.Gateway.Rings = true, "/run/exchange"
 	cfg.Limits.BatchCommands = 1
 	text, err := cfg.EncodeWithFunds()
 	if err != nil {
@@ -72,8 +72,8 @@ func TestSettingsInTheDocs(t *testing.T) {
 	if err := toml.Unmarshal(text, &settings); err != nil {
 		t.Fatal(err)
 	}
-	// The line of journal.dir is a comment, and gateway.serve has none without a value.
-	known, tables := map[string]bool{"journal.dir": true, "gateway.serve": true}, map[string]bool{}
+	// The line of journal.dir is a comment.
+	known, tables := map[string]bool{"journal.dir": true}, map[string]bool{}
 	known["plain_book"] = true // still accepted, and no longer printed
 	for key, value := range settings {
 		known[key] = true

@@ -24,8 +24,6 @@ type Config struct {
 	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. With shm, all replicas of a cluster share it. Two clusters must not share one."`
 	Join        string               `toml:"join,omitempty" comment:"For a host that joins a running cluster, in place of members: one member's http address, or https:// and its admin address. The host gets the members and all settings that its file lacks from there."`
 	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and applies them with a rolling restart. A starting replica then takes its client ports from the file, and leaves out the members that the cluster does not have yet."`
-	Strict      bool                 `toml:"-"`
-	FoundsOnly  bool                 `toml:"file_founds_only,omitempty" comment:"true: this file's reference data is used only to bootstrap the cluster. After that, no reload or restart changes the data; only exchange admin does. Set it at all replicas."`
 	Provider    string               `toml:"provider" comment:"The transport by which replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
 	Durability  string               `toml:"durability" comment:"Where an order is stored before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals are written to disk shortly after. one-disk: one replica has synced it too. disk: a majority has synced it."`
 	Spin        string               `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps, for the lowest latency), adaptive (polls, then sleeps), park (sleeps at once). Over tcp, whatever arrives wakes the loop, so adaptive polls only for clients on shared memory."`
@@ -186,7 +184,7 @@ func Default() Config {
 	c := Config{
 		Cluster: "exchange", ID: 1, Dir: "exchange-data", Provider: "shm", Durability: "disk", Spin: "adaptive",
 		FollowerNap: defaultFollowerNap, KeepAwake: true, Realtime: true,
-		Strict: true, LogLevel: "info", FeedSession: "DAY0000001",
+		LogLevel: "info", FeedSession: "DAY0000001",
 		Instruments:  []Instrument{NewInstrument("ABC", "0.01", int64(1)), NewInstrument("DEF", "0.01", int64(1))},
 		Participants: []string{"FIRM1", "FIRM2"},
 		FIXSessions: []FIXSession{

@@ -24,10 +24,12 @@ func TestUnsetKeysAreSafe(t *testing.T) {
 
 func TestRemovedKeys(t *testing.T) {
 	for line, says := range map[string]string{
-		"strict = true":         "",
-		"strict = false":        "line 1: strict = false is no longer supported: empty replicas",
-		"strict = [true]":       "no longer supported",
-		"gateway.strict = true": `unknown key "gateway.strict"`,
+		"strict = true":            "",
+		"strict = false":           "line 1: strict = false is no longer supported: empty replicas",
+		"file_founds_only = true":  "",
+		"file_founds_only = false": "exchange admin apply",
+		"strict = [true]":          "no longer supported",
+		"gateway.strict = true":    `unknown key "gateway.strict"`,
 	} {
 		_, err := Load(write(t, line+"\n"+leastFile))
 		if (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {

@@ -43,7 +43,6 @@ gateway.tls_key = "%[3]s/server.key"
 const sharedSettings = `
 # Keep the rest the same on all hosts. More settings: exchange config print-defaults
 provider = "tcp"
-file_founds_only = true # after that, only exchange admin changes instruments, firms and logins
 gateway.tls_always = true # the ports fix and ouch use TLS
 # access.metrics_networks = ["192.0.2.9"] # the hosts of Prometheus
 `

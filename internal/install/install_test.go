@@ -68,7 +68,7 @@ func TestEachFolderHasTheRecommendedSettings(t *testing.T) {
 	key := privateFiles(t, dir)[filepath.Join(dir, "authority.key")]
 	for i, h := range hosts {
 		c := load(t, h)
-		if c.ID != i+1 || c.Durability != "disk" || !c.FoundsOnly || !c.AsksOverTLS() || c.HasReferenceData() {
+		if c.ID != i+1 || c.Durability != "disk" || !c.AsksOverTLS() || c.HasReferenceData() {
 			t.Errorf("%s has %+v", h.Name, c)
 		}
 		for path, text := range privateFiles(t, h.Folder) {
