@@ -303,7 +303,7 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 	after := map[Key]*Entry{}
 	for _, c := range changes {
 		after[c.Key] = c.To
-		problem := cmp.Or(c.Problem, s.checkPerson(&c))
+		problem := cmp.Or(c.Problem, s.checkPerson(&c), s.checkCurrencies(&c))
 		if problem != nil {
 			problems = append(problems, problem)
 		}

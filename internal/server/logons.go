@@ -71,8 +71,6 @@ type operatorLogins struct {
 
 	mu   sync.Mutex
 	file []logon.Operator
-	// Unused.
-	foundsOnly bool
 }
 
 // follow rebuilds the list of operators from a market and the configuration file. Only the

@@ -32,6 +32,7 @@ func (awakeLoop) Wake() {}
 func scheduledConfig(beginsAt string) *config.Config {
 	cfg := transferConfig()
 	cfg.Members = []config.Member{{ID: 1}, {ID: 2}, {ID: 3}}
+	cfg.Gateway.Serve = "leader" // Its gateways open exactly when the leader is ready.
 	cfg.Day.BeginsAt, cfg.Day.TimeZone = beginsAt, "America/New_York"
 	return cfg
 }
