@@ -369,14 +369,14 @@ func TestALeaderKeepsItsClientsWhenTheRulesAreRaised(t *testing.T) {
 }
 
 func TestReplicasWhoseFilesDiffer(t *testing.T) {
-	c := newVirtualCluster(t, [3]string{"leader", "", "all"})
+	c := newVirtualCluster(t, [3]string{"leader", "leader", "all"})
 	atLeader, atFollower := c.logOn(1, "A", 1), c.logOn(3, "B", 1)
 	rival := c.dialFIX(3, "A", 2)
 	atLeader.await("35=1", 1)
 	atLeader.send("0", "112=TEST")
 	rival.await("58="+book.RivalAnswered, 1)
 	if c.all[2].Serving() {
-		t.Error("a follower serves without the setting")
+		t.Error("a follower serves although only the leader should")
 	}
 	c.handOver(2)
 	c.await("the new leader serves", c.all[2].Serving)
