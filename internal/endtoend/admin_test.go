@@ -82,20 +82,19 @@ func TestOperators(t *testing.T) {
 	admin(2, "no orders are selected", "cancel-orders")
 	admin(1, "did you mean XYZ1", "cancel-orders", "--symbol", "XYZI")
 	admin(1, "did you mean CLIENT1", "disconnect", "CLIENTI")
-	_, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 })
 	type action struct {
 		Operator string
 		Orders   int
 		Refused  bool
 	}
 	var actions struct{ Actions []action }
-	_, body := request(t, "GET", "http://"+f.Replicas[0].HTTP+"/v1/actions", nil)
+	body, _, _ := run(t, "", "admin", "actions", "--json", "--dir", dir)
 	err := json.Unmarshal([]byte(body), &actions)
 	// The demo adds its keys and funds as an operator.
 	actions.Actions = slices.DeleteFunc(actions.Actions, func(a action) bool { return a.Operator == "demo" })
 	if err != nil || len(actions.Actions) < 3 || actions.Actions[1].Operator != "ann" || actions.Actions[0].Orders != 2 ||
 		actions.Actions[1].Refused || !actions.Actions[2].Refused {
-		t.Errorf("replica 1 knows %+v, %v", actions, err)
+		t.Errorf("the audit log has %+v, %v", actions, err)
 	}
 	admin(1, "is not known", "block", "NOBODY")
 	admin(1, "CLIENT1 is a session; its participant is OUTSIDE1", "block", "CLIENT1")
