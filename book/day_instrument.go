@@ -165,6 +165,7 @@ func (m *Market) renewVenue() {
 		}
 	}
 	m.ledger.newDay()
+	m.recountUncovered()
 }
 
 // shareRevisions runs after a snapshot has been read. An instrument gets a new number (a revision)

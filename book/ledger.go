@@ -27,6 +27,8 @@ type ledger struct {
 	coverRequired bool
 	kept          []string
 	refused       participantSet
+	// hasUncovered is true while orders without cover may be left from before cluster version 20.
+	hasUncovered bool
 	// charges is true once any instrument has had fees. checksAll is true once buying power has
 	// been required, or any instrument has had a MinValue or fees that limit an order's value.
 	// Neither is ever reset. They let a market that never used these features skip the checks.

@@ -21,7 +21,9 @@ func (r CoverRule) apply(m *Market) Reason {
 		l.coverRequired = r.Required
 		l.checksAll = true
 		m.reference.countChange(m.rules)
-		m.endUncoveredIn(m.instrumentsWhere(m.needsCover))
+		if r.Required {
+			m.endUncoveredIn(m.instrumentsWithoutKeptCurrency())
+		}
 	}
 	return NoReason
 }

@@ -20,6 +20,11 @@ import (
 //     instruments.
 //  4. When open orders lose their cover, a sweep ends them. They are void until it reaches them.
 //  5. A FundsEnd releases the currencies that no balance has any more.
+//
+// Nobody confirms the rise of the cluster version, so it ends no order. The orders that lack cover
+// then stay open, and the operator can still exempt their participants. Until then they are void
+// (order_overdue.go), but end only when they could trade: when matching meets them, when they
+// trigger, or before an auction with a trade.
 
 // lacksCover reports whether the owner of an account may not trade in an instrument.
 func (m *Market) lacksCover(a *account, instrument uint16) bool {
@@ -137,7 +142,29 @@ func (m *Market) beginCover() {
 		}
 	}
 	m.keep(slices.Collect(maps.Keys(held))...)
-	m.endUncoveredIn(m.instrumentsWhere(m.needsCover))
+	l.hasUncovered = true
+	m.recountUncovered()
+}
+
+// recountUncovered clears ledger.hasUncovered once no open order lacks cover.
+func (m *Market) recountUncovered() {
+	m.ledger.hasUncovered = len(AccountsOf(m).Uncovered()) != 0
+}
+
+// isLeftUncovered reports whether an order lacks cover, although no sweep may have selected it.
+func (m *Market) isLeftUncovered(o *order) bool {
+	return m.ledger.hasUncovered && m.lacksCover(m.accountOf(o.Session), o.Instrument)
+}
+
+// endUncoveredBeforeAuction starts a sweep of an instrument's orders that are left without cover,
+// if its auction would have a trade.
+func (m *Market) endUncoveredBeforeAuction(number uint16) {
+	if !m.ledger.hasUncovered || !m.needsCover(number) {
+		return
+	}
+	if orders, _ := m.uncoveredIn([]uint16{number}); orders != 0 && m.auctionPrice(number).Volume != 0 {
+		m.sweep(sweep{whose: ofUncovered, instrument: number, why: NoDeposit})
+	}
 }
 
 // releaseCurrencies stops keeping the currencies that no balance has, except the linked ones.
@@ -199,7 +226,7 @@ func (m *Market) endUncoveredIn(instruments []uint16) {
 	m.endUncovered(owners...)
 }
 
-// endUncoveredOf is called when a participant may have lost its funds or its exemption.
+// endUncoveredOf is called when a participant has lost its funds or its exemption.
 func (m *Market) endUncoveredOf(participant uint16) {
 	if m.ledger.accounts[participant].needsDeposit() && m.ordersNeedingCover(participant) != 0 {
 		m.endUncovered(participant)
@@ -233,6 +260,16 @@ func (a Accounts) NewlyKept(t Transfer) []uint16 {
 	}
 	_, instruments := a.m.linkedTo([]string{t.Currency}, cmp.Or(a.m.ledger.marketCurrency, t.MarketCurrency))
 	return instruments
+}
+
+// Uncovered returns the participants that still have open orders without cover from before cluster
+// version 20. Such an order is cancelled when it could trade.
+func (a Accounts) Uncovered() []uint16 {
+	if !a.m.ledger.hasUncovered {
+		return nil
+	}
+	_, owners := a.m.uncoveredIn(a.m.instrumentsWhere(a.m.needsCover))
+	return owners
 }
 
 // Refused returns the participants whose orders this program has rejected or cancelled for lack of

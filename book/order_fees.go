@@ -84,10 +84,13 @@ func (r ParticipantTerms) check(m *Market) Preview {
 
 func (r ParticipantTerms) apply(m *Market) Reason {
 	number, _ := m.ref.ByName(r.Name)
-	if m.ledger.accounts[number].terms != r.AccountTerms {
+	if before := m.ledger.accounts[number].terms; before != r.AccountTerms {
 		m.setAccountTerms(number, r.AccountTerms)
 		m.changed(OfParticipant, number, r.Name)
-		m.endUncoveredOf(number)
+		if before.WithoutCover {
+			m.endUncoveredOf(number)
+		}
+		m.recountUncovered()
 	}
 	return NoReason
 }

@@ -76,7 +76,7 @@ func (m *Market) checkFunds() error {
 	for slot := range m.orders.All {
 		o := m.order(slot)
 		n := m.Session(o.Session).Participant
-		if m.rules.requiresCover() && m.lacksCover(m.accountOf(o.Session), o.Instrument) && !m.isVoid(slot) {
+		if m.rules.requiresCover() && m.lacksCover(m.accountOf(o.Session), o.Instrument) && !(m.mayHaveVoid() && m.isVoid(slot)) {
 			return fmt.Errorf("order %d can trade without cover", o.ID)
 		}
 		if !m.HasFunds(n) {
@@ -177,5 +177,37 @@ func TestOlderRulesRememberOnlyTheNewestTransfers(t *testing.T) {
 	restored, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))
 	if err != nil || restored.Hash() != m.Hash() || restored.Booked("0") || m.Booked("0") || !restored.Booked("1") {
 		t.Errorf("%v; %d are remembered", err, len(m.ledger.booked.terms))
+	}
+}
+
+// The flow begins with a funded firm and one on credit. After the rise of the cluster version, the
+// orders of the second firm stay open, and none of them trades.
+func TestNoOrderFromBeforeCoverTrades(t *testing.T) {
+	ended := 0
+	for seed := range uint64(12) {
+		playVenueFlowWith(t, SafeBehaviour-1, seed, 400, 2, seed%2 == 0, func(f *venueFlow, step int) {
+			switch {
+			case step == 0:
+				f.line("deposit a FIRM 100 USD")
+				f.line("deposit b FIRM 10000 ABC")
+			case step >= 150 && !f.m.rules.requiresCover() && f.m.Unfinished() == 0:
+				before := f.m.Resting()
+				f.applied = func(events []Event) {
+					for _, e := range events {
+						if e.Kind == Filled && e.Code != Correction && f.m.Session(e.Session).Name == "B" {
+							t.Fatalf("seed %d: %s", seed, brief(e))
+						}
+						if e.Kind == Cancelled && e.Reason == NoDeposit {
+							ended++
+						}
+					}
+				}
+				f.line("behaviour newest")
+				wantEqual(t, before, f.m.Resting())
+			}
+		})
+	}
+	if ended < 12 {
+		t.Errorf("only %d orders have ended for lack of cover", ended)
 	}
 }

@@ -81,7 +81,7 @@ func (m *Market) endingNow(slot uint32) Reason {
 	if m.venue.allocated(&m.orders, slot) {
 		return NoReason
 	}
-	return m.endingReason(slot)
+	return m.dueReason(slot)
 }
 
 // lookUpClientID looks up a session's client order id, and returns the slot of the open order or

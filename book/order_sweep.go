@@ -478,10 +478,20 @@ func (t *sweeps) moved(slot, behind uint32) {
 	}
 }
 
-// endingReason returns the reason why an open order must end now: it has expired, or an unfinished
+// endingReason returns the reason why an open order must end instead of trading, or NoReason. The
+// caller must end the order.
+func (m *Market) endingReason(slot uint32) Reason {
+	why := m.dueReason(slot)
+	if o := m.order(slot); why == NoReason && m.isLeftUncovered(o) {
+		return m.refuseUncovered(o.Session)
+	}
+	return why
+}
+
+// dueReason returns the reason why an open order must end now: it has expired, or an unfinished
 // request such as a mass cancel has selected it. Otherwise it returns NoReason. It adds a selected
 // order to that request's count, so the caller must end the order.
-func (m *Market) endingReason(slot uint32) Reason {
+func (m *Market) dueReason(slot uint32) Reason {
 	o := m.order(slot)
 	if o.Marks&levels.HasTerms != 0 {
 		if at := m.orders.Terms(slot).Expire; at != 0 && at <= m.counters.time {
