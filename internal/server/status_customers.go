@@ -18,7 +18,9 @@ type countedCustomers struct {
 	// the published status refers to it.
 	unbacked []replicaapi.Unbacked
 	supplies []book.Supply
-	at       int64 // time of the last count, in monotonic ns
+	// uncovered names the participants whose open orders lack cover.
+	uncovered []string
+	at        int64 // time of the last count, in monotonic ns
 }
 
 func (c *countedCustomers) update(m *book.Market, cfg *config.Config, now int64, wanted bool) {
@@ -37,6 +39,10 @@ func (c *countedCustomers) update(m *book.Market, cfg *config.Config, now int64,
 		}
 	}
 	c.setUnbacked(admin.Unbacked(m, cfg))
+	c.uncovered = nil
+	for _, participant := range book.AccountsOf(m).Uncovered() {
+		c.uncovered = append(c.uncovered, m.Participant(participant))
+	}
 }
 
 // setUnbacked reuses the texts of the amounts that have not changed, because formatting is slow.

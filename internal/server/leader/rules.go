@@ -1,6 +1,10 @@
 package leader
 
-import "exchange/book"
+import (
+	"slices"
+
+	"exchange/book"
+)
 
 // watchRules raises the cluster version when all replicas support a newer one. It also updates the
 // market's limits on orders and client order ids, and its schedule, from the replicas'
@@ -11,6 +15,7 @@ func (l *Leader) watchRules(now int64) {
 		return
 	}
 	l.day.looked = now
+	l.warnOfUncovered()
 	if l.r.Peers() == nil {
 		l.watchPlan()
 	} else if known := l.r.Peers().KnownByAll(); known > l.r.Market().Behaviour() {
@@ -29,13 +34,27 @@ func (l *Leader) watchRules(now int64) {
 	}
 }
 
+// warnOfUncovered names each participant once whose orders are refused for lack of cover. The
+// rejects of OUCH and REST have no room to say what the operator can do.
+func (l *Leader) warnOfUncovered() {
+	m := l.r.Market()
+	refused := book.AccountsOf(m).Refused()
+	for _, participant := range refused {
+		if _, named := slices.BinarySearch(l.uncovered, participant); !named {
+			l.r.Log.Warn().Msgf("orders of %s are refused, because it has no deposit; book one, or let it trade on "+
+				"credit with exchange admin participant change %[1]s --without-cover", m.Participant(participant))
+		}
+	}
+	l.uncovered = refused
+}
+
 // raiseRules returns the command that raises the cluster version to version.
 func (l *Leader) raiseRules(version byte) book.Command {
 	return book.Command{Kind: book.RaiseBehaviour, Code: version, ClientID: book.MakeClientID(l.r.MarketSession())}
 }
 
-// requireBuyingPower queues the change that makes all orders need buying power, if the leader's
-// configuration file has funds.require_cover and the market does not require it yet. It reports
+// requireBuyingPower queues the change that makes orders need cover in all instruments, if the
+// leader's file has funds.require_cover and the market does not require it yet. It reports
 // whether it has queued the change. A new leader accepts orders only after that change is applied.
 // Before the cluster version book.IsolationBehaviour, requireBuyingPower only logs a warning.
 func (l *Leader) requireBuyingPower() bool {
