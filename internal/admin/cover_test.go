@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"strings"
 	"testing"
 
 	"exchange/book"
@@ -44,15 +43,11 @@ func TestNoBalanceMovesInAGuessedCurrency(t *testing.T) {
 	r := openMarket()
 	r.apply(book.Command{Kind: book.ListInstrument, ClientID: book.MakeClientID("ADA-BNB"), Price: 100, Qty: 1})
 	r.apply(book.Command{Kind: book.ListInstrument, ClientID: book.MakeClientID("BRK-B"), Price: 100, Qty: 1})
-	deposit := book.Transfer{ID: "a", Participant: "FIRM", Currency: "ABC", Amount: "1", MarketCurrency: "USD"}
-	if err := checkFirstDeposit(r.Market, deposit); err == nil || !strings.Contains(err.Error(), "--base ADA --quote BNB") {
-		t.Errorf("the first deposit gets %v", err)
-	}
+	const deposit = "deposit?participant=FIRM&currency=ABC&amount=1&transfer_id=a"
 	expectAnswers(t, r, [][2]string{
+		{deposit + "&yes=true", "--base ADA --quote BNB"},
 		{"instrument/remove?symbol=ADA-BNB", "1 change made"},
 		{"instrument/add?symbol=ADA-BNB&tick=0.01&base=ADA&quote=BNB", "1 change made"},
+		{deposit, "FIRM has 1 ABC"},
 	})
-	if err := checkFirstDeposit(r.Market, deposit); err != nil {
-		t.Error(err)
-	}
 }

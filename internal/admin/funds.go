@@ -166,7 +166,7 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 		if err := knownCurrency(m, t.Currency, t.MarketCurrency, number); err != nil {
 			return nil, err
 		}
-		return t, confirmTransfer(m, t, request)
+		return t, cmp.Or(checkFirstDeposit(m, t), confirmTransfer(m, t, request))
 	}
 	e.explain = func(m *book.Market, why book.Reason) error { return explainTransfer(m, &t, why) }
 	if dryRun, err := trueOrFalse(cmp.Or(request.Get("dry_run"), "false")); err != nil {

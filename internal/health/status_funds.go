@@ -9,7 +9,7 @@ func printUnbacked(out *report, s Survey) {
 	if leader := s.Status(s.Leader); leader != nil {
 		for _, u := range leader.Unbacked {
 			out.warn(fmt.Sprintf("warning: %s %s of the balances are not backed by deposits: they came from "+
-				"participants that are not pre-funded; see exchange admin balances", u.Amount, u.Currency))
+				"participants that trade on credit; see exchange admin balances", u.Amount, u.Currency))
 		}
 	}
 }
