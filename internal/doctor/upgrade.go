@@ -34,7 +34,7 @@ func upgradeChecks(api *remote.Client, cfg *config.Config) []Check {
 	}
 	for _, name := range uncovered(market, funds, cfg.Web.Quote) {
 		all = append(all, Check{"upgrade: cover", Problem,
-			name + " has no deposit, so the upgrade cancels and rejects its orders wherever funds are kept",
+			name + " has no deposit, so after the upgrade its orders cannot trade wherever funds are kept",
 			fmt.Sprintf("book a deposit, or run `exchange admin participant change %s --without-cover`", name)})
 	}
 	for _, s := range market.FIXSessions {

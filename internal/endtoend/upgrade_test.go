@@ -36,6 +36,8 @@ type orderStream struct {
 	ahead          int // how many unanswered orders do not hold the next one back
 	logons         int
 	faults         []string
+	// rejected, unless it is nil, collects the ids of rejected orders, which are then no fault.
+	rejected map[string]bool
 }
 
 func (o *orderStream) locked(f func()) {
@@ -48,6 +50,9 @@ func (o *orderStream) locked(f func()) {
 func (o *orderStream) answer(id string, accepted bool) {
 	o.locked(func() {
 		o.accepted++
+		if !accepted && o.rejected != nil {
+			o.rejected[id], accepted = true, true
+		}
 		if !accepted || id != fmt.Sprint("o", o.accepted) {
 			o.faults = append(o.faults, fmt.Sprintf("answer %d is for %s, accepted: %v", o.accepted, id, accepted))
 		}

@@ -181,7 +181,11 @@ func TestAVenueUpgradeWithoutItsStepsNamesThem(t *testing.T) {
 		saysInOrder(t, enter(firm), "accepted")
 	}
 	v.upgrade(func() {})
-	v.until("only the order without cover is cancelled", func() bool { return v.resting() == 2 })
+	if resting := v.resting(); resting != 3 {
+		t.Errorf("%d of 3 orders rest", resting)
+	}
+	status, _, _ := run(t, "", "status", "-c", v.file[1])
+	saysInOrder(t, status, "BANK", "--without-cover")
 	saysInOrder(t, enter("ANN"), "accepted")
 	saysInOrder(t, enter("BANK"), "rejected", "--without-cover")
 	saysInOrder(t, enter("BOB"), "--generate-password", "gateway.allow_no_credentials")
