@@ -56,6 +56,9 @@ func (t Target) next(text string) (end int, flags string) {
 	}
 	word := func(n int) string { return text[max(at[2*n], 0):max(at[2*n+1], 0)] }
 	all := strings.TrimSpace(cmp.Or(t.Config, t.Dir, t.HTTP) + " " + t.Login)
+	if word(1) != "status" && t.HTTP != "" && t.Login == "" {
+		all = "-c FILE" // An address alone gives no right to administer.
+	}
 	switch {
 	case word(1) == "status":
 		return at[1], all

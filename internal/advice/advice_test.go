@@ -37,3 +37,11 @@ func TestACommandGetsOnlyFlagsThatItHas(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAddressIsSuggestedOnlyWithALogin(t *testing.T) {
+	const text = "exchange status; exchange admin resume"
+	want := "exchange status --http h; exchange admin resume -c FILE"
+	if got := (Target{HTTP: "--http h"}).Complete(text); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"exchange/internal/cli/login"
 	"exchange/internal/config"
+	"exchange/testnet"
 )
 
 // untilSays repeats a command with the file of replica 1 until it prints a text n times. It returns
@@ -48,7 +50,13 @@ func (s *served) foundAsAdvised() {
 }
 
 func TestTheStatusOfAFollowerSuggestsTheLeader(t *testing.T) {
-	s := newServed(t, func(*config.Config) {})
+	s := newServed(t, func(c *config.Config) {
+		c.Operators = []config.Operator{operatorNamed("ann")}
+		for i := range c.Members {
+			c.Members[i].Admin = testnet.Address(t, "127.0.0.1")
+		}
+	})
+	t.Setenv(login.PasswordVariable, "secret")
 	s.startAll()
 	s.whole()
 	s.until("the market is halted", func() bool {
@@ -57,7 +65,8 @@ func TestTheStatusOfAFollowerSuggestsTheLeader(t *testing.T) {
 	})
 	said := ""
 	s.until("a follower shows the halt", func() bool {
-		said, _, _ = run(t, "", "status", "--http", s.addresses[s.leader(0)%3+1])
+		follower := s.cfg[1].Members[s.leader(0)%3]
+		said, _, _ = run(t, "", "status", "--http", follower.Admin, "--operator", "ann")
 		return strings.Contains(said, "is halted")
 	})
 	expectOutput(t, 0, suggestedIn(t, said, "admin resume"), "the market trades")
