@@ -214,6 +214,18 @@ func (d *loopDisk) fill() {
 	}
 }
 
+// fillUpTo takes all but so many free bytes.
+func (d *loopDisk) fillUpTo(free int64) {
+	root := d.openRoot()
+	defer root.Close()
+	var space unix.Statfs_t
+	noError(d.t, unix.Fstatfs(int(root.Fd()), &space))
+	f, err := os.Create(d.filler())
+	noError(d.t, err)
+	defer f.Close()
+	noError(d.t, unix.Fallocate(int(f.Fd()), 0, 0, int64(space.Bavail)*space.Bsize-free))
+}
+
 // free gives the blocks back. XFS frees those of a removed file only later, so it truncates.
 func (d *loopDisk) free() { noError(d.t, os.Truncate(d.filler(), 0)) }
 

@@ -229,6 +229,7 @@ func majority(holds func(id int) bool) bool {
 func TestPowerAllDisksFull(t *testing.T) {
 	onEachFileSystem(t, func(t *testing.T, fs fileSystem) {
 		l := startTrading(t, fs)
+		l.tolerateRejects()
 		stopped := func(id int) bool { return !l.process[id].Alive() }
 		time.Sleep(time.Duration(l.random.Int64N(int64(300 * time.Millisecond))))
 		l.until("the replicas log that their disks are full", func() bool {

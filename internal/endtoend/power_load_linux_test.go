@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/client"
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
@@ -32,7 +33,7 @@ const (
 )
 
 // powerLoad is the clients of a powered cluster, with everything that was acknowledged to them.
-// A client repeats an unanswered request with the same id, and never repeats an answered one.
+// A client repeats an unanswered request with the same id, and never repeats an accepted one.
 type powerLoad struct {
 	*powered
 	keys     map[string]rest.Key
@@ -104,6 +105,14 @@ func (l *powerLoad) resume() {
 	}
 }
 
+// tolerateRejects lets the exchange reject FIX and OUCH orders, as it does while its disks are
+// full. The records must then lack exactly those orders.
+func (l *powerLoad) tolerateRejects() {
+	for _, o := range l.sessions {
+		o.locked(func() { o.rejected = map[string]bool{} })
+	}
+}
+
 // sendAhead lets the FIX and OUCH clients have so many more unanswered orders than one.
 func (l *powerLoad) sendAhead(orders int) {
 	for _, o := range l.sessions {
@@ -141,7 +150,12 @@ func (l *powerLoad) locked(f func()) {
 
 func (l *powerLoad) order(ctx context.Context, c *rest.Client, side string) error {
 	id := fmt.Sprint(side, "-", l.requests.Add(1))
-	order, err := c.Create(ctx, rest.NewOrder{ProductID: "ABC-USD", Side: side, Price: "10", Size: "1", ClientOID: id})
+	terms := rest.NewOrder{ProductID: "ABC-USD", Side: side, Price: "10", Size: "1", ClientOID: id}
+	order, err := c.Create(ctx, terms)
+	for err != nil && strings.Contains(err.Error(), book.DisksFull.String()) {
+		time.Sleep(5 * requestPause)
+		order, err = c.Create(ctx, terms)
+	}
 	if err != nil {
 		return fmt.Errorf("order %s: %w", id, err)
 	}
@@ -298,7 +312,9 @@ func (l *powerLoad) checkOrders(id int) {
 	}
 	for name, o := range l.sessions {
 		for n := range o.count() {
-			acknowledged = append(acknowledged, fmt.Sprint(name, " o", n+1))
+			if id := fmt.Sprint("o", n+1); !o.rejected[id] {
+				acknowledged = append(acknowledged, name+" "+id)
+			}
 		}
 	}
 	for _, row := range l.export(id, "orders") {

@@ -34,7 +34,7 @@ func (l *powerLoad) closeDay() (folder string) {
 	l.goesOn()
 	l.pause() // A change of day would end a resting order.
 	before := len(l.closedDays())
-	l.admin("", "new-day")
+	l.admin("", "new-day", "--id", freshID())
 	l.resume()
 	l.until("the day is closed", func() bool { return len(l.closedDays()) > before })
 	return l.closedDays()[before].Dir
@@ -106,6 +106,27 @@ func TestPowerCutInAMoveOfRecords(t *testing.T) {
 			t.Errorf("these days were moved, and are still at the replica: %+v", left)
 		}
 		l.finish(1)
+	})
+}
+
+// Another program leaves each disk less than records.keep_free_bytes, and later frees it.
+func TestPowerAllDisksFullButForTheReserve(t *testing.T) {
+	onEachFileSystem(t, func(t *testing.T, fs fileSystem) {
+		l := startTrading(t, fs)
+		l.tolerateRejects()
+		for _, d := range l.disks {
+			d.fillUpTo(int64(l.cfg[1].Records.KeepFreeBytes) - 16<<20)
+		}
+		l.untilDisksFull(true)
+		deposits := l.counts()["deposits"]
+		l.until("orders are rejected, and deposits go on", func() (rejected bool) {
+			o := l.sessions["OUCH1"]
+			o.locked(func() { rejected = len(o.rejected) > 0 })
+			return rejected && l.counts()["deposits"] >= deposits+20
+		})
+		l.freeDisks()
+		l.untilDisksFull(false)
+		l.finish(1, 2, 3)
 	})
 }
 

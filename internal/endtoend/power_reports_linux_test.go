@@ -48,9 +48,9 @@ func TestPowerArchivesResendEverything(t *testing.T) {
 		h := startHarmedArchives(p.served, *powerSeed)
 		h.recover = func() { p.serving(1, 2, 3) }
 		h.run(archiveHarm{"a full disk", func(id int) {
-			p.until("the archive makes room, or the replica stops", func() bool {
+			p.until("the replica notices it, or the replica stops", func() bool {
 				p.disk(id).fill()
-				return strings.Contains(p.log[id].String(), "were removed") || !p.process[id].Alive()
+				return strings.Contains(p.log[id].String(), "has less free than") || !p.process[id].Alive()
 			})
 			p.disk(id).free()
 		}})
