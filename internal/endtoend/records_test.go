@@ -88,7 +88,7 @@ func TestRecordsOfARealCluster(t *testing.T) {
 	d.must(os.RemoveAll(d.journal(2)))
 	d.start(2)
 	hasAll(2)
-	expectOutput(t, 0, []string{"status", "--full", "-c", d.file[1]}, "records: each day is kept for 30 days")
+	expectOutput(t, 0, []string{"status", "--full", "-c", d.file[1]}, "records: no day is removed for its age")
 	expectOutput(t, 0, []string{"records", "-c", d.file[2]}, "DAY1  ", "yes", "DAY4  ", "so far")
 
 	// No backup can keep up with a replica that replaces its only snapshot after each entry.
