@@ -139,6 +139,8 @@ type Status struct {
 	Clock     ClockStatus     `json:"clock"`
 	Members   *MemberStatus   `json:"members,omitempty"`
 	Unbacked  []Unbacked      `json:"unbacked,omitempty"`
+	// Uncovered names the participants whose open orders lack cover, and so end instead of trading.
+	Uncovered []string `json:"uncovered,omitempty"`
 	// Closed is true while no trading day is open.
 	Closed bool `json:"closed,omitempty"`
 	// Events are the latest changes that this replica has seen since its start, the oldest first.
