@@ -1,11 +1,17 @@
 package gateway
 
 import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
 	"testing"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/gateway/eventloop"
 	"exchange/internal/logon"
+	"exchange/internal/standby"
 )
 
 // ticketOf returns the ticket that a logon of CLIENT1 would get, and lets the market know its
@@ -54,5 +60,25 @@ func TestNoTicketIsGivenUnlessEachReplicaCanTakeIt(t *testing.T) {
 		if ticket := ticketOf(v); ticket != "" {
 			t.Errorf("%s: the ticket is %q", name, ticket)
 		}
+	}
+}
+
+func TestAStandbyConnectionEndsWithItsPassword(t *testing.T) {
+	v := openVenue(t, nil, servesAll)
+	ticketOf(v)
+	d := v.e.directory
+	entry := d.logons.named(book.FIX, "CLIENT1>EXCHANGE")
+	conn := v.call("CLIENT1", nil).conn
+	_ = conn.SetDeadline(time.Now().Add(time.Minute))
+	fmt.Fprintln(conn, standby.Greeting+v.e.fix.ticket(entry, 2, d.lastProof(entry.number)))
+	heartbeat := make([]byte, 1)
+	if _, err := conn.Read(heartbeat); err != nil {
+		t.Fatal(err)
+	}
+	v.putSession(logon.FIXSession{Sender: "CLIENT1", Participant: "FIRM1",
+		PasswordHash: logon.HashPassword("new", logon.PassingHashCost)})
+	_, _ = conn.Write(heartbeat)
+	if _, err := io.Copy(conn, conn); errors.Is(err, os.ErrDeadlineExceeded) { // Copy echoes the heartbeats.
+		t.Error("the standby connection stays open")
 	}
 }
