@@ -55,8 +55,9 @@ func confirmTransfer(m *book.Market, t book.Transfer, request url.Values) error 
 	if n == 0 {
 		return nil
 	}
-	return confirmed(request, fmt.Sprintf("%s of participants without a deposit would end (exempt those that "+
-		"trade on credit with exchange admin participant change NAME --without-cover)", orders(int64(n))))
+	return confirmed(request, fmt.Sprintf("%s of participants without a deposit would end "+
+		"(exempt those that trade on credit with exchange admin participant change NAME "+
+		"--without-cover)", orders(int64(n))))
 }
 
 // confirmEndOfDay requires a yes if orders are open that would outlive the day.
@@ -78,8 +79,8 @@ func confirmEndOfDay(r Replica, request url.Values) error {
 	})
 	why := ""
 	if n > 0 {
-		why = fmt.Sprintf("good-till orders are open, and %s would be cancelled (exchange admin new-day keeps them)",
-			orders(n))
+		why = fmt.Sprintf("good-till orders are open, and %s would be cancelled "+
+			"(exchange admin new-day keeps them)", orders(n))
 	}
 	return cmp.Or(err, confirmed(request, why))
 }

@@ -52,13 +52,14 @@ func marketAction(m *book.Market, state byte) ([]book.Command, error) {
 // order to book again what the new history has lost. A back office cannot, because it may send yes
 // with every request.
 func checkPayout(m *book.Market, role logon.Role, request url.Values) error {
-	const why = "the market was restored or has failed over, and may lack withdrawals that were paid out"
+	const why = "the market was restored or has failed over, and may lack withdrawals " +
+		"that were paid out"
 	switch {
 	case !holdsPayouts(m):
 		return nil
 	case !role.Includes(logon.Admin):
-		return errors.New("nothing was booked, because " + why + "; wait for exchange admin resume, or ask " +
-			"an admin to confirm this request with --yes")
+		return errors.New("nothing was booked, because " + why + "; wait for exchange admin " +
+			"resume, or ask an admin to confirm this request with --yes")
 	}
 	return confirmed(request, why+" (payouts continue after exchange admin resume)")
 }
