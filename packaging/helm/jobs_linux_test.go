@@ -45,9 +45,9 @@ func (n *node) helm(args ...string) (out string, err error) {
 // changesReferenceData runs while a voter is down, so no pod gets the new files.
 func (r *release) changesReferenceData() {
 	r.t.Log("an upgrade applies the reference data")
-	r.change("config.ouch_accounts[0].username=OTHER,config.ouch_accounts[0].password=secret2," +
-		"config.ouch_accounts[0].participant=FIRM2")
-	r.expectListed("account", "FILED", false)
+	r.change("config.ouch_accounts[0].username=FILED,config.ouch_accounts[0].password=secret1," +
+		"config.ouch_accounts[0].participant=FIRM2,config.ouch_accounts[1].username=OTHER," +
+		"config.ouch_accounts[1].password=secret2,config.ouch_accounts[1].participant=FIRM2")
 	r.expectListed("account", "OTHER", true)
 
 	r.t.Log("it fails if it would undo a command, until the values have that change too")
