@@ -42,6 +42,7 @@ func everything(t *testing.T) []natstest.Message {
 	s.record(book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: "VENUE"}})
 	s.record(book.InstrumentFees{Name: "ABC", FeeRates: book.FeeRates{Maker: 1000, Taker: 2500}, FeesTo: "VENUE",
 		MarketCurrency: "USD"})
+	s.record(book.ParticipantTerms{Name: "BOB", AccountTerms: book.AccountTerms{WithoutCover: true}})
 	s.record(book.Transfer{ID: "wire", Participant: "ALICE", Currency: "USD", Amount: "1000", MarketCurrency: "USD"})
 	s.newDay("DAY2")
 	s.record(book.Transfer{ID: "move", Participant: "ALICE", To: "VENUE", Withdraw: true, Currency: "USD", Amount: "5"})

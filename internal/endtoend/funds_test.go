@@ -32,7 +32,7 @@ func TestKeysAndFundsInADemo(t *testing.T) {
 		t.Fatal(err)
 	}
 	say("", "admin deposit OUTSIDE1 USD 1000 --id wire-1", "need buying power")
-	say("", "admin deposit OFOUCH1 XYZ1 10", "need buying power")
+	say("", "admin deposit OFOUCH1 XYZ1 10 --id shares-1", "need buying power")
 	say("buy XYZ1 101@10.00\nbuy XYZ1 60@10.00\n", "client --sender CLIENT1", "(?s)insufficient funds.*60")
 	say("sell XYZ1 11@10.00\nsell XYZ1 10@9.00\n", "client --ouch demo --username OUCH1", "(?is)reject.*10")
 
@@ -42,7 +42,7 @@ func TestKeysAndFundsInADemo(t *testing.T) {
 	}
 	waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 && s.Leader != survey.Leader && s.Voters() == 3 })
 	say("", "admin deposit OUTSIDE1 USD 1000 --id wire-1", "not again")
-	say("", "admin withdraw OUTSIDE1 USD 400.01", "400 USD available")
+	say("", "admin withdraw OUTSIDE1 USD 400.01 --id wire-2", "400 USD available")
 	say("", "admin balances", `(?s)BOT2 +BTC +100 +0 +100.*OFOUCH1 +USD +100 .*OUTSIDE1 +USD +900 +500 +400.*USD +30001000 +30001000 +0`)
 	seen := say("", "admin key list", `(?s)`+file.APIKeys[0].Key+` +BOT1 +trade +none.*`+made.Key+` +OUTSIDE1 +trade +1000/s`) +
 		say("", "admin export", "OUTSIDE1") + say("", "admin actions", made.Key)

@@ -207,6 +207,7 @@ func (w *world) askForDay(rng *rand.Rand) {
 		request.Set("reset", numbers)
 	}
 	session, err := config.NextSession(l.v.Market().FeedSession())
+	request.Set("session", session)
 	if err == nil {
 		err = newDay.Prepare(request)
 	}
