@@ -31,11 +31,11 @@ func TestADemoOnDiskContinues(t *testing.T) {
 		if out, errs, status := run(t, "buy XYZ1 100@10.00\nquit\n", "client", "--dir", dir); status != 0 {
 			t.Fatal(out, errs)
 		}
-		written, err := config.Load(filepath.Join(dir, "replica-1.toml"))
+		market, _, err := config.ReadReference("the export", []byte(succeeds(t, "", "admin", "export", "--dir", dir)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, s := range written.FIXSessions { // another hash would go on record as an edit
+		for _, s := range market.FIXSessions { // another hash would go on record as an edit
 			password += s.PasswordHash
 		}
 		return password + file.FIXSessions[0].Password + file.APIKeys[1].Secret

@@ -132,7 +132,7 @@ func TestADrillSaysWhyAllItsOrdersAreRejected(t *testing.T) {
 	for _, command := range []string{
 		"instrument add DRILL --tick 0.01 --lot 1 --quote PLAY",
 		"participant add DRILL",
-		"deposit DRILL USD 1",
+		"deposit DRILL USD 1 --id first",
 		"session add DRILL1 --participant DRILL --new-password-file " + secrets + "/password",
 	} {
 		succeeds(t, "", strings.Fields("admin "+command+" --dir "+dir)...)

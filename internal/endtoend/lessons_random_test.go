@@ -219,9 +219,9 @@ func (s *school) teach() {
 			m.removed = true
 		case deed == 4:
 			do("participant remove "+name+" --yes", "key", "fix", "ouch")
-			do("withdraw " + name + " USD " + m.dollars())
+			do("withdraw " + name + " USD " + m.dollars() + " --id " + freshID())
 			do("participant add " + name)
-			do(fmt.Sprint("deposit ", name, " USD ", heirsMoney))
+			do(fmt.Sprint("deposit ", name, " USD ", heirsMoney, " --id ", freshID()))
 			m.removed, m.succeeded = true, true
 		case deed == 5:
 			s.resetAll()

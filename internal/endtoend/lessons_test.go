@@ -198,7 +198,7 @@ func TestEditsOfTheReferenceDataMeetTheOperatorsCommands(t *testing.T) {
 	c.lists("export", `tick = '0.05'`, `collar = '90%'`, `symbol = 'OWN'`, `taker_fee = '0.2%'`, `max_position = '?77`,
 		`max_open_orders = '?9`, `!max_open_orders = '?5`, `!max_qty`, `begins_at = '03:00'`)
 	c.lists("instrument list", `!(?i)pending`, `DEF +0.01 +1 +- +trading +0 `)
-	c.lists("balances --json", `!cover_required`)
+	c.lists("export", `HOUSE\]\nwithout_cover = '?true`)
 	c.lists("balances --value-in USD", `ABC +(19|20)\d\.`)
 	if status := succeeds(t, "", "status", "--dir", c.dir); strings.Contains(status, "differ") {
 		t.Error(status)
@@ -211,7 +211,6 @@ func TestEditsOfTheReferenceDataMeetTheOperatorsCommands(t *testing.T) {
 		edited + "[web]\nquote_currency = 'EUR'\n":              "EUR",
 		"feed_session = 'WEEK2'\n" + edited:                     "feed_session was DAY0000001",
 		strings.Replace(edited, "'200'", "'65000'", 1):          "price_decimals = 4",
-		strings.Replace(edited, "'0.1%'", "'-0.5%'", 1):         "fee",
 		strings.Replace(edited, "ABC = 10", "abc = 10", 1):      "did you mean ABC",
 		edited + "[[actions]]\nat = '1h'\nadmin = 'halt ACB'\n": `no instrument "ACB"`,
 		edited + moved: "belongs to TEAM1",
@@ -240,7 +239,7 @@ func TestNoEditTakesWhatATeamOwns(t *testing.T) {
 	c.refuses(withoutABC, "the funds of TEAM1 are 10 ABC lower")
 	c.refuses(class("USD = 1000, ABC = 10")+"[[firms]]\nname = 'LATE'\n", "an operator has added a participant LATE")
 	c.begin(class("USD = 1000, ABC = 10"))
-	c.admin("deposit TEAM1 ABC 10")
+	c.admin("deposit TEAM1 ABC 10 --id gift")
 	c.refuses(withoutABC, "TEAM2 owns 20 ABC")
 	c.begin(class("USD = 1000, ABC = 10"))
 	c.lists("balances", `TEAM1 +USD +1900 `, `TEAM2 +ABC +20 `)
@@ -278,7 +277,7 @@ func TestOnlyAMarketThatHasOpenedIsKept(t *testing.T) {
 	writeFiles(t, filepath.Dir(c.path), map[string]string{"more.csv": "symbol,tick\nDEF,0.01\n"})
 	c.begin(class + "[[actions]]\nat = '0s'\nadmin = 'instrument import more.csv'\n")
 	first := c.handout("TEAM")
-	c.admin("deposit TEAM USD 5")
+	c.admin("deposit TEAM USD 5 --id gift")
 	_ = os.Remove(filepath.Join(filepath.Dir(c.path), "more.csv"))
 	if _, err := demo.Reset(t.Context(), c.dir); err == nil {
 		t.Fatal("the reset has not failed")

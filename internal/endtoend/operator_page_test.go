@@ -58,9 +58,9 @@ func TestOperatorPage(t *testing.T) {
 		{"POST", origin + "/v1/end-day", map[string]string{"Authorization": login, "Origin": origin}, 403, "web page"},
 		{"POST", origin + "/v1/end-day", map[string]string{"Authorization": login, "Origin": plain, "Exchange-Page": "1"}, 403, "web page"},
 		{"POST", origin + "/v1/end-day", map[string]string{"Authorization": login, "Origin": "null", "Exchange-Page": "1"}, 403, "web page"},
-		{"POST", plain + "/v1/end-day", map[string]string{"Origin": plain, "Exchange-Page": "1"}, 403, "web page"},
+		{"POST", plain + "/v1/end-day", map[string]string{config.TokenHeader: s.token(leader), "Origin": plain, "Exchange-Page": "1"}, 403, "web page"},
 		{"POST", origin + "/v1/halt?symbol=DEF&operator=bob", map[string]string{"Authorization": login, "Origin": origin, "Exchange-Page": "1"}, 200, `"H"`},
-		{"GET", plain + "/v1/actions", nil, 200, `"operator":"ann","action":"halt"`},
+		{"GET", plain + "/v1/actions", map[string]string{config.TokenHeader: s.token(leader)}, 200, `"operator":"ann","action":"halt"`},
 	} {
 		if answer, body := request(t, c.method, c.url, c.header); answer.StatusCode != c.status || !strings.Contains(body, c.has) {
 			t.Errorf("%s %s %v: status %d, %.200s; want %d and %q", c.method, c.url, c.header, answer.StatusCode, body, c.status, c.has)

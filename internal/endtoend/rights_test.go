@@ -122,7 +122,7 @@ func TestRightsAndReadsAtAFollower(t *testing.T) {
 			t.Errorf("request %d after the removals: %d %s", i, code, text)
 		}
 	}
-	_, actions := sendOnly(t, request("GET", members[leader-1].HTTP, "/v1/actions", ""))()
+	_, actions := s.ask(leader, "/v1/actions")
 	if orders := status(leader).Orders; orders != 0 || !strings.Contains(actions, `"blocked":[]`) {
 		t.Errorf("%d orders were accepted; the actions are %s", orders, actions)
 	}

@@ -72,7 +72,7 @@ def main(address: str, password: str, authority: str = "") -> None:
         for m in messages(conn.makefile("rb")):
             if m[35] == "1":  # TestRequest: the answer confirms all earlier reports
                 conn.sendall(encode("0", next(seq_nums), {112: m[112]}))
-            if m[35] == "5" and logged_out:  # a close after this answer confirms them too
+            if m[35] == "5" and logged_out:
                 return
             if m[35] in ("3", "5", "j"):  # Reject, Logout, BusinessMessageReject
                 sys.exit(f"refused: {m.get(58)}")

@@ -133,7 +133,7 @@ still_trades
 
 echo "== the lost host comes back, and has no rights"
 plug_in 3
-for words in 'admin deposit FIRM1 USD 1000000' 'admin export'; do
+for words in 'admin deposit FIRM1 USD 1000000 --id stranger' 'admin export'; do
   ! ssh root@10.0.0.3 exchange "$words" -c /etc/exchange/replica-3.toml || fail "the lost host may run $words"
 done
 ssh root@10.0.0.3 setpriv --reuid exchange --regid exchange --init-groups \

@@ -39,7 +39,7 @@ showing() {
 
 echo "== drill as printed, on a host whose file is out of date, beside a funded customer"
 admin participant add FIRM2
-admin deposit FIRM2 USD 100000
+admin deposit FIRM2 USD 100000 --id wire-1
 funded=$(admin session add CLIENT2 --participant FIRM2 --may-reset --generate-password |
   sed -n 's/^password, shown only now: //p')
 # takes_from_drill offers the drill's best price again and again, until the file named drilled exists.
@@ -76,7 +76,7 @@ still_trades
 
 echo "== play, from a host and from the operator's machine"
 admin instrument add FLOW --tick 0.01 --lot 1
-admin participant add FLOW
+admin participant add FLOW --without-cover
 flow=$(admin account add FLOW1 --participant FLOW --generate-password | sed -n 's/^password, shown only now: //p')
 printf 'time,action,id,side,quantity,price\n09:30:00,add,1,buy,77,12.34\n' > flow.csv
 ssh root@10.0.0.7 "EXCHANGE_PASSWORD=$flow" exchange play - --symbol FLOW --username FLOW1 -c "$(file_of 7)" < flow.csv
