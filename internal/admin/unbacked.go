@@ -1,16 +1,45 @@
 package admin
 
 import (
+	"regexp"
+
 	"exchange/book"
 	"exchange/internal/config"
 )
 
 // Unbacked lists the currencies that need the alarm "not backed by deposits". The status, the
-// metrics and the list of balances all take it from here. A test market needs no alarm, because its
-// exempt traders stand for the world outside.
+// metrics and the list of balances all take it from here.
+//
+// In a test market, the demo's flows and traders stand for the world outside, and whatever a firm
+// buys from them was never deposited. That needs no alarm, as long as every other participant has
+// funds. A real venue always gets the alarm, whatever its participants are called.
 func Unbacked(m *book.Market, cfg *config.Config) []book.Supply {
-	if cfg.TestMarket {
+	all := book.AccountsOf(m).Unbacked()
+	if len(all) > 0 && cfg.TestMarket && onlyDemoFirmsLackFunds(m) {
 		return nil
 	}
-	return book.AccountsOf(m).Unbacked()
+	return all
+}
+
+// sampleFirm matches the participants of cluster.SampleMarket, which a demo without a market file
+// runs. A market file may well have a FIRM1 of its own, so these names count only in a market that
+// also has sampleMarketFirm.
+var sampleFirm = regexp.MustCompile(`^(FIRM|OUTSIDE|OFOT|OFOUCH)\d+$`)
+
+const sampleMarketFirm = "OFOT1"
+
+// onlyDemoFirmsLackFunds also looks at removed participants, because they may have traded.
+func onlyDemoFirmsLackFunds(m *book.Market) bool {
+	_, isSample := m.ParticipantByName(sampleMarketFirm)
+	for number := 1; number <= m.NumParticipants(); number++ {
+		if m.HasFunds(uint16(number)) {
+			continue
+		}
+		name := m.Participant(uint16(number))
+		ofDemo := config.DemoFirm.MatchString(name) || isSample && sampleFirm.MatchString(name)
+		if !ofDemo {
+			return false
+		}
+	}
+	return true
 }

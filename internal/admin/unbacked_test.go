@@ -7,7 +7,7 @@ import (
 	"exchange/book"
 )
 
-func TestASaleOnCreditRaisesAnAlarmExceptInATestMarket(t *testing.T) {
+func TestOnlyATestMarketsOwnFirmsSellWithoutAnAlarm(t *testing.T) {
 	r := openMarket()
 	r.apply(book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("PLAY")},
 		book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("FLOW>EXCHANGE"),
@@ -28,4 +28,14 @@ func TestASaleOnCreditRaisesAnAlarmExceptInATestMarket(t *testing.T) {
 	check("a real venue", true)
 	r.cfg.TestMarket = true
 	check("a test market", false)
+	printed(t, r, "participant/add?name=FIRM16")
+	check("a market file's firm with the name of a sample firm", true)
+	for _, name := range []string{"OUTSIDE1", "OFOT1", "OFOUCH1"} {
+		printed(t, r, "participant/add?name="+name)
+	}
+	check("the sample market", false)
+	printed(t, r, "participant/add?name=PLAYER")
+	check("a test market with a firm that is not pre-funded", true)
+	printed(t, r, "participant/remove?name=PLAYER")
+	check("after that firm's removal, as in the steps of .ci/compat", true)
 }
