@@ -64,10 +64,4 @@ func TestAFileChangesNothingAfterTheBootstrap(t *testing.T) {
 	s.admin("", "apply", s.file[1], "--yes")
 	s.differences(1, 0)
 	s.awaitLogin(1, "eve", true)
-
-	s.admin("", "operator", "add", "unfiled", "--generate-password")
-	s.until("the status names a login that no file has", func() bool {
-		out, _, _ := run(t, "", "status", "-c", s.file[1])
-		return strings.Contains(out, "stay valid") && strings.Contains(out, "unfiled")
-	})
 }

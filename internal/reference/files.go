@@ -27,7 +27,7 @@ func Founded(m *book.Market) bool {
 // TakesFile reports whether the leader's file is to bootstrap the market now. A market that has
 // opened before cluster version 12 still needs a file once, for the settings of its sessions.
 func (s *State) TakesFile() bool {
-	return s.Managed && (!s.founded || s.AwaitsFirstFile() && slices.ContainsFunc(s.ShutOut, s.isUnsettled))
+	return s.Managed && (!s.founded || s.awaitsFirstFile() && slices.ContainsFunc(s.ShutOut, s.isUnsettled))
 }
 
 // isUnsettled reports whether no file has been asked for the settings of a session in ShutOut.

@@ -253,9 +253,9 @@ func (s *State) readNotes(keys []Key, name func(Key) string) ([]string, error) {
 	return notes, err
 }
 
-// AwaitsFirstFile reports whether a new cluster has yet to take its reference data from a file.
+// awaitsFirstFile reports whether a new cluster has yet to take its reference data from a file.
 // Older rules may have added the instruments already, and sessions without their settings.
-func (s *State) AwaitsFirstFile() bool {
+func (s *State) awaitsFirstFile() bool {
 	logins := len(s.entries[Session]) + len(s.entries[Account]) + len(s.entries[Operator])
 	return logins == 0 && (len(s.entries[Instrument]) == 0 || len(s.ShutOut) > 0)
 }

@@ -56,10 +56,10 @@ func (s *State) additionUndoes(wanted *Entry) undoing {
 	return undoing{by: removedBy, outdated: removedBy == byCommand, revives: wanted.Kind.isLogin()}
 }
 
-// addedBy returns the source that has added an entry, or 0 for the bootstrap. A login's
-// history names the source. Any other entry comes from a command unless a file has marked it
-// (MarkFiled). So signing up a customer needs no note, and entries from releases without these
-// marks are protected too.
+// addedBy returns the source that has added an entry, or 0 for the bootstrap. A login's history
+// names the source. Any other entry comes from a command unless a file has marked it (MarkFiled).
+// So signing up a customer needs no note, and entries from releases without these marks are
+// protected too.
 func (s *State) addedBy(key Key) source {
 	switch h := s.histories[key]; {
 	case key.Kind.isLogin():
