@@ -14,14 +14,18 @@ import (
 	"exchange/internal/ledger"
 )
 
+// twoSites puts the only voter at one site, and two non-voters at another. FIRM1 buys on credit.
+func twoSites(c *config.Config) {
+	c.Members[1], c.Members[2] = c.Members[1].WithoutVote(), c.Members[2].WithoutVote()
+	c.Members[0].Site, c.Members[1].Site, c.Members[2].Site = "east", "west", "west"
+	c.ParticipantLimits = map[string]config.ParticipantLimits{"FIRM1": {WithoutCover: true}}
+}
+
 // The steps of docs/operate/second-site.md, with one voter at the first site and two members at the
 // second.
 func TestASecondSiteTakesOver(t *testing.T) {
 	t.Parallel()
-	s := newServed(t, func(c *config.Config) {
-		c.Members[1], c.Members[2] = c.Members[1].WithoutVote(), c.Members[2].WithoutVote()
-		c.Members[0].Site, c.Members[1].Site, c.Members[2].Site = "east", "west", "west"
-	})
+	s := newServed(t, twoSites)
 	follow := func(leader int) {
 		t.Helper()
 		s.until("all follow, and the other site has everything", func() bool {
@@ -89,10 +93,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 // Replica 1 is away while 2 and 3 take over, and then 2 alone.
 func TestAReplicaMissesTwoTakeOvers(t *testing.T) {
 	t.Parallel()
-	s := newServed(t, func(c *config.Config) {
-		c.Members[1], c.Members[2] = c.Members[1].WithoutVote(), c.Members[2].WithoutVote()
-		c.Members[0].Site, c.Members[1].Site, c.Members[2].Site = "east", "west", "west"
-	})
+	s := newServed(t, twoSites)
 	follow := func(n int) {
 		t.Helper()
 		s.until("the replicas follow", func() bool {
@@ -137,7 +138,7 @@ func TestAReplicaMissesTwoTakeOvers(t *testing.T) {
 	s.start(3)
 	takeOver("2,3")
 	follow(2)
-	s.admin("", "deposit", "FIRM2", "USD", "2", "--id", "wire-2")
+	expectOutput(t, 0, []string{"admin", "deposit", "FIRM2", "USD", "2", "--id", "wire-2", "-c", s.file[2]})
 	s.end(3)
 	takeOver("2")
 	follow(1)
