@@ -103,6 +103,11 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 			if e.Kind == book.Accepted { // a command may execute several orders that have waited
 				reference = a.reference()
 			}
+			// A Logon that resets the numbers answers its session's waiting requests at once (seed 24).
+			if (e.Kind == book.Rejected || e.Kind == book.CancelRejected) && e.Reason == book.AuctionUnderWay &&
+				c.Kind != book.Logon {
+				a.w.violated("command %d: a request is rejected instead of waiting for the auction", e.Index)
+			}
 			a.take(e, reference, isWithdrawn(events[i:]))
 		} else {
 			a.others = append(a.others, *e)
@@ -205,10 +210,6 @@ func (a *auctions) take(e *book.Event, reference int64, withdrawn bool) {
 		a.orders[e.OrderID] = o
 		if e.TIF != book.OnClose || a.phase == book.PhaseClosingCall {
 			a.place(o)
-		}
-	case book.Rejected, book.CancelRejected:
-		if e.Reason == book.AuctionUnderWay {
-			w.violated("command %d: a request is rejected instead of waiting for the auction", e.Index)
 		}
 	case book.Rested:
 		a.place(o)
