@@ -30,18 +30,32 @@ func (c *virtualCluster) change(records ...book.Record) {
 }
 
 // Replica 2 lags behind, and checks a logon against settings that the leader has already replaced.
-// The logon must fail.
+// The logon must fail, and so must the orders of the connections that the replica still has.
 func TestAnOldPasswordOpensNothingAtALaggingReplica(t *testing.T) {
 	c := newVirtualCluster(t, [3]string{"all", "all", "all"})
 	session := func(name string) book.SessionChange {
 		number, _ := c.market().SessionByName(name)
 		return book.SessionChange{SessionSpec: c.market().SessionEntry(number).SessionSpec}
 	}
-	owner, account := c.logOn(3, "A", 1), c.logIn(3, 1)
+	owner, account := c.logOn(2, "A", 1), c.logIn(2, 1)
 	fix, ouch := session("A>EX"), session("O1")
+	oldSettings := []book.Record{fix, ouch}
 	fix.Settings = config.FIXSession{Sender: "A", Target: "EX", Username: "another"}.Text()
 	ouch.Settings = config.OUCHAccount{Username: "O1", PasswordHash: logon.HashPassword("NEW", logon.PassingHashCost)}.Text()
 
+	c.all[2].Hold(true)
+	c.change(fix, ouch)
+	owner.order("1")
+	account.order(1)
+	c.run(5 * time.Millisecond)
+	c.all[2].Hold(false)
+	owner.await("58="+book.CredentialsChanged.String(), 1)
+	c.await("both connections end", func() bool { return owner.closed && account.closed })
+	if n := c.market().Resting(); n != 0 {
+		t.Errorf("%d orders were entered under the old credentials", n)
+	}
+
+	c.change(oldSettings...)
 	c.all[2].Hold(true)
 	c.change(fix, ouch)
 	oldFIX, oldOUCH := c.dialFIX(2, "A", 2), c.dialOUCH(2, 1)
@@ -51,10 +65,6 @@ func TestAnOldPasswordOpensNothingAtALaggingReplica(t *testing.T) {
 	if len(oldFIX.got) > 0 || !bytes.HasSuffix(oldOUCH.got, []byte{byte(soupbin.LoginRejected), byte(soupbin.NotAuthorized)}) {
 		t.Errorf("the old credentials got %q and %q", oldFIX.got, oldOUCH.got)
 	}
-	owner.order("1")
-	owner.undisturbed(1)
-	account.order(1)
-	account.undisturbed(1)
 	c.dialFIX(2, "B", 1).await("35=A", 1)
 }
 
