@@ -115,16 +115,18 @@ func prepareNewDay(request url.Values) error {
 	default:
 		return fmt.Errorf("--numbers %s; choose reset or keep", numbers)
 	}
-	return checkDayIsNamed(request)
+	return nil
 }
 
-// checkDayIsNamed refuses a new-day that could not be told from its own repeat.
-func checkDayIsNamed(request url.Values) error {
-	if !hasID(request) && request.Get("session") == "" {
-		return errors.New("new-day needs an id, so that a repeat begins no further day; give --id (request_id), " +
-			"such as the date, or name the next session with --feed-session (session)")
+// checkDayIsNamed refuses a new-day that could not be told from its own repeat. After end-day no id
+// is needed, because a repeat would find the next day open.
+func checkDayIsNamed(m *book.Market, request url.Values) error {
+	if hasID(request) || request.Get("session") != "" || m.Phase() == book.EndOfMessages && m.NextDay() == "" {
+		return nil
 	}
-	return nil
+	return BadRequest{fmt.Errorf("the day %s has not ended, so new-day needs an id, with which a repeat begins no "+
+		"further day; give --id (request_id), such as the date, or name the next session with --feed-session "+
+		"(session)", cmp.Or(m.NextDay(), m.FeedSession()))}
 }
 
 func serveNewDay(r Replica, request url.Values) (_ any, err error) {
@@ -133,9 +135,6 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 		if reset, err = strconv.ParseBool(request.Get("reset")); err != nil {
 			return nil, BadRequest{errors.New("reset: use true or false")}
 		}
-	}
-	if err := checkDayIsNamed(request); err != nil {
-		return nil, BadRequest{err}
 	}
 	repeated := false
 	if err := r.Read(func(m *book.Market, _ bool) {
@@ -150,6 +149,9 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 		if m.Behaviour() < book.DayBehaviour {
 			return nil, fmt.Errorf("%s: a new day needs cluster version %d (`behaviour`) on all replicas; try again "+
 				"when exchange status shows it", r.Outdated(), book.DayBehaviour)
+		}
+		if err := checkDayIsNamed(m, request); err != nil {
+			return nil, err
 		}
 		if session, err = config.SessionAfter(m.FeedSession(), session); err != nil {
 			return nil, err

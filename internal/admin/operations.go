@@ -21,7 +21,7 @@ var marketOperations = []*Operation{
 can be used again. The feed's session ends, and the next one begins with the instruments and the orders that stay. It
 is one command: all of it is done, or nothing. To begin days on a schedule, use [day] in the configuration.
 
-Give --id or --feed-session. A repeat with the same value begins no further day.`,
+Give --id or --feed-session, unless end-day has ended the day. A repeat with the same value begins no further day.`,
 		Example: "  exchange admin new-day --id 2027-03-01\n  exchange admin new-day --feed-session DAY0000007 --numbers reset",
 		Parameters: []Parameter{
 			{Key: "session", Flag: "feed-session", Usage: "id of the feed's next session, 1 to 10 letters and digits (default: the number at the end of the current one, plus 1)"},

@@ -37,6 +37,21 @@ func TestANewDayWithAnIDBeginsOnceWhereverTheLeaderDies(t *testing.T) {
 	}
 }
 
+func TestANewDayWithoutAnIDBeginsOnceAfterEndDay(t *testing.T) {
+	r := openMarket()
+	for r.Phase() != book.EndOfMessages {
+		r.apply(EndOfDay(r.Market, nil)...)
+	}
+	if err := serve(t, r, "new-day"); err != nil {
+		t.Fatal(err)
+	}
+	begun := r.FeedSession()
+	err := serve(t, r, "new-day")
+	if err == nil || !strings.Contains(err.Error(), "needs an id") || r.FeedSession() != begun {
+		t.Errorf("the repeat: %v; the session was %s, and is %s", err, begun, r.FeedSession())
+	}
+}
+
 func TestANamedDayBeginsOnceWhereverTheLeaderDies(t *testing.T) {
 	for commands, died := 0, true; died; commands++ {
 		r := openMarket()
