@@ -70,6 +70,7 @@ set up TLS, or on a private network set allow_plain. For a cluster with TLS, use
 The sample FIX sessions can log on once you have given them passwords.
 
 --short prints only what a first cluster needs, in 25 lines: three hosts, two instruments and two FIX sessions.
+It allows ports without TLS, so it is only for a trial or a private network.
 Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you can try it on one Linux machine.`,
 		Example: `  exchange config print-defaults > replica-1.toml
   exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 > replica-1.toml
@@ -120,7 +121,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 			if err := plain.Check(); err != nil {
 				return err
 			}
-			if cfg.Check() != nil {
+			if !short && cfg.Check() != nil {
 				fmt.Fprintln(c.ErrOrStderr(), "The replica does not start until its ports have TLS: "+
 					"see exchange config init. On a private network, you can instead set "+
 					"allow_plain in replication, gateway, feed and web.")

@@ -25,11 +25,11 @@ fix_sessions = [ # to log on: exchange admin session change CLIENT1 --generate-p
   {sender="CLIENT1", target="EXCHANGE", participant="FIRM1", may_reset=true},
   {sender="CLIENT2", target="EXCHANGE", participant="FIRM2", may_reset=true},
 ]
-# Ports that other hosts reach need TLS (exchange config init), or on a private network:
-# replication.allow_plain = true
-# gateway.allow_plain = true
-# feed.allow_plain = true
-# web.allow_plain = true
+# No TLS. Use this only on a private network. For TLS: exchange config init
+replication.allow_plain = true
+gateway.allow_plain = true
+feed.allow_plain = true
+web.allow_plain = true
 `))
 
 // EncodeShort writes a short file to start from. It takes only the id, the directory and the

@@ -56,19 +56,20 @@ func TestShortConfigurationStarts(t *testing.T) {
 	}
 }
 
-// A printed file has no password, and opens no port to other hosts until the operator allows that.
+// A printed file has no password. The long one opens no port to other hosts until the operator
+// allows that, and the short one is for a private network.
 func TestPrintedConfigurationsForOtherHosts(t *testing.T) {
-	allowing := strings.NewReplacer("allow_plain = false", "allow_plain = true",
-		"# replication.", "replication.", "# gateway.", "gateway.", "# feed.", "feed.", "# web.", "web.")
-	for _, short := range []string{"--short=true", "--short=false"} {
-		text, errs, _ := run(t, "", "config", "print-defaults", short, "--id", "2",
-			"--hosts", "10.0.0.1,10.0.0.2,10.0.0.3")
-		if strings.Contains(text, "change-me") || !strings.Contains(errs, "allow_plain") {
-			t.Errorf("%s:\n%s%s", short, text, errs)
-		}
-		dir := t.TempDir()
-		writeFiles(t, dir, map[string]string{"printed": text, "allowed": allowing.Replace(text)})
-		refused(t, exitCannotRun, []string{"config", "check", filepath.Join(dir, "printed")}, "without TLS")
-		expectOutput(t, 0, []string{"config", "check", filepath.Join(dir, "allowed")}, "replica 2 of 3")
+	args := []string{"config", "print-defaults", "--id", "2", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3"}
+	long, errs, _ := run(t, "", args...)
+	short := succeeds(t, "", append(args, "--short")...)
+	if strings.Contains(long+short, "change-me") || !strings.Contains(errs, "allow_plain") {
+		t.Errorf("%s%s%s", long, short, errs)
+	}
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"long": long, "short": short,
+		"allowed": strings.ReplaceAll(long, "allow_plain = false", "allow_plain = true")})
+	refused(t, exitCannotRun, []string{"config", "check", filepath.Join(dir, "long")}, "without TLS")
+	for _, name := range []string{"short", "allowed"} {
+		expectOutput(t, 0, []string{"config", "check", filepath.Join(dir, name)}, "replica 2 of 3")
 	}
 }
