@@ -16,11 +16,12 @@ import (
 	"exchange/internal/records"
 )
 
-// withFees has two days. FIRM1 has funds and FIRM2 has none; FIRM3 gets the fees.
+// withFees has two days. FIRM1 has funds and FIRM2 trades on credit; FIRM3 gets the fees.
 func withFees(t *testing.T) *venue {
 	v := newVenue(t, t.TempDir())
 	v.record(book.InstrumentFees{Name: "ABC", FeeRates: book.FeeRates{Maker: 1000, Taker: 2500}, FeesTo: "FIRM3",
 		MarketCurrency: "USD"})
+	v.record(book.ParticipantTerms{Name: "FIRM2", AccountTerms: book.AccountTerms{WithoutCover: true}})
 	v.record(book.Transfer{ID: "wire", Participant: "FIRM1", Currency: "USD", Amount: "1000", MarketCurrency: "USD"})
 	trade := func(id string) {
 		v.send(bob, order(name("b"+id), book.Sell, abc, 10, 2000, book.Day))
