@@ -135,7 +135,10 @@ func (d longDay) run(client func(context.Context)) (end func()) {
 }
 
 func (d longDay) get(id int, path string) string {
-	answer, err := (&http.Client{Timeout: time.Minute}).Get("http://" + d.c.HTTP()[id] + path)
+	request, err := http.NewRequestWithContext(d.ctx, http.MethodGet, "http://"+d.c.HTTP()[id]+path, nil)
+	d.must(err)
+	request.Header.Set(config.TokenHeader, d.c.Base().Token())
+	answer, err := (&http.Client{Timeout: time.Minute}).Do(request)
 	if err != nil {
 		return ""
 	}
