@@ -87,6 +87,7 @@ func TestOlderIDsAreKnownAllDay(t *testing.T) {
 			expectOutput(t, 0, []string{"restore", backup, "-c", c.Config(id)})
 		}
 	}, 1, 2, 3)
+	succeeds(t, "", "admin", "resume", "--dir", c.Dir())
 	end = d.run(d.client.Run)
 	d.check()
 

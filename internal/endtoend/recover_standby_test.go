@@ -72,7 +72,7 @@ func TestAnotherClusterAtAVotersAddressBlocksNoTakeOver(t *testing.T) {
 	d.end(1)
 	other := d.cfg[1]
 	other.Cluster, other.Dir, other.Members = "other", t.TempDir(), other.Members[:1]
-	d.launch(1, program, "serve", "-c", fileWith(t, other))
+	d.launch(1, program, "serve", "-c", fileWith(t, other), "--found")
 	d.until("the other cluster runs", func() bool {
 		status, _ := d.ask(1, "/readyz")
 		return status == 200
