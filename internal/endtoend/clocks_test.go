@@ -24,8 +24,13 @@ type clocked struct {
 	stops map[int]func()
 }
 
+// onCredit lets the firms of the FIX session and the OUCH account trade beside firms with funds.
+func onCredit(c *config.Config) {
+	c.ParticipantLimits = map[string]config.ParticipantLimits{"P1": {WithoutCover: true}, "P2": {WithoutCover: true}}
+}
+
 func newClocked(t *testing.T) *clocked {
-	c := &clocked{durable: newDurable(t).withOUCH(func(*config.Config) {}), dir: t.TempDir(), stops: map[int]func(){}}
+	c := &clocked{durable: newDurable(t).withOUCH(onCredit), dir: t.TempDir(), stops: map[int]func(){}}
 	t.Cleanup(c.stop)
 	return c
 }
@@ -50,6 +55,9 @@ func (c *clocked) boot(ids ...int) {
 			leash.Close()
 			_ = shell.Wait()
 		}
+	}
+	if !c.begun.Load() {
+		succeeds(c.t, "", "found", "-c", c.file[1])
 	}
 	c.leader(0)
 }

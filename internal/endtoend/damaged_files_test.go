@@ -86,6 +86,7 @@ func (h *harmed) playDays() {
 	admin := func(words ...string) string {
 		return succeeds(h.t, "", append([]string{"admin", "-c", h.file[1]}, words...)...)
 	}
+	admin("participant", "change", "P1", "--without-cover")
 	admin("participant", "add", "ANN")
 	h.ann = decoded[rest.Key](h.t, admin("key", "add", "ANN", "--json"))
 	for day := 1; day <= 4; day++ {
