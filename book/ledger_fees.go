@@ -219,8 +219,8 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 // old orders. An order from before a rise of the rates pays no more than its FeeBound, while the
 // other side could get the full current rebate. So the rebate is lowered until the trade costs the
 // participant that collects the fees no more than it would at the current rates. The arguments are
-// the rates of the trade's two sides, and the sum of their current rates without the FeeBounds. With
-// a sum of 0, the trade costs that participant nothing.
+// the rates of the trade's two sides, and the sum of their current rates without the FeeBounds.
+// With a sum of 0, the trade costs that participant nothing.
 func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
 	for side, rate := range rates {
 		if rate < 0 {

@@ -46,7 +46,8 @@ func (m *Market) refuseUncovered(session uint16) Reason {
 
 // linkedTo returns what follows from keeping further currencies: those currencies together with the
 // linked ones, and the instruments that get their first kept currency. It changes nothing. A
-// removed instrument links no currencies, but is in the result, because its trades can be cancelled.
+// removed instrument links no currencies, but is in the result, because its trades can be
+// cancelled.
 func (m *Market) linkedTo(currencies []string, marketCurrency string) (all map[string]bool, instruments []uint16) {
 	all = map[string]bool{}
 	for _, currency := range currencies {

@@ -103,7 +103,7 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 			if e.Kind == book.Accepted { // a command may execute several orders that have waited
 				reference = a.reference()
 			}
-			// A Logon that resets the numbers answers its session's waiting requests at once (seed 24).
+			// A Logon that resets the numbers answers its waiting requests at once (seed 24).
 			if (e.Kind == book.Rejected || e.Kind == book.CancelRejected) && e.Reason == book.AuctionUnderWay &&
 				c.Kind != book.Logon {
 				a.w.violated("command %d: a request is rejected instead of waiting for the auction", e.Index)
