@@ -136,6 +136,13 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // The file that config prints is one that serve reads. It serves no other host until it is edited.
 func TestPrintedConfiguration(t *testing.T) {
 	out, err := testprogram.Command(t.Context(), program, "redis", "config", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--id", "2").Output()

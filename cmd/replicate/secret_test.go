@@ -13,13 +13,6 @@ import (
 	"exchange/internal/replicate/memcached"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // statusAt is the status of the answer at a member's port state.
 func statusAt(t *testing.T, m cluster.Member, path string, h http.Header) int {
 	t.Helper()

@@ -12,8 +12,8 @@ import (
 // token. A Cluster is the operator of its replicas, so it makes the request and provides the token.
 
 const (
-	// bootstrapRequest is the request of `exchange found`. replica.RequestFounding sends it too, but
-	// cannot use Options.Dial.
+	// bootstrapRequest is the request of `exchange found`. replica.RequestFounding sends it too,
+	// but cannot use Options.Dial.
 	bootstrapRequest = replicaapi.MembersPath + "?found"
 	// A request expires after a few seconds, so it is repeated once in bootstrapRenewal. A replica
 	// that does not listen yet is asked again after bootstrapRetry.

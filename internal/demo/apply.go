@@ -153,8 +153,8 @@ func (c *changes) setCover([]admin.Change) error {
 		_, err := c.perform("/v1/require-cover", url.Values{"state": {"on"}})
 		return err
 	}
-	// The leader refuses this if every instrument has a currency that is kept in balances. That does
-	// no harm, because the firms without funds are exempt by now.
+	// The leader refuses this if every instrument has a currency that is kept in balances. That
+	// does no harm, because the firms without funds are exempt by now.
 	_, _ = c.perform("/v1/require-cover", url.Values{"state": {"off"}})
 	return nil
 }

@@ -41,7 +41,7 @@ func installOlder(t *testing.T) *oldVenue {
 	venue, hosts := t.TempDir(), []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}
 	v.older("config", "init", "--hosts", strings.Join(hosts, ","), "--out", venue)
 	base := testprogram.BasePort(t, hosts...)
-	// The files use ports from 9101 to 9253. The test has a hundred, and each member's end in its id.
+	// The files use ports from 9101 to 9253. The test has only a hundred.
 	movePort := func(port string) string {
 		n, _ := strconv.Atoi(port[1:5])
 		return fmt.Sprint(":", base+(n-9100)/10*4+n%10, `"`)

@@ -220,7 +220,7 @@ func (f *funds) report(m *book.Market, e *book.Event) {
 			f.w.violated("command %d: an order of %s in %s needs no deposit, and is refused", e.Index, firm, in.Name)
 		}
 	case e.Kind == book.Filled && needsDeposit && f.isInBalances(paid):
-		f.w.violated("command %d: %s trades %s without cover", e.Index, firm, in.Name)
+		f.w.violated("command %d: %s trades %s without buying power", e.Index, firm, in.Name)
 	case e.Reason == book.InsufficientFunds:
 		f.w.came[uncoveredOrders]++
 		if !f.funded[firm] || cost(e.Side, e.Price, e.Qty) <= f.available(pays) {
