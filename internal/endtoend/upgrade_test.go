@@ -182,6 +182,7 @@ func (s *served) writeOlder(keys ...string) {
 		for _, key := range keys {
 			older[key] = withoutZeros(newer[key])
 		}
+		older["gateway"].(map[string]any)["allow_no_credentials"] = true
 		text, _ = toml.Marshal(older)
 		if err := os.WriteFile(s.file[id], text, 0o600); err != nil {
 			s.t.Fatal(err)
