@@ -165,7 +165,7 @@ func TestAHostJoinsDuringAnUpgrade(t *testing.T) {
 		t.Fatalf("a client of the new host:\n%s%s", out, errs)
 	}
 	u.others++
-	u.says(0, "admin member remove 3", "remove member 3")
+	u.says(0, "admin member remove 3 --yes", "remove member 3")
 	u.votes(3)
 	u.finish()
 }
@@ -175,7 +175,7 @@ func TestAHostJoinsDuringAnUpgrade(t *testing.T) {
 func TestUpgradeAfterAChangeOfMembers(t *testing.T) {
 	u, four := startOlder(t, *lastProgram), t.TempDir()
 	u.add(4, *lastProgram, four, 1)
-	u.says(0, "admin member remove 3", "remove member 3")
+	u.says(0, "admin member remove 3 --yes", "remove member 3")
 	delete(u.addresses, 3)
 	u.upgrade(2, 3)
 	id := u.clusterID()

@@ -141,8 +141,8 @@ func TestAVenueUpgradeByTheChangelogLosesNoOrder(t *testing.T) {
 	u := &upgrading{served: v.served, streams: []*orderStream{v.stream("ANN"), v.stream("BOB"), v.stream("BANK")}}
 	stop := keepTrading(t, u.streams)
 	u.trade()
-	saysInOrder(t, v.doctor(), "records.days", "participant change BANK --without-cover",
-		"session change 'BOB>EXCHANGE' --generate-password", "--id", "--yes", "--role", "client_oid")
+	saysInOrder(t, v.doctor(), "records.days", "participant change", "BANK --without-cover",
+		"session change", "'BOB>EXCHANGE' --generate-password", "--id", "--yes", "--role", "client_oid")
 	v.olderAdmin("participant change BANK --without-cover")
 	v.setPassword("BOB")
 	if out := v.doctor(); regexp.MustCompile(`problem +upgrade`).MatchString(out) {
