@@ -32,10 +32,16 @@ func upgradeChecks(api *remote.Client, cfg *config.Config) []Check {
 		return append(all, Check{"upgrade", Problem, "the market could not be checked: " + brief(err),
 			"run doctor again before you upgrade"})
 	}
-	for _, name := range uncovered(market, funds, cfg.Web.Quote) {
-		all = append(all, Check{"upgrade: cover", Problem,
-			name + " has no deposit, so after the upgrade its orders cannot trade wherever funds are kept",
-			fmt.Sprintf("book a deposit, or run `exchange admin participant change %s --without-cover`", name)})
+	// Only the operator knows which of them trade on credit, and which have just not paid in yet.
+	if names := uncovered(market, funds, cfg.Web.Quote); len(names) > 0 {
+		all = append(all, Check{"upgrade: buying power", Warning,
+			"without a deposit, these participants will no longer trade where funds are kept: " + strings.Join(names, ", "),
+			"a customer who has yet to pay in needs no step; only for a firm that trades on credit, run " +
+				"`exchange admin participant change NAME --without-cover`"})
+	}
+	if paysRebates(market) {
+		all = append(all, Check{"upgrade: rebates", Warning, "a rebate will be at most the fee of the trade's other side",
+			"check that your rates give no higher rebate"})
 	}
 	for _, s := range market.FIXSessions {
 		if s.PasswordHash == "" && s.Certificate == "" && !cfg.Gateway.AllowNoCredentials {
@@ -75,12 +81,34 @@ func changedDefaults(cfg *config.Config, s *replicaapi.Status) (all []Check) {
 			fmt.Sprintf("days will no longer be removed after %d days, and a full disk will stop new orders", s.Records.KeepDays),
 			"run `exchange records move` daily, or set records.days"})
 	}
+	if s.Records != nil && cfg.Records.Days == s.Records.KeepDays && cfg.Records.Days < config.UnlimitedDays {
+		all = append(all, Check{"upgrade: records", Warning,
+			fmt.Sprintf("the file limits the records to %d days, so older ledgers will still be deleted", cfg.Records.Days),
+			"to keep every day, delete records.days, records.max_bytes and journal.archive_bytes from the file"})
+	}
+	if cfg.HasReferenceData() || len(cfg.Operators) > 0 {
+		all = append(all, Check{"upgrade: file", Warning,
+			"a reload or restart will no longer change reference data, or end a login that you delete from the file",
+			"after each such edit, run `exchange admin apply FILE`"})
+	}
 	if !s.Strict {
 		all = append(all, Check{"upgrade: administration", Warning,
 			"the port http will refuse administration without a login, and empty replicas will wait",
 			"give each script and bridge -c FILE or an operator's login, and bootstrap new clusters with `exchange found`"})
 	}
 	return all
+}
+
+// paysRebates reports whether an instrument or a participant has a negative fee rate.
+func paysRebates(market *config.Config) bool {
+	var rates []string
+	for _, i := range market.Instruments {
+		rates = append(rates, i.MakerFee, i.TakerFee)
+	}
+	for _, p := range market.ParticipantLimits {
+		rates = append(rates, p.MakerFee, p.TakerFee)
+	}
+	return slices.ContainsFunc(rates, func(rate string) bool { return strings.HasPrefix(rate, "-") })
 }
 
 // askMarket returns the leader's reference data and balances.

@@ -141,11 +141,11 @@ func TestAVenueUpgradeByTheChangelogLosesNoOrder(t *testing.T) {
 	u := &upgrading{served: v.served, streams: []*orderStream{v.stream("ANN"), v.stream("BOB"), v.stream("BANK")}}
 	stop := keepTrading(t, u.streams)
 	u.trade()
-	saysInOrder(t, v.doctor(), "records.days", "participant change", "BANK --without-cover",
+	saysInOrder(t, v.doctor(), "records.days", "kept: BANK;", "NAME --without-cover",
 		"session change", "'BOB>EXCHANGE' --generate-password", "--id", "--yes", "--role", "client_oid")
 	v.olderAdmin("participant change BANK --without-cover")
 	v.setPassword("BOB")
-	if out := v.doctor(); regexp.MustCompile(`problem +upgrade`).MatchString(out) {
+	if out := v.doctor(); regexp.MustCompile(`upgrade: (password|buying power)`).MatchString(out) {
 		t.Errorf("doctor still misses a step:\n%s", out)
 	}
 	v.upgrade(u.trade)
