@@ -42,7 +42,7 @@ await step('orders and trades have their fees', async () => {
 });
 
 admin('withdraw ANN EUR 99.5 --id wire-2');
-admin('new-day', '--id', 'second');
+admin('new-day --id second');
 
 await step('fetchLedger', async () => {
   const rows = (await ann.fetchLedger('EUR')).sort((a, b) => b.after - a.after);
