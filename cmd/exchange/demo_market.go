@@ -80,18 +80,24 @@ func readAdminLine(a *market.Action) error {
 // completeAction adds the flags that protect an operator from a repetition or a slip. The demo runs
 // an action once in each round, and nobody is there to answer a question.
 func completeAction(a *market.Action, c *cobra.Command) error {
-	flag, value := "", ""
-	switch a.Operation {
-	case "deposit", "withdraw", "transfer", "new-day":
-		flag, value = "id", "action-"+rand.Text()[:12]
-	case "end-day", "trade correct":
-		flag, value = "yes", "true"
+	var flags [][2]string
+	if slices.Contains([]string{"deposit", "withdraw", "transfer", "new-day"}, a.Operation) {
+		flags = append(flags, [2]string{"id", "action-" + rand.Text()[:12]})
 	}
-	if flag == "" || c.Flags().Changed(flag) {
-		return nil
+	if slices.Contains([]string{"transfer", "end-day", "trade correct"}, a.Operation) {
+		flags = append(flags, [2]string{"yes", "true"})
 	}
-	a.Words = slices.Insert(a.Words, 0, "--"+flag+"="+value)
-	return c.Flags().Set(flag, value)
+	for _, flag := range flags {
+		name, value := flag[0], flag[1]
+		if c.Flags().Changed(name) {
+			continue
+		}
+		a.Words = slices.Insert(a.Words, 0, "--"+name+"="+value)
+		if err := c.Flags().Set(name, value); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // typedParameters returns a command's arguments and flags by the keys of its operation. Unlike
