@@ -42,7 +42,7 @@ func (k *Keeper) askOthers(ctx context.Context, peers iter.Seq[Peer]) (o others)
 		if h.Short {
 			h.Own = nil
 		}
-		found.elsewhere = append(found.elsewhere, h.readable()...)
+		found.elsewhere = append(found.elsewhere, h.readable())
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -430,7 +430,7 @@ func (r *member) addStatements(t *testing.T, first uint64) string {
 
 // largeDays makes each of three finished days count as leastRoom at each replica.
 func largeDays(t *testing.T) (v *venue, one, two *member) {
-	v = newVenue(t, 2, smallSegments)
+	v = newVenue(t, 3, smallSegments)
 	v.days(4, 60)
 	for _, r := range v.replicas {
 		for day := 1; day <= 3; day++ {
@@ -507,7 +507,7 @@ func TestTheLastCopyStaysOnAFullDisk(t *testing.T) {
 	leaveFree(3*keepFree, "", false)
 }
 
-func TestTwoShortReplicasKeepOneCopy(t *testing.T) {
+func TestTwoShortReplicasKeepTwoCopies(t *testing.T) {
 	t.Parallel()
 	v, one, two := largeDays(t)
 	one.leaveFree(one.policy.KeepFree - 1<<20)
@@ -516,7 +516,7 @@ func TestTwoShortReplicasKeepOneCopy(t *testing.T) {
 		t.Error("the replica holds up orders before it has tried to make room")
 	}
 	// The second disk runs short after its replica has answered, and before the first one removes.
-	one.keeper.askOthers(t.Context(), slices.Values([]Peer{two.peer(nil)}))
+	one.keeper.askOthers(t.Context(), slices.Values([]Peer{two.peer(nil), v.replicas[2].peer(nil)}))
 	two.leaveFree(0)
 	must(t, two.tend())
 	one.keeper.Trim()
@@ -528,8 +528,8 @@ func TestTwoShortReplicasKeepOneCopy(t *testing.T) {
 	}
 	v.expectWhole(v.open(two.dir), Span{}, v.trades)
 
-	// If the other copy is lost after all, the records must not simply begin later.
-	must(t, os.RemoveAll(two.folder(1)))
+	// If the other copies are lost after all, the records must not simply begin later.
+	must(t, errors.Join(os.RemoveAll(two.folder(1)), os.RemoveAll(v.replicas[2].folder(1))))
 	for _, r := range v.replicas {
 		r.leaveFree(3 * r.policy.KeepFree)
 		must(t, r.keeper.Scrub(t.Context()))

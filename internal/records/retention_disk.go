@@ -9,7 +9,7 @@ import (
 // less than Policy.KeepFree free, it takes these steps:
 //
 //  1. It removes files for statements, which it can make again (statements.go).
-//  2. It removes the parts that another replica has, and fetches them again when there is room.
+//  2. It removes the parts that two other replicas have, and fetches them again when there is room.
 //  3. It reports that it lacks room (Keeper.LacksRoom). The leader refuses new orders if too few
 //     voters have room.
 //
@@ -28,16 +28,26 @@ const (
 // removed. It is zero while the disk has enough room.
 type shortage struct {
 	since time.Time
-	// elsewhere lists the entries that were safe at other replicas, and asked is when those
-	// replicas were asked.
-	elsewhere []Entries
+	// elsewhere lists, for each other replica, the entries that were safe there. The field asked is
+	// when those replicas were asked.
+	elsewhere [][]Entries
 	asked     time.Time
 }
 
-// isElsewhere reports whether other replicas with enough room have recently had all entries from
-// first to last.
+// copiesKept is how many other replicas must have an entry before a short disk gives it up. The
+// entry then still survives the loss of one host.
+const copiesKept = 2
+
+// isElsewhere reports whether copiesKept other replicas with enough room have recently had all
+// entries from first to last.
 func (s shortage) isElsewhere(now time.Time, first, last uint64) bool {
-	return now.Sub(s.asked) < answersLast && covers(s.elsewhere, first, last)
+	copies := 0
+	for _, entries := range s.elsewhere {
+		if covers(entries, first, last) {
+			copies++
+		}
+	}
+	return now.Sub(s.asked) < answersLast && copies >= copiesKept
 }
 
 func (k *Keeper) knownShortage() shortage {
@@ -78,7 +88,7 @@ func (r *trimPass) spare() int64 { return r.onDisk - bytesOf(r.parts) }
 // canShrink reports whether the records are large enough that the removal of a part would help.
 func (r *trimPass) canShrink() bool { return len(r.parts) > 1 && bytesOf(r.parts) > leastRoom }
 
-// freeDisk removes parts that another replica has, the oldest first, until the disk has room.
+// freeDisk removes parts that other replicas have, the oldest first, until the disk has room.
 func (r *trimPass) freeDisk() error {
 	known := r.knownShortage()
 	for _, p := range slices.Clone(r.parts) {
