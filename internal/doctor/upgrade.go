@@ -33,9 +33,11 @@ func upgradeChecks(api *remote.Client, cfg *config.Config) []Check {
 			"run doctor again before you upgrade"})
 	}
 	// Only the operator knows which of them trade on credit, and which have just not paid in yet.
-	if names := uncovered(market, funds, cfg.Web.Quote); len(names) > 0 {
+	symbols, names := instrumentsWithDeposits(market, funds, cfg.Web.Quote), withoutDeposit(market, funds)
+	if !funds.CoverRequired && len(symbols) > 0 && len(names) > 0 {
 		all = append(all, Check{"upgrade: buying power", Warning,
-			"without a deposit, these participants will no longer trade where funds are kept: " + strings.Join(names, ", "),
+			fmt.Sprintf("where funds are kept (%s), participants without a deposit will no longer trade: %s",
+				named(symbols, len(symbols)), strings.Join(names, ", ")),
 			"a customer who has yet to pay in needs no step; only for a firm that trades on credit, run " +
 				"`exchange admin participant change NAME --without-cover`"})
 	}
@@ -128,31 +130,25 @@ func askMarket(api *remote.Client, addresses map[int]string) (*config.Config, *a
 	return market, funds.(*admin.Balances), nil
 }
 
-// uncovered returns the participants that trade today, and whose orders lack cover in some
-// instrument once the cluster version has risen. It follows Market.beginCover in package book.
-func uncovered(market *config.Config, funds *admin.Balances, currency string) []string {
-	if funds.CoverRequired || !tradesKeptCurrency(market, funds, currency) {
-		return nil
-	}
+// withoutDeposit returns the participants that are neither pre-funded nor exempt.
+func withoutDeposit(market *config.Config, funds *admin.Balances) []string {
 	return slices.DeleteFunc(slices.Clone(market.Participants), func(name string) bool {
 		return slices.Contains(funds.Participants, name) || market.ParticipantLimits[name].WithoutCover
 	})
 }
 
-// tradesKeptCurrency reports whether an instrument has a currency that is kept in balances. Fees
-// that nobody has deposited do not count.
-func tradesKeptCurrency(market *config.Config, funds *admin.Balances, currency string) bool {
-	traded, getsFees, deposited := map[string]bool{}, map[string]bool{}, map[string]bool{}
-	for _, i := range market.Instruments {
-		if t, err := i.Terms(); err == nil {
-			base, quote := t.Moves(currency)
-			traded[base], traded[quote], getsFees[i.FeesTo] = true, true, true
-		}
-	}
+// instrumentsWithDeposits returns the symbols whose base or quote has been deposited. The rise of
+// the cluster version keeps those currencies, and the ones linked to them (book/order_cover.go).
+func instrumentsWithDeposits(market *config.Config, funds *admin.Balances, currency string) (symbols []string) {
+	deposited := map[string]bool{}
 	for _, s := range funds.Currencies {
 		deposited[s.Currency] = s.Deposited != "0" && !strings.HasPrefix(s.Deposited, "-")
 	}
-	return slices.ContainsFunc(funds.Balances, func(b admin.Balance) bool {
-		return traded[b.Currency] && (deposited[b.Currency] || !getsFees[b.Participant])
-	})
+	for _, i := range market.Instruments {
+		t, err := i.Terms()
+		if base, quote := t.Moves(currency); err == nil && (deposited[base] || deposited[quote]) {
+			symbols = append(symbols, i.Symbol)
+		}
+	}
+	return symbols
 }

@@ -141,7 +141,7 @@ func TestAVenueUpgradeByTheChangelogLosesNoOrder(t *testing.T) {
 	u := &upgrading{served: v.served, streams: []*orderStream{v.stream("ANN"), v.stream("BOB"), v.stream("BANK")}}
 	stop := keepTrading(t, u.streams)
 	u.trade()
-	saysInOrder(t, v.doctor(), "records.days", "kept: BANK;", "NAME --without-cover",
+	saysInOrder(t, v.doctor(), "records.days", "(ABC)", "trade: BANK;", "NAME --without-cover",
 		"session change", "'BOB>EXCHANGE' --generate-password", "--id", "--yes", "--role", "client_oid")
 	v.olderAdmin("participant change BANK --without-cover")
 	v.setPassword("BOB")
