@@ -11,7 +11,7 @@ type CoverRule struct {
 
 func (r CoverRule) check(m *Market) (p Preview) {
 	if r.Required && !m.ledger.coverRequired {
-		p.Orders, _ = m.uncoveredIn(m.instrumentsWithoutKeptCurrency())
+		p.Orders = m.endedByCoverIn(m.instrumentsWithoutKeptCurrency())
 	}
 	return p
 }

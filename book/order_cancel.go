@@ -21,10 +21,13 @@ func (m *Market) findTarget() (slot uint32, request clientid.Place) {
 	request = m.ids.Look(c.Session, c.ClientID.raw())
 	reason, o := c.Reason, m.order(slot)
 	switch {
+	case reason == DisksFull && m.repeatsRequest(request, slot):
+		// The first request may have been executed.
+		reason = DuplicateClientID
 	case reason != NoReason:
 	case request.Numbered && !m.isOUCHRequest():
 		reason = UnsupportedOrder
-	case request.State != clientid.NeverSeen, c.Flags&PossResend != 0 && m.repeatsPastReplace(slot):
+	case m.repeatsRequest(request, slot):
 		reason = DuplicateClientID
 	case c.ClientID[0] != 0 && !request.Numbered && c.Kind != Cancel && m.idQuotaReason() != NoReason:
 		// A Cancel is exempt, so that an order can be cancelled even when the table of ids is full.
@@ -49,6 +52,11 @@ func (m *Market) findTarget() (slot uint32, request clientid.Place) {
 	}
 	m.refuseRequest(request, slot, over, reason)
 	return 0, clientid.Place{}
+}
+
+// repeatsRequest reports whether the market has already seen the command's client order id.
+func (m *Market) repeatsRequest(request clientid.Place, slot uint32) bool {
+	return request.State != clientid.NeverSeen || m.cmd.Flags&PossResend != 0 && m.repeatsPastReplace(slot)
 }
 
 // unknownOrderReason returns the reject reason for a request whose order was not found. That is

@@ -19,7 +19,7 @@ import (
 //     pre-funded, or exempt (AccountTerms.WithoutCover). A CoverRule extends this to all
 //     instruments.
 //  4. When open orders lose their cover, a sweep ends them. They are void until it reaches them.
-//  5. A FundsEnd releases the currencies that no balance has any more.
+//  5. A FundsEnd releases the currencies that the market no longer holds (heldCurrencies).
 //
 // Nobody confirms the rise of the cluster version, so it ends no order. The orders that lack cover
 // then stay open, and the operator can still exempt their participants. Until then they are void
@@ -131,20 +131,26 @@ func (m *Market) coverListing(number uint16) {
 }
 
 // beginCover is called when the cluster version begins to require cover. It keeps the currencies
-// that are in balances, unless they are only fees that nobody has deposited.
+// that the market holds.
 func (m *Market) beginCover() {
-	l, held := &m.ledger, map[string]bool{}
-	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
-		getsFees := m.venue.paysFeesTo(number)
-		for _, b := range l.accounts[number].balances {
-			if !b.isEmpty() && (!getsFees || l.deposited(b.Currency).negated().IsNegative()) {
-				held[b.Currency] = true
-			}
+	m.keep(m.heldCurrencies()...)
+	m.ledger.hasUncovered = true
+	m.recountUncovered()
+}
+
+// heldCurrencies returns the currencies whose deposits were not all withdrawn. In a market that has
+// never had fees, it adds those that are in balances. Elsewhere such a balance may be only fees.
+func (m *Market) heldCurrencies() (held []string) {
+	l := &m.ledger
+	if l.funded == 0 {
+		return nil
+	}
+	for _, s := range l.supplies {
+		if s.Deposited.negated().IsNegative() || !l.charges && s.Deposited != s.Unfunded {
+			held = append(held, s.Currency)
 		}
 	}
-	m.keep(slices.Collect(maps.Keys(held))...)
-	l.hasUncovered = true
-	m.recountUncovered()
+	return held
 }
 
 // recountUncovered clears ledger.hasUncovered once no open order lacks cover.
@@ -168,19 +174,13 @@ func (m *Market) endUncoveredBeforeAuction(number uint16) {
 	}
 }
 
-// releaseCurrencies stops keeping the currencies that no balance has, except the linked ones.
+// releaseCurrencies stops keeping the currencies that are neither held nor linked to a held one.
 func (m *Market) releaseCurrencies() {
 	l := &m.ledger
 	if len(l.kept) == 0 {
 		return
 	}
-	var held []string
-	for _, s := range l.supplies {
-		if s.Deposited != s.Unfunded && l.keeps(s.Currency) {
-			held = append(held, s.Currency)
-		}
-	}
-	m.keepOnly(held)
+	m.keepOnly(slices.DeleteFunc(m.heldCurrencies(), func(c string) bool { return !l.keeps(c) }))
 }
 
 // countOrders counts a participant's open orders in some instruments.
@@ -221,26 +221,34 @@ func (m *Market) ordersNeedingCover(participant uint16) int {
 	return m.countOrders(m.instrumentsWhere(m.needsCover), participant)
 }
 
-// endUncoveredIn is called when some instruments have begun to need cover.
+// endedByCoverIn counts the orders that endUncoveredIn would end.
+func (m *Market) endedByCoverIn(instruments []uint16) int {
+	orders, _ := m.uncoveredIn(instruments)
+	if orders != 0 && m.ledger.hasUncovered {
+		all := slices.Concat(instruments, m.instrumentsWhere(m.needsCover))
+		slices.Sort(all)
+		orders, _ = m.uncoveredIn(slices.Compact(all))
+	}
+	return orders
+}
+
+// endUncoveredIn is called when some instruments have begun to need cover. If they have orders that
+// lack it, a sweep ends all such orders, including those from before cluster version 20.
 func (m *Market) endUncoveredIn(instruments []uint16) {
 	_, owners := m.uncoveredIn(instruments)
-	m.endUncovered(owners...)
-}
-
-// endUncoveredOf is called when a participant has lost its funds or its exemption.
-func (m *Market) endUncoveredOf(participant uint16) {
-	if m.ledger.accounts[participant].needsDeposit() && m.ordersNeedingCover(participant) != 0 {
-		m.endUncovered(participant)
-	}
-}
-
-// endUncovered starts a sweep of all orders that lack cover, if any participant has such orders.
-func (m *Market) endUncovered(owners ...uint16) {
 	for _, participant := range owners {
 		m.ledger.refused.set(participant, true)
 	}
 	if len(owners) != 0 {
 		m.sweep(sweep{whose: ofUncovered, why: NoDeposit})
+	}
+}
+
+// endUncoveredOf is called when a participant has lost its funds or its exemption.
+func (m *Market) endUncoveredOf(participant uint16) {
+	if m.ledger.accounts[participant].needsDeposit() && m.ordersNeedingCover(participant) != 0 {
+		m.ledger.refused.set(participant, true)
+		m.sweep(sweep{whose: ofUncovered, of: participant, why: NoDeposit})
 	}
 }
 
@@ -261,6 +269,43 @@ func (a Accounts) NewlyKept(t Transfer) []uint16 {
 	}
 	_, instruments := a.m.linkedTo([]string{t.Currency}, cmp.Or(a.m.ledger.marketCurrency, t.MarketCurrency))
 	return instruments
+}
+
+// EndedByListing counts, for each of some new instruments, the open orders that would lose their
+// cover because it exchanges a kept currency for another one. The instruments are listed together,
+// so one may continue the link that another has made.
+func (a Accounts) EndedByListing(specs ...InstrumentSpec) []int {
+	m, l, orders := a.m, &a.m.ledger, make([]int, len(specs))
+	if len(l.kept) == 0 {
+		return orders
+	}
+	onCredit, added := map[string]bool{}, map[string]bool{}
+	for _, number := range m.instrumentsWithoutKeptCurrency() {
+		base, quote := m.Currencies(number)
+		onCredit[base], onCredit[quote] = true, true
+	}
+	isKept := func(currency string) bool { return added[currency] || l.keeps(currency) }
+	var reached []uint16
+	for total, count := 0, -1; count != len(added); {
+		count = len(added)
+		for i := range specs {
+			further, other := l.currenciesOf(&specs[i])
+			if isKept(further) == isKept(other) {
+				continue
+			} else if isKept(further) {
+				further = other
+			}
+			added[further] = true
+			if onCredit[further] {
+				linked, instruments := m.linkedTo([]string{further}, l.marketCurrency)
+				maps.Copy(added, linked)
+				reached = append(reached, instruments...)
+				orders[i] = m.endedByCoverIn(reached) - total
+				total += orders[i]
+			}
+		}
+	}
+	return orders
 }
 
 // Uncovered returns the participants that still have open orders without cover from before cluster

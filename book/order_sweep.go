@@ -96,7 +96,7 @@ const (
 	ofAuction   // auction-only orders, except on-close orders that still wait outside the book
 	ofClose     // all auction-only orders: on-open, on-reopen and on-close
 	ofTIF       // orders whose time in force equals sweep.code
-	ofUncovered // orders that lack cover (order_cover.go)
+	ofUncovered // orders that lack cover (order_cover.go), of one participant if sweep.of is set
 	sweepScopes
 )
 

@@ -43,7 +43,8 @@ func (m *Market) selects(s *sweep, o *order) bool {
 	case ofTIF:
 		return o.TIF == s.code
 	case ofUncovered:
-		return m.lacksCover(m.accountOf(o.Session), o.Instrument)
+		return m.lacksCover(m.accountOf(o.Session), o.Instrument) &&
+			(s.of == 0 || m.sessions.All[o.Session].Participant == s.of)
 	}
 	return true
 }

@@ -99,7 +99,11 @@ func (r InstrumentChange) check(m *Market) (p Preview) {
 	if p.Reason != NoReason {
 		return p
 	} else if number == 0 {
-		return Preview{Reason: m.ref.listingReason(m.limits.Instruments, r.InstrumentSpec)}
+		p.Reason = m.ref.listingReason(m.limits.Instruments, r.InstrumentSpec)
+		if p.Reason == NoReason {
+			p.Orders = AccountsOf(m).EndedByListing(r.InstrumentSpec)[0]
+		}
+		return p
 	}
 	is := m.InstrumentEntry(number)
 	revised := r.Tick != is.Tick || r.Lot != is.Lot
