@@ -334,6 +334,7 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 // preview describes the changes, each with the orders that it would end.
 func (e *edit) preview(planned []reference.Change) error {
 	var touched []touchedEntry
+	var listed listings
 	for _, c := range planned {
 		if c.Action() == "" {
 			continue
@@ -342,10 +343,13 @@ func (e *edit) preview(planned []reference.Change) error {
 			Difference: c.Difference(), Understood: c.Understood(), returns: bringsBack(&c)}
 		if record := endingRecord(&c); record != nil {
 			touched = append(touched, touchedEntry{len(e.answer.Changes), c.From, record})
+		} else if r, is := c.Record().(book.InstrumentChange); is {
+			listed.changes = append(listed.changes, len(e.answer.Changes))
+			listed.specs = append(listed.specs, r.InstrumentSpec)
 		}
 		e.answer.Changes = append(e.answer.Changes, change)
 	}
-	return e.previewEffects(touched)
+	return cmp.Or(e.previewEffects(touched), e.previewListings(listed))
 }
 
 // changesInBatch is how many changes the leader proposes before the next orders.

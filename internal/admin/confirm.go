@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"strings"
 
 	"exchange/book"
 	"exchange/internal/failure"
@@ -49,15 +50,27 @@ func (e *tradeEdit) doubt(tick int64) string {
 }
 
 // confirmTransfer requires a yes for the first deposit of a currency, if that ends orders without
-// cover.
+// cover. It also requires one for a transfer that ends trading on credit: a deposit says that
+// trading is pre-funded, but a transfer may be only a rebate.
 func confirmTransfer(m *book.Market, t book.Transfer, request url.Values) error {
-	n := m.Preview(t).Orders
-	if n == 0 {
-		return nil
+	const exempt = " (exempt those that trade on credit with exchange admin participant change NAME " +
+		"--without-cover)"
+	p, accounts := m.Preview(t), book.AccountsOf(m)
+	var why []string
+	if p.Orders > 0 {
+		why = append(why, orders(int64(p.Orders))+" of participants without a deposit would end"+exempt)
 	}
-	return confirmed(request, fmt.Sprintf("%s of participants without a deposit would end "+
-		"(exempt those that trade on credit with exchange admin participant change NAME "+
-		"--without-cover)", orders(int64(n))))
+	if to := accounts.Holder(t.To); t.To != "" && p.Reason == book.NoReason {
+		if len(accounts.NewlyKept(t)) > 0 {
+			why = append(why, fmt.Sprintf("nobody has deposited %s, but it would be kept in balances, "+
+				"so that participants without a deposit could no longer trade in it", t.Currency))
+		}
+		if accounts.Terms(to).WithoutCover && !m.HasFunds(to) {
+			why = append(why, t.To+" trades on credit, but would become pre-funded, so that its orders "+
+				"would need buying power")
+		}
+	}
+	return confirmed(request, strings.Join(why, ", and "))
 }
 
 // confirmEndOfDay requires a yes if orders are open that would outlive the day.

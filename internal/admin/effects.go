@@ -61,6 +61,25 @@ func (e *edit) previewEffects(touched []touchedEntry) (err error) {
 	return err
 }
 
+// listings has the new instruments of a request, and their indexes in the answer's changes.
+type listings struct {
+	changes []int
+	specs   []book.InstrumentSpec
+}
+
+// previewListings adds to the answer the orders that would lose their cover by the new instruments.
+func (e *edit) previewListings(l listings) error {
+	if len(l.specs) == 0 {
+		return nil
+	}
+	return e.editor.Look(func(m *book.Market) {
+		for i, n := range book.AccountsOf(m).EndedByListing(l.specs...) {
+			e.answer.Changes[l.changes[i]].Orders = n
+			e.answer.Orders += n
+		}
+	})
+}
+
 func keysByParticipant(m *book.Market) map[string][]string {
 	keys := map[string][]string{}
 	for _, key := range m.APIKeys() {

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -53,7 +54,8 @@ deposits.` + heldPayoutsHelp,
 			"counts like a deposit." + heldPayoutsHelp,
 		Example: "  exchange admin transfer FIRM1 FIRM2 USD 250 --id move-17\n" +
 			"  exchange admin transfer HOUSE FIRM1 USD 12.50 --id refund-3 --json",
-		Parameters: []Parameter{{Key: "from"}, {Key: "to"}, yesFor("a transfer in a restored market")},
+		Parameters: []Parameter{{Key: "from"}, {Key: "to"},
+			yesFor("a transfer that ends trading on credit, or one in a restored market")},
 	}),
 	listTransfers, listLedger, requireCover, freeze, unfreeze,
 	strict(Operation{
@@ -105,6 +107,10 @@ it the same --id. exchange admin actions shows the ids.`
 var transferID = regexp.MustCompile(`^[A-Za-z0-9._:/-]{1,128}$`)
 
 func requestedTransfer(verb string, request url.Values) (t book.Transfer, err error) {
+	// A dry run books nothing, so any unused id will do.
+	if dry, _ := strconv.ParseBool(request.Get("dry_run")); dry && request.Get(TransferIDKey) == "" {
+		request.Set(TransferIDKey, rand.Text())
+	}
 	amount, err := book.ParseAmount(request.Get("amount"))
 	insist, wrongYes := strconv.ParseBool(cmp.Or(request.Get(YesKey), "false"))
 	t = book.Transfer{ID: request.Get(TransferIDKey),

@@ -171,13 +171,18 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 	return changeAfterCloses(r, commands, begun)
 }
 
-// awaitEarlierDay answers a repeated new-day, when the day of the first request has begun.
+// awaitEarlierDay answers a repeated new-day, when the day of the first request has begun. It
+// fails if that day has ended, because the caller would take success for an open market.
 func awaitEarlierDay(r Replica) (*MarketAnswer, error) {
 	a, err := awaitMarket(r, "", func(m *book.Market) bool { return m.NextDay() == "" && !m.Opening() })
-	if err == nil {
-		a.Repeated = true
+	if err != nil {
+		return nil, err
+	} else if a.Phase == string(rune(book.EndOfMessages)) {
+		return nil, fmt.Errorf("%s or session, and the day %s has ended, so the market stays closed; "+
+			"run exchange admin new-day with a new --id, or without one", repeatText, a.FeedSession)
 	}
-	return a, err
+	a.Repeated = true
+	return a, nil
 }
 
 // EndOfDay lists what the market is ready for of a day's end: M, at which the day's orders end and

@@ -23,6 +23,28 @@ func (r *dying) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	return err
 }
 
+func TestARepeatedNewDayFailsIfItsDayHasEnded(t *testing.T) {
+	for _, request := range []string{"new-day?request_id=a", "new-day?session=MON"} {
+		r := openMarket()
+		if err := serve(t, r, request); err != nil {
+			t.Fatal(err)
+		}
+		r.apply(book.Command{Kind: book.SystemEvent, Code: book.EndOfMarketHours},
+			book.Command{Kind: book.SystemEvent, Code: book.EndOfSystemHours},
+			book.Command{Kind: book.SystemEvent, Code: book.EndOfMessages})
+		if err := serve(t, r, request); err == nil || !strings.Contains(err.Error(), "stays closed") {
+			t.Errorf("%s: %v", request, err)
+		}
+	}
+}
+
+func TestADryRunOfADepositNeedsNoID(t *testing.T) {
+	expectAnswers(t, openMarket(), [][2]string{
+		{"deposit?participant=FIRM&currency=USD&amount=1&dry_run=true", "FIRM would have 1 USD"},
+		{"deposit?participant=FIRM&currency=USD&amount=1&dry_run=false", "the id is missing"},
+	})
+}
+
 func TestANewDayWithAnIDBeginsOnceWhereverTheLeaderDies(t *testing.T) {
 	for commands, died := 0, true; died; commands++ {
 		r := openMarket()
