@@ -64,12 +64,11 @@ func runPage(term *terminal, name string, p page, earlier bool) {
 			if line == "" || line[0] == '#' {
 				continue
 			}
+			if earlier {
+				line = upgradeSteps.Replace(line)
+			}
 			out, err := term.enter(line, input, shown)
-			if refusal, wrong := wrongResults[line]; earlier && wrong {
-				if err == nil || !strings.Contains(out, refusal) {
-					t.Errorf("%s:%d: %s must be refused, but prints\n%s", name, b.line, line, out)
-				}
-			} else if err != nil {
+			if err != nil {
 				t.Fatalf("%s:%d: %s: %v\n%s%s", name, b.line, line, err, out, term.warnings())
 			}
 			printed += out
