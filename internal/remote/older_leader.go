@@ -20,10 +20,12 @@ var (
 )
 
 // requestFor returns the request to send to a leader. During an upgrade, the leader may not check
-// whether the operation needs a yes. The operation then always needs one.
+// whether the operation needs a yes. The operation then always needs one. The leader is nil
+// only for a read.
 func requestFor(leader *replicaapi.Status, o *admin.Operation, request url.Values) (url.Values, error) {
 	unchecked := slices.Contains(uncheckedByOlderLeaders, o.Name)
-	if leader.Build.Behaviour >= book.SafeBehaviour || !unchecked && !slices.Contains(unaskedByOlderLeaders, o.Name) {
+	differs := unchecked || slices.Contains(unaskedByOlderLeaders, o.Name)
+	if !differs || leader.Build.Behaviour >= book.SafeBehaviour {
 		return request, nil
 	}
 	if unchecked && request.Get(admin.YesKey) != "true" && request.Get("dry_run") != "true" {
