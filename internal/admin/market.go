@@ -137,12 +137,11 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 		}
 	}
 	repeated := false
-	if err := r.Read(func(m *book.Market, _ bool) {
+	err = r.Read(func(m *book.Market, _ bool) {
 		repeated = session != "" && (session == m.FeedSession() || session == m.NextDay())
-	}); err != nil {
-		return nil, err
-	}
-	if repeated {
+	})
+	// If the read has failed, a repeat still begins no day: its session is refused below.
+	if err == nil && repeated {
 		return awaitEarlierDay(r)
 	}
 	commands := func(m *book.Market) (_ []book.Command, err error) {

@@ -296,10 +296,6 @@ func (v *Virtual) Handle(c *fasthttp.RequestCtx) bool { return v.r.web.Handle(c)
 // Submit puts a command into the inbox, as a gateway does. It returns false if the inbox is full.
 func (v *Virtual) Submit(c *book.Command) bool { return v.r.entry.Submit(c) }
 
-// SetSchedule replaces the replica's schedule with the one in c, as a restart with that
-// configuration would.
-func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = peers.PlanOf(c) }
-
 // Operate makes a leader propose the commands for an operator's request. It does not wait until
 // they are committed.
 func (v *Virtual) Operate(o *admin.Operation, request url.Values) error {

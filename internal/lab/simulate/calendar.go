@@ -20,12 +20,12 @@ type calendar struct {
 
 	shift         time.Time     // when the clocks are changed
 	before, after time.Duration // the zone's offsets from UTC
-	// beginsAt is the time since local midnight that is in force, and inFiles the one that the
-	// files have.
-	beginsAt, inFiles time.Duration
-	weekBegins        time.Weekday
-	resets            bool     // day.reset_numbers
-	rules             []string // by client: its own reset_numbers
+	// beginsAt is the time since local midnight that is in force, and wanted the one that the
+	// operator has asked for.
+	beginsAt, wanted time.Duration
+	weekBegins       time.Weekday
+	resets           bool     // day.reset_numbers
+	rules            []string // by client: its own reset_numbers
 	// resetsOnLogon is the client, from 1, that sends ResetSeqNumFlag with each Logon; 0: none
 	// does.
 	resetsOnLogon int
@@ -46,7 +46,7 @@ func (p *plan) drawDays(seed uint64, o *Options) {
 		shift: time.Date(2024, time.March, 31, 1, 0, 0, 0, time.UTC), before: time.Hour, after: 2 * time.Hour,
 		beginsAt: timesOfDay[rng.IntN(len(timesOfDay))],
 	}
-	c.inFiles = c.beginsAt
+	c.wanted = c.beginsAt
 	if rng.IntN(2) == 0 {
 		c.shift, c.before, c.after = time.Date(2024, time.October, 27, 1, 0, 0, 0, time.UTC), c.after, c.before
 	}
@@ -77,7 +77,7 @@ func (c *calendar) start() int64 { return c.shift.Add(-37 * time.Hour).UnixNano(
 // settings are the table [day] of the configuration.
 func (c *calendar) settings() config.Day {
 	return config.Day{
-		BeginsAt: clockTime(c.inFiles), TimeZone: "Europe/Berlin", ResetNumbers: c.resets, WeekBegins: c.weekBegins.String(),
+		BeginsAt: clockTime(c.wanted), TimeZone: "Europe/Berlin", ResetNumbers: c.resets, WeekBegins: c.weekBegins.String(),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
 )
@@ -17,8 +18,9 @@ import (
 //  3. The operator asks for the next day, or the time of day skips to about when it is due.
 //  4. The day changes, unless faults put that off. Most clients that were away return.
 
-// awaitSchedule lets a leader bring the files' schedule into the log.
-func (w *world) awaitSchedule(limit int64) bool {
+// awaitSchedule waits until the plan's schedule is in effect. It calls ask for a leader that lacks
+// it.
+func (w *world) awaitSchedule(limit int64, ask func(l *replica, missing []book.Command)) bool {
 	plan := w.plan.config(1).Schedule()
 	return w.wait(limit, func() bool {
 		l := w.leader()
@@ -26,23 +28,26 @@ func (w *world) awaitSchedule(limit int64) bool {
 			return false
 		}
 		missing, err := plan.AppendChanges(nil, l.v.Market())
+		if err == nil && len(missing) > 0 {
+			ask(l, missing)
+		}
 		return err == nil && len(missing) == 0
 	})
 }
 
-// changeSchedule puts another time of day into all files, an hour before the next day is due. That
-// time has passed today, mostly.
+// changeSchedule lets the operator choose another time of day, an hour before the next day is due.
+// That time has passed today, mostly. The operator asks each leader once.
 func (w *world) changeSchedule(rng *rand.Rand) {
 	w.skip(w.due() - w.wall() - int64(time.Hour))
-	other := slices.Index(timesOfDay[:], w.plan.days.inFiles) + 1 + rng.IntN(len(timesOfDay)-1)
-	w.plan.days.inFiles = timesOfDay[other%len(timesOfDay)]
-	w.say(0, "the files say that days begin at %s", clockTime(w.plan.days.inFiles))
-	for _, r := range w.replicas {
-		if r.v != nil {
-			r.v.SetSchedule(w.plan.config(r.id))
+	other := slices.Index(timesOfDay[:], w.plan.days.wanted) + 1 + rng.IntN(len(timesOfDay)-1)
+	w.plan.days.wanted = timesOfDay[other%len(timesOfDay)]
+	w.say(0, "the operator wants days to begin at %s", clockTime(w.plan.days.wanted))
+	var askedUnder uint64
+	w.awaitSchedule(int64(3*time.Second), func(l *replica, missing []book.Command) {
+		if askedUnder != w.newestNumber && l.v.ProposeRecord(missing) {
+			askedUnder = w.newestNumber
 		}
-	}
-	w.awaitSchedule(int64(3 * time.Second))
+	})
 }
 
 // night plays one of the seed's nights, counted from 0.

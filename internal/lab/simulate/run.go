@@ -209,7 +209,7 @@ func (w *world) suffer() {
 	if w.plan.days != nil {
 		nights = w.plan.days.nights
 		w.trade(0, 0)
-		if !w.awaitSchedule(w.settlePatience()) {
+		if !w.awaitSchedule(w.settlePatience(), func(*replica, []book.Command) {}) {
 			w.violated("the schedule does not take effect")
 		}
 	}
