@@ -184,7 +184,7 @@ func (r *rushes) obstruct(l *replica) {
 
 // beforeNight begins a rush that the end of the day is to meet, and returns when it is busy.
 func (r *rushes) beforeNight() {
-	if r == nil || r.rng.IntN(3) == 0 || !r.listed {
+	if r == nil || !r.listed {
 		return
 	}
 	r.obstacle = noObstacle
