@@ -41,7 +41,7 @@ func restartAndWait(t *testing.T, c *cluster.Cluster, reason string) {
 			}
 		}
 		return true
-	}, "the replicas do not say: "+reason)
+	}, "the replicas do not say: %s", reason)
 }
 
 // kvSays runs a command of kv with the file of replica 1.

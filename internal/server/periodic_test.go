@@ -17,6 +17,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/logon"
 	"exchange/internal/server/peers"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
@@ -70,7 +71,8 @@ func (l decidingLoop) Fail(err error)           { l.t.Error(err) }
 func openDefaultDay(t *testing.T) *defaultDay {
 	cfg := config.Default()
 	cfg.Members, cfg.Journal.Dir = cfg.Members[:1], t.TempDir()
-	cfg.Journal.ArchiveBytes = 32 << 30 // overfill needs a limit.
+	cfg.Journal.ArchiveBytes = 32 << 30   // overfill needs a limit.
+	cfg.Gateway.Serve = logon.ServeLeader // The fake loop has no streams.
 	d, on := &defaultDay{T: t, inSeq: 1}, decidingLoop{newTestLoop(), t}
 	r := &Replica{cfg: &cfg, hashes: peers.NewHashes(peers.HashesKept), loop: on,
 		log: zerolog.New(&d.log).Level(zerolog.WarnLevel)}

@@ -23,7 +23,7 @@ import (
 func TestTheStatusIsReadWhileFundsMove(t *testing.T) {
 	const deposits = 200
 	r := runSingleReplica(t)
-	client := replicaapi.NewClient(replicaapi.Options{})
+	client := replicaapi.NewClient(replicaapi.Options{Token: r.cfg.Token()})
 	defer client.CloseIdleConnections()
 	request := func(method, path string) {
 		answer, err := client.Do(method, r.cfg.Members[0].HTTP, path, "", time.Minute)

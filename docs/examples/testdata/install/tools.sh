@@ -38,6 +38,7 @@ showing() {
 }
 
 echo "== drill as printed, on a host whose file is out of date, beside a funded customer"
+admin participant change FIRM1 --without-cover # it trades on, beside the customer's dollars
 admin participant add FIRM2
 admin deposit FIRM2 USD 100000 --id wire-1
 funded=$(admin session add CLIENT2 --participant FIRM2 --may-reset --generate-password |
