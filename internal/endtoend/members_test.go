@@ -207,8 +207,9 @@ func TestAClusterMovesToAnotherHost(t *testing.T) {
 	s.join(2, two, s.addresses[1])
 	s.says(0, "admin member add 2 --host 127.0.0.1 --wait 1m", "2 voters")
 	member := s.member(2)
-	s.says(0, "admin member remove 1", "remove member 1")
+	// The bridge logs in with the files of replica 1, which give no rights after its removal.
 	s.until("the bridge follows", func() bool { return strings.Contains(said.String(), "reading replica 2") })
+	s.says(0, "admin member remove 1", "remove member 1")
 	// A restore needs all replicas stopped. Replica 1 ends by itself once replica 2 has shown it
 	// the list.
 	s.until("replica 1 ends", func() bool {

@@ -22,10 +22,3 @@ func (r *Replica) look(f func(*book.Market)) error {
 	}
 	return nil
 }
-
-// managed reports whether the cluster version in effect keeps the reference data in the replicated
-// state. It reads the last published status.
-func (r *Replica) managed() bool {
-	s := r.status.Load()
-	return s != nil && s.Behaviour >= book.ReferenceBehaviour
-}

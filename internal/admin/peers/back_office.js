@@ -20,9 +20,9 @@ function login(replica, name, password) {
   return new Api({ baseUrl: `http://${address}`, securityWorker }).v1;
 }
 
-const local = new Api({ baseUrl: `http://${first.http}` }).v1;
-const { password } = await local.operatorAdd({ name: 'tess', role: 'treasury' });
-await Promise.all([first, second].map(r => new Api({ baseUrl: `http://${r.http}` }).v1.operatorList()));
+const { username, password: own } = cluster.operator;
+const { password } = await login(first, username, own).operatorAdd({ name: 'tess', role: 'treasury' });
+await Promise.all([first, second].map(r => login(r, username, own).operatorList()));
 const office = login(first, 'tess', password), other = login(second, 'tess', password);
 
 assert.equal((await office.participantAdd({ name: 'CUSTOMER' })).done, 1);

@@ -108,8 +108,8 @@ const calls = {
 
   createOrder: () => entered(e.createOrder(symbol, 'limit', 'buy', 1, 8), { ...limit, price: 8 }),
   createLimitOrder: () => entered(e.createLimitOrder(symbol, 'sell', 1, 12), { ...limit, side: 'sell' }),
-  createLimitBuyOrder: () => entered(e.createLimitBuyOrder(symbol, 2, 8), { ...limit, side: 'buy' }),
-  createLimitSellOrder: () => entered(e.createLimitSellOrder(symbol, 2, 12), { ...limit, side: 'sell' }),
+  createLimitBuyOrder: () => entered(e.createLimitBuyOrder(symbol, 1, 8, newID()), { ...limit, side: 'buy' }),
+  createLimitSellOrder: () => entered(e.createLimitSellOrder(symbol, 1, 12, newID()), { ...limit, side: 'sell' }),
   createMarketOrder: () => marketOrder('buy', () => e.createMarketOrder(symbol, 'buy', 2, 10)),
   createMarketBuyOrder: () => marketOrder('buy', () => e.createMarketBuyOrder(symbol, 2)),
   createMarketSellOrder: () => marketOrder('sell', () => e.createMarketSellOrder(symbol, 2)),
@@ -121,7 +121,7 @@ const calls = {
   },
   async editOrder() {
     const old = await e.createOrder(symbol, 'limit', 'buy', 1, 7);
-    await entered(e.editOrder(old.id, symbol, 'limit', 'buy', 1, 8), { ...limit, price: 8 });
+    await entered(e.editOrder(old.id, symbol, 'limit', 'buy', 1, 8, newID()), { ...limit, price: 8 });
     like(await e.fetchOrder(old.id), { status: 'canceled' });
   },
   async cancelOrder() {
