@@ -21,7 +21,7 @@ func TestPlantedBugsOfTheScheduleAreFound(t *testing.T) {
 	for bug, test := range map[string]string{
 		"gateways open before the day that is due": "TestADueDayBeginsBeforeTheGatewaysOpen",
 		"a changed schedule holds for the past":    "TestAChangedScheduleHoldsFromItsNextTime",
-		"the leader's file is the schedule":        "TestOneReplicasFileDoesNotChangeTheSchedule",
+		"the leader's file is the schedule":        "TestTheFirstScheduleIsThatOfAMajority",
 		"a program is remembered over a restart":   "TestRulesWaitForAReplicaThatIsAway",
 	} {
 		run := exec.Command(os.Args[0], "-test.run=^"+test+"$")

@@ -201,6 +201,16 @@ func TestOneReplicasFileDoesNotChangeTheSchedule(t *testing.T) {
 	}
 }
 
+func TestTheFirstScheduleIsThatOfAMajority(t *testing.T) {
+	usual, s := scheduledConfig("23:00"), &scheduled{t: t}
+	s.at("01 12:00")
+	s.lead(scheduledConfig("13:00"), usual, usual)
+	s.turns()
+	if first, _, _ := s.r.market.Schedule(); first.BeginsAt != "23:00" {
+		t.Errorf("days begin at %q, want 23:00", first.BeginsAt)
+	}
+}
+
 func TestSequenceNumbersAreResetDailyWeeklyOrNever(t *testing.T) {
 	cfg := scheduledConfig("17:00")
 	cfg.Day.ResetNumbers, cfg.Day.WeekBegins = true, "saturday"
