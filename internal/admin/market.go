@@ -118,8 +118,8 @@ func prepareNewDay(request url.Values) error {
 	return nil
 }
 
-// checkDayIsNamed refuses a new-day that could not be told from its own repeat. After end-day no id
-// is needed, because a repeat would find the next day open.
+// checkDayIsNamed refuses a new-day that would look the same as its own repeat. After end-day no
+// id is needed, because a repeat would find the next day open.
 func checkDayIsNamed(m *book.Market, request url.Values) error {
 	if hasID(request) || request.Get("session") != "" || m.Phase() == book.EndOfMessages && m.NextDay() == "" {
 		return nil

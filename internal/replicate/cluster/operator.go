@@ -97,7 +97,8 @@ func (c *Config) PlanRecovery(ctx context.Context) (r Recovery, err error) {
 		}
 	}
 	var entries uint64
-	if entries, r.Doubts = replica.MayBeLost(s.Standings, from); entries > 0 {
+	entries, r.Doubts = replica.MayBeLost(s.Standings, from)
+	if entries > 0 {
 		r.Doubts = fmt.Sprintf("another member has %d more entries; %s", entries, r.Doubts)
 	}
 	return r, nil
