@@ -4,7 +4,7 @@
 run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
 # The cores and their tests have one goroutine, so the race detector has nothing to find in them.
-CORES = exchange/(consensus|consensus/replica/epoch|internal/lab/orderflow)
+CORES = exchange/(consensus|internal/consensus/epoch|internal/lab/orderflow)
 race:   ; go test -race -tags long -timeout 90m $$(go list ./consensus/... ./fix/... ./marketdata/... ./ouch/... ./connect ./ring ./rdmaio/sim ./rdmaio/tcp ./internal/... ./cmd/... | grep -Evx '$(CORES)')
 drill:  ; go run ./cmd/exchange drill leader-kill --runs 20
 simulate: ; go run ./cmd/exchange simulate --seeds 1-2000

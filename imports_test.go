@@ -76,8 +76,11 @@ func TestOnlyProgramsAndTheLabReachTheServer(t *testing.T) {
 
 // The layers of docs/internals/ARCHITECTURE.md. A folder stands for all packages in and below it.
 const (
-	protocols = "fix ouch marketdata"
-	libraries = "book rdmaio consensus kv ring connect " + protocols
+	protocols = "fix ouch " + marketData
+	// The packages of these two that other programs cannot import are below internal.
+	marketData = "marketdata internal/marketdata"
+	consensus  = "consensus internal/consensus"
+	libraries  = "book rdmaio kv ring connect " + consensus + " " + protocols
 	// replicaParts leaves out the small packages that libraries share, such as internal/disk.
 	replicaParts = "internal/daemon internal/server internal/state internal/replicaapi internal/gateway " +
 		"internal/logon internal/store internal/records internal/config internal/reference internal/admin " +
@@ -94,14 +97,14 @@ type apartRule struct{ from, to, why string }
 var apartRules = []apartRule{
 	{libraries, replicaParts + " " + tools + " internal/cli internal/membership", "other programs import the libraries"},
 	{replicaParts, tools, "a replica does not depend on the tools that start, ask or test it"},
-	{"book", "rdmaio consensus kv ring " + protocols, "the book needs no other library"},
+	{"book", consensus + " rdmaio kv ring " + protocols, "the book needs no other library"},
 	{"book", "net os/exec log internal/disk", "the book is called, and does not call out"},
-	{"rdmaio", "book consensus kv ring " + protocols, "rdmaio needs no other library"},
-	{"consensus", "book kv ring " + protocols, "consensus replicates bytes, for any application"},
-	{protocols, "consensus rdmaio kv ring", "a protocol works with any source of commands and events"},
-	{"fix", "ouch marketdata", "the protocols of order entry meet only in the book"},
-	{"ouch", "fix marketdata", "the protocols of order entry meet only in the book"},
-	{"ring", "book rdmaio consensus kv " + protocols, "a ring carries the bytes of any protocol"},
+	{"rdmaio", consensus + " book kv ring " + protocols, "rdmaio needs no other library"},
+	{consensus, "book kv ring " + protocols, "consensus replicates bytes, for any application"},
+	{protocols, consensus + " rdmaio kv ring", "a protocol works with any source of commands and events"},
+	{"fix", "ouch " + marketData, "the protocols of order entry meet only in the book"},
+	{"ouch", "fix " + marketData, "the protocols of order entry meet only in the book"},
+	{"ring", consensus + " book rdmaio kv " + protocols, "a ring carries the bytes of any protocol"},
 	{"kv cmd/replicate internal/replicate internal/membership internal/localcluster", "book",
 		"the replicated applications do not contain the exchange"},
 	{"internal/gateway/eventloop", protocols, "the event loop serves protocols through their adapters"},

@@ -17,9 +17,9 @@ const module = "exchange"
 
 // dependencyOnlyIn lists the packages that may import an outside library.
 var dependencyOnlyIn = map[string][]string{
-	"github.com/rs/zerolog":             {"internal", "marketdata/web"},
-	"github.com/valyala/fasthttp":       {"internal", "marketdata/web"},
-	"github.com/fasthttp/websocket":     {"docs/examples", "internal", "marketdata/web"},
+	"github.com/rs/zerolog":             {"internal"},
+	"github.com/valyala/fasthttp":       {"internal"},
+	"github.com/fasthttp/websocket":     {"docs/examples", "internal"},
 	"github.com/shopspring/decimal":     {"internal"},
 	"github.com/prometheus":             {"internal/endtoend", "internal/server"},
 	"github.com/parquet-go/parquet-go":  {"internal/export/table", "internal/export/decimals_test.go"},

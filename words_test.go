@@ -152,7 +152,7 @@ func joinedLiteral(n ast.Node) (text string, is bool) {
 func TestThePrintedTextHasNoRetiredWords(t *testing.T) {
 	check, texts, unused := wordChecker(t), 0, maps.Clone(keptTexts)
 	for _, file := range sourceFiles(t) {
-		if strings.HasPrefix(file, "rdmaio/rdmaiotest/") { // tests of the Go type Provider
+		if strings.HasPrefix(file, "internal/rdmaiotest/") { // tests of the Go type Provider
 			continue
 		}
 		positions := token.NewFileSet()

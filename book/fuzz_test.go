@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // FuzzApply applies commands that are decoded from arbitrary bytes, both valid and invalid ones.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // Prefetching must not change any event, whatever the size of the batches. That holds even if an

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"exchange/book/internal/levels"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // alikeRequest returns a random line of a story in which long levels of all-or-none orders arise.

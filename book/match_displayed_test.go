@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // hiddenMarket is a market with two participants. FIRM has a FIX session and a REST session, and

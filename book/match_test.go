@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // A new event may reuse the memory of an earlier event. No field of the earlier event may remain in

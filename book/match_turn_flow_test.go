@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // checkWaiting checks the lists of requests that wait for an instrument to finish earlier matching.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 func takeOverAt(ns uint64) *Command {

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"exchange/book/internal/levels"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // openingCommands returns commands that list the instruments, add three participants and the

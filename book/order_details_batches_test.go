@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"exchange/book/internal/trades"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // savedBatches stands for a replica's archive of details.

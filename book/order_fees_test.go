@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // feesRecord parses a line of a test script about fees or required buying power, and returns its

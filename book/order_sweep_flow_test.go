@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // piecesFlow sends random requests to a market whose sweeps end one order in each piece. It records

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // The market keeps only the newest orders and fills of a REST session, and a WebHorizon says up to

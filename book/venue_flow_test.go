@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }

@@ -9,8 +9,8 @@ import (
 
 	"exchange/book"
 	"exchange/fix"
+	"exchange/internal/testnet"
 	"exchange/ouch"
-	"exchange/testnet"
 )
 
 const sweptOrders = 50

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // busy simulates a machine with too few processors. Each replica repeatedly waits for a processor,

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/testnet"
 	"exchange/rdmaio"
-	"exchange/testnet"
 )
 
 // sync occasionally stores a replica's applied entries on its disk. It checks that this does not

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/testnet"
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
-	"exchange/testnet"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // No entry is lost, duplicated or invented, even on a transport that reorders separate WRITEs.

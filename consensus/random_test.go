@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"exchange/internal/testnet"
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
-	"exchange/testnet"
 )
 
 type world struct {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"exchange/internal/testnet"
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
-	"exchange/testnet"
 )
 
 type rig struct {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // begun is the position at which the logs of these tests begin. It is deliberately not at the start

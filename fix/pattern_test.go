@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"exchange/book"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // requestShapes are templates of requests, without the header. A tag without a value gets a random

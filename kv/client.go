@@ -29,7 +29,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 	"exchange/kv/memory"
 )
 

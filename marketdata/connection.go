@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"exchange/marketdata/bulk"
+	"exchange/internal/marketdata/bulk"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/internal/soupport"
 	"exchange/ouch/soupbin"

@@ -98,7 +98,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 	known["participant_groups"], known["participant_limits"] = true, true
 	var source strings.Builder
 	for _, pattern := range []string{"../../internal/server/*.go", "../../internal/server/*/*.go",
-		"../../internal/replicaapi/*.go", "../../marketdata/web/*.go", "../../internal/membership/*.go",
+		"../../internal/replicaapi/*.go", "../../internal/marketdata/web/*.go", "../../internal/membership/*.go",
 		"../../consensus/replica/*.go"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // simulated runs the command and gives its output line by line.

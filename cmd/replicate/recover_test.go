@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"exchange/internal/replicate/cluster"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // cutPower kills all replicas, and removes their journals' shared memory, as a reboot does.

@@ -15,7 +15,7 @@ import (
 
 	"exchange/internal/replicate/cluster"
 	resp "exchange/internal/replicate/redis"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // respConn is a client that hides nothing: it neither connects again nor skips pushes.

@@ -21,8 +21,8 @@ import (
 	"time"
 
 	"exchange/internal/replicate/cluster"
+	"exchange/internal/testnet"
 	"exchange/internal/testprogram"
-	"exchange/testnet"
 )
 
 var (

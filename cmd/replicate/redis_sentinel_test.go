@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"exchange/internal/replicate/cluster"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"github.com/redis/go-redis/v9"
 )

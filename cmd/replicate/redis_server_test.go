@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"exchange/internal/replicate/cluster"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // redisPIDs returns the processes of the replicas, to find out that none has ended.

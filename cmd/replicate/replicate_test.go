@@ -13,8 +13,8 @@ import (
 
 	"exchange/internal/cli"
 	"exchange/internal/replicate/cluster"
+	"exchange/internal/testnet"
 	"exchange/internal/testprogram"
-	"exchange/testnet"
 )
 
 // The tests here run the program itself, with real servers behind it. Those that start replicas

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"exchange/consensus/journal"
-	"exchange/consensus/journal/simdisk"
+	"exchange/internal/consensus/simdisk"
 )
 
 // stored is a journal.Source that returns the records that the test has appended. It stands in for

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/consensus/journal/simdisk"
+	"exchange/internal/consensus/simdisk"
 	"exchange/internal/planted"
 )
 

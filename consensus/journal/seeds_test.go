@@ -14,7 +14,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/consensus/journal/simdisk"
+	"exchange/internal/consensus/simdisk"
 )
 
 // world is a journal on a simulated disk, together with a model of what the journal must contain.

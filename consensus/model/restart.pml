@@ -1,6 +1,6 @@
 /*
  * This model checks a restart from journals after changes of the voters
- * (consensus/replica/epoch/changes.go), with five replicas. All replicas have the same log
+ * (internal/consensus/epoch/changes.go), with five replicas. All replicas have the same log
  * (members.pml), and each journal has synced a prefix of it. An entry is the set of voters that
  * applies after it.
  *

@@ -1,5 +1,5 @@
 /*
- * This model checks takeovers (consensus/replica/epoch/takeover.go). Replica 0 stands for the old
+ * This model checks takeovers (internal/consensus/epoch/takeover.go). Replica 0 stands for the old
  * voters, which may keep running, and may begin further histories. Replicas 1 to 3 are non-voters.
  * An operator lets some of them take over, possibly twice. The other models and the simulation
  * cover elections and ballots.

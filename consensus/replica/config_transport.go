@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 	"exchange/internal/names"
 	"exchange/internal/optional"
 	"exchange/rdmaio"

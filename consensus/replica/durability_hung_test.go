@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 var journalPolicies = []string{DurabilityMemory, DurabilityOneDisk, DurabilityDisk}

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"exchange/consensus/journal"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 )
 
 // The file "epoch" in the journal's directory has what a replica must remember about epochs. Its

@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 )
 
 // A member that hears that the cluster lives joins it, and begins no new epoch. So a wrong "yes"

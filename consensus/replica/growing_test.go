@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // growing is a test cluster of three replicas (a trio) to which hosts can be added. A new host

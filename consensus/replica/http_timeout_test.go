@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 func TestAFarMemberMayAnswerLater(t *testing.T) {

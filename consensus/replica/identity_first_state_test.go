@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // newTrioFrom runs a cluster of three whose initial state, before the first entry, is not empty. It

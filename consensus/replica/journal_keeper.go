@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 )
 
 // Keeper keeps entries for longer than the journal does, for example as hard links to its segments.

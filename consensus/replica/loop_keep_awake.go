@@ -1,6 +1,6 @@
 package replica
 
-import "exchange/consensus/replica/thread"
+import "exchange/internal/consensus/thread"
 
 // KeepAwake keeps this host's processors awake while clients wait for each answer before they send
 // their next request. Such a client sleeps for a few µs at a time, and so does its idle processor.

@@ -1,6 +1,6 @@
 package replica
 
-import "exchange/consensus/replica/thread"
+import "exchange/internal/consensus/thread"
 
 // TurnBounds are the upper bounds, in ns, of the histogram buckets in TurnTimes.Counts. One more
 // bucket counts the longer iterations of the loop.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"exchange/consensus"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 	"exchange/internal/wait"
 	"exchange/rdmaio"
 )

@@ -2,7 +2,7 @@ package replica
 
 import (
 	"exchange/consensus/journal"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 )
 
 // storeMembers writes a list of members into the epoch file, and tells the epoch.Member to exchange

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"exchange/consensus/replica/epoch"
-	"exchange/testnet"
+	"exchange/internal/consensus/epoch"
+	"exchange/internal/testnet"
 )
 
 // Under every durability policy, a non-voter lets clients see an entry's results only when the

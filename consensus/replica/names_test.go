@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"exchange/internal/names"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // init replaces the resolver, so that no test of this package contacts a name server.

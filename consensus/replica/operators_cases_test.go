@@ -12,7 +12,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // This file has sequences of failures and operators' actions that the random simulation finds only

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // This test runs sequences of events with two clusters that the random simulation seldom reaches.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // Of three voters, one cannot reach the second, and cannot be reached by the third. It may see a

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
-	"exchange/consensus/journal/simdisk"
+	"exchange/internal/consensus/simdisk"
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // This file adds changes of members to the simulation of operators. At any step of a change, hosts

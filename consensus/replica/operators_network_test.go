@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
 )

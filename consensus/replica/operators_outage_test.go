@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // This simulation checks one promise: if a majority of the voters is well, connected and has its

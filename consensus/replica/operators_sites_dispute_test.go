@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"exchange/consensus"
-	"exchange/consensus/replica/epoch"
-	"exchange/testnet"
+	"exchange/internal/consensus/epoch"
+	"exchange/internal/testnet"
 )
 
 // Both sites have traded since a takeover. Whichever of them restarts, no history may end before

@@ -13,8 +13,8 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/consensus/replica/epoch"
-	"exchange/testnet"
+	"exchange/internal/consensus/epoch"
+	"exchange/internal/testnet"
 )
 
 // This file has the simulation of operators for two sites of three hosts each. The voters' site is

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
+	"exchange/internal/testnet"
 	"exchange/rdmaio"
-	"exchange/testnet"
 )
 
 // This is the simulation of operators. A seed chooses a cluster, and what its operator does to it

@@ -16,7 +16,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 )
 
 // A process that the kernel kills cannot report anything. So a replica writes down which entry it

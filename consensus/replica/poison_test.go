@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"exchange/consensus/journal"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // wordList is an application whose payloads are words. It panics at each word for which diesAt

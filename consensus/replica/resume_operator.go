@@ -14,7 +14,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 	"exchange/internal/failure"
 )
 

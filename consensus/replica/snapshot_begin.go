@@ -7,7 +7,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 )
 
 // A replica that has received the whole state of another replica has a gap: its journal does not

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"exchange/internal/names"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // laggingRelay is the test application relay, changed so that a follower may copy its live state.

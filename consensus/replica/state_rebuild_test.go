@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // heldRelay is the test application relay, changed so that a test can block a copy of its state.

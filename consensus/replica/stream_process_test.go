@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // relayProcessEnv names an environment variable that holds a relayProcess as JSON. If it is set,

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/testnet"
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
-	"exchange/testnet"
 )
 
 // relays is a simulated cluster that runs the test application relay, in virtual time. One step is

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // Three replicas run one after another in one thread, with real memory and a clock that counts loop

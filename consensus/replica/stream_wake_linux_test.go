@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // The loop's sleep is longer than the test, so only a WRITE can end it. The WRITE arrives either

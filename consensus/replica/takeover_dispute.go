@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"exchange/consensus"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 )
 
 // The members that took over may fail, and the old voters may return without knowing of them. The

@@ -6,7 +6,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/consensus/epoch"
 )
 
 // The file in testdata/takeover was written by a new voter after a takeover, and must stay

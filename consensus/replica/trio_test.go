@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"exchange/internal/names"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // trio runs three replicas with journals in one process, connected over TCP.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // checkHedger kills the hedger while it works off a backlog of fills, also before a new day. Each

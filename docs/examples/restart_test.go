@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // checkRestarts kills the examples that save their state at random moments, also before a reset.

@@ -18,7 +18,7 @@ import (
 	"exchange/consensus/journal"
 	"exchange/internal/config"
 	"exchange/internal/server"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"github.com/rs/zerolog"
 )

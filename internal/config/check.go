@@ -14,7 +14,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/logon"
-	"exchange/marketdata/web"
+	"exchange/internal/marketdata/web"
 )
 
 // Check says what is wrong with the configuration and what to do: all of it, one line each.

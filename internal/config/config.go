@@ -11,7 +11,7 @@ import (
 	"exchange/consensus/journal"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/logon"
-	"exchange/marketdata/web"
+	"exchange/internal/marketdata/web"
 
 	"github.com/pelletier/go-toml/v2"
 )

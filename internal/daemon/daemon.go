@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
-	"exchange/consensus/replica/ending"
-	"exchange/consensus/replica/pages"
 	"exchange/internal/cli"
 	"exchange/internal/cli/datadir"
 	"exchange/internal/config"
+	"exchange/internal/consensus/ending"
+	"exchange/internal/consensus/pages"
 	"exchange/internal/gateway"
 	"exchange/internal/machine"
 	"exchange/internal/names"

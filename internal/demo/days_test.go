@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/testnet"
 	"exchange/internal/testprogram"
-	"exchange/testnet"
 )
 
 var program string

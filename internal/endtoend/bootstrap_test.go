@@ -11,7 +11,7 @@ import (
 
 	"exchange/internal/cli/login"
 	"exchange/internal/config"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // untilSays repeats a command with the file of replica 1 until it prints a text n times. It returns

@@ -22,7 +22,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/logon"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 var bridgeKills = flag.Int("bridge-kills", 1, "how often the leader, a bridge and a NATS server are each killed")

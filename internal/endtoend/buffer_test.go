@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // lockedBuffer collects a process's output while a test reads it.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // The steps of docs/operate/security.md give a running cluster the certificates of config init.

@@ -24,7 +24,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"github.com/fasthttp/websocket"
 )

@@ -14,8 +14,8 @@ import (
 
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
+	"exchange/internal/testnet"
 	"exchange/internal/testprogram"
-	"exchange/testnet"
 )
 
 // steadyHeartbeat is so long that a busy host does not change the leader. A test of failover gives

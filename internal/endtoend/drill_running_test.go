@@ -15,7 +15,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/lab/drill"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 func TestDrillsInARunningCluster(t *testing.T) {

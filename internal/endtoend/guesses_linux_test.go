@@ -12,7 +12,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/daemon"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // hashPeersOf are the processes that hash for a replica.

@@ -13,7 +13,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/cluster"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 func classOf(teams, dollars int) string {

@@ -17,8 +17,8 @@ import (
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
 	"exchange/internal/demo"
+	"exchange/internal/testnet"
 	"exchange/internal/testprogram"
-	"exchange/testnet"
 )
 
 // course runs one lesson after the other in the same directory.

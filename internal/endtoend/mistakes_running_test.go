@@ -14,7 +14,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // A demo takes no directory in which one of its names is taken, and changes nothing there; beside

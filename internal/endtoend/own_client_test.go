@@ -15,8 +15,8 @@ import (
 	"exchange/connect"
 	"exchange/fix"
 	"exchange/internal/cluster"
+	"exchange/internal/testnet"
 	"exchange/internal/testprogram"
-	"exchange/testnet"
 )
 
 func firstClient(f *cluster.File) connect.Credentials {

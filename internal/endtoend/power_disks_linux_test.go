@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"golang.org/x/sys/unix"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"exchange/internal/cluster"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // The operator finds in the leader's log who could not log on, from where, and why.

@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 
 	"exchange/internal/replicaapi"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // fakeHost has a replica's certificate, and counts what reaches its port admin.

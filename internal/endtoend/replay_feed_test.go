@@ -15,7 +15,7 @@ import (
 	"exchange/book"
 	"exchange/internal/inspect"
 	"exchange/internal/lab/orderflow"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // decoder is the independent one; it needs Python.

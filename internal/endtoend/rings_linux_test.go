@@ -22,10 +22,10 @@ import (
 	"exchange/internal/lab/bench"
 	"exchange/internal/logon"
 	"exchange/internal/ringlink"
+	"exchange/internal/testnet"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 	"exchange/ring"
-	"exchange/testnet"
 )
 
 func TestCommandsTradeOverRings(t *testing.T) {

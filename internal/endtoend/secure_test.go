@@ -21,8 +21,8 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/testnet"
 	"exchange/internal/testprogram"
-	"exchange/testnet"
 )
 
 // certificates writes an authority's certificate, and one with its key for each name, signed by it,

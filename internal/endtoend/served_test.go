@@ -20,8 +20,8 @@ import (
 	"exchange/internal/localcluster"
 	"exchange/internal/logon"
 	"exchange/internal/remote"
+	"exchange/internal/testnet"
 	"exchange/internal/testprogram"
-	"exchange/testnet"
 )
 
 // served is a cluster of replicas on this host that were started with serve, each with a

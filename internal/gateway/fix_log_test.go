@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/logon"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"github.com/rs/zerolog"
 )

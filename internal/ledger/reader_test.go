@@ -12,7 +12,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/records"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 const fewCustomers = 5

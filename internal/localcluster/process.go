@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"exchange/consensus/replica/ending"
+	"exchange/internal/consensus/ending"
 )
 
 // Command says how to run a replica.

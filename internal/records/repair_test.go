@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // tend does once what a replica does in the background, and returns why a gap remains.

@@ -13,7 +13,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/replicaapi"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // freezingLeader starts three replicas. Replica 1 leads until it gets an operation, and then

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // pair returns both ends of a link with small rings, without a socket.

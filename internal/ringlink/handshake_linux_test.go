@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"golang.org/x/sys/unix"
 )

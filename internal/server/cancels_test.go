@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // This file tests one rule beside a firm with expensive orders. Once a cancel, a mass cancel, a

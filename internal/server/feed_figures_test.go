@@ -14,9 +14,9 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/marketdata/web"
+	"exchange/internal/marketdata/ws"
 	"exchange/internal/server/leader"
-	"exchange/marketdata/web"
-	"exchange/marketdata/ws"
 
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"

@@ -10,7 +10,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/server/leader"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // testLoop replaces the replica's main loop in tests that run its iterations themselves. The method

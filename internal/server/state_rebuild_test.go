@@ -13,7 +13,7 @@ import (
 	"exchange/internal/server/leader"
 	"exchange/internal/server/publish"
 	"exchange/internal/state"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"github.com/valyala/fasthttp"
 )

@@ -11,10 +11,10 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/marketdata/ws"
 	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
 	"exchange/internal/state"
-	"exchange/marketdata/ws"
 
 	"github.com/rs/zerolog"
 )

@@ -26,8 +26,8 @@ import (
 	"exchange/internal/server/httpapi"
 	"exchange/internal/server/peers"
 	"exchange/internal/server/publish"
+	"exchange/internal/testnet"
 	"exchange/marketdata/client"
-	"exchange/testnet"
 
 	"github.com/fasthttp/websocket"
 )

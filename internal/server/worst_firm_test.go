@@ -9,7 +9,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // This file searches for the requests with which one firm can delay another firm the most, on the

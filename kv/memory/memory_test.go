@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // Messages of all lengths arrive whole and in their places, over each provider that this host can

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/testnet"
 	"exchange/marketdata"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/glimpse"
 	"exchange/marketdata/moldudp64"
-	"exchange/testnet"
 )
 
 // The tests in this file check that a subscriber recovers by itself and ends up with the correct

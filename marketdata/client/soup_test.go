@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/testnet"
 	"exchange/marketdata"
 	"exchange/marketdata/feed"
 	"exchange/ouch/soupbin"
-	"exchange/testnet"
 )
 
 // patience is the timeout for everything that a test expects to happen. It is generous, because no

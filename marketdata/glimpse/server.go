@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"exchange/marketdata/bulk"
+	"exchange/internal/marketdata/bulk"
 	"exchange/marketdata/internal/soupport"
 	"exchange/ouch/soupbin"
 )

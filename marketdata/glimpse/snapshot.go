@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"exchange/marketdata/bulk"
+	"exchange/internal/marketdata/bulk"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
 	"exchange/ouch/soupbin"

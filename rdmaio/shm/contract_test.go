@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/rdmaiotest"
 	"exchange/rdmaio"
-	"exchange/rdmaio/rdmaiotest"
 )
 
 // TestContract runs the contract suite on several Providers in this process. Fencing works between

@@ -3,8 +3,8 @@ package sim
 import (
 	"testing"
 
+	"exchange/internal/rdmaiotest"
 	"exchange/rdmaio"
-	"exchange/rdmaio/rdmaiotest"
 )
 
 func TestContract(t *testing.T) {

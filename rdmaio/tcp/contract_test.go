@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/rdmaiotest"
+	"exchange/internal/testnet"
 	"exchange/rdmaio"
-	"exchange/rdmaio/rdmaiotest"
-	"exchange/testnet"
 )
 
 // freeAddresses returns unused loopback addresses for the processes 1 to n.

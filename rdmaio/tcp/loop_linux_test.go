@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/rdmaiotest"
 	"exchange/internal/waitset"
 	"exchange/rdmaio"
-	"exchange/rdmaio/rdmaiotest"
 )
 
 // inSet is a Provider whose sockets are in a waitset.Set. Each poll first waits in that Set.

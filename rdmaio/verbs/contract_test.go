@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/rdmaiotest"
+	"exchange/internal/testnet"
 	"exchange/rdmaio"
-	"exchange/rdmaio/rdmaiotest"
-	"exchange/testnet"
 )
 
 // slowness is the value for rdmaiotest.Fabric.Slowness. The default suits emulated processors.

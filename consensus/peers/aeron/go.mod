@@ -1,4 +1,4 @@
-module exchange-aeron-comparison
+module exchange/consensus/peers/aeron
 
 go 1.26.0
 

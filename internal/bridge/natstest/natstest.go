@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"exchange/internal/ringlink"
+	"exchange/internal/testnet"
 	"exchange/ring"
-	"exchange/testnet"
 )
 
 // hangups is an echo that reports why its input has ended.

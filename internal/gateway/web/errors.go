@@ -6,7 +6,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/fixedpoint"
-	public "exchange/marketdata/web"
+	public "exchange/internal/marketdata/web"
 
 	"github.com/valyala/fasthttp"
 )

@@ -12,10 +12,10 @@ import (
 	"exchange/book"
 	"exchange/internal/gateway"
 	"exchange/internal/ledger"
+	public "exchange/internal/marketdata/web"
 	"exchange/internal/rate"
 	"exchange/internal/store/reports"
 	"exchange/internal/tcpstate"
-	public "exchange/marketdata/web"
 
 	"github.com/fasthttp/websocket"
 	"github.com/valyala/fasthttp"

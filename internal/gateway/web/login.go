@@ -9,8 +9,8 @@ import (
 	"exchange/internal/apikey"
 	"exchange/internal/fixedpoint"
 	"exchange/internal/gateway/admission"
+	public "exchange/internal/marketdata/web"
 	"exchange/internal/rate"
-	public "exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
 )

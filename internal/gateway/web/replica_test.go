@@ -17,10 +17,10 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/ledger"
 	"exchange/internal/logon"
+	public "exchange/internal/marketdata/web"
 	"exchange/internal/store/reports"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
-	public "exchange/marketdata/web"
 
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"

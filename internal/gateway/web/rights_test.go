@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"exchange/book"
-	public "exchange/marketdata/web"
+	public "exchange/internal/marketdata/web"
 )
 
 // The replica has accepted the signature, and the key's removal is before the request in the log.

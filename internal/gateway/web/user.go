@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/marketdata/bulk"
+	public "exchange/internal/marketdata/web"
+	"exchange/internal/marketdata/ws"
 	"exchange/internal/store/reports"
-	"exchange/marketdata/bulk"
-	public "exchange/marketdata/web"
-	"exchange/marketdata/ws"
 )
 
 // The WebSocket channel "user" sends a participant the updates of its own orders. Each connection

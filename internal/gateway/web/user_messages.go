@@ -2,7 +2,7 @@ package web
 
 import (
 	"exchange/book"
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 )
 
 // zeroUUID replaces the counterparty's order id in messages, because a participant must not learn

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"exchange/consensus"
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 )
 
 // floorLog is memory that two processes map, as long as a replica's log. One writes entries of a

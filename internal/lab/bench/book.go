@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/consensus/replica/pages"
+	"exchange/internal/consensus/pages"
 	"exchange/internal/lab/bench/baseline"
 	"exchange/internal/lab/orderflow"
 	"exchange/internal/play"

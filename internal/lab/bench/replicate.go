@@ -11,7 +11,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica"
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 )
 
 // ReplicateOptions says what to measure of replication.

@@ -5,8 +5,8 @@ import (
 	"os"
 	"time"
 
-	"exchange/consensus/replica/thread"
 	"exchange/internal/cluster"
+	"exchange/internal/consensus/thread"
 	"exchange/ouch"
 	"exchange/ring"
 )

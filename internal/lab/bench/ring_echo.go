@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"exchange/consensus/replica"
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 	"exchange/internal/ringlink"
 )
 

@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/internal/marketdata/web"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
-	"exchange/marketdata/web"
 
 	"github.com/fasthttp/websocket"
 	"github.com/rs/zerolog"

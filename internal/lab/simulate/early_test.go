@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 var earlySeeds = flag.String("early", fmt.Sprint("1-", testnet.Share(30)), "seeds of TestEarlyCommits, FIRST-LAST")

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"github.com/anishathalye/porcupine"
 )

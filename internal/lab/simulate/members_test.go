@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 var (

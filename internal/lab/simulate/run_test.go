@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // howMany chooses how many seeds are played. The race detector makes each ten times as slow.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 
 	"exchange/consensus/replica"
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 )
 
 // A session waits three times for each request: for its client, for the commit, and for memcached.

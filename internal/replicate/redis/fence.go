@@ -1,6 +1,6 @@
 package redis
 
-import "exchange/consensus/replica/thread"
+import "exchange/internal/consensus/thread"
 
 // A fence is what answers of redis-server wait for before a client gets them. They may show the
 // effect of any command executed until then, so the replication stream must be decided up to the

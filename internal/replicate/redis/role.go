@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 )
 
 // How redis-server changes its role when the replica's changes:

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"exchange/consensus/replica"
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 	"exchange/internal/replicate/cluster"
 )
 

@@ -15,10 +15,10 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/names"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/leader"
-	"exchange/marketdata/web"
 	"exchange/rdmaio"
 	"exchange/rdmaio/tcp"
 

@@ -8,8 +8,8 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/logon"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/replicaapi"
-	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
 )

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/records"
 	"exchange/internal/replicaapi"
-	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
 )

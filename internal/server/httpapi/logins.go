@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"exchange/internal/marketdata/web"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/leader"
-	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
 )

@@ -9,10 +9,10 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
+	"exchange/internal/marketdata/bulk"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/ports"
-	"exchange/marketdata/bulk"
-	"exchange/marketdata/web"
 )
 
 // Some requests need the whole state: its full hash, the text of all books, or a copy. They must

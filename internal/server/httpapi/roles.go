@@ -6,9 +6,9 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/logon"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/leader"
-	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
 )

@@ -5,10 +5,10 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/gateway/admission"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/ports"
-	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
 )

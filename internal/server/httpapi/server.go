@@ -13,6 +13,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	webgateway "exchange/internal/gateway/web"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/names"
 	"exchange/internal/records"
 	"exchange/internal/replicaapi"
@@ -21,7 +22,6 @@ import (
 	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 	"exchange/internal/server/publish"
-	"exchange/marketdata/web"
 
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"

@@ -12,9 +12,9 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
-	"exchange/marketdata/web"
 	"exchange/rdmaio"
 
 	"github.com/valyala/fasthttp"

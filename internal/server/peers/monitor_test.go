@@ -15,7 +15,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 
 	"github.com/rs/zerolog"
 )

@@ -14,9 +14,9 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
+	"exchange/internal/marketdata/bulk"
 	"exchange/internal/names"
 	"exchange/internal/proxied"
-	"exchange/marketdata/bulk"
 
 	"github.com/rs/zerolog"
 )

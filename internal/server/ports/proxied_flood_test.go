@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"exchange/internal/gateway/admission"
+	"exchange/internal/marketdata/web"
 	"exchange/internal/proxied"
-	"exchange/marketdata/web"
 
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"

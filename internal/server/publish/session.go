@@ -10,6 +10,8 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
+	"exchange/internal/marketdata/web"
+	"exchange/internal/marketdata/ws"
 	"exchange/internal/server/ports"
 	"exchange/marketdata"
 	"exchange/marketdata/client"
@@ -17,8 +19,6 @@ import (
 	"exchange/marketdata/feed"
 	"exchange/marketdata/glimpse"
 	"exchange/marketdata/moldudp64"
-	"exchange/marketdata/web"
-	"exchange/marketdata/ws"
 	"exchange/ouch/soupbin"
 )
 

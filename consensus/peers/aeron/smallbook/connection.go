@@ -10,7 +10,7 @@ import (
 	"time"
 	"unsafe"
 
-	"exchange/consensus/replica/thread"
+	"exchange/internal/consensus/thread"
 
 	"golang.org/x/sys/unix"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"exchange/internal/connlimit"
-	"exchange/marketdata/bulk"
+	"exchange/internal/marketdata/bulk"
+	"exchange/internal/marketdata/ws"
 	"exchange/marketdata/feed"
-	"exchange/marketdata/ws"
 )
 
 // market keeps a ws.Market for the WebSocket and REST clients. It is built from this replica's copy

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"exchange/book"
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 )
 
 func TestAListOfTradesSaysWhereItEnds(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 
 	"github.com/fasthttp/websocket"
 	"github.com/valyala/fasthttp"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"exchange/consensus"
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // replacedIsIgnored reports whether a member's promise stops counting once another member knows

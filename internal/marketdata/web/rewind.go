@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"exchange/internal/marketdata/ws"
 	"exchange/marketdata/feed"
-	"exchange/marketdata/ws"
 )
 
 // rewind serves a client that resumes at events which the shared ws.Market no longer has in memory.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"exchange/testnet"
+	"exchange/internal/testnet"
 )
 
 // hasPage reports whether the kernel has allocated a page for the address.

@@ -4,8 +4,8 @@ import (
 	"net"
 
 	"exchange/book"
+	"exchange/internal/marketdata/ws"
 	"exchange/marketdata/feed"
-	"exchange/marketdata/ws"
 
 	"github.com/rs/zerolog"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 )
 
 // A subscription starts in these steps:

@@ -15,7 +15,7 @@ import (
 
 	"exchange/internal/connlimit"
 	"exchange/internal/handshake"
-	"exchange/marketdata/bulk"
+	"exchange/internal/marketdata/bulk"
 
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"

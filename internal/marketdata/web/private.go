@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"time"
 
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 )
 
 // PrivateChannel is a channel that needs a login. Source.Private creates one for each WebSocket

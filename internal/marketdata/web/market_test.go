@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/marketdata/ws"
 	"exchange/marketdata/feed"
-	"exchange/marketdata/ws"
 
 	"github.com/fasthttp/websocket"
 	"github.com/rs/zerolog"

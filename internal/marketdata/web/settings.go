@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 )
 
 // Settings holds the settings of market data over WebSocket and REST, which share the HTTP port.

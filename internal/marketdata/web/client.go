@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"exchange/internal/connlimit"
+	"exchange/internal/marketdata/ws"
 	"exchange/internal/rate"
-	"exchange/marketdata/ws"
 
 	"github.com/fasthttp/websocket"
 )

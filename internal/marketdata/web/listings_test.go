@@ -10,10 +10,10 @@ import (
 
 	"exchange/book"
 	"exchange/internal/listing"
+	"exchange/internal/marketdata/ws"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
 	"exchange/marketdata/tape"
-	"exchange/marketdata/ws"
 )
 
 func (v *venue) terms(feedSymbol string) listing.Terms {

@@ -3,7 +3,7 @@ package web
 import (
 	"fmt"
 
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 )
 
 // checkResume refuses a request whose from_sequence may belong to another feed session or to

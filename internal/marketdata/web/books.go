@@ -4,7 +4,7 @@ import (
 	"errors"
 	"sync"
 
-	"exchange/marketdata/bulk"
+	"exchange/internal/marketdata/bulk"
 
 	"github.com/valyala/fasthttp"
 )

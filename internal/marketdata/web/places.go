@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 )
 
 // The setting web.max_connections limits the number of admitted WebSocket clients. Readers of

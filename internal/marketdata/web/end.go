@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"exchange/marketdata/ws"
+	"exchange/internal/marketdata/ws"
 )
 
 const (
