@@ -39,8 +39,8 @@ func cancelsKey(participant uint16) uint32 { return 1<<24 | uint32(participant) 
 // 14 on, it records cancels on disconnect in venue.swept. From version 15 on, it also counts
 // clients' mass cancels there.
 func (m *Market) noteSwept(s *sweep) {
-	ve, isClients := &m.venue, s.why == UserRequest && m.rules.voidsOnMassCancel()
-	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.rules.notesFinishedSweeps() {
+	ve, isClients := &m.venue, s.why == UserRequest && m.version.voidsOnMassCancel()
+	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.version.notesFinishedSweeps() {
 		return
 	}
 	if ve.swept == nil {
@@ -56,7 +56,7 @@ func (m *Market) noteSwept(s *sweep) {
 // waitsFor reports whether an instrument's auction has to wait until the sweep s, such as a mass
 // cancel, has ended its orders.
 func (m *Market) waitsFor(number uint16, s *sweep) bool {
-	if m.rules.skipsEmptySweeps() && !m.mayFind(s, number) || !m.rules.voidsOnMassCancel() && s.why == UserRequest {
+	if m.version.skipsEmptySweeps() && !m.mayFind(s, number) || !m.version.voidsOnMassCancel() && s.why == UserRequest {
 		return false
 	}
 	ve := &m.venue

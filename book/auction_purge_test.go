@@ -10,7 +10,7 @@ import (
 func TestDisconnectsDoNotHoldAnAuction(t *testing.T) {
 	for _, end := range []string{"phase ABC continuous", "leader 500"} {
 		// In this version, even the cancel of one order scans all books, and so takes many Ticks.
-		c := &cell{story: venueStoryUnder(t, IsolationBehaviour, 64, 2)}
+		c := &cell{story: venueStoryUnder(t, IsolationVersion, 64, 2)}
 		c.trade(100)
 		c.do("list DEF tick=1 lot=1", "rules ABC call_seconds=5", "halt ABC", "resume ABC", "B enter x sell 9@100")
 		for i := range 6 {

@@ -17,13 +17,13 @@ import (
 func venueStory(t *testing.T, orders int) *story { return venueStoryFor(t, orders, 2) }
 
 func venueStoryFor(t *testing.T, orders, participants int) *story {
-	return venueStoryUnder(t, knownBehaviour, orders, participants)
+	return venueStoryUnder(t, NewestVersion, orders, participants)
 }
 
 func venueStoryUnder(t *testing.T, version, orders, participants int) *story {
 	s := &story{t: t, limits: Limits{Orders: orders, ClientIDs: 1 << 14, PriceNodes: 4000, Instruments: 3,
 		Participants: participants, Sessions: 4}}
-	s.m = NewMarket(s.limits)
+	s.m = InitialMarket(s.limits)
 	s.say(fmt.Sprint("behaviour ", version))
 	s.say("list ABC tick=1 lot=1", "participant FIRM", "participant OTHER", "session A of=FIRM",
 		"session B of=OTHER", "system Q", "A logon", "B logon")

@@ -47,7 +47,7 @@ func (v *tradingDay) frozen() bool { return v.step >= filling }
 
 // fixedTerms holds values that an auction records when it fixes its price, such as the collar that
 // limits the prices of its market orders. They are zero outside an auction, and before cluster
-// version 14 (IsolationBehaviour). Snapshots store this struct in its memory layout.
+// version 14 (IsolationVersion). Snapshots store this struct in its memory layout.
 type fixedTerms struct {
 	collar risk.Band
 	// lastMatch is the last match number that was assigned before the auction's first fill.
@@ -61,7 +61,7 @@ func (t *fixedTerms) allows(side Side, price int64) bool {
 }
 
 // endReason returns the cancel reason for orders that could trade only in the instrument's auction.
-func (v *tradingDay) endReason(rules rulesVersion) Reason {
+func (v *tradingDay) endReason(rules clusterVersion) Reason {
 	if rules.reportsNoAuction() && v.fixedTerms == (fixedTerms{}) && v.fixed.Price == 0 {
 		return NoAuction
 	}
@@ -85,8 +85,8 @@ func (m *Market) uncross(number uint16, result auction.Result) {
 	v := m.venue.of[number]
 	v.fixed, v.left = result, result.Volume
 	v.endsAt, v.extended = 0, 0
-	if m.rules.fixesAuctionTerms() {
-		v.fixedTerms = fixedTerms{m.venue.collarInAuction(m.rules, &m.ref, number), m.counters.match}
+	if m.version.fixesAuctionTerms() {
+		v.fixedTerms = fixedTerms{m.venue.collarInAuction(m.version, &m.ref, number), m.counters.match}
 	}
 	m.beginStep(number, filling)
 }
@@ -197,7 +197,7 @@ func (m *Market) fillPair(number uint16) {
 	v := m.venue.of[number]
 	pair := [2]uint32{v.firstToFill(&m.orders, number, Buy), v.firstToFill(&m.orders, number, Sell)}
 	if pair[Buy] == 0 || pair[Sell] == 0 {
-		if !m.rules.limitsEachFill() {
+		if !m.version.limitsEachFill() {
 			panic("book: invariant violated: an auction has fewer orders than its volume needs")
 		}
 		v.fixed.Volume -= v.left
@@ -298,9 +298,9 @@ func (m *Market) releaseNext(number uint16) {
 		v.fixedTerms.allows(o.side(), v.fixed.Price):
 		m.release(slot, v.fixed.Price)
 	case slot != 0:
-		m.end(slot, v.endReason(m.rules), nil)
+		m.end(slot, v.endReason(m.version), nil)
 	default:
-		s := sweep{whose: ofAuction, instrument: number, why: v.endReason(m.rules)}
+		s := sweep{whose: ofAuction, instrument: number, why: v.endReason(m.version)}
 		v.step = clearing
 		if v.next == PhaseClosed {
 			s.whose = ofClose
@@ -331,7 +331,7 @@ func (m *Market) beginNextPhase(number uint16) {
 	v.fixed = auction.Result{}
 	v.indicated, v.indicatedAt, v.changed = auction.Result{}, 0, 0
 	v.fixedTerms = fixedTerms{}
-	if v.next == PhaseContinuous && (!m.live(number) || m.rules.limitsEachFill() && m.auctionPrice(number).Volume > 0) {
+	if v.next == PhaseContinuous && (!m.live(number) || m.version.limitsEachFill() && m.auctionPrice(number).Volume > 0) {
 		m.beginCall(number, PhaseIntradayCall, max(m.counters.time, 1))
 		return
 	}
@@ -344,7 +344,7 @@ func (m *Market) beginNextPhase(number uint16) {
 	}
 	switch last, tick := m.ref.LastPrice(number), m.ref.Instruments[number].Tick; {
 	case last == 0:
-	case m.rules.hasWorkBudget():
+	case m.version.hasWorkBudget():
 		// Only the last price may trigger stops now, so drop the trade prices that were still
 		// queued for that purpose from before the call phase.
 		v.backlog.prices = 0

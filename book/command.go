@@ -4,7 +4,7 @@ import "exchange/book/internal/session"
 
 // This file defines Command, which is the input of the state machine. The comment of each kind says
 // which fields that kind uses. Most values of the field Code are letters from command_codes.go. A
-// constant such as VenueBehaviour is a cluster version (rules_version.go).
+// constant such as VenueVersion is a cluster version (version_table.go).
 
 // Side says whether an order buys or sells.
 type Side uint8
@@ -63,7 +63,7 @@ const (
 	// timesInForce is the count of the times in force above, which exist in all cluster versions.
 	timesInForce TimeInForce = 5
 	// OnOpen orders trade only in the opening auction, and OnClose orders only in the closing
-	// auction. They must be limit, market or market-to-limit orders. Both exist from VenueBehaviour
+	// auction. They must be limit, market or market-to-limit orders. Both exist from VenueVersion
 	// on.
 	OnOpen  TimeInForce = 5
 	OnClose TimeInForce = 6
@@ -134,7 +134,7 @@ const (
 	// after market hours begins a new day, and frees the client order ids of the old day.
 	SystemEvent
 	// TradingAction halts or resumes an Instrument. Code is StateHalted or StateTrading. From
-	// ReferenceBehaviour on, Instrument 0 means the whole market (day_halt.go).
+	// ReferenceVersion on, Instrument 0 means the whole market (day_halt.go).
 	TradingAction
 	// Enter enters an order. It uses Session, Epoch, InSeq, Instrument, Side, Type, TIF, Price, Qty
 	// and ClientID. Depending on the order, it also uses Conditions, SelfTrade, MinQty, Display,
@@ -200,7 +200,7 @@ const (
 	// The request that uses the fields has Described in its Conditions. An Enter or Replace stores
 	// the fields with the order. A Cancel, MassCancel or Status returns them in its answer.
 	Describe
-	// RaiseBehaviour raises the cluster version to the value in Code (rules_version.go). ClientID
+	// RaiseBehaviour raises the cluster version to the value in Code (version_table.go). ClientID
 	// gives the id of the feed session, in case the market does not know that id yet.
 	RaiseBehaviour
 	// NewDay ends the trading day and begins the next one (day_new.go). Client order ids and
@@ -235,14 +235,14 @@ const (
 	// SetPhase moves an Instrument to the TradingPhase in Code. If that ends a call phase, an
 	// auction runs first. Expire is the time for which the calendar has scheduled the change
 	// (AppendPhaseCommands). Expire is 0 if an operator asks for the change, and then the call
-	// phase is not extended. SetPhase exists from VenueBehaviour on.
+	// phase is not extended. SetPhase exists from VenueVersion on.
 	SetPhase
 	// CallTimer ends the call phase of an Instrument, if Expire is the earliest end time of that
 	// call phase and that time has come. With Expire 0, it publishes the indicative price instead.
 	// The function FinishClose creates a CallTimer that ends a closing call phase without another
-	// extension. CallTimer exists from VenueBehaviour on.
+	// extension. CallTimer exists from VenueVersion on.
 	CallTimer
-	// CaptureTrades is a step of FIX trade capture, from VenueBehaviour on.
+	// CaptureTrades is a step of FIX trade capture, from VenueVersion on.
 	// trade_capture_requests.go has its Codes.
 	CaptureTrades
 	commandKinds
@@ -362,7 +362,7 @@ type Command struct {
 }
 
 // addedSince gives the first cluster version of each field after Command.OrigID, in field order.
-var addedSince [commandWords - fixedCommandWords]uint8 = [...]uint8{IsolationBehaviour, IsolationBehaviour}
+var addedSince [commandWords - fixedCommandWords]uint8 = [...]uint8{IsolationVersion, IsolationVersion}
 
 // MaxText is the maximum length of a session message's text, in bytes. The text is stored across
 // ClientID and OrigID.

@@ -136,12 +136,12 @@ func hashAdded(h uint64, owner int, words []uint64) uint64 {
 // that used such a field (other than Credentials), and any request that the version in effect would
 // misread.
 func (m *Market) Restrict(c *Command) {
-	if !m.rules.checksCredentialsInLog() {
+	if !m.version.checksCredentialsInLog() {
 		c.Credentials = 0 // in this version, only the gateway checks credentials
 	}
-	used := clearNewer(c.added(), addedSince[:], uint8(m.rules))
+	used := clearNewer(c.added(), addedSince[:], uint8(m.version))
 	// Older cluster versions would ignore the MinQty of an OUCH Replace.
-	used = used || c.Protocol == OUCH && c.Kind == Replace && c.MinQty != 0 && !m.rules.followsOUCHSpec()
+	used = used || c.Protocol == OUCH && c.Kind == Replace && c.MinQty != 0 && !m.version.followsOUCHSpec()
 	if c.Reason == NoReason && (used && (c.Kind == Enter || c.Kind == Replace) || !m.Supports(c)) {
 		c.Reason = UnsupportedOrder
 	}

@@ -107,7 +107,7 @@ func TestFieldsOfNewerRulesAreCleared(t *testing.T) {
 	}
 	c := randomCommand(rand.New(rand.NewPCG(15, 16)))
 	c.Kind, c.Reason = Enter, NoReason
-	NewMarket(Limits{}).Restrict(&c)
+	InitialMarket(Limits{}).Restrict(&c)
 	// Restrict must clear the added fields, which the first cluster version lacks. It must also
 	// reject the order, unless Credentials is the only added field.
 	if c.AppendTo(nil)[0] == addedVersion || (c.Reason == UnsupportedOrder) != (len(addedSince) > 1) {

@@ -92,7 +92,7 @@ const (
 	// MassCancelled answers a MassCancel, after the events of the cancelled orders. Qty is the
 	// count of those orders, and Reason is set if the request was refused. If OrderID is not 0, the
 	// event repeats an earlier answer, and OrderID is the Index of that answer. From
-	// MakersBehaviour on, a first answer repeats the request's OrigID, which selects an account.
+	// MakersVersion on, a first answer repeats the request's OrigID, which selects an account.
 	MassCancelled
 	// Told is a status report, which answers a Status or a repeated request. Code is StatusOfOrder
 	// or StatusOfAll, and an answer with StatusOfAll has a StatusCount. OrigID is the Status

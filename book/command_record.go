@@ -30,33 +30,33 @@ type Record interface {
 }
 
 type recordKind struct {
-	since rulesVersion // the first cluster version that has this kind
+	since clusterVersion // the first cluster version that has this kind
 	typ   reflect.Type
 }
 
 // recordKinds lists the types that implement Record. The index of a type is stored in the log, so
 // it must never change.
 var recordKinds = [...]recordKind{
-	1:  {RecordBehaviour, reflect.TypeFor[Listing]()},
-	2:  {secondDayBehaviour, reflect.TypeFor[Schedule]()},
-	3:  {secondDayBehaviour, reflect.TypeFor[ResetRule]()},
-	4:  {ReferenceBehaviour, reflect.TypeFor[InstrumentChange]()},
-	5:  {ReferenceBehaviour, reflect.TypeFor[ParticipantChange]()},
-	6:  {ReferenceBehaviour, reflect.TypeFor[SessionChange]()},
-	7:  {ReferenceBehaviour, reflect.TypeFor[OperatorChange]()},
-	8:  {ReferenceBehaviour, reflect.TypeFor[Note]()},
-	9:  {ReferenceBehaviour, reflect.TypeFor[ActionNote]()},
-	10: {VenueBehaviour, reflect.TypeFor[CalendarChange]()},
-	11: {VenueBehaviour, reflect.TypeFor[InstrumentRules]()},
-	12: {VenueBehaviour, reflect.TypeFor[ParticipantRules]()},
-	13: {VenueBehaviour, reflect.TypeFor[TradeCancel]()},
-	14: {VenueBehaviour, reflect.TypeFor[APIKeyChange]()},
-	15: {VenueBehaviour, reflect.TypeFor[Transfer]()},
-	16: {VenueBehaviour, reflect.TypeFor[FundsEnd]()},
-	17: {IsolationBehaviour, reflect.TypeFor[InstrumentFees]()},
-	18: {IsolationBehaviour, reflect.TypeFor[ParticipantTerms]()},
-	19: {IsolationBehaviour, reflect.TypeFor[CoverRule]()},
-	20: {contractsBehaviour, reflect.TypeFor[AccountCancel]()},
+	1:  {RecordVersion, reflect.TypeFor[Listing]()},
+	2:  {FiguresVersion, reflect.TypeFor[Schedule]()},
+	3:  {FiguresVersion, reflect.TypeFor[ResetRule]()},
+	4:  {ReferenceVersion, reflect.TypeFor[InstrumentChange]()},
+	5:  {ReferenceVersion, reflect.TypeFor[ParticipantChange]()},
+	6:  {ReferenceVersion, reflect.TypeFor[SessionChange]()},
+	7:  {ReferenceVersion, reflect.TypeFor[OperatorChange]()},
+	8:  {ReferenceVersion, reflect.TypeFor[Note]()},
+	9:  {ReferenceVersion, reflect.TypeFor[ActionNote]()},
+	10: {VenueVersion, reflect.TypeFor[CalendarChange]()},
+	11: {VenueVersion, reflect.TypeFor[InstrumentRules]()},
+	12: {VenueVersion, reflect.TypeFor[ParticipantRules]()},
+	13: {VenueVersion, reflect.TypeFor[TradeCancel]()},
+	14: {VenueVersion, reflect.TypeFor[APIKeyChange]()},
+	15: {VenueVersion, reflect.TypeFor[Transfer]()},
+	16: {VenueVersion, reflect.TypeFor[FundsEnd]()},
+	17: {IsolationVersion, reflect.TypeFor[InstrumentFees]()},
+	18: {IsolationVersion, reflect.TypeFor[ParticipantTerms]()},
+	19: {IsolationVersion, reflect.TypeFor[CoverRule]()},
+	20: {contractsVersion, reflect.TypeFor[AccountCancel]()},
 }
 
 // OnlyAboutCustomers reports whether c is a part of a Record that a back office sends all day. Such
@@ -118,8 +118,8 @@ func setField(v reflect.Value, b []byte) bool {
 // MaxRecordLen is the maximum size of a Record's encoded fields, in bytes.
 const MaxRecordLen = 4096
 
-// ErrBehaviour means that the cluster version in effect is too old for a request.
-var ErrBehaviour = errors.New("book: the cluster version in effect is too old")
+// ErrVersionTooLow means that the cluster version in effect is too old for a request.
+var ErrVersionTooLow = errors.New("book: the cluster version in effect is too old")
 
 // AppendRecord appends the RecordPart commands that carry a Record, such as a change of reference
 // data, into the log. The caller must propose them in this order. The argument request is an id
@@ -129,8 +129,8 @@ func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Comman
 	v := reflect.Indirect(reflect.ValueOf(r))
 	c := state.Codec{}
 	kind := slices.IndexFunc(recordKinds[:], func(k recordKind) bool { return k.typ == v.Type() })
-	if kind < 0 || recordKinds[kind].since > m.rules {
-		return dst, fmt.Errorf("%w for a %T: cluster version %d (`behaviour`)", ErrBehaviour, r, m.rules)
+	if kind < 0 || recordKinds[kind].since > m.version {
+		return dst, fmt.Errorf("%w for a %T: cluster version %d (`behaviour`)", ErrVersionTooLow, r, m.version)
 	}
 	for _, field := range recordFields[kind] {
 		if value := v.FieldByIndex(field.Index); !value.IsZero() {
@@ -185,7 +185,7 @@ func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reaso
 // recordPart applies a RecordPart command, which carries a part of a change that is too large for
 // one command. After the last part, it checks, applies and answers that change.
 func (m *Market) recordPart() {
-	if !m.rules.hasRecords() {
+	if !m.version.hasRecords() {
 		return
 	}
 	c, subject := m.cmd, ""
@@ -195,7 +195,7 @@ func (m *Market) recordPart() {
 	}
 	var r Record
 	if why == NoReason {
-		r, subject, why = decodeRecord(c.Code, fields, m.rules)
+		r, subject, why = decodeRecord(c.Code, fields, m.version)
 	}
 	var p Preview
 	if r, is := r.(checkedRecord); is {
@@ -222,14 +222,14 @@ type RecordReader struct{ parts unfinishedRecord }
 func (r *RecordReader) Read(c *Command) (record Record, last bool) {
 	fields, last, why := r.parts.take(c)
 	if last && why == NoReason {
-		record, _, _ = decodeRecord(c.Code, fields, knownBehaviour)
+		record, _, _ = decodeRecord(c.Code, fields, NewestVersion)
 	}
 	return record, last
 }
 
 // decodeRecord decodes a Record, or returns the reason why it cannot. The result subject is the
 // value of the Record's first field, if that field is a string.
-func decodeRecord(kind byte, fields []byte, rules rulesVersion) (r Record, subject string, why Reason) {
+func decodeRecord(kind byte, fields []byte, rules clusterVersion) (r Record, subject string, why Reason) {
 	if kind == 0 || int(kind) >= len(recordKinds) || recordKinds[kind].since > rules {
 		return nil, "", UnknownRecord
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func marketWithRecords(behaviour byte) *Market {
-	m := NewMarket(recordLimits)
+	m := InitialMarket(recordLimits)
 	m.Apply(&Command{Kind: RaiseBehaviour, Code: behaviour}, nil)
 	return m
 }
@@ -20,7 +20,7 @@ var recordLimits = Limits{Instruments: 2}
 
 func partsOf(t *testing.T, r Record, request uint64) []Command {
 	t.Helper()
-	parts, err := marketWithRecords(knownBehaviour).AppendRecord(nil, r, request)
+	parts, err := marketWithRecords(NewestVersion).AppendRecord(nil, r, request)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func told(t *testing.T, m *Market, commands ...Command) string {
 }
 
 func TestListingsAreDoneOrRefused(t *testing.T) {
-	m := marketWithRecords(knownBehaviour)
+	m := marketWithRecords(NewestVersion)
 	for _, c := range []struct {
 		listing Listing
 		why     Reason
@@ -72,15 +72,15 @@ func TestListingsAreDoneOrRefused(t *testing.T) {
 }
 
 func TestRecordsNeedTheirRules(t *testing.T) {
-	m := marketWithRecords(RecordBehaviour - 1)
-	if parts, err := m.AppendRecord(nil, &Listing{"ABC", 1, 1}, 0); !errors.Is(err, ErrBehaviour) || parts != nil {
+	m := marketWithRecords(RecordVersion - 1)
+	if parts, err := m.AppendRecord(nil, &Listing{"ABC", 1, 1}, 0); !errors.Is(err, ErrVersionTooLow) || parts != nil {
 		t.Errorf("%d commands that older programs cannot read: %v", len(parts), err)
 	}
 	if got := told(t, m, partsOf(t, Listing{"ABC", 1, 1}, 0)...); got != "" || m.NumInstruments() != 0 {
 		t.Errorf("older rules apply a record: %s", got)
 	}
 	long := Listing{Symbol: strings.Repeat("L", MaxRecordLen)}
-	if _, err := marketWithRecords(knownBehaviour).AppendRecord(nil, long, 0); !errors.Is(err, ErrValue) {
+	if _, err := marketWithRecords(NewestVersion).AppendRecord(nil, long, 0); !errors.Is(err, ErrValue) {
 		t.Errorf("a record that is too long: %v", err)
 	}
 }
@@ -96,7 +96,7 @@ func TestRecordsHaveNamedFields(t *testing.T) {
 			}
 			names[f.Tag.Get("record")] = true
 		}
-		if _, is := reflect.Zero(kind.typ).Interface().(Record); !is || kind.since > knownBehaviour {
+		if _, is := reflect.Zero(kind.typ).Interface().(Record); !is || kind.since > NewestVersion {
 			t.Errorf("%v is no record of known rules", kind.typ)
 		}
 	}
@@ -128,7 +128,7 @@ func TestWrongRecordsAreRefused(t *testing.T) {
 		"too long":                {part(1, symbol, MaxRecordLen+1, 0), MalformedRecord},
 		"no first part":           {part(1, symbol, 90, MaxText), MalformedRecord},
 	} {
-		m := marketWithRecords(knownBehaviour)
+		m := marketWithRecords(NewestVersion)
 		events := m.Apply(&c.part, nil)
 		if e := events[len(events)-1]; e.Reason != c.why || (e.Kind == RecordDone) != (c.why == NoReason) || (m.NumInstruments() == 1) != (c.why == NoReason) {
 			t.Errorf("%s: %s", what, brief(e))
@@ -137,7 +137,7 @@ func TestWrongRecordsAreRefused(t *testing.T) {
 }
 
 func TestUnfinishedRecord(t *testing.T) {
-	m, parts := marketWithRecords(knownBehaviour), partsOf(t, Listing{strings.Repeat("L", 150), 1, 1}, 1)
+	m, parts := marketWithRecords(NewestVersion), partsOf(t, Listing{strings.Repeat("L", 150), 1, 1}, 1)
 	if bytes.Contains(m.AppendSnapshot(nil), []byte("record")) || told(t, m, parts[0], Command{Kind: Tick}, parts[1]) != "" {
 		t.Fatal("an empty section is written, or a record is answered before its last part")
 	}

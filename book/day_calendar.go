@@ -203,7 +203,7 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 		at, has := m.venue.findCalendar(v.calendar)
 		switch {
 		case has && points[at].phase != PhaseClosed && points[at].closed == v.point && v.phase == PhaseClosingCall &&
-			v.next == PhaseClosed && m.rules.finishesExtendedClose():
+			v.next == PhaseClosed && m.version.finishesExtendedClose():
 			// The calendar has opened again, but the previous day's closing call phase is still in
 			// an extension.
 			dst = append(dst, FinishClose(number))

@@ -29,7 +29,7 @@ func (m *Market) Opening() bool { return m.opening.busy }
 // continueOpening carries the next batch of orders into the new day. After the last order, it
 // begins market hours.
 func (m *Market) continueOpening() {
-	t, p, left := &m.sweeps, &m.opening.pass, m.sweeps.pieceNow(m.rules)
+	t, p, left := &m.sweeps, &m.opening.pass, m.sweeps.pieceNow(m.version)
 	for left > 0 {
 		left -= t.look
 		switch slot := p.next; {

@@ -10,7 +10,7 @@ func (m *Market) tradingAction() {
 	c := m.cmd
 	switch {
 	case c.Code != StateHalted && c.Code != StateTrading:
-	case c.Instrument == 0 && m.rules.haltsWholeMarket():
+	case c.Instrument == 0 && m.version.haltsWholeMarket():
 		m.haltMarket(c.Code == StateHalted)
 	case !m.ref.Has(c.Instrument) || m.ref.Instruments[c.Instrument].Retired:
 	case m.reference.halted:

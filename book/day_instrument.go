@@ -8,7 +8,7 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// venue holds the state that exists from the cluster version VenueBehaviour on: phases
+// venue holds the state that exists from the cluster version VenueVersion on: phases
 // (day_phase.go), calendars (day_calendar.go), auctions (auction_call.go, auction_uncross.go),
 // price bands (match_price_band.go), limits (order_limits.go) and the day's trades
 // (trade_cancel.go).
@@ -113,7 +113,7 @@ type callState struct {
 }
 
 // pointOrigin says who has set callState.point, the time of the calendar's last change of phase
-// that counts as done. Before the cluster version TurnsBehaviour, it is always fromCalendar.
+// that counts as done. Before the cluster version TurnsVersion, it is always fromCalendar.
 type pointOrigin uint8
 
 const (
@@ -132,7 +132,7 @@ func (s *callState) hasPassed(point int64) bool {
 }
 
 // beginVenue makes the market start to store its trades, when the cluster version is raised to
-// VenueBehaviour. Earlier trades cannot be cancelled, and do not count in the positions.
+// VenueVersion. Earlier trades cannot be cancelled, and do not count in the positions.
 func (m *Market) beginVenue() {
 	m.capture.after = m.counters.match
 	m.venue.trades.NewDay(m.counters.match)
@@ -147,7 +147,7 @@ func (m *Market) beginVenue() {
 // renewVenue resets the instruments for a new day. Positions and traded values return to 0, and
 // each static price band is centred on the last price.
 func (m *Market) renewVenue() {
-	if !m.rules.renewsInstrumentDays() {
+	if !m.version.renewsInstrumentDays() {
 		return
 	}
 	m.endLogDay()

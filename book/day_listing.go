@@ -31,8 +31,8 @@ func (l Listing) apply(m *Market) Reason {
 
 // limitNow returns the maximum number of instruments or participants at this cluster version. The
 // parameter limit is the usual maximum. The parameter earlier is a lower maximum for the versions
-// before ReferenceBehaviour, or 0 if those versions have none of their own.
-func (rules rulesVersion) limitNow(limit, earlier int) int {
+// before ReferenceVersion, or 0 if those versions have none of their own.
+func (rules clusterVersion) limitNow(limit, earlier int) int {
 	if !rules.hasHigherListingLimits() && earlier > 0 {
 		return min(limit, earlier)
 	}
@@ -52,7 +52,7 @@ func (m *Market) list(id *ClientID, tick, lot int64) Reason {
 		return TickOutOfRange
 	case lot < 1 || lot > MaxShares:
 		return LotOutOfRange
-	case m.ref.NumListed() >= m.rules.limitNow(m.limits.Instruments, m.limits.EarlierInstruments),
+	case m.ref.NumListed() >= m.version.limitNow(m.limits.Instruments, m.limits.EarlierInstruments),
 		m.ref.NumbersLeft() == 0:
 		return InstrumentsFull
 	}
@@ -77,10 +77,10 @@ func (m *Market) announce(number uint16, symbol ClientID) {
 }
 
 // onOpenFeed makes the event a feed message, as onFeed does. From the cluster version
-// ReferenceBehaviour on, it does nothing after the day's last feed message. Subscribers miss
+// ReferenceVersion on, it does nothing after the day's last feed message. Subscribers miss
 // nothing, because the next day's feed begins with all instruments and their states.
 func (m *Market) onOpenFeed(e *Event, message byte) {
-	if m.phase != EndOfMessages || !m.rules.keepsEndedFeedSilent() {
+	if m.phase != EndOfMessages || !m.version.keepsEndedFeedSilent() {
 		m.onFeed(e, message)
 	}
 }
@@ -89,7 +89,7 @@ func (m *Market) addParticipant() {
 	c, name := m.cmd, m.cmd.ClientID.Text()
 	member, joins := m.ref.ByName(c.OrigID.Text())
 	if name == "" || m.ref.LastParticipant(name) != 0 || !joins && c.OrigID != (ClientID{}) ||
-		m.NumParticipants() >= m.rules.limitNow(m.limits.Participants, m.limits.EarlierParticipants) {
+		m.NumParticipants() >= m.version.limitNow(m.limits.Participants, m.limits.EarlierParticipants) {
 		return
 	}
 	m.ref.AddParticipant(c.ClientID.raw(), member)
@@ -103,11 +103,11 @@ func (m *Market) addSession() {
 	if number := m.reference.named[name]; number != 0 {
 		s := &m.sessions.All[number]
 		flags := s.Flags&^SessionSettings | c.Flags&SessionSettings
-		mayChange := m.rules.changesSessionSettings() && s.Protocol == uint8(c.Protocol) &&
+		mayChange := m.version.changesSessionSettings() && s.Protocol == uint8(c.Protocol) &&
 			!m.reference.setByRecord(number)
 		if mayChange && flags != s.Flags {
 			s.Flags = flags
-			m.reference.countChange(m.rules)
+			m.reference.countChange(m.version)
 		}
 		return
 	}
@@ -141,10 +141,10 @@ func (m *Market) systemEvent() {
 	now, next, end := pointOfDay(m.phase), pointOfDay(m.cmd.Code), pointOfDay(EndOfMarketHours)
 	newDay := now >= end && m.cmd.Code == StartOfMessages
 	// Unfinished auctions, matching and mass cancels must not reach into the next day, so this
-	// command finishes them if the day is ending. From the cluster version IsolationBehaviour on,
+	// command finishes them if the day is ending. From the cluster version IsolationVersion on,
 	// it does not do so for EndOfMarketHours, but only for a later system event. The leader
 	// normally waits for the work to finish before it proposes such an event.
-	if !m.rules.hasWorkBudget() || newDay || next > max(now, end) {
+	if !m.version.hasWorkBudget() || newDay || next > max(now, end) {
 		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy)+m.waiting.len > 0 {
 			m.atOnce(m.sweepOn)
 		}
@@ -180,9 +180,9 @@ func (m *Market) systemEvent() {
 // command began the day.
 func (m *Market) newDay() {
 	m.opening.kept = m.details.beginDay()
-	if m.opening.busy && m.rules.keepsPastOutcomes() {
+	if m.opening.busy && m.version.keepsPastOutcomes() {
 		m.ids.EndDay(&m.past, m.opening.kept)
-		if m.rules.adjustsAllOutcomes() {
+		if m.version.adjustsAllOutcomes() {
 			m.venue.trades.KeepAdjustments(m.past.Len())
 		}
 	}
@@ -213,7 +213,7 @@ func (m *Market) takeOver(slot uint32) {
 		m.details.refresh(slot, t)
 		m.details.takeOver(&t.Details, m.opening.kept)
 		m.chargeCarriedDetails(o.Session, next)
-		if m.rules.anchorsTrailingStops() {
+		if m.version.anchorsTrailingStops() {
 			m.anchors.set(o, t.Stop, m.counters.match) // only later trades can be cancelled and move the stop back
 		}
 	}

@@ -45,7 +45,7 @@ func (m *Market) DayBegan() int64 { return m.day.began }
 // whether the market still recognizes a request that is repeated with PossResend. The result is 0
 // under a cluster version that does not recognize all such requests of yesterday.
 func (m *Market) DayNumber() uint64 {
-	if !m.rules.knowsPastRequests() {
+	if !m.version.knowsPastRequests() {
 		return 0
 	}
 	return m.reference.days + 1
@@ -69,7 +69,7 @@ func (m *Market) nextDay() {
 	n := len(session.Text())
 	validID := n != 0 && n <= maxFeedSession
 	anotherWaits := d.next != (ClientID{}) && session != d.next
-	if !m.rules.hasNewDay() || !validID || session == d.session || anotherWaits {
+	if !m.version.hasNewDay() || !validID || session == d.session || anotherWaits {
 		return
 	}
 	if d.next == (ClientID{}) {
@@ -79,11 +79,11 @@ func (m *Market) nextDay() {
 			m.pointOfNewDay(EndOfMarketHours)
 		}
 	}
-	if m.rules.knowsPastRequests() && m.ids.Uncarried() > 0 {
+	if m.version.knowsPastRequests() && m.ids.Uncarried() > 0 {
 		return // noteStaysOpen needs the ids of all open orders in one table
 	}
-	if !m.hasWork() || !m.rules.hasWorkBudget() && !m.sweeps.inProgress() {
-		if m.rules.copiesExpiriesAtNewDay() {
+	if !m.hasWork() || !m.version.hasWorkBudget() && !m.sweeps.inProgress() {
+		if m.version.copiesExpiriesAtNewDay() {
 			from = m.copied // the orders that expired at the start of this command need drop copies too
 		}
 		m.changeDay(from)
@@ -135,7 +135,7 @@ func (m *Market) changeDay(from int) {
 	if reset {
 		m.out[first].Flags = ResetNumbers
 	}
-	m.reference.days += state.Flag(m.rules.countsDays())
+	m.reference.days += state.Flag(m.version.countsDays())
 	m.revisePending()
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		if in := &m.ref.Instruments[number]; !in.Retired {
@@ -152,10 +152,10 @@ func (m *Market) NextDay() string { return m.day.next.Text() }
 // codeDay writes or reads the snapshot section with the cluster version and the day.
 func (m *Market) codeDay(c *state.Codec) {
 	d := &m.day
-	c.Values(&m.rules, &d.began)
-	if m.rules > knownBehaviour {
+	c.Values(&m.version, &d.began)
+	if m.version > NewestVersion {
 		c.Fail("it has cluster version %d, this program knows 1 to %d: run the newer program on this replica",
-			m.rules, knownBehaviour)
+			m.version, NewestVersion)
 	}
 	codeFeedSession(c, &d.session)
 	codeFeedSession(c, &d.streams)
@@ -164,11 +164,11 @@ func (m *Market) codeDay(c *state.Codec) {
 		b = Bounds{state.Count[uint32](c, b.Orders), state.Count[uint32](c, b.ClientIDs),
 			state.Count[uint32](c, b.PriceNodes)}
 	}
-	if c.Format != m.rules.snapshotFormat() || b != (Bounds{}) && !b.valid() {
+	if c.Format != m.version.snapshotFormat() || b != (Bounds{}) && !b.valid() {
 		c.Fail("the day")
 	} else if c.Reading {
 		d.bounds = b
-		m.details.renews = m.rules.renewsDetails()
+		m.details.renews = m.version.renewsDetails()
 		m.applyBounds()
 	}
 }

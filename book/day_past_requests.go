@@ -14,7 +14,7 @@ import (
 // noteStaysOpen records in yesterday's table of ids that an order stays open. It must be called
 // before takeOver gives the order its place in the new table.
 func (m *Market) noteStaysOpen(slot uint32) {
-	if o := m.order(slot); m.rules.knowsPastRequests() && o.Number != 0 && m.past.Len() > 0 {
+	if o := m.order(slot); m.version.knowsPastRequests() && o.Number != 0 && m.past.Len() > 0 {
 		m.past.StaysOpen(clientid.Outcome{ID: o.ID, Number: o.Number, Kind: o.Word(), Price: o.Price, Qty: o.Qty})
 	}
 }
@@ -40,7 +40,7 @@ func (m *Market) isOfOtherAccount(r *clientid.Outcome, stayedOpen bool) bool {
 	c, stated := m.cmd, accountIn(m.describedFields())
 	omitted := stated == nil && (c.Kind != Enter || !m.isOmnibus(c.Session))
 	resent := c.Flags&PossResend != 0 && c.Kind != Status
-	if !m.rules.guardsPastIDs() || c.Protocol == Web || omitted || resent && r.Number&clientid.AccountFlags != clientid.Tracked {
+	if !m.version.guardsPastIDs() || c.Protocol == Web || omitted || resent && r.Number&clientid.AccountFlags != clientid.Tracked {
 		return false
 	}
 	if stayedOpen { // r has no details
@@ -76,7 +76,7 @@ func (m *Market) repeatsPastReplace(slot uint32) bool {
 // A client resends before it enters new orders, so a mass cancel after an order of today is new.
 func (m *Market) pastMassCancel() *clientid.Outcome {
 	c := m.cmd
-	if !m.rules.knowsPastRequests() || c.ClientID[0] == 0 {
+	if !m.version.knowsPastRequests() || c.ClientID[0] == 0 {
 		return nil
 	}
 	r := m.past.Report(c.Session, c.ClientID.raw())
@@ -106,5 +106,5 @@ func (m *Market) mayHaveTodaysOrder(session uint16) bool {
 // wasRequestID reports whether the command's client order id belonged to a Cancel or Replace on an
 // earlier day, so that no order was entered with it.
 func (m *Market) wasRequestID() bool {
-	return m.rules.knowsPastRequests() && m.past.WasRequest(m.cmd.Session, m.cmd.ClientID.raw())
+	return m.version.knowsPastRequests() && m.past.WasRequest(m.cmd.Session, m.cmd.ClientID.raw())
 }

@@ -34,7 +34,7 @@ func TestFIXRequestsWithYesterdaysIDs(t *testing.T) {
 }
 
 func TestAFormerIDInYesterdaysSealedTableFindsItsOrder(t *testing.T) {
-	s := newCrossing(t, MakersBehaviour)
+	s := newCrossing(t, MakersVersion)
 	s.answers("A enter a buy 5@10 gtc; A replace b a 6@10")
 	s.apply(Command{Kind: SealIDs})
 	if got := s.answers("A replace c b 7@10; day; A cancel d a"); got != "U:c C:d" {
@@ -44,7 +44,7 @@ func TestAFormerIDInYesterdaysSealedTableFindsItsOrder(t *testing.T) {
 
 func TestAMassCancelForAnotherAccountIsNoResend(t *testing.T) {
 	for account, want := range map[string]bool{"ann": true, "bob": false, "": false} {
-		s := newCrossing(t, MakersBehaviour)
+		s := newCrossing(t, MakersVersion)
 		repeats := func(account string) bool {
 			c := s.command(strings.Fields("A mass-cancel m session possresend"))
 			c.SetAccount(name(account))

@@ -85,7 +85,7 @@ func (s Schedule) apply(m *Market) Reason {
 		old.zones = append(old.zones[max(0, len(old.zones)+1-maxZones):], s.TimeZone)
 	}
 	if old.Schedule != s {
-		m.reference.countChange(m.rules)
+		m.reference.countChange(m.version)
 	}
 	old.Schedule = s
 	return NoReason
@@ -101,7 +101,7 @@ func (r ResetRule) apply(m *Market) Reason {
 		return EntryExists
 	}
 	if m.ResetRule(number) != r.Reset {
-		m.reference.countChange(m.rules)
+		m.reference.countChange(m.version)
 	}
 	for len(s.rules) <= int(number) {
 		s.rules = append(s.rules, 0)

@@ -12,8 +12,8 @@ var scheduleLimits = Limits{Sessions: 4, Participants: 1}
 // is the schedule's default rule for resetting sequence numbers, which the session USUAL follows.
 // Each other session has the rule that its name says.
 func scheduled(t *testing.T, usual string) *Market {
-	m := NewMarket(scheduleLimits)
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY0")}, nil)
+	m := InitialMarket(scheduleLimits)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion, ClientID: name("DAY0")}, nil)
 	m.Apply(&Command{Kind: AddParticipant, ClientID: name("FIRM")}, nil)
 	decide(t, m, 1, Schedule{BeginsAt: "22:00", TimeZone: "UTC", Reset: usual})
 	for _, r := range []ResetRule{{"USUAL", ""}, {"DAILY", ResetDaily}, {"WEEKLY", ResetWeekly}, {"NEVER", ResetNever}} {

@@ -8,19 +8,19 @@ package book
 const setsTime = 'T'
 
 // SetTime returns a command that sets the market's time to the command's Time, even if that moves
-// the time back. It needs the cluster version TurnsBehaviour.
+// the time back. It needs the cluster version TurnsVersion.
 func SetTime() Command { return Command{Kind: Tick, Code: setsTime} }
 
 // SetsTime reports whether c is a command that SetTime has returned.
 func SetsTime(c *Command) bool { return c.Kind == Tick && c.Code == setsTime }
 
-// setTime moves the market's time back to the command's time, from TurnsBehaviour on. Running
+// setTime moves the market's time back to the command's time, from TurnsVersion on. Running
 // timers move by the same amount, so they keep their remaining time. Stored times that would lie in
 // the future, such as that of a session's last reset, are lowered to the new time.
 func (m *Market) setTime() {
 	now := m.cmd.Time
 	back := m.counters.time - now
-	if back <= 0 || now <= 0 || !m.rules.setsTimeBack() {
+	if back <= 0 || now <= 0 || !m.version.setsTimeBack() {
 		return
 	}
 	m.counters.time = now

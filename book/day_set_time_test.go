@@ -10,7 +10,7 @@ func TestTheTimeGoesBackOnlyByItsCommand(t *testing.T) {
 	wrong := right + 365*24*3600*second
 	setTime := SetTime()
 	setTime.Time = right
-	for rules, want := range map[byte]int64{IsolationBehaviour: wrong, knownBehaviour: right} {
+	for rules, want := range map[byte]int64{IsolationVersion: wrong, NewestVersion: right} {
 		m := asideMarket(rules)
 		m.Apply(&Command{Kind: NewDay, Time: wrong, ClientID: MakeClientID("DAY2")}, nil)
 		m.Apply(&Command{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 3, ClientID: MakeClientID("new"),
@@ -34,7 +34,7 @@ func TestTheTimeGoesBackOnlyByItsCommand(t *testing.T) {
 
 func TestACallKeepsItsLengthAfterANewTick(t *testing.T) {
 	const now, back = 1000 * second, 20 * second
-	m := asideMarket(knownBehaviour)
+	m := asideMarket(NewestVersion)
 	for _, tick := range []int64{100, 200} {
 		answer(t, m, InstrumentChange{InstrumentSpec: InstrumentSpec{Name: "DEF", Tick: tick, Lot: 1}}, 0)
 	}
@@ -55,7 +55,7 @@ func TestAnOperatorsPhaseHoldsWhenTheTimeGoesBack(t *testing.T) {
 	const hour = 3600 * second
 	right := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC).UnixNano()
 	wrong := right + 72*hour
-	m := asideMarket(knownBehaviour)
+	m := asideMarket(NewestVersion)
 	m.venue.calendars = []Calendar{{Name: "day", OpeningCall: 9 * 3600, Continuous: 9 * 3600,
 		ClosingCall: 17 * 3600, Close: 17 * 3600}}
 	m.venue.of[1].calendar = "day"

@@ -20,8 +20,6 @@ func Example() {
 		return events
 	}
 	opening := []book.Command{
-		// A new market has the rules of version 1. This command selects the newest rules.
-		{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()},
 		// Instrument 1 has a tick of 0.01 (100/10,000) and a lot of one share.
 		{Kind: book.ListInstrument, ClientID: id("ABC"), Price: 100, Qty: 1},
 		{Kind: book.AddParticipant, ClientID: id("FIRM")},

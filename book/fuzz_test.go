@@ -30,7 +30,7 @@ func FuzzApply(f *testing.F) {
 // underNewestRules returns the encoded commands with a RaiseBehaviour to the newest version before
 // them, and a NewDay after them.
 func underNewestRules(commands []byte) []byte {
-	raise := Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY1")}
+	raise := Command{Kind: RaiseBehaviour, Code: NewestVersion, ClientID: name("DAY1")}
 	next := Command{Kind: NewDay, ClientID: name("DAY2\x00MORE")}
 	return next.AppendTo(append(raise.AppendTo(nil), commands...))
 }
@@ -76,7 +76,7 @@ func applyBytes(t *testing.T, b []byte) {
 			break
 		}
 		b = b[n:]
-		if c.Kind == RaiseBehaviour && c.Code > knownBehaviour {
+		if c.Kind == RaiseBehaviour && c.Code > NewestVersion {
 			break // the market would panic at an unknown cluster version
 		}
 		out = m.Apply(&c, out[:0])

@@ -181,7 +181,7 @@ type fill struct {
 }
 
 // feesOf returns the fees of a fill. The instrument must have a payee.
-func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion) trades.Fees {
+func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules clusterVersion) trades.Fees {
 	fees := trades.Fees{Payee: uint64(s.payee)}
 	var inForce int32 // the sum of both sides' current rates, before each is capped by its order's FeeBound
 	for side, o := range f.orders {
@@ -250,7 +250,7 @@ func (w *wallet) roomForFee(p *product, f *fill) Amount {
 // 20, the available balance of the payee, which is the participant that collects the fees, counts
 // too, unless the payee is itself the buyer or seller. From cluster version 15 on,
 // limitRebateOfParty handles that case instead.
-func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees, rules rulesVersion) {
+func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees, rules clusterVersion) {
 	pot := p.feeAmount(max(fees.Amounts[Buy], fees.Amounts[Sell], 0))
 	if payee := uint16(fees.Payee); payee != parties[Buy] && payee != parties[Sell] && !rules.paysRebatesFromFees() {
 		pot = pot.Add(l.accounts[payee].available(p.paidWith[Buy]))

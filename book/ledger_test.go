@@ -23,10 +23,10 @@ func fundedLedger(t *testing.T) *ledger {
 		buyer:  {ID: "a", Currency: "EUR", Amount: "100", MarketCurrency: "EUR"},
 		seller: {ID: "b", Currency: "BTC", Amount: "3", MarketCurrency: "EUR"},
 	} {
-		if why := l.transferReason(&r, holder{number: participant}, holder{}, VenueBehaviour); why != NoReason {
+		if why := l.transferReason(&r, holder{number: participant}, holder{}, VenueVersion); why != NoReason {
 			t.Fatal(why)
 		}
-		l.transfer(&r, participant, 0, 5, VenueBehaviour)
+		l.transfer(&r, participant, 0, 5, VenueVersion)
 	}
 	return &l
 }
@@ -66,7 +66,7 @@ func TestLedgerHoldsSettlesAndReverses(t *testing.T) {
 func TestLedgerBooksATransferOnce(t *testing.T) {
 	l := fundedLedger(t)
 	again := Transfer{ID: "a", Currency: "EUR", Amount: "100"}
-	l.transfer(&again, buyer, 0, 9, VenueBehaviour)
+	l.transfer(&again, buyer, 0, 9, VenueVersion)
 	wantLedger(t, l, asDeposited)
 	for _, c := range []struct {
 		r    Transfer
@@ -80,7 +80,7 @@ func TestLedgerBooksATransferOnce(t *testing.T) {
 		{Transfer{ID: "c", Currency: "EUR", Amount: "1"}, holder{number: unfunded, hasOrders: true}, OrdersWithoutFunds},
 		{Transfer{ID: "c", Currency: "EUR", Amount: "1"}, holder{}, UnknownParticipant},
 	} {
-		if why := l.transferReason(&c.r, c.h, holder{}, VenueBehaviour); why != c.want {
+		if why := l.transferReason(&c.r, c.h, holder{}, VenueVersion); why != c.want {
 			t.Errorf("%+v of %+v: %q, want %q", c.r, c.h, why, c.want)
 		}
 	}

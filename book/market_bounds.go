@@ -40,7 +40,7 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 	if m.day.bounds != (Bounds{}) {
 		return m.day.bounds, true
 	}
-	if !m.rules.hasHigherBounds() {
+	if !m.version.hasHigherBounds() {
 		return m.limits.earlierBounds(), false
 	}
 	return m.limits.Bounds(), false
@@ -50,7 +50,7 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 // too old. It cancels no order. If more orders are open than the new bound allows, new orders are
 // rejected.
 func (m *Market) setBounds() {
-	if b := m.cmd.bounds(); m.rules.hasSetBounds() && b.valid() {
+	if b := m.cmd.bounds(); m.version.hasSetBounds() && b.valid() {
 		m.day.bounds = b
 		m.applyBounds()
 	}
@@ -64,10 +64,10 @@ func (m *Market) applyBounds() {
 	m.fewNodes = b.PriceNodes / 2
 	m.orders.KeepNodes(m.limits.PriceNodes - b.PriceNodes)
 	m.details.limit = b.ClientIDs
-	if m.rules.hasHigherBounds() {
+	if m.version.hasHigherBounds() {
 		m.details.limit = min(b.ClientIDs, maxDetails)
 	}
-	m.details.spills = m.rules.spillsDetails()
+	m.details.spills = m.version.spillsDetails()
 	m.details.batchLen = uint32(max(m.details.limit/batchesInMemory, shortestBatch))
 	m.ids.Places = m.limits.ids()
 	if decided {

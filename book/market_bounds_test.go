@@ -83,7 +83,7 @@ func TestBoundsHoldWhateverTheTables(t *testing.T) {
 }
 
 func TestBoundsThatCannotHoldChangeNothing(t *testing.T) {
-	m := NewMarket(oracleLimits)
+	m := InitialMarket(oracleLimits)
 	apply := func(c Command) (decided bool) {
 		m.Apply(&c, nil)
 		_, decided = m.Bounds()
@@ -92,7 +92,7 @@ func TestBoundsThatCannotHoldChangeNothing(t *testing.T) {
 	if apply(keptBounds.Command()) {
 		t.Error("bounds were set under the first behaviour")
 	}
-	apply(Command{Kind: RaiseBehaviour, Code: knownBehaviour})
+	apply(Command{Kind: RaiseBehaviour, Code: NewestVersion})
 	for _, b := range []Bounds{{}, {-1, 100, 100}, {100, 1 << 40, 100}, {100, 100, 1}} {
 		if apply(b.Command()) {
 			t.Errorf("%+v were set", b)
@@ -105,7 +105,7 @@ func TestBoundsThatCannotHoldChangeNothing(t *testing.T) {
 func TestLowerBoundsCountTheNodesInUse(t *testing.T) {
 	for orders := range uint64(2) {
 		m, _ := openMarket(t, oracleLimits, 1, 1)
-		m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+		m.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion}, nil)
 		for range orders {
 			m.Apply(&Command{Kind: Enter, Session: 1, Epoch: 1, InSeq: 2, ClientID: name("alone"), Instrument: 1, Price: 1000, Qty: 1}, nil)
 		}

@@ -50,7 +50,7 @@ type Limits struct {
 	// reject the same orders. A value of 0 means that the usual limit applies.
 	Earlier struct{ Orders, ClientIDs, PriceNodes int }
 	// EarlierInstruments and EarlierParticipants are lower limits for the versions before
-	// ReferenceBehaviour. A value of 0 means that the usual limit applies.
+	// ReferenceVersion. A value of 0 means that the usual limit applies.
 	EarlierInstruments, EarlierParticipants int
 	// EndAtOnce is the size of a batch: how many orders one command cancels when many orders must
 	// end, as in a mass cancel (order_sweep.go). 0 selects the default of 128. Orders that reach

@@ -99,7 +99,7 @@ func compareAhead(t *testing.T, seed uint64, single, ahead *Market, commands []C
 // the same rolling hash as Apply throughout, and so the same events.
 func TestApplyAllOfAGrowingMarket(t *testing.T) {
 	limits := Limits{Orders: aheadFrom + 1000, ClientIDs: 1 << 18, PriceNodes: 1 << 12, Instruments: 1, Participants: 3, Sessions: 1}
-	all, single := NewMarket(limits), NewMarket(limits)
+	all, single := InitialMarket(limits), InitialMarket(limits)
 	commands := openingCommands(1, 1)
 	nothing := func(*Command, []Event) {}
 	next, seq := 0, uint64(1)

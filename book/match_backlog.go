@@ -28,7 +28,7 @@ import (
 //
 // A third queue, Arrived, holds the orders that must let waiting requests go first, because their
 // firm has caused too much work (match_shares.go). It also holds the orders that a mass cancel or a
-// similar command is about to end. Before the cluster version TurnsBehaviour, new orders are
+// similar command is about to end. Before the cluster version TurnsVersion, new orders are
 // accepted at once, and wait in that queue for step 5.
 
 // paused is a special value of Reason that is never reported. It means that the order's matching
@@ -224,7 +224,7 @@ func (m *Market) notePrice(instrument uint16, price int64, moved bool) {
 	}
 	switch b := m.backlogOf(instrument); {
 	case b.prices > 0 && !moved:
-	case b.prices > 1 && b.traded[b.prices-2].trails && !(b.turns(price) && m.rules.tradesAtOlderPrice()):
+	case b.prices > 1 && b.traded[b.prices-2].trails && !(b.turns(price) && m.version.tradesAtOlderPrice()):
 		b.traded[b.prices-1].price = price
 	default:
 		b.traded[b.prices] = tradedPrice{price, moved}

@@ -11,7 +11,7 @@ import (
 // drop-copy session D and a web session. OTHER has the session B.
 func backlogStory(t *testing.T, behaviour int) webStory {
 	s := webStory{&story{t: t, limits: Limits{Orders: 1 << 14, ClientIDs: 1 << 15, PriceNodes: 1000, Instruments: 20, Participants: 2, Sessions: 5}}}
-	s.m = NewMarket(s.limits)
+	s.m = InitialMarket(s.limits)
 	s.play(fmt.Sprint("behaviour ", behaviour))
 	s.play("list ABC tick=100 lot=1; list XYZ tick=100 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER")
 	s.apply(Command{Kind: AddSession, ClientID: name("D"), OrigID: name("FIRM"), Protocol: FIX, Flags: DropCopy})
@@ -62,7 +62,7 @@ func (s webStory) reasonOf(line string) Reason {
 }
 
 func TestALargeOrderKeepsItsPriority(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.many(2, "A enter s# sell 1000@100 ABC show=1")
 	s.play("B enter large buy 1999@100 ABC; B enter late buy 5@101 ABC; A enter x sell 1@7 XYZ; B enter y buy 1@7 XYZ")
 	if abc, xyz := s.m.Statistics(1).Volume, s.m.Statistics(2).Volume; abc != savedSteps/fillSteps || xyz != 1 {
@@ -80,7 +80,7 @@ func TestWhatEndsQueuedOrders(t *testing.T) {
 		"phase ABC intraday": "ioc: a call auction has begun; post: a call auction has begun",
 		"B cancel c large":   "",
 	} {
-		s := backlogStory(t, IsolationBehaviour)
+		s := backlogStory(t, IsolationVersion)
 		s.play("A enter s sell 1000@100 ABC show=1 gtc; B enter large buy 1000@100 ABC")
 		s.many(256, "B enter far# buy 1@1 ABC")
 		s.play("B enter ioc buy 1@100 ABC ioc; B enter post buy 1@99 ABC post")
@@ -98,7 +98,7 @@ func TestWhatEndsQueuedOrders(t *testing.T) {
 }
 
 func TestFillOrKillTradesInOneCommandOrNotAtAll(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.many(9, "A enter s# sell 1000@100 ABC show=1")
 	s.play("B enter over buy 4097@100 ABC fok; B enter whole buy 4096@100 ABC fok")
 	if volume := s.m.Statistics(1).Volume; volume != 0 {
@@ -114,7 +114,7 @@ func TestFillOrKillTradesInOneCommandOrNotAtAll(t *testing.T) {
 }
 
 func TestAllOrNoneOrdersHaveShares(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.many(mostAllOrNone/2, "A enter s# sell 2@100 ABC aon")
 	if own, others := s.reasonOf("A enter x sell 2@100 ABC aon"), s.reasonOf("B enter x sell 2@100 ABC aon"); own != ShareOfAllOrNoneFull || others != NoReason {
 		t.Errorf("the firm gets %q, and another one %q", own, others)
@@ -122,7 +122,7 @@ func TestAllOrNoneOrdersHaveShares(t *testing.T) {
 }
 
 func TestCostlyAllOrNoneOrdersDoNotKeepOthersFromTrading(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.many(150, "A enter s# sell 5000@101 ABC aon; A enter b# buy 4000@102 ABC aon")
 	s.play("B enter whole buy 10@100 ABC aon; B enter first sell 5@100 ABC; B enter second sell 5@100 ABC")
 	s.drain()
@@ -132,7 +132,7 @@ func TestCostlyAllOrNoneOrdersDoNotKeepOthersFromTrading(t *testing.T) {
 }
 
 func TestPriceLevelsHaveShares(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.many(fewOrders, "A enter b# buy 1@5 ABC")
 	s.m.orders.Of(1)[Buy].Levels = mostLevels
 	s.play("B enter h buy 1@6 ABC hidden")
@@ -143,7 +143,7 @@ func TestPriceLevelsHaveShares(t *testing.T) {
 }
 
 func TestAQueuedOrderStaysWithinItsFunds(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.play("B enter s sell 1000@100 ABC show=1; B enter dear sell 1000@400 ABC; B enter large buy 1000@100 ABC")
 	s.apply(Command{Kind: Enter, Protocol: Web, Session: webSession, ClientID: name("w"), Instrument: 1, Type: MarketOrder,
 		TIF: ImmediateOrCancel, NextIn: 1000 * 100})
@@ -154,7 +154,7 @@ func TestAQueuedOrderStaysWithinItsFunds(t *testing.T) {
 }
 
 func TestRefusedAndUnchangedRequestsCountAgainstTheRate(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.propose(ParticipantRules{"FIRM", ParticipantLimits{MaxOrdersPerSecond: 3}})
 	var got []Reason
 	for _, line := range []string{"A enter a buy 9@100 ABC", "A enter b buy 0@100 ABC", "A replace c a 9@100", "A replace d a 9@100", "A replace e a 8@100"} {
@@ -166,7 +166,7 @@ func TestRefusedAndUnchangedRequestsCountAgainstTheRate(t *testing.T) {
 }
 
 func TestABusyInstrumentWithANewTickIsRestored(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.propose(InstrumentChange{InstrumentSpec{Name: "ABC", Tick: 50, Lot: 1}, OpChange})
 	s.play("A enter s sell 1000@100 ABC show=1; B enter large buy 1000@100 ABC")
 	s.drain()
@@ -177,7 +177,7 @@ func TestABusyInstrumentWithANewTickIsRestored(t *testing.T) {
 
 func TestWhatMustTradeAtOnceNeedsFundsForAll(t *testing.T) {
 	for terms, want := range map[string]uint64{"fok": 0, "ioc min=11": 0, "ioc min=10": 10} {
-		s := backlogStory(t, IsolationBehaviour)
+		s := backlogStory(t, IsolationVersion)
 		s.propose(Transfer{"d", "OTHER", "USD", "10", false, "USD", "", false})
 		s.play("A enter s sell 100@100 ABC show=3")
 		if why := s.reasonOf("B enter b buy 50@market ABC " + terms); why != InsufficientFunds || s.m.Statistics(1).Volume != want {
@@ -189,7 +189,7 @@ func TestWhatMustTradeAtOnceNeedsFundsForAll(t *testing.T) {
 // busyStory returns a market in which the matching of a large buy order in ABC is unfinished. When
 // that order is done, 700 lots are still offered at 100.
 func busyStory(t *testing.T) webStory {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.play("A enter s sell 1000@100 ABC show=1; A enter large buy 300@100 ABC")
 	return s
 }
@@ -227,7 +227,7 @@ func TestQueuedOrdersGetTheirTrades(t *testing.T) {
 }
 
 func TestCostlyAllOrNoneOrdersDoNotSlowTheInstrument(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.many(5, "A enter is# sell 1000@9000 ABC show=1; A enter ib# buy 1000@1 ABC show=1")
 	s.many(1, "A enter wb buy 1000000@9000 ABC aon; A enter ws sell 2000000@1 ABC aon")
 	before := s.m.work.looked
@@ -238,7 +238,7 @@ func TestCostlyAllOrNoneOrdersDoNotSlowTheInstrument(t *testing.T) {
 }
 
 func TestManyBusyInstrumentsGiveAFirmNoMoreTurns(t *testing.T) {
-	s := backlogStory(t, IsolationBehaviour)
+	s := backlogStory(t, IsolationVersion)
 	s.many(18, "list I# tick=100 lot=1; A enter s# sell 1000@100 I# show=1; B enter s# sell 1@100 ABC")
 	s.many(18, "A enter b# buy 1000@100 I#")
 	s.many(1, "B enter b buy 18@100 ABC")
@@ -289,10 +289,10 @@ func TestPiecesMakeTheSameTrades(t *testing.T) {
 	}
 }
 
-// Under the rules before IsolationBehaviour, ApplyInParts gives a large command the same events and
+// Under the rules before IsolationVersion, ApplyInParts gives a large command the same events and
 // hashes as Apply does.
 func TestOldCommandsInParts(t *testing.T) {
-	s := backlogStory(t, VenueBehaviour)
+	s := backlogStory(t, VenueVersion)
 	s.many(20, "A enter s# sell 1000@100 ABC show=1; B enter t# buy 1@market ABC stop=100")
 	s.apply(Command{Kind: Enter, Protocol: Web, Session: webSession, ClientID: name("w"), Instrument: 1, Side: Sell, Price: 100, Qty: 1000, Display: 1})
 	large := []Command{s.command(strings.Fields("B enter large buy 20000@100 ABC"))}

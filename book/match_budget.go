@@ -1,6 +1,6 @@
 package book
 
-// From cluster version IsolationBehaviour on, matching has a budget of steps, so that no order can
+// From cluster version IsolationVersion on, matching has a budget of steps, so that no order can
 // delay the commands after it for long:
 //
 //  1. A fill costs fillSteps. So does putting a triggered stop into a queue, or executing a queued
@@ -56,7 +56,7 @@ type work struct {
 }
 
 // boundWork starts to limit the matching work that one command may do. It is called when the
-// cluster version reaches IsolationBehaviour.
+// cluster version reaches IsolationVersion.
 func (m *Market) boundWork() {
 	m.work.workSizes, m.work.left = boundedWork, savedSteps
 	for i := range m.trails {

@@ -18,8 +18,8 @@ package book
 // To add a time in force, change these places:
 //
 //  1. command.go: append the constant to TimeInForce. Stored values never change.
-//  2. rules_version.go and rules_names.go: add a cluster version and a rule for it. Accept the
-//     value under that rule in knowsTIF (auction_call.go).
+//  2. version_table.go: add a cluster version and a rule for it. Accept the value under that rule
+//     in knowsTIF (auction_call.go).
 //  3. This file: say what it combines with in conditionsReason, and whether it can rest in rests.
 //     tifMayRest (order_replace.go) must agree with rests.
 //  4. match.go: arrive decides what must trade at once, and settle what happens to the remainder.

@@ -43,8 +43,8 @@ func (h *hiddenMarket) propose(r Record) {
 // participant FIRM can know, and the generator named secret decides the rest. The orders that FIRM
 // can trade with are all on one side, at prices near 100 ticks.
 func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
-	h := &hiddenMarket{m: NewMarket(Limits{Orders: 32, ClientIDs: 64, PriceNodes: 128, Instruments: 1, Participants: 2, Sessions: 3})}
-	for _, c := range []Command{{Kind: RaiseBehaviour, Code: knownBehaviour},
+	h := &hiddenMarket{m: InitialMarket(Limits{Orders: 32, ClientIDs: 64, PriceNodes: 128, Instruments: 1, Participants: 2, Sessions: 3})}
+	for _, c := range []Command{{Kind: RaiseBehaviour, Code: NewestVersion},
 		{Kind: AddParticipant, ClientID: name("FIRM")}, {Kind: AddParticipant, ClientID: name("OTHER")},
 		{Kind: AddSession, ClientID: name("A"), OrigID: name("FIRM")}, {Kind: AddSession, ClientID: name("B"), OrigID: name("OTHER")},
 		{Kind: SystemEvent, Code: 'Q'}, {Kind: Logon, Session: hiddenFIX, InSeq: 1}, {Kind: Logon, Session: hiddenOther, InSeq: 1}} {

@@ -61,13 +61,13 @@ func (m *Market) waitAnew(slot uint32) {
 }
 
 // traded adds a trade to the instrument's statistics. The trade's price must also move the trailing
-// stops and trigger stops. Before cluster version IsolationBehaviour, traded does that at once.
+// stops and trigger stops. Before cluster version IsolationVersion, traded does that at once.
 // From that version on, it only queues the price for that work.
 func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b := &m.ref.Instruments[instrument]
 	last := b.Day.Last
 	b.Traded(price, qty)
-	if m.rules.hasWorkBudget() {
+	if m.version.hasWorkBudget() {
 		m.notePrice(instrument, price*b.Tick, price != last)
 	} else {
 		m.followTradeAtOnce(instrument, price, last)
@@ -80,7 +80,7 @@ func (m *Market) trigger(slot uint32) {
 	m.counters.ref++
 	m.order(slot).Ref = m.counters.ref
 	e := m.orderEvent(Triggered, slot)
-	m.orders.flagIfAmended(m.rules, e, slot)
+	m.orders.flagIfAmended(m.version, e, slot)
 	m.send(e, m.order(slot).Session)
 	if o := m.order(slot); o.Price != 0 && m.venue.of[o.Instrument].limited {
 		if collar := m.venue.collarOf(&m.ref, o.Instrument, o.side()); !collar.Has(o.Price) {

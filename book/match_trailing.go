@@ -50,7 +50,7 @@ func (m *Market) trailingUsed(instrument, session uint16) bool {
 	if participant < len(b.of) {
 		own = int(b.of[participant])
 	}
-	return m.rules.sharesTrailingStops() && own >= mostTrailing-b.all &&
+	return m.version.sharesTrailingStops() && own >= mostTrailing-b.all &&
 		(b.all >= mostTrailing || !m.mayFillTables(session))
 }
 

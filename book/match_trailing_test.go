@@ -11,7 +11,7 @@ import (
 func TestShareOfTrailingStops(t *testing.T) {
 	l := Limits{Orders: 2 * mostTrailing, ClientIDs: 8 * mostTrailing, PriceNodes: 1000, Instruments: 3, Participants: 3, Sessions: 4}
 	m, _ := openMarket(t, l, 3, 4)
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY1")}, nil)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion, ClientID: name("DAY1")}, nil)
 	ask := func(session uint16, c Command) Event {
 		s := m.Session(session)
 		c.Session, c.Epoch, c.InSeq = session, s.Epoch, s.NextIn

@@ -76,7 +76,7 @@ type turnFlow struct {
 
 func newTurnFlow(t *testing.T, seed uint64, behaviour int) *turnFlow {
 	limits := Limits{Orders: 4000, ClientIDs: 1 << 14, PriceNodes: 4000, Instruments: 4, Participants: 3, Sessions: 8, Channels: 2}
-	f := &turnFlow{story: &story{t: t, limits: limits, m: NewMarket(limits)}, r: rand.New(rand.NewPCG(seed, 78)),
+	f := &turnFlow{story: &story{t: t, limits: limits, m: InitialMarket(limits)}, r: rand.New(rand.NewPCG(seed, 78)),
 		ids: map[string][]string{}, symbols: []string{"ABC"}, hasFunds: seed%4 == 1 || seed%4 == 2, hasRate: seed%4 == 3}
 	f.say(fmt.Sprint("behaviour ", behaviour), "list ABC tick=1 lot=1", "list XYZ tick=1 lot=1", "participant FIRM", "participant OTHER",
 		"participant THIRD", "session A of=FIRM", "session B of=OTHER", "session C of=THIRD", "session O of=OTHER ouch",
@@ -85,7 +85,7 @@ func newTurnFlow(t *testing.T, seed uint64, behaviour int) *turnFlow {
 		"rules ABC collar=900 dynamic_corridor=600 wide_corridor=900 call_seconds=2 calendar="+oneOf(f.r, "", "", "DAY"))
 	webStory{f.story}.propose(APIKeyChange{APIKey: APIKey{"k1", "FIRM", "{}"}})
 	webStory{f.story}.propose(APIKeyChange{APIKey: APIKey{"k2", "OTHER", "{}"}})
-	if behaviour >= MakersBehaviour && seed%5 < 2 {
+	if behaviour >= MakersVersion && seed%5 < 2 {
 		webStory{f.story}.propose(omnibus("FIRM", true))
 	}
 	switch {
@@ -264,7 +264,7 @@ func (all reportsByOrder) note(m *Market, events []Event) {
 // reducesByReplace reports whether a command is an OUCH Replace that may overtake waiting requests.
 func reducesByReplace(m *Market, c Command) bool {
 	m.cmd = &c
-	return c.isOUCHReplace() && m.rules.reducesByOUCHReplace() && m.isOUCHReduction()
+	return c.isOUCHReplace() && m.version.reducesByOUCHReplace() && m.isOUCHReduction()
 }
 
 // The same requests go to a market that may do very little matching in one command, and to a market
@@ -273,7 +273,7 @@ func reducesByReplace(m *Market, c Command) bool {
 func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 	waited, seen := map[string]int{}, map[Reason]bool{}
 	for seed := range testnet.Share(uint64(120)) {
-		f := newTurnFlow(t, seed, knownBehaviour-int(seed%3/2))
+		f := newTurnFlow(t, seed, NewestVersion-int(seed%3/2))
 		quiet := restored(t, f.limits, f.m)
 		quiet.work.left, quiet.work.command, quiet.work.saved = 1<<30, 1<<30, 1<<30
 		got, want := reportsByOrder{}, reportsByOrder{}
@@ -367,10 +367,10 @@ func (p *promises) sent(m *Market, c *Command) {
 		if slot, _ := m.lookUpClientID(c.Session, &c.OrigID); slot != 0 && !m.venue.allocated(&m.orders, slot) || p.unanswered[key] {
 			p.withdrawn[key] = true
 		}
-	case c.Kind == MassCancel && (m.rules.walksOwnOrders() || !m.refusesMassCancel(c.Session)) && len(m.venue.working) == 0:
+	case c.Kind == MassCancel && (m.version.walksOwnOrders() || !m.refusesMassCancel(c.Session)) && len(m.venue.working) == 0:
 		for key, o := range p.entered {
 			isOwn := o.Session == c.Session || c.Code == CancelOfParticipant && m.Session(o.Session).Participant == m.Session(c.Session).Participant
-			isSpared := m.rules.sparesImmediateOrders() && !mayWait(o.Type, o.TIF) && !forAuction(o.TIF)
+			isSpared := m.version.sparesImmediateOrders() && !mayWait(o.Type, o.TIF) && !forAuction(o.TIF)
 			if isOwn && !isSpared && (c.Instrument == 0 || c.Instrument == o.Instrument) && (c.Flags&OneSide == 0 || c.Side == o.Side) {
 				p.withdrawn[key] = true
 			}
@@ -396,7 +396,7 @@ func (p *promises) follow(events []Event) error {
 // have unfinished matching. Each firm has small limits. A second market is restored from a snapshot
 // now and then, and must behave the same. The cluster version rises in the middle of such work.
 func playWithdrawals(t *testing.T, seed uint64) error {
-	f := newTurnFlow(t, seed, TurnsBehaviour)
+	f := newTurnFlow(t, seed, TurnsVersion)
 	f.m.shares = shareSizes{stops: 20, charged: 6, parts: 3, waiting: 40, waitingPerFirm: 15}
 	f.m.sweeps.sizes = sizes{piece: 2 + int(seed%5), look: 1, end: 1}
 	twin := restored(t, f.limits, f.m)
@@ -414,8 +414,8 @@ func playWithdrawals(t *testing.T, seed uint64) error {
 		}
 	}
 	for f.step = range 1500 {
-		if f.step >= int(seed%3)*500 && f.m.rules == TurnsBehaviour && f.m.hasWork() {
-			f.line(fmt.Sprint("behaviour ", knownBehaviour))
+		if f.step >= int(seed%3)*500 && f.m.version == TurnsVersion && f.m.hasWork() {
+			f.line(fmt.Sprint("behaviour ", NewestVersion))
 		}
 		switch k := f.r.IntN(100); {
 		case k < 40:

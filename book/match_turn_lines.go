@@ -77,7 +77,7 @@ func (m *Market) firstPlace(r *waitingRequest) place {
 
 // placeIn returns the line for a request that need not wait for its own firm.
 func (m *Market) placeIn(instrument uint16) place {
-	if v := m.venue.of[instrument]; m.rules.waitsForAuctions() && (v.inAuction() || v.behindAuction.len != 0) {
+	if v := m.venue.of[instrument]; m.version.waitsForAuctions() && (v.inAuction() || v.behindAuction.len != 0) {
 		return behindAuction
 	}
 	return behindMatching

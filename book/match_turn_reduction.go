@@ -43,7 +43,7 @@ func (m *Market) inTicksAndLots(c Command, slot uint32) Command {
 // waitsForFills reports whether the command, which has to wait as r, cancels or reduces an order
 // that a running auction may fill. A reduction does not pass the order's other waiting requests.
 func (m *Market) waitsForFills(r *waitingRequest) bool {
-	if !m.rules.waitsForAuctions() || m.venue.of[r.instrument].step != filling || r.Kind == Enter {
+	if !m.version.waitsForAuctions() || m.venue.of[r.instrument].step != filling || r.Kind == Enter {
 		return false
 	}
 	slot, chain := m.orderOfChain(r), m.waiting.byChain[r.chain]
@@ -56,7 +56,7 @@ func (m *Market) waitsForFills(r *waitingRequest) bool {
 // cutAtOnce does step 1 if the command, which has to wait as r, is a reduction.
 func (m *Market) cutAtOnce(r *waitingRequest) {
 	earlier := m.waiting.byChain[r.chain]
-	if !m.rules.reducesBehindReplace() || r.Reason != NoReason || r.Kind == Enter {
+	if !m.version.reducesBehindReplace() || r.Reason != NoReason || r.Kind == Enter {
 		return
 	}
 	if len(earlier) == 0 && !r.isOUCHReplace() {
@@ -174,7 +174,7 @@ func (m *Market) cut(slot uint32, total int64) (isOpen bool) {
 		m.markResized(o)
 		e := m.shrink(slot, o.Qty-uint32(total))
 		e.Reason = UserRequest
-		m.orders.flagIfAmended(m.rules, e, slot)
+		m.orders.flagIfAmended(m.version, e, slot)
 		m.send(e, o.Session)
 	}
 	return true

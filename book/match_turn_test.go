@@ -13,7 +13,7 @@ import (
 // the middle of 1,000 fills at 100. After those fills, the order will trade with an offer of OTHER
 // at 120. OTHER also has the OUCH account O.
 func lineStory(t *testing.T) webStory {
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.play("session O of=OTHER ouch; O logon; A enter s sell 1000@100 ABC show=1; B enter high sell 1@120 ABC")
 	s.play("A enter large buy 1001@120 ABC")
 	return s
@@ -98,7 +98,7 @@ func TestAReducedAllOrNoneOrderDoesNotPassWaitingOrders(t *testing.T) {
 	for request, stays := range map[string]bool{
 		"replace less whole 5@110": true, "reduce whole 4995": true, "reduce whole 5000": false, "cancel c whole": false,
 	} {
-		s := backlogStory(t, knownBehaviour)
+		s := backlogStory(t, NewestVersion)
 		s.play("A enter offer sell 5@110 ABC; A enter whole buy 5000@110 ABC aon")
 		s.play("A enter s sell 1000@100 ABC show=1; A enter large buy 1000@100 ABC")
 		s.play("B enter b buy 5@110 ABC ioc; A " + request)
@@ -137,7 +137,7 @@ func TestTheRateCountsARequestWhenItComes(t *testing.T) {
 }
 
 func TestAFirmThatTradesWithItselfGivesWay(t *testing.T) {
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.many(9, "A enter s# sell 1000@100 ABC show=1")
 	s.play("A enter large buy 9000@100 ABC; B enter b buy 1@1 ABC")
 	if got := s.m.Backlogs(nil); len(got) != 1 || got[0] != (Backlog{Instrument: 1, Participant: 1, Queued: 1}) {
@@ -159,7 +159,7 @@ func TestAFirmThatTradesWithItselfGivesWay(t *testing.T) {
 func TestIcebergsOfAnotherFirmTradeInFewFills(t *testing.T) {
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 78))
-		s := backlogStory(t, knownBehaviour)
+		s := backlogStory(t, NewestVersion)
 		feed, total := newFeedBook(), 0
 		for i := range 40 {
 			show := 1 + r.IntN(3)
@@ -220,7 +220,7 @@ func TestNoRequestWaitsAcrossAReset(t *testing.T) {
 // all-or-none order again and again. That work must not count against OTHER's share, so OTHER's
 // next order must keep its place before FIRM's.
 func TestNoFirmMakesAnotherGiveWay(t *testing.T) {
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.many(900, "A enter s# sell 1@100 ABC")
 	s.play("B enter whole buy 5000@100 ABC aon; A enter i buy 1000@50 ABC show=1; A enter large sell 999@50 ABC ioc")
 	s.many(700, "A enter far# sell 1@900 ABC")
@@ -231,7 +231,7 @@ func TestNoFirmMakesAnotherGiveWay(t *testing.T) {
 }
 
 func TestATriggeredStopWaitsOnlyForAFirmsShare(t *testing.T) {
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.many(9, "A enter s# sell 1000@100 ABC show=1")
 	s.play("B enter stop buy 1@market ABC stop=100; A enter large buy 9000@100 ABC")
 	s.many(chargedSteps/savedSteps+1, "tick")
@@ -241,7 +241,7 @@ func TestATriggeredStopWaitsOnlyForAFirmsShare(t *testing.T) {
 }
 
 func TestCancelledOrdersDoNotCountAgainstAFillOrKillOrder(t *testing.T) {
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.many(6000, "A enter s# sell 1@100 ABC")
 	s.many(1, "B enter behind sell 1@101 ABC; A mass-cancel m session; B enter b buy 1@101 ABC fok")
 	s.drain()
@@ -263,7 +263,7 @@ func TestMovingTrailingStopsLeavePriceNodesForOthers(t *testing.T) {
 // An auction waits for each mass cancel that may cancel orders in its instrument, and for no other
 // mass cancel. Repeated mass cancels cannot delay it for ever.
 func TestAnAuctionAndMassCancels(t *testing.T) {
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.many(3000, "A enter a# buy 1@1 ABC; B enter b# buy 1@1 ABC")
 	s.play("phase XYZ intraday; A mass-cancel m session; phase XYZ continuous; phase XYZ intraday")
 	if s.m.PhaseStatus(2).Uncrossing {

@@ -11,7 +11,7 @@ import "exchange/book/internal/levels"
 // the work budget covers waits in its instrument's line, which keeps its time priority.
 
 // mustClearWay reports whether void orders may exist that must end before an order is checked.
-func (m *Market) mustClearWay() bool { return m.mayHaveVoid() && m.rules.endsVoidsFirst() }
+func (m *Market) mustClearWay() bool { return m.mayHaveVoid() && m.version.endsVoidsFirst() }
 
 // clearWay ends the void orders that the incoming order o would meet. If funds is not 0, it limits
 // the order's value, in ticks times lots. clearWay returns false if the work budget ran out.

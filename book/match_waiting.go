@@ -237,13 +237,13 @@ func (m *Market) waitingSection() state.Section {
 			if c.Reading {
 				m.readWaiting(c)
 			} else {
-				all[i-1].code(c, m.rules)
+				all[i-1].code(c, m.version)
 			}
 		}
 	}}
 }
 
-func (r *waitingRequest) code(c *state.Codec, rules rulesVersion) {
+func (r *waitingRequest) code(c *state.Codec, rules clusterVersion) {
 	c.Values(&r.index, &r.chain, &r.details, &r.instrument, &r.overRate)
 	if rules.hasSeveralLines() {
 		c.Values(&r.place, &r.isSpared, &r.isCut, &r.cutTo)
@@ -260,7 +260,7 @@ func (r *waitingRequest) code(c *state.Codec, rules rulesVersion) {
 
 func (m *Market) readWaiting(c *state.Codec) {
 	r := new(waitingRequest)
-	r.code(c, m.rules)
+	r.code(c, m.version)
 	known := r.Session != 0 && int(r.Session) <= m.NumSessions() && m.ref.Has(r.instrument)
 	if !known || !m.canWait(r) || !mayWaitInLine(r.Kind) {
 		c.Fail("the waiting request of command %d", r.index)

@@ -13,7 +13,7 @@ import (
 // order that is taken from a queue. Merely examining an order costs nothing.
 
 type naiveWork struct {
-	on                    bool // true from IsolationBehaviour on
+	on                    bool // true from IsolationVersion on
 	left                  int
 	earned, saved, atOnce int
 	first                 bool
@@ -331,7 +331,7 @@ func (n *naive) shown(i uint16, side Side) []*naiveOrder {
 	return slices.DeleteFunc(book, (*naiveOrder).secret)
 }
 
-// bestKnown returns the best price of a side. From IsolationBehaviour on, it ignores hidden orders.
+// bestKnown returns the best price of a side. From IsolationVersion on, it ignores hidden orders.
 func (n *naive) bestKnown(i uint16, side Side) int64 {
 	if !n.work.on {
 		return n.best(i, side)

@@ -186,8 +186,8 @@ func TestOUCHAgainstTheNaiveMarket(t *testing.T) {
 	const sessions = 4
 	_, plain := openMarket(t, oracleLimits, 1, sessions)
 	n := &naiveOUCH{plain, map[naiveID]*naiveChain{}}
-	m := NewMarket(oracleLimits)
-	for _, c := range append(openingCommands(1, sessions), Command{Kind: RaiseBehaviour, Code: secondDayBehaviour}) {
+	m := InitialMarket(oracleLimits)
+	for _, c := range append(openingCommands(1, sessions), Command{Kind: RaiseBehaviour, Code: FiguresVersion}) {
 		if c.Kind == AddSession || c.Kind == Logon {
 			c.Protocol = OUCH
 		}

@@ -483,7 +483,7 @@ func (n *naive) amend(kind EventKind, code byte, t, old *naiveTrade, qty int64) 
 // compareAccounts checks that both markets agree on each participant's use of its limits, and on
 // its funds.
 func compareAccounts(m *Market, n *naive) error {
-	for session := 1; m.Behaviour() >= VenueBehaviour && session < len(n.firm); session++ {
+	for session := 1; m.ClusterVersion() >= VenueVersion && session < len(n.firm); session++ {
 		probe, number := &naiveOrder{Command: Command{Session: uint16(session), Instrument: 1}}, uint16(n.firm[session])
 		f, used, x, p := n.firmOf(probe), n.usedBy(probe, nil), m.Exposure(number), m.Position(number, 1)
 		if is := [...]int64{x.OpenOrders, x.OpenValue, x.DayValue, p.Net + p.Open[Buy]}; is != [...]int64{used.orders, used.open, used.traded, used.position} {

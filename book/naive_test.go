@@ -50,10 +50,10 @@ type naive struct {
 
 	maxOrders, maxIDs int
 	shared            bool              // true if each session has only a share of the day's ids
-	fromVersion20     bool              // true from the cluster version SafeBehaviour on
-	fromVersion19     bool              // true from the cluster version olderPriceBehaviour on
-	fromVersion16     bool              // true from the cluster version MakersBehaviour on
-	fromVersion15     bool              // true from the cluster version TurnsBehaviour on
+	fromVersion20     bool              // true from the cluster version SafeVersion on
+	fromVersion19     bool              // true from the cluster version olderPriceVersion on
+	fromVersion16     bool              // true from the cluster version MakersVersion on
+	fromVersion15     bool              // true from the cluster version TurnsVersion on
 	newest            bool              // true if the test has raised the cluster version to 13 or higher
 	reports           map[naiveID]Event // the answers to mass cancels of the day
 	requests          []int             // today's count of requests, indexed by session

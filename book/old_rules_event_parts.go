@@ -9,7 +9,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Before IsolationBehaviour, one command may produce millions of events, and old journals have such
+// Before IsolationVersion, one command may produce millions of events, and old journals have such
 // commands. ApplyInParts executes them in little memory, with the same events and hashes:
 //
 //  1. While the command runs, its events are compressed in groups, called parts. A compressed event
@@ -38,11 +38,11 @@ type eventPart struct {
 }
 
 // ApplyInParts is like ApplyAll, but keeps the memory for events small. Before the cluster version
-// IsolationBehaviour, a command may have very many fills. ApplyInParts may then call the callback
+// IsolationVersion, a command may have very many fills. ApplyInParts may then call the callback
 // several times, each time with the next part of the events. During all these calls, the market is
 // already in its state after the command. The two fills of a trade are always in the same part.
 func (m *Market) ApplyInParts(commands []Command, out []Event, then func(*Command, []Event)) []Event {
-	if !m.rules.hasWorkBudget() {
+	if !m.version.hasWorkBudget() {
 		m.parts.from = partEvents
 		defer func() { m.parts = eventParts{from: math.MaxInt} }()
 	}

@@ -18,7 +18,7 @@ func (m *Market) followTradeAtOnce(instrument uint16, price, last int64) {
 
 // elect moves all stops that the price has reached to a list of triggered stops. The argument
 // ladder selects the buy stops or the sell stops. runElected executes them when the current order
-// has finished matching. From the cluster version IsolationBehaviour on, followPrice does this work
+// has finished matching. From the cluster version IsolationVersion on, followPrice does this work
 // in batches.
 func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
 	for {

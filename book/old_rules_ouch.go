@@ -5,7 +5,7 @@ import "exchange/book/internal/session"
 // This file has the OUCH Replace of cluster versions 1 to 10, which differs from the OUCH
 // specification (see followsOUCHSpec). session_ouch_replace.go has the Replace of later versions.
 
-// replaceAsBefore executes an OUCH Replace under the cluster versions before secondDayBehaviour.
+// replaceAsBefore executes an OUCH Replace under the cluster versions before FiguresVersion.
 // Later versions use replaceChain.
 func (m *Market) replaceAsBefore(s *session.State, slot uint32) Reason {
 	c := m.cmd

@@ -7,7 +7,7 @@ import "exchange/book/internal/state"
 // snapshots still keep the list, but new ids go into the table in ledger_ids.go.
 
 // bookedTransfers lets the market recognize a repeated transfer that was booked before the cluster
-// version TurnsBehaviour. The field all has the newest of these transfers, oldest first. The field
+// version TurnsVersion. The field all has the newest of these transfers, oldest first. The field
 // terms is derived from that list, and maps each transfer's id to the digest of its terms.
 type bookedTransfers struct {
 	all   []bookedTransfer

@@ -28,7 +28,7 @@ const (
 	OperateUnblock byte = 'U'
 	// OperateFreeze stops a participant's orders like OperateBlock, and also its withdrawals and
 	// transfers. The participant may be a removed one. OperateUnfreeze ends that. Both need the
-	// cluster version MakersBehaviour.
+	// cluster version MakersVersion.
 	OperateFreeze   byte = 'F'
 	OperateUnfreeze byte = 'T'
 	// OperateDisconnect ends the connection of the session that OrigID names. The session may log
@@ -47,7 +47,7 @@ type operations struct {
 }
 
 // operate executes an Operate command. It does nothing if the command has an unknown code,
-// participant, session or instrument, or if the cluster version is below OperateBehaviour. If the
+// participant, session or instrument, or if the cluster version is below OperateVersion. If the
 // account is not empty, only its orders are cancelled.
 func (m *Market) operate(c Command, account string) {
 	o := &m.operations
@@ -63,7 +63,7 @@ func (m *Market) operate(c Command, account string) {
 		s.whose, s.of = ofParticipant, participant
 	case OperateFreeze, OperateUnfreeze:
 		participant = m.ref.LastParticipant(c.OrigID.Text())
-		s.whose, s.of, known = ofParticipant, participant, participant != 0 && m.rules.freezesAccounts()
+		s.whose, s.of, known = ofParticipant, participant, participant != 0 && m.version.freezesAccounts()
 	case OperateSession, OperateDisconnect:
 		s.whose, s.of, known = ofSession, session, isSession
 	case OperateAll:
@@ -71,10 +71,10 @@ func (m *Market) operate(c Command, account string) {
 	default:
 		known = false
 	}
-	if !m.rules.hasOperate() || !known || int(c.Instrument) >= len(m.ref.Instruments) {
+	if !m.version.hasOperate() || !known || int(c.Instrument) >= len(m.ref.Instruments) {
 		return
 	}
-	m.operations.newAction(m.rules, m.counters.time,
+	m.operations.newAction(m.version, m.counters.time,
 		Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID,
 			Subject: account})
 	o.restrict(c.Code, participant)

@@ -62,11 +62,11 @@ func (r ActionNote) apply(m *Market) Reason {
 	request := m.cmd.InSeq
 	a := m.operations.byRequest(request)
 	if a == nil || a.Done || a.Code != OperateNote || a.Operator != operator || a.Verb != verb {
-		a = m.operations.newAction(m.rules, m.counters.time,
+		a = m.operations.newAction(m.version, m.counters.time,
 			Action{Request: request, Code: OperateNote, Operator: operator, Verb: verb})
 	}
 	if r.Subject != "" {
-		a.Subject = cut(r.Subject, m.operations.subjectRoom(m.rules, verb))
+		a.Subject = cut(r.Subject, m.operations.subjectRoom(m.version, verb))
 	}
 	a.Result = cut(r.Result, maxActionText)
 	a.Refused, a.Orders = r.Refused, r.Orders
@@ -76,7 +76,7 @@ func (r ActionNote) apply(m *Market) Reason {
 
 // newAction gives an action its number and time, and adds it to the audit log. If the list is full,
 // it drops the oldest action.
-func (o *operations) newAction(rules rulesVersion, now int64, a Action) *Action {
+func (o *operations) newAction(rules clusterVersion, now int64, a Action) *Action {
 	kept := actionsKept
 	if !rules.keepsLongAuditLog() {
 		kept = fewActionsKept

@@ -27,7 +27,7 @@ const maxTransferSubject = 400
 
 // listFor returns the list of the audit log that stores the actions of one kind. The argument verb
 // names that kind, such as "deposit".
-func (o *operations) listFor(rules rulesVersion, verb string) *[]Action {
+func (o *operations) listFor(rules clusterVersion, verb string) *[]Action {
 	if !rules.keepsRoutineApart() {
 		return &o.actions
 	}
@@ -50,7 +50,7 @@ func changesEntry(verb string) bool {
 }
 
 // subjectRoom returns the maximum length of the Subject for an action with the given verb.
-func (o *operations) subjectRoom(rules rulesVersion, verb string) int {
+func (o *operations) subjectRoom(rules clusterVersion, verb string) int {
 	if o.listFor(rules, verb) == &o.routine[routineTransfers] {
 		return maxTransferSubject
 	}

@@ -13,7 +13,7 @@ func (s webStory) restart() {
 }
 
 func TestAFreezeStopsOrdersAndMoneyAcrossASnapshot(t *testing.T) {
-	s := newWebStoryUnder(t, TurnsBehaviour)
+	s := newWebStoryUnder(t, TurnsVersion)
 	withdraw := func(id string) Reason {
 		return s.propose(Transfer{ID: id, Participant: "FIRM", Currency: "USD", Amount: "1", Withdraw: true})
 	}
@@ -39,7 +39,7 @@ func TestAFreezeStopsOrdersAndMoneyAcrossASnapshot(t *testing.T) {
 
 func TestAReusedParticipantNumberIsNotFrozen(t *testing.T) {
 	s := webStory{&story{t: t, limits: Limits{Orders: 8, ClientIDs: 8, PriceNodes: 100, Instruments: 1, Participants: 1, Sessions: 1}}}
-	s.m = NewMarket(s.limits)
+	s.m = InitialMarket(s.limits)
 	s.play("behaviour newest; participant OLD; operate freeze OLD")
 	s.propose(ParticipantChange{ParticipantSpec: ParticipantSpec{Name: "OLD"}, Op: OpRemove})
 	wantEqual(t, true, AccountsOf(s.m).Frozen(1))

@@ -26,7 +26,7 @@ func TestATakeOverUsesNoIDAgain(t *testing.T) {
 	// The test continues the same state in four ways: at the lost site without a takeover, by two
 	// different takeovers, and by a takeover with a wrong clock.
 	for _, history := range []time.Time{{}, at, at.Add(time.Second), time.Unix(1, 0)} {
-		m := asideMarket(knownBehaviour)
+		m := asideMarket(NewestVersion)
 		if !history.IsZero() {
 			m.Apply(takeOverAt(uint64(history.UnixNano())), nil)
 			if events := tradeOnce(m, 3); !m.Halted() || events[0].Kind != Rejected {
@@ -52,7 +52,7 @@ func TestATakeOverUsesNoIDAgain(t *testing.T) {
 }
 
 func TestATakeOverRefusesOldSequenceNumbers(t *testing.T) {
-	m := asideMarket(knownBehaviour)
+	m := asideMarket(NewestVersion)
 	m.Apply(takeOverAt(1), nil)
 	for _, logon := range []struct {
 		number uint64
@@ -67,7 +67,7 @@ func TestATakeOverRefusesOldSequenceNumbers(t *testing.T) {
 }
 
 func TestATakeOverChangesNothingUnderOlderRules(t *testing.T) {
-	m := asideMarket(VenueBehaviour)
+	m := asideMarket(VenueVersion)
 	m.Apply(takeOverAt(1), nil)
 	if m.Halted() || LastOrderID(m) != 2 {
 		t.Errorf("halted %v, last order %d", m.Halted(), LastOrderID(m))
@@ -77,7 +77,7 @@ func TestATakeOverChangesNothingUnderOlderRules(t *testing.T) {
 func TestTakeOversSoonAfterAnotherOneUseOtherIDs(t *testing.T) {
 	var last [2]uint64
 	for i := range last {
-		m, at := asideMarket(knownBehaviour), time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+		m, at := asideMarket(NewestVersion), time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
 		m.Apply(takeOverAt(uint64(at.UnixNano())), nil)
 		m.Apply(takeOverAt(uint64(at.Add(time.Duration(i+1)*time.Minute).UnixNano())), nil)
 		last[i] = LastOrderID(m)
@@ -98,7 +98,7 @@ func TestNoHistoryUsesAnIDAgain(t *testing.T) {
 func playHistories() error {
 	for seed := range uint64(testnet.Share(2000)) {
 		r := rand.New(rand.NewPCG(seed, 79))
-		m, now := asideMarket(knownBehaviour), time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+		m, now := asideMarket(NewestVersion), time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
 		orders, matches, states := map[uint64]bool{}, map[uint64]bool{}, [][]byte{m.AppendSnapshot(nil)}
 		for number := uint32(3); number < 15; number++ {
 			if r.IntN(2) == 0 {
@@ -123,7 +123,7 @@ func playHistories() error {
 }
 
 func TestATakeOverIsNoLogout(t *testing.T) {
-	for rules, want := range map[byte]uint8{IsolationBehaviour: LoggedOut, knownBehaviour: 0} {
+	for rules, want := range map[byte]uint8{IsolationVersion: LoggedOut, NewestVersion: 0} {
 		m := asideMarket(rules)
 		m.Apply(takeOverAt(1), nil)
 		if s := m.Session(asideFIX); s.Connected || s.Flags&LoggedOut != want {

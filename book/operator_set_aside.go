@@ -27,9 +27,9 @@ const SetAsideVerb = "set-aside"
 // result has no note, because the audit log cannot store it.
 func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Command, error) {
 	c := commands[at]
-	instead := m.ref.appendHalt(m.rules, nil)
+	instead := m.ref.appendHalt(m.version, nil)
 	note.Verb = SetAsideVerb
-	if m.rules.hasActionNotes() {
+	if m.version.hasActionNotes() {
 		var err error
 		if instead, err = m.AppendRecord(instead, note, 0); err != nil {
 			return nil, err
@@ -40,7 +40,7 @@ func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Comman
 	}
 	amended := slices.Concat(commands[:at], instead, commands[at+1:])
 	if slices.ContainsFunc(commands[at+1:], func(c Command) bool { return c.Kind == TradingAction }) {
-		amended = m.ref.appendHalt(m.rules, amended)
+		amended = m.ref.appendHalt(m.version, amended)
 	}
 	for i := range amended {
 		if amended[i].Time == 0 {
@@ -51,7 +51,7 @@ func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Comman
 }
 
 // appendHalt appends the commands that halt every instrument.
-func (ref *catalog) appendHalt(rules rulesVersion, dst []Command) []Command {
+func (ref *catalog) appendHalt(rules clusterVersion, dst []Command) []Command {
 	if rules.haltsWholeMarket() {
 		return append(dst, Command{Kind: TradingAction, Code: StateHalted})
 	}

@@ -12,7 +12,7 @@ const asideFIX, asideOUCH = 1, 2
 // asideMarket returns an open market with a FIX session and an OUCH session. Each session has an
 // open order, and its next inbound sequence number is 3.
 func asideMarket(behaviour byte) *Market {
-	m := NewMarket(Limits{Orders: 16, ClientIDs: 1024, PriceNodes: 64, Instruments: 4, Participants: 4, Sessions: 4})
+	m := InitialMarket(Limits{Orders: 16, ClientIDs: 1024, PriceNodes: 64, Instruments: 4, Participants: 4, Sessions: 4})
 	for _, c := range []Command{
 		{Kind: RaiseBehaviour, Code: behaviour, ClientID: MakeClientID("DAY1")}, {Kind: SystemEvent, Code: 'O'},
 		{Kind: ListInstrument, ClientID: MakeClientID("ABC"), Price: 100, Qty: 1}, {Kind: AddParticipant, ClientID: MakeClientID("FIRM")},
@@ -64,7 +64,7 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 		{Command{Kind: CallTimer, Instrument: 1}, "the leader's own command call-timer in ABC", 0, 0},
 		{Command{Kind: RecordPart, Code: 1}, "a record Listing of an operator or the leader", 0, 0},
 	} {
-		for _, behaviour := range []byte{SealBehaviour, knownBehaviour} {
+		for _, behaviour := range []byte{SealVersion, NewestVersion} {
 			m, c := asideMarket(behaviour), test.command
 			words := m.Explain(&c)
 			if !strings.Contains(words, test.words) {
@@ -96,7 +96,7 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 			if m.Resting() != 2 || m.Trades() != 0 || m.Blocked(1) || m.Instrument(1).State != 'H' {
 				t.Errorf("%s: %d orders rest after %d trades, in the state %c", words, m.Resting(), m.Trades(), m.Instrument(1).State)
 			}
-			if actions := m.Actions(nil); behaviour >= ReferenceBehaviour &&
+			if actions := m.Actions(nil); behaviour >= ReferenceVersion &&
 				(len(actions) != 1 || actions[0].Verb != SetAsideVerb || actions[0].Operator.Text() != "bob") {
 				t.Errorf("%s: on record is %+v", words, actions)
 			}
@@ -108,7 +108,7 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 // That reject may crash them too, and be replaced in the same way. The request's sequence number
 // must then still be consumed.
 func TestARejectThatIsSetAsideRepeatsLess(t *testing.T) {
-	m := asideMarket(knownBehaviour)
+	m := asideMarket(NewestVersion)
 	reject := Command{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 3, ClientID: MakeClientID("new"), Reason: SetAsideByOperator}
 	amended, err := m.SetAside([]Command{reject}, 0, ActionNote{Result: "done"})
 	if err != nil || slices.Contains(amended, reject) {

@@ -39,7 +39,7 @@ func openingCommands(instruments, sessions int) (commands []Command) {
 // the simple reference implementation, in the same state.
 func openMarket(tb testing.TB, l Limits, instruments, sessions int) (*Market, *naive) {
 	tb.Helper()
-	m := NewMarket(l)
+	m := InitialMarket(l)
 	m.details.limit = math.MaxInt32 // the naive market does not model this limit
 	var out []Event
 	for _, c := range openingCommands(instruments, sessions) {
@@ -170,7 +170,7 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 	}
 	o.flow = newFlow(seed, o.naive)
 	if seed/8%2 == 1 && !o.naive.shared {
-		if _, err := o.play(Command{Kind: RaiseBehaviour, Code: shareBehaviour}, true); err != nil {
+		if _, err := o.play(Command{Kind: RaiseBehaviour, Code: shareVersion}, true); err != nil {
 			tb.Fatal(err)
 		}
 	}
@@ -184,8 +184,8 @@ const onePiece = 1 << 20
 // The value also selects the cluster version:
 //
 //   - 0 keeps the oldest rules, in which one command ends all the orders.
-//   - 3 and 5 select VenueBehaviour.
-//   - 1, 2 and 4 select IsolationBehaviour, with such a small work budget that many orders continue
+//   - 3 and 5 select VenueVersion.
+//   - 1, 2 and 4 select IsolationVersion, with such a small work budget that many orders continue
 //     in later commands.
 //   - Higher values select the newest rules, and are also the work budget. The naive market has
 //     no waiting requests, so match_turn_flow_test.go compares them with a market of onePiece.
@@ -194,11 +194,11 @@ func (o *oracle) endInPieces(most int) {
 		return
 	}
 	if most == 3 || most == 5 {
-		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: VenueBehaviour}, nil)
+		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: VenueVersion}, nil)
 	} else {
-		rules := byte(IsolationBehaviour)
+		rules := byte(IsolationVersion)
 		if most > 5 {
-			rules = knownBehaviour
+			rules = NewestVersion
 			o.naive.fromVersion15, o.naive.fromVersion16, o.naive.fromVersion19 = true, true, true
 			o.naive.fromVersion20 = true
 		}

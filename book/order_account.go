@@ -44,7 +44,7 @@ func (m *Market) accountOfOrder(slot uint32) []byte {
 // accountOfWaiting returns the account that a waiting Enter or Replace states.
 func (m *Market) accountOfWaiting(r *waitingRequest) []byte {
 	switch {
-	case r.Protocol == Web && m.rules.takesWebAccounts():
+	case r.Protocol == Web && m.version.takesWebAccounts():
 		return clientid.Bytes(r.Account().raw())
 	case r.Conditions&Described != 0:
 		return accountIn(m.details.fields(r.details))

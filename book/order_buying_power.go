@@ -20,7 +20,7 @@ func (r CoverRule) apply(m *Market) Reason {
 	if l := &m.ledger; l.coverRequired != r.Required {
 		l.coverRequired = r.Required
 		l.checksAll = true
-		m.reference.countChange(m.rules)
+		m.reference.countChange(m.version)
 		if r.Required {
 			m.endUncoveredIn(m.instrumentsWithoutKeptCurrency())
 		}
@@ -41,7 +41,7 @@ func (m *Market) minValueReason(p *proposal) Reason {
 	if price == 0 {
 		price = min(max(p.stop, 0), m.ref.Instruments[p.Instrument].MaxPrice)
 	}
-	if p.price == 0 && price != 0 && Side(p.Side) == Sell && m.rules.valuesBySizeAndFunds() {
+	if p.price == 0 && price != 0 && Side(p.Side) == Sell && m.version.valuesBySizeAndFunds() {
 		// A sell stop above the market price triggers at once, and trades below its stop price.
 		price = min(price, cmp.Or(m.likelyPrice(p.Instrument, Sell), price))
 	}
@@ -57,7 +57,7 @@ func (m *Market) minValueReason(p *proposal) Reason {
 	case price == 0:
 		return NoReason
 	}
-	if u.isBelow(value, least) || m.rules.valuesBySizeAndFunds() && m.secondBoundBelow(p, least) {
+	if u.isBelow(value, least) || m.version.valuesBySizeAndFunds() && m.secondBoundBelow(p, least) {
 		return m.venue.breach(BelowMinValue, least)
 	}
 	return NoReason

@@ -67,7 +67,7 @@ func (m *Market) sizeByFunds() Reason {
 		return why
 	}
 	steps := commandSteps // A fixed limit on the search keeps the quantity independent of other work.
-	if !m.rules.sizesInFixedSteps() {
+	if !m.version.sizesInFixedSteps() {
 		steps = min(m.work.left, MaxFillsAtOnce)
 	}
 	c.Qty = max(m.wholeSize(m.sizing.most, steps), 1)
@@ -88,7 +88,7 @@ func (m *Market) tradesAtOnce() bool {
 	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.preventsFor(&o, customer, first) && n < maxKnownLevels; n++ {
 		first = m.orders.After(first)
 	}
-	if first == 0 || m.preventsFor(&o, customer, first) || m.busy(c.Instrument) && !m.rules.takesTurns() {
+	if first == 0 || m.preventsFor(&o, customer, first) || m.busy(c.Instrument) && !m.version.takesTurns() {
 		return false
 	}
 	r, price := m.venue.reachOf(&m.ref, &o), m.order(first).Price
@@ -109,7 +109,7 @@ func (m *Market) wholeSize(most int64, steps int) int64 {
 		case c.SelfTrade == CancelOldest && m.owns(c.Session, customer, slot):
 			slot = m.orders.After(slot)
 			continue
-		case c.SelfTrade != CancelOldest && m.rules.hasWorkBudget():
+		case c.SelfTrade != CancelOldest && m.version.hasWorkBudget():
 			l := m.orders.Level(o.Level)
 			qty, slot = l.Qty, l.Tail
 		}

@@ -26,7 +26,7 @@ func buyFor(funds int64) Command {
 func TestABuyForAnAmountCostsNoMore(t *testing.T) {
 	exceeded := map[int]int{}
 	for seed := range uint64(12) {
-		for _, version := range []int{15, knownBehaviour} {
+		for _, version := range []int{15, NewestVersion} {
 			r := rand.New(rand.NewPCG(seed, 1))
 			rate, lots, price := 1+r.Int64N(MaxFeeRate), oneOf[int64](r, 10, 700), 1+r.Int64N(2000)
 			s := storyWithFee(t, version, int32(rate))
@@ -52,13 +52,13 @@ func TestABuyForAnAmountCostsNoMore(t *testing.T) {
 			}
 		}
 	}
-	if exceeded[15] == 0 || exceeded[knownBehaviour] != 0 {
+	if exceeded[15] == 0 || exceeded[NewestVersion] != 0 {
 		t.Errorf("orders that cost more than their funds, by cluster version: %v", exceeded)
 	}
 }
 
 func TestFundsThatLackTheFeeBuyNothingAtTheLowestPrice(t *testing.T) {
-	for version, lots := range map[int]int64{15: 1, knownBehaviour: 0} {
+	for version, lots := range map[int]int64{15: 1, NewestVersion: 0} {
 		s := storyWithFee(t, version, 2500)
 		order := buyFor(100)
 		order.Type, order.StopPrice, order.Qty = Stop, 1, 1
@@ -71,7 +71,7 @@ func TestFundsThatLackTheFeeBuyNothingAtTheLowestPrice(t *testing.T) {
 func TestACorrectionKeepsTheFeesWithinTheFunds(t *testing.T) {
 	// At 10.01 and 10.02, the shares cost 20.03. The fee is 0.0501, or 0.0502 with two roundings.
 	for funds, want := range map[int64]Reason{20_0801: BeyondOrderLimit, 20_0802: NoReason} {
-		s := storyWithFee(t, knownBehaviour, 2500)
+		s := storyWithFee(t, NewestVersion, 2500)
 		s.play("B enter a sell 1@1001; B enter b sell 1@1001")
 		s.apply(buyFor(funds))
 		wantEqual(t, want, s.propose(TradeCancel{Match: 2, Price: 10_0200}))

@@ -67,7 +67,7 @@ func (m *Market) repeatsRequest(request clientid.Place, slot uint32) bool {
 //     all of the day's ended orders by order id.
 func (m *Market) unknownOrderReason(id *ClientID) Reason {
 	c := m.cmd
-	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.rules.findsByOrderID() &&
+	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.version.findsByOrderID() &&
 		c.OrderID() <= m.counters.order && !m.ids.SearchesAll() {
 		return TooLateToCancel
 	}
@@ -188,7 +188,7 @@ func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	}
 	if o.Number != 0 && o.Number&clientid.Amended == 0 {
 		o.Number |= clientid.Amended
-		if m.rules.guardsPastIDs() { // The order may have been entered under an older version.
+		if m.version.guardsPastIDs() { // The order may have been entered under an older version.
 			o.Number |= clientid.Tracked
 		}
 	}
@@ -208,7 +208,7 @@ func (m *Market) lower(slot, off uint32, before ClientID) {
 		return
 	}
 	instrument, side := o.Instrument, o.side()
-	if m.rules.hasWorkBudget() {
+	if m.version.hasWorkBudget() {
 		m.retry(instrument, side)
 	} else if m.tradesContinuously(instrument) {
 		m.tryAgain(slot)

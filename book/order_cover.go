@@ -38,7 +38,7 @@ func (m *Market) needsCover(instrument uint16) bool {
 // refuseUncovered returns the reject reason for a session's order that lacks cover.
 func (m *Market) refuseUncovered(session uint16) Reason {
 	m.ledger.refused.set(m.sessions.All[session].Participant, true)
-	if !m.rules.requiresCover() {
+	if !m.version.requiresCover() {
 		return InsufficientFunds
 	}
 	return NoDeposit
@@ -116,7 +116,7 @@ func (m *Market) keepOnly(currencies []string) {
 
 // isFirst reports whether the transfer is the first that puts its currency into a balance.
 func (r *Transfer) isFirst(m *Market) bool {
-	return m.rules.requiresCover() && (!r.Withdraw || r.To != "") && !m.ledger.keeps(r.Currency) &&
+	return m.version.requiresCover() && (!r.Withdraw || r.To != "") && !m.ledger.keeps(r.Currency) &&
 		!m.ledger.isBooked(r.ID)
 }
 
@@ -197,7 +197,7 @@ func (m *Market) countOrders(instruments []uint16, participant uint16) (orders i
 // uncoveredIn counts the open orders that lack cover if the given instruments need it, and returns
 // their owners.
 func (m *Market) uncoveredIn(instruments []uint16) (orders int, owners []uint16) {
-	if !m.rules.requiresCover() || len(instruments) == 0 {
+	if !m.version.requiresCover() || len(instruments) == 0 {
 		return 0, nil
 	}
 	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
@@ -215,7 +215,7 @@ func (m *Market) uncoveredIn(instruments []uint16) (orders int, owners []uint16)
 // ordersNeedingCover counts the open orders that a participant loses if it is neither pre-funded
 // nor exempt.
 func (m *Market) ordersNeedingCover(participant uint16) int {
-	if !m.rules.requiresCover() || m.ledger.accounts[participant].orders == 0 {
+	if !m.version.requiresCover() || m.ledger.accounts[participant].orders == 0 {
 		return 0
 	}
 	return m.countOrders(m.instrumentsWhere(m.needsCover), participant)

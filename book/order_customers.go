@@ -129,7 +129,7 @@ func (m *Market) followsCustomer(w *walk) bool {
 
 // selectsCustomer reports whether a mass cancel or a mass status request is for one customer.
 func (m *Market) selectsCustomer(c *Command) bool {
-	return m.isOmnibus(c.Session) && c.Protocol != OUCH && c.selectsAccount(m.rules)
+	return m.isOmnibus(c.Session) && c.Protocol != OUCH && c.selectsAccount(m.version)
 }
 
 // selectedLists yields the lists of the customer that a request selects, in the request's session

@@ -27,7 +27,7 @@ func (m *Market) Details() *DetailsTable { return m.details }
 // needed while a client can ask about the ended order that had them.
 func (m *Market) detailsInUse() uint32 {
 	lowest := m.opening.kept
-	if !m.rules.keepsDetailsInUse() {
+	if !m.version.keepsDetailsInUse() {
 		return lowest
 	}
 	m.keepReports()
@@ -74,7 +74,7 @@ func (m *Market) describe() {
 		t.key = clientid.Append(t.key, c.OrigID.raw())
 	}
 	switch {
-	case m.details.isFullFor(m.rules, &m.sessions, c.Session) || s.Details == noDetails && continues ||
+	case m.details.isFullFor(m.version, &m.sessions, c.Session) || s.Details == noDetails && continues ||
 		len(t.key) > detailsFixed+MaxFields:
 		s.Details = noDetails
 	case !t.has(s.Details, t.key): // Most sessions repeat the same fields, which then need no lookup.
@@ -105,7 +105,7 @@ func (m *Market) detailsReason() Reason {
 		return NoReason
 	}
 	lost := c.Conditions&Described != 0 && m.sessions.All[c.Session].Details == noDetails
-	switch full := m.details.isFullFor(m.rules, &m.sessions, c.Session); {
+	switch full := m.details.isFullFor(m.version, &m.sessions, c.Session); {
 	case full && m.details.left() > 0:
 		return ShareOfIDsFull
 	case lost && m.details.spills:
@@ -142,7 +142,7 @@ func (m *Market) detailsOf(c *Command) uint32 {
 // details has room. It does nothing for an OUCH order, because an OUCH reject uses the event's
 // bytes for the details number to store another value.
 func (m *Market) describeIncoming(e *Event) {
-	if m.cmd.Protocol != OUCH && !m.details.isFullFor(m.rules, &m.sessions, m.cmd.Session) {
+	if m.cmd.Protocol != OUCH && !m.details.isFullFor(m.version, &m.sessions, m.cmd.Session) {
 		e.SetDetails(m.detailsOf(m.cmd))
 	}
 }
@@ -185,7 +185,7 @@ func (m *Market) updateDetails(slot uint32) {
 // fieldsAfterRequest returns an order's optional client fields, such as its account, as they will
 // be after the current Replace or Cancel. The argument has the fields before that request.
 func (m *Market) fieldsAfterRequest(fields string) string {
-	if m.cmd.Says(SaidSide) && m.rules.replacesSideField() {
+	if m.cmd.Says(SaidSide) && m.version.replacesSideField() {
 		fields = withoutField(fields, SideField)
 	}
 	return withFields(fields, string(m.describedFields()))
@@ -195,7 +195,7 @@ func (m *Market) fieldsAfterRequest(fields string) string {
 // request. It returns 0 if there are none, if they did not fit, or if the rules in effect do not
 // echo them in answers.
 func (m *Market) requestDetails() uint32 {
-	if m.cmd.Conditions&Described == 0 || !m.rules.echoesRequestDetails() {
+	if m.cmd.Conditions&Described == 0 || !m.version.echoesRequestDetails() {
 		return 0
 	}
 	if number := m.sessions.All[m.cmd.Session].Details; number != noDetails {
@@ -233,7 +233,7 @@ func (t *DetailsTable) fieldsOfOrder(orders *openOrders, slot uint32) []byte {
 
 // selectsAccount reports whether a mass cancel or a mass status request is limited to one account.
 // The account is then in OrigID.
-func (c *Command) selectsAccount(rules rulesVersion) bool {
+func (c *Command) selectsAccount(rules clusterVersion) bool {
 	return c.OrigID[0] != 0 && rules.selectsByAccount()
 }
 

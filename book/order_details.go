@@ -76,7 +76,7 @@ const (
 // Only these events report that:
 //
 //   - Told (the answer to a status request) and CancelRejected.
-//   - From cluster version answersBehaviour on, also Triggered, and a Reduced that no request has
+//   - From cluster version answersVersion on, also Triggered, and a Reduced that no request has
 //     caused.
 const Amended uint8 = 1 << 1
 

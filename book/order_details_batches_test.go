@@ -47,7 +47,7 @@ func (s *story) floodDetails() {
 }
 
 func TestDetailsLockNobodyOut(t *testing.T) {
-	for version, want := range map[int]Reason{TurnsBehaviour: ShareOfIDsFull, knownBehaviour: NoReason} {
+	for version, want := range map[int]Reason{TurnsVersion: ShareOfIDsFull, NewestVersion: NoReason} {
 		s := fieldsStory(t, version)
 		s.floodDetails()
 		s.floodDetails()
@@ -63,7 +63,7 @@ func TestReportsKeepTheirDetailsWhileBatchesLeaveMemory(t *testing.T) {
 	}
 	for seed := range uint64(6) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		s := fieldsStory(t, knownBehaviour)
+		s := fieldsStory(t, NewestVersion)
 		first := uint32(math.MaxUint32 - 500 - 100*seed)
 		s.m.details.next, s.m.details.today, s.m.details.reusable = first, first, first
 		s.m.details.batchLen = 4
@@ -127,7 +127,7 @@ func TestReportsKeepTheirDetailsWhileBatchesLeaveMemory(t *testing.T) {
 }
 
 func TestARequestKeepsItsDetailsUntilItIsExecuted(t *testing.T) {
-	s := fieldsStory(t, knownBehaviour)
+	s := fieldsStory(t, NewestVersion)
 	c := s.command(strings.Fields("A enter a sell 30@10"))
 	s.apply(Command{Kind: Describe, Session: c.Session, Epoch: c.Epoch, ClientID: name(fieldsOf("1=ALPHA"))})
 	s.floodDetails()
@@ -137,7 +137,7 @@ func TestARequestKeepsItsDetailsUntilItIsExecuted(t *testing.T) {
 }
 
 func TestFormerFieldsLockNobodyOut(t *testing.T) {
-	s := fieldsStory(t, knownBehaviour)
+	s := fieldsStory(t, NewestVersion)
 	s.withFields("A enter a sell 30@10", "1=ALPHA")
 	s.say("C enter c buy 10@10")
 	s.withFields("A replace a2 a 30@10", "1=BETA")

@@ -15,7 +15,7 @@ const (
 func (m *Market) expire() {
 	left := expireByAny
 	switch {
-	case !m.rules.endsOrdersInPieces():
+	case !m.version.endsOrdersInPieces():
 		left = math.MaxInt
 	case m.cmd.Kind == Tick:
 		left = expireByTick

@@ -68,7 +68,7 @@ type ParticipantTerms struct {
 func (r ParticipantTerms) check(m *Market) Preview {
 	number, known := m.ref.ByName(r.Name)
 	switch {
-	case r.Omnibus && !m.rules.knowsOmnibus(), r.WholeCapacity && !m.rules.grantsWholeCapacity():
+	case r.Omnibus && !m.version.knowsOmnibus(), r.WholeCapacity && !m.version.grantsWholeCapacity():
 		return Preview{Reason: UnknownRecord}
 	case !known:
 		return Preview{Reason: UnknownParticipant}
@@ -140,8 +140,8 @@ func (m *Market) chargeFees(t *trades.Trade, resting, other *order, corrected *t
 		p, f := m.product(t.Instrument), fill{settlement: m.settlementOf(t), resting: resting.side(),
 			auction: t.Code != 0, index: t.Index}
 		f.orders[resting.Side&1], f.orders[other.Side&1] = resting, other
-		f.forAmount = other.Price == 0 && other.side() == Buy && m.rules.keepsFeesWithinFunds() && m.fundsOf(other) != 0
-		t.Fees = m.ledger.feesOf(&p, s, &f, m.rules)
+		f.forAmount = other.Price == 0 && other.side() == Buy && m.version.keepsFeesWithinFunds() && m.fundsOf(other) != 0
+		t.Fees = m.ledger.feesOf(&p, s, &f, m.version)
 	}
 }
 

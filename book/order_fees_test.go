@@ -141,7 +141,7 @@ func TestRowsExplainEveryBalanceWhileFeesChange(t *testing.T) {
 		r, a := rand.New(rand.NewPCG(seed, 16)),
 			&auditor{balances: map[string]Amount{}, charged: map[[2]uint64]int64{}, kinds: kinds}
 		rate := func() int { return oneOf(r, 0, 1000, 2500, 33_333, MaxFeeRate, -20_000) }
-		version := []int{IsolationBehaviour, knownBehaviour}[seed/4]
+		version := []int{IsolationVersion, NewestVersion}[seed/4]
 		playVenueFlowWith(t, version, seed, 1000, 3, false, func(f *venueFlow, step int) {
 			switch k := r.IntN(100); {
 			case step == 0:

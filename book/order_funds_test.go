@@ -63,7 +63,7 @@ func (m *Market) checkFunds() error {
 	}
 	for n := uint16(1); int(n) <= m.NumParticipants(); n++ {
 		for _, b := range m.Balances(n) {
-			if m.rules.requiresCover() && !m.ledger.charges && !m.ledger.keeps(b.Currency) {
+			if m.version.requiresCover() && !m.ledger.charges && !m.ledger.keeps(b.Currency) {
 				return fmt.Errorf("participant %d has %v, which is not kept", n, b)
 			}
 			if b.Hold.IsNegative() || b.Available().IsNegative() || !m.HasFunds(n) {
@@ -76,7 +76,7 @@ func (m *Market) checkFunds() error {
 	for slot := range m.orders.All {
 		o := m.order(slot)
 		n := m.Session(o.Session).Participant
-		if m.rules.requiresCover() && m.lacksCover(m.accountOf(o.Session), o.Instrument) && !(m.mayHaveVoid() && m.isVoid(slot)) {
+		if m.version.requiresCover() && m.lacksCover(m.accountOf(o.Session), o.Instrument) && !(m.mayHaveVoid() && m.isVoid(slot)) {
 			return fmt.Errorf("order %d can trade without cover", o.ID)
 		}
 		if !m.HasFunds(n) {
@@ -123,7 +123,7 @@ func randomTransfer(r *rand.Rand, id int) string {
 func TestFundsAreConservedAndNeverNegative(t *testing.T) {
 	var seen [reasons]int
 	for seed := range uint64(6) {
-		for why, count := range playVenueFlow(t, knownBehaviour, seed, 1000, true, true).reasons {
+		for why, count := range playVenueFlow(t, NewestVersion, seed, 1000, true, true).reasons {
 			seen[why] += count
 		}
 	}
@@ -170,7 +170,7 @@ func TestCurrenciesOfInstruments(t *testing.T) {
 }
 
 func TestOlderRulesRememberOnlyTheNewestTransfers(t *testing.T) {
-	m := venueStoryUnder(t, IsolationBehaviour, 16, 2).m
+	m := venueStoryUnder(t, IsolationVersion, 16, 2).m
 	for i := range KeptTransfers + 1 {
 		Transfer{fmt.Sprint(i), "FIRM", "USD", "1", false, "USD", "", false}.apply(m)
 	}
@@ -185,12 +185,12 @@ func TestOlderRulesRememberOnlyTheNewestTransfers(t *testing.T) {
 func TestNoOrderFromBeforeCoverTrades(t *testing.T) {
 	ended := 0
 	for seed := range uint64(12) {
-		playVenueFlowWith(t, SafeBehaviour-1, seed, 400, 2, seed%2 == 0, func(f *venueFlow, step int) {
+		playVenueFlowWith(t, SafeVersion-1, seed, 400, 2, seed%2 == 0, func(f *venueFlow, step int) {
 			switch {
 			case step == 0:
 				f.line("deposit a FIRM 100 USD")
 				f.line("deposit b FIRM 10000 ABC")
-			case step >= 150 && !f.m.rules.requiresCover() && f.m.Unfinished() == 0:
+			case step >= 150 && !f.m.version.requiresCover() && f.m.Unfinished() == 0:
 				before := f.m.Resting()
 				f.applied = func(events []Event) {
 					for _, e := range events {

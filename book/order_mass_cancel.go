@@ -34,7 +34,7 @@ func (m *Market) massCancel() {
 	s := sweep{whose: ofSession, of: c.Session, why: UserRequest,
 		instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide,
 		session: c.Session, code: c.Code, inSeq: c.InSeq, id: c.ClientID, details: m.requestDetails()}
-	if m.cmd.selectsAccount(m.rules) {
+	if m.cmd.selectsAccount(m.version) {
 		s.only, s.pattern = onlyAccount, textOnly(&c.OrigID)
 	}
 	if why != NoReason {
@@ -59,9 +59,9 @@ func (m *Market) massCancel() {
 func (m *Market) refusesMassCancel(session uint16) bool {
 	delaysAuction := m.delaysAuction(m.sessions.All[session].Participant)
 	dayEnds := m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}
-	if !m.rules.walksOwnOrders() {
+	if !m.version.walksOwnOrders() {
 		return m.sweeps.countOf(session) >= sweepsPerSession || delaysAuction ||
-			m.rules.refusesMassCancelAtDayEnd() && dayEnds && m.Resting() > pieceSteps
+			m.version.refusesMassCancelAtDayEnd() && dayEnds && m.Resting() > pieceSteps
 	}
 	c := m.cmd
 	filters := c.OrigID != ClientID{} || c.Flags&OneSide != 0 || c.Protocol == OUCH && c.saysOverOUCH(SaidGroup)
@@ -85,7 +85,7 @@ func (m *Market) exchangeCancels() {
 	}
 	s := sweep{whose: ofParticipant, of: participant, why: NotAuthorized,
 		instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide}
-	if m.rules.namesExchangeCancels() {
+	if m.version.namesExchangeCancels() {
 		s.why = CancelledByExchange
 	}
 	if everybody {
@@ -98,7 +98,7 @@ func (m *Market) exchangeCancels() {
 // request can get the same answer. The answer is stored like the final state of an order, in an
 // Outcome whose Number is 0.
 func (m *Market) keepReport(e *Event) {
-	if m.rules.repeatsMassCancelReport() {
+	if m.version.repeatsMassCancelReport() {
 		m.ids.KeepReport(e.Session, e.ClientID.raw(), e.massCancelOutcome())
 	}
 }
@@ -111,14 +111,14 @@ func (m *Market) reportAgain(usedToday bool) bool {
 	c := m.cmd
 	for s := range m.sweeps.all {
 		if usedToday && s.session == c.Session && s.id == c.ClientID {
-			return m.rules.repeatsMassCancelReport()
+			return m.version.repeatsMassCancelReport()
 		}
 	}
 	_, r := m.ids.Lead(c.Session, c.ClientID.raw())
 	if !usedToday {
 		r = m.pastMassCancel()
 	}
-	r = m.rules.ownOutcome(c.Session, r)
+	r = m.version.ownOutcome(c.Session, r)
 	if r == nil || r.Number != 0 {
 		return false
 	}

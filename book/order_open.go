@@ -96,15 +96,15 @@ func (orders *openOrders) show(e *Event, slot uint32) {
 }
 
 // conceals reports whether answers must not reveal a resting order, because it is hidden or
-// all-or-none. Before the cluster version IsolationBehaviour, the result is always false.
-func (orders *openOrders) conceals(rules rulesVersion, slot uint32) bool {
+// all-or-none. Before the cluster version IsolationVersion, the result is always false.
+func (orders *openOrders) conceals(rules clusterVersion, slot uint32) bool {
 	return rules.hidesOrders() && orders.order(slot).Marks&levels.Unseen != 0
 }
 
 // flagIfAmended sets an event's Flags to Amended if a request has replaced or reduced the order,
 // and otherwise to 0. It is for events that do not answer a request, such as Triggered. It does
-// nothing before cluster version 6 (answersBehaviour).
-func (orders *openOrders) flagIfAmended(rules rulesVersion, e *Event, slot uint32) {
+// nothing before cluster version 6 (answersVersion).
+func (orders *openOrders) flagIfAmended(rules clusterVersion, e *Event, slot uint32) {
 	if rules.flagsUnaskedAsAmended() {
 		e.Flags = amendedFlag(orders.order(slot).Number)
 	}

@@ -100,10 +100,10 @@ func (m *Market) lookUpClientID(session uint16, id *ClientID) (slot uint32, over
 	if over != nil && over.Number == 0 { // The id belongs to a mass cancel, not to an order.
 		return 0, nil
 	}
-	if slot != 0 && m.order(slot).Session != session && m.rules.checksOwnerOfID() {
+	if slot != 0 && m.order(slot).Session != session && m.version.checksOwnerOfID() {
 		return 0, nil
 	}
-	return slot, m.rules.ownOutcome(session, over)
+	return slot, m.version.ownOutcome(session, over)
 }
 
 // outcomeOfOrder returns the final state of the order with an order id, which may have ended on an
@@ -118,8 +118,8 @@ func (m *Market) outcomeOfOrder(id uint64) *clientid.Outcome {
 // ownOutcome returns the given final state of an order if the order belongs to the session, and
 // otherwise nil. The check is needed because client order ids are looked up by their hash, and a
 // client could construct an id with the same hash as another session's id. Before the cluster
-// version IsolationBehaviour, there is no check.
-func (rules rulesVersion) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
+// version IsolationVersion, there is no check.
+func (rules clusterVersion) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
 	if over != nil && levels.KindOf(over.Kind).Session != session && rules.checksOwnerOfID() {
 		return nil
 	}

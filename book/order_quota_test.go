@@ -11,8 +11,8 @@ import (
 func TestOneParticipantLeavesPlacesForOthers(t *testing.T) {
 	const places = 1000
 	l := Limits{Orders: places, ClientIDs: 10_000, PriceNodes: 2000, Instruments: 1, Participants: 3, Sessions: 4}
-	m := NewMarket(l)
-	out := m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+	m := InitialMarket(l)
+	out := m.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion}, nil)
 	for _, c := range openingCommands(1, 4) {
 		out = m.Apply(&c, out[:0])
 	}

@@ -39,9 +39,9 @@ const (
 // and those of the Command fields that newer versions have added.
 func (m *Market) Supports(c *Command) bool {
 	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
-		return m.rules.convertsRequestDecimals()
+		return m.version.convertsRequestDecimals()
 	}
-	if m.rules.knowsAllFIXRequests() || c.Protocol == OUCH || c.Session == 0 {
+	if m.version.knowsAllFIXRequests() || c.Protocol == OUCH || c.Session == 0 {
 		return true
 	}
 	return m.supportsOldRequest(c)
@@ -54,7 +54,7 @@ func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID()
 // findRequestedOrder finds the order that the command refers to, by order id or by client order id.
 // It returns the slot if the order is open, or the outcome if the order has ended.
 func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
-	if c := m.cmd; c.namesByOrderID() && m.rules.findsByOrderID() {
+	if c := m.cmd; c.namesByOrderID() && m.version.findsByOrderID() {
 		return m.findByOrderID(c.Session, c.OrderID())
 	}
 	slot, over = m.findOrder(&m.cmd.OrigID)
@@ -63,7 +63,7 @@ func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
 	}
 	// The client may have reused an earlier day's id for an order that never arrived. So a request
 	// that changes an order must prove by the order id that it means the older order.
-	if c := m.cmd; m.rules.guardsPastIDs() && c.Kind != Status && c.OrderID() != m.stayedOpen(&c.OrigID).ID {
+	if c := m.cmd; m.version.guardsPastIDs() && c.Kind != Status && c.OrderID() != m.stayedOpen(&c.OrigID).ID {
 		return 0, nil
 	}
 	return m.findByPastID(&m.cmd.OrigID)
@@ -91,7 +91,7 @@ func (m *Market) findByOrderID(session uint16, id uint64) (slot uint32, over *cl
 func (m *Market) completeRequest(slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	keepsExpiry := c.TIF == GoodTillDate && c.Expire == 0
-	if !c.Says(leftOut) && c.OrigID[0] != 0 && !keepsExpiry || !m.rules.completesRequests() ||
+	if !c.Says(leftOut) && c.OrigID[0] != 0 && !keepsExpiry || !m.version.completesRequests() ||
 		c.Protocol == OUCH || slot == 0 && over == nil {
 		return
 	}
@@ -108,7 +108,7 @@ func (m *Market) completeRequest(slot uint32, over *clientid.Outcome) {
 	}
 	if c.Says(AnyInstrument) {
 		c.Instrument = o.Instrument
-		if to := m.ref.decimals(o.Instrument); m.rules.convertsRequestDecimals() {
+		if to := m.ref.decimals(o.Instrument); m.version.convertsRequestDecimals() {
 			c.toDecimals(to)
 		}
 		c.toTicksAndLots(m.Instrument(o.Instrument))

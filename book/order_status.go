@@ -22,7 +22,7 @@ func (m *Market) status() {
 	m.statusSlots = m.statusSlots[:0]
 	switch {
 	case c.Reason != NoReason:
-	case !m.rules.listsOldestFirst():
+	case !m.version.listsOldestFirst():
 		m.statusSlots = m.appendBookByBook(m.statusSlots, c.Session)
 	case m.selectsCustomer(c):
 		m.statusSlots = m.ordersOfCustomer(m.statusSlots)
@@ -36,7 +36,7 @@ func (m *Market) status() {
 		o := m.order(slot)
 		return c.Instrument != 0 && o.Instrument != c.Instrument || c.Flags&OneSide != 0 && o.side() != c.Side ||
 			m.walkOf(slot) != nil && !m.venue.allocated(&m.orders, slot) ||
-			m.cmd.selectsAccount(m.rules) && !hasAccount(m.details.fieldsOfOrder(&m.orders, slot), &c.OrigID)
+			m.cmd.selectsAccount(m.version) && !hasAccount(m.details.fieldsOfOrder(&m.orders, slot), &c.OrigID)
 	})
 	if len(m.statusSlots) == 0 {
 		m.sendNoSuchOrder(max(c.Reason, UnknownOrder))
@@ -124,7 +124,7 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 
 // pastOutcomeIn does the search of pastOutcome among the orders of the given session.
 func (m *Market) pastOutcomeIn(session uint16, id *ClientID) *clientid.Outcome {
-	r := m.rules.ownOutcome(session, m.past.Outcome(session, id.raw()))
+	r := m.version.ownOutcome(session, m.past.Outcome(session, id.raw()))
 	if r == nil || m.isOfOtherAccount(r, false) {
 		return nil
 	}
@@ -170,7 +170,7 @@ func (m *Market) repeatsPastOrder() bool {
 // the client resends the order on a later day, repeatsPastOrder then knows that the quantities need
 // not match.
 func (m *Market) markResized(o *order) {
-	if o.Number != 0 && m.rules.knowsResizedOrders() {
+	if o.Number != 0 && m.version.knowsResizedOrders() {
 		o.Number |= clientid.Resized
 	}
 }

@@ -196,7 +196,7 @@ func (m *Market) Unfinished() (piece uint64) {
 // not listed as busy during its own piece, so ticksAfterOUCHRequest then counts no further piece.
 func (m *Market) hasWork() bool {
 	return len(m.sweeps.asked)|len(m.sweeps.walkers)|len(m.venue.working)|len(m.matching.busy) != 0 ||
-		m.waiting.len != 0 && m.rules.hasSeveralLines()
+		m.waiting.len != 0 && m.version.hasSeveralLines()
 }
 
 // sweep starts to end the orders that s selects. If a scan over the open orders can
@@ -208,11 +208,11 @@ func (m *Market) sweep(s sweep) {
 		lastRequest = m.acceptSwept(&s)
 	}
 	s.last = m.counters.order
-	if s.whose < ofAll && m.rules.walksOwnOrders() {
+	if s.whose < ofAll && m.version.walksOwnOrders() {
 		m.beginWalk(&s, lastRequest)
 		return
 	}
-	if m.rules.skipsEmptySweeps() && !m.mayFind(&s, s.instrument) {
+	if m.version.skipsEmptySweeps() && !m.mayFind(&s, s.instrument) {
 		m.finishSweep(&s)
 		return
 	}
@@ -271,7 +271,7 @@ func (m *Market) startPass(k int) bool {
 	*p = pass{busy: true, ladder: beforeFirst}
 	t.firms = t.firms[:0]
 	for i := range t.asked {
-		if s := &t.asked[i]; s.pass != 0 && s.why == UserRequest && m.rules.sharesPasses() {
+		if s := &t.asked[i]; s.pass != 0 && s.why == UserRequest && m.version.sharesPasses() {
 			t.firms = append(t.firms, m.firmOf(s))
 		}
 	}
@@ -312,7 +312,7 @@ func (t *sweeps) note(sessions *session.Table, s *sweep) {
 }
 
 // pieceNow returns how much work one batch may do, in the steps that pieceSteps describes.
-func (t *sweeps) pieceNow(rules rulesVersion) int {
+func (t *sweeps) pieceNow(rules clusterVersion) int {
 	if !rules.endsOrdersInPieces() {
 		return math.MaxInt
 	}
@@ -324,10 +324,10 @@ func (t *sweeps) pieceNow(rules rulesVersion) int {
 func (m *Market) continuePass(k int) {
 	t := &m.sweeps
 	p, bit, mayBeDone := &t.passes[k], uint8(1)<<k, true
-	for left := t.pieceNow(m.rules); left > 0; {
+	for left := t.pieceNow(m.version); left > 0; {
 		left -= t.look
 		m.work.looked++
-		if mayBeDone && m.rules.skipsEmptySweeps() && !m.skipOthers(k) {
+		if mayBeDone && m.version.skipsEmptySweeps() && !m.skipOthers(k) {
 			m.endPass(k)
 			return
 		}
@@ -430,7 +430,7 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	e.InSeq, e.ClientID = s.inSeq, s.id
 	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags,
 		why: why, orders: s.count})
-	if s.only == onlyAccount && m.rules.namesCancelledAccount() {
+	if s.only == onlyAccount && m.version.namesCancelledAccount() {
 		e.OrigID = s.pattern
 	}
 	e.SetDetails(s.details)
@@ -517,7 +517,7 @@ func (m *Market) codeSweeps(c *state.Codec) {
 	c.Values(&t.pieces, &t.turn)
 	for i := range state.Each[uint32](c, len(t.asked), math.MaxInt32, "sweeps") {
 		s := state.Element(c, &t.asked, i-1)
-		s.codeFields(c, m.rules)
+		s.codeFields(c, m.version)
 		if s.whose >= sweepScopes || s.pass > passes || int(s.instrument) >= len(m.ref.Instruments) ||
 			int(s.session) >= len(m.sessions.All) {
 			c.Fail("sweep %d", i)
@@ -534,7 +534,7 @@ func (m *Market) codeSweeps(c *state.Codec) {
 	c.Values(&m.opening.kept)
 }
 
-func (s *sweep) codeFields(c *state.Codec, rules rulesVersion) {
+func (s *sweep) codeFields(c *state.Codec, rules clusterVersion) {
 	c.Values(&s.whose, &s.why, &s.pass, &s.flags, &s.side, &s.code, &s.of, &s.instrument, &s.session,
 		&s.last, &s.count, &s.inSeq, &s.action, &s.pattern, &s.id)
 	if rules.storesSweepDetails() {

@@ -210,7 +210,7 @@ func (m *Market) codeFirmWalks(c *state.Codec, f *firmWalks) {
 			w = f.walks[i-1]
 		}
 		next := m.order(w.next).Name // slots differ after a restore
-		w.codeFields(c, m.rules)
+		w.codeFields(c, m.version)
 		c.Values(&w.index, &w.stage, &w.atSession, &w.nextList, &next, &w.auction, &w.lastRequest)
 		if !c.Reading {
 			continue

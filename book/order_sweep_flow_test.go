@@ -120,14 +120,14 @@ func TestMassCancelsInPiecesLookLikeOnePiece(t *testing.T) {
 	}
 	waited := map[place]int{}
 	for seed := range testnet.Share(uint64(192)) {
-		if err := comparePieces(t, seed, knownBehaviour, waited); err != nil {
+		if err := comparePieces(t, seed, NewestVersion, waited); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	}
 	if waited[behindWalks] < 100 || waited[behindMatching] < 100 {
 		t.Errorf("too few requests have waited: %v", waited)
 	}
-	if comparePieces(t, 1, TurnsBehaviour, waited) == nil {
+	if comparePieces(t, 1, TurnsVersion, waited) == nil {
 		t.Error("the comparison does not notice that cancelled orders count in cluster version 15")
 	}
 }

@@ -160,7 +160,7 @@ func (m *Market) isWalkedBy(w *walk, slot uint32) bool {
 // cluster versions 16 to 19, a client's mass cancel does that, even if the order still waits or is
 // being matched. A market order can rest in a call phase, which the caller must check.
 func (m *Market) spares(s *sweep, typ OrderType, tif TimeInForce) bool {
-	return s.why == UserRequest && m.rules.sparesImmediateOrders() && !mayWait(typ, tif) && !forAuction(tif)
+	return s.why == UserRequest && m.version.sparesImmediateOrders() && !mayWait(typ, tif) && !forAuction(tif)
 }
 
 // mayWalkIn reports whether a walk may still end orders in an instrument.

@@ -82,17 +82,17 @@ func TestWhatAMarketMakerMeets(t *testing.T) {
 		{"B enter x buy 1@1 XYZ; " + auction, "B mass-cancel m session; B enter y buy 1@1 XYZ",
 			"x" + gone + ", y accepted 1/1, then, big filled 7/9, big cancelled 0/9 cancelled on request, m mass-cancelled 0/2"},
 	} {
-		if got := makersStory(t, knownBehaviour, c[0]).reportsOfOther(c[1]); got != c[2] {
+		if got := makersStory(t, NewestVersion, c[0]).reportsOfOther(c[1]); got != c[2] {
 			t.Errorf("%s:\n%s\nshould be\n%s", c[1], got, c[2])
 		}
-		if makersStory(t, TurnsBehaviour, c[0]).reportsOfOther(c[1]) == c[2] {
+		if makersStory(t, TurnsVersion, c[0]).reportsOfOther(c[1]) == c[2] {
 			t.Errorf("%s: cluster version 15 has the new result", c[1])
 		}
 	}
 }
 
 func TestAMassCancelLooksOnlyAtWhatItCancels(t *testing.T) {
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.many(3000, "A enter a# buy 1@9 ABC gtc; B enter x# buy 1@9 XYZ gtc")
 	s.many(10, "B enter b# buy 1@1 ABC gtc")
 	s.play("system M") // the end of the day is no reason for a refusal
@@ -104,7 +104,7 @@ func TestAMassCancelLooksOnlyAtWhatItCancels(t *testing.T) {
 }
 
 func TestOnlyAFloodOfMassCancelsIsRefused(t *testing.T) {
-	s := makersStory(t, knownBehaviour, "B enter b buy 1@1 ABC")
+	s := makersStory(t, NewestVersion, "B enter b buy 1@1 ABC")
 	s.many(2*walksPerScope, "A enter a# buy 1@9 ABC")
 	s.many(walksPerScope-1, "A mass-cancel m# session ABC")
 	for i, line := range []string{"A mass-cancel last session ABC", "A mass-cancel more session ABC", "A mass-cancel x session XYZ",
@@ -117,7 +117,7 @@ func TestOnlyAFloodOfMassCancelsIsRefused(t *testing.T) {
 
 // An order waits only if it reaches more cancelled orders than one command may end.
 func TestCancelledOrdersDelayOnlyOrdersThatReachThem(t *testing.T) {
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.many(2000, "A enter a# sell 1@100 ABC")
 	s.play("A mass-cancel m session; A enter own buy 1@100 ABC post")
 	got := s.reportsOfOther("B enter below buy 1@99 ABC; B enter ask sell 1@103 ABC; B enter above buy 1@102 ABC post")
@@ -127,7 +127,7 @@ func TestCancelledOrdersDelayOnlyOrdersThatReachThem(t *testing.T) {
 }
 
 func TestMoreQuotesThanMayWaitFollowAMassCancel(t *testing.T) {
-	s := makersStory(t, knownBehaviour, "tick")
+	s := makersStory(t, NewestVersion, "tick")
 	s.m.shares.waitingPerFirm = 4
 	s.many(40, "B enter a# sell 1@100 ABC")
 	s.play("B mass-cancel m session")
@@ -139,7 +139,7 @@ func TestMoreQuotesThanMayWaitFollowAMassCancel(t *testing.T) {
 }
 
 func TestAnOUCHRequestDoesNoPieceOfOtherWork(t *testing.T) {
-	for behaviour, wantPiece := range map[int]bool{TurnsBehaviour: true, knownBehaviour: false} {
+	for behaviour, wantPiece := range map[int]bool{TurnsVersion: true, NewestVersion: false} {
 		s := makersStory(t, behaviour, "O enter 1 buy 1@1 XYZ; A enter s sell 1000@100 ABC show=1; A enter b buy 1000@100 ABC")
 		before := s.m.Volume()
 		s.play("O replace 2 1 1@2")
@@ -180,7 +180,7 @@ func TestExpiredOrdersAreNotInTheWay(t *testing.T) {
 // The stored snapshot of cluster version 16 has an unfinished mass cancel, an order that waits for
 // it, and a former UserRefNum. Set KEEP_VERSION=testdata/v16 to write the file again.
 func TestReadsWhatTheSixteenthVersionWrote(t *testing.T) {
-	s := makersStory(t, knownBehaviour, "O enter 1 buy 1@1 XYZ; O replace 2 1 1@2; O replace 3 2 1@3")
+	s := makersStory(t, NewestVersion, "O enter 1 buy 1@1 XYZ; O replace 2 1 1@2; O replace 3 2 1@3")
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
 		s.play("B enter a sell 1@100 ABC; B enter b sell 1@100 ABC; B enter c sell 1@100 ABC")
 		s.play("B mass-cancel m session; B enter n buy 1@100 ABC post")
@@ -210,7 +210,7 @@ func TestAMassCancelEndsWaitingOrdersThatCannotRest(t *testing.T) {
 		"B enter h sell 1@90 ABC fok; B mass-cancel m participant":                 "h accepted 1/1, h filled 0/1",
 		"B enter h sell 1@market ABC; B mass-cancel m session; phase ABC intraday": gone,
 	} {
-		wantEqual(t, gone+", m mass-cancelled 0/1, then", makersStory(t, SafeBehaviour, large).reportsOfOther(lines))
-		wantEqual(t, "m mass-cancelled 0/0, then, "+spared, makersStory(t, SafeBehaviour-1, large).reportsOfOther(lines))
+		wantEqual(t, gone+", m mass-cancelled 0/1, then", makersStory(t, SafeVersion, large).reportsOfOther(lines))
+		wantEqual(t, "m mass-cancelled 0/0, then, "+spared, makersStory(t, SafeVersion-1, large).reportsOfOther(lines))
 	}
 }

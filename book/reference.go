@@ -127,7 +127,7 @@ var (
 // Some Records, such as a Note, are checked only when they are applied, so Preview does not find
 // their errors.
 func (m *Market) Preview(r Record) (p Preview) {
-	if !m.rules.changesReferenceData() {
+	if !m.version.changesReferenceData() {
 		return Preview{Reason: UnknownRecord}
 	}
 	if r, is := r.(checkedRecord); is {
@@ -143,19 +143,19 @@ func (m *Market) Preview(r Record) (p Preview) {
 // changes. Before cluster version 12, it rises only with a new cluster version, instrument,
 // participant or session.
 func (m *Market) ReferenceRevision() uint64 {
-	return m.reference.changes + uint64(m.Behaviour()+m.NumInstruments()+m.NumParticipants()+m.NumSessions())
+	return m.reference.changes + uint64(m.ClusterVersion()+m.NumInstruments()+m.NumParticipants()+m.NumSessions())
 }
 
 // countChange counts a change of the reference data. It does nothing before cluster version 12,
 // because older snapshots cannot store the count.
-func (r *reference) countChange(rules rulesVersion) {
+func (r *reference) countChange(rules clusterVersion) {
 	r.changes += state.Flag(rules.countsReferenceChanges())
 }
 
 // changed counts a change of an entry, and emits a ReferenceChanged event so that the gateways
 // learn of it.
 func (m *Market) changed(of byte, number uint16, name string) {
-	m.reference.countChange(m.rules)
+	m.reference.countChange(m.version)
 	e := m.event(ReferenceChanged)
 	e.Code, e.Qty, e.ClientID = of, int64(number), MakeClientID(name)
 }
@@ -238,7 +238,7 @@ func (r Note) apply(m *Market) Reason {
 	case r.Text != "" && len(notes.All) >= MaxNotes && notes.Get(r.Name) == "":
 		return NotesFull
 	case notes.Set(r.Name, r.Text):
-		m.reference.countChange(m.rules)
+		m.reference.countChange(m.version)
 	}
 	return NoReason
 }

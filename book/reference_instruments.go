@@ -18,7 +18,7 @@ type InstrumentSpec struct {
 	Decimals Decimals `record:"decimals"`
 	// Tick, Lot and ReferencePrice are in the units of Decimals. ReferencePrice is 0 if it is not
 	// set. Auctions, collars and price bands use it while there is no last price. From the cluster
-	// version IsolationBehaviour on, a changed ReferencePrice also replaces the last price until
+	// version IsolationVersion on, a changed ReferencePrice also replaces the last price until
 	// the next trade.
 	Tick           int64 `record:"tick"`
 	Lot            int64 `record:"lot"`
@@ -95,7 +95,7 @@ func (r InstrumentChange) check(m *Market) (p Preview) {
 	} else if r.Op == OpRemove {
 		return Preview{Orders: m.OpenOrders(number)}
 	}
-	p.Reason = r.rejectReason(m.rules)
+	p.Reason = r.rejectReason(m.version)
 	if p.Reason != NoReason {
 		return p
 	} else if number == 0 {
@@ -122,7 +122,7 @@ func (r InstrumentChange) check(m *Market) (p Preview) {
 
 // rejectReason returns the reject reason if a value in s is out of range, or needs a newer cluster
 // version.
-func (s *InstrumentSpec) rejectReason(rules rulesVersion) Reason {
+func (s *InstrumentSpec) rejectReason(rules clusterVersion) Reason {
 	switch {
 	case s.MinValue != 0 && !rules.hasMinValue():
 		return UnknownRecord
@@ -166,7 +166,7 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	e.ReferencePrice, e.Base, e.Quote, e.Complete = r.ReferencePrice, r.Base, r.Quote, true
 	e.MinValue = r.MinValue
 	m.ledger.checksAll = m.ledger.checksAll || r.MinValue != 0
-	if before.Complete && before.ReferencePrice != r.ReferencePrice && m.rules.followsReferencePrice() {
+	if before.Complete && before.ReferencePrice != r.ReferencePrice && m.version.followsReferencePrice() {
 		m.venue.followReferencePrice(&m.ref, number, m.counters.match)
 	}
 	if number != announced {
@@ -198,7 +198,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	for m.orders.hasOrders(previous) && m.sweeps.inProgress() {
 		m.atOnce(m.sweepOn)
 	}
-	needsNewNumber := old == 0 || m.rules.relistsWithoutPast() && m.ref.hasPast(old) || old != previous ||
+	needsNewNumber := old == 0 || m.version.relistsWithoutPast() && m.ref.hasPast(old) || old != previous ||
 		m.ref.decimals(old) != s.Decimals || m.ledger.changesCurrencies(m.ref.entry(old).InstrumentSpec, s)
 	if needsNewNumber {
 		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)

@@ -124,7 +124,7 @@ func (m *Market) omnibusSection() state.Section {
 		}
 		for i := range accounts {
 			c.Values(&accounts[i].terms.Omnibus)
-			if m.rules.grantsWholeCapacity() {
+			if m.version.grantsWholeCapacity() {
 				c.Values(&accounts[i].terms.WholeCapacity)
 			}
 		}

@@ -41,7 +41,7 @@ func (m *Market) checkCustomers() error {
 
 // newOmnibusStory is like newWebStory. FIRM is an omnibus participant, and XYZ is listed too.
 func newOmnibusStory(t *testing.T) webStory {
-	s := newWebStoryUnder(t, TurnsBehaviour)
+	s := newWebStoryUnder(t, TurnsVersion)
 	if why := s.propose(omnibus("FIRM", true)); why != UnknownRecord {
 		t.Fatalf("omnibus under cluster version 15: %v", why)
 	}
@@ -241,7 +241,7 @@ func TestAloneOrWithWholeCapacityThereAreNoShares(t *testing.T) {
 		{"stop=2000 trail=5", 10_000, 10_000, 10, mostTrailing},
 	} {
 		for line, want := range map[string]int{"tick": c.shared, "remove session B": c.alone, "whole": c.alone} {
-			s := webStory{&story{t: t, m: NewMarket(Limits{Orders: c.orders, ClientIDs: c.ids, PriceNodes: 1000, Participants: 2, Sessions: 2})}}
+			s := webStory{&story{t: t, m: InitialMarket(Limits{Orders: c.orders, ClientIDs: c.ids, PriceNodes: 1000, Participants: 2, Sessions: 2})}}
 			s.play("behaviour newest; list ABC tick=1 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER; system Q; A logon")
 			s.propose(omnibus("FIRM", true))
 			if line == "whole" {

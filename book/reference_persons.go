@@ -14,7 +14,7 @@ package book
 // number. The parameter last is the participant number that the name has had so far, or 0 for a new
 // name.
 func (r *ParticipantChange) needsNumber(m *Market, last uint16) bool {
-	return last == 0 || m.rules.knowsPersons() && m.ref.Participants[last].Retired && !r.SameCustomer
+	return last == 0 || m.version.knowsPersons() && m.ref.Participants[last].Retired && !r.SameCustomer
 }
 
 // admissionReason returns the reject reason if the participant r.Name cannot be added or changed.
@@ -55,7 +55,7 @@ func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
 }
 
 func (m *Market) personAdded(number uint16, name ClientID) {
-	if m.rules.knowsPersons() {
+	if m.version.knowsPersons() {
 		m.ref.Participants[number].Since = m.counters.index
 	}
 	m.event(ParticipantAdded).ClientID = name
@@ -68,7 +68,7 @@ func (m *Market) personAdded(number uint16, name ClientID) {
 func (m *Market) isForgotten(participant uint16) bool {
 	for _, number := range m.sessions.Of(participant) {
 		e := &m.reference.sessions[number]
-		if !m.rules.knowsPersons() || !e.closed || m.reference.days-e.day < daysRetired {
+		if !m.version.knowsPersons() || !e.closed || m.reference.days-e.day < daysRetired {
 			return false
 		}
 	}

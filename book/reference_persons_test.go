@@ -15,7 +15,7 @@ type backOffice struct {
 }
 
 func newBackOffice(t *testing.T, behaviour byte) *backOffice {
-	o := &backOffice{t, NewMarket(Limits{Instruments: 1, Participants: 3, Sessions: 4, Orders: 8, ClientIDs: 64,
+	o := &backOffice{t, InitialMarket(Limits{Instruments: 1, Participants: 3, Sessions: 4, Orders: 8, ClientIDs: 64,
 		PriceNodes: 64})}
 	o.Apply(&Command{Kind: RaiseBehaviour, Code: behaviour}, nil)
 	o.do(NoReason, customer("ANN", OpAdd, false), annsSession, payment("in", false), customer("ANN", OpRemove, false))
@@ -48,7 +48,7 @@ func (o *backOffice) do(want Reason, records ...Record) {
 func (o *backOffice) ann() uint16 { return o.ref.LastParticipant("ANN") }
 
 func TestANameThatIsAddedAgainIsANewPerson(t *testing.T) {
-	o := newBackOffice(t, knownBehaviour)
+	o := newBackOffice(t, NewestVersion)
 	since := AccountsOf(o.Market).Since(1)
 	o.do(FundsLeft, customer("ANN", OpAdd, false))
 	o.do(NoReason, payment("out", true), customer("ANN", OpAdd, false), annsSession)
@@ -62,7 +62,7 @@ func TestANameThatIsAddedAgainIsANewPerson(t *testing.T) {
 }
 
 func TestTheSameCustomerComesBack(t *testing.T) {
-	o := newBackOffice(t, knownBehaviour)
+	o := newBackOffice(t, NewestVersion)
 	since := AccountsOf(o.Market).Since(1)
 	o.do(UnknownParticipant, customer("BOB", OpAdd, true))
 	o.do(NoReason, customer("ANN", OpAdd, true), annsSession)
@@ -77,7 +77,7 @@ func TestOnlyTheSameCustomerContinuesAWebSession(t *testing.T) {
 		behaviour      byte
 		same           bool
 		first, another uint16
-	}{{knownBehaviour, true, 2, 2}, {knownBehaviour, false, 2, 3}, {IsolationBehaviour, false, 2, 3}} {
+	}{{NewestVersion, true, 2, 2}, {NewestVersion, false, 2, 3}, {IsolationVersion, false, 2, 3}} {
 		o := newBackOffice(t, c.behaviour)
 		o.do(NoReason, payment("out", true), customer("ANN", OpAdd, c.same), key)
 		first := o.reference.webSessionOf(&o.sessions, o.ann())
@@ -90,7 +90,7 @@ func TestOnlyTheSameCustomerContinuesAWebSession(t *testing.T) {
 }
 
 func TestOlderRulesAlwaysBringTheParticipantBack(t *testing.T) {
-	o := newBackOffice(t, IsolationBehaviour)
+	o := newBackOffice(t, IsolationVersion)
 	o.do(UnknownRecord, customer("ANN", OpAdd, true))
 	o.do(NoReason, customer("ANN", OpAdd, false))
 	if o.ann() != 1 || AccountsOf(o.Market).Since(1) != 0 {
@@ -99,7 +99,7 @@ func TestOlderRulesAlwaysBringTheParticipantBack(t *testing.T) {
 }
 
 func TestAReplacedNumberNeverGetsItsNameBack(t *testing.T) {
-	o := newBackOffice(t, knownBehaviour)
+	o := newBackOffice(t, NewestVersion)
 	o.do(NoReason, payment("out", true))
 	for range 4 { // This reuses the participant numbers 2 and 3.
 		o.do(NoReason, customer("ANN", OpAdd, false), customer("ANN", OpRemove, false))
@@ -109,10 +109,10 @@ func TestAReplacedNumberNeverGetsItsNameBack(t *testing.T) {
 }
 
 func TestATransferIsBookedOnceForGood(t *testing.T) {
-	o := newBackOffice(t, IsolationBehaviour)
+	o := newBackOffice(t, IsolationVersion)
 	long := payment(strings.Repeat("f", 128), false)
 	o.do(NameInvalid, long)
-	o.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+	o.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion}, nil)
 	o.do(NoReason, long)
 	o.do(NameInvalid, payment(long.ID+"f", false))
 	copied, _ := o.CopyUnless(never)
@@ -137,7 +137,7 @@ func TestATransferIsBookedOnceForGood(t *testing.T) {
 }
 
 func TestRoutineActionsPushNoOthersOutOfTheAuditLog(t *testing.T) {
-	o := newBackOffice(t, knownBehaviour)
+	o := newBackOffice(t, NewestVersion)
 	o.do(NoReason, ActionNote{Verb: "halt", Result: "done"})
 	subject := strings.Repeat("s", maxTransferSubject)
 	for range actionsKept + 1 {
@@ -155,7 +155,7 @@ func TestRoutineActionsPushNoOthersOutOfTheAuditLog(t *testing.T) {
 }
 
 func TestTheChangesOfALargeFilePushNoActionOutOfTheAuditLog(t *testing.T) {
-	for rules, oldest := range map[byte]string{TurnsBehaviour: "change", knownBehaviour: "halt"} {
+	for rules, oldest := range map[byte]string{TurnsVersion: "change", NewestVersion: "halt"} {
 		o := newBackOffice(t, rules)
 		o.do(NoReason, ActionNote{Verb: "halt", Result: "done"})
 		for range actionsKept + 1 {
@@ -172,8 +172,8 @@ func TestTheChangesOfALargeFilePushNoActionOutOfTheAuditLog(t *testing.T) {
 // BenchmarkLastingIDs measures how long it takes to hash, copy and restore a market that remembers
 // the ids of a million transfers.
 func BenchmarkLastingIDs(b *testing.B) {
-	m := NewMarket(Limits{Instruments: 1, Participants: 1, Sessions: 1, Orders: 8, ClientIDs: 64, PriceNodes: 64})
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+	m := InitialMarket(Limits{Instruments: 1, Participants: 1, Sessions: 1, Orders: 8, ClientIDs: 64, PriceNodes: 64})
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion}, nil)
 	for i := range 1 << 20 {
 		m.ledger.lasting.add((&Transfer{ID: fmt.Sprint(i)}).digest(Amount{}))
 	}
@@ -192,7 +192,7 @@ func BenchmarkLastingIDs(b *testing.B) {
 }
 
 func TestANumberIsFreeWhenItsSessionsAreForgotten(t *testing.T) {
-	o := newBackOffice(t, knownBehaviour)
+	o := newBackOffice(t, NewestVersion)
 	o.do(NoReason, payment("out", true), customer("BOB", OpAdd, false), customer("EVE", OpAdd, false))
 	for day := range daysRetired {
 		o.do(ParticipantsFull, customer("ANN", OpAdd, false))

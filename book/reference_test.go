@@ -30,7 +30,7 @@ type referenceFlow struct {
 }
 
 func newReferenceFlow(t *testing.T, version byte, seed uint64, reasons map[Reason]int) *referenceFlow {
-	f := &referenceFlow{t: t, r: rand.New(rand.NewPCG(seed, 12)), m: NewMarket(referenceLimits), twin: NewMarket(referenceLimits), reasons: reasons,
+	f := &referenceFlow{t: t, r: rand.New(rand.NewPCG(seed, 12)), m: InitialMarket(referenceLimits), twin: InitialMarket(referenceLimits), reasons: reasons,
 		naive: naiveReference{map[string]*naiveInstrument{}, map[string]bool{}, map[string]SessionSpec{}, map[uint64]*trueOrder{}, false}}
 	f.apply(Command{Kind: RaiseBehaviour, Code: version})
 	f.apply(Command{Kind: SystemEvent, Code: 'Q'})
@@ -97,7 +97,7 @@ func (f *referenceFlow) change() {
 	case 2:
 		firm := pick(r, referenceFirms...)
 		known := f.m.ref.LastParticipant(firm) != 0
-		sameCustomer := known && f.m.rules.knowsPersons() // the naive rules know a firm by its name
+		sameCustomer := known && f.m.version.knowsPersons() // the naive rules know a firm by its name
 		f.record(ParticipantChange{ParticipantSpec{firm, pick(r, "", "BANK")}, op, sameCustomer})
 	default:
 		s := SessionSpec{Name: pick(r, referenceSessions...), Protocol: FIX, Participant: pick(r, referenceFirms...), Settings: fmt.Sprint(r.IntN(2)),
@@ -228,7 +228,7 @@ func TestReferenceDataFollowsTheNaiveRules(t *testing.T) {
 	reasons, reused := map[Reason]int{}, false
 	for seed := first; seed < first+max(1, commands/perSeed/2) && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
-			f := newReferenceFlow(t, knownBehaviour, uint64(seed), reasons)
+			f := newReferenceFlow(t, NewestVersion, uint64(seed), reasons)
 			f.play(4000)
 			f.finish()
 			reused = reused || f.m.NumSessions() == referenceLimits.Sessions
@@ -250,7 +250,7 @@ func TestReferenceDataFollowsTheNaiveRules(t *testing.T) {
 // as no release has cluster version 12.
 func TestReadsWhatTheTwelfthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
-		f := newReferenceFlow(t, ReferenceBehaviour, 1, map[Reason]int{})
+		f := newReferenceFlow(t, ReferenceVersion, 1, map[Reason]int{})
 		f.play(1000)
 		for _, r := range []Record{OperatorChange{OperatorSpec{"ann", "hash"}, OpAdd}, Note{"session A", "text"},
 			ActionNote{"ann", "halt", "ABC", "not listed", true, 0}} {
@@ -260,7 +260,7 @@ func TestReadsWhatTheTwelfthVersionWrote(t *testing.T) {
 			f.must(os.WriteFile(dir+"/"+what+".bin", b, 0o644))
 		}
 	}
-	m, events := NewMarket(referenceLimits), kept(t, "v12/events")
+	m, events := InitialMarket(referenceLimits), kept(t, "v12/events")
 	for b := kept(t, "v12/commands"); len(b) > 0; {
 		var c Command
 		n, err := DecodeCommand(b, &c)
@@ -304,20 +304,20 @@ func answer(t testing.TB, m *Market, r Record, request uint64) Reason {
 }
 
 func marketUnderReferenceRules(l Limits) *Market {
-	m := NewMarket(l)
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: ReferenceBehaviour}, nil)
+	m := InitialMarket(l)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: ReferenceVersion}, nil)
 	return m
 }
 
 func TestActionsAreOnRecord(t *testing.T) {
 	l := Limits{Orders: 10}
-	m := NewMarket(l)
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: secondDayBehaviour}, nil)
+	m := InitialMarket(l)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: FiguresVersion}, nil)
 	for range 100 {
 		m.Apply(&Command{Kind: Operate, Code: OperateAll, ClientID: name("bob")}, nil)
 	}
 	m = restored(t, l, m)
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: ReferenceBehaviour, Time: 5}, nil)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: ReferenceVersion, Time: 5}, nil)
 	answer(t, m, ActionNote{Operator: "ann", Verb: "halt", Subject: strings.Repeat("é", 101)[2:] + "xé"}, 7)
 	if a, found := m.ActionByRequest(7); !found || a.Done || a.Number != 101 || a.Time != 5 || a.Subject != strings.Repeat("é", 100) {
 		t.Errorf("an action that has begun is %+v", a)
@@ -371,8 +371,8 @@ func TestReferenceDataIsInTheHash(t *testing.T) {
 
 func TestLimitsOfReferenceData(t *testing.T) {
 	l := Limits{Instruments: 3, Participants: 2, EarlierInstruments: 1, EarlierParticipants: 1}
-	m := NewMarket(l)
-	for _, behaviour := range []byte{secondDayBehaviour, ReferenceBehaviour} {
+	m := InitialMarket(l)
+	for _, behaviour := range []byte{FiguresVersion, ReferenceVersion} {
 		m.Apply(&Command{Kind: RaiseBehaviour, Code: behaviour}, nil)
 		for _, word := range []string{"A", "B"} {
 			m.Apply(&Command{Kind: ListInstrument, ClientID: name(word), Price: 1, Qty: 1}, nil)

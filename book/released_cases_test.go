@@ -51,7 +51,7 @@ func (c storedCase) resultsToStore() int {
 
 func TestComputesWhatReleasesComputed(t *testing.T) {
 	// The newest version gets its files when it is released.
-	for version := VenueBehaviour; version <= int(KnownBehaviour()); version++ {
+	for version := VenueVersion; version <= int(KnownBehaviour()); version++ {
 		files, err := filepath.Glob(fmt.Sprintf("testdata/v%d/*.cases", version))
 		if err != nil || len(files) == 0 && version < int(KnownBehaviour()) {
 			t.Errorf("cluster version %d has no stored cases: record them with its release", version)
@@ -119,7 +119,7 @@ func (c storedCase) underNewestVersion(t *testing.T) storedCase {
 
 // played returns the case with the results that this program computes for its last commands.
 func (c storedCase) played(t *testing.T, last int) storedCase {
-	m := NewMarket(c.Limits)
+	m := InitialMarket(c.Limits)
 	c.Results = nil
 	var events []Event
 	for i := range c.Commands {

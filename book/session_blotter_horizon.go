@@ -24,7 +24,7 @@ type WebHorizon struct {
 // cluster version 14, the result is an estimate.
 func HorizonOf(m *Market, session uint16) WebHorizon {
 	b := m.blotters.read(session)
-	if !m.rules.keepsHorizons() {
+	if !m.version.keepsHorizons() {
 		return m.blotters.presumedHorizon(b)
 	}
 	return b.horizon
@@ -82,7 +82,7 @@ func (m *Market) horizonsSection() state.Section {
 	for _, b := range m.blotters.of {
 		empty = empty && (b == nil || b.horizon == WebHorizon{})
 	}
-	return state.Section{Name: "horizons", Empty: empty || !m.rules.keepsHorizons(), Code: func(c *state.Codec) {
+	return state.Section{Name: "horizons", Empty: empty || !m.version.keepsHorizons(), Code: func(c *state.Codec) {
 		state.Value(c, &m.capture.horizon)
 		for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "horizons") {
 			h := m.blotters.read(uint16(number)).horizon

@@ -14,7 +14,7 @@ func TestTheHorizonCoversWhatWasDropped(t *testing.T) {
 	if !testnet.Long {
 		t.Skip("it takes seconds, and runs with the tag long")
 	}
-	s := newWebStoryUnder(t, VenueBehaviour)
+	s := newWebStoryUnder(t, VenueVersion)
 	var events []Event
 	enter := func(n int) {
 		for i := range n {

@@ -41,13 +41,13 @@ func (all *apiKeys) admit(k APIKey) {
 	all.holders[k.Credentials()] = clientid.ID(MakeClientID(k.Participant))
 }
 
-func (c *Command) checksCredentials(rules rulesVersion) bool {
+func (c *Command) checksCredentials(rules clusterVersion) bool {
 	return c.Credentials != 0 && rules.checksCredentialsInLog()
 }
 
 func (m *Market) hasValidKey(participant uint16) bool {
 	c := m.cmd
-	return !c.checksCredentials(m.rules) || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name
+	return !c.checksCredentials(m.version) || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name
 }
 
 // refusesKey reports whether a REST session's command must be dropped, because the API key that
@@ -71,11 +71,11 @@ func (m *Market) refusesOldLogon() bool {
 	c := m.cmd
 	var why Reason
 	switch {
-	case !m.rules.checksCredentialsInLog() || m.sessionOf() == nil:
+	case !m.version.checksCredentialsInLog() || m.sessionOf() == nil:
 		return false
 	case c.Reason == LogonOutdated:
 		why = LogonOutdated
-	case c.checksCredentials(m.rules) && m.SessionEntry(c.Session).Credentials() != c.Credentials:
+	case c.checksCredentials(m.version) && m.SessionEntry(c.Session).Credentials() != c.Credentials:
 		why = CredentialsChanged
 	default:
 		return false
@@ -85,9 +85,6 @@ func (m *Market) refusesOldLogon() bool {
 	e.setGateway(c.Gateway())
 	return true
 }
-
-// endsRevokedSessions reports whether a change of a session's credentials ends its connection.
-func (rules rulesVersion) endsRevokedSessions() bool { return rules >= SafeBehaviour }
 
 // access has the keys of SessionSpec.Settings that decide who may log on. The market reads no other
 // key of that JSON object.
@@ -117,7 +114,7 @@ func revokes(was, is string) bool {
 // it answers the session's waiting requests, and ends its connection. The market then drops all
 // later commands of that connection, at whichever gateway it is. Open orders stay.
 func (m *Market) endRevoked(number uint16, settings string) {
-	if !m.rules.endsRevokedSessions() || !revokes(m.reference.sessions[number].settings, settings) {
+	if !m.version.endsRevokedSessions() || !revokes(m.reference.sessions[number].settings, settings) {
 		return
 	}
 	m.refuseWaitingOf(number, CredentialsChanged)

@@ -48,7 +48,7 @@ func TestNoRequestOutlivesItsPassword(t *testing.T) {
 }
 
 func TestANewPasswordEndsNoConnectionUnderOlderRules(t *testing.T) {
-	s := backlogStory(t, SafeBehaviour-1)
+	s := backlogStory(t, SafeVersion-1)
 	s.setPassword("old")
 	s.setPassword("new")
 	if got := s.reportsOfOther("B enter c buy 5@90 ABC"); !strings.HasPrefix(got, "c accepted") {

@@ -39,7 +39,7 @@ func TestAKeyIsCheckedInTheOrderOfTheLog(t *testing.T) {
 }
 
 func TestOlderRulesGetNoCredentials(t *testing.T) {
-	s, c := newWebStoryUnder(t, VenueBehaviour), webLimit("a", Buy, 1, 10)
+	s, c := newWebStoryUnder(t, VenueVersion), webLimit("a", Buy, 1, 10)
 	c.Credentials = 1
 	s.m.Restrict(&c)
 	if c != webLimit("a", Buy, 1, 10) {

@@ -19,7 +19,7 @@ const (
 
 // provenFrom returns the lowest sequence number for which the command's receipt is a proof. A FIX
 // engine asks for the messages that it has missed, but an OUCH client can skip them.
-func (c *Command) provenFrom(rules rulesVersion) uint64 {
+func (c *Command) provenFrom(rules clusterVersion) uint64 {
 	switch {
 	case !rules.keepsFillsUntilRead(), rules.confirmsOnlyByProof() && c.Protocol != OUCH:
 		return 0
@@ -54,7 +54,7 @@ func (d *delivery) presumeRead(p *period, r *keptReport) {
 
 // acceptPresumed is called when a session's connection was lost with its replica. Under cluster
 // version 16, that connection's presumed fills then count as read.
-func (d *delivery) acceptPresumed(rules rulesVersion, session uint16) {
+func (d *delivery) acceptPresumed(rules clusterVersion, session uint16) {
 	if rules.confirmsOnlyByProof() {
 		return
 	}

@@ -19,7 +19,7 @@ func TestAFillIsRepeatedUnlessItWasRead(t *testing.T) {
 
 func TestOnlyAProofConfirmsAFill(t *testing.T) {
 	for _, end := range []string{"O disconnect; A disconnect", "O logon; A logon"} {
-		s := newCrossing(t, contractsBehaviour)
+		s := newCrossing(t, contractsVersion)
 		s.answers("O enter 1 buy 5@10; A enter a sell 5@10; O heartbeats; A heartbeats;" + end)
 		if got := s.answers("day reset; O logon; A logon"); got != "again:1" {
 			t.Errorf("after %q: got %q, want only the OUCH fill again", end, got)
@@ -28,7 +28,7 @@ func TestOnlyAProofConfirmsAFill(t *testing.T) {
 }
 
 func TestAResetElsewhereWaitsForTheReceiptOfALogout(t *testing.T) {
-	for version, want := range map[byte]EventKind{MakersBehaviour: SessionMessageSent, contractsBehaviour: CommandDropped} {
+	for version, want := range map[byte]EventKind{MakersVersion: SessionMessageSent, contractsVersion: CommandDropped} {
 		m := marketWithGateways(version)
 		fillOften(m, 1, 1)
 		m.Apply(&Command{Kind: SessionMessage, Protocol: FIX, Session: 1, Epoch: 1, InSeq: 2, Code: MsgLogout}, nil)
@@ -43,7 +43,7 @@ func TestAResetElsewhereWaitsForTheReceiptOfALogout(t *testing.T) {
 // The latest presumed fills stay, and they never displace a report that was certainly missed.
 func TestPresumedFillsAreBounded(t *testing.T) {
 	for missed, want := range []int{maxPresumed, 1 + maxPresumed/2 + 10} {
-		s := newCrossing(t, MakersBehaviour)
+		s := newCrossing(t, MakersVersion)
 		s.step("A disconnect")
 		fillOften(s.m, 2, missed)
 		from := s.step("A logon")[0].OutSeq

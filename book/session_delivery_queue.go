@@ -104,7 +104,7 @@ const storedReportBytes = MaxEventLen + 8 + 1
 const packedReportBytes = 128
 
 // snapshotBytes estimates the size of all queues in a snapshot.
-func (p *reportPool) snapshotBytes(rules rulesVersion) int {
+func (p *reportPool) snapshotBytes(rules clusterVersion) int {
 	if rules.packsUndelivered() {
 		return p.len * packedReportBytes
 	}

@@ -8,13 +8,13 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// From the cluster version secondDayBehaviour on, a Status from a drop-copy session covers the
+// From the cluster version FiguresVersion on, a Status from a drop-copy session covers the
 // orders of all sessions of its participant.
 
 // asksForParticipant reports whether a Status from the session covers all orders of its
 // participant.
 func (m *Market) asksForParticipant(session uint16) bool {
-	return m.rules.answersDropCopyStatus() && m.sessions.All[session].Flags&DropCopy != 0
+	return m.version.answersDropCopyStatus() && m.sessions.All[session].Flags&DropCopy != 0
 }
 
 // StatusCost returns how many open orders, and how many sessions, the market must examine to answer

@@ -19,7 +19,7 @@ func forged(id ClientID) ClientID {
 
 func TestAForgedIDLeadsToNoOrderOfAnotherFirm(t *testing.T) {
 	const open, ended = "a-long-id-of-an-open-order", "a-long-id-of-an-ended-order"
-	s := backlogStory(t, knownBehaviour)
+	s := backlogStory(t, NewestVersion)
 	s.play(fmt.Sprintf("A enter %s buy 5@100 ABC; A replace r %[1]s 6@100; A enter %s buy 5@100 ABC ioc", open, ended))
 	for _, victim := range []ClientID{name(open), name(ended)} {
 		id := forged(victim)

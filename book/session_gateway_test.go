@@ -35,7 +35,7 @@ func logonAt2(m *Market, code byte, at int64) string {
 }
 
 func TestGatewaysNeedTheirRules(t *testing.T) {
-	m := marketWithGateways(GatewayBehaviour - 1)
+	m := marketWithGateways(GatewayVersion - 1)
 	if got := logonAt2(m, 0, 2*second); got != "message A" || m.HasGateways() || m.GatewayOf(1) != 0 ||
 		bytes.Contains(m.AppendSnapshot(nil), []byte("gateways")) {
 		t.Errorf("a second Logon gives %s; gateways: %v; the session is at %d", got, m.HasGateways(), m.GatewayOf(1))
@@ -43,7 +43,7 @@ func TestGatewaysNeedTheirRules(t *testing.T) {
 }
 
 func TestAContestGoesOnAfterARestore(t *testing.T) {
-	m := marketWithGateways(knownBehaviour)
+	m := marketWithGateways(NewestVersion)
 	if got := logonAt2(m, 0, 2*second); got != "message 1, dropped U" {
 		t.Fatalf("a second Logon gives %s", got)
 	}
@@ -69,7 +69,7 @@ func TestAContestGoesOnAfterARestore(t *testing.T) {
 
 func TestAGatewayThatClosesLeavesItsSessionsConnected(t *testing.T) {
 	for _, code := range []byte{GatewayCloses, GatewayOpens} {
-		m, c := marketWithGateways(knownBehaviour), GatewayCommand(code, 1, GatewayStream{Number: 8})
+		m, c := marketWithGateways(NewestVersion), GatewayCommand(code, 1, GatewayStream{Number: 8})
 		if events := m.Apply(&c, nil); len(events) > 0 || !m.Session(1).Connected || m.GatewayOf(1) != 0 {
 			t.Errorf("%c: %d events; the session is at %d", code, len(events), m.GatewayOf(1))
 		}

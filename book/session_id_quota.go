@@ -10,10 +10,10 @@ import "exchange/book/internal/session"
 // The market counts a session's requests instead of its ids. Each FIX request consumes one sequence
 // number and adds at most one id, so the fast path of an order needs no extra counter.
 //
-// From TurnsBehaviour on, all sessions of a participant count together once half of the table is
+// From TurnsVersion on, all sessions of a participant count together once half of the table is
 // used. Otherwise a firm with twenty sessions could halve the free room twenty times.
 //
-// Open orders are carried into each new table, and take room there. From TurnsBehaviour on, that
+// Open orders are carried into each new table, and take room there. From TurnsVersion on, that
 // room counts against the share of their session. Otherwise a firm could keep its orders open, and
 // halve the free room again on each day.
 
@@ -41,10 +41,10 @@ func (m *Market) idShareReason(left int) Reason {
 		return NoReason
 	}
 	s := &m.sessions.All[m.cmd.Session]
-	if s.Requests() > uint64(left) && m.rules.sharesClientIDs() && (s.IsFIX() || s.IsWeb()) {
+	if s.Requests() > uint64(left) && m.version.sharesClientIDs() && (s.IsFIX() || s.IsWeb()) {
 		return ShareOfIDsFull
 	}
-	if 2*left <= m.ids.Limit && m.rules.sharesIDsByFirm() && !m.sessions.All[m.cmd.Session].IsOUCH() &&
+	if 2*left <= m.ids.Limit && m.version.sharesIDsByFirm() && !m.sessions.All[m.cmd.Session].IsOUCH() &&
 		m.sessions.Used(m.cmd.Session).IDs > uint64(left) {
 		return ShareOfIDsFull
 	}
@@ -54,7 +54,7 @@ func (m *Market) idShareReason(left int) Reason {
 // chargeCarriedID counts the id of an open order against its session's share, after the id was
 // carried into a new table.
 func (m *Market) chargeCarriedID(session uint16) {
-	if m.rules.chargesCarriedOrders() {
+	if m.version.chargesCarriedOrders() {
 		m.sessions.All[session].AddRequest()
 	}
 }
@@ -63,17 +63,17 @@ func (m *Market) chargeCarriedID(session uint16) {
 // optional order fields (Details) that this step has stored against the session's share. The
 // argument next is the value of m.details.next before the step.
 func (m *Market) chargeCarriedDetails(session uint16, next uint32) {
-	if m.rules.chargesCarriedOrders() {
+	if m.version.chargesCarriedOrders() {
 		m.sessions.All[session].Said += m.details.next - next
 	}
 }
 
 // keepsUserRefNum reports whether the market should remember an OUCH order's old UserRefNum when a
-// request gives the order a new one. The room for old UserRefNums is limited. From TurnsBehaviour
+// request gives the order a new one. The room for old UserRefNums is limited. From TurnsVersion
 // on, each participant has only a share of that room, and keepsUserRefNum charges the share when it
 // returns true.
 func (m *Market) keepsUserRefNum(session uint16) bool {
-	if !m.rules.sharesOUCHNumbers() {
+	if !m.version.sharesOUCHNumbers() {
 		return true
 	}
 	left := m.maxOpenOrders - m.ids.Numbers()
@@ -86,11 +86,11 @@ func (m *Market) keepsUserRefNum(session uint16) bool {
 
 // isFullFor reports whether a session may not store more optional order fields (Details) today,
 // because the table is full or the session has used its share. A table that spills is never full.
-func (t *DetailsTable) isFullFor(rules rulesVersion, sessions *session.Table, session uint16) bool {
+func (t *DetailsTable) isFullFor(rules clusterVersion, sessions *session.Table, session uint16) bool {
 	return !t.spills && t.shareUsed(rules, sessions, session)
 }
 
-func (t *DetailsTable) shareUsed(rules rulesVersion, sessions *session.Table, session uint16) bool {
+func (t *DetailsTable) shareUsed(rules clusterVersion, sessions *session.Table, session uint16) bool {
 	left := t.left()
 	return left <= 0 || rules.sharesClientIDs() && int(sessions.All[session].Said) > left ||
 		2*left <= t.limit && rules.sharesIDsByFirm() && sessions.Used(session).Details > uint64(left)

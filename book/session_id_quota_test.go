@@ -11,7 +11,7 @@ import (
 func TestOneSessionLeavesIDsForOthers(t *testing.T) {
 	l := Limits{Orders: 100, ClientIDs: 1000, PriceNodes: 1000, Instruments: 3, Participants: 3, Sessions: 4}
 	m, _ := openMarket(t, l, 3, 4)
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY1")}, nil)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion, ClientID: name("DAY1")}, nil)
 	ask := func(session uint16, c Command) Event {
 		s := m.Session(session)
 		c.Session, c.Epoch, c.InSeq = session, s.Epoch, s.NextIn
@@ -77,9 +77,9 @@ func TestCarriedOrdersCountAgainstTheShare(t *testing.T) {
 			l := Limits{Orders: 8 * places, ClientIDs: test.ids, PriceNodes: 1000,
 				Instruments: 3, Participants: 3, Sessions: 4}
 			m, _ := openMarket(t, l, 3, 4)
-			version := byte(knownBehaviour)
+			version := byte(NewestVersion)
 			if test.name == "details" { // Later versions have no share of the details.
-				version = TurnsBehaviour
+				version = TurnsVersion
 			}
 			m.Apply(&Command{Kind: RaiseBehaviour, Code: version, ClientID: name("DAY1")}, nil)
 			id := int64(0)

@@ -54,7 +54,7 @@ func recordOf(o clientid.Outcome) IDRecord     { return IDRecord(state.Words(&o)
 // request.
 func (m *Market) recall() {
 	r := m.cmd.recalled()
-	if day := m.past.Oldest(); m.cmd.Code != recallPast || !m.rules.keepsPastOutcomes() {
+	if day := m.past.Oldest(); m.cmd.Code != recallPast || !m.version.keepsPastOutcomes() {
 		m.ids.Recall(m.cmd.Session, m.cmd.ClientID.raw(), *r.outcome())
 	} else if day != nil {
 		day.Recall(m.cmd.Session, m.cmd.ClientID.raw(), *r.outcome())

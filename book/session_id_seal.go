@@ -31,7 +31,7 @@ func (m *Market) NewIDs() int { return m.ids.New() }
 
 // MaySeal reports whether a SealIDs command would have an effect now. That command starts a new
 // table of client order ids, so that the old table can move to disk.
-func (m *Market) MaySeal() bool { return m.rules.sealsIDs() && m.ids.MaySeal() }
+func (m *Market) MaySeal() bool { return m.version.sealsIDs() && m.ids.MaySeal() }
 
 // Sealed returns the table of client order ids that the last SealIDs command has closed, when that
 // table is ready to be written to disk. It returns nil if there is no such table in memory, or if
@@ -64,7 +64,7 @@ func (m *Market) AllForgotten() []uint64 { return slices.Concat(m.ForgottenInPas
 // NewDayNeedsSpare reports whether a NewDay command may soon have to allocate a table of client
 // order ids. The caller can avoid that delay by calling Market.Spare.
 func (m *Market) NewDayNeedsSpare() bool {
-	return m.rules.keepsPastOutcomes() && m.ids.EndNeedsSpare(&m.past)
+	return m.version.keepsPastOutcomes() && m.ids.EndNeedsSpare(&m.past)
 }
 
 // NeedsSpare reports whether a SealIDs command would have to allocate a table of client order ids,

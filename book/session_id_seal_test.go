@@ -161,7 +161,7 @@ func TestForgottenNumbersLeadToTheirOrders(t *testing.T) {
 	saw := map[string]int{}
 	for seed := range uint64(8) {
 		twin, last := openNumbered(), map[channelOf]uint64{}
-		twin.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+		twin.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion}, nil)
 		twin.sweeps.sizes = sizes{piece: 1 + int(seed), look: 1, end: 1}
 		f := newForgetful(t, seed, twin, saw)
 		for range 3000 {
@@ -176,7 +176,7 @@ func TestForgottenNumbersLeadToTheirOrders(t *testing.T) {
 func TestADayHasMoreIDsThanTheLimit(t *testing.T) {
 	l := Limits{Orders: 10, ClientIDs: 100, PriceNodes: 1000, Instruments: 1, Participants: 4, Sessions: 1}
 	m, _ := openMarket(t, l, 1, 1)
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion}, nil)
 	f := newForgetful(t, 1, m, nil)
 	ask := func(c Command) Event {
 		c.Session, c.Epoch, c.InSeq, c.Instrument, c.Qty = 1, m.Session(1).Epoch, m.Session(1).NextIn, 1, 5
@@ -214,7 +214,7 @@ func TestADayHasMoreIDsThanTheLimit(t *testing.T) {
 func TestCarriedOrdersHaveRoom(t *testing.T) {
 	l := Limits{Orders: 40, ClientIDs: 64, PriceNodes: 1000, Instruments: 1, Participants: 4, Sessions: 8, EndAtOnce: 1}
 	m, _ := openMarket(t, l, 1, 8)
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: NewestVersion}, nil)
 	enter := func(n int, tif TimeInForce) {
 		s := uint16(1 + n%8)
 		m.Apply(&Command{Kind: Enter, Session: s, Epoch: m.Session(s).Epoch, InSeq: m.Session(s).NextIn, Instrument: 1,

@@ -14,7 +14,7 @@ type oneSession struct {
 }
 
 func openOneSession(t *testing.T) *oneSession {
-	b := &oneSession{t: t, m: NewMarket(DefaultLimits()), seq: 1}
+	b := &oneSession{t: t, m: InitialMarket(DefaultLimits()), seq: 1}
 	for _, c := range openingCommands(1, 1) {
 		b.m.Apply(&c, nil)
 	}

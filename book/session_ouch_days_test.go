@@ -16,7 +16,7 @@ type crossing struct {
 
 func newCrossing(t *testing.T, version int) *crossing {
 	limits := Limits{Orders: 256, ClientIDs: 1 << 10, PriceNodes: 1000, Instruments: 1, Participants: 1, Sessions: 3, Channels: 1}
-	s := &crossing{webStory: webStory{&story{t: t, limits: limits, m: NewMarket(limits)}}}
+	s := &crossing{webStory: webStory{&story{t: t, limits: limits, m: InitialMarket(limits)}}}
 	s.play(fmt.Sprintf("behaviour %d; list ABC tick=100 lot=1; participant FIRM; session O of=FIRM ouch", version))
 	s.play("session A of=FIRM; session B of=FIRM; system Q; O logon; A logon; B logon")
 	return s
@@ -145,7 +145,7 @@ func TestALoginOvertakesTheCloseOfTheEndedSession(t *testing.T) {
 // In later versions, a replica that still runs confirms none either.
 func TestAFailedReplicaConfirmsNoExecutionAtAReset(t *testing.T) {
 	for code, want := range map[byte]string{GatewayAdvances: "", GatewayCloses: "again:1", GatewayOpens: "again:1"} {
-		s := newCrossing(t, contractsBehaviour)
+		s := newCrossing(t, contractsVersion)
 		s.m.Apply(new(GatewayCommand(GatewayAdopts, 1, GatewayStream{Number: 1})), nil)
 		s.m.Apply(new(GatewayCommand(GatewayOpens, 2, GatewayStream{Number: 2})), nil)
 		s.answers("O enter 1 buy 5@10; A enter a sell 5@10; O heartbeats")

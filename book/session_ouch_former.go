@@ -169,11 +169,11 @@ func (f *formerNumbers) find(orders *openOrders, session uint16, id *ClientID) u
 	return f.slots[numberKeyOf(session, id)]
 }
 
-// keepFormerNumber is called before an OUCH order gets a new UserRefNum. From MakersBehaviour on,
+// keepFormerNumber is called before an OUCH order gets a new UserRefNum. From MakersVersion on,
 // the table of client order ids gets only the order's first one. That entry stores how the order
 // ends, for the status requests of drop copies.
 func (m *Market) keepFormerNumber(slot uint32) {
-	o, inRing := m.order(slot), m.rules.keepsLatestFormerNumbers()
+	o, inRing := m.order(slot), m.version.keepsLatestFormerNumbers()
 	if inRing {
 		m.former.add(&m.orders, slot, (*ClientID)(&o.Name), false)
 	}
@@ -185,7 +185,7 @@ func (m *Market) keepFormerNumber(slot uint32) {
 // keepRejectedNumber lets later requests name an order by the UserRefNum of its rejected Replace.
 func (m *Market) keepRejectedNumber() {
 	c := m.cmd
-	if c.Kind != Replace || !m.rules.keepsLatestFormerNumbers() {
+	if c.Kind != Replace || !m.version.keepsLatestFormerNumbers() {
 		return
 	}
 	if slot, _ := m.lookUpClientID(c.Session, &c.OrigID); slot != 0 {

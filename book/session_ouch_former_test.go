@@ -22,7 +22,7 @@ func TestOUCHRequestsThatLowerRiskFindTheirOrders(t *testing.T) {
 
 func TestQuotingDoesNotUseUpFormerNumbers(t *testing.T) {
 	const last = formerInRing + 1000
-	s := newCrossing(t, knownBehaviour)
+	s := newCrossing(t, NewestVersion)
 	s.answers(bids(1) + "; O replace 2 1 5@9;" + bids(3))
 	for number := 4; number <= last; number++ {
 		s.step(fmt.Sprintf("O replace %d %d 5@9", number, number-1))

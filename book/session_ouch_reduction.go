@@ -13,11 +13,11 @@ func (c *Command) isOUCHReplace() bool { return c.Kind == Replace && c.Protocol 
 // reducesChain reports whether an OUCH Replace, as the client sent it, is a reduction of the open
 // order or ends it.
 func (m *Market) reducesChain(c Command, slot uint32) bool {
-	if !m.rules.reducesByOUCHReplace() || c.OrigID.Channel() != c.ClientID.Channel() {
+	if !m.version.reducesByOUCHReplace() || c.OrigID.Channel() != c.ClientID.Channel() {
 		return false
 	}
 	c.inheritOptions(&m.ref, &m.orders, m.counters.time, slot)
-	if c.toLotsAndTicks(m.rules, &m.ref, &m.orders, slot) != NoReason {
+	if c.toLotsAndTicks(m.version, &m.ref, &m.orders, slot) != NoReason {
 		return false
 	}
 	o := m.order(slot)
@@ -29,7 +29,7 @@ func (m *Market) reducesChain(c Command, slot uint32) bool {
 // as a reduction now. A request that has waited may find its order cut to the new total already.
 func (m *Market) reducesInPlace(slot uint32, total int64) bool {
 	o := m.order(slot)
-	if !m.rules.reducesByOUCHReplace() || m.venue.of[o.Instrument].frozen() {
+	if !m.version.reducesByOUCHReplace() || m.venue.of[o.Instrument].frozen() {
 		return false
 	}
 	wasCut := m.turn.request != nil && m.turn.request.isCut && total == int64(o.Qty)

@@ -6,7 +6,7 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// This file applies an OUCH Replace, from the cluster version secondDayBehaviour on. An order and
+// This file applies an OUCH Replace, from the cluster version FiguresVersion on. An order and
 // all its replacements are called a chain.
 //
 //  1. An option that the Replace omits gets its value from the chain's Enter. The command's bits
@@ -72,7 +72,7 @@ func (orders *openOrders) enteredOptions(ref *catalog, slot uint32) Options {
 func (m *Market) replaceChain(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	m.cmd.inheritOptions(&m.ref, &m.orders, m.counters.time, slot)
-	if why := m.cmd.toLotsAndTicks(m.rules, &m.ref, &m.orders, slot); why != NoReason {
+	if why := m.cmd.toLotsAndTicks(m.version, &m.ref, &m.orders, slot); why != NoReason {
 		return why
 	}
 	total := c.Qty - m.orders.preventedOf(slot)
@@ -93,7 +93,7 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		m.out[len(m.out)-1].LastPrice = c.Price
 		return NoReason
 	}
-	if o.Name[marksAt]&(trimmed|trimmedAsFormer) != 0 && m.rules.marksFormerNumberCancels() {
+	if o.Name[marksAt]&(trimmed|trimmedAsFormer) != 0 && m.version.marksFormerNumberCancels() {
 		c.ClientID[marksAt] |= trimmed
 	}
 	queued := reduces && m.orders.queued(o)
@@ -143,7 +143,7 @@ const maxOUCHShares = 999_999
 
 // toLotsAndTicks converts the quantities and the price of an OUCH Replace to lots and ticks. It
 // returns a reject reason if the terms are invalid, whatever the state of the book.
-func (c *Command) toLotsAndTicks(rules rulesVersion, ref *catalog, orders *openOrders, slot uint32) Reason {
+func (c *Command) toLotsAndTicks(rules clusterVersion, ref *catalog, orders *openOrders, slot uint32) Reason {
 	o := orders.order(slot)
 	in := &ref.Instruments[o.Instrument].Instrument
 	switch {

@@ -9,7 +9,7 @@ import (
 // after a restore.
 func TestEachStreamHasItsName(t *testing.T) {
 	m := openNumbered()
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: secondDayBehaviour}, nil)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: FiguresVersion}, nil)
 	for _, r := range []Record{Schedule{TimeZone: "UTC", Reset: ResetNever}, ResetRule{"S0", ResetDaily}} {
 		if why := decide(t, m, 1, r); why != NoReason {
 			t.Fatal(why)
@@ -29,7 +29,7 @@ func TestEachStreamHasItsName(t *testing.T) {
 
 func TestALoginWaitsForTheCloseOfTheEndedSession(t *testing.T) {
 	for end, want := range map[string]int{"closes": 0, "dies": 1, "hangs": 1} {
-		s := newCrossing(t, repeatsBehaviour)
+		s := newCrossing(t, repeatsVersion)
 		s.answers("O enter 1 buy 5@10; A enter a sell 5@10; O heartbeats")
 		disconnect := s.command([]string{"O", "disconnect"})
 		read := Receipt{From: 1, To: s.m.Session(disconnect.Session).NextOut - 1}

@@ -135,7 +135,7 @@ var numberedLimits = Limits{Orders: 40, ClientIDs: 5000, PriceNodes: 1000, Instr
 
 // openNumbered returns an open market with three connected sessions: two for OUCH and one for FIX.
 func openNumbered() *Market {
-	m := NewMarket(numberedLimits)
+	m := InitialMarket(numberedLimits)
 	protocols := []Protocol{OUCH, OUCH, FIX}
 	commands := []Command{{Kind: ListInstrument, ClientID: name("ABC"), Price: 100, Qty: 1}, {Kind: AddParticipant, ClientID: name("FIRM")}}
 	for i, p := range protocols {
@@ -456,9 +456,9 @@ func TestProofOfAnOUCHSession(t *testing.T) {
 	logon := Command{Kind: Logon, Protocol: OUCH, Session: 1, ClientID: name("proof")}
 	m.Apply(&logon, nil)
 	if m.Proof(1) != (ClientID{}) {
-		t.Errorf("with behaviour %d: %q", m.Behaviour(), m.Proof(1))
+		t.Errorf("with behaviour %d: %q", m.ClusterVersion(), m.Proof(1))
 	}
-	m.Apply(&Command{Kind: RaiseBehaviour, Code: ouchProofBehaviour}, nil)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: ouchProofVersion}, nil)
 	m.Apply(&logon, nil)
 	restored, err := RestoreMarket(numberedLimits, m.AppendSnapshot(nil))
 	if err != nil || restored.Proof(1) != logon.ClientID {

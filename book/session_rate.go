@@ -11,14 +11,14 @@ package book
 //     market skips that reject if the Replace has consumed the sequence number.
 
 // OverRate is a bit in a command's Conditions. It marks a Replace above its session's rate, and the
-// FIX reject for such a Replace. It needs the cluster version MakersBehaviour.
+// FIX reject for such a Replace. It needs the cluster version MakersVersion.
 const OverRate Conditions = 1 << 7
 
 // skipsOverRate reports whether a command with the condition OverRate must have no effect. If not,
 // it may replace m.cmd with the command to execute.
 func (m *Market) skipsOverRate() bool {
 	s, kind := m.connection(), m.cmd.Kind
-	if !m.rules.reducesOverRate() || s == nil || kind != Replace && kind != SessionMessage {
+	if !m.version.reducesOverRate() || s == nil || kind != Replace && kind != SessionMessage {
 		return false
 	}
 	c := m.copyCommandAs(kind)

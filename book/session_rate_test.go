@@ -13,8 +13,8 @@ func TestOnlyAnOUCHReductionPassesTheRate(t *testing.T) {
 		qty, price int64
 		want       EventKind
 	}{
-		{knownBehaviour, 9, 1000, Replaced}, {TurnsBehaviour, 9, 1000, Rejected},
-		{knownBehaviour, 10, 1000, Rejected}, {knownBehaviour, 9, 1100, Rejected}, {knownBehaviour, 9, 1001, Rejected},
+		{NewestVersion, 9, 1000, Replaced}, {TurnsVersion, 9, 1000, Rejected},
+		{NewestVersion, 10, 1000, Rejected}, {NewestVersion, 9, 1100, Rejected}, {NewestVersion, 9, 1001, Rejected},
 	} {
 		s := fieldsStory(t, test.version)
 		s.say("O enter 1 buy 10@10")
@@ -30,7 +30,7 @@ func TestOnlyAnOUCHReductionPassesTheRate(t *testing.T) {
 
 func TestAReductionOfAWaitingOrderPassesTheRate(t *testing.T) {
 	for line, passes := range map[string]bool{"O replace 2 1 5@130": true, "O replace 2 1 5@131": false} {
-		s := makersStory(t, knownBehaviour,
+		s := makersStory(t, NewestVersion,
 			"A enter s sell 1000@100 ABC show=1; A enter large buy 2000@120 ABC ioc; O enter 1 sell 9@130 ABC")
 		c := s.command(strings.Fields(line))
 		c.Conditions |= OverRate
@@ -50,7 +50,7 @@ func (s webStory) overRate(line string) {
 }
 
 func TestTheLatestAliasesSurviveARestore(t *testing.T) {
-	s := newCrossing(t, knownBehaviour)
+	s := newCrossing(t, NewestVersion)
 	s.play("B enter x buy 5@10")
 	for i := range aliasesPerSession {
 		s.overRate(fmt.Sprintf("B replace r%d x 5@11", i))
@@ -73,7 +73,7 @@ func TestARejectedRequestTakesNoIDFromAnotherOrder(t *testing.T) {
 			{"O replace 2 1 7@131", "O cancel 2 0"},
 		} {
 			for _, overRate := range []bool{false, true} {
-				s := makersStory(t, knownBehaviour, before)
+				s := makersStory(t, NewestVersion, before)
 				c := s.command(strings.Fields(test.rejected))
 				if overRate && c.Kind == Replace {
 					c.Conditions |= OverRate
@@ -92,7 +92,7 @@ func TestARejectedRequestTakesNoIDFromAnotherOrder(t *testing.T) {
 }
 
 func TestAnAliasOfAnIDOnDiskSparesYesterdaysOrder(t *testing.T) {
-	s := newCrossing(t, knownBehaviour)
+	s := newCrossing(t, NewestVersion)
 	s.answers("A enter x buy 5@10 gtc; A replace kept x 6@10; day; A enter x buy 7@9; A enter y buy 7@9")
 	s.overRate("A replace ofX x 7@8")
 	s.overRate("A replace ofY y 7@8")

@@ -29,7 +29,7 @@ const (
 	ordersByFunds
 )
 
-func traitsOf(p Protocol, rules rulesVersion) traitSet {
+func traitsOf(p Protocol, rules clusterVersion) traitSet {
 	switch {
 	case p == Web:
 		return reportsRested | reusesRefusedID | ordersByFunds
@@ -43,8 +43,10 @@ func traitsOf(p Protocol, rules rulesVersion) traitSet {
 
 // has reports whether a session has a trait.
 func (m *Market) has(session uint16, t traitSet) bool {
-	return traitsOf(Protocol(m.sessions.All[session].Protocol), m.rules)&t != 0
+	return traitsOf(Protocol(m.sessions.All[session].Protocol), m.version)&t != 0
 }
 
 // has reports whether a request has a trait.
-func (c *Command) has(rules rulesVersion, t traitSet) bool { return traitsOf(c.Protocol, rules)&t != 0 }
+func (c *Command) has(rules clusterVersion, t traitSet) bool {
+	return traitsOf(c.Protocol, rules)&t != 0
+}

@@ -9,7 +9,7 @@ import (
 // It also returns a function that applies lines of a test script, separated by semicolons.
 func afterResets(t *testing.T, sessions int) (*story, func(lines string) []Event) {
 	s := &story{t: t, limits: Limits{Orders: 16, ClientIDs: 1 << 10, PriceNodes: 1000, Instruments: 1, Participants: 1, Sessions: sessions}}
-	s.m = NewMarket(s.limits)
+	s.m = InitialMarket(s.limits)
 	play := func(lines string) (last []Event) {
 		for line := range strings.SplitSeq(lines, ";") {
 			last = s.apply(s.command(strings.Fields(line)))

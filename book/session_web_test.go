@@ -19,11 +19,11 @@ type webStory struct {
 
 const webSession = 4
 
-func newWebStory(t *testing.T) webStory { return newWebStoryUnder(t, knownBehaviour) }
+func newWebStory(t *testing.T) webStory { return newWebStoryUnder(t, NewestVersion) }
 
 func newWebStoryUnder(t *testing.T, version int) webStory {
 	s := webStory{&story{t: t, limits: Limits{Orders: 256, ClientIDs: 1 << 19, PriceNodes: 1000, Instruments: 2, Participants: 2, Sessions: 5}}}
-	s.m = NewMarket(s.limits)
+	s.m = InitialMarket(s.limits)
 	s.play(fmt.Sprint("behaviour ", version))
 	s.play("list ABC tick=100 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER")
 	s.apply(Command{Kind: AddSession, ClientID: name("D"), OrigID: name("FIRM"), Protocol: FIX, Flags: DropCopy})
@@ -316,7 +316,7 @@ func lastingStop(id string) Command {
 }
 
 func TestAStopWithFundsOutlivesTheDay(t *testing.T) {
-	s := newWebStoryUnder(t, MakersBehaviour)
+	s := newWebStoryUnder(t, MakersVersion)
 	s.expect(lastingStop("old"), "rejected 0 "+UnsupportedOrder.String())
 	s.play("behaviour newest")
 	s.apply(lastingStop("stop"))

@@ -9,11 +9,11 @@ import (
 
 // sharesStory returns a market with small tables. The firm WORST has the FIX sessions A, C and D,
 // and the OUCH account O. The firm OTHER has the FIX session B and the OUCH account P.
-func sharesStory(t *testing.T) webStory { return sharesStoryUnder(t, knownBehaviour) }
+func sharesStory(t *testing.T) webStory { return sharesStoryUnder(t, NewestVersion) }
 
 func sharesStoryUnder(t *testing.T, version int) webStory {
 	limits := Limits{Orders: 1 << 13, ClientIDs: 1 << 15, PriceNodes: 600, Instruments: 2, Participants: 2, Sessions: 6}
-	s := webStory{&story{t: t, limits: limits, m: NewMarket(limits)}}
+	s := webStory{&story{t: t, limits: limits, m: InitialMarket(limits)}}
 	s.play(fmt.Sprint("behaviour ", version))
 	s.play("list ABC tick=1 lot=1; list XYZ tick=1 lot=1; participant WORST; participant OTHER")
 	s.play("session A of=WORST; session C of=WORST; session D of=WORST; session O of=WORST ouch")
@@ -60,7 +60,7 @@ func TestOneFirmFillsNoTableForTheOthers(t *testing.T) {
 		t.Run(table.name, func(t *testing.T) {
 			s, sent := sharesStory(t), 0
 			if table.name == "details" { // Later versions have no share of the details.
-				s = sharesStoryUnder(t, TurnsBehaviour)
+				s = sharesStoryUnder(t, TurnsVersion)
 				s.m.details.limit = 64
 			}
 			if table.before != "" {
@@ -98,7 +98,7 @@ func counted(request string) func(string, int) string {
 // An OUCH Cancel can still identify its order by the UserRefNum from before a Replace, even after
 // another firm has made very many replacements.
 func TestOneFirmLeavesRoomForFormerNumbers(t *testing.T) {
-	s := sharesStoryUnder(t, TurnsBehaviour) // later versions keep these numbers by session
+	s := sharesStoryUnder(t, TurnsVersion) // later versions keep these numbers by session
 	s.play("O enter 1 buy 1@5 ABC; P enter 1 buy 1@5 ABC")
 	for number := 1; number < 2*s.limits.Orders; number++ {
 		s.refusal(fmt.Sprintf("O replace %d %d 1@5", number+1, number))
@@ -113,7 +113,7 @@ func TestOneFirmLeavesRoomForFormerNumbers(t *testing.T) {
 // In a large book, one firm has the maximum number of mass cancels in progress. Another firm's mass
 // cancel must still be answered at once.
 func TestOneFirmLeavesPassesForOthers(t *testing.T) {
-	s := sharesStoryUnder(t, TurnsBehaviour) // later versions need no pass for one firm's orders
+	s := sharesStoryUnder(t, TurnsVersion) // later versions need no pass for one firm's orders
 	s.many(4000, "O enter 1#1 buy 1@5 ABC")
 	s.play("A enter far buy 1@1 ABC; C enter far buy 1@1 ABC; B enter ask sell 1@9 ABC; B enter other buy 1@9 XYZ")
 	s.many(sweepsPerSession, "A mass-cancel m# session; C mass-cancel m# session")

@@ -34,9 +34,9 @@ const (
 )
 
 // snapshotFormat returns the snapshot format of this cluster version.
-func (rules rulesVersion) snapshotFormat() int {
+func (rules clusterVersion) snapshotFormat() int {
 	format := 4
-	newFormats := [...]rulesVersion{DayBehaviour, shareBehaviour, piecesBehaviour, BoundsBehaviour, SealBehaviour}
+	newFormats := [...]clusterVersion{DayVersion, shareVersion, OperateVersion, BoundsVersion, SealVersion}
 	for _, since := range newFormats {
 		format += int(state.Flag(rules >= since))
 	}
@@ -63,7 +63,7 @@ func (m *Market) code(c *state.Codec) {
 		m.ids.CodeOlder(c, m.codeCarrying)
 	}
 	instruments := m.limits.Instruments
-	if m.rules >= ReferenceBehaviour {
+	if m.version >= ReferenceVersion {
 		instruments = refdata.MaxNumbers // the numbers of removed and revised instruments count too
 	}
 	m.ref.Code(c, instruments)
@@ -83,7 +83,7 @@ func (m *Market) code(c *state.Codec) {
 		m.codeWork(c)
 	}
 	m.ids.Code(c)
-	if m.rules >= RecordBehaviour {
+	if m.version >= RecordVersion {
 		m.codeNamed(c)
 	}
 }
@@ -98,10 +98,10 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.delivery.periodsSection(sessions),
 		state.Section{Name: "gateways", Empty: m.gateways.empty(),
 			Code: func(c *state.Codec) { m.gateways.code(c, sessions) }},
-		m.delivery.reportsSection(sessions, m.rules.packsUndelivered()),
+		m.delivery.reportsSection(sessions, m.version.packsUndelivered()),
 		state.Section{Name: "past days", Empty: m.past.Len() == 0, Code: m.past.Code, Large: true},
-		state.Section{Name: "reference", Empty: m.rules < ReferenceBehaviour, Code: m.codeReference, Large: true},
-		state.Section{Name: "venue", Empty: m.rules < VenueBehaviour, Code: m.codeVenue},
+		state.Section{Name: "reference", Empty: m.version < ReferenceVersion, Code: m.codeReference, Large: true},
+		state.Section{Name: "venue", Empty: m.version < VenueVersion, Code: m.codeVenue},
 		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0,
 			Code: func(c *state.Codec) { m.venue.trades.Code(c, sessions) }, Large: true},
 		m.capture.section(sessions),
@@ -109,11 +109,11 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.apiKeys.code},
 		m.ledger.fundsSection(m.NumParticipants()),
 		m.blotters.section(sessions, m.NumInstruments()),
-		state.Section{Name: "matching", Empty: !m.rules.hasWorkBudget(), Code: m.codeMatching},
+		state.Section{Name: "matching", Empty: !m.version.hasWorkBudget(), Code: m.codeMatching},
 		m.termsSection(),
 		m.feesSection(),
 		m.ref.MinValuesSection(),
-		state.Section{Name: "prices", Empty: m.rules < IsolationBehaviour, Code: func(c *state.Codec) { m.codePrices(c) }},
+		state.Section{Name: "prices", Empty: m.version < IsolationVersion, Code: func(c *state.Codec) { m.codePrices(c) }},
 		m.venue.purgesSection(),
 		m.walksSection(),
 		m.waitingSection(),
@@ -138,7 +138,7 @@ func (m *Market) codeCarrying(c *state.Codec) { m.orders.codePass(c, &m.carrying
 
 func (m *Market) codeWork(c *state.Codec) {
 	m.codeSweeps(c)
-	m.operations.code(c, m.rules < ReferenceBehaviour)
+	m.operations.code(c, m.version < ReferenceVersion)
 }
 
 // ErrSnapshot means that a snapshot cannot be read: it has an unknown format, is damaged, or does
@@ -169,15 +169,15 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	n := &m.counters
 	h := state.HashWords(state.Seed, n.index, n.feed, n.order, n.ref, n.match, m.Orders(), n.trades, n.volume,
 		n.resting, n.stream, uint64(n.time), uint64(m.phase))
-	if d := &m.day; m.rules >= DayBehaviour {
-		h = state.HashWords(h, uint64(m.rules), uint64(d.began))
+	if d := &m.day; m.version >= DayVersion {
+		h = state.HashWords(h, uint64(m.version), uint64(d.began))
 		h = clientid.Hash(h, d.session.raw())
 		h = clientid.Hash(h, d.streams.raw())
 	}
 	if b := m.day.bounds; b != (Bounds{}) {
 		h = state.HashWords(h, uint64(b.Orders), uint64(b.ClientIDs), uint64(b.PriceNodes))
 	}
-	h = m.details.hash(m.sessions.Hash(m.ref.Hash(h), m.rules >= shareBehaviour))
+	h = m.details.hash(m.sessions.Hash(m.ref.Hash(h), m.version >= shareVersion))
 	h, ok = m.details.hashHeld(h, &m.orders, stop)
 	if !ok {
 		return 0, false
@@ -186,7 +186,7 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	if m.rules >= RecordBehaviour {
+	if m.version >= RecordVersion {
 		h = m.ledger.lasting.hash(state.HashOf(h, m.codeNamed))
 	}
 	h, ok = m.delivery.hashReports(h, m.NumSessions(), stop)
@@ -205,7 +205,7 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	if m.rules >= ReferenceBehaviour {
+	if m.version >= ReferenceVersion {
 		h, ok = m.hashReference(h, stop)
 		if !ok {
 			return 0, false
@@ -220,10 +220,10 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 		return 0, false
 	}
 	var work, carrying func(*state.Codec)
-	if m.rules >= piecesBehaviour {
+	if m.version >= OperateVersion {
 		work = m.codeWork
 	}
-	if m.rules >= SealBehaviour {
+	if m.version >= SealVersion {
 		carrying = m.codeCarrying
 	}
 	return m.ids.Hash(h, work, carrying, stop)
@@ -282,7 +282,7 @@ func appendChecksum(dst []byte, start int) []byte {
 // growing a large buffer costs as much as writing it.
 func (m *Market) snapshotBytes() int {
 	return 1<<16 + m.Resting()*int(levels.StoredBytes) + m.ids.SnapshotBytes() +
-		m.blotters.snapshotBytes() + m.past.SnapshotBytes() + m.delivery.reports.snapshotBytes(m.rules) +
+		m.blotters.snapshotBytes() + m.past.SnapshotBytes() + m.delivery.reports.snapshotBytes(m.version) +
 		m.venue.trades.Len()*trades.StoredBytes + m.details.snapshotBytes(m.Resting())
 }
 
@@ -290,7 +290,7 @@ func (m *Market) snapshotBytes() int {
 // If stop returns true, the result is incomplete and must be discarded.
 func (m *Market) appendState(dst []byte, stop func() bool) []byte {
 	dst = state.Grow(dst, m.snapshotBytes())
-	format := m.rules.snapshotFormat()
+	format := m.version.snapshotFormat()
 	c := state.Codec{Format: format, Bytes: fmt.Appendf(dst, "EXBOOK%02d", format), Stop: stop}
 	m.code(&c)
 	return c.Bytes

@@ -29,7 +29,7 @@ func ReadSnapshotHead(src []byte) (SnapshotHead, error) {
 	m, c := new(Market), &state.Codec{Reading: true, Format: int(src[n-1] - '0'), Bytes: src[n:]}
 	m.codeCounters(c)
 	if c.Format >= 5 {
-		c.Values(&m.rules, &m.day.began) // these must match the first fields that Market.codeDay stores
+		c.Values(&m.version, &m.day.began) // these must match the first fields that Market.codeDay stores
 		codeFeedSession(c, &m.day.session)
 	}
 	if c.Err != nil {

@@ -8,8 +8,8 @@ import (
 func TestTheHeadOfASnapshotIsThatOfItsMarket(t *testing.T) {
 	var session ClientID
 	copy(session[:], "0123456789")
-	for rules := byte(firstBehaviour); rules <= knownBehaviour; rules++ {
-		m := NewMarket(Limits{})
+	for rules := byte(firstVersion); rules <= NewestVersion; rules++ {
+		m := InitialMarket(Limits{})
 		m.Apply(&Command{Kind: RaiseBehaviour, Code: rules, ClientID: session, Time: 5}, nil)
 		m.Apply(&Command{Kind: Tick, Time: 7}, nil)
 		snapshot := m.AppendSnapshot(nil)

@@ -66,7 +66,7 @@ func (s *story) command(words []string) Command {
 // version parses a cluster version, which is a number or the word "newest".
 func (s *story) version(word string) byte {
 	if word == "newest" {
-		return knownBehaviour
+		return NewestVersion
 	}
 	return byte(s.number(word))
 }

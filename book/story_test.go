@@ -168,7 +168,7 @@ func (s *story) run(d *datadriven.TestData) string {
 
 func (s *story) open(d *datadriven.TestData) {
 	s.limits = Limits{Orders: 64, ClientIDs: 256, PriceNodes: 4000, Instruments: 3, Participants: 2, Sessions: 4}
-	closed, pieces, version := false, 0, knownBehaviour
+	closed, pieces, version := false, 0, NewestVersion
 	for _, a := range d.CmdArgs {
 		n := 0
 		if len(a.Vals) == 1 {
@@ -199,7 +199,7 @@ func (s *story) open(d *datadriven.TestData) {
 			s.t.Fatalf("%s: unknown word %q", d.Pos, a.Key)
 		}
 	}
-	s.m = NewMarket(s.limits)
+	s.m = InitialMarket(s.limits)
 	s.now = 1_000_000
 	raise := Command{Kind: RaiseBehaviour, Code: byte(version), ClientID: name("DAY1"), Time: s.now}
 	s.m.Apply(&raise, nil)

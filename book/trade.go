@@ -63,13 +63,13 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	m.counters.match++
 	m.counters.trades++
 	m.counters.volume += uint64(qty)
-	if !m.rules.keepsTrades() {
+	if !m.version.keepsTrades() {
 		return &noFees
 	}
 	s := &m.venue.trades
 	t := s.Next()
 	day := &m.ref.Instruments[resting.Instrument].Day
-	if day.Trades == 0 && (code != Correction || !m.rules.correctsInPlace()) {
+	if day.Trades == 0 && (code != Correction || !m.version.correctsInPlace()) {
 		s.Older[resting.Instrument] = trades.Prices{Last: day.Last, LastQty: day.LastQty}
 	}
 	t.Match, t.Time, t.Price, t.Qty = m.counters.match, m.counters.time, price, qty

@@ -41,11 +41,11 @@ func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 	least := m.ref.Entries[t.Instrument].MinValue
 	wasBelow := u.isBelow(u.value(uint64(s.price*s.lots)), least)
 	switch {
-	case lots != 0 && !wasBelow && !m.rules.boundsCorrectionsByOrders() && u.isBelow(u.value(uint64(price*lots)), least):
+	case lots != 0 && !wasBelow && !m.version.boundsCorrectionsByOrders() && u.isBelow(u.value(uint64(price*lots)), least):
 		return BelowMinValue
 	case price > s.price && !m.buyerAllows(t, price, lots):
 		return BeyondOrderLimit
-	case lots != 0 && m.rules.keepsFeesWithinFunds() && m.exceedsFunds(t, price*lots):
+	case lots != 0 && m.version.keepsFeesWithinFunds() && m.exceedsFunds(t, price*lots):
 		return BeyondOrderLimit
 	case lots != 0 && price < s.price && !m.sellerAllows(t, price):
 		return BeyondOrderLimit
@@ -104,7 +104,7 @@ func (m *Market) buyerAllows(t *trades.Trade, price, lots int64) bool {
 			return false
 		}
 	}
-	return m.rules.boundsCorrectionsByOrders() && !m.feesLimitValue(t.Instrument) || m.withinSlack(t, price)
+	return m.version.boundsCorrectionsByOrders() && !m.feesLimitValue(t.Instrument) || m.withinSlack(t, price)
 }
 
 // exceedsFunds reports whether a correction to the value sum, in ticks times lots, raises the cost
@@ -124,7 +124,7 @@ func (m *Market) exceedsFunds(t *trades.Trade, sum int64) bool {
 // sellerAllows reports whether the sell order allows a correction that lowers the trade's price.
 func (m *Market) sellerAllows(t *trades.Trade, price int64) bool {
 	b, known := m.boundOf(t, Sell)
-	if known && b.price == 0 && m.rules.boundsCorrectionsByOrders() {
+	if known && b.price == 0 && m.version.boundsCorrectionsByOrders() {
 		return true
 	}
 	return b.typ != Budget && b.price != 0 && price >= b.price || m.withinSlack(t, price)

@@ -4,7 +4,7 @@ package book
 // trade capture.
 func (m *Market) captureTrades() {
 	c := m.cmd
-	if !m.rules.hasTradeCapture() || !m.accept() || !m.sessions.All[c.Session].IsFIX() {
+	if !m.version.hasTradeCapture() || !m.accept() || !m.sessions.All[c.Session].IsFIX() {
 		return
 	}
 	e := m.event(SessionMessageSent)
@@ -24,7 +24,7 @@ func (m *Market) captureTrades() {
 	} else {
 		m.out = m.out[:len(m.out)-1]
 		if c.Code == CaptureBegins {
-			if m.rules.keepsHorizons() && r.From > 0 && r.From <= m.capture.horizon.earlier {
+			if m.version.keepsHorizons() && r.From > 0 && r.From <= m.capture.horizon.earlier {
 				r.Options |= BeforeLog
 			}
 			r.begin(m.tradeLog(), m.day.began)

@@ -31,7 +31,7 @@ type storedFields struct {
 // open order's fields, such as its account, change. The caller fills in the entry's Details. The
 // result needed is false if the change affects no trade.
 func (m *Market) formerFields(o *order) (f trades.FormerFields, needed bool) {
-	if o.cum() == 0 || !m.rules.keepsTradeFields() {
+	if o.cum() == 0 || !m.version.keepsTradeFields() {
 		return f, false
 	}
 	s := &m.venue.trades
@@ -48,7 +48,7 @@ func (m *Market) fieldChangeReason(slot uint32) Reason {
 		return AccountFixed
 	}
 	f, needed := m.formerFields(m.order(slot))
-	if !needed || m.rules.dropsFormerFields() || m.venue.trades.Fields.HasRoom(f.Participant) {
+	if !needed || m.version.dropsFormerFields() || m.venue.trades.Fields.HasRoom(f.Participant) {
 		return NoReason
 	}
 	if fields := m.details.ofOrder(&m.orders, slot).Fields; m.fieldsAfterRequest(fields) == fields {
@@ -71,7 +71,7 @@ func (m *Market) keepFormerFields(o *order, details uint32) {
 // account, that its order had at the time of the trade. The other details, such as the expiry time,
 // are terms of the order and stay as they are now.
 func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored storedFields) {
-	if !m.rules.keepsTradeFields() {
+	if !m.version.keepsTradeFields() {
 		return
 	}
 	if id := &t.ClientIDs[e.Side]; id[0] == NumberedID {

@@ -14,7 +14,7 @@ import (
 func fieldsStory(t *testing.T, version int) *story {
 	s := &story{t: t, now: 1_000_000}
 	s.limits = Limits{Orders: 16, ClientIDs: 256, PriceNodes: 1000, Instruments: 3, Participants: 2, Sessions: 4}
-	s.m = NewMarket(s.limits)
+	s.m = InitialMarket(s.limits)
 	s.say("list ABC tick=100 lot=1", "participant FIRM", "participant OTHER", "session A of=FIRM", "session B of=FIRM",
 		"session C of=OTHER", "session O of=FIRM ouch", fmt.Sprintf("behaviour %d", version), "system Q",
 		"A logon", "B logon", "C logon", "O logon")
@@ -55,7 +55,7 @@ func (s *story) wantSeller(line string, want ...string) {
 }
 
 func TestATradeCancelHasTheFieldsOfItsTrade(t *testing.T) {
-	s := fieldsStory(t, knownBehaviour)
+	s := fieldsStory(t, NewestVersion)
 	s.say("A enter a sell 100@10", "C enter c1 buy 10@10")
 	s.withFields("A replace a2 a 100@10", "1=ALPHA", "54=5")
 	s.say("C enter c2 buy 10@10")
@@ -83,9 +83,9 @@ func TestATradeCancelHasTheFieldsOfItsTrade(t *testing.T) {
 
 // A replace changes an order's optional fields even if it leaves no quantity open. A later trade
 // cancel must report the fields from the time of the trade. But under cluster version 14
-// (IsolationBehaviour), it must still report the order's latest fields.
+// (IsolationVersion), it must still report the order's latest fields.
 func TestTradeFieldsByVersion(t *testing.T) {
-	for version, want := range map[int]string{IsolationBehaviour: "1=LATER", knownBehaviour: "1=ALPHA"} {
+	for version, want := range map[int]string{IsolationVersion: "1=LATER", NewestVersion: "1=ALPHA"} {
 		s := fieldsStory(t, version)
 		s.withFields("A enter a sell 30@10", "1=ALPHA")
 		s.say("C enter c buy 10@10")
@@ -95,7 +95,7 @@ func TestTradeFieldsByVersion(t *testing.T) {
 }
 
 func TestTradeFieldsOfAnOrderFromEarlierDays(t *testing.T) {
-	s := fieldsStory(t, knownBehaviour)
+	s := fieldsStory(t, NewestVersion)
 	s.withFields("A enter a sell 30@10 gtc", "1=FIRST")
 	s.say("C enter c buy 5@10")
 	s.withFields("A replace a2 a 30@10", "1=ALPHA")
@@ -107,7 +107,7 @@ func TestTradeFieldsOfAnOrderFromEarlierDays(t *testing.T) {
 }
 
 func TestTradeFieldsOfATradeThatIsNoLongerKept(t *testing.T) {
-	s := fieldsStory(t, knownBehaviour)
+	s := fieldsStory(t, NewestVersion)
 	s.withFields("A enter a sell 30@10", "1=ALPHA")
 	s.say("C enter c buy 10@10")
 	s.withFields("A replace a2 a 30@20", "1=LATER")
@@ -128,7 +128,7 @@ func TestTradeFieldsOfATradeThatIsNoLongerKept(t *testing.T) {
 
 // The market forgets an ended order when its client order id moves to disk.
 func TestTradeFieldsOfAForgottenOrder(t *testing.T) {
-	s := fieldsStory(t, knownBehaviour)
+	s := fieldsStory(t, NewestVersion)
 	accepted := s.withFields("A enter a sell 10@10", "1=ALPHA")
 	s.say("C enter c buy 10@10")
 	kept, _ := s.m.TradesFrom(nil, 1, 1)
@@ -138,12 +138,12 @@ func TestTradeFieldsOfAForgottenOrder(t *testing.T) {
 	wantEqual(t, false, s.m.RemembersOrders(&kept[0]))
 	s.wantSeller(fmt.Sprintf("cancel-trade 1 qty=3 sell_details=%d", accepted.Details()), "1=ALPHA", "1=ALPHA")
 	wantEqual(t, MalformedRecord, s.m.Preview(TradeCancel{Match: 2, StoredTrade: StoredTrade{BuyDetails: 1 << 32}}).Reason)
-	old := fieldsStory(t, IsolationBehaviour)
+	old := fieldsStory(t, IsolationVersion)
 	wantEqual(t, UnknownRecord, old.m.Preview(TradeCancel{StoredTrade: StoredTrade{SellDetails: 1}}).Reason)
 }
 
 func TestATradeCancelHasTheSideLetterOfItsTrade(t *testing.T) {
-	s := fieldsStory(t, knownBehaviour)
+	s := fieldsStory(t, NewestVersion)
 	s.say("O enter 1 sell 30@10 side=T", "C enter c buy 10@10", "O modify 1 30 code=S")
 	var got []byte
 	for _, line := range []string{"cancel-trade 1 qty=4", "cancel-trade 2"} {
@@ -155,7 +155,7 @@ func TestATradeCancelHasTheSideLetterOfItsTrade(t *testing.T) {
 }
 
 func TestAFirmHasAShareOfTheFormerFields(t *testing.T) {
-	s := fieldsStory(t, TurnsBehaviour) // later versions drop the oldest fields instead
+	s := fieldsStory(t, TurnsVersion) // later versions drop the oldest fields instead
 	s.withFields("A enter a sell 30@10", "1=ALPHA")
 	s.withFields("C enter c buy 10@10")
 	s.withFields("C enter c2 buy 30@5", "1=OTHER")

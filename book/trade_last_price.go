@@ -14,7 +14,7 @@ import (
 )
 
 // The last price is the price of the latest trade that has not been cancelled. From the cluster
-// version IsolationBehaviour on, these rules apply too:
+// version IsolationVersion on, these rules apply too:
 //
 //  1. A correction counts at the position of the trade that it corrects (trades.Store.Standing).
 //  2. After a cancel or a correction, the stop prices of trailing stops are computed again from the
@@ -103,7 +103,7 @@ func (all anchors) code(c *state.Codec, orders int) {
 }
 
 // anchorWaiting records the current stop price of each untriggered trailing stop as its starting
-// point (see the type anchor). It is called when the cluster version reaches IsolationBehaviour.
+// point (see the type anchor). It is called when the cluster version reaches IsolationVersion.
 func (m *Market) anchorWaiting() {
 	for i := range m.trails {
 		for _, slot := range m.trails[i].oldest {

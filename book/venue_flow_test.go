@@ -121,7 +121,7 @@ func playVenueFlow(t *testing.T, version int, seed uint64, steps int, inPieces, 
 		if withFunds && (step < 4 || ofFunds.IntN(12) == 0) {
 			f.line(randomTransfer(ofFunds, step))
 		}
-		if withFunds && f.m.rules.requiresCover() && step%100 == 5 {
+		if withFunds && f.m.version.requiresCover() && step%100 == 5 {
 			f.line(oneOf(ofFunds, "exempt ", "exempt ", "no-terms ") + "OTHER")
 		}
 	})
@@ -190,7 +190,7 @@ func playVenueFlowWith(t *testing.T, version int, seed uint64, steps, firms int,
 
 func TestAnythingComesBetweenThePiecesOfAnAuction(t *testing.T) {
 	for seed := range testnet.Share(uint64(15)) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { playVenueFlow(t, knownBehaviour, seed, 1000, true, false) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { playVenueFlow(t, NewestVersion, seed, 1000, true, false) })
 	}
 }
 
@@ -205,7 +205,7 @@ func TestReadsWhatTheThirteenthVersionWrote(t *testing.T) {
 func readsThirteenthVersion(t *testing.T, prefix string) {
 	withFunds := prefix != ""
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
-		f := playVenueFlow(t, VenueBehaviour, 2, 500, false, withFunds)
+		f := playVenueFlow(t, VenueVersion, 2, 500, false, withFunds)
 		if withFunds {
 			f.propose(APIKeyChange{APIKey: APIKey{"KEY", "FIRM", "{}"}})
 			f.line("end-funds OTHER")
@@ -216,7 +216,7 @@ func readsThirteenthVersion(t *testing.T, prefix string) {
 			}
 		}
 	}
-	s, events, kinds := venueStoryUnder(t, VenueBehaviour, 400, 2), kept(t, "v13/"+prefix+"events"), map[EventKind]bool{}
+	s, events, kinds := venueStoryUnder(t, VenueVersion, 400, 2), kept(t, "v13/"+prefix+"events"), map[EventKind]bool{}
 	for b := kept(t, "v13/"+prefix+"commands"); len(b) > 0; {
 		var c Command
 		n, err := DecodeCommand(b, &c)
@@ -248,9 +248,9 @@ func readsThirteenthVersion(t *testing.T, prefix string) {
 func BenchmarkAuctionOfAMillionOrders(b *testing.B) {
 	const orders = 1_000_000
 	for b.Loop() {
-		m := NewMarket(Limits{Orders: 3 * orders, ClientIDs: 16, PriceNodes: 10_000, Instruments: 1, Participants: 1, Sessions: 1})
+		m := InitialMarket(Limits{Orders: 3 * orders, ClientIDs: 16, PriceNodes: 10_000, Instruments: 1, Participants: 1, Sessions: 1})
 		var out []Event
-		for _, c := range []Command{{Kind: RaiseBehaviour, Code: knownBehaviour}, {Kind: ListInstrument, ClientID: name("ABC"), Price: 1, Qty: 1},
+		for _, c := range []Command{{Kind: RaiseBehaviour, Code: NewestVersion}, {Kind: ListInstrument, ClientID: name("ABC"), Price: 1, Qty: 1},
 			{Kind: AddParticipant, ClientID: name("F")}, {Kind: AddSession, ClientID: name("O"), OrigID: name("F"), Protocol: OUCH},
 			{Kind: SystemEvent, Code: 'Q'}, {Kind: Logon, Session: 1, Protocol: OUCH}, {Kind: SetPhase, Instrument: 1, Code: byte(PhaseOpeningCall)}} {
 			out = m.Apply(&c, out[:0])

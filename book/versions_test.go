@@ -47,24 +47,24 @@ func TestReadsWhatTheFourthVersionWrote(t *testing.T) { doesAsBefore(t, "v4") }
 
 // TestReadsWhatTheFifthVersionWrote reads files of cluster version 2, with two NewDay commands.
 func TestReadsWhatTheFifthVersionWrote(t *testing.T) {
-	if m := doesAsBefore(t, "v5"); m.Behaviour() != 2 || m.FeedSession() != "DAY3" || m.Streams() != "DAY3" || m.DayBegan() == 0 {
-		t.Errorf("behaviour %d, day %q, streams %q, began %d", m.Behaviour(), m.FeedSession(), m.Streams(), m.DayBegan())
+	if m := doesAsBefore(t, "v5"); m.ClusterVersion() != 2 || m.FeedSession() != "DAY3" || m.Streams() != "DAY3" || m.DayBegan() == 0 {
+		t.Errorf("behaviour %d, day %q, streams %q, began %d", m.ClusterVersion(), m.FeedSession(), m.Streams(), m.DayBegan())
 	}
 }
 
 // TestReadsWhatTheSixthVersionWrote reads files in which each session may use only a share of the
 // day's limit on client order ids.
 func TestReadsWhatTheSixthVersionWrote(t *testing.T) {
-	if m := doesAsBefore(t, "v6"); m.Behaviour() != 3 || m.sessions.All[1].Requests() == 0 {
-		t.Errorf("behaviour %d, %d requests of the first session", m.Behaviour(), m.sessions.All[1].Requests())
+	if m := doesAsBefore(t, "v6"); m.ClusterVersion() != 3 || m.sessions.All[1].Requests() == 0 {
+		t.Errorf("behaviour %d, %d requests of the first session", m.ClusterVersion(), m.sessions.All[1].Requests())
 	}
 }
 
 // TestReadsWhatTheSeventhVersionWrote reads a snapshot with a mass cancel in progress, and with a
 // participant that an operator has blocked.
 func TestReadsWhatTheSeventhVersionWrote(t *testing.T) {
-	if m := doesAsBefore(t, "v7"); m.Behaviour() != 4 || m.Unfinished() == 0 || !m.Blocked(3) || len(m.Actions(nil)) != 1 {
-		t.Errorf("behaviour %d, unfinished %d, blocked %v, %d actions", m.Behaviour(), m.Unfinished(), m.Blocked(3), len(m.Actions(nil)))
+	if m := doesAsBefore(t, "v7"); m.ClusterVersion() != 4 || m.Unfinished() == 0 || !m.Blocked(3) || len(m.Actions(nil)) != 1 {
+		t.Errorf("behaviour %d, unfinished %d, blocked %v, %d actions", m.ClusterVersion(), m.Unfinished(), m.Blocked(3), len(m.Actions(nil)))
 	}
 }
 
@@ -92,8 +92,8 @@ func TestReadsWhatTheTenthVersionWrote(t *testing.T) {
 		keepVersion(t, dir)
 	}
 	m := doesAsBefore(t, "v10")
-	if _, listed := m.InstrumentBySymbol("RECORDED"); m.Behaviour() != 10 || !listed || len(m.record.fields) != MaxText {
-		t.Errorf("behaviour %d, listed: %v, %d bytes of a record", m.Behaviour(), listed, len(m.record.fields))
+	if _, listed := m.InstrumentBySymbol("RECORDED"); m.ClusterVersion() != 10 || !listed || len(m.record.fields) != MaxText {
+		t.Errorf("behaviour %d, listed: %v, %d bytes of a record", m.ClusterVersion(), listed, len(m.record.fields))
 	}
 }
 
@@ -105,7 +105,7 @@ func doesAsBefore(t *testing.T, version string) *Market {
 	t.Helper()
 	old := readVersion(t, version, keptLimits, len(traits)-1)
 	usesChannels(t, old)
-	m, events := NewMarket(keptLimits), kept(t, version+"/events")
+	m, events := InitialMarket(keptLimits), kept(t, version+"/events")
 	for b := kept(t, version+"/commands"); len(b) > 0; {
 		var c Command
 		n, _ := DecodeCommand(b, &c)
@@ -253,7 +253,7 @@ func keepVersion(t *testing.T, dir string) {
 		commands = append(commands, c)
 	}
 	var written, events []byte
-	m := NewMarket(keptLimits)
+	m := InitialMarket(keptLimits)
 	apply := func(c *Command) {
 		written = c.AppendTo(written)
 		for _, e := range m.Apply(c, nil) {
@@ -266,7 +266,7 @@ func keepVersion(t *testing.T, dir string) {
 	for _, c := range []Command{
 		{Kind: SystemEvent, Code: 'M'}, {Kind: SystemEvent, Code: 'O'}, {Kind: SystemEvent, Code: 'Q'}, {Kind: TradingAction, Instrument: 1, Code: 'T'},
 		{Kind: AddSession, ClientID: name("OUCH1"), OrigID: name("FIRM"), Protocol: OUCH}, {Kind: AddSession, ClientID: name("OUCH2"), OrigID: name("FIRM"), Protocol: OUCH},
-		{Kind: RaiseBehaviour, Code: knownBehaviour, Time: 1 << 50}, {Kind: NewDay, ClientID: name("DAY2"), Time: 1<<50 + 1}, {Kind: NewDay, ClientID: name("DAY3"), Flags: ResetNumbers, Time: 1<<50 + 2},
+		{Kind: RaiseBehaviour, Code: NewestVersion, Time: 1 << 50}, {Kind: NewDay, ClientID: name("DAY2"), Time: 1<<50 + 1}, {Kind: NewDay, ClientID: name("DAY3"), Flags: ResetNumbers, Time: 1<<50 + 2},
 		{Kind: Logon, Protocol: OUCH, Session: 6}, {Kind: Logon, Protocol: OUCH, Session: 5}, keptBounds.Command(),
 	} {
 		apply(&c)

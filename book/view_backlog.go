@@ -43,7 +43,7 @@ func (m *Market) HasAuctionWork() bool {
 const withoutTrades = 'W'
 
 // PieceWithoutTrades returns a Tick that does the next batch of the market's unfinished work,
-// except continuous matching. From cluster version 15 (TurnsBehaviour) on, the leader proposes this
+// except continuous matching. From cluster version 15 (TurnsVersion) on, the leader proposes this
 // Tick while it makes clients' commands wait. Resting orders then do not trade in continuous
 // matching while their owners cannot cancel them.
 func PieceWithoutTrades() Command { return Command{Kind: Tick, Code: withoutTrades} }

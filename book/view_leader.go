@@ -101,7 +101,7 @@ func (c *Command) phasePoint() phasePoint {
 // So when the leader proposes the operator's command, NoteDuePoint adds the time of the calendar's
 // latest change to it. The market then skips that change.
 func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
-	if c.phasePoint().at != 0 || !m.ref.Has(c.Instrument) || !m.rules.operatorPassesPoint() {
+	if c.phasePoint().at != 0 || !m.ref.Has(c.Instrument) || !m.version.operatorPassesPoint() {
 		return
 	}
 	if at, has := m.venue.findCalendar(m.venue.of[c.Instrument].calendar); has {
@@ -114,12 +114,12 @@ func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
 const holdsCalls, finishesClose = 'R', 'F'
 
 // HoldCalls returns a command that keeps all call phases from ending automatically before the given
-// time, which is in ns since the Unix epoch. From the cluster version IsolationBehaviour on, the
+// time, which is in ns since the Unix epoch. From the cluster version IsolationVersion on, the
 // leader proposes it after an outage, so that clients have time to reconnect.
 func HoldCalls(until int64) Command { return Command{Kind: Tick, Code: holdsCalls, Expire: until} }
 
 // FinishClose returns a command that ends an instrument's closing call phase without another
-// extension. From the cluster version IsolationBehaviour on, the leader proposes it before the next
+// extension. From the cluster version IsolationVersion on, the leader proposes it before the next
 // day begins or the instrument opens again.
 func FinishClose(instrument uint16) Command {
 	return Command{Kind: CallTimer, Code: finishesClose, Instrument: instrument}

@@ -88,9 +88,6 @@ func (e *Event) setFIXLogon(l FIXLogon) {
 // FIXLogon returns the content of a MsgLogon event for a FIX session.
 func (e *Event) FIXLogon() FIXLogon { return FIXLogon{e.Seconds, e.Price, int(e.LastQty)} }
 
-// StreamBegan returns the same value as FIXLogon().ResetAt.
-func (e *Event) StreamBegan() int64 { return e.FIXLogon().ResetAt }
-
 // OUCHLogin is the content of the message that accepts an OUCH login.
 type OUCHLogin struct {
 	// Carried is the count of undelivered reports from before a reset of the sequence numbers. They

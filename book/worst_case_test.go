@@ -78,13 +78,13 @@ type attack struct {
 
 func (a *attack) begin() {
 	if a.m == nil {
-		a.m, a.most = NewMarket(worstCaseLimits), map[string]cost{}
+		a.m, a.most = InitialMarket(worstCaseLimits), map[string]cost{}
 	} else {
 		a.m = a.m.Renewed()
 	}
 	a.commands, a.events, a.now, a.recent, a.ids, a.worst, a.what = 0, 0, second, a.recent[:0], a.ids[:0], 0, ""
 	for _, c := range []Command{
-		{Kind: RaiseBehaviour, Code: knownBehaviour}, {Kind: ListInstrument, ClientID: name("ABC"), Price: 100, Qty: 1},
+		{Kind: RaiseBehaviour, Code: NewestVersion}, {Kind: ListInstrument, ClientID: name("ABC"), Price: 100, Qty: 1},
 		{Kind: AddParticipant, ClientID: name("WORST")}, {Kind: AddParticipant, ClientID: name("FUNDED")},
 		{Kind: AddParticipant, ClientID: name("OTHER")},
 		{Kind: AddSession, ClientID: name("W"), OrigID: name("WORST"), Protocol: FIX},

@@ -61,7 +61,7 @@ func newVenue(p *plan) *venue {
 }
 
 func (v *venue) replay(log []book.Command) {
-	v.market = book.NewMarket(book.Limits{Orders: 4096, ClientIDs: 16384, PriceNodes: 256, Instruments: 1,
+	v.market = book.InitialMarket(book.Limits{Orders: 4096, ClientIDs: 16384, PriceNodes: 256, Instruments: 1,
 		Participants: 2, Sessions: 2, MaxQty: 1 << 20})
 	v.log, v.stream, v.events, v.marks, v.wires = nil, new([]book.Event), nil, nil, nil
 	for _, c := range log {

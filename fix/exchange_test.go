@@ -124,7 +124,7 @@ func (f tradingFloor) Instrument(symbol []byte) (Instrument, bool) {
 }
 
 func (f tradingFloor) ReducesOverRate() bool {
-	return f.hall.market.Behaviour() >= book.MakersBehaviour
+	return f.hall.market.ClusterVersion() >= book.MakersVersion
 }
 
 func (f tradingFloor) ListingRevision() uint64 { return f.hall.market.ReferenceRevision() }
@@ -168,7 +168,7 @@ func (tr *trading) applyRecord(r book.Record) {
 }
 
 func openTrading(t *testing.T, d *datadriven.TestData) *trading {
-	version := int(book.KnownBehaviour())
+	version := book.NewestVersion
 	d.MaybeScanArgs(t, "version", &version)
 	return startTradingUnder(t, byte(version), func(name string, s *SessionConfig) {
 		for _, arg := range d.CmdArgs {

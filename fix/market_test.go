@@ -24,7 +24,7 @@ type hall struct {
 
 // newHall returns an open market under the given cluster version, and the settings of its sessions.
 func newHall(t *testing.T, version byte, sessions int) (*hall, []SessionConfig) {
-	h := &hall{t: t, market: book.NewMarket(hallLimits), streams: map[uint16][]book.Event{}, stores: map[uint16][]book.Event{}}
+	h := &hall{t: t, market: book.InitialMarket(hallLimits), streams: map[uint16][]book.Event{}, stores: map[uint16][]book.Event{}}
 	setup := func(c book.Command, name, of string) {
 		copy(c.ClientID[:], name)
 		copy(c.OrigID[:], of)
@@ -123,7 +123,7 @@ func TestConversationsWithTheBook(t *testing.T) {
 // reports take back. It uses batches of 256 orders, and no sockets or replication.
 func BenchmarkPipeline(b *testing.B) {
 	const batch = 256
-	m := book.NewMarket(book.DefaultLimits())
+	m := book.InitialMarket(book.DefaultLimits())
 	var evs []book.Event
 	var stored []book.Event
 	apply := func(c *book.Command) {

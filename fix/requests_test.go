@@ -101,7 +101,7 @@ func TestTheRequiredFieldsAreEnough(t *testing.T) {
 // Under an older cluster version, a request that the old rules would misunderstand is rejected and
 // changes nothing.
 func TestOlderRulesRefuseWhatTheyWouldMisread(t *testing.T) {
-	tr := startTradingUnder(t, book.RecordBehaviour, func(_ string, s *SessionConfig) { s.Version = FIX50SP2 })
+	tr := startTradingUnder(t, book.RecordVersion, func(_ string, s *SessionConfig) { s.Version = FIX50SP2 })
 	tr.ask("A", "D", "11=a|1=ONE|54=5|"+limitOrder).has(t, "150=0 54=5")
 	const refused = "58=unsupported order characteristic"
 	tr.ask("A", "q", "11=b|530=7|1=OTHER|60=<now>").has(t, "35=r 531=0 "+refused)

@@ -37,7 +37,7 @@ var daysLimits = book.Limits{Orders: 1 << 10, ClientIDs: 1 << 12, PriceNodes: 1 
 func newDays(t *testing.T) *days { return newDaysUnder(t, book.KnownBehaviour()) }
 
 func newDaysUnder(t *testing.T, rules byte) *days {
-	d := &days{t: t, market: book.NewMarket(daysLimits), now: storyStart, streams: map[uint16][]book.Event{}, open: map[uint16]*visit{}}
+	d := &days{t: t, market: book.InitialMarket(daysLimits), now: storyStart, streams: map[uint16][]book.Event{}, open: map[uint16]*visit{}}
 	setup := func(c book.Command, name, of string) {
 		copy(c.ClientID[:], name)
 		copy(c.OrigID[:], of)

@@ -10,7 +10,7 @@ import (
 // Each value that a function of view_messages.go stores in a command must be readable from the
 // event that a real market produces for that command.
 func TestViewsSurviveTheMarket(t *testing.T) {
-	m, name := book.NewMarket(book.Limits{}), book.MakeClientID("FIRM")
+	m, name := book.InitialMarket(book.Limits{}), book.MakeClientID("FIRM")
 	for _, c := range []book.Command{
 		{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()},
 		{Kind: book.AddParticipant, ClientID: name},

@@ -68,7 +68,7 @@ func copyOf(t *testing.T, b *depth.Builder) *depth.Builder {
 // snapshot in the middle of an auction.
 func TestTheFeedRebuildsADayWithAuctions(t *testing.T) {
 	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4, Participants: 8, Sessions: 8}
-	v, f := newVenue(book.NewMarket(limits)), flow{random: rand.New(rand.NewPCG(1, 13))}
+	v, f := newVenue(book.InitialMarket(limits)), flow{random: rand.New(rand.NewPCG(1, 13))}
 	v.open(t)
 	v.record(t, book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{DynamicCorridor: 50, CallSeconds: 2}})
 	early, late, reader := depth.NewBuilder(), depth.NewBuilder(), v.store.NewReader(1)

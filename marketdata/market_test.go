@@ -161,7 +161,7 @@ func agree(t *testing.T, m *book.Market, infos []itch.InstrumentInfo, b *depth.B
 func TestTheFeedRebuildsTheMarket(t *testing.T) {
 	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4, Participants: 8, Sessions: 8}
 	for seed := range uint64(4) {
-		v := newVenue(book.NewMarket(limits))
+		v := newVenue(book.InitialMarket(limits))
 		v.open(t)
 		f := flow{random: rand.New(rand.NewPCG(seed, 11))}
 		builder := depth.NewBuilder()

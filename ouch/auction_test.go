@@ -30,7 +30,7 @@ func TestAClientFollowsABrokenAndACorrectedTrade(t *testing.T) {
 // In cluster version 15, an order cannot be cancelled while its auction is being executed. The
 // client gets a Cancel Reject, which counts as the answer to its request.
 func TestCancelRejectAnswersTheRequest(t *testing.T) {
-	v := newVenueOfVersion(t, book.TurnsBehaviour)
+	v := newVenueOfVersion(t, book.TurnsVersion)
 	for i := range v.markets {
 		limits := book.Limits{Orders: venueLimits, ClientIDs: 100, PriceNodes: 2000, Instruments: 3, Participants: 4, Sessions: 8,
 			Channels: 2, MaxQty: 1 << 30, EndAtOnce: 1}

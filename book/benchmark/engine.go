@@ -40,7 +40,7 @@ type engine struct {
 func newEngine(q *C.queue) *engine {
 	limits := book.DefaultLimits()
 	limits.Orders, limits.ClientIDs = 4<<20, 24<<20
-	e := &engine{market: book.NewMarket(limits), events: make([]book.Event, 0, 1<<12),
+	e := &engine{market: book.InitialMarket(limits), events: make([]book.Event, 0, 1<<12),
 		names: newNames(), out: newOutbox(q), inSeq: 1}
 	e.market.Touch(1<<20, 6<<20) // avoids page faults during the measurement
 	room := C.touched_memory(C.size_t(translatedAtMost * unsafe.Sizeof(book.Command{})))

@@ -24,11 +24,11 @@ the commit is unknown, unless you add -buildvcs=true.`,
 			if asJSON {
 				return printJSON(c.OutOrStdout(), map[string]any{
 					"schema": "exchange.version/v1", "version": b.Version, "revision": b.Revision,
-					"modified": b.Modified, "go": b.Go, "platform": b.Platform, "behaviour": b.Behaviour,
+					"modified": b.Modified, "go": b.Go, "platform": b.Platform, "behaviour": b.ClusterVersion,
 				})
 			}
 			fmt.Fprintf(c.OutOrStdout(), "exchange %s %s %s, cluster version %d\n",
-				release.Built(), b.Go, b.Platform, b.Behaviour)
+				release.Built(), b.Go, b.Platform, b.ClusterVersion)
 			return nil
 		},
 	}

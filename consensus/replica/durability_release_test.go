@@ -453,7 +453,7 @@ func TestReleasedIsCalledInOrder(t *testing.T) {
 // newRules is an application whose cluster version changes with each command.
 type newRules struct{ *Service }
 
-func (a newRules) BehaviourVersion() uint32 {
+func (a newRules) ClusterVersion() uint32 {
 	var n uint32
 	fmt.Sscan(a.machine.(*history).text, &n)
 	return n + 1

@@ -113,7 +113,7 @@ func (r *Replica) lockStorage() error {
 		s.queues[id] = make(chan epoch.Message, queuedMessages)
 	}
 	if v, ok := r.app.(Versioned); ok {
-		s.version = v.BehaviourVersion
+		s.version = v.ClusterVersion
 	}
 	if r.cfg.SmallJournal {
 		const smallBytes = 4 << 20

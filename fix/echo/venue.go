@@ -31,7 +31,7 @@ func (v *venue) now() int64 { return time.Now().UnixNano() + v.ahead.Load() }
 // client's CompID.
 func newVenue(version *fix.Version, ours, client string, resetOnLogon bool) *venue {
 	v := &venue{
-		market: book.NewMarket(book.Limits{Sessions: 1, Participants: 1}), first: 1,
+		market: book.InitialMarket(book.Limits{Sessions: 1, Participants: 1}), first: 1,
 		echo: &echo{version: version, orders: map[string]bool{}},
 		session: fix.SessionConfig{
 			Number: 1, Sender: client, Target: ours, Version: version, ResetOnLogon: resetOnLogon, QuietReset: true,

@@ -176,7 +176,7 @@ type actionCommand func(*book.Market, url.Values) (book.Command, error)
 
 // recorded completes an operation that is an action.
 func recorded(o Operation, command actionCommand) *Operation {
-	return recordedFrom(book.OperateBehaviour, o, command)
+	return recordedFrom(book.OperateVersion, o, command)
 }
 
 // recordedFrom is recorded for an action that needs the given cluster version.
@@ -193,7 +193,7 @@ func act(r Replica, verb string, behaviour int, request url.Values, command acti
 		return done, err
 	}
 	commands := func(m *book.Market) ([]book.Command, error) {
-		if m.Behaviour() < behaviour {
+		if m.ClusterVersion() < behaviour {
 			return nil, tooOldFor(r, "this command", behaviour)
 		}
 		c, err := command(m, request)
@@ -291,13 +291,13 @@ func cancelOrders(m *book.Market, request url.Values) (c book.Command, err error
 	return c, err
 }
 
-// accountCancelBehaviour is the first cluster version with book.AccountCancel.
-const accountCancelBehaviour = 17
+// accountCancelVersion is the first cluster version with book.AccountCancel.
+const accountCancelVersion = 17
 
 // cancelForAccount returns the commands that do what c does, but only for one account.
 func cancelForAccount(r Replica, m *book.Market, c *book.Command, account string) ([]book.Command, error) {
-	if m.Behaviour() < accountCancelBehaviour {
-		return nil, tooOldFor(r, "a cancel for one account", accountCancelBehaviour)
+	if m.ClusterVersion() < accountCancelVersion {
+		return nil, tooOldFor(r, "a cancel for one account", accountCancelVersion)
 	}
 	if !book.IsAccount([]byte(account)) {
 		return nil, fmt.Errorf("an account has 1 to %d printable ASCII characters", book.ClientIDLen)

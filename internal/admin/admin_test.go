@@ -26,7 +26,7 @@ type oneMarket struct {
 func emptyMarket(behaviour byte) *oneMarket {
 	r := &oneMarket{cfg: config.Default()}
 	r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs = 100, 100
-	r.Market = book.NewMarket(r.cfg.BookLimits())
+	r.Market = book.InitialMarket(r.cfg.BookLimits())
 	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: behaviour, ClientID: book.MakeClientID("DAY1")},
 		book.Command{Kind: book.SystemEvent, Code: 'O'})
 	return r

@@ -27,7 +27,7 @@ func TestTheDayWaitsForAClosingAuctionBehindManyExpiries(t *testing.T) {
 		r := openMarket()
 		limits := r.cfg
 		limits.Limits.Orders, limits.Limits.ClientIDs = 2000, 2000
-		r.Market = book.NewMarket(limits.BookLimits())
+		r.Market = book.InitialMarket(limits.BookLimits())
 		opened := r.log
 		r.log = nil
 		r.apply(opened...)

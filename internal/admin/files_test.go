@@ -46,7 +46,7 @@ func TestOlderRulesRefuseAndAreCompleted(t *testing.T) {
 			t.Errorf("%s: %v; %d commands were applied", request, err, r.Index()-before)
 		}
 	}
-	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.ReferenceBehaviour})
+	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.ReferenceVersion})
 	file := reference.OfConfig(new(config.Default()))
 	if _, err := Follow(r, reference.File{Replica: 1, Data: file}); err != nil {
 		t.Fatal(err)

@@ -64,7 +64,7 @@ func TestAKeyWithExactPages(t *testing.T) {
 	if !strings.Contains(printed.String(), "1000/s    exact  -") || !strings.Contains(fmt.Sprint(r.Actions(nil)), "exact pages") {
 		t.Errorf("the list is\n%sand the audit log %v", &printed, r.Actions(nil))
 	}
-	err := serve(t, emptyMarket(book.MakersBehaviour), add)
+	err := serve(t, emptyMarket(book.MakersVersion), add)
 	if err == nil || !strings.Contains(err.Error(), "exact pages needs cluster version 17") {
 		t.Errorf("under older rules: %v", err)
 	}
@@ -89,7 +89,7 @@ func TestWrongKeysAreRefused(t *testing.T) {
 			}
 		}
 	}
-	err := serve(t, emptyMarket(book.ReferenceBehaviour), "key/add?participant=FIRM")
+	err := serve(t, emptyMarket(book.ReferenceVersion), "key/add?participant=FIRM")
 	if err == nil || !strings.Contains(err.Error(), "needs cluster version 13") {
 		t.Errorf("under older rules: %v", err)
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestOmnibusChangesOnlyWithoutOpenOrders(t *testing.T) {
 	const made = "1 change made"
-	expectAnswers(t, emptyMarket(book.TurnsBehaviour), [][2]string{
+	expectAnswers(t, emptyMarket(book.TurnsVersion), [][2]string{
 		{"participant/add?name=BROKER&omnibus=true", "needs cluster version 16"},
 	})
 	r := openMarket()
@@ -27,7 +27,7 @@ func TestOmnibusChangesOnlyWithoutOpenOrders(t *testing.T) {
 }
 
 func TestTheOperatorGrantsTheWholeCapacity(t *testing.T) {
-	expectAnswers(t, emptyMarket(book.MakersBehaviour), [][2]string{
+	expectAnswers(t, emptyMarket(book.MakersVersion), [][2]string{
 		{"participant/add?name=BROKER&whole_capacity=true", "needs cluster version 17"},
 	})
 	r := openMarket()

@@ -73,8 +73,8 @@ func servePhase(r Replica, request url.Values) (any, error) {
 	symbol := request.Get("symbol")
 	if err := r.Propose(func(m *book.Market) ([]book.Command, error) {
 		number, err := knownInstrument(m, symbol)
-		if m.Behaviour() < book.VenueBehaviour {
-			err = tooOldFor(r, "a change of phase", book.VenueBehaviour)
+		if m.ClusterVersion() < book.VenueVersion {
+			err = tooOldFor(r, "a change of phase", book.VenueVersion)
 		}
 		to := phaseFor(request.Get("phase"), m.PhaseStatus(number).Phase)
 		return []book.Command{{Kind: book.SetPhase, Instrument: number, Code: byte(to)}}, err
@@ -163,11 +163,11 @@ func (e *edit) warnOfLeftPhases(planned []reference.Change) error {
 	return err
 }
 
-// readVenue is Replica.Read for what needs book.VenueBehaviour.
+// readVenue is Replica.Read for what needs book.VenueVersion.
 func readVenue(r Replica, f func(*book.Market) error) (err error) {
 	stopped := r.Read(func(m *book.Market, _ bool) {
-		if m.Behaviour() < book.VenueBehaviour {
-			err = tooOldFor(r, "this command", book.VenueBehaviour)
+		if m.ClusterVersion() < book.VenueVersion {
+			err = tooOldFor(r, "this command", book.VenueVersion)
 		} else {
 			err = f(m)
 		}

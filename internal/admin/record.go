@@ -103,7 +103,7 @@ func (l *line) awaitAction(patience time.Duration, reached func(book.Action) boo
 		found := false
 		err := await(r, func(m *book.Market, leads bool) bool {
 			a, _ := m.ActionByRequest(request)
-			found = reached(a) || m.Behaviour() < book.ReferenceBehaviour
+			found = reached(a) || m.ClusterVersion() < book.ReferenceVersion
 			return found || !leads
 		})
 		result <- found && err == nil
@@ -154,7 +154,7 @@ func (l *line) failed(err error) error {
 }
 
 // tooOld is the refusal of something that needs the rules for reference data.
-func tooOld(r Replica, what string) error { return tooOldFor(r, what, book.ReferenceBehaviour) }
+func tooOld(r Replica, what string) error { return tooOldFor(r, what, book.ReferenceVersion) }
 
 // tooOldFor is the refusal of something that needs a behaviour.
 func tooOldFor(r Replica, what string, behaviour int) error {

@@ -46,7 +46,7 @@ func serveSetTime(r Replica, request url.Values) (any, error) {
 	earliest := int64(0)
 	err = r.Read(func(m *book.Market, _ bool) {
 		a.Was = m.Time()
-		if m.Behaviour() < book.TurnsBehaviour {
+		if m.ClusterVersion() < book.TurnsVersion {
 			earliest = a.Was - int64(time.Second)
 		}
 	})
@@ -57,7 +57,7 @@ func serveSetTime(r Replica, request url.Values) (any, error) {
 		a.Now, err = r.ConfirmClocks(earliest)
 	}
 	if errors.Is(err, ErrTimeGoesBack) {
-		err = tooOldFor(r, "setting the time back", book.TurnsBehaviour)
+		err = tooOldFor(r, "setting the time back", book.TurnsVersion)
 	}
 	if err != nil {
 		return nil, line.refused(err)
@@ -69,7 +69,7 @@ func serveSetTime(r Replica, request url.Values) (any, error) {
 	applied := false
 	err = r.Read(func(m *book.Market, _ bool) {
 		done, _ := m.ActionByRequest(line.request)
-		applied = done.Done || m.Behaviour() < book.ReferenceBehaviour
+		applied = done.Done || m.ClusterVersion() < book.ReferenceVersion
 	})
 	if err == nil && !applied {
 		err = ErrUndecided
@@ -86,7 +86,7 @@ func proposeTime(r Replica) (err error) {
 	for until := time.Now().Add(openingTimeout); ; time.Sleep(decisionPoll) {
 		err = r.Propose(func(m *book.Market) ([]book.Command, error) {
 			asked = true
-			if m.Behaviour() < book.TurnsBehaviour {
+			if m.ClusterVersion() < book.TurnsVersion {
 				return nil, nil
 			}
 			return []book.Command{book.SetTime()}, nil

@@ -325,13 +325,13 @@ func (e *tradeEdit) run() error {
 // check takes step 2, and step 1 for a trade in the state.
 func (e *tradeEdit) check() (err error) {
 	lost := e.editor.Look(func(m *book.Market) {
-		if m.Behaviour() < book.VenueBehaviour {
-			err = tooOldFor(e, "a trade cancel", book.VenueBehaviour)
+		if m.ClusterVersion() < book.VenueVersion {
+			err = tooOldFor(e, "a trade cancel", book.VenueVersion)
 			return
 		}
 		if kept, _ := m.TradesFrom(nil, e.record.Match, 1); len(kept) > 0 && kept[0].Match == e.record.Match {
 			e.trade = kept[0]
-			e.ordersForgotten = m.Behaviour() >= book.TurnsBehaviour && !m.RemembersOrders(&e.trade)
+			e.ordersForgotten = m.ClusterVersion() >= book.TurnsVersion && !m.RemembersOrders(&e.trade)
 		}
 		if e.trade.Match != 0 {
 			e.result.Trade = describeTrade(m, &e.trade)

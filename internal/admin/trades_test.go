@@ -13,7 +13,7 @@ import (
 
 // ReplayDay executes all commands again, and gives those of the session.
 func (r *oneMarket) ReplayDay(session string, visit func(*book.Market, []book.Event)) error {
-	m := book.NewMarket(r.cfg.BookLimits())
+	m := book.InitialMarket(r.cfg.BookLimits())
 	var events []book.Event
 	for i := range r.log {
 		events = m.Apply(&r.log[i], events[:0])
@@ -27,7 +27,7 @@ func (r *oneMarket) ReplayDay(session string, visit func(*book.Market, []book.Ev
 func TestTradesThatTheStateHasDropped(t *testing.T) {
 	r := emptyMarket(book.KnownBehaviour())
 	r.cfg.Limits.ClientIDs = 1 << 19
-	r.Market = book.NewMarket(r.cfg.BookLimits())
+	r.Market = book.InitialMarket(r.cfg.BookLimits())
 	begun := r.log
 	r.log = nil
 	r.apply(begun...)
@@ -124,8 +124,8 @@ func cancelHasTheAccount(t *testing.T, forget func(s *story, seller uint16)) {
 }
 
 // Under older rules a file's instruments are listed without their limits, which follow later.
-func TestLimitsWaitForTheirBehaviour(t *testing.T) {
-	s := &story{t: t, r: emptyMarket(book.ReferenceBehaviour), texts: map[string]string{"file": `
+func TestLimitsWaitForTheirVersion(t *testing.T) {
+	s := &story{t: t, r: emptyMarket(book.ReferenceVersion), texts: map[string]string{"file": `
 		participants = ['F']
 		participant_limits.F.max_position = 7
 		calendars = [{name = 'K', continuous = '09:00', close = '17:00'}]
@@ -139,7 +139,7 @@ func TestLimitsWaitForTheirBehaviour(t *testing.T) {
 			t.Errorf("%s: %s", request, said)
 		}
 	}
-	s.r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
+	s.r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueVersion})
 	said := s.read(1, "file", false)
 	if rules := s.r.InstrumentRules(1); strings.Contains(said, "differs") || rules.Calendar != "K" || rules.Collar != 500 || s.r.Exposure(1).MaxPosition != 7 {
 		t.Errorf("%+v:\n%s", rules, said)

@@ -27,8 +27,8 @@ func apply(t *testing.T, m *book.Market, records ...book.Record) (log []byte) {
 }
 
 func marketOf(t *testing.T, participants ...string) *book.Market {
-	m := book.NewMarket(limits)
-	m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour}, nil)
+	m := book.InitialMarket(limits)
+	m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.VenueVersion}, nil)
 	for _, name := range participants {
 		apply(t, m, book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: name}})
 	}

@@ -349,7 +349,7 @@ func TestAnInterruptedCopy(t *testing.T) {
 func TestWithoutAConfigurationTheTablesGrow(t *testing.T) {
 	t.Parallel()
 	commands := []book.Command{
-		{Kind: book.RaiseBehaviour, Code: book.BoundsBehaviour}, book.Bounds{Orders: 1 << 20, ClientIDs: 1 << 22, PriceNodes: 1 << 16}.Command(),
+		{Kind: book.RaiseBehaviour, Code: book.BoundsVersion}, book.Bounds{Orders: 1 << 20, ClientIDs: 1 << 22, PriceNodes: 1 << 16}.Command(),
 		{Kind: book.ListInstrument, ClientID: book.ClientID{'A'}, Price: 1, Qty: 1}, {Kind: book.AddParticipant, ClientID: book.ClientID{'P'}},
 		{Kind: book.AddSession, ClientID: book.ClientID{'S'}, OrigID: book.ClientID{'P'}, Protocol: book.FIX},
 		{Kind: book.SystemEvent, Code: 'Q'}, {Kind: book.Logon, Session: 1, InSeq: 1},

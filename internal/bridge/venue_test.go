@@ -70,7 +70,7 @@ var firstMorning = time.Date(2021, 3, 1, 14, 30, 0, 0, time.UTC)
 
 // newVenue opens the day DAY1 with the instrument ABC, and the FIX sessions 1 and 2.
 func newVenue(t testing.TB, now time.Time) *venue {
-	v := &venue{t: t, dir: t.TempDir(), market: book.NewMarket(testLimits), now: now}
+	v := &venue{t: t, dir: t.TempDir(), market: book.InitialMarket(testLimits), now: now}
 	var err error
 	v.journal, err = journal.Open(v.dir, journal.Options{SegmentBytes: 256 << 10, RingBytes: 8 << 20, Disk: journal.ReservingDisk()})
 	must(t, err)

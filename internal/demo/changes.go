@@ -101,7 +101,7 @@ func (r *round) awaitNewestRules() {
 	ctx, cancel := context.WithTimeout(r.ctx, leaderTimeout)
 	defer cancel()
 	_, _ = r.cluster.Client().WaitFor(ctx, r.cluster.HTTP(), func(s cluster.Survey) bool {
-		return s.Leader != 0 && s.Status(s.Leader).Behaviour >= int(book.KnownBehaviour())
+		return s.Leader != 0 && s.Status(s.Leader).ClusterVersion >= book.NewestVersion
 	})
 }
 

@@ -23,14 +23,14 @@ func referenceChecks(api *remote.Client, cfg *config.Config, file string) []Chec
 	addresses := remote.Addresses(cfg)
 	survey := api.Look(addresses, false)
 	s := survey.Status(survey.Leader)
-	if s == nil || s.Cluster != cfg.Cluster || s.Behaviour < book.ReferenceBehaviour {
+	if s == nil || s.Cluster != cfg.Cluster || s.ClusterVersion < book.ReferenceVersion {
 		return nil
 	}
 	if !cfg.HasSchedule() && len(cfg.Operators) == 0 {
 		return []Check{{name, OK, "the file has none: exchange admin manages it", ""}}
 	}
 	request := url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"}}
-	if s.Behaviour >= book.MakersBehaviour { // An older leader would refuse the parameter.
+	if s.ClusterVersion >= book.MakersVersion { // An older leader would refuse the parameter.
 		request.Set(admin.OnlyEditsKey, fmt.Sprint(cfg.ID))
 	}
 	answer, err := api.Perform(addresses, admin.Apply, request)

@@ -20,7 +20,7 @@ func upgradeChecks(api *remote.Client, cfg *config.Config) []Check {
 	addresses := remote.Addresses(cfg)
 	survey := api.Look(addresses, false)
 	leader := survey.Status(survey.Leader)
-	if leader == nil || leader.Cluster != cfg.Cluster || leader.Behaviour >= book.SafeBehaviour {
+	if leader == nil || leader.Cluster != cfg.Cluster || leader.ClusterVersion >= book.SafeVersion {
 		return nil
 	}
 	var all []Check

@@ -31,7 +31,7 @@ func TestOperationsOnThePortAdmin(t *testing.T) {
 	s.start(1)
 	s.until("operators can act", func() bool {
 		out, _, status := run(t, "", "status", "-c", s.file[1], "--json")
-		return status == 0 && strings.Contains(out, fmt.Sprintf(`"behaviour": %d,`, int(book.KnownBehaviour())))
+		return status == 0 && strings.Contains(out, fmt.Sprintf(`"behaviour": %d,`, book.NewestVersion))
 	})
 	password := filepath.Join(pems, "password")
 	if err := os.WriteFile(password, []byte("secret\n"), 0o600); err != nil {

@@ -57,7 +57,7 @@ func TestOperators(t *testing.T) {
 	dir := startDemo(t)
 	waitFor(t, dir, func(s cluster.Survey) bool { // the replicas find out what they all know
 		for _, r := range s.Replicas {
-			if r.Status == nil || r.Status.Behaviour < book.OperateBehaviour {
+			if r.Status == nil || r.Status.ClusterVersion < book.OperateVersion {
 				return false
 			}
 		}

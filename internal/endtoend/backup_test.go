@@ -70,7 +70,7 @@ func TestNoHistoryUsesTheIDsOfAnother(t *testing.T) {
 		d.restore(first)
 		serve(now)
 	}
-	d.until("the rules have a next day", func() bool { return d.status().Behaviour >= book.DayBehaviour })
+	d.until("the rules have a next day", func() bool { return d.status().ClusterVersion >= book.DayVersion })
 	newDay("MON0000001")
 	newDay("TUE0000001")
 

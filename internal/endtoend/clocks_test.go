@@ -150,7 +150,7 @@ func TestADoubtedTimeKeepsTheMarketClosed(t *testing.T) {
 	const outage = 50 * time.Hour
 	c := newClocked(t)
 	c.boot(1, 2, 3)
-	c.until("the cluster version has risen", func() bool { return c.status().Behaviour >= book.TurnsBehaviour })
+	c.until("the cluster version has risen", func() bool { return c.status().ClusterVersion >= book.TurnsVersion })
 	c.says(0, "admin schedule change --time-zone UTC --begins-at "+time.Now().UTC().Add(12*time.Hour).Format("15:04"))
 	c.trade("10.00")
 	c.stop()

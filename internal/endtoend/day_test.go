@@ -118,7 +118,7 @@ func TestTheNextDayBegins(t *testing.T) {
 	// the replicas find out what they all know
 	survey, f := waitFor(t, dir, func(s cluster.Survey) bool {
 		for _, r := range s.Replicas {
-			if r.Status == nil || r.Status.Behaviour < 2 {
+			if r.Status == nil || r.Status.ClusterVersion < 2 {
 				return false
 			}
 		}

@@ -38,7 +38,7 @@ func (s *served) settled(limit int) (resting int) {
 		}
 		resting = v.Status(v.Leader).Resting
 		for id := 1; id <= 3; id++ {
-			if st := v.Status(id); st.Behaviour != int(book.KnownBehaviour()) || st.OrdersLimit != limit || st.Resting != resting {
+			if st := v.Status(id); st.ClusterVersion != book.NewestVersion || st.OrdersLimit != limit || st.Resting != resting {
 				return false
 			}
 		}

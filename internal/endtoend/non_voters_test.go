@@ -24,7 +24,7 @@ func TestMembersWithoutAVote(t *testing.T) {
 	var survey cluster.Survey
 	s.until("2 follows under the newest rules", func() bool {
 		survey = s.survey()
-		return survey.Following() == 2 && len(survey.Hashes) == 2 && survey.Status(2).Behaviour == int(book.KnownBehaviour())
+		return survey.Following() == 2 && len(survey.Hashes) == 2 && survey.Status(2).ClusterVersion == book.NewestVersion
 	})
 	if own := survey.Status(2); !survey.Agree || own.Voter || len(own.Records.Warnings) > 0 {
 		t.Errorf("agree: %v; %+v; %+v", survey.Agree, own, own.Records)

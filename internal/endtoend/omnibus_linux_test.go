@@ -115,7 +115,7 @@ func (v *omnibusVenue) awaitAll(open, trades int) (leader int) {
 	s, err := anyCluster.WaitFor(ctx, v.HTTP(), func(s cluster.Survey) bool {
 		ready := 0
 		for _, r := range s.Answers() {
-			if r.Resting == open && r.Trades == uint64(trades) && r.Behaviour == r.Build.Behaviour {
+			if r.Resting == open && r.Trades == uint64(trades) && r.ClusterVersion == r.Build.ClusterVersion {
 				ready++
 			}
 		}

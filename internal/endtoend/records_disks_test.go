@@ -34,7 +34,7 @@ func (s *served) untilDisksFull(full bool) {
 		v := anyCluster.Look(s.addresses, false)
 		return !slices.ContainsFunc([]int{1, 2, 3}, func(id int) bool {
 			st := v.Status(id)
-			return st == nil || st.Behaviour < book.SafeBehaviour || st.DisksFull != full
+			return st == nil || st.ClusterVersion < book.SafeVersion || st.DisksFull != full
 		})
 	})
 }

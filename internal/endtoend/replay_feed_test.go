@@ -152,7 +152,7 @@ func dayWithAuctions(d *inspect.DayWriter) {
 		}
 		apply(commands...)
 	}
-	apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
+	apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueVersion})
 	record(book.InstrumentRules{Name: m.InstrumentEntry(1).Name,
 		InstrumentLimits: book.InstrumentLimits{DynamicCorridor: 5, CallSeconds: 1}})
 	for n := range 9000 {

@@ -23,7 +23,7 @@ import (
 func keepCluster(t *testing.T, file string) {
 	d := newDurable(t).withOUCH(func(*config.Config) {})
 	d.startAll()
-	d.until("cluster version 15", func() bool { return d.status().Behaviour >= book.TurnsBehaviour })
+	d.until("cluster version 15", func() bool { return d.status().ClusterVersion >= book.TurnsVersion })
 	d.allServe()
 	d.exempt("P1", "P2")
 	round := func(n, orders int) {
@@ -168,7 +168,7 @@ func keepLastMember(t *testing.T, file string, takeOver bool) {
 	d.startAll()
 	d.until("all follow under cluster version 15", func() bool {
 		v := anyCluster.Look(d.addresses, false)
-		return v.Following() == 3 && v.AllServe() && v.Status(1).Behaviour >= book.TurnsBehaviour
+		return v.Following() == 3 && v.AllServe() && v.Status(1).ClusterVersion >= book.TurnsVersion
 	})
 	d.exempt("P1", "P2")
 	trade(voter, 1)

@@ -19,7 +19,7 @@ import (
 func keepRules13(t *testing.T, file string) {
 	d := newDurable(t)
 	d.startAll()
-	d.until("rules 13", func() bool { return d.status().Behaviour >= book.VenueBehaviour })
+	d.until("rules 13", func() bool { return d.status().ClusterVersion >= book.VenueVersion })
 	round := func(n, orders int) {
 		for _, command := range []string{
 			fmt.Sprint("deposit P1 USD 1000.5 --id round", n), fmt.Sprint("key add P1 --label round", n),

@@ -17,7 +17,7 @@ import (
 func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 	dir := startDemo(t, "--restart-after", "1h")
 	survey, f := waitFor(t, dir, func(s cluster.Survey) bool {
-		return s.Leader != 0 && s.Replicas[s.Leader-1].Status.Behaviour > 9
+		return s.Leader != 0 && s.Replicas[s.Leader-1].Status.ClusterVersion > 9
 	})
 	must := func(stdin string, args ...string) string {
 		t.Helper()

@@ -133,7 +133,7 @@ func (u *upgrading) finish() {
 		v := u.survey()
 		for id := range u.addresses {
 			st := v.Status(id)
-			if st == nil || st.Resting != orders || st.Behaviour != int(book.KnownBehaviour()) || len(st.ClusterID) != 16 {
+			if st == nil || st.Resting != orders || st.ClusterVersion != book.NewestVersion || len(st.ClusterID) != 16 {
 				return false
 			}
 		}

@@ -123,7 +123,7 @@ func (v *oldVenue) upgrade(between func()) {
 	}
 	v.until("the cluster version rises", func() bool {
 		survey := anyCluster.Look(v.addresses, false)
-		return survey.Leader != 0 && survey.Status(survey.Leader).Behaviour == int(book.KnownBehaviour())
+		return survey.Leader != 0 && survey.Status(survey.Leader).ClusterVersion == book.NewestVersion
 	})
 }
 

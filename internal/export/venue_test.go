@@ -63,7 +63,7 @@ func newVenue(t testing.TB, dir string) *venue { return newVenueWith(t, dir, sma
 const smallSegment = 256 << 10
 
 func newVenueWith(t testing.TB, dir string, segmentBytes int64) *venue {
-	v := &venue{t: t, dir: dir, market: book.NewMarket(testLimits), now: time.Date(2021, 3, 1, 14, 30, 0, 0, time.UTC)}
+	v := &venue{t: t, dir: dir, market: book.InitialMarket(testLimits), now: time.Date(2021, 3, 1, 14, 30, 0, 0, time.UTC)}
 	var err error
 	v.journal, err = journal.Open(dir, journal.Options{SegmentBytes: segmentBytes, RingBytes: 8 << 20})
 	must(t, err)

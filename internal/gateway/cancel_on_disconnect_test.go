@@ -97,7 +97,7 @@ func TestSettingsOfASessionThatDoNothing(t *testing.T) {
 
 // A report without an order would say that there is none.
 func TestOlderRulesRefuseAStatusThatTheyCannotGive(t *testing.T) {
-	v := openVenueUnder(t, book.RecordBehaviour, nil, func(*Config) {})
+	v := openVenueUnder(t, book.RecordVersion, nil, func(*Config) {})
 	a, copies := v.logon("CLIENT1"), v.logon("DROP")
 	a.send("D", "11=rests|1=ONE|"+restingBuy)
 	a.expect("150=0")

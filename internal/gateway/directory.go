@@ -102,9 +102,9 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 func (d *Directory) DescribedBy(m *book.Market) {
 	d.details.Store(m.Details())
 	d.day.Store(m.DayNumber())
-	d.webAccounts.Store(m.Behaviour() >= book.MakersBehaviour)
-	d.lastingStops.Store(m.Behaviour() > book.MakersBehaviour)
-	d.reducesOverRate.Store(m.Behaviour() >= book.MakersBehaviour)
+	d.webAccounts.Store(m.ClusterVersion() >= book.MakersVersion)
+	d.lastingStops.Store(m.ClusterVersion() > book.MakersVersion)
+	d.reducesOverRate.Store(m.ClusterVersion() >= book.MakersVersion)
 	d.hasStandbys.Store(HasStandbys(m) && d.cfg.Gateway.ServesAll())
 	if after, logs := m.TradeLogAfter(); logs {
 		d.tradeLogAfter.Store(&after)
@@ -236,7 +236,7 @@ func (c *Config) MissingSessions(m *book.Market, q []book.Command) []book.Comman
 		if number, known := m.SessionByName(name); known {
 			s := m.Session(number)
 			if s.Protocol != protocol || (s.Flags^flags)&book.SessionSettings == 0 ||
-				m.Behaviour() < book.SettingsBehaviour {
+				m.ClusterVersion() < book.SettingsVersion {
 				return
 			}
 		}

@@ -9,7 +9,7 @@ import (
 // A session that exists gets the settings of a changed configuration, once.
 func TestSettingsOfASessionChange(t *testing.T) {
 	cfg := testConfig()
-	m := book.NewMarket(book.Limits{Orders: 16, ClientIDs: 16, PriceNodes: 64, Instruments: 2, Participants: 4, Sessions: 8})
+	m := book.InitialMarket(book.Limits{Orders: 16, ClientIDs: 16, PriceNodes: 64, Instruments: 2, Participants: 4, Sessions: 8})
 	apply := func(commands []book.Command) {
 		for i := range commands {
 			m.Apply(&commands[i], nil)

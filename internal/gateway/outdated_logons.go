@@ -34,7 +34,7 @@ func (c *client) Stamp(logon *book.Command) {
 // admitLogon marks an outdated Logon command, so that the market drops it.
 func (e *Entry) admitLogon(c *book.Command) {
 	m, wall := e.on.Market(), e.on.Wall()
-	canDrop := m.Behaviour() >= book.IsolationBehaviour
+	canDrop := m.ClusterVersion() >= book.IsolationVersion
 	switch {
 	case canDrop && (e.accepted.outdate(c, wall) || isGivenUp(m, c)), e.continuesOldMarket(c):
 		c.Reason = book.LogonOutdated

@@ -54,7 +54,7 @@ func TestATicketEndsWithTheCredentialsOfItsLogon(t *testing.T) {
 
 func TestNoTicketIsGivenUnlessEachReplicaCanTakeIt(t *testing.T) {
 	for name, v := range map[string]*venue{
-		"a replica may be older": openVenueUnder(t, standbyBehaviour-1, nil, servesAll),
+		"a replica may be older": openVenueUnder(t, standbyVersion-1, nil, servesAll),
 		"only the leader serves": openVenue(t, nil, func(*Config) {}),
 	} {
 		if ticket := ticketOf(v); ticket != "" {

@@ -128,7 +128,7 @@ func openVenueUnder(t testing.TB, version byte, log *notes, change func(*Config)
 	if _, many := t.(*testing.B); many {
 		limits.Orders = 1 << 20
 	}
-	v := &venue{t: t, market: book.NewMarket(limits), requests: make(chan func(), 64), stopped: make(chan struct{}), awake: make(chan struct{}, 1)}
+	v := &venue{t: t, market: book.InitialMarket(limits), requests: make(chan func(), 64), stopped: make(chan struct{}), awake: make(chan struct{}, 1)}
 	start, slower := time.Now(), clockSlower
 	v.e = New(cfg, Exchange{
 		Log: logger, Reports: reports.New(keptReports), Monotonic: func() int64 { return int64(time.Since(start)/slower) + 1 + v.passed.Load() },

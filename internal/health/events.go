@@ -77,11 +77,11 @@ func sharedChanges(old, s *replicaapi.Status) (texts []string) {
 	if s.Leader != old.Leader {
 		texts = append(texts, describeNewLeader(old, s))
 	}
-	if old.Behaviour == 0 || old.Commands == 0 { // The market is being founded or loaded.
+	if old.ClusterVersion == 0 || old.Commands == 0 { // The market is being founded or loaded.
 		return texts
 	}
-	if s.Behaviour > old.Behaviour {
-		texts = append(texts, fmt.Sprintf("cluster version %d took effect", s.Behaviour))
+	if s.ClusterVersion > old.ClusterVersion {
+		texts = append(texts, fmt.Sprintf("cluster version %d took effect", s.ClusterVersion))
 	}
 	if s.Closed && !old.Closed {
 		texts = append(texts, "the trading day ended")

@@ -26,7 +26,7 @@ type answers = []ReplicaStatus
 func healthy(voters int) (all answers) {
 	for id := 1; id <= voters; id++ {
 		all = append(all, ReplicaStatus{ID: id, Status: &replicaapi.Status{ID: id, Role: "follower", Leader: 1,
-			Voter: true, Majority: true, Serving: true, Behaviour: 1, Commands: 1,
+			Voter: true, Majority: true, Serving: true, ClusterVersion: 1, Commands: 1,
 			Phases: replicaapi.PhasesStatus{Instruments: map[string]int{"continuous": 1, "halted": 1}}}})
 	}
 	all[0].Status.Role = "leader"

@@ -11,7 +11,7 @@ func printVersions(out *report, s Survey) {
 	programs, inEffect, newest := map[int]string{}, 0, 0
 	for id, st := range s.Answers() {
 		programs[id] = st.Build.String()
-		inEffect, newest = max(inEffect, st.Behaviour), max(newest, st.Build.Behaviour)
+		inEffect, newest = max(inEffect, st.ClusterVersion), max(newest, st.Build.ClusterVersion)
 	}
 	lines := release.Members(programs)
 	for _, line := range lines {

@@ -7,13 +7,13 @@ import (
 )
 
 func TestStatusNamesTheProgramOfEachMember(t *testing.T) {
-	newer := replicaapi.Build{Version: "1.1.0", Revision: "0123456789abcdef", Modified: true, Behaviour: 15}
-	older := replicaapi.Build{Version: "1.0.0", Revision: "fedcba9876543210", Behaviour: 14}
+	newer := replicaapi.Build{Version: "1.1.0", Revision: "0123456789abcdef", Modified: true, ClusterVersion: 15}
+	older := replicaapi.Build{Version: "1.0.0", Revision: "fedcba9876543210", ClusterVersion: 14}
 	var out report
 	printVersions(&out, Survey{Replicas: []ReplicaStatus{
-		{ID: 1, Status: &replicaapi.Status{Build: newer, Behaviour: 14}},
-		{ID: 2, Status: &replicaapi.Status{Build: older, Behaviour: 14}},
-		{ID: 3, Status: &replicaapi.Status{Build: newer, Behaviour: 14}},
+		{ID: 1, Status: &replicaapi.Status{Build: newer, ClusterVersion: 14}},
+		{ID: 2, Status: &replicaapi.Status{Build: older, ClusterVersion: 14}},
+		{ID: 3, Status: &replicaapi.Status{Build: newer, ClusterVersion: 14}},
 		{ID: 4},
 	}})
 	const want = `version 1.1.0 (commit 0123456789ab with changes): replicas 1, 3

@@ -27,7 +27,7 @@ func Summary(s Survey) []Line {
 	fmt.Fprintf(out, "leader: replica %d; state hashes of %d replicas are equal at command %d\n",
 		s.Leader, len(s.Hashes), s.CommonIndex)
 	fmt.Fprintf(out, "%s; feed session %s; version %s; cluster version: %d\n",
-		market, leader.FeedSession, leader.Build.Version, leader.Behaviour)
+		market, leader.FeedSession, leader.Build.Version, leader.ClusterVersion)
 	printReport(out, s, false)
 	if s.Held() != nil || slices.ContainsFunc(out.lines, func(l Line) bool { return l.Level == Alarm }) {
 		return nil

@@ -39,7 +39,7 @@ func TestTheSummaryHasWarningsAndWhatIsUnusual(t *testing.T) {
 		"no trading day is open": func(st *replicaapi.Status) { st.Closed = true },
 		"1 halted":               func(st *replicaapi.Status) { st.Phases.Instruments["halted"] = 1 },
 		"): replicas 2, 3":       func(st *replicaapi.Status) { st.Build.Version = "1.4.0" },
-		"2 takes effect when":    func(st *replicaapi.Status) { st.Build.Behaviour = 2 },
+		"2 takes effect when":    func(st *replicaapi.Status) { st.Build.ClusterVersion = 2 },
 		"logins that stay valid": func(st *replicaapi.Status) { st.Reference.Unfiled = 1 },
 	} {
 		s := detailedSurvey()

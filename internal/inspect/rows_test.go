@@ -12,7 +12,7 @@ import (
 )
 
 func TestARecordHasOneReadableRow(t *testing.T) {
-	m := book.NewMarket(book.Limits{Orders: 16, ClientIDs: 64})
+	m := book.InitialMarket(book.Limits{Orders: 16, ClientIDs: 64})
 	m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, nil)
 	parts, _ := m.AppendRecord(nil, book.Listing{Symbol: "GHI", Tick: 100, Lot: 1}, 1)
 	long, _ := m.AppendRecord(nil, book.Listing{Symbol: strings.Repeat("X", 200), Tick: 1}, 2)
@@ -50,7 +50,7 @@ func TestRecordsAreShownWithoutSecrets(t *testing.T) {
 		book.TradeCancel{Match: 7, Qty: 5}:           `correct trade 7: qty 5`,
 		book.Note{Name: "session A>B", Text: secret}: `note on "session A>B"`,
 	} {
-		m := book.NewMarket(book.Limits{})
+		m := book.InitialMarket(book.Limits{})
 		m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, nil)
 		parts, err := m.AppendRecord(nil, record, 0)
 		var rows []string

@@ -77,7 +77,7 @@ func keyOf(n int) book.APIKey {
 
 func newVenue(t testing.TB, cfg config.Config, segmentBytes int64) *venue {
 	v := &venue{t: t, dir: t.TempDir(), limits: cfg.BookLimits(), now: time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC)}
-	v.market = book.NewMarket(v.limits)
+	v.market = book.InitialMarket(v.limits)
 	var err error
 	v.journal, err = journal.Open(v.dir, journal.Options{SegmentBytes: segmentBytes, RingBytes: 8 << 20, Manual: true})
 	must(t, err)

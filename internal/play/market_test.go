@@ -48,7 +48,7 @@ func clientID(text string) (id book.ClientID) {
 }
 
 func newMarket(t *testing.T) *market {
-	m := &market{t: t, speed: 1e6, reports: map[uint16][]book.Event{}, book: book.NewMarket(book.Limits{
+	m := &market{t: t, speed: 1e6, reports: map[uint16][]book.Event{}, book: book.InitialMarket(book.Limits{
 		Orders: 10_000, ClientIDs: 40_000, PriceNodes: 2000, Instruments: 1, Participants: 2, Sessions: 3, Channels: 1,
 		MaxQty: 1 << 30})}
 	m.apply(book.Command{Kind: book.ListInstrument, ClientID: clientID(share.Symbol), Price: share.Tick,

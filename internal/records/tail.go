@@ -86,7 +86,7 @@ func (t *Tail) load(r *Reader, b *base) (err error) {
 	if m != nil && limits == t.limits {
 		m = m.Renewed()
 	} else {
-		m = book.NewMarket(limits)
+		m = book.InitialMarket(limits)
 	}
 	t.limits, t.at = limits, b.at
 	t.replay = replay{Reader: r, Visitor: Visitor{Step: t.Step}, to: math.MaxInt64}

@@ -107,7 +107,7 @@ func newEmptyVenue(t testing.TB, replicas int, segmentBytes int64) *venue {
 	v.limits.Instruments, v.limits.Participants, v.limits.Sessions = 64, 64, 64
 	v.limits.EarlierInstruments, v.limits.EarlierParticipants = 64, 64
 	v.limits.PriceNodes, v.limits.Earlier.PriceNodes = 2000, 2000
-	v.market = book.NewMarket(v.limits)
+	v.market = book.InitialMarket(v.limits)
 	for range replicas {
 		r := &member{venue: v, dir: scratch(t), diskSize: 1 << 40, policy: Policy{Days: 30, MaxBytes: 64 << 30, KeepFree: 2 << 30}}
 		r.options = journal.Options{SegmentBytes: segmentBytes, RingBytes: 8 << 20, Manual: true, Disk: journal.ReservingDisk()}

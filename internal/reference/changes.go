@@ -156,11 +156,11 @@ func (s *State) Differences(d *Data) []Change {
 			if equal(c.From, c.To) {
 				continue
 			}
-			if s.Behaviour < book.VenueBehaviour && c.Problem == nil && (c.Kind == Calendar || c.To.hasRules()) {
+			if s.ClusterVersion < book.VenueVersion && c.Problem == nil && (c.Kind == Calendar || c.To.hasRules()) {
 				c.Problem = fmt.Errorf("%v: %w", c.Key, errRulesTooOld)
 			}
 			c.Problem = cmp.Or(c.Problem, s.checkStorable(c.To))
-			if s.Behaviour < book.IsolationBehaviour && c.Problem == nil && c.To.needsMoneyRules() {
+			if s.ClusterVersion < book.IsolationVersion && c.Problem == nil && c.To.needsMoneyRules() {
 				c.Problem = fmt.Errorf("%v: %w", c.Key, errMoneyTooOld)
 			}
 			changes = append(changes, c)
@@ -178,7 +178,7 @@ func (s *State) listed(stays func(*Entry) bool) *listing.Set {
 		}
 	}
 	set := listing.NewSet(s.currency, terms)
-	set.FineFees = s.Behaviour >= book.TurnsBehaviour
+	set.FineFees = s.ClusterVersion >= book.TurnsVersion
 	return set
 }
 

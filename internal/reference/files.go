@@ -21,7 +21,7 @@ type File struct {
 // only while it has unfinished work.
 func Founded(m *book.Market) bool {
 	isNew := m.Phase() == 0 || m.Phase() == book.StartOfMessages && m.Unfinished() == 0
-	return m.Behaviour() >= book.ReferenceBehaviour && !isNew
+	return m.ClusterVersion() >= book.ReferenceVersion && !isNew
 }
 
 // TakesFile reports whether the leader's file is to bootstrap the market now. A market that has
@@ -86,18 +86,18 @@ func (f *following) possible(e *Entry) bool {
 	} else if name, follows := e.Settings["calendar"]; follows {
 		return exists(Key{Calendar, name})
 	}
-	return e.Kind != Calendar || f.Behaviour >= book.VenueBehaviour
+	return e.Kind != Calendar || f.ClusterVersion >= book.VenueVersion
 }
 
 // hasRulesFor tells whether the behaviour in force takes the rules of an entry.
 func (f *following) hasRulesFor(e *Entry) bool {
 	if e.hasWholeCapacity() {
-		return f.Behaviour >= wholeCapacityBehaviour
+		return f.ClusterVersion >= wholeCapacityVersion
 	}
 	if e.isOmnibus() {
-		return f.Behaviour >= book.MakersBehaviour
+		return f.ClusterVersion >= book.MakersVersion
 	}
-	return f.Behaviour >= book.IsolationBehaviour || f.Behaviour >= book.VenueBehaviour && !e.hasMoney()
+	return f.ClusterVersion >= book.IsolationVersion || f.ClusterVersion >= book.VenueVersion && !e.hasMoney()
 }
 
 // addRules gives an entry its first rules. It may have been added under an older behaviour, or by
@@ -120,7 +120,7 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 		return
 	}
 	to, err := resolve(listed, wanted)
-	if err != nil || f.Behaviour < book.IsolationBehaviour && to.needsMoneyRules() {
+	if err != nil || f.ClusterVersion < book.IsolationVersion && to.needsMoneyRules() {
 		return
 	}
 	c := Change{Key: to.Key, To: to}

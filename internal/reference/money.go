@@ -13,11 +13,11 @@ import (
 )
 
 // An instrument's fees and a participant's exceptions are among the entry's rules (rules.go). The
-// book takes them in a further record, and only from book.IsolationBehaviour on.
+// book takes them in a further record, and only from book.IsolationVersion on.
 
 // errMoneyTooOld is the Problem of a change of them that the behaviour in force cannot make.
 var errMoneyTooOld = fmt.Errorf("fees, min_value, without_cover and negative decimals need cluster version %d (`behaviour`) on all replicas; "+
-	"try again when exchange status shows it", book.IsolationBehaviour)
+	"try again when exchange status shows it", book.IsolationVersion)
 
 // money returns that record, without the market's currency; nil: the entry's kind has none.
 func (e *Entry) money() book.Record {
@@ -35,7 +35,7 @@ func (e *Entry) money() book.Record {
 
 func (e *Entry) hasMoney() bool { return e.money() != Blank(e.Key).money() }
 
-// needsMoneyRules reports whether only book.IsolationBehaviour has all that the entry says.
+// needsMoneyRules reports whether only book.IsolationVersion has all that the entry says.
 func (e *Entry) needsMoneyRules() bool {
 	return e.hasMoney() || e.terms.MinValue != 0 || e.terms.Decimals.Negative()
 }
@@ -114,7 +114,7 @@ func (s *State) Understand(e *Entry) (_ *Entry, err error) {
 	if s.held.assets == nil {
 		s.held.assets = s.assets(func(*Entry) bool { return true })
 	}
-	if s.Behaviour >= book.IsolationBehaviour {
+	if s.ClusterVersion >= book.IsolationVersion {
 		written.Spec = written.WithLargeUnits()
 	}
 	written.Spec, err = s.held.assets.Understand(written.Spec)
@@ -206,7 +206,7 @@ func (s *State) FeeWarnings(changes []Change) (all []string) {
 			if r.FeesTo != "" && unit != fine {
 				all = append(all, fmt.Sprintf("%v: its fees are rounded up to %s, so a small trade pays more than "+
 					"its rate; from cluster version %d on, a new listing rounds to %s",
-					c.Key, unit, book.TurnsBehaviour, fine))
+					c.Key, unit, book.TurnsVersion, fine))
 			}
 		case book.ParticipantTerms:
 			if (r.OwnMaker || r.OwnTaker) && !charges {

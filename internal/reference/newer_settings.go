@@ -6,8 +6,8 @@ import (
 	"exchange/book"
 )
 
-// wholeCapacityBehaviour is the first cluster version with the setting whole_capacity.
-const wholeCapacityBehaviour = 17
+// wholeCapacityVersion is the first cluster version with the setting whole_capacity.
+const wholeCapacityVersion = 17
 
 // hasWholeCapacity reports whether the entry is a participant without shares. The entry may be nil.
 func (e *Entry) hasWholeCapacity() bool { return e != nil && e.Settings["whole_capacity"] != "" }
@@ -18,17 +18,17 @@ func (s *State) checkStorable(e *Entry) error {
 	if err := s.checkOmnibus(e); err != nil {
 		return err
 	}
-	if e.hasWholeCapacity() && s.Behaviour < wholeCapacityBehaviour {
+	if e.hasWholeCapacity() && s.ClusterVersion < wholeCapacityVersion {
 		return fmt.Errorf("%v: whole_capacity needs cluster version %d (`behaviour`) on all replicas; try again when "+
-			"exchange status shows it", e.Key, wholeCapacityBehaviour)
+			"exchange status shows it", e.Key, wholeCapacityVersion)
 	}
-	if e == nil || s.Behaviour >= book.IsolationBehaviour {
+	if e == nil || s.ClusterVersion >= book.IsolationVersion {
 		return nil
 	}
 	if key := map[Kind]string{Operator: "role", Session: "dictionary"}[e.Kind]; e.Settings[key] != "" {
 		return fmt.Errorf("%v: %s needs cluster version %d (`behaviour`) on all replicas; try again when exchange "+
 			"status shows it",
-			e.Key, key, book.IsolationBehaviour)
+			e.Key, key, book.IsolationVersion)
 	}
 	return nil
 }

@@ -15,9 +15,9 @@ func (s *State) checkOmnibus(e *Entry) error {
 	switch {
 	case e == nil || e.isOmnibus() == s.Entry(e.Key).isOmnibus():
 		return nil
-	case s.Behaviour < book.MakersBehaviour:
+	case s.ClusterVersion < book.MakersVersion:
 		return fmt.Errorf("%v: omnibus needs cluster version %d (`behaviour`) on all replicas; try again when exchange "+
-			"status shows it", e.Key, book.MakersBehaviour)
+			"status shows it", e.Key, book.MakersVersion)
 	case s.held.trading[e.Name]:
 		return fmt.Errorf("%v: %v", e.Key, book.OmnibusWithOrders)
 	}

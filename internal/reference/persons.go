@@ -18,7 +18,7 @@ func (s *State) reusesName(c *Change) bool {
 // SameCustomer makes a change that adds a participant bring the removed one back.
 func (s *State) SameCustomer(c *Change) {
 	c.sameCustomer = true
-	c.saysSame = s.Behaviour >= book.TurnsBehaviour // older rules always bring it back
+	c.saysSame = s.ClusterVersion >= book.TurnsVersion // older rules always bring it back
 }
 
 // checkPerson refuses to give a new person what a removed participant has had, and to bring back a
@@ -34,9 +34,9 @@ func (s *State) checkPerson(c *Change) error {
 	case s.held.balances[c.Name]:
 		return fmt.Errorf("%v was removed, and still has balances. %s. For a new customer, choose another name, "+
 			"or withdraw or transfer those balances first", c.Key, same)
-	case s.Behaviour < book.TurnsBehaviour:
+	case s.ClusterVersion < book.TurnsVersion:
 		return fmt.Errorf("%v was removed, and below cluster version %d a new customer would see its history. "+
-			"%s. Otherwise choose another name", c.Key, book.TurnsBehaviour, same)
+			"%s. Otherwise choose another name", c.Key, book.TurnsVersion, same)
 	}
 	return nil
 }

@@ -14,8 +14,8 @@ type State struct {
 	*Data
 	// Revision is the market's when the reading began.
 	Revision uint64
-	// Behaviour is the version of the rules in force.
-	Behaviour int
+	// ClusterVersion is the version of the rules in force.
+	ClusterVersion int
 	// Managed is false while the rules in force are too old for reference data.
 	Managed bool
 	// Opened is false until the market has opened for the first time today.
@@ -90,8 +90,8 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 	var c copied
 	var only selection
 	err := look(func(m *book.Market) {
-		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
-		s.Behaviour, c.calendars = m.Behaviour(), m.Calendars()
+		s.Revision, s.Managed = m.ReferenceRevision(), m.ClusterVersion() >= book.ReferenceVersion
+		s.ClusterVersion, c.calendars = m.ClusterVersion(), m.Calendars()
 		s.Opened = m.Phase() != 0 && m.Phase() != book.StartOfMessages
 		s.founded = Founded(m)
 		if part != nil {

@@ -153,7 +153,7 @@ func (c *Client) ChangeMembers(ctx context.Context, addresses map[int]string, o 
 		if err != nil {
 			return nil, err
 		}
-		knowsSender := status.Build.Behaviour >= book.MakersBehaviour
+		knowsSender := status.Build.ClusterVersion >= book.MakersVersion
 		if knowsSender && c.meant.sender != 0 && o.Takes(admin.FileKey) { // an older leader refuses the key
 			query = maps.Clone(query)
 			query.Set(membership.SenderKey, strconv.Itoa(c.meant.sender))

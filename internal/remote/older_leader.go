@@ -25,7 +25,7 @@ var (
 func requestFor(leader *replicaapi.Status, o *admin.Operation, request url.Values) (url.Values, error) {
 	unchecked := slices.Contains(uncheckedByOlderLeaders, o.Name)
 	differs := unchecked || slices.Contains(unaskedByOlderLeaders, o.Name)
-	if !differs || leader.Build.Behaviour >= book.SafeBehaviour {
+	if !differs || leader.Build.ClusterVersion >= book.SafeVersion {
 		return request, nil
 	}
 	if unchecked && request.Get(admin.YesKey) != "true" && request.Get("dry_run") != "true" {

@@ -12,8 +12,8 @@ import (
 )
 
 func TestAnOlderLeaderDestroysNothingWithoutAYes(t *testing.T) {
-	older := &replicaapi.Status{Build: replicaapi.Build{Behaviour: book.SafeBehaviour - 1}}
-	newer := &replicaapi.Status{Build: replicaapi.Build{Behaviour: book.SafeBehaviour}}
+	older := &replicaapi.Status{Build: replicaapi.Build{ClusterVersion: book.SafeVersion - 1}}
+	newer := &replicaapi.Status{Build: replicaapi.Build{ClusterVersion: book.SafeVersion}}
 	yes := url.Values{admin.YesKey: {"true"}}
 	for _, route := range []string{"end-day", "trade/correct", "member/remove", "member/move"} {
 		o := admin.At("/v1/" + route)

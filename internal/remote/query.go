@@ -194,13 +194,13 @@ func (s Survey) Following() (n int) {
 func (s *Survey) AllServe() bool {
 	rules, able := 0, 0
 	for _, st := range s.Answers() {
-		rules = max(rules, st.Behaviour)
-		if st.Build.Behaviour >= book.GatewayBehaviour {
+		rules = max(rules, st.ClusterVersion)
+		if st.Build.ClusterVersion >= book.GatewayVersion {
 			able++
 		}
 	}
 	for _, st := range s.Answers() {
-		if st.ServeWhy != "" && (rules >= book.GatewayBehaviour || able == len(s.Replicas)) {
+		if st.ServeWhy != "" && (rules >= book.GatewayVersion || able == len(s.Replicas)) {
 			return false
 		}
 	}

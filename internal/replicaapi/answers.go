@@ -13,9 +13,9 @@ type StateHash struct {
 	Cluster string `json:"cluster"`
 	Index   uint64 `json:"index"` // of the command
 	Hash    string `json:"hash"`
-	// Behaviour is the newest rules version that the replica's program knows; 0: it knows only the
-	// first one.
-	Behaviour int `json:"behaviour"`
+	// ClusterVersion is the newest rules version that the replica's program knows; 0: it knows only
+	// the first one.
+	ClusterVersion int `json:"behaviour"`
 	// Wall is the replica's time of day, ns since the Unix epoch; 0: an older program.
 	Wall int64 `json:"wall_ns"`
 	// Kept is that of ClockStatus.

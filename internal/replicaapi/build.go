@@ -18,8 +18,8 @@ type Build struct {
 	Modified bool   `json:"modified,omitempty"` // the source had changes that were not committed
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
-	// Behaviour is the newest rules version that the program knows.
-	Behaviour int `json:"behaviour"`
+	// ClusterVersion is the newest rules version that the program knows.
+	ClusterVersion int `json:"behaviour"`
 }
 
 // String names the version and the commit.
@@ -31,6 +31,6 @@ func ThisBuild() Build { return thisBuild() }
 var thisBuild = sync.OnceValue(func() Build {
 	return Build{
 		Version: Version, Revision: release.Built().Revision, Modified: release.Built().Changed,
-		Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Behaviour: int(book.KnownBehaviour()),
+		Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, ClusterVersion: book.NewestVersion,
 	}
 })

@@ -66,7 +66,7 @@ type Status struct {
 	LogUsed      uint64 `json:"log_used_bytes"`
 	Chain        uint32 `json:"chain"` // of the applied entries
 
-	Behaviour int `json:"behaviour"` // version of the state machine's rules in force
+	ClusterVersion int `json:"behaviour"` // version of the state machine's rules in force
 	// StoredIndex is the last entry on this replica's disk, ReleasedIndex the last one whose
 	// reports and feed messages may leave it. Held says why later ones may not; empty: they do not
 	// wait for longer than usual.

@@ -26,7 +26,7 @@ func (p *Plan) Hash() string {
 }
 
 // AppendChanges appends the commands that make the market's schedule equal to the plan. It returns
-// book.ErrBehaviour if the rules in force have no schedule.
+// book.ErrVersionTooLow if the rules in force have no schedule.
 func (p *Plan) AppendChanges(q []book.Command, m *book.Market) (_ []book.Command, err error) {
 	if inForce, _, decided := m.Schedule(); !decided || inForce != p.Schedule {
 		q, err = m.AppendRecord(q, p.Schedule, 0)

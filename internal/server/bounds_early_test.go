@@ -17,7 +17,7 @@ import (
 func TestReplayOfOrdersBeforeTheBounds(t *testing.T) {
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 100, 1000
-	m := book.NewMarket(cfg.BookLimits())
+	m := book.InitialMarket(cfg.BookLimits())
 	journal := append(leader.AppendStart(&cfg, m, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30})
 	for i := range journal {
 		m.Apply(&journal[i], nil)

@@ -119,8 +119,8 @@ func (r *Replica) logDurability(durability string) {
 		Msg("the durability in effect has changed")
 }
 
-// BehaviourVersion returns the cluster version under which the next entry is applied.
-func (r *Replica) BehaviourVersion() uint32 { return uint32(r.market.Behaviour()) }
+// ClusterVersion returns the cluster version under which the next entry is applied.
+func (r *Replica) ClusterVersion() uint32 { return uint32(r.market.ClusterVersion()) }
 
 // stateTaken is called when this replica has copied the state of another replica, or has failed to.
 // It logs the result, and starts the feed if the copy succeeded. It stops a non-voter whose

@@ -205,7 +205,7 @@ func TestFiguresSpanDaysAndReplicas(t *testing.T) { figuresSpanDays(t) }
 // day. The day on which the version is raised counts in full, even on a replica that loaded such an
 // older snapshot on that day.
 func TestFiguresOfAnUpgrade(t *testing.T) {
-	d := openTradingDays(t, book.FiguresBehaviour-1)
+	d := openTradingDays(t, book.FiguresVersion-1)
 	d.trade(1, 1000)
 	d.newDay(time.Hour)
 	d.trade(20, 1001)
@@ -213,7 +213,7 @@ func TestFiguresOfAnUpgrade(t *testing.T) {
 		t.Error("an older program cannot read the state")
 	}
 	d.load(bareReplica(d.cfg), d.state)
-	d.give(book.Command{Kind: book.RaiseBehaviour, Code: book.FiguresBehaviour})
+	d.give(book.Command{Kind: book.RaiseBehaviour, Code: book.FiguresVersion})
 	d.trade(300, 1002)
 	d.newDay(time.Hour)
 	d.expect("stats", `{"open":"10.01","high":"10.02","low":"10.01","last":"10.02","volume":"320","volume_30day":"320"}`)
@@ -223,7 +223,7 @@ func TestFiguresOfAnUpgrade(t *testing.T) {
 // with KEEP_FIGURES=1 to write that file.
 func TestStoredFigures(t *testing.T) {
 	const path = "testdata/figures-01"
-	d := openTradingDays(t, book.FiguresBehaviour)
+	d := openTradingDays(t, book.FiguresVersion)
 	if os.Getenv("KEEP_FIGURES") != "" {
 		d.trade(7, 1000)
 		d.newDay(time.Hour)
@@ -254,7 +254,7 @@ func (d *tradingDays) cancelTrade(c book.TradeCancel) {
 // last 1,000 trades. That must hold on a replica that applied the cancel, on a replica that was
 // down meanwhile, on a new replica, and on the next day.
 func TestACancelledTradeLeavesTheFigures(t *testing.T) {
-	d := openTradingDays(t, book.VenueBehaviour)
+	d := openTradingDays(t, book.VenueVersion)
 	away := bareReplica(d.cfg)
 	d.trade(7, 9900)
 	d.trade(5, 500)
@@ -285,7 +285,7 @@ func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 // KEEP_CANCELS=1 to write that file.
 func TestStoredCancels(t *testing.T) {
 	const path = "testdata/cancels-01"
-	d := openTradingDays(t, book.VenueBehaviour)
+	d := openTradingDays(t, book.VenueVersion)
 	d.trade(7, 9900)
 	d.trade(5, 1010)
 	d.cancelTrade(book.TradeCancel{Match: 1})
@@ -305,7 +305,7 @@ func TestStoredCancels(t *testing.T) {
 }
 
 func TestOlderRulesStoreNoCancels(t *testing.T) {
-	d := openTradingDays(t, book.VenueBehaviour-1)
+	d := openTradingDays(t, book.VenueVersion-1)
 	d.trade(1, 1000)
 	if state, _ := io.ReadAll(d.state("")); bytes.Contains(state, []byte("EXCANC01")) {
 		t.Error("an older program cannot read the state")

@@ -8,9 +8,9 @@ import "exchange/book"
 // operators' commands get no mark.
 
 // followDisks decides whether this replica refuses new orders when it leads. Programs that do not
-// know book.SafeBehaviour do not know the reason either.
+// know book.SafeVersion do not know the reason either.
 func (r *Replica) followDisks() {
-	full := r.peers.DisksFull() && r.market.Behaviour() >= book.SafeBehaviour
+	full := r.peers.DisksFull() && r.market.ClusterVersion() >= book.SafeVersion
 	if full && !r.disksFull {
 		r.log.Error().Msg("too few voters have records.keep_free_bytes free, so new orders are refused; " +
 			"free the journals' disks, or move days elsewhere (exchange records move -c FILE --to DIR)")

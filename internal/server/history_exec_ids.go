@@ -84,7 +84,7 @@ func (r *Replica) followsTakeOver() bool {
 // the background.
 //
 // After a restore, the market must skip the ids that the lost commands may have used. The mark of a
-// restore does that only from the cluster version book.TurnsBehaviour on. In earlier versions, only
+// restore does that only from the cluster version book.TurnsVersion on. In earlier versions, only
 // the mark of a takeover does. So if the backup has an earlier version, the leader tries to raise
 // the version before it proposes the mark.
 func (r *Replica) awaitsVersionsForMark() bool {
@@ -99,12 +99,12 @@ func (r *Replica) awaitsVersionsForMark() bool {
 }
 
 // mayRaiseForMark reports whether the leader should try to raise the cluster version to
-// book.TurnsBehaviour before it records a restore or a recovery in the log. Only from that version
+// book.TurnsVersion before it records a restore or a recovery in the log. Only from that version
 // on does the recording command (the history mark) skip the ids that lost commands may have used.
 // The result is false for a market without commands, because a new market chooses its version when
 // it starts.
 func (r *Replica) mayRaiseForMark() bool {
-	return r.peers != nil && r.market.Index() > 0 && r.market.Behaviour() < book.TurnsBehaviour
+	return r.peers != nil && r.market.Index() > 0 && r.market.ClusterVersion() < book.TurnsVersion
 }
 
 // missingHistoryMark returns the commands that a new leader must propose first after a restore, a
@@ -124,14 +124,14 @@ func (r *Replica) missingHistoryMark() []book.Command {
 		mark = book.AsTakeOver(mark)
 	}
 	switch {
-	case known >= book.TurnsBehaviour:
-		return append(r.raiseTo(book.TurnsBehaviour), mark)
+	case known >= book.TurnsVersion:
+		return append(r.raiseTo(book.TurnsVersion), mark)
 	case takesOver:
 		// The mark of a takeover needs this cluster version. The other members need not be asked,
 		// because every release that can do a takeover supports it.
-		return append(r.raiseTo(book.IsolationBehaviour), mark)
-	case r.mayRaiseForMark() && max(known, r.market.Behaviour()) == book.IsolationBehaviour:
-		return append(r.raiseTo(book.IsolationBehaviour), r.markLikeTakeOver(mark)...)
+		return append(r.raiseTo(book.IsolationVersion), mark)
+	case r.mayRaiseForMark() && max(known, r.market.ClusterVersion()) == book.IsolationVersion:
+		return append(r.raiseTo(book.IsolationVersion), r.markLikeTakeOver(mark)...)
 	}
 	return []book.Command{mark}
 }
@@ -139,7 +139,7 @@ func (r *Replica) missingHistoryMark() []book.Command {
 // raiseTo returns the command that raises the cluster version to the given version. It returns nil
 // if the market already has that version or a newer one.
 func (r *Replica) raiseTo(rules int) []book.Command {
-	if r.market.Behaviour() >= rules {
+	if r.market.ClusterVersion() >= rules {
 		return nil
 	}
 	session := book.MakeClientID(r.outbox.FeedSession())
@@ -147,7 +147,7 @@ func (r *Replica) raiseTo(rules int) []book.Command {
 }
 
 // markLikeTakeOver returns the commands that record a restore in the log, if a member may still run
-// a release without the cluster version book.TurnsBehaviour. After a restore, the market must skip
+// a release without the cluster version book.TurnsVersion. After a restore, the market must skip
 // the ids that the lost commands may have used. In such a release, only the command that records a
 // takeover does that, so the result uses that command. The commands after it make up for two side
 // effects:

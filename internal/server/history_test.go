@@ -102,10 +102,10 @@ func TestARestoreSkipsIDsUnderThePreviousRules(t *testing.T) {
 			r.Apply(commands[i].AppendTo(nil))
 		}
 	}
-	apply(r.raiseTo(book.IsolationBehaviour))
+	apply(r.raiseTo(book.IsolationVersion))
 	apply(r.markLikeTakeOver(state.MarkCommand(uint64(taggedHistory.UnixNano()))))
-	if book.LastOrderID(r.market) < 1<<36 || !r.market.Halted() || r.market.Behaviour() != book.IsolationBehaviour {
-		t.Errorf("order id %d, halted: %v, rules %d", book.LastOrderID(r.market), r.market.Halted(), r.market.Behaviour())
+	if book.LastOrderID(r.market) < 1<<36 || !r.market.Halted() || r.market.ClusterVersion() != book.IsolationVersion {
+		t.Errorf("order id %d, halted: %v, rules %d", book.LastOrderID(r.market), r.market.Halted(), r.market.ClusterVersion())
 	}
 	if all := r.market.Actions(nil); len(all) != 1 || all[0].Verb != "new-history" {
 		t.Errorf("the audit log: %+v", all)
@@ -122,7 +122,7 @@ func TestAMarketIsHaltedAfterARestore(t *testing.T) {
 		}
 	}
 	apply(book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
-	apply(r.raiseTo(book.TurnsBehaviour)...)
+	apply(r.raiseTo(book.TurnsVersion)...)
 	mark := []book.Command{state.MarkCommand(uint64(taggedHistory.UnixNano()))}
 	apply(r.haltAfterLoss(mark)[0])
 	apply(r.haltAfterLoss(nil)...)

@@ -32,7 +32,7 @@ func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
 	for id := 2; id <= 3; id++ {
 		r.peers.Learn(id, answerOf(r, r.cfg), time.Now())
 	}
-	if known := r.peers.KnownByAll(); known != int(book.KnownBehaviour()) {
+	if known := r.peers.KnownByAll(); known != book.NewestVersion {
 		t.Fatalf("all know version %d", known)
 	}
 	r.notice(consensus.Event{Kind: consensus.PeerDied, Peer: 2})
@@ -54,14 +54,14 @@ func checkRulesAfterAChange(t *testing.T) error {
 	s.Learn(2, answerOf(r, r.cfg), time.Now())
 	before := s.KnownByAll()
 	r.members.status.Store(&replicaapi.MemberStatus{Version: 1})
-	if before != 0 || s.KnownByAll() != book.ReferenceBehaviour {
+	if before != 0 || s.KnownByAll() != book.ReferenceVersion {
 		return fmt.Errorf("all know version %d of the rules, and after a change of members %d", before, s.KnownByAll())
 	}
 	return nil
 }
 
 // A host that joins the cluster learns the client sessions only from the replicated state, which
-// has them from cluster version book.ReferenceBehaviour on. So once the members have changed, the
+// has them from cluster version book.ReferenceVersion on. So once the members have changed, the
 // cluster must be able to reach that version, even if one member never reports which versions it
 // supports.
 func TestAChangeOfMembersRaisesTheRules(t *testing.T) {

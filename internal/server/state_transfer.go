@@ -72,7 +72,7 @@ func (r *Replica) Stage() replica.Staged {
 		// in the state that is being loaded.
 		Restored: r.operators.follow, Applied: r.followStaged}
 	if r.placeholder == nil && r.market.Index() == 0 {
-		r.placeholder = book.NewMarket(book.Limits{})
+		r.placeholder = book.InitialMarket(book.Limits{})
 		o.Spare = r.market
 		r.market = r.placeholder
 		r.entry.Directory().DescribedBy(r.market)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestOneWarningComesBeforeAFirmIsRefused(t *testing.T) {
-	m, firm := book.NewMarket(book.Limits{Orders: 100, ClientIDs: 1000, PriceNodes: 100}), book.MakeClientID("FIRM")
+	m, firm := book.InitialMarket(book.Limits{Orders: 100, ClientIDs: 1000, PriceNodes: 100}), book.MakeClientID("FIRM")
 	for _, c := range []book.Command{
 		{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()},
 		{Kind: book.ListInstrument, ClientID: book.MakeClientID("ABC"), Price: 100, Qty: 1},

@@ -54,7 +54,7 @@ func TestOnlyChangedAmountsAreFormatted(t *testing.T) {
 }
 
 func TestAFreshStatusCountsPhasesOnlyAfterAPossibleChange(t *testing.T) {
-	m := book.NewMarket(book.Limits{Orders: 8, ClientIDs: 8, PriceNodes: 100, Instruments: 1, Participants: 1, Sessions: 1})
+	m := book.InitialMarket(book.Limits{Orders: 8, ClientIDs: 8, PriceNodes: 100, Instruments: 1, Participants: 1, Sessions: 1})
 	m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), ClientID: book.MakeClientID("DAY1")}, nil)
 	var c countedPhases
 	counts := func(commands ...book.Command) bool {

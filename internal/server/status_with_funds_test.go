@@ -87,7 +87,7 @@ func runSingleReplica(t *testing.T) *Replica {
 	})
 	testnet.Until(t, func() bool {
 		status := r.status.Load()
-		return status != nil && status.Serving && status.Behaviour == int(book.KnownBehaviour())
+		return status != nil && status.Serving && status.ClusterVersion == book.NewestVersion
 	}, "the replica does not serve")
 	return r
 }

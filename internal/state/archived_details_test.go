@@ -99,7 +99,7 @@ func TestQuotingUsesNothingUp(t *testing.T) {
 		replaces = 400_000
 		q.cfg.Limits.Orders, q.cfg.Limits.ClientIDs, q.cfg.Journal.IDsInMemory = 4*quotes, 100_000, 90_000
 	}
-	q.m = book.NewMarket(q.cfg.BookLimits())
+	q.m = book.InitialMarket(q.cfg.BookLimits())
 	q.ids = oldids.New(oldids.Options{Dir: t.TempDir(), Go: func(work func()) { work() }, Stopping: func() bool { return false }})
 	q.openArchive(dir, nil)
 	q.details.Archive.Start()

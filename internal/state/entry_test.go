@@ -19,7 +19,7 @@ func ticks(n int) (payload []byte, times []int64) {
 
 // execute returns the times of the commands that an executor applies to a new market.
 func execute(x Executor, payload []byte) (times []int64, err error) {
-	err = x.Execute(book.NewMarket(book.Limits{}), payload, func(c *book.Command, _ []book.Event) { times = append(times, c.Time) })
+	err = x.Execute(book.InitialMarket(book.Limits{}), payload, func(c *book.Command, _ []book.Event) { times = append(times, c.Time) })
 	return times, err
 }
 
@@ -65,7 +65,7 @@ func TestADamagedEntryNamesItsOffset(t *testing.T) {
 
 func TestExecutingAllocatesNothing(t *testing.T) {
 	payload, _ := ticks(2 * decodedAtOnce)
-	x, m, then := NewExecutor(), book.NewMarket(book.Limits{}), func(*book.Command, []book.Event) {}
+	x, m, then := NewExecutor(), book.InitialMarket(book.Limits{}), func(*book.Command, []book.Event) {}
 	if n := testing.AllocsPerRun(10, func() { _ = x.Execute(m, payload, then) }); n != 0 {
 		t.Errorf("%v allocations for an entry", n)
 	}

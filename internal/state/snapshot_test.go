@@ -15,7 +15,7 @@ import (
 func TestReadersOfASnapshotAgree(t *testing.T) {
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs, cfg.Limits.ReportsPerSession = 100, 1000, 1024
-	m, outbox := book.NewMarket(cfg.BookLimits()), NewOutbox(&cfg, reports.New(cfg.Limits.ReportsPerSession), nil)
+	m, outbox := book.InitialMarket(cfg.BookLimits()), NewOutbox(&cfg, reports.New(cfg.Limits.ReportsPerSession), nil)
 	outbox.Take(m.Apply(&book.Command{Kind: book.SystemEvent, Code: 'O', Time: 1}, nil))
 	outbox.Feed.Publish()
 	for _, hasJournal := range []bool{false, true} {

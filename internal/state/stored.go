@@ -21,7 +21,7 @@ type Stored struct{ staged *Staged }
 func LoadStored(cfg *config.Config, snapshot io.Reader) (_ *Stored, err error) {
 	defer PanicAsError(&err)
 	empty, limits := NewOutbox(cfg, reports.New(cfg.Limits.ReportsPerSession), nil), cfg.BookLimits()
-	s := empty.Stage(StageOptions{Limits: limits, Spare: book.NewMarket(limits),
+	s := empty.Stage(StageOptions{Limits: limits, Spare: book.InitialMarket(limits),
 		IDs: oldids.New(oldids.Options{Go: func(work func()) { work() }, Stopping: func() bool { return false }})})
 	if snapshot == nil {
 		s.BeginEmpty()

@@ -54,7 +54,7 @@ var now = time.Date(2026, 3, 9, 14, 30, 0, 0, time.UTC)
 
 // newReplica lists ABC-USD in cents and whole shares, and BTC-EUR in 0.1 and 0.001.
 func newReplica(t testing.TB, change ...func(*public.Settings)) *replica {
-	r := &replica{t: t, m: book.NewMarket(book.Limits{Orders: 1 << 13, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4,
+	r := &replica{t: t, m: book.InitialMarket(book.Limits{Orders: 1 << 13, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4,
 		Participants: 4, Sessions: 8}), reports: reports.New(512), feed: feed.NewStore(1 << 24),
 		listed: map[uint16]itch.InstrumentInfo{}, time: now.UnixNano()}
 	r.directory = gateway.New(gateway.Config{Gateway: logon.DefaultSettings(), Currency: "USD", FeedSession: "DAY1",

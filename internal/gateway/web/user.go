@@ -236,7 +236,7 @@ func (g *Gateway) catchUpToSubscribe(l login) *refusal {
 		bad, older := g.catchUp(l), false
 		// The read also waits until the log entry that created the session is released, so that the
 		// session's stored reports are up to date.
-		stopped := g.read(func(m *book.Market) { older = m.Behaviour() < book.IsolationBehaviour })
+		stopped := g.read(func(m *book.Market) { older = m.ClusterVersion() < book.IsolationVersion })
 		switch {
 		case stopped != nil:
 			return stopped

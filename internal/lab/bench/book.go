@@ -159,7 +159,7 @@ func (g *regime) memory() Figure {
 	limits := orderflow.LimitsFor(g.flow)
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	m := book.NewMarket(limits)
+	m := book.InitialMarket(limits)
 	runtime.ReadMemStats(&after)
 	runtime.KeepAlive(m)
 	bytes := after.TotalAlloc - before.TotalAlloc
@@ -190,7 +190,7 @@ func (g *regime) verify() error {
 // pass plays the file through a fresh market.
 func (g *regime) pass(figures *bookFigures) error {
 	limits := orderflow.LimitsFor(g.flow)
-	m := book.NewMarket(limits)
+	m := book.InitialMarket(limits)
 	m.Touch(limits.Orders, limits.ClientIDs)
 	defer runtime.GC() // of the market, before the next one is made
 	events := make([]book.Event, 0, 1<<14)

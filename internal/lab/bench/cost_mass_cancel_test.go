@@ -39,7 +39,7 @@ func TestMassCancelBesideOthers(t *testing.T) {
 
 func marketBeforeMassCancels(others int) (m *book.Market, requests []book.Command) {
 	const firms = massCancellers + 1
-	m = book.NewMarket(book.Limits{Orders: 1 << 19, ClientIDs: 1 << 19, PriceNodes: 1000, Instruments: 1,
+	m = book.InitialMarket(book.Limits{Orders: 1 << 19, ClientIDs: 1 << 19, PriceNodes: 1000, Instruments: 1,
 		Participants: firms, Sessions: firms})
 	var events []book.Event
 	apply := func(c book.Command) { events = m.Apply(&c, events[:0]) }

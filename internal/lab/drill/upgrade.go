@@ -65,16 +65,16 @@ func (s *scene) upgrade(ctx context.Context, leader int) (int64, error) {
 	}
 	s.leaderOnly = older.Serve != ServeAll
 	order := append(o.except(leader), leader)
-	newest := int(book.KnownBehaviour())
+	newest := book.NewestVersion
 	var steps []func() error
 	for _, id := range order {
 		steps = append(steps,
-			o.allShow("the older program's cluster version", func(s *replicaapi.Status) bool { return s.Behaviour == older.Behaviour }),
+			o.allShow("the older program's cluster version", func(s *replicaapi.Status) bool { return s.ClusterVersion == older.ClusterVersion }),
 			o.planned(o.affects(id), o.stop(id), o.install(id, ""), o.start(id)),
 			o.disturbed(o.killLeader), o.planned(o.makeLeader(id)))
 	}
-	steps = append(steps, o.allShow("the newest cluster version", func(s *replicaapi.Status) bool { return s.Behaviour == newest }))
-	if id := order[0]; older.Behaviour < newest {
+	steps = append(steps, o.allShow("the newest cluster version", func(s *replicaapi.Status) bool { return s.ClusterVersion == newest }))
+	if id := order[0]; older.ClusterVersion < newest {
 		steps = append(steps, o.planned(o.affects(id), o.stop(id), o.install(id, s.o.Older), o.start(id),
 			o.refusesOlder(id), o.install(id, ""), o.start(id)))
 	}
@@ -99,10 +99,10 @@ const rulesSettle = 1500 * time.Millisecond
 func (o operator) settledRules() (*replicaapi.Status, error) {
 	for before := 0; ; wait.Sleep(o.ctx, rulesSettle) {
 		leader, err := awaitLeader(o.ctx, o.cluster, anyLeader)
-		if err != nil || leader.Behaviour == before {
+		if err != nil || leader.ClusterVersion == before {
 			return leader, err
 		}
-		before = leader.Behaviour
+		before = leader.ClusterVersion
 	}
 }
 

@@ -65,7 +65,7 @@ func NewObservedPlayer(limits book.Limits, symbols int, observe func(*book.Marke
 
 // NewPlayerOf is NewObservedPlayer for the commands of a sender that has not been used.
 func NewPlayerOf(sender Sender, limits book.Limits, symbols int, observe func(*book.Market, []book.Event)) *Player {
-	p := &Player{Market: book.NewMarket(limits), hash: NewTradeHash(), events: make([]book.Event, 0, 4096),
+	p := &Player{Market: book.InitialMarket(limits), hash: NewTradeHash(), events: make([]book.Event, 0, 4096),
 		sender: sender, observe: observe}
 	for _, c := range sender.Opening(symbols) {
 		p.events = p.Market.Apply(&c, p.events[:0])

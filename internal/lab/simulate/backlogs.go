@@ -77,7 +77,7 @@ func (w *world) newBacklogs(seed uint64) *backlogs {
 // newMarketAtOnce returns a market with one instrument and one session. It is the checker's own
 // market, and keeps cluster version 1, because that version executes any order in one command.
 func newMarketAtOnce() *book.Market {
-	m := book.NewMarket(marketLimits)
+	m := book.InitialMarket(marketLimits)
 	id := func(text string) (id book.ClientID) {
 		copy(id[:], text)
 		return id

@@ -65,7 +65,7 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 	if c.Kind == book.Logon && int(c.Session) <= len(r.w.clients) {
 		r.w.clients[c.Session-1].lastLoginAt = c.Gateway()
 	}
-	if version := r.v.Market().Behaviour(); c.Session != 0 && version != int(book.KnownBehaviour()) {
+	if version := r.v.Market().ClusterVersion(); c.Session != 0 && version != book.NewestVersion {
 		r.w.violated("command %d of a session runs under cluster version %d, which is not the newest", index, version)
 	}
 	if c.Kind == book.RaiseBehaviour {

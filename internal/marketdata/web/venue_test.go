@@ -46,7 +46,7 @@ type replica struct {
 
 func openWebVenue(t testing.TB) *venue {
 	limits := book.Limits{Orders: 1 << 13, ClientIDs: 1 << 18, PriceNodes: 1 << 12, Instruments: 1 << 14, Participants: 2, Sessions: 2}
-	v := &venue{t: t, market: book.NewMarket(limits), infos: make([]itch.InstrumentInfo, 1), time: time.Date(2026, 3, 9, 14, 30, 0, 0, time.UTC).UnixNano()}
+	v := &venue{t: t, market: book.InitialMarket(limits), infos: make([]itch.InstrumentInfo, 1), time: time.Date(2026, 3, 9, 14, 30, 0, 0, time.UTC).UnixNano()}
 	v.market.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), Time: v.time}, nil)
 	v.apply(book.Command{Kind: book.SystemEvent, Code: 'O'})
 	v.apply(book.Command{Kind: book.ListInstrument, ClientID: marketName("ABC"), Price: 100, Qty: 1})

@@ -39,7 +39,7 @@ type calendarMarket struct {
 
 func newCalendarMarket(t *testing.T, h *Server, k book.Calendar) calendarMarket {
 	h.r.Config.Limits.Orders, h.r.Config.Limits.ClientIDs = 100, 100
-	m := calendarMarket{book.NewMarket(h.r.Config.BookLimits()), t}
+	m := calendarMarket{book.InitialMarket(h.r.Config.BookLimits()), t}
 	m.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), ClientID: book.MakeClientID("DAY1")},
 		book.Command{Kind: book.SystemEvent, Code: 'O'},
 		book.Command{Kind: book.ListInstrument, ClientID: book.MakeClientID("ABC"), Price: 100, Qty: 1},

@@ -13,7 +13,7 @@ import "exchange/book"
 // after every voter has reported its table sizes.
 //
 // The argument is the cluster version that will be in effect after the queued commands. Before
-// book.BoundsBehaviour, watchBounds proposes nothing.
+// book.BoundsVersion, watchBounds proposes nothing.
 func (l *Leader) watchBounds(version int) {
 	inEffect, committed := l.r.Market().Bounds()
 	if !committed {
@@ -23,7 +23,7 @@ func (l *Leader) watchBounds(version int) {
 	if committed && !all {
 		b = b.Min(inEffect)
 	}
-	if version < book.BoundsBehaviour || committed && b == inEffect {
+	if version < book.BoundsVersion || committed && b == inEffect {
 		return
 	}
 	l.r.Log.Info().Int("orders", b.Orders).Int("client_ids", b.ClientIDs).

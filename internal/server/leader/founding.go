@@ -34,12 +34,12 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	// The oldest version cannot store all reference data, and a file is read only once. Check this
 	// even if this leader did not create the market (f.due is false). An earlier leader may have
 	// created it, and then waited at this same check.
-	lacksRules := m.Behaviour() < book.IsolationBehaviour && m.Phase() == book.StartOfMessages &&
+	lacksRules := m.ClusterVersion() < book.IsolationVersion && m.Phase() == book.StartOfMessages &&
 		m.NumInstruments() == 0
 	switch {
 	case !f.due && !lacksRules || l.r.Peers() == nil:
 		return false
-	case l.r.Peers().KnownByAll() == int(book.KnownBehaviour()): // all replicas support the newest version
+	case l.r.Peers().KnownByAll() == book.NewestVersion: // all replicas support the newest version
 	case f.answered == nil:
 		f.answered = new(atomic.Bool)
 		f.askedAt = now
@@ -49,7 +49,7 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 		return true
 	}
 	l.r.Peers().AssumeNewest()
-	if lacksRules && l.r.Peers().KnownByAll() < book.IsolationBehaviour {
+	if lacksRules && l.r.Peers().KnownByAll() < book.IsolationVersion {
 		l.warnOfOldRules("a new market", "it stays closed")
 		if now-f.askedAt >= askEvery {
 			f.answered = nil
@@ -70,5 +70,5 @@ func (l *Leader) warnOfOldRules(subject, until string) {
 	l.founding.warned = true
 	l.r.Log.Warn().Msgf("%s needs cluster version %d (`behaviour`) on all replicas "+
 		"(%s). Until then %s",
-		subject, book.IsolationBehaviour, l.r.Peers().Outdated(), until)
+		subject, book.IsolationVersion, l.r.Peers().Outdated(), until)
 }

@@ -46,11 +46,11 @@ func foundWithLateMember(t *testing.T, configure func(*config.Config)) *book.Mar
 		for a.Begin(); !a.founding.warned; time.Sleep(time.Millisecond) {
 			a.turn()
 			if a.Ready() {
-				t.Fatalf("leader %d opens the market under the rules %d", leadership, a.market.Behaviour())
+				t.Fatalf("leader %d opens the market under the rules %d", leadership, a.market.ClusterVersion())
 			}
 		}
 	}
-	monitor.Learn(2, &replicaapi.StateHash{Behaviour: int(book.KnownBehaviour()), Wall: time.Now().UnixNano()}, time.Now())
+	monitor.Learn(2, &replicaapi.StateHash{ClusterVersion: book.NewestVersion, Wall: time.Now().UnixNano()}, time.Now())
 	a.await(t, "the market opens", a.Ready)
 	return a.market
 }

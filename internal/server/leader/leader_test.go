@@ -27,7 +27,7 @@ func newAlone(limits func(*book.Limits)) *alone {
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 1000, 1000
 	a, sizes := &alone{inSeq: 1}, cfg.BookLimits()
 	limits(&sizes)
-	a.market = book.NewMarket(sizes)
+	a.market = book.InitialMarket(sizes)
 	now := func() int64 { return a.now }
 	a.Leader = New(Replica{
 		Config: &cfg, Log: zerolog.Nop(), Market: func() *book.Market { return a.market },

@@ -10,11 +10,11 @@ import (
 // appendListing appends the commands that list an instrument. It uses a book.Listing if the cluster
 // version supports that and the instrument fits into one. Otherwise it uses the older command
 // ListInstrument. It appends nothing for an instrument that has settings besides a short symbol, a
-// tick and a lot, because those need the cluster version book.ReferenceBehaviour.
+// tick and a lot, because those need the cluster version book.ReferenceVersion.
 func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book.Command {
 	t, err := i.Terms()
 	if err == nil && !t.Plain() {
-		return q // its settings need cluster version 12 (book.ReferenceBehaviour)
+		return q // its settings need cluster version 12 (book.ReferenceVersion)
 	} else if err != nil {
 		t.Tick = 1 // the settings are invalid: propose a lot of 0, so that the market refuses the listing
 	}
@@ -54,11 +54,11 @@ func (l *Leader) followListing(c *book.Command, events []book.Event) {
 }
 
 // toAdd returns a copy of cfg with only the reference data that AppendStart has to add. It leaves
-// out the instruments that the market has refused. From cluster version book.ReferenceBehaviour on
+// out the instruments that the market has refused. From cluster version book.ReferenceVersion on
 // it leaves out all instruments, participants, sessions and accounts, because the leader then
 // proposes them separately, each as a book.Record.
 func (l *Leader) toAdd(cfg config.Config, m *book.Market) *config.Config {
-	if m.Behaviour() >= book.ReferenceBehaviour {
+	if m.ClusterVersion() >= book.ReferenceVersion {
 		cfg.Instruments, cfg.Participants, cfg.FIXSessions, cfg.OUCHAccounts = nil, nil, nil, nil
 	}
 	cfg.Instruments = slices.DeleteFunc(slices.Clone(cfg.Instruments), func(i config.Instrument) bool {

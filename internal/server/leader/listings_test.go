@@ -13,7 +13,7 @@ import (
 
 func TestALeaderReportsARefusedListingAndGoesOn(t *testing.T) {
 	for behaviour, reason := range map[byte]string{
-		foundingRules: "gives no reason", book.RecordBehaviour: book.LotOutOfRange.String(),
+		foundingRules: "gives no reason", book.RecordVersion: book.LotOutOfRange.String(),
 	} {
 		var log bytes.Buffer
 		r := newAlone(func(*book.Limits) {})
@@ -31,7 +31,7 @@ func TestALeaderReportsARefusedListingAndGoesOn(t *testing.T) {
 		if left := AppendStart(r.toAdd(cfg, r.market), r.market, nil); len(left) > 0 || r.market.NumInstruments() != 1 {
 			t.Errorf("behaviour %d: %d instruments, and %d commands are proposed again", behaviour, r.market.NumInstruments(), len(left))
 		}
-		if (records == 2) != (behaviour >= book.RecordBehaviour) {
+		if (records == 2) != (behaviour >= book.RecordVersion) {
 			t.Errorf("behaviour %d: %d records", behaviour, records)
 		}
 		if said := log.String(); strings.Count(said, "\n") != 1 || !strings.Contains(said, `"WRONG"`) || !strings.Contains(said, reason) {

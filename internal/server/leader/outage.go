@@ -63,11 +63,11 @@ func (l *Leader) followsOutage() bool {
 
 // returnFromOutage queues the cancel-on-disconnect commands that are overdue when a leadership
 // begins. After an outage, it also queues the command that delays auctions. It does so once per
-// leadership, and only from cluster version 14 (book.IsolationBehaviour) on. It reports whether the
+// leadership, and only from cluster version 14 (book.IsolationVersion) on. It reports whether the
 // queue has any commands afterwards.
 func (l *Leader) returnFromOutage() bool {
 	m, o := l.r.Market(), &l.outage
-	if o.checked || m.Behaviour() < book.IsolationBehaviour {
+	if o.checked || m.ClusterVersion() < book.IsolationVersion {
 		return false
 	}
 	reconnect := l.r.Config.Gateway.ReconnectGrace.D()
@@ -79,7 +79,7 @@ func (l *Leader) returnFromOutage() bool {
 		}
 		if cancel, grace, applies := l.r.CancelOnDisconnect(uint16(number)); s.Connected {
 			hold = max(hold, reconnect+grace+time.Second)
-			if applies && o.happened && m.Behaviour() >= book.MakersBehaviour {
+			if applies && o.happened && m.ClusterVersion() >= book.MakersVersion {
 				o.doubted = append(o.doubted, dueCommand{o.began + int64(grace), cancel})
 			}
 		} else if applies && s.LeftAt != 0 {

@@ -18,7 +18,7 @@ func (l *Leader) watchRules(now int64) {
 	l.warnOfUncovered()
 	if l.r.Peers() == nil {
 		l.watchPlan()
-	} else if known := l.r.Peers().KnownByAll(); known > l.r.Market().Behaviour() {
+	} else if known := l.r.Peers().KnownByAll(); known > l.r.Market().ClusterVersion() {
 		l.r.Log.Info().Int("behaviour",
 			known).Msg("all replicas support a newer cluster version; it takes effect")
 		l.queue = append(l.queue, l.raiseRules(byte(known)))
@@ -29,7 +29,7 @@ func (l *Leader) watchRules(now int64) {
 		l.asked = l.r.Market().Index() + uint64(len(l.queue))
 		l.day.looked = 0
 	} else {
-		l.watchBounds(l.r.Market().Behaviour())
+		l.watchBounds(l.r.Market().ClusterVersion())
 		l.watchPlan()
 	}
 }
@@ -56,12 +56,12 @@ func (l *Leader) raiseRules(version byte) book.Command {
 // requireBuyingPower queues the change that makes orders need cover in all instruments, if the
 // leader's file has funds.require_cover and the market does not require it yet. It reports
 // whether it has queued the change. A new leader accepts orders only after that change is applied.
-// Before the cluster version book.IsolationBehaviour, requireBuyingPower only logs a warning.
+// Before the cluster version book.IsolationVersion, requireBuyingPower only logs a warning.
 func (l *Leader) requireBuyingPower() bool {
 	m := l.r.Market()
 	if !l.r.Config.Funds.RequireCover || book.AccountsOf(m).CoverRequired() {
 		return false
-	} else if m.Behaviour() < book.IsolationBehaviour {
+	} else if m.ClusterVersion() < book.IsolationVersion {
 		l.warnOfOldRules("funds.require_cover",
 			"participants that are not pre-funded trade without a check of buying power")
 		return false

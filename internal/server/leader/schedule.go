@@ -21,7 +21,7 @@ func (l *Leader) watchPlan() {
 	needsDefault := !hasSchedule && plan.Silent && hasResetRules(l.r.Market())
 	switch {
 	case !agreed && !needsDefault:
-	case l.r.Market().Behaviour() >= book.ReferenceBehaviour:
+	case l.r.Market().ClusterVersion() >= book.ReferenceVersion:
 		if record := scheduleChange(l.r.Market(), plan.Schedule); record != nil {
 			if note, is := record.(book.Note); is && note.Name == localZoneNote {
 				l.day.looked = 0 // run again as soon as the time zone is stored, to propose the schedule

@@ -77,7 +77,7 @@ func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Co
 // replica makes them. In a simulation, awaitsFile queues them itself.
 func (l *Leader) awaitsFile() bool {
 	m := l.r.Market()
-	l.takesFile = m.Behaviour() >= book.ReferenceBehaviour && !l.r.FileFollowed.Load()
+	l.takesFile = m.ClusterVersion() >= book.ReferenceVersion && !l.r.FileFollowed.Load()
 	if !l.takesFile {
 		return false
 	}

@@ -160,7 +160,7 @@ var errFigures = errors.New("the replica's figures cannot be read")
 func buildMetrics() []metric {
 	b := replicaapi.ThisBuild()
 	return []metric{gauge("exchange_build_info", "1, with the version of the program as labels.", 1,
-		"version", b.Version, "revision", b.Revision, "goversion", b.Go, "behaviour", fmt.Sprint(b.Behaviour))}
+		"version", b.Version, "revision", b.Revision, "goversion", b.Go, "behaviour", fmt.Sprint(b.ClusterVersion))}
 }
 
 // turnMetrics returns a histogram of the durations of the main loop's iterations, and gauges for

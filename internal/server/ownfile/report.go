@@ -29,7 +29,7 @@ func (f *File) reportFile(state *reference.State, file *reference.Data) error {
 }
 
 // differencesOf describes the edits of a file that are not in effect. Deleted logins come first, so
-// that a long list does not hide them. Before cluster version 12 (book.ReferenceBehaviour), the
+// that a long list does not hide them. Before cluster version 12 (book.ReferenceVersion), the
 // state does not have all settings of a session. Under those versions, the participant is the only
 // setting of a session that is compared.
 func differencesOf(state *reference.State, file *reference.Data, edits []reference.Change) []string {

@@ -13,7 +13,7 @@ import (
 func TestTheStatusNamesDeletedLoginsExceptInADemo(t *testing.T) {
 	first := config.Default()
 	first.Limits.Orders, first.Limits.ClientIDs = 1<<10, 1<<11
-	m := book.NewMarket(first.BookLimits())
+	m := book.InitialMarket(first.BookLimits())
 	apply := func(commands ...book.Command) {
 		for i := range commands {
 			m.Apply(&commands[i], nil)

@@ -31,7 +31,7 @@ func (f *File) NoteChange(e *book.Event) {
 // participants and sessions, which only older cluster versions need: they count no changes.
 func (f *File) PublishRevision(m *book.Market) {
 	revision := m.ReferenceRevision() - f.revision.ignored
-	if m.Behaviour() >= book.ReferenceBehaviour {
+	if m.ClusterVersion() >= book.ReferenceVersion {
 		// The high bit keeps the subtraction from repeating a count of an older cluster version.
 		revision = 1<<63 + revision - uint64(m.NumParticipants()+m.NumSessions())
 	}

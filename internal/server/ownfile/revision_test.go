@@ -11,7 +11,7 @@ import (
 func TestASignUpCausesNoComparisonOfTheFile(t *testing.T) {
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs, cfg.Participants = 100, 100, []string{"FILED"}
-	m := book.NewMarket(cfg.BookLimits())
+	m := book.InitialMarket(cfg.BookLimits())
 	m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), ClientID: book.MakeClientID("DAY1")}, nil)
 	f := New(Replica{Config: &cfg})
 	f.PublishRevision(m)

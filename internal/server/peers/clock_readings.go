@@ -46,7 +46,7 @@ func OwnClock(c *config.Config) (ahead int64) {
 // timestamp of the market's last command, the cluster version in effect, and the current monotonic
 // time.
 func TimeOf(last int64, behaviour int, now int64) MarketTime {
-	return MarketTime{HasState: true, Begun: last != 0, Last: last - now, LimitsStop: behaviour >= book.TurnsBehaviour}
+	return MarketTime{HasState: true, Begun: last != 0, Last: last - now, LimitsStop: behaviour >= book.TurnsVersion}
 }
 
 // noteClock stores a reading of another replica's two clocks. The parameter wall is that host's
@@ -142,7 +142,7 @@ func (s *Monitor) followClocks() {
 	}
 	var market MarketTime
 	if status := s.r.Status(); status != nil && status.Commands > 0 {
-		market = TimeOf(status.Time, status.Behaviour, replica.Now())
+		market = TimeOf(status.Time, status.ClusterVersion, replica.Now())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

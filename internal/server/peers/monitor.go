@@ -138,7 +138,7 @@ func (s *Monitor) Stop() {
 // instruments and participants, in the replicated state.
 func (s *Monitor) managed() bool {
 	status := s.r.Status()
-	return status != nil && status.Behaviour >= book.ReferenceBehaviour
+	return status != nil && status.ClusterVersion >= book.ReferenceVersion
 }
 
 // Answer returns this replica's answer to another replica's request for the state hash after a
@@ -151,7 +151,7 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 		return nil, false
 	}
 	answer := &replicaapi.StateHash{Cluster: s.cfg.Cluster, Index: command, Hash: replicaapi.HashText(hash),
-		Behaviour: int(book.KnownBehaviour()), Wall: HostTime(s.cfg).UnixNano(), Kept: s.keptTime(),
+		ClusterVersion: book.NewestVersion, Wall: HostTime(s.cfg).UnixNano(), Kept: s.keptTime(),
 		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command)),
 		EpochID: new(s.epochID()), Bridges: s.Bridges.all(), LacksRoom: s.lacksRoom()}
 	if own := s.r.Plan; plan != "" && plan != own.Hash && !own.Silent {
@@ -193,7 +193,7 @@ func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 	s.noteDisk(id, answer.LacksRoom, asked)
 	s.notePlan(id, answer)
 	s.warnOfSecret(s.secret.offer(answer.Secret))
-	s.noteVersion(id, answer.Behaviour)
+	s.noteVersion(id, answer.ClusterVersion)
 	s.noteClock(id, answer.Wall, answer.Kept, asked)
 	s.compareSettings(id, answer.Settings)
 }

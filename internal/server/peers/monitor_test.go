@@ -132,7 +132,7 @@ func monitorOf(cfg *config.Config, fail func(error)) *Monitor {
 // A replica that does not answer may return with an older program, as in a rollback. So the cluster
 // version must not be raised meanwhile.
 func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
-	newest := int(book.KnownBehaviour())
+	newest := book.NewestVersion
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, HTTP: testnet.Address(t, "127.0.0.1")}}
 	s := monitorOf(&cfg, nil)

@@ -36,12 +36,12 @@ func TestOnlyVotersMakeAMajority(t *testing.T) {
 	}
 
 	s.known[2], s.known[3] = nonVoterRules+1, nonVoterRules+1
-	if known := s.KnownByAll(); known != min(nonVoterRules, int(book.KnownBehaviour())) {
+	if known := s.KnownByAll(); known != min(nonVoterRules, book.NewestVersion) {
 		t.Errorf("all know behaviour %d", known)
 	}
-	s.known[2], s.known[3] = int(book.KnownBehaviour()), int(book.KnownBehaviour())
+	s.known[2], s.known[3] = book.NewestVersion, book.NewestVersion
 	s.AssumeNewest()
-	if s.KnownByAll() != int(book.KnownBehaviour()) {
+	if s.KnownByAll() != book.NewestVersion {
 		t.Errorf("a new cluster begins with behaviour %d", s.KnownByAll())
 	}
 }

@@ -20,9 +20,9 @@ func newConnectionLimits(f *config.Feed) ConnectionLimits {
 	itch.Connections, itch.ConnectionsSetting = f.MaxPerAddress, "feed.max_connections_per_address"
 	glimpse.All, glimpse.AllSetting = f.MaxSnapshots, "feed.max_snapshots"
 	glimpse.Connections, glimpse.ConnectionsSetting = f.MaxSnapshotsPerAddress, "feed.max_snapshots_per_address"
-	// The two HTTP limiters have no limits of their own, because internal/marketdata/web limits those
-	// connections. Only ConnectionLimits.HTTP, which includes the admin port, may use the file
-	// descriptors that are reserved for operators.
+	// The two HTTP limiters have no limits of their own, because internal/marketdata/web limits
+	// those connections. Only ConnectionLimits.HTTP, which includes the admin port, may use the
+	// file descriptors that are reserved for operators.
 	return ConnectionLimits{admission.New(itch), admission.New(glimpse), admission.New(admission.Limits{Operators: true}),
 		admission.New(admission.Limits{})}
 }

@@ -34,13 +34,13 @@ func id(text string) (id book.ClientID) {
 
 func newLeader(t *testing.T, peers ...Peer) *leader {
 	l := &leader{T: t, dir: filepath.Join(t.TempDir(), "ids"), delayed: map[uint16]bool{}}
-	l.market = book.NewMarket(book.Limits{Orders: 100, ClientIDs: 100_000, Instruments: 1, Participants: 1, Sessions: 2})
+	l.market = book.InitialMarket(book.Limits{Orders: 100, ClientIDs: 100_000, Instruments: 1, Participants: 1, Sessions: 2})
 	l.store = New(Options{Dir: l.dir, Peers: slices.Values(peers), Go: func(work func()) { l.work = append(l.work, work) },
 		Stopping: func() bool { return false }, Warn: func(err error) { l.warned = append(l.warned, err) },
 		Fail: func(err error) { t.Error(err) }})
 	l.queue = NewQueue(l.store, QueueOptions{Most: 10, Wake: func() {},
 		Delay: func(session uint16, waits bool) { l.delayed[session] = waits }})
-	l.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.SealBehaviour},
+	l.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.SealVersion},
 		book.Command{Kind: book.ListInstrument, ClientID: id("ABC"), Price: 1, Qty: 1},
 		book.Command{Kind: book.AddParticipant, ClientID: id("FIRM")}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
 	for session := uint16(1); session <= 2; session++ {

@@ -80,7 +80,7 @@ func (w *week) setClocks(to time.Time) error {
 // awaitVersion waits until all replicas vote, under the newest rules that their program knows.
 func (w *week) awaitVersion(ctx context.Context) (*replicaapi.Status, error) {
 	return w.awaitLeader(ctx, "the newest cluster version", func(s *replicaapi.Status, v cluster.Survey) bool {
-		return s.Behaviour == s.Build.Behaviour && v.Voters() == w.o.Cluster.Replicas
+		return s.ClusterVersion == s.Build.ClusterVersion && v.Voters() == w.o.Cluster.Replicas
 	})
 }
 

@@ -114,8 +114,8 @@ func (l *life) open(ctx context.Context) error {
 		return err
 	}
 	l.days = []tradingDay{{leader.FeedSession, l.begins(1)}}
-	l.customer.omnibus = leader.Behaviour >= book.MakersBehaviour
-	l.office.usesIDs = leader.Behaviour >= book.MakersBehaviour && l.o.From == ""
+	l.customer.omnibus = leader.ClusterVersion >= book.MakersVersion
+	l.office.usesIDs = leader.ClusterVersion >= book.MakersVersion && l.o.From == ""
 	for _, do := range []func(context.Context) error{l.fundAll, l.admitCustomer, l.admitOmnibus,
 		l.admitRemoteOperator, l.saveFile} {
 		if err := do(ctx); err != nil {

@@ -176,7 +176,7 @@ func (l *life) changeFreeze(ctx context.Context, r request) error {
 	if err != nil {
 		return err
 	}
-	if leader.Behaviour < book.MakersBehaviour {
+	if leader.ClusterVersion < book.MakersVersion {
 		return errNothingToDo
 	}
 	l.office.frozen = ""
