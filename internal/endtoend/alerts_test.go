@@ -38,7 +38,7 @@ func TestAlertsOfARealCluster(t *testing.T) {
 		return true
 	})
 	for id := 1; id <= 3; id++ {
-		_, page := s.ask(id, "/metrics?names=current")
+		_, page := s.ask(id, "/metrics")
 		lint := exec.Command("promtool", "check", "metrics")
 		lint.Stdin = strings.NewReader(page)
 		if out, err := lint.CombinedOutput(); err != nil {

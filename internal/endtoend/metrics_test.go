@@ -22,8 +22,8 @@ exchange_applied_index exchange_commands_total exchange_commit_index exchange_fa
 exchange_feed_differing_replicas exchange_feed_equal_at exchange_feed_fault exchange_feed_first_kept exchange_feed_line_errors_total
 exchange_feed_line_packets_total exchange_feed_line_skipped_total exchange_feed_line_unheard_total exchange_feed_number
 exchange_feed_requests_answered_total exchange_feed_requests_total exchange_feed_snapshot_next exchange_feed_snapshots_refused_total
-exchange_feed_snapshots_total exchange_lag_entries exchange_leader_changes_total exchange_loop_longest_turn_alone_ns
-exchange_loop_longest_turn_ns exchange_loop_turn_seconds exchange_output_held exchange_refused_connections_total exchange_released_index
+exchange_feed_snapshots_total exchange_lag_entries exchange_leader_changes_total
+exchange_loop_turn_seconds exchange_output_held exchange_refused_connections_total exchange_released_index
 exchange_state_differing_replicas exchange_state_equal_at exchange_state_mismatches_total exchange_stored_index`)
 
 // scrape reads a replica's figures as Prometheus does.
@@ -111,7 +111,7 @@ func TestMetrics(t *testing.T) {
 	if entries, _ := figure(s.scrape(leader), "exchange_order_seconds"); entries == 0 {
 		t.Error("the leader has measured no order")
 	}
-	_, page := s.ask(leader, "/metrics?names=current")
+	_, page := s.ask(leader, "/metrics")
 	problems, err := promlint.New(bytes.NewReader([]byte(page))).Lint()
 	if err != nil {
 		t.Fatal(err)
@@ -120,6 +120,6 @@ func TestMetrics(t *testing.T) {
 		t.Errorf("%s: %s", p.Metric, p.Text)
 	}
 	if !strings.Contains(page, "\nexchange_loop_longest_turn_seconds{") {
-		t.Errorf("the current names are missing:\n%s", page)
+		t.Errorf("a metric is missing:\n%s", page)
 	}
 }

@@ -56,33 +56,11 @@ type Replica struct {
 // scrapesAtOnce is how many requests a handler of /metrics serves at the same time.
 const scrapesAtOnce = 4
 
-// Handler returns the handler of /metrics. With the query ?names=current, the handler leaves out
-// the deprecated metrics.
+// Handler returns the handler of /metrics.
 func Handler(r *Replica) fasthttp.RequestHandler {
-	handler := func(g prometheus.Gatherer) fasthttp.RequestHandler {
-		return fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(g, promhttp.HandlerOpts{
-			MaxRequestsInFlight: scrapesAtOnce, ErrorHandling: promhttp.ContinueOnError, ErrorLog: scrapeErrors{r.Log},
-		}))
-	}
-	registry, old := r.metricsRegistry(), prometheus.NewRegistry()
-	r.labelled(old).MustRegister(figures(r.oldFigures))
-	all, current := handler(prometheus.Gatherers{registry, old}), handler(registry)
-	return func(c *fasthttp.RequestCtx) {
-		switch string(c.QueryArgs().Peek("names")) {
-		case "", "all":
-			all(c)
-		case "current":
-			current(c)
-		default:
-			c.Error("names: choose all or current", fasthttp.StatusBadRequest)
-		}
-	}
-}
-
-// labelled returns a Registerer that adds the label "replica" to all metrics that are registered
-// through it.
-func (r *Replica) labelled(registry *prometheus.Registry) prometheus.Registerer {
-	return prometheus.WrapRegistererWith(prometheus.Labels{"replica": strconv.Itoa(r.Config.ID)}, registry)
+	return fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(r.metricsRegistry(), promhttp.HandlerOpts{
+		MaxRequestsInFlight: scrapesAtOnce, ErrorHandling: promhttp.ContinueOnError, ErrorLog: scrapeErrors{r.Log},
+	}))
 }
 
 // scrapeErrors writes the errors of a scrape to the server log.
@@ -92,10 +70,10 @@ func (f scrapeErrors) Println(what ...any) {
 	f.log.Error().Msg(strings.TrimSpace(fmt.Sprintln(what...)))
 }
 
-// metricsRegistry returns a registry with all metrics except the deprecated ones.
+// metricsRegistry returns a registry with all metrics. Each has the label "replica".
 func (r *Replica) metricsRegistry() *prometheus.Registry {
 	registry := prometheus.NewRegistry()
-	own := r.labelled(registry)
+	own := prometheus.WrapRegistererWith(prometheus.Labels{"replica": strconv.Itoa(r.Config.ID)}, registry)
 	own.MustRegister(figures(r.figures), certificateFigures(r.Config), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	own.MustRegister(journalDirFigures(r.Config.JournalDir()), backupFigures(r.Config.BackupMark()))
@@ -174,19 +152,5 @@ func turnMetrics(t *replica.TurnTimes) []metric {
 		gauge("exchange_loop_longest_turn_alone_seconds",
 			"The longest iteration of the last 10 to 20 seconds in which the loop did not wait for a processor.",
 			float64(t.LongestAlone)/1e9),
-	}
-}
-
-// oldFigures returns the deprecated metrics, whose names break the conventions of Prometheus. They
-// remain because users' dashboards may use them.
-func (r *Replica) oldFigures() []metric {
-	s := r.Status()
-	if s == nil {
-		return nil
-	}
-	return []metric{
-		gauge("exchange_loop_longest_turn_ns", "Deprecated: use exchange_loop_longest_turn_seconds.", s.Turns.Longest),
-		gauge("exchange_loop_longest_turn_alone_ns", "Deprecated: use exchange_loop_longest_turn_alone_seconds.",
-			s.Turns.LongestAlone),
 	}
 }

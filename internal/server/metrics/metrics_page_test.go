@@ -91,7 +91,7 @@ func registryWithEveryMetric(t *testing.T) *prometheus.Registry {
 	all = slices.Concat(all, clusterMetrics(s), standbyMetrics(make([]replicaapi.Standby, 1)),
 		stateMetrics(0, nil, 0), peerMetrics([]peers.Peer{{ClockKnown: true}}), marketMetrics(s),
 		rejectionMetrics(rejections), diskMetrics(s), feedMetrics(s, replicaapi.FeedStatus{}),
-		r.limitMetrics(s, 0), turnMetrics(&s.Turns), r.oldFigures(),
+		r.limitMetrics(s, 0), turnMetrics(&s.Turns),
 		bridgeMetrics(make([]replicaapi.BridgeStatus, 1)))
 	all = append(all, clockMetric(replicaapi.ClockStatus{}), new(OrderTimes).metric())
 
