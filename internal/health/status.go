@@ -129,7 +129,7 @@ func printChanges(out io.Writer, s Survey) {
 		}
 		alarms = max(alarms, st.FalseAlarms)
 		if st.Voter && st.Role != "leader" {
-			allowed = max(allowed, cmp.Or(st.SuspectAfter, st.SilenceAllowed)) // an older program has none
+			allowed = max(allowed, st.SuspectAfter)
 		}
 	}
 	var reasons []string
@@ -268,10 +268,6 @@ func printSchedule(out *report, inForce replicaapi.ScheduleStatus, s Survey) {
 		zone, _ := schedule.LoadZone(inForce.TimeZone)
 		fmt.Fprintf(out.details(), "the next day begins on %s (%s)\n",
 			time.Unix(0, inForce.NextDay).In(zone).Format("Monday, 2006-01-02, at 15:04"), zone)
-	}
-	if inForce.Waits {
-		fmt.Fprintln(out, "the schedule is not replicated yet, and the sessions' own reset_numbers have no effect: "+
-			"upgrade all replicas")
 	}
 	for id, st := range s.Answers() {
 		if st.Schedule.FileDiffers {

@@ -16,26 +16,25 @@ type StateHash struct {
 	// ClusterVersion is the newest rules version that the replica's program knows; 0: it knows only
 	// the first one.
 	ClusterVersion int `json:"behaviour"`
-	// Wall is the replica's time of day, ns since the Unix epoch; 0: an older program.
+	// Wall is the replica's time of day, ns since the Unix epoch.
 	Wall int64 `json:"wall_ns"`
 	// Kept is that of ClockStatus.
 	Kept int64 `json:"kept_ns,omitempty"`
 	// Settings are hashes of those that must be equal, by name.
 	Settings map[string]string `json:"settings,omitempty"`
-	// Tables are the sizes of the replica's tables; zero: an older program.
+	// Tables are the sizes of the replica's tables.
 	Tables book.Bounds `json:"tables"`
 	// LacksRoom is true if the replica's disk has less than records.keep_free_bytes free.
 	LacksRoom bool `json:"lacks_room,omitempty"`
 	// Schedule is that of the replica's file, if the asking replica has another one.
 	Schedule *schedule.Plan `json:"schedule,omitempty"`
-	// Secret is the replica's secret for proofs of logons; empty: an older program.
+	// Secret is the replica's secret for proofs of logons.
 	Secret string `json:"secret,omitempty"`
 	// History is when the history of the command began, ns since the Unix epoch. 0: it is the first
-	// one; nil: an older program.
-	History *int64 `json:"history_ns,omitempty"`
-	// EpochID identifies the epoch that the replica runs in. It is 0 between two epochs, and nil
-	// from an older program.
-	EpochID *uint64 `json:"epoch_id,omitempty"`
+	// one.
+	History int64 `json:"history_ns"`
+	// EpochID identifies the epoch that the replica runs in. It is 0 between two epochs.
+	EpochID uint64 `json:"epoch_id"`
 	// Bridges has the latest report that the replica knows about each NATS stream.
 	Bridges []BridgeReport `json:"bridges,omitempty"`
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/logon"
 	"exchange/internal/marketdata/web"
@@ -114,7 +113,7 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 		return "joins the cluster, and is catching up", ""
 	case on.Role != "leader" && on.Role != "follower":
 		return "joins the cluster as a " + on.Role, ""
-	case s.Serve == logon.ServeAll && s.ClusterVersion >= book.GatewayVersion && (!s.Serving || !r.Entry.Serving()):
+	case s.Serve == logon.ServeAll && (!s.Serving || !r.Entry.Serving()):
 		// The status may be slightly out of date, so the condition also asks the gateway itself.
 		return "takes no FIX and OUCH connections: " + cmp.Or(s.ServeWhy, "its stream has ended"), ""
 	case asLeader && on.Role != "leader":

@@ -152,8 +152,8 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 	}
 	answer := &replicaapi.StateHash{Cluster: s.cfg.Cluster, Index: command, Hash: replicaapi.HashText(hash),
 		ClusterVersion: book.NewestVersion, Wall: HostTime(s.cfg).UnixNano(), Kept: s.keptTime(),
-		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command)),
-		EpochID: new(s.epochID()), Bridges: s.Bridges.all(), LacksRoom: s.lacksRoom()}
+		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: s.historyAt(command),
+		EpochID: s.epochID(), Bridges: s.Bridges.all(), LacksRoom: s.lacksRoom()}
 	if own := s.r.Plan; plan != "" && plan != own.Hash && !own.Silent {
 		answer.Schedule = &own.Plan
 	}
@@ -169,9 +169,9 @@ func (s *Monitor) epochID() uint64 {
 
 // sharesEpoch reports whether the sender of an answer runs in this replica's epoch. Only then must
 // their states be equal: a new epoch may continue without entries that were applied but never
-// acknowledged. An older program names no epoch, and is always compared.
+// acknowledged.
 func (s *Monitor) sharesEpoch(theirs *replicaapi.StateHash) bool {
-	return theirs.EpochID == nil || *theirs.EpochID != 0 && *theirs.EpochID == s.epochID()
+	return theirs.EpochID != 0 && theirs.EpochID == s.epochID()
 }
 
 // historyAt returns the time of the last restore, forced recovery or takeover before a command, in
@@ -257,7 +257,7 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 		question := fmt.Sprintf("%s?index=%d&schedule=%s", replicaapi.HashPath, command, s.r.Plan.Hash)
 		status, err := s.client.Get(address, question, time.Until(until)+compareTimeout, &theirs)
 		if err == nil && theirs.Cluster == s.cfg.Cluster && theirs.Index == command {
-			if theirs.History != nil && *theirs.History != s.historyAt(command) {
+			if theirs.History != s.historyAt(command) {
 				return "", false // not comparable: a restore or a takeover has given the replicas different commands
 			}
 			s.Learn(id, &theirs, asked)
