@@ -56,6 +56,12 @@ func ownChanges(old, s *replicaapi.Status) (texts []string) {
 	if old.DiskHung > 0 && s.DiskHung == 0 {
 		texts = append(texts, "found that its disk works again")
 	}
+	if old.JournalDamage == "" && s.JournalDamage != "" {
+		texts = append(texts, "found that its journal is missing or damaged")
+	}
+	if old.JournalDamage != "" && s.JournalDamage == "" {
+		texts = append(texts, "repaired its journal")
+	}
 	for _, id := range old.Confirmed {
 		if old.Role == "leader" && s.Role == "leader" && !slices.Contains(s.Confirmed, id) {
 			texts = append(texts, fmt.Sprintf("lost contact with replica %d", id))

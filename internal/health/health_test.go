@@ -49,6 +49,7 @@ func TestVerdict(t *testing.T) {
 		{3, func(a answers) { a[2].Status.Voter = false }, Warning, "no further failure: 2 of 3"},
 		{3, func(a answers) { a[2].Status.Majority = false }, Warning, "no further failure"},
 		{3, func(a answers) { a[2].Status.DiskHung = time.Minute }, Warning, "no further failure"},
+		{3, func(a answers) { a[2].Status.JournalDamage = "a file is gone" }, Warning, "no further failure"},
 		{3, func(a answers) { a[2].Status.StateDiffer = []int{1} }, Alarm, "The replicas differ"},
 		{3, func(a answers) { a[0].Status = nil }, Alarm, "does not trade: there is no leader"},
 		{3, func(a answers) { a[0].Status, a[1].Status = nil, nil }, Alarm, "does not trade: no quorum"},

@@ -98,7 +98,7 @@ func (s *Survey) healthyVoters() (healthy, voters int) {
 			continue
 		}
 		voters++
-		if st := r.Status; st != nil && st.Voter && st.Majority && st.DiskHung == 0 {
+		if st := r.Status; st != nil && st.Voter && st.Majority && st.DiskFailure() == "" {
 			healthy++
 		}
 	}

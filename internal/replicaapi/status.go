@@ -80,6 +80,10 @@ type Status struct {
 	DisksFull bool `json:"disks_full,omitempty"`
 	// DiskHung is how long the replica's journal has synced nothing. It is 0 unless the disk hangs.
 	DiskHung time.Duration `json:"disk_hung_ns,omitempty"`
+	// JournalDamage says what is missing or damaged in the journal, whose disk does not count until
+	// that is repaired. JournalRepaired is the damage that was repaired within the last hour.
+	JournalDamage   string `json:"journal_damage,omitempty"`
+	JournalRepaired string `json:"journal_repaired,omitempty"`
 	// Strict is set only by a replica of release 1.5.0 or older. Doctor reads it before an upgrade.
 	Strict bool `json:"strict,omitempty"`
 	// Certificates describes the certificates in use.
@@ -172,6 +176,18 @@ type Status struct {
 // ClockOffset returns the difference from the replica's monotonic clock to the client's, plus the
 // time that the answer took.
 func (s *Status) ClockOffset() int64 { return s.Heard - s.MonoNow }
+
+// DiskFailure says why the replica's disk counts as failed. It returns "" if the disk works.
+func (s *Status) DiskFailure() string { return FailedDiskText(s.DiskHung, s.JournalDamage) }
+
+// FailedDiskText is DiskFailure for the two fields that it reads. The text names no file, because
+// /readyz shows it to anybody.
+func FailedDiskText(hung time.Duration, journalDamage string) string {
+	if journalDamage != "" {
+		return "its journal is missing or damaged, so its disk does not count until that is repaired"
+	}
+	return HungDiskText(hung)
+}
 
 // HungDiskText describes a disk that has hung for the given time. It returns "" if that time is 0.
 func HungDiskText(hung time.Duration) string {
