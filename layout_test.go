@@ -26,6 +26,7 @@ var dependencyOnlyIn = map[string][]string{
 	"github.com/nats-io/nats.go":        {"internal/bridge", "docs/examples", "internal/lab/drill/week"},
 	"github.com/nats-io/nats-server/v2": {"internal/demo", "internal/lab/drill/week"},
 	"github.com/spf13/cobra":            {"cmd", "internal/cli", "internal/testprogram/generated"},
+	"golang.org/x/text":                 {"internal/cli/textfile"},
 	"golang.org/x/crypto/argon2":        {"internal/logon"},
 	"github.com/pelletier/go-toml/v2":   {"cmd", "internal"},
 	"github.com/redis/go-redis/v9":      {"cmd/replicate"},

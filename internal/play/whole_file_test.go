@@ -153,7 +153,6 @@ func TestLobsterAsPeopleSaveIt(t *testing.T) {
 		"Windows line ends": strings.ReplaceAll(text, "\n", "\r\n"),
 		"old Mac line ends": strings.ReplaceAll(text, "\n", "\r"),
 		"UTF-16, marked":    wide(binary.LittleEndian, "\uFEFF"+text),
-		"UTF-16, unmarked":  wide(binary.LittleEndian, text),
 		"UTF-16, big":       wide(binary.BigEndian, "\uFEFF"+text),
 		"no last line end":  strings.TrimSuffix(text, "\n"),
 		"empty lines":       "\n" + strings.ReplaceAll(text, "\n", "\n\n,,,,,\n"),

@@ -1,132 +1,83 @@
 package textfile
 
 import (
-	"encoding/binary"
-	"errors"
+	"bufio"
+	"bytes"
+	"cmp"
+	"fmt"
 	"io"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
-// Reader decodes a stream as it comes: it never waits for more than it needs to give the next
-// letter, so that lines typed at a terminal pass at once.
-type Reader struct {
-	in      io.Reader
-	decode  func(*Reader, bool) // moves what is whole from raw to out; true: the end was reached
-	raw     []byte              // read and not yet decoded
-	out     []byte              // decoded and not yet given
-	buffer  [4 << 10]byte
-	afterCR bool // the last line ended with a carriage return: a line feed behind it belongs to it
-	err     error
+// NewReader returns the text of in as UTF-8 with line feeds. The input is UTF-8, unless it begins
+// with the byte-order mark of UTF-16. The reader passes on only whole lines, and fails at the first
+// line that is no text, so that no caller acts on a part of that line.
+func NewReader(in io.Reader) io.Reader {
+	r := &reader{lines: bufio.NewScanner(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))}
+	r.lines.Buffer(nil, MaxSize)
+	r.lines.Split(r.split)
+	return r
 }
 
-// NewReader reads text from in.
-func NewReader(in io.Reader) *Reader { return &Reader{in: in} }
+type reader struct {
+	lines *bufio.Scanner
+	// The field number counts the lines, and unread is the rest of the last one.
+	number int
+	unread []byte
+	// afterCR is true if the last line ended with a carriage return. That line does not wait for a
+	// line feed, which may never come.
+	afterCR bool
+}
 
-var errCut = errors.New("the text ends in the middle of a letter: the file is cut, or its encoding is not the one that its first bytes say")
-
-func (r *Reader) Read(p []byte) (int, error) {
-	for len(r.out) == 0 {
-		if r.err != nil {
-			return 0, r.err
+func (r *reader) Read(p []byte) (int, error) {
+	if len(r.unread) == 0 {
+		if !r.lines.Scan() {
+			return 0, cmp.Or(r.lines.Err(), io.EOF)
 		}
-		n, err := r.in.Read(r.buffer[:])
-		r.raw = append(r.raw, r.buffer[:n]...)
-		r.err = err
-		if r.decode == nil && !r.detect(err != nil) {
-			continue
-		}
-		r.decode(r, err != nil)
-		if err == io.EOF && len(r.raw) > 0 {
-			r.err = errCut
-		}
+		r.unread = r.lines.Bytes()
 	}
-	n := copy(p, r.out)
-	r.out = r.out[n:]
+	n := copy(p, r.unread)
+	r.unread = r.unread[n:]
 	return n, nil
 }
 
-// detect chooses the encoding by the first bytes; false: more of them are needed.
-func (r *Reader) detect(end bool) bool {
-	b := r.raw
-	is := func(mark string) bool { return len(b) >= len(mark) && string(b[:len(mark)]) == mark }
-	couldBe := func(mark string) bool { return !end && len(b) < len(mark) && string(b) == mark[:len(b)] }
-	if len(b) == 0 && !end {
-		return false
+// split is a bufio.SplitFunc that checks each line, and makes it end with a line feed. The last
+// line may have no end.
+func (r *reader) split(data []byte, atEOF bool) (advance int, line []byte, err error) {
+	if r.afterCR && len(data) > 0 && data[0] == '\n' {
+		advance, data = 1, data[1:]
 	}
-	if couldBe("\xEF\xBB\xBF") || couldBe("\xFF\xFE\x00\x00") || couldBe("\xFE\xFF") || couldBe("\x00\x00\xFE\xFF") {
-		return false
-	}
-	mark := 0
+	end := bytes.IndexAny(data, "\r\n")
 	switch {
-	case is("\xEF\xBB\xBF"):
-		mark, r.decode = 3, (*Reader).utf8
-	case is("\xFF\xFE\x00\x00"):
-		mark, r.decode = 4, utf32(binary.LittleEndian)
-	case is("\x00\x00\xFE\xFF"):
-		mark, r.decode = 4, utf32(binary.BigEndian)
-	case is("\xFF\xFE"):
-		mark, r.decode = 2, utf16In(binary.LittleEndian)
-	case is("\xFE\xFF"):
-		mark, r.decode = 2, utf16In(binary.BigEndian)
-	case len(b) >= 2 && b[0] != 0 && b[1] == 0:
-		// no text has a zero: the other half of a letter does
-		r.decode = utf16In(binary.LittleEndian)
-	case len(b) >= 2 && b[0] == 0 && b[1] != 0:
-		r.decode = utf16In(binary.BigEndian)
+	case end >= 0:
+		r.afterCR, data[end] = data[end] == '\r', '\n'
+		line = data[:end+1]
+	case atEOF && len(data) > 0:
+		line = data
 	default:
-		r.decode = (*Reader).utf8
+		return 0, nil, nil
 	}
-	r.raw = b[mark:]
-	return true
+	r.number++
+	if why := whyNoText(line); why != "" {
+		return 0, nil, fmt.Errorf("line %d: %s", r.number, why)
+	}
+	return advance + len(line), line, nil
 }
 
-func (r *Reader) utf8(bool) {
-	for _, b := range r.raw {
-		r.put(rune(b), b)
-	}
-	r.raw = r.raw[:0]
-}
-
-func utf16In(order binary.ByteOrder) func(*Reader, bool) {
-	return func(r *Reader, end bool) {
-		for len(r.raw) >= 2 {
-			letter, size := rune(order.Uint16(r.raw)), 2
-			if utf16.IsSurrogate(letter) {
-				if len(r.raw) < 4 && !end {
-					return
-				}
-				if len(r.raw) >= 4 {
-					if both := utf16.DecodeRune(letter, rune(order.Uint16(r.raw[2:]))); both != utf8.RuneError {
-						letter, size = both, 4
-					}
-				}
-			}
-			r.put(letter, 0)
-			r.raw = r.raw[size:]
-		}
-	}
-}
-
-func utf32(order binary.ByteOrder) func(*Reader, bool) {
-	return func(r *Reader, _ bool) {
-		for ; len(r.raw) >= 4; r.raw = r.raw[4:] {
-			r.put(rune(order.Uint32(r.raw)), 0)
-		}
-	}
-}
-
-// put appends a letter, or if b is not 0 a byte of one, with line ends made one.
-func (r *Reader) put(letter rune, b byte) {
-	afterCR := r.afterCR
-	r.afterCR = letter == '\r'
+// whyNoText returns why a decoded line is no text, or "" if it is text.
+func whyNoText(line []byte) string {
 	switch {
-	case letter == '\r':
-		r.out = append(r.out, '\n')
-	case letter == '\n' && afterCR:
-	case b != 0:
-		r.out = append(r.out, b)
-	default:
-		r.out = utf8.AppendRune(r.out, letter)
+	case bytes.IndexByte(line, 0) >= 0:
+		return "a zero byte is no text: the file is UTF-16 without a byte-order mark, UTF-32, " +
+			"or binary, such as a workbook or a ZIP archive; save it as text with the encoding UTF-8"
+	case !utf8.Valid(line):
+		return "the text is not UTF-8, but in another encoding, such as Latin-1 or Windows-1252; " +
+			"save the file with the encoding UTF-8"
+	case bytes.HasSuffix(line, []byte("\uFFFD")): // The decoder writes this for half a character.
+		return "the text ends in the middle of a character, so the file is cut; copy it again"
 	}
+	return ""
 }

@@ -1,7 +1,7 @@
-// Package textfile reads text files in the encodings that editors write: with a byte-order mark, in
-// UTF-16 or UTF-32, with the line ends of Windows or of old Macs. The result is UTF-8 with line
-// feeds, so that line numbers are those of an editor. The package also has Duration, for times in
-// such files, and Printable, for showing the text of others on a terminal.
+// Package textfile reads text files as editors write them: in UTF-8, or in UTF-16 with a byte-order
+// mark, and with the line ends of any system. The result is UTF-8 with line feeds, so that line
+// numbers are those of an editor. The package also has Duration, for times in such files, and
+// Printable, for showing the text of others on a terminal.
 //
 //	text, err := textfile.Read("replica.toml")
 //	lines := bufio.NewScanner(textfile.NewReader(os.Stdin))
@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"unicode/utf8"
 )
 
 // MaxSize bounds a file that is read as a whole: a configuration of 4,000 sessions has 2 MB.
@@ -41,21 +40,5 @@ func Read(path string) ([]byte, error) {
 	return text, nil
 }
 
-// Decode gives the text as UTF-8 with line feeds. Text in another encoding without a mark, like
-// Windows-1252, is an error: the same bytes mean other letters in each of them.
-func Decode(text []byte) ([]byte, error) {
-	decoded, err := io.ReadAll(NewReader(bytes.NewReader(text)))
-	if err != nil {
-		return nil, err
-	}
-	if utf8.Valid(decoded) {
-		return decoded, nil
-	}
-	for at := 0; ; {
-		r, size := utf8.DecodeRune(decoded[at:])
-		if r == utf8.RuneError && size == 1 {
-			return nil, fmt.Errorf("line %d: byte %#x is not UTF-8; save the file with the encoding UTF-8", 1+bytes.Count(decoded[:at], []byte{'\n'}), decoded[at])
-		}
-		at += size
-	}
-}
+// Decode returns a whole text as NewReader reads it.
+func Decode(text []byte) ([]byte, error) { return io.ReadAll(NewReader(bytes.NewReader(text))) }

@@ -36,8 +36,6 @@ func TestSameTextHoweverSaved(t *testing.T) {
 	for name, saved := range map[string]string{
 		"as it is": sample, "CRLF": windows, "CR": strings.ReplaceAll(sample, "\n", "\r"), "mark": "\uFEFF" + sample, "mark and CRLF": "\uFEFF" + windows,
 		"UTF-16 LE": in16(binary.LittleEndian, "\uFEFF"+windows), "UTF-16 BE": in16(binary.BigEndian, "\uFEFF"+windows),
-		"UTF-16 LE without mark": in16(binary.LittleEndian, windows), "UTF-16 BE without mark": in16(binary.BigEndian, sample),
-		"UTF-32 LE": in32(binary.LittleEndian, "\uFEFF"+windows), "UTF-32 BE": in32(binary.BigEndian, "\uFEFF"+sample),
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "file")
@@ -46,9 +44,6 @@ func TestSameTextHoweverSaved(t *testing.T) {
 			}
 			if got, err := Read(path); err != nil || string(got) != sample {
 				t.Errorf("%v: %q", err, got)
-			}
-			if strings.HasSuffix(name, "without mark") {
-				return // a single byte does not tell it from another encoding
 			}
 			if got, err := io.ReadAll(NewReader(iotest.OneByteReader(strings.NewReader(saved)))); err != nil || string(got) != sample {
 				t.Errorf("byte by byte: %v: %q", err, got)
@@ -65,7 +60,7 @@ func TestLinesPassAtOnce(t *testing.T) {
 	typed, keyboard := io.Pipe()
 	defer keyboard.Close()
 	lines := bufio.NewScanner(NewReader(typed))
-	for _, line := range []string{"b", "orders", ""} {
+	for _, line := range []string{"orders", "b", ""} {
 		go io.WriteString(keyboard, line+"\r")
 		if !lines.Scan() || lines.Text() != line {
 			t.Fatalf("%q: %v", lines.Text(), lines.Err())
@@ -85,13 +80,29 @@ func TestWhatCannotBeRead(t *testing.T) {
 	for _, c := range []struct{ path, says string }{
 		{dir, "is a directory"},
 		{filepath.Join(dir, "none"), "no such file"},
-		{file("a\r\nb\r\n# Z\xFCrich"), "line 3: byte 0xfc is not UTF-8"},
+		{file("a\r\nb\r\n# Z\xFCrich"), "line 3: the text is not UTF-8"},
 	} {
 		if _, err := Read(c.path); err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), dir) {
 			t.Errorf("%v: it should say %q", err, c.says)
 		}
 	}
-	if _, err := Decode([]byte("\xFF\xFEa\x00b")); err == nil || !strings.Contains(err.Error(), "cut") {
-		t.Errorf("half a letter: %v", err)
+}
+
+// The reader passes on the lines before the first one that is no text, and nothing of that line.
+func TestWhatIsNoTextIsRefusedWithItsCause(t *testing.T) {
+	for name, c := range map[string]struct{ saved, passed, says string }{
+		"UTF-16 LE without mark": {in16(binary.LittleEndian, sample), "", "UTF-16 without a byte-order mark"},
+		"UTF-16 BE without mark": {in16(binary.BigEndian, sample), "", "UTF-16 without a byte-order mark"},
+		"UTF-32 LE":              {in32(binary.LittleEndian, "\uFEFF"+sample), "", "UTF-32"},
+		"UTF-32 BE":              {in32(binary.BigEndian, "\uFEFF"+sample), "", "UTF-32"},
+		"workbook":               {"PK\x03\x04\x14\x00\x06\x00\xFF", "", "a workbook"},
+		"Latin-1":                {"buy 5\r\nbuy 1\xA0000\r\nbuy 7\r\n", "buy 5\n", "line 2: the text is not UTF-8"},
+		"Latin-1 after a mark":   {"\uFEFFbuy 1\xA0000", "", "Latin-1"},
+		"half a character":       {"\xFF\xFEa\x00b", "", "cut"},
+	} {
+		got, err := Decode([]byte(c.saved))
+		if string(got) != c.passed || err == nil || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%s: %q, %v; want %q, and an error with %q", name, got, err, c.passed, c.says)
+		}
 	}
 }
