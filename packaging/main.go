@@ -135,7 +135,7 @@ func describe(p *programs) (*tree, error) {
 	if c.Revision != "" {
 		t.version += fmt.Sprintf("+%s.%.7s", c.Time.Format("20060102150405"), c.Revision)
 	} else {
-		t.time = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+		t.time = release.Undated
 		fmt.Fprintln(os.Stderr, "packaging: this is no checkout that git can read; the packages name no commit")
 	}
 	if c.Changed {

@@ -7,7 +7,6 @@ import (
 	"os"
 
 	"exchange/internal/cli/helptext"
-	"exchange/internal/cli/manual"
 	"exchange/internal/cli/release"
 	"exchange/internal/cli/usage"
 
@@ -59,7 +58,7 @@ func Program(root *cobra.Command) *cobra.Command {
 	root.Version = release.Built().String()
 	root.SetVersionTemplate(root.Name() + " {{.Version}}\n")
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.AddCommand(manual.Command())
+	root.AddCommand(manualCommand())
 	usage.Explain(root)
 	helptext.Fit(root)
 	return root

@@ -19,6 +19,9 @@ type Commit struct {
 	Changed  bool      // the checkout had changes that were not committed
 }
 
+// Undated is the date in the packages of a program whose commit is unknown.
+var Undated = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+
 // Built is the commit of this program.
 var Built = sync.OnceValue(func() (c Commit) {
 	if info, ok := debug.ReadBuildInfo(); ok {
