@@ -20,7 +20,7 @@
 //     one.
 //
 // At each periodic tick, the adapter runs its timers and is notified if the clock has jumped
-// (clock.go).
+// (clock.go). The connection also notes whether its input waits, for the status (backlog.go).
 //
 // # Who runs the steps
 //
