@@ -75,12 +75,22 @@ func (r *Replica) stuck(now int64) string {
 	return ""
 }
 
+// diskProblem says why clients should leave this replica because of its disk, or returns "". Load
+// balancers close the connections of a replica that is not ready. So a hung disk is no reason while
+// the other disks do not meet the durability policy either: no replica would answer sooner.
+func diskProblem(on replica.Status) string {
+	if on.Durable < on.Applied && on.HeldFor >= time.Second {
+		on.DiskHung = 0
+	}
+	return replicaapi.HungDiskText(on.DiskHung)
+}
+
 // takesConnections returns why the replica cannot serve FIX and OUCH connections, or "" if it can.
 // If followers accept such connections too, a replica can serve them even during a change of
 // leader. The argument is the problem that Replica.ready has found, or "".
 func (r *Replica) takesConnections(unready string) (problem string) {
 	if r.Entry.Serving() {
-		return cmp.Or(r.stuck(replica.Now()), replicaapi.HungDiskText(r.loop.Status().DiskHung))
+		return cmp.Or(r.stuck(replica.Now()), diskProblem(r.loop.Status()))
 	}
 	return cmp.Or(unready, "follower: only the leader takes FIX and OUCH connections")
 }
@@ -97,8 +107,8 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 		return "starting", ""
 	case r.stuck(replica.Now()) != "":
 		return r.stuck(replica.Now()), ""
-	case on.DiskHung > 0:
-		return replicaapi.HungDiskText(on.DiskHung), ""
+	case diskProblem(on) != "":
+		return diskProblem(on), ""
 	case !on.State:
 		return "waits for the state of another replica", ""
 	case !on.Majority || r.Feed.OutOfDate() != nil:
@@ -107,8 +117,6 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 		return "no leader", ""
 	case on.Role == "leader" && !s.Serving:
 		return "becomes the leader, and takes no orders yet", ""
-	case on.Held != "":
-		return "waits for disks, as the durability policy says", ""
 	case on.Role == "learner":
 		return "joins the cluster, and is catching up", ""
 	case on.Role != "leader" && on.Role != "follower":

@@ -28,3 +28,21 @@ func TestThePublicPortDoesNotSayWhyAReplicaIsNotReady(t *testing.T) {
 		}
 	}
 }
+
+func TestAHungDiskIsAProblemOnlyIfOtherReplicasContinue(t *testing.T) {
+	const long = 6 * time.Second
+	for _, c := range []struct {
+		name    string
+		on      replica.Status
+		problem bool
+	}{
+		{"all disks pause", replica.Status{Applied: 9, Durable: 7, Held: "entry 8", HeldFor: time.Second}, false},
+		{"all disks hang", replica.Status{Applied: 9, Durable: 7, HeldFor: long, DiskHung: long}, false},
+		{"only this disk hangs", replica.Status{Applied: 9, Durable: 8, DiskHung: long}, true},
+		{"and its buffer is full", replica.Status{Applied: 9, Durable: 20, HeldFor: long, DiskHung: long}, true},
+	} {
+		if got := diskProblem(c.on); (got != "") != c.problem {
+			t.Errorf("%s: the problem is %q", c.name, got)
+		}
+	}
+}
