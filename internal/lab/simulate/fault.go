@@ -284,6 +284,10 @@ func (w *world) leader() *replica {
 	return nil
 }
 
+// isNewest reports whether no replica has taken the lead after l. A leader may raise its proposal
+// number while it leads.
+func (w *world) isNewest(l *replica) bool { return l.v.Node().Epoch() >= w.newestNumber }
+
 func (w *world) pause(r *replica, d int64) bool {
 	if !r.running() {
 		return false

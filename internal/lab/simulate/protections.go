@@ -89,7 +89,7 @@ func (p *protections) step() {
 		first.link.sever(w.soon(), w.soon())
 	case p.leaving && p.leftAt != 0:
 		p.leaving, first.retryAt = false, now+2*int64(w.plan.grace)
-		if p.rng.IntN(2) == 0 && !w.settling && l.v.Node().Epoch() == w.newestNumber && w.kill(l, false) {
+		if p.rng.IntN(2) == 0 && !w.settling && w.isNewest(l) && w.kill(l, false) {
 			w.faults[crash]++
 			p.outage()
 			p.overdue = true

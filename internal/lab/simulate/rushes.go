@@ -58,7 +58,7 @@ type rushes struct {
 	// bought: the buyer has sent its order. A rush that is not busy by givenUpAt is given up.
 	bought    bool
 	givenUpAt int64
-	resting   bool // nobody asks for anything new
+	last      bool // all is mended, and only the rushes of finish are left
 	rushRules
 }
 
@@ -96,10 +96,10 @@ func (r *rushes) step() {
 	case !r.listed:
 		r.list(l)
 	case r.obstacle == noObstacle:
-		if !r.resting && !w.settling && r.begun < maxRushes*(w.round+1)/(w.plan.faults+1) {
+		if !w.settling && r.begun < maxRushes*(w.round+1)/(w.plan.faults+1) {
 			r.begin(pick(r.rng, obstaclesByDay))
 		}
-	case w.net.Now() > r.givenUpAt || w.settling:
+	case w.net.Now() > r.givenUpAt || w.settling && !r.last:
 		r.obstacle = noObstacle
 	case !r.bought && r.newIcebergs == rushIcebergs && r.buyer.connected():
 		r.buy()
@@ -173,7 +173,7 @@ func (r *rushes) obstruct(l *replica) {
 		hour := int64(time.Hour)
 		w.skip(hour - w.wall()%hour - int64(1500*time.Millisecond))
 	}
-	if (r.obstacle == disconnect || r.rng.IntN(3) == 0) && l.v.Node().Epoch() == w.newestNumber && w.kill(l, false) {
+	if (r.obstacle == disconnect || r.rng.IntN(3) == 0) && w.isNewest(l) && w.kill(l, false) {
 		w.faults[crash]++
 		if r.obstacle == disconnect && r.leftAt != 0 {
 			w.skip(int64(outageLength))
@@ -199,13 +199,21 @@ func (r *rushes) received(m *fix.Received) {
 	}
 }
 
-// finish is called when all is mended. Every order that has waited must have its answer.
+// finish is called when all is mended. Afterwards, every order that has waited must have its answer.
 func (r *rushes) finish() {
 	if r == nil || r.w.fail != nil {
 		return
 	}
-	r.resting = true
-	r.w.settle("the rushes are over")
+	r.last = true
+	// While faults are at work, few rushes get as far as their obstacle, and the cluster can seldom
+	// afford to lose its leader. So some more rushes meet the healthy cluster.
+	for _, o := range []obstacle{cancelOfBuy, expiry, disconnect} {
+		r.obstacle = noObstacle
+		r.begin(o)
+		r.w.wait(400*r.w.plan.heartbeat, func() bool { return r.obstacle == noObstacle })
+		r.w.mend()
+		r.w.settle("a rush is over")
+	}
 	if len(r.waiting) > 0 {
 		r.w.violated("%d orders have waited for their turn, and have no answer", len(r.waiting))
 	}
