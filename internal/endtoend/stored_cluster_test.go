@@ -45,12 +45,7 @@ func keepCluster(t *testing.T, file string) {
 			}
 		}
 		succeeds(t, "sell ABC 5@10.00\nsell ABC 7@11.00\n", "client", "--ouch", "demo", "-c", d.file[1])
-		s := d.logOn()
-		defer s.end()
-		for range 5 {
-			fill := s.next()
-			d.ExecIDs = append(d.ExecIDs, execID(&fill))
-		}
+		d.receive(5)
 	}
 	// The first round is so long that its first client order ids are only on disk.
 	round(1, 400)
@@ -87,7 +82,7 @@ func (d *durable) exempt(firms ...string) {
 func (d *durable) allServe() {
 	d.t.Helper()
 	d.until("all replicas serve", func() bool {
-		v := anyCluster.Look(d.addresses, false)
+		v := d.look()
 		return v.Leader != 0 && v.AllServe()
 	})
 }

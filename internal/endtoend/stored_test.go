@@ -5,6 +5,7 @@ package endtoend
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,8 +17,10 @@ import (
 
 	"exchange/book"
 	"exchange/fix"
+	"exchange/internal/admin"
 	"exchange/internal/client"
 	"exchange/internal/config"
+	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 )
 
@@ -76,15 +79,22 @@ func (d *durable) stopAll() {
 	}
 }
 
-// startStored verifies the journals of a stored cluster, and starts the replicas on them.
+// startStored starts the replicas on the directories of a stored cluster.
 func (d *durable) startStored(name string) {
+	d.t.Helper()
+	d.place(name)
+	d.startAll()
+}
+
+// place gives the replicas the directories of a stored cluster, and verifies their journals.
+func (d *durable) place(name string) {
 	d.t.Helper()
 	dir := d.unpack(name)
 	for id := 1; id <= 3; id++ {
 		d.must(os.Rename(filepath.Join(dir, fmt.Sprint("replica-", id)), d.cfg[id].Dir))
+		d.relocate(id, storedDir, d.cfg[id].Dir)
 		expectOutput(d.t, 0, []string{"journal", "verify", "-c", d.file[id]}, "no damage")
 	}
-	d.startAll()
 }
 
 // restore restores a backup on the stopped replicas, starts them, and resumes the market.
@@ -95,14 +105,27 @@ func (d *durable) restore(backup string, says ...string) {
 		expectOutput(d.t, 0, []string{"restore", backup, "-c", d.file[id]}, says...)
 	}
 	d.startAll()
-	d.whole()
+	d.status()
 	d.admin("", "resume")
+}
+
+// look asks all replicas for their status. A market stays closed if its data is older than 100
+// days, and stored files reach that age. Then look confirms the time, as an operator would.
+func (d *durable) look() remote.Survey {
+	v := anyCluster.Look(d.addresses, false)
+	for id, s := range v.Answers() {
+		if s.Clock.Closed && s.Leader == id {
+			// After a failure, the caller's next look tries again.
+			_, _ = d.client(id).Perform(d.addresses, admin.At("/v1/set-time"), url.Values{})
+		}
+	}
+	return v
 }
 
 // status waits until all replicas vote and name the same feed session, and gives the leader's.
 func (d *durable) status() (s *replicaapi.Status) {
 	d.until("all replicas vote in one feed session", func() bool {
-		v := anyCluster.Look(d.addresses, false)
+		v := d.look()
 		if v.Leader == 0 || v.Voters() < 3 {
 			return false
 		}
@@ -177,6 +200,17 @@ func (d *durable) enter(orders ...string) (reports []fix.Received) {
 		reports, d.ExecIDs = append(reports, m), append(slices.Clip(d.ExecIDs), execID(&m))
 	}
 	return reports
+}
+
+// receive logs on, and notes the ExecIDs of the next reports.
+func (d *durable) receive(reports int) {
+	d.t.Helper()
+	s := d.logOn()
+	defer s.end()
+	for range reports {
+		m := s.next()
+		d.ExecIDs = append(d.ExecIDs, execID(&m))
+	}
 }
 
 // continues checks the stored orders, reports and ids, and gives the ExecID of a new order.
