@@ -36,7 +36,7 @@ func TestExamples(t *testing.T) {
 	bin := buildExamples(t)
 	t.Run("sizes are the printed ones", func(t *testing.T) { checkSizing(t, bin) })
 	t.Run("pages", func(t *testing.T) { checkPages(t, bin, false) })
-	t.Run("clients trade and see the trade", func(t *testing.T) { checkClients(t, bin, false) })
+	t.Run("clients trade and see the trade", func(t *testing.T) { checkClients(t, bin) })
 	t.Run("clients use TLS", func(t *testing.T) { checkInstalled(t, bin) })
 	t.Run("killed clients book each fill", func(t *testing.T) { checkRestarts(t, bin) })
 	t.Run("a killed hedger hedges once", func(t *testing.T) { checkHedger(t, bin) })
@@ -82,7 +82,7 @@ func runTestsInCI(t *testing.T, bin string) {
 // shortConfiguration prints the file whose sizes the manual quotes.
 const shortConfiguration = "config print-defaults --short --hosts 127.0.0.1,127.0.0.2,127.0.0.3 --dir /var/lib/exchange"
 
-func checkClients(t *testing.T, bin string, released bool) {
+func checkClients(t *testing.T, bin string) {
 	exchange, dir := filepath.Join(bin, "exchange"), filepath.Join(t.TempDir(), "demo")
 	// The examples do not follow a change of leader, so a busy host must not cause one.
 	demo := command(t, exchange, "demo", "--dir", dir, "--traders", "0", "--heartbeat", "200ms", "--nats")
@@ -127,10 +127,8 @@ func checkClients(t *testing.T, bin string, released bool) {
 			}
 			waitForLine(t, example("itch", follower.ITCH), "trade 100 at 10.00")
 			waitForLine(t, example("websocket", follower.HTTP), "trade 100 at 10.00")
-			if !released { // the examples of 1.3.0 and before take no symbol
-				waitForLine(t, example("itch", "XYZ2", follower.ITCH), "trade 7 at 20.00")
-				waitForLine(t, example("websocket", "XYZ2", follower.HTTP), "trade 7 at 20.00")
-			}
+			waitForLine(t, example("itch", "XYZ2", follower.ITCH), "trade 7 at 20.00")
+			waitForLine(t, example("websocket", "XYZ2", follower.HTTP), "trade 7 at 20.00")
 			if language == "go" {
 				waitForLine(t, example("nats", file.NATS), "trade 100 at 10.00 in XYZ1")
 			}

@@ -43,7 +43,7 @@ func TestEarlierManuals(t *testing.T) {
 			workIn(t, filepath.Join(tree, "docs", "examples"))
 			bin := buildExamples(t)
 			t.Run("pages", func(t *testing.T) { checkPages(t, bin, true) })
-			t.Run("clients", func(t *testing.T) { checkClients(t, bin, true) })
+			t.Run("clients", func(t *testing.T) { checkClients(t, bin) })
 			t.Run("tests in CI", func(t *testing.T) { runTestsInCI(t, bin) })
 		})
 	}

@@ -70,9 +70,8 @@ type Options struct {
 	// OwnAddresses gives each member a loopback address of its own, unless there are Hosts.
 	OwnAddresses bool
 	// Installed starts from the files of `exchange config init`, and the caller bootstraps the
-	// cluster. Unless MarketInFiles is set, its reference data is only in Base, and the caller
-	// creates the market.
-	Installed, MarketInFiles bool
+	// cluster. Its reference data is only in Base, and the caller creates the market.
+	Installed bool
 	// FileHead begins each replica's file. It has settings that only an older program needs.
 	FileHead string
 	// Notice is told one line for each change a person would want to know of; may be nil.

@@ -20,8 +20,8 @@ import (
 //     both kinds of leader.
 //  2. The rules must stay the older program's until the last replica is upgraded, and then rise.
 //     From then on the older program must refuse to run.
-//  3. If the older program lacks settings of the drill, such as gateway.serve, one replica after
-//     another is restarted with them.
+//  3. The older program's files have only the keys of its default configuration. If the drill sets
+//     timing.suspect_after, one replica after another is restarted with it.
 //  4. Each replica leads once. Where all replicas serve, that must close no connection.
 
 const upgradeScenario = "upgrade"
@@ -43,7 +43,6 @@ func runUpgrades(ctx context.Context, scenario Scenario, o Options) (*Report, er
 	one.Cluster.Older, one.Runs, one.For, one.Progress, one.Objectives = o.Older, 1, 0, nil, nil
 	for r := &total.report; r.Passed() && o.goesOn(r.Runs, began); o.progress(r.Runs, began) {
 		s := newScene(scenario, one, uint64(r.Runs))
-		s.leaderOnly = true
 		report, err := s.run(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("upgrade %d: %w", r.Runs+1, err)
@@ -63,7 +62,6 @@ func (s *scene) upgrade(ctx context.Context, leader int) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	s.leaderOnly = older.Serve != ServeAll
 	order := append(o.except(leader), leader)
 	newest := book.NewestVersion
 	var steps []func() error
@@ -78,7 +76,7 @@ func (s *scene) upgrade(ctx context.Context, leader int) (int64, error) {
 		steps = append(steps, o.planned(o.affects(id), o.stop(id), o.install(id, s.o.Older), o.start(id),
 			o.refusesOlder(id), o.install(id, ""), o.start(id)))
 	}
-	if s.leaderOnly && s.report.Serve == ServeAll || s.o.SuspectAfter != "" {
+	if s.o.SuspectAfter != "" {
 		configure := func(id int) error { return o.own.Configure(id, func(*config.Config) {}) }
 		for _, id := range order {
 			steps = append(steps, o.planned(o.affects(id), forEach(configure, id), o.stop(id), o.start(id)),
@@ -88,7 +86,6 @@ func (s *scene) upgrade(ctx context.Context, leader int) (int64, error) {
 	if err := inOrder(steps...); err != nil {
 		return 0, err
 	}
-	s.leaderOnly = false
 	return at, forEach(func(id int) error { return o.planned(o.makeLeader(id))() }, order...)()
 }
 
@@ -114,13 +111,11 @@ func (o operator) install(id int, program string) func() error {
 	}
 }
 
-// refusesOlder is a step that checks that a replica ends because its program is too old. Release
-// 1.0.0 ends with status 1 if it meets the new version in its journal, and not in a snapshot.
+// refusesOlder is a step that checks that a replica ends because its program is too old.
 func (o operator) refusesOlder(id int) func() error {
 	return func() error {
 		status, err := o.own.ExitStatus(o.ctx, id)
-		inJournal := status == 1 && o.own.Said("this program knows 1 to 14: run the newer program") > 0
-		if !inJournal && (status != 2 || o.own.Said("run the newer program") == 0) {
+		if status != 2 || o.own.Said("run the newer program") == 0 {
 			return fmt.Errorf("the older program has to refuse the new cluster version with status 2, but replica "+
 				"%d has status %d (%v): %s",
 				id, status, err, o.own.LastWords(id))

@@ -19,7 +19,6 @@ import (
 type customer struct {
 	rng      *rand.Rand
 	key      rest.Key
-	omnibus  bool
 	orders   []string          // the ids of those that were accepted
 	accounts map[string]string // by the id of the order
 	refusals []string          // of her orders in the present step

@@ -62,10 +62,6 @@ func (l *life) stall(ctx context.Context, r request) error {
 
 // switchover gives the command only the leader's address, as an operator on another host does.
 func (l *life) switchover(ctx context.Context, r request) (err error) {
-	if l.program == l.o.From { // An older release needs the addresses of all replicas.
-		_, err = l.admin(ctx, r.verb)
-		return err
-	}
 	_, timeout := l.awaitLeader(ctx, "a switchover", func(leader *replicaapi.Status, _ cluster.Survey) bool {
 		_, err = l.operate(ctx, "admin", r.verb, "--http", "https://"+l.member(leader.ID).Admin,
 			"--operator", l.office.remote.name, "--password-file", l.passwordFile(),

@@ -1,7 +1,6 @@
 package week
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -19,17 +18,9 @@ import (
 // The week runs on the cluster that docs/operate/deploying.md installs. All clients use TLS, and
 // check the name that the hosts' certificates share. The operator uses the port admin. The files
 // have no reference data: `exchange found` and `exchange admin apply` create the market.
-//
-// The market is in the files only for a release that is older than `exchange config init`.
 
-// olderInitSettings are what `exchange config init` wrote before these became the only behaviour.
+// olderInitSettings are what `exchange config init` of 1.5.0 writes. Today they always apply.
 const olderInitSettings = "strict = true\nfile_founds_only = true\n"
-
-// hasConfigInit reports whether the first program knows the settings that `config init` writes.
-func (w *week) hasConfigInit(ctx context.Context) bool {
-	help, _ := w.operate(ctx, "config", "init", "--help") // The start of the cluster reports a broken program.
-	return bytes.Contains(help, []byte("config init"))
-}
 
 // loadCertificates reads the authority for the clients, and replica 1's key for the operator.
 func (w *week) loadCertificates() error {
@@ -55,14 +46,12 @@ func (w *week) dial(ctx context.Context, address string) (net.Conn, error) {
 
 // createMarket founds the cluster, and gives it the reference data. It returns the leader's status.
 func (w *week) createMarket(ctx context.Context) (*replicaapi.Status, error) {
-	if !w.marketInFiles { // An older release bootstraps by itself.
-		if err := w.found(ctx); err != nil {
-			return nil, err
-		}
+	if err := w.found(ctx); err != nil {
+		return nil, err
 	}
 	leader, err := w.awaitVersion(ctx)
-	if err != nil || w.marketInFiles {
-		return leader, err
+	if err != nil {
+		return nil, err
 	}
 	text, err := w.cluster.Base().Encode()
 	if err != nil {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"exchange/book"
 	"exchange/internal/config"
 )
 
@@ -114,8 +113,6 @@ func (l *life) open(ctx context.Context) error {
 		return err
 	}
 	l.days = []tradingDay{{leader.FeedSession, l.begins(1)}}
-	l.customer.omnibus = leader.ClusterVersion >= book.MakersVersion
-	l.office.usesIDs = leader.ClusterVersion >= book.MakersVersion && l.o.From == ""
 	for _, do := range []func(context.Context) error{l.fundAll, l.admitCustomer, l.admitOmnibus,
 		l.admitRemoteOperator, l.saveFile} {
 		if err := do(ctx); err != nil {

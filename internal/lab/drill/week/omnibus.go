@@ -8,34 +8,22 @@ import (
 	"slices"
 )
 
-// The REST customer is an omnibus participant, unless the week begins with an older release. Each
-// of her orders then has one of these accounts.
+// The REST customer is an omnibus participant. Each of her orders has one of these accounts.
 var omnibusAccounts = []string{"eve", "max", `O'Neil, "Jo" <&>`}
 
 // admitOmnibus must be called before her first order.
 func (l *life) admitOmnibus(ctx context.Context) error {
-	if !l.customer.omnibus {
-		return nil
-	}
 	_, err := l.post(ctx, parseStep("participant/change omnibus=true name="+customerName))
 	return err
 }
 
 // nextAccount returns the account of her next order.
-func (l *life) nextAccount() string {
-	if !l.customer.omnibus {
-		return ""
-	}
-	return pick(l.customer.rng, omnibusAccounts...)
-}
+func (l *life) nextAccount() string { return pick(l.customer.rng, omnibusAccounts...) }
 
 // cancelAccount cancels the orders of one account while nobody trades. Exactly the open orders
 // that were entered for that account must end.
 func (l *life) cancelAccount(ctx context.Context) error {
 	account := l.nextAccount()
-	if account == "" {
-		return nil
-	}
 	target := "/orders?account=" + url.QueryEscape(account)
 	var before, after []item
 	if _, err := l.balanced(ctx, http.MethodGet, "/orders", nil, &before); err != nil {
@@ -62,9 +50,6 @@ func (l *life) cancelAccount(ctx context.Context) error {
 // compareAccounts compares one account's lists with her requests and with the exported trades.
 func (l *life) compareAccounts(ctx context.Context, b books) {
 	account := l.nextAccount()
-	if account == "" {
-		return
-	}
 	var fills []string
 	for _, t := range b.trades {
 		match := uint64(shares(t["trade_id"]))

@@ -14,10 +14,7 @@ import (
 	"strings"
 	"syscall"
 
-	"exchange/book"
 	"exchange/internal/admin"
-	"exchange/internal/cluster"
-	"exchange/internal/replicaapi"
 
 	"github.com/pelletier/go-toml/v2"
 )
@@ -32,8 +29,6 @@ type office struct {
 	standing map[string]string
 	// frozen is the participant whose money must stay, or is empty.
 	frozen string
-	// usesIDs is true if requests may have an id, which older releases refuse.
-	usesIDs bool
 	// remote is the login of an operator who has no replica's files.
 	remote login
 }
@@ -53,7 +48,7 @@ func (l *life) post(ctx context.Context, r request, words ...string) (said []byt
 	l.office.requests++
 	r.values["operator"] = fmt.Sprint("op", l.office.requests)
 	route := admin.At("/v1/" + r.verb)
-	hasID := l.office.usesIDs && route.Takes(admin.RequestIDKey)
+	hasID := route.Takes(admin.RequestIDKey)
 	if hasID {
 		r.values[admin.RequestIDKey] = r.values["operator"]
 	}
@@ -170,20 +165,13 @@ func (l *life) changeStanding(ctx context.Context, r request) error {
 
 func isFrozen(err error) bool { return err != nil && strings.Contains(err.Error(), "is frozen") }
 
-// changeFreeze begins or ends a freeze, unless the cluster still has the rules of an older release.
+// changeFreeze begins or ends a freeze.
 func (l *life) changeFreeze(ctx context.Context, r request) error {
-	leader, err := l.awaitLeader(ctx, "a leader", func(*replicaapi.Status, cluster.Survey) bool { return true })
-	if err != nil {
-		return err
-	}
-	if leader.ClusterVersion < book.MakersVersion {
-		return errNothingToDo
-	}
 	l.office.frozen = ""
 	if r.verb == "freeze" {
 		l.office.frozen = r.values["participant"]
 	}
-	_, err = l.post(ctx, r)
+	_, err := l.post(ctx, r)
 	return err
 }
 
@@ -301,7 +289,7 @@ func (l *life) endDay(ctx context.Context) error {
 		}
 	}
 	step := "end-day yes=true" // Good-till orders are open.
-	if l.program == l.o.From { // An older release does not know the key.
+	if l.program == l.o.From { // Release 1.5.0 does not know the key.
 		step = "end-day"
 	}
 	_, err := l.post(ctx, parseStep(step))

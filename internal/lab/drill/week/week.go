@@ -26,7 +26,7 @@ type Options struct {
 	Stock   []Stock
 	// Drawn lets the seed draw the plan. Otherwise the fixed plan is played.
 	Drawn bool
-	// From is an older program with which a drawn plan begins. The plan then has an upgrade.
+	// From is the last release's program. A drawn plan then begins with it, and has an upgrade.
 	From string
 	// Requests is how many each client sends on a day.
 	Requests int
@@ -39,9 +39,6 @@ type Options struct {
 
 // week is one run of the drill.
 type week struct {
-	// marketInFiles is set for a first program that has no `exchange config init`.
-	marketInFiles bool
-
 	o         Options
 	venue     venue
 	program   string // runs the operator's commands
@@ -96,9 +93,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		configure, play = l.configure, l.play
 		o.Cluster.Heartbeat = cmp.Or(o.Cluster.Heartbeat, calmHeartbeat)
 	}
-	w.marketInFiles = !w.hasConfigInit(ctx)
-	o.Cluster.MarketInFiles = w.marketInFiles
-	if o.From != "" && !w.marketInFiles {
+	if o.From != "" {
 		o.Cluster.FileHead = olderInitSettings
 	}
 	w.ahead.Store(int64(time.Until(w.first.Add(opening))))
