@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"exchange/rdmaio"
@@ -133,10 +134,13 @@ type Status struct {
 	Voter  bool
 	// Epoch is the proposal number in this log's header. The manual calls it the term.
 	Epoch uint64
-	// Reason explains the role: for example why a leader or candidate began its attempt, why a
-	// follower granted write permission, or why the node stopped leading. It begins with "no
-	// quorum" while too few voters are reachable to commit anything.
-	Reason    string
+	// Reason explains the last change of role: for example why a leader or candidate began its
+	// attempt, why a follower granted write permission, or why the node stopped leading. It begins
+	// with "no quorum" while too few voters are reachable to commit anything.
+	Reason string
+	// Problem says why the node neither leads nor follows a leader now, and is empty if it does.
+	// Unlike Reason, it ends with its cause.
+	Problem   string
 	Majority  bool // as far as this node can see, a majority of the voters is alive
 	Confirmed []rdmaio.NodeID
 	Successor rdmaio.NodeID // the member that this leader is handing over to, or 0
@@ -177,10 +181,6 @@ func (n *Node) Status() Status {
 		}
 	}
 	s.Majority = !n.noQuorum
-	if n.noQuorum {
-		voters, learners, _ := n.living()
-		s.Reason = fmt.Sprintf("no quorum: %s; %s", n.census(voters, learners), n.reason)
-	}
 	switch {
 	case n.role == Leader:
 		s.Leader, s.End = n.cfg.Local, n.lead.end.Offset
@@ -196,7 +196,28 @@ func (n *Node) Status() Status {
 			s.Elected = flags&flagEstablished != 0
 		}
 	}
+	s.Problem = n.problem(s.Leader, s.Elected)
+	if n.noQuorum {
+		voters, learners, _ := n.living()
+		noQuorum := fmt.Sprintf("no quorum: %s; ", n.census(voters, learners))
+		s.Reason, s.Problem = noQuorum+s.Reason, strings.TrimSuffix(noQuorum+s.Problem, "; ")
+	}
 	return s
+}
+
+// problem returns Status.Problem, apart from a missing quorum. n.reason may be days old, so it is
+// used only in the states that end together with its cause.
+func (n *Node) problem(leader rdmaio.NodeID, elected bool) (why string) {
+	switch {
+	case n.role == Leader:
+	case n.role != Follower || n.empty || n.err != nil || n.noQuorum && n.holder == n.cfg.Local:
+		why = n.reason
+	case leader == 0:
+		_, why = n.whyNotHolder()
+	case !elected || n.cause != causeNone:
+		why = "the leader is changing"
+	}
+	return why
 }
 
 // CaughtUp reports whether this node is the leader, and its application has applied an entry that
