@@ -42,8 +42,9 @@ leader, or if the leader has acknowledged nothing for 3 s because it waits for d
   SESSIONS    connected sessions / all sessions
 
 Below the table, two lines describe a healthy cluster. They end with the version of the leader's program, and the
-cluster version: the set of features that is in effect. Warnings, an unfinished upgrade, and the lag of other sites and
-of bridges always follow. With --full, or if the cluster is not healthy, all details are shown. --full makes clients wait
+cluster version: the set of features that is in effect. Warnings, waiting orders, an unfinished upgrade, and the lag of
+other sites and of bridges always follow. With --full, or if the cluster is not healthy, all details are shown. They
+begin with whether the market trades, and how many more failures the cluster survives. --full makes clients wait
 while the whole state is hashed; --json and the operator's page have the details without that pause.`,
 		Example: "  exchange status\n  exchange status --dir /tmp/my-demo --json\n  exchange status -c replica-1.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -142,6 +143,9 @@ func printSurvey(out io.Writer, of string, s remote.Survey, full bool) error {
 		fmt.Fprintln(out, "\nleader: "+p.red("unknown"))
 	} else {
 		fmt.Fprintln(out, "\nleader: "+p.red("none"))
+	}
+	if s.Leader != 0 && len(s.Replicas) > 1 { // One replica alone does not show how many are healthy.
+		printHealth(out, []health.Line{s.Verdict()})
 	}
 	printHealth(out, health.Report(s.Survey, full))
 	return nil

@@ -210,6 +210,12 @@ groups:
         annotations:
           summary: "{{ $labels.symbol }} has been busy with orders of {{ $labels.participant }} for a minute."
           action: "`exchange status` shows the queue. Ask the firm, or end its orders with `exchange admin block`."
+      - alert: ExchangeOrdersWait
+        expr: max by (job, participant) (exchange_backlog_seconds) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "Orders of {{ $labels.participant }} have been waiting for {{ $value | humanizeDuration }}, because they arrive faster than they are executed."
+          action: "`exchange status` shows the backlogs. Ask the firm to send less, lower its throttle, or stop it with `exchange admin block`."
       - alert: ExchangeCurrencyNotBacked
         expr: max by (job, currency) (exchange_currency_unbacked) > 0
         labels: {severity: warning}

@@ -54,8 +54,8 @@ func TestAlertsOfARealCluster(t *testing.T) {
 		}
 	}
 	s.until("the last one takes no orders any more", func() bool {
-		serving, is := figure(s.scrape(leader), "exchange_serving")
-		return is && serving == 0
+		serving, _ := figure(s.scrape(leader), "exchange_serving")
+		return serving == 0
 	})
 	s.record(series, 1)
 

@@ -27,8 +27,9 @@ func (l *EventLog) Note(s *replicaapi.Status, now time.Time) []replicaapi.Event 
 		l.add(replicaapi.Event{Time: now.UnixNano(), Text: fmt.Sprintf("replica %d %s", s.ID, text)})
 	}
 	l.last = s
-	// A replica that is catching up goes through changes that happened long ago.
-	if s.Leader != 0 && (s.Role == "leader" || s.Role == "follower") {
+	// A replica that is catching up goes through changes that happened long ago. And while it
+	// gives a reason, it may know the next leader, but has not counted the change yet.
+	if s.Leader != 0 && s.Reason == "" && (s.Role == "leader" || s.Role == "follower") {
 		for _, text := range sharedChanges(l.led, s) {
 			l.add(replicaapi.Event{Time: now.UnixNano(), Text: text, Shared: true})
 		}

@@ -40,10 +40,12 @@ func TestVerdict(t *testing.T) {
 		level  Level
 		says   string
 	}{
-		{3, func(answers) {}, Fact, "The market trades. The cluster survives 1 more failure: 3 of 3"},
+		{3, func(answers) {}, Fact, "The market trades, and replica 1 leads. The cluster survives 1 more failure: 3 of 3"},
 		{5, func(answers) {}, Fact, "survives 2 more failures"},
 		{4, func(answers) {}, Fact, "survives 1 more failure"},
 		{1, func(answers) {}, Warning, "no further failure"},
+		{3, func(a answers) { a[2] = ReplicaStatus{ID: 3, Down: true} }, Warning, "healthy. Replica 3 is down."},
+		{1, func(a answers) { a[0].Status.DecidedAt, a[0].Status.MonoNow = 1, 9e9 }, Alarm, "nothing for 9s"},
 		{5, func(a answers) { a[2].Status = nil }, Warning, "1 more failure: 4 of 5"},
 		{4, func(a answers) { a[3] = ReplicaStatus{ID: 4, NonVoter: true} }, Fact, "1 more failure: 3 of 3"},
 		{3, func(a answers) { a[2].Status.Voter = false }, Warning, "no further failure: 2 of 3"},

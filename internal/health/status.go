@@ -66,15 +66,7 @@ func printReport(out *report, s Survey, full bool) {
 		if st := r.Status; r.ID == s.Leader && st.InForce != "" {
 			printInForce(out, s, st)
 		}
-		if why := r.Status.ServeWhy; why != "" {
-			out.warn(fmt.Sprintf("replica %d has gateway.serve = 'all', but: %s", r.ID, why))
-		}
-		if r.Status.Held != "" {
-			out.alarm(fmt.Sprintf("replica %d acknowledges nothing: %s", r.ID, r.Status.Held))
-		}
-		if r.Status.Reason != "" {
-			fmt.Fprintf(out.details(), "replica %d: %s\n", r.ID, r.Status.Reason)
-		}
+		printReplica(out, s, r.Status)
 		if full && r.Status.FullHash == "" {
 			fmt.Fprintf(out, "replica %d: no hash of the whole state: %s\n", r.ID, r.Status.FullHashMissing)
 		} else if full {

@@ -24,12 +24,14 @@ func (s *Survey) Verdict() Line {
 	if err := s.Held(); err != nil {
 		return Line{Alarm, stands + err.Error() + "."}
 	}
-	v := Line{Fact, "The market trades."}
+	v := Line{Fact, fmt.Sprintf("The market trades, and replica %d leads.", s.Leader)}
 	switch why := whyPaused(leader); {
 	case leader.Clock.Closed:
 		v = Line{Alarm, stands + leader.Clock.Problem() + "."}
 	case leader.DisksFull:
 		v = Line{Alarm, stands + disksFull + "."}
+	case idleFor(leader) > 0:
+		v = Line{Alarm, fmt.Sprintf("%sthe leader has executed nothing for %v.", stands, idleFor(leader))}
 	case why != "":
 		v = Line{Warning, stands + why + "."}
 	}
@@ -45,13 +47,18 @@ func (s *Survey) Verdict() Line {
 		survives = "no further failure"
 	}
 	v.Text += fmt.Sprintf(" The cluster survives %s: %d of %d voters are healthy.", survives, healthy, voters)
+	for _, r := range s.Replicas {
+		if r.Down {
+			v.Text += fmt.Sprintf(" Replica %d is down.", r.ID)
+		}
+	}
 	if v.Level == Fact && (spare < 1 || healthy < voters) {
 		v.Level = Warning
 	}
 	return v
 }
 
-// whyNoLeader returns the first reason that a replica gives for its role.
+// whyNoLeader returns the first reason that a replica gives for having no leader.
 func (s *Survey) whyNoLeader() string {
 	for id, st := range s.Answers() {
 		if st.Reason != "" {
@@ -98,7 +105,7 @@ func (s *Survey) healthyVoters() (healthy, voters int) {
 			continue
 		}
 		voters++
-		if st := r.Status; st != nil && st.Voter && st.Majority && st.DiskFailure() == "" {
+		if st := r.Status; st != nil && st.Voter && st.Majority && st.DiskFailure() == "" && idleFor(st) == 0 {
 			healthy++
 		}
 	}

@@ -35,11 +35,13 @@ type Status struct {
 	NonVoter    bool   `json:"non_voter,omitempty"` // voter = false: it never votes
 	Serving     bool   `json:"serving"`             // takes orders
 	Incarnation uint64 `json:"incarnation"`
-	Epoch       uint64 `json:"epoch"` // proposal number
-	Reason      string `json:"reason"`
+	Epoch       uint64 `json:"epoch"`    // proposal number
+	Reason      string `json:"reason"`   // why it neither leads nor follows a leader now; else empty
 	Majority    bool   `json:"majority"` // a majority with its memory is in reach
 	Confirmed   []int  `json:"confirmed"`
 	NonVoters   []int  `json:"non_voters,omitempty"` // all members without a vote
+	// Unreachable lists the members that this replica regards as failed.
+	Unreachable []int `json:"unreachable,omitempty"`
 
 	// Serve is the replica's gateway.serve. With all, ServeWhy says why it takes no orders, or only
 	// as the leader.
@@ -126,6 +128,8 @@ type Status struct {
 	FeedHash     string `json:"feed_hash"`   // rolling over the feed's messages
 	FeedSession  string `json:"feed_session"`
 	InboxWaiting int    `json:"inbox_waiting"`
+	// Backlogs has up to ten participants whose requests wait at this replica, the longest first.
+	Backlogs []Backlog `json:"backlogs,omitempty"`
 	// ContinuedAt is when the cluster last began a new history, by a restore, --continue-from or a
 	// takeover: clients may have seen orders and numbers that were lost. ns since the Unix
 	// epoch, 0: never.

@@ -3,6 +3,7 @@ package replicaapi
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/membership"
@@ -152,6 +153,15 @@ func (b BusyStatus) Lines() (lines []string) {
 			"has used its share of the matching time; no cancel and no other firm waits for it")
 	}
 	return lines
+}
+
+// Backlog describes a participant whose requests arrive faster than they are executed.
+type Backlog struct {
+	Participant string `json:"participant"`
+	// Lasted is how long the participant has had requests waiting without a break.
+	Lasted time.Duration `json:"lasted_ns"`
+	// Queued counts its requests in the inbox. Further ones wait unread in its connections.
+	Queued int `json:"queued"`
 }
 
 // MemberStatus is a replica's list of members. It is left out of the status until the members are

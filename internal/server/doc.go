@@ -56,8 +56,7 @@
 //	configuration          own_file.go reload.go members.go own_names.go provider.go
 //	certificates           reload_certificates.go
 //	status and reads       status.go status_phases.go status_disk.go status_limits.go read_index.go
-//	                       spurious_failovers.go
-//	                       status_customers.go
+//	                       status_customers.go status_backlogs.go spurious_failovers.go
 //	simulation             virtual.go virtual_journal.go host.go
 //
 // # Threads

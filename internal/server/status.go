@@ -44,7 +44,7 @@ func (r *Replica) publishStatus(now int64) {
 		Durability: r.cfg.Durability, Fencing: r.loop.Fencing(),
 		Role: n.Role.String(), Leader: int(n.Leader), Voter: n.Voter, NonVoter: kept.NonVoter, Serving: r.entry.Serving(),
 		Serve: cmp.Or(r.cfg.Gateway.Serve, logon.ServeAll), ServeWhy: r.whyNotServing(),
-		Incarnation: incarnation, Epoch: n.Epoch, Reason: n.Reason, Majority: n.Majority,
+		Incarnation: incarnation, Epoch: n.Epoch, Reason: n.Problem, Majority: n.Majority,
 		LeaderChanges: map[string]uint64{
 			"first": n.Changes.First, "died": n.Changes.Died, "silent": n.Changes.Silent,
 			"handed_over": n.Changes.HandedOver, "gave_up": n.Changes.GaveUp,
@@ -75,13 +75,18 @@ func (r *Replica) publishStatus(now int64) {
 	if kept.Current {
 		s.Standby = r.standby.Sites(r.cfg.Current(), r.cfg.ID, kept.Disks)
 	}
-	s.Busy.Deferred = r.deferredFirms()
+	s.Busy.Deferred, s.Backlogs = r.deferredFirms(), r.backlogs(now)
 	s.Card, s.CardProblems = r.loop.Card()
 	s.Reference = r.file.Status()
 	s.Reference.Revision = m.ReferenceRevision()
 	r.file.PublishRevision(m)
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))
+	}
+	for _, p := range n.Peers {
+		if !p.Alive {
+			s.Unreachable = append(s.Unreachable, int(p.ID))
+		}
 	}
 	if on.HaveState && r.feedIsOfToday() {
 		r.feed.Admit(r.outbox.Feed)
@@ -99,6 +104,15 @@ func (r *Replica) publishStatus(now int64) {
 	s.Events = r.latest.Note(s, peers.HostTime(r.cfg))
 	r.status.Store(s)
 	r.statusPublishedAt.Store(now)
+}
+
+// currentStatus returns the last published status, or nil while the replica waits to join its
+// cluster. A status from before that wait describes a state that has ended.
+func (r *Replica) currentStatus() *replicaapi.Status {
+	if r.loop.Waits() != "" {
+		return nil
+	}
+	return r.status.Load()
 }
 
 // completeStatus fills in the fields that the loop does not publish. s must be a copy of the

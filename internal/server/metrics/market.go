@@ -12,7 +12,7 @@ import (
 // marketMetrics returns the counts of the state machine, which are equal on all replicas after the
 // same command.
 func marketMetrics(s *replicaapi.Status) []metric {
-	return append(slices.Concat(phaseMetrics(s.Phases), fundsMetrics(s), busyMetrics(s.Busy)),
+	return append(slices.Concat(phaseMetrics(s.Phases), fundsMetrics(s), busyMetrics(s.Busy), backlogMetrics(s.Backlogs)),
 		counter("exchange_orders_total", "Orders accepted.", s.Orders),
 		counter("exchange_trades_total", "Trades.", s.Trades),
 		counter("exchange_traded_lots_total", "Lots traded.", s.Volume),
@@ -51,6 +51,16 @@ func busyMetrics(b replicaapi.BusyStatus) []metric {
 		all = append(all, gauge("exchange_participant_deferred",
 			"1 at the leader for each participant whose large order is deferred by fair scheduling, because "+
 				"the participant has used its share of the matching time.", 1, "participant", name))
+	}
+	return all
+}
+
+// backlogMetrics returns one metric for each participant whose requests wait at this replica.
+func backlogMetrics(backlogs []replicaapi.Backlog) (all []metric) {
+	for _, b := range backlogs {
+		all = append(all, gauge("exchange_backlog_seconds",
+			"How long a participant has had requests waiting at this replica, without a break. Only the ten "+
+				"longest backlogs of at least a second are shown.", b.Lasted.Seconds(), "participant", b.Participant))
 	}
 	return all
 }

@@ -84,6 +84,7 @@ func registryWithEveryMetric(t *testing.T) *prometheus.Registry {
 
 	s := &replicaapi.Status{LeaderChanges: map[string]uint64{"silent": 1}, Unbacked: make([]replicaapi.Unbacked, 1)}
 	s.Busy.Longest = make([]replicaapi.BusyInstrument, 1)
+	s.Backlogs = make([]replicaapi.Backlog, 1)
 	s.Busy.Deferred = []string{"FIRM"}
 	r.Status = func() *replicaapi.Status { return s }
 	rejections := new(state.Rejections)

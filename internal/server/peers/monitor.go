@@ -263,6 +263,9 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 			s.Learn(id, &theirs, asked)
 			return theirs.Hash, s.sharesEpoch(&theirs)
 		}
+		if status == 0 {
+			s.forgetDifferences(id)
+		}
 		if status != fasthttp.StatusNotFound || !time.Now().Before(until) {
 			return "", false
 		}
@@ -272,6 +275,15 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 			return "", false
 		}
 	}
+}
+
+// forgetDifferences drops how the settings and the clock of a replica that does not answer have
+// differed. An operator may have stopped it to correct them.
+func (s *Monitor) forgetDifferences(id int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.clocks, id)
+	delete(s.otherSettings, id)
 }
 
 // judge compares the state hashes after one command, and records the result. hashes maps replica
@@ -334,13 +346,12 @@ func (s *Monitor) Forget(id int) {
 	if s == nil {
 		return
 	}
+	s.forgetDifferences(id)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.known[id], s.answers[id], s.plans[id] = 0, false, nil
 	s.disks[id] = voterDisk{}
 	delete(s.tables, id)
-	delete(s.clocks, id)
-	delete(s.otherSettings, id)
 	delete(s.ahead, id)
 	delete(s.kept, id)
 }

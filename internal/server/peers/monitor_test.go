@@ -122,6 +122,19 @@ func TestStatesAreComparedOnlyWithinAnEpoch(t *testing.T) {
 	}
 }
 
+func TestTheDifferencesOfAStoppedReplicaAreForgotten(t *testing.T) {
+	stopped := httptest.NewServer(nil)
+	cfg := config.Default()
+	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, HTTP: stopped.Listener.Addr().String()}}
+	stopped.Close()
+	s := monitorOf(&cfg, nil)
+	s.otherSettings[2], s.clocks[2] = []string{"durability"}, time.Hour
+	s.compare()
+	if differ, peer := s.SettingsDiffer(), s.Peers()[0]; len(differ) > 0 || peer.ClockKnown {
+		t.Errorf("the settings differ in %v, and the peer is %+v", differ, peer)
+	}
+}
+
 // monitorOf returns the Monitor of a replica that has the hash "a" after command 100.
 func monitorOf(cfg *config.Config, fail func(error)) *Monitor {
 	return New(Replica{Config: cfg, Log: zerolog.Nop(), Plan: PlanOf(cfg), Fail: fail,

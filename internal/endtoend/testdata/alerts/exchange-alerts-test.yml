@@ -303,6 +303,17 @@ tests:
       - {expr: 'count(ALERTS{alertname="ExchangeBridgeBehind"}) or vector(0)', eval_time: 4m, exp_samples: [{labels: '{}', value: 0}]}
       - {expr: 'count(ALERTS{alertname="ExchangeBridgeBehind",alertstate="firing"})', eval_time: 7m, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="ExchangeBridgeBehind"}) or vector(0)', eval_time: 10m, exp_samples: [{labels: '{}', value: 0}]}
+  - name: one firm sends bursts, and another floods for half a minute
+    interval: 5s
+    input_series:
+      - {series: 'exchange_backlog_seconds{job="exchange",instance="a",replica="1",participant="BURSTS"}', values: '2x12'}
+      - {series: 'exchange_backlog_seconds{job="exchange",instance="b",replica="2",participant="FLOOD"}', values: '1+5x6 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 5s, exp_samples: [{labels: '{}', value: 0}]}
+      - expr: 'count by (alertname, participant) (ALERTS{alertstate="firing"})'
+        eval_time: 20s
+        exp_samples: [{labels: '{alertname="ExchangeOrdersWait",participant="FLOOD"}', value: 1}]
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 45s, exp_samples: [{labels: '{}', value: 0}]}
   - name: the second site is behind
     interval: 1m
     input_series:
