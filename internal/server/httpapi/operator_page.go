@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"errors"
+	"fmt"
 	"net/url"
 	"strings"
 	"sync"
@@ -83,10 +84,8 @@ func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 	case page.OperatorPath + "overview":
 		answer(c, h.overview(who))
 	case page.OperatorPath + "last-hour":
-		answer(c, metrics.JoinSamples(time.Now(), askAll(h, func(m config.Member) (samples []metrics.Sample) {
-			// Ignore errors: the overview already shows which members do not answer.
-			_, _ = h.members.Get(h.r.Config.Inner(m), replicaapi.LastHourPath, pageAskTimeout, &samples)
-			return samples
+		answer(c, metrics.JoinSamples(time.Now(), askAll(h, func(m config.Member) []metrics.Sample {
+			return h.SamplesOf(m.ID, 0)
 		})...))
 	case page.OperatorPath + "operations":
 		all := map[string]pageOperation{}
@@ -99,6 +98,15 @@ func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 	}
 	c.Response.Header.Set("Cache-Control", "no-store")
 	return true
+}
+
+// SamplesOf is a metrics.SamplesOf. It ignores errors, because the overview already shows which
+// members do not answer.
+func (h *Server) SamplesOf(id int, after int64) (samples []metrics.Sample) {
+	if m, listed := h.r.Config.Member(id); listed {
+		_, _ = h.members.Get(h.r.Config.Inner(m), fmt.Sprint(replicaapi.LastHourPath, "?after=", after), pageAskTimeout, &samples)
+	}
+	return samples
 }
 
 func (h *Server) overview(who string) pageOverview {

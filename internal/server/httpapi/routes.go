@@ -82,7 +82,7 @@ func (h *Server) own(c *fasthttp.RequestCtx, path string) {
 	case replicaapi.FeedHashPath:
 		h.feedHash(c)
 	case replicaapi.LastHourPath:
-		answer(c, h.r.LastHour.Samples())
+		answer(c, h.r.LastHour.Samples(int64(c.QueryArgs().GetUintOrZero("after"))))
 	case membership.SettingsPath:
 		h.settings(c)
 	case replicaapi.BooksPath:

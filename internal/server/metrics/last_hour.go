@@ -1,7 +1,7 @@
 package metrics
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -18,10 +18,12 @@ const (
 	samplesKept = int(time.Hour / sampleEvery)
 )
 
-// LastHour keeps this replica's rates and latencies of the last hour in memory, for the operator's
-// page.
+// LastHour keeps the rates and latencies of the last hour in memory, for the operator's page. Only
+// the leader measures latencies. The followers copy its samples, which so outlast its death.
 type LastHour struct {
 	ticker ticker.Ticker
+	// copied is the Time of the newest sample from a leader. Only the ticker's goroutine uses it.
+	copied int64
 
 	mu      sync.Mutex
 	before  totals
@@ -47,9 +49,32 @@ type Sample struct {
 	Latencies latencyCounts `json:"latencies"`
 }
 
+// SamplesOf returns the samples of another replica that are newer than a Sample.Time. It returns
+// nil if the replica does not answer.
+type SamplesOf func(replica int, after int64) []Sample
+
 // Start starts a goroutine that reads the counters once a second, until Stop is called.
-func (h *LastHour) Start(status func() *replicaapi.Status, times *OrderTimes) {
-	h.ticker.Start(time.Second, func() { h.read(status(), times) })
+func (h *LastHour) Start(status func() *replicaapi.Status, times *OrderTimes, samplesOf SamplesOf) {
+	h.ticker.Start(time.Second, func() {
+		s := status()
+		h.read(s, times)
+		if s != nil && s.Leader != 0 && s.Leader != s.ID {
+			h.copyFrom(s.Leader, time.Now(), samplesOf)
+		}
+	})
+}
+
+// copyFrom asks the leader for its new samples, if a slot has ended since the last copy.
+func (h *LastHour) copyFrom(leader int, now time.Time, samplesOf SamplesOf) {
+	if h.copied >= now.Truncate(sampleEvery).Unix() {
+		return
+	}
+	if theirs := samplesOf(leader, h.copied); len(theirs) > 0 {
+		h.copied = theirs[len(theirs)-1].Time
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.keep(theirs...)
+	}
 }
 
 // Stop ends the goroutine that Start has started. It must be called only once.
@@ -90,14 +115,36 @@ func (h *LastHour) add(now totals) {
 	for class := range s.Latencies {
 		s.Latencies[class] = now.latencies[class] - before.latencies[class]
 	}
-	h.samples = append(h.samples[max(0, len(h.samples)+1-samplesKept):], s)
+	h.keep(s)
 }
 
-// Samples returns a copy of the samples, the oldest first.
-func (h *LastHour) Samples() []Sample {
+// keep stores samples, and drops the oldest ones. The caller holds h.mu.
+func (h *LastHour) keep(samples ...Sample) {
+	for _, s := range samples {
+		h.samples = merge(h.samples, s)
+	}
+	h.samples = h.samples[max(0, len(h.samples)-samplesKept):]
+}
+
+// merge puts a sample into a list that is sorted by time. If the list has the slot already, its
+// rates stay. The two samples may be copies of one measurement, so each bucket gets the greater
+// count, and not the sum.
+func merge(samples []Sample, s Sample) []Sample {
+	i, found := slices.BinarySearchFunc(samples, s.Time, func(s Sample, at int64) int { return cmp.Compare(s.Time, at) })
+	if !found {
+		return slices.Insert(samples, i, s)
+	}
+	for class, n := range s.Latencies {
+		samples[i].Latencies[class] = max(samples[i].Latencies[class], n)
+	}
+	return samples
+}
+
+// Samples returns a copy of the samples that are newer than a Sample.Time, the oldest first.
+func (h *LastHour) Samples(after int64) []Sample {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Clone(h.samples)
+	return slices.DeleteFunc(slices.Clone(h.samples), func(s Sample) bool { return s.Time <= after })
 }
 
 // HourPoint has the rates and latencies of the whole cluster in one time slot. P50 and P99 are
@@ -112,23 +159,18 @@ type HourPoint struct {
 }
 
 // JoinSamples merges the samples of all replicas into the cluster's last hour, so that neither a
-// restart nor a change of leader leaves a gap. It adds up the latency counts of a slot, and takes
-// the rates from the first replica that has the slot.
+// restart nor a change of leader leaves a gap. It takes the rates from the first replica that has
+// the slot.
 func JoinSamples(now time.Time, replicas ...[]Sample) []HourPoint {
-	slots := map[int64]*Sample{}
+	var joined []Sample
 	for _, s := range slices.Concat(replicas...) {
-		if joined := slots[s.Time]; joined != nil {
-			for class, n := range s.Latencies {
-				joined.Latencies[class] += n
-			}
-		} else if s.Time > now.Add(-time.Hour).Unix() {
-			slots[s.Time] = &s
+		if s.Time > now.Add(-time.Hour).Unix() {
+			joined = merge(joined, s)
 		}
 	}
 	points := []HourPoint{}
-	for _, at := range slices.Sorted(maps.Keys(slots)) {
-		s := slots[at]
-		points = append(points, HourPoint{at, s.Orders, s.Trades, s.Latencies.percentile(50), s.Latencies.percentile(99)})
+	for _, s := range joined {
+		points = append(points, HourPoint{s.Time, s.Orders, s.Trades, s.Latencies.percentile(50), s.Latencies.percentile(99)})
 	}
 	return points
 }
