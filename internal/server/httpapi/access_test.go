@@ -132,7 +132,7 @@ func TestAccessTable(t *testing.T) {
 			// TestAdministrationClosedOnHTTP in internal/endtoend checks the routes of this port.
 			c := asked("GET", "/page/replica", "127.0.0.1", "127.0.0.1")
 			h.public(ports.PublicPage)(c)
-			if strings.TrimSpace(string(c.Response.Body())) != `{"id":1}` {
+			if strings.TrimSpace(string(c.Response.Body())) != `{"id":1,"problem":"not ready"}` {
 				t.Errorf("the page gets %s", c.Response.Body())
 			}
 			if plain(func(c *config.Config) { c.Members[0].HTTPPublic = away }) {

@@ -16,10 +16,13 @@ import (
 )
 
 // PageReplica is the answer of /page/replica, which the public page shows about a replica. Most
-// clients get only the ID. The other fields are for clients that may also use routes such as
-// /v1/status on the port "http". The port "http_public" never sends these fields.
+// clients get only the ID and the Problem. The other fields are for clients that may also use
+// routes such as /v1/status on the port "http". The port "http_public" never sends these fields.
 type PageReplica struct {
-	ID           int    `json:"id"`
+	ID int `json:"id"`
+	// Problem says why the replica is not ready, by the checks of /readyz. The page says that
+	// trading has stopped if each replica that answers has a problem.
+	Problem      string `json:"problem,omitempty"`
 	Role         string `json:"role,omitempty"` // as in /v1/status, or "waiting" before it joins
 	Serving      bool   `json:"serving,omitempty"`
 	AppliedIndex uint64 `json:"applied_index,omitempty"`
@@ -65,7 +68,7 @@ func (h *Server) allowPages(c *fasthttp.RequestCtx) bool {
 }
 
 func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
-	p := PageReplica{ID: h.r.Config.ID}
+	p := PageReplica{ID: h.r.Config.ID, Problem: h.problemFor(port)}
 	if h.allowPages(c) && port.Roles && h.access.atPlainPort(c) == nil {
 		if s := h.r.Status(); s == nil || h.r.loop.Waits() != "" {
 			p.Role = "waiting"
@@ -76,6 +79,22 @@ func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
 		}
 	}
 	answer(c, p)
+}
+
+// problemFor returns why the replica is not ready, or "" if it is. A port that hides the roles
+// gives no other reason than the one that its market data reveals anyway.
+func (h *Server) problemFor(port ports.Page) string {
+	if h.r.Status() == nil {
+		return "not ready"
+	}
+	problem, _ := h.r.ready(false)
+	if problem == "" || port.Roles {
+		return problem
+	}
+	if err := h.r.Feed.OutOfDate(); err != nil {
+		return err.Error()
+	}
+	return "not ready"
 }
 
 // pageCluster returns the replicas that the public page may connect to. A visitor who used the
