@@ -34,8 +34,8 @@ type link struct {
 	queued []byte
 }
 
-// newLink makes the socket end with a TCP reset if the program dies. An exchange of release
-// 1.4.0 may take an orderly close as a receipt for reports that the program has not yet handled.
+// newLink makes the socket end with a TCP reset if the program dies. An OUCH server may take
+// an orderly close as a receipt for reports that the program has not yet handled.
 func newLink(socket net.Conn) *link {
 	l := &link{Conn: socket, plain: socket, turn: make(chan []byte, 1), wake: make(chan struct{}, 1)}
 	if secure, is := socket.(*tls.Conn); is {

@@ -240,7 +240,7 @@ func (w *world) requestOf(accepted *book.Event) *request {
 		return w.request(accepted.ClientID.Text())
 	}
 	var r ouch.Report
-	r.FromEvent(accepted, ouchDirectory{&wire{venue: w.venue}})
+	r.FromEvent(accepted, ouchDirectory{wire: &wire{venue: w.venue}})
 	return w.request(r.ClOrdID.String())
 }
 

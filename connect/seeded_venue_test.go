@@ -182,10 +182,10 @@ func (v *venue) accept() *wire {
 	}
 	v.accepted++
 	if v.plan.protocol == book.FIX {
-		w.fix = fix.NewAcceptor(fix.AcceptorConfig{LogoutLinger: int64(time.Second), Gateway: w.gateway}, fixDirectory{w})
+		w.fix = fix.NewAcceptor(fix.AcceptorConfig{LogoutLinger: int64(time.Second), Gateway: w.gateway}, fixDirectory{wire: w})
 		w.acceptor = w.fix
 	} else {
-		w.ouch = ouch.NewAcceptor(ouchDirectory{w}, v.now)
+		w.ouch = ouch.NewAcceptor(ouchDirectory{wire: w}, v.now)
 		w.acceptor = w.ouch
 	}
 	v.wires = append(v.wires[max(len(v.wires)-2, 0):], w)
@@ -280,7 +280,19 @@ func (w *wire) ended() bool {
 	return w.failed || closed && len(w.down) == 0
 }
 
-type fixDirectory struct{ *wire }
+// The methods of the venue and of the wire take precedence over these defaults, because they are
+// embedded less deeply.
+type (
+	fixDefaults  struct{ fixEmpty }
+	fixEmpty     struct{ fix.EmptyDirectory }
+	ouchDefaults struct{ ouchEmpty }
+	ouchEmpty    struct{ ouch.EmptyDirectory }
+)
+
+type fixDirectory struct {
+	*wire
+	fixDefaults
+}
 
 func (d fixDirectory) Session(_, _ []byte) (fix.SessionConfig, bool) {
 	resets := d.plan.resetOnLogon
@@ -301,10 +313,13 @@ func (d fixDirectory) InstrumentByNumber(uint16) (fix.Instrument, bool) {
 	return d.Instrument([]byte("ABC"))
 }
 
-type ouchDirectory struct{ *wire }
+type ouchDirectory struct {
+	*wire
+	ouchDefaults
+}
 
 func (d ouchDirectory) Account(*soupbin.Login) (ouch.Account, bool) {
-	return ouch.Account{Session: ownSession, Stream: d.StreamName(ownSession), Gateway: d.gateway}, true
+	return ouch.Account{Session: ownSession, Gateway: d.gateway}, true
 }
 
 func (d ouchDirectory) Claim(uint16) { d.claimed = true }

@@ -119,6 +119,7 @@ func (s *story) play(t *testing.T, d *datadriven.TestData) string {
 	case "second":
 		other := NewAcceptor(s.cfg, s.floor)
 		other.Receive(s.now, s.frames(t, d))
+		other.Tick(s.now + contestTimeout)
 		closed, reason := other.Closed()
 		fmt.Fprintf(&s.out, "commands %d, bytes %d, closed %v: %s\n", len(other.Commands()), len(other.Bytes()), closed, reason)
 	case "fill":

@@ -26,11 +26,8 @@ type EncodeContext struct {
 	// Application, if not nil, encodes the bodies of the session's application messages in place of
 	// the exchange.
 	Application Application
-	// Instruments supplies symbols, tick sizes and lot sizes.
-	Instruments InstrumentTable
-	// Histories supplies the suffixes that keep ExecIDs unique after a restore or a takeover. If it
-	// is nil, ExecIDs have no suffix.
-	Histories HistoryTable
+	// Directory supplies what the event lacks, such as symbols, tick sizes and lot sizes.
+	Directory Directory
 
 	second     secondText
 	details    *reportDetails // allocated on first use; a pointer, so that contexts stay comparable
@@ -43,7 +40,7 @@ type EncodeContext struct {
 
 // EncodeEvent appends the FIX message for an event that has a sequence number. The result depends
 // only on the event and the context. If events of this kind have no FIX message, it appends
-// nothing. It cannot encode market data (see IsMarketData), whose content is not in the event.
+// nothing. It cannot encode market data, whose content is not in the event.
 func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	switch ev.Kind {
 	case book.SessionMessageSent:
@@ -66,9 +63,9 @@ func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	return dst
 }
 
-// Resendable reports whether a resend repeats the event's message. It returns false for the
+// resendable reports whether a resend repeats the event's message. It returns false for the
 // messages of the session protocol and for market data (W, X, f and h). A GapFill replaces these.
-func Resendable(ev *book.Event) bool {
+func resendable(ev *book.Event) bool {
 	if ev.Kind != book.SessionMessageSent {
 		return true
 	}

@@ -50,21 +50,14 @@ func (a *Acceptor) refuseRequest(in *inbound, reason uint8, text string) {
 	setText(c, businessExtras(in.m.requestID(), text, others))
 }
 
-// RefuseMassStatus turns an acceptor's command for a mass status, or for the status of one order,
-// into a BusinessMessageReject with the text. An ExecutionReport cannot be used to refuse the
-// request, because the client would conclude that no such order exists.
+// RefuseMassStatus turns an acceptor's command for a mass status into a BusinessMessageReject with
+// the text. An ExecutionReport cannot be used to refuse the request, because the client would
+// conclude that it has no order.
 func RefuseMassStatus(c *book.Command, text string) {
-	msgType, id := "AF", trimNULs(c.ClientID[:])
-	if c.Code == book.StatusOfOrder {
-		msgType, id = "H", trimNULs(c.OrigID[:])
-		if len(id) == 0 && c.OrderID() != 0 {
-			id = appendUint(nil, c.OrderID())
-		}
-	}
-	extras := businessExtras(id, text, nil)
+	extras := businessExtras(trimNULs(c.ClientID[:]), text, nil)
 	*c = book.Command{Kind: book.SessionMessage, Protocol: book.FIX, Session: c.Session, Epoch: c.Epoch, InSeq: c.InSeq,
 		Code: codeBusinessReject, Reason: businessOther}
-	setRejectedType(c, []byte(msgType))
+	setRejectedType(c, []byte("AF"))
 	setText(c, extras)
 }
 

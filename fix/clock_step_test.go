@@ -13,7 +13,7 @@ func TestAStepOfTheClockMovesNoTimer(t *testing.T) {
 			t.Errorf("a step of %d ns changes what is left of the burst", by)
 		}
 		a.tickSession(now)
-		if !a.Active() || a.HasCommands() {
+		if !a.Active() || len(a.cmds) > 0 {
 			t.Errorf("a step of %d ns counts as silence", by)
 		}
 		a.tickSession(now + 3*heartbeat)

@@ -26,7 +26,7 @@ func sampleFill() *book.Event {
 }
 
 func sampleContext() *EncodeContext {
-	return &EncodeContext{Version: FIX44, Sender: "EXCHANGE", Target: "TRADER1", SendingTime: storyStart, Instruments: newFloor()}
+	return &EncodeContext{Version: FIX44, Sender: "EXCHANGE", Target: "TRADER1", SendingTime: storyStart, Directory: newFloor()}
 }
 
 func TestCheckSum(t *testing.T) {

@@ -343,7 +343,7 @@ func (p *party) check() {
 	}
 	// A GapFill must never replace an application message that is still in the store.
 	for _, ev := range p.machine.sent(p.floor.session.Number) {
-		if Resendable(&ev) && p.seen[ev.OutSeq] == "" {
+		if resendable(&ev) && p.seen[ev.OutSeq] == "" {
 			p.t.Errorf("application message %d was filled over", ev.OutSeq)
 		}
 	}

@@ -24,18 +24,6 @@ import (
 //  4. The encoder calls reportDetails.before ahead of each field of its own. This merges the
 //     details into the report in ascending order of tags.
 
-// DetailsSource is an optional interface of a Directory. It gives access to the book's table of
-// orders' optional fields (their details). Without it, reports do not echo fields such as Account.
-type DetailsSource interface {
-	// Details returns an order's optional fields. The argument is the result of book.Event.Details.
-	// The second result is false if the book has dropped these details.
-	Details(number uint32) (book.Details, bool)
-}
-
-// CurrencySource is an optional interface of a Directory. It names the market's currency. Without
-// it, the currency is USD.
-type CurrencySource interface{ Currency() string }
-
 // groupSeparator replaces the SOH between the fields of a repeating group in the stored text.
 const groupSeparator = 0x02
 
@@ -84,13 +72,6 @@ func (a *Acceptor) isHarmless(m *Message, tag int, value []byte) bool {
 		return a.describes(&instrument, tag, value)
 	}
 	return ignored.has(tag)
-}
-
-func currencyOf(market InstrumentTable) string {
-	if s, ok := market.(CurrencySource); ok {
-		return s.Currency()
-	}
-	return "USD"
 }
 
 // describe queues Describe commands for the fields of a new order or a replace request that its
@@ -292,8 +273,8 @@ func (ctx *EncodeContext) detailsOf(ev *book.Event, instrument *Instrument) *rep
 	key.describesTerms = (key.slides || d.selfTrade) && describesTerms(ev)
 	if key != d.of {
 		d.of, d.fields, d.short, d.routing, d.echoed = detailsKey{}, d.fields[:0], 0, d.routing[:0], d.echoed[:0]
-		if source, ok := ctx.Instruments.(DetailsSource); ok && key.number != 0 {
-			what, kept := source.Details(key.number)
+		if key.number != 0 {
+			what, kept := ctx.Directory.Details(key.number)
 			if !kept {
 				what.Fields = noLongerKept
 			}
@@ -312,7 +293,7 @@ func (ctx *EncodeContext) detailsOf(ev *book.Event, instrument *Instrument) *rep
 // answerDetails is detailsOf for an OrderCancelReject or an OrderMassCancelReport. It looks up the
 // instrument itself.
 func (ctx *EncodeContext) answerDetails(ev *book.Event) *reportDetails {
-	instrument, known := ctx.Instruments.InstrumentByNumber(ev.Instrument)
+	instrument, known := ctx.Directory.InstrumentByNumber(ev.Instrument)
 	if !known {
 		instrument = anyInstrument
 	}
@@ -496,7 +477,7 @@ func (e *encoder) expiry(ns int64, ctx *EncodeContext) {
 		return
 	}
 	e.time(tagExpireTime, ns, ctx.Precision, &ctx.second)
-	if days, found := dateEndingAt(ns, timeZones(ctx.Instruments)); found {
+	if days, found := dateEndingAt(ns, ctx.Directory.TimeZones()); found {
 		year, month, date := civil(days)
 		e.uint(tagExpireDate, uint64(year*10000+month*100+date))
 	}

@@ -1,19 +1,110 @@
 package fix
 
-// Directory tells an Acceptor who may log on and which instruments are traded. The server
-// implements it. Many acceptors call its methods at the same time, and the methods must not block.
-// Their results must stay valid as long as the acceptor lives, unless the Directory also implements
-// Listings.
+import (
+	"iter"
+	"math"
+	"time"
+
+	"exchange/book"
+)
+
+// Directory is the server's side of one Acceptor. It says who may log on and which instruments are
+// traded, and it learns of the client's mistakes. Many acceptors call their directories at the same
+// time, and the methods must not block. A server that needs only some of them embeds
+// EmptyDirectory.
 type Directory interface {
 	// Session returns the session for a client's SenderCompID (49) and TargetCompID (56). It must
 	// not keep the slices.
 	Session(sender, target []byte) (SessionConfig, bool)
+	// Refusal returns the last message for a Logon that Session has refused, or nil.
+	Refusal(logon []byte) []byte
 	// Claim binds the session to the calling connection. It returns false if another connection has
 	// the session. The server releases the claim when Acceptor.Over returns true. With an earlier
 	// release, a new connection could mistake the answer to the old connection's Logon for its own.
 	Claim(session uint16) bool
-	InstrumentTable
+	// Rival calls Challenge on the acceptor that holds the session, and returns the result. The
+	// parameter since is the time at which the new connection's Logon arrived. If the result has an
+	// Epoch, the server must deliver the session's next events to the new acceptor too. One of them
+	// may be the Logout that refuses the new connection.
+	Rival(session uint16, now, since int64) Rival
+	// RequestTimes yields the times of the session's requests since a time, oldest first. It
+	// includes earlier connections, so that a new connection gets no new burst.
+	RequestTimes(session uint16, since int64) iter.Seq[int64]
+	// StandbyTicket returns one word with which the client can open a standby connection at another
+	// replica, or "".
+	StandbyTicket() string
+	// Participant returns the name of a session's participant. OwnerReplaced reports whether that
+	// name has since been given to a new customer, who must not get the session's trades.
+	Participant(session uint16) string
+	OwnerReplaced(session uint16) bool
+
+	// Instrument returns the instrument with the symbol, under its newest number. It must not keep
+	// the slice. An instrument gets a new number when its tick size or lot size changes.
+	Instrument(symbol []byte) (Instrument, bool)
+	// InstrumentByNumber returns the instrument that has this number in the book. It must know
+	// every number that can occur in an event, including old numbers.
+	InstrumentByNumber(number uint16) (Instrument, bool)
+	// Listing returns the additional reference data of the instrument with this number.
+	Listing(number uint16) Listing
+	// ListingRevision returns a value that changes whenever an instrument is listed, changed or
+	// removed.
+	ListingRevision() uint64
+	// Currency returns the market's currency.
+	Currency() string
+	// TimeZones returns all time zones that the market has had, with the current one last. They
+	// define dates such as ExpireDate (432). The list must not be empty.
+	TimeZones() []*time.Location
+
+	// DayNumber returns the value of book.Market.DayNumber.
+	DayNumber() uint64
+	// Details returns an order's optional fields, such as Account. The argument is the result of
+	// book.Event.Details. The second result is false if the book has dropped these details.
+	Details(number uint32) (book.Details, bool)
+	// TradeLogAfter returns the match number after which the market has logged its trades.
+	TradeLogAfter() uint64
+	// ExecIDSuffix and MatchSuffix keep ids unique when log indexes and match numbers are used a
+	// second time, as after the restore of a backup. They return the suffix that applied to the
+	// command with this index, or to the trade with this match number. A suffix may be empty, and
+	// must be the same each time a report is sent.
+	ExecIDSuffix(index uint64) string
+	MatchSuffix(match uint64) string
+
+	// NoteExpected is called before the acceptor closes a connection that has not logged on. The
+	// text says what the client should have sent.
+	NoteExpected(expected string)
+	// NoteGarbled is called for each garbled message after the Logon. The function expected is
+	// valid only during the call. It builds its text on demand, so that a flood costs little.
+	NoteGarbled(reason string, expected func() string)
+	// NoteLogout is called with the Text (58) of the client's Logout. It must not keep the slice.
+	NoteLogout(text []byte)
 }
+
+// EmptyDirectory is the Directory of a market without sessions, instruments or a past. Its currency
+// is USD, and its time zone UTC.
+type EmptyDirectory struct{}
+
+func (EmptyDirectory) Session(_, _ []byte) (SessionConfig, bool)    { return SessionConfig{}, false }
+func (EmptyDirectory) Refusal([]byte) []byte                        { return nil }
+func (EmptyDirectory) Claim(uint16) bool                            { return true }
+func (EmptyDirectory) Rival(uint16, int64, int64) Rival             { return Rival{} }
+func (EmptyDirectory) RequestTimes(uint16, int64) iter.Seq[int64]   { return func(func(int64) bool) {} }
+func (EmptyDirectory) StandbyTicket() string                        { return "" }
+func (EmptyDirectory) Participant(uint16) string                    { return "" }
+func (EmptyDirectory) OwnerReplaced(uint16) bool                    { return false }
+func (EmptyDirectory) Instrument([]byte) (Instrument, bool)         { return Instrument{}, false }
+func (EmptyDirectory) InstrumentByNumber(uint16) (Instrument, bool) { return Instrument{}, false }
+func (EmptyDirectory) Listing(uint16) Listing                       { return Listing{} }
+func (EmptyDirectory) ListingRevision() uint64                      { return 0 }
+func (EmptyDirectory) Currency() string                             { return "USD" }
+func (EmptyDirectory) TimeZones() []*time.Location                  { return []*time.Location{time.UTC} }
+func (EmptyDirectory) DayNumber() uint64                            { return 0 }
+func (EmptyDirectory) Details(uint32) (book.Details, bool)          { return book.Details{}, true }
+func (EmptyDirectory) TradeLogAfter() uint64                        { return math.MaxUint64 }
+func (EmptyDirectory) ExecIDSuffix(uint64) string                   { return "" }
+func (EmptyDirectory) MatchSuffix(uint64) string                    { return "" }
+func (EmptyDirectory) NoteExpected(string)                          {}
+func (EmptyDirectory) NoteGarbled(string, func() string)            {}
+func (EmptyDirectory) NoteLogout([]byte)                            {}
 
 // SessionConfig has the settings of one session.
 type SessionConfig struct {

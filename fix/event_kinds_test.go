@@ -41,7 +41,7 @@ func TestEachNumberedEventIsOneMessage(t *testing.T) {
 			} else if kind == book.Told {
 				ev.OrigID = book.ClientID{}
 			}
-			frame := EncodeEvent(nil, &ev, &EncodeContext{Version: v, Sender: "A", Target: "B", Instruments: newFloor()})
+			frame := EncodeEvent(nil, &ev, &EncodeContext{Version: v, Sender: "A", Target: "B", Directory: newFloor()})
 			var m Message
 			if err := m.Parse(v, frame); err != nil || bytes.Count(frame, []byte("\x0135=")) != 1 || string(m.MsgType()) != messageOfKind[kind] {
 				t.Errorf("%v in %s gives %q: %v. Give it a message, or list it as unnumbered", kind, v.Name, Readable(frame), err)

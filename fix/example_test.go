@@ -10,7 +10,7 @@ import (
 )
 
 // directory is a fix.Directory with one session and one instrument.
-type directory struct{}
+type directory struct{ fix.EmptyDirectory }
 
 var abc = fix.Instrument{Symbol: "ABC", Number: 1, Tick: 100, Lot: 1} // a tick of 0.01
 
@@ -18,8 +18,6 @@ func (directory) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	s := fix.SessionConfig{Number: 1, Sender: "CLIENT", Target: "EXCHANGE"}
 	return s, string(sender) == s.Sender && string(target) == s.Target
 }
-
-func (directory) Claim(uint16) bool { return true }
 
 func (directory) Instrument(symbol []byte) (fix.Instrument, bool) {
 	return abc, string(symbol) == abc.Symbol

@@ -123,10 +123,6 @@ func (f tradingFloor) Instrument(symbol []byte) (Instrument, bool) {
 	return Instrument{}, false
 }
 
-func (f tradingFloor) ReducesOverRate() bool {
-	return f.hall.market.ClusterVersion() >= book.MakersVersion
-}
-
 func (f tradingFloor) ListingRevision() uint64 { return f.hall.market.ReferenceRevision() }
 
 func (f tradingFloor) Listing(n uint16) Listing {
@@ -343,7 +339,7 @@ func (tr *trading) settle() {
 				c.acceptor.Deliver(tr.now, &tr.hall.streams[number][c.cursor])
 			}
 			tr.drain(c)
-			again = c.acceptor.CaptureTrades(tr.hall.readTrades) || c.acceptor.HasCommands() || again
+			again = c.acceptor.CaptureTrades(tr.hall.readTrades) || len(c.acceptor.cmds) > 0 || again
 		}
 	}
 }
@@ -440,7 +436,7 @@ func replaceWord(fields, old, new string) string {
 	return strings.TrimSpace(strings.ReplaceAll(fields+" ", old+" ", new+" "))
 }
 
-// Depth and the methods below it let the test's market (the type hall) implement TradeView.
+// Depth and the methods below it let the test's market (the type hall) implement MarketView.
 func (h *hall) Depth(instrument uint16, side book.Side, n int, dst []book.PriceLevel) []book.PriceLevel {
 	return h.market.Depth(instrument, side, n, dst)
 }
@@ -466,8 +462,4 @@ func (h *hall) Trades(instrument uint16, cursor uint64, n int) (trades []MarketT
 		}
 	}
 	return trades, next, true
-}
-
-func (h *hall) State(instrument uint16) (state, phase byte) {
-	return h.market.Instrument(h.market.Current(instrument)).State, h.market.Phase()
 }

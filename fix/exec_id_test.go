@@ -7,12 +7,15 @@ import (
 	"exchange/book"
 )
 
-// suffixFrom is a HistoryTable that gives ExecIDs a suffix from this log index on, as after the
+// suffixFrom is a Directory that gives ExecIDs a suffix from this log index on, as after the
 // restore of a backup.
-type suffixFrom uint64
+type suffixFrom struct {
+	Directory
+	index uint64
+}
 
 func (s suffixFrom) ExecIDSuffix(index uint64) string {
-	if index < uint64(s) {
+	if index < s.index {
 		return ""
 	}
 	return "-dnw9eyqjcp1d"
@@ -20,7 +23,7 @@ func (s suffixFrom) ExecIDSuffix(index uint64) string {
 
 func TestExecIDsNameTheirHistory(t *testing.T) {
 	ctx := sampleContext()
-	ctx.Histories = suffixFrom(100)
+	ctx.Directory = suffixFrom{ctx.Directory, 100}
 	for index, want := range map[uint64]string{99: "99-3-7", 100: "100-3-7-dnw9eyqjcp1d"} {
 		report := book.Event{Kind: book.Accepted, Type: book.Limit, Instrument: 1, OrderID: 1, Price: 1, Qty: 1,
 			Index: index, Session: 3, OutSeq: 7}

@@ -33,7 +33,7 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 // the client's tags that the session's settings echo at the end.
 func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encoder {
 	e := encoderOn(dst)
-	in, known := ctx.Instruments.InstrumentByNumber(ev.Instrument)
+	in, known := ctx.Directory.InstrumentByNumber(ev.Instrument)
 	if !known {
 		in = anyInstrument
 	}
@@ -191,15 +191,12 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 }
 
 // appendLiquidity appends LastLiquidityInd (851), if the FIX version defines the value for this
-// fill and ctx.Instruments is a TradeLogSource. It omits the field for a fill from before the
-// cluster version that added the trade log. Such a fill was first sent without the field, and a
-// resend must have the same body.
+// fill. It omits the field for a fill from before the cluster version that added the trade log.
+// Such a fill was first sent without the field, and a resend must have the same body.
 func appendLiquidity(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	how := liquidity(ev.Code, ev.Resting)
-	if source, is := ctx.Instruments.(TradeLogSource); is && ctx.Version.fields[tagLastLiquidityInd].goodBytes[how] {
-		if after, logs := source.TradeLogAfter(); logs && ev.Match > after {
-			return append(append(ctx.details.before(b, tagLastLiquidityInd), "\x01851="...), how)
-		}
+	if ctx.Version.fields[tagLastLiquidityInd].goodBytes[how] && ev.Match > ctx.Directory.TradeLogAfter() {
+		return append(append(ctx.details.before(b, tagLastLiquidityInd), "\x01851="...), how)
 	}
 	return b
 }
@@ -302,7 +299,7 @@ func encodeCancelReject(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	}
 	if ev.Reason == book.TooLateToCancel && ev.Code == book.RefusedReplace {
 		e.text(tagText, "too late to replace")
-	} else if in, _ := ctx.Instruments.InstrumentByNumber(ev.Instrument); ev.Reason != book.NoReason {
+	} else if in, _ := ctx.Directory.InstrumentByNumber(ev.Instrument); ev.Reason != book.NoReason {
 		e.text(tagText, ev.ReasonText(in.Decimals))
 	}
 	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)

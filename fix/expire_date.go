@@ -7,23 +7,6 @@ import (
 	"exchange/internal/localtime"
 )
 
-// ZoneSource is an optional interface of a Directory. It supplies the time zone for dates such as
-// ExpireDate (432). Without it, dates are in UTC.
-type ZoneSource interface {
-	// TimeZones returns all time zones that the market has had, with the current one last. The list
-	// must not be empty.
-	TimeZones() []*time.Location
-}
-
-var onlyUTC = []*time.Location{time.UTC}
-
-func timeZones(table InstrumentTable) []*time.Location {
-	if source, ok := table.(ZoneSource); ok {
-		return source.TimeZones()
-	}
-	return onlyUTC
-}
-
 // endOfDate returns the time at which a date ends in a time zone. date counts days since
 // 1970-01-01, and the result is in ns since the Unix epoch.
 func endOfDate(date int64, zone *time.Location) int64 {

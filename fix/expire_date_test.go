@@ -10,7 +10,7 @@ import (
 )
 
 type zonedTable struct {
-	InstrumentTable
+	EmptyDirectory
 	zones []*time.Location
 }
 

@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"time"
-
-	"exchange/internal/optional"
 )
 
 // A client gets no answer to an invalid Logon or a garbled message. So the acceptor passes an
-// explanation to its directory, if that implements optional.FIXLog. No explanation quotes the
-// client's text, because any field may have a password.
+// explanation to its Directory. No explanation quotes the client's text, because any field may have
+// a password.
 
 // These reasons are for bytes that the framer has not returned as a frame.
 const (
@@ -20,15 +18,12 @@ const (
 
 // refuseLogon closes the connection without an answer.
 func (a *Acceptor) refuseLogon(reason, expected string) {
-	if log, ok := a.dir.(optional.FIXLog); ok {
-		log.NoteExpected(expected)
-	}
+	a.dir.NoteExpected(expected)
 	a.close(reason)
 }
 
-// dropGarbled counts a garbled message. If it is the first message, the connection is closed.
+// dropGarbled reports a garbled message. If it is the first message, the connection is closed.
 func (a *Acceptor) dropGarbled(why garbledFrame, frame []byte) {
-	a.garbled++
 	a.noteGarbled(why, frame)
 	if a.state == stateConnected {
 		a.close("first message garbled: " + string(why))
@@ -36,13 +31,10 @@ func (a *Acceptor) dropGarbled(why garbledFrame, frame []byte) {
 }
 
 func (a *Acceptor) noteGarbled(why garbledFrame, frame []byte) {
-	log, ok := a.dir.(optional.FIXLog)
-	switch {
-	case !ok:
-	case a.state == stateConnected:
-		log.NoteExpected(expectedFraming(why, frame))
-	default:
-		log.NoteGarbled(string(why), func() string { return expectedFraming(why, frame) })
+	if a.state == stateConnected {
+		a.dir.NoteExpected(expectedFraming(why, frame))
+	} else {
+		a.dir.NoteGarbled(string(why), func() string { return expectedFraming(why, frame) })
 	}
 }
 
@@ -56,8 +48,8 @@ func (a *Acceptor) noteIncomplete() {
 
 // noteLogout reports the message's text if the message is a Logout.
 func (a *Acceptor) noteLogout(m *Message) {
-	if log, ok := a.dir.(optional.FIXLog); ok && m.is(tagMsgType, '5') && m.has(tagText) {
-		log.NoteLogout(m.get(tagText))
+	if m.is(tagMsgType, '5') && m.has(tagText) {
+		a.dir.NoteLogout(m.get(tagText))
 	}
 }
 

@@ -20,13 +20,13 @@ func appendCommission(b []byte, fee int64, in *Instrument, d *reportDetails) []b
 // each field, not after it.
 func appendMiscFee(b []byte, fee int64, in *Instrument, ctx *EncodeContext) []byte {
 	b = fixedpoint.Append(append(b, "\x01136=1\x01137="...), fee, in.Decimals.Fee(), 2)
-	b = append(append(b, "\x01138="...), listingOf(ctx.Instruments, in.Number).Quote...)
+	b = append(append(b, "\x01138="...), listingOf(ctx.Directory, in.Number).Quote...)
 	return append(b, "\x01139=4"...) // MiscFeeType 4 is an exchange fee
 }
 
 // tradeFee writes the fee of one side of a trade, unless the fee is 0 or the instrument is unknown.
 func (e *encoder) tradeFee(t *book.TradeReport, ctx *EncodeContext) {
-	if in, known := ctx.Instruments.InstrumentByNumber(t.Instrument); known && t.Fee != 0 {
+	if in, known := ctx.Directory.InstrumentByNumber(t.Instrument); known && t.Fee != 0 {
 		e.end(appendMiscFee(e.buf[:len(e.buf)-1], t.Fee, &in, ctx))
 	}
 }

@@ -7,27 +7,6 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// InstrumentTable looks up the traded instruments. The meaning of an instrument number never
-// changes: an instrument gets a new number when its tick size or lot size changes.
-type InstrumentTable interface {
-	// Instrument returns the instrument with the symbol, under its newest number. It must not keep
-	// the slice.
-	Instrument(symbol []byte) (Instrument, bool)
-	// InstrumentByNumber returns the instrument that has this number in the book. It must know
-	// every number that can occur in an event, including old numbers.
-	InstrumentByNumber(number uint16) (Instrument, bool)
-}
-
-// Listings is an optional interface of an InstrumentTable. It is needed if instruments change while
-// clients are connected, or if they have their own currencies or feed symbols.
-type Listings interface {
-	// ListingRevision returns a value that changes whenever an instrument is listed, changed or
-	// removed.
-	ListingRevision() uint64
-	// Listing returns the additional reference data of the instrument with this number.
-	Listing(number uint16) Listing
-}
-
 // Listing has the reference data of an instrument that most orders do not need.
 type Listing struct {
 	// FeedSymbol is the instrument's name in ITCH and OUCH. It is empty if that name equals Symbol.
@@ -121,20 +100,11 @@ func (a *Acceptor) currentInstrument(number uint16) Instrument {
 	return now
 }
 
-func (a *Acceptor) listingRevision() uint64 {
-	if a.listings == nil {
-		return 0
-	}
-	return a.listings.ListingRevision()
-}
-
 // listingOf returns the Listing of an instrument. If the instrument has no quote currency, Quote is
 // the market's currency.
-func listingOf(table InstrumentTable, number uint16) (l Listing) {
-	if listings, ok := table.(Listings); ok {
-		l = listings.Listing(number)
-	}
-	l.Quote = cmp.Or(l.Quote, currencyOf(table))
+func listingOf(dir Directory, number uint16) Listing {
+	l := dir.Listing(number)
+	l.Quote = cmp.Or(l.Quote, dir.Currency())
 	return l
 }
 
@@ -146,6 +116,6 @@ func (a *Acceptor) describes(in *Instrument, tag int, value []byte) bool {
 		return string(value) == "CS" || string(value) == "NONE" ||
 			l.Base != "" && (string(value) == "FOR" || string(value) == "FXSPOT")
 	}
-	return string(value) == l.Quote || l.bare && string(value) == currencyOf(a.dir) ||
+	return string(value) == l.Quote || l.bare && string(value) == a.dir.Currency() ||
 		l.Base != "" && string(value) == l.Base // in FX trading, Currency usually names the base currency
 }

@@ -27,15 +27,6 @@ type MarketView interface {
 	// Last returns the price of the last trade in ticks, and its quantity in lots. Both are 0
 	// before the first trade.
 	Last(instrument uint16) (price, qty int64)
-	// State returns the instrument's trading state, which is 'T' for trading or 'H' for halted.
-	// phase is the code of the market's last SystemEvent, such as book.StartOfMarketHours.
-	State(instrument uint16) (state, phase byte)
-}
-
-// TradeView is a MarketView that can supply every trade. With a plain MarketView, a subscription
-// gets only the last trade, and only when its price or size has changed.
-type TradeView interface {
-	MarketView
 	// FollowTrades returns the same values as Last, and a cursor for the trades after the last
 	// trade.
 	FollowTrades(instrument uint16) (price, qty int64, cursor uint64)
@@ -43,15 +34,12 @@ type TradeView interface {
 	// cursor for the trades after them. The last result is false if the trade at the cursor is no
 	// longer stored. The caller owns the slice.
 	Trades(instrument uint16, cursor uint64, n int) (trades []MarketTrade, next uint64, kept bool)
-}
-
-// RevisionView is a MarketView that remembers an instrument's last trade when its tick size or lot
-// size changes.
-type RevisionView interface {
-	MarketView
 	// EarlierTrade returns the last trade if it took place under an earlier tick or lot size, and
 	// zeros otherwise. The values are in the units of the instrument's Decimals.
 	EarlierTrade(instrument uint16) (price, qty int64)
+	// TradingDays returns the result of TradingDayOf for each instrument, all from the same state
+	// of the market.
+	TradingDays(instruments ...uint16) []TradingDay
 }
 
 // MarketTrade is one trade, with its match number. The price is in ticks, the quantity in lots, and
@@ -91,12 +79,12 @@ func MarketTradeOf(e *book.Event) MarketTrade {
 
 // The limits of market data for one session.
 const (
-	// MaxSubscriptions is how many subscriptions a session may have at a time. Each instrument of
+	// maxSubscriptions is how many subscriptions a session may have at a time. Each instrument of
 	// each request counts as one subscription.
-	MaxSubscriptions = 256
-	// MaxLevels is the largest number of price levels on each side of an answer, even if
+	maxSubscriptions = 256
+	// maxLevels is the largest number of price levels on each side of an answer, even if
 	// MarketDepth (264) asks for more.
-	MaxLevels = 100
+	maxLevels = 100
 	// maxTrades is the largest number of trades in one message.
 	maxTrades = 100
 )
@@ -244,8 +232,8 @@ func (a *Acceptor) wanted(m *Message, id string) (wanted []*subscription, why by
 	case m.is(tagAggregatedBook, 'N'): // the client wants single orders, but only price levels are available
 		why = '7'
 	}
-	if levels == 0 || levels > MaxLevels {
-		levels = MaxLevels
+	if levels == 0 || levels > maxLevels {
+		levels = maxLevels
 	}
 	var kinds entryKinds
 	m.Body(a.session.Version, func(tag int, value []byte) {
@@ -285,7 +273,7 @@ func (a *Acceptor) wanted(m *Message, id string) (wanted []*subscription, why by
 		why = '1'
 	case len(wanted) == 0:
 		why = '0'
-	case len(wanted)+len(a.market.subscriptions) > MaxSubscriptions:
+	case len(wanted)+len(a.market.subscriptions) > maxSubscriptions:
 		why = '2'
 	}
 	return wanted, why
@@ -363,7 +351,7 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 	switch {
 	case a.follows(s.id, s.topic):
 		a.refuseRequest(in, businessOther, idInUse)
-	case len(a.market.subscriptions) >= MaxSubscriptions:
+	case len(a.market.subscriptions) >= maxSubscriptions:
 		a.refuseRequest(in, businessOther, "too many subscriptions")
 	default:
 		s.once = in.m.is(tagSubscriptionRequestType, '0')
@@ -398,7 +386,7 @@ func (a *Acceptor) followMarket() {
 // or lot size. A subscription moves only after it has sent all trades that took place under the old
 // instrument number, so no trade is lost.
 func (a *Acceptor) followRevisions() {
-	revision := a.listingRevision()
+	revision := a.dir.ListingRevision()
 	if revision == a.market.revision {
 		return
 	}
@@ -469,10 +457,9 @@ func (a *Acceptor) marketStateOf(s *subscription) (now marketState) {
 }
 
 func (a *Acceptor) lookAtTrades(s *subscription, now *marketState) {
-	view, hasAll := a.cfg.Market.(TradeView)
-	switch {
-	case !hasAll || s.once:
-		now.price, now.qty = a.cfg.Market.Last(s.instrument)
+	switch view := a.cfg.Market; {
+	case s.once:
+		now.price, now.qty = view.Last(s.instrument)
 	case !s.sent.known:
 		now.price, now.qty, now.cursor = view.FollowTrades(s.instrument)
 	default:
@@ -511,9 +498,9 @@ func sameLevel(a, b book.PriceLevel) bool {
 	return a.Price == b.Price && a.Qty == b.Qty && a.Orders == b.Orders
 }
 
-// IsMarketData reports whether the event stands for a market data message (W, X, f or h). Deliver
+// isMarketData reports whether the event stands for a market data message (W, X, f or h). Deliver
 // reads the content of such a message from the MarketView, which may block.
-func IsMarketData(ev *book.Event) bool {
+func isMarketData(ev *book.Event) bool {
 	return ev.Kind == book.SessionMessageSent &&
 		(ev.Code == codeMarketSnapshot || ev.Code == codeMarketIncrement || topicOf(ev) != ofPrices)
 }
@@ -539,9 +526,8 @@ func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 			ev = s.startOver(ev, &state)
 		}
 		s.trail.add(ev.OutSeq, len(state.trades) > 0)
-		lacksLastTrade := ev.Code == codeMarketSnapshot && s.kinds&trades != 0 && state.qty == 0
-		if view, ok := a.cfg.Market.(RevisionView); ok && lacksLastTrade {
-			state.earlier.price, state.earlier.qty = view.EarlierTrade(s.instrument)
+		if ev.Code == codeMarketSnapshot && s.kinds&trades != 0 && state.qty == 0 {
+			state.earlier.price, state.earlier.qty = a.cfg.Market.EarlierTrade(s.instrument)
 		}
 		a.out = a.encodeMarketData(ev, s, &state, a.context(now, false))
 		s.sent, s.inProgress, s.revised = state, false, false

@@ -12,7 +12,7 @@ import (
 func (a *Acceptor) encodeMarketData(ev *book.Event, s *subscription, state *marketState, ctx *EncodeContext) []byte {
 	e := encoderOn(a.out)
 	header(&e, ctx, oneByteType(ev.Code), ev.OutSeq, ev.Time, nil)
-	instrument, _ := ctx.Instruments.InstrumentByNumber(s.instrument)
+	instrument, _ := ctx.Directory.InstrumentByNumber(s.instrument)
 	w := entryWriter{e: &e, instrument: &instrument, ctx: ctx}
 	switch ev.Code {
 	case codeMarketSnapshot:

@@ -6,20 +6,11 @@ import (
 	"exchange/book"
 )
 
-// PhaseView is a MarketView that also knows phases, auctions and price bands. With a plain
-// MarketView, all instruments are reported as trading continuously.
-type PhaseView interface {
-	MarketView
-	// TradingDays returns the result of TradingDayOf for each instrument, all from the same state
-	// of the market.
-	TradingDays(instruments ...uint16) []TradingDay
-}
-
 // TradingDay is an instrument's current trading state and phase, with its indicative price
 // (Indication) and its price limits. Prices are in ticks, and quantities in lots.
 type TradingDay struct {
-	// State and Point are the two results of MarketView.State: the trading state, and the code of
-	// the market's last SystemEvent.
+	// State is the trading state, which is 'T' for trading or 'H' for halted. Point is the code of
+	// the market's last SystemEvent, such as book.StartOfMarketHours.
 	State, Point byte
 	Phase        book.TradingPhase
 	// Extended is set if the current call phase was extended.
@@ -85,13 +76,9 @@ func (d *TradingDay) inCall() bool {
 
 // tradingDay returns the TradingDay for a subscription. It clears the price limits, because updates
 // do not contain them, and a change of the limits must not cause an update.
-func (a *Acceptor) tradingDay(instrument uint16) (d TradingDay) {
-	if view, ok := a.cfg.Market.(PhaseView); ok {
-		d = view.TradingDays(instrument)[0]
-		d.Low, d.High, d.Reference = 0, 0, 0
-	} else {
-		d.State, d.Point = a.cfg.Market.State(instrument)
-	}
+func (a *Acceptor) tradingDay(instrument uint16) TradingDay {
+	d := a.cfg.Market.TradingDays(instrument)[0]
+	d.Low, d.High, d.Reference = 0, 0, 0
 	return d
 }
 
@@ -127,7 +114,7 @@ var subSessions = [...]byte{book.PhaseContinuous: '3', book.PhaseOpeningCall: '2
 // securityStatusBody writes the body of a SecurityStatus (f).
 func securityStatusBody(e *encoder, ev *book.Event, s *subscription, state *marketState, ctx *EncodeContext) {
 	const auctionExtended, volatilityInterruption = '1', '3' // values of SecurityTradingEvent (1174)
-	in, _ := ctx.Instruments.InstrumentByNumber(s.instrument)
+	in, _ := ctx.Directory.InstrumentByNumber(s.instrument)
 	v, d, status := ctx.Version, &state.day, tradingStatus(state, ctx.Version)
 	call := d.inCall() && !state.removed
 	indicated := call && d.Indication.Volume > 0
@@ -245,23 +232,22 @@ func eachCallChange(before, after []callEntry, tell func(action byte, c callEntr
 }
 
 // ReadsMarket reports whether Deliver will call the MarketView for this event, and so may block.
-func (a *Acceptor) ReadsMarket(ev *book.Event) bool { return IsMarketData(ev) || a.getsPriceLimits(ev) }
+func (a *Acceptor) ReadsMarket(ev *book.Event) bool { return isMarketData(ev) || a.getsPriceLimits(ev) }
 
 // getsPriceLimits reports whether the event is a SecurityList that gets the current price limits.
-// Only FIX.5.0SP2 has fields for them, and only a PhaseView supplies them.
+// Only FIX.5.0SP2 has fields for them.
 func (a *Acceptor) getsPriceLimits(ev *book.Event) bool {
 	if ev.Kind != book.SessionMessageSent || ev.Code != codeSecurityList || listRangeOf(ev).first == 0 ||
 		a.session.Version == nil {
 		return false
 	}
-	_, known := a.cfg.Market.(PhaseView)
-	return known && a.session.Version.ApplVerID != ""
+	return a.cfg.Market != nil && a.session.Version.ApplVerID != ""
 }
 
 // sendSecurityList encodes a SecurityList with the current price limits. The limits move with each
 // trade, so a resent SecurityList does not have them.
 func (a *Acceptor) sendSecurityList(now int64, ev *book.Event) {
-	days := a.cfg.Market.(PhaseView).TradingDays(fragmentOf(ev)...)
+	days := a.cfg.Market.TradingDays(fragmentOf(ev)...)
 	ctx := a.context(now, false)
 	ctx.days = &days
 	a.out = EncodeEvent(a.out, ev, ctx)

@@ -17,7 +17,7 @@ import (
 // subscription ends with a reject. A request for a single snapshot or status is answered again.
 
 // maxAnswered is how many answers to single requests a connection can repeat.
-const maxAnswered = 16 * MaxSubscriptions
+const maxAnswered = 16 * maxSubscriptions
 
 // afterGapFill is a flag for a MarketDataRequestReject. It gives the reason why the subscription
 // ends: a resend may have replaced some of its messages with a GapFill, and the client may so have
@@ -75,7 +75,7 @@ func (a *Acceptor) answerAgain() {
 		return
 	}
 	m.missedAnswers = false
-	room := max(MaxSubscriptions-len(m.subscriptions), 1)
+	room := max(maxSubscriptions-len(m.subscriptions), 1)
 	m.answered = slices.DeleteFunc(m.answered, func(s *subscription) bool {
 		if !s.trail.missed {
 			return false

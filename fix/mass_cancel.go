@@ -15,7 +15,7 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 	if ev.Flags&book.OneSide != 0 {
 		e.char(tagSide, side(ev.Side))
 	}
-	instrument, known := ctx.Instruments.InstrumentByNumber(ev.Instrument)
+	instrument, known := ctx.Directory.InstrumentByNumber(ev.Instrument)
 	asked := byte('7')
 	if known {
 		asked = '1'

@@ -10,7 +10,7 @@ import (
 	"exchange/book"
 )
 
-// changingDetails is a DetailsSource that returns the same details for every look-up, and counts
+// changingDetails is a Directory that returns the same details for every look-up, and counts
 // the look-ups. The test changes these details between reports.
 type changingDetails struct {
 	*floor
@@ -23,8 +23,7 @@ func (d *changingDetails) Details(uint32) (book.Details, bool) {
 	return d.details, true
 }
 
-func (d *changingDetails) TradeLogAfter() (uint64, bool) { return 0, true }
-func (d *changingDetails) Participant(uint16) string     { return "" }
+func (d *changingDetails) TradeLogAfter() uint64 { return 0 }
 
 var someFields = []string{"1=mine\x01", "453=1\x02448=a\x02452=3\x01", "50=desk\x01", "54=5\x01", "58=text\x01", "1028=Y\x01",
 	"5001=echoed\x01", "526=" + strings.Repeat("x", 250) + "\x01"}

@@ -2,7 +2,6 @@ package fix
 
 import (
 	"exchange/book"
-	"exchange/internal/optional"
 	"exchange/internal/rate"
 )
 
@@ -28,8 +27,7 @@ func (a *Acceptor) mayLowerRisk(now int64, in *inbound) bool {
 	case "q":
 		return o.massCancels.TakeExtra(now, perSecond)
 	case "G":
-		market, knows := a.dir.(optional.Reductions)
-		return knows && market.ReducesOverRate() && o.replaces.TakeExtra(now, perSecond)
+		return o.replaces.TakeExtra(now, perSecond)
 	}
 	return false
 }

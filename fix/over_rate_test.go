@@ -6,11 +6,6 @@ import (
 	"time"
 )
 
-// reducingVisit is a directory that lets the market judge the replacements above the rate.
-type reducingVisit struct{ *visit }
-
-func (reducingVisit) ReducesOverRate() bool { return true }
-
 // Each case begins with the orders x and y, whose OrderIDs are 1 and 2. A request is above the rate
 // unless it follows a wait. A repeated MsgType within the rate takes the fast path (pattern.go).
 func TestACancelEndsItsOwnOrderAfterAReplaceAboveTheRate(t *testing.T) {
@@ -35,7 +30,6 @@ func TestACancelEndsItsOwnOrderAfterAReplaceAboveTheRate(t *testing.T) {
 		t.Run(steps, func(t *testing.T) {
 			d := newDays(t)
 			v := d.logon(owner, 1).bid("x")
-			v.acceptor.dir = reducingVisit{v}
 			v.acceptor.session.MessagesPerSecond, v.acceptor.session.MessageBurst = 1, 1
 			v.bid("y")
 			for step := range strings.SplitSeq(steps, "; ") {

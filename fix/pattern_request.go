@@ -63,7 +63,7 @@ func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 	symbol := f.value(blankSymbol)
 	if len(symbol) == 0 {
 		p.instrument = anyInstrument
-	} else if revision := a.listingRevision(); string(symbol) != p.instrument.Symbol || revision != p.revision {
+	} else if revision := a.dir.ListingRevision(); string(symbol) != p.instrument.Symbol || revision != p.revision {
 		p.revision = revision
 		p.instrument, ok = a.dir.Instrument(symbol)
 		if !ok || !fitsID(symbol, book.ClientIDLen) ||

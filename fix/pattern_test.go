@@ -154,7 +154,7 @@ func comparePatterns(t *testing.T, seed uint64, odd []string, requests int) (tak
 }
 
 func sessionState(a *Acceptor) string {
-	return fmt.Sprint(a.state, a.expected, a.garbled, a.timers, a.throttle, a.gap.open, a.gap.until, a.gap.bytes)
+	return fmt.Sprint(a.state, a.expected, a.timers, a.throttle, a.gap.open, a.gap.until, a.gap.bytes)
 }
 
 func TestPatternsGiveWhatTheGeneralPathDoes(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"exchange/book"
-	"exchange/internal/optional"
 )
 
 // FIX has no session id, so sequence numbers alone cannot show a client that it has missed a reset
@@ -39,25 +38,11 @@ func parsePeriod(text []byte) period {
 	return period{reset: words[0], history: words[1], day: day}
 }
 
-// periodOf returns the period that begins or continues with an accepted Logon.
-func (a *Acceptor) periodOf(logon *book.Event) period {
-	p := period{reset: fmt.Sprintf("R%d-%d", logon.Session, logon.FIXLogon().ResetAt), history: "H"}
-	if histories, has := a.dir.(HistoryTable); has {
-		p.history += histories.ExecIDSuffix(logon.Index)
-	}
-	if days, has := a.dir.(optional.Days); has {
-		p.day = days.DayNumber()
-	}
-	return p
-}
-
 // periodAnswer returns the RawData of the answer to a Logon that has asked for its period.
 func (a *Acceptor) periodAnswer(logon *book.Event) string {
-	answer := a.periodOf(logon).String()
-	if standbys, has := a.dir.(optional.Standbys); has {
-		answer = strings.TrimSpace(answer + " " + standbys.StandbyTicket())
-	}
-	return answer
+	p := period{reset: fmt.Sprintf("R%d-%d", logon.Session, logon.FIXLogon().ResetAt),
+		history: "H" + a.dir.ExecIDSuffix(logon.Index), day: a.dir.DayNumber()}
+	return strings.TrimSpace(p.String() + " " + a.dir.StandbyTicket())
 }
 
 // StandbyTicket returns the ticket with which package connect opens a standby connection at another

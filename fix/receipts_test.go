@@ -201,7 +201,8 @@ func (d *days) talk(i *Initiator) (ids string) {
 		v.acceptor.Receive(d.now, i.Bytes())
 		i.Sent(len(i.Bytes()))
 		d.settle()
-		i.Receive(d.now, v.acceptor.TakeBytes(nil))
+		i.Receive(d.now, v.acceptor.Bytes())
+		v.acceptor.Sent(len(v.acceptor.Bytes()))
 	}
 	for _, m := range i.Received() {
 		ids += m.ClOrdID.Text()

@@ -87,12 +87,6 @@ func TestARefusedStatusRequestKeepsItsIDAndItsText(t *testing.T) {
 			t.Error(got)
 		}
 	}
-	c := book.Command{Kind: book.Status, Code: book.StatusOfOrder}
-	c.SetOrderID(77)
-	RefuseMassStatus(&c, "no")
-	if got := encodeRefusal(&c); !strings.Contains(got, "|372=H|379=77|") {
-		t.Error(got)
-	}
 }
 
 // The command has the text that release 1.4.0 stores for an order above the rate.

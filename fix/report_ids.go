@@ -2,12 +2,6 @@ package fix
 
 import "exchange/book"
 
-// AppendExecID appends the ExecID (17) of an event's report. It leaves out the suffix that ExecIDs
-// get after a restore or a forced recovery (see HistoryTable).
-func AppendExecID(b []byte, ev *book.Event) []byte { return appendExecID(b, ev, &noHistories) }
-
-var noHistories EncodeContext
-
 // AppendClOrdID appends a client order id in the form that ClOrdID (11) has in reports. The numeric
 // id of an OUCH order is written as in that order's drop copies.
 func AppendClOrdID(b []byte, id *book.ClientID) []byte { return appendID(b, id) }

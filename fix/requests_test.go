@@ -196,14 +196,18 @@ func (d manyListed) InstrumentByNumber(n uint16) (Instrument, bool) {
 	return Instrument{Symbol: fmt.Sprint("S", n), Number: n, Tick: 100, Lot: 1}, n >= 1 && n <= d.count
 }
 
+func (d manyListed) Instrument(symbol []byte) (Instrument, bool) {
+	n, _ := parseUint(symbol[1:])
+	return d.InstrumentByNumber(uint16(n))
+}
+
 // A long list of SecurityDefinitions must arrive complete and in order, even if another request is
 // waiting.
 func TestDefinitionsComeInPieces(t *testing.T) {
 	for _, count := range []uint16{1, symbolsAtOnce, symbolsAtOnce + 1, 2*symbolsAtOnce + 50} {
 		tr := upgraded(t, FIX42, nil)
 		c := tr.client("A")
-		c.acceptor.dir, c.acceptor.ctx.Instruments = manyListed{c.floor, count}, manyListed{c.floor, count}
-		c.acceptor.listings = nil
+		c.acceptor.dir, c.acceptor.ctx.Directory = manyListed{c.floor, count}, manyListed{c.floor, count}
 		c.acceptor.Receive(tr.now, slices.Concat(tr.frame(c, "c", "320=r0|321=3"), tr.frame(c, "c", "320=r1|321=3")))
 		if n := len(c.acceptor.cmds); n > symbolsAtOnce {
 			t.Errorf("%d commands at once", n)

@@ -60,8 +60,8 @@ func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 // field for the tick size or the lot size, that value goes into Text (58).
 func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	d := definitionOf(ev)
-	v, l, response := ctx.Version, listingOf(ctx.Instruments, d.instrument), ev.Reason
-	in, known := ctx.Instruments.InstrumentByNumber(d.instrument)
+	v, l, response := ctx.Version, listingOf(ctx.Directory, d.instrument), ev.Reason
+	in, known := ctx.Directory.InstrumentByNumber(d.instrument)
 	if known {
 		e.text(tagCurrency, l.Quote)
 		e.text(tagSymbol, in.Symbol)

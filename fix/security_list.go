@@ -96,8 +96,8 @@ func securityListBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 // FIX version and on the client's dictionary.
 func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay, ctx *EncodeContext) {
 	const inactive = '2'
-	in, _ := ctx.Instruments.InstrumentByNumber(number)
-	l, hasTick := listingOf(ctx.Instruments, number), ctx.Version.groupHas("y", tagNoRelatedSym, tagMinPriceIncrement)
+	in, _ := ctx.Directory.InstrumentByNumber(number)
+	l, hasTick := listingOf(ctx.Directory, number), ctx.Version.groupHas("y", tagNoRelatedSym, tagMinPriceIncrement)
 	e.text(tagSymbol, in.Symbol)
 	if removed {
 		if hasTick {
@@ -113,7 +113,7 @@ func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay,
 		text = appendTickAndLot(nil, &in, false)
 	}
 	currency := func() {
-		if !l.likeShare(&in) || l.Quote != currencyOf(ctx.Instruments) {
+		if !l.likeShare(&in) || l.Quote != ctx.Directory.Currency() {
 			e.text(tagCurrency, l.Quote)
 		}
 	}

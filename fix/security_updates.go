@@ -37,7 +37,7 @@ type listSubscription struct {
 // for updates. It returns nil if no list is to be sent: the request ends a subscription, or it is
 // rejected because the connection has too many subscriptions.
 func (a *Acceptor) requestedList(in *inbound, code byte, symbol []byte) *listSubscription {
-	s := &listSubscription{code: code, symbol: string(symbol), revision: a.listingRevision()}
+	s := &listSubscription{code: code, symbol: string(symbol), revision: a.dir.ListingRevision()}
 	copy(s.id[:], in.m.get(tagSecurityReqID))
 	same := func(other *listSubscription) bool { return other.id == s.id && other.code == code }
 	switch lists := &a.market.lists; {
@@ -72,7 +72,7 @@ func (a *Acceptor) listedNumbers(symbol string) (numbers []uint16) {
 			break
 		}
 		name = append(name[:0], in.Symbol...)
-		if now, _ := a.listed(name); now.Number == n || a.listings == nil {
+		if now, _ := a.listed(name); now.Number == n {
 			numbers = append(numbers, n)
 		}
 	}
@@ -84,7 +84,7 @@ func (a *Acceptor) listedNumbers(symbol string) (numbers []uint16) {
 // their own.
 func (a *Acceptor) followLists() {
 	for _, s := range a.market.lists {
-		revision := a.listingRevision()
+		revision := a.dir.ListingRevision()
 		if a.answering != 0 || s.revision == revision {
 			continue
 		}

@@ -28,7 +28,7 @@ type termsReader struct {
 	// The instrument is copied. A pointer to it would escape to the heap together with t.market,
 	// and cost an allocation.
 	instrument Instrument
-	market     InstrumentTable
+	market     Directory
 }
 
 func (t *termsReader) refuse(r book.Reason) {
@@ -42,7 +42,7 @@ func (t *termsReader) refuseField(tag int) { refuseField(t.c, t.m, tag) }
 
 // terms reads the side, order type, time in force, prices, quantities and conditions into the
 // command.
-func terms(c *book.Command, m *Message, instrument *Instrument, market InstrumentTable) {
+func terms(c *book.Command, m *Message, instrument *Instrument, market Directory) {
 	t := termsReader{c, m, *instrument, market}
 	var known bool
 	c.Side, known = sideOf(m)
@@ -104,10 +104,10 @@ func (t *termsReader) orderType() {
 		t.c.Type = book.Limit
 	case '5':
 		t.c.Type = book.MarketOrder
-		t.forAuction(book.OnClose, tagOrdType)
+		t.forAuction(book.OnClose)
 	case 'B':
 		t.c.Type = book.Limit
-		t.forAuction(book.OnClose, tagOrdType)
+		t.forAuction(book.OnClose)
 	case '3':
 		t.c.Type = book.Stop
 	case '4':
@@ -142,9 +142,9 @@ func (t *termsReader) timeInForce() {
 			t.refuseField(tagTimeInForce)
 		}
 	case m.is(tagTimeInForce, '2'):
-		t.forAuction(book.OnOpen, tagTimeInForce)
+		t.forAuction(book.OnOpen)
 	case m.is(tagTimeInForce, '7'):
-		t.forAuction(book.OnClose, tagTimeInForce)
+		t.forAuction(book.OnClose)
 	default:
 		var known bool
 		c.TIF, known = parseTimeInForce(m.get(tagTimeInForce))
@@ -162,16 +162,8 @@ func (t *termsReader) timeInForce() {
 	}
 }
 
-// forAuction sets the time in force to on-open or on-close. The argument tag is the field that has
-// asked for this, and is rejected if the cluster version has no auctions. Auctions came in the same
-// cluster version as the log of trades, so forAuction checks whether that log exists.
-func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
-	if source, is := t.market.(TradeLogSource); is {
-		if _, logs := source.TradeLogAfter(); !logs {
-			t.refuseField(tag)
-			return
-		}
-	}
+// forAuction sets the time in force to on-open or on-close.
+func (t *termsReader) forAuction(tif book.TimeInForce) {
 	t.c.TIF = tif
 	if t.c.Kind == book.Replace {
 		t.c.Say(book.SaidTIF)
@@ -218,7 +210,7 @@ func (t *termsReader) expire() {
 		return
 	}
 	end := t.expireOn(tagExpireDate, func(date int64) int64 {
-		zones := timeZones(t.market)
+		zones := t.market.TimeZones()
 		if same, found := dateEndingAt(c.Expire, zones); c.Expire != 0 && found && same == date {
 			return c.Expire
 		}

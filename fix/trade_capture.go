@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"exchange/book"
-	"exchange/internal/optional"
 )
 
 // Trade capture answers a TradeCaptureReportRequest (AD) from the day's trade log:
@@ -20,21 +19,6 @@ import (
 // A "position" in the trade log is one side of one trade: twice the number of the log entry, plus
 // the Side. The book stores the position of each request, so that the next connection can continue
 // there (book/trade_capture_requests.go). trade_capture_reports.go encodes the messages.
-
-// TradeLogSource is an optional interface of a Directory. Without it, trade capture is not
-// supported.
-//
-// If the name of a removed participant can be given to a new customer, the Directory also needs the
-// method OwnerReplaced(session uint16) bool. That method reports whether this has happened to the
-// session's participant, so that the new customer does not get that session's trades.
-type TradeLogSource interface {
-	// TradeLogAfter returns the results of book.Market.TradeLogAfter: the match number after which
-	// trades are logged, and whether the market logs trades at all. Once the second result is true,
-	// neither result changes.
-	TradeLogAfter() (match uint64, logs bool)
-	// Participant returns the name of a session's participant.
-	Participant(session uint16) string
-}
 
 // AllParticipants in SessionConfig.TradeCapture entitles a session to all trades.
 const AllParticipants = "*"
@@ -75,15 +59,6 @@ type capture struct {
 // tradeCaptureRequest handles a TradeCaptureReportRequest (AD), which starts or ends a request.
 // After a valid new request, input is paused until the request's CaptureBegins event arrives.
 func (a *Acceptor) tradeCaptureRequest(in *inbound) {
-	source, is := a.dir.(TradeLogSource)
-	if !is {
-		a.unsupported(in)
-		return
-	}
-	if _, logs := source.TradeLogAfter(); !logs {
-		a.refuseRequest(in, businessOther, "not supported until all replicas are upgraded")
-		return
-	}
 	if !a.requiredIDs(in, tagTradeRequestID) {
 		return
 	}
@@ -171,7 +146,7 @@ var describesInstrument = append([]int{tagSecurityIDSource, tagSecurityExchange,
 // without a TransactTime includes its whole date. tradeTimes returns false if the group has more
 // than two entries, or other fields.
 func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
-	zones, dates := timeZones(a.dir), 0
+	zones, dates := a.dir.TimeZones(), 0
 	for i, end := at+1, a.session.Version.fieldAfter(m, at); i < end; i++ {
 		switch tag := m.fields[i].tag; {
 		case tag == tagTradeDate && dates < 2:
@@ -327,16 +302,15 @@ func (a *Acceptor) selects(c *capture, logged *book.Event, position uint64) (boo
 // Entitlements name participants. If a removed participant's name was given to a new customer, the
 // name no longer entitles anyone to the trades of the removed participant.
 func (a *Acceptor) maySeeTradesOf(session uint16) bool {
-	source, entitled := a.dir.(TradeLogSource), a.session.TradeCapture
+	entitled := a.session.TradeCapture
 	if slices.Contains(entitled, AllParticipants) {
 		return true
 	}
-	persons, knows := a.dir.(optional.Owners)
-	if knows && persons.OwnerReplaced(session) {
+	if a.dir.OwnerReplaced(session) {
 		return false
 	}
-	owner := source.Participant(session)
-	return owner == source.Participant(a.session.Number) || slices.Contains(entitled, owner)
+	owner := a.dir.Participant(session)
+	return owner == a.dir.Participant(a.session.Number) || slices.Contains(entitled, owner)
 }
 
 func (a *Acceptor) refuseCapture(c *capture, result uint8) {

@@ -42,9 +42,12 @@ func TestACaptureNamesItsOldestTime(t *testing.T) {
 	}
 }
 
-// restoredAt is a HistoryTable for a cluster that was restored from a backup. Ids get a suffix from
+// restoredAt is a Directory for a cluster that was restored from a backup. Ids get a suffix from
 // this log index and this match number on.
-type restoredAt struct{ index, match uint64 }
+type restoredAt struct {
+	Directory
+	index, match uint64
+}
 
 func (r restoredAt) ExecIDSuffix(index uint64) string {
 	return map[bool]string{true: "-new"}[index >= r.index]
@@ -57,7 +60,7 @@ func TestTradeReportIDsNameTheirHistory(t *testing.T) {
 	tr := clearing(t)
 	tr.trade(2)
 	f := tr.client("F")
-	f.acceptor.context(tr.now, false).Histories = restoredAt{tr.hall.market.Index() + 1, 3}
+	f.acceptor.context(tr.now, false).Directory = restoredAt{f.acceptor.dir, tr.hall.market.Index() + 1, 3}
 	tr.trade(1)
 	tr.record(`cancel {"Match":1}`)
 	tr.record(`cancel {"Match":2,"Price":90000}`)

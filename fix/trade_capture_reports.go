@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/optional"
 )
 
 // The values of book.TradeRequest.Result. They are stored in events, so they must never change.
@@ -44,7 +43,7 @@ var captureResults = [...]struct {
 func captureAckBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	const accepted, completed, rejected = '0', '1', '2'
 	r := ev.TradeRequest()
-	if in, known := ctx.Instruments.InstrumentByNumber(r.Instrument); known {
+	if in, known := ctx.Directory.InstrumentByNumber(r.Instrument); known {
 		e.text(tagSymbol, in.Symbol)
 	}
 	status, outcome := byte(accepted), captureResults[min(r.Result, captureBeforeLog)]
@@ -77,7 +76,7 @@ func captureAckBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 // captureReportBody writes the body of a TradeCaptureReport (AE), which has one side of a trade.
 func captureReportBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	t, total, last := ev.TradeReport()
-	in, known := ctx.Instruments.InstrumentByNumber(t.Instrument)
+	in, known := ctx.Directory.InstrumentByNumber(t.Instrument)
 	if !known {
 		in = anyInstrument
 	}
@@ -87,7 +86,7 @@ func captureReportBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	} else if t.Code == book.Correction {
 		execType, transType, refersTo = 'G', '2', t.Corrects
 	}
-	zones := timeZones(ctx.Instruments)
+	zones := ctx.Directory.TimeZones()
 	e.end(appendExecID(e.tag(tagExecID), &book.Event{Index: t.Index, Session: t.Session, OutSeq: t.OutSeq}, ctx))
 	e.price(tagLastPx, &in, t.Price)
 	e.quantity(tagLastQty, &in, t.Qty)
@@ -103,12 +102,14 @@ func captureReportBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	e.bytes(tagTradeRequestID, trimNULs(ev.ClientID[:]))
 	e.char(tagPreviouslyReported, 'N')
 	if id := appendTradeReportID(e.tag(tagTradeReportID), t.Match, t.Side, t.Cancel); t.Cancel {
-		e.end(append(id, cancelSuffix(t.Index, ctx)...))
+		// The trade may be from before a restore, so the id needs the cancel's own suffix.
+		e.end(append(id, ctx.Directory.ExecIDSuffix(t.Index)...))
 	} else {
-		e.end(append(id, tradeSuffix(t.Match, ctx)...))
+		e.end(append(id, ctx.Directory.MatchSuffix(t.Match)...))
 	}
 	if refersTo != 0 {
-		e.end(append(appendTradeReportID(e.tag(tagTradeReportRefID), refersTo, t.Side, false), tradeSuffix(refersTo, ctx)...))
+		id := appendTradeReportID(e.tag(tagTradeReportRefID), refersTo, t.Side, false)
+		e.end(append(id, ctx.Directory.MatchSuffix(refersTo)...))
 	}
 	if total > 0 {
 		e.uint(tagTotNumTradeReports, uint64(total))
@@ -134,31 +135,11 @@ func appendTradeReportID(b []byte, match uint64, side book.Side, cancel bool) []
 	return b
 }
 
-func tradeSuffix(match uint64, ctx *EncodeContext) string {
-	if table, is := ctx.Histories.(optional.TradeHistories); is {
-		return table.MatchSuffix(match)
-	}
-	return ""
-}
-
-// cancelSuffix returns the suffix that keeps the TradeReportID of a trade cancel unique after a
-// restore. It uses the index of the cancel's own command, because the trade may be from before the
-// restore.
-func cancelSuffix(index uint64, ctx *EncodeContext) string {
-	if ctx.Histories == nil {
-		return ""
-	}
-	return ctx.Histories.ExecIDSuffix(index)
-}
-
 // tradeSide writes the group NoSides (552). The order of the fields depends on the FIX version and
 // on the client's dictionary.
 func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	const proprietaryCode, executingFirm = 'D', '1'
-	var said book.Details
-	if source, is := ctx.Instruments.(DetailsSource); is {
-		said, _ = source.Details(t.Details)
-	}
+	said, _ := ctx.Directory.Details(t.Details)
 	var short reportDetails
 	if value := carriedValue(said.Fields, book.SideField); value != "" {
 		short.short = value[0]
@@ -173,12 +154,10 @@ func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	if !newer {
 		order()
 	}
-	if source, is := ctx.Instruments.(TradeLogSource); is {
-		e.char(tagNoPartyIDs, '1')
-		e.text(tagPartyID, cmp.Or(source.Participant(t.Session), "NONE"))
-		e.char(tagPartyIDSource, proprietaryCode)
-		e.char(tagPartyRole, executingFirm)
-	}
+	e.char(tagNoPartyIDs, '1')
+	e.text(tagPartyID, cmp.Or(ctx.Directory.Participant(t.Session), "NONE"))
+	e.char(tagPartyIDSource, proprietaryCode)
+	e.char(tagPartyRole, executingFirm)
 	if account := carriedValue(said.Fields, book.AccountField); account != "" {
 		e.text(tagAccount, account)
 	}

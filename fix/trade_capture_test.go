@@ -11,7 +11,12 @@ import (
 	"exchange/book"
 )
 
-func (f tradingFloor) TradeLogAfter() (uint64, bool) { return f.hall.market.TradeLogAfter() }
+func (f tradingFloor) TradeLogAfter() uint64 {
+	if after, logs := f.hall.market.TradeLogAfter(); logs {
+		return after
+	}
+	return f.floor.TradeLogAfter()
+}
 
 func (f tradingFloor) Participant(session uint16) string {
 	return f.hall.market.SessionEntry(session).Participant
@@ -124,7 +129,7 @@ func TestACaptureGoesOnAtTheNextConnection(t *testing.T) {
 				g.acceptor.Deliver(tr.now, &tr.hall.streams[7][g.cursor])
 			}
 			tr.drain(g)
-			if !g.acceptor.CaptureTrades(tr.hall.readTrades) && !g.acceptor.HasCommands() {
+			if !g.acceptor.CaptureTrades(tr.hall.readTrades) && len(g.acceptor.cmds) == 0 {
 				break
 			}
 		}

@@ -190,6 +190,7 @@ func (v *venue) fill(id string, lots, ticks, now int64) book.Event {
 
 // floor is a Directory with one session and two instruments.
 type floor struct {
+	EmptyDirectory
 	session SessionConfig
 	claimed bool
 }

@@ -49,9 +49,8 @@ func setSubscribed(c *book.Command, instrument uint16) { c.RefTag = instrument }
 func subscribed(ev *book.Event) (instrument uint16)    { return ev.RefTag }
 
 // setNotSubscribed marks a MarketDataRequestReject that answers a request to unsubscribe with an
-// unknown MDReqID. FIX has no MDReqRejReason for that. Releases up to 1.4.0 do not know the mark,
-// and need a valid reason for a resend, so the command also gets the reason "unknown symbol".
-func setNotSubscribed(c *book.Command)  { c.Seconds, c.Reason = 1, '0' }
+// unknown MDReqID. FIX has no MDReqRejReason for that.
+func setNotSubscribed(c *book.Command)  { c.Seconds = 1 }
 func notSubscribed(ev *book.Event) bool { return ev.Seconds == 1 }
 
 // definition is the content of a SecurityDefinition: its instrument number, or 0, and the total

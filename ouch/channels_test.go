@@ -32,8 +32,8 @@ func TestChannels(t *testing.T) {
 	if o := a.OrderIn(7, 3); o == nil || o.UserRefIdx != 7 || o.Open() != 9 || a.Order(1) == nil || a.Order(3) != nil || a.OrderIn(255, 1) != nil || a.Unanswered() != 0 {
 		t.Errorf("order 3 of channel 7 is %+v, %d unanswered", o, a.Unanswered())
 	}
-	if a.NextUserRefNum() != 2 || a.NextUserRefNumIn(7) != 4 || a.NextUserRefNumIn(255) != 3 || a.NextUserRefNumIn(9) != 1 {
-		t.Errorf("next are %d, %d, %d, %d", a.NextUserRefNum(), a.NextUserRefNumIn(7), a.NextUserRefNumIn(255), a.NextUserRefNumIn(9))
+	if a.channelStates[0].next != 2 || a.channelStates[7].next != 4 || a.channelStates[255].next != 3 || a.channelStates[9].next != 1 {
+		t.Errorf("next are %d, %d, %d, %d", a.channelStates[0].next, a.channelStates[7].next, a.channelStates[255].next, a.channelStates[9].next)
 	}
 	iceberg := order('S', 20, 210_000)
 	iceberg.Tags.Set(TagMaxFloor, 5)

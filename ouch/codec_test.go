@@ -187,12 +187,6 @@ func TestBothLengths(t *testing.T) {
 			t.Errorf("%q cut short is taken", byte(g.is.Type))
 		}
 	}
-	aiq := goldenBytes(t, goldenReports[4].bytes)[:reportLen[AIQCanceled]] // without the Strategy byte
-	for _, tail := range []string{"'O", "'O 0000", "'O 0003 02 1C 05"} {
-		if err := new(Report).Parse(append(bytes.Clone(aiq), goldenBytes(t, tail)...)); err != nil {
-			t.Errorf("AIQ Canceled with %q: %v", tail, err)
-		}
-	}
 }
 
 // Every tag has the same value after encoding and parsing.
@@ -207,7 +201,7 @@ func TestTagsComeBack(t *testing.T) {
 		}
 		b := in.AppendTo(nil)
 		var out Request
-		if err := out.Parse(b); err != nil || !out.Tags.Equal(&in.Tags) || len(b) > MaxRequest {
+		if err := out.Parse(b); err != nil || !bytes.Equal(out.Tags.append(nil), in.Tags.append(nil)) || len(b) > enterLen+maxAppendage {
 			t.Fatalf("tags %x came back as %x in %d bytes: %v", in.Tags.set, out.Tags.set, len(b), err)
 		}
 	}
@@ -217,8 +211,8 @@ func TestTagsComeBack(t *testing.T) {
 			all.Set(tag, 1)
 		}
 	}
-	if n := len(all.append(nil)); n != MaxAppendage {
-		t.Errorf("all tags are %d bytes, the bound is %d", n, MaxAppendage)
+	if n := len(all.append(nil)); n != maxAppendage {
+		t.Errorf("all tags are %d bytes, the bound is %d", n, maxAppendage)
 	}
 }
 
@@ -235,7 +229,7 @@ func FuzzRequest(f *testing.F) {
 			return
 		}
 		out := r.AppendTo(nil)
-		if err := again.Parse(out); err != nil || !bytes.Equal(again.AppendTo(nil), out) || !again.Tags.Equal(&r.Tags) {
+		if err := again.Parse(out); err != nil || !bytes.Equal(again.AppendTo(nil), out) || !bytes.Equal(again.Tags.append(nil), r.Tags.append(nil)) {
 			t.Fatalf("%x is written as %x: %v", b, out, err)
 		}
 	})
@@ -254,7 +248,7 @@ func FuzzReport(f *testing.F) {
 			return
 		}
 		out := r.AppendTo(nil)
-		if err := again.Parse(out); err != nil || !bytes.Equal(again.AppendTo(nil), out) || !again.Tags.Equal(&r.Tags) {
+		if err := again.Parse(out); err != nil || !bytes.Equal(again.AppendTo(nil), out) || !bytes.Equal(again.Tags.append(nil), r.Tags.append(nil)) {
 			t.Fatalf("%x is written as %x: %v", b, out, err)
 		}
 	})

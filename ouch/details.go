@@ -2,20 +2,13 @@ package ouch
 
 import "exchange/book"
 
-// DetailsSource is an optional interface of an InstrumentTable. It gives access to the book's table
-// of order details. Without it, a Replaced report has no tags MinQty, MaxFloor and ExpireTime.
-type DetailsSource interface {
-	Details(number uint32) (book.Details, bool)
-}
-
 // addDetailTags adds a tag to a Replaced report for each of these terms that the order has: a
 // minimum quantity, a display size, and an expiry (in seconds from the event's time).
-func (r *Report) addDetailTags(e *book.Event, instrument *Instrument, table InstrumentTable) {
-	source, ok := table.(DetailsSource)
-	if !ok || e.Details() == 0 {
+func (r *Report) addDetailTags(e *book.Event, instrument *Instrument, dir Directory) {
+	if e.Details() == 0 {
 		return
 	}
-	d, _ := source.Details(e.Details())
+	d, _ := dir.Details(e.Details())
 	if d.MinQty != 0 {
 		r.Tags.Set(TagMinQty, uint64(d.MinQty*instrument.Lot))
 	}

@@ -1,6 +1,8 @@
 package ouch
 
 import (
+	"iter"
+
 	"exchange/book"
 	"exchange/ouch/soupbin"
 )
@@ -8,7 +10,8 @@ import (
 // Directory gives an Acceptor the exchange's accounts and instruments. The server implements it.
 // Many acceptors call its methods concurrently. While a login is being checked, Account may wait
 // for a password hash and Stream may wait for the archive. Otherwise the methods must not block. An
-// acceptor keeps the values that it gets, so they must not change afterwards.
+// acceptor keeps the values that it gets, so they must not change afterwards. A server that needs
+// only some of the methods embeds EmptyDirectory.
 type Directory interface {
 	// Account returns the account that a login names. It returns false if the account is unknown or
 	// the password is wrong.
@@ -19,33 +22,65 @@ type Directory interface {
 	// Stream returns the range of the session's stored messages: the lowest sequence number that is
 	// still kept, and the sequence number of the next new message.
 	Stream(session uint16) (first, next uint64)
-	InstrumentTable
-}
-
-// StreamNames is an optional interface of a Directory. It is needed if a new day can end an
-// account's stream of messages, and begin one with a new SoupBinTCP session id. StreamName must
-// return the new id before any later event is passed to Acceptor.Deliver.
-type StreamNames interface {
-	// StreamName returns the current value of Account.Stream for a session.
+	// StreamName returns the SoupBinTCP session id of the session's messages, which is the same on
+	// every replica. If a new day ends the stream, StreamName must return the new id before any
+	// later event is passed to Acceptor.Deliver.
 	StreamName(session uint16) soupbin.Session
+	// RequestTimes yields the times of the session's requests since a time, oldest first. It
+	// includes earlier connections, so that a new connection gets no new burst.
+	RequestTimes(session uint16, since int64) iter.Seq[int64]
+	// StandbyTicket returns one word with which the client can open a standby connection at another
+	// replica, or "".
+	StandbyTicket() string
+	// CaughtUp reports whether the directory has everything that was committed before the first
+	// call of CaughtUp. A client may have read messages at another replica that this one lacks. So
+	// before the acceptor rejects a login's session id or sequence number, each Acceptor.Tick calls
+	// CaughtUp until it returns true.
+	CaughtUp() bool
+
+	// Instrument finds an instrument by its feed symbol. An instrument gets a new Number when its
+	// tick or lot size changes, and Instrument returns the newest version.
+	Instrument(symbol Symbol) (Instrument, bool)
+	// InstrumentByNumber finds an instrument by its number in the book. It must find every
+	// instrument that an event can refer to.
+	InstrumentByNumber(number uint16) (Instrument, bool)
+	// HasDecimals reports whether the instrument with this number has its own decimals for prices
+	// and quantities, so that MaxQuantity does not apply. For the number 0, it reports whether any
+	// instrument has.
+	HasDecimals(number uint16) bool
+
+	// Details returns an order's optional fields. The argument is the result of book.Event.Details.
+	Details(number uint32) (book.Details, bool)
+	// ExecIDSuffix names the history of the command with this index. It changes with each restore,
+	// forced recovery or takeover.
+	ExecIDSuffix(index uint64) string
+	// Earliest returns a lower bound for the timestamps of new commands, in nanoseconds since the
+	// Unix epoch. It can be in the future if an earlier leader's clock was ahead of this replica's
+	// clock. An order's lifetime (ExpireTime) then counts from Earliest.
+	Earliest() int64
 }
 
-// Lagging is an optional interface of a Directory. It is needed if a client may have read messages
-// at another replica that this replica does not have yet. The acceptor waits for CaughtUp before it
-// rejects a login's session id or sequence number.
-type Lagging interface {
-	// CaughtUp reports whether the directory has everything that was committed before the first
-	// call of CaughtUp. Each Acceptor.Tick calls it again until it returns true.
-	CaughtUp() bool
-}
+// EmptyDirectory is the Directory of a market without accounts, instruments or a past.
+type EmptyDirectory struct{}
+
+func (EmptyDirectory) Account(*soupbin.Login) (Account, bool)       { return Account{}, false }
+func (EmptyDirectory) Claim(uint16)                                 {}
+func (EmptyDirectory) Stream(uint16) (first, next uint64)           { return 1, 1 }
+func (EmptyDirectory) StreamName(uint16) soupbin.Session            { return soupbin.Session{} }
+func (EmptyDirectory) RequestTimes(uint16, int64) iter.Seq[int64]   { return func(func(int64) bool) {} }
+func (EmptyDirectory) StandbyTicket() string                        { return "" }
+func (EmptyDirectory) CaughtUp() bool                               { return true }
+func (EmptyDirectory) Instrument(Symbol) (Instrument, bool)         { return Instrument{}, false }
+func (EmptyDirectory) InstrumentByNumber(uint16) (Instrument, bool) { return Instrument{}, false }
+func (EmptyDirectory) HasDecimals(uint16) bool                      { return false }
+func (EmptyDirectory) Details(uint32) (book.Details, bool)          { return book.Details{}, true }
+func (EmptyDirectory) ExecIDSuffix(uint64) string                   { return "" }
+func (EmptyDirectory) Earliest() int64                              { return 0 }
 
 // Account holds the settings of one OUCH account.
 type Account struct {
 	// Session is the book's number for the account's session.
 	Session uint16
-	// Stream is the SoupBinTCP session id of the account's messages. It is the same on every
-	// replica.
-	Stream soupbin.Session
 	// Firm is the default firm for orders that name none. It is blank if there is no default.
 	Firm Firm
 	// Firms lists the other firms that orders may name. If it is nil, any firm is allowed.
@@ -56,11 +91,6 @@ type Account struct {
 	// SelfTrade says what happens when an incoming order would trade with an order of the same
 	// group of participants.
 	SelfTrade book.SelfTrade
-	// Earliest is a lower bound for the timestamps of new commands, in nanoseconds since the Unix
-	// epoch, or 0 for no bound. It can be in the future if an earlier leader's clock was ahead of
-	// this replica's clock. An order's lifetime (ExpireTime) then counts from Earliest. If the
-	// Directory has a method Earliest() int64, the acceptor asks it for each such order instead.
-	Earliest int64
 	// Gateway is the id of this acceptor's replica in the book. See book.Command.LogonAt.
 	Gateway int
 }

@@ -12,16 +12,16 @@ const (
 )
 
 // FromEvent fills r with the report for a sequenced event of an OUCH account. Each such event
-// becomes exactly one report. The result depends only on the event and on the table of instruments,
-// so every replica sends the same bytes.
-func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
+// becomes exactly one report. The result depends only on the event and on the directory, so every
+// replica sends the same bytes.
+func (r *Report) FromEvent(e *book.Event, dir Directory) {
 	if e.Kind == book.CarriedOver {
 		original := e.Original()
 		e = &original
 	}
 	r.Tags.Clear()
 	r.Time = uint64(e.Time) % nanosPerDay
-	instrument, known := table.InstrumentByNumber(e.Instrument)
+	instrument, known := dir.InstrumentByNumber(e.Instrument)
 	if !known {
 		instrument = Instrument{Tick: 1, Lot: 1, Symbol: MakeSymbol("")}
 	}
@@ -35,7 +35,7 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 	case book.Accepted, book.Replaced:
 		r.order(e, &instrument)
 		if e.Kind == book.Replaced {
-			r.addDetailTags(e, &instrument, table)
+			r.addDetailTags(e, &instrument, dir)
 		}
 	case book.Rejected:
 		r.Type = Rejected

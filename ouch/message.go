@@ -78,16 +78,13 @@ const (
 	SideSellShort       = 'T'
 	SideSellShortExempt = 'E'
 
-	TIFDay           = '0'
-	TIFImmediate     = '3'
-	TIFExtendedHours = '5'
-	TIFTillTime      = '6'
-	TIFAfterHours    = 'E'
+	TIFDay       = '0'
+	TIFImmediate = '3'
+	TIFTillTime  = '6'
 
 	DisplayVisible      = 'Y'
 	DisplayHidden       = 'N'
 	DisplayAttributable = 'A'
-	DisplayConformant   = 'Z'
 
 	CapacityAgency    = 'A'
 	CapacityPrincipal = 'P'
@@ -182,9 +179,8 @@ const (
 	CanceledCollar       CancelReason = 'K'
 	CanceledClosed       CancelReason = 'E'
 	// CanceledPostOnlyContra means that a post-only order would have traded with an order of the
-	// other side. Only older servers send CanceledPostOnly, which has the same meaning.
+	// other side.
 	CanceledPostOnlyContra CancelReason = 'G'
-	CanceledPostOnly       CancelReason = 'F'
 )
 
 // The liquidity flags that this exchange sends. An execution in an auction has the auction's Cross

@@ -233,9 +233,7 @@ func (p *pending) applyReport(r *Report) {
 	case Modified:
 		if o := p.orders[key]; o != nil {
 			asked := func(q *Request) bool { return q.Type == ModifyOrder && q.key() == key && q.Side == r.Side }
-			o.Side, o.Quantity = r.Side, min(o.Quantity, p.total(o, r, func(q *Request) bool {
-				return asked(q) && q.Quantity <= o.Quantity
-			}))
+			o.Side, o.Quantity = r.Side, min(o.Quantity, o.Executed+r.Quantity)
 			p.settle(func(q *Request) bool {
 				return asked(q) && q.Quantity == o.Quantity
 			})
@@ -273,23 +271,6 @@ func (p *pending) undoExecution(o *ClientOrder, match uint64) {
 	}
 }
 
-// total returns an order's total quantity (executed plus open) after a Replaced or Modified report.
-// The given function selects the request that the report answers.
-//
-// The report normally has the open quantity, but an older server sends the total. The two differ
-// only for a partly filled order. A request gives the total, so a report with the same quantity as
-// its request is taken to be from an older server.
-func (p *pending) total(o *ClientOrder, r *Report, answered func(*Request) bool) uint32 {
-	for i := 0; o.Executed > 0 && i < len(p.requests); i++ {
-		if q := &p.requests[i]; answered(q) && q.Quantity == r.Quantity {
-			return r.Quantity
-		} else if answered(q) {
-			break
-		}
-	}
-	return o.Executed + r.Quantity
-}
-
 func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 	key := r.key()
 	was := orderKey{key.channel, r.OrigUserRefNum}
@@ -297,7 +278,6 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 	if o == nil {
 		o = &ClientOrder{UserRefIdx: key.channel}
 	}
-	total := p.total(o, r, numbered)
 	p.settle(numbered)
 	for i := range p.requests { // the exchange applies a whole Cancel to the replacement
 		if q := &p.requests[i]; q.Type == CancelOrder && q.Quantity == 0 && q.key() == was {
@@ -308,7 +288,7 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 	p.endOrder(was)
 	o.UserRefNum, o.OrderRef, o.ClOrdID = r.UserRefNum, r.OrderRef, r.ClOrdID
 	o.Symbol, o.Side, o.Price = r.Symbol, r.Side, r.Price
-	o.Quantity = total
+	o.Quantity = o.Executed + r.Quantity // The report has the open quantity.
 	if r.State == StateLive {
 		p.orders[key] = o
 	} else {

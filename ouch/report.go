@@ -76,16 +76,15 @@ type Report struct {
 	ClOrdID        ClOrdID
 	Firm           Firm
 	Tags           Tags
-	Strategy       byte // the self-trade prevention strategy; 0 if an older server omitted it
+	Strategy       byte // the self-trade prevention strategy
 }
 
 // MaxReport is an upper bound on the length of an encoded report, in bytes.
-const MaxReport = 66 + MaxAppendage
+const MaxReport = 66 + maxAppendage
 
-// reportLen has the length of each report type without its appendage, or 0 for an unknown type. The
-// length of AIQCanceled does not include Strategy, because older servers do not send that field.
+// reportLen has the length of each report type without its appendage, or 0 for an unknown type.
 var reportLen = [256]uint8{
-	SystemEvent: 10, Accepted: 62, Replaced: 66, Canceled: 18, AIQCanceled: 31, Executed: 34, BrokenTrade: 36,
+	SystemEvent: 10, Accepted: 62, Replaced: 66, Canceled: 18, AIQCanceled: 32, Executed: 34, BrokenTrade: 36,
 	TradeCorrection: 49, Rejected: 29,
 	CancelPending: 13, CancelReject: 13, PriorityUpdate: 30, Modified: 18, Restated: 14, MassCancelAnswer: 25,
 	DisableAnswer: 17, EnableAnswer: 17,
@@ -179,11 +178,6 @@ func (r *Report) Parse(b []byte) error {
 	}
 	r.UserRefNum = f.u32()
 	r.body(&f)
-	r.Strategy = 0
-	if r.Type == AIQCanceled && len(f.b) > 0 && r.Tags.parse(f.b[1:]) == nil {
-		r.Strategy = f.letter()
-		return nil
-	}
 	return r.Tags.parse(f.b)
 }
 
@@ -200,6 +194,7 @@ func (r *Report) body(f *fields) {
 		r.Quantity, r.Reason = f.u32(), f.letter()
 	case AIQCanceled:
 		r.Quantity, r.Reason, r.Prevented, r.Price, r.Liquidity = f.u32(), f.letter(), f.u32(), f.u64(), f.letter()
+		r.Strategy = f.letter()
 	case Executed:
 		r.Quantity, r.Price, r.Liquidity, r.Match = f.u32(), f.u64(), f.letter(), f.u64()
 	case BrokenTrade:

@@ -51,8 +51,7 @@ type Request struct {
 	Tags           Tags
 }
 
-// The length of each request in bytes, without its appendage. MaxRequest is an upper bound for any
-// request that AppendTo encodes, with its appendage.
+// The length of each request in bytes, without its appendage.
 const (
 	enterLen   = 45
 	replaceLen = 38
@@ -61,7 +60,6 @@ const (
 	massLen    = 17
 	switchLen  = 9
 	queryLen   = 1
-	MaxRequest = enterLen + MaxAppendage
 )
 
 func (t RequestType) fixedLen() int {
@@ -90,8 +88,8 @@ func (t RequestType) Numbered() bool {
 	return t != CancelOrder && t != ModifyOrder && t != AccountQuery
 }
 
-// AppendTo appends the encoded request to dst, at most MaxRequest bytes. Cancel, Modify and
-// AccountQuery get an appendage only if they have tags. AppendTo panics on an unknown type.
+// AppendTo appends the encoded request to dst. Cancel, Modify and AccountQuery get an appendage
+// only if they have tags. AppendTo panics on an unknown type.
 func (r *Request) AppendTo(dst []byte) []byte {
 	be := binary.BigEndian
 	dst = append(dst, byte(r.Type))

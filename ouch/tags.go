@@ -50,9 +50,9 @@ var tagLen = [tags]uint8{
 	TagSharesLocated: 1, TagLocateBroker: 4, TagSide: 1, TagUserRefIdx: 1,
 }
 
-// MaxAppendage is the greatest length of a message's optional fields (its appendage) that AppendTo
+// maxAppendage is the greatest length of a message's optional fields (its appendage) that AppendTo
 // writes. Such an appendage has every tag once.
-const MaxAppendage = 2 + 2*26 + 85
+const maxAppendage = 2 + 2*26 + 85
 
 // Tags holds the optional fields of a message. Each value is stored as a uint64. Text is stored
 // with its first byte as the most significant one. PegOffset and DiscretionPegOffset are signed,
@@ -105,19 +105,6 @@ func (t *Tags) SetText(tag Tag, v Firm) { t.Set(tag, uint64(binary.BigEndian.Uin
 
 // Clear removes all tags.
 func (t *Tags) Clear() { t.set = 0 }
-
-// Equal reports whether t and o have the same tags with the same values.
-func (t *Tags) Equal(o *Tags) bool {
-	if t.set != o.set {
-		return false
-	}
-	for s := t.set; s != 0; s &= s - 1 {
-		if n := bits.TrailingZeros32(s); t.values[n] != o.values[n] {
-			return false
-		}
-	}
-	return true
-}
 
 // append appends the encoded appendage to dst: first its length, then the tags in ascending order.
 func (t *Tags) append(dst []byte) []byte {

@@ -4,8 +4,6 @@ import (
 	"errors"
 
 	"exchange/book"
-	"exchange/internal/optional"
-	"exchange/internal/rate"
 )
 
 // Every request counts against an account's MaxRate. An order or a replacement that exceeds the
@@ -24,23 +22,10 @@ func (a *Acceptor) limitRate(now int64, c *book.Command) {
 	if a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
 		return
 	}
-	if c.Kind == book.Replace && c.Reason == book.NoReason && a.mayReduce(now) {
+	if c.Kind == book.Replace && c.Reason == book.NoReason && a.reductions.TakeExtra(now, a.account.MaxRate) {
 		c.Conditions |= book.OverRate
 	}
 	c.RefuseOverOUCH(book.NotAuthorized, uint16(RejectTooManyMessages))
-}
-
-// mayReduce reports whether the market may execute a Replace above the rate if it is a reduction.
-func (a *Acceptor) mayReduce(now int64) bool {
-	market, knows := a.dir.(optional.Reductions)
-	return knows && market.ReducesOverRate() && a.reductions.TakeExtra(now, a.account.MaxRate)
-}
-
-// resumeRate counts the account's requests over earlier connections, if the directory knows them.
-func (a *Acceptor) resumeRate(now int64) {
-	if history, knows := a.dir.(rate.History); knows {
-		a.throttle.Resume(history, a.account.Session, now, a.account.MaxRate, a.account.MaxRate)
-	}
 }
 
 // countOtherRequest counts a request that cannot be rejected for its rate, such as a cancel. If the

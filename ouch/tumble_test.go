@@ -139,8 +139,8 @@ func tumble(t *testing.T, seed uint64) {
 	}
 	for _, channel := range tumbledChannels {
 		for k, c := range clients {
-			if last := uint32(v.markets[0].NextNumber(uint16(k+1), channel)); c.NextUserRefNumIn(channel) < last || last == 1 {
-				t.Fatalf("seed %d: client %d goes on with %d in channel %d, the book with %d", seed, k, c.NextUserRefNumIn(channel), channel, last)
+			if last := uint32(v.markets[0].NextNumber(uint16(k+1), channel)); c.channelStates[channel].next < last || last == 1 {
+				t.Fatalf("seed %d: client %d goes on with %d in channel %d, the book with %d", seed, k, c.channelStates[channel].next, channel, last)
 			}
 		}
 	}

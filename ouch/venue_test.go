@@ -21,6 +21,7 @@ type venue struct {
 	live     map[uint16]*line
 	now      int64
 	accounts map[string]Account
+	streams  map[uint16]soupbin.Session // by session
 }
 
 const venueLimits = 64
@@ -30,7 +31,8 @@ func newVenue(t testing.TB, users ...string) *venue {
 }
 
 func newVenueOfVersion(t testing.TB, behaviour byte, users ...string) *venue {
-	v := &venue{t: t, live: map[uint16]*line{}, now: 1_000_000_000, accounts: map[string]Account{}}
+	v := &venue{t: t, live: map[uint16]*line{}, now: 1_000_000_000, accounts: map[string]Account{},
+		streams: map[uint16]soupbin.Session{}}
 	for i := range v.markets {
 		v.markets[i] = book.InitialMarket(book.Limits{Orders: venueLimits, ClientIDs: 100, PriceNodes: 2000, Instruments: 3, Participants: 4, Sessions: 8, Channels: 2, MaxQty: 1 << 30})
 	}
@@ -52,9 +54,9 @@ func id(s string) (id book.ClientID) {
 }
 
 func (v *venue) addAccount(user string) Account {
-	stream, _ := soupbin.MakeSession("DAY1")
 	v.decide(book.Command{Kind: book.AddSession, ClientID: id(user), OrigID: id("FIRM"), Protocol: book.OUCH})
-	v.accounts[user] = Account{Session: uint16(len(v.accounts) + 1), Stream: stream}
+	v.accounts[user] = Account{Session: uint16(len(v.accounts) + 1)}
+	v.streams[v.accounts[user].Session], _ = soupbin.MakeSession("DAY1")
 	return v.accounts[user]
 }
 
@@ -109,12 +111,7 @@ func (v *venue) endStream(e *book.Event) {
 	if l := v.live[e.Session]; l != nil && l.rest == nil {
 		l.rest = v.reports[v.leader][e.Session]
 	}
-	for user, a := range v.accounts {
-		if a.Session == e.Session {
-			a.Stream, _ = soupbin.MakeSession(string(Trim(e.ClientID[:])))
-			v.accounts[user] = a
-		}
-	}
+	v.streams[e.Session], _ = soupbin.MakeSession(string(Trim(e.ClientID[:])))
 }
 
 // line is one client connection, with its acceptor at the leader.
@@ -127,11 +124,12 @@ type line struct {
 
 func (v *venue) connect() *line {
 	l := &line{v: v}
-	l.a = NewAcceptor(lineDirectory{v, l}, v.now)
+	l.a = NewAcceptor(lineDirectory{v: v, l: l}, v.now)
 	return l
 }
 
 type lineDirectory struct {
+	EmptyDirectory
 	v *venue
 	l *line
 }
@@ -155,6 +153,8 @@ func (d lineDirectory) Claim(session uint16) {
 func (d lineDirectory) Stream(session uint16) (first, next uint64) {
 	return 1, uint64(len(d.v.reports[d.v.leader][session])) + 1
 }
+
+func (d lineDirectory) StreamName(session uint16) soupbin.Session { return d.v.streams[session] }
 
 func (d lineDirectory) Details(number uint32) (book.Details, bool) {
 	return d.v.markets[d.v.leader].Details().Get(number)
@@ -188,7 +188,7 @@ func (l *line) turn() []byte {
 	}
 	l.a.Receive(l.v.now, nil)
 	l.v.waiting = append(l.v.waiting, l.a.Commands()...)
-	for n := l.a.Next(); n != 0 && !l.a.Full(); n = l.a.Next() {
+	for n := l.a.Next(); n != 0; n = l.a.Next() {
 		reports := l.v.reports[l.v.leader][l.a.Session()]
 		if l.rest != nil {
 			reports = l.rest

@@ -24,7 +24,7 @@ const (
 
 func (v *venue) serve(socket net.Conn) {
 	c := &connection{venue: v, socket: socket}
-	c.acceptor = fix.NewAcceptor(fix.AcceptorConfig{Application: v.echo}, claimant{v, c})
+	c.acceptor = fix.NewAcceptor(fix.AcceptorConfig{Application: v.echo}, claimant{venue: v, c: c})
 	over := make(chan struct{})
 	go c.tick(over)
 	defer close(over)

@@ -83,6 +83,7 @@ func (v *venue) between(from, to uint64) []book.Event {
 
 // claimant is the fix.Directory for the acceptor of one connection.
 type claimant struct {
+	fix.EmptyDirectory
 	*venue
 	c *connection
 }
@@ -100,9 +101,3 @@ func (d claimant) Claim(uint16) bool {
 	d.owner = d.c
 	return true
 }
-
-// Instrument always returns false, because the venue has no instruments.
-func (d claimant) Instrument([]byte) (fix.Instrument, bool) { return fix.Instrument{}, false }
-
-// InstrumentByNumber always returns false, because the venue has no instruments.
-func (d claimant) InstrumentByNumber(uint16) (fix.Instrument, bool) { return fix.Instrument{}, false }

@@ -103,7 +103,7 @@ func (p *parties) ouchFields(id *book.ClientID) (key carriedKey, clOrdID string)
 		return key, ""
 	}
 	r := &p.report
-	r.FromEvent(&book.Event{Kind: book.Accepted, ClientID: *id}, noInstruments{})
+	r.FromEvent(&book.Event{Kind: book.Accepted, ClientID: *id}, ouch.EmptyDirectory{})
 	key.side, key.capacity, key.customer = r.Side, r.Capacity, r.Tags.Letter(ouch.TagCustomerType)
 	key.firm, key.group = r.Tags.Text(ouch.TagFirm), uint16(r.Tags.Number(ouch.TagGroupID))
 	return key, strings.TrimRight(string(r.ClOrdID[:]), " \x00")
@@ -167,14 +167,6 @@ func (key carriedKey) read(terms book.Details) (c carried) {
 	}
 	c.details = table.List(fields)
 	return c
-}
-
-// noInstruments is enough for the part of an OUCH report that repeats the client's request.
-type noInstruments struct{}
-
-func (noInstruments) Instrument(ouch.Symbol) (ouch.Instrument, bool) { return ouch.Instrument{}, false }
-func (noInstruments) InstrumentByNumber(uint16) (ouch.Instrument, bool) {
-	return ouch.Instrument{}, false
 }
 
 // column is a column of a table whose rows are of type T. The comment above the definition of a

@@ -94,21 +94,3 @@ func TestSettingsOfASessionThatDoNothing(t *testing.T) {
 		}
 	}
 }
-
-// A report without an order would say that there is none.
-func TestOlderRulesRefuseAStatusThatTheyCannotGive(t *testing.T) {
-	v := openVenueUnder(t, book.RecordVersion, nil, func(*Config) {})
-	a, copies := v.logon("CLIENT1"), v.logon("DROP")
-	a.send("D", "11=rests|1=ONE|"+restingBuy)
-	a.expect("150=0")
-	copies.expect("150=0")
-	a.send("AF", "584=all|585=7|1=ONE|")
-	a.expect("35=j", "372=AF", "379=all", "58="+notUpgraded)
-	copies.send("H", "11=rests|54=1|")
-	copies.expect("35=j", "372=H", "379=rests")
-	v.do(func() { v.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}) })
-	a.send("AF", "584=all|585=7|1=ONE|")
-	a.expect("150=I", "11=rests")
-	copies.send("H", "11=rests|54=1|")
-	copies.expect("150=I", "11=rests", "39=0")
-}

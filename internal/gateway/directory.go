@@ -29,14 +29,8 @@ type Directory struct {
 	// archivedDetails reads an order's optional fields from the archive once they have left memory.
 	// It is nil if the replica has no archive.
 	archivedDetails func(number uint32) (book.Details, bool)
-	// reducesOverRate is true if the cluster version lets a session reduce an order even while the
-	// session exceeds its rate limit (book.OverRate).
-	reducesOverRate atomic.Bool
-	// hasStandbys is true if a logon gets a ticket for a standby connection.
-	hasStandbys atomic.Bool
-	// tradeLogAfter points to the last match number before the trade log began. It is nil if the
-	// cluster version has no trade log.
-	tradeLogAfter atomic.Pointer[uint64]
+	// tradeLogAfter is the last match number before the trade log began.
+	tradeLogAfter atomic.Uint64
 	// The field day is the value of book.Market.DayNumber.
 	day atomic.Uint64
 	// The field earliest is a recent value of the market's time, in ns since the Unix epoch. This
@@ -52,10 +46,6 @@ type Directory struct {
 	keys      apikey.Table
 	// webSessions maps a participant's name to the number of its session for REST orders.
 	webSessions sync.Map
-	// webAccounts is true if the cluster version lets a REST order name an account.
-	webAccounts atomic.Bool
-	// lastingStops is true if the cluster version lets a stop with funds outlive the day.
-	lastingStops atomic.Bool
 	// The field omnibus maps the number of a REST session to true if its participant is an omnibus
 	// participant.
 	omnibus     sync.Map
@@ -97,33 +87,20 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 }
 
 // DescribedBy gives connections access to the market's table of the orders' optional fields, which
-// they need to encode reports. It also records the trading day, and which features the cluster
-// version has. So it must be called again when either changes.
+// they need to encode reports. It also records the trading day, and where the trade log began. So
+// it must be called again when the day or the cluster version changes.
 func (d *Directory) DescribedBy(m *book.Market) {
 	d.details.Store(m.Details())
 	d.day.Store(m.DayNumber())
-	d.webAccounts.Store(m.ClusterVersion() >= book.MakersVersion)
-	d.lastingStops.Store(m.ClusterVersion() > book.MakersVersion)
-	d.reducesOverRate.Store(m.ClusterVersion() >= book.MakersVersion)
-	d.hasStandbys.Store(HasStandbys(m) && d.cfg.Gateway.ServesAll())
-	if after, logs := m.TradeLogAfter(); logs {
-		d.tradeLogAfter.Store(&after)
-	} else {
-		d.tradeLogAfter.Store(nil)
-	}
+	after, _ := m.TradeLogAfter()
+	d.tradeLogAfter.Store(after)
 }
 
-// DayNumber implements optional.Days.
+// DayNumber returns the value of book.Market.DayNumber.
 func (d *Directory) DayNumber() uint64 { return d.day.Load() }
 
-// TradeLogAfter returns the last match number before the trade log began, or false if the cluster
-// version has no trade log. It is part of fix.TradeLogSource.
-func (d *Directory) TradeLogAfter() (match uint64, logs bool) {
-	if after := d.tradeLogAfter.Load(); after != nil {
-		return *after, true
-	}
-	return 0, false
-}
+// TradeLogAfter returns the last match number before the trade log began.
+func (d *Directory) TradeLogAfter() uint64 { return d.tradeLogAfter.Load() }
 
 func (d *Directory) Participant(session uint16) string {
 	if l := d.logons.byNumber[session].Load(); l != nil {
@@ -193,9 +170,6 @@ func (d *Directory) NeedsDisk(reports []book.Event) bool {
 	return false
 }
 
-// ReducesOverRate reports whether a session may reduce an order while it exceeds its rate limit.
-func (d *Directory) ReducesOverRate() bool { return d.reducesOverRate.Load() }
-
 // Keys returns the table of the API keys in the replicated state.
 func (d *Directory) Keys() *apikey.Table { return &d.keys }
 
@@ -206,12 +180,6 @@ func (d *Directory) WebSession(participant string) uint16 {
 	session, _ := number.(uint16)
 	return session
 }
-
-// TakesWebAccounts reports whether a REST order can have an account.
-func (d *Directory) TakesWebAccounts() bool { return d.webAccounts.Load() }
-
-// KeepsStopsWithFunds reports whether a stop with funds can have a time in force other than IOC.
-func (d *Directory) KeepsStopsWithFunds() bool { return d.lastingStops.Load() }
 
 // IsOmnibus reports whether a web session belongs to an omnibus participant.
 func (d *Directory) IsOmnibus(session uint16) bool {

@@ -33,6 +33,5 @@
 //	rates         request_times.go: what a session has sent over earlier connections
 //	mass status   mass_status.go: each participant's rate limit
 //	market data   fix_market_data.go: the book for FIX requests; fix_trade_tape.go: the trades
-//	interfaces    optional.go: what packages fix and ouch find by type assertions
 //	settings      config.go; package logon has their keys and checks
 package gateway

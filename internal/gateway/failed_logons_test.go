@@ -131,15 +131,15 @@ func TestMadeUpNamesDelayNoOperator(t *testing.T) {
 	o := NewOperators([]logon.Operator{{Name: "ann", PasswordHash: logon.HashPassword("right", logon.PassingHashCost)}}, func() int64 { return now })
 	for i := range 2 * failuresOfAddress {
 		now += int64(longestDelay)
-		if _, err := o.Login(strings.Repeat("x", i+1), "wrong", at); err != ErrLogin {
+		if _, err := o.Login(strings.Repeat("x", i+1), "wrong", at); err != errLogin {
 			t.Fatal(err)
 		}
 	}
 	if d, _ := o.failures.of(false).wait("another", at, now); d != longestDelay {
 		t.Errorf("a further name waits %v", d)
 	}
-	if _, err := o.Login("ann", "right", at); err != nil || o.Failed() != 2*failuresOfAddress {
-		t.Errorf("after %d failures the operator gets: %v", o.Failed(), err)
+	if _, err := o.Login("ann", "right", at); err != nil || o.failures.count() != 2*failuresOfAddress {
+		t.Errorf("after %d failures the operator gets: %v", o.failures.count(), err)
 	}
 }
 

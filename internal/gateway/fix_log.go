@@ -15,7 +15,7 @@ import (
 
 var errUnknownCompID = errors.New("unknown SenderCompID or TargetCompID")
 
-// NoteExpected implements optional.FIXLog. If the gateway has refused the Logon for a reason of its
+// NoteExpected implements fix.Directory. If the gateway has refused the Logon for a reason of its
 // own, the acceptor's explanation does not apply.
 func (c *fixClient) NoteExpected(expected string) {
 	if c.why == nil {
@@ -52,7 +52,7 @@ func (l *logons) expectedCompIDs(sender, target string) string {
 	return "the SenderCompID (49) of a configured session"
 }
 
-// NoteGarbled implements optional.FIXLog.
+// NoteGarbled implements fix.Directory.
 func (c *fixClient) NoteGarbled(reason string, expected func() string) {
 	e := c.g.e
 	if line := c.g.lines.garbled.start(e.on.Monotonic(), refusalsASecond, e.on.Log.Warn); line != nil {
@@ -61,7 +61,7 @@ func (c *fixClient) NoteGarbled(reason string, expected func() string) {
 	}
 }
 
-// NoteLogout implements optional.FIXLog.
+// NoteLogout implements fix.Directory.
 func (c *fixClient) NoteLogout(text []byte) {
 	e := c.g.e
 	if line := c.g.lines.logouts.start(e.on.Monotonic(), refusalsASecond, e.on.Log.Info); line != nil {

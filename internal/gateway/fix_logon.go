@@ -43,7 +43,7 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 		LogoutTimeout: int64(e.cfg.Gateway.LogoutTimeout), LogoutLinger: int64(time.Second), Gateway: e.cfg.ID,
 		Originals: &e.directory.originals,
 	}
-	adapter := fixadapter.New(c.Conn, e.on.Reports, &e.on.Log, cfg, func(claims fixadapter.Claims) fix.Contest {
+	adapter := fixadapter.New(c.Conn, e.on.Reports, &e.on.Log, cfg, func(claims fixadapter.Claims) fix.Directory {
 		c.Claims = claims
 		return c
 	})
@@ -114,7 +114,7 @@ func (c *fixClient) authenticate(s *fixSession, username, password []byte) bool 
 	})
 }
 
-// Refusal implements optional.Refusals. It tells a client that its session lacks credentials,
+// Refusal implements fix.Directory. It tells a client that its session lacks credentials,
 // because nothing that the client sends can help. Other refusals get no answer.
 //
 // QuickFIX counts every Logout as its next incoming message, so each retry would make it skip a

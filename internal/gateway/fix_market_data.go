@@ -53,19 +53,6 @@ func (v marketView) Trades(instrument uint16, cursor uint64, n int) (trades []fi
 	return trades, next, kept
 }
 
-// State returns the instrument's trading state and the phase of the market's trading day. For
-// instrument 0 it returns only the phase.
-func (v marketView) State(instrument uint16) (state, phase byte) {
-	v.e.on.Read(func() {
-		m := v.e.on.Market()
-		phase = m.Phase()
-		if instrument != 0 {
-			state = m.Instrument(m.Current(instrument)).State
-		}
-	})
-	return state, phase
-}
-
 // TradingDays returns the phase, indicative price and price bands of each given instrument.
 func (v marketView) TradingDays(instruments ...uint16) []fix.TradingDay {
 	days := make([]fix.TradingDay, len(instruments))

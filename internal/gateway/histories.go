@@ -21,8 +21,7 @@ type History struct {
 // replica's loop may call it.
 func (d *Directory) SetHistories(all []History) { d.histories.Store(&all) }
 
-// ExecIDSuffix returns the Suffix of the history that contains the command with the given index. It
-// implements fix.HistoryTable.
+// ExecIDSuffix returns the Suffix of the history that contains the command with the given index.
 func (d *Directory) ExecIDSuffix(index uint64) string {
 	if all := d.histories.Load(); all != nil {
 		for _, h := range slices.Backward(*all) {

@@ -17,7 +17,6 @@ const (
 	// for one status report.
 	ordersPerReport = 2_000
 	beyondShare     = "Mass status exceeded: 50,000 orders at once, then 10,000 a second"
-	notUpgraded     = "not supported until all replicas are upgraded"
 )
 
 // statusShares is the rate limiter for mass status requests. It maps a participant to the time at
@@ -36,22 +35,18 @@ func (s statusShares) take(participant uint16, open, all int, now int64) bool {
 	return true
 }
 
-// admitStatus marks a status request for rejection if the cluster version does not support it, or
-// if it is a mass status request that exceeds its participant's rate limit.
+// admitStatus marks a mass status request for rejection if it exceeds its participant's rate limit.
 func (e *Entry) admitStatus(c *book.Command) {
 	m := e.on.Market()
-	switch {
-	case int(c.Session) > m.NumSessions():
-	case !m.Supports(c):
-		fix.RefuseMassStatus(c, notUpgraded)
-	case c.Code == book.StatusOfAll && c.Reason == book.NoReason:
-		open, sessions := m.StatusCost(c.Session)
-		passed := sessions * m.Resting()
-		if own, ofCustomer := m.CustomerCost(c); ofCustomer {
-			open, passed = own, 0
-		}
-		if !e.statuses.take(m.Session(c.Session).Participant, open, passed, e.on.Monotonic()) {
-			fix.RefuseMassStatus(c, beyondShare)
-		}
+	if int(c.Session) > m.NumSessions() || c.Code != book.StatusOfAll || c.Reason != book.NoReason {
+		return
+	}
+	open, sessions := m.StatusCost(c.Session)
+	passed := sessions * m.Resting()
+	if own, ofCustomer := m.CustomerCost(c); ofCustomer {
+		open, passed = own, 0
+	}
+	if !e.statuses.take(m.Session(c.Session).Participant, open, passed, e.on.Monotonic()) {
+		fix.RefuseMassStatus(c, beyondShare)
 	}
 }

@@ -23,8 +23,8 @@ type Operators struct {
 	monotonic func() int64
 }
 
-// ErrLogin is the error that Login returns for a wrong name or password.
-var ErrLogin = errors.New("name or password is wrong")
+// errLogin is the error that Login returns for a wrong name or password.
+var errLogin = errors.New("name or password is wrong")
 
 // NewOperators returns an Operators that accepts the given operators from the configuration file.
 // The caller must have validated their settings.
@@ -103,10 +103,7 @@ func (o *Operators) Login(name, password string, from netip.Addr) (credentials u
 		return right && known
 	})
 	if why == nil && !right {
-		return 0, ErrLogin
+		return 0, errLogin
 	}
 	return OperatorCredentials(texts[name]), why
 }
-
-// Failed returns the number of refused logins.
-func (o *Operators) Failed() uint64 { return o.failures.count() }

@@ -97,7 +97,6 @@ func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 		return account, false
 	}
 	account = a.account
-	account.Stream, account.Earliest = c.StreamName(account.Session), c.Earliest()
 	account.Gateway = c.g.e.cfg.ID
 	return account, true
 }
@@ -122,16 +121,13 @@ func (c *ouchClient) awaitOpening() bool {
 }
 
 // Earliest returns a recent value of the market's time, which is a lower bound for the timestamps
-// of future reports (see ouch.Account.Earliest).
+// of future reports.
 func (c *ouchClient) Earliest() int64 { return c.d.earliest.Load() }
 
-// ExecIDSuffix implements optional.Histories.
+// ExecIDSuffix implements ouch.Directory.
 func (c *ouchClient) ExecIDSuffix(index uint64) string { return c.d.ExecIDSuffix(index) }
 
-// ReducesOverRate reports whether an account may reduce an order while it exceeds its rate limit.
-func (c *ouchClient) ReducesOverRate() bool { return c.d.ReducesOverRate() }
-
-// StreamName returns the account's current SoupBinTCP session id. It implements ouch.StreamNames.
+// StreamName returns the account's current SoupBinTCP session id.
 func (c *ouchClient) StreamName(session uint16) soupbin.Session { return c.d.logons.stream(session) }
 
 // Closed implements eventloop.Owner. If the login was refused, it logs the reason.

@@ -104,10 +104,6 @@ func TestOUCHOrdersLiveAsLongAsTheyAreTo(t *testing.T) {
 		d.Conn = c
 		return nil, d
 	})
-	account, ok := d.Account(loginOf("OUCH1", "change-me1"))
-	if !ok || account.Earliest != ahead {
-		t.Fatalf("the account is told of %d, not %d", account.Earliest, ahead)
-	}
 	now := time.Now().UnixNano()
 	a := ouch.NewAcceptor(d, now)
 	client := soupbin.MakeClient(soupbin.Session{}, 1)

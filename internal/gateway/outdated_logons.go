@@ -34,9 +34,8 @@ func (c *client) Stamp(logon *book.Command) {
 // admitLogon marks an outdated Logon command, so that the market drops it.
 func (e *Entry) admitLogon(c *book.Command) {
 	m, wall := e.on.Market(), e.on.Wall()
-	canDrop := m.ClusterVersion() >= book.IsolationVersion
 	switch {
-	case canDrop && (e.accepted.outdate(c, wall) || isGivenUp(m, c)), e.continuesOldMarket(c):
+	case e.accepted.outdate(c, wall), isGivenUp(m, c), e.continuesOldMarket(c):
 		c.Reason = book.LogonOutdated
 	case c.Protocol == book.OUCH:
 		// The login is recorded now, because an older login may arrive before this one is applied.

@@ -3,6 +3,7 @@ package gateway
 import (
 	"net"
 	"testing"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/gateway/eventloop"
@@ -14,8 +15,9 @@ type leavingSocket struct {
 	left bool
 }
 
-func (s leavingSocket) HungUp() bool { return s.left }
-func (leavingSocket) Close() error   { return nil }
+func (s leavingSocket) HungUp() bool          { return s.left }
+func (leavingSocket) InputAge() time.Duration { return 0 }
+func (leavingSocket) Close() error            { return nil }
 
 // A client leaves during its password check, and logs on at another replica. The leader cannot
 // always tell which Logon is older, so the gateway must not submit the one that it has checked.
@@ -26,10 +28,12 @@ func TestALogonThatIsGivenUpDuringItsCheckIsDropped(t *testing.T) {
 	} {
 		c := &client{g: v.e.fix}
 		group := eventloop.NewGroup(eventloop.Config{InboxCommands: 8})
-		group.Connect(leavingSocket{left: test.left}, nil, func(conn *eventloop.Conn) (eventloop.Adapter, eventloop.Owner) {
+		socket := leavingSocket{left: test.left}
+		group.Connect(socket, nil, func(conn *eventloop.Conn) (eventloop.Adapter, eventloop.Owner) {
 			c.Conn = conn
 			return nil, nil
 		})
+		c.Virtual(socket)
 		c.beginLogon(v.e.directory.logons.named(book.FIX, "CLIENT1>EXCHANGE"))
 		passed := c.checked("CLIENT1", func() bool {
 			if test.loggedOnElsewhere {

@@ -231,6 +231,7 @@ func (a *standbyAdapter) Room() int                { return maxGreeting }
 func (a *standbyAdapter) Hangup(error)             { a.c.Abandon() }
 func (a *standbyAdapter) SilenceLimit() int64      { return int64(standby.Timeout) }
 func (a *standbyAdapter) Follow() (more bool)      { return false }
+func (a *standbyAdapter) WantsResend() bool        { return false }
 func (a *standbyAdapter) Behind() bool             { return false }
 func (a *standbyAdapter) ClockStepped(int64)       {}
 func (a *standbyAdapter) Commands() []book.Command { return nil }

@@ -47,7 +47,7 @@ func (g *gateway) checkTicket(ticket string) (session uint16, replica int, valid
 func (c *client) offerStandby(entry *logonEntry) {
 	d := c.g.e.directory
 	secret := d.checker.secret.Load()
-	if secret == nil || !d.hasStandbys.Load() {
+	if secret == nil || !d.cfg.Gateway.ServesAll() {
 		return
 	}
 	mac := hmac.New(sha256.New, *secret)
@@ -62,7 +62,7 @@ func (c *client) prove(proof book.ClientID) {
 	}
 }
 
-// StandbyTicket implements optional.Standbys.
+// StandbyTicket returns the ticket for the accepted logon, or "" if it has none.
 func (c *client) StandbyTicket() string {
 	if c.offered == nil {
 		return ""

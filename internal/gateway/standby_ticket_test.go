@@ -52,14 +52,9 @@ func TestATicketEndsWithTheCredentialsOfItsLogon(t *testing.T) {
 	}
 }
 
-func TestNoTicketIsGivenUnlessEachReplicaCanTakeIt(t *testing.T) {
-	for name, v := range map[string]*venue{
-		"a replica may be older": openVenueUnder(t, standbyVersion-1, nil, servesAll),
-		"only the leader serves": openVenue(t, nil, func(*Config) {}),
-	} {
-		if ticket := ticketOf(v); ticket != "" {
-			t.Errorf("%s: the ticket is %q", name, ticket)
-		}
+func TestNoTicketIsGivenIfOnlyTheLeaderServes(t *testing.T) {
+	if ticket := ticketOf(openVenue(t, nil, func(*Config) {})); ticket != "" {
+		t.Errorf("the ticket is %q", ticket)
 	}
 }
 

@@ -103,12 +103,6 @@ func onBothMachines(t *testing.T, test func(*testing.T)) {
 // openVenue opens a venue under the newest rules; log may be nil.
 func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
 	t.Helper()
-	return openVenueUnder(t, book.KnownBehaviour(), log, change)
-}
-
-// openVenueUnder is like openVenue, with the given cluster version.
-func openVenueUnder(t testing.TB, version byte, log *notes, change func(*Config)) *venue {
-	t.Helper()
 	cfg := testConfig()
 	if overRings {
 		cfg.Gateway.Rings = t.TempDir()
@@ -140,12 +134,22 @@ func openVenueUnder(t testing.TB, version byte, log *notes, change func(*Config)
 		t.Fatal(err)
 	}
 	begin := []book.Command{
-		{Kind: book.RaiseBehaviour, Code: version},
+		{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()},
 		{Kind: book.SystemEvent, Code: 'O'}, {Kind: book.ListInstrument, ClientID: book.MakeClientID("ABC"), Price: 100, Qty: 1},
 		{Kind: book.ListInstrument, ClientID: book.MakeClientID("DEF"), Price: 100, Qty: 1},
 		{Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM1")}, {Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM2")},
 	}
-	begin = append(cfg.MissingSessions(v.market, begin), book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
+	add := func(name, participant string, protocol book.Protocol, flags uint8) {
+		begin = append(begin, book.Command{Kind: book.AddSession, ClientID: book.MakeClientID(name),
+			OrigID: book.MakeClientID(participant), Protocol: protocol, Flags: flags})
+	}
+	for _, s := range cfg.FIXSessions {
+		add(s.Name(), s.Participant, book.FIX, s.Flags())
+	}
+	for _, a := range cfg.OUCHAccounts {
+		add(a.Username, a.Participant, book.OUCH, a.Flags())
+	}
+	begin = append(begin, book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
 	for i := range begin {
 		v.apply(&begin[i])
 	}

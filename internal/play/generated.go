@@ -34,16 +34,14 @@ type generator struct {
 	backstopDue time.Duration
 }
 
-// Generate returns an endless flow around a price, in units. It begins with a full book. The same
-// arguments give the same flow, and its orders tell nothing about the seed or about later orders.
-func Generate(in Instrument, price int64, seed uint64) *Flow {
-	return GenerateWithBackstops(in, price, seed, 0)
-}
-
-// GenerateWithBackstops is Generate with a backstop on each side: an order of a quantity, in units,
-// just behind the quotes. While nobody can afford to fill a backstop, no trade and no auction has a
-// price beyond it, whatever other traders agree among themselves. Run needs
-// Options.MoveBackstops for such a flow.
+// GenerateWithBackstops returns an endless flow around a price, in units. It begins with a full
+// book. The same arguments give the same flow, and its orders tell nothing about the seed or about
+// later orders.
+//
+// Unless the quantity is 0, each side has a backstop: an order of that quantity, in units, just
+// behind the quotes. While nobody can afford to fill a backstop, no trade and no auction has a
+// price beyond it, whatever other traders agree among themselves. Run needs Options.MoveBackstops
+// for such a flow.
 func GenerateWithBackstops(in Instrument, price int64, seed uint64, quantity int64) *Flow {
 	read := func(emit func(step) error) error {
 		var key [32]byte

@@ -22,6 +22,7 @@ import (
 // market is a real book with the instrument ABC behind an OUCH port, without replicas. It serves
 // one connection at a time.
 type market struct {
+	ouch.EmptyDirectory
 	t       *testing.T
 	address string
 	speed   float64 // of the players
@@ -166,7 +167,7 @@ func (m *market) answer(a *ouch.Acceptor, input []byte) (output []byte) {
 			m.finish()
 		}
 		reports := m.reports[a.Session()]
-		for next := a.Next(); next != 0 && next <= uint64(len(reports)) && !a.Full(); next = a.Next() {
+		for next := a.Next(); next != 0 && next <= uint64(len(reports)); next = a.Next() {
 			a.Deliver(marketTime, &reports[next-1])
 		}
 		busy = len(commands)+len(a.Bytes()) > 0
@@ -179,16 +180,18 @@ func (m *market) answer(a *ouch.Acceptor, input []byte) (output []byte) {
 // The next methods make the market an ouch.Directory.
 
 func (m *market) Account(login *soupbin.Login) (ouch.Account, bool) {
-	stream, _ := soupbin.MakeSession("DAY1")
 	for i, name := range accounts {
 		if login.Is(name, "secret") {
-			return ouch.Account{Session: uint16(i + 1), Stream: stream}, true
+			return ouch.Account{Session: uint16(i + 1)}, true
 		}
 	}
 	return ouch.Account{}, false
 }
 
-func (m *market) Claim(uint16) {}
+func (m *market) StreamName(uint16) soupbin.Session {
+	name, _ := soupbin.MakeSession("DAY1")
+	return name
+}
 
 func (m *market) Stream(session uint16) (first, next uint64) {
 	return 1, uint64(len(m.reports[session])) + 1

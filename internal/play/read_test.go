@@ -188,7 +188,7 @@ func TestGeneratedFlowRepeatsAndMoves(t *testing.T) {
 	enough := errors.New("enough")
 	prices := func(seed uint64) (taken []int64) {
 		open := 0
-		Generate(share, 100_0000, seed).read(func(s step) error {
+		GenerateWithBackstops(share, 100_0000, seed, 0).read(func(s step) error {
 			switch s.op {
 			case orderflow.Add:
 				open++

@@ -39,20 +39,16 @@ func (l *Limiter) TakeExtra(now int64, perSecond int) bool {
 	return l.Take(now, 1, perSecond, 10_000+60*perSecond)
 }
 
-// History knows when a session has sent its recent requests, also over earlier connections.
-type History interface {
-	// RequestTimes yields the times of the session's requests since a time, oldest first.
-	RequestTimes(session uint16, since int64) iter.Seq[int64]
-}
-
-// Resume counts a session's recent requests, so that a new connection gets no new burst. It looks
-// back for ten times as long as a burst takes to refill.
-func (l *Limiter) Resume(h History, session uint16, now int64, perSecond, burst int) {
+// Resume counts a session's recent requests, so that a new connection gets no new burst. The
+// function times yields the times of those requests, oldest first. Resume looks back for ten times
+// as long as a burst takes to refill.
+func (l *Limiter) Resume(times func(session uint16, since int64) iter.Seq[int64], session uint16, now int64,
+	perSecond, burst int) {
 	if perSecond <= 0 {
 		return
 	}
 	refill := second / int64(perSecond) * int64(max(burst, 1))
-	for at := range h.RequestTimes(session, now-10*refill) {
+	for at := range times(session, now-10*refill) {
 		l.Take(min(at, now), 1, perSecond, burst)
 	}
 }

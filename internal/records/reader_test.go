@@ -86,7 +86,7 @@ func TestSpansOfTimesAndEntries(t *testing.T) {
 	v.expectWhole(r, Span{To: firstMorning.AddDate(-1, 0, 0)}, nil)
 	v.expectWhole(r, Span{Session: "DAY2", From: at(100), To: at(250)}, v.trades[200:250])
 	v.expectWhole(r, Span{First: 60, Last: 70}, v.trades[58:69])
-	if m, err := r.Newest(t.Context()); err != nil || m.Hash() != v.market.Hash() {
+	if got, err := r.Replay(t.Context(), Span{First: r.end}, Visitor{}); err != nil || got.Market.Hash() != v.market.Hash() {
 		t.Errorf("the newest market differs: %v", err)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"net"
 	"net/url"
 	"slices"
 	"strconv"
@@ -284,7 +283,7 @@ type VirtualConnection = eventloop.Virtual
 
 // Connect opens a client connection. It returns nil if the replica closes the connection at once.
 // The replica writes its messages to socket, and never calls socket.Read.
-func (v *Virtual) Connect(protocol book.Protocol, socket net.Conn) *VirtualConnection {
+func (v *Virtual) Connect(protocol book.Protocol, socket eventloop.VirtualSocket) *VirtualConnection {
 	return v.r.entry.Connect(protocol, socket)
 }
 

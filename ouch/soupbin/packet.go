@@ -45,12 +45,6 @@ const (
 	HeaderLen = 3
 	// MaxPayload is the longest payload that the 2-byte length allows.
 	MaxPayload = 1<<16 - 2
-	// MaxPacket is the size of the longest packet, with its header.
-	MaxPacket = HeaderLen + MaxPayload
-
-	// LoginAcceptedLen is the size of a Login Accepted packet. Apart from data packets, it is the
-	// longest packet that a Server produces.
-	LoginAcceptedLen = HeaderLen + acceptedPayload
 
 	usernameLen     = 6
 	passwordLen     = 10

@@ -127,7 +127,7 @@ func TestNextWaitsForAWholePacketAndRefusesNonsense(t *testing.T) {
 	}
 	long := bytes.Repeat([]byte{1}, MaxPayload)
 	p, n, err := Next(AppendPacket(nil, Sequenced, long), MaxPayload)
-	if err != nil || n != MaxPacket || !bytes.Equal(p.Payload, long) {
+	if err != nil || n != HeaderLen+MaxPayload || !bytes.Equal(p.Payload, long) {
 		t.Errorf("the longest packet: %d, %v", n, err)
 	}
 	defer func() {

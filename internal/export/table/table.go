@@ -34,10 +34,8 @@ const (
 )
 
 const (
-	// Decimals is how many digits of a Price or an Amount are behind the point by default, and One
-	// is 1.0000 then.
+	// Decimals is how many digits of a Price or an Amount are behind the point by default.
 	Decimals = 4
-	One      = 10_000
 	// MaxPrice has 18 digits.
 	MaxPrice = 999_999_999_999_999_999
 )

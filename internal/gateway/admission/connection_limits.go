@@ -19,7 +19,7 @@ type Limits struct {
 	// burst.
 	All, Connections, PerSecond int
 	// Operators is true if operators use the port. Its connections may then use the reserved
-	// OperatorDescriptors.
+	// operatorDescriptors.
 	Operators bool
 	// These fields name the configuration keys of the three limits, for error messages.
 	AllSetting, ConnectionsSetting, PerSecondSetting string

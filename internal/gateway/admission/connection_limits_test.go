@@ -54,7 +54,7 @@ func TestNewConnectionsInASecond(t *testing.T) {
 // A process keeps some files for itself.
 func TestFewFileDescriptors(t *testing.T) {
 	before := descriptors.most
-	descriptors.most = descriptors.open.Load() + 1 + OperatorDescriptors
+	descriptors.most = descriptors.open.Load() + 1 + operatorDescriptors
 	defer func() { descriptors.most = before }()
 	d := New(Limits{})
 	if why := d.Enter(at("192.0.2.1"), time.Now()); why != nil {

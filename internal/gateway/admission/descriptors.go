@@ -16,9 +16,9 @@ import (
 const (
 	// proxiedPorts is how many ports can have connections that wait for a proxy's header.
 	proxiedPorts = 10
-	// OperatorDescriptors is the number of file descriptors that only ports with Limits.Operators
+	// operatorDescriptors is the number of file descriptors that only ports with Limits.Operators
 	// may use, so that clients cannot lock operators out.
-	OperatorDescriptors = 60
+	operatorDescriptors = 60
 )
 
 // keptDescriptors is the number of file descriptors that admitted connections may not use. The
@@ -47,7 +47,7 @@ func takesDescriptor(address net.Addr) bool {
 func (o *openFiles) take(operators bool) error {
 	most := o.most
 	if !operators {
-		most -= OperatorDescriptors
+		most -= operatorDescriptors
 	}
 	// If descriptors are short, unauthenticated web clients are disconnected. Closing a connection
 	// may take a moment, and keptDescriptors leaves a margin for that.

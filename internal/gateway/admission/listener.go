@@ -2,11 +2,10 @@ package admission
 
 import (
 	"net"
-	"sync"
 	"time"
 
+	"exchange/internal/counted"
 	"exchange/internal/distance"
-	"exchange/internal/optional"
 	"exchange/internal/proxied"
 )
 
@@ -51,54 +50,15 @@ func (l *Listener) Accept() (net.Conn, error) {
 			continue
 		}
 		l.pause = l.pace()
-		held := &place{door: l.door, remote: conn.RemoteAddr()}
+		remote := conn.RemoteAddr()
 		if tcp := proxied.Socket(conn); tcp != nil {
 			distance.BoundUnsent(tcp, sendBuffer)
-			return &countedTCPConn{tcp, held}, nil
+			conn = tcp
 		}
-		return &countedConn{conn, held}, nil
+		return counted.Wrap(conn, remote, func() { l.door.leave(AddressOf(remote)) }, func() {
+			if takesDescriptor(remote) {
+				descriptors.give()
+			}
+		}), nil
 	}
 }
-
-// place is what an admitted connection holds at its Door until it is closed.
-type place struct {
-	door            *Door
-	remote          net.Addr
-	counted, closed sync.Once
-}
-
-// Uncount implements optional.Counted. The connection keeps only its file descriptor.
-func (p *place) Uncount() { p.counted.Do(func() { p.door.leave(AddressOf(p.remote)) }) }
-
-func (p *place) release() {
-	p.Uncount()
-	if takesDescriptor(p.remote) {
-		p.closed.Do(descriptors.give)
-	}
-}
-
-// countedTCPConn is a TCP connection that releases its place when it is closed.
-type countedTCPConn struct {
-	*net.TCPConn
-	*place
-}
-
-// RemoteAddr returns the client's own address, even if the client has connected through a proxy.
-func (c *countedTCPConn) RemoteAddr() net.Addr { return c.remote }
-
-func (c *countedTCPConn) Close() error {
-	defer c.release()
-	return c.TCPConn.Close()
-}
-
-type countedConn struct {
-	net.Conn
-	*place
-}
-
-func (c *countedConn) Close() error {
-	defer c.release()
-	return c.Conn.Close()
-}
-
-var _, _ optional.Counted = (*countedTCPConn)(nil), (*countedConn)(nil)

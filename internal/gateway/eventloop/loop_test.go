@@ -24,6 +24,7 @@ func (e *echo) Receive(b []byte) int {
 }
 func (e *echo) Follow() bool             { return false }
 func (e *echo) SilenceLimit() int64      { return 0 }
+func (e *echo) WantsResend() bool        { return false }
 func (e *echo) Behind() bool             { return false }
 func (e *echo) ClockStepped(int64)       {}
 func (e *echo) Tick()                    {}

@@ -8,6 +8,12 @@ import (
 	"exchange/book"
 )
 
+// openPipe is a VirtualSocket whose client stays.
+type openPipe struct{ net.Conn }
+
+func (openPipe) HungUp() bool            { return false }
+func (openPipe) InputAge() time.Duration { return 0 }
+
 // unanswered is an Adapter that submits a Logon for any input. The test decides when the state
 // machine has answered.
 type unanswered struct {
@@ -50,14 +56,15 @@ func TestAnUnansweredLogonKeepsItsSession(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			now := int64(1)
 			g := NewGroup(Config{InboxCommands: 256, Wake: func() {}, Monotonic: func() int64 { return now }})
-			socket, _ := net.Pipe()
+			pipe, _ := net.Pipe()
+			socket := openPipe{pipe}
 			adapter := new(unanswered)
 			var conn *Conn
 			g.Connect(socket, nil, func(made *Conn) (Adapter, Owner) {
 				conn = made
 				return adapter, nobody{}
 			})
-			v := conn.Virtual()
+			v := conn.Virtual(socket)
 			conn.Claim(1)
 			for n := range c.logons {
 				v.Receive([]byte("Logon"))

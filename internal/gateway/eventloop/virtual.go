@@ -3,8 +3,8 @@ package eventloop
 import (
 	"io"
 	"math"
-
-	"exchange/internal/optional"
+	"net"
+	"time"
 )
 
 // Virtual is a connection that a simulation drives in place of an event loop. Input is passed to
@@ -15,10 +15,20 @@ type Virtual struct {
 	ended bool
 }
 
+// VirtualSocket is a connection without a file descriptor. It answers the questions that an event
+// loop otherwise puts to the kernel.
+type VirtualSocket interface {
+	net.Conn
+	// HungUp reports whether the client has closed its side of the connection.
+	HungUp() bool
+	// InputAge returns the time since the client's last input arrived.
+	InputAge() time.Duration
+}
+
 // Virtual returns the handle with which a simulation drives the connection. Call it instead of
-// Start, and only if Group.Open has not been called.
-func (c *Conn) Virtual() *Virtual {
-	c.mayWait, c.socket.stream = true, &c.socket
+// Start, and only if Group.Open has not been called. The socket is the one that Group.Connect got.
+func (c *Conn) Virtual(socket VirtualSocket) *Virtual {
+	c.mayWait, c.socket.stream, c.socket.virtual = true, &c.socket, socket
 	return &Virtual{c: c}
 }
 
@@ -55,9 +65,8 @@ func (v *Virtual) hangup(why error) {
 // send or must close, received makes Wants return true.
 func (v *Virtual) received() {
 	v.c.submit()
-	r, resends := v.c.adapter.(optional.Resender)
 	v.ended = v.c.closed()
-	if v.ended || len(v.c.adapter.Bytes()) > 0 || resends && r.WantsResend() {
+	if v.ended || len(v.c.adapter.Bytes()) > 0 || v.c.adapter.WantsResend() {
 		v.c.wake()
 	}
 }

@@ -29,17 +29,17 @@ type Worker[Question, Answer any] struct {
 // Ask returns these errors if the child process is too slow. The caller must then do the work
 // itself.
 var (
-	ErrBusy = errors.New("the idle process is busy")
-	ErrLate = errors.New("the idle process has not answered in time")
+	errBusy = errors.New("the idle process is busy")
+	errLate = errors.New("the idle process has not answered in time")
 )
 
-// Ask sends q to the child process, and waits for the answer. It returns ErrLate after the timeout,
-// which can happen on a busy host. Until the child has answered, further calls return ErrBusy at
+// Ask sends q to the child process, and waits for the answer. It returns errLate after the timeout,
+// which can happen on a busy host. Until the child has answered, further calls return errBusy at
 // once, so only one caller loses time.
 func (w *Worker[Question, Answer]) Ask(q Question, timeout time.Duration) (Answer, error) {
 	var none, answer Answer
 	if !w.busy.TryLock() {
-		return none, ErrBusy
+		return none, errBusy
 	}
 	done := make(chan error, 1)
 	go func() {
@@ -51,7 +51,7 @@ func (w *Worker[Question, Answer]) Ask(q Question, timeout time.Duration) (Answe
 	case err := <-done:
 		return answer, err
 	case <-time.After(timeout):
-		return none, ErrLate
+		return none, errLate
 	}
 }
 

@@ -41,15 +41,15 @@ func TestALateAnswerGoesToNobodyElse(t *testing.T) {
 	if _, err := syscall.Wait4(process, &stopped, syscall.WUNTRACED, nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.Ask(2, time.Millisecond); !errors.Is(err, ErrLate) {
+	if _, err := w.Ask(2, time.Millisecond); !errors.Is(err, errLate) {
 		t.Fatalf("from a process that does not run: %v", err)
 	}
-	if _, err := w.Ask(3, time.Minute); !errors.Is(err, ErrBusy) {
+	if _, err := w.Ask(3, time.Minute); !errors.Is(err, errBusy) {
 		t.Fatalf("behind that question: %v", err)
 	}
 	_ = syscall.Kill(process, syscall.SIGCONT)
 	a, err := w.Ask(4, time.Minute)
-	for errors.Is(err, ErrBusy) {
+	for errors.Is(err, errBusy) {
 		time.Sleep(time.Millisecond)
 		a, err = w.Ask(4, time.Minute)
 	}

@@ -16,7 +16,6 @@ import (
 
 var (
 	errAccount        = invalid("%v", book.AccountInvalid)
-	errAccountTooNew  = invalid("account is not supported until all replicas are upgraded")
 	errAccountNotHere = invalid("account is only for /orders and /fills, and only once: " +
 		"the exchange keeps no balances of customers")
 	errProfile = invalid("profile_id selects no customer: use account")
@@ -60,8 +59,6 @@ func (g *Gateway) takeOwner(c *call) *refusal {
 		return g.refuseOmnibus(c.login, errAccount)
 	case !book.IsAccount([]byte(account)):
 		return errAccount
-	case !g.on.Directory.TakesWebAccounts():
-		return errAccountTooNew
 	}
 	c.account = book.MakeClientID(c.params.take("account"))
 	return nil

@@ -228,22 +228,17 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 
 // catchUpToSubscribe waits until this replica is up to date before a subscription begins. Even a
 // replica that accepts no orders accepts subscriptions. Such a replica cannot send a command
-// through the log, so it keeps asking the leader for up to leaderTimeout. Under an old cluster
-// version, the leader may not support that question, and the subscription begins with the replica's
-// current state.
+// through the log, so it keeps asking the leader for up to leaderTimeout.
 func (g *Gateway) catchUpToSubscribe(l login) *refusal {
 	for until := time.Now().Add(leaderTimeout); ; time.Sleep(leaderPause) {
-		bad, older := g.catchUp(l), false
+		bad := g.catchUp(l)
 		// The read also waits until the log entry that created the session is released, so that the
 		// session's stored reports are up to date.
-		stopped := g.read(func(m *book.Market) { older = m.ClusterVersion() < book.IsolationVersion })
-		switch {
-		case stopped != nil:
+		if stopped := g.read(func(*book.Market) {}); stopped != nil {
 			return stopped
-		case bad == nil, bad == errKey, !older && time.Now().After(until):
+		}
+		if bad == nil || bad == errKey || time.Now().After(until) {
 			return bad
-		case older:
-			return nil
 		}
 	}
 }

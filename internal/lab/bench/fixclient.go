@@ -200,7 +200,7 @@ func fixCodecFigures(c clients) []Figure {
 		OrderID: 4711, Instrument: 1, Price: 10125, Qty: 100, Leaves: 100}
 	copy(report.ClientID[:], "order-00001234")
 	ctx := &fix.EncodeContext{Version: fix.FIX44, Sender: cluster.Target, Target: fixSender(1),
-		SendingTime: report.Time, Instruments: oneInstrument{}}
+		SendingTime: report.Time, Directory: oneInstrument{}}
 	if !c.plain {
 		report.SetDetails(1)
 	}
@@ -212,12 +212,8 @@ func fixCodecFigures(c clients) []Figure {
 	}), meanFigure("encode", func() { buf = fix.EncodeEvent(buf[:0], &report, ctx) })}
 }
 
-// oneInstrument is an InstrumentTable of one, and the DetailsSource of one client.
-type oneInstrument struct{}
-
-func (oneInstrument) Instrument([]byte) (fix.Instrument, bool) {
-	return oneInstrument{}.InstrumentByNumber(1)
-}
+// oneInstrument is a fix.Directory with one instrument, and the details of one client.
+type oneInstrument struct{ fix.EmptyDirectory }
 
 func (oneInstrument) InstrumentByNumber(uint16) (fix.Instrument, bool) {
 	return fix.Instrument{Symbol: "ABC", Number: 1, Tick: 100, Lot: 1}, true

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/optional"
 	"exchange/internal/server"
 )
 
@@ -233,11 +232,6 @@ func (l *link) read(now int64) {
 
 // venueEnd is the venue's end as its gateway sees it.
 type venueEnd struct{ *link }
-
-var (
-	_ optional.HangUps   = venueEnd{}
-	_ optional.InputAges = venueEnd{}
-)
 
 var errUnused = errors.New("simulate: not to be called")
 

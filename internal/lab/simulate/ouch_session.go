@@ -229,10 +229,8 @@ func (s *ouchSession) learn(r *report) {
 	s.follow(&m, r)
 }
 
-// instruments is an ouch.InstrumentTable with the tick and the lot of all instruments.
-type instruments struct{}
-
-func (instruments) Instrument(ouch.Symbol) (ouch.Instrument, bool) { return ouch.Instrument{}, false }
+// instruments is an ouch.Directory with the tick and the lot of all instruments.
+type instruments struct{ ouch.EmptyDirectory }
 
 func (instruments) InstrumentByNumber(number uint16) (ouch.Instrument, bool) {
 	return ouch.Instrument{Number: number, Tick: priceTick, Lot: 1}, true

@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"exchange/internal/optional"
+	"exchange/internal/counted"
 )
 
 // A witness is a subscriber's second connection, which shows whether its first replica has failed.
@@ -35,9 +35,7 @@ func (p *Port[C]) AdmitWitness(c C, conn net.Conn) bool {
 	if secure, is := conn.(*tls.Conn); is {
 		conn = secure.NetConn()
 	}
-	if counted, is := conn.(optional.Counted); is {
-		counted.Uncount()
-	}
+	counted.Uncount(conn)
 	return true
 }
 

@@ -43,9 +43,6 @@ func New(symbols int) *Book {
 	return &Book{orders: map[uint64]*order{}, sides: make([][2]side, symbols), Hash: orderflow.NewTradeHash()}
 }
 
-// Resting is how many orders are open.
-func (b *Book) Resting() int { return len(b.orders) }
-
 // Play plays one record.
 func (b *Book) Play(r *orderflow.Record) {
 	switch r.Op {

@@ -22,9 +22,9 @@ func TestAgreesWithTheExchangesBook(t *testing.T) {
 		}
 		want := orderflow.Play(f, nil)
 		if want.Trades == 0 || b.Hash.String() != want.TradeHash || int(b.Trades) != want.Trades || b.Volume != want.Volume || int(b.Rejects) != want.Rejected ||
-			b.Resting() != want.Resting {
+			len(b.orders) != want.Resting {
 			t.Errorf("%d symbols: %d trades of %d lots, hash %v, %d rejects, %d rest; the exchange's book has %+v",
-				symbols, b.Trades, b.Volume, b.Hash, b.Rejects, b.Resting(), want)
+				symbols, b.Trades, b.Volume, b.Hash, b.Rejects, len(b.orders), want)
 		}
 	}
 }
