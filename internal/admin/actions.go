@@ -144,7 +144,7 @@ func (all *Actions) Print(out io.Writer) {
 	}
 	for _, a := range all.Actions {
 		fmt.Fprintf(out, "%s  %s: %s\n", time.Unix(0, a.Time).UTC().Format(time.DateTime), a.Operator,
-			textfile.Printable(cmp.Or(a.Text, a.text()))) // an older program sends no text
+			textfile.Printable(a.Text))
 	}
 	if len(all.Blocked) > 0 {
 		fmt.Fprintf(out, "blocked: %s\n", strings.Join(all.Blocked, ", "))
@@ -176,30 +176,22 @@ type actionCommand func(*book.Market, url.Values) (book.Command, error)
 
 // recorded completes an operation that is an action.
 func recorded(o Operation, command actionCommand) *Operation {
-	return recordedFrom(book.OperateVersion, o, command)
-}
-
-// recordedFrom is recorded for an action that needs the given cluster version.
-func recordedFrom(behaviour int, o Operation, command actionCommand) *Operation {
 	o.Recorded, o.Schema, o.NewAnswer = true, "exchange.action/v1", func() Answer { return new(Action) }
-	o.Serve = func(r Replica, request url.Values) (any, error) { return act(r, o.Name, behaviour, request, command) }
+	o.Serve = func(r Replica, request url.Values) (any, error) { return act(r, o.Name, request, command) }
 	return strict(o)
 }
 
 // act proposes an action, and answers when all orders that it cancels have ended.
-func act(r Replica, verb string, behaviour int, request url.Values, command actionCommand) (done Action, err error) {
+func act(r Replica, verb string, request url.Values, command actionCommand) (done Action, err error) {
 	id, operator, leads := r.NewRequest(), request.Get("operator"), false
 	if err := checkOperator(operator); err != nil {
 		return done, err
 	}
 	commands := func(m *book.Market) ([]book.Command, error) {
-		if m.ClusterVersion() < behaviour {
-			return nil, tooOldFor(r, "this command", behaviour)
-		}
 		c, err := command(m, request)
 		c.Kind, c.ClientID, c.InSeq = book.Operate, book.MakeClientID(operator), id
 		if err == nil && request.Has("account") {
-			return cancelForAccount(r, m, &c, request.Get("account"))
+			return cancelForAccount(m, &c, request.Get("account"))
 		}
 		return []book.Command{c}, err
 	}
@@ -291,14 +283,8 @@ func cancelOrders(m *book.Market, request url.Values) (c book.Command, err error
 	return c, err
 }
 
-// accountCancelVersion is the first cluster version with book.AccountCancel.
-const accountCancelVersion = 17
-
 // cancelForAccount returns the commands that do what c does, but only for one account.
-func cancelForAccount(r Replica, m *book.Market, c *book.Command, account string) ([]book.Command, error) {
-	if m.ClusterVersion() < accountCancelVersion {
-		return nil, tooOldFor(r, "a cancel for one account", accountCancelVersion)
-	}
+func cancelForAccount(m *book.Market, c *book.Command, account string) ([]book.Command, error) {
 	if !book.IsAccount([]byte(account)) {
 		return nil, fmt.Errorf("an account has 1 to %d printable ASCII characters", book.ClientIDLen)
 	}

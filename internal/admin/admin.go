@@ -100,9 +100,8 @@ type Replica interface {
 	// HandOver returns when the leader has stepped down for a replica; 0: for any.
 	HandOver(to int) (*Handover, error)
 	// ConfirmClocks makes the leader stamp commands with the time of a majority of the clocks, and
-	// returns that time, ns since the Unix epoch. If it is before earliest, nothing changes, and
-	// the error is ErrTimeGoesBack.
-	ConfirmClocks(earliest int64) (int64, error)
+	// returns that time, ns since the Unix epoch.
+	ConfirmClocks() (int64, error)
 	// ReplayDay executes the stored commands of a session of the feed again, and gives visit the
 	// market and the events after each. It may take minutes.
 	ReplayDay(session string, visit func(*book.Market, []book.Event)) error
@@ -110,8 +109,6 @@ type Replica interface {
 	Ledger() *ledger.Reader
 	// NewRequest returns an id that no other request has. It is not 0.
 	NewRequest() uint64
-	// Outdated names the replicas that may not know the newest behaviour.
-	Outdated() string
 	// FeedSession is the id under which the feed's session is served, and ServedAs the id that
 	// another session would get. They are for callbacks.
 	FeedSession() string

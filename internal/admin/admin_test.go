@@ -23,11 +23,11 @@ type oneMarket struct {
 	log         []book.Command
 }
 
-func emptyMarket(behaviour byte) *oneMarket {
+func emptyMarket(version byte) *oneMarket {
 	r := &oneMarket{cfg: config.Default()}
 	r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs = 100, 100
 	r.Market = book.InitialMarket(r.cfg.BookLimits())
-	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: behaviour, ClientID: book.MakeClientID("DAY1")},
+	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: version, ClientID: book.MakeClientID("DAY1")},
 		book.Command{Kind: book.SystemEvent, Code: 'O'})
 	return r
 }
@@ -54,13 +54,12 @@ func (r *oneMarket) Apply(c *book.Command, events []book.Event) []book.Event {
 	return r.Market.Apply(c, events)
 }
 
-func (r *oneMarket) Ledger() *ledger.Reader             { return ledger.NewReader(nil) }
-func (r *oneMarket) Config() *config.Config             { return &r.cfg }
-func (r *oneMarket) ConfirmClocks(int64) (int64, error) { return 0, nil }
-func (r *oneMarket) Role() logon.Role                   { return r.role }
-func (r *oneMarket) Outdated() string                   { return "" }
-func (r *oneMarket) ServedAs(session string) string     { return session }
-func (r *oneMarket) HandOver(int) (*Handover, error)    { return nil, ErrStopping }
+func (r *oneMarket) Ledger() *ledger.Reader          { return ledger.NewReader(nil) }
+func (r *oneMarket) Config() *config.Config          { return &r.cfg }
+func (r *oneMarket) ConfirmClocks() (int64, error)   { return 0, nil }
+func (r *oneMarket) Role() logon.Role                { return r.role }
+func (r *oneMarket) ServedAs(session string) string  { return session }
+func (r *oneMarket) HandOver(int) (*Handover, error) { return nil, ErrStopping }
 
 func (r *oneMarket) Read(f func(*book.Market, bool)) error {
 	f(r.Market, !r.losesLead)

@@ -252,7 +252,7 @@ func readState(r Replica, look reference.Look, other *reference.Data) (*referenc
 func readPart(r Replica, look reference.Look, other *reference.Data, part reference.Part) (*reference.State, error) {
 	s, err := reference.ReadPart(look, r.Config().Web.Quote, other, part)
 	if err == nil && !s.Managed {
-		err = tooOld(r, "this command")
+		err = errors.New("this replica has old data, which the leader has yet to raise; try again")
 	}
 	return s, err
 }

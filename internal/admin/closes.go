@@ -43,5 +43,5 @@ func isClosing(m *book.Market, number uint16) bool {
 		return false
 	}
 	listed, _ := m.InstrumentBySymbol(m.InstrumentEntry(number).Name)
-	return listed == number && m.Phase() == book.StartOfMarketHours && m.ClusterVersion() >= book.IsolationVersion
+	return listed == number && m.Phase() == book.StartOfMarketHours
 }

@@ -61,8 +61,6 @@ func serveRequireCover(r Replica, request url.Values) (any, error) {
 	err := enact(r, "require-cover", request, &enactment{subject: request.Get("state"), result: "done",
 		record: func(m *book.Market) (book.Record, error) {
 			switch {
-			case m.ClusterVersion() < book.IsolationVersion:
-				return nil, tooOldFor(r, "this command", book.IsolationVersion)
 			case !a.Required && keepsAllCurrencies(m):
 				return nil, errors.New("buying power stays required, because the currencies of all instruments are " +
 					"kept in balances; " + exemptionStep)

@@ -9,7 +9,7 @@ import (
 	"exchange/book"
 )
 
-// enactment is an operation that is one record of book.VenueVersion, and safe to repeat.
+// enactment is an operation that is one record, and safe to repeat.
 type enactment struct {
 	// subject and result go on record.
 	subject, result string
@@ -32,15 +32,7 @@ func enact(r Replica, verb string, request url.Values, a *enactment) error {
 	defer editor.Close()
 	var record book.Record
 	var refusal error
-	if err := editor.Look(func(m *book.Market) {
-		if m.ClusterVersion() < book.VenueVersion {
-			refusal = fmt.Errorf("this command needs cluster version %d (`behaviour`) on all replicas (%s); try "+
-				"again when exchange status shows it",
-				book.VenueVersion, r.Outdated())
-		} else {
-			record, refusal = a.record(m)
-		}
-	}); err != nil {
+	if err := editor.Look(func(m *book.Market) { record, refusal = a.record(m) }); err != nil {
 		return err
 	}
 	if refusal != nil {

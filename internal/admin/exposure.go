@@ -62,7 +62,7 @@ func (x *Exposure) Print(out io.Writer) {
 
 func serveExposure(r Replica, request url.Values) (any, error) {
 	x, participant := &Exposure{Positions: []Position{}}, uint16(0)
-	if err := readVenue(r, func(m *book.Market) (err error) {
+	if err := readMarket(r, func(m *book.Market) (err error) {
 		x.Participant, err = knownParticipant(m, request.Get("participant"))
 		if err == nil {
 			participant, _ = m.ParticipantByName(x.Participant)

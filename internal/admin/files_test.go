@@ -35,18 +35,12 @@ func TestALargeVenueInOneCommand(t *testing.T) {
 	}
 }
 
-func TestOlderRulesRefuseAndAreCompleted(t *testing.T) {
+func TestAFileCompletesTheSessionsOfOldData(t *testing.T) {
 	r := emptyMarket(9)
 	r.apply(book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM1")}, book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM2")},
 		book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("CLIENT2>EXCHANGE"), OrigID: book.MakeClientID("FIRM2"), Protocol: book.FIX},
 		book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("GONE>EXCHANGE"), OrigID: book.MakeClientID("FIRM2"), Protocol: book.FIX})
-	before := r.Index()
-	for _, request := range []string{"instrument/add?symbol=A&tick=1", "session/list", "export", "halt"} {
-		if err := serve(t, r, request); err == nil || !strings.Contains(err.Error(), "needs cluster version 12") || r.Index() != before {
-			t.Errorf("%s: %v; %d commands were applied", request, err, r.Index()-before)
-		}
-	}
-	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.ReferenceVersion})
+	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.NewestVersion})
 	file := reference.OfConfig(new(config.Default()))
 	if _, err := Follow(r, reference.File{Replica: 1, Data: file}); err != nil {
 		t.Fatal(err)

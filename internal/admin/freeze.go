@@ -23,7 +23,7 @@ var unfreeze = freezing(Operation{
 // participant, whose balances can still be withdrawn.
 func freezing(o Operation, code byte) *Operation {
 	o.Parameters = []Parameter{{Key: "participant"}}
-	return recordedFrom(book.MakersVersion, o, func(m *book.Market, request url.Values) (c book.Command, err error) {
+	return recorded(o, func(m *book.Market, request url.Values) (c book.Command, err error) {
 		name := request.Get("participant")
 		if book.AccountsOf(m).Holder(name) == 0 {
 			name, err = knownParticipant(m, name)

@@ -3,7 +3,6 @@ package admin
 import (
 	"testing"
 
-	"exchange/book"
 	"exchange/internal/logon"
 )
 
@@ -60,7 +59,6 @@ func TestOnlyUnfreezeEndsAFreeze(t *testing.T) {
 		{"unfreeze" + ann, "but ANN is blocked"},
 		{"withdraw" + ann + oneDollar + "c", "ANN has 9 USD"},
 	})
-	expectPrinted(t, emptyMarket(book.TurnsVersion), [][2]string{{"freeze" + ann, "needs cluster version 16"}})
 	if freeze.Role() != logon.Treasury || unfreeze.Role() != logon.Admin {
 		t.Errorf("freeze needs the role %v, and unfreeze %v", freeze.Role(), unfreeze.Role())
 	}

@@ -143,16 +143,6 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 	e := &enactment{subject: fmt.Sprintf("%s %s %s%s%s", who, t.Currency, t.Amount, beforeTransferID, t.ID),
 		result: "done"}
 	e.record = func(m *book.Market) (book.Record, error) {
-		if m.ClusterVersion() < book.IsolationVersion {
-			t.Insist = false
-			if t.To != "" { // older rules refuse no withdrawal that has cover
-				return nil, tooOldFor(r, "a transfer", book.IsolationVersion)
-			}
-		}
-		if len(t.ID) > book.ClientIDLen && m.ClusterVersion() < book.TurnsVersion {
-			return nil, tooOldFor(r, fmt.Sprintf("an id of more than %d characters", book.ClientIDLen),
-				book.TurnsVersion)
-		}
 		a.Repeated = m.Booked(t.ID)
 		if a.Repeated {
 			e.result = "booked before"

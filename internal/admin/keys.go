@@ -23,9 +23,6 @@ const (
 	defaultKeyRate = 1000
 	mostKeyRate    = 1_000_000
 	maxKeyLabel    = 64
-	// exactPagesVersion is the first cluster version in which every replica knows exact pages. An
-	// older program would ignore that setting of a key.
-	exactPagesVersion = 17
 )
 
 var keyOperations = []*Operation{
@@ -179,9 +176,6 @@ func serveKeyAdd(r Replica, request url.Values) (any, error) {
 	return answer, enact(r, "key add", request, &enactment{
 		subject: subject, result: result,
 		record: func(m *book.Market) (book.Record, error) {
-			if key.ExactPages && m.ClusterVersion() < exactPagesVersion {
-				return nil, tooOldFor(r, "a key with exact pages", exactPagesVersion)
-			}
 			if present, _ := m.APIKey(key.ID); present == stored {
 				return nil, nil
 			}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/book"
 	"exchange/internal/apikey"
 )
 
@@ -64,10 +63,6 @@ func TestAKeyWithExactPages(t *testing.T) {
 	if !strings.Contains(printed.String(), "1000/s    exact  -") || !strings.Contains(fmt.Sprint(r.Actions(nil)), "exact pages") {
 		t.Errorf("the list is\n%sand the audit log %v", &printed, r.Actions(nil))
 	}
-	err := serve(t, emptyMarket(book.MakersVersion), add)
-	if err == nil || !strings.Contains(err.Error(), "exact pages needs cluster version 17") {
-		t.Errorf("under older rules: %v", err)
-	}
 }
 
 func TestWrongKeysAreRefused(t *testing.T) {
@@ -88,10 +83,6 @@ func TestWrongKeysAreRefused(t *testing.T) {
 				t.Errorf("%s: %v, want %q", request, err, says)
 			}
 		}
-	}
-	err := serve(t, emptyMarket(book.ReferenceVersion), "key/add?participant=FIRM")
-	if err == nil || !strings.Contains(err.Error(), "needs cluster version 13") {
-		t.Errorf("under older rules: %v", err)
 	}
 }
 

@@ -145,10 +145,6 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 		return awaitEarlierDay(r)
 	}
 	commands := func(m *book.Market) (_ []book.Command, err error) {
-		if m.ClusterVersion() < book.DayVersion {
-			return nil, fmt.Errorf("%s: a new day needs cluster version %d (`behaviour`) on all replicas; try again "+
-				"when exchange status shows it", r.Outdated(), book.DayVersion)
-		}
 		if err := checkDayIsNamed(m, request); err != nil {
 			return nil, err
 		}
@@ -226,8 +222,6 @@ func setTradingState(state byte) func(Replica, url.Values) (any, error) {
 		return change(r, symbol, func(m *book.Market) ([]book.Command, error) {
 			number, listed := m.InstrumentBySymbol(symbol)
 			switch {
-			case whole && m.ClusterVersion() < book.ReferenceVersion:
-				return nil, tooOld(r, "a halt of the whole market")
 			case !whole && !listed:
 				return nil, fmt.Errorf("unknown instrument %q: there are %s", symbol, inOneLine(symbols(m)))
 			case m.Phase() != book.StartOfMarketHours && !(whole && state == book.StateTrading):

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/internal/listing"
 )
 
 // printed returns what a request prints, or its error.
@@ -105,22 +106,29 @@ func expectAnswers(t *testing.T, r Replica, steps [][2]string) {
 	}
 }
 
+// An instrument that an older release has listed keeps its coarse fee unit.
 func TestAListingGetsTheFeeUnitOfItsQuote(t *testing.T) {
-	for version, unit := range map[byte]string{14: "0.0001", 15: "0.00000001"} {
-		r := emptyMarket(version)
+	for old, unit := range map[bool]string{true: "0.0001", false: "0.00000001"} {
+		r := emptyMarket(book.NewestVersion)
+		if old {
+			terms, _ := listing.NewSet("USD", nil).Resolve(listing.Spec{Symbol: "ETH-BTC", Tick: "0.0001", MinValue: "0.01"})
+			parts, _ := r.AppendRecord(nil, book.InstrumentChange{Op: book.OpPut, InstrumentSpec: terms.InstrumentSpec}, 0)
+			r.apply(parts...)
+		} else {
+			expectAnswers(t, r, [][2]string{
+				{"instrument/add?symbol=ETH-BTC&tick=0.0001&min_value=0.01", "fee unit " + unit + " "}})
+		}
 		expectAnswers(t, r, [][2]string{
 			{"participant/add?name=HOUSE", "1 change made"},
-			{"instrument/add?symbol=ETH-BTC&tick=0.0001&min_value=0.01", "fee unit " + unit + " "},
 			{"instrument/add?symbol=ETH-USDT&tick=0.0001", "fee unit 0.0001 "},
 		})
-		r.apply(book.Command{Kind: book.RaiseBehaviour, Code: 15})
 		said := printed(t, r, "instrument/change?symbol=ETH-BTC&tick=0.001&taker_fee=0.1%&fees_to=HOUSE")
-		if strings.Contains(said, "rounded up to 0.0001") != (version == 14) {
-			t.Errorf("version %d: %s", version, said)
+		if strings.Contains(said, "rounded up to 0.0001") != old {
+			t.Errorf("old listing %v: %s", old, said)
 		}
 		number, _ := r.InstrumentBySymbol("ETH-BTC")
 		if terms := termsOf(r.Market, number); terms.FeeUnit() != unit || terms.Spec().MinValue != "0.01" {
-			t.Errorf("version %d: the fee unit is %s in %+v", version, terms.FeeUnit(), terms.Spec())
+			t.Errorf("old listing %v: the fee unit is %s in %+v", old, terms.FeeUnit(), terms.Spec())
 		}
 	}
 }

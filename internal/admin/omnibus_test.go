@@ -9,9 +9,6 @@ import (
 
 func TestOmnibusChangesOnlyWithoutOpenOrders(t *testing.T) {
 	const made = "1 change made"
-	expectAnswers(t, emptyMarket(book.TurnsVersion), [][2]string{
-		{"participant/add?name=BROKER&omnibus=true", "needs cluster version 16"},
-	})
 	r := openMarket()
 	expectAnswers(t, r, [][2]string{{"participant/change?name=FIRM&omnibus=true", made}})
 	r.apply(book.Command{Kind: book.Logon, Session: 1, InSeq: 1},
@@ -27,9 +24,6 @@ func TestOmnibusChangesOnlyWithoutOpenOrders(t *testing.T) {
 }
 
 func TestTheOperatorGrantsTheWholeCapacity(t *testing.T) {
-	expectAnswers(t, emptyMarket(book.MakersVersion), [][2]string{
-		{"participant/add?name=BROKER&whole_capacity=true", "needs cluster version 17"},
-	})
 	r := openMarket()
 	for _, want := range []bool{true, false} {
 		expectAnswers(t, r, [][2]string{{fmt.Sprint("participant/change?name=FIRM&whole_capacity=", want), "1 change made"}})

@@ -151,14 +151,6 @@ func TestRolesOfOperations(t *testing.T) {
 	}
 }
 
-// An older program cannot read an operator with a role, and would lock it out.
-func TestARoleWaitsForAllReplicas(t *testing.T) {
-	err := serve(t, emptyMarket(13), "operator/add?name=ann&role=viewer&password=secret12")
-	if err == nil || !strings.Contains(err.Error(), "role needs cluster version 14") {
-		t.Error(err)
-	}
-}
-
 func TestWhatMakesASecretIsNotRepeatable(t *testing.T) {
 	for name, want := range map[string]bool{"deposit": true, "key/remove": true, "key/add": false, "operator/add": false} {
 		if got := At("/v1/" + name).describe(schemas{})["x-repeatable"]; got != want {

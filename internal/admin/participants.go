@@ -65,7 +65,7 @@ func addParticipant(s *reference.State, a *Changes, key reference.Key, settings 
 	}
 	changes, err := put(s, key, settings, true)
 	if same && len(changes) > 0 {
-		s.SameCustomer(&changes[0])
+		changes[0].SameCustomer = true
 	}
 	return changes, err
 }

@@ -73,9 +73,6 @@ func servePhase(r Replica, request url.Values) (any, error) {
 	symbol := request.Get("symbol")
 	if err := r.Propose(func(m *book.Market) ([]book.Command, error) {
 		number, err := knownInstrument(m, symbol)
-		if m.ClusterVersion() < book.VenueVersion {
-			err = tooOldFor(r, "a change of phase", book.VenueVersion)
-		}
 		to := phaseFor(request.Get("phase"), m.PhaseStatus(number).Phase)
 		return []book.Command{{Kind: book.SetPhase, Instrument: number, Code: byte(to)}}, err
 	}); err != nil {
@@ -163,14 +160,8 @@ func (e *edit) warnOfLeftPhases(planned []reference.Change) error {
 	return err
 }
 
-// readVenue is Replica.Read for what needs book.VenueVersion.
-func readVenue(r Replica, f func(*book.Market) error) (err error) {
-	stopped := r.Read(func(m *book.Market, _ bool) {
-		if m.ClusterVersion() < book.VenueVersion {
-			err = tooOldFor(r, "this command", book.VenueVersion)
-		} else {
-			err = f(m)
-		}
-	})
+// readMarket is Replica.Read for a function that may fail.
+func readMarket(r Replica, f func(*book.Market) error) (err error) {
+	stopped := r.Read(func(m *book.Market, _ bool) { err = f(m) })
 	return cmp.Or(stopped, err)
 }

@@ -13,8 +13,7 @@ import (
 )
 
 // line is an operation's line in the record of actions. It is proposed in front of the operation's
-// commands, so no change is off the record if the leader dies, and completed with the result. Under
-// older rules there are no lines.
+// commands, so no change is off the record if the leader dies, and completed with the result.
 //
 // A line is a Replica whose Propose does the first.
 type line struct {
@@ -66,7 +65,7 @@ func (l *line) Propose(f func(*book.Market) ([]book.Command, error)) error {
 			return nil, err
 		}
 		l.begun = true
-		note, _ := m.AppendRecord(nil, l.note, l.request) // none under older rules
+		note, _ := m.AppendRecord(nil, l.note, l.request) // newLine has made it fit
 		return append(note, commands...), nil
 	})
 }
@@ -95,15 +94,15 @@ func (l *line) leads() bool {
 	return l.Replica.Propose(func(*book.Market) ([]book.Command, error) { return nil, nil }) == nil
 }
 
-// awaitAction reports whether the line has reached a state in the audit log in time. Under rules
-// without lines, it returns true. It gives up even while Read waits for a hung disk.
+// awaitAction reports whether the line has reached a state in the audit log in time. It gives up
+// even while Read waits for a hung disk.
 func (l *line) awaitAction(patience time.Duration, reached func(book.Action) bool) bool {
 	r, request, result := l.Replica, l.request, make(chan bool, 1)
 	go func() {
 		found := false
 		err := await(r, func(m *book.Market, leads bool) bool {
 			a, _ := m.ActionByRequest(request)
-			found = reached(a) || m.ClusterVersion() < book.ReferenceVersion
+			found = reached(a)
 			return found || !leads
 		})
 		result <- found && err == nil
@@ -151,14 +150,4 @@ func (l *line) failed(err error) error {
 		return err
 	}
 	return l.refused(err)
-}
-
-// tooOld is the refusal of something that needs the rules for reference data.
-func tooOld(r Replica, what string) error { return tooOldFor(r, what, book.ReferenceVersion) }
-
-// tooOldFor is the refusal of something that needs a behaviour.
-func tooOldFor(r Replica, what string, behaviour int) error {
-	return fmt.Errorf("%s needs cluster version %d (`behaviour`) on all replicas (%s); try again when exchange "+
-		"status shows it",
-		what, behaviour, r.Outdated())
 }

@@ -100,7 +100,7 @@ type clockSetter struct {
 	lines int
 }
 
-func (r *clockSetter) ConfirmClocks(int64) (int64, error) {
+func (r *clockSetter) ConfirmClocks() (int64, error) {
 	r.lines = len(r.Actions(nil))
 	return 0, nil
 }

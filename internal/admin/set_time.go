@@ -21,9 +21,6 @@ begin, and orders expire. That cannot be undone.`,
 	NewAnswer: func() Answer { return new(TimeAnswer) }, Serve: serveSetTime,
 })
 
-// ErrTimeGoesBack is an error of Replica.ConfirmClocks.
-var ErrTimeGoesBack = errors.New("the market's time would go back")
-
 // TimeAnswer has the market's time before and after set-time, ns since the Unix epoch.
 type TimeAnswer struct {
 	Was int64 `json:"was_ns"`
@@ -43,21 +40,12 @@ func serveSetTime(r Replica, request url.Values) (any, error) {
 		return nil, err
 	}
 	a := new(TimeAnswer)
-	earliest := int64(0)
-	err = r.Read(func(m *book.Market, _ bool) {
-		a.Was = m.Time()
-		if m.ClusterVersion() < book.TurnsVersion {
-			earliest = a.Was - int64(time.Second)
-		}
-	})
+	err = r.Read(func(m *book.Market, _ bool) { a.Was = m.Time() })
 	if err == nil {
 		// Any later command may bring the new time into the log, so the line comes first. If the
 		// leader accepts no command yet, proposeTime begins the line.
 		_ = line.begin()
-		a.Now, err = r.ConfirmClocks(earliest)
-	}
-	if errors.Is(err, ErrTimeGoesBack) {
-		err = tooOldFor(r, "setting the time back", book.TurnsVersion)
+		a.Now, err = r.ConfirmClocks()
 	}
 	if err != nil {
 		return nil, line.refused(err)
@@ -69,7 +57,7 @@ func serveSetTime(r Replica, request url.Values) (any, error) {
 	applied := false
 	err = r.Read(func(m *book.Market, _ bool) {
 		done, _ := m.ActionByRequest(line.request)
-		applied = done.Done || m.ClusterVersion() < book.ReferenceVersion
+		applied = done.Done
 	})
 	if err == nil && !applied {
 		err = ErrUndecided
@@ -86,9 +74,6 @@ func proposeTime(r Replica) (err error) {
 	for until := time.Now().Add(openingTimeout); ; time.Sleep(decisionPoll) {
 		err = r.Propose(func(m *book.Market) ([]book.Command, error) {
 			asked = true
-			if m.ClusterVersion() < book.TurnsVersion {
-				return nil, nil
-			}
 			return []book.Command{book.SetTime()}, nil
 		})
 		if asked || errors.Is(err, ErrStopping) || time.Now().After(until) {

@@ -48,16 +48,12 @@ func (s *tradeSum) add(place uint64, price, qty int64) {
 // record returns what the book needs to know for a request about the trade.
 func (s *tradeSearch) record(m *book.Market, r *book.TradeCancel) book.StoredTrade {
 	t, stored, sum := &s.trade, s.stored, s.sums[s.trade.Instrument]
-	if in := m.Instrument(t.Instrument); m.ClusterVersion() >= book.IsolationVersion {
-		stored.TradeTime = t.Time
-		if r.Price|r.Qty != 0 && r.Price <= book.MaxFeedPrice {
-			sum.add(cmp.Or(s.firstOf[t.Match], t.Match), cmp.Or(r.Price/in.Tick, t.Price), cmp.Or(r.Qty/in.Lot, t.Qty))
-		}
+	stored.TradeTime = t.Time
+	if in := m.Instrument(t.Instrument); r.Price|r.Qty != 0 && r.Price <= book.MaxFeedPrice {
+		sum.add(cmp.Or(s.firstOf[t.Match], t.Match), cmp.Or(r.Price/in.Tick, t.Price), cmp.Or(r.Qty/in.Lot, t.Qty))
 	}
-	if m.ClusterVersion() >= book.TurnsVersion {
-		stored.BuyDetails, stored.SellDetails = s.details[book.Buy], s.details[book.Sell]
-	}
-	if m.ClusterVersion() >= book.MakersVersion && len(s.fields[book.Buy])+len(s.fields[book.Sell]) <= fieldsRoom {
+	stored.BuyDetails, stored.SellDetails = s.details[book.Buy], s.details[book.Sell]
+	if len(s.fields[book.Buy])+len(s.fields[book.Sell]) <= fieldsRoom {
 		stored.HasFields, stored.BuyFields, stored.SellFields = true, s.fields[book.Buy], s.fields[book.Sell]
 	}
 	stored.Through, stored.Open, stored.High, stored.Low = sum.Through, sum.Open, sum.High, sum.Low
@@ -121,6 +117,7 @@ func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 				s.stored.TradeFees = kept[0].Fees
 			}
 		}
+		// The day is replayed, so it may have begun under an older cluster version.
 		if e.Code == book.Correction && m.ClusterVersion() >= book.IsolationVersion {
 			s.firstOf[e.Match] = cmp.Or(s.firstOf[e.Amends().Match], e.Amends().Match)
 		}

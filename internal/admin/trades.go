@@ -160,7 +160,7 @@ func afterLastTrade(m *book.Market, before uint64) uint64 {
 
 func serveTrades(r Replica, request url.Values) (any, error) {
 	all, instrument := &Trades{Trades: []*Trade{}}, uint16(0)
-	if err := readVenue(r, func(m *book.Market) (err error) {
+	if err := readMarket(r, func(m *book.Market) (err error) {
 		if request.Has("symbol") {
 			instrument, err = knownInstrument(m, request.Get("symbol"))
 		}
@@ -325,13 +325,9 @@ func (e *tradeEdit) run() error {
 // check takes step 2, and step 1 for a trade in the state.
 func (e *tradeEdit) check() (err error) {
 	lost := e.editor.Look(func(m *book.Market) {
-		if m.ClusterVersion() < book.VenueVersion {
-			err = tooOldFor(e, "a trade cancel", book.VenueVersion)
-			return
-		}
 		if kept, _ := m.TradesFrom(nil, e.record.Match, 1); len(kept) > 0 && kept[0].Match == e.record.Match {
 			e.trade = kept[0]
-			e.ordersForgotten = m.ClusterVersion() >= book.TurnsVersion && !m.RemembersOrders(&e.trade)
+			e.ordersForgotten = !m.RemembersOrders(&e.trade)
 		}
 		if e.trade.Match != 0 {
 			e.result.Trade = describeTrade(m, &e.trade)

@@ -122,26 +122,3 @@ func cancelHasTheAccount(t *testing.T, forget func(s *story, seller uint16)) {
 		t.Errorf("the seller has %q, want %q: %v", got, want, err)
 	}
 }
-
-// Under older rules a file's instruments are listed without their limits, which follow later.
-func TestLimitsWaitForTheirVersion(t *testing.T) {
-	s := &story{t: t, r: emptyMarket(book.ReferenceVersion), texts: map[string]string{"file": `
-		participants = ['F']
-		participant_limits.F.max_position = 7
-		calendars = [{name = 'K', continuous = '09:00', close = '17:00'}]
-		instruments = [{symbol = 'ABC', tick = '0.01', calendar = 'K', collar = '5%'}]`}}
-	if said := s.read(1, "file", false); strings.Count(said, "need cluster version 13") != 3 || s.r.NumInstruments() != 1 {
-		t.Errorf("%d instruments:\n%s", s.r.NumInstruments(), said)
-	}
-	for _, request := range []string{"phase?symbol=ABC&phase=call", "trade/cancel?match=1", "trade/list", "exposure?participant=F",
-		"instrument/change?symbol=ABC&max_qty=1", "calendar/add?name=N&continuous=09:00&close=17:00"} {
-		if said := s.ask(request, nil); !strings.Contains(said, "cluster version 13") {
-			t.Errorf("%s: %s", request, said)
-		}
-	}
-	s.r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueVersion})
-	said := s.read(1, "file", false)
-	if rules := s.r.InstrumentRules(1); strings.Contains(said, "differs") || rules.Calendar != "K" || rules.Collar != 500 || s.r.Exposure(1).MaxPosition != 7 {
-		t.Errorf("%+v:\n%s", rules, said)
-	}
-}

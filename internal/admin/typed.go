@@ -40,7 +40,7 @@ func checkTyped(settings map[string]string) error {
 func repeatedPrice(m *book.Market, symbol string) []book.Record {
 	number, listed := m.InstrumentBySymbol(symbol)
 	entry := m.InstrumentEntry(number)
-	if !listed || entry.ReferencePrice == 0 || m.ClusterVersion() < book.IsolationVersion ||
+	if !listed || entry.ReferencePrice == 0 ||
 		m.Bands(number).Reference == (entry.ReferencePrice+entry.Tick/2)/entry.Tick {
 		return nil
 	}

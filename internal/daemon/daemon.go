@@ -23,6 +23,7 @@ import (
 	"exchange/internal/names"
 	"exchange/internal/server"
 	"exchange/internal/server/httpapi"
+	"exchange/internal/server/peers"
 )
 
 // Options are the flags of serve, and what standard error can show.
@@ -150,7 +151,8 @@ func Run(o Options) (err error) {
 		own.Info().Msg(err.Error())
 		return nil
 	}
-	if err == nil || errors.As(err, new(replica.StartError)) || errors.Is(err, server.ErrStaysOut) {
+	if err == nil || errors.As(err, new(replica.StartError)) || errors.Is(err, server.ErrStaysOut) ||
+		errors.Is(err, peers.ErrOlderMember) {
 		return err // it cannot be run with this configuration
 	}
 	return cli.Failed(err)

@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"strings"
 
-	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/reference"
@@ -17,22 +16,20 @@ import (
 const differencesNamed = 10
 
 // referenceChecks compares the reference data in a file, which no replica may have read yet, with
-// the leader's. There is no check without a leader whose rules keep reference data.
+// the leader's. There is no check without a leader.
 func referenceChecks(api *remote.Client, cfg *config.Config, file string) []Check {
 	const name = "reference data"
 	addresses := remote.Addresses(cfg)
 	survey := api.Look(addresses, false)
 	s := survey.Status(survey.Leader)
-	if s == nil || s.Cluster != cfg.Cluster || s.ClusterVersion < book.ReferenceVersion {
+	if s == nil || s.Cluster != cfg.Cluster {
 		return nil
 	}
 	if !cfg.HasSchedule() && len(cfg.Operators) == 0 {
 		return []Check{{name, OK, "the file has none: exchange admin manages it", ""}}
 	}
-	request := url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"}}
-	if s.ClusterVersion >= book.MakersVersion { // An older leader would refuse the parameter.
-		request.Set(admin.OnlyEditsKey, fmt.Sprint(cfg.ID))
-	}
+	request := url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"},
+		admin.OnlyEditsKey: {fmt.Sprint(cfg.ID)}}
 	answer, err := api.Perform(addresses, admin.Apply, request)
 	if err != nil {
 		return []Check{{name, Warning, "the file could not be applied: " + brief(err), "correct it; exchange admin " +

@@ -66,7 +66,7 @@ func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 	d.await("replica 2 to lead", func() bool {
 		leader := anyCluster.Look(c.HTTP(), false).Leader
 		if leader != 0 && leader != 2 {
-			_, _ = c.Client().Switchover(c.HTTP()[leader], 2) // refused while it is behind
+			_, _ = c.Client().SwitchoverBy("", c.HTTP()[leader], 2) // refused while it is behind
 		}
 		return leader == 2
 	})

@@ -89,7 +89,7 @@ func TestNoHistoryUsesTheIDsOfAnother(t *testing.T) {
 		d.until(fmt.Sprint("replica ", id, " leads"), func() bool {
 			leader := d.leader(0)
 			if leader != id {
-				_, _ = d.client(leader).Switchover(d.addresses[leader], id) // refused while it is behind
+				_, _ = d.client(leader).SwitchoverBy("", d.addresses[leader], id) // refused while it is behind
 			}
 			return leader == id
 		})

@@ -165,7 +165,7 @@ func (d *manyIDs) lead(id int) {
 	d.await(fmt.Sprint("the lead of replica ", id), func() bool {
 		leader := anyCluster.Look(d.c.HTTP(), false).Leader
 		if leader != 0 && leader != id {
-			_, _ = d.c.Client().Switchover(d.c.HTTP()[leader], id) // refused while it is behind
+			_, _ = d.c.Client().SwitchoverBy("", d.c.HTTP()[leader], id) // refused while it is behind
 		}
 		return leader == id
 	})

@@ -23,7 +23,7 @@ func TestStatusNamesTheDurabilityInForce(t *testing.T) {
 		says := fmt.Sprintf("durability %s is in effect, as configured at the leader; replica %d is configured with %s", c.inForce, c.other, c.otherHas)
 		s.until(says, func() bool {
 			if leader := s.leader(0); leader != c.leader {
-				_, _ = s.client(leader).Switchover(s.addresses[leader], c.leader) // one that fails is asked for again
+				_, _ = s.client(leader).SwitchoverBy("", s.addresses[leader], c.leader) // one that fails is asked for again
 				return false
 			}
 			out, _, status := run(t, "", "status", "-c", s.file[2])

@@ -23,8 +23,8 @@ type Change struct {
 	Problem    error
 	history    *history   // nil: it stays
 	pastValues pastValues // nil: they stay
-	// sameCustomer: a removed participant comes back. saysSame: the record has to say so.
-	sameCustomer, saysSame bool
+	// SameCustomer makes a change that adds a participant bring the removed one back.
+	SameCustomer bool
 }
 
 // Action is add, change or remove; empty: only the history changes.
@@ -90,16 +90,13 @@ func (c *Change) Difference() string {
 			parts = append(parts, fmt.Sprintf("%s is %s, in the file %s", s.Key, cmp.Or(s.From, "not set"), cmp.Or(s.To, "not set")))
 		}
 	}
-	if errors.Is(c.Problem, errRulesTooOld) {
-		parts = append(parts, errRulesTooOld.Error())
-	}
 	return fmt.Sprintf("%v: %s", c.Key, strings.Join(parts, "; "))
 }
 
 // Record returns the record of the change itself; nil: only the history changes.
 func (c *Change) Record() book.Record {
 	switch {
-	case c.saysSame:
+	case c.SameCustomer:
 		r := c.To.record(book.OpPut).(book.ParticipantChange)
 		r.SameCustomer = true
 		return r
@@ -156,13 +153,7 @@ func (s *State) Differences(d *Data) []Change {
 			if equal(c.From, c.To) {
 				continue
 			}
-			if s.ClusterVersion < book.VenueVersion && c.Problem == nil && (c.Kind == Calendar || c.To.hasRules()) {
-				c.Problem = fmt.Errorf("%v: %w", c.Key, errRulesTooOld)
-			}
-			c.Problem = cmp.Or(c.Problem, s.checkStorable(c.To))
-			if s.ClusterVersion < book.IsolationVersion && c.Problem == nil && c.To.needsMoneyRules() {
-				c.Problem = fmt.Errorf("%v: %w", c.Key, errMoneyTooOld)
-			}
+			c.Problem = cmp.Or(c.Problem, s.checkOmnibus(c.To))
 			changes = append(changes, c)
 		}
 	}
@@ -178,7 +169,7 @@ func (s *State) listed(stays func(*Entry) bool) *listing.Set {
 		}
 	}
 	set := listing.NewSet(s.currency, terms)
-	set.FineFees = s.ClusterVersion >= book.TurnsVersion
+	set.FineFees = true
 	return set
 }
 

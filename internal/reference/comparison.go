@@ -21,7 +21,7 @@ type Comparison struct {
 // Compare returns the differences between the state and a file.
 func (s *State) Compare(file *Data) (c Comparison, err error) {
 	changes := s.Differences(file)
-	if err := s.recallAudited(changes); err != nil {
+	if err := s.recall(changes); err != nil {
 		return c, err
 	}
 	for _, change := range changes {

@@ -73,7 +73,7 @@ func (f *following) mark(key Key) *history {
 
 // possible tells whether the book can take an entry by then.
 func (f *following) possible(e *Entry) bool {
-	if f.checkStorable(e) != nil {
+	if f.checkOmnibus(e) != nil {
 		return false
 	}
 	exists := func(key Key) bool { return f.Entry(key) != nil || f.added[key] }
@@ -86,25 +86,14 @@ func (f *following) possible(e *Entry) bool {
 	} else if name, follows := e.Settings["calendar"]; follows {
 		return exists(Key{Calendar, name})
 	}
-	return e.Kind != Calendar || f.ClusterVersion >= book.VenueVersion
+	return true
 }
 
-// hasRulesFor tells whether the behaviour in force takes the rules of an entry.
-func (f *following) hasRulesFor(e *Entry) bool {
-	if e.hasWholeCapacity() {
-		return f.ClusterVersion >= wholeCapacityVersion
-	}
-	if e.isOmnibus() {
-		return f.ClusterVersion >= book.MakersVersion
-	}
-	return f.ClusterVersion >= book.IsolationVersion || f.ClusterVersion >= book.VenueVersion && !e.hasMoney()
-}
-
-// addRules gives an entry its first rules. It may have been added under an older behaviour, or by
-// a leader that died between the two records. It has a history if a command has removed its rules.
+// addRules gives an entry its first rules. It may have been added under an older cluster version,
+// or by a leader that died between the two records. It has a history if a command has removed its
+// rules.
 func (f *following) addRules(have, wanted *Entry, listed *listing.Set) {
-	if !f.hasRulesFor(wanted) || !wanted.hasRules() || have.hasRules() ||
-		len(f.histories[have.Key].past) > 0 || !f.possible(wanted) {
+	if !wanted.hasRules() || have.hasRules() || len(f.histories[have.Key].past) > 0 || !f.possible(wanted) {
 		return
 	}
 	if to, err := resolve(listed, have.withRulesOf(wanted)); err == nil && to.hasRules() {
@@ -113,14 +102,11 @@ func (f *following) addRules(have, wanted *Entry, listed *listing.Set) {
 }
 
 func (f *following) add(wanted *Entry, listed *listing.Set) {
-	if !f.hasRulesFor(wanted) {
-		wanted = wanted.withoutRules() // the status reports them as a difference
-	}
 	if u := f.additionUndoes(wanted); u.by != 0 || u.revives || !f.possible(wanted) {
 		return
 	}
 	to, err := resolve(listed, wanted)
-	if err != nil || f.ClusterVersion < book.IsolationVersion && to.needsMoneyRules() {
+	if err != nil {
 		return
 	}
 	c := Change{Key: to.Key, To: to}

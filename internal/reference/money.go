@@ -13,11 +13,7 @@ import (
 )
 
 // An instrument's fees and a participant's exceptions are among the entry's rules (rules.go). The
-// book takes them in a further record, and only from book.IsolationVersion on.
-
-// errMoneyTooOld is the Problem of a change of them that the behaviour in force cannot make.
-var errMoneyTooOld = fmt.Errorf("fees, min_value, without_cover and negative decimals need cluster version %d (`behaviour`) on all replicas; "+
-	"try again when exchange status shows it", book.IsolationVersion)
+// book takes them in a further record.
 
 // money returns that record, without the market's currency; nil: the entry's kind has none.
 func (e *Entry) money() book.Record {
@@ -31,13 +27,6 @@ func (e *Entry) money() book.Record {
 		return book.ParticipantTerms{Name: e.Name, AccountTerms: terms}
 	}
 	return nil
-}
-
-func (e *Entry) hasMoney() bool { return e.money() != Blank(e.Key).money() }
-
-// needsMoneyRules reports whether only book.IsolationVersion has all that the entry says.
-func (e *Entry) needsMoneyRules() bool {
-	return e.hasMoney() || e.terms.MinValue != 0 || e.terms.Decimals.Negative()
 }
 
 // moneyRecord returns the record that the change needs for fees or exceptions; nil: it needs none.
@@ -114,10 +103,7 @@ func (s *State) Understand(e *Entry) (_ *Entry, err error) {
 	if s.held.assets == nil {
 		s.held.assets = s.assets(func(*Entry) bool { return true })
 	}
-	if s.ClusterVersion >= book.IsolationVersion {
-		written.Spec = written.WithLargeUnits()
-	}
-	written.Spec, err = s.held.assets.Understand(written.Spec)
+	written.Spec, err = s.held.assets.Understand(written.WithLargeUnits())
 	return newEntry(written), err
 }
 
@@ -205,8 +191,7 @@ func (s *State) FeeWarnings(changes []Change) (all []string) {
 			unit, fine := c.To.terms.FeeUnit(), c.To.terms.FineFeeUnit(s.currency)
 			if r.FeesTo != "" && unit != fine {
 				all = append(all, fmt.Sprintf("%v: its fees are rounded up to %s, so a small trade pays more than "+
-					"its rate; from cluster version %d on, a new listing rounds to %s",
-					c.Key, unit, book.TurnsVersion, fine))
+					"its rate; a new listing rounds to %s", c.Key, unit, fine))
 			}
 		case book.ParticipantTerms:
 			if (r.OwnMaker || r.OwnTaker) && !charges {

@@ -12,13 +12,7 @@ func (e *Entry) isOmnibus() bool { return e != nil && e.Settings["omnibus"] != "
 // checkOmnibus refuses a value of the setting omnibus that the book would refuse, so that no other
 // part of the change is made either. The entry may be nil.
 func (s *State) checkOmnibus(e *Entry) error {
-	switch {
-	case e == nil || e.isOmnibus() == s.Entry(e.Key).isOmnibus():
-		return nil
-	case s.ClusterVersion < book.MakersVersion:
-		return fmt.Errorf("%v: omnibus needs cluster version %d (`behaviour`) on all replicas; try again when exchange "+
-			"status shows it", e.Key, book.MakersVersion)
-	case s.held.trading[e.Name]:
+	if e != nil && e.isOmnibus() != s.Entry(e.Key).isOmnibus() && s.held.trading[e.Name] {
 		return fmt.Errorf("%v: %v", e.Key, book.OmnibusWithOrders)
 	}
 	return nil

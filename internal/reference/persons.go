@@ -3,7 +3,6 @@ package reference
 import (
 	"fmt"
 
-	"exchange/book"
 	"exchange/internal/config"
 )
 
@@ -15,28 +14,19 @@ func (s *State) reusesName(c *Change) bool {
 	return c.Kind == Participant && c.Action() == "add" && s.removedNames[c.Name]
 }
 
-// SameCustomer makes a change that adds a participant bring the removed one back.
-func (s *State) SameCustomer(c *Change) {
-	c.sameCustomer = true
-	c.saysSame = s.ClusterVersion >= book.TurnsVersion // older rules always bring it back
-}
-
 // checkPerson refuses to give a new person what a removed participant has had, and to bring back a
 // participant that the market does not know.
 func (s *State) checkPerson(c *Change) error {
 	const same = "If it is the same customer, add it with exchange admin participant add --same-customer"
 	switch {
-	case c.sameCustomer && c.Action() == "add" && !s.reusesName(c):
+	case c.SameCustomer && c.Action() == "add" && !s.reusesName(c):
 		return fmt.Errorf("%v: the cluster knows no removed participant of this name; check the name, or "+
 			"leave out --same-customer", c.Key)
-	case c.sameCustomer || !s.reusesName(c):
+	case c.SameCustomer || !s.reusesName(c):
 		return nil
 	case s.held.balances[c.Name]:
 		return fmt.Errorf("%v was removed, and still has balances. %s. For a new customer, choose another name, "+
 			"or withdraw or transfer those balances first", c.Key, same)
-	case s.ClusterVersion < book.TurnsVersion:
-		return fmt.Errorf("%v was removed, and below cluster version %d a new customer would see its history. "+
-			"%s. Otherwise choose another name", c.Key, book.TurnsVersion, same)
 	}
 	return nil
 }
@@ -45,7 +35,7 @@ func (s *State) checkPerson(c *Change) error {
 func (s *State) NameWarnings(changes []Change) (all []string) {
 	for i := range changes {
 		c := &changes[i]
-		if s.reusesName(c) && !c.sameCustomer {
+		if s.reusesName(c) && !c.SameCustomer {
 			all = append(all, fmt.Sprintf("%v: a removed participant had this name; the new one is another "+
 				"customer, and sees none of that history (see exchange admin participant add --help)", c.Key))
 		}

@@ -10,13 +10,7 @@ import (
 )
 
 // An instrument's calendar and limits, and a participant's limits, are the entry's rules. They are
-// settings like any other, but the book takes them in a record of their own, and only from
-// book.VenueVersion on.
-
-// errRulesTooOld is the Problem of a change that the behaviour in force cannot make.
-var errRulesTooOld = fmt.Errorf("calendars and limits need cluster version %d (`behaviour`) on all replicas; try "+
-	"again when exchange status shows it",
-	book.VenueVersion)
+// settings like any other, but the book takes them in a record of their own.
 
 // rules returns the record with the entry's rules; nil: its kind has none. An instrument must have
 // been resolved.

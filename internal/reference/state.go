@@ -14,14 +14,10 @@ type State struct {
 	*Data
 	// Revision is the market's when the reading began.
 	Revision uint64
-	// ClusterVersion is the version of the rules in force.
-	ClusterVersion int
-	// Managed is false while the rules in force are too old for reference data.
+	// Managed is false until the raise of older data to a version with reference data is applied.
 	Managed bool
-	// Opened is false until the market has opened for the first time today.
-	Opened bool
-	// ShutOut has the sessions and accounts that older rules have added, and whose settings no file
-	// has given since. They cannot log on, and are not in Data.
+	// ShutOut has the sessions and accounts that an older cluster version has added, and whose
+	// settings no file has given since. They cannot log on, and are not in Data.
 	ShutOut []*Entry
 
 	orders    map[Key]int // open orders of each entry of ShutOut
@@ -91,8 +87,7 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 	var only selection
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.ClusterVersion() >= book.ReferenceVersion
-		s.ClusterVersion, c.calendars = m.ClusterVersion(), m.Calendars()
-		s.Opened = m.Phase() != 0 && m.Phase() != book.StartOfMessages
+		c.calendars = m.Calendars()
 		s.founded = Founded(m)
 		if part != nil {
 			only = part(m)
@@ -253,8 +248,9 @@ func (s *State) readNotes(keys []Key, name func(Key) string) ([]string, error) {
 	return notes, err
 }
 
-// awaitsFirstFile reports whether a new cluster has yet to take its reference data from a file.
-// Older rules may have added the instruments already, and sessions without their settings.
+// awaitsFirstFile reports whether a new cluster has yet to take its reference data from a file. An
+// older cluster version may have added the instruments already, and sessions without their
+// settings.
 func (s *State) awaitsFirstFile() bool {
 	logins := len(s.entries[Session]) + len(s.entries[Account]) + len(s.entries[Operator])
 	return logins == 0 && (len(s.entries[Instrument]) == 0 || len(s.ShutOut) > 0)

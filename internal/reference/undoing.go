@@ -132,7 +132,7 @@ func grows(from, to string) bool {
 // Undone names the logins whose revoked access the changes would bring back, and the other entries
 // in which the changes would undo a command.
 func (s *State) Undone(changes []Change) (revived, undone []string, err error) {
-	if err := s.recallAudited(changes); err != nil {
+	if err := s.recall(changes); err != nil {
 		return nil, nil, err
 	}
 	for _, c := range changes {

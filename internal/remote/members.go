@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/membership"
@@ -153,8 +152,7 @@ func (c *Client) ChangeMembers(ctx context.Context, addresses map[int]string, o 
 		if err != nil {
 			return nil, err
 		}
-		knowsSender := status.Build.ClusterVersion >= book.MakersVersion
-		if knowsSender && c.meant.sender != 0 && o.Takes(admin.FileKey) { // an older leader refuses the key
+		if c.meant.sender != 0 && o.Takes(admin.FileKey) {
 			query = maps.Clone(query)
 			query.Set(membership.SenderKey, strconv.Itoa(c.meant.sender))
 		}

@@ -178,13 +178,8 @@ func decode(what string, answer any) func(*fasthttp.Response) error {
 	}
 }
 
-// Switchover asks the leader at the HTTP address to hand over to the replica, 0: to whichever has
-// most. It returns when the leader has stepped down.
-func (c *Client) Switchover(address string, to int) (*admin.Handover, error) {
-	return c.SwitchoverBy("", address, to)
-}
-
-// SwitchoverBy is Switchover with an operator's name for the audit log.
+// SwitchoverBy asks the leader at the HTTP address to hand over to the replica, 0: to whichever has
+// most. It returns when the leader has stepped down. The operator's name is for the audit log.
 func (c *Client) SwitchoverBy(operator, address string, to int) (*admin.Handover, error) {
 	return c.switchover(map[int]string{0: address}, address, to, operator)
 }

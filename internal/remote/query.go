@@ -14,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
@@ -188,19 +187,10 @@ func (s Survey) Following() (n int) {
 	return n
 }
 
-// AllServe tells whether each replica with gateway.serve = 'all' takes connections, as far as the
-// cluster version lets it. A new cluster may serve under a version that it is about to raise. If
-// all replicas have answered, the version that they all know therefore counts.
+// AllServe tells whether each replica with gateway.serve = 'all' takes connections.
 func (s *Survey) AllServe() bool {
-	rules, able := 0, 0
 	for _, st := range s.Answers() {
-		rules = max(rules, st.ClusterVersion)
-		if st.Build.ClusterVersion >= book.GatewayVersion {
-			able++
-		}
-	}
-	for _, st := range s.Answers() {
-		if st.ServeWhy != "" && (rules >= book.GatewayVersion || able == len(s.Replicas)) {
+		if st.ServeWhy != "" {
 			return false
 		}
 	}
@@ -246,7 +236,7 @@ func (s *Survey) stands() string {
 	for _, r := range s.Replicas {
 		text := cmp.Or(r.Waits, r.Error)
 		if st := r.Status; st != nil {
-			text = fmt.Sprintf("%s, entry %d, %s", st.Role, st.AppliedIndex, st.Reason)
+			text = strings.TrimSuffix(fmt.Sprintf("%s, entry %d, %s", st.Role, st.AppliedIndex, st.Reason), ", ")
 		}
 		all = append(all, fmt.Sprintf("replica %d: %s", r.ID, text))
 	}

@@ -1,5 +1,5 @@
-// Package schedule turns the market's schedule of days into times, and a configuration's schedule
-// into records for the log. Package book keeps the schedule, but knows no time zone database.
+// Package schedule turns the market's schedule of days into times. Package book keeps the
+// schedule, but knows no time zone database.
 package schedule
 
 import (
@@ -23,20 +23,6 @@ type Plan struct {
 func (p *Plan) Hash() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %d %q", p.BeginsAt, p.TimeZone, p.Reset, p.WeekBegins, p.Rules))
 	return fmt.Sprintf("%x", sum[:8])
-}
-
-// AppendChanges appends the commands that make the market's schedule equal to the plan. It returns
-// book.ErrVersionTooLow if the rules in force have no schedule.
-func (p *Plan) AppendChanges(q []book.Command, m *book.Market) (_ []book.Command, err error) {
-	if inForce, _, decided := m.Schedule(); !decided || inForce != p.Schedule {
-		q, err = m.AppendRecord(q, p.Schedule, 0)
-	}
-	for number := 1; number <= m.NumSessions() && err == nil; number++ {
-		if name := m.Session(uint16(number)).Name; m.ResetRule(uint16(number)) != p.Rules[name] {
-			q, err = m.AppendRecord(q, book.ResetRule{Session: name, Reset: p.Rules[name]}, 0)
-		}
-	}
-	return q, err
 }
 
 // NextDay returns when the first day after a time begins; 0: the schedule begins none. Times are

@@ -7,7 +7,6 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
-	"exchange/internal/server/leader"
 	"exchange/internal/state"
 )
 
@@ -18,7 +17,7 @@ func TestReplayOfOrdersBeforeTheBounds(t *testing.T) {
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 100, 1000
 	m := book.InitialMarket(cfg.BookLimits())
-	journal := append(leader.AppendStart(&cfg, m, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30})
+	journal := append(opening(&cfg, m), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30})
 	for i := range journal {
 		m.Apply(&journal[i], nil)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
-	"exchange/internal/server/leader"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
 	"exchange/ouch"
@@ -28,7 +27,7 @@ type day struct {
 
 func openDay(t *testing.T) *day {
 	d := &day{t: t, r: bareReplica(transferConfig()), next: map[uint16]uint64{1: 1, 2: 1}}
-	d.give(leader.AppendStart(d.r.cfg, d.r.market, nil)...)
+	d.give(opening(d.r.cfg, d.r.market)...)
 	for session := range d.next {
 		d.give(book.Command{Kind: book.Logon, Session: session, InSeq: 1, Seconds: 30})
 		d.next[session] = 2
@@ -128,7 +127,7 @@ func TestTheFeedOfADay(t *testing.T) {
 	d.of(1, book.Command{Kind: book.MassCancel, Code: 'S', ClientID: clientID("l3")})
 	d.give(book.Command{Kind: book.Disconnect, Session: 1, Epoch: 1}, book.Command{Kind: book.CancelSession, Session: 1, Epoch: 1}, book.Command{Kind: book.Tick})
 	d.end(math.MaxInt)
-	d.give(leader.AppendStart(d.r.cfg, d.r.market, nil)...)
+	d.give(opening(d.r.cfg, d.r.market)...)
 	if got := d.kinds(after); len(got) > 0 {
 		t.Errorf("behind the end of messages: %v", got)
 	}
@@ -154,7 +153,7 @@ func TestTheEndOfADayOutlivesLeaders(t *testing.T) {
 			if d.end(done) != done {
 				t.Fatalf("the day's end has less than %d steps", done)
 			}
-			for next := leader.AppendStart(d.r.cfg, d.r.market, nil); len(next) > 0; next = leader.AppendStart(d.r.cfg, d.r.market, nil) {
+			for next := opening(d.r.cfg, d.r.market); len(next) > 0; next = opening(d.r.cfg, d.r.market) {
 				d.give(next...)
 			}
 			want := "SM D SE SC"

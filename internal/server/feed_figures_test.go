@@ -16,7 +16,6 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/marketdata/web"
 	"exchange/internal/marketdata/ws"
-	"exchange/internal/server/leader"
 
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"
@@ -41,7 +40,7 @@ func openTradingDays(t testing.TB, rules byte) *tradingDays {
 	d := &tradingDays{t: t, cfg: &cfg, now: time.Date(2027, 3, 1, 14, 30, 0, 0, time.UTC), days: 1}
 	d.replicas = []*Replica{bareReplica(d.cfg)}
 	d.give(book.Command{Kind: book.RaiseBehaviour, Code: rules, ClientID: clientID(cfg.FeedSession)})
-	d.give(leader.AppendStart(d.cfg, d.replicas[0].market, nil)...)
+	d.give(opening(d.cfg, d.replicas[0].market)...)
 	return d
 }
 

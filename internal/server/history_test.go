@@ -7,6 +7,7 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/replica"
+	"exchange/internal/server/peers"
 	"exchange/internal/state"
 )
 
@@ -35,6 +36,7 @@ func beginHistory(r *Replica, history time.Time) []byte {
 func TestEachReplicaKnowsTheHistoryOfEachCommand(t *testing.T) {
 	all, decide := openSources(t, 1)
 	s := all[0]
+	s.r.Apply(new(s.r.leader.Raise(book.NewestVersion)).AppendTo(nil))
 	suffixes := func(r *Replica) (each []string) {
 		for index := range s.r.market.Index() {
 			each = append(each, r.entry.Directory().ExecIDSuffix(index+1))
@@ -82,6 +84,7 @@ func TestEachReplicaKnowsTheHistoryOfEachCommand(t *testing.T) {
 // and would resend reports without the suffix.
 func TestAHistoryThatAnOlderProgramServedIsNotMarked(t *testing.T) {
 	r := bareReplica(transferConfig())
+	r.Apply(new(r.leader.Raise(book.NewestVersion)).AppendTo(nil))
 	if replica.HistoryIsTagged(untaggedHistory) || len(beginHistory(r, time.Time{})) > 0 {
 		t.Fatal("the first history is marked")
 	}
@@ -94,21 +97,14 @@ func TestAHistoryThatAnOlderProgramServedIsNotMarked(t *testing.T) {
 	}
 }
 
-func TestARestoreSkipsIDsUnderThePreviousRules(t *testing.T) {
+// Only from cluster version 15 on does the mark of a restore skip the ids that lost commands may
+// have used.
+func TestOldDataIsRaisedBeforeItsHistoryMark(t *testing.T) {
 	r := bareReplica(transferConfig())
-	r.loop = restoredLoop{}
-	apply := func(commands []book.Command) {
-		for i := range commands {
-			r.Apply(commands[i].AppendTo(nil))
-		}
-	}
-	apply(r.raiseTo(book.IsolationVersion))
-	apply(r.markLikeTakeOver(state.MarkCommand(uint64(taggedHistory.UnixNano()))))
-	if book.LastOrderID(r.market) < 1<<36 || !r.market.Halted() || r.market.ClusterVersion() != book.IsolationVersion {
-		t.Errorf("order id %d, halted: %v, rules %d", book.LastOrderID(r.market), r.market.Halted(), r.market.ClusterVersion())
-	}
-	if all := r.market.Actions(nil); len(all) != 1 || all[0].Verb != "new-history" {
-		t.Errorf("the audit log: %+v", all)
+	r.Apply((&book.Command{Kind: book.RaiseBehaviour, Code: 9}).AppendTo(nil))
+	r.Apply(beginHistory(r, taggedHistory))
+	if version := r.market.ClusterVersion(); version < peers.LowestVersion || book.LastOrderID(r.market) < 1<<36 {
+		t.Errorf("cluster version %d, order id %d", version, book.LastOrderID(r.market))
 	}
 }
 
@@ -122,7 +118,7 @@ func TestAMarketIsHaltedAfterARestore(t *testing.T) {
 		}
 	}
 	apply(book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
-	apply(r.raiseTo(book.TurnsVersion)...)
+	apply(r.leader.Raise(peers.LowestVersion))
 	mark := []book.Command{state.MarkCommand(uint64(taggedHistory.UnixNano()))}
 	apply(r.haltAfterLoss(mark)[0])
 	apply(r.haltAfterLoss(nil)...)

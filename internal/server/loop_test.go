@@ -9,7 +9,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
-	"exchange/internal/server/leader"
+	"exchange/internal/logon"
 	"exchange/internal/testnet"
 )
 
@@ -61,12 +61,13 @@ func (l *testLoop) serve() {
 func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 	t.Helper()
 	cfg.Members[0].FIX, cfg.Members[0].OUCH = "127.0.0.1:0", testnet.Address(t, "127.0.0.1")
+	cfg.Gateway.Serve = logon.ServeLeader // The test's loop has no streams.
 	r, on := bareReplica(cfg), newTestLoop()
 	r.loop = on
 	if err := r.entry.Listen(); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range leader.AppendStart(r.cfg, r.market, nil) {
+	for _, c := range opening(r.cfg, r.market) {
 		r.outbox.Take(r.market.Apply(&c, nil))
 	}
 	r.followLogons()

@@ -91,11 +91,11 @@ func (m *mandate) Edit() (admin.Editor, error) {
 	return editor, nil
 }
 
-func (m *mandate) ConfirmClocks(earliest int64) (int64, error) {
+func (m *mandate) ConfirmClocks() (int64, error) {
 	if err := m.begin(); err != nil {
 		return 0, err
 	}
-	return m.operated.ConfirmClocks(earliest)
+	return m.operated.ConfirmClocks()
 }
 
 func (m *mandate) HandOver(to int) (*admin.Handover, error) {

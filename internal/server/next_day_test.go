@@ -76,7 +76,7 @@ func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 	for i, cfg := range others {
 		r.peers.Learn(i+2, answerOf(r, cfg), time.Now())
 	}
-	r.leader.Begin()
+	r.leader.Begin(r.leader.Raise(book.NewestVersion))
 	s.r = r
 }
 

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"exchange/book"
-	"exchange/internal/server/leader"
 )
 
 // Creating a table of client order ids reserves gigabytes, and all replicas would do that at the
@@ -27,7 +26,7 @@ func TestNoTableOfIDsIsMadeWhileServing(t *testing.T) {
 	var events []book.Event
 	apply := func(c book.Command) { events = m.Apply(&c, events[:0]) }
 	apply(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()})
-	for _, c := range leader.AppendStart(cfg, m, nil) {
+	for _, c := range opening(cfg, m) {
 		apply(c)
 	}
 	for day := range 4 {

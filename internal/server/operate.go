@@ -13,7 +13,6 @@ import (
 	"exchange/internal/logon"
 	"exchange/internal/records"
 	"exchange/internal/server/leader"
-	"exchange/internal/server/peers"
 	"exchange/rdmaio"
 )
 
@@ -23,7 +22,6 @@ type operated struct{ r *Replica }
 func (o operated) Config() *config.Config { return o.r.cfg }
 func (o operated) Role() logon.Role       { return logon.Admin }
 func (o operated) NewRequest() uint64     { return rand.Uint64()>>1 + 1 }
-func (o operated) Outdated() string       { return o.r.peers.Outdated() }
 func (o operated) FeedSession() string {
 	return o.ServedAs(cmp.Or(o.r.market.FeedSession(), o.r.cfg.FeedSession))
 }
@@ -81,10 +79,9 @@ func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 func (o operated) Edit() (admin.Editor, error) { return o.r.leader.Edit(o.r.do, o.NewRequest) }
 
 // ConfirmClocks reads the voters' clocks, and sets the leader's time to the time on which a
-// majority agrees. It fails if this replica is not the leader, if no majority agrees, or if the
-// agreed time is before the parameter earliest. That parameter and the returned time are in ns
-// since the Unix epoch.
-func (o operated) ConfirmClocks(earliest int64) (now int64, err error) {
+// majority agrees. It fails if this replica is not the leader, or if no majority agrees. The
+// returned time is in ns since the Unix epoch.
+func (o operated) ConfirmClocks() (now int64, err error) {
 	r := o.r
 	if r.peers != nil {
 		r.peers.ReadClocks()
@@ -92,14 +89,11 @@ func (o operated) ConfirmClocks(earliest int64) (now int64, err error) {
 	err = leader.ErrNotLeader
 	running := r.do(func() {
 		if r.leader.Active() || r.lead.due {
-			err = r.clock.Confirm(earliest - r.host.steady())
+			err = r.clock.Confirm()
 		}
 	})
 	if !running {
 		return 0, admin.ErrStopping
-	}
-	if errors.Is(err, peers.ErrClocksBehind) {
-		return 0, admin.ErrTimeGoesBack
 	}
 	return r.host.wall(), err
 }

@@ -17,7 +17,7 @@ func (o operated) RetireStream(name string)     { o.r.peers.Bridges.Retire(name)
 func (r *Replica) forPeers() peers.Replica {
 	return peers.Replica{
 		Config: r.cfg, Log: r.log, Status: r.status.Load, Hashes: r.hashes, Clock: r.clock, Plan: r.plan,
-		Tables: r.host.limits.Bounds(), MembersChanged: func() bool { return r.members.version() > 0 },
+		Tables:    r.host.limits.Bounds(),
 		UseSecret: r.entry.Directory().SetProofSecret, Fail: r.fail, LacksRoom: r.records.lacksRoom,
 		EpochID:   func() uint64 { return r.loop.Status().EpochID },
 		HistoryAt: func(command uint64) time.Time { return records.HistoryAt(r.records.allHistories(), command) },

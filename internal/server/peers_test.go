@@ -1,7 +1,6 @@
 package server
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -45,27 +44,3 @@ func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
 type idleLoop struct{ loop }
 
 func (idleLoop) Progress() replica.Progress { return replica.Progress{} }
-
-// checkRulesAfterAChange checks the result of KnownByAll before and after a change of members,
-// while one voter never answers.
-func checkRulesAfterAChange(t *testing.T) error {
-	r := openDay(t).r
-	s := peers.New(r.forPeers())
-	s.Learn(2, answerOf(r, r.cfg), time.Now())
-	before := s.KnownByAll()
-	r.members.status.Store(&replicaapi.MemberStatus{Version: 1})
-	if before != 0 || s.KnownByAll() != book.ReferenceVersion {
-		return fmt.Errorf("all know version %d of the rules, and after a change of members %d", before, s.KnownByAll())
-	}
-	return nil
-}
-
-// A host that joins the cluster learns the client sessions only from the replicated state, which
-// has them from cluster version book.ReferenceVersion on. So once the members have changed, the
-// cluster must be able to reach that version, even if one member never reports which versions it
-// supports.
-func TestAChangeOfMembersRaisesTheRules(t *testing.T) {
-	if err := checkRulesAfterAChange(t); err != nil {
-		t.Error(err)
-	}
-}

@@ -77,7 +77,7 @@ func openDefaultDay(t *testing.T) *defaultDay {
 	r := &Replica{cfg: &cfg, hashes: peers.NewHashes(peers.HashesKept), loop: on,
 		log: zerolog.New(&d.log).Level(zerolog.WarnLevel)}
 	now := func() int64 { return time.Now().UnixNano() }
-	r.host = host{monotonic: now, wall: now, pause: time.Sleep, limits: cfg.BookLimits(), ids: idsOnDisk(&cfg), newest: true}
+	r.host = host{monotonic: now, wall: now, pause: time.Sleep, limits: cfg.BookLimits(), ids: idsOnDisk(&cfg)}
 	r.chores.status = math.MaxInt64 / 2 // no status is needed, so never publish one
 	r.assemble()
 	var served atomic.Pointer[feed.Store] // replaces publish.Feed, which would open ports

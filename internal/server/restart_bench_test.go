@@ -10,7 +10,6 @@ import (
 	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/internal/server/leader"
 )
 
 // benchSize returns the number in the named environment variable. If the variable has no number, it
@@ -53,7 +52,7 @@ func BenchmarkRestart(b *testing.B) {
 		r.outbox.Flush(func([]uint16) {})
 	}
 	const first, second = 3, 4 // the numbers of two OUCH sessions
-	decide(append(leader.AppendStart(cfg, r.market, nil), book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: first, InSeq: 1}, book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: second, InSeq: 1}))
+	decide(append(opening(cfg, r.market), book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: first, InSeq: 1}, book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: second, InSeq: 1}))
 	orders := 0
 	order := func(side book.Side, price int64) book.Command {
 		orders++

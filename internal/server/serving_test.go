@@ -343,31 +343,6 @@ func TestAReplicaThatNeedsAStateClosesItsConnections(t *testing.T) {
 	a.await("150=0", 1)
 }
 
-func TestALeaderKeepsItsClientsWhenTheRulesAreRaised(t *testing.T) {
-	c := newVirtualCluster(t, allServe, func(v *VirtualConfig) { v.Newest = false })
-	if why := c.all[2].r.whyNotServing(); c.all[2].Serving() || !strings.Contains(why, "only the leader serves") {
-		t.Fatalf("under old rules a follower serves: %v, and says %q", c.all[2].Serving(), why)
-	}
-	a, o := c.logOn(1, "A", 1), c.logIn(1, 1)
-	for n := 1; n <= 200; n++ {
-		a.order(strconv.Itoa(n))
-		o.order(n)
-		c.step()
-		switch n {
-		case 20:
-			c.propose(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()})
-		case 150:
-			c.handOver(2)
-		}
-	}
-	c.run(2*virtualGrace + time.Second)
-	a.undisturbed(200)
-	o.undisturbed(200)
-	if c.market().GatewayOf(1) != 1 || !c.all[3].Serving() {
-		t.Errorf("the session is at gateway %d; replica 3 serves: %v", c.market().GatewayOf(1), c.all[3].Serving())
-	}
-}
-
 func TestReplicasWhoseFilesDiffer(t *testing.T) {
 	c := newVirtualCluster(t, [3]string{"leader", "leader", "all"})
 	atLeader, atFollower := c.logOn(1, "A", 1), c.logOn(3, "B", 1)
@@ -511,11 +486,9 @@ func TestAReceiptAtAFollowerCounts(t *testing.T) {
 				a.await("35=5", 1)
 				a.send("0", "112="+a.values("112")[0])
 				c.run(time.Millisecond)
-				a.venue.EndOfInput()
 				again = 0
-			} else {
-				a.venue.Hangup()
 			}
+			a.venue.Hangup()
 			c.run(10 * time.Millisecond)
 			a = c.dialFIX(3, "A", 1, "141=Y|553=user")
 			a.await("35=A", 1)

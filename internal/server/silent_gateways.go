@@ -36,7 +36,7 @@ func (r *Replica) announceSilence(now int64) (queued bool) {
 		return false
 	}
 	s.lookedAt = now
-	if !r.leader.Ready() || !gateway.HasStandbys(r.market) {
+	if !r.leader.Ready() {
 		clear(s.announcedAt[:])
 		return false
 	}

@@ -10,7 +10,6 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
-	"exchange/internal/server/leader"
 	"exchange/internal/server/publish"
 	"exchange/internal/state"
 	"exchange/internal/testnet"
@@ -141,7 +140,7 @@ func BenchmarkCopyOfALargeBook(b *testing.B) {
 		r.outbox.Flush(func([]uint16) {})
 		return payload
 	}
-	for _, c := range append(leader.AppendStart(cfg, r.market, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30}) {
+	for _, c := range append(opening(cfg, r.market), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30}) {
 		apply(c)
 	}
 	copied := func() *state.Copy {

@@ -12,7 +12,6 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/marketdata/ws"
-	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
 	"exchange/internal/state"
 
@@ -46,7 +45,7 @@ func openSources(t *testing.T, n int) (all []*source, decide func(entries int)) 
 			s.entries = append(s.entries, payload)
 		}
 	}
-	give(append(leader.AppendStart(cfg, all[0].r.market, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30},
+	give(append(opening(cfg, all[0].r.market), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30},
 		book.Command{Kind: book.Logon, Session: 2, InSeq: 1, Seconds: 30}))
 	id := 0
 	decide = func(entries int) {

@@ -65,7 +65,7 @@ func newVirtualCluster(t *testing.T, serve [3]string, change ...func(*VirtualCon
 		cfg.FIXSessions = append(cfg.FIXSessions, config.FIXSession{Sender: "COPY", Target: "EX", Username: "user",
 			Participant: "FIRM", DropCopy: true})
 		vc := VirtualConfig{
-			Config: cfg, Provider: c.net.Provider(rdmaio.NodeID(id), 1), Incarnation: 1, Newest: true, Log: zerolog.Nop(),
+			Config: cfg, Provider: c.net.Provider(rdmaio.NodeID(id), 1), Incarnation: 1, Log: zerolog.Nop(),
 			Limits:    book.Limits{Orders: 1 << 12, ClientIDs: 1 << 14, PriceNodes: 64, Instruments: 4, Participants: 4, Sessions: 8},
 			Monotonic: c.net.Now, Wall: c.wall, Check: func() bool {
 				c.check()

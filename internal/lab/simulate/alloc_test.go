@@ -31,7 +31,7 @@ func TestACommandAllocatesNothingInAReplica(t *testing.T) {
 	var all [size + 1]*server.Virtual
 	for id := 1; id <= size; id++ {
 		v, err := server.OpenVirtual(server.VirtualConfig{
-			Config: p.config(id), Provider: net.Provider(rdmaio.NodeID(id), 1), Incarnation: 1, Limits: limits, Newest: true,
+			Config: p.config(id), Provider: net.Provider(rdmaio.NodeID(id), 1), Incarnation: 1, Limits: limits,
 			Monotonic: net.Now, Wall: func() int64 { return epoch + net.Now() }, Log: zerolog.Nop(), Applied: func(*book.Command, []book.Event) {},
 		})
 		if err != nil {

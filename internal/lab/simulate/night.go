@@ -9,6 +9,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/schedule"
 )
 
 // A night is a change of day, with what happens around it:
@@ -27,12 +28,25 @@ func (w *world) awaitSchedule(limit int64, ask func(l *replica, missing []book.C
 		if l == nil {
 			return false
 		}
-		missing, err := plan.AppendChanges(nil, l.v.Market())
+		missing, err := missingSchedule(&plan, l.v.Market())
 		if err == nil && len(missing) > 0 {
 			ask(l, missing)
 		}
 		return err == nil && len(missing) == 0
 	})
+}
+
+// missingSchedule returns the commands that make the market's schedule equal to the plan.
+func missingSchedule(plan *schedule.Plan, m *book.Market) (q []book.Command, err error) {
+	if inEffect, _, committed := m.Schedule(); !committed || inEffect != plan.Schedule {
+		q, err = m.AppendRecord(q, plan.Schedule, 0)
+	}
+	for number := 1; number <= m.NumSessions() && err == nil; number++ {
+		if name := m.Session(uint16(number)).Name; m.ResetRule(uint16(number)) != plan.Rules[name] {
+			q, err = m.AppendRecord(q, book.ResetRule{Session: name, Reset: plan.Rules[name]}, 0)
+		}
+	}
+	return q, err
 }
 
 // changeSchedule lets the operator choose another time of day, an hour before the next day is due.

@@ -87,7 +87,7 @@ func (r *replica) open(learner bool) {
 	r.bootClock()
 	v, err := server.OpenVirtual(server.VirtualConfig{
 		Config: w.config(r.id, r.place), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: learner,
-		Limits: w.plan.marketLimits(), Newest: true, EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: w.wall, Clocks: r.readings,
+		Limits: w.plan.marketLimits(), EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: w.wall, Clocks: r.readings,
 		Check: w.checks(), Log: r.logger(), Applied: r.applied,
 		IDFile: r.idFile, Stored: r.stored, Executes: w.poison.executes,
 	})

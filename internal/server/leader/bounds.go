@@ -11,10 +11,7 @@ import "exchange/book"
 // watchBounds proposes new limits on the numbers of orders and client order ids (book.Bounds), so
 // that the limits follow the smallest tables among the voters. It raises a committed limit only
 // after every voter has reported its table sizes.
-//
-// The argument is the cluster version that will be in effect after the queued commands. Before
-// book.BoundsVersion, watchBounds proposes nothing.
-func (l *Leader) watchBounds(version int) {
+func (l *Leader) watchBounds() {
 	inEffect, committed := l.r.Market().Bounds()
 	if !committed {
 		inEffect = book.Bounds{}
@@ -23,7 +20,7 @@ func (l *Leader) watchBounds(version int) {
 	if committed && !all {
 		b = b.Min(inEffect)
 	}
-	if version < book.BoundsVersion || committed && b == inEffect {
+	if committed && b == inEffect {
 		return
 	}
 	l.r.Log.Info().Int("orders", b.Orders).Int("client_ids", b.ClientIDs).
@@ -31,21 +28,15 @@ func (l *Leader) watchBounds(version int) {
 	l.queue = append(l.queue, b.Command())
 }
 
-// foundingRules is the cluster version with which a new cluster begins. Every supported release
-// knows it.
-const foundingRules = 9
-
-// foundingBounds returns the commands that set a new market's first cluster version, and its first
-// limits for orders and client order ids (book.Bounds). It returns nil if the market has already
-// started or has such limits, and in a simulation.
+// foundingBounds returns the command that sets a new market's first limits for orders and client
+// order ids (book.Bounds). It returns nil if the market has such limits, and in a simulation.
 //
 // The leader cannot wait for all replicas to report their table sizes, because a replica may be
 // down. If the first limits are too high, watchBounds lowers them later.
 func (l *Leader) foundingBounds() []book.Command {
-	if _, committed := l.r.Market().Bounds(); committed || l.r.Market().Phase() != 0 || l.r.Peers() == nil {
+	if _, committed := l.r.Market().Bounds(); committed || l.r.Peers() == nil {
 		return nil
 	}
-	raise := l.raiseRules(foundingRules)
 	room, _ := l.r.Peers().RoomOfAll(book.Bounds{})
-	return []book.Command{raise, room.Command()}
+	return []book.Command{room.Command()}
 }

@@ -3,14 +3,12 @@
 // command, and this package does that. The loop takes these commands (Leader.Take) before the
 // commands of clients.
 //
-// In this package, "rules" means the cluster version, and a "plan" is the schedule in a replica's
-// configuration file.
+// In this package, a "plan" is the schedule in a replica's configuration file.
 //
 //	leader.go    the queue, and the methods that the loop calls
 //	start.go     opening the market as it is configured
-//	founding.go  the first cluster version of a new cluster
-//	listings.go  listing the file's instruments under older cluster versions
-//	rules.go     raising the cluster version when all replicas support a newer one
+//	founding.go  asking the other replicas before a new market opens
+//	version.go   raising the cluster version when all replicas support a newer one
 //	bounds.go    the limits of orders and ids that all replicas have room for
 //	schedule.go  adopting the schedule in the files of a majority
 //	next_day.go  beginning trading days by that schedule

@@ -33,13 +33,13 @@ func newAlone(limits func(*book.Limits)) *alone {
 		Config: &cfg, Log: zerolog.Nop(), Market: func() *book.Market { return a.market },
 		MarketSession: func() string { return cfg.FeedSession }, Monotonic: now, Wall: now, LastTime: now, AppliedAt: now,
 		Peers: func() *peers.Monitor { return nil }, Plan: func() *peers.Plan { return peers.PlanOf(&cfg) },
-		NewestRules: true, Secret: 1, FileFollowed: new(atomic.Bool),
+		Secret: 1, FileFollowed: new(atomic.Bool),
 		UnwatchedFile: func() *reference.File { return &reference.File{Replica: cfg.ID, Data: reference.OfConfig(&cfg)} },
 		Opened:        func() {}, SetTimeZones: func([]*time.Location) {},
 		Overdrawn:    func() []uint16 { return nil },
 		AppendChores: func(_ int64, queue []book.Command) []book.Command { return queue },
 	})
-	a.Begin()
+	a.Begin(a.Raise(book.NewestVersion))
 	return a
 }
 

@@ -34,7 +34,7 @@ func TestAResetRuleHoldsWithoutAScheduleInTheFiles(t *testing.T) {
 	cfg := a.r.Config
 	cfg.ID, cfg.Dir = 1, t.TempDir()
 	monitor := peers.New(peers.Replica{Config: cfg, Log: a.r.Log, Plan: &peers.Plan{Plan: cfg.Schedule(), Silent: true},
-		Status: func() *replicaapi.Status { return nil }, MembersChanged: func() bool { return false }})
+		Status: func() *replicaapi.Status { return nil }})
 	a.r.Peers = func() *peers.Monitor { return monitor }
 	a.now += dayEvery
 	a.turn()

@@ -13,7 +13,7 @@ import (
 // whose grace period for cancel-on-disconnect has ended. After an outage, it also delays all
 // auctions until clients have had time to reconnect.
 //
-// From cluster version 16 on, a session that has lost its connection in the outage counts as
+// A session that has lost its connection in the outage counts as
 // disconnected since the outage began. Its grace period has been running since then.
 
 const (
@@ -63,11 +63,11 @@ func (l *Leader) followsOutage() bool {
 
 // returnFromOutage queues the cancel-on-disconnect commands that are overdue when a leadership
 // begins. After an outage, it also queues the command that delays auctions. It does so once per
-// leadership, and only from cluster version 14 (book.IsolationVersion) on. It reports whether the
+// leadership. It reports whether the
 // queue has any commands afterwards.
 func (l *Leader) returnFromOutage() bool {
 	m, o := l.r.Market(), &l.outage
-	if o.checked || m.ClusterVersion() < book.IsolationVersion {
+	if o.checked {
 		return false
 	}
 	reconnect := l.r.Config.Gateway.ReconnectGrace.D()
@@ -79,7 +79,7 @@ func (l *Leader) returnFromOutage() bool {
 		}
 		if cancel, grace, applies := l.r.CancelOnDisconnect(uint16(number)); s.Connected {
 			hold = max(hold, reconnect+grace+time.Second)
-			if applies && o.happened && m.ClusterVersion() >= book.MakersVersion {
+			if applies && o.happened {
 				o.doubted = append(o.doubted, dueCommand{o.began + int64(grace), cancel})
 			}
 		} else if applies && s.LeftAt != 0 {

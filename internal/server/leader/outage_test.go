@@ -184,7 +184,7 @@ func TestTheLocalZoneIsResolvedOnce(t *testing.T) {
 	a.withDay(config.Day{TimeZone: schedule.LocalZone})
 	for i, zone := range []string{"Asia/Singapore", "Europe/Berlin"} {
 		schedule.LocalName = func() string { return zone }
-		a.Begin()
+		a.Begin(a.Raise(book.NewestVersion))
 		a.runUntil(int64(3 + 3*i))
 		if s := a.ScheduleStatus(); s.TimeZone != "Asia/Singapore" || s.FileDiffers {
 			t.Errorf("under a leader in %s: %+v", zone, s)

@@ -15,34 +15,23 @@ import (
 // one. So the first such rule brings the default schedule into effect.
 func (l *Leader) watchPlan() {
 	plan, agreed := l.planOfMajority()
-	var changes []book.Command
-	fresh := false
 	_, _, hasSchedule := l.r.Market().Schedule()
 	needsDefault := !hasSchedule && plan.Silent && hasResetRules(l.r.Market())
-	switch {
-	case !agreed && !needsDefault:
-	case l.r.Market().ClusterVersion() >= book.ReferenceVersion:
-		if record := scheduleChange(l.r.Market(), plan.Schedule); record != nil {
-			if note, is := record.(book.Note); is && note.Name == localZoneNote {
-				l.day.looked = 0 // run again as soon as the time zone is stored, to propose the schedule
-				l.asked = l.r.Market().Index() + 1
-			}
-			_, fresh = record.(book.Schedule)
-			changes, _ = l.r.Market().AppendRecord(changes, record, 0)
-		}
-	case plan.Hash != l.day.plan:
-		var err error
-		if changes, err = plan.AppendChanges(nil, l.r.Market()); err != nil {
-			return // the cluster version in effect does not support schedules
-		}
-		l.day.plan = plan.Hash
-		fresh = len(changes) > 0
+	if !agreed && !needsDefault {
+		return
 	}
-	l.queue = append(l.queue, changes...)
-	if fresh {
+	record := scheduleChange(l.r.Market(), plan.Schedule)
+	switch record.(type) {
+	case nil:
+		return
+	case book.Note:
+		l.day.looked = 0 // run again as soon as the time zone is stored, to propose the schedule
+		l.asked = l.r.Market().Index() + 1
+	case book.Schedule:
 		l.r.Log.Info().Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
 			Msg("the schedule in the files of a majority takes effect")
 	}
+	l.queue, _ = l.r.Market().AppendRecord(l.queue, record, 0)
 }
 
 // hasResetRules reports whether any session is to be reset daily or weekly by a rule of its own.

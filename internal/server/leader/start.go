@@ -6,33 +6,26 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
 	"exchange/internal/reference"
 )
 
 // stepStart takes the next step of the market's start. It returns false when the start is complete.
-// A new cluster settles its cluster version first, because the version decides how reference data
-// is added.
-func (l *Leader) stepStart(now int64) bool {
+func (l *Leader) stepStart() bool {
 	if l.r.Market().Phase() == 0 {
 		l.founding.due = true
 		l.queue = append(l.queue, l.foundingBounds()...)
 		l.queue = append(l.queue, book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
-	} else if l.awaitsFirstRules(now) || l.awaitsFile() {
+	} else if l.awaitsOtherFiles() || l.awaitsFile() {
 		return true
 	} else {
-		l.queue = AppendStart(l.toAdd(*l.r.Config, l.r.Market()), l.r.Market(), l.queue)
+		l.queue = AppendStart(l.r.Config, l.r.Market(), l.queue)
 	}
 	l.asked = l.r.Market().Index() + uint64(len(l.queue))
 	return len(l.queue) > 0
 }
 
-// AppendStart appends the commands that the market still needs in order to open as cfg says. They
-// come in this order:
-//
-//  1. The system event Start of Messages.
-//  2. The instruments, participants and sessions.
-//  3. The system events Start of System Hours and Start of Market Hours.
+// AppendStart appends the system events that the market still needs in order to open: Start of
+// Messages, Start of System Hours and Start of Market Hours.
 //
 // If a day is ending, AppendStart appends the next step of that instead of the system events. If
 // the day has ended and cfg names a later feed session, it appends the new day. It takes the
@@ -43,18 +36,6 @@ func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Co
 	if phase == 0 {
 		event(book.StartOfMessages)
 	}
-	for _, i := range cfg.Instruments {
-		if _, listed := m.InstrumentBySymbol(i.Symbol); !listed {
-			q = appendListing(q, m, i)
-		}
-	}
-	for _, p := range cfg.Participants {
-		if _, known := m.ParticipantByName(p); !known {
-			q = append(q, book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID(p)})
-		}
-	}
-	entry := gateway.Config{FIXSessions: cfg.FIXSessions, OUCHAccounts: cfg.OUCHAccounts}
-	q = entry.MissingSessions(m, q)
 	if phase == 0 || phase == book.StartOfMessages {
 		event(book.StartOfSystemHours)
 	}
@@ -77,7 +58,7 @@ func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Co
 // replica makes them. In a simulation, awaitsFile queues them itself.
 func (l *Leader) awaitsFile() bool {
 	m := l.r.Market()
-	l.takesFile = m.ClusterVersion() >= book.ReferenceVersion && !l.r.FileFollowed.Load()
+	l.takesFile = !l.r.FileFollowed.Load()
 	if !l.takesFile {
 		return false
 	}

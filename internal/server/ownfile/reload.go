@@ -22,7 +22,7 @@ func (f *File) CheckReload(cfg *config.Config) (*reference.Data, error) {
 		return nil, errors.New("the file's reference data was edited, and this replica cannot compare it with " +
 			"the cluster's now; restart the replica, and change a running market with exchange admin apply")
 	}
-	edits := differencesOf(state, now, state.Unapplied(before, now))
+	edits := differencesOf(state, state.Unapplied(before, now))
 	if len(edits) == 0 {
 		return now, nil
 	}

@@ -1,7 +1,6 @@
 package ownfile
 
 import (
-	"fmt"
 	"slices"
 
 	"exchange/internal/reference"
@@ -24,29 +23,19 @@ func (f *File) reportFile(state *reference.State, file *reference.Data) error {
 	if f.r.Config.Join != "" || f.r.Config.TestMarket {
 		c.Unfiled = nil
 	}
-	f.publishDifferences(differencesOf(state, file, c.Edits), c.Unfiled)
+	f.publishDifferences(differencesOf(state, c.Edits), c.Unfiled)
 	return nil
 }
 
 // differencesOf describes the edits of a file that are not in effect. Deleted logins come first, so
-// that a long list does not hide them. Before cluster version 12 (book.ReferenceVersion), the
-// state does not have all settings of a session. Under those versions, the participant is the only
-// setting of a session that is compared.
-func differencesOf(state *reference.State, file *reference.Data, edits []reference.Change) []string {
+// that a long list does not hide them.
+func differencesOf(state *reference.State, edits []reference.Change) []string {
 	var logins, others []string
 	for _, c := range edits {
-		switch {
-		case c.RemovesLogin() && state.Entry(c.Key) != nil:
+		if c.RemovesLogin() && state.Entry(c.Key) != nil {
 			logins = append(logins, c.Difference()+", and stays valid")
-		case state.Managed || c.Kind == reference.Instrument || c.To == nil || c.Problem != nil:
+		} else {
 			others = append(others, c.Difference())
-		}
-	}
-	for _, have := range state.ShutOut {
-		e := file.Entry(have.Key)
-		if !state.Managed && e != nil && e.Settings["participant"] != have.Settings["participant"] {
-			others = append(others, fmt.Sprintf("%v: participant is %s, in the file %s",
-				e.Key, have.Settings["participant"], e.Settings["participant"]))
 		}
 	}
 	return append(logins, others...)

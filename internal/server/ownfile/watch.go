@@ -172,7 +172,7 @@ func (f *File) compareFile(file *reference.File, leader int) error {
 	}
 	f.r.FollowOperators() // The file's operators count only until the market is bootstrapped.
 	f.Followed.Store(state.Managed)
-	if state.Managed || state.Opened {
+	if state.Managed {
 		return f.reportFile(state, file.Data)
 	}
 	return nil

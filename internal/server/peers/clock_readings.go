@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
@@ -43,10 +42,9 @@ func OwnClock(c *config.Config) (ahead int64) {
 }
 
 // TimeOf returns what the Clock needs to know about a market's time. The arguments are the
-// timestamp of the market's last command, the cluster version in effect, and the current monotonic
-// time.
-func TimeOf(last int64, behaviour int, now int64) MarketTime {
-	return MarketTime{HasState: true, Begun: last != 0, Last: last - now, LimitsStop: behaviour >= book.TurnsVersion}
+// timestamp of the market's last command, and the current monotonic time.
+func TimeOf(last, now int64) MarketTime {
+	return MarketTime{HasState: true, Begun: last != 0, Last: last - now}
 }
 
 // noteClock stores a reading of another replica's two clocks. The parameter wall is that host's
@@ -125,10 +123,8 @@ func (s *Monitor) ReadClocks() {
 }
 
 func (s *Monitor) readClock(m config.Member) {
-	var status replicaapi.Status
 	asked := time.Now()
-	_, err := s.client.Get(s.cfg.Inner(m), replicaapi.StatusPath, roughRoundTrip, &status)
-	if err == nil && status.Cluster == s.cfg.Cluster && status.ID == m.ID {
+	if status := statusOf(s.cfg, s.client, m); status != nil {
 		s.noteClock(m.ID, status.Wall, status.Clock.Kept, asked)
 		s.followClocks()
 	}
@@ -142,7 +138,7 @@ func (s *Monitor) followClocks() {
 	}
 	var market MarketTime
 	if status := s.r.Status(); status != nil && status.Commands > 0 {
-		market = TimeOf(status.Time, status.ClusterVersion, replica.Now())
+		market = TimeOf(status.Time, replica.Now())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

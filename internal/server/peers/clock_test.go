@@ -1,7 +1,6 @@
 package peers
 
 import (
-	"errors"
 	"testing"
 	"time"
 
@@ -23,7 +22,7 @@ func readingsOf(voters int, own int64, others ...int64) Readings {
 
 // stoppedAt returns the MarketTime of a market whose last command has the given time.
 func stoppedAt(last int64) MarketTime {
-	return MarketTime{HasState: true, Begun: true, Last: last, LimitsStop: true}
+	return MarketTime{HasState: true, Begun: true, Last: last}
 }
 
 func TestARunningMarketFollowsAMajorityOfClocks(t *testing.T) {
@@ -60,8 +59,6 @@ func TestARunningMarketFollowsAMajorityOfClocks(t *testing.T) {
 func TestTheTimeAtAStart(t *testing.T) {
 	withKept := readingsOf(3, day, day, day)
 	withKept.Kept = []int64{0}
-	old := stoppedAt(-year)
-	old.LimitsStop = false
 	for name, c := range map[string]struct {
 		clocks Readings
 		market MarketTime
@@ -80,7 +77,6 @@ func TestTheTimeAtAStart(t *testing.T) {
 		"a running voter keeps another": {withKept, stoppedAt(0), 0, agreed},
 		"a replica without a state":     {readingsOf(3, year, year), MarketTime{}, year, unknown},
 		"a new market":                  {readingsOf(3, year, 0), MarketTime{HasState: true}, 0, possible},
-		"old rules, after a year":       {readingsOf(1, 0), old, 0, agreed},
 		"the market is a year ahead":    {readingsOf(1, 0), stoppedAt(year), 0, doubted},
 	} {
 		clock := NewClock(c.clocks.Own)
@@ -174,15 +170,11 @@ func TestANewLeaderKeepsTheTimeThatWasSet(t *testing.T) {
 func TestAnOperatorConfirmsOnlyAMajority(t *testing.T) {
 	clock := NewClock(year)
 	clock.Follow(readingsOf(3, year, 2*year), stoppedAt(0))
-	if err := clock.Confirm(0); err == nil || clock.Known() {
+	if err := clock.Confirm(); err == nil || clock.Known() {
 		t.Error("one clock is confirmed")
 	}
 	clock.Follow(readingsOf(3, year, year), stoppedAt(0))
-	err := clock.Confirm(2 * year)
-	if !errors.Is(err, ErrClocksBehind) || clock.Known() {
-		t.Errorf("a time before the earliest one is confirmed: %v", err)
-	}
-	if err := clock.Confirm(0); err != nil || !clock.Agreed() || clock.Ahead() != year {
+	if err := clock.Confirm(); err != nil || !clock.Agreed() || clock.Ahead() != year {
 		t.Errorf("after the confirmation the time is %v: %v", time.Duration(clock.Ahead()), err)
 	}
 }

@@ -8,6 +8,7 @@
 //	clock.go           the time of day, which follows a majority of the clocks
 //	clock_readings.go  reading the other voters' clocks
 //	versions.go        the newest cluster version that all replicas support
+//	lowest_version.go  raising older data, and refusing members with an older program
 //	settings.go        the settings that must be equal at all replicas
 //	tables.go          the sizes of all replicas' tables
 //	disks.go           whether enough voters have disk space

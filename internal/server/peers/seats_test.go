@@ -3,13 +3,11 @@ package peers
 import (
 	"testing"
 
-	"exchange/book"
 	"exchange/internal/config"
 )
 
 // Non-voters do not count when the replicas compare their state hashes, schedules or clocks with a
-// majority. A non-voter that has not answered is assumed to support the cluster version
-// nonVoterRules, which every release with non-voters knows.
+// majority.
 func TestOnlyVotersMakeAMajority(t *testing.T) {
 	cfg := config.Default()
 	for id := 4; id <= 7; id++ {
@@ -24,6 +22,7 @@ func TestOnlyVotersMakeAMajority(t *testing.T) {
 	}
 
 	own, other := &Plan{Hash: "own"}, &Plan{Hash: "other"}
+	other.BeginsAt = "17:00"
 	s.plans = [17]*Plan{nil, own, own, other, other, other, other, other}
 	if plan, agreed := s.PlanOfMajority(); plan != own || !agreed {
 		t.Errorf("the schedule is %q, agreed: %v", plan.Hash, agreed)
@@ -35,13 +34,4 @@ func TestOnlyVotersMakeAMajority(t *testing.T) {
 		t.Error("the clocks of one voter and of a member without a vote are a majority")
 	}
 
-	s.known[2], s.known[3] = nonVoterRules+1, nonVoterRules+1
-	if known := s.KnownByAll(); known != min(nonVoterRules, book.NewestVersion) {
-		t.Errorf("all know behaviour %d", known)
-	}
-	s.known[2], s.known[3] = book.NewestVersion, book.NewestVersion
-	s.AssumeNewest()
-	if s.KnownByAll() != book.NewestVersion {
-		t.Errorf("a new cluster begins with behaviour %d", s.KnownByAll())
-	}
 }

@@ -6,14 +6,11 @@ import "exchange/book"
 // makes the lowest settings among the voters the limits of the market. A non-voter never lowers
 // these limits. If its tables are too small for them, it stops.
 
-// noteTables stores the sizes of another replica's tables of orders and client order ids, if its
-// answer has them.
+// noteTables stores the sizes of another replica's tables of orders and client order ids.
 func (s *Monitor) noteTables(id int, tables book.Bounds) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if tables != (book.Bounds{}) {
-		s.tables[id] = tables
-	}
+	s.tables[id] = tables
 }
 
 // RoomOfAll returns the highest limits on orders and client order ids that fit into the tables of

@@ -1,0 +1,73 @@
+//go:build long
+
+package endtoend
+
+import (
+	"flag"
+	"fmt"
+	"strings"
+	"testing"
+
+	"exchange/internal/server/peers"
+)
+
+var refusedProgram = flag.String("refused-exchange", "", "the program of release 1.4.0, for TestBesideARefusedRelease")
+
+// exitsWithStatus2 waits until a replica has ended in the way that tells a service manager not to
+// start it again, and checks that its log has a text.
+func (u *upgrading) exitsWithStatus2(id int, says string) {
+	u.t.Helper()
+	if err := u.wait(id); fmt.Sprint(err) != "exit status 2" || !strings.Contains(u.log[id].String(), says) {
+		u.t.Fatalf("replica %d has ended with %v, and does not say %q:\n%s", id, err, says, u.log[id].String())
+	}
+}
+
+// A rolling restart from 1.4.0 is refused, and the old replicas trade on. The upgrade then succeeds
+// by the advice, although one member misses it and returns with the old program.
+func TestBesideARefusedRelease(t *testing.T) {
+	u := startOlder(t, *refusedProgram)
+	restart := func(id int, program string) {
+		u.program = program
+		u.start(id)
+	}
+	u.end(1) // Replica 1 would be the first choice as a leader.
+	restart(1, "")
+	u.exitsWithStatus2(1, "stop all replicas and start them with this program, or first upgrade all of them to 1.5.0")
+	u.trade()
+	restart(1, *refusedProgram)
+	u.votes(3)
+
+	// Now the new program starts first, so it meets the old one only afterwards.
+	for id := 3; id >= 1; id-- {
+		u.end(id)
+	}
+	restart(1, "")
+	u.until("replica 1 waits for the others", func() bool { return strings.Contains(u.log[1].String(), `"level":"warn"`) })
+	restart(2, *refusedProgram)
+	restart(3, *refusedProgram)
+	u.exitsWithStatus2(1, peers.ErrOlderMember.Error())
+	u.trade()
+	restart(1, *refusedProgram)
+	u.votes(3)
+	for id, status := range u.survey().Answers() {
+		if status.ClusterVersion != 18 {
+			t.Fatalf("replica %d has cluster version %d", id, status.ClusterVersion)
+		}
+	}
+
+	for id := 3; id >= 1; id-- {
+		u.end(id)
+	}
+	restart(1, "")
+	restart(2, "")
+	u.trade()
+	if version := u.survey().Status(1).ClusterVersion; version != peers.LowestVersion {
+		t.Fatalf("clients trade under cluster version %d", version)
+	}
+	restart(3, *refusedProgram)
+	u.exitsWithStatus2(3, "cluster version")
+	u.trade()
+	restart(3, "")
+	u.votes(3)
+	u.finish()
+}
