@@ -1,7 +1,6 @@
 package reference
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/csv"
 	"errors"
@@ -12,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"exchange/internal/cli/textfile"
 	"exchange/internal/listing"
@@ -53,16 +51,9 @@ const headerLines = 50
 // ReadCSV reads a list of instruments as spreadsheets save it. ignored has the headers of the
 // columns that are no setting of an instrument.
 func ReadCSV(file []byte) (rows []Row, ignored []string, err error) {
-	text, err := io.ReadAll(textfile.NewReader(bytes.NewReader(file)))
+	text, err := textfile.Decode(file)
 	if err != nil {
 		return nil, nil, err
-	}
-	if !utf8.Valid(text) { // a code page of Windows: settings are ASCII, so any of them will do
-		letters := make([]rune, len(text))
-		for i, b := range text {
-			letters[i] = rune(b)
-		}
-		text = []byte(string(letters))
 	}
 	t, err := findTable(string(text))
 	if err != nil {

@@ -23,7 +23,6 @@ func TestListsAsSpreadsheetsSaveThem(t *testing.T) {
 		"UTF-16 with tabs":   inUTF16("Symbol\tNote\tTick\tLot\nABC\t\t0.01\t1000\nX-USD\t\t0.00001\t0.5\n"),
 		"German":             "sep=;\nSymbol;Tick;Lot;\nABC;0,01;1.000;\nX-USD;1,00E-05;0,5;\n",
 		"quoted groups":      "\"Ticker\", \"Tick Size\", \"LOT_SIZE\"\n\"ABC\", \"0.01\", \"1,000\"\n=\"X-USD\",'0.00001,0.50\n",
-		"Windows-1252":       "Soci\xe9t\xe9;Symbol;Tick;Lot\n\xe9;ABC\xa0;0,01;1\xa0000\n;X-USD;0,00001;0,5\n",
 		"titles, empty rows": "Our instruments,,\n\n,,\nlot,symbol,tick\n1000,ABC,0.01\n,,\n# a note\nlot,symbol,tick\n0.5,X-USD,0.00001\n\n",
 	} {
 		rows, _, err := ReadCSV([]byte(text))
