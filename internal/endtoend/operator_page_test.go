@@ -81,7 +81,7 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	}
 	b.resize(desktop)
 	b.shows("#member-table", fmt.Sprintf(`%d\s+127.0.0.1:\d+\s+leader\s+%s.*yes.*GiB of`, leader, replicaapi.Version))
-	b.shows("main > :first-child", `^The market trades. The cluster survives 1 more failure: 3 of 3`)
+	b.shows("main > :first-child", fmt.Sprintf(`^The market trades, and replica %d leads. The cluster survives 1 more failure: 3 of 3`, leader))
 	b.until(`document.querySelector('#verdict').offsetHeight < 100`) // It has one line.
 	b.tap("#facts summary")
 	b.shows("#member-notes", fmt.Sprintf(`Cluster version: %d\n`, book.KnownBehaviour()))
@@ -138,8 +138,8 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 
 	// The leader dies, and the page acts through the next one.
 	s.signal(leader, syscall.SIGKILL)
-	b.shows("#verdict", `^The market trades. The cluster survives no further failure: 2 of 3`)
-	b.shows("#events", fmt.Sprintf(`Replica \d became the leader after replica %d`, leader))
+	b.shows("#verdict", `^The market trades, and replica \d leads. The cluster survives no further failure: 2 of 3`)
+	b.shows("#events", fmt.Sprintf(`Replica \d became the leader after replica %d died`, leader))
 	b.shows("#alarms", fmt.Sprintf(`Replica %d: no process listens at 127.0.0.1:\d+. Start the replica`, leader))
 	b.shows("#member-table", `leader\s.*\syes`)
 	b.open("accounts")
@@ -223,7 +223,8 @@ func warnsOfOldData(b operatorBrowser) {
 	b.shows("#list-warning", "^$")
 }
 
-// mixedMembers has the page show a cluster with two sites, in the middle of an upgrade.
+// mixedMembers has the page show a cluster with two sites, in the middle of an upgrade, and
+// with an alarm that names a command.
 func mixedMembers(b operatorBrowser) {
 	b.eval(`window.realFetch = fetch; window.fetch = async (url, options) => {
 		const answer = await realFetch(url, options);
@@ -234,7 +235,10 @@ func mixedMembers(b operatorBrowser) {
 			Object.assign(m, {site: 'north', voter: false});
 			m.status.build = {version: '9.8.7', revision: '0123456789abcdef', behaviour: 99};
 		}
+		overview.report.push({level: 'alarm', text: 'run \x60exchange <img/src=x>\x60 now'});
 		return Response.json(overview) }; 0`)
+	b.shows("#alarms", `Run exchange <img/src=x> now`)
+	b.shows("#alarms code", `^exchange <img/src=x>$`)
 	b.shows("#member-table", `3\s+north\s.*, non-voter\s+9.8.7 \(0123456789ab\)`)
 	b.eval(`window.fetch = realFetch; 0`)
 }

@@ -41,6 +41,16 @@ export function write(target, text) {
 }
 
 /**
+ * writeWithCode is write for a replica's messages, which put commands between backticks.
+ * @param {Element} target
+ * @param {string} text
+ */
+export function writeWithCode(target, text) {
+  const parts = text.split(/`([^`]+)`/);
+  if (target.textContent !== parts.join('')) target.replaceChildren(...parts.map((part, i) => (i % 2 ? element('code', part) : part)));
+}
+
+/**
  * @param {HTMLTableRowElement} row
  * @param {string[]} texts
  */

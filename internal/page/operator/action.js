@@ -2,7 +2,7 @@
 // An action that has a dry run shows its changes first, and is carried out by a second click.
 
 import { reasonOf } from '../page/answer.js';
-import { element, id, write } from '../page/dom.js';
+import { element, id, write, writeWithCode } from '../page/dom.js';
 import { amount, count } from '../page/numbers.js';
 import { dangerOf } from './danger.js';
 import { get, post } from './request.js';
@@ -42,7 +42,8 @@ function field(parameter, value) {
   if (type === 'checkbox') input.defaultChecked = String(value) === 'true';
   else if (type === 'text') input.defaultValue = value ?? '';
   const label = element('label', key.replaceAll('_', ' '));
-  label.append(input, element('small', usage));
+  label.append(input);
+  writeWithCode(label.appendChild(element('small')), usage);
   return label;
 }
 
@@ -82,7 +83,7 @@ export async function openAction({ name, fixed = {}, present = {} }) {
   write(id('action-question'), `To confirm, type the name of the cluster: ${id('cluster').textContent}`);
   id('action-cluster').value = '';
   write(id('action-help'), `${operation.Short}.`);
-  write(id('action-long'), operation.Long);
+  writeWithCode(id('action-long'), operation.Long);
   Object.assign(id('action-more'), { hidden: !operation.Long, open: false });
   edited();
   id('action').showModal();
@@ -101,7 +102,9 @@ function edited() {
  * @param {string} [next]
  */
 function show(text, next, failed = false) {
-  Object.assign(id('action-result'), { textContent: text, className: failed ? 'failed' : '' });
+  // Only an error names commands. A result has names and passwords, which must stay as they are.
+  (failed ? writeWithCode : write)(id('action-result'), text);
+  id('action-result').className = failed ? 'failed' : '';
   Object.assign(id('action-submit'), { textContent: next ?? '', hidden: !next, disabled: false });
 }
 

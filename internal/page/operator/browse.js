@@ -2,7 +2,7 @@
 // #trades, or #ledger/NAME for the ledger of a participant.
 
 import { reasonOf } from '../page/answer.js';
-import { element, id, write } from '../page/dom.js';
+import { element, id, write, writeWithCode } from '../page/dom.js';
 import { count } from '../page/numbers.js';
 import { drawActions } from './buttons.js';
 import { ledgerOf, lists } from './lists.js';
@@ -51,9 +51,10 @@ function draw() {
   const all = (answer && list.rows(answer)) ?? [];
   const rows = all.filter((row) => !wanted || list.columns.some(([, value]) => String(value(row) ?? '').toLowerCase().includes(wanted)));
   const [, firstColumn] = list.columns[0];
-  drawTable(id('list'), list.columns, rows.slice(0, shownRows), list.key ?? ((row) => String(firstColumn(row))), list.buttons ?? (() => []));
-  write(id('list-warning'), view.warning ?? '');
-  write(id('list-note'), noteOn(all.length, rows.length, wanted !== ''));
+  drawTable(id('list'), list.columns, rows.slice(0, shownRows), list.key ?? ((row) => String(firstColumn(row))), list.buttons ?? (() => []),
+    (row) => row.currency ?? row.symbol);
+  writeWithCode(id('list-warning'), view.warning ?? '');
+  writeWithCode(id('list-note'), noteOn(all.length, rows.length, wanted !== ''));
   id('list-newest').hidden = !after;
   id('list-older').hidden = !answer?.more;
   id('list-older').onclick = () => turnTo(list, all.at(-1)?.id);

@@ -2,7 +2,7 @@
 // the package health, as the command exchange status does. The market's buttons follow its state.
 
 import { reasonOf } from '../page/answer.js';
-import { child, drawList, id, write } from '../page/dom.js';
+import { child, drawList, id, write, writeWithCode } from '../page/dom.js';
 import { drawActions } from './buttons.js';
 import { drawMembers } from './members.js';
 import { get } from './request.js';
@@ -14,7 +14,7 @@ import { time } from './table.js';
  */
 function drawLine(target, { level, text }) {
   target.className = level;
-  write(target, text[0].toUpperCase() + text.slice(1));
+  writeWithCode(target, text[0].toUpperCase() + text.slice(1));
 }
 
 /** @param {boolean} halted */

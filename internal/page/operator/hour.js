@@ -2,7 +2,7 @@
 
 import { id } from '../page/dom.js';
 import { createChart, LineSeries } from '../page/lightweight-charts.js';
-import { get } from './request.js';
+import { read } from './request.js';
 
 /** @import { UTCTimestamp } from '../page/lightweight-charts.js' */
 
@@ -66,7 +66,7 @@ class Chart {
        * @param {UTCTimestamp} time
        */
       const point = (time) => ({ time, value: at(time), ...(at(time + slot) === undefined && time < last.time && { color: 'transparent' }) });
-      this.series[i].applyOptions({ pointMarkersVisible: times.length < fewSlots });
+      this.series[i].applyOptions({ pointMarkersVisible: times.length < fewSlots, lastValueVisible: value(last) !== undefined });
       this.series[i].setData(times.map((time) => (at(time) === undefined ? { time } : point(time))));
     });
     this.chart.timeScale().setVisibleLogicalRange({ from: 0, to: times.length - 1 });
@@ -84,6 +84,11 @@ const charts = [
 ];
 
 export async function drawHour() {
-  const points = await get('/operator/last-hour').catch(() => []); // the header says if the replica does not answer
+  // The header says if the replica does not answer.
+  const { answer: points, now } = await read('/operator/last-hour').catch(() => ({ answer: [], now: NaN }));
+  // Nothing is measured without a majority. The charts then go on with a gap, so that the last
+  // figures do not pass for current ones.
+  const due = Math.floor(now / slot) * slot - slot;
+  if (points.at(-1)?.time < due) points.push({ time: due });
   for (const chart of charts) chart.draw(points);
 }

@@ -21,17 +21,19 @@ function decode(answer) {
 }
 
 /**
- * read returns an answer and a warning. The warning is empty unless the answer may be out of date.
+ * read returns an answer and a warning. The warning is empty unless the answer may be out of
+ * date. now is the replica's time, in seconds.
  * @param {string} path
  */
 export async function read(path) {
   const answer = await send(who, address(path), { cache: 'no-store', signal: AbortSignal.timeout(readTimeout) });
   const why = answer.headers.get('Exchange-Stale');
-  return { answer: decode(answer), warning: why ? `This data may be out of date: ${why}.` : '' };
+  const now = Date.parse(answer.headers.get('Date') ?? '') / 1000;
+  return { answer: decode(answer), now, warning: why ? `This data may be out of date: ${why}.` : '' };
 }
 
 /**
- * get is read for the routes under /operator, which give no warning.
+ * get is read for a caller that needs only the answer.
  * @param {string} path
  */
 export async function get(path) {

@@ -21,27 +21,30 @@ function linkLedger(cell, name) {
 
 /**
  * drawTable shows rows. A row keeps its elements while its key is listed, so a button never comes
- * to stand for another row.
+ * to stand for another row. Within a column, the numbers of one unit get the same decimals.
  * @template Row
  * @param {HTMLTableElement} table
  * @param {Column<Row>[]} columns
  * @param {Row[]} rows
  * @param {(row: Row) => string} keyOf
  * @param {(row: Row) => Action[]} actionsOf
+ * @param {(row: Row) => unknown} unitOf
  */
-export function drawTable(table, columns, rows, keyOf, actionsOf) {
+export function drawTable(table, columns, rows, keyOf, actionsOf, unitOf = () => '') {
   if (table.tHead?.textContent !== columns.map(([title]) => title).join('')) {
     table.replaceChildren();
     const heads = columns.map(([title, , className = '']) => element('th', title, { scope: 'col', className }));
     table.createTHead().insertRow().append(...heads, element('td'));
     table.createTBody();
   }
-  const decimals = columns.map(([, value, className]) => (
-    className === 'number' ? Math.max(0, ...rows.map((row) => decimalsOf(String(value(row) ?? '')))) : 0));
+  /** @param {Row[]} some */
+  const decimalsIn = (some) => columns.map(([, value, className]) => (
+    className === 'number' ? Math.max(0, ...some.map((row) => decimalsOf(String(value(row) ?? '')))) : 0));
+  const decimals = new Map([...new Set(rows.map(unitOf))].map((unit) => [unit, decimalsIn(rows.filter((row) => unitOf(row) === unit))]));
   drawList(table.tBodies[0], 'tr', rows, keyOf, (line, row) => {
     for (const [i, [title, value, className = '']] of columns.entries()) {
       const cell = child(line, 'td', i);
-      const text = padded(String(value(row) ?? ''), decimals[i]);
+      const text = padded(String(value(row) ?? ''), decimals.get(unitOf(row))?.[i] ?? 0);
       cell.className = className;
       cell.dataset.title = title; // A narrow screen shows it beside the value.
       if (className === 'participant' && text) linkLedger(cell, text);
