@@ -182,12 +182,23 @@ func (b *browser) until(expression string) {
 	}
 }
 
-// enter replaces the text of a field and presses the Enter key there, as a person does.
+// enter replaces the text of a field and presses the Enter key there, as a person does. A busy
+// host may lose its majority for a moment, and the page then sends no order. Like that person,
+// enter waits for the end of the outage, and presses the key again.
 func (b *browser) enter(field, text string) {
 	b.t.Helper()
 	b.eval(fmt.Sprintf("(field => { field.focus(); field.select() })(document.querySelector(%q))", field))
 	b.call("Input.insertText", map[string]any{"text": text}, nil)
-	b.press()
+	for {
+		b.eval(`window.unsent = false; document.querySelector('#ticket-form')?.addEventListener('submit', () => {
+			unsent = /^Not sent.*: (trading has stopped|no replica answers)/.test(document.querySelector('#answer').textContent)
+		}, {once: true})`)
+		b.press()
+		if b.eval("window.unsent") != "true" {
+			return
+		}
+		b.until("!document.body.classList.contains('outdated')")
+	}
 }
 
 // press presses the Enter key.

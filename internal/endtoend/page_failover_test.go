@@ -25,9 +25,9 @@ func (b *browser) killLeader() (replica, said string) {
 		b.until("[...document.querySelectorAll('#replica-rows tr')].every(row => /leader|follower/.test(row.innerText))")
 		b.eval("document.querySelector('#kill').focus()")
 		b.press()
-		b.until("/leads|stays/.test(" + result + ")")
+		b.until("!document.querySelector('#kill').disabled")
 		said = b.eval(result)
-		if killed := regexp.MustCompile(`^Replica (\d) was killed; replica \d leads`).FindStringSubmatch(said); killed != nil {
+		if killed := regexp.MustCompile(`^Replica (\d) was killed; replica \d took over`).FindStringSubmatch(said); killed != nil {
 			return killed[1], said
 		}
 	}
@@ -72,7 +72,7 @@ func TestTheFirstClickShowsAFailover(t *testing.T) {
 	killed, said := b.killLeader()
 	counts := regexp.MustCompile(`Failover time: \d+ ms\. All (\d+) open orders survived\. ` +
 		`The new leader's books have (\d+) of them(?:; filled or cancelled since: (\d+))?`).FindStringSubmatch(said)
-	if counts == nil || strings.Contains(said, "Your orders") {
+	if counts == nil || strings.Contains(said, "Your open orders") {
 		t.Fatalf("the page says %q", said)
 	}
 	number := func(i int) int {

@@ -119,7 +119,7 @@ func (v visit) seesThePrice() {
 	v.has("#estimate", "^You pay about 80.80 USD for 4 ABC")
 	v.tap("#enter")
 	v.has("#order-rows", `^Buy ABC for 100 USD\s+market\s+4 at 20.00\s+filled`)
-	v.has("#balance-rows", `USD\s+9,999,515.20\s+0.00\s.*ABC\s+100,024.00\s`)
+	v.has("#balance-rows", `USD\s+9,999,515.20\s+9,999,515.20\s+ABC\s+100,024\s`)
 }
 
 // ordersOnce moves the page's clocks itself, so that no result depends on the machine's speed.
@@ -166,6 +166,7 @@ func (v visit) keepsHerClick() {
 	v.enter("#quantity", "50")
 	v.has("#order-rows", `^Buy 50 ABC\s+19.00\s+–\s+open`)
 	v.has("#bids", "^19.00")
+	v.has("#balance-rows", `\s959.50 on hold`)
 	v.eval("window.button = document.querySelector('#order-rows button'); button.focus()")
 	for i, cell := range []string{"#order-rows td", "#balance-rows td", "#fill-rows td", "#trade-rows td", "#bids td"} {
 		v.eval(fmt.Sprintf(`(text => getSelection().setBaseAndExtent(text, 0, text, 3))(document.querySelector(%q).firstChild)`, cell))

@@ -53,7 +53,8 @@ func keyInBrowser(t *testing.T, b *browser, dir string, f *cluster.File) {
 	key := addKey(t, dir, "OUTSIDE1")
 	own, other := rest.New(key, webURLs(f, 0)...), rest.New(rest.KeyOf(f.APIKeys[0]), webURLs(f, 0)...)
 	b.call("Page.navigate", map[string]any{"url": "http://" + f.Replicas[1].HTTP + "/#XYZ2-USD"}, nil)
-	b.has("#source", "^Live from replica 2")
+	b.until("location.host === '" + f.Replicas[1].HTTP + "'")
+	b.source()
 	b.until("document.querySelector('#ticket').hidden && !document.querySelector('#account').hidden")
 
 	// This is what a page sees that came from another host without TLS.
@@ -72,7 +73,7 @@ func keyInBrowser(t *testing.T, b *browser, dir string, f *cluster.File) {
 	// The login outlasts a reload.
 	b.eval("window.old = true; location.reload()")
 	b.until("!window.old && document.querySelector('#firm')?.textContent === 'Logged in as OUTSIDE1'")
-	b.has("#source", "^Live from replica 2")
+	b.source()
 
 	// The first answer is lost, so the page sends the order to a second replica.
 	b.eval(`{ const real = fetch; window.posted = []; window.fetch = async (url, request) => {
@@ -89,7 +90,7 @@ func keyInBrowser(t *testing.T, b *browser, dir string, f *cluster.File) {
 			t.Fatal(err)
 		}
 	}
-	killWhenWhole(t, dir, "2")
+	killWhenWhole(t, dir, b.source())
 	sell()
 	b.has("#order-rows", "30 at 20.00")
 	sell()
@@ -103,13 +104,15 @@ func keyInBrowser(t *testing.T, b *browser, dir string, f *cluster.File) {
 	b.has("#estimate", "^Value 2,?000.1")
 	b.enter("#quantity", "0,5")
 	b.has("#answer", "^Not sent: write the quantity")
+	b.enter("#quantity", "-5")
+	b.has("#answer", "^Not sent: the quantity must be above 0, without a minus sign")
 
 	// Lists that are refused leave the others, and what they had themselves.
 	b.eval(`{ const real = fetch; window.fetch = (url, request) => /fills|status=all/.test(url)
 		? Promise.resolve(new Response('{"message":"not now"}', {status: 400})) : real(url, request); 0 }`)
 	sell()
 	b.has("#order-rows", "90 at 20.00")
-	b.has("#answer", "cannot be read: not now")
+	b.has("#unread", "cannot be read: not now")
 	b.has("#fill-rows", "^Bought 30 XYZ2")
 
 	if _, errs, status := run(t, "", "admin", "key", "remove", key.Key, "--dir", dir); status != 0 {

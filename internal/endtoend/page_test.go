@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -30,11 +31,12 @@ func lineAfterNotices(output *bufio.Reader) string {
 }
 
 // The demo's page, first as programs see it, then in a real browser: an order is entered and
-// filled, the leader is killed, and the page goes on.
+// filled, the leader is killed, and the page goes on. Then the majority is lost and returns, and
+// the demo ends.
 func TestPage(t *testing.T) {
 	needShm(t)
 	dir := filepath.Join(t.TempDir(), "cluster")
-	c := programCommand("demo", "--quiet", "--dir", dir)
+	c := programCommand("demo", "--quiet", "--dir", dir, "--heartbeat", steadyHeartbeat.String())
 	out, err := c.StdoutPipe()
 	if err == nil {
 		err = c.Start()
@@ -50,13 +52,14 @@ func TestPage(t *testing.T) {
 		all, _ := io.ReadAll(said)
 		rest <- string(all)
 	}()
-	defer func() {
+	endDemo := sync.OnceFunc(func() {
 		c.Process.Signal(syscall.SIGINT)
 		text := <-rest
 		if err := c.Wait(); err != nil {
 			t.Errorf("demo ended with %v:\n%s%s", err, first, text)
 		}
-	}()
+	})
+	defer endDemo()
 	url := regexp.MustCompile(`http://\S+`).FindString(first)
 	if url == "" {
 		t.Fatalf("the demo begins with %q and not with the page's address", first)
@@ -80,7 +83,9 @@ func TestPage(t *testing.T) {
 		if out, _, _ := run(t, "", "status", "--dir", dir); strings.Contains(out, "not backed") {
 			t.Errorf("the visitor's trades have caused a warning:\n%s", out)
 		}
+		outageInBrowser(t, b, dir)
 		keyInBrowser(t, b, dir, f)
+		endInBrowser(b, url, endDemo)
 	})
 }
 
@@ -289,31 +294,34 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.until("/1\\.00.*open/s.test(" + newest + ")")
 	b.eval("document.querySelector('#order-rows button').focus()")
 	b.press()
-	b.until("/1\\.00.*cancelled/s.test(" + newest + ")")
+	b.until("/1\\.00\\s+–\\s+cancelled on request/s.test(" + newest + ")")
 
 	// Another one rests while the leader is killed.
 	b.enter("#price", "2.00")
 	b.until("/2\\.00.*open/s.test(" + newest + ")")
 
-	killed, said := b.killLeader()
-	// Only a busy host makes the page's replica the leader. Then the page has to say so.
-	own := "connection to replica 3 stayed open"
-	if killed == "3" {
-		own = "connection was closed"
+	// A busy host may close any connection, so the test notes whether the page has lost its own.
+	b.eval(`{ const close = WebSocket.prototype.close; window.lostFeed = false;
+		WebSocket.prototype.close = function () { lostFeed = true; close.call(this) }; 0 }`)
+	open := b.eval("document.querySelectorAll('#order-rows button').length")
+	_, said := b.killLeader()
+	own := `to replica \d stayed open`
+	if b.eval("lostFeed") == "true" {
+		own = "(" + own + "|was closed)"
 	}
-	if !strings.Contains(said, own) || !regexp.MustCompile(`time: \d+ ms.*Your orders are all there.*closed: [0-2] of 4`).MatchString(said) {
-		t.Errorf("the page says %q; want %q, the outage, and only the killed replica's traders", said, own)
+	want := fmt.Sprintf(`time: \d+ ms.*Your open orders are all there: %s of %[1]s\..*connection %s.*closed: \d+ of 4`, open, own)
+	if !regexp.MustCompile(want).MatchString(said) {
+		t.Errorf("the page says %q; want %q", said, want)
 	}
 	b.eval("document.querySelector('#order-rows button').focus()")
 	b.press()
 	b.until("/2\\.00.*cancelled/s.test(" + newest + ")")
 
 	// The page's market data fails over when its own replica dies.
-	const source = "document.querySelector('#source').textContent"
-	b.until("/^Live from replica \\d$/.test(" + source + ")")
-	lost := strings.TrimPrefix(b.eval(source), "Live from replica ")
-	kill(lost)
-	b.until("/replica [^" + lost + "]$/.test(" + source + ")")
+	b.eval("lostFeed = false")
+	kill(b.source())
+	b.until("lostFeed")
+	b.has("#source", `(at|from) replica \d$`)
 	volume := b.eval("document.querySelector('#volume').textContent")
 	b.until("document.querySelector('#volume').textContent !== '" + volume + "'")
 	b.eval("document.querySelector('#quantity').value = 8")
@@ -322,7 +330,7 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.until("/Buy 8 ABC.*filled/s.test(" + newest + ")")
 
 	// The demo starts the killed replica again, and nothing is said of it then.
-	b.until("/^Live from replica \\d$/.test(document.querySelector('#source').textContent)")
+	b.source()
 
 	// An instrument with decimals of its own.
 	b.choose("BTC-USD")
@@ -334,6 +342,19 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.enter("#price", "650000.01")
 	b.insist()
 	b.until("/Buy 0\\.00007 BTC-USD.*650000\\.01.*0\\.00007 at \\d{5}\\..*filled/s.test(" + newest + ")")
+
+	// The decimals of one instrument leave the other balances as they are, and push nothing out of
+	// view. A price that the user has emptied stays empty, also after the next trade.
+	b.enter("#price", "1000.01")
+	b.has("#order-rows tr", "1000.01.*open")
+	b.has("#balance-rows", `BTC\s+100.00007\s.*DEF\s+100,000\s+100,000\s`)
+	b.resize(desktop)
+	b.until("[...document.querySelectorAll('#orders, #balances, #fills')].every(box => box.scrollWidth <= box.clientWidth)")
+	b.eval("document.activeElement.blur()")
+	b.set("#price", "")
+	volume = b.eval("document.querySelector('#volume').textContent")
+	b.until("document.querySelector('#volume').textContent !== '" + volume + "'")
+	b.until("document.querySelector('#price').value === ''")
 
 	b.eval("document.querySelector('#quantity').value = '5000'")
 	b.enter("#price", "60000.00")

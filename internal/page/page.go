@@ -17,6 +17,7 @@
 //	assets/candles.js    candles and volume bars, drawn by TradingView's lightweight-charts
 //	assets/numbers.js    quantities and prices as text
 //	assets/replicas.js   the replicas' roles and progress
+//	assets/stop.js       whether trading has stopped, and why
 //	assets/login.js      the dialog for an API key
 //	assets/account.js    signed requests, repeated at the next replica
 //	assets/ticket.js     the order form's types and times in force

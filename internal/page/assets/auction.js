@@ -16,19 +16,14 @@ export class Auction {
 
   clear() {
     this.state = null;
-    id('phase').hidden = true;
   }
 
   /**
-   * take shows a message of the channel auction.
+   * take keeps a message of the channel auction.
    * @param {AuctionState} m
    */
   take(m) {
     this.state = m;
-    const phase = id('phase');
-    phase.hidden = false;
-    write(phase, phaseName(m.phase));
-    phase.className = this.inCall ? 'call' : m.phase;
   }
 
   get inCall() {

@@ -32,7 +32,7 @@ async function countLost(account, orders) {
 }
 
 /**
- * checkOrders says whether the user's own orders from before a change of leader are all there.
+ * checkOrders says whether the user's own open orders from before a change of leader are all there.
  * @param {Account | null} account
  * @param {Order[]} orders
  */
@@ -40,8 +40,8 @@ async function checkOrders(account, orders) {
   if (!account || orders.length === 0) return '';
   try {
     const lost = await countLost(account, orders);
-    if (lost > 0) return `Your orders are not all there: ${lost} of ${orders.length} missing or with a fill lost.`;
-    return `Your orders are all there: ${orders.length} of ${orders.length}.`;
+    if (lost > 0) return `Your open orders are not all there: ${lost} of ${orders.length} missing or with a fill lost.`;
+    return `Your open orders are all there: ${orders.length} of ${orders.length}.`;
   } catch (error) {
     return `Your orders cannot be checked: ${reasonOf(error)}.`;
   }
@@ -61,6 +61,10 @@ function describeSurvivors({ before, open, ended, lost, unknown }) {
 }
 
 export class Demo {
+  // failedAt has the replicas' roles at the time when a button failed.
+  /** @type {string | undefined} */
+  failedAt;
+
   /**
    * @param {Cluster} cluster
    * @param {{feed: Feed, orders: Orders, candles: Candles, replicas: Replicas}} page
@@ -77,6 +81,13 @@ export class Demo {
     id('operator').hidden = false;
     id('kill').onclick = () => this.change('kill', 'was killed', 'Failover');
     id('handover').onclick = () => this.change('handover', 'handed over', 'Switchover');
+  }
+
+  // dropOldFailure removes the reason why a button failed once the replicas have other roles.
+  dropOldFailure() {
+    if (this.failedAt === undefined || this.failedAt === this.replicas.roles) return;
+    this.failedAt = undefined;
+    write(id('leader-result'), '');
   }
 
   /** @param {string} path */
@@ -97,7 +108,9 @@ export class Demo {
     const pressed = document.activeElement; // a disabled button loses the focus
     const result = id('leader-result');
     const { losses, replica } = this.feed;
-    const { account, listed } = this.orders;
+    const { account } = this.orders;
+    const open = this.orders.open();
+    this.failedAt = undefined;
     for (const b of buttons) b.disabled = true;
     write(result, 'Waiting for the next answer to a request…');
     try {
@@ -106,15 +119,16 @@ export class Demo {
       this.candles.mark(Date.parse(change.time) / 1000, kind);
       await this.replicas.refresh();
       const [verdict, details] = describeSurvivors(change.orders);
-      const orders = await checkOrders(account, listed);
-      const own = this.feed.losses === losses ? `to replica ${replica.id} stayed open` : `was closed; it is now at replica ${this.feed.replica.id}`;
+      const orders = await checkOrders(account, open);
+      const own = this.feed.losses === losses ? `to replica ${replica.id} stayed open` : `was closed; it moved to replica ${this.feed.replica.id}`;
       const traders = change.traders ? ` Connections of sample traders closed: ${change.traders_closed} of ${change.traders}.` : '';
-      write(result, `Replica ${change.from} ${done}; replica ${change.to} leads. `);
+      write(result, `Replica ${change.from} ${done}; replica ${change.to} took over. `);
       write(child(result, 'strong'), `${kind} time: ${time}. ${verdict} `);
       child(result, 'strong').className = change.orders.lost || change.orders.unknown ? 'down' : '';
       write(child(result, 'small', 1), `${details} ${orders} This page's connection ${own}.${traders}`);
     } catch (error) {
-      write(result, `The leader stays: ${reasonOf(error)}`);
+      write(result, reasonOf(error).replace(/^./, (first) => first.toUpperCase()));
+      this.failedAt = this.replicas.roles;
     }
     for (const b of buttons) b.disabled = false;
     if (document.activeElement === document.body && pressed instanceof HTMLElement) pressed.focus();

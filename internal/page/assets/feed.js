@@ -42,6 +42,11 @@ export class Feed {
     return this.replicas[this.at];
   }
 
+  // lostAll is true if every replica was asked in vain since the last market data.
+  get lostAll() {
+    return this.failed >= this.replicas.length;
+  }
+
   /**
    * use follows the orders of an account from now on; null: of none.
    * @param {Account | null} account
@@ -79,10 +84,8 @@ export class Feed {
     const socket = new WebSocket(`${replica.url.replace(/^http/, 'ws')}/ws`);
     this.socket = socket;
     this.watch(socket);
-    /** @param {string[]} channels */
-    const subscribe = (channels) => socket.send(JSON.stringify({ type: 'subscribe', product_ids: [this.product], channels }));
     socket.onopen = async () => {
-      subscribe(channels);
+      socket.send(JSON.stringify({ type: 'subscribe', product_ids: [this.product], channels }));
       if (account && confidential(replica)) socket.send(JSON.stringify(await account.subscription()));
     };
     socket.onclose = () => this.lost(socket, 'does not answer');
@@ -90,9 +93,7 @@ export class Feed {
       if (socket !== this.socket) return; // a late message of an earlier connection
       this.watch(socket);
       const message = JSON.parse(event.data);
-      if (message.type === 'error' && message.reason.includes('"auction"')) {
-        subscribe(channels.filter((name) => name !== 'auction')); // an older program, during an upgrade
-      } else if (message.type === 'error' && message.message === 'Authentication Failed') {
+      if (message.type === 'error' && message.message === 'Authentication Failed') {
         this.account = null;
         this.on.refused(message.reason);
       } else if (message.user_id || message.channels?.[0]?.name === 'user') {
@@ -132,9 +133,9 @@ export class Feed {
     this.begun = false;
     socket.close();
     this.losses++;
+    this.failed++;
     this.on.lost(this.replica, why);
     this.at = (this.at + 1) % this.replicas.length;
-    this.failed++;
     this.timer = setTimeout(() => this.connect(), this.failed % this.replicas.length === 0 ? pause : 0);
   }
 }

@@ -16,6 +16,7 @@ export class Form {
   /** @type {Product | undefined} */
   product;
   sentAt = -Infinity;
+  priceTyped = false; // true once the user has edited the price of this product
 
   /**
    * quotes(side) returns what an order of that side meets.
@@ -27,6 +28,7 @@ export class Form {
     this.quotes = quotes;
     const form = id('ticket-form');
     form.oninput = () => this.edited();
+    id('price').oninput = () => { this.priceTyped = true; };
     form.onchange = () => this.draw();
     form.onsubmit = (event) => {
       event.preventDefault();
@@ -57,6 +59,7 @@ export class Form {
     if (this.product?.quote_currency !== product.quote_currency) id('funds').value = '';
     this.product = product;
     id('price').value = '';
+    this.priceTyped = false;
     id('stop-price').value = '';
     id('doubt').close();
     this.edited();
@@ -72,16 +75,17 @@ export class Form {
   }
 
   /**
-   * suggest fills in a price while the form has none.
+   * suggest fills in a price while the form has none, unless the user has emptied the field.
    * @param {string} price
    */
   suggest(price) {
-    if (id('price').value || document.activeElement === id('price')) return;
+    if (this.priceTyped || id('price').value || document.activeElement === id('price')) return;
     id('price').value = price;
     this.draw();
   }
 
   edited() {
+    if (id('answer').textContent.startsWith('Not sent:')) write(id('answer'), '');
     this.sentAt = -Infinity;
     this.draw();
   }
@@ -132,7 +136,8 @@ export class Form {
       write(id('answer'), `Not sent: ${reasonOf(error)}`);
       return;
     }
-    if (this.costOf(order, product).doubt) this.confirm(order, product);
+    // In an outage the order is not sent, so there is no price to confirm.
+    if (!this.orders.outage && this.costOf(order, product).doubt) this.confirm(order, product);
     else this.send(order, product);
   }
 
@@ -165,6 +170,6 @@ export class Form {
    */
   send(order, product) {
     this.orders.enter({ product_id: product.id, ...order });
-    this.sentAt = performance.now();
+    if (!this.orders.outage) this.sentAt = performance.now();
   }
 }

@@ -93,8 +93,9 @@ export class Ledger {
    * @param {Headers} headers
    */
   draw(rows, headers) {
-    const amount = amountsLike(rows.flatMap((row) => [row.amount, row.balance ?? '']));
-    drawList(id('ledger-rows'), 'tr', rows, (row) => row.id, (line, row) => writeCells(line, cellsOf(row, amount)));
+    /** @param {Booking} row */
+    const amount = (row) => amountsLike(rows.flatMap((r) => (r.currency === row.currency ? [r.amount, r.balance ?? ''] : [])));
+    drawList(id('ledger-rows'), 'tr', rows, (row) => row.id, (line, row) => writeCells(line, cellsOf(row, amount(row))));
     this.older = headers.get('CB-AFTER') ?? '';
     id('ledger').classList.toggle('transfers', !id('ledger-of').value);
     id('ledger-older').hidden = rows.length < pageRows;

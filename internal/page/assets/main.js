@@ -16,6 +16,7 @@ import { Markets, symbolOf } from './markets.js';
 import { decimalsOf, number } from './numbers.js';
 import { Orders } from './orders.js';
 import { Replicas } from './replicas.js';
+import { drawStop, outageOf } from './stop.js';
 import { Trades } from './trades.js';
 
 const redrawEvery = 100; // ms
@@ -38,7 +39,10 @@ const callEnd = new CallEnd();
 const markets = new Markets((ids) => feed.follow(ids));
 const trades = new Trades(id('trade-rows'));
 const candles = new Candles(id('candles'));
-const replicas = new Replicas([...cluster.replicas].sort((a, b) => a.id - b.id));
+const replicas = new Replicas([...cluster.replicas].sort((a, b) => a.id - b.id), () => {
+  demo?.dropOldFailure();
+  showStop();
+});
 // source is the replica that the market data comes from, and lost the one before, if it was lost.
 /** @type {Replica | null} */
 let source = null;
@@ -46,6 +50,7 @@ let source = null;
 let lost = null;
 /** @type {Map<string, Product>} */
 let listed = new Map();
+let said = 'Connecting…'; // about the source
 let session = ''; // of the feed
 let last = NaN; // the price of the last trade
 let changed = true;
@@ -59,8 +64,9 @@ const feed = new Feed(cluster.replicas, {
     if (session !== now) trades.clear(); // a restored backup may have used trade ids again
     session = now;
     source = replica;
-    if (lost) notice(`Replica ${lost.replica.id} ${lost.why}. Continued at replica ${replica.id}`, lost.replica, replica);
+    if (lost && lost.replica !== replica) notice(`Replica ${lost.replica.id} ${lost.why}. Continued at replica ${replica.id}`, lost.replica, replica);
     else live(replica);
+    lost = null;
     const product = feed.product;
     loadHistory(async (timeout) => {
       const before = [...trades.all];
@@ -91,9 +97,12 @@ const feed = new Feed(cluster.replicas, {
   lost(replica, why) {
     if (source) lost = { replica, why };
     if (source) say(`Replica ${replica.id} ${why}. Asking the others…`);
+    if (source) replicas.refresh();
+    if (feed.lostAll) lost = null; // The reason will be out of date when a replica returns.
     source = null;
     book.live = false;
     changed = true;
+    showStop();
   },
   user: () => orders.read(),
   refused(why) {
@@ -121,15 +130,28 @@ function trade(account, fields) {
 // Only a demo serves the page without being a replica.
 const market = cluster.replica ? null : new Market(() => id('firm').dataset.name, () => login?.afterReset());
 const login = cluster.token ? null : new Login(cluster.replicas, trade);
-if (cluster.token) { // a demo's own page alone has it
-  const key = await new Demo(cluster, { feed, orders, candles, replicas }).request('key');
+// Only a demo's own page has a token.
+const demo = cluster.token ? new Demo(cluster, { feed, orders, candles, replicas }) : null;
+if (demo) {
+  const key = await demo.request('key');
   trade(await Account.open(cluster.replicas, key), { stp: 'none' }); // one visitor may play both sides
   showFirm(key.participant);
 }
 
 /** @param {string} text */
 function say(text) {
-  write(id('source'), text);
+  said = text;
+  showStop();
+}
+
+// showStop says whether trading has stopped. It does not wait for the next redraw.
+function showStop() {
+  // A demo's own page runs on the demo's host, so no network can have failed between the two.
+  const gone = demo ? 'ended' : 'unreachable';
+  const outage = outageOf({ answers: replicas.answers, feedRuns: source !== null, demo: market?.unreachable ? gone : undefined });
+  drawStop(outage, !feed.lostAll, listed.get(feed.product), auction.state?.phase);
+  write(id('source'), outage ? 'No live market data' : said);
+  orders.setOutage(outage?.why ?? '');
 }
 
 /** @param {Replica} replica */
@@ -145,16 +167,17 @@ function live(replica) {
  */
 async function notice(text, gone, replica) {
   say(text);
-  for (let back = false; !back && id('source').textContent === text; ) {
+  for (let back = false; !back && said === text; ) {
     await new Promise((wait) => setTimeout(wait, 1000));
     back = await ask(gone, `/products/${feed.product}`).then(() => true, () => false);
-    if (back && id('source').textContent === text) live(replica);
+    if (back && said === text) live(replica);
   }
 }
 
 /** @param {AuctionState} m */
 function showPhase(m) {
   auction.take(m);
+  showStop();
   callEnd.follow(source, listed.get(feed.product), auction.inCall ? m : undefined);
 }
 
@@ -206,6 +229,7 @@ function show(product) {
   orders.show(product.id);
   form.show(product);
   feed.show(product.id);
+  showStop();
 }
 
 // wanted is the product in the page's address. The links of the list of markets set it.

@@ -12,6 +12,7 @@ export class Market {
   profits = {};
   /** @type {number | undefined} */
   resets;
+  unreachable = false; // true if the last request found no demo at its address
 
   /**
    * firm() is the participant that is logged in, whose row stands out. wasReset() is called before
@@ -26,19 +27,19 @@ export class Market {
   }
 
   async look() {
-    try {
-      const state = await (await fetch('/page/market', { signal: AbortSignal.timeout(5 * every) })).json();
-      // After a reset the feed's numbers and the orders' ids begin again.
-      this.resets ??= state.resets;
-      if (this.resets !== state.resets) {
-        this.wasReset();
-        location.reload();
-      }
-      if (state.ranking) this.draw(state.ranking, state.profits ?? {});
-    } catch {
-      // The last ranking stays.
-    }
+    const signal = AbortSignal.timeout(5 * every);
+    const answer = await fetch('/page/market', { signal }).catch(() => null);
+    this.unreachable = !answer && !signal.aborted;
+    const state = answer?.ok ? await answer.json().catch(() => null) : null;
     setTimeout(() => this.look(), every);
+    if (!state) return; // The last ranking stays.
+    // After a reset the feed's numbers and the orders' ids begin again.
+    this.resets ??= state.resets;
+    if (this.resets !== state.resets) {
+      this.wasReset();
+      location.reload();
+    }
+    if (state.ranking) this.draw(state.ranking, state.profits ?? {});
   }
 
   /**

@@ -1,13 +1,25 @@
 // The participant's balances, fills and fee rates, and the largest order that it can afford.
 
 import { mostToBuy, mostToSell } from './afford.js';
-import { drawList, id, write, writeCells } from './dom.js';
+import { child, drawList, id, write, writeCells } from './dom.js';
 import { Ledger } from './ledger.js';
-import { amount, amountsLike, number } from './numbers.js';
+import { amount, exact, number } from './numbers.js';
 
 /** @import { Account } from './account.js' */
 
 const shownFills = 50;
+
+/**
+ * drawBalance gives each amount its own decimals. Exact amounts are long, so the hold stands
+ * below the available amount, and not in a column.
+ * @param {HTMLTableRowElement} row
+ * @param {Balance} a
+ */
+function drawBalance(row, a) {
+  writeCells(row, [a.currency, exact(a.balance)]);
+  write(child(child(row, 'td', 2), 'span'), exact(a.available));
+  write(child(child(row, 'td', 2), 'small', 1), Number(a.hold) ? `${exact(a.hold)} on hold` : '');
+}
 
 export class Money {
   ledger = new Ledger();
@@ -52,9 +64,7 @@ export class Money {
     const product = this.productOf(productId);
     const first = [product?.base_currency, product?.quote_currency];
     this.held = all.filter((a) => Number(a.balance) !== 0).sort((a, b) => first.indexOf(b.currency) - first.indexOf(a.currency));
-    const aligned = amountsLike(this.held.flatMap((a) => [a.balance, a.hold, a.available]));
-    drawList(id('balance-rows'), 'tr', this.held, (a) => a.currency,
-      (row, a) => writeCells(row, [a.currency, aligned(a.balance), aligned(a.hold), aligned(a.available)]));
+    drawList(id('balance-rows'), 'tr', this.held, (a) => a.currency, drawBalance);
     id('no-balances').hidden = this.held.length > 0;
     this.ledger.follow(all);
   }
@@ -67,10 +77,9 @@ export class Money {
     /** @type {Fill[]} */
     const fills = await account.request('GET', `/fills?after=older-&limit=${shownFills}`);
     if (!current()) return;
-    const fee = amountsLike(fills.map((f) => f.fee));
     drawList(id('fill-rows'), 'tr', fills, (f) => f.side + f.trade_id, (row, f) => writeCells(row, [
       `${f.side === 'buy' ? 'Bought' : 'Sold'} ${number(f.size)} ${this.symbolOf(f.product_id)}`, f.price,
-      `${fee(f.fee)} ${this.productOf(f.product_id)?.quote_currency ?? ''}`, f.created_at.slice(11, 19),
+      `${exact(f.fee)} ${this.productOf(f.product_id)?.quote_currency ?? ''}`, f.created_at.slice(11, 19),
     ]));
     id('no-fills').hidden = fills.length > 0;
   }
@@ -111,7 +120,7 @@ export class Money {
     if (side === 'sell') most = mostToSell(product, available);
     else if (offers.length > 0 && rates) most = mostToBuy(product, available, rates, offers);
     const limit = most && `\nYou can ${side} up to ${amount(most)} ${product.base_currency}`;
-    write(id('afford'), `${amountsLike([available])(available)} ${currency} available${limit}`);
+    write(id('afford'), `${exact(available)} ${currency} available${limit}`);
     if (forAmount) most = side === 'buy' ? available : '';
     id('use-most').value = most;
     id('use-most').disabled = !(Number(most) > 0);

@@ -47,6 +47,12 @@ export function amountsLike(column) {
 }
 
 /**
+ * exact writes an amount with its own decimals, and tenths as cents.
+ * @param {string} text
+ */
+export const exact = (text) => amountsLike([text])(text);
+
+/**
  * quantitiesOf returns a function that writes quantities with the decimals of a product's lot.
  * @param {Product} [product]
  * @returns {(size: number) => string}

@@ -15,16 +15,19 @@ const shown = 100; // the newest orders, beside the open ones
 const readEvery = 200; // ms between two readings of the lists, at least
 const longestWait = 30000; // ms that an order may wait for the answers to earlier ones
 const noAnswer = { status: 'unknown', cancel_reason: 'no replica has answered; it may still be executed. Sending it again is safe' };
+const notEntered = { status: 'not entered', cancel_reason: 'the exchange has no such order' };
 
 /** @param {Order} o */
 const stateOf = (o) => ({ done: o.done_reason === 'filled' ? 'filled' : 'cancelled', active: 'waits for its stop' })[o.status] ?? o.status;
+/** @param {Order} o */
+const isOpen = (o) => o.status === 'open' || o.status === 'active';
 /** @param {Order} o */
 const average = (o) => (Number(o.executed_value) / Number(o.filled_size)).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits: 8, useGrouping: false });
 
 /** @param {Order} o */
 const keyOf = (o) => o.client_oid ?? o.id;
 /** @param {Order} o */
-const rank = (o) => (o.status === 'sent' ? Infinity : Date.parse(o.created_at));
+const rank = (o) => (o.status === 'sending' ? Infinity : Date.parse(o.created_at));
 
 /**
  * post sends an order, and returns what has become of it.
@@ -39,12 +42,26 @@ async function post(account, order) {
   }
 }
 
+/**
+ * lookUp asks what has become of an order that had no answer.
+ * @param {Account} account
+ * @param {Order} order
+ */
+async function lookUp(account, order) {
+  try {
+    return { cancel_reason: undefined, ...(await account.request('GET', `/orders/client:${order.client_oid}`)) };
+  } catch (error) {
+    if (error instanceof Refusal && error.message === 'NotFound') return notEntered;
+    throw error;
+  }
+}
+
 export class Orders {
   /** @type {Account | null} */
   account = null;
   /** @type {Order[]} */
   listed = [];
-  // unlisted were entered here, and are not in the lists: sent, rejected, or without an answer.
+  // unlisted were entered here, and are not in the lists: on their way, rejected, or without an answer.
   /** @type {Order[]} */
   unlisted = [];
   // unanswered has the orders whose requests have had no answer, by their terms.
@@ -53,6 +70,13 @@ export class Orders {
   // told has what was last said of each order. It is null until the lists are read.
   /** @type {Map<string | undefined, string> | null} */
   told = null;
+  // cancels has the user's cancels, by the ids of their orders.
+  /** @type {Map<string | undefined, Cancel>} */
+  cancels = new Map();
+  // cancelOfAll is the last press of "Cancel all", until the next order is entered.
+  /** @type {Cancel | null} */
+  cancelOfAll = null;
+  outage = ''; // why no replica takes orders
   sending = Promise.resolve();
   product = '';
   fields = {};
@@ -84,12 +108,14 @@ export class Orders {
     this.listed = [];
     this.unlisted = [];
     this.unanswered = new Map();
+    this.cancels = new Map();
+    this.cancelOfAll = null;
     this.told = null;
     this.sending = Promise.resolve();
     document.body.classList.toggle('trading', account !== null);
     for (const name of ['ticket', 'orders', 'balances', 'fills', 'ledger']) id(name).hidden = !account;
     this.money.use(account);
-    for (const name of ['answer', 'cancel-result']) write(id(name), '');
+    for (const name of ['answer', 'unread']) write(id(name), '');
     this.draw();
     this.read();
   }
@@ -102,6 +128,22 @@ export class Orders {
     this.product = product;
     this.draw();
     this.read();
+  }
+
+  /**
+   * setOutage takes the reason why no replica takes orders, or '' if one does.
+   * @param {string} outage
+   */
+  setOutage(outage) {
+    if (outage === this.outage) return;
+    this.outage = outage;
+    write(id('unread'), ''); // The banner has the reason.
+    this.draw();
+    this.read();
+  }
+
+  open() {
+    return [...this.unlisted, ...this.listed].filter(isOpen);
   }
 
   // resting gives the open limit orders in the product that is shown, each with its open quantity.
@@ -122,23 +164,28 @@ export class Orders {
     const key = JSON.stringify(terms);
     const earlier = unanswered.get(key);
     if (!account) return;
-    if (earlier?.status === 'sent') {
+    if (earlier?.status === 'sending') {
       write(id('answer'), 'This order is on its way, and is not sent twice.');
+      return;
+    }
+    // An order that waited for the end of an outage would meet another market than the user saw.
+    if (this.outage) {
+      write(id('answer'), `Not sent${earlier ? ' again' : ''}: ${this.outage}.`);
       return;
     }
     const order = { ...terms, client_oid: earlier?.client_oid ?? crypto.randomUUID(), ...this.fields };
     const entered = Date.now();
     /** @type {Order} */
-    const own = { ...order, status: 'sent', filled_size: '0', created_at: new Date(entered).toISOString() };
+    const own = { ...order, status: 'sending', filled_size: '0', created_at: new Date(entered).toISOString() };
     unanswered.set(key, own);
     const known = this.listed.some((o) => keyOf(o) === keyOf(own));
     if (!known) this.unlisted = [own, ...this.unlisted.filter((o) => o !== earlier)].slice(0, shown);
-    write(id('cancel-result'), '');
+    if (!this.cancelOfAll?.pending) this.cancelOfAll = null;
     this.draw();
     this.sending = this.sending.then(async () => {
       // An order that has waited long might meet another market than the user saw.
       const late = account !== this.account || Date.now() - entered > longestWait;
-      const unsent = earlier ? noAnswer : { status: 'rejected', cancel_reason: 'not sent: an earlier order had no answer' };
+      const unsent = earlier ? noAnswer : { status: 'rejected', cancel_reason: 'not sent: an earlier request had no answer' };
       Object.assign(own, late ? unsent : await post(account, order));
       if (own.status !== 'unknown') unanswered.delete(key);
       this.draw();
@@ -148,32 +195,44 @@ export class Orders {
   }
 
   /** @param {Order} order */
-  async cancel(order) {
-    try {
-      await this.account?.request('DELETE', `/orders/${order.id}`);
-    } catch (error) {
-      // After a repetition, the first try may have cancelled it. The list shows how it ended.
-      if (reasonOf(error) !== 'Order already done') write(id('answer'), `Not cancelled: ${reasonOf(error)}`);
-    }
-    this.read();
+  cancel(order) {
+    const cancel = { pending: true };
+    this.cancels.set(order.id, cancel);
+    this.draw();
+    this.sendCancel(this.account, `/orders/${order.id}`, cancel);
   }
 
   // cancelAll cancels the participant's orders in all markets, also those of FIX and OUCH, which
   // the page cannot list. It waits for the orders that are on their way, so it cancels them too.
   cancelAll() {
     const { account } = this;
-    write(id('cancel-result'), 'Cancelling…');
-    this.sending = this.sending.then(async () => {
-      if (!account || account !== this.account) return;
-      let result = 'All your orders are cancelled, in every market, including those sent over FIX or OUCH.';
+    const cancel = { pending: true };
+    this.cancelOfAll = cancel;
+    for (const order of this.open()) this.cancels.set(order.id, cancel);
+    this.draw();
+    this.sending = this.sending.then(() => this.sendCancel(account, '/orders?all_sessions=true', cancel));
+  }
+
+  /**
+   * sendCancel repeats a cancel until the exchange answers, or the user logs out. Unlike an order,
+   * a cancel is still wanted after a long outage.
+   * @param {Account | null} account
+   * @param {string} target
+   * @param {Cancel} cancel
+   */
+  async sendCancel(account, target, cancel) {
+    while (cancel.pending && account && account === this.account) {
       try {
-        await account.request('DELETE', '/orders?all_sessions=true');
+        await account.request('DELETE', target);
+        cancel.pending = false;
       } catch (error) {
-        result = `${error instanceof Refusal ? 'Not cancelled' : 'Your orders may still be open'}: ${reasonOf(error)}`;
+        cancel.pending = !(error instanceof Refusal);
+        // After a repetition, the first try may have cancelled it. The list shows how it ended.
+        if (!cancel.pending && reasonOf(error) !== 'Order already done') cancel.refusal = reasonOf(error);
       }
-      if (account === this.account) write(id('cancel-result'), result);
-      this.read();
-    });
+    }
+    this.draw();
+    this.read();
   }
 
   // read reads the lists again. One reading runs at a time, so that no old answer follows a newer one.
@@ -194,13 +253,9 @@ export class Orders {
       };
       const results = await Promise.allSettled(Object.values(lists));
       const failed = results.find((r) => r.status === 'rejected');
-      if (current() && failed) {
-        this.complaint = `The ${Object.keys(lists)[results.indexOf(failed)]} cannot be read: ${reasonOf(failed.reason)}`;
-        write(id('answer'), this.complaint);
-        this.stale ||= results.some((r) => r.status === 'rejected' && !(r.reason instanceof Refusal));
-      } else if (id('answer').textContent === this.complaint) {
-        write(id('answer'), '');
-      }
+      const complains = failed && current() && !this.outage;
+      write(id('unread'), complains ? `The ${Object.keys(lists)[results.indexOf(failed)]} cannot be read: ${reasonOf(failed.reason)}` : '');
+      this.stale ||= results.some((r) => r.status === 'rejected' && !(r.reason instanceof Refusal));
       await new Promise((wait) => setTimeout(wait, readEvery));
     }
     this.reading = false;
@@ -229,6 +284,10 @@ export class Orders {
     if (!failure) this.told ??= this.wordsOf(this.listed); // older orders are no news
     this.draw();
     if (failure) throw failure;
+    for (const order of this.unlisted.filter((o) => o.status === 'unknown')) {
+      Object.assign(order, await lookUp(account, order));
+      this.draw();
+    }
   }
 
   draw() {
@@ -236,6 +295,7 @@ export class Orders {
     this.changed();
     drawList(id('order-rows'), 'tr', orders, keyOf, (row, o) => this.fill(row, o));
     id('no-orders').hidden = orders.length > 0;
+    write(id('cancel-result'), this.wordsOfCancelAll());
     if (!this.told) return;
     const words = this.wordsOf(orders);
     const news = [...words].find(([order, text]) => this.told?.get(order) !== text);
@@ -255,8 +315,11 @@ export class Orders {
     write(child(price, 'span'), o.price || 'market');
     write(child(price, 'small', 1), termsOf(o));
     write(filled, Number(o.filled_size) > 0 ? `${number(o.filled_size)} at ${average(o)}` : '–');
-    write(state, o.cancel_reason ? `${stateOf(o)}: ${o.cancel_reason}` : stateOf(o));
-    if (o.status !== 'open' && o.status !== 'active') {
+    const cancel = this.cancels.get(o.id);
+    write(child(state, 'span'), this.outcomeOf(o, ': '));
+    write(child(state, 'small', 1), this.wordsOfCancel(o));
+    child(state, 'small', 1).className = cancel?.refusal || this.outage ? 'failed' : '';
+    if (!isOpen(o)) {
       action.replaceChildren();
       return;
     }
@@ -264,6 +327,7 @@ export class Orders {
     button.type = 'button';
     button.dataset.order = o.id;
     button.ariaLabel = `Cancel ${this.what(o)}`;
+    button.disabled = cancel !== undefined && !cancel.refusal;
     button.onclick = () => this.cancel(o);
     write(button, 'Cancel');
   }
@@ -283,8 +347,42 @@ export class Orders {
     return new Map(
       orders.map((o) => {
         const filled = Number(o.filled_size) > 0 ? `, ${number(o.filled_size)} filled at ${average(o)}` : '';
-        return [keyOf(o), `${this.what(o)}: ${stateOf(o)}${filled}${o.cancel_reason ? `, ${o.cancel_reason}` : ''}`];
+        const cancel = this.wordsOfCancel(o);
+        return [keyOf(o), `${this.what(o)}: ${this.outcomeOf(o, ', ')}${filled}${cancel && `. ${cancel}`}`];
       }),
     );
+  }
+
+  /**
+   * outcomeOf joins an order's state and its reason. Some reasons begin with the state.
+   * @param {Order} o
+   * @param {string} separator
+   */
+  outcomeOf(o, separator) {
+    const [state, why] = o.status === 'sending' && this.outage ? ['no answer yet', this.outage] : [stateOf(o), o.cancel_reason];
+    return why?.startsWith(state) ? why : [state, why].filter(Boolean).join(separator);
+  }
+
+  /**
+   * wordsOfCancel says what has become of the cancel of an order, unless the order's state says it.
+   * @param {Order} o
+   */
+  wordsOfCancel(o) {
+    const cancel = this.cancels.get(o.id);
+    if (!cancel || stateOf(o) === 'cancelled') return '';
+    if (cancel.refusal) return `Not cancelled: ${cancel.refusal}`;
+    if (!isOpen(o)) return 'The cancel came too late';
+    return cancel.pending ? this.wordsOfWait() : 'The order has ended'; // The list says how, when it is read.
+  }
+
+  wordsOfCancelAll() {
+    const cancel = this.cancelOfAll;
+    if (!cancel) return '';
+    if (cancel.refusal) return `Not cancelled: ${cancel.refusal}`;
+    return cancel.pending ? this.wordsOfWait() : 'All your orders are cancelled, in every market, including those sent over FIX or OUCH.';
+  }
+
+  wordsOfWait() {
+    return this.outage ? `Not cancelled yet: ${this.outage}. This page keeps trying` : 'Cancelling…';
   }
 }

@@ -54,6 +54,7 @@ export function arrange() {
  */
 function numberIn(field, name) {
   if (field.disabled) return undefined;
+  if (/^\s*[-−]/.test(field.value)) throw new Error(`the ${name} must be above 0, without a minus sign.`);
   if (Number.isNaN(decimal(field.value))) throw new Error(`write the ${name} with digits and a point, like 0.5 or 1500.`);
   if (decimal(field.value) === 0) throw new Error(`the ${name} must be above 0.`);
   return field.value.trim();

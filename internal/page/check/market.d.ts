@@ -15,9 +15,18 @@ interface Survivors { before: number; open: number; ended: number; lost: number;
 interface Key { key: string; secret: string; passphrase: string }
 
 interface Progress {
+  id: number; problem?: string;
   role?: string; serving?: boolean; applied_index?: number; lag_entries?: number;
   equal_at?: number; differ?: number[];
 }
+
+/** Sight is what the page sees of the cluster. An answer is null if none came, undefined at first. */
+interface Sight {
+  answers: (Progress | null | undefined)[]; feedRuns: boolean; demo?: 'ended' | 'unreachable';
+}
+
+/** Outage says why no replica takes orders: for the badge, within a sentence, and for the banner. */
+interface Outage { badge: string; why: string; text: string }
 
 interface Product {
   id: string; symbol?: string; base_currency: string; quote_currency: string;
@@ -31,11 +40,14 @@ interface Terms {
   time_in_force: string; expire_time?: string;
 }
 
-/** Order has the exchange's status, or the page's own: sent, rejected or unknown. */
+/** Order has the exchange's status, or the page's: sending, rejected, unknown, not entered. */
 interface Order extends Terms {
   id?: string; client_oid?: string; product_id: string; created_at: string; status: string;
   filled_size: string; executed_value?: string; done_reason?: string; cancel_reason?: string;
 }
+
+/** Cancel is a user's cancel of one order. It is pending until the exchange answers. */
+interface Cancel { pending?: boolean; refusal?: string }
 
 interface Balance { id: string; currency: string; balance: string; hold: string; available: string }
 interface Rates { maker_fee_rate: string; taker_fee_rate: string }
