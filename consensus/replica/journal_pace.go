@@ -4,7 +4,7 @@ import (
 	"io"
 	"time"
 
-	"exchange/internal/optional"
+	"exchange/consensus/journal"
 )
 
 // All replicas do long work on their files, such as saving a snapshot, at about the same time.
@@ -47,7 +47,7 @@ type pacedState struct {
 	w      io.Writer
 }
 
-var _ optional.Pauser = (*pacedState)(nil)
+var _ journal.Pauser = (*pacedState)(nil)
 
 func (p *pacedState) pause() (goOn bool) { return p.urgent() || p.pacer.pause() }
 

@@ -209,8 +209,7 @@ type otherRecords struct {
 	client *http.Client
 	member Member
 	after  uint64
-	// If the field "one" is true, the request asks for a single record. Earlier versions of the
-	// program send several MiB anyway.
+	// If the field "one" is true, the request asks for a single record.
 	one  bool
 	rest []byte // the unread part of the last answer
 }
