@@ -68,6 +68,9 @@ type File struct {
 	revision fileRevision
 	// The flag watched is true if watch runs. It is set before the replica's main loop starts.
 	watched bool
+	// Delay is how many more calls of Unwatched return nil. With it, a simulated leader waits for
+	// the file as a real one waits for watch.
+	Delay int
 	// Followed is true once the changes from the file have been made since the replica
 	// started. A leader also sets the flag after a failed attempt, so that the market can open.
 	Followed atomic.Bool
@@ -211,6 +214,10 @@ func (f *File) bootstrap(file *reference.File, leader int) error {
 // simulation no goroutine watches the file, so the leader has to make the file's changes itself.
 func (f *File) Unwatched() *reference.File {
 	if f.watched {
+		return nil
+	}
+	if f.Delay > 0 {
+		f.Delay--
 		return nil
 	}
 	return f.file.Load()
