@@ -195,27 +195,3 @@ func (d *Directory) SetTimeZones(zones []*time.Location) { d.zones.Store(&zones)
 
 // TimeZones returns all time zones that the market has used. The last element is the current zone.
 func (d *Directory) TimeZones() []*time.Location { return *d.zones.Load() }
-
-// MissingSessions appends an AddSession command for each configured FIX session or OUCH account
-// that the market lacks. If the cluster version allows it, sessions whose flags differ from the
-// configuration get such a command too.
-func (c *Config) MissingSessions(m *book.Market, q []book.Command) []book.Command {
-	add := func(name, participant string, protocol book.Protocol, flags uint8) {
-		if number, known := m.SessionByName(name); known {
-			s := m.Session(number)
-			if s.Protocol != protocol || (s.Flags^flags)&book.SessionSettings == 0 ||
-				m.ClusterVersion() < book.SettingsVersion {
-				return
-			}
-		}
-		q = append(q, book.Command{Kind: book.AddSession, ClientID: book.MakeClientID(name), OrigID: book.MakeClientID(participant),
-			Protocol: protocol, Flags: flags})
-	}
-	for _, s := range c.FIXSessions {
-		add(s.Name(), s.Participant, book.FIX, s.Flags())
-	}
-	for _, a := range c.OUCHAccounts {
-		add(a.Username, a.Participant, book.OUCH, a.Flags())
-	}
-	return q
-}

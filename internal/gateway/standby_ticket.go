@@ -14,12 +14,6 @@ import (
 // and a wrong ticket tests no password. A ticket is no credential for a logon.
 const ticketFormat = "%d.%d.%x"
 
-// standbyVersion is a cluster version that no release without standby connections knows.
-const standbyVersion = 19
-
-// HasStandbys reports whether all replicas of the market's cluster know standby connections.
-func HasStandbys(m *book.Market) bool { return m.ClusterVersion() >= standbyVersion }
-
 // ticket returns the ticket for a logon at a replica. The signature covers all that the logon had
 // to present, so that no session moves to a replica that would refuse it.
 func (g *gateway) ticket(entry *logonEntry, replica int, proof book.ClientID) string {

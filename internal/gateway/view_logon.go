@@ -3,7 +3,7 @@ package gateway
 import "exchange/book"
 
 // logonWait is what a gateway tells the leader about the client of a Logon command. The market does
-// not read these values. A gateway of an earlier release leaves them 0.
+// not read these values.
 type logonWait struct {
 	// The field waited is a lower bound for the time from the logon's arrival at the host until the
 	// gateway submitted the command, in ns.

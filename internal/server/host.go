@@ -26,9 +26,6 @@ type host struct {
 	check func() bool
 	// limits are the limits of the state machine, such as the sizes of its tables.
 	limits book.Limits
-	// If the flag newest is true, a leader raises the cluster version to the newest one before it
-	// takes orders.
-	newest bool
 	// secret is the seed for the random end times of call phases. It is never 0.
 	secret uint64
 	// The field ids configures the disk store of older client order ids. Only simulations and tests

@@ -56,9 +56,6 @@ type VirtualConfig struct {
 	Stored *replica.Membership
 	// Limits are the limits of the state machine, such as the sizes of its tables.
 	Limits book.Limits
-	// If Newest is true, a leader raises the cluster version to the newest one at once. Otherwise
-	// the oldest version stays in effect.
-	Newest bool
 	// EntriesPerTurn limits how many entries are applied in one call of Virtual.Turn, to simulate a
 	// slow state machine. With 0, the limit is that of a real replica.
 	EntriesPerTurn int
@@ -94,7 +91,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	cfg.Gateway.MaxPerAddress, cfg.Gateway.NewPerAddress = 0, 0 // simulated clients have no addresses
 	r := &Replica{cfg: &cfg, log: logOf(&cfg, c.Log), hashes: peers.NewHashes(virtualHashes)}
 	r.host = host{
-		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, newest: c.Newest, applied: c.Applied, check: c.Check,
+		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, applied: c.Applied, check: c.Check,
 		secret: c.Incarnation<<8 | uint64(cfg.ID),
 		pause:  func(time.Duration) { panic("server: invariant violated: a gateway blocks on a full queue") },
 		ids:    oldids.Options{Peers: slices.Values([]oldids.Peer{c.IDFile}), Go: func(work func()) { work() }},

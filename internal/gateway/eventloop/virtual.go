@@ -49,14 +49,9 @@ func (v *Virtual) Receive(b []byte) {
 }
 
 // Hangup notifies the adapter that the connection was lost.
-func (v *Virtual) Hangup() { v.hangup(io.ErrUnexpectedEOF) }
-
-// EndOfInput notifies the adapter that the client has closed the connection with nothing unread.
-func (v *Virtual) EndOfInput() { v.hangup(io.EOF) }
-
-func (v *Virtual) hangup(why error) {
+func (v *Virtual) Hangup() {
 	if !v.ended {
-		v.c.adapter.Hangup(why)
+		v.c.adapter.Hangup(io.ErrUnexpectedEOF)
 		v.received()
 	}
 }
