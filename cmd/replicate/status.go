@@ -89,6 +89,11 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 			if hung := r.Replica.DiskHung.Round(time.Second); hung > 0 {
 				reasons = append(reasons, fmt.Sprintf("its disk has hung for %v", hung))
 			}
+			if damage := r.Replica.JournalDamage; damage != "" {
+				reasons = append(reasons, "its journal is missing or damaged, so its disk does not count: "+damage)
+			} else if damage := r.Replica.JournalRepaired; damage != "" {
+				reasons = append(reasons, "its journal was damaged within the last hour, and is repaired: "+damage)
+			}
 			reasons = append(reasons, r.Replica.Foreign...)
 			if all := r.Application.FileDifferences; len(all) > 0 {
 				reasons = append(reasons, "its file differs from the members in effect, which override it: "+strings.Join(all, "; "))

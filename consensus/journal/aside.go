@@ -55,7 +55,7 @@ type Aside struct {
 // SetAside keeps a copy of the journal before Truncate or Begin drops the entries after a position.
 // If the function orders is not nil, SetAside uses it to count the orders in each dropped payload.
 // Nothing may be appended meanwhile. The second result is false if an earlier call has already set
-// the same entries aside.
+// the same entries aside, or if all files are missing.
 func (j *Journal) SetAside(
 	after consensus.Position, why string, orders func(payload []byte) int,
 ) (a Aside, made bool, err error) {
@@ -77,6 +77,9 @@ func (j *Journal) SetAside(
 		names = append(names, s.name)
 		a.Snapshots++
 	}
+	if err == nil && len(names) == 0 {
+		return a, false, nil
+	}
 	if err == nil && orders != nil {
 		err = j.salvage(after.Index, func(r Record) bool {
 			a.Orders += uint64(orders(r.Payload))
@@ -93,7 +96,7 @@ func (j *Journal) SetAside(
 }
 
 // seal closes the newest segment and begins another one. It returns the file names of all closed
-// segments, which are never written again.
+// segments, which are never written again. It omits the files that are missing.
 func (j *Journal) seal() (names []string, err error) {
 	j.writing.Lock()
 	defer j.writing.Unlock()
@@ -105,7 +108,9 @@ func (j *Journal) seal() (names []string, err error) {
 		return nil, err
 	}
 	for s := j.oldest; s != j.newest; s = s.next.Load() {
-		names = append(names, s.name)
+		if _, err := sizeOf(j.disk, s.name); !errors.Is(err, fs.ErrNotExist) {
+			names = append(names, s.name)
+		}
 	}
 	return names, nil
 }

@@ -23,6 +23,7 @@
 //   - A record that was being written when the power failed is cut off. All other missing or
 //     changed data is reported as Damage, with its records, file and offset. Repair replaces it
 //     with the records of another replica.
+//   - Check notices a file that was deleted, truncated or replaced while the journal is open.
 //   - SetAside keeps a copy of the data that Truncate and Begin are about to drop.
 //
 // # Files on disk

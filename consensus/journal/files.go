@@ -20,11 +20,13 @@ type files struct {
 
 	removing sync.Mutex // held while segments are dropped or replaced, but not to append records
 
-	mu       sync.Mutex // guards the next four fields
+	mu       sync.Mutex // guards the next five fields
 	oldest   *segment
 	newest   *segment
 	position consensus.Position // position after the last stored record
 	cuts     uint64             // rises when the log is truncated or begun anew, so that a Reader notices
+	// snapshotSizes has the size of each snapshot that an open journal must have, by its base name.
+	snapshotSizes map[string]int64
 
 	// The following fields are used only to read a journal without opening it, as a View does.
 	newestExtent *extent  // how much of the newest segment is valid
@@ -167,22 +169,25 @@ func (f *files) has(s *segment) bool {
 
 // extent returns how much of a segment is valid.
 func (f *files) extent(s *segment) extent {
+	f.mu.Lock() // the writer must not begin the next segment meanwhile
+	defer f.mu.Unlock()
 	if next := s.next.Load(); next != nil {
 		return extent{until: next.start.Index, moreMayFollow: next.cut}
 	}
 	if f.newestExtent != nil {
 		return *f.newestExtent
 	}
-	return extent{until: f.Last().Index, moreMayFollow: true}
+	return extent{until: f.position.Index, moreMayFollow: true, bytes: s.imprint.to}
 }
 
 // check reads a whole segment, and returns its damage.
-func (f *files) check(s *segment, disk Disk) ([]*Damage, error) {
+func (f *files) check(s *segment, disk Disk) (all []*Damage, err error) {
+	defer func() { s.suspect.Store(len(all) > 0 || isFileFault(err)) }()
 	found, err := s.scan(disk, f.extent(s))
 	if err != nil {
 		return nil, err
 	}
-	all := damages(s, found.gaps)
+	all = damages(s, found.gaps)
 	if d := s.checkHeader(disk); d != nil {
 		all = append(all, d)
 	}
@@ -215,7 +220,7 @@ func (f *files) VerifySegment(file string) ([]*Damage, error) {
 			continue
 		}
 		found, err := f.check(s, f.pausing())
-		if errors.Is(err, fs.ErrNotExist) && !f.has(s) {
+		if !f.has(s) {
 			break
 		}
 		if err != nil {
@@ -276,13 +281,7 @@ func (f *files) Segments() (all []SegmentInfo, err error) {
 		if next := s.next.Load(); next != nil {
 			about.Last = next.start.Index
 		}
-		file, err := f.disk.Open(s.name)
-		if err != nil {
-			return all, err
-		}
-		about.Bytes, err = file.Size()
-		file.Close()
-		if err != nil {
+		if about.Bytes, err = sizeOf(f.disk, s.name); err != nil {
 			return all, err
 		}
 		all = append(all, about)

@@ -3,6 +3,7 @@ package journal
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 )
 
 // A repair never changes a segment in place. It writes a new file with the intact records of the
@@ -46,14 +47,7 @@ func repair(dir string, disk Disk, d *Damage, from Source) error {
 func (j *Journal) Repair(d *Damage, from Source) error {
 	j.repairing.Lock()
 	defer j.repairing.Unlock()
-	j.writing.Lock()
-	if d.File == j.newest.name { // move the writer to a new segment, because this file will be replaced
-		if err := j.roll(0); err != nil {
-			j.fail(err)
-		}
-	}
-	j.writing.Unlock()
-	if err := j.Err(); err != nil {
+	if err := j.moveWriterFrom(d.File); err != nil { // the repair replaces that file
 		return err
 	}
 	return j.repair(d, from)
@@ -70,6 +64,9 @@ func (f *files) repair(d *Damage, from Source) error {
 			continue
 		}
 		all, err := f.check(s, f.disk)
+		if errors.Is(err, fs.ErrNotExist) && d.Err == errMissing {
+			return f.splice(s, d.gap, from)
+		}
 		if err != nil {
 			return fmt.Errorf("repair the journal: %w", err)
 		}
@@ -96,7 +93,9 @@ func (f *files) splice(s *segment, g gap, from Source) error {
 	err = errors.Join(err, fresh.Close())
 	f.removing.Lock()
 	defer f.removing.Unlock()
-	if err == nil && g.err != errMissing && !f.has(s) { // the segment has been dropped meanwhile
+	// In an open journal, the segment may have been dropped meanwhile. In a closed one, the list of
+	// segments ends before a missing segment.
+	if err == nil && s.next.Load() != nil && !f.has(s) {
 		return f.disk.Remove(s.name + newSuffix)
 	}
 	if err == nil {

@@ -185,6 +185,9 @@ type segment struct {
 	name string
 	next atomic.Pointer[segment] // nil for the newest segment
 
+	imprint imprint     // guarded by files.mu
+	suspect atomic.Bool // set if the last read of the whole file has failed, or has found damage
+
 	file    sync.Mutex // locked while the file is being opened for reading, or replaced
 	offsets *offsets   // known offsets of records in the current file; nil until it is opened
 }

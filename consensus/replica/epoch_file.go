@@ -45,6 +45,10 @@ type epochFile struct {
 	// Members is the newest list of members that the replica knows. If it is nil, the members are
 	// those of the configuration.
 	Members *Membership `json:"members,omitempty"`
+	// Repaired describes the last repair of the journal while the replica ran, or is nil.
+	Repaired *pastRepair `json:"repaired,omitempty"`
+
+	sum uint32 // the checksum with which the file was last read or written; 0 if there is no file
 }
 
 func epochPath(dir string) string { return filepath.Join(dir, "epoch") }
@@ -67,6 +71,7 @@ func readSealed(disk journal.Disk, path string) (f epochFile, err error) {
 	if string(bytes.TrimSpace(sum)) != fmt.Sprintf("%08x", crc32.Checksum(line, castagnoli)) {
 		return f, fmt.Errorf("%s is damaged: move the directory away, and this replica takes the state of the others", path)
 	}
+	f.sum = crc32.Checksum(line, castagnoli)
 	if err = json.Unmarshal(line, &f); err == nil && (f.Format < epochFormat || f.Format > takeOverEpochFormat) {
 		err = fmt.Errorf("it has format %d, this build reads formats up to %d", f.Format, takeOverEpochFormat)
 	}
@@ -92,7 +97,8 @@ func (f *epochFile) writeTo(disk journal.Disk, path string) error {
 	if err != nil {
 		return err
 	}
-	return journal.WriteFile(disk, path, fmt.Appendf(nil, "%s\n%08x\n", line, crc32.Checksum(line, castagnoli)))
+	f.sum = crc32.Checksum(line, castagnoli)
+	return journal.WriteFile(disk, path, fmt.Appendf(nil, "%s\n%08x\n", line, f.sum))
 }
 
 // leaveJournal marks an unused journal as out of date, so that a later start with that journal does

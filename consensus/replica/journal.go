@@ -31,7 +31,7 @@ type storage struct {
 	r       *Replica
 	dir     string
 	options journal.Options
-	unlock  func() error
+	home    *lockedDisk   // the same as s.options.Disk
 	version func() uint32 // returns the application's cluster version
 
 	// view gives read-only access to the journal until the journal is opened. It is nil if the
@@ -62,12 +62,16 @@ type storage struct {
 	// because the state came from another replica. The journal then takes no entries, until it
 	// restarts at the next snapshot (snapshot_begin.go).
 	gap    atomic.Bool
-	due    atomic.Bool // set if a snapshot is needed at once
+	due    atomic.Bool // set until a snapshot is saved that is needed at once
+	spoilt atomic.Bool // set until a journal with damage that no member can repair has restarted
 	saving atomic.Bool // set while a snapshot may be in progress
 	// s.uncopied is set from the arrival of another replica's state until that state is copied for
 	// a snapshot. The replica does not begin to forward clients' commands meanwhile, because the
 	// clients would have to wait during the copy.
 	uncopied atomic.Bool
+	// s.damage is the text of Status.JournalDamage, or nil. s.repaired describes the last repair.
+	damage   atomic.Pointer[string]
+	repaired atomic.Pointer[pastRepair]
 	// rebuilding is set while a second state is being built from the journal (state_rebuild.go).
 	// rebuildFailed is set if that has failed since the last snapshot.
 	rebuilding, rebuildFailed atomic.Bool
@@ -125,12 +129,12 @@ func (r *Replica) lockStorage() error {
 		s.options = r.cfg.simulated.journal
 	}
 	verifying := &pacer{rest: s.rest, ratio: verifyRest}
-	s.options.Disk = lockedDisk{r.cfg.Disk(), s.dir}
+	s.home = &lockedDisk{Disk: r.cfg.Disk(), r: r, dir: s.dir}
+	s.options.Disk = s.home
 	s.options.Every = r.cfg.syncEvery()
 	s.options.Notify = r.Wake
 	s.options.Pause = func() { verifying.pause() }
-	var err error
-	s.unlock, err = r.cfg.Disk().Lock(s.dir)
+	err := s.home.lock()
 	if err != nil {
 		return s.wrapError(err)
 	}
@@ -149,24 +153,6 @@ func (s *storage) wrapError(err error) error {
 	}
 	return fmt.Errorf("journal %s: %w", s.dir, withAdvice(err))
 }
-
-// lockedDisk wraps a disk on which storage has already locked the journal's directory. A second
-// Lock of that directory does nothing.
-type lockedDisk struct {
-	journal.Disk
-	dir string
-}
-
-var _ journal.Linker = lockedDisk{}
-
-func (d lockedDisk) Lock(dir string) (func() error, error) {
-	if dir == d.dir {
-		return func() error { return nil }, nil
-	}
-	return d.Disk.Lock(dir)
-}
-
-func (d lockedDisk) Link(from, to string) error { return journal.Link(d.Disk, from, to) }
 
 // checkOwner checks that the directory belongs to this replica and fits its configuration. In a new
 // directory, it records this replica as the owner.
@@ -190,6 +176,7 @@ func (s *storage) checkOwner() (err error) {
 		}
 	}
 	f.NonVoter = !s.r.votes()
+	s.repaired.Store(f.Repaired)
 	s.inspect()
 	if s.unread != nil && repairable(s.unread) == nil {
 		return s.unread
@@ -334,6 +321,7 @@ func (s *storage) serve() {
 		s.background.Go(func() { s.send(id) })
 	}
 	s.background.Go(s.verify)
+	s.background.Go(s.watch)
 	s.background.Go(s.tick)
 	s.background.Go(s.snapshots)
 }
@@ -363,10 +351,10 @@ func (s *storage) appendRecord(r journal.Record) bool {
 
 // Stored returns the index up to which this replica could restore the cluster's state from its
 // disk. It returns 0 if the journal does not belong to the running epoch, or if a replay would not
-// give the application's state. Such a journal may have entries that the cluster has given up. The
-// loop calls it.
+// give the application's state. Such a journal may have entries that the cluster has given up. It
+// also returns 0 while the journal is damaged. The loop calls it.
 func (s *storage) Stored() uint64 {
-	if !s.counts.Load() || !s.r.haveState || s.gap.Load() {
+	if !s.counts.Load() || !s.r.haveState || s.gap.Load() || s.damage.Load() != nil {
 		return 0
 	}
 	return s.journal.Stored()
@@ -375,8 +363,11 @@ func (s *storage) Stored() uint64 {
 // Answerable reports whether answers may be sent before their entries are synced. That is safe only
 // if a restarted replica would either find those entries in this journal, or know that they are
 // missing. It would find them while the journal belongs to the running epoch (s.counts). It would
-// know of their lack while the journal is recorded as lacking entries (s.gap).
-func (s *storage) Answerable() bool { return s.counts.Load() || s.gap.Load() }
+// know of their lack while the journal is recorded as lacking entries (s.gap). Neither is
+// certain while the journal is damaged.
+func (s *storage) Answerable() bool {
+	return (s.counts.Load() || s.gap.Load()) && s.damage.Load() == nil
+}
 
 // Synced returns the index of the last synced entry, and whether later entries wait for a sync.
 func (s *storage) Synced() (index uint64, waits bool) {
@@ -407,7 +398,7 @@ func (s *storage) close() (err error) {
 			s.mu.Unlock()
 			err = errors.Join(s.noteEnd(), s.journal.Close())
 		}
-		err = errors.Join(err, s.unlock())
+		err = errors.Join(err, s.home.release())
 	})
 	return err
 }

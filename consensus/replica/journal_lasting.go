@@ -13,14 +13,14 @@ import (
 //
 // Lasting returns 0 if the replica is not running, has no open journal, or has not loaded the
 // replicated state. It also returns 0 while a replay of the journal would not give the current
-// state, as after a state transfer. Any goroutine may call it.
+// state, as after a state transfer or damage. Any goroutine may call it.
 func (r *Replica) Lasting() uint64 {
 	s := r.storage
 	if s == nil || !s.opened.Load() || !r.running.Load() {
 		return 0
 	}
 	status := r.Status()
-	if !status.State || s.gap.Load() {
+	if !status.State || s.gap.Load() || status.JournalDamage != "" {
 		return 0
 	}
 	return min(status.Released, status.Durable, s.journal.Stored())

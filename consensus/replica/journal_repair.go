@@ -20,22 +20,24 @@ import (
 //   - Before the journal is opened, it repairs the journal's end and the part that it replays.
 //     Meanwhile it serves its own intact records to others, so replicas that all have damage can
 //     repair each other.
-//   - While it runs, it repairs all other parts. It reads all segments and snapshots shortly after
-//     each start, and then once a day.
+//   - While it runs, it repairs all other parts (journal_watch.go). To find their damage, it reads
+//     all segments and snapshots again and again.
 //
 // The checksums of the neighbouring records prove that the copies are the right records.
 
 const (
 	// repairTimeout is how long a replica keeps asking other members for journal records or a
 	// snapshot that it needs. A repair before the journal is open continues beyond that time while
-	// any member does not answer. The background verification asks each member only once.
+	// any member does not answer.
 	repairTimeout = 30 * time.Second
 	// repairsAtOnce is how many damaged places are repaired in a row before the replica gives up.
 	repairsAtOnce = 1000
 
-	verifyFirst = 10 * time.Second // the time from the start to the first verification
-	verifyEvery = 24 * time.Hour
-	verifyAgain = time.Minute // the time until the next verification after a segment's check or repair failed
+	// verifyPause is the time before the first verification, and the shortest time between two.
+	verifyPause = 10 * time.Second
+	// verifyRate bounds the bytes that the verifications read in a second, on average. So they are
+	// less frequent for a large journal.
+	verifyRate = 1 << 20
 	// verifyRest is how many times longer the background verification pauses than it reads.
 	verifyRest = 20
 )
@@ -153,35 +155,34 @@ func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(j
 	}
 }
 
-// damaged calls Config.Damaged, unless the error is nil.
+// damaged calls Config.Damaged. If the damage is repaired, Status.JournalRepaired reports it.
 func (s *storage) damaged(why error, from int) {
-	if s.r.cfg.Damaged != nil && why != nil {
+	if from != 0 {
+		s.repaired.Store(&pastRepair{damageText(why), time.Now().UTC()})
+	}
+	if s.r.cfg.Damaged != nil {
 		s.r.cfg.Damaged(why, from)
 	}
 }
 
 // verify regularly reads all segments and snapshots, with pauses, until the replica stops. It
-// repairs damaged segments, and drops damaged snapshots.
+// ignores the results, because the journal remembers them for its next Check.
 func (s *storage) verify() {
-	for next := verifyFirst; s.rest(next); {
-		next = verifyEvery
-		segments, err := s.journal.Segments()
-		s.damaged(err, 0)
+	for read := int64(0); s.rest(verifyPause + time.Duration(read/verifyRate)*time.Second); {
+		read = 0
+		segments, _ := s.journal.Segments()
 		for _, about := range segments {
-			if err := s.verifySegment(about.File); err != nil {
-				s.damaged(err, 0)
-				next = verifyAgain
-			}
+			_, _ = s.journal.VerifySegment(about.File)
+			read += about.Bytes
 			if !s.rest(paceSlice) {
 				return
 			}
 		}
-		dropped, err := s.journal.DropDamagedSnapshots()
-		for _, why := range dropped {
-			s.damaged(why, 0)
-			s.due.Store(true)
+		for _, snapshot := range s.journal.Snapshots() {
+			read += snapshot.Bytes
 		}
-		s.damaged(err, 0)
+		_, err := s.journal.DropDamagedSnapshots()
+		s.failed(err)
 	}
 }
 
@@ -193,14 +194,6 @@ func (s *storage) rest(d time.Duration) bool {
 	case <-time.After(d):
 		return true
 	}
-}
-
-func (s *storage) verifySegment(file string) error {
-	found, err := s.journal.VerifySegment(file)
-	for _, d := range found {
-		err = errors.Join(err, s.mend(d, 0))
-	}
-	return err
 }
 
 // otherRecords reads the records of another member's journal over HTTP.

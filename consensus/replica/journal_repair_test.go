@@ -46,14 +46,16 @@ func TestDamageIsRepaired(t *testing.T) {
 			t.Logf("replica %d: %v; repaired from replica %d", cfg.ID, why, replica)
 			mu.Lock()
 			defer mu.Unlock()
-			from = append(from, replica)
+			if replica != 0 {
+				from = append(from, replica)
+			}
 		}
 	})
 	expect := func(times int) {
 		t.Helper()
 		mu.Lock()
 		defer mu.Unlock()
-		if len(from) != times || from[times-1] == 0 || from[times-1] == 2 {
+		if len(from) != times || from[times-1] == 2 {
 			t.Errorf("repaired from %v, want %d times from another replica", from, times)
 		}
 	}
@@ -72,9 +74,14 @@ func TestDamageIsRepaired(t *testing.T) {
 	c.equal()
 	expect(2)
 	file := flip(t, c.journal(2), 0)
-	if err := c.services[2].Replica().storage.verifySegment(file); err != nil {
-		t.Error(err)
+	if found, err := c.services[2].Replica().storage.journal.VerifySegment(file); err != nil || len(found) != 1 {
+		t.Errorf("found %v, error %v", found, err)
 	}
+	c.wait("the repair", func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return len(from) > 2
+	})
 	expect(3)
 	c.stop(2)
 	own, err := journal.Inspect(c.journal(2), journal.Options{})

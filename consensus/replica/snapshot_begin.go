@@ -11,7 +11,8 @@ import (
 )
 
 // A replica that has received the whole state of another replica has a gap: its journal does not
-// lead to that state. The replica closes the gap in these steps:
+// lead to that state. So has a replica whose journal has damage that no other replica can repair.
+// The replica closes the gap in these steps:
 //
 //  1. It saves a snapshot of its state. Meanwhile the old journal stays on disk, and the entries
 //     after the snapshot are kept in memory.
@@ -26,7 +27,15 @@ func (s *storage) markGap() {
 	s.gap.Store(true)
 }
 
-// beginAnew makes the journal usable again after the replica has received another replica's state.
+// abandonJournal makes the loop stop appending entries to a damaged journal, so that beginAnew can
+// replace it. It must not run while a snapshot is in progress, because that snapshot might include
+// entries that the journal lacks.
+func (s *storage) abandonJournal() {
+	s.r.Do(func() { s.gap.Store(true) })
+	s.with((*epoch.Member).Lacks)
+}
+
+// beginAnew closes a gap between the journal and the application's state.
 // It saves a snapshot of the current state, restarts the journal at that snapshot, and appends the
 // entries that were applied meanwhile. It returns the snapshot's position.
 func (s *storage) beginAnew() (consensus.Position, error) {

@@ -32,17 +32,29 @@ func printRefusedOrders(out *report, s Survey) {
 	}
 }
 
-// printHungDisks names the replicas whose journal stores nothing.
+// printHungDisks names the replicas whose disk has failed, or whose journal was repaired lately.
 func printHungDisks(out *report, s Survey) {
 	for id, st := range s.Answers() {
-		if st.DiskHung == 0 {
-			continue
+		switch problem, repaired := DiskTexts(st); {
+		case problem != "" && st.NonVoter:
+			out.alarm(fmt.Sprintf("replica %d: %s. Check the disk", id, problem))
+		case problem != "":
+			out.alarm(fmt.Sprintf("replica %d: %s. Check the disk, and stop no other voter meanwhile", id, problem))
+		case repaired != "":
+			out.warn(fmt.Sprintf("replica %d: %s. Check the disk, and what else changes its files", id, repaired))
 		}
-		problem := replicaapi.HungDiskText(st.DiskHung)
-		text := fmt.Sprintf("replica %d: %s. Check the disk", id, problem)
-		if !st.NonVoter {
-			text += ", and stop no other voter meanwhile"
-		}
-		out.alarm(text)
 	}
+}
+
+// DiskTexts tells an operator why a replica's disk counts as failed, and which damage to its
+// journal it has repaired lately. Each text is "" if there is nothing to tell.
+func DiskTexts(s *replicaapi.Status) (problem, repaired string) {
+	problem = s.DiskFailure()
+	if s.JournalDamage != "" {
+		problem += " (" + s.JournalDamage + ")"
+	}
+	if s.JournalRepaired != "" {
+		repaired = "its journal was damaged within the last hour, and is repaired (" + s.JournalRepaired + ")"
+	}
+	return problem, repaired
 }

@@ -1,0 +1,98 @@
+package journal
+
+import (
+	"errors"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"exchange/consensus"
+)
+
+// appendSynced appends records of 1,000 bytes, and waits until they are stored.
+func appendSynced(t *testing.T, j *Journal, count int) consensus.Position {
+	t.Helper()
+	at, payload := j.Last(), make([]byte, 1000)
+	for range count {
+		at = consensus.Position{Index: at.Index + 1, Offset: at.Offset + 1024, Chain: crc32.Update(at.Chain, castagnoli, payload)}
+		if !j.Append(Record{After: at, Payload: payload}) {
+			t.Fatal("no room:", j.Err())
+		}
+	}
+	for j.Work() {
+	}
+	if err := j.Err(); err != nil {
+		t.Fatal(err)
+	}
+	return at
+}
+
+func openSmall(t *testing.T) *Journal {
+	t.Helper()
+	j, err := Open(t.TempDir(), Options{SegmentBytes: 32 << 10, RingBytes: 1 << 20, Manual: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { j.Close() })
+	return j
+}
+
+// Check runs beside everything that the journal itself does to its files, and finds nothing.
+func TestCheckIgnoresTheJournalsOwnChanges(t *testing.T) {
+	j := openSmall(t)
+	var checking sync.WaitGroup
+	done := make(chan struct{})
+	defer checking.Wait()
+	defer close(done)
+	checking.Go(func() {
+		for {
+			select {
+			case <-done:
+				return
+			default:
+			}
+			_, _ = j.Verify()
+			if err := j.Check(); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	for round := range 30 {
+		at := appendSynced(t, j, 30)
+		err := errors.Join(j.SaveSnapshot(at, 1, 1, strings.NewReader("first")),
+			j.SaveSnapshot(at, 1, 1, strings.NewReader("a longer state")), j.Prune(2, at.Index))
+		appendSynced(t, j, 5)
+		if round%3 != 0 {
+			_, _, failed := j.SetAside(at, "a test", nil)
+			err = errors.Join(err, failed, []func(consensus.Position) error{j.Truncate, j.Begin}[round%3-1](at))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// The writer continues in the next segment although the files that it has prepared are deleted, and
+// Check names the records that are missing.
+func TestCheckFindsDeletedSegments(t *testing.T) {
+	j := openSmall(t)
+	appendSynced(t, j, 20)
+	names, _ := filepath.Glob(filepath.Join(j.dir, "*"))
+	if len(names) != 2 {
+		t.Fatalf("the files are %v, want a segment and the prepared file", names)
+	}
+	if err := errors.Join(os.Remove(names[0]), os.Remove(names[1])); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		var d *Damage
+		if err := j.Check(); !errors.As(err, &d) || d.First != 1 || d.Last != 20 || d.Err != errMissing {
+			t.Fatalf("Check returned %v, want records 1 to 20 missing", err)
+		}
+		appendSynced(t, j, 5)
+	}
+}
