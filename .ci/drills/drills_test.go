@@ -43,6 +43,7 @@ var runs = map[string][]run{
 		{"--runs 1 --rate 500 --durability memory", func(r *drill.Report) bool { return r.Acknowledged >= 50 && countsLoss(r) }},
 	},
 	"corrupt-journal":   {{"--runs 1 --rate 500", func(r *drill.Report) bool { return r.Acknowledged >= 50 && !countsLoss(r) }}},
+	"journal-loss":      {{"--runs 3 --rate 500", func(r *drill.Report) bool { return r.Runs == 3 && r.Acknowledged >= 50 }}},
 	"operator-mistakes": {{"--runs 7 --rate 500", func(r *drill.Report) bool { return len(r.Mistakes) == 7 }}},
 	"reference-data":    {{"--runs 3 --rate 300 --receivers", func(r *drill.Report) bool { return r.Runs == 3 }}},
 	"auction-kill":      {{"--runs 4 --rate 100", func(r *drill.Report) bool { return r.Auctions >= 4 }}},

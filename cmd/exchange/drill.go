@@ -132,7 +132,7 @@ func suiteCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "suite quick|full", Short: "All scenarios, one after the other, with one report", Args: cobra.ExactArgs(1), ValidArgs: []string{"quick", "full"},
 		Long: `Runs each scenario of drill list, with its own cluster and its own default of --durability. quick runs each twice, in a
-few minutes; full runs each 20 times, in about half an hour. Without --runs, operator-mistakes makes each of its mistakes.
+few minutes; full runs each 20 times, in about half an hour. Without --runs, a scenario with several faults has each once.
 ` + whatIsChecked + `
 The worst scenario sets the exit status.` +
 			objectivesText(),

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -69,6 +68,11 @@ var diskScenarios = []Scenario{
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) {
 			return s.withFollower(leader, s.damageSnapshot)
 		},
+	},
+	{
+		Name: "journal-loss", Short: "journals of running replicas are damaged or deleted, also all at once; after the repair, all lose their power",
+		disks: true, onlyDisk: true, steady: true, inTurn: true, variants: len(journalLosses),
+		strike: (*scene).loseJournals,
 	},
 }
 
@@ -245,9 +249,9 @@ func (s *scene) unexpected(format string, args ...any) {
 
 // changeBit changes a bit near the middle of the newest file of a kind that a replica has on disk.
 func (s *scene) changeBit(id int, kind string) (undo func() error, err error) {
-	files, err := filepath.Glob(filepath.Join(s.own.Journal(id), "*"+kind))
-	if err != nil || len(files) == 0 {
-		return nil, fmt.Errorf("replica %d has no file *%s: %w", id, kind, err)
+	files, err := s.journalFiles(id, kind)
+	if err != nil {
+		return nil, err
 	}
 	name := slices.Max(files)
 	b, err := os.ReadFile(name)

@@ -7,6 +7,7 @@
 //	stale_role.go      a leader that was replaced long ago, or whose clock is wrong
 //	followers.go       what happens to followers, and to a majority
 //	disks.go           what happens to all replicas, or to what one has on disk
+//	journal_loss.go    journals that are deleted or damaged while their replicas run
 //	loss.go            a power cut that may cost orders: how many, and from how long before
 //	partitions.go      packets lost between replicas; network_*.go gives each a network of its own
 //	mistakes*.go       what an operator does wrong; operator.go has the steps
