@@ -40,7 +40,7 @@ func (s *scene) wayIn(i, clients int, port, ring func(cluster.Replica) string) [
 	return append(s.addressesFor(i, ring), s.addressesFor(i, port)[1:]...)
 }
 
-func (s *scene) allServe() bool { return s.report.Serve == ServeAll && !s.leaderOnly }
+func (s *scene) allServe() bool { return s.report.Serve == ServeAll }
 
 // replicaAt returns the id of the replica that had a FIX or OUCH address last; 0: there was none.
 func (s *scene) replicaAt(address string) int {

@@ -19,9 +19,6 @@ type ouchLoad struct {
 	*load
 	*client.OUCHClient
 	login client.Options // credentials and addresses
-	// cancelsOnly: it sends no Replace and no Modify. Version 0.1.0 answers those with other
-	// quantities than the specification has, so they would change when the stream is read again.
-	cancelsOnly bool
 
 	// The session's lock guards the rest.
 	content  series[uint64]           // hashes of the stream's messages, by number from 1
@@ -37,7 +34,7 @@ func newOUCHLoad(a cluster.Account, addresses, symbols []string, o Options, i in
 	l := &ouchLoad{
 		load:     newLoad(a.Username, addresses, symbols, o.Window, o.Rate, rand.New(rand.NewPCG(o.Seed+uint64(i), 5))),
 		login:    client.Options{Credentials: client.Credentials{Username: a.Username, Password: a.Password}, Addresses: addresses},
-		executed: map[uint64]bool{}, orders: map[book.ClientID]placed{}, cancelsOnly: o.Cluster.Older != "",
+		executed: map[uint64]bool{}, orders: map[book.ClientID]placed{},
 	}
 	l.content.add(0)
 	l.login.Silence = o.silence
@@ -126,7 +123,6 @@ func (l *ouchLoad) change(now int64, kind int) bool {
 	switch {
 	case open == nil || kind >= 6 && count <= loadOpenMax:
 		return false
-	case l.cancelsOnly:
 	case kind < 2:
 		q = client.OUCHOrder(ouch.ReplaceOrder, l.name, open.Quantity+uint32(l.rng.IntN(10)), uint64(l.price()))
 		q.OrigUserRefNum = open.UserRefNum

@@ -191,7 +191,6 @@ type scene struct {
 	commandTook  map[string]time.Duration // the last command admin member of each kind without a kill
 	replicasAt   map[string]int           // by the addresses for orders; see replicaAt
 	clockOffsets map[int]int64            // see cluster.Attached.ClockOffsets; nil: all replicas are on this host
-	leaderOnly   bool                     // for now only the leader serves, whatever the report says
 }
 
 // Run loads a cluster of its own over FIX and takes the lead from its leader again and again.
