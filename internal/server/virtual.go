@@ -59,6 +59,8 @@ type VirtualConfig struct {
 	// EntriesPerTurn limits how many entries are applied in one call of Virtual.Turn, to simulate a
 	// slow state machine. With 0, the limit is that of a real replica.
 	EntriesPerTurn int
+	// FileTurns is how many turns a leader waits for the first comparison with its file.
+	FileTurns int
 	// Monotonic returns a time that never decreases, in ns. Wall returns the time of day in ns
 	// since the Unix epoch, and may jump.
 	Monotonic, Wall func() int64
@@ -103,6 +105,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	}
 	r.chores.status = math.MaxInt64 / 2 // no status is needed, so never publish one
 	r.assemble()
+	r.file.Delay = c.FileTurns
 	r.ids.free.Store(math.MaxInt64)
 	r.outbox.AwaitReleases()
 	on, err := c.Config.Host()
