@@ -21,8 +21,16 @@ const notEntered = { status: 'not entered', cancel_reason: 'the exchange has no 
 const stateOf = (o) => ({ done: o.done_reason === 'filled' ? 'filled' : 'cancelled', active: 'waits for its stop' })[o.status] ?? o.status;
 /** @param {Order} o */
 const isOpen = (o) => o.status === 'open' || o.status === 'active';
-/** @param {Order} o */
-const average = (o) => (Number(o.executed_value) / Number(o.filled_size)).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits: 8, useGrouping: false });
+
+/**
+ * average rounds an order's average price to nine digits, which fit into its cell on a phone.
+ * @param {Order} o
+ */
+function average(o) {
+  const price = Number(o.executed_value) / Number(o.filled_size);
+  const maximumFractionDigits = Math.min(8, Math.max(2, 8 - Math.floor(Math.log10(Math.abs(price) || 1))));
+  return price.toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits, useGrouping: false });
+}
 
 /** @param {Order} o */
 const keyOf = (o) => o.client_oid ?? o.id;
