@@ -49,7 +49,7 @@ func TestBesideARefusedRelease(t *testing.T) {
 	u.trade()
 	restart(1, *refusedProgram)
 	u.votes(3)
-	for id, status := range u.survey().Answers() {
+	for id, status := range new(u.survey()).Answers() {
 		if status.ClusterVersion != 18 {
 			t.Fatalf("replica %d has cluster version %d", id, status.ClusterVersion)
 		}
@@ -61,7 +61,7 @@ func TestBesideARefusedRelease(t *testing.T) {
 	restart(1, "")
 	restart(2, "")
 	u.trade()
-	if version := u.survey().Status(1).ClusterVersion; version != peers.LowestVersion {
+	if version := new(u.survey()).Status(1).ClusterVersion; version != peers.LowestVersion {
 		t.Fatalf("clients trade under cluster version %d", version)
 	}
 	restart(3, *refusedProgram)
