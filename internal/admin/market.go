@@ -163,7 +163,7 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 	if hasID(request) {
 		return r.(*line).newDayOnce(commands, begun) // The function market passes its line.
 	}
-	return changeAfterCloses(r, commands, begun)
+	return change(r, "", commands, begun)
 }
 
 // awaitEarlierDay answers a repeated new-day, when the day of the first request has begun. It
@@ -206,7 +206,7 @@ func serveEndDay(r Replica, request url.Values) (any, error) {
 	if err := confirmEndOfDay(r, request); err != nil {
 		return nil, err
 	}
-	return changeAfterCloses(r, func(m *book.Market) ([]book.Command, error) { return EndOfDay(m, nil), nil },
+	return change(r, "", func(m *book.Market) ([]book.Command, error) { return EndOfDay(m, nil), nil },
 		func(m *book.Market) bool { return m.Phase() == book.EndOfMessages })
 }
 

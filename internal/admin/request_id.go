@@ -69,7 +69,7 @@ func proposeOnce(r Replica, request uint64,
 	return false, r.Propose(commands)
 }
 
-// newDayOnce is changeAfterCloses for a new-day with an id. The line names the day that it ends. So
+// newDayOnce is change for a new-day with an id. The line names the day that it ends. So
 // if a leader has died before it recorded the result, the state shows whether that day has ended.
 func (l *line) newDayOnce(commands func(*book.Market) ([]book.Command, error),
 	reached func(*book.Market) bool) (*MarketAnswer, error) {
@@ -94,7 +94,7 @@ func (l *line) newDayOnce(commands func(*book.Market) ([]book.Command, error),
 	if ended {
 		return awaitEarlierDay(l)
 	}
-	return changeAfterCloses(l, func(m *book.Market) ([]book.Command, error) {
+	return change(l, "", func(m *book.Market) ([]book.Command, error) {
 		all, err := commands(m)
 		if err == nil {
 			l.request, l.note.Subject = request, subject(m)

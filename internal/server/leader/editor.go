@@ -131,9 +131,10 @@ func (e *Editor) Propose(records []book.Record) (proposed bool, err error) {
 
 // DayIsChanging reports whether a new trading day is being started. Changes of the reference data
 // must wait until that is complete.
-func (l *Leader) DayIsChanging() bool {
-	m := l.r.Market()
-	return l.changesDay || m.Opening() || m.NextDay() != "" && l.ready
+func (l *Leader) DayIsChanging() bool { return l.dayIsChanging(l.r.Market()) }
+
+func (l *Leader) dayIsChanging(m *book.Market) bool {
+	return len(l.day.requested) > 0 || l.changesDay || m.Opening() || l.ready && m.NextDay() != ""
 }
 
 // follow searches a command's events for the result of the next change that this Editor has

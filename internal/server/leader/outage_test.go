@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -29,7 +30,7 @@ func (a *alone) enter(session uint16, c book.Command) {
 	}
 	s := a.market.Session(session)
 	c.Kind, c.Session, c.Epoch, c.InSeq, c.Instrument = book.Enter, session, s.Epoch, s.NextIn, 1
-	c.ClientID = book.ClientID{byte('a' + s.NextIn)}
+	c.ClientID = book.MakeClientID(fmt.Sprint(s.NextIn))
 	a.apply(c)
 }
 
