@@ -362,8 +362,7 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 
 // followMarket submits a command for each subscription whose data has changed. A subscription has
 // at most one message in progress, so a slow client skips states of the book and gets the newest
-// one. With a TradeView, trades are never skipped: if a trade is no longer stored, the request is
-// ended.
+// one. Trades are never skipped: if a trade is no longer stored, the request is ended.
 func (a *Acceptor) followMarket() {
 	a.answerAgain()
 	a.followRevisions()

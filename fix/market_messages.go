@@ -172,11 +172,6 @@ func (w *entryWriter) eachChange(s *subscription, state *marketState, tell func(
 			}
 		}
 	}
-	// A source of market data that is not a TradeView does not supply single trades. A change of
-	// the last price or size is then the only sign of a new trade.
-	if len(state.trades) == 0 && (state.price != s.sent.price || state.qty != s.sent.qty) {
-		tell(entryNew, entryTrade, book.PriceLevel{Price: state.price, Qty: state.qty})
-	}
 }
 
 func levelAt(levels []book.PriceLevel, price int64) (book.PriceLevel, bool) {

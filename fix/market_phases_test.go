@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TradingDays makes the test market, of the type hall, a PhaseView.
+// TradingDays implements MarketView for the test market, of the type hall.
 func (h *hall) TradingDays(instruments ...uint16) (days []TradingDay) {
 	for _, n := range instruments {
 		days = append(days, TradingDayOf(h.market, n))
