@@ -1,7 +1,5 @@
 package config
 
-import "bytes"
-
 // A Batch bounds the commands of one log entry. A large entry costs less for each command, but an
 // order has to wait for it. So by default, only several firms together can make an entry large.
 type Batch struct {
@@ -20,15 +18,4 @@ func (l *Limits) Batch() Batch {
 		return Batch{Commands: maxBatchCommands, OfFirm: defaultBatchOfFirm}
 	}
 	return Batch{Commands: l.BatchCommands, OfFirm: l.BatchCommands}
-}
-
-const (
-	defaultBatchLine    = "batch_commands = 0\n"
-	defaultBatchComment = "# " + defaultBatchLine
-)
-
-// commentDefaultBatch makes the default of limits.batch_commands a comment of a configuration
-// written as TOML, because older programs refuse that value.
-func commentDefaultBatch(text []byte) []byte {
-	return bytes.Replace(text, []byte("\n"+defaultBatchLine), []byte("\n"+defaultBatchComment), 1)
 }

@@ -30,7 +30,6 @@ type Config struct {
 	FollowerNap Duration             `toml:"follower_nap" comment:"How long a follower without work sleeps before it reads its memory again, unless spin is busy. With a shorter time it lags less, but takes processor time from a leader on the same machine. Without FIX or OUCH clients it sleeps 2.5 times as long, up to 1 ms. For 15 ms after a change of leader it is 2 ms at least. Over tcp on Linux it has no effect, because each entry wakes the follower."`
 	KeepAwake   bool                 `toml:"keep_awake" comment:"Keeps the processors of this host awake while clients wait for each answer before the next order, and 10 to 20 ms longer. It needs root, or write permission for /dev/cpu_dma_latency."`
 	Realtime    bool                 `toml:"realtime" comment:"When another replica dies, the loop has real-time priority (SCHED_RR) for 2 ms. It needs root, CAP_SYS_NICE, or ulimit -r 2."`
-	PlainBook   int                  `toml:"plain_book" comment:"Deprecated: has no effect."`
 	LogLevel    string               `toml:"log_level" comment:"The lowest level that is logged: debug, info, warn or error."`
 	Pprof       string               `toml:"pprof" comment:"Address on this host for Go's profiler, like 127.0.0.1:6060. Empty: none."`
 	JournalDisk journal.Disk         `toml:"-"`          // nil: the operating system's
@@ -61,7 +60,7 @@ type Config struct {
 	Gateway     Gateway     `toml:"gateway"`
 	Feed        Feed        `toml:"feed"`
 	Web         Web         `toml:"web"`
-	Access      Access      `toml:"access,omitempty"` // omitempty: see SharedSettings
+	Access      Access      `toml:"access,omitempty"`
 	Journal     Journal     `toml:"journal"`
 	Records     Records     `toml:"records,omitempty"`
 	Funds       Funds       `toml:"funds,omitempty"`
@@ -251,7 +250,7 @@ func (c *Config) Encode() ([]byte, error) {
 	if err := e.Encode(c); err != nil {
 		return nil, err
 	}
-	return commentDefaultBatch(commentJournalDir(b.Bytes())), nil
+	return commentJournalDir(b.Bytes()), nil
 }
 
 // Member finds a member in force by id. This replica's own entry is the one that it started with.

@@ -26,8 +26,7 @@ var DemoFirm = regexp.MustCompile(`^(PAGE|PLAY|COUNTERPARTY|SAMPLE\d+)$`)
 // PageFirm is the participant as which a visitor trades on a demo's own page.
 const PageFirm = "PAGE"
 
-// EncodeWithFunds is Encode with the table funds also if it is not set. Encode leaves it out then,
-// because other replicas read its text, and older programs do not know the table.
+// EncodeWithFunds is Encode with the table funds also if it is not set. The table comes last.
 func (c *Config) EncodeWithFunds() ([]byte, error) {
 	without := *c
 	without.Funds = Funds{}
@@ -35,16 +34,11 @@ func (c *Config) EncodeWithFunds() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text = plainBookLines.ReplaceAll(text, nil)
 	funds, err := toml.Marshal(struct {
 		Funds Funds `toml:"funds"`
 	}{c.Funds})
 	return append(append(text, '\n'), funds...), err
 }
-
-// plainBookLines matches the key plain_book with its help. It has no effect, so a new file leaves
-// it out. Encode keeps it, because replicas hash that text.
-var plainBookLines = regexp.MustCompile(`(?m)^#.*\nplain_book = 0\n`)
 
 // perCentPlaces are the decimals of a fee in per cent.
 const perCentPlaces = book.FeeRateDecimals - 2

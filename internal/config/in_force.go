@@ -177,7 +177,7 @@ func (c *Config) Program() *membership.Program {
 // checkMember says why a new or moved member could not run with this cluster's settings.
 func (c *Config) checkMember(all []membership.Member, changed membership.Member) error {
 	own := *c
-	own.ID, own.Members, own.PlainBook, own.inForce = changed.ID, MembersOf(all), 0, nil
+	own.ID, own.Members, own.inForce = changed.ID, MembersOf(all), nil
 	own.Access.MetricsNetworks = nil
 	k := &checker{Config: &own}
 	k.memberList()

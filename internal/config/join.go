@@ -38,7 +38,7 @@ func (c *Config) withoutHost() ([]byte, error) {
 			value.SetZero()
 		}
 	}
-	shared.Join, shared.Pprof, shared.PlainBook, shared.Journal.Dir, shared.Day = "", "", 0, "", Default().Day
+	shared.Join, shared.Pprof, shared.Journal.Dir, shared.Day = "", "", "", Default().Day
 	shared.Replication.TLSCertificate, shared.Replication.TLSKey, shared.RolledOut = "", "", false
 	shared.Gateway.Rings = ""
 	var err error

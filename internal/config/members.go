@@ -89,9 +89,6 @@ func (k *checker) memberList() {
 	if !seen[k.ID] {
 		k.wrong("id", "id: %d is not among the members; add a [[members]] table for it", k.ID)
 	}
-	if k.PlainBook < -1 || k.PlainBook > 0 && !seen[k.PlainBook] {
-		k.wrong("plain_book", "plain_book %d: the id of a member, 0 for the last one, or -1 for none", k.PlainBook)
-	}
 	k.hosts()
 }
 

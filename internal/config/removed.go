@@ -8,13 +8,15 @@ import (
 
 // removedKey is a top-level key that earlier releases had.
 type removedKey struct {
-	// kept is the value that asked for today's behaviour. A file may still have it.
+	// kept is the value that asked for today's behaviour. A file may still have it. If
+	// kept is nil, the key has no effect whatever its value.
 	kept any
 	// step says what has changed for a file with another value, and what to do.
 	step string
 }
 
 var removedKeys = map[string]removedKey{
+	"plain_book": {},
 	"strict": {true, "empty replicas always wait for exchange found, and administration always " +
 		"needs a login or a replica's files; give a login to each program that administers " +
 		"through the port http, and remove this line"},
@@ -32,7 +34,7 @@ func (f *configFile) checkRemoved(line int, key string) bool {
 	var values map[string]any
 	if err := toml.Unmarshal(f.text(), &values); err != nil {
 		f.add(line, "", fmt.Sprintf("%s: %v", key, err))
-	} else if values[key] != removed.kept {
+	} else if removed.kept != nil && values[key] != removed.kept {
 		f.add(line, "", fmt.Sprintf("%s = %v is no longer supported: %s", key, values[key], removed.step))
 	}
 	return true

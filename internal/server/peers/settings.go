@@ -1,29 +1,14 @@
 package peers
 
-import "slices"
-
-// stateSettings lists the settings that are part of the replicated state from cluster version 12
-// on. Each replica then compares them with that state, and not with the other replicas'
-// configuration files.
-var stateSettings = []string{"instruments", "participants", "fix_sessions", "ouch_accounts", "day"}
-
-// compareSettings stores the settings in which another replica differs from this one, and logs a
-// warning when there are new differences. A replica that sends no settings runs an older program,
-// and is skipped.
+// compareSettings stores whether another replica's durability differs from this one's, and logs a
+// warning when it begins to differ. The other settings that must agree are in the replicated state.
 func (s *Monitor) compareSettings(id int, theirs map[string]string) {
-	if len(theirs) == 0 {
-		return
-	}
 	var differ []string
-	ours, managed := s.shared(), s.managed()
-	for name, hash := range theirs {
-		if own, known := ours[name]; known && own != hash && !(managed && slices.Contains(stateSettings, name)) {
-			differ = append(differ, name)
-		}
+	if code, sent := theirs["durability"]; sent && code != s.shared()["durability"] {
+		differ = []string{"durability"}
 	}
-	slices.Sort(differ)
 	s.mu.Lock()
-	fresh := len(differ) > 0 && !slices.Equal(differ, s.otherSettings[id])
+	fresh := len(differ) > len(s.otherSettings[id])
 	s.otherSettings[id] = differ
 	s.mu.Unlock()
 	if fresh {
