@@ -27,8 +27,6 @@ type Replica struct {
 	// orders and client order ids this replica's tables can hold.
 	Plan   *Plan
 	Tables book.Bounds
-	// MembersChanged reports whether the list of members has changed since the cluster was created.
-	MembersChanged func() bool
 	// HistoryAt returns the start time of the history to which a command belongs. A new history
 	// begins with each restore, forced recovery or takeover. HistoryAt returns the zero time for
 	// the cluster's first history, and may be nil if there is only one history.

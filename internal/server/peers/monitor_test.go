@@ -138,8 +138,7 @@ func TestTheDifferencesOfAStoppedReplicaAreForgotten(t *testing.T) {
 // monitorOf returns the Monitor of a replica that has the hash "a" after command 100.
 func monitorOf(cfg *config.Config, fail func(error)) *Monitor {
 	return New(Replica{Config: cfg, Log: zerolog.Nop(), Plan: PlanOf(cfg), Fail: fail,
-		Status:         func() *replicaapi.Status { return &replicaapi.Status{Commands: 100, StateHash: "a"} },
-		MembersChanged: func() bool { return false }})
+		Status: func() *replicaapi.Status { return &replicaapi.Status{Commands: 100, StateHash: "a"} }})
 }
 
 // A replica that does not answer may return with an older program, as in a rollback. So the cluster
