@@ -99,6 +99,12 @@ groups:
         annotations:
           summary: The disk of replica {{ $labels.replica }} hangs, so its journal stores nothing.
           action: Check the disk of `journal.dir`. Stop no other voter until the disk works again.
+      - alert: ExchangeJournalDamaged
+        expr: exchange_disk_failed > exchange_disk_hung or exchange_journal_repaired == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The journal of replica {{ $labels.replica }} is missing or damaged, or was within the last hour.
+          action: "`exchange status` names the file, and says whether it is repaired. Check the disk, and what deletes files in `journal.dir`."
       - alert: ExchangeDurabilityLowered
         expr: exchange_durability_lowered == 1
         labels: {severity: warning}

@@ -187,16 +187,11 @@ func (s *Status) DiskFailure() string { return FailedDiskText(s.DiskHung, s.Jour
 // FailedDiskText is DiskFailure for the two fields that it reads. The text names no file, because
 // /readyz shows it to anybody.
 func FailedDiskText(hung time.Duration, journalDamage string) string {
-	if journalDamage != "" {
+	switch {
+	case journalDamage != "":
 		return "its journal is missing or damaged, so its disk does not count until that is repaired"
+	case hung > 0:
+		return "its disk hangs: the journal has stored nothing for " + hung.Round(time.Second).String()
 	}
-	return HungDiskText(hung)
-}
-
-// HungDiskText describes a disk that has hung for the given time. It returns "" if that time is 0.
-func HungDiskText(hung time.Duration) string {
-	if hung == 0 {
-		return ""
-	}
-	return "its disk hangs: the journal has stored nothing for " + hung.Round(time.Second).String()
+	return ""
 }

@@ -56,6 +56,7 @@ func (r *Replica) publishStatus(now int64) {
 		StoredIndex: kept.Stored, ReleasedIndex: kept.Released, Held: kept.Held, Disks: kept.Disks, Turns: kept.Turns,
 		InForce: kept.InForce, LoweredFrom: kept.LoweredFrom,
 		HeldFor: kept.HeldFor, DiskHung: kept.DiskHung,
+		JournalDamage: kept.JournalDamage, JournalRepaired: kept.JournalRepaired,
 		ClusterVersion: m.ClusterVersion(), Commands: m.Index(), StateHash: replicaapi.HashText(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(), Halted: m.Halted(),
 		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),

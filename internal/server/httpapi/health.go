@@ -82,7 +82,7 @@ func diskProblem(on replica.Status) string {
 	if on.Durable < on.Applied && on.HeldFor >= time.Second {
 		on.DiskHung = 0
 	}
-	return replicaapi.HungDiskText(on.DiskHung)
+	return replicaapi.FailedDiskText(on.DiskHung, on.JournalDamage)
 }
 
 // takesConnections returns why the replica cannot serve FIX and OUCH connections, or "" if it can.

@@ -38,6 +38,7 @@ func TestAHungDiskIsAProblemOnlyIfOtherReplicasContinue(t *testing.T) {
 	}{
 		{"all disks pause", replica.Status{Applied: 9, Durable: 7, Held: "entry 8", HeldFor: time.Second}, false},
 		{"all disks hang", replica.Status{Applied: 9, Durable: 7, HeldFor: long, DiskHung: long}, false},
+		{"all disks hang, and a journal is gone", replica.Status{Applied: 9, HeldFor: long, JournalDamage: "gone"}, true},
 		{"only this disk hangs", replica.Status{Applied: 9, Durable: 8, DiskHung: long}, true},
 		{"and its buffer is full", replica.Status{Applied: 9, Durable: 20, HeldFor: long, DiskHung: long}, true},
 	} {

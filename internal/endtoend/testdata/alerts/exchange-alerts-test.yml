@@ -314,6 +314,22 @@ tests:
         eval_time: 20s
         exp_samples: [{labels: '{alertname="ExchangeOrdersWait",participant="FLOOD"}', value: 1}]
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 45s, exp_samples: [{labels: '{}', value: 0}]}
+  - name: a journal is damaged, another was repaired, and a third disk only hangs
+    interval: 5s
+    input_series:
+      - {series: 'exchange_disk_failed{job="exchange",replica="1"}', values: '1x6'}
+      - {series: 'exchange_disk_hung{job="exchange",replica="1"}', values: '0x6'}
+      - {series: 'exchange_journal_repaired{job="exchange",replica="2"}', values: '1x6'}
+      - {series: 'exchange_disk_failed{job="exchange",replica="3"}', values: '1x6'}
+      - {series: 'exchange_disk_hung{job="exchange",replica="3"}', values: '1x6'}
+      - {series: 'exchange_journal_repaired{job="exchange",replica="3"}', values: '0x6'}
+    promql_expr_test:
+      - expr: 'count by (alertname, replica) (ALERTS{alertstate="firing"})'
+        eval_time: 20s
+        exp_samples:
+          - {labels: '{alertname="ExchangeJournalDamaged",replica="1"}', value: 1}
+          - {labels: '{alertname="ExchangeJournalDamaged",replica="2"}', value: 1}
+          - {labels: '{alertname="ExchangeDiskHung",replica="3"}', value: 1}
   - name: the second site is behind
     interval: 1m
     input_series:
