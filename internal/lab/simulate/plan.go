@@ -38,10 +38,12 @@ type plan struct {
 	changes  bool      // an operator changes reference data
 	auctions bool      // one more instrument has phases
 	rushes   bool      // two more instruments have large orders that meet what is due
-	backlogs bool      // one more instrument has orders whose fills take several entries
-	broker   bool      // one more instrument has the customers of an omnibus participant
-	disks    bool      // the consensus nodes count disks, so three voters commit early
-	habits   *habits   // of the clients; nil: none
+	// fileTurns is how many turns a new leader waits for its file.
+	fileTurns int
+	backlogs  bool    // one more instrument has orders whose fills take several entries
+	broker    bool    // one more instrument has the customers of an omnibus participant
+	disks     bool    // the consensus nodes count disks, so three voters commit early
+	habits    *habits // of the clients; nil: none
 	// pieces is how many orders of an absent client end at a time. If it is 0, the exchange's
 	// default applies, and the seed has one day and only plain orders.
 	pieces int

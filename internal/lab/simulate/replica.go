@@ -89,7 +89,7 @@ func (r *replica) open(learner bool) {
 		Config: w.config(r.id, r.place), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: learner,
 		Limits: w.plan.marketLimits(), EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: w.wall, Clocks: r.readings,
 		Check: w.checks(), Log: r.logger(), Applied: r.applied,
-		IDFile: r.idFile, Stored: r.stored, Executes: w.poison.executes,
+		IDFile: r.idFile, Stored: r.stored, Executes: w.poison.executes, FileTurns: w.plan.fileTurns,
 	})
 	if errors.Is(err, host.ErrRemoved) {
 		w.net.Crash(id) // a served replica waits without a provider
