@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"exchange/internal/admin"
-	"exchange/internal/cli/helptext"
 	"exchange/internal/config"
+	"exchange/internal/testprogram/generated"
 
 	"github.com/pelletier/go-toml/v2"
 )
@@ -45,7 +45,7 @@ func docPages(t *testing.T) map[string]string {
 func TestCommandsInTheDocs(t *testing.T) {
 	all := 0
 	for page, text := range docPages(t) {
-		unknown, read := helptext.Unknown(rootCommand(), text)
+		unknown, read := generated.Unknown(rootCommand(), text)
 		all += read
 		for _, fault := range unknown {
 			t.Errorf("%s: %s", page, fault)
@@ -113,7 +113,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 	request := regexp.MustCompile(`^(?:/v1/[a-z/-]+|/healthz|/readyz|/metrics|exchange(?:_[a-z]+)+)`)
 	found := 0
 	for page, text := range docPages(t) {
-		for _, code := range helptext.Code(text) {
+		for _, code := range generated.Code(text) {
 			if name := request.FindString(code); name != "" {
 				found++
 				if admin.At(name) == nil && !strings.Contains(source.String(), `"`+strings.TrimSuffix(name, "/")) {

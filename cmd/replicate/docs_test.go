@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"exchange/internal/cli/helptext"
+	"exchange/internal/testprogram/generated"
 )
 
 // The commands and flags that the pages about this program name must exist.
@@ -21,7 +21,7 @@ func TestCommandsInTheDocs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		unknown, read := helptext.Unknown(rootCommand(), string(text))
+		unknown, read := generated.Unknown(rootCommand(), string(text))
 		for _, fault := range unknown {
 			t.Errorf("%s: %v", page, fault)
 		}

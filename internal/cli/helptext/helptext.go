@@ -1,5 +1,4 @@
-// Package helptext fits the help of a program's commands into the terminal. For tests of the
-// documentation it also finds the commands and flags that a text names and the program lacks.
+// Package helptext fits the help of a program's commands into the terminal.
 package helptext
 
 import (

@@ -1,5 +1,6 @@
 // Package generated keeps the pages in docs/reference/generated equal to what the program knows. A
-// test builds a page's text from the program's own tables, and passes it to Check.
+// test builds a page's text from the program's own tables, and passes it to Check. For the other
+// pages, Unknown finds the commands and flags that they name and the program lacks.
 package generated
 
 import (
