@@ -148,7 +148,8 @@ function say(text) {
 function showStop() {
   // A demo's own page runs on the demo's host, so no network can have failed between the two.
   const gone = demo ? 'ended' : 'unreachable';
-  const outage = outageOf({ answers: replicas.answers, feedRuns: source !== null, demo: market?.unreachable ? gone : undefined });
+  const state = market?.unreachable ? gone : 'runs';
+  const outage = outageOf({ answers: replicas.answers, feedRuns: source !== null, demo: market ? state : undefined });
   drawStop(outage, !feed.lostAll, listed.get(feed.product), auction.state?.phase);
   write(id('source'), outage ? 'No live market data' : said);
   orders.setOutage(outage?.why ?? '');

@@ -15,7 +15,11 @@ export function outageOf({ answers, feedRuns, demo }) {
   if (answers.some((a) => a !== null && !a?.problem)) return null;
   const reports = new Map(answers.flatMap((a) => (a ? [[a.problem, `Replica ${a.id} reports: ${a.problem}.`]] : [])));
   if (reports.size > 0) {
-    return { badge: 'Stopped', why: 'trading has stopped', text: ['Trading has stopped.', ...reports.values()].join(' ') };
+    // The browser may be on the small side of a partition, or know only one replica's address. A
+    // demo's replicas share one host.
+    const doubt = !demo && (answers.includes(null) || answers.length === 1);
+    const others = doubt ? ['Any replicas that this page cannot reach may still trade.'] : [];
+    return { badge: 'Stopped', why: 'trading has stopped', text: ['Trading has stopped.', ...reports.values(), ...others].join(' ') };
   }
   if (feedRuns) return null; // A busy replica may be slow to answer, although it works.
   if (demo === 'ended') return { badge: 'Stopped', why: 'the demo has ended', text: 'Trading has stopped: the demo has ended.' };

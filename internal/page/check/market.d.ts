@@ -22,7 +22,8 @@ interface Progress {
 
 /** Sight is what the page sees of the cluster. An answer is null if none came, undefined at first. */
 interface Sight {
-  answers: (Progress | null | undefined)[]; feedRuns: boolean; demo?: 'ended' | 'unreachable';
+  answers: (Progress | null | undefined)[]; feedRuns: boolean;
+  demo?: 'runs' | 'ended' | 'unreachable';
 }
 
 /** Outage says why no replica takes orders: for the badge, within a sentence, and for the banner. */
