@@ -69,17 +69,14 @@ func (s *stage) asEarlierProgram(id int) func() {
 	}
 }
 
-func TestNoChangeReachesAnEarlierProgram(t *testing.T) {
+// A member with an older program gets no entry, and the others continue without it.
+func TestAnOlderProgramIsRefused(t *testing.T) {
 	s := threeWithAnEntry(t)
-	n := s.nodes[1]
-	s.followChanges(time.Millisecond, s.asEarlierProgram(3))
-	if _, err := n.ProposeChange([]byte{0b111}, 0b111); err == nil || !strings.Contains(err.Error(), "replica 3 does not know changes") {
-		t.Fatalf("beside an earlier program: %v", err)
-	}
 	s.crash(3)
 	s.run(time.Millisecond)
+	n := s.nodes[1]
 	if _, err := n.ProposeChange([]byte{0b111}, 0b111); err != nil {
-		t.Fatalf("while that replica is down: %v", err)
+		t.Fatal(err)
 	}
 	at := s.states[1]
 	s.start(3)
@@ -89,7 +86,7 @@ func TestNoChangeReachesAnEarlierProgram(t *testing.T) {
 	poll := s.asEarlierProgram(3)
 	poll()
 	s.followChanges(3*time.Millisecond, poll)
-	if _, has := s.nodes[3].Holds(at); has || n.voters.Version != 1 || !strings.Contains(s.told(), "upgrade it") {
-		t.Errorf("the earlier program has the change: %v\n%s", has, s.statuses())
+	if _, has := s.nodes[3].Holds(at); has || n.voters.Version != 1 || !strings.Contains(s.told(), "older than release 1.5.0") {
+		t.Errorf("the older program has the change: %v\n%s", has, s.statuses())
 	}
 }

@@ -18,7 +18,7 @@ const (
 )
 
 // watchful returns a cluster with SuspectAfter and the default heartbeat. Replica 1 leads. The
-// members that the last parameter lists have no SuspectAfter, like an older program.
+// members that the last parameter lists have no SuspectAfter.
 func watchful(t *testing.T, size int, older ...int) *stage {
 	fabric := calmFabric()
 	fabric.RetryTime = int64(250 * time.Millisecond) // as over TCP
@@ -147,16 +147,16 @@ func TestAPauseOfAllIsNoStall(t *testing.T) {
 	s.wantNoElection()
 }
 
-// Followers normally replace a stalled leader early, by publishing that they suspect it. Older
-// programs neither publish nor read these suspicions. So the longer heartbeat timeout applies if
-// the leader or its successor runs an older program, or if the newer followers are no majority.
-func TestSuspicionBesideOlderPrograms(t *testing.T) {
+// Followers normally replace a stalled leader early, by publishing that they suspect it. Members
+// without SuspectAfter neither publish nor read these suspicions. So the longer heartbeat timeout
+// applies if the leader or its successor lacks it, or if the followers with it are no majority.
+func TestSuspicionBesideMembersWithoutIt(t *testing.T) {
 	for _, c := range []struct {
-		size  int
-		older []int
-		fast  bool
+		size    int
+		without []int
+		fast    bool
 	}{{3, []int{1}, false}, {3, []int{2}, false}, {3, []int{3}, false}, {5, []int{5}, true}, {5, []int{2}, false}} {
-		s := watchful(t, c.size, c.older...)
+		s := watchful(t, c.size, c.without...)
 		_, took := s.stall()
 		if fast := took <= testSuspectAfter+testElection; fast != c.fast || took > testSilentAfter*5/4 || s.elections() != 1 {
 			t.Errorf("%+v: replaced after %v, in %d elections", c, took, s.elections())

@@ -148,6 +148,9 @@ var (
 	ErrNotFenced = errors.New("rdmaio: access not revoked")
 	// ErrClosed means that the Provider was closed.
 	ErrClosed = errors.New("rdmaio: provider closed")
+	// ErrOlderPeer is the reason for refusing a peer that lacks a part of today's protocols.
+	ErrOlderPeer = errors.New("its program is older than release 1.5.0: " +
+		"stop all replicas before you upgrade them, or upgrade all to 1.5.0 first")
 )
 
 // Provider is one process's instance of a transport. One goroutine, the owner loop, must make all
@@ -156,6 +159,8 @@ var (
 type Provider interface {
 	// Name returns "shm", "tcp", "verbs" or "sim".
 	Name() string
+	// Fencing describes in a few words how the transport revokes a write permission.
+	Fencing() string
 	// Local returns this process's id.
 	Local() NodeID
 	// Register creates the protection domain's region, with size bytes of zeroed, page-aligned

@@ -65,8 +65,6 @@ func applyMembers(out io.Writer, api *remote.Client, addresses map[int]string,
 	more = err != nil || !data.Empty()
 	now, err := api.ListMembers(addresses)
 	switch {
-	case errors.Is(err, remote.ErrOlderLeader) && more:
-		return nil, true, nil
 	case err != nil:
 		return nil, more, err
 	case more && len(membership.Differences(file.Members, now.List().Members)) == 0:

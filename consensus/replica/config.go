@@ -126,9 +126,9 @@ type Config struct {
 	// SnapshotFailed is called when a snapshot could not be saved, or old files could not be
 	// removed.
 	SnapshotFailed func(error)
-	// Damaged is called when damage is found in the journal. The parameter from is the id of the
-	// replica whose records have repaired the damage. It is this replica's own id if no record was
-	// missing, and 0 if the damage was not repaired.
+	// Damaged is called when damage is found in the journal, with 0 for the parameter from. It is
+	// called again when the damage is repaired, with the id of the replica that had the data, which
+	// may be this one.
 	Damaged func(why error, from int)
 	// SetAside is called when the replica has copied entries to a separate folder, because the
 	// cluster continues without them. The replica drops them from its journal afterwards.
@@ -172,8 +172,8 @@ type Config struct {
 	Spin string
 	// FollowerNap is how long an idle follower normally sleeps between two polls. It may sleep
 	// longer, for example while clients reconnect to a new leader, or while it has no clients (see
-	// Occupied). It may also sleep less, for example during an election. With the transport tcp on
-	// Linux it has no effect, because each entry wakes the follower.
+	// ExtendedApplication). It may also sleep less, for example during an election. With the
+	// transport tcp on Linux it has no effect, because each entry wakes the follower.
 	FollowerNap time.Duration
 	// EntriesPerTurn limits how many entries the loop applies in one go, so that it soon polls
 	// consensus again.

@@ -9,7 +9,6 @@ import (
 
 	"exchange/internal/consensus/thread"
 	"exchange/internal/names"
-	"exchange/internal/optional"
 	"exchange/rdmaio"
 	"exchange/rdmaio/shm"
 	"exchange/rdmaio/tcp"
@@ -107,7 +106,7 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 // sentence for each current problem of that card. It returns nothing for other transports. Only the
 // loop may call it.
 func (r *Replica) Card() (device string, problems []string) {
-	card, ok := r.provider.(optional.Card[rdmaio.NodeID])
+	card, ok := r.provider.(rdmaio.Card)
 	if !ok {
 		return "", nil
 	}

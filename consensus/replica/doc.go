@@ -43,6 +43,8 @@
 // policy cannot be met, nothing is released, and Status.Held says why. The policy in effect is
 // lowered only when most voters ask for that. A replica whose journal fails stops, and the others
 // continue. A replica whose disk hangs reports that in Status.DiskHung, and hands over if it leads.
+// A replica whose journal is deleted or damaged reports that in Status.JournalDamage, and repairs
+// it.
 //
 // # The identifiers of recovery
 //
@@ -132,7 +134,8 @@
 //
 // Without a journal the state is only in memory: when a majority of the replicas has ended, the
 // cluster cannot continue. While a replica copies its state for another one it applies nothing, but
-// it still votes and receives the log. A Rebuilder can avoid that pause. Member ids are 1 to 16.
+// it still votes and receives the log. An ExtendedState can avoid that pause. Member ids are 1 to
+// 16.
 //
 // # Sub-packages
 //

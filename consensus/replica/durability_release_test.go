@@ -139,6 +139,7 @@ func TestFollowersMakeRoomForANewLeader(t *testing.T) {
 // attended is an application that knows whether it has clients.
 type attended struct {
 	Application
+	extension
 	clients bool
 }
 
@@ -160,7 +161,7 @@ func TestAFollowerThatNobodyWaitsForSleepsLonger(t *testing.T) {
 		w.begin()
 		w.run(100)
 		r := w.services[2].replica
-		r.app, r.now = attended{r.app, c.clients}, r.now+2*streamNapsFor
+		r.extended, r.now = attended{Application: r.app, clients: c.clients}, r.now+2*streamNapsFor
 		if got := r.longestNap(); got != c.want {
 			t.Errorf("%+v: it sleeps for %v", c, got)
 		}

@@ -59,8 +59,8 @@ func membersRequest(query string) string { return membersPath + "?" + query }
 // matching case below counts. Admits relies on this order: it lets an unlisted host ask with
 // queryList, and assumes that only queryEpochMessage could take precedence over that key.
 //
-// A query without a known key is answered like queryAsks. So an earlier release gives that answer
-// to the requests that it does not know, and their senders must expect it.
+// A query without a known key is answered like queryAsks. So a release gives that answer to the
+// requests of later releases that it does not know, and their senders must expect it.
 func (r *Replica) answerMembersRequest(q url.Values) (io.WriterTo, error) {
 	switch {
 	case q.Has(queryEpochMessage):

@@ -29,20 +29,21 @@ func (r *Replica) proposeIdentity() {
 }
 
 // mayProposeNumber reports whether the leader may propose the secret number from which the cluster
-// id is derived. The log must have no such number yet. No member may be known to run an earlier
-// release, which could not read the entry.
+// id is derived. The log must have no such number yet.
 //
 // A leader that has applied the log from its beginning knows whether the log has a number. Any
 // other leader may have skipped that entry. So it must have asked every other member since it began
 // to lead, and each must have answered that it has no cluster id.
 func (r *Replica) mayProposeNumber() bool {
+	if !r.start.learner && r.base.Index == 0 && r.fetches.Load() == 0 {
+		return true
+	}
 	i := &r.identity
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	founder := !r.start.learner && r.base.Index == 0 && r.fetches.Load() == 0
 	current := time.Now().Add(-time.Duration(r.now - r.lead.first))
 	for _, m := range r.others() {
-		if a := i.answers[m.ID]; i.earlier[m.ID] || !founder && (a.id != "" || !a.asked.After(current)) {
+		if a := i.answers[m.ID]; a.id != "" || !a.asked.After(current) {
 			return false
 		}
 	}

@@ -152,7 +152,7 @@ func TestProofOfAMember(t *testing.T) {
 	number := r.identity.number.Load()
 	for request, want := range map[string]bool{
 		"/v1/state/members?list" + proof(number): true,
-		// an earlier release sends the secret number in this form
+		// a host that has only a stored list of members sends the secret number in this form
 		fmt.Sprintf(`/v1/state/members?list&has={"version":1,"founded":%d}`, number): true,
 		"/v1/state/members?list":                            false,
 		"/v1/state/members?list&proof=" + id:                false,

@@ -39,10 +39,9 @@ const maxList = 1 << 20
 // listAnswer is the answer to queryList.
 type listAnswer struct {
 	Cluster string      `json:"cluster"`
-	List    *Membership `json:"list"` // nil if the member's release does not know changes of members
+	List    *Membership `json:"list"`
 
-	// Numbers is true if the member's release identifies clusters by a random secret number, from
-	// which the cluster id is derived. An earlier release sends only Cluster and List.
+	// Numbers is always true. A member that does not send it has an older program, and is refused.
 	Numbers bool   `json:"numbers,omitempty"`
 	Number  uint64 `json:"number,omitempty"`  // the cluster's secret number, or 0 if the member has none yet
 	History bool   `json:"history,omitempty"` // true if the member has data from which a cluster could continue
@@ -60,8 +59,6 @@ type listAnswer struct {
 	// Founds is true if an operator has asked this voter to begin a cluster, and it has none yet.
 	Founds bool `json:"founds,omitempty"`
 }
-
-var errEarlierProgram = errors.New("its program does not know changes of members: upgrade it")
 
 func (r *Replica) answerList(q url.Values) (io.WriterTo, error) {
 	r.noteCall(r.parseCall(q))
@@ -119,6 +116,8 @@ func getJSON(ctx context.Context, client *http.Client, address, request string, 
 // further URL parameters, each beginning with "&".
 func (c *Config) askList(ctx context.Context, client *http.Client, address, query string) (a listAnswer, err error) {
 	switch err := getJSON(ctx, client, address, membersRequest(queryList+query), maxList, &a); {
+	case a.Cluster != "" && a.Cluster == c.Cluster && !a.Numbers:
+		return listAnswer{}, rdmaio.ErrOlderPeer // the rest of such an answer may not decode
 	case err != nil:
 		// The error may be logged, and the query has the cluster's secret number.
 		if failure, is := errors.AsType[*url.Error](err); is {
@@ -128,12 +127,7 @@ func (c *Config) askList(ctx context.Context, client *http.Client, address, quer
 	case a.Cluster != c.Cluster:
 		return listAnswer{Cluster: a.Cluster}, fmt.Errorf("a replica of cluster %q answers there", a.Cluster)
 	case a.List == nil:
-		return a, errEarlierProgram
-	// An earlier release does not send Number and the flags. Take the secret number that identifies
-	// the cluster from its list of members, which has it only if that member has run in the
-	// cluster. Assume that the flags are true.
-	case !a.Numbers:
-		a.Number, a.History, a.Votes, a.Lives = a.List.Founded, true, true, true
+		return listAnswer{}, errUnreadable
 	}
 	return a, nil
 }
@@ -471,10 +465,8 @@ func (r *Replica) MemberProgress() []MemberProgress {
 			})
 			defer stop()
 			err := getJSON(ctx, client, m.State, membersRequest(queryProgress), maxList, p)
-			if err != nil || p.ID != m.ID {
+			if err != nil || p.ID != m.ID || !p.Reachable {
 				*p = MemberProgress{Text: "does not answer"}
-			} else if !p.Reachable {
-				*p = MemberProgress{Reachable: true, Text: "runs a program that does not know changes of members"}
 			}
 			p.Member = m
 		})

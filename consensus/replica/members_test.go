@@ -125,9 +125,6 @@ func TestChangesAreRefusedWithTheReason(t *testing.T) {
 	if err := g.try(RemoveMember, Member{ID: leader}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "no voter would be left") {
 		t.Errorf("the last voter: %v", err)
 	}
-	if _, err := g.services[leader].Replica().Answer("/v1/state/entries?after=0"); err == nil || !strings.Contains(err.Error(), "upgrade it") {
-		t.Errorf("an earlier program asks for entries: %v", err)
-	}
 	g.must(PromoteMember, Member{ID: up})
 	g.execute(3)
 }

@@ -16,7 +16,6 @@ func TestRareSequencesOfClusters(t *testing.T) {
 		"the old host of a member without a journal returns":                 (*cluster).returnWithoutJournal,
 		"a member starts while the other cluster calls it":                   (*cluster).startWhileCalled,
 		"a founder gives up its journal among strangers":                     (*cluster).loseJournalAmongStrangers,
-		"a member without a journal starts among earlier programs":           (*cluster).startUnjournaledAmongEarlier,
 		"the founder's file alone changes the policy":                        (*cluster).changeFoundersPolicy,
 		"a member without a journal returns among strangers":                 (*cluster).returnAmongStrangers,
 		"a founder is removed while it starts again":                         (*cluster).removeWhileStarting,
@@ -125,21 +124,6 @@ func (c *cluster) startWhileCalled() {
 	c.neighbour.start(called)
 	c.run(3*time.Second, nil)
 	c.changeMembers(RemoveMember, m)
-}
-
-// startUnjournaledAmongEarlier starts a member without a journal, while the voters run an earlier
-// release and are past their first epoch.
-func (c *cluster) startUnjournaledAmongEarlier() {
-	c.haveVoters(3)
-	c.setPolicy(DurabilityDisk)
-	c.restartAll()
-	c.mend()
-	gateway := c.addThrough(c.hosts[0])
-	for _, h := range c.voters() {
-		h.earlier = true
-		c.restartWith(h, DurabilityDisk)
-	}
-	c.restartWith(gateway, DurabilityNone)
 }
 
 // changeFoundersPolicy changes the durability only in the founder's configuration file, while the

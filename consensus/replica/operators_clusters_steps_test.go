@@ -30,7 +30,6 @@ var clusterSteps = map[string]func(*cluster){
 	"join through a gateway":  (*cluster).joinThroughGateway,
 	"one weak file":           (*cluster).weakenOneFile,
 	"change all files":        (*cluster).changeAllFiles,
-	"upgrade":                 (*cluster).upgrade,
 	"restart all":             (*cluster).restartAll,
 	"cut one way":             (*cluster).cutOneWay,
 }
@@ -579,29 +578,6 @@ func (c *cluster) setPolicy(policy string) {
 		c.restartWith(h, policy)
 	}
 	c.await("durability "+policy+" does not come into force", nil, func(*process) bool { return c.inForce.String() == policy })
-}
-
-// upgrade moves all replicas to the earlier release, and then upgrades one after another. During
-// the upgrade a host joins, or a host gets a new disk.
-func (c *cluster) upgrade() {
-	c.haveVoters(3)
-	for _, earlier := range []bool{true, false} {
-		all := c.running()
-		meanwhile := c.random.IntN(len(all))
-		for k, h := range all {
-			c.end(stopped, h)
-			c.note("host %d gets the earlier program: %v", h.id, earlier)
-			h.earlier = earlier
-			c.awaitServing(c.listed()...)
-			switch {
-			case earlier || k != meanwhile || c.finding != nil:
-			case len(all) < mostMembers && c.random.IntN(2) == 0:
-				c.add(true)
-			default:
-				c.replaceDisk(h)
-			}
-		}
-	}
 }
 
 // restartAll restarts all members at once, unless a voter has no journal. It cuts the power only if

@@ -218,7 +218,7 @@ func (c *cluster) serves(h *host, leader *process) bool {
 		list.Version > 0 && !p.replica.Members().same(list) {
 		return false
 	}
-	if p.replica.ClusterID() == "" && !slices.ContainsFunc(c.hosts, func(h *host) bool { return h.earlier }) {
+	if p.replica.ClusterID() == "" {
 		return false
 	}
 	s := p.replica.storage

@@ -70,9 +70,6 @@ type host struct {
 	limit   int  // the most orders that a state may hold when it is loaded, or 0 for no limit
 	found   bool
 
-	// The field earlier is true if the host imitates an older release of the program in the
-	// requests and answers that it exchanges with other replicas.
-	earlier bool
 	// The field stray is true if an operator's action may have made the host start a cluster of its
 	// own. Its replica then gets a separate simulated transport, which connects it to no other
 	// replica.
@@ -94,7 +91,6 @@ type host struct {
 type process struct {
 	host    *host
 	disk    *simdisk.Disk
-	earlier bool // true if the process imitates an older release of the program (see host.earlier)
 	replica *Replica
 	ledger  *ledger
 	done    chan error
@@ -212,7 +208,7 @@ func (s *site) start(h *host) {
 	if h.process.Load() != nil {
 		return
 	}
-	p := &process{host: h, disk: h.disk, earlier: h.earlier, done: make(chan error, 1)}
+	p := &process{host: h, disk: h.disk, done: make(chan error, 1)}
 	p.ledger = &ledger{site: s, process: p, limit: h.limit}
 	cfg := s.config(p)
 	if h.join != "" { // ask only once for the list of members: waiting in Open would stop the simulated clock

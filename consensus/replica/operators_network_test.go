@@ -1,13 +1,10 @@
 package replica
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -229,16 +226,12 @@ func (l link) handle(q *http.Request) (*http.Response, error) {
 	if p == nil {
 		return nil, syscall.ECONNREFUSED
 	}
-	answer, earlier := httptest.NewRecorder(), p.earlier || l.from != nil && l.from.earlier
+	answer := httptest.NewRecorder()
 	var ids [2]string
 	if l.from != nil && l.from.replica != nil {
 		ids = [2]string{l.from.replica.ClusterID(), p.replica.ClusterID()}
 	}
-	if earlier {
-		q = q.Clone(q.Context())
-		q.URL.RawQuery = earlierQuery(q.URL.Query(), p.earlier)
-	}
-	if !l.known(p) && (p.earlier || !p.replica.Admits(q.URL.RequestURI())) {
+	if !l.known(p) && !p.replica.Admits(q.URL.RequestURI()) {
 		http.Error(answer, "this host is no member", http.StatusForbidden)
 	} else {
 		p.replica.answer(answer, q)
@@ -246,16 +239,12 @@ func (l link) handle(q *http.Request) (*http.Response, error) {
 			return nil, syscall.ECONNRESET
 		}
 	}
-	if answer.Code == http.StatusOK && !earlier && ids[0] != ids[1] && ids[0] != "" && ids[1] != "" &&
+	if answer.Code == http.StatusOK && ids[0] != ids[1] && ids[0] != "" && ids[1] != "" &&
 		// Messages about epochs are exempt, because package epoch checks their cluster itself.
 		l.from.host.site != p.host.site && !q.URL.Query().Has("message") {
 		p.host.site.find("replica %d answers a request of the other cluster: %s", p.host.id, q.URL)
 	}
-	body := answer.Body.Bytes()
-	if earlier && answer.Code == http.StatusOK && q.URL.Path == "/v1/state/members" {
-		body = earlierAnswer(body)
-	}
-	return &http.Response{StatusCode: answer.Code, Body: io.NopCloser(bytes.NewReader(body))}, nil
+	return &http.Response{StatusCode: answer.Code, Body: io.NopCloser(answer.Body)}, nil
 }
 
 // known reports whether the process "by" answers this link's requests without a further check. It
@@ -263,35 +252,6 @@ func (l link) handle(q *http.Request) (*http.Response, error) {
 // set. As in the real server, any other request needs the approval of Replica.Admits.
 func (l link) known(by *process) bool {
 	return l.from == nil || l.trusting || slices.ContainsFunc(by.replica.Members().Members, func(m Member) bool { return m.State == l.from.host.address })
-}
-
-// earlierQuery simulates a request to or from an earlier release of the program. It removes the
-// query parameters that such a release neither sends nor reads. If the earlier release is the
-// receiver, it also removes "durability".
-func earlierQuery(q url.Values, toEarlier bool) string {
-	for _, key := range []string{clusterKey, "proof", "to", "history", "votes"} {
-		q.Del(key)
-	}
-	if q.Has("list") {
-		q.Del("cluster")
-	}
-	if toEarlier {
-		q.Del("durability")
-	}
-	return q.Encode()
-}
-
-// earlierAnswer removes the keys from an answer that an earlier release neither sends nor reads.
-func earlierAnswer(body []byte) []byte {
-	var keys map[string]json.RawMessage
-	if json.Unmarshal(body, &keys) != nil {
-		return body
-	}
-	for _, key := range []string{"cluster_id", "numbers", "number", "history", "votes", "lives"} {
-		delete(keys, key)
-	}
-	body, _ = json.Marshal(keys)
-	return body
 }
 
 // question records the last message about epochs that a process sent to a member over HTTP, so that

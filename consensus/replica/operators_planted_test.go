@@ -68,7 +68,6 @@ func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {
 		bug, says string
 		script    func(*cluster)
 	}{
-		{"an earlier program names no epoch", "do not come back", (*cluster).startUnjournaledAmongEarlier},
 		{"the founder's file lowers the policy", "lowers the policy", (*cluster).changeFoundersPolicy},
 		{"the policy rises without journals", "from none to disk", (*cluster).changeFoundersPolicy},
 	} {

@@ -132,21 +132,9 @@ func (r *Replica) takeDecision(order url.Values) (io.WriterTo, error) {
 // maxOperator bounds the name of an operator, in bytes.
 const maxOperator = 64
 
-// CommandsSetAsideBy asks a member for the last crashing commands that operators have made it skip,
-// the oldest first.
-func CommandsSetAsideBy(ctx context.Context, cfg *Config, id int) ([]Poison, error) {
-	m, is := CurrentMembers(ctx, cfg).Member(id)
-	if !is {
-		return nil, fmt.Errorf("replica %d is not a member", id)
-	}
-	return cfg.askDecisions(ctx, m)
-}
-
 func (c *Config) askDecisions(ctx context.Context, m Member) (all []Poison, err error) {
-	if err := c.askJSON(ctx, m, queryDecisions, &all); err != nil {
-		return nil, err // an earlier release answers with a JSON object, which does not decode as a list
-	}
-	return all, nil
+	err = c.askJSON(ctx, m, queryDecisions, &all)
+	return all, err
 }
 
 // askJSON sends a request from http_requests.go to a member, and decodes the JSON answer.

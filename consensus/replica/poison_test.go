@@ -314,7 +314,7 @@ func TestOnlyTheGuiltyCommandsAreSetAside(t *testing.T) {
 	c.stop(1, 2, 3)
 	c.start(1, 2, 3)
 	c.haveText(want, 1, 2, 3)
-	if all, err := CommandsSetAsideBy(context.Background(), c.config(1), 2); err != nil || len(all) != 2 ||
+	if all, err := c.config(1).askDecisions(context.Background(), c.config(1).Members[1]); err != nil || len(all) != 2 ||
 		all[1].Command != 4 || all[1].Operator != "ann" {
 		t.Errorf("replica 2 has set aside %+v: %v", all, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"exchange/consensus/journal"
 	"exchange/internal/consensus/epoch"
 	"exchange/internal/failure"
+	"exchange/rdmaio"
 )
 
 // When the members cannot continue without the risk of a loss, they stay up and wait. An operator
@@ -217,7 +218,7 @@ func (c *Config) refusedStanding(ctx context.Context, client *http.Client, m Mem
 	number := c.storedNumber()
 	a, err := c.askList(ctx, client, m.State, proof(number))
 	isMember := err == nil && (number == 0 || a.Number == 0 || a.Number == number)
-	s.Running = isMember || errors.Is(err, errEarlierProgram) || isTimeout(err)
+	s.Running = isMember || errors.Is(err, rdmaio.ErrOlderPeer) || isTimeout(err)
 	if !s.Running {
 		s.Error = fmt.Sprintf("no member of this cluster answers at %s (status %d)", m.State, answer.Status)
 	}

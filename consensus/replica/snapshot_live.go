@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"exchange/consensus"
-	"exchange/internal/optional"
 	"exchange/internal/wait"
 )
 
@@ -63,21 +62,18 @@ func (s *storage) othersRunning(among consensus.Seats) (n int) {
 // argument remembers, from one call to the next, the durable index and when it last rose or had no
 // need to. awaited runs outside the loop.
 func (r *Replica) awaited(disks *note) bool {
-	var app optional.Lagger
-	r.Do(func() {
-		if !r.loopAwaited(disks) {
-			app, _ = r.app.(optional.Lagger)
-		}
-	})
-	return app == nil || !app.MayLag()
+	awaited := true
+	if r.extended != nil {
+		r.Do(func() { awaited = r.loopAwaited(disks) })
+	}
+	return awaited || !r.extended.MayLag()
 }
 
 // loopAwaited is the part of awaited that runs on the loop.
 func (r *Replica) loopAwaited(disks *note) bool {
-	app, knows := r.app.(Occupied)
 	own := &r.streams.own
 	switch {
-	case !knows || app.HasClients():
+	case r.extended.HasClients():
 		return true
 	case own.kept < own.end || r.now-r.streams.activeAt <= streamNapsFor:
 		return true // a client without a lasting connection has just sent a command
@@ -95,7 +91,7 @@ func (r *Replica) loopAwaited(disks *note) bool {
 
 // copyLive copies the live state of a frozen follower. It returns errAwaited if it has abandoned
 // the copy.
-func (r *Replica) copyLive(state Interruptible) error {
+func (r *Replica) copyLive(state ExtendedState) error {
 	var awaited atomic.Bool
 	var watching sync.WaitGroup
 	done := make(chan struct{})

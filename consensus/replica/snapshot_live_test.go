@@ -14,6 +14,7 @@ import (
 // Such a copy lasts until it is abandoned, or until the field quick is set.
 type laggingRelay struct {
 	heldRelay
+	extension
 	clients, readers, quick atomic.Bool
 	copies, rebuilds        atomic.Int32 // how many copies of each kind have begun
 	stop                    func()

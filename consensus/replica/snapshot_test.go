@@ -84,6 +84,9 @@ type endlessState struct {
 	begun chan struct{}
 }
 
+func (e endlessState) Rebuild() Rebuilt { panic("a Service has no stream, so it rebuilds no state") }
+func (e endlessState) Trim()            {}
+
 func (e endlessState) CopyUnless(stop func() bool) bool {
 	close(e.begun)
 	for until := time.Now().Add(2 * time.Minute); !stop() && time.Now().Before(until); {

@@ -41,7 +41,9 @@ func (c *heldCopy) Copy() error {
 	c.app.hold(false)
 	return nil
 }
-func (c *heldCopy) Rebuild() Rebuilt { return &rebuiltRelay{of: c} }
+func (c *heldCopy) CopyUnless(func() bool) bool { return c.Copy() == nil }
+func (c *heldCopy) Trim()                       {}
+func (c *heldCopy) Rebuild() Rebuilt            { return &rebuiltRelay{of: c} }
 
 type rebuiltRelay struct {
 	relayCopy

@@ -14,8 +14,8 @@ import (
 func TestAMemberThatCannotReachTheLeader(t *testing.T) {
 	for _, c := range []struct {
 		records int
-		// If leaderEnds is false, the leader does not end the stream, like a leader that runs an
-		// older release. The member must then detect the problem itself.
+		// If leaderEnds is false, the leader does not end the stream. The member must then
+		// detect the problem itself.
 		leaderEnds bool
 		closed     string
 	}{
@@ -112,14 +112,3 @@ func TestAnOverloadedLeaderEndsASilentStreamInTime(t *testing.T) {
 type lostWrites struct{ rdmaio.QueuePair }
 
 func (lostWrites) State() rdmaio.QPState { return rdmaio.StateInit }
-
-// An earlier version of the program writes no heartbeat counter (wordBeat) for its command stream.
-// The leader must not close the stream of such a member while it is idle.
-func TestAnIdleMemberWithoutBeatsKeepsItsStream(t *testing.T) {
-	w := openRelays(t, nil)
-	w.apps[3].r.cfg.StreamSilence *= 1000 // keeps its heartbeat counter from changing
-	*w.apps[1].r.streams.rings.word(controlAt(3, wordBeat)) = 0
-	w.run(3 * w.cfg.StreamSilence)
-	wantReasons(t, w.apps[1].ended)
-	w.wantOpen(1, 2, 3)
-}

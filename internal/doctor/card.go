@@ -7,18 +7,11 @@ import (
 	"syscall"
 
 	"exchange/internal/config"
+	"exchange/rdmaio"
 	"exchange/rdmaio/verbs"
 )
 
 const cardCheckName = "RDMA card"
-
-// testedCard is the part of an open verbs transport that has the result of its test of the fence.
-// Only a build with the tag verbs has these methods.
-type testedCard interface {
-	Device() string
-	Fencing() string
-	FlagsProblem() error
-}
 
 // cardChecks opens the transport verbs as the replica does, which tests the card's fence. It uses
 // a free TCP port and has no peers, so it does not disturb a running replica.
@@ -38,7 +31,7 @@ func cardChecks(cfg *config.Config) []Check {
 		return []Check{unopenedCard(err)}
 	}
 	defer p.Close()
-	return []Check{openCard(any(p).(testedCard))}
+	return []Check{openCard(any(p).(rdmaio.Card))}
 }
 
 // unopenedCard explains why the transport could not be opened.
@@ -51,7 +44,7 @@ func unopenedCard(err error) Check {
 }
 
 // openCard reports what the transport's test has seen.
-func openCard(card testedCard) Check {
+func openCard(card rdmaio.Card) Check {
 	if err := card.FlagsProblem(); err != nil {
 		text := fmt.Sprintf("%s: %v", card.Device(), err)
 		advice := fmt.Sprintf("update the card's driver; until then a replica fences by %s, "+

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
+	"exchange/rdmaio"
 )
 
 // A replica of three with the default log pins 32 MiB, and 38 MiB with read-only keys.
@@ -44,7 +45,10 @@ func TestLockedMemoryForVerbs(t *testing.T) {
 	}
 }
 
-type cardWith struct{ problem error }
+type cardWith struct {
+	rdmaio.Card
+	problem error
+}
 
 func (cardWith) Device() string        { return "card0" }
 func (cardWith) Fencing() string       { return "keys" }
@@ -53,7 +57,7 @@ func (c cardWith) FlagsProblem() error { return c.problem }
 func TestResultOfTheCardsTest(t *testing.T) {
 	for want, check := range map[string]Check{
 		"ok card0 refused a revoked WRITE":        openCard(cardWith{}),
-		"warning card0: it wrote update":          openCard(cardWith{errors.New("it wrote")}),
+		"warning card0: it wrote update":          openCard(cardWith{problem: errors.New("it wrote")}),
 		"problem network is down a replica waits": unopenedCard(syscall.ENETDOWN),
 		"problem no fence correct that":           unopenedCard(errors.New("no fence")),
 	} {

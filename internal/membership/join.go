@@ -220,7 +220,7 @@ func getSettings(ctx context.Context, own *replica.Config, address string) ([]by
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxSettings))
 	switch {
 	case answer.StatusCode == http.StatusNotFound:
-		return nil, fmt.Errorf("%s runs an older program, or is no member's port for other members", address)
+		return nil, fmt.Errorf("%s is no member's port for other members", address)
 	case answer.StatusCode != http.StatusOK:
 		return nil, fmt.Errorf("%s answers %s: %.500q", address, answer.Status, strings.TrimSpace(string(text)))
 	}

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -18,8 +17,6 @@ import (
 // identity describes the cluster that a Client asks. What is not known is empty.
 type identity struct {
 	name, id string
-	// host is how a replica is asked whose status has no id; nil: it is not asked.
-	host *replica.Config
 	// voters are those of the newest list of members.
 	voters consensus.Seats
 	// rivals are the members that answer for a takeover which has no say.
@@ -42,26 +39,17 @@ func (c *Client) MeanLoaded(cfg *config.Config) {
 	c.meant.plainPorts = plainPorts(cfg)
 	c.changeOptions(func(o *replicaapi.Options) { o.Token = cfg.Token() })
 	if on, err := cfg.Host(); err == nil {
-		c.meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}
 		c.meant.history = replica.StoredHistory(&on)
 	}
 }
 
-// checkMeant refuses the status of a replica of another cluster. The present program refuses such a
+// checkMeant refuses the status of a replica of another cluster. A replica refuses such a
 // request by itself, unless the id is not known here.
 func (c *Client) checkMeant(address string, s *replicaapi.Status) error {
 	if c.meant.name != "" && s.Cluster != c.meant.name {
 		return fmt.Errorf("%s belongs to the cluster %q, not to %q", address, s.Cluster, c.meant.name)
 	}
-	id := s.ClusterID
-	if id == "" && c.meant.id != "" && c.meant.host != nil { // an earlier program has it in its list
-		ctx, cancel := context.WithTimeout(context.Background(), queryTimeout)
-		defer cancel()
-		one := *c.meant.host
-		one.Join = address
-		_, id, _ = replica.FindCluster(ctx, &one) // none if its list leads to a second cluster
-	}
-	if id != "" && c.meant.id != "" && id != c.meant.id {
+	if id := s.ClusterID; id != "" && c.meant.id != "" && id != c.meant.id {
 		return fmt.Errorf("%s belongs to the cluster with the id %s, not to %s", address, id, c.meant.id)
 	}
 	if c.meant.rivals.Has(s.ID) {

@@ -84,7 +84,7 @@ func (r *Replica) startArchive() {
 	}
 }
 
-// FlushArchive puts all messages on disk that a snapshot may omit. It implements optional.Archiver.
+// FlushArchive puts all messages on disk that a snapshot may omit.
 func (r *Replica) FlushArchive(pause func() (goOn bool)) error {
 	if r.archive == nil {
 		return nil

@@ -46,9 +46,9 @@ func (r *Replica) HasClients() bool {
 	return fix+ouch > 0 || len(r.serving.conditions) > 0
 }
 
-// MayLag implements optional.Lagger. The feed stops while the replica applies no entries, so nobody
-// may be receiving it from here. All voters must also be at this replica's site, because
-// acknowledgements might otherwise have to wait for a distant disk.
+// MayLag reports whether this replica may pause. The feed stops while the replica applies no
+// entries, so nobody may be receiving it from here. All voters must also be at this replica's site,
+// because acknowledgements might otherwise have to wait for a distant disk.
 func (r *Replica) MayLag() bool {
 	own, _ := r.cfg.Member(r.cfg.ID)
 	distant := func(m config.Member) bool { return m.Votes() && m.Site != own.Site }

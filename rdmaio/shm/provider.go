@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"exchange/internal/optional"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/contract"
 
@@ -55,10 +54,7 @@ type Provider struct {
 	deferred    []*queuePair // the pairs whose grant waits for the peer to acknowledge a revocation
 }
 
-var (
-	_ rdmaio.Directory = (*Provider)(nil)
-	_ optional.Fenced  = (*Provider)(nil)
-)
+var _ rdmaio.Directory = (*Provider)(nil)
 
 // peerState is what the goroutine that calls the Provider knows about one peer.
 type peerState struct {

@@ -43,6 +43,9 @@ func newPages(size int) []byte {
 // Name returns "sim".
 func (p *Provider) Name() string { return "sim" }
 
+// Fencing describes the method by which write access is revoked.
+func (p *Provider) Fencing() string { return "simulated" }
+
 // Local returns the process's id.
 func (p *Provider) Local() rdmaio.NodeID { return p.id }
 

@@ -24,8 +24,8 @@ import (
 // requests completed on this connection. While a long WRITE is arriving, the owner repeats the same
 // count as a sign of life.
 //
-// An owner that knows the request askQuietWrite sets the field "quiet" of its answer to 1. Release
-// 1.1.0 and earlier ones leave it 0, and are sent askWrite instead.
+// The field "quiet" of a welcome is 1, which says that the owner knows askQuietWrite. A writer
+// refuses an owner that sends 0.
 //
 // The field "epoch" is not Config.Epoch. It changes when write permission is revoked, and the owner
 // refuses a WRITE that has an old value.

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"io"
 	"net"
+
+	"exchange/rdmaio"
 )
 
 // A process that knows its cluster's id sends the id before its hello, the frame that opens a
 // connection. The id is encoded as a hello to member 0, with the id in place of the cluster's name.
-// The answer is sameCluster, or otherCluster with a reason. An older release refuses that frame and
-// closes the connection. The process then dials again, and sends only the hello.
+// The answer is sameCluster, or otherCluster with a reason.
 
 // These are a listener's answers to the cluster id that a dialling process sends before its hello
 // frame. They share a field with the answers to the hello, so their values come after those.
@@ -19,9 +20,6 @@ const (
 	sameCluster = refused + 1 + iota
 	otherCluster
 )
-
-// errNoIDs means that the peer runs an older release, which does not know cluster ids.
-var errNoIDs = errors.New("its program knows no ids of clusters")
 
 // clusterID returns the cluster's id, or "" if it is not known.
 func (c *Config) clusterID() string {
@@ -48,7 +46,7 @@ func (p *Provider) sendClusterID(conn io.ReadWriter) error {
 	case a.verdict == otherCluster:
 		return errors.New(a.text)
 	}
-	return errNoIDs
+	return rdmaio.ErrOlderPeer // it has taken the id for a hello
 }
 
 // readGreeting reads the hello of an inbound connection. If the peer sends a cluster id first,

@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -34,5 +35,36 @@ func TestIDsOfClusters(t *testing.T) {
 	until(t, "the member is connected", func() bool { return member.ready(2) && owner.ready(1) })
 	if stranger.ready(2) {
 		t.Error("the stranger is connected")
+	}
+}
+
+// An owner of release 1.1.0 would end the connection at the request askQuietWrite. A still older
+// owner takes the cluster id for a hello, and refuses it.
+func TestAnOlderOwnerIsRefused(t *testing.T) {
+	for clusterID, verdict := range map[string]byte{"": welcome, "0123456789abcdef": refused} {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { l.Close() })
+		go func() {
+			for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+				if _, err := readHello(conn); err == nil {
+					_, _ = conn.Write((&answer{verdict: verdict, incarnation: 1, size: 64}).encode())
+				}
+				conn.Close()
+			}
+		}()
+		var told atomic.Bool
+		w := makeSide(t, Config{
+			Cluster: "test", Local: 1, Incarnation: 1, Listen: "127.0.0.1:0", Unreachable: testTimeout,
+			Peers: map[rdmaio.NodeID]string{2: l.Addr().String()}, ClusterID: func() string { return clusterID },
+			Notice: func(_ rdmaio.NodeID, what string) {
+				if strings.Contains(what, "upgrade all to 1.5.0 first") {
+					told.Store(true)
+				}
+			},
+		})
+		until(t, "the refusal is reported", func() bool { return !w.ready(2) && told.Load() })
 	}
 }

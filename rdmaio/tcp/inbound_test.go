@@ -136,17 +136,3 @@ func TestAQuietWriteGetsNoResponse(t *testing.T) {
 		t.Errorf("the second response is %+v", r)
 	}
 }
-
-// TestAnOlderOwnerGetsNoQuietWrite plays an owner of release 1.1.0, which would end the connection
-// at a request that it does not know.
-func TestAnOlderOwnerGetsNoQuietWrite(t *testing.T) {
-	w, asked := answeringAll(t, 64)
-	wr := rdmaio.WorkRequest{Opcode: rdmaio.Write, Flags: rdmaio.Unsignaled, Local: []byte{1}}
-	if err := w.pairs[2].PostSend(&wr); err != nil {
-		t.Fatal(err)
-	}
-	w.cq.Poll(nil)
-	if q := <-asked; q.kind != askWrite {
-		t.Errorf("the owner got %+v", q)
-	}
-}

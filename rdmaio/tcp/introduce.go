@@ -22,7 +22,7 @@ import (
 
 // introduceFirst returns the first connection to a peer whose introduction succeeds. The first
 // attempt may take handshake.Limit. After handshake.Short, short attempts run beside it.
-func (p *Provider) introduceFirst(ctx context.Context, peer id, address string, withID bool) (*stream, error) {
+func (p *Provider) introduceFirst(ctx context.Context, peer id, address string) (*stream, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type outcome struct {
@@ -39,10 +39,10 @@ func (p *Provider) introduceFirst(ctx context.Context, peer id, address string, 
 			}
 		}
 	}
-	p.background.Go(func() { offer(p.introduce(ctx, peer, address, withID, handshake.Limit)) })
+	p.background.Go(func() { offer(p.introduce(ctx, peer, address, handshake.Limit)) })
 	p.background.Go(func() {
 		for pause := handshake.Short; wait.Sleep(ctx, pause) == nil; pause = backOffMost {
-			s, err := p.introduce(ctx, peer, address, withID, handshake.Short)
+			s, err := p.introduce(ctx, peer, address, handshake.Short)
 			if !isTimeout(err) {
 				offer(s, err)
 				return
@@ -58,8 +58,7 @@ func (p *Provider) introduceFirst(ctx context.Context, peer id, address string, 
 }
 
 // introduce makes one connection to a peer, and completes its introduction within the timeout.
-func (p *Provider) introduce(ctx context.Context, peer id, address string, withID bool,
-	timeout time.Duration) (*stream, error) {
+func (p *Provider) introduce(ctx context.Context, peer id, address string, timeout time.Duration) (*stream, error) {
 	conn, err := p.reach(peer, address)
 	if err != nil {
 		return nil, fmt.Errorf("%s cannot be reached: %w", address, err)
@@ -74,7 +73,7 @@ func (p *Provider) introduce(ctx context.Context, peer id, address string, withI
 		if t, ok := s.conn.(*tls.Conn); ok {
 			err = t.Handshake()
 		}
-		if err == nil && withID {
+		if err == nil {
 			err = p.sendClusterID(s.conn)
 		}
 		return err

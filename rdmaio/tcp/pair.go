@@ -42,7 +42,6 @@ type queuePair struct {
 	piece       []byte // the block of local memory that a request used last; it saves a search
 
 	stream       *stream
-	quiet        bool // the peer does not respond to unsignaled WRITEs (askQuietWrite)
 	ring         [SendQueueDepth]pending
 	posted       uint64
 	encoded      uint64
@@ -161,7 +160,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 // isQuiet reports whether the peer sends no response if the request succeeds. A long WRITE always
 // gets responses, as signs of life.
 func (q *queuePair) isQuiet(r *pending) bool {
-	return q.quiet && r.unsignaled && r.opcode == rdmaio.Write && len(r.local) <= MaxPiece
+	return r.unsignaled && r.opcode == rdmaio.Write && len(r.local) <= MaxPiece
 }
 
 func (q *queuePair) notReady() error {
@@ -390,7 +389,7 @@ func (q *queuePair) abandon(first rdmaio.Status) {
 
 // linked makes the pair ready on a new connection.
 func (q *queuePair) linked(l *link) {
-	q.stream, q.quiet = l.stream, l.quiet
+	q.stream = l.stream
 	q.incarnation = l.incarnation
 	q.remoteSize = l.size
 	q.epoch = l.epoch

@@ -155,16 +155,6 @@ func TestHeldWriteEndsWithItsGrant(t *testing.T) {
 	})
 }
 
-// TestWriterOfAnOlderRelease ignores the key of a grant, as release 1.1.0 does. Such a writer must
-// get the key by connecting again.
-func TestWriterOfAnOlderRelease(t *testing.T) {
-	onFaultyDrivers(t, Config{}, func(t *testing.T, writer, owner *end) {
-		writer.pairs[0].(*queuePair).remote.readOnly = false
-		expectWrite(t, writer, owner, rdmaio.RemoteAccessError)
-		expectWrite(t, writer, owner, rdmaio.Success)
-	})
-}
-
 // TestResetAfterTheCardRefusedAQueuePair checks that the pair does not stay in StateInit for ever.
 func TestResetAfterTheCardRefusedAQueuePair(t *testing.T) {
 	writer, owner := twoProcesses(t, false)

@@ -18,8 +18,7 @@ import (
 //     kindAdmitted or kindNotYet.
 //  3. If the peer changes a permission by closing the queue pair that receives that process's
 //     requests (its gate), it sends kindGate with the gate's new generation.
-//  4. The peer also sends kindGate if a grant replaces a read-only key. Older programs ignore the
-//     key in that message. Their next WRITE is refused, and they get the key by connecting again.
+//  4. The peer also sends kindGate if a grant replaces a read-only key.
 //
 // Every message is a little-endian frame of frameSize bytes:
 //
@@ -33,8 +32,8 @@ import (
 //	    12     4  queue pair number
 //	    16     4  packet sequence number to start from
 //	    20     2  local identifier of the port (InfiniBand)
-//	    22     1  1 if the port needs a global route header; older programs send 0 and ignore it
-//	    23     1  1 if the key allows no WRITE; older programs send 0 and ignore it
+//	    22     1  1 if the port needs a global route header
+//	    23     1  1 if the key allows no WRITE
 //	    24     4  remote key of the region
 //	    32     8  address of the region
 //	    40     8  size of the region

@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"exchange/internal/names"
-	"exchange/internal/optional"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/acceptor"
 	"exchange/rdmaio/internal/contract"
@@ -64,8 +63,8 @@ type Provider struct {
 }
 
 var (
-	_ optional.Card[rdmaio.NodeID] = (*Provider)(nil)
-	_ rdmaio.Directory             = (*Provider)(nil)
+	_ rdmaio.Card      = (*Provider)(nil)
+	_ rdmaio.Directory = (*Provider)(nil)
 )
 
 // Open tests the card's fence, starts the transport, and begins to connect to the peers. It fails

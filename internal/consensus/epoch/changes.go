@@ -133,9 +133,8 @@ func (m *Member) takesPart() bool {
 }
 
 // understands reports whether this member and the sender of i count majorities in the same way. If
-// this member has seen a change of members, the sender's program must support such changes, because
-// earlier programs always count the members in their configuration. Otherwise the sender must not
-// have seen a change either.
+// this member has seen no change of members, the sender must not have seen one either. Otherwise a
+// sender without a journal, which sends no Info.Version, must have seen one too.
 func (m *Member) understands(i *Info) bool {
 	if m.changed {
 		return i.Version >= version || i.List > 0

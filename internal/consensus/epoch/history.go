@@ -7,17 +7,13 @@ import "time"
 
 // When an operator forces the cluster to continue, a new history begins. Applications derive their
 // session ids from the time of that beginning. So each history must begin later than the previous
-// one, whatever the clocks say. It is later by at least historyStep, or by at least oldHistoryStep
-// if a member with protocol version 0 takes part.
+// one, whatever the clocks say. It is later by at least historyStep.
 //
-// All members must know later whether a member with version 0 took part (see Epoch.Memory). Such
-// members would not store a new field, but they store the time and pass it on unchanged. So the
-// time itself carries a tag: if no such member took part, the time is a multiple of historyStep
-// plus historyTag.
+// The time also carries a tag: it is a multiple of historyStep plus historyTag. A stored history
+// lacks the tag if a member with protocol version 0 took part when it began (see Epoch.Memory).
 const (
-	historyStep    = uint64(time.Millisecond)
-	oldHistoryStep = uint64(10 * time.Second)
-	historyTag     = 1
+	historyStep = uint64(time.Millisecond)
+	historyTag  = 1
 )
 
 // Tagged reports whether the history is marked as begun without any member of protocol version 0.
@@ -51,14 +47,11 @@ func (e Epoch) Memory() uint64 {
 // operator forces. The result is about the current time, but always later than the start of this
 // member's history and of each history in the given Paxos promises.
 func (m *Member) nextHistory(promises map[int]Message) uint64 {
-	step, tag, latest := historyStep, uint64(historyTag), m.record.Begun.History
+	latest := m.record.Begun.History
 	for _, p := range promises {
 		latest = max(latest, p.History)
-		if p.Info.Version == 0 {
-			step, tag = oldHistoryStep+historyStep, 0
-		}
 	}
-	return max(m.now, latest+step)/historyStep*historyStep + tag
+	return max(m.now, latest+historyStep)/historyStep*historyStep + historyTag
 }
 
 // forked reports whether the sender of i and this member have both continued the cluster, each
@@ -88,7 +81,7 @@ func (m *Member) forked(i *Info) bool {
 // conflicts with that epoch. It returns false if the two members cannot work together at present.
 func (m *Member) compareHistories(in *Message) bool {
 	i, own, living := &in.Info, m.record.Begun, m.runs && m.lives
-	// Earlier versions of the program do not send the origin.
+	// An epoch that began without journals, or before clusters had ids, has no origin.
 	if i.Begun.Founded == 0 && i.Begun.Number > 0 {
 		i.Begun.Origin = own.Origin
 	}

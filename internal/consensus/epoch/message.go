@@ -66,8 +66,7 @@ type Info struct {
 	Others map[int]uint64 `json:"others,omitempty"`
 	Stored map[int]uint64 `json:"stored,omitempty"`
 
-	// Version is the version of the agreement protocol. A member of version 0 sends none of the
-	// following fields.
+	// Version is the version of the agreement protocol. A member without a journal sends 0.
 	Version  int            `json:"version,omitempty"`
 	Logs     map[int]uint64 `json:"logs,omitempty"`
 	Stale    bool           `json:"stale,omitempty"`
@@ -75,9 +74,8 @@ type Info struct {
 	Since    uint64         `json:"since,omitempty"`
 	Ran      bool           `json:"ran,omitempty"` // the member seems to have lost its journal (Config.Ran)
 	Released uint64         `json:"released,omitempty"`
-	// Seats are the voters as of the journal's end. Earlier versions of the program send 0. The
-	// field List is the version of the list of members at that position. If it is 0, Seats comes
-	// from the member's configuration.
+	// Seats are the voters as of the journal's end. The field List is the version of the list of
+	// members at that position. If it is 0, Seats comes from the member's configuration.
 	Seats consensus.Seats `json:"seats,omitempty"`
 	List  uint64          `json:"list,omitempty"`
 	// The field Learns is set if the member runs, but does not vote until a leader has admitted it.
@@ -86,8 +84,7 @@ type Info struct {
 	// sender's takeover makes the old group stop. Package replica sets it, and this package does
 	// not read it.
 	Claim Claim `json:"claim,omitempty"`
-	// SaveTicks is how long the member's disk last took to store its Record. Earlier versions of
-	// the program send neither SaveTicks nor Promised.
+	// SaveTicks is how long the member's disk last took to store its Record.
 	SaveTicks int    `json:"save_ticks,omitempty"`
 	Promised  Ballot `json:"promised,omitempty"`
 }

@@ -45,13 +45,11 @@ func (m *Member) answerNonVoter(in Message) {
 }
 
 // sameSeats reports whether the sender is configured with the same voters as this member. It always
-// returns true once either of them knows of a change of members. An earlier version of the program
-// does not send its voters, because it counts all members as voters. Such a sender matches if this
-// member has no non-voters configured.
+// returns true once either of them knows of a change of members.
 func (m *Member) sameSeats(from int, i *Info) bool {
 	_, list := m.ownVoters()
 	membersChanged := list > 0 || i.List > 0
-	if membersChanged || i.Seats == m.seats || i.Seats == 0 && len(m.cfg.NonVoters) == 0 {
+	if membersChanged || i.Seats == m.seats {
 		delete(m.otherSeats, from)
 		return true
 	}
@@ -63,12 +61,7 @@ func (m *Member) sameSeats(from int, i *Info) bool {
 // voters, or if this member is a non-voter. Otherwise it returns "".
 func (m *Member) whySeats() string {
 	for _, id := range m.cfg.Members {
-		switch theirs, differ := m.otherSeats[id]; {
-		case !differ || m.tick-m.apart[id] > fresh:
-		case theirs == 0:
-			return fmt.Sprintf("the program of replica %d does not support non-voters. "+
-				"Upgrade all replicas before you add one", id)
-		default:
+		if theirs, differ := m.otherSeats[id]; differ && m.tick-m.apart[id] <= fresh {
 			return fmt.Sprintf("the voters of replica %d are %v, and this replica's are %v. "+
 				"Give all members the same voters", id, theirs, m.seats)
 		}

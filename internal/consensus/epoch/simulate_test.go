@@ -30,7 +30,7 @@ func TestPromisesOfReplacedDirectories(t *testing.T) {
 // the Promise is sent.
 func promiseIsStored() bool {
 	m := New(Config{ID: 1, Members: []int{1, 2, 3}, Policy: Disk}, Record{Directory: 1, Begun: Epoch{Number: 1}, Log: 1, Entered: 1}, consensus.Position{})
-	other := Info{Directory: 1, Begun: Epoch{Number: 1}}
+	other := Info{Directory: 1, Seats: 0b111, Begun: Epoch{Number: 1}}
 	m.Step(Message{Kind: Tell, From: 2, To: 1, Info: other})
 	m.Save()
 	m.Step(Message{Kind: Prepare, From: 2, To: 1, Info: other, Epoch: 2, Ballot: Ballot(0).next(2)})
@@ -70,7 +70,7 @@ func TestAnEpochIsNotLeftBeforeItsStart(t *testing.T) {
 	m := New(Config{ID: 1, Members: []int{1, 2, 3}, Policy: Memory}, Record{
 		Directory: 1, Begun: Epoch{Number: 1}, Log: 1, Entered: 1, Promised: ballot, Accepted: ballot, Value: base,
 	}, base)
-	next := Info{Directory: 1, Begun: Epoch{Number: 2, Base: base}}
+	next := Info{Directory: 1, Seats: 0b111, Begun: Epoch{Number: 2, Base: base}}
 	m.Step(Message{Kind: Tell, From: 2, To: 1, Info: next})
 	m.Step(Message{Kind: Prepare, From: 3, To: 1, Info: next, Epoch: 3, Ballot: ballot.next(3)})
 	m.Tick()
@@ -119,7 +119,7 @@ func TestAnOldCopyDoesNotCount(t *testing.T) {
 	before, since := consensus.Position{Index: 10, Offset: 640}, consensus.Position{Index: 20, Offset: 1280}
 	cfg, begun := Config{ID: 2, Members: []int{1, 2, 3}, Policy: Disk}, Epoch{Number: 1}
 	third := func(last consensus.Position) Message {
-		return Message{Kind: Tell, From: 3, To: 2, Info: Info{Directory: 1, Begun: begun, Log: 1, Counts: true, Last: last, Policy: Disk}}
+		return Message{Kind: Tell, From: 3, To: 2, Info: Info{Directory: 1, Seats: 0b111, Begun: begun, Log: 1, Counts: true, Last: last, Policy: Disk}}
 	}
 	m := New(cfg, Record{Directory: 1, Begun: begun, Log: 1, Entered: 1, Policy: Disk}, before)
 	m.Step(third(since))
@@ -156,7 +156,7 @@ func TestAnOldCopyDoesNotCount(t *testing.T) {
 // Whether their cluster id is higher or lower than its own makes no difference.
 func TestAMemberOfAnotherCluster(t *testing.T) {
 	of := func(founded uint64) Info {
-		return Info{Directory: 1, Begun: Epoch{Number: 3, Origin: Origin{Founded: founded}}, Log: 3, Counts: true, Policy: Disk, Lives: true}
+		return Info{Directory: 1, Seats: 0b111, Begun: Epoch{Number: 3, Origin: Origin{Founded: founded}}, Log: 3, Counts: true, Policy: Disk, Lives: true}
 	}
 	for _, c := range []struct {
 		own    uint64

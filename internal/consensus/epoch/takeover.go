@@ -40,8 +40,7 @@ type Claim uint8
 
 const (
 	// Ordered means that the group which took over has run without an outage since the operator's
-	// command. The old group must then stop, even if it is running. Earlier versions of the program
-	// always send Ordered.
+	// command. The old group must then stop, even if it is running.
 	Ordered Claim = iota
 	// Lapsed means that the group which took over has had an outage since the operator's command.
 	// The takeover then prevails only if the old group is not running.

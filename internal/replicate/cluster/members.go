@@ -264,8 +264,6 @@ func (c *Config) AskMembers(verb string, query url.Values) (*membership.Progress
 	switch {
 	case err != nil:
 		return nil, membership.Again(err)
-	case answer.StatusCode == http.StatusNotFound:
-		return nil, errors.New("the leader runs an older program, which lacks this command; upgrade all replicas")
 	case answer.StatusCode == http.StatusServiceUnavailable:
 		return nil, membership.Again(errors.New(string(bytes.TrimSpace(body))))
 	case answer.StatusCode != http.StatusOK:

@@ -162,7 +162,7 @@ func (s *Survey) Why() string {
 		case !r.Replica.State:
 			why = append(why, fmt.Sprintf("replica %d waits for its state (%s)", r.ID, r.Replica.Reason))
 		case !r.Replica.Voter:
-			why = append(why, fmt.Sprintf("replica %d does not vote yet (%s)", r.ID, r.Replica.Reason))
+			why = append(why, strings.TrimSuffix(fmt.Sprintf("replica %d does not vote yet (%s)", r.ID, r.Replica.Reason), " ()"))
 		}
 	}
 	if s.Leader == 0 {

@@ -45,7 +45,7 @@ func (p *peers) survey(own version) (older []int) {
 		}
 		v, err := parseVersion(r.Application.Server, r.Application.ServerFormat)
 		if err != nil {
-			v = own // an earlier release of this program does not say
+			continue
 		}
 		p.versions[r.ID] = v
 		if v.before(own) && r.Fit() {

@@ -93,7 +93,6 @@ func (h *Server) admitLogin(c *fasthttp.RequestCtx) error {
 //
 //   - The login is empty, because the caller needs no password. A replica is such a caller.
 //   - The request is urgent, and no answer has come in time.
-//   - The leader runs an older release, which cannot confirm logins.
 //   - This replica has not joined its cluster, or has no contact with a majority. It then has only
 //     its last state, which the operator was allowed to read.
 func (h *Server) confirmLogin(login leader.Login, urgent bool) error {
@@ -106,7 +105,7 @@ func (h *Server) confirmLogin(login leader.Login, urgent bool) error {
 		switch late := time.Now().After(until); {
 		case err == nil && a.Revoked:
 			return leader.ErrRevoked
-		case err == nil, errors.Is(err, errOldLeader), late && urgent:
+		case err == nil, late && urgent:
 			return nil
 		case late:
 			return errUnconfirmed

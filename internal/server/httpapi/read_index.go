@@ -29,9 +29,6 @@ const readIndexTimeout = time.Second
 var (
 	errNoReadIndex = errors.New("no leader has confirmed its majority")
 	errBehind      = errors.New("this replica has not applied all committed entries")
-	// errOldLeader means that the leader runs an older program, which has no route for the read
-	// index.
-	errOldLeader = errors.New("the leader runs an older program")
 )
 
 // readIndex gets the read index from the leader, which may be this replica. That is the index up to
@@ -84,10 +81,8 @@ func (h *Server) askReadIndex(member config.Member, of leader.Login,
 	if of.Name != "" {
 		path += fmt.Sprintf("?operator=%s&credentials=%d", url.QueryEscape(of.Name), of.Credentials)
 	}
-	switch status, err := h.members.Get(h.r.Config.Inner(member), path, timeout, &a); {
-	case status == fasthttp.StatusNotFound:
-		return a, errOldLeader
-	case err != nil || a.Cluster != h.r.Config.Cluster:
+	_, err = h.members.Get(h.r.Config.Inner(member), path, timeout, &a)
+	if err != nil || a.Cluster != h.r.Config.Cluster {
 		return a, errNoReadIndex
 	}
 	return a, nil
