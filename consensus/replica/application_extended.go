@@ -9,10 +9,12 @@ import "io"
 //	var _ replica.ExtendedApplication = (*myApplication)(nil)
 
 // ExtendedApplication is an Application whose State is an ExtendedState, and whose Staged is an
-// ExtendedStaged. The loop calls the methods, except MayLag and FlushArchive.
+// ExtendedStaged. MayLag and FlushArchive run outside the loop.
 type ExtendedApplication interface {
 	Application
-	Versioned
+	// ClusterVersion returns the version of the rules under which the next entry will be applied.
+	// The journal records it with each entry, so that a replay gives the same result.
+	ClusterVersion() uint32
 	// Skip is called instead of Apply for an entry that has a change of members or the cluster's
 	// secret number, so that the application can count all entries.
 	Skip()
@@ -81,4 +83,12 @@ func complete(s Staged) error {
 		return extended.Complete()
 	}
 	return nil
+}
+
+// version returns the application's cluster version, or 0 if it has none.
+func (s *storage) version() uint32 {
+	if s.r.extended == nil {
+		return 0
+	}
+	return s.r.extended.ClusterVersion()
 }

@@ -452,7 +452,10 @@ func TestReleasedIsCalledInOrder(t *testing.T) {
 }
 
 // newRules is an application whose cluster version changes with each command.
-type newRules struct{ *Service }
+type newRules struct {
+	*Service
+	extension
+}
 
 func (a newRules) ClusterVersion() uint32 {
 	var n uint32
@@ -465,7 +468,7 @@ func (a newRules) ClusterVersion() uint32 {
 func TestRecordsHaveTheVersionOfTheRules(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityDisk})
 	for _, s := range w.services[1:] {
-		s.replica.gate.rules = newRules{s}
+		s.replica.gate.rules = newRules{Service: s}
 	}
 	w.begin()
 	w.execute("two", "1")

@@ -31,8 +31,7 @@ type storage struct {
 	r       *Replica
 	dir     string
 	options journal.Options
-	home    *lockedDisk   // the same as s.options.Disk
-	version func() uint32 // returns the application's cluster version
+	home    *lockedDisk // the same as s.options.Disk
 
 	// view gives read-only access to the journal until the journal is opened. It is nil if the
 	// directory has no journal, or if the journal needs a repair first. The field unread holds the
@@ -111,13 +110,9 @@ func (r *Replica) lockStorage() error {
 	s := &storage{
 		r: r, dir: r.cfg.Journal,
 		event: make(chan struct{}, 1), queues: map[int]chan epoch.Message{}, ended: make(chan struct{}),
-		version: func() uint32 { return 0 },
 	}
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		s.queues[id] = make(chan epoch.Message, queuedMessages)
-	}
-	if v, ok := r.app.(Versioned); ok {
-		s.version = v.ClusterVersion
 	}
 	if r.cfg.SmallJournal {
 		const smallBytes = 4 << 20
