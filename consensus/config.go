@@ -69,21 +69,21 @@ type Config struct {
 // may be paused for tens of milliseconds.
 const (
 	DefaultLogBytes          = 4 << 20
-	DefaultMaxPayload        = 32 << 10
-	DefaultWindowBytes       = 256 << 10
+	defaultMaxPayload        = 32 << 10
+	defaultWindowBytes       = 256 << 10
 	DefaultHeartbeatInterval = 7_000_000
-	DefaultCommitPush        = 20_000
-	DefaultMaxLogPin         = 1_000_000_000
+	defaultCommitPush        = 20_000
+	defaultMaxLogPin         = 1_000_000_000
 )
 
 // complete fills in the defaults, and returns an error if the configuration is invalid.
 func (c *Config) complete() error {
 	c.LogBytes = cmp.Or(c.LogBytes, DefaultLogBytes)
-	c.MaxPayload = cmp.Or(c.MaxPayload, min(DefaultMaxPayload, c.LogBytes/16))
-	c.WindowBytes = cmp.Or(c.WindowBytes, max(min(DefaultWindowBytes, c.LogBytes/8), 2*(c.MaxPayload+2*align)))
+	c.MaxPayload = cmp.Or(c.MaxPayload, min(defaultMaxPayload, c.LogBytes/16))
+	c.WindowBytes = cmp.Or(c.WindowBytes, max(min(defaultWindowBytes, c.LogBytes/8), 2*(c.MaxPayload+2*align)))
 	c.HeartbeatInterval = cmp.Or(c.HeartbeatInterval, DefaultHeartbeatInterval)
-	c.CommitPush = cmp.Or(c.CommitPush, DefaultCommitPush)
-	c.MaxLogPin = cmp.Or(c.MaxLogPin, DefaultMaxLogPin)
+	c.CommitPush = cmp.Or(c.CommitPush, defaultCommitPush)
+	c.MaxLogPin = cmp.Or(c.MaxLogPin, defaultMaxLogPin)
 	switch voters := len(c.Members) - len(c.NonVoters); {
 	case c.LogBytes&(c.LogBytes-1) != 0 || c.LogBytes < 1<<12:
 		return fmt.Errorf("consensus: LogBytes %d: it must be a power of two, at least 4096", c.LogBytes)

@@ -304,8 +304,8 @@ func (c *Config) askAnyMember(ctx context.Context, client *http.Client, known []
 	return listAnswer{}, first
 }
 
-// CurrentMembers returns the list that FindCluster finds, and ignores any error.
-func CurrentMembers(ctx context.Context, cfg *Config) Membership {
+// currentMembers returns the list that FindCluster finds, and ignores any error.
+func currentMembers(ctx context.Context, cfg *Config) Membership {
 	list, _, _ := FindCluster(ctx, cfg)
 	return list
 }

@@ -459,7 +459,7 @@ func (c *cluster) checkCommands() {
 	for _, h := range c.running() {
 		cfg := h.process.Load().replica.cfg
 		cfg.Members = h.members
-		if list := CurrentMembers(context.Background(), &cfg); !slices.Equal(list.Members, c.list.Members) && c.list.Version > 0 {
+		if list := currentMembers(context.Background(), &cfg); !slices.Equal(list.Members, c.list.Members) && c.list.Version > 0 {
 			c.find("a command on host %d finds the members %+v", h.id, list.Members)
 		}
 	}

@@ -174,10 +174,10 @@ func (c *Config) lastTime(j journalFiles, last uint64) (at int64) {
 }
 
 // Survey asks each voter for the status of its journal (Standing). It gets the list of voters from
-// CurrentMembers.
+// currentMembers.
 func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 	client := cfg.httpClient(askTimeout)
-	for _, m := range CurrentMembers(ctx, cfg).voters() {
+	for _, m := range currentMembers(ctx, cfg).voters() {
 		all = append(all, cfg.askStanding(ctx, client, m))
 	}
 	return all
@@ -256,7 +256,7 @@ func stoppedStanding(f epochFile, view *journal.View) Standing {
 // the request if its journal has changed since. epoch.Member.Continue says when the request
 // expires.
 func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
-	for _, m := range CurrentMembers(ctx, cfg).Members {
+	for _, m := range currentMembers(ctx, cfg).Members {
 		if m.ID != s.ID {
 			continue
 		}

@@ -20,7 +20,7 @@ func TestAMemberThatCannotReachTheLeader(t *testing.T) {
 		closed     string
 	}{
 		{0, true, "the leader has ended"}, {3, true, "the leader has ended"},
-		{0, false, "no leader for 6ms"}, {3, false, "no leader for 6ms"},
+		{0, false, "no leader for more than 6ms"}, {3, false, "no leader for more than 6ms"},
 	} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			w := openRelays(t, nil)

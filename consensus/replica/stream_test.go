@@ -310,7 +310,7 @@ func TestAMemberWithoutALeaderClosesItsStream(t *testing.T) {
 		w.run(w.cfg.Leaderless * 3 / 4)
 		wantReasons(t, w.apps[id].closed)
 		w.run(w.cfg.Leaderless / 2)
-		wantReasons(t, w.apps[id].closed, "no leader for 6ms")
+		wantReasons(t, w.apps[id].closed, "no leader for more than 6ms")
 		w.net.HealAll()
 		w.settle()
 		w.wantOpen(2, 4-id)

@@ -250,7 +250,7 @@ func hasSealedSize(memfd int, size uint64) bool {
 // change.
 func sealedSize(memfd int) (size int, sealed bool) {
 	var st unix.Stat_t
-	if unix.Fstat(memfd, &st) != nil || st.Size <= 0 || st.Size > MaxRegion+hugePage {
+	if unix.Fstat(memfd, &st) != nil || st.Size <= 0 || st.Size > maxRegion+hugePage {
 		return 0, false
 	}
 	seals, err := unix.FcntlInt(uintptr(memfd), unix.F_GET_SEALS, 0)
@@ -340,7 +340,7 @@ func (c *caller) handleMessage(l *link) bool {
 			c.p.setProblem(c.peer, err)
 		}
 		return false
-	case m.kind == msgRegion && fd >= 0 && m.size > 0 && m.size <= MaxRegion && l.targets[m.pd].Load() == nil:
+	case m.kind == msgRegion && fd >= 0 && m.size > 0 && m.size <= maxRegion && l.targets[m.pd].Load() == nil:
 		err := c.attach(l, &m, fd)
 		c.p.setProblem(c.peer, err)
 		return err == nil

@@ -1,9 +1,6 @@
 package shm
 
-import (
-	"exchange/rdmaio"
-	"exchange/rdmaio/internal/contract"
-)
+import "exchange/rdmaio"
 
 // Config identifies this process and its cluster.
 type Config struct {
@@ -18,7 +15,7 @@ type Config struct {
 	Incarnation uint64
 	// Window is the number of bytes of a region that are writable for a peer at one time: see the
 	// package comment. It applies to regions that are longer than Window and have no huge pages. If
-	// Window is 0, regions longer than WholeRegion get a window of DefaultWindow bytes, and shorter
+	// Window is 0, regions longer than WholeRegion get a window of 1 MiB, and shorter
 	// regions get none.
 	Window int
 	// Watch, if not nil, is notified as soon as a peer dies, without waiting until the Provider is
@@ -41,20 +38,18 @@ type Watch interface {
 
 // These constants are the transport's limits.
 const (
-	// SendQueueDepth is the number of slots in a pair's send queue. Most requests finish within
+	// sendQueueDepth is the number of slots in a pair's send queue. Most requests finish within
 	// PostSend. Only unsignaled requests, and requests that have to wait, keep a slot after that.
-	SendQueueDepth = 256
-	// MaxLocalAllocs is the maximum number of successful AllocLocal calls.
-	MaxLocalAllocs = contract.MaxLocalAllocs
-	// MaxRegion is the maximum size of a region, in bytes.
-	MaxRegion = 64 << 30
+	sendQueueDepth = 256
+	// maxRegion is the maximum size of a region, in bytes.
+	maxRegion = 64 << 30
 	// WholeRegion is the size in bytes up to which a region is, by default, writable as a whole.
 	// See Config.Window.
 	WholeRegion = 5 << 20
-	// DefaultWindow is the default of Config.Window: how many bytes of a region are writable for a
+	// defaultWindow is the default of Config.Window: how many bytes of a region are writable for a
 	// peer at one time. It applies to a region that is longer than WholeRegion and has no huge
 	// pages.
-	DefaultWindow = 1 << 20
+	defaultWindow = 1 << 20
 
 	maxInbound = 2 * rdmaio.MaxNodes // the most connections that the listener serves at once
 )

@@ -53,7 +53,7 @@
 //
 // To keep failover fast, the owner does not unprotect a large region as a whole, but only a moving
 // window of it. This applies to a region that is longer than WholeRegion and has no huge pages. The
-// window has DefaultWindow bytes in eight parts, three of which are ahead of the part that is being
+// window has 1 MiB in eight parts, three of which are ahead of the part that is being
 // written. It moves when the owner loop calls PollAsync, and when the writer asks the owner's
 // listener. The permission for 16 MiB then moves from one process to another in 50 µs, however much
 // was written. A WRITE outside the window waits, and so do the requests posted after it. PostSend

@@ -96,7 +96,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	if !contract.Allowed(wr, ours) {
 		return rdmaio.ErrBadRequest
 	}
-	if q.unretired+q.queued >= SendQueueDepth || q.cq.full() {
+	if q.unretired+q.queued >= sendQueueDepth || q.cq.full() {
 		return rdmaio.ErrQueueFull
 	}
 	if q.queued > 0 || q.target.windowed && wr.Opcode == rdmaio.Write {

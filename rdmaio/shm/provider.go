@@ -87,7 +87,7 @@ func Open(cfg Config) (*Provider, error) {
 	}
 	p := &Provider{cfg: cfg, cluster: cluster, listener: -1, lifeFD: -1, listenerWake: -1}
 	p.setup = contract.Setup{
-		Name: p.Name(), Local: cfg.Local, Peers: cfg.Peers, MaxRegion: MaxRegion, Closed: p.closing.Load,
+		Name: p.Name(), Local: cfg.Local, Peers: cfg.Peers, MaxRegion: maxRegion, Closed: p.closing.Load,
 	}
 	if err := p.open(); err != nil {
 		p.free()
@@ -104,8 +104,8 @@ func checkConfig(cfg *Config) error {
 	if err := contract.CheckIDs("shm", cfg.Local, cfg.Incarnation, cfg.Peers); err != nil {
 		return err
 	}
-	if cfg.Window < 0 || cfg.Window > MaxRegion {
-		return fmt.Errorf("shm: window of %d bytes: choose 1 to %d, or 0 for the default", cfg.Window, MaxRegion)
+	if cfg.Window < 0 || cfg.Window > maxRegion {
+		return fmt.Errorf("shm: window of %d bytes: choose 1 to %d, or 0 for the default", cfg.Window, maxRegion)
 	}
 	if cfg.Dir == "" {
 		return fmt.Errorf("shm: no cluster directory: set the one that all processes of the cluster share")
@@ -223,7 +223,7 @@ func (p *Provider) Fencing() string {
 }
 
 // AllocLocal returns page-aligned memory that no peer can access. It succeeds at most
-// MaxLocalAllocs times.
+// 64 times.
 func (p *Provider) AllocLocal(size int) ([]byte, error) {
 	return p.setup.AllocLocal(size, func(size int) ([]byte, error) {
 		mem, err := unix.Mmap(-1, 0, pages(size), unix.PROT_READ|unix.PROT_WRITE,

@@ -36,7 +36,7 @@ type waitingRequest struct {
 // peer's region the pair last asked to have unprotected. A revocation fails the queued WRITEs, even
 // if the permission is granted again, because a WRITE must never take effect under a later grant.
 type waitQueue struct {
-	waiting []waitingRequest // a ring buffer of SendQueueDepth requests, allocated on first use
+	waiting []waitingRequest // a ring buffer of sendQueueDepth requests, allocated on first use
 	first   int
 	queued  int
 	grant   uint64 // the grant under which the requests were posted
@@ -74,9 +74,9 @@ func (q *queuePair) postToWindow(wr *rdmaio.WorkRequest, ours bool) {
 // enqueue appends a request to the wait queue. PostSend has checked that there is room.
 func (q *queuePair) enqueue(wr *rdmaio.WorkRequest, ours bool) {
 	if q.waiting == nil {
-		q.waiting = make([]waitingRequest, SendQueueDepth)
+		q.waiting = make([]waitingRequest, sendQueueDepth)
 	}
-	w := &q.waiting[(q.first+q.queued)%SendQueueDepth]
+	w := &q.waiting[(q.first+q.queued)%sendQueueDepth]
 	w.id, w.offset, w.local, w.done, w.opcode, w.flags = wr.ID, wr.RemoteOffset, wr.Local, 0, wr.Opcode, wr.Flags
 	if !ours {
 		w.local = w.inline[:copy(w.inline[:], wr.Local)]
@@ -88,7 +88,7 @@ func (q *queuePair) enqueue(wr *rdmaio.WorkRequest, ours bool) {
 // dequeue removes the first request from the wait queue and returns it.
 func (q *queuePair) dequeue() *waitingRequest {
 	w := &q.waiting[q.first]
-	q.first = (q.first + 1) % SendQueueDepth
+	q.first = (q.first + 1) % sendQueueDepth
 	q.queued--
 	q.cq.reserved--
 	return w

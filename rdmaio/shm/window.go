@@ -38,7 +38,7 @@ const (
 func (cfg *Config) partSize(r *region) uint64 {
 	window := cfg.Window
 	if window == 0 && r.size > WholeRegion {
-		window = DefaultWindow
+		window = defaultWindow
 	}
 	if r.huge || window == 0 || r.size <= window {
 		return 0

@@ -26,7 +26,7 @@ func TestPartsOfARegion(t *testing.T) {
 	}{
 		{1 << 20, 0, false, 0},
 		{WholeRegion, 0, false, 0},
-		{WholeRegion + 1, 0, false, DefaultWindow / windowParts},
+		{WholeRegion + 1, 0, false, defaultWindow / windowParts},
 		{16 << 20, 0, true, 0},
 		{16 << 20, 4 << 20, false, 512 << 10},
 		{16 << 20, 4 << 20, true, 0},

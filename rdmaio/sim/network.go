@@ -19,7 +19,7 @@ type Config struct {
 	// delay is drawn uniformly between them.
 	MinLatency, MaxLatency int64
 	// RetryTime is how long a queue pair waits for an answer before the request completes as
-	// RetryExceeded. It must be more than four times MaxLatency. 0 means DefaultRetryTime.
+	// RetryExceeded. It must be more than four times MaxLatency. 0 means 4 ms.
 	RetryTime int64
 	// MinNotice and MaxNotice are the bounds of the time from a process's death until a peer gets
 	// PeerDown.
@@ -37,17 +37,15 @@ type Config struct {
 	// is granted again. Package rdmaio forbids this. The option is for testing code that should not
 	// depend on that rule.
 	LateWrites bool
-	// SendQueue is the depth of each pair's send queue. 0 means DefaultSendQueue.
+	// SendQueue is the depth of each pair's send queue. 0 means 256.
 	SendQueue int
 }
 
 const (
-	// DefaultRetryTime is 4 ms, which is about what an RDMA card takes with its usual timeouts.
-	DefaultRetryTime = 4_000_000
-	// DefaultSendQueue is the depth of a send queue if Config.SendQueue is 0.
-	DefaultSendQueue = 256
-	// MaxLocalAllocs is the maximum number of successful AllocLocal calls on one Provider.
-	MaxLocalAllocs = contract.MaxLocalAllocs
+	// defaultRetryTime is 4 ms, which is about what an RDMA card takes with its usual timeouts.
+	defaultRetryTime = 4_000_000
+	// defaultSendQueue is the depth of a send queue if Config.SendQueue is 0.
+	defaultSendQueue = 256
 
 	retransmitsPerRetryTime = 8
 )
@@ -70,8 +68,8 @@ type Network struct {
 
 // New returns a network without processes, at time 0. It panics if the configuration is invalid.
 func New(cfg Config) *Network {
-	cfg.RetryTime = cmp.Or(cfg.RetryTime, DefaultRetryTime)
-	cfg.SendQueue = cmp.Or(cfg.SendQueue, DefaultSendQueue)
+	cfg.RetryTime = cmp.Or(cfg.RetryTime, defaultRetryTime)
+	cfg.SendQueue = cmp.Or(cfg.SendQueue, defaultSendQueue)
 	switch {
 	case cfg.MinLatency < 0 || cfg.MaxLatency < cfg.MinLatency:
 		panic(fmt.Sprintf("sim: latency from %d to %d", cfg.MinLatency, cfg.MaxLatency))

@@ -60,7 +60,7 @@ func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error)
 	})
 }
 
-// AllocLocal returns memory that no peer can access. It succeeds at most MaxLocalAllocs times.
+// AllocLocal returns memory that no peer can access. It succeeds at most 64 times.
 func (p *Provider) AllocLocal(size int) ([]byte, error) {
 	return p.setup.AllocLocal(size, func(size int) ([]byte, error) { return newPages(size), nil })
 }

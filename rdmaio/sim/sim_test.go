@@ -247,7 +247,7 @@ func TestPartitionGivesRetryExceededAndHealResets(t *testing.T) {
 		if len(ps[1].done) != 2 || ps[1].done[0].Status != rdmaio.RetryExceeded || ps[1].done[1].Status != rdmaio.Flushed {
 			t.Fatalf("%s: completions %v", oneWay, ps[1].done)
 		}
-		if took := n.Now() - from; took < DefaultRetryTime {
+		if took := n.Now() - from; took < defaultRetryTime {
 			t.Errorf("%s: gave up after %d ns", oneWay, took)
 		}
 		if placed := ps[2].mem[0] == 'w'; placed != (oneWay == "back") {
@@ -280,7 +280,7 @@ func TestShortCutIsRetransmitted(t *testing.T) {
 	grant(t, ps[2].pair[1], rdmaio.RemoteWrite)
 	n.Partition(1, 2)
 	post(t, ps[1].pair[2], 1, 0, []byte{1})
-	n.RunUntil(n.Now() + DefaultRetryTime/2)
+	n.RunUntil(n.Now() + defaultRetryTime/2)
 	n.Heal(1, 2)
 	for n.Step() {
 	}

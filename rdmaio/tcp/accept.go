@@ -116,8 +116,8 @@ func (p *Provider) checkHello(h *hello, conn net.Conn, in *inbound) answer {
 		return a
 	}
 	in.region = region
-	in.in = make([]byte, 0, 2*(MaxPiece+requestBytes))
-	in.out = make([]byte, 0, 2*(MaxPiece+responseBytes))
+	in.in = make([]byte, 0, 2*(maxPiece+requestBytes))
+	in.out = make([]byte, 0, 2*(maxPiece+responseBytes))
 	var before *inbound
 	a.verdict, a.size, a.quiet = welcome, region.size, true
 	a.epoch, before = region.admit(in)

@@ -23,7 +23,7 @@
 //
 // # Fencing
 //
-// A WRITE is sent in pieces of at most MaxPiece bytes. Each region has a lock, which is held both
+// A WRITE is sent in pieces of at most 64 KiB. Each region has a lock, which is held both
 // to write a piece and in ModifyAccess. Under that lock, a piece is written only if all these
 // conditions hold:
 //

@@ -34,7 +34,7 @@ func sideOf(p *Provider) (s *side, err error) {
 	c := p.cfg
 	r, err1 := p.Register(0, sideRegion)
 	local, err2 := p.AllocLocal(sideRegion)
-	cq, err3 := p.CreateCQ(4 * SendQueueDepth)
+	cq, err3 := p.CreateCQ(4 * sendQueueDepth)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 //	request   kind 1, last 1, length (upper 2, lower 4), offset 8, epoch 8, the data of a WRITE
 //	response  kind 1, unused 3, length 4, value 8, the data of a READ
 //
-// A WRITE that is longer than MaxPiece is sent as several requests, and the field "last" is 1 only
+// A WRITE that is longer than maxPiece is sent as several requests, and the field "last" is 1 only
 // in the final request. A READ is one request, which gets as many tellData responses as it needs.
 // Requests are executed in order. The field "value" of a tellDone response is the count of work
 // requests completed on this connection. While a long WRITE is arriving, the owner repeats the same

@@ -179,7 +179,7 @@ func (in *inbound) work() (responseDue bool, err error) {
 		q := takeRequest(rest)
 		whole := requestBytes
 		if q.kind == askWrite || q.kind == askQuietWrite {
-			if q.length > MaxPiece {
+			if q.length > maxPiece {
 				return false, errBadFrame
 			}
 			whole += int(q.length)
@@ -221,13 +221,13 @@ func (in *inbound) do(q *request, data []byte) error {
 	return nil
 }
 
-// read executes a READ, and queues its data in pieces of at most MaxPiece bytes. It takes the
+// read executes a READ, and queues its data in pieces of at most maxPiece bytes. It takes the
 // region's lock for each piece. If in.out is full, read returns errNoRoom, and the next call
 // continues the READ. There is always room left for one response without data.
 func (in *inbound) read(q *request) error {
 	for in.readBytes < q.length {
 		left := q.length - in.readBytes
-		piece := int(min(left, MaxPiece))
+		piece := int(min(left, maxPiece))
 		at := len(in.out)
 		if at+piece+2*responseBytes > cap(in.out) {
 			return errNoRoom

@@ -128,11 +128,11 @@ func answeringAll(t *testing.T, size uint64) (w *side, asked <-chan request) {
 	return w, requests
 }
 
-// TestLongestRead checks that a READ of MaxRegion bytes is sent with its full length. The READ must
+// TestLongestRead checks that a READ of maxRegion bytes is sent with its full length. The READ must
 // fail if the peer reports it as done without sending the data.
 func TestLongestRead(t *testing.T) {
-	w, asked := answeringAll(t, MaxRegion)
-	local, err := w.AllocLocal(MaxRegion) // the test never touches these pages, so they use no memory
+	w, asked := answeringAll(t, maxRegion)
+	local, err := w.AllocLocal(maxRegion) // the test never touches these pages, so they use no memory
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +142,7 @@ func TestLongestRead(t *testing.T) {
 	if s := w.outcome(t); s != rdmaio.RetryExceeded {
 		t.Errorf("a read that brought nothing: status %d", s)
 	}
-	if q := <-asked; q.kind != askRead || q.length != MaxRegion {
+	if q := <-asked; q.kind != askRead || q.length != maxRegion {
 		t.Errorf("asked %+v", q)
 	}
 }

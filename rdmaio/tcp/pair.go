@@ -42,7 +42,7 @@ type queuePair struct {
 	piece       []byte // the block of local memory that a request used last; it saves a search
 
 	stream       *stream
-	ring         [SendQueueDepth]pending
+	ring         [sendQueueDepth]pending
 	posted       uint64
 	encoded      uint64
 	encodedBytes int // the bytes of a partly encoded WRITE that have been copied so far
@@ -73,8 +73,8 @@ type pending struct {
 
 // outBytes and inBytes are the capacities of a pair's output and input buffers.
 const (
-	outBytes = 2 * (MaxPiece + requestBytes)
-	inBytes  = MaxPiece + responseBytes
+	outBytes = 2 * (maxPiece + requestBytes)
+	inBytes  = maxPiece + responseBytes
 )
 
 // Peer returns the id of the process at the other end.
@@ -125,7 +125,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	if !contract.Allowed(wr, ours) {
 		return rdmaio.ErrBadRequest
 	}
-	if q.posted-q.retired == SendQueueDepth || q.cq.full() {
+	if q.posted-q.retired == sendQueueDepth || q.cq.full() {
 		return rdmaio.ErrQueueFull
 	}
 	if !q.outstanding() {
@@ -138,7 +138,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 			return q.notReady()
 		}
 	}
-	r := &q.ring[q.posted%SendQueueDepth]
+	r := &q.ring[q.posted%sendQueueDepth]
 	r.id, r.remote, r.opcode = wr.ID, wr.RemoteOffset, wr.Opcode
 	r.unsignaled = wr.Flags&rdmaio.Unsignaled != 0
 	r.local = wr.Local
@@ -160,7 +160,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 // isQuiet reports whether the peer sends no response if the request succeeds. A long WRITE always
 // gets responses, as signs of life.
 func (q *queuePair) isQuiet(r *pending) bool {
-	return r.unsignaled && r.opcode == rdmaio.Write && len(r.local) <= MaxPiece
+	return r.unsignaled && r.opcode == rdmaio.Write && len(r.local) <= maxPiece
 }
 
 func (q *queuePair) notReady() error {
@@ -171,13 +171,13 @@ func (q *queuePair) notReady() error {
 }
 
 // encode copies posted requests into the output buffer while there is room. It splits a long WRITE
-// into pieces of MaxPiece bytes.
+// into pieces of maxPiece bytes.
 func (q *queuePair) encode() {
 	for q.encoded != q.posted {
-		r := &q.ring[q.encoded%SendQueueDepth]
+		r := &q.ring[q.encoded%sendQueueDepth]
 		piece := len(r.local)
 		if r.opcode == rdmaio.Write {
-			piece = min(len(r.local)-q.encodedBytes, MaxPiece)
+			piece = min(len(r.local)-q.encodedBytes, maxPiece)
 			if len(q.out)+requestBytes+piece > outBytes {
 				return
 			}
@@ -273,7 +273,7 @@ func (q *queuePair) parseResponses() {
 		r := takeResponse(rest)
 		whole := responseBytes
 		if r.kind == tellData {
-			if r.length > MaxPiece {
+			if r.length > maxPiece {
 				q.broken(errBadFrame)
 				return
 			}
@@ -311,10 +311,10 @@ func (q *queuePair) handleResponse(r response, data []byte) {
 
 // fill copies the data of one tellData response to the destination of the oldest unfinished READ.
 func (q *queuePair) fill(data []byte) {
-	for q.reading != q.encoded && (q.reading < q.done || q.ring[q.reading%SendQueueDepth].opcode != rdmaio.Read) {
+	for q.reading != q.encoded && (q.reading < q.done || q.ring[q.reading%sendQueueDepth].opcode != rdmaio.Read) {
 		q.reading++
 	}
-	r := &q.ring[q.reading%SendQueueDepth]
+	r := &q.ring[q.reading%sendQueueDepth]
 	if q.reading == q.encoded || q.filled+len(data) > len(r.local) {
 		q.broken(errBadFrame)
 		return
@@ -336,7 +336,7 @@ func (q *queuePair) completed(n uint64) {
 		return
 	}
 	for ; q.done < n; q.done++ {
-		r := &q.ring[q.done%SendQueueDepth]
+		r := &q.ring[q.done%sendQueueDepth]
 		// It is an error if the peer reports a READ as done before it has sent all its data.
 		if r.opcode == rdmaio.Read && q.reading <= q.done {
 			q.broken(errBadFrame)
@@ -381,7 +381,7 @@ func (q *queuePair) abandon(first rdmaio.Status) {
 	q.stream = nil
 	q.cq.held -= int(q.done - q.retired) // free the slots of the successful unsignaled requests
 	for ; q.done != q.posted; q.done++ {
-		q.complete(&q.ring[q.done%SendQueueDepth], first)
+		q.complete(&q.ring[q.done%sendQueueDepth], first)
 		first = rdmaio.Flushed
 	}
 	q.retired = q.done
@@ -461,7 +461,7 @@ func (q *queuePair) checkSilence(now int64) {
 }
 
 // ModifyAccess sets the peer's permissions. It waits for the region's lock, which other goroutines
-// hold only while they copy at most MaxPiece bytes of a request.
+// hold only while they copy at most maxPiece bytes of a request.
 func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	p := q.owner
 	switch {

@@ -51,12 +51,12 @@ type Config struct {
 	PartitionKey int
 
 	// UnreachableAfter is roughly how long a request waits for a silent peer before it completes as
-	// RetryExceeded. 0 means DefaultUnreachableAfter. The time is not exact: a card's timeout is
+	// RetryExceeded. 0 means 500 ms. The time is not exact: a card's timeout is
 	// 4.096 µs times a power of two, and a card may wait up to four times as long.
 	UnreachableAfter time.Duration
 	// Batch makes PostSend only stage a request, which means to store it in the pair's buffer. The
 	// next Poll of the completion queue then posts the requests of all pairs and polls the card, in
-	// one cgo call. A pair's requests are posted earlier if its buffer is full: see StagedRequests.
+	// one cgo call. A pair's requests are posted earlier if its buffer of 32 or more is full.
 	// Use Batch only if the owner loop polls after every round of posts.
 	Batch bool
 	// AlwaysCycle makes every revocation destroy the peer's queue pair, even if changing its access
@@ -71,25 +71,23 @@ type Config struct {
 
 // These constants are the transport's defaults and limits.
 const (
-	DefaultUnreachableAfter = 500 * time.Millisecond
-	// SendQueueDepth is the number of requests that a pair's send queue holds. An unsignaled
+	defaultUnreachableAfter = 500 * time.Millisecond
+	// sendQueueDepth is the number of requests that a pair's send queue holds. An unsignaled
 	// request stays in the queue until a later signaled request completes.
-	SendQueueDepth = 256
-	// StagedRequests is the number of requests that always fit into a pair's buffer, with
+	sendQueueDepth = 256
+	// stagedRequests is the number of requests that always fit into a pair's buffer, with
 	// Config.Batch. More fit if they begin and end at 8-byte boundaries. A full buffer is posted at
 	// once.
-	StagedRequests = 32
-	// MaxLocalAllocs is the maximum number of successful AllocLocal calls.
-	MaxLocalAllocs = contract.MaxLocalAllocs
-	// MaxRegion is the maximum size of a region, in bytes.
-	MaxRegion = 64 << 30
+	stagedRequests = 32
+	// maxRegion is the maximum size of a region, in bytes.
+	maxRegion = 64 << 30
 
 	// maxPieces is the most work requests into which splitAtWords divides one request. A part that
 	// exceeds the card's maximum message size is split further.
 	maxPieces  = 3
-	sendSlots  = SendQueueDepth * maxPieces // the card's queue needs one more, for the marker that x_mark posts
+	sendSlots  = sendQueueDepth * maxPieces // the card's queue needs one more, for the marker that x_mark posts
 	slotRing   = 1024                       // a power of two that is greater than sendSlots
-	stageSlots = StagedRequests * maxPieces
+	stageSlots = stagedRequests * maxPieces
 
 	maxInbound  = 2 * rdmaio.MaxNodes // the most inbound TCP connections that are served at once
 	retryCount  = 6                   // the maximum is 7, but Soft-RoCE would then retry for ever
@@ -141,7 +139,7 @@ func checkConfig(cfg *Config) error {
 		return fmt.Errorf("verbs: partition key %#x: choose between 0x1 and 0x7fff, or 0x8001 and 0xffff",
 			cfg.PartitionKey)
 	}
-	cfg.UnreachableAfter = cmp.Or(cfg.UnreachableAfter, DefaultUnreachableAfter)
+	cfg.UnreachableAfter = cmp.Or(cfg.UnreachableAfter, defaultUnreachableAfter)
 	if cfg.UnreachableAfter < time.Millisecond || cfg.UnreachableAfter > time.Minute {
 		return fmt.Errorf("verbs: a peer unreachable after %v: choose between 1ms and 1m", cfg.UnreachableAfter)
 	}

@@ -21,7 +21,7 @@ func TestWritesWaitForTheirKeyInAFullLane(t *testing.T) {
 	notices.Lock()
 	o.set(t, readWrite)
 	posted := 0
-	for ; posted < SendQueueDepth; posted++ {
+	for ; posted < sendQueueDepth; posted++ {
 		write := rdmaio.WorkRequest{ID: uint64(posted), Opcode: rdmaio.Write, RemoteOffset: 64, Local: []byte("granted!")}
 		if w.pairs[0].PostSend(&write) != nil {
 			break

@@ -153,7 +153,7 @@ func (f *frame) message() (m message, err error) {
 		return m, fmt.Errorf("path MTU number %d: known are 1 to 5", m.end.mtu)
 	case m.end.qpn >= 1<<24 || m.end.psn >= 1<<24:
 		return m, fmt.Errorf("queue pair %#x from packet %#x: both are numbers of 24 bits", m.end.qpn, m.end.psn)
-	case m.kind == kindAdmitted && (m.size == 0 || m.size > MaxRegion || m.address+m.size < m.address):
+	case m.kind == kindAdmitted && (m.size == 0 || m.size > maxRegion || m.address+m.size < m.address):
 		return m, fmt.Errorf("invalid region: %d bytes at %#x", m.size, m.address)
 	}
 	return m, nil

@@ -16,7 +16,7 @@ func TestMessagesSurviveTheWire(t *testing.T) {
 	for range 10_000 {
 		m := message{
 			kind: kindConnect + kind(rnd.IntN(int(kindGate-kindConnect)+1)), pd: rdmaio.PD(rnd.IntN(rdmaio.MaxPDs)),
-			attempt: rnd.Uint32(), generation: rnd.Uint32(), rkey: rnd.Uint32(), address: rnd.Uint64() >> 1, size: 1 + rnd.Uint64N(MaxRegion),
+			attempt: rnd.Uint32(), generation: rnd.Uint32(), rkey: rnd.Uint32(), address: rnd.Uint64() >> 1, size: 1 + rnd.Uint64N(maxRegion),
 			end: endpoint{qpn: rnd.Uint32() >> 8, psn: rnd.Uint32() >> 8, lid: uint16(rnd.Uint32()),
 				mtu: uint8(1 + rnd.IntN(5)), reads: uint8(rnd.Uint32()), needsGRH: rnd.IntN(2) == 1},
 			readOnly: rnd.IntN(2) == 1,
@@ -68,7 +68,7 @@ func TestBadMessagesAreRefused(t *testing.T) {
 		"24 bits":        func(m *message) { m.end.qpn = 1 << 24 },
 		"0 bytes":        func(m *message) { m.size = 0 },
 		"invalid region": func(m *message) { m.address = 1<<64 - 100 },
-		"invalid":        func(m *message) { m.size = MaxRegion + 1 },
+		"invalid":        func(m *message) { m.size = maxRegion + 1 },
 		"from packet 0x": func(m *message) { m.end.psn = 1 << 31 },
 	} {
 		m := good
@@ -194,7 +194,7 @@ func TestBadConfiguration(t *testing.T) {
 		}
 	}
 	good.Peers = map[rdmaio.NodeID]string{1: "not looked at", 2: "b:1"}
-	if err := checkConfig(&good); err != nil || len(good.Peers) != 1 || good.UnreachableAfter != DefaultUnreachableAfter {
+	if err := checkConfig(&good); err != nil || len(good.Peers) != 1 || good.UnreachableAfter != defaultUnreachableAfter {
 		t.Errorf("%+v: %v", good, err)
 	}
 }

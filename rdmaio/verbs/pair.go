@@ -168,7 +168,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		}
 	}
 	signaled := wr.Flags&rdmaio.Unsignaled == 0
-	if q.waiting == SendQueueDepth || int(q.next-q.first)+all > sendSlots || q.cq.full(all, signaled) {
+	if q.waiting == sendQueueDepth || int(q.next-q.first)+all > sendSlots || q.cq.full(all, signaled) {
 		return rdmaio.ErrQueueFull
 	}
 	if q.holds() && q.staged+2*maxPieces > stageSlots {

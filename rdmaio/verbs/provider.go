@@ -78,7 +78,7 @@ func Open(cfg Config) (*Provider, error) {
 	p := &Provider{cfg: cfg, cluster: clusterHash(cfg.Cluster), timeout: timeoutCode(cfg.UnreachableAfter), stopped: -1}
 	p.setup = contract.Setup{
 		Name: p.Name(), Local: cfg.Local, Peers: slices.Collect(maps.Keys(cfg.Peers)),
-		MaxRegion: MaxRegion, Closed: p.closing.Load,
+		MaxRegion: maxRegion, Closed: p.closing.Load,
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if err := p.open(); err != nil {
@@ -265,7 +265,7 @@ func (p *Provider) registerInAllDomains(r *block) error {
 }
 
 // AllocLocal returns page-aligned memory that no peer can access. It succeeds at most
-// MaxLocalAllocs times.
+// 64 times.
 func (p *Provider) AllocLocal(size int) ([]byte, error) {
 	return p.setup.AllocLocal(size, func(size int) ([]byte, error) {
 		r, err := newBlock(size)

@@ -132,13 +132,6 @@ func (s *Monitor) Stop() {
 	s.bridgesTicker.Stop()
 }
 
-// managed reports whether the cluster version in effect keeps the reference data, such as
-// instruments and participants, in the replicated state.
-func (s *Monitor) managed() bool {
-	status := s.r.Status()
-	return status != nil && status.ClusterVersion >= book.ReferenceVersion
-}
-
 // Answer returns this replica's answer to another replica's request for the state hash after a
 // command. The parameter plan is the hash of the requester's schedule. The answer includes this
 // replica's schedule only if the two schedules differ. Answer returns false if the command has not
