@@ -133,6 +133,8 @@ type BusyInstrument struct {
 	Symbol      string `json:"symbol"`
 	Participant string `json:"participant,omitempty"`
 	Queued      int    `json:"queued"` // triggered stops, orders and requests that wait
+	// Lasted is how long the instrument has been among the busiest.
+	Lasted time.Duration `json:"lasted_ns,omitempty"`
 }
 
 // Lines describes the instruments of Longest, counts the others, and names the participants of
@@ -142,6 +144,9 @@ func (b BusyStatus) Lines() (lines []string) {
 		line := in.Symbol + " is busy"
 		if in.Participant != "" {
 			line += " with orders of " + in.Participant
+		}
+		if in.Lasted >= time.Second {
+			line += fmt.Sprintf(", and has been for %v", in.Lasted.Round(time.Second))
 		}
 		lines = append(lines, fmt.Sprintf("%s; %d in its queue", line, in.Queued))
 	}

@@ -77,6 +77,9 @@ func (r *Replica) publishStatus(now int64) {
 		s.Standby = r.standby.Sites(r.cfg.Current(), r.cfg.ID, kept.Disks)
 	}
 	s.Busy.Deferred, s.Backlogs = r.deferredFirms(), r.backlogs(now)
+	if old := r.status.Load(); old != nil {
+		addBusyTimes(s.Busy.Longest, old.Busy.Longest, time.Duration(now-r.statusPublishedAt.Load()))
+	}
 	s.Card, s.CardProblems = r.loop.Card()
 	s.Reference = r.file.Status()
 	s.Reference.Revision = m.ReferenceRevision()

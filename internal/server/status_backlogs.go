@@ -25,3 +25,15 @@ func (r *Replica) backlogs(now int64) (all []replicaapi.Backlog) {
 	})
 	return all[:min(len(all), itemsNamed)]
 }
+
+// addBusyTimes sets for how long each instrument has been busy. The slice before has the busy
+// instruments of the previous status, which is older by the time passed.
+func addBusyTimes(busy, before []replicaapi.BusyInstrument, passed time.Duration) {
+	for i := range busy {
+		for _, old := range before {
+			if old.Symbol == busy[i].Symbol {
+				busy[i].Lasted = old.Lasted + passed
+			}
+		}
+	}
+}
