@@ -54,13 +54,15 @@ type Staged struct {
 func (o *Outbox) Stage(options StageOptions) *Staged {
 	s := &Staged{Outbox: NewOutbox(o.cfg, o.Reports.Clone(), options.Gateways), options: options}
 	s.Outbox.session, s.Outbox.Feed, s.then = o.session, o.Feed.Clone(), s.afterCommand
+	s.Outbox.day = o.day
 	return s
 }
 
 // Has describes the reports and feed messages that are already loaded, so that the sending replica
 // can skip them.
 func (s *Staged) Has() string {
-	has := storePositions{session: s.Outbox.session, feed: s.Outbox.Feed.Next(), reports: s.Outbox.Reports.Has()}
+	has := storePositions{session: s.Outbox.session, day: s.Outbox.day, feed: s.Outbox.Feed.Next(),
+		reports: s.Outbox.Reports.Has()}
 	return has.String()
 }
 
@@ -104,6 +106,7 @@ func (s *Staged) Restore(snapshot io.Reader) error {
 	in.figures.followRules(market)
 	s.Market, s.entry, s.Outbox.held, s.Outbox.figures = market, in.entry, in.held, in.figures
 	s.Outbox.relist(market)
+	s.Outbox.day = s.Outbox.dayIn(market)
 	if s.options.Restored != nil {
 		s.options.Restored(market)
 	}
