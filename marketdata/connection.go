@@ -39,7 +39,8 @@ type connection struct {
 	fault  error  // if not nil, the connection ends with this error after answer is sent
 	reader feed.Reader
 	live   uint64 // the store's next feed number at login; earlier messages are a replay
-	ended  bool   // true if the client logged in to an earlier feed session
+	ended  bool   // true if the client logged in to a finished feed session
+	asked  bool   // true if the client has asked for the server's offer
 
 	armed atomic.Bool
 	wake  chan struct{}
@@ -127,10 +128,10 @@ func (c *connection) refuse(why error) error {
 }
 
 // suspend makes the write goroutine send the reason in a debug packet and then close the
-// connection. It has no effect on a client that is not logged in.
+// connection. It has no effect on a client that is not logged in, or reads a finished session.
 func (c *connection) suspend(why string) {
 	c.mu.Lock()
-	if c.core.LoggedIn() && c.fault == nil {
+	if c.core.LoggedIn() && !c.ended && c.fault == nil {
 		c.answer = soupbin.AppendPacket(c.answer, soupbin.Debug, []byte(why))
 		c.fault = fmt.Errorf("%w: %s", ErrSuspended, why)
 	}
@@ -146,6 +147,7 @@ func (c *connection) receive(in []byte) (int, error) {
 	c.mu.Lock()
 	now := c.server.port.Now()
 	e, n, err := c.core.Receive(in, now)
+	c.asked = c.asked || bytes.Equal(in[:n], soupport.Question)
 	if err == nil && e.Kind == soupbin.LoginRequested {
 		c.login(&e.Login, now)
 	}
@@ -167,20 +169,14 @@ func (c *connection) receive(in []byte) (int, error) {
 // accepts, it places the cursor at the requested feed number. The caller holds mu.
 func (c *connection) login(l *soupbin.Login, now int64) {
 	defer c.wakeNow()
-	s := c.server
-	var refused error
-	c.answer, refused = s.port.Check(c.answer, &c.core, l)
+	answer, session, refused := c.server.port.Check(c.answer, &c.core, l, c.asked)
+	c.answer = answer
 	if refused != nil {
 		return
 	}
-	active := s.session.Load()
-	if active == nil {
-		c.answer = c.core.Reject(c.answer, soupbin.SessionNotAvailable, now)
-		return
-	}
-	session, store := s.sessionFor(l, *active)
+	store := session.Store
 	first, next := store.FirstAvailable(), store.Next()
-	number, ok := l.Decide(session, first, next)
+	number, ok := l.Decide(session.ID, first, next)
 	if empty := next == 1; empty && l.Number == 0 {
 		// The client wants only new messages, but the store is empty, as it is when a replica
 		// rejoins. Reject the login, because the store may next be filled with the day's old
@@ -191,10 +187,10 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 		c.answer = c.core.Reject(c.answer, soupbin.SessionNotAvailable, now)
 		return
 	}
-	c.answer = c.core.Accept(c.answer, session, number, now)
+	c.answer = c.core.Accept(c.answer, session.ID, number, now)
 	c.reader = store.NewArchiveReader(number)
 	c.live = next
-	c.ended = session != *active
+	c.ended = session.Finished
 }
 
 // write is the loop of the write goroutine. It returns the reason why the connection must end.

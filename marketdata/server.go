@@ -60,15 +60,13 @@ type Server struct {
 	// the help of the ticker.
 	tick time.Duration
 
-	session       atomic.Pointer[soupbin.Session]
-	ended         atomic.Bool
-	endedSessions atomic.Pointer[map[soupbin.Session]*feed.Store] // ended sessions; see SetEndedSessions
-	follower      *feed.Follower
-	closing       sync.Once
+	ended    atomic.Bool
+	follower *feed.Follower
+	closing  sync.Once
 }
 
-// NewServer returns a server for the store. The server rejects logins until SetSession is called.
-// It subscribes to the store's new messages with one feed.Follower, which counts towards
+// NewServer returns a server for the store. The server rejects logins until SetSession or SetOffer
+// is called. It subscribes to the store's new messages with one feed.Follower, which counts towards
 // feed.MaxFollowers.
 func NewServer(store *feed.Store, config ServerConfig) (*Server, error) {
 	s := &Server{store: store, tick: tickInterval}
@@ -86,22 +84,20 @@ func NewServer(store *feed.Store, config ServerConfig) (*Server, error) {
 
 // SetSession sets the id of the feed session, after which the server accepts logins. The id must
 // come from replicated state, so that it is the same on every replica.
-func (s *Server) SetSession(session soupbin.Session) { s.session.Store(&session) }
-
-// SetEndedSessions replaces the set of ended sessions that clients may still log in to. Such a
-// client gets the rest of that session, and then End of Session. An entry for the server's current
-// session is ignored. The caller must not change the map afterwards.
-func (s *Server) SetEndedSessions(stores map[soupbin.Session]*feed.Store) {
-	s.endedSessions.Store(&stores)
+func (s *Server) SetSession(session soupbin.Session) {
+	s.SetOffer(&feed.Offer{Sessions: []feed.Offered{{Session: feed.Session{ID: session}, Store: s.store}}})
 }
 
-// sessionFor returns the ended session that the login names, with its store. For any other login it
-// returns the argument active and the server's own store.
-func (s *Server) sessionFor(l *soupbin.Login, active soupbin.Session) (soupbin.Session, *feed.Store) {
-	if ended := s.endedSessions.Load(); ended != nil && l.Session != active && (*ended)[l.Session] != nil {
-		return l.Session, (*ended)[l.Session]
+// SetOffer is like SetSession, but sets all sessions that clients may log in to. The newest one
+// must have the server's own store, and the others must be finished.
+//
+// If the offer is suspended, the clients of an unfinished session get the reason in a debug packet,
+// and are disconnected, because they cannot tell a stale feed from a quiet market.
+func (s *Server) SetOffer(offer *feed.Offer) {
+	s.port.Offer.Store(offer)
+	if offer.Suspended != "" && !offer.Sessions[len(offer.Sessions)-1].Finished {
+		s.port.Each(func(c *connection) { c.suspend(offer.Suspended) })
 	}
-	return active, s.store
 }
 
 // EndSession makes each connection send its remaining messages and End of Session, and then close.
@@ -111,17 +107,6 @@ func (s *Server) EndSession() {
 	s.ended.Store(true)
 	s.wakeAll()
 }
-
-// Suspend disconnects all logged-in clients, and rejects logins until Resume. The clients get the
-// reason in a debug packet. Call it when the store may be out of date, because a client cannot tell
-// a stale feed from a quiet market.
-func (s *Server) Suspend(why string) {
-	s.port.Suspended.Store(&why)
-	s.port.Each(func(c *connection) { c.suspend(why) })
-}
-
-// Resume makes the server accept logins again after Suspend.
-func (s *Server) Resume() { s.port.Suspended.Store(nil) }
 
 // Connections returns the number of open connections, without the second connections by which
 // subscribers watch another replica.

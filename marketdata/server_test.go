@@ -210,7 +210,7 @@ func TestLoginsThatAreRefused(t *testing.T) {
 		{"another session", soupbin.MakeClient(other, store.First()), "alice", soupbin.SessionNotAvailable, nil},
 		{"no longer kept", soupbin.MakeClient(soupbin.Session{}, store.First()-1), "alice", soupbin.SessionNotAvailable, nil},
 		{"ahead of the feed", soupbin.MakeClient(soupbin.Session{}, store.Next()+1), "alice", soupbin.SessionNotAvailable, nil},
-		{"no session yet", soupbin.MakeClient(soupbin.Session{}, store.First()), "alice", soupbin.SessionNotAvailable, func() { server.session.Store(nil) }},
+		{"no session yet", soupbin.MakeClient(soupbin.Session{}, store.First()), "alice", soupbin.SessionNotAvailable, func() { server.port.Offer.Store(nil) }},
 	} {
 		if c.prepare != nil {
 			c.prepare()

@@ -14,9 +14,9 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// TestASuspendedServerSendsItsClientsElsewhere checks that Suspend ends a client's connection with
-// ErrSuspended, and that new logins are rejected. After Resume the server must serve the client
-// again.
+// TestASuspendedServerSendsItsClientsElsewhere checks that a suspended offer ends a client's
+// connection with ErrSuspended, and that new logins are rejected. After the suspension the server
+// must serve the client again.
 func TestASuspendedServerSendsItsClientsElsewhere(t *testing.T) {
 	store := feed.NewStore(0)
 	store.Append(1, []byte("one"))
@@ -65,12 +65,12 @@ func TestASuspendedServerSendsItsClientsElsewhere(t *testing.T) {
 		}
 	}
 	until("the first message", func() bool { return got.Load() == 1 })
-	s.Suspend("cut off")
+	s.SetOffer(&feed.Offer{Sessions: []feed.Offered{{Session: feed.Session{ID: day}, Store: store}}, Suspended: "cut off"})
 	until("the reason of the connection's end", told.Load)
 	until("a refusal", func() bool { return refused.Load() > 0 })
 	store.Append(2, []byte("two"))
 	store.Publish()
-	s.Resume()
+	s.SetSession(day)
 	until("the second message", func() bool { return got.Load() == 2 })
 	cancel()
 	<-ended

@@ -6,9 +6,12 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"exchange/internal/handshake"
+	"exchange/marketdata/feed"
+	"exchange/marketdata/internal/soupport"
 	"exchange/ouch/soupbin"
 )
 
@@ -16,7 +19,7 @@ import (
 // is given. The connection closes when the caller calls hangUp, or when the context ends.
 func logIn(ctx context.Context, address string, secure *tls.Config, login []byte, p *handshake.Patience) (
 	conn net.Conn, hangUp func(), err error) {
-	conn, err = (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
+	conn, err = networkOf(ctx).dial(ctx, address)
 	if err == nil && secure != nil {
 		conn, err = p.ShakeHands(ctx, conn, address, secure)
 	}
@@ -29,6 +32,17 @@ func logIn(ctx context.Context, address string, secure *tls.Config, login []byte
 		return nil, nil, err
 	}
 	return conn, hangUp, nil
+}
+
+// question returns the packet that asks a replica for its offer. The login must follow it.
+func question() []byte { return slices.Clone(soupport.Question) }
+
+// debugText returns the text of a whole packet if it is a debug packet, and otherwise "".
+func debugText(packet []byte) string {
+	if p, _, _ := soupbin.Next(packet, soupbin.MaxPayload); p.Type == soupbin.Debug {
+		return string(p.Payload)
+	}
+	return ""
 }
 
 // closeWith closes the connection when the context ends, or when the caller calls hangUp. The
@@ -48,18 +62,24 @@ const answerTimeout = 15 * time.Second
 // readAnswer reads the server's packets after a login, and passes each packet to the function take.
 // It returns when that function returns true or an error, when a packet is invalid, or when the
 // login is rejected. If the connection ends or times out first, the returned error wraps the error
-// in the parameter "cut".
-func readAnswer(conn net.Conn, core *soupbin.Client, cut error,
+// in the parameter "cut". The replica's offer, which precedes the answer, goes to *offer instead.
+func readAnswer(conn net.Conn, core *soupbin.Client, cut error, offer **feed.Offer,
 	take func(soupbin.ClientEvent) (done bool, err error)) error {
 	buffer := make([]byte, receiveBuffer)
 	var in []byte
 	var readErr error
 	for {
 		e, used, err := core.Receive(in, 0)
+		var offered *feed.Offer
+		if used > 0 && e.Kind == soupbin.NothingFromServer {
+			offered = feed.ParseOffer(debugText(in[:used]))
+		}
 		in = in[used:]
 		switch {
 		case err != nil:
 			return err
+		case offered != nil:
+			*offer = offered
 		case e.Kind == soupbin.LoginWasRejected:
 			return rejected(e.Reason)
 		case used > 0:

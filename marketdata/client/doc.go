@@ -26,6 +26,13 @@
 //   - If a new session begins and the end of the old session was not received, Soup and Mold return
 //     ErrNewSession. Market starts again in the new session, unless it was set to one particular
 //     session.
+//
+// # From one day to the next
+//
+// The replicas tell the client the number of each session's trading day (see feed.Offer). So a
+// Market never goes back to an earlier day, and never mixes two days that have the same session id.
+// It reads a day that it has slept through if a replica still serves it, and otherwise returns
+// ErrDayMissed.
 package client
 
 // Handler is called for each message of the feed, with its feed number. Feed numbers have no gaps.

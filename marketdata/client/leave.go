@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/internal/handshake"
+	"exchange/marketdata/feed"
 	"exchange/ouch/soupbin"
 )
 
@@ -36,7 +37,7 @@ func (behindError) Error() string { return "another replica has later messages" 
 
 // position says what a reader waits for.
 type position struct {
-	session  soupbin.Session
+	session  feed.Session
 	next     uint64 // the number of the next message, or 0 for any
 	accepted bool   // whether the replica has accepted the login
 	busy     bool   // whether the reader is handling messages, and so does not wait

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/marketdata"
+	"exchange/marketdata/feed"
 )
 
 // freezer stands before a replica's port. While it is locked, it is like a frozen process: new
@@ -218,7 +219,8 @@ func TestAFrozenReplicaDoesNotDelayTheNextSession(t *testing.T) {
 	s := Soup{Addresses: append(slices.Repeat([]string{frozen.address}, int(patience/loginTimeout)), r.address)}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	if next, err := s.awaitSessionAfter(ctx, ending{session: session(t, "DAY0000")}, nil); err != nil || next != "DAY0001" {
-		t.Errorf("got %q and %v", next, err)
+	ended := course{session: feed.Session{ID: session(t, "DAY0000")}}
+	if next, err := s.awaitSessionAfter(ctx, ended); err != nil || next.ID != session(t, "DAY0001") {
+		t.Errorf("got %v and %v", next, err)
 	}
 }

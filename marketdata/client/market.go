@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"exchange/marketdata/depth"
-	"exchange/ouch/soupbin"
 )
 
 // Market follows the feed and maintains its order books. It works in these steps:
@@ -21,7 +20,8 @@ import (
 //  3. It starts again at step 1 if the feed has moved to a new session without ending the old one,
 //     unless a particular session was requested. With a Snapshot, it also starts again if no
 //     replica has the next message.
-//  4. When the session ends, Market returns, or waits for the next session if Ended says so.
+//  4. When the session ends, Market returns, or waits for the next session if Ended says so. If that
+//     session is over too by then, Market reads it from its first message, also with a Snapshot.
 type Market struct {
 	// Exactly one of Soup and Mold must be set, as the source of the messages. Run decides at which
 	// message the source starts, so it overrides the source's From, FromNow and Join. It may also
@@ -53,69 +53,90 @@ const lostAfter = 2 * time.Second
 
 // Run follows the feed. It returns nil when the session ends, unless Ended tells it to go on, and
 // the context's error when the context ends. It returns an error if Handle fails, if a message
-// contradicts the books (see package depth), or if the Soup, Mold or Snapshot gives up.
+// contradicts the books (see package depth), or if the Soup, Mold or Snapshot gives up. It returns
+// ErrDayMissed rather than skip a trading day.
 func (m *Market) Run(ctx context.Context) error {
 	if (m.Soup == nil) == (m.Mold == nil) {
 		return errors.New("feed client: a market needs either a Soup or a Mold")
 	}
-	anySession := m.Soup != nil && m.Soup.Session == "" || m.Mold != nil && m.Mold.Session == ""
-	next := ""
-	var finished []soupbin.Session
+	anySession := *m.session() == ""
+	var f following
+	var last course // the last session of which the caller has got something
 	for {
-		followed, err := m.follow(ctx, next)
-		next = ""
+		err := m.follow(ctx, &f)
 		switch {
 		case ctx.Err() != nil:
+			return err
 		case err == nil && m.Ended != nil && m.Ended():
-			anySession = true
-			finished = append(finished, followed.session)
-			next, err = m.awaitSessionAfter(ctx, followed, finished)
-			if err == nil {
-				continue
-			}
+			anySession, f.begun = true, true
 		case errors.Is(err, ErrNewSession) && anySession:
-			if m.Soup != nil {
-				m.Soup.Session = ""
-			} else {
-				m.Mold.Session = ""
-			}
-			continue
 		case m.Snapshot != nil && (errors.Is(err, ErrLost) || errors.Is(err, ErrNotServed)):
 			continue
+		default:
+			return err
 		}
-		return err
+		if f.begun || last.session.ID.Blank() {
+			last = f.course
+		}
+		*m.session() = "" // so that another Run begins with the current session
+		next, err := m.awaitSessionAfter(ctx, last)
+		if err != nil {
+			return err
+		}
+		if next.Is(f.session) && next.Day != 0 {
+			return fmt.Errorf("feed client: %w: session %s; start again to follow the current day", ErrDayMissed, next.ID)
+		}
+		f = following{course: last.then(next)}
 	}
 }
 
+// following is a Market's progress in one session.
+type following struct {
+	course
+	begun bool // whether the caller has got a snapshot or a message of the session
+	tried bool // whether the Market has asked for a snapshot of the session
+}
+
+// session returns the field Session of the source.
+func (m *Market) session() *string {
+	if m.Soup != nil {
+		return &m.Soup.Session
+	}
+	return &m.Mold.Session
+}
+
 // follow gets the initial books, and applies the feed to them until the Soup or Mold returns.
-// A session id in next replaces that of the source. Without an error, follow returns how the
-// session has ended.
-func (m *Market) follow(ctx context.Context, next string) (followed ending, err error) {
+func (m *Market) follow(ctx context.Context, f *following) error {
 	var books *depth.Builder
 	guard := m.Guard
 	if guard == nil {
 		guard = new(sync.Mutex) // no other goroutine reads the books
 	}
-	begin := func(ctx context.Context) (from uint64, session string, err error) {
-		if m.Snapshot == nil {
-			books, from, session = depth.NewBuilder(), 1, next
-		} else {
-			taken, err := m.Snapshot.Take(ctx)
-			if err != nil {
-				return 0, "", err
+	begin := func(ctx context.Context) (from uint64, err error) {
+		books, from = depth.NewBuilder(), 1
+		if m.Snapshot != nil {
+			taken, err := m.Snapshot.take(ctx, &f.course)
+			if err == nil {
+				books, from, f.begun = taken.Books, taken.Next, true
+			} else if f.begun || f.tried || !errors.Is(err, ErrNewSession) {
+				return 0, err
 			}
-			books, from, session = taken.Books, taken.Next, taken.Session
+			f.tried = true
+		}
+		if !f.session.ID.Blank() {
+			*m.session() = f.session.ID.String()
 		}
 		if m.Begun != nil {
 			guard.Lock()
 			m.Begun(books, from)
 			guard.Unlock()
 		}
-		return from, session, nil
+		return from, nil
 	}
 	handler := func(number uint64, message []byte) error {
 		guard.Lock()
 		defer guard.Unlock()
+		f.begun = true
 		change, err := books.ApplyBytes(message)
 		if err != nil {
 			return fmt.Errorf("feed message %d: %w", number, err)
@@ -126,26 +147,19 @@ func (m *Market) follow(ctx context.Context, next string) (followed ending, err 
 		return m.Handle(number, message, &change)
 	}
 	if m.Soup != nil {
-		from, session, err := begin(ctx)
+		from, err := begin(ctx)
 		if err != nil {
-			return followed, err
+			return err
 		}
 		m.Soup.From, m.Soup.FromNow = from, false
-		if session != "" {
-			m.Soup.Session = session
-		}
 		if m.Snapshot != nil && m.Soup.NotServedAfter == 0 {
 			m.Soup.NotServedAfter = lostAfter
 		}
-		return m.Soup.run(ctx, handler)
+		return m.Soup.run(ctx, &f.course, handler)
 	}
 	m.Mold.FromNow = false
 	if m.Snapshot != nil && m.Mold.LostAfter == 0 {
 		m.Mold.LostAfter = lostAfter
 	}
-	m.Mold.Join = begin
-	if err := m.Mold.Run(ctx, handler); err != nil {
-		return followed, err
-	}
-	return ending{session: m.Mold.running.Load().receiver.Session()}, nil
+	return m.Mold.run(ctx, &f.course, begin, handler)
 }

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"exchange/marketdata/feed"
 	"exchange/marketdata/moldudp64"
 )
 
@@ -26,6 +26,7 @@ import (
 //     have lost. It changes to the next request server if a request gets no answer.
 //  4. If the lines bring no new messages, the client asks a request server whether there are any
 //     (silence.go).
+//  5. Meanwhile it polls the request servers for the sessions that they serve (request_servers.go).
 
 // Mold follows the feed on MoldUDP64 lines. A line is one replica's copy of the feed in datagrams.
 // A setting that is zero has its default value.
@@ -87,10 +88,7 @@ const (
 	// gapInterval is how often the client checks whether it must request a retransmission, even if
 	// no datagram arrives.
 	gapInterval = 2 * time.Millisecond
-	// socketBuffer is the receive buffer size that the client requests for each socket of
-	// Mold.Lines. It holds a few thousand packets.
-	socketBuffer = 4 << 20
-	largestUDP   = 1 << 16
+	largestUDP  = 1 << 16
 	// serverTimeout is how long the client stays with a request server, at least, before it moves
 	// on to the next one. Mold.RequestAgain replaces this time if it is set.
 	serverTimeout = 100 * time.Millisecond
@@ -112,16 +110,16 @@ var (
 // merge holds the state of one call of Mold.Run, which merges the replicas' datagrams into one
 // stream.
 type merge struct {
-	mold    *Mold
-	config  moldudp64.ReceiverConfig
-	start   time.Time
-	asking  *net.UDPConn
-	servers []netip.AddrPort
+	mold   *Mold
+	config moldudp64.ReceiverConfig
+	start  time.Time
 
 	mu       sync.Mutex
+	course   *course
+	servers  requestServers
 	receiver *moldudp64.Receiver
 	handler  Handler
-	server   int       // index in r.servers of the server that gets the requests
+	server   int       // index in r.servers.all of the server that gets the requests
 	changed  time.Time // when changeServer last moved to another server
 	stuckAt  uint64    // the receiver's next feed number at the last check
 	// stuck is the time at which stuckAt last changed.
@@ -141,6 +139,23 @@ type merge struct {
 // error of the handler, of Join or of Capture if one of them fails. It can also return ErrLost,
 // ErrNewSession, or an error about a setting or a socket.
 func (m *Mold) Run(ctx context.Context, handler Handler) error {
+	var c course
+	if m.Join == nil {
+		return m.run(ctx, &c, nil, handler)
+	}
+	return m.run(ctx, &c, func(ctx context.Context) (uint64, error) {
+		from, session, err := m.Join(ctx)
+		if err == nil {
+			c.session.ID, err = sessionNamed(session)
+		}
+		return from, err
+	}, handler)
+}
+
+// run is Run, with the function join in the place of Mold.Join. If the course has a session after
+// join, that replaces Mold.Session. When run returns, the course has the session that was followed.
+func (m *Mold) run(ctx context.Context, c *course, join func(context.Context) (from uint64, err error),
+	handler Handler) error {
 	if len(m.Lines) == 0 {
 		return errors.New("feed client: no line to receive")
 	}
@@ -153,56 +168,72 @@ func (m *Mold) Run(ctx context.Context, handler Handler) error {
 	if err != nil {
 		return err
 	}
-	r := &merge{mold: m, config: config, start: time.Now(), handler: handler, done: make(chan struct{})}
-	for _, address := range m.RequestServers {
-		at, err := net.ResolveUDPAddr("udp", address)
+	r := &merge{mold: m, config: config, course: c, start: time.Now(), handler: handler, done: make(chan struct{})}
+	r.servers, err = resolveRequestServers(m.RequestServers)
+	if err != nil {
+		return err
+	}
+	sockets, err := m.open(ctx)
+	if err != nil {
+		return err
+	}
+	var readers sync.WaitGroup
+	defer readers.Wait()
+	defer closeAll(sockets)
+	r.servers.conn = sockets[len(m.Lines)]
+	if join != nil {
+		from, err := join(ctx)
 		if err != nil {
-			return fmt.Errorf("feed client: request server %s: %w", address, err)
+			return err
 		}
-		r.servers = append(r.servers, netip.AddrPortFrom(at.AddrPort().Addr().Unmap(), uint16(at.Port)))
+		r.config.From = max(from, 1)
+	}
+	if !c.session.ID.Blank() {
+		r.config.Session = c.session.ID
+	}
+	c.session.ID = r.config.Session
+	r.receiver = moldudp64.NewReceiver(r.config)
+	r.silence.begin(join != nil)
+	r.servers.poll(0)
+	m.running.Store(r)
+	for i, conn := range sockets {
+		readers.Go(func() { r.read(conn, i < len(m.Lines)) })
 	}
 	return r.run(ctx)
 }
 
-// run opens the sockets, starts their readers, and runs the timers until Run has to return.
-func (r *merge) run(ctx context.Context) error {
-	var conns []*net.UDPConn
-	var readers sync.WaitGroup
-	defer func() {
-		for _, c := range conns {
-			c.Close()
-		}
-		readers.Wait()
-	}()
-	for _, line := range r.mold.Lines {
-		conn, err := listenToLine(line, r.mold.Interface)
+// open opens a socket for each line, and as the last one a socket for requests.
+func (m *Mold) open(ctx context.Context) (sockets []socket, err error) {
+	for _, line := range m.Lines {
+		conn, err := networkOf(ctx).listen(line, m.Interface)
 		if err != nil {
-			return fmt.Errorf("feed client: line %s: %w", line, err)
+			closeAll(sockets)
+			return nil, fmt.Errorf("feed client: line %s: %w", line, err)
 		}
-		conns = append(conns, conn)
+		sockets = append(sockets, conn)
 	}
-	asking, err := net.ListenUDP("udp", nil)
+	conn, err := networkOf(ctx).listen("", "")
 	if err != nil {
-		return fmt.Errorf("feed client: open a socket for requests: %w", err)
+		closeAll(sockets)
+		return nil, fmt.Errorf("feed client: open a socket for requests: %w", err)
 	}
-	r.asking = asking
-	conns = append(conns, asking)
-	if r.mold.Join != nil {
-		if err := r.join(ctx); err != nil {
-			return err
-		}
-	}
-	r.receiver = moldudp64.NewReceiver(r.config)
-	r.silence.begin(r.mold.Join != nil)
-	r.mold.running.Store(r)
+	return append(sockets, conn), nil
+}
 
-	for _, conn := range conns {
-		readers.Go(func() { r.read(conn, conn != asking) })
+func closeAll(sockets []socket) {
+	for _, s := range sockets {
+		s.Close()
 	}
+}
+
+// run runs the timers until Run has to return.
+func (r *merge) run(ctx context.Context) error {
 	for tick := time.Tick(gapInterval); ; {
 		select {
 		case <-tick:
 			r.mu.Lock()
+			r.silence.noteAwake()
+			r.servers.poll(pollEvery)
 			r.takeHeldEnd()
 			r.ask()
 			r.askInSilence()
@@ -217,49 +248,10 @@ func (r *merge) run(ctx context.Context) error {
 	}
 }
 
-// join calls Mold.Join, and sets the receiver's first feed number and session from its results.
-func (r *merge) join(ctx context.Context) error {
-	from, session, err := r.mold.Join(ctx)
-	if err != nil {
-		return err
-	}
-	r.config.From = max(from, 1)
-	if session != "" {
-		r.config.Session, err = sessionNamed(session)
-	}
-	return err
-}
-
-// listenToLine opens the socket for one address of Mold.Lines, and joins the multicast group if the
-// address is one.
-func listenToLine(line, interfaceName string) (*net.UDPConn, error) {
-	at, err := net.ResolveUDPAddr("udp", line)
-	if err != nil {
-		return nil, err
-	}
-	var conn *net.UDPConn
-	if at.IP.IsMulticast() {
-		var on *net.Interface
-		if interfaceName != "" {
-			if on, err = net.InterfaceByName(interfaceName); err != nil {
-				return nil, fmt.Errorf("interface %s: %w", interfaceName, err)
-			}
-		}
-		conn, err = net.ListenMulticastUDP("udp", on, at)
-	} else {
-		conn, err = net.ListenUDP("udp", at)
-	}
-	if err != nil {
-		return nil, err
-	}
-	_ = conn.SetReadBuffer(socketBuffer) // best effort: messages that overflow the buffer are requested
-	return conn, nil
-}
-
 // read handles a socket's datagrams until the socket is closed. The parameter line is true for a
 // socket of Mold.Lines, and false for the socket that receives the answers to retransmission
 // requests.
-func (r *merge) read(conn *net.UDPConn, line bool) {
+func (r *merge) read(conn socket, line bool) {
 	buf := make([]byte, largestUDP)
 	for {
 		n, _, err := conn.ReadFromUDPAddrPort(buf)
@@ -278,12 +270,19 @@ func (r *merge) read(conn *net.UDPConn, line bool) {
 	}
 }
 
-// take writes a datagram to Mold.Capture, and passes it to the method receive. If no session has
-// been chosen yet, an End of Session packet is stored for later instead, because a newer session
-// may be running (silence.go). The caller must hold r.mu.
+// take handles an offer. It writes any other datagram to Mold.Capture, and passes it to the method
+// receive. If no session has been chosen yet, an End of Session packet is stored for later instead,
+// because a newer session may be running (silence.go). The caller must hold r.mu.
 func (r *merge) take(datagram []byte, line bool) {
 	if r.ended {
 		return
+	}
+	r.silence.noteAwake()
+	if !line {
+		if offer := r.servers.take(datagram); offer != nil {
+			r.takeOffer(offer)
+			return
+		}
 	}
 	if r.mold.Capture != nil {
 		r.captured = append(append(r.captured[:0], byte(len(datagram)>>8), byte(len(datagram))), datagram...)
@@ -297,19 +296,30 @@ func (r *merge) take(datagram []byte, line bool) {
 	}
 }
 
+// learnDay completes the course's session from the receiver and the offers.
+func (r *merge) learnDay() {
+	s := &r.course.session
+	s.ID = r.receiver.Session()
+	if s.Day == 0 && !s.ID.Blank() {
+		there, _ := r.servers.current(s.ID)
+		*s = cmp.Or(there, feed.Session{ID: s.ID})
+	}
+}
+
 // receive passes a datagram to the receiver, and calls the handler for each message that is then
-// next in order. It ignores an invalid datagram. The parameter line is true if the datagram came
-// from Mold.Lines, and false if it is a request server's answer.
-//
-// A datagram of another feed session is normally ignored too. But if it came from a line, and the
-// current session has been silent for longer than sessionOver, it ends Run with ErrNewSession.
+// next in order. It ignores an invalid datagram, and one of another session. The parameter line is
+// true if the datagram came from Mold.Lines, and false if it is a request server's answer.
 func (r *merge) receive(datagram []byte, line bool) {
+	if r.doubts(line) {
+		return
+	}
 	if err := r.receiver.Receive(datagram, r.now()); err != nil {
-		if errors.Is(err, moldudp64.ErrSession) && line && r.silence.over() {
-			r.end(fmt.Errorf("%w: %w", ErrNewSession, err))
+		if errors.Is(err, moldudp64.ErrSession) && line {
+			r.takeOtherSession(err)
 		}
 		return
 	}
+	r.learnDay()
 	before := r.receiver.NextNumber()
 	for number, message, ok := r.receiver.Next(); ok; number, message, ok = r.receiver.Next() {
 		if err := r.handler(number, message); err != nil {
@@ -332,9 +342,15 @@ func (r *merge) ask() {
 	if r.ended {
 		return
 	}
+	if r.receiver.Behind() > 0 && len(r.servers.all) > 0 && !r.chooseServer(r.server) {
+		if r.lost() {
+			r.end(fmt.Errorf("%w: number %d", ErrLost, r.receiver.NextNumber()))
+		}
+		return
+	}
 	repeated := r.receiver.Status().Repeated
 	for q, ok := r.receiver.Request(r.now()); ok; q, ok = r.receiver.Request(r.now()) {
-		if len(r.servers) == 0 || r.lost() {
+		if len(r.servers.all) == 0 || r.lost() {
 			r.end(fmt.Errorf("%w: number %d", ErrLost, r.receiver.NextNumber()))
 			return
 		}
@@ -342,24 +358,29 @@ func (r *merge) ask() {
 			repeated = again
 			r.changeServer()
 		}
-		to := r.send(&q)
-		notify(r.mold.Notice, Notice{Kind: Requested, Address: to.String(), Number: q.Number})
+		r.servers.send(r.server, &q)
+		notify(r.mold.Notice, Notice{Kind: Requested, Address: r.servers.all[r.server].address.String(), Number: q.Number})
 	}
 }
 
-// send sends a request to the current request server, and returns that server's address. It ignores
-// errors, because the client has to repeat lost requests anyway.
-func (r *merge) send(q *moldudp64.Request) netip.AddrPort {
-	to := r.servers[r.server]
-	_, _ = r.asking.WriteToUDPAddrPort(q.AppendTo(nil), to)
-	return to
+// chooseServer moves to the first request server from the given index on that has the session. If
+// there is none, it polls for new offers, and returns false.
+func (r *merge) chooseServer(from int) bool {
+	place, found := r.servers.choose(r.course.session, from)
+	if found {
+		r.server = place
+	} else {
+		r.servers.poll(urgentPoll)
+	}
+	return found
 }
 
 // changeServer moves to the next request server. Many requests to a dead server time out together,
 // so it moves at most once in each timeout period.
 func (r *merge) changeServer() {
 	if now := time.Now(); now.Sub(r.changed) >= cmp.Or(max(r.config.RequestAgain, 0), serverTimeout) {
-		r.server, r.changed = (r.server+1)%len(r.servers), now
+		r.chooseServer(r.server + 1)
+		r.changed = now
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/marketdata"
+	"exchange/marketdata/feed"
 )
 
 // countingListener counts the connections that it has accepted.
@@ -29,10 +30,14 @@ func TestALaggingReplicaDoesNotBringBackAFinishedSession(t *testing.T) {
 	t.Parallel()
 	days := []string{"MONDAY", "TUESDAY", "WEDNESDAY", "MONDAY"}
 	current, lagging := newReplica(t, marketdata.ServerConfig{}), newReplica(t, marketdata.ServerConfig{})
+	begin := func(r *replica, day int) {
+		numbered := feed.Session{ID: session(t, days[day]), Day: uint64(day + 1)}
+		r.server.SetOffer(&feed.Offer{Sessions: []feed.Offered{{Session: numbered, Store: r.store}}})
+	}
 	for _, r := range []*replica{current, lagging} {
 		r.store.Append(1, newOrders().next())
 		r.store.Publish()
-		r.server.SetSession(session(t, days[0]))
+		begin(r, 0)
 		r.server.EndSession()
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -53,12 +58,12 @@ func TestALaggingReplicaDoesNotBringBackAFinishedSession(t *testing.T) {
 			return false
 		}
 		// Each night lasts until the client has had several answers of the lagging replica.
-		next, enough := session(t, days[len(followed)]), asked.accepted.Load()+5
+		next, enough := len(followed), asked.accepted.Load()+5
 		go func() {
 			for asked.accepted.Load() < enough && ctx.Err() == nil {
 				time.Sleep(time.Millisecond)
 			}
-			current.server.SetSession(next)
+			begin(current, next)
 		}()
 		return true
 	}

@@ -10,6 +10,7 @@ import (
 
 	"exchange/internal/handshake"
 	"exchange/marketdata/depth"
+	"exchange/marketdata/feed"
 	"exchange/marketdata/glimpse"
 	"exchange/ouch/soupbin"
 )
@@ -53,13 +54,20 @@ var ErrSnapshotCut = errors.New("the snapshot is incomplete")
 //
 // Take returns an error if a setting is invalid, if the context ends, if all reachable replicas
 // reject the user, or if the time GiveUpAfter has passed.
-func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
+func (s *Snapshot) Take(ctx context.Context) (*Taken, error) { return s.take(ctx, new(course)) }
+
+// take is Take. If the course has a session, take accepts only a snapshot of that session, and
+// returns ErrNewSession if a replica has begun a later one. Otherwise it sets the course's session.
+func (s *Snapshot) take(ctx context.Context, c *course) (*Taken, error) {
 	if len(s.Addresses) == 0 {
 		return nil, errors.New("feed client: no snapshot port to connect to")
 	}
 	session, err := sessionNamed(s.Session)
 	if err != nil {
 		return nil, err
+	}
+	if !c.session.ID.Blank() && c.session.ID != session {
+		session = soupbin.Session{} // a replica that has moved on then names its current session
 	}
 	pause := cmp.Or(max(s.RetryAfter, 0), defaultRetryAfter)
 	start := time.Now()
@@ -73,7 +81,7 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 		watch := func(ctx context.Context) (int, bool) { return s.awaitFailure(ctx, place, &reader) }
 		// Each move drops what was received, so there are fewer moves than addresses.
 		err := watched(ctx, len(s.Addresses)-moves, watch, func(ctx context.Context) (err error) {
-			taken, err = s.from(ctx, address, session, &p, &reader)
+			taken, err = s.from(ctx, address, session, c, &p, &reader)
 			return err
 		})
 		switch {
@@ -82,6 +90,8 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 			return taken, nil
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
+		case errors.Is(err, ErrNewSession):
+			return nil, err
 		}
 		notify(s.Notice, Notice{Kind: Disconnected, Address: address, Err: err})
 		answers.note(place, false, err)
@@ -135,19 +145,32 @@ func sessionNamed(name string) (session soupbin.Session, err error) {
 }
 
 // from makes one attempt to fetch a snapshot from one address.
-func (s *Snapshot) from(ctx context.Context, address string, session soupbin.Session, p *handshake.Patience,
+func (s *Snapshot) from(ctx context.Context, address string, id soupbin.Session, c *course, p *handshake.Patience,
 	reader *progress) (*Taken, error) {
-	core := soupbin.MakeClient(session, 1)
-	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(nil, s.Username, s.Password, 0), p)
+	core := soupbin.MakeClient(id, 1)
+	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(question(), s.Username, s.Password, 0), p)
 	if err != nil {
 		return nil, err
 	}
 	defer hangUp()
-	taken := &Taken{Books: depth.NewBuilder(), Address: address}
-	return taken, readAnswer(conn, &core, ErrSnapshotCut, func(e soupbin.ClientEvent) (bool, error) {
+	taken, confirmed := &Taken{Books: depth.NewBuilder(), Address: address}, *c
+	var offer *feed.Offer
+	err = readAnswer(conn, &core, ErrSnapshotCut, &offer, func(e soupbin.ClientEvent) (bool, error) {
 		reader.set(position{next: e.Number})
+		if e.Kind == soupbin.LoginWasAccepted {
+			offer = cmp.Or(offer, offerOf(e.Session))
+			if err := confirmed.confirm(offer, e.Session); err != nil {
+				return true, err
+			}
+		}
 		return taken.apply(e)
 	})
+	if err == nil {
+		*c = confirmed
+	} else if _, movedOn := c.later(offer); movedOn && !c.session.ID.Blank() {
+		err = fmt.Errorf("feed client: %w; session %s has ended", ErrNewSession, c.session.ID)
+	}
+	return taken, err
 }
 
 // apply handles one packet of the snapshot. done is true after the snapshot's last message.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/internal/handshake"
+	"exchange/marketdata/feed"
 	"exchange/ouch/soupbin"
 )
 
@@ -97,10 +98,12 @@ type stream struct {
 	out    []byte
 	// reason is the text of the connection's last debug packet, which may explain a rejected login.
 	reason string
-	// sessionSeen is true once a login has been accepted, which proves that the session has begun.
-	sessionSeen bool
-	// endedAt is the index of the address that has sent End of Session.
-	endedAt int
+	// course has the session to follow, and offer is that of the connection's replica, or nil.
+	course course
+	offer  *feed.Offer
+	// sessionSeen is true if the session is known to have begun. movedOn is true once a replica has
+	// offered a later one.
+	sessionSeen, movedOn bool
 	// answers has each replica's answer to the latest login there. See answers.go.
 	answers answers
 	// patience has the timeout of the next TLS handshake.
@@ -123,27 +126,32 @@ type stream struct {
 // If the connected replica has no new messages while another replica has some, Run changes to that
 // other replica. It does so within tens of milliseconds if the connected one is dead or frozen.
 func (s *Soup) Run(ctx context.Context, handler Handler) error {
-	_, err := s.run(ctx, handler)
-	return err
+	return s.run(ctx, new(course), handler)
 }
 
-// run is Run. Without an error, it also returns how the session has ended.
-func (s *Soup) run(ctx context.Context, handler Handler) (ending, error) {
+// run is Run. If the course has a session, that replaces Soup.Session. When run returns, the course
+// has the session that was followed.
+func (s *Soup) run(ctx context.Context, c *course, handler Handler) error {
 	if len(s.Addresses) == 0 {
-		return ending{}, errors.New("feed client: no address to connect to")
+		return errors.New("feed client: no address to connect to")
 	}
 	session, err := sessionNamed(s.Session)
 	if err != nil {
-		return ending{}, err
+		return err
 	}
 	from := max(s.From, 1)
 	if s.FromNow {
 		from = 0
 	}
-	r := &stream{soup: s, core: soupbin.MakeClient(session, from), handler: handler, start: time.Now(),
+	r := &stream{soup: s, course: *c, sessionSeen: !c.session.ID.Blank(), handler: handler, start: time.Now(),
 		in: make([]byte, 0, receiveBuffer)}
+	if !r.sessionSeen {
+		r.course.session.ID = session
+	}
+	r.core = soupbin.MakeClient(r.course.session.ID, from)
 	err = r.run(ctx)
-	return ending{r.core.Session(), r.endedAt}, err
+	*c = r.course
+	return err
 }
 
 // run follows the feed at one address after another, until Run has to return.
@@ -161,10 +169,9 @@ func (r *stream) run(ctx context.Context) error {
 		case r.failed != nil:
 			return r.failed
 		case errors.Is(err, errEnded):
-			r.endedAt = place
 			return nil
 		case accepted:
-			lastGood = time.Now()
+			lastGood, r.movedOn = time.Now(), false
 			pause = cmp.Or(max(r.soup.RetryAfter, 0), defaultRetryAfter)
 		}
 		notify(r.soup.Notice, Notice{Kind: Disconnected, Address: address, Number: r.core.NextNumber(), Err: err})
@@ -173,7 +180,7 @@ func (r *stream) run(ctx context.Context) error {
 			return errAllRefuseUser
 		}
 		if refused := r.answers.refused(); refused > 0 {
-			if r.inAnotherSession(ctx, address) {
+			if errors.Is(err, errUnavailable) && r.isOver(ctx, address) {
 				return fmt.Errorf("feed client: %w; session %s has ended", ErrNewSession, r.core.Session())
 			}
 			if limit := r.soup.NotServedAfter; limit > 0 && refused > limit {
@@ -199,13 +206,32 @@ func (r *stream) run(ctx context.Context) error {
 	}
 }
 
+// isOver is called while all replicas reject the next feed number. It reports whether that is
+// because a later session has begun. When a replica first offers one, all replicas are tried once
+// more, because an earlier rejection may have had another cause.
+func (r *stream) isOver(ctx context.Context, address string) bool {
+	if r.movedOn || !r.sessionSeen { // without a login, the requested session may not have begun yet
+		return r.movedOn
+	}
+	offer := r.offer
+	if offer == nil {
+		offer, _ = r.soup.offerAt(ctx, address)
+	}
+	_, r.movedOn = r.course.later(offer)
+	if r.movedOn {
+		clear(r.answers.said)
+	}
+	return false
+}
+
 func (r *stream) now() int64 { return int64(time.Since(r.start)) }
 
 // followWatched is follow at the address with the given index, beside a witness. It returns a
 // behindError if the witness has ended the connection. The argument moved is true if the previous
 // connection has ended in that way.
 func (r *stream) followWatched(ctx context.Context, place int, moved bool) (accepted bool, err error) {
-	r.reader.set(position{session: r.core.Session(), next: r.core.NextNumber()})
+	r.offer = nil
+	r.reader.set(position{session: r.course.session, next: r.core.NextNumber()})
 	w := witness{soup: r.soup, place: place, reader: &r.reader, trustsLogin: moved}
 	err = watched(ctx, len(r.soup.Addresses), w.run, func(ctx context.Context) (err error) {
 		accepted, err = r.follow(ctx, r.soup.Addresses[place])
@@ -217,8 +243,8 @@ func (r *stream) followWatched(ctx context.Context, place int, moved bool) (acce
 // follow logs in at one address, and delivers messages until the connection ends. accepted is true
 // if the replica accepted the login.
 func (r *stream) follow(ctx context.Context, address string) (accepted bool, err error) {
-	conn, hangUp, err := logIn(ctx, address, r.soup.TLS, r.core.Login(nil, r.soup.Username, r.soup.Password, r.now()),
-		&r.patience)
+	conn, hangUp, err := logIn(ctx, address, r.soup.TLS,
+		r.core.Login(question(), r.soup.Username, r.soup.Password, r.now()), &r.patience)
 	if err != nil {
 		return false, err
 	}
@@ -236,7 +262,7 @@ func (r *stream) follow(ctx context.Context, address string) (accepted bool, err
 			if err != nil {
 				return accepted, err
 			}
-			r.reader.set(position{session: r.core.Session(), next: r.core.NextNumber(), accepted: accepted})
+			r.reader.set(position{session: r.course.session, next: r.core.NextNumber(), accepted: accepted})
 		}
 		if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 			return accepted, err
@@ -297,6 +323,9 @@ func (r *stream) take(address string) (accepted bool, err error) {
 		}
 		switch e.Kind {
 		case soupbin.LoginWasAccepted:
+			if err := r.course.confirm(r.offer, e.Session); err != nil {
+				return false, err
+			}
 			accepted, r.sessionSeen = true, true
 			notify(r.soup.Notice, Notice{Kind: Connected, Address: address, Number: e.Number})
 		case soupbin.LoginWasRejected:
@@ -312,8 +341,11 @@ func (r *stream) take(address string) (accepted bool, err error) {
 		case soupbin.SessionEnded:
 			return accepted, errEnded
 		default:
-			if p, _, _ := soupbin.Next(r.in[used-n:], soupbin.MaxPayload); p.Type == soupbin.Debug {
-				r.reason = string(p.Payload)
+			text := debugText(r.in[used-n : used])
+			if offer := feed.ParseOffer(text); offer != nil {
+				r.offer = offer
+			} else if text != "" {
+				r.reason = text
 			}
 		}
 	}

@@ -263,7 +263,7 @@ func TestPacketsInPieces(t *testing.T) {
 func TestARejectedLoginHasTheReplicasReason(t *testing.T) {
 	t.Parallel()
 	r := newReplica(t, marketdata.ServerConfig{})
-	r.server.Suspend("it is starting")
+	r.server.SetOffer(&feed.Offer{Sessions: make([]feed.Offered, 1), Suspended: "it is starting"})
 	s := Soup{Addresses: []string{r.address}, GiveUpAfter: time.Nanosecond}
 	err := s.Run(t.Context(), func(uint64, []byte) error { return nil })
 	if !errors.Is(err, ErrRejected) || !strings.Contains(err.Error(), "it is starting") {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/internal/handshake"
+	"exchange/marketdata/feed"
 	"exchange/marketdata/internal/soupport"
 	"exchange/ouch/soupbin"
 )
@@ -71,8 +72,8 @@ func (w *witness) listen(ctx context.Context, address string, at position) (move
 	timeout := time.AfterFunc(loginPauses*w.pause, disconnect)
 	defer timeout.Stop()
 	w.pause = min(2*w.pause, defaultRetryAtMost)
-	core := soupbin.MakeClient(at.session, at.next)
-	login := soupbin.AppendPacket(nil, soupbin.Debug, []byte(soupport.Witness))
+	core := soupbin.MakeClient(at.session.ID, at.next)
+	login := soupbin.AppendPacket(question(), soupbin.Debug, []byte(soupport.Witness))
 	conn, hangUp, err := logIn(connected, address, w.soup.TLS, core.Login(login, w.soup.Username, w.soup.Password, 0),
 		&handshake.Patience{First: handshake.Limit})
 	if err != nil {
@@ -80,11 +81,15 @@ func (w *witness) listen(ctx context.Context, address string, at position) (move
 	}
 	defer hangUp()
 	confirmed := false
-	_ = readAnswer(conn, &core, errNoAnswer, func(e soupbin.ClientEvent) (done bool, err error) {
+	var offer *feed.Offer
+	_ = readAnswer(conn, &core, errNoAnswer, &offer, func(e soupbin.ClientEvent) (done bool, err error) {
 		switch e.Kind {
 		case soupbin.NothingFromServer: // No other such packet precedes Login Accepted.
 			confirmed = true
 		case soupbin.LoginWasAccepted:
+			if err := (&course{session: at.session}).confirm(offer, e.Session); err != nil {
+				return true, err
+			}
 			timeout.Reset(witnessFor)
 			if !confirmed {
 				timeout.Reset(lookInterval)
@@ -108,7 +113,7 @@ func (w *witness) listen(ctx context.Context, address string, at position) (move
 func (w *witness) isBehind(ctx context.Context, session soupbin.Session, number uint64) bool {
 	for ctx.Err() == nil {
 		at := w.reader.get()
-		if at.accepted && (at.session != session || at.next > number) {
+		if at.accepted && (at.session.ID != session || at.next > number) {
 			return false
 		}
 		for waited := headStart; w.reader.waitsAt(ctx, at, headStart) && at.accepted; waited += headStart {

@@ -1,6 +1,7 @@
 package glimpse
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"exchange/internal/marketdata/bulk"
+	"exchange/marketdata/feed"
 	"exchange/marketdata/internal/soupport"
 	"exchange/ouch/soupbin"
 )
@@ -86,16 +88,14 @@ func NewServer(keeper *Keeper, config ServerConfig) (*Server, error) {
 	}, func(conn net.Conn) *connection {
 		return &connection{server: s, conn: conn, core: soupbin.MakeServer(s.port.Now())}
 	})
+	s.SetOffer(&feed.Offer{Sessions: []feed.Offered{{Session: feed.Session{ID: config.Session}}}})
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s, nil
 }
 
-// Suspend rejects logins until Resume, and sends the reason in a debug packet. Call it when the
-// books may be out of date.
-func (s *Server) Suspend(why string) { s.port.Suspended.Store(&why) }
-
-// Resume makes the server accept logins again after Suspend.
-func (s *Server) Resume() { s.port.Suspended.Store(nil) }
+// SetOffer tells the server which sessions its replica serves. The newest one must be
+// ServerConfig.Session, which alone has snapshots.
+func (s *Server) SetOffer(offer *feed.Offer) { s.port.Offer.Store(offer) }
 
 // Counts returns how many snapshots were sent completely, and how many logins or connections were
 // refused.
@@ -129,6 +129,7 @@ type connection struct {
 	server *Server
 	conn   net.Conn
 	core   soupbin.Server
+	asked  bool // true if the client has asked for the server's offer
 }
 
 // End closes the connection.
@@ -145,8 +146,11 @@ func (c *connection) Run() error {
 	if err != nil {
 		return fmt.Errorf("no login: %w", err)
 	}
-	if refusal, why := s.port.Check(nil, &c.core, login); why != nil {
-		return cmp.Or(c.write(refusal), why)
+	answer, _, refused := s.port.Check(nil, &c.core, login, c.asked)
+	if len(answer) > 0 {
+		if err := cmp.Or(c.write(answer), refused); err != nil {
+			return err
+		}
 	}
 	// Each login gets a new stream that starts at sequence number 1, so a client cannot resume.
 	if _, ok := login.Decide(s.config.Session, 1, 1); !ok {
@@ -177,6 +181,7 @@ func (c *connection) login() (login *soupbin.Login, err error) {
 	_ = c.conn.SetReadDeadline(time.Now().Add(soupbin.LoginLimit))
 	err = soupport.Read(c.conn, func(in []byte) (int, error) {
 		e, n, err := c.core.Receive(in, c.server.port.Now())
+		c.asked = c.asked || bytes.Equal(in[:n], soupport.Question)
 		switch {
 		case err == nil && e.Kind == soupbin.LoginRequested:
 			login, err = &e.Login, io.EOF // any error makes Read stop

@@ -45,6 +45,10 @@ type PublisherConfig struct {
 	MaxPacket int
 	// Heartbeat is how long the Publisher may be idle before it sends a heartbeat (default 1 s).
 	Heartbeat time.Duration
+	// Muted, if not nil, is called before each packet, and must not block. While it returns true,
+	// the Publisher sends nothing, and its messages wait. It is for a replica that may be out of
+	// date, whose packets would present an earlier state of the market as the current one.
+	Muted func() bool
 }
 
 const (
@@ -72,7 +76,6 @@ type Publisher struct {
 	store    *feed.Store
 	follower *feed.Follower
 	ended    atomic.Bool
-	quiet    atomic.Bool // true while Suspend has stopped the heartbeats
 
 	// The mutex sending guards the fields sender, reader and buf. The Publisher's goroutine, or the
 	// goroutine that writes to the store, holds it while it reads the store and sends.
@@ -197,13 +200,6 @@ func (p *Publisher) Finish() {
 	p.finish()
 }
 
-// Suspend stops the heartbeats until Resume. A heartbeat tells receivers that there are no new
-// messages, and a replica that is cut off cannot know that.
-func (p *Publisher) Suspend() { p.quiet.Store(true) }
-
-// Resume restarts the heartbeats after Suspend.
-func (p *Publisher) Resume() { p.quiet.Store(false) }
-
 // Close sends the messages that are already published, and then closes the sockets.
 func (p *Publisher) Close() {
 	p.once.Do(func() {
@@ -243,7 +239,7 @@ func (p *Publisher) publish() {
 			wait := p.config.Heartbeat - (time.Since(p.start) - time.Duration(p.lastSent.Load()))
 			if wait <= 0 {
 				wait = p.config.Heartbeat
-				if !ended && !p.quiet.Load() {
+				if !ended {
 					p.sendControl(AppendHeartbeat)
 				}
 			}
@@ -267,12 +263,17 @@ func (p *Publisher) finish() {
 	}
 }
 
-// sendControl sends a packet without messages: a heartbeat or End of Session.
+// sendControl sends a packet without messages: a heartbeat or End of Session. It sends nothing
+// while messages wait, because End of Session would then cut them off.
 func (p *Publisher) sendControl(appendTo func(dst []byte, session Session, number uint64) []byte) {
 	p.sending.Lock()
 	defer p.sending.Unlock()
-	p.send(appendTo(p.buf[:0], p.config.Session, p.reader.Number()), 0)
+	if p.reader.Number() >= p.store.Next() && !p.muted() {
+		p.send(appendTo(p.buf[:0], p.config.Session, p.reader.Number()), 0)
+	}
 }
+
+func (p *Publisher) muted() bool { return p.config.Muted != nil && p.config.Muted() }
 
 // maxDirectMessages is the highest number of new messages that sendDirect sends on the goroutine
 // that writes to the store. With the default packet size, they fill only a few packets.
@@ -326,9 +327,12 @@ func (p *Publisher) noteSent(next uint64) {
 	p.next.Store(p.reader.Number())
 }
 
-// pause returns how much longer the Publisher must pause because its last packet had no receiver.
-// The caller holds p.sending.
+// pause returns how much longer the Publisher must pause, because it is muted or its last packet
+// had no receiver. The caller holds p.sending.
 func (p *Publisher) pause() time.Duration {
+	if p.muted() {
+		return unheardPause
+	}
 	if p.quietUntil == 0 {
 		return 0
 	}

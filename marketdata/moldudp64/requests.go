@@ -44,7 +44,7 @@ const (
 // concurrent use.
 type Requests struct {
 	config  RequestConfig
-	stores  atomic.Pointer[map[Session]*feed.Store]
+	offer   atomic.Pointer[feed.Offer]
 	sources map[netip.Addr]rate.Limiter
 }
 
@@ -58,17 +58,35 @@ func NewRequests(store *feed.Store, config RequestConfig) (*Requests, error) {
 		return nil, err
 	}
 	r := &Requests{config: config, sources: map[netip.Addr]rate.Limiter{}}
-	r.stores.Store(&map[Session]*feed.Store{config.Session: store})
+	r.offer.Store(&feed.Offer{Sessions: []feed.Offered{{Session: feed.Session{ID: config.Session}, Store: store}}})
 	return r, nil
 }
 
 // Answer appends the answer to a request: one packet with as many of the requested messages as fit.
-// It appends nothing if the request is malformed, if the session is unknown, if the first message
-// is not available, or if a limit in RequestConfig refuses the source address.
+// It appends nothing if the request is malformed, if the session is not served, if the first
+// message is not available, or if a limit in RequestConfig refuses the source address.
+//
+// A request for the message after a finished session's last one gets End of Session. A request for
+// the blank session gets one message with the text of the feed.Offer.
 func (r *Requests) Answer(dst, request []byte, source netip.Addr, now int64) []byte {
 	q, err := ParseRequest(request)
-	store := (*r.stores.Load())[q.Session]
-	if err != nil || store == nil {
+	offer := r.offer.Load().Now()
+	session, served := offer.Find(q.Session)
+	store := session.Store
+	switch {
+	case err != nil:
+		return dst
+	case q.Session.Blank():
+		if r.allow(source, 1, now) {
+			dst = AppendMessage(AppendHeader(dst, q.Session, q.Number, 1), []byte(offer.String()))
+		}
+		return dst
+	case !served:
+		return dst
+	case session.Finished && q.Number == store.Next():
+		if r.allow(source, 1, now) {
+			dst = AppendEndOfSession(dst, q.Session, q.Number)
+		}
 		return dst
 	}
 	reader, answers := store.NewReader(q.Number), 1
@@ -128,15 +146,14 @@ func ListenRequests(address string, store *feed.Store, config RequestConfig) (*R
 	return s, nil
 }
 
-// SetSessions replaces the sessions for which requests are answered. They should be the active
-// session, and the ended sessions that are still available. The caller must not change the map
-// afterwards. Any goroutine may call SetSessions.
-func (s *RequestServer) SetSessions(stores map[Session]*feed.Store) { s.requests.stores.Store(&stores) }
+// SetOffer replaces the sessions for which requests are answered. Any goroutine may call it.
+func (s *RequestServer) SetOffer(offer *feed.Offer) { s.requests.offer.Store(offer) }
 
 // Addr returns the address on which the server listens.
 func (s *RequestServer) Addr() netip.AddrPort { return s.conn.LocalAddr().(*net.UDPAddr).AddrPort() }
 
-// Counts returns how many datagrams the server has received, and how many it has answered.
+// Counts returns how many datagrams the server has received, and how many it has answered. Requests
+// for the offer do not count, because they are no sign of lost packets.
 func (s *RequestServer) Counts() (asked, answered uint64) { return s.asked.Load(), s.answered.Load() }
 
 // Close closes the socket, and waits for the server's goroutine to end.
@@ -157,9 +174,12 @@ func (s *RequestServer) serve() {
 		if err != nil {
 			continue // for example, an earlier answer went to a port that is now closed
 		}
-		s.asked.Add(1)
+		counts := n != HeaderLen || !Session(in[:]).Blank()
+		if counts {
+			s.asked.Add(1)
+		}
 		if answer := s.requests.Answer(out, in[:n], from.Addr(), int64(time.Since(start))); len(answer) > 0 {
-			if _, err := s.conn.WriteToUDPAddrPort(answer, from); err == nil {
+			if _, err := s.conn.WriteToUDPAddrPort(answer, from); err == nil && counts {
 				s.answered.Add(1)
 			}
 		}

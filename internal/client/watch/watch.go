@@ -136,7 +136,11 @@ func (w *Watcher) Follow(ctx context.Context, s Source) error {
 		w.ended()
 		return s.NextDays
 	}
-	if err := market.Run(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, context.Canceled) {
+	err := market.Run(ctx)
+	for w.Events == nil && errors.Is(err, client.ErrDayMissed) { // a screen shows only the present
+		err = market.Run(ctx)
+	}
+	if err != nil && ctx.Err() == nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("feed: %w", err)
 	}
 	switch {

@@ -36,6 +36,10 @@ type compared struct {
 	otherSessions int    // how many answers in a row named another feed session
 }
 
+// alarms reports whether the replica's feed differs. Another session counts only while it lasts,
+// because the replica may merely have been behind at a rollover.
+func (c compared) alarms() bool { return c.differs || c.otherSessions > otherSessionsAtMost }
+
 const (
 	// compareEvery is how often each other replica is asked for its hash. compareTimeout is how
 	// long it may take to answer.
@@ -101,9 +105,6 @@ func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 	is, ours := was, uint64(0)
 	if theirs.Session != t.session {
 		is.otherSessions++
-		if is.otherSessions > otherSessionsAtMost {
-			is.differs = true
-		}
 	} else {
 		var err error
 		if ours, err = t.store.HashAt(theirs.Number); err != nil {
@@ -114,7 +115,7 @@ func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 	t.mu.Lock()
 	t.others[id] = is
 	t.mu.Unlock()
-	if is.differs && !was.differs {
+	if is.alarms() && !was.alarms() {
 		t.log.Error().Int("other", id).Uint64("number", theirs.Number).Str("session",
 			t.session).Str("hash", replicaapi.HashText(ours)).
 			Str("other_session", theirs.Session).Str("other_hash", theirs.Hash).Uint64("equal_at", was.number).
@@ -130,7 +131,7 @@ func (t *comparison) status() (equalAt uint64, differ []int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, o := range t.others {
-		if o.differs {
+		if o.alarms() {
 			differ = append(differ, id)
 		} else if o.number > 0 && (equalAt == 0 || o.number < equalAt) {
 			equalAt = o.number

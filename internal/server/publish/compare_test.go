@@ -93,6 +93,12 @@ func TestFeedsThatDifferRaiseAnAlarm(t *testing.T) {
 	if _, differ := comparison.status(); len(differ) != 2 {
 		t.Errorf("forgotten: %v", differ)
 	}
+	// A replica that was only in another session raises no alarm once it has caught up.
+	healed.ID = renamed.ID
+	comparison.compare(healed)
+	if _, differ := comparison.status(); !slices.Equal(differ, []int{7}) {
+		t.Errorf("after the replica has caught up, these differ: %v", differ)
+	}
 }
 
 func TestWhereALineGoes(t *testing.T) {

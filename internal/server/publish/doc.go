@@ -5,10 +5,12 @@
 //
 //	feed.go            changing from one feed session to the next
 //	session.go         the ports of one feed session
+//	listeners.go       the TCP ports, which stay open between sessions
+//	offer.go           which sessions are served at present
 //	mold.go            the MoldUDP64 line and its request server
 //	mold_position.go   where the line continues after a restart
 //	mold_receivers.go  the addresses to which the line is sent
-//	contact.go         suspending market data without contact with a majority
+//	contact.go         whether the replica has contact with a majority
 //	compare.go         checking that the replicas' feeds are equal
 //	status.go          values for the status and the metrics
 package publish

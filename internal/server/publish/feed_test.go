@@ -42,12 +42,15 @@ func udpSocket(t testing.TB, address string) *net.UDPConn {
 	return conn.(*net.UDPConn)
 }
 
-func serveDays(t testing.TB, linger time.Duration) *servedDays {
+func serveDays(t testing.TB, linger time.Duration, changes ...func(*config.Member)) *servedDays {
 	free := udpSocket(t, "127.0.0.1:0")
 	free.Close()
 	cfg := lineConfig(t)
 	cfg.Feed.Heartbeat = config.Duration(20 * time.Millisecond)
 	cfg.Members = []config.Member{{ID: cfg.ID, ITCH: "127.0.0.1:0", Mold: free.LocalAddr().String(), MoldRequest: "127.0.0.1:0"}}
+	for _, change := range changes {
+		change(&cfg.Members[0])
+	}
 	days, err := openFeed(t, cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +82,7 @@ func (d *servedDays) publish(codes string) {
 func (d *servedDays) nextDay(codes string) {
 	d.day, d.store = d.day+1, feed.NewStore(1<<22)
 	d.publish(codes)
-	d.Begin(Session{Name: dayID(d.day).String(), Store: d.store})
+	d.Begin(Session{Name: dayID(d.day).String(), Day: uint64(d.day), Store: d.store})
 }
 
 func (d *servedDays) await(what string, done func() bool) {
@@ -259,8 +262,9 @@ func TestASubscriberRecoversTheEndOfASession(t *testing.T) {
 func openFeed(t testing.TB, cfg *config.Config) (*Feed, error) {
 	return Open(Replica{
 		Config: cfg, Log: zerolog.Nop(), Ports: ports.New(cfg, zerolog.Nop()), Status: func() *replicaapi.Status { return nil },
+		ClusterID: func() string { return "c" }, CatchUp: func() bool { return true },
 		UseArchive: func(*feed.Store) {}, Stopping: func() bool { return false }, Fail: func(err error) { t.Error(err) },
-	}, Session{Name: cfg.FeedSession, Store: feed.NewStore(cfg.Feed.MaxKeptBytes)})
+	}, Session{Name: cfg.FeedSession, Day: 1, Store: feed.NewStore(cfg.Feed.MaxKeptBytes)})
 }
 
 // A replica that loads its state passes through earlier sessions. A subscriber that was told one of

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/book"
@@ -18,6 +19,7 @@ import (
 	"exchange/marketdata/depth"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/glimpse"
+	"exchange/marketdata/itch"
 	"exchange/marketdata/moldudp64"
 	"exchange/ouch/soupbin"
 )
@@ -29,6 +31,8 @@ import (
 type sessionPorts struct {
 	session   string
 	id        soupbin.Session // the session's name, in the format of SoupBinTCP and MoldUDP64
+	day       uint64          // see Session.Day
+	history   int64
 	store     *feed.Store
 	web       *web.Server // WebSocket and REST; package httpapi owns their ports
 	listeners []net.Listener
@@ -41,12 +45,13 @@ type sessionPorts struct {
 	glimpse           *glimpse.Server
 	serving           sync.WaitGroup
 	comparison        *comparison
-	ended             bool // the method endSession has announced the end; only the replica's loop uses it
-	contact           *contact
+	ended             bool        // the method endSession has announced the end; only the replica's loop uses it
+	superseded        atomic.Bool // a later session has taken this session's id
 	unwatched, closed sync.Once
 }
 
-func listen(r *Replica, of Session) (f *sessionPorts, err error) {
+func (f *Feed) listen(of Session) (opened *sessionPorts, err error) {
+	r := f.r
 	cfg, name, store := r.Config, of.Name, of.Store
 	m, _ := cfg.Member(cfg.ID)
 	session, err := soupbin.MakeSession(name)
@@ -55,42 +60,31 @@ func listen(r *Replica, of Session) (f *sessionPorts, err error) {
 	}
 	r.UseArchive(store)
 	s := &sessionPorts{session: name, id: session, store: store, comparison: newComparison(cfg, name, store, r.Log),
-		contact: newContact(r, store)}
+		day: of.Day, history: of.History, listeners: listenersOf(f.itch), glimpseListeners: listenersOf(f.glimpse)}
 	s.web = web.New(web.Source{Feed: store, Session: name, Instrument: r.instrument, Names: r.productNames,
 		NeedsSession: of.NeedsName,
 		MaxQty:       r.Directory.MaxQtyOnFeed,
 		Decided:      r.committedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
-		OutOfDate: s.contact.lost, Log: r.Log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
+		OutOfDate: f.suspended, Log: r.Log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
 		Origins: func() []string { return ports.PageOrigins(cfg) }, Private: r.Private}, cfg.Web)
 	defer func() {
 		if err != nil {
 			s.close()
-			f = nil
+			opened = nil
 		}
 	}()
-	secure, err := cfg.MarketTLS()
-	if err != nil {
-		return nil, err
-	}
-	s.listeners, err = r.Ports.Listen(ports.Port{Setting: "itch", Address: m.ITCH},
-		ports.Port{Setting: "itch_tls", Address: m.ITCHTLS, TLS: secure})
-	if err != nil {
-		return nil, err
-	}
 	s.server, err = marketdata.NewServer(store,
 		marketdata.ServerConfig{MaxConnections: cfg.Feed.MaxConnection})
 	if err != nil {
 		return nil, err
 	}
-	s.server.SetSession(session)
 	s.line, err = openMoldLine(cfg, m, name, store, r.Log)
 	if err != nil {
 		return nil, err
 	}
-	s.glimpseListeners, err = r.Ports.Listen(ports.Port{Setting: "glimpse", Address: m.Glimpse},
-		ports.Port{Setting: "glimpse_tls", Address: m.GlimpseTLS, TLS: secure})
-	if err != nil || len(s.glimpseListeners) == 0 {
-		return s, err
+	s.line.config.Muted = func() bool { return s.superseded.Load() || !f.current() }
+	if len(s.glimpseListeners) == 0 {
+		return s, nil
 	}
 	s.keeper = glimpse.NewKeeper(store, glimpse.KeeperConfig{
 		MaxBehind: min(snapshotsBehind, uint64(cfg.Feed.MaxKeptBytes/feed.ChunkSize)*keptPerChunk/2),
@@ -158,15 +152,19 @@ func (f *sessionPorts) serve() {
 	}
 }
 
-// start starts the parts that need the replicated state to be loaded: the MoldUDP64 publisher, the
-// comparison with the other replicas' feeds, and the check of contact with a majority.
+// start starts the parts that need the replicated state to be loaded: the MoldUDP64 publisher, and
+// the comparison with the other replicas' feeds.
 func (f *sessionPorts) start() error {
 	f.comparison.start()
-	if err := f.line.start(); err != nil {
-		return err
-	}
-	f.contact.watch(f.suspend, f.resume)
-	return nil
+	return f.line.start()
+}
+
+// finished reports whether the store has the session's last message, the system event "end of
+// messages".
+func (f *sessionPorts) finished() bool {
+	var m itch.Message
+	last, err := f.store.Read(f.store.Next() - 1)
+	return err == nil && itch.Decode(last, &m) == nil && m.Type == itch.SystemEvent && m.Code == 'C'
 }
 
 // endSession tells all subscribers that the session's last message has been published. They can
@@ -180,36 +178,8 @@ func (f *sessionPorts) endSession() {
 	go f.server.EndSession()
 }
 
-// suspend stops serving market data, because the data may be out of date.
-func (f *sessionPorts) suspend(why string) {
-	f.server.Suspend(why)
-	if f.glimpse != nil {
-		f.glimpse.Suspend(why)
-	}
-	if p := f.line.publisher.Load(); p != nil {
-		p.Suspend()
-	}
-}
-
-// resume serves market data again after a call of sessionPorts.suspend.
-func (f *sessionPorts) resume() {
-	f.server.Resume()
-	if f.glimpse != nil {
-		f.glimpse.Resume()
-	}
-	if p := f.line.publisher.Load(); p != nil {
-		p.Resume()
-	}
-}
-
-// stopWatching stops the check of contact with a majority, and the comparison with the other
-// replicas' feeds.
-func (f *sessionPorts) stopWatching() {
-	f.unwatched.Do(func() {
-		f.contact.ticker.Stop()
-		f.comparison.ticker.Stop()
-	})
-}
+// stopWatching stops the comparison with the other replicas' feeds.
+func (f *sessionPorts) stopWatching() { f.unwatched.Do(f.comparison.ticker.Stop) }
 
 func (f *sessionPorts) closeListeners() {
 	for _, l := range slices.Concat(f.listeners, f.glimpseListeners) {

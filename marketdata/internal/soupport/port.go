@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/marketdata/feed"
 	"exchange/ouch/soupbin"
 )
 
@@ -53,8 +54,8 @@ type Config struct {
 // Port accepts connections from its listeners, and runs each connection in its own goroutine.
 type Port[C Conn] struct {
 	Config
-	// Suspended, if not nil, makes the method Check reject all logins. It points to the reason.
-	Suspended atomic.Pointer[string]
+	// Offer has the sessions that the port serves. While it is nil, Check rejects all logins.
+	Offer atomic.Pointer[feed.Offer]
 
 	open  func(net.Conn) C
 	start time.Time
@@ -162,17 +163,30 @@ func (p *Port[C]) Close() {
 // clock.
 func (p *Port[C]) Now() int64 { return int64(time.Since(p.start)) }
 
-// Check rejects a login if its credentials are wrong or the port is suspended. In that case it
-// appends Login Rejected to out, and returns an error that wraps ErrLoginRefused.
-func (p *Port[C]) Check(out []byte, core *soupbin.Server, l *soupbin.Login) ([]byte, error) {
+// Question is the packet with which a client asks for the port's Offer, before its login.
+var Question = soupbin.AppendPacket(nil, soupbin.Debug, []byte(feed.Question))
+
+// Check returns the session that a login names. If the client has asked for the Offer, Check
+// appends it to out. If the credentials are wrong or the session is not served, Check appends Login
+// Rejected, and returns an error that wraps ErrLoginRefused.
+func (p *Port[C]) Check(out []byte, core *soupbin.Server, l *soupbin.Login, asked bool) ([]byte, feed.Offered, error) {
 	if p.Username+p.Password != "" && !l.Is(p.Username, p.Password) {
-		return core.Reject(out, soupbin.NotAuthorized, p.Now()), fmt.Errorf("%w: %s", ErrLoginRefused, soupbin.NotAuthorized)
+		return core.Reject(out, soupbin.NotAuthorized, p.Now()), feed.Offered{},
+			fmt.Errorf("%w: %s", ErrLoginRefused, soupbin.NotAuthorized)
 	}
-	if why := p.Suspended.Load(); why != nil {
-		out = soupbin.AppendPacket(out, soupbin.Debug, []byte(*why))
-		return core.Reject(out, soupbin.SessionNotAvailable, p.Now()), fmt.Errorf("%w: %s", ErrLoginRefused, *why)
+	offer, why := p.Offer.Load().Now(), soupbin.SessionNotAvailable.String()
+	if asked && offer != nil {
+		out = soupbin.AppendPacket(out, soupbin.Debug, []byte(offer.String()))
 	}
-	return out, nil
+	session, served := offer.Find(l.Session)
+	if served {
+		return out, session, nil
+	}
+	if offer != nil && offer.Suspended != "" {
+		why = offer.Suspended
+		out = soupbin.AppendPacket(out, soupbin.Debug, []byte(why))
+	}
+	return core.Reject(out, soupbin.SessionNotAvailable, p.Now()), session, fmt.Errorf("%w: %s", ErrLoginRefused, why)
 }
 
 // Write writes b to a client. It fails if the write takes longer than WriteTimeout.
