@@ -94,7 +94,7 @@ func Describe(m *book.Market, a *book.Action) Action {
 
 func (a *Action) Print(out io.Writer) {
 	if len(a.Warnings) == 0 {
-		fmt.Fprintln(out, cmp.Or(a.Text, a.text()))
+		fmt.Fprintln(out, a.Text)
 		return
 	}
 	fmt.Fprintf(out, "%s is done, but %s\n", a.What, strings.Join(a.Warnings, ", and "))

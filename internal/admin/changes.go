@@ -244,7 +244,7 @@ func trueOrFalse(value string) (bool, error) {
 	return set, nil
 }
 
-// readState reads the reference data, if the rules in force have it.
+// readState reads the reference data.
 func readState(r Replica, look reference.Look, other *reference.Data) (*reference.State, error) {
 	return readPart(r, look, other, nil)
 }

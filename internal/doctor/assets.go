@@ -37,7 +37,7 @@ func assetChecks(api *remote.Client, cfg *config.Config) (checks []Check) {
 	return checks
 }
 
-// feeUnits asks the leader for the unit of each instrument's fees. An older leader names none.
+// feeUnits asks the leader for the unit of each instrument's fees.
 func feeUnits(api *remote.Client, addresses map[int]string) map[string]string {
 	answer, err := api.Perform(addresses, admin.At("/v1/instrument/list"), url.Values{})
 	if err != nil {

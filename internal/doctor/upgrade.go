@@ -24,8 +24,13 @@ func upgradeChecks(api *remote.Client, cfg *config.Config) []Check {
 		return nil
 	}
 	var all []Check
+	if leader.ClusterVersion < book.SafeVersion-1 {
+		all = append(all, Check{"upgrade: release", Warning,
+			"the cluster version is below that of 1.5.0, and this program does not run beside an older release",
+			"stop all replicas and start them with this program, or first finish an upgrade to 1.5.0"})
+	}
 	if own := survey.Status(cfg.ID); own != nil {
-		all = changedDefaults(cfg, own)
+		all = append(all, changedDefaults(cfg, own)...)
 	}
 	market, funds, err := askMarket(api, addresses)
 	if err != nil {
@@ -77,7 +82,7 @@ func changedDefaults(cfg *config.Config, s *replicaapi.Status) (all []Check) {
 		}
 	}
 	changes("durability", s.Durability, cfg.Durability)
-	changes("gateway.serve", s.Serve, cmp.Or(cfg.Gateway.Serve, "all"))
+	changes("gateway.serve", cmp.Or(s.Serve, "leader"), cmp.Or(cfg.Gateway.Serve, "all"))
 	if s.Records != nil && s.Records.KeepDays > 0 && s.Records.KeepDays != cfg.Records.Days {
 		all = append(all, Check{"upgrade: records", Warning,
 			fmt.Sprintf("days will no longer be removed after %d days, and a full disk will stop new orders", s.Records.KeepDays),

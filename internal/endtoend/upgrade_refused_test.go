@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
 	"exchange/internal/server/peers"
@@ -17,6 +18,7 @@ var refusedProgram = flag.String("refused-exchange", "", "the program of release
 // start it again, and checks that its log has a text.
 func (u *upgrading) exitsWithStatus2(id int, says string) {
 	u.t.Helper()
+	u.until(fmt.Sprint("replica ", id, " exits"), func() bool { return !u.process[id].Alive() })
 	if err := u.wait(id); fmt.Sprint(err) != "exit status 2" || !strings.Contains(u.log[id].String(), says) {
 		u.t.Fatalf("replica %d has ended with %v, and does not say %q:\n%s", id, err, says, u.log[id].String())
 	}
@@ -29,6 +31,9 @@ func TestBesideARefusedRelease(t *testing.T) {
 	restart := func(id int, program string) {
 		u.program = program
 		u.start(id)
+	}
+	if out, _, _ := run(t, "", "doctor", "-c", u.file[1]); !strings.Contains(out, "stop all replicas") {
+		t.Errorf("doctor names no step:\n%s", out)
 	}
 	u.end(1) // Replica 1 would be the first choice as a leader.
 	restart(1, "")
@@ -65,8 +70,12 @@ func TestBesideARefusedRelease(t *testing.T) {
 		t.Fatalf("clients trade under cluster version %d", version)
 	}
 	restart(3, *refusedProgram)
-	u.exitsWithStatus2(3, "cluster version")
+	u.until("replica 3 asks for the new program", func() bool {
+		return strings.Contains(u.log[3].String(), "run the newer program")
+	})
 	u.trade()
+	u.signal(3, syscall.SIGINT) // It has exited by itself, unless it waits for a state.
+	_ = u.wait(3)
 	restart(3, "")
 	u.votes(3)
 	u.finish()

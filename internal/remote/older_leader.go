@@ -11,9 +11,9 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// A leader of release 1.5.0 or earlier refuses the parameter yes in these operations. Those in
+// A leader of release 1.5.0 refuses the parameter yes in these operations. Those in
 // uncheckedByOlderLeaders can destroy something there, and it asks for no yes. The others
-// need a yes only under the new rules.
+// need a yes only at a newer leader.
 var (
 	uncheckedByOlderLeaders = []string{"end-day", "trade correct", "member remove", "member move"}
 	unaskedByOlderLeaders   = []string{"deposit", "transfer", "require-cover", "member add"}

@@ -23,7 +23,7 @@ const (
 	recoverPatience = 2 * time.Minute
 	recoverLook     = 200 * time.Millisecond
 	// endedLooks is at how many looks in a row a replica waits without an order until the order
-	// counts as ended. An earlier program does not say that it has one, and waits a moment too.
+	// counts as ended.
 	endedLooks = 15
 )
 

@@ -22,7 +22,7 @@ func TestPlantedBugsOfTheScheduleAreFound(t *testing.T) {
 		"gateways open before the day that is due": "TestADueDayBeginsBeforeTheGatewaysOpen",
 		"a changed schedule holds for the past":    "TestAChangedScheduleHoldsFromItsNextTime",
 		"the leader's file is the schedule":        "TestTheFirstScheduleIsThatOfAMajority",
-		"a program is remembered over a restart":   "TestRulesWaitForAReplicaThatIsAway",
+		"a program is remembered over a restart":   "TestTheVersionWaitsForAReplicaThatIsAway",
 	} {
 		run := exec.Command(os.Args[0], "-test.run=^"+test+"$")
 		run.Env = append(os.Environ(), "PLANTED_IN_SCHEDULE="+bug)

@@ -25,7 +25,7 @@ func answerOf(r *Replica, cfg *config.Config) *replicaapi.StateHash {
 
 // A replica that has died may return with an older program, as in a rollback. So the cluster
 // version must not be raised meanwhile.
-func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
+func TestTheVersionWaitsForAReplicaThatIsAway(t *testing.T) {
 	r := bareReplica(transferConfig())
 	r.loop, r.peers = idleLoop{}, peers.New(r.forPeers())
 	for id := 2; id <= 3; id++ {
@@ -44,3 +44,14 @@ func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
 type idleLoop struct{ loop }
 
 func (idleLoop) Progress() replica.Progress { return replica.Progress{} }
+
+// A leader of release 1.5.0 keeps an older cluster version while a member is down.
+func TestAFollowerServesNoClientsBelowTheLowestVersion(t *testing.T) {
+	r := bareReplica(transferConfig())
+	for _, version := range []int{peers.LowestVersion - 1, peers.LowestVersion} {
+		r.Apply(new(r.leader.Raise(version)).AppendTo(nil))
+		if inEffect, own := r.Streaming(); !inEffect || own != (version == peers.LowestVersion) {
+			t.Errorf("version %d has streams: %v; this replica wants one: %v", version, inEffect, own)
+		}
+	}
+}

@@ -18,8 +18,8 @@ import (
 //  1. at its start, before it joins (CheckMembers),
 //  2. in a comparison of states, if the member has started later (noteVersion),
 //  3. as the leader, just before the raise (FirstVersion).
-//
-// Afterwards an older program cannot follow the log, so it is that member which exits.
+// Afterwards such a member can neither follow the log nor load a state. It counts as down, and its
+// own log says that it needs the newer program.
 
 // LowestVersion is the lowest cluster version under which this program serves clients. It is the
 // newest version of release 1.5.0.
