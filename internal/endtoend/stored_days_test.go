@@ -16,6 +16,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
+	"exchange/internal/server/peers"
 )
 
 const (
@@ -208,9 +209,14 @@ func (stored storedDays) continues(t *testing.T) {
 	d.compareExports(1)
 
 	d.startAll()
-	if s := d.status(); s.Resting != d.Resting || s.FeedSession != d.FeedSession {
+	s := d.status()
+	if s.Resting != d.Resting || s.FeedSession != d.FeedSession {
 		t.Errorf("%d orders rest in the feed session %s, want %d in %s",
 			s.Resting, s.FeedSession, d.Resting, d.FeedSession)
+	}
+	// The first raise stops at the lowest version if a member has not answered yet.
+	if s.ClusterVersion < peers.LowestVersion {
+		t.Errorf("the leader takes orders under cluster version %d", s.ClusterVersion)
 	}
 	d.until("the newest cluster version", func() bool { return d.status().ClusterVersion == book.NewestVersion })
 	d.allServe()

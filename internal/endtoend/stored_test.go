@@ -110,14 +110,14 @@ func (d *durable) restore(backup string, says ...string) {
 }
 
 // look asks all replicas for their status. A market stays closed if its data is older than 100
-// days, and stored files reach that age. Then look confirms the time, as an operator would.
+// days, and stored files reach that age. Then look confirms the time, as an operator would, and
+// reports no leader yet.
 func (d *durable) look() remote.Survey {
 	v := anyCluster.Look(d.addresses, false)
-	for id, s := range v.Answers() {
-		if s.Clock.Closed && s.Leader == id {
-			// After a failure, the caller's next look tries again.
-			_, _ = d.client(id).Perform(d.addresses, admin.At("/v1/set-time"), url.Values{})
-		}
+	if v.Leader != 0 && v.Status(v.Leader).Clock.Closed {
+		// After a failure, the caller's next look tries again.
+		_, _ = d.client(v.Leader).Perform(d.addresses, admin.At("/v1/set-time"), url.Values{})
+		v.Leader = 0
 	}
 	return v
 }
