@@ -31,6 +31,7 @@ type imprint struct {
 // *Damage, unless the file cannot be read. A lost snapshot is reported once, with an error that
 // wraps ErrSnapshotDamaged. Only one goroutine at a time may call Check.
 func (j *Journal) Check() error {
+	j.letGo(false)
 	j.mu.Lock()
 	s, snapshots := j.oldest, maps.Clone(j.snapshotSizes)
 	j.mu.Unlock()
@@ -60,32 +61,43 @@ func isFileFault(err error) bool {
 
 func (j *Journal) checkSegment(s *segment) error {
 	j.mu.Lock()
-	known := s.imprint
+	known, held := s.imprint, j.held[s] != nil
 	j.mu.Unlock()
 	size, same, err := known.compare(j.disk, s.name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if !same || s.suspect.Load() {
-		if err := j.moveWriterFrom(s.name); err != nil {
+	changed := !same || s.suspect.Load()
+	if changed {
+		if err := j.readChanged(s); err != nil {
 			return err
 		}
-		found, err := j.check(s, j.disk)
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			return s.missing(j.extent(s).until)
-		case err != nil:
-			return err
-		case len(found) > 0:
-			return found[0]
-		}
-	} else if known.size != 0 {
-		return nil
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	s.imprint = imprint{size: size}
+	if changed || known.size == 0 {
+		j.mu.Lock()
+		s.imprint = imprint{size: size}
+		j.mu.Unlock()
+	}
+	if changed || !held {
+		j.hold(s)
+	}
 	return nil
+}
+
+// readChanged reads a segment that may have changed, and returns its first damage. It first moves
+// the writer away, whose open file may no longer be the one with the segment's name.
+func (j *Journal) readChanged(s *segment) error {
+	if err := j.moveWriterFrom(s.name); err != nil {
+		return err
+	}
+	found, err := j.check(s, j.disk)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s.missing(j.extent(s).until)
+	}
+	if len(found) > 0 {
+		return found[0]
+	}
+	return err
 }
 
 // compare returns the size of a file, and whether the file fits the imprint.

@@ -96,3 +96,35 @@ func TestCheckFindsDeletedSegments(t *testing.T) {
 		appendSynced(t, j, 5)
 	}
 }
+
+// Deleted and replaced segments come back from the files that the journal holds open, with the
+// records that were written after the deletion.
+func TestHeldSegmentsAreRestored(t *testing.T) {
+	j := openSmall(t)
+	appendSynced(t, j, 40)
+	names, _ := filepath.Glob(filepath.Join(j.dir, "*.segment"))
+	old, err := os.ReadFile(names[1])
+	if err = errors.Join(err, j.Check(), os.Remove(names[0]), os.Remove(names[1]), os.WriteFile(names[1], old, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	end := appendSynced(t, j, 5)
+	for _, name := range names {
+		var d *Damage
+		if err := j.Check(); !errors.As(err, &d) || d.File != name {
+			t.Fatalf("Check returned %v, want damage in %s", err, name)
+		}
+		if err := j.Repair(d, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := errors.Join(j.Check(), j.Close()); err != nil {
+		t.Fatal(err)
+	}
+	v, err := Inspect(j.dir, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found, err := v.Verify(); err != nil || len(found) > 0 || v.First().Index != 0 || v.Last() != end {
+		t.Errorf("entries %d to %d with the damage %v, error %v", v.First().Index+1, v.Last().Index, found, err)
+	}
+}

@@ -43,12 +43,16 @@ func repair(dir string, disk Disk, d *Damage, from Source) error {
 }
 
 // Repair replaces damaged records with those of another replica, while the journal is in use. For a
-// journal that cannot be opened, use the function Repair.
+// journal that cannot be opened, use the function Repair. If from is nil, it uses the records of
+// the file that Check holds open, which helps if the segment was deleted or replaced.
 func (j *Journal) Repair(d *Damage, from Source) error {
 	j.repairing.Lock()
 	defer j.repairing.Unlock()
 	if err := j.moveWriterFrom(d.File); err != nil { // the repair replaces that file
 		return err
+	}
+	if from == nil {
+		from = j.heldRecords(d.segment)
 	}
 	return j.repair(d, from)
 }
@@ -105,6 +109,7 @@ func (f *files) splice(s *segment, g gap, from Source) error {
 		err = f.disk.SyncDir(f.dir)
 	}
 	if err != nil {
+		_ = f.disk.Remove(s.name + newSuffix) // if this fails, the next Open removes the file
 		return fmt.Errorf("repair %s: %w", s.name, err)
 	}
 	return nil

@@ -109,14 +109,16 @@ func (s *storage) mend(err error, timeout time.Duration) error {
 // repair succeeds, the timeout has passed or the replica stops. While the journal is not open and
 // some member does not answer, it continues after the timeout.
 func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(journal.Source) error) error {
-	// No entry is missing. The damage is only in a segment's header or in a record without an
-	// entry, so no other member is needed.
-	if d.Last < d.First {
+	// No other member is needed if the damage is only in a segment's header or in a record without
+	// an entry. An open journal may also still hold the file that was deleted or replaced.
+	if lacksNone := d.Last < d.First; lacksNone || s.journal != nil {
 		err := repair(nil)
 		if err == nil {
 			s.damaged(d, s.r.cfg.ID)
 		}
-		return err
+		if err == nil || lacksNone {
+			return err
+		}
 	}
 	client := s.r.cfg.httpClient(headerTimeout)
 	life, end := s.untilStopped()

@@ -17,9 +17,9 @@ import (
 //     snapshots. That check also reports the damage that storage.verify has found.
 //  2. It publishes the damage in Status.JournalDamage. From then on, the journal does not count for
 //     the durability policy.
-//  3. It fetches damaged records from another member. If no member has them, the journal restarts
-//     at a snapshot of the state in memory (snapshot_begin.go). A lost snapshot or epoch file is
-//     written again from memory.
+//  3. It restores damaged records from a file that is still open, or from another member. If that
+//     fails, the journal restarts at a snapshot of the state in memory (snapshot_begin.go). A lost
+//     snapshot or epoch file is written again from memory.
 //  4. When a check finds nothing, the journal counts again, and Status.JournalRepaired is set.
 //
 // If the directory itself was lost, the replica stops after the repair (journal_directory.go).
