@@ -16,7 +16,7 @@ import (
 // journalLosses harm the journals of running replicas, one in each run. Each returns when the
 // replicas have dealt with the harm.
 var journalLosses = []func(o operator, leader int) error{
-	operator.harmTwoJournals, operator.emptyAllJournals, operator.deleteAllDirectories,
+	operator.harmTwoJournals, operator.emptyAllJournals, operator.deleteDirectories,
 }
 
 // loseJournals does the harm of this run, and then cuts the power of all replicas. So every
@@ -49,20 +49,21 @@ func (o operator) harmTwoJournals(leader int) error {
 	}, leader, o.anyBut(leader))
 }
 
-// emptyAllJournals deletes all segments of all replicas, so only their memory has the orders.
+// emptyAllJournals truncates all segments of all replicas, so only their memory has the orders.
 func (o operator) emptyAllJournals(int) error {
 	return o.awaitRepairs(func(id int) error {
 		files, err := o.journalFiles(id, ".segment")
 		for _, name := range files {
-			err = errors.Join(err, os.Remove(name))
+			err = errors.Join(err, os.Truncate(name, 0))
 		}
 		return err
 	}, o.all()...)
 }
 
-// deleteAllDirectories deletes the journal's directory of every replica. Each must save its state
-// and stop, and is then started again.
-func (o operator) deleteAllDirectories(int) error {
+// deleteDirectories deletes the journal's directory of all replicas but one, whose archive keeps
+// the old reports. The others must save their states and stop, and are then started again.
+func (o operator) deleteDirectories(leader int) error {
+	ids := o.except(o.anyBut(leader))
 	remove := func(id int) error {
 		o.own.Hold(id)
 		// Rename it first, because the replica may add files while the directory is being emptied.
@@ -72,7 +73,7 @@ func (o operator) deleteAllDirectories(int) error {
 		_, err := o.own.ExitStatus(o.ctx, id)
 		return err
 	}
-	return inOrder(forEach(remove, o.all()...), forEach(stopped, o.all()...), o.start(o.all()...))
+	return inOrder(forEach(remove, ids...), forEach(stopped, ids...), o.start(ids...))
 }
 
 // awaitRepairs harms the journals of the given replicas. It then waits until each has logged a
