@@ -38,7 +38,7 @@ func (s *Survey) NoQuorum() (why string, lost bool) {
 	takeOver := ""
 	if journals {
 		takeOver = ". If the missing voters are lost for good, the surviving replicas can take over: " +
-			"exchange recover -c FILE"
+			"`exchange recover -c FILE`"
 	}
 	if unasked := s.CouldNotAsk(); unasked != "" {
 		if s.Refused() || s.followsLeader() || have == 0 && waits == "" {
