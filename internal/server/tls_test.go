@@ -139,7 +139,7 @@ func TestMarketDataOverTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if figures, _ := io.ReadAll(resp.Body); resp.StatusCode != 200 || !strings.Contains(string(figures), "\nexchange_feed_number{") {
+	if figures, _ := io.ReadAll(resp.Body); resp.StatusCode != 200 || !strings.Contains(string(figures), "\nexchange_ready{") {
 		t.Errorf("the figures for who watches: %d %.200s", resp.StatusCode, figures)
 	}
 	dialer := websocket.Dialer{TLSClientConfig: trusting, HandshakeTimeout: time.Minute}

@@ -33,7 +33,7 @@ func hashServer(t *testing.T, id int, cluster, hash string) config.Member {
 			http.Error(w, "not applied yet", http.StatusNotFound)
 			return
 		}
-		fmt.Fprintf(w, `{"cluster":%q,"index":100,"hash":%q}`, cluster, hash)
+		fmt.Fprintf(w, `{"cluster":%q,"index":100,"epoch_id":1,"hash":%q}`, cluster, hash)
 	}))
 	t.Cleanup(s.Close)
 	return config.Member{ID: id, HTTP: strings.TrimPrefix(s.URL, "http://")}
@@ -163,7 +163,7 @@ func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
 func TestStateOfAnotherHistoryIsNotCompared(t *testing.T) {
 	for history, want := range map[int64][]int{0: nil, 7: {2}} {
 		other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprintf(w, `{"cluster":%q,"index":100,"hash":"b","history_ns":%d}`, config.Default().Cluster, history)
+			fmt.Fprintf(w, `{"cluster":%q,"index":100,"epoch_id":1,"hash":"b","history_ns":%d}`, config.Default().Cluster, history)
 		}))
 		defer other.Close()
 		cfg := config.Default()
