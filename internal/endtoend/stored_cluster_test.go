@@ -82,7 +82,7 @@ func (d *durable) exempt(firms ...string) {
 func (d *durable) allServe() {
 	d.t.Helper()
 	d.until("all replicas serve", func() bool {
-		v := d.look()
+		v := anyCluster.Look(d.addresses, false)
 		return v.Leader != 0 && v.AllServe()
 	})
 }

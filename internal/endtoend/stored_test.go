@@ -5,7 +5,6 @@ package endtoend
 import (
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,10 +16,8 @@ import (
 
 	"exchange/book"
 	"exchange/fix"
-	"exchange/internal/admin"
 	"exchange/internal/client"
 	"exchange/internal/config"
-	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 )
 
@@ -105,27 +102,14 @@ func (d *durable) restore(backup string, says ...string) {
 		expectOutput(d.t, 0, []string{"restore", backup, "-c", d.file[id]}, says...)
 	}
 	d.startAll()
-	d.status()
+	d.whole()
 	d.admin("", "resume")
-}
-
-// look asks all replicas for their status. A market stays closed if its data is older than 100
-// days, and stored files reach that age. Then look confirms the time, as an operator would, and
-// reports no leader yet.
-func (d *durable) look() remote.Survey {
-	v := anyCluster.Look(d.addresses, false)
-	if v.Leader != 0 && v.Status(v.Leader).Clock.Closed {
-		// After a failure, the caller's next look tries again.
-		_, _ = d.client(v.Leader).Perform(d.addresses, admin.At("/v1/set-time"), url.Values{})
-		v.Leader = 0
-	}
-	return v
 }
 
 // status waits until all replicas vote and name the same feed session, and gives the leader's.
 func (d *durable) status() (s *replicaapi.Status) {
 	d.until("all replicas vote in one feed session", func() bool {
-		v := d.look()
+		v := anyCluster.Look(d.addresses, false)
 		if v.Leader == 0 || v.Voters() < 3 {
 			return false
 		}
