@@ -33,7 +33,10 @@ func replaceByCopy(name string) error {
 
 // newWatchedCluster starts a cluster of the given size, whose journals have at least two segments.
 func newWatchedCluster(t *testing.T, size int, change func(*Config)) (c *trio, all []int) {
-	c = newTrio(t, change)
+	c = newTrio(t, func(cfg *Config) {
+		cfg.SnapshotFailed = func(err error) { t.Logf("replica %d: %v", cfg.ID, err) } // files are missing
+		change(cfg)
+	})
 	c.members, all = c.members[:size], []int{1, 2, 3}[:size]
 	c.start(all...)
 	c.execute(50)
@@ -92,7 +95,6 @@ func TestARunningReplicaRepairsItsJournal(t *testing.T) {
 				size = 1
 			}
 			c, all := newWatchedCluster(t, size, func(cfg *Config) {
-				cfg.SnapshotFailed = func(err error) { t.Logf("replica %d: %v", cfg.ID, err) }
 				cfg.Damaged = func(why error, from int) {
 					t.Logf("replica %d, from %d: %v", cfg.ID, from, why)
 					if from != 0 {
@@ -240,7 +242,7 @@ func TestALostDirectoryIsWrittenAgain(t *testing.T) {
 // A replica does not overwrite the journal of another replica that has taken its directory's place.
 func TestAnotherJournalIsNotOverwritten(t *testing.T) {
 	t.Parallel()
-	c, _ := newWatchedCluster(t, 3, nil)
+	c, _ := newWatchedCluster(t, 3, func(*Config) {})
 	c.stop(2)
 	if err := errors.Join(os.Rename(c.journal(1), c.journal(1)+".old"), os.Rename(c.journal(2), c.journal(1))); err != nil {
 		t.Fatal(err)
