@@ -226,6 +226,7 @@ type Config struct {
 	// clusterID returns the cluster id of the replica that has this Config. It is nil if the Config
 	// belongs to a command-line tool, and not to a running replica.
 	clusterID func() string
+	older     func(rdmaio.NodeID) // Replica.refuseOlder, for the transport; nil for a tool
 
 	ringBytes int // the size of a stream's ring buffer, for tests; 0 means defaultRingBytes
 

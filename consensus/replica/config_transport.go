@@ -69,7 +69,7 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 		p, err = tcp.Open(tcp.Config{
 			Cluster: cfg.Cluster, ClusterID: cfg.clusterID, Epoch: cfg.epoch,
 			Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
-			Unreachable: cfg.Provider.Unreachable, TLS: cfg.Provider.TLS, Notice: cfg.Connection,
+			Unreachable: cfg.Provider.Unreachable, TLS: cfg.Provider.TLS, Notice: cfg.Connection, Older: cfg.older,
 		})
 	case "verbs":
 		if cfg.Provider.TLS != nil && cfg.Connection != nil {
@@ -180,6 +180,7 @@ func (r *Replica) openProvider() (err error) {
 	listed := r.cfg
 	own, _ := r.cfg.member(r.cfg.ID)
 	listed.Members = append(r.others(), own)
+	listed.older = r.refuseOlder
 	watch := &thread.Watch{Turns: &r.turns, Clock: Now, Wake: r.Wake}
 	err = r.awaitLink(func() (err error) {
 		r.provider, err = OpenProvider(&listed, r.start.number, watch)

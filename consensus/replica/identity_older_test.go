@@ -45,3 +45,16 @@ func TestAReplicaDoesNotStartBesideAnOlderProgram(t *testing.T) {
 		})
 	}
 }
+
+// One wrong start must not stop a running cluster.
+func TestARunningReplicaContinuesBesideAnOlderProgram(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start(1, 2, 3)
+	c.execute(1)
+	r := c.services[c.leader()].Replica()
+	c.wait("it has published its leadership", r.everLed.Load)
+	r.refuseOlder(3)
+	if err := r.Err(); err != nil {
+		t.Error(err)
+	}
+}

@@ -55,16 +55,17 @@ func TestAnOlderOwnerIsRefused(t *testing.T) {
 				conn.Close()
 			}
 		}()
-		var told atomic.Bool
+		var told, older atomic.Bool
 		w := makeSide(t, Config{
 			Cluster: "test", Local: 1, Incarnation: 1, Listen: "127.0.0.1:0", Unreachable: testTimeout,
 			Peers: map[rdmaio.NodeID]string{2: l.Addr().String()}, ClusterID: func() string { return clusterID },
+			Older: func(peer rdmaio.NodeID) { older.Store(peer == 2) },
 			Notice: func(_ rdmaio.NodeID, what string) {
 				if strings.Contains(what, "upgrade all to 1.5.0 first") {
 					told.Store(true)
 				}
 			},
 		})
-		until(t, "the refusal is reported", func() bool { return !w.ready(2) && told.Load() })
+		until(t, "the refusal is reported", func() bool { return !w.ready(2) && told.Load() && older.Load() })
 	}
 }

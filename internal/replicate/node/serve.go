@@ -25,6 +25,7 @@ import (
 	"exchange/internal/replicate/behind"
 	"exchange/internal/replicate/cluster"
 	"exchange/internal/replicate/redis"
+	"exchange/rdmaio"
 
 	"github.com/rs/zerolog"
 )
@@ -63,8 +64,13 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	on.Found = found
 	on.Waits = func(why string) { log.Info().Str("commands", cluster.Commands(name)).Msg(why) }
 	on.Damaged = func(why error, from int) {
-		log.Warn().Err(why).Int("repaired_from", from).Msg("the journal was damaged; check the disk")
+		if from == 0 {
+			log.Error().Err(why).Msg("the journal is damaged; check the disk")
+			return
+		}
+		log.Warn().Err(why).Int("repaired_from", from).Msg("the journal was damaged, and is repaired; check the disk")
 	}
+	on.Connection = func(peer rdmaio.NodeID, what string) { log.Info().Int("peer", int(peer)).Msg(what) }
 	on.SetAside = func(a journal.Aside) {
 		log.Warn().Str("folder", a.Folder).Uint64("first_entry", a.First).Uint64("last_entry", a.Last).Str("why", a.Why).Msg("entries were set aside")
 	}
