@@ -55,6 +55,13 @@ func outageInBrowser(t *testing.T, b *browser, dir string) {
 	b.resize(desktop)
 	b.choose("XYZ3-USD")
 	b.eval("document.querySelector('#side-buy').click()")
+
+	// The mark of a large order of one's own must not push the book's columns out of view.
+	b.set("#price", "1.00")
+	b.enter("#quantity", "1234567")
+	b.until("document.querySelector('#bids [data-own]') !== null")
+	b.until("(box => box.scrollWidth <= box.clientWidth)(document.querySelector('#ladder'))")
+
 	b.set("#price", "3.00")
 	for _, quantity := range []string{"31", "32"} {
 		b.enter("#quantity", quantity)
