@@ -15,7 +15,7 @@ func TestAHostWithoutAJournalAsksItsSavedMembers(t *testing.T) {
 	gone := httptest.NewServer(http.NotFoundHandler())
 	defer gone.Close()
 	running := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"cluster": "c", "list": {"version": 5, "members": [{"id": 2}, {"id": 3}]}}`)
+		fmt.Fprint(w, `{"cluster": "c", "numbers": true, "list": {"version": 5, "members": [{"id": 2}, {"id": 3}]}}`)
 	}))
 	defer running.Close()
 	p := *testProgram
