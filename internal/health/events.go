@@ -17,7 +17,9 @@ const keptEvents = 20
 type EventLog struct {
 	// last is the previous status, and led the latest one in which the replica knew a leader.
 	last, led *replicaapi.Status
-	events    []replicaapi.Event
+	// outage is true if the replica has been without a majority since led.
+	outage bool
+	events []replicaapi.Event
 }
 
 // Note takes the replica's next status, and returns the latest events. It never changes a slice
@@ -26,14 +28,14 @@ func (l *EventLog) Note(s *replicaapi.Status, now time.Time) []replicaapi.Event 
 	for _, text := range ownChanges(l.last, s) {
 		l.add(replicaapi.Event{Time: now.UnixNano(), Text: fmt.Sprintf("replica %d %s", s.ID, text)})
 	}
-	l.last = s
+	l.last, l.outage = s, l.outage || !s.Majority
 	// A replica that is catching up goes through changes that happened long ago. And while it
 	// gives a reason, it may know the next leader, but has not counted the change yet.
 	if s.Leader != 0 && s.Reason == "" && (s.Role == "leader" || s.Role == "follower") {
-		for _, text := range sharedChanges(l.led, s) {
+		for _, text := range sharedChanges(l.led, s, l.outage) {
 			l.add(replicaapi.Event{Time: now.UnixNano(), Text: text, Shared: true})
 		}
-		l.led = s
+		l.led, l.outage = s, !s.Majority
 	}
 	return l.events
 }
@@ -77,12 +79,12 @@ var leaderEnds = []struct{ key, text string }{
 }
 
 // sharedChanges describes what has happened to the cluster.
-func sharedChanges(old, s *replicaapi.Status) (texts []string) {
+func sharedChanges(old, s *replicaapi.Status, outage bool) (texts []string) {
 	if old == nil {
 		return []string{fmt.Sprintf("replica %d is the leader", s.Leader)}
 	}
 	if s.Leader != old.Leader {
-		texts = append(texts, describeNewLeader(old, s))
+		texts = append(texts, describeNewLeader(old, s, outage))
 	}
 	if old.ClusterVersion == 0 || old.Commands == 0 { // The market is being founded or loaded.
 		return texts
@@ -105,12 +107,15 @@ func sharedChanges(old, s *replicaapi.Status) (texts []string) {
 	return texts
 }
 
-func describeNewLeader(old, s *replicaapi.Status) string {
+func describeNewLeader(old, s *replicaapi.Status, outage bool) string {
 	text := fmt.Sprintf("replica %d became the leader after replica %d", s.Leader, old.Leader)
 	for _, end := range leaderEnds {
 		if s.LeaderChanges[end.key] > old.LeaderChanges[end.key] {
 			return text + " " + end.text
 		}
+	}
+	if outage {
+		return text + " and a loss of the majority"
 	}
 	return text
 }
