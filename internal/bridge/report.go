@@ -44,8 +44,7 @@ func (c *contact) report(stream string, published int64) error {
 	if err != nil {
 		return err
 	}
-	// A replica of an older release lacks the route.
-	if status := answer.StatusCode(); status != fasthttp.StatusOK && status != fasthttp.StatusNotFound {
+	if answer.StatusCode() != fasthttp.StatusOK {
 		return fmt.Errorf("%s: %s", c.address, answer.Body())
 	}
 	return nil
