@@ -106,7 +106,7 @@ func feedTrades(t *testing.T, v *venue) (lines map[string]string, totals map[str
 		var info itch.InstrumentInfo
 		if e.Instrument != 0 {
 			in := v.market.Instrument(e.Instrument)
-			info = itch.MakeInstrumentInfo(in.Symbol, in.Tick, in.Lot)
+			info = itch.InstrumentInfo{Symbol: itch.MakeSymbol(in.Symbol), Tick: in.Tick, Lot: in.Lot}
 		} else if e.ClientID[0] != 0 {
 			session = strings.TrimRight(string(e.ClientID[:]), "\x00")
 		}

@@ -27,12 +27,6 @@ type InstrumentInfo struct {
 	Locate uint16
 }
 
-// MakeInstrumentInfo returns the InstrumentInfo for an instrument with the default decimals. The
-// symbol has at most 8 bytes, tick is in units of 1/10,000, and lot is in shares.
-func MakeInstrumentInfo(symbol string, tick, lot int64) InstrumentInfo {
-	return InstrumentInfo{Symbol: MakeSymbol(symbol), Tick: tick, Lot: lot}
-}
-
 // InfoOf returns the InstrumentInfo from the event that lists an instrument.
 func InfoOf(listed *book.Event) InstrumentInfo {
 	symbol, _, _ := bytes.Cut(listed.ClientID[:], []byte{0})

@@ -13,7 +13,7 @@ import (
 // 274a48a78005 in hexadecimal.
 var noon = time.Date(2026, 3, 9, 12, 0, 0, 5, time.UTC).UnixNano()
 
-var abc = MakeInstrumentInfo("ABC", 100, 10) // tick 0.01, lot 10
+var abc = InstrumentInfo{Symbol: MakeSymbol("ABC"), Tick: 100, Lot: 10} // a tick of 0.01
 
 // eventCases pairs events with their expected bytes in hexadecimal: first the header, then the
 // fields. The bytes do not come from the encoder. The Index 0x30201 gives the tracking number

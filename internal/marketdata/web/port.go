@@ -153,10 +153,6 @@ func (p *Port) TakeBodies() {
 	p.public.StreamRequestBody, p.public.DisablePreParseMultipartForm = true, true
 }
 
-// BoundSilent limits the number of connections that have not yet shown whether their first request
-// is public or internal. Call it before Serve.
-func (p *Port) BoundSilent(most int) { p.silent.Most = most }
-
 // Bound sets the limits for public connections, and for internal connections (/v1/ and /metrics).
 // The value 0 selects the defaults of 1,024 and 256. The public limit also applies, separately, to
 // connections that are not classified yet. Call Bound before Serve.

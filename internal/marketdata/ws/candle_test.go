@@ -60,7 +60,7 @@ func TestAQuietWeek(t *testing.T) {
 	late := v.newMarket(64)
 	for _, m := range []*Market{early, late} {
 		v.pump(t, m)
-		if at := time.Unix(0, m.Time()).UTC(); !at.Equal(friday) {
+		if at := time.Unix(0, m.time).UTC(); !at.Equal(friday) {
 			t.Errorf("the last order came at %v, the market says %v", friday, at)
 		}
 	}

@@ -445,8 +445,8 @@ func TestDays(t *testing.T) {
 	m := v.newMarket(0)
 	v.pump(t, m)
 	last := opening.UnixNano() + 2*nanosPerDay*9/10
-	if m.Time() != last {
-		t.Errorf("time %d, want %d", m.Time(), last)
+	if m.time != last {
+		t.Errorf("time %d, want %d", m.time, last)
 	}
 	var d DayOfFirst
 	for n := uint64(1); n < v.store.Next(); n++ {

@@ -145,10 +145,6 @@ func (m *Market) Done() uint64 { return m.number - uint64(len(m.messages)) }
 // Session returns the id of the feed session.
 func (m *Market) Session() string { return m.cfg.Session }
 
-// Time returns the market's time, in nanoseconds since the Unix epoch. That is the time of the last
-// complete command, or a later time that was given to Market.Pass.
-func (m *Market) Time() int64 { return m.time }
-
 // SetDay sets the date of the next message and of those that follow. midnight is the start of the
 // UTC day, in nanoseconds since the Unix epoch.
 func (m *Market) SetDay(midnight int64) { m.day, m.dated = midnight, true }

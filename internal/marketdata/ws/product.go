@@ -31,12 +31,8 @@ const (
 	streams = TickerBatch
 )
 
-// AllChannels is the number of channels. Channels is the number of channels without Auction. It
-// cannot include Auction, because an exported constant must never change its value.
-const (
-	AllChannels = int(channels)
-	Channels    = int(Auction)
-)
+// AllChannels is the number of channels.
+const AllChannels = int(channels)
 
 var channelNames = [channels]string{"full", "matches", "level2", "ticker", "ticker_batch", "heartbeat", "status",
 	"level2_batch", "auction"}
@@ -128,10 +124,6 @@ func split(symbol, quote string) (base, quoted string) {
 	}
 	return symbol, quote
 }
-
-// LastTrade returns the id of the product's last trade that is not cancelled, or 0 if there is
-// none.
-func (p *Product) LastTrade() uint64 { return p.trade.ID }
 
 // TickerSequence returns the sequence number of the last event that made or cancelled a trade of
 // the product.

@@ -34,17 +34,6 @@ type Cursor struct {
 	past  *past  // the price levels before the next event, or nil without Level2
 }
 
-// Product returns the product whose events the cursor replays.
-func (c *Cursor) Product() *Product { return c.p }
-
-// Channel returns the first of the channels that the cursor replays.
-func (c *Cursor) Channel() (first Channel) {
-	for first < streams && !c.set.Has(first) {
-		first++
-	}
-	return first
-}
-
 // Drop removes a channel from the rest of the replay.
 func (c *Cursor) Drop(channel Channel) { c.set &^= SetOf(channel) }
 

@@ -11,12 +11,8 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// AppendStatus appends the frame of the WebSocket channel "status", which lists all products and
-// currencies.
-func (m *Market) AppendStatus(dst []byte) []byte { return append(dst, m.Status()...) }
-
-// Status returns the frame of the WebSocket channel "status". The bytes are shared, and the caller
-// must not change them.
+// Status returns the frame of the WebSocket channel "status", which lists all products and
+// currencies. The bytes are shared, and the caller must not change them.
 func (m *Market) Status() []byte {
 	if m.status == nil {
 		o := openMessage(nil, "status")

@@ -87,7 +87,7 @@ func (s *story) run(d *datadriven.TestData) string {
 	case "heartbeat":
 		return s.show(m.AppendHeartbeat(nil, p))
 	case "status":
-		return s.show(m.AppendStatus(nil))
+		return s.show(m.Status())
 	case "snapshot":
 		return s.show(m.Snapshot(p))
 	case "products":

@@ -1,7 +1,6 @@
 package ws
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
@@ -33,7 +32,7 @@ func (v *venue) apply(c book.Command) {
 	for i := range v.events {
 		e := &v.events[i]
 		if e.Kind == book.InstrumentListed {
-			v.infos = append(v.infos, itch.MakeInstrumentInfo(string(bytes.TrimRight(e.ClientID[:], "\x00")), e.Price, e.Qty))
+			v.infos = append(v.infos, itch.InfoOf(e))
 		}
 		if e.FeedSeq != 0 {
 			v.out = itch.AppendEvent(v.out[:0], e, v.infos[e.Instrument])
