@@ -2,10 +2,12 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"exchange/marketdata"
@@ -70,4 +72,30 @@ func TestALaggingReplicaDoesNotBringBackAFinishedSession(t *testing.T) {
 	if err := m.Run(ctx); err != nil || !slices.Equal(followed, days) {
 		t.Errorf("followed %v with %v, want %v", followed, err, days)
 	}
+}
+
+// The subscriber's replica freezes, and the others no longer have its session. The subscriber must
+// notice that while they still serve the next day, even if that day is short.
+func TestAFrozenReplicaIsLeftWhenItsSessionIsOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(2)
+		s := Soup{Addresses: []string{addressOf(0, feedPort), addressOf(1, feedPort), addressOf(2, feedPort)}}
+		var frozenAt time.Time
+		err := s.Run(context.WithValue(t.Context(), networkKey{}, w), func(number uint64, _ []byte) error {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			if number == 1 {
+				w.replicas[0].fault, frozenAt = frozen, time.Now()
+				w.begin(0, 2)
+				for _, r := range w.replicas[1:] {
+					r.catchUp(true)
+					r.currentAt = frozenAt.Add(time.Hour)
+				}
+			}
+			return nil
+		})
+		if took := time.Since(frozenAt); !errors.Is(err, ErrNewSession) || took > lingersFor/2 {
+			t.Errorf("after %v of simulated time, Run returns: %v", took, err)
+		}
+	})
 }

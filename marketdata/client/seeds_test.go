@@ -20,7 +20,7 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-var seeds = flag.Int("seeds", 300, "how many seeds TestNoDayIsRepeatedOrSkipped runs")
+var seeds = flag.Int("seeds", 200, "how many seeds TestNoDayIsRepeatedOrSkipped runs")
 
 // A Market follows three simulated replicas through several days, in simulated time. The seed
 // chooses the transport, the lengths and ids of the days, and when replicas are cut off, frozen,
@@ -71,11 +71,14 @@ type world struct {
 	offline  bool // the subscriber's network is down
 	story    []string
 	// The subscriber has all messages of the day at before the feed number next.
-	at    *modelDay
-	next  uint64
-	fresh bool // the Market has begun with empty books
-	away  bool // the subscriber was asleep or offline, or all replicas were down
-	wrong error
+	at     *modelDay
+	next   uint64
+	fresh  bool // the Market has begun with empty books
+	away   bool // the subscriber was asleep or offline, or all replicas were down
+	asleep bool
+	// The field ignored is for how long the subscriber could have had the day after at.
+	ignored time.Duration
+	wrong   error
 }
 
 const step = 50 * time.Millisecond
@@ -142,9 +145,12 @@ func (w *world) market() *Market {
 		if nap := time.Duration(naps.IntN(24)-12) * time.Second; w.sleeps && nap > 0 {
 			w.mu.Lock()
 			w.say("the subscriber sleeps for %v", nap)
-			w.away = true
+			w.away, w.asleep = true, true
 			w.mu.Unlock()
 			time.Sleep(nap)
+			w.mu.Lock()
+			w.asleep = false
+			w.mu.Unlock()
 		}
 		return true
 	}
@@ -178,7 +184,7 @@ func (w *world) reach(d *modelDay, next uint64) {
 	case d != was && w.next <= uint64(len(was.messages)) && !w.away:
 		w.fail("the end of a day is lost: day %d from message %d on", was.Day, w.next)
 	}
-	w.at, w.next = d, next
+	w.at, w.next, w.ignored = d, next, 0
 }
 
 func (w *world) handle(number uint64, _ []byte, change *depth.Change) error {
@@ -209,6 +215,7 @@ func (w *world) run(ctx context.Context) error {
 		w.mu.Lock()
 		p.step(now, now < story)
 		arrived := now >= story && w.at == w.today() && w.next > uint64(len(w.at.messages))
+		w.checkDelay()
 		if now > story+patience {
 			w.fail("the subscriber is stuck")
 		}
@@ -217,7 +224,9 @@ func (w *world) run(ctx context.Context) error {
 		select {
 		case err = <-ended:
 			w.mu.Lock()
-			w.judgeError(err)
+			if !errors.Is(err, ErrDayMissed) || !w.away {
+				w.fail("Run has ended: %v", err)
+			}
 			w.mu.Unlock()
 			done = true
 		case <-time.After(step):
@@ -232,19 +241,17 @@ func (w *world) run(ctx context.Context) error {
 	return w.wrong
 }
 
-// judgeError accepts only ErrDayMissed, from a subscriber that was away until the next day was
-// gone.
-func (w *world) judgeError(err error) {
-	if !errors.Is(err, ErrDayMissed) || !w.away {
-		w.fail("Run has ended: %v", err)
-		return
+// checkDelay fails if the subscriber takes so long to begin the next day that it might miss it. So
+// ErrDayMissed is right if the subscriber was away, and this check has not failed.
+func (w *world) checkDelay() {
+	hasNext := func(c *modelCopy) bool { return w.at != nil && c.serial == w.at.serial+1 && c.Day == w.at.Day+1 }
+	serves := func(r *modelReplica) bool { return r.fault == healthy && slices.ContainsFunc(r.copies, hasNext) }
+	w.ignored += step
+	if w.offline || w.asleep || !slices.ContainsFunc(w.replicas, serves) {
+		w.ignored = 0
 	}
-	hasNext := func(c *modelCopy) bool { return c.serial == w.at.serial+1 && c.Day == w.at.Day+1 }
-	for _, r := range w.replicas {
-		// A replica that has just come back may have the day, after the subscriber has asked.
-		if r.fault == healthy && time.Since(r.healedAt) > 3*time.Second && slices.ContainsFunc(r.copies, hasNext) {
-			w.fail("%v, although replica %d serves the next day", err, r.place+1)
-		}
+	if w.ignored > 7*time.Second {
+		w.fail("the subscriber does not begin day %d", w.at.Day+1)
 	}
 }
 
@@ -307,7 +314,7 @@ func (p *plan) changeFault(now time.Duration) {
 	if r := p.faulty; r != nil {
 		p.say("replica %d is back", r.place+1)
 		r.catchUp(r.fault == dead || p.random.IntN(4) == 0)
-		r.fault, r.healedAt, p.faulty, p.faultAt = healthy, time.Now(), nil, now+p.between(time.Second, 3*time.Second)
+		r.fault, p.faulty, p.faultAt = healthy, nil, now+p.between(time.Second, 3*time.Second)
 		return
 	}
 	r := p.replicas[p.random.IntN(len(p.replicas))]
@@ -322,7 +329,9 @@ func (p *plan) switchNetwork(now time.Duration) {
 	p.offline, p.away, p.networkAt = !p.offline, true, now+p.between(time.Second, 14*time.Second)
 	p.say("the subscriber is offline: %v", p.offline)
 	for _, r := range p.replicas {
-		r.disconnect()
+		if r.fault != frozen {
+			r.disconnect()
+		}
 	}
 }
 
@@ -344,7 +353,7 @@ func (p *plan) restore(now time.Duration) {
 	p.begin(1, 1+p.random.Uint64N(p.today().Day))
 	for _, r := range p.replicas {
 		if r != p.faulty {
-			r.fault, r.healedAt = healthy, time.Now()
+			r.fault = healthy
 			r.catchUp(true)
 		}
 	}

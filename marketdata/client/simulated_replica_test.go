@@ -40,11 +40,10 @@ type modelCopy struct {
 func (c *modelCopy) finished() bool { return c.closed && c.has == len(c.messages) }
 
 type modelReplica struct {
-	world    *world
-	place    int
-	old      bool // the replica runs release 1.5.0, and gives no numbers
-	fault    fault
-	healedAt time.Time
+	world *world
+	place int
+	old   bool // the replica runs release 1.5.0, and gives no numbers
+	fault fault
 
 	copies    []*modelCopy
 	currentAt time.Time

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"exchange/internal/handshake"
@@ -17,13 +18,16 @@ import (
 //     reacts to a new connection. If not, the Soup moves to the witness's replica at once.
 //  3. A replica that reacts may be slow for a moment, or cut off from the cluster. It gets the
 //     time staleGrace to send the message.
-//  4. The witness leaves after witnessFor, and asks the next replica at the next pause. So a busy
+//  4. If the other replica has only later sessions, the reader's replica gets the same time. The
+//     Soup then goes round the addresses, and so finds the rest of its session, or that it is over.
+//  5. The witness leaves after witnessFor, and asks the next replica at the next pause. So a busy
 //     feed is not read twice, and a witness does not stay at a replica that has failed itself.
 //
 // The witness says what it is, so that it takes no subscriber's place. If the replica does not
 // confirm that, the witness only looks whether the replica is ahead, once in witnessFor.
 //
-// Each move is to a replica that has the next message, so moves cannot repeat without progress.
+// Except in step 4, each move is to a replica that has the next message, so moves cannot repeat
+// without progress.
 const (
 	witnessFor = 2 * time.Second
 	staleGrace = 500 * time.Millisecond
@@ -56,16 +60,20 @@ func (w *witness) run(ctx context.Context) (ahead int, found bool) {
 		}
 		other := otherThan(w.place, attempt, len(w.soup.Addresses))
 		w.nextAt = time.Now().Add(w.pause)
-		if w.listen(ctx, w.soup.Addresses[other], at) {
+		move, over := w.listen(ctx, w.soup.Addresses[other], at)
+		switch {
+		case move:
 			return other, true
+		case over && w.reader.waitsAt(ctx, at, staleGrace):
+			return otherThan(w.place, 0, len(w.soup.Addresses)), true
 		}
 		sleep(ctx, time.Until(w.nextAt))
 	}
 }
 
 // listen follows the feed at another replica, from the reader's position on. It reports whether the
-// Soup must move there.
-func (w *witness) listen(ctx context.Context, address string, at position) (move bool) {
+// Soup must move there, and whether that replica has a later session in the place of the reader's.
+func (w *witness) listen(ctx context.Context, address string, at position) (move, over bool) {
 	began := time.Now()
 	connected, disconnect := context.WithCancel(ctx)
 	defer disconnect()
@@ -77,17 +85,18 @@ func (w *witness) listen(ctx context.Context, address string, at position) (move
 	conn, hangUp, err := logIn(connected, address, w.soup.TLS, core.Login(login, w.soup.Username, w.soup.Password, 0),
 		&handshake.Patience{First: handshake.Limit})
 	if err != nil {
-		return false
+		return false, false
 	}
 	defer hangUp()
 	confirmed := false
 	var offer *feed.Offer
-	_ = readAnswer(conn, &core, errNoAnswer, &offer, func(e soupbin.ClientEvent) (done bool, err error) {
+	followed := course{session: at.session}
+	err = readAnswer(conn, &core, errNoAnswer, &offer, func(e soupbin.ClientEvent) (done bool, err error) {
 		switch e.Kind {
 		case soupbin.NothingFromServer: // No other such packet precedes Login Accepted.
 			confirmed = true
 		case soupbin.LoginWasAccepted:
-			if err := (&course{session: at.session}).confirm(offer, e.Session); err != nil {
+			if err := followed.confirm(offer, e.Session); err != nil {
 				return true, err
 			}
 			timeout.Reset(witnessFor)
@@ -105,7 +114,8 @@ func (w *witness) listen(ctx context.Context, address string, at position) (move
 		}
 		return move, nil
 	})
-	return move
+	_, movedOn := followed.later(offer)
+	return move, movedOn && at.session.Day != 0 && errors.Is(err, errUnavailable)
 }
 
 // isBehind waits until the reader has the message with the given number, which the witness has got.

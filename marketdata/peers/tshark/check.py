@@ -76,6 +76,9 @@ def main():
         if len(numbers) != len(data) or len(data) != int(count):
             faults.append(f"{len(numbers)} numbers for {len(data)} messages of a packet that says {count}")
             continue
+        if bytes.fromhex(data[0].replace(":", "")).startswith(b"sessions of cluster "):
+            messages["lists of sessions"] += 1
+            continue
         way = "answers" if base + 30 < int(port) < base + 40 else "lines"
         for number, message in zip(numbers, data):
             see(int(number), message, way)
@@ -100,6 +103,8 @@ def main():
     # What has to be there for the verdict to say something.
     if phase == "quiet" and (heartbeats < 3 or packets["'H'"] < 2 or packets["'R'"] < 2):
         faults.append("too few heartbeats: there is too little to judge")
+    if not messages["lists of sessions"] or not packets["'+'"]:
+        faults.append("no list of sessions: there is too little to judge")
     for way, least in (("SoupBinTCP", 20), ("lines", 3), ("answers", 1)) if phase == "quiet" else (("SoupBinTCP", 500), ("lines", 1500), ("answers", 1)):
         if messages[way] < least:
             faults.append(f"only {messages[way]} messages by {way}: there is too little to judge")
