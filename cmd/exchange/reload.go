@@ -30,7 +30,7 @@ replica refuses them, nothing changes, and the exit status is 1. systemctl reloa
 A reload changes no reference data. It fails if the file has an edit of that data which the cluster lacks: run
 exchange admin apply first.
 
-A replica reports no result if it runs release 1.2.0 or an earlier one, waits to join, or does not run on Linux. The command then
+A replica reports no result if it waits to join, or does not run on Linux. The command then
 sends SIGHUP, checks the certificates itself, and prints a warning.`,
 		Example: "  exchange reload -c replica-1.toml --pid 4711",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -71,8 +71,8 @@ func printReloaded(out io.Writer, r daemon.Reloaded) {
 	}
 }
 
-// reloadBySignal reloads a replica that reports no result, such as the old program after an upgrade
-// of the package. It sends the signal even if a certificate is wrong, because the replica refuses
+// reloadBySignal reloads a replica that reports no result, such as one that waits to join.
+// It sends the signal even if a certificate is wrong, because the replica refuses
 // only certificates that have changed. cfg is nil for a host that has not joined.
 func reloadBySignal(out io.Writer, cfg *config.Config, pid int) error {
 	if err := checkIsReplica(pid); err != nil {

@@ -260,7 +260,7 @@ func statusError(answer *http.Response) error {
 	err := errors.New(strings.TrimSpace(string(text)))
 	switch answer.StatusCode {
 	case http.StatusNotFound:
-		return refusal{errors.New("it does not serve bridges; name the port http or admin of a replica, and upgrade older programs")}
+		return refusal{errors.New("it does not serve bridges; name the port http or admin of a replica")}
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotImplemented:
 		return refusal{err}
 	}

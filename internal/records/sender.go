@@ -78,7 +78,6 @@ type Head struct {
 	Format  int    `json:"format"`
 	Cluster string `json:"cluster"`
 	Replica int    `json:"replica"`
-	// ClusterID is empty if the replica runs an older release.
 	ClusterID string `json:"cluster_id,omitempty"`
 	// Members lists the address of each replica's Sender.
 	Members []string    `json:"members"`

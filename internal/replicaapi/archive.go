@@ -32,7 +32,7 @@ func (g ArchiveGap) Text() string {
 }
 
 // ArchiveGapsKey is the query with which ArchivePath answers with ArchiveGaps. A replica refuses it
-// if it has no archive or no state, or runs a release up to 1.3.0.
+// if it has no archive or no state.
 const ArchiveGapsKey = "gaps"
 
 // ArchiveGaps lists all gaps of a replica that has just looked at its files.

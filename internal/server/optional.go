@@ -12,6 +12,7 @@ var (
 	_ replica.ExtendedApplication = (*Replica)(nil)
 	_ replica.ExtendedStaged      = (*staged)(nil)
 	_ replica.ExtendedState       = (*state.Copy)(nil)
+	_ replica.Amender             = (*staged)(nil)
 	_ replica.Prompt              = (*Replica)(nil)
 	_ replica.Releaser            = (*Replica)(nil)
 	_ replica.Streamer            = (*Replica)(nil)

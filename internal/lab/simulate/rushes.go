@@ -200,7 +200,8 @@ func (r *rushes) received(m *fix.Received) {
 	}
 }
 
-// finish is called when all is mended. Afterwards, every order that has waited must have its answer.
+// finish is called when all is mended. Afterwards, every order that has waited must have its
+// answer.
 func (r *rushes) finish() {
 	if r == nil || r.w.fail != nil {
 		return
