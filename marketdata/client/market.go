@@ -20,8 +20,9 @@ import (
 //  3. It starts again at step 1 if the feed has moved to a new session without ending the old one,
 //     unless a particular session was requested. With a Snapshot, it also starts again if no
 //     replica has the next message.
-//  4. When the session ends, Market returns, or waits for the next session if Ended says so. If that
-//     session is over too by then, Market reads it from its first message, also with a Snapshot.
+//  4. When the session ends, Market returns, or waits for the next session if Ended says so. If
+//     that session is over too by then, Market reads it from its first message, also with a
+//     Snapshot.
 type Market struct {
 	// Exactly one of Soup and Mold must be set, as the source of the messages. Run decides at which
 	// message the source starts, so it overrides the source's From, FromNow and Join. It may also
