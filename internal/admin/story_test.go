@@ -28,7 +28,6 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 //	$ sell SESSION SYMBOL TICKS LOTS  the same, to sell
 //	$ trade SESSION SYMBOL TICKS LOTS  an order to sell that need not rest
 //	$ old SESSION PARTICIPANT      a FIX session as older rules have added it, without settings
-//	$ forget KIND NAME             an entry has no past values, as under release 1.1.0
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
 type story struct {
@@ -110,8 +109,6 @@ func (s *story) step(verb string, args []string) string {
 	case "old":
 		s.r.apply(book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID(args[1])},
 			book.Command{Kind: book.AddSession, ClientID: book.MakeClientID(args[0]), OrigID: book.MakeClientID(args[1]), Protocol: book.FIX})
-	case "forget":
-		_, _ = s.r.Decide([]book.Record{book.Note{Name: "was " + strings.Join(args, " ")}})
 	case "die":
 		s.r.recordsLeft = s.number(args[0])
 	default:

@@ -1,8 +1,6 @@
 package leader
 
 import (
-	"bytes"
-
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
@@ -87,6 +85,3 @@ func (l *Leader) awaitsFile() bool {
 	l.r.FileFollowed.Store(len(l.queue) == 0)
 	return len(l.queue) > 0
 }
-
-// name returns the text in a ClientID, without the zero bytes that pad it.
-func name(id book.ClientID) string { return string(bytes.TrimRight(id[:], "\x00")) }
