@@ -75,9 +75,9 @@ func ParseRequest(query url.Values) (Request, error) {
 // A Head is the first line of a Sender's answer. It describes the replica, and the data that
 // follows.
 type Head struct {
-	Format  int    `json:"format"`
-	Cluster string `json:"cluster"`
-	Replica int    `json:"replica"`
+	Format    int    `json:"format"`
+	Cluster   string `json:"cluster"`
+	Replica   int    `json:"replica"`
 	ClusterID string `json:"cluster_id,omitempty"`
 	// Members lists the address of each replica's Sender.
 	Members []string    `json:"members"`
