@@ -148,9 +148,10 @@ var (
 	ErrNotFenced = errors.New("rdmaio: access not revoked")
 	// ErrClosed means that the Provider was closed.
 	ErrClosed = errors.New("rdmaio: provider closed")
-	// ErrOlderPeer is the reason for refusing a peer that lacks a part of today's protocols.
+	// ErrOlderPeer is the reason for refusing a peer that lacks a part of today's protocols. It
+	// advises no stop of the cluster, which would lose the state of replicas without a journal.
 	ErrOlderPeer = errors.New("its program is older than release 1.5.0: " +
-		"stop all replicas before you upgrade them, or upgrade all to 1.5.0 first")
+		"first upgrade all replicas to 1.5.0 by a rolling restart")
 )
 
 // Provider is one process's instance of a transport. One goroutine, the owner loop, must make all

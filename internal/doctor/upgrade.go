@@ -27,7 +27,7 @@ func upgradeChecks(api *remote.Client, cfg *config.Config) []Check {
 	if leader.ClusterVersion < book.SafeVersion-1 {
 		all = append(all, Check{"upgrade: release", Warning,
 			"the cluster version is below that of 1.5.0, and this program does not run beside an older release",
-			"stop all replicas and start them with this program, or first finish an upgrade to 1.5.0"})
+			cfg.OlderReleaseAdvice()})
 	}
 	if own := survey.Status(cfg.ID); own != nil {
 		all = append(all, changedDefaults(cfg, own)...)

@@ -61,7 +61,7 @@ func TestAnOlderOwnerIsRefused(t *testing.T) {
 			Peers: map[rdmaio.NodeID]string{2: l.Addr().String()}, ClusterID: func() string { return clusterID },
 			Older: func(peer rdmaio.NodeID) { older.Store(peer == 2) },
 			Notice: func(_ rdmaio.NodeID, what string) {
-				if strings.Contains(what, "upgrade all to 1.5.0 first") {
+				if strings.Contains(what, "upgrade all replicas to 1.5.0") {
 					told.Store(true)
 				}
 			},

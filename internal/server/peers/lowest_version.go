@@ -28,9 +28,9 @@ const LowestVersion = 19
 // ErrOlderMember means that a member runs a program that does not know LowestVersion.
 var ErrOlderMember = errors.New("runs a release older than 1.5.0")
 
-func olderMember(id int) error {
-	return fmt.Errorf("replica %d %w, and this program does not run beside it; stop all replicas and start them "+
-		"with this program, or first upgrade all of them to 1.5.0 by a rolling restart", id, ErrOlderMember)
+func olderMember(cfg *config.Config, id int) error {
+	return fmt.Errorf("replica %d %w, and this program does not run beside it; %s",
+		id, ErrOlderMember, cfg.OlderReleaseAdvice())
 }
 
 // CheckMembers returns ErrOlderMember if a replica must not start. In a running cluster it returns
@@ -40,7 +40,7 @@ func CheckMembers(cfg *config.Config) (err error) {
 		if status.ClusterVersion >= LowestVersion {
 			return nil
 		} else if status.Build.ClusterVersion < LowestVersion {
-			err = olderMember(status.ID)
+			err = olderMember(cfg, status.ID)
 		}
 	}
 	return err
@@ -57,7 +57,7 @@ func (s *Monitor) FirstVersion(isNew bool) int {
 	seats, voters := s.cfg.Seats(), 1
 	for status := range statuses(s.cfg, s.client, askAllTimeout) {
 		if status.Build.ClusterVersion < LowestVersion {
-			s.r.Fail(olderMember(status.ID))
+			s.r.Fail(olderMember(s.cfg, status.ID))
 			return 0
 		}
 		version = min(version, status.Build.ClusterVersion)

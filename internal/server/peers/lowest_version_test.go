@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"exchange/book"
@@ -93,5 +94,16 @@ func TestTheFirstVersion(t *testing.T) {
 				t.Errorf("version %d, want %d; error %v", got, c.want, *failure)
 			}
 		})
+	}
+}
+
+func TestAClusterWithoutJournalsIsNotToldToStop(t *testing.T) {
+	for durability, mayStop := range map[string]bool{"none": false, "memory": true, "disk": true} {
+		cfg := beside(t, program{18, 18})
+		cfg.Durability = durability
+		advice := CheckMembers(cfg).Error()
+		if strings.Contains(advice, "stop all replicas") != mayStop || !strings.Contains(advice, "rolling restart") {
+			t.Errorf("durability %s: %s", durability, advice)
+		}
 	}
 }
