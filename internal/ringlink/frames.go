@@ -64,9 +64,13 @@ func (r *ring) checksum(data []byte) uint32 {
 }
 
 // ask requests a wake-up from the other side by setting a shared flag.
+//
+// Each side writes one word and then reads the other side's, so at least one of them must see the
+// other's write. These writes use Swap, because the race detector makes Store a plain write in
+// memory outside the Go heap. The read could then overtake it, and a wake-up would be lost.
 func (r *ring) ask(word *atomic.Uint32) {
 	r.asked.Add(1)
-	word.Store(1)
+	word.Swap(1)
 }
 
 // ringIfAsked clears a shared flag and wakes the other side, if the other side has set that flag.
@@ -149,7 +153,7 @@ func (w *writer) put(data []byte) {
 	if behind := w.next(); behind.Ready() {
 		behind.header.Store(0)
 	}
-	place.header.Store(header)
+	place.header.Swap(header) // See ask for why this is no Store.
 }
 
 // reader turns the frames of a ring back into a byte stream.
@@ -203,6 +207,6 @@ func (r *reader) take(data []byte, checksum uint32) (int, error) {
 // it waits for room.
 func (r *reader) free() {
 	r.freed = r.at
-	r.taken.Store(r.at)
+	r.taken.Swap(r.at) // See ask for why this is no Store.
 	r.ringIfAsked(r.wantsRoom)
 }
