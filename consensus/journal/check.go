@@ -61,9 +61,16 @@ func isFileFault(err error) bool {
 
 func (j *Journal) checkSegment(s *segment) error {
 	j.mu.Lock()
-	known, held := s.imprint, j.held[s] != nil
+	known, held := s.imprint, j.held[s]
 	j.mu.Unlock()
 	size, same, err := known.compare(j.disk, s.name)
+	// After a chmod or chown, the records are as safe as before. A repair would only stop the
+	// acknowledgements, and drop an intact journal.
+	if errors.Is(err, fs.ErrPermission) && held != nil && s.keepsName() {
+		if _, same, _ := known.compareOpen(held); same {
+			return nil
+		}
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -78,7 +85,7 @@ func (j *Journal) checkSegment(s *segment) error {
 		s.imprint = imprint{size: size}
 		j.mu.Unlock()
 	}
-	if changed || !held {
+	if changed || held == nil {
 		j.hold(s)
 	}
 	return nil
@@ -107,6 +114,11 @@ func (i *imprint) compare(disk Disk, name string) (size int64, same bool, err er
 		return 0, false, err
 	}
 	defer f.Close()
+	return i.compareOpen(f)
+}
+
+// compareOpen is like compare, for a file that is open.
+func (i *imprint) compareOpen(f File) (size int64, same bool, err error) {
 	var head [recordBytes]byte
 	if size, err = f.Size(); err == nil && i.from != 0 {
 		if _, err = f.ReadAt(head[:], i.from); err == io.EOF {

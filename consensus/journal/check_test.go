@@ -3,6 +3,7 @@ package journal
 import (
 	"errors"
 	"hash/crc32"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -126,5 +127,53 @@ func TestHeldSegmentsAreRestored(t *testing.T) {
 	}
 	if found, err := v.Verify(); err != nil || len(found) > 0 || v.First().Index != 0 || v.Last() != end {
 		t.Errorf("entries %d to %d with the damage %v, error %v", v.First().Index+1, v.Last().Index, found, err)
+	}
+}
+
+// denyingDisk opens no file while denies is set, as after a chmod or chown.
+type denyingDisk struct {
+	Disk
+	denies *bool
+}
+
+func (d denyingDisk) Open(name string) (File, error) {
+	if *d.denies {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrPermission}
+	}
+	f, err := d.Disk.Open(name)
+	return struct{ File }{f}, err // the server wraps its files too
+}
+
+// A segment whose permissions have changed is intact. It is not if it was also truncated, or if a
+// copy that belongs to another user has taken its place.
+func TestCheckLooksBehindChangedPermissions(t *testing.T) {
+	for about, x := range map[string]struct {
+		harm    func(name string) error
+		damaged bool
+	}{
+		"intact":    {func(string) error { return nil }, false},
+		"truncated": {func(name string) error { return os.Truncate(name, 0) }, true},
+		"replaced": {func(name string) error {
+			b, err := os.ReadFile(name)
+			return errors.Join(err, os.Remove(name), os.WriteFile(name, b, 0o600))
+		}, true},
+	} {
+		t.Run(about, func(t *testing.T) {
+			denies := false
+			j, err := Open(t.TempDir(), Options{Disk: denyingDisk{SystemDisk(), &denies}, Manual: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer j.Close()
+			appendSynced(t, j, 5)
+			if err := errors.Join(j.Check(), x.harm(j.newest.name)); err != nil {
+				t.Fatal(err)
+			}
+			denies = true
+			_, _ = j.Verify()
+			if err := j.Check(); (err != nil) != x.damaged {
+				t.Errorf("Check returned %v", err)
+			}
+		})
 	}
 }

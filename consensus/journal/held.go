@@ -2,6 +2,7 @@ package journal
 
 import (
 	"errors"
+	"os"
 
 	"exchange/consensus"
 )
@@ -17,6 +18,7 @@ func (j *Journal) hold(s *segment) {
 	if err != nil {
 		return // the next Check tries again
 	}
+	s.heldFile, _ = os.Stat(s.name)
 	j.mu.Lock()
 	old := j.held[s]
 	j.held[s] = f
@@ -42,6 +44,13 @@ func (j *Journal) letGo(all bool) {
 	for _, f := range dropped {
 		f.Close()
 	}
+}
+
+// keepsName reports whether a segment's name still leads to its held file. It needs no permission
+// to open the file.
+func (s *segment) keepsName() bool {
+	named, _ := os.Stat(s.name)
+	return os.SameFile(s.heldFile, named) // false if either is nil
 }
 
 // heldRecords is a Source of the records in a held file.

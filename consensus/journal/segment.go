@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"io/fs"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -187,6 +188,8 @@ type segment struct {
 
 	imprint imprint     // guarded by files.mu
 	suspect atomic.Bool // set if the last read of the whole file has failed, or has found damage
+	// heldFile identifies the file that Check holds open (held.go). Only Check uses it.
+	heldFile fs.FileInfo
 
 	file    sync.Mutex // locked while the file is being opened for reading, or replaced
 	offsets *offsets   // known offsets of records in the current file; nil until it is opened
