@@ -31,6 +31,7 @@ type lockedDisk struct {
 	mu     sync.Mutex // guards the following fields
 	unlock func() error
 	locked fs.FileInfo // the directory; nil if the disk is a simulated one
+	target string      // the directory's path without symbolic links
 	// losses is how often the directory was lost, and reported is how many of these losses the
 	// method check has returned.
 	losses, reported int
@@ -50,6 +51,7 @@ func (d *lockedDisk) lock() error {
 	}
 	d.unlock = unlock
 	d.locked, _ = os.Stat(d.dir)
+	d.target, _ = filepath.EvalSymlinks(d.dir)
 	return nil
 }
 
@@ -108,6 +110,9 @@ func (d *lockedDisk) reclaim() error {
 	if now, err := os.Stat(d.dir); err == nil && os.SameFile(now, d.locked) {
 		return nil
 	}
+	if !d.r.stopping.Load() {
+		d.restoreTarget()
+	}
 	err := d.mayReclaim()
 	if err == nil {
 		err = d.lock()
@@ -122,21 +127,46 @@ func (d *lockedDisk) reclaim() error {
 	return nil
 }
 
+// restoreTarget creates the lost directory again if a symbolic link now leads nowhere, because no
+// directory can be created through such a link. If it cannot, the next steps of reclaim fail.
+func (d *lockedDisk) restoreTarget() {
+	name, _, _ := nearest(d.dir, os.Lstat)
+	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) || d.onSameDisk(d.target) != nil {
+		return
+	}
+	if unlock, err := d.Disk.Lock(d.target); err == nil { // Lock creates the directory
+		_ = unlock()
+	}
+}
+
+// nearest returns the path or its nearest parent that exists, with the result of stat for it.
+func nearest(path string, stat func(string) (fs.FileInfo, error)) (string, fs.FileInfo, error) {
+	for {
+		about, err := stat(path)
+		if !errors.Is(err, fs.ErrNotExist) || path == filepath.Dir(path) {
+			return path, about, err
+		}
+		path = filepath.Dir(path)
+	}
+}
+
+// onSameDisk returns an error unless a directory at the path would be on the locked one's disk.
+func (d *lockedDisk) onSameDisk(path string) error {
+	_, now, err := nearest(path, os.Stat)
+	if err == nil && now.Sys().(*syscall.Stat_t).Dev != d.locked.Sys().(*syscall.Stat_t).Dev {
+		return errors.New("that path now leads to another file system")
+	}
+	return err
+}
+
 // mayReclaim returns an error if the path now leads to another disk, as after an unmount, or to a
 // journal that this replica must not overwrite.
 func (d *lockedDisk) mayReclaim() error {
 	if d.r.stopping.Load() {
 		return ErrStopping // it is too late to save the state
 	}
-	now, err := os.Stat(d.dir)
-	for dir := d.dir; errors.Is(err, fs.ErrNotExist) && dir != filepath.Dir(dir); now, err = os.Stat(dir) {
-		dir = filepath.Dir(dir)
-	}
-	if err != nil {
+	if err := d.onSameDisk(d.dir); err != nil {
 		return err
-	}
-	if now.Sys().(*syscall.Stat_t).Dev != d.locked.Sys().(*syscall.Stat_t).Dev {
-		return errors.New("that path now leads to another file system")
 	}
 	f, _ := readEpochFile(d.Disk, d.dir) // a damaged file names no owner
 	if cfg := &d.r.cfg; f.Cluster != "" && (f.Cluster != cfg.Cluster || f.ID != cfg.ID) {

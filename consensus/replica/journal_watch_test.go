@@ -255,3 +255,28 @@ func TestAnotherJournalIsNotOverwritten(t *testing.T) {
 		t.Errorf("the journal belongs to replica %d, error %v", f.ID, err)
 	}
 }
+
+// The state is also saved if a symbolic link leads to the directory that was deleted.
+func TestALostDirectoryBehindALinkIsWrittenAgain(t *testing.T) {
+	t.Parallel()
+	c, all := newWatchedCluster(t, 1, func(*Config) {})
+	c.equal()
+	state := c.text(1)
+	c.stop(1)
+	disk := filepath.Join(c.dir, "disk")
+	if err := errors.Join(os.Mkdir(disk, 0o700), os.Rename(c.journal(1), filepath.Join(disk, "journal")),
+		os.Symlink("disk/journal", c.journal(1))); err != nil {
+		t.Fatal(err)
+	}
+	c.startWith(state, all)
+	if err := errors.Join(os.Rename(disk, disk+".old"), os.RemoveAll(disk+".old")); err != nil {
+		t.Fatal(err)
+	}
+	err := <-c.ended[1]
+	c.ended[1] <- nil
+	if err == nil || !strings.Contains(err.Error(), "has saved its state") {
+		t.Fatalf("the replica stopped with %v", err)
+	}
+	c.stop(1)
+	c.startWith(state, all)
+}
