@@ -98,7 +98,14 @@ func (f *epochFile) writeTo(disk journal.Disk, path string) error {
 		return err
 	}
 	f.sum = crc32.Checksum(line, castagnoli)
-	return journal.WriteFile(disk, path, fmt.Appendf(nil, "%s\n%08x\n", line, f.sum))
+	sealed := fmt.Appendf(nil, "%s\n%08x\n", line, f.sum)
+	err = journal.WriteFile(disk, path, sealed)
+	// The directory may have been deleted meanwhile. A second attempt takes it back
+	// (journal_directory.go), so that the replica can still save its state.
+	if errors.Is(err, fs.ErrNotExist) {
+		err = journal.WriteFile(disk, path, sealed)
+	}
+	return err
 }
 
 // leaveJournal marks an unused journal as out of date, so that a later start with that journal does
