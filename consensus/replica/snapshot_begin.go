@@ -35,9 +35,9 @@ func (s *storage) abandonJournal() {
 	s.with((*epoch.Member).Lacks)
 }
 
-// beginAnew closes a gap between the journal and the application's state.
-// It saves a snapshot of the current state, restarts the journal at that snapshot, and appends the
-// entries that were applied meanwhile. It returns the snapshot's position.
+// beginAnew closes a gap between the journal and the application's state. It saves a snapshot of
+// the current state, restarts the journal at that snapshot, and appends the entries that were
+// applied meanwhile. It returns the snapshot's position.
 func (s *storage) beginAnew() (consensus.Position, error) {
 	r := s.r
 	if err := errors.Join(s.awaitSync(), s.setAllAside(s.at.Index)); err != nil {

@@ -10,9 +10,9 @@ import (
 // reportsRecounted is the maximum number of reports that RequestTimes examines at a logon.
 const reportsRecounted = 1 << 16
 
-// RequestTimes yields the times of the session's recent requests, which
-// it takes from their answers in the report store. Every replica has that store, so a client cannot
-// escape its rate limit by moving to another replica.
+// RequestTimes yields the times of the session's recent requests, which it takes from their answers
+// in the report store. Every replica has that store, so a client cannot escape its rate limit by
+// moving to another replica.
 func (c *client) RequestTimes(session uint16, since int64) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		store := c.g.e.on.Reports

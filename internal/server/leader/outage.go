@@ -13,8 +13,8 @@ import (
 // whose grace period for cancel-on-disconnect has ended. After an outage, it also delays all
 // auctions until clients have had time to reconnect.
 //
-// A session that has lost its connection in the outage counts as
-// disconnected since the outage began. Its grace period has been running since then.
+// A session that has lost its connection in the outage counts as disconnected since the outage
+// began. Its grace period has been running since then.
 
 const (
 	// outageAfter is how long the log must have had no command, in ns, for a new leader to assume
@@ -63,8 +63,7 @@ func (l *Leader) followsOutage() bool {
 
 // returnFromOutage queues the cancel-on-disconnect commands that are overdue when a leadership
 // begins. After an outage, it also queues the command that delays auctions. It does so once per
-// leadership. It reports whether the
-// queue has any commands afterwards.
+// leadership. It reports whether the queue has any commands afterwards.
 func (l *Leader) returnFromOutage() bool {
 	m, o := l.r.Market(), &l.outage
 	if o.checked {
