@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # check.sh OLD.deb NEW.deb boots Debian with a real systemd in an emulated guest without a network,
-# and runs guest.sh there. OLD.deb is the package of release 1.2.0.
+# and runs guest.sh there. OLD.deb is the package of the last release.
 #
 # It needs root on Debian for amd64, and debootstrap, qemu-system-x86, busybox-static, cpio, kmod
 # and e2fsprogs. If GUEST_CACHE names a directory, the guest's system stays there for the next run.
