@@ -151,6 +151,10 @@ func (c *client) connect(now int64) {
 	c.server = (c.server + 1) % len(c.w.replicas)
 	c.retryAt = now + c.rng.Int64N(2*c.w.plan.heartbeat)
 	c.link = c.w.dial(at, c.protocol, c.session)
+	if s, is := c.session.(*fixSession); is && c.link != nil && s.slowLogon {
+		s.slowLogon = false
+		c.link.up.pieces[0].at += slowLogonBeats * c.w.plan.heartbeat
+	}
 }
 
 // hear takes a report, once.

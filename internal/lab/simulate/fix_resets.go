@@ -19,6 +19,9 @@ type conduct struct {
 	// keepsMessages: it never resets. Its operator only sets the inbound number to 1, and may raise
 	// the outbound one (skipsAhead).
 	keepsMessages, skipsAhead bool
+	// slowLogon: its next Logon is long on its way. That is the first one after its operator has
+	// acted, and the exchange must not date the reset back by the delay.
+	slowLogon bool
 	// failedAttempts is how many numbers it uses up before its next Logon with old numbers, as over
 	// a link that breaks each time. silent: it closes without a Logout if the answer is too low.
 	failedAttempts int
@@ -33,6 +36,9 @@ type conduct struct {
 	stored int
 	bySeq  map[uint64]int // those operations by their MsgSeqNums
 }
+
+// slowLogonBeats is how many heartbeat intervals a slow Logon is on its way.
+const slowLogonBeats = 150
 
 // drawConduct is called before each change of day.
 func (s *fixSession) drawConduct(rng *rand.Rand) {
@@ -83,6 +89,7 @@ func (s *fixSession) Connect(wall int64) {
 		}
 	case s.keepsMessages:
 		s.resetInbound()
+		s.slowLogon = true
 	default:
 		s.restart("as the exchange has")
 	}
