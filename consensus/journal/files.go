@@ -281,7 +281,8 @@ func (f *files) Segments() (all []SegmentInfo, err error) {
 		if next := s.next.Load(); next != nil {
 			about.Last = next.start.Index
 		}
-		if about.Bytes, err = sizeOf(f.disk, s.name); err != nil {
+		about.Bytes, err = sizeOf(f.disk, s.name)
+		if err != nil {
 			return all, err
 		}
 		all = append(all, about)
