@@ -13,7 +13,9 @@ import (
 type Credentials struct{ Sender, Target, Username, Password string }
 
 // Options has the settings of a session. Each callback may be nil. The callbacks run one at a time,
-// and must not call the session's methods. While a callback runs, the session sends no heartbeats.
+// and must not call the session's methods. While a callback or a call of Do runs, the session sends
+// no heartbeats. If that takes 3 s, and the session has cancel on disconnect or has quoted, the
+// exchange may regard the program as hung, and close the connection.
 type Options struct {
 	Credentials
 	// Addresses lists the replicas' ports as HOST:PORT, in the order of the replicas' ids. A path
@@ -50,7 +52,8 @@ type Options struct {
 
 	// Version (FIX) is the session's FIX version. The default is fix.FIX44.
 	Version *fix.Version
-	// HeartBtInt (FIX) is in seconds, and defaults to 30.
+	// HeartBtInt (FIX) is in seconds, and defaults to 30. If you set it, the exchange regards the
+	// program as hung only after 2.4 times that interval.
 	HeartBtInt uint16
 	// SentMessages (FIX) is how many requests may be unanswered before a session that is not logged
 	// on refuses the next one. The default is 16,384.

@@ -66,6 +66,8 @@ type plan struct {
 	moves bool
 	// A proxy reads all that the exchange writes, and closes in order however the program ends.
 	proxy bool
+	// cancels tells the acceptors that the session has cancel on disconnect.
+	cancels bool
 }
 
 type world struct {

@@ -297,7 +297,7 @@ type fixDirectory struct {
 func (d fixDirectory) Session(_, _ []byte) (fix.SessionConfig, bool) {
 	resets := d.plan.resetOnLogon
 	return fix.SessionConfig{Number: ownSession, Sender: "OWN", Target: "EX", Version: d.plan.version,
-		ResetOnLogon: resets, MayReset: resets}, true
+		ResetOnLogon: resets, MayReset: resets, CancelOnDisconnect: d.plan.cancels}, true
 }
 
 func (d fixDirectory) Claim(uint16) bool {
@@ -319,7 +319,7 @@ type ouchDirectory struct {
 }
 
 func (d ouchDirectory) Account(*soupbin.Login) (ouch.Account, bool) {
-	return ouch.Account{Session: ownSession, Gateway: d.gateway}, true
+	return ouch.Account{Session: ownSession, Gateway: d.gateway, CancelOnDisconnect: d.plan.cancels}, true
 }
 
 func (d ouchDirectory) Claim(uint16) { d.claimed = true }

@@ -25,6 +25,11 @@ type Order struct {
 	// same ClOrdID. The exchange then answers with the status of that order of today or yesterday,
 	// and does not execute it again.
 	PossResend bool
+	// PostOnly (18=6) has the exchange reject a new order that would trade on entry. SelfTrade
+	// (2964) is the order's mode of self-trade prevention; 0 leaves it to the session's setting. An
+	// order keeps both when it is replaced.
+	PostOnly  bool
+	SelfTrade book.SelfTrade
 }
 
 // SetDecimals sets the units of a symbol's prices and quantities in Order and Received. The unit of
@@ -95,6 +100,9 @@ func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 		e.char(tagPossResend, 'Y') // This field belongs to the header, so it must come first.
 	}
 	e.bytes(tagClOrdID, o.ClOrdID)
+	if o.PostOnly {
+		e.char(tagExecInst, '6')
+	}
 	if i.ctx.Version.isFIX42 { // Only this version requires HandlInst.
 		e.char(tagHandlInst, '1') // automated execution
 	}
@@ -114,6 +122,9 @@ func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 	e.bytes(tagSymbol, o.Symbol)
 	e.char(tagTimeInForce, timeInForce(o.TIF, i.ctx.Version))
 	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.second)
+	if instruction := selfMatchInstructions[o.SelfTrade]; instruction != 0 {
+		e.char(tagSelfMatchPreventionInstruction, instruction)
+	}
 	return e
 }
 

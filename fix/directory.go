@@ -135,6 +135,11 @@ type SessionConfig struct {
 	// DropCopy makes the session get copies of its participant's reports. Such a session cannot
 	// enter orders. It needs the flag book.DropCopy on the book's session.
 	DropCopy bool
+	// SelfTrade is the mode of self-trade prevention for orders that name none.
+	SelfTrade book.SelfTrade
+	// CancelOnDisconnect says that the book's session has the flag of that name. The acceptor then
+	// watches a client that promises frequent heartbeats (hung_client.go).
+	CancelOnDisconnect bool
 	// TradeCapture lists the other participants whose trades the session may request. The entry
 	// AllParticipants stands for all of them.
 	TradeCapture []string

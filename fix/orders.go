@@ -33,6 +33,7 @@ func (a *Acceptor) newOrder(in *inbound) {
 	if !known {
 		copy(c.OrigID[:], m.get(tagSymbol))
 	}
+	c.SelfTrade = a.session.SelfTrade
 	terms(c, m, &instrument, a.dir)
 	c.Conditions |= described
 	if refused != 0 {

@@ -137,6 +137,8 @@ const (
 	tagExecRestatementReason          = 378
 	tagBusinessRejectRefID            = 379
 	tagBusinessRejectReason           = 380
+	tagNoMsgTypes                     = 384
+	tagMsgDirection                   = 385
 	tagNoTradingSessions              = 386
 	tagDiscretionInst                 = 388
 	tagTotNoRelatedSym                = 393
@@ -224,7 +226,7 @@ const (
 // messages. reportTags lists those for the answers to orders (MsgType 8, 9 and r).
 const (
 	inboundTags = `1 7 11 16 18 21 36 37 38 40 41 44 45 54 55 58 59 60 95 96 98 99 100 108 110 111 112 114 121 123 126 141 146 152 204 211 262 263 264
-		265 266 267 269 320 321 324 335 336 371 372 373 379 380 386 432 530 553 554 559 568 569 580 584 585 789 790 1092 1133 1137 1138
+		265 266 267 269 320 321 324 335 336 371 372 373 379 380 384 386 432 530 553 554 559 568 569 580 584 585 789 790 1092 1133 1137 1138
 		1393 2964`
 	reportTags = `6 11 12 14 17 18 19 20 31 32 37 38 39 40 41 44 54 55 58 59 60 99 102 103 110 111 126 136 137 138 139 150 151 152 211 378 432 434
 		527 530 531 532 533 584 790 797 851 911 912 1092 1138 1369 2964`

@@ -91,6 +91,9 @@ type Account struct {
 	// SelfTrade says what happens when an incoming order would trade with an order of the same
 	// group of participants.
 	SelfTrade book.SelfTrade
+	// CancelOnDisconnect says that the book's session has the flag of that name. The acceptor then
+	// follows the heartbeat timeout in the login of a client that has asked for its position.
+	CancelOnDisconnect bool
 	// Gateway is the id of this acceptor's replica in the book. See book.Command.LogonAt.
 	Gateway int
 }

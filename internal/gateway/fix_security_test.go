@@ -272,7 +272,7 @@ func TestFIXOrdersOfTheAbsentAreCancelled(t *testing.T) {
 		v := openVenue(t, nil, func(cfg *Config) {
 			cfg.FIXSessions[0].CancelOnDisconnect = true
 			cfg.Gateway.ReconnectGrace = logon.Duration(c.reconnect)
-			cfg.FIXSessions[0].CancelGrace = logon.Duration(c.grace)
+			cfg.FIXSessions[0].CancelGrace = new(logon.Duration(c.grace))
 		})
 		client := v.call("CLIENT1", nil)
 		client.send("A", fixLogon)

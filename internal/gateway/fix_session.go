@@ -36,6 +36,7 @@ func (c *Config) session(number uint16, s logon.FIXSession, stored bool, checker
 		Number: number, Sender: s.Sender, Target: s.Target, Version: version, MayReset: s.MayReset,
 		ResetOnLogon: s.ResetOnLogon, DropCopy: s.DropCopy, IgnoreTags: s.IgnoreTags, EchoTags: s.EchoTags,
 		TradeCapture: s.TradeCapture, Dictionary: s.ClientDictionary(),
+		SelfTrade: s.SelfTradeRule(), CancelOnDisconnect: s.CancelOnDisconnect,
 		SendNextExpected: s.NextExpected, MinHeartbeat: heartbeatSeconds(s.HeartbeatMin, g.HeartbeatMin),
 		MaxHeartbeat:      heartbeatSeconds(s.HeartbeatMax, g.HeartbeatMax),
 		SendingTimeWindow: int64(orDefault(s.TimeTolerance, g.SendingTimeTolerance)),

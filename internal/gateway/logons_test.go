@@ -171,7 +171,7 @@ func TestCancelOnDisconnectFollowsTheState(t *testing.T) {
 	c.send("D", "11=gtc|"+restingBuy)
 	c.expect("35=8", "150=0")
 	v.putSession(logon.FIXSession{Sender: "CLIENT1", Participant: "FIRM1", CancelOnDisconnect: true, CancelSparesGTC: true,
-		CancelGrace: 1})
+		CancelGrace: new(logon.Duration(0))})
 	c.conn.Close()
 	await(t, "the day order is cancelled", func() bool { return v.orders(1) < 2 })
 	if v.orders(1) != 1 {

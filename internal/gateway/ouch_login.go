@@ -40,7 +40,7 @@ func (a *ouchLogin) authenticate(l *soupbin.Login, e *Entry, from netip.Addr) (p
 func newOUCHLogin(number uint16, a logon.OUCHAccount, stored bool) *ouchLogin {
 	login := &ouchLogin{username: a.Username, password: a.Password, certificate: a.Certificate, account: ouch.Account{
 		Session: number, Firm: ouch.MakeFirm(a.Firm), Firms: []ouch.Firm{}, MaxRate: a.MaxRate,
-		SelfTrade: a.SelfTradeRule(),
+		SelfTrade: a.SelfTradeRule(), CancelOnDisconnect: a.CancelOnDisconnect,
 	}}
 	for _, f := range a.Firms {
 		login.account.Firms = append(login.account.Firms, ouch.MakeFirm(f))

@@ -58,13 +58,19 @@ func (s *FIXSession) CheckSettings() error {
 		s.HeartbeatMax.D() > 65535*time.Second:
 		return fmt.Errorf("heartbeat_min %v and heartbeat_max %v: heartbeat_min must not exceed heartbeat_max, "+
 			"which must not exceed 65535s", s.HeartbeatMin.D(), s.HeartbeatMax.D())
-	case s.TimeTolerance < 0 || s.CancelGrace < 0:
+	case s.TimeTolerance < 0 || s.CancelGrace != nil && *s.CancelGrace < 0:
 		return errors.New("sending_time_tolerance and cancel_grace must not be negative")
 	case s.MessagesPerSecond < -1 || s.MessagesPerSecond > 1_000_000_000:
 		return fmt.Errorf("messages_per_second %d; it must lie in -1..1000000000", s.MessagesPerSecond)
 	}
-	return checkResetRule(s.ResetNumbers)
+	return cmp.Or(checkSelfTrade(s.SelfTrade), checkResetRule(s.ResetNumbers))
 }
+
+// SelfTradeRule returns the rule that the setting self_trade names.
+func (s *FIXSession) SelfTradeRule() book.SelfTrade { return selfTrades[s.SelfTrade] }
+
+// HasNoGrace reports whether cancel_grace is set to 0s.
+func (s *FIXSession) HasNoGrace() bool { return s.CancelGrace != nil && *s.CancelGrace == 0 }
 
 // Captured lists the participants that TradeCapture names.
 func (s *FIXSession) Captured() []string {

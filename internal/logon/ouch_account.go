@@ -1,6 +1,7 @@
 package logon
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -44,10 +45,8 @@ func (a *OUCHAccount) Check() error {
 		return fmt.Errorf("firm %q: at most %d letters", a.Firm, ouchFirmLen)
 	case a.MaxRate < 0 || a.MaxRate > 1_000_000_000:
 		return fmt.Errorf("max_rate %d; it must lie in 0..1000000000", a.MaxRate)
-	case !knownSelfTrade(a.SelfTrade):
-		return fmt.Errorf("self_trade %q; choose one of: allowed, cancel-newest, cancel-oldest, cancel-both, decrement", a.SelfTrade)
 	}
-	return checkResetRule(a.ResetNumbers)
+	return cmp.Or(checkSelfTrade(a.SelfTrade), checkResetRule(a.ResetNumbers))
 }
 
 // SelfTradeRule returns the rule that the setting self_trade names.
@@ -93,9 +92,11 @@ func checkHash(text string) error {
 	return err
 }
 
-func knownSelfTrade(s string) bool {
-	_, known := selfTrades[s]
-	return known
+func checkSelfTrade(mode string) error {
+	if _, known := selfTrades[mode]; !known {
+		return fmt.Errorf("self_trade %q; choose one of: allowed, cancel-newest, cancel-oldest, cancel-both, decrement", mode)
+	}
+	return nil
 }
 
 func printable(s string) bool {

@@ -74,19 +74,19 @@ type FIXSession struct {
 	CancelOnDisconnect bool   `toml:"cancel_on_disconnect" json:"cancel_on_disconnect" comment:"Cancels the session's open orders if it stays disconnected for cancel_grace."`
 	MayReset           bool   `toml:"may_reset" json:"may_reset" comment:"The client may reset sequence numbers (141=Y)."`
 
-	Version           string   `toml:"version" json:"version,omitempty" comment:"FIX.4.2, FIX.4.4 or FIX.5.0SP2 (over FIXT.1.1). Empty: FIX.4.4."`
-	Networks          []string `toml:"networks" json:"-" comment:"The addresses or CIDR networks from which the client may connect. Empty: anywhere."`
-	Certificate       string   `toml:"certificate" json:"-" comment:"The name that the client's TLS certificate must contain. Empty: any."`
-	ResetOnLogon      bool     `toml:"reset_on_logon" json:"-" comment:"Both sequence numbers restart at 1 with each Logon. Earlier messages cannot be resent."`
-	NextExpected      bool     `toml:"next_expected" json:"-" comment:"The exchange's Logon has NextExpectedMsgSeqNum (789)."`
-	DropCopy          bool     `toml:"drop_copy" json:"drop_copy,omitempty" comment:"The session gets copies of its participant's reports, and may not enter orders."`
-	TimePrecision     string   `toml:"time_precision" json:"-" comment:"The precision of timestamps, ms or us; empty: gateway.time_precision."`
-	TimeTolerance     Duration `toml:"sending_time_tolerance" json:"-" comment:"How much SendingTime (52) may differ from the exchange's clock; 0: gateway.sending_time_tolerance."`
-	HeartbeatMin      Duration `toml:"heartbeat_min" json:"-" comment:"The lowest HeartBtInt of this session; 0: gateway.heartbeat_min."`
-	HeartbeatMax      Duration `toml:"heartbeat_max" json:"-" comment:"The highest HeartBtInt of this session; 0: gateway.heartbeat_max."`
-	CancelGrace       Duration `toml:"cancel_grace" json:"-" comment:"The cancel-on-disconnect timer: how long orders stay open after a disconnect; 0: gateway.cancel_grace."`
-	MessagesPerSecond int      `toml:"messages_per_second" json:"-" comment:"Throttle: application messages accepted per second; more are refused (BusinessMessageReject). 0: gateway.messages_per_second, -1: no limit."`
-	ResetNumbers      string   `toml:"reset_numbers,omitempty" json:"reset_numbers,omitempty" comment:"When a new day resets the sequence numbers: daily, weekly or never. Empty: follow day.reset_numbers."`
+	Version           string    `toml:"version" json:"version,omitempty" comment:"FIX.4.2, FIX.4.4 or FIX.5.0SP2 (over FIXT.1.1). Empty: FIX.4.4."`
+	Networks          []string  `toml:"networks" json:"-" comment:"The addresses or CIDR networks from which the client may connect. Empty: anywhere."`
+	Certificate       string    `toml:"certificate" json:"-" comment:"The name that the client's TLS certificate must contain. Empty: any."`
+	ResetOnLogon      bool      `toml:"reset_on_logon" json:"-" comment:"Both sequence numbers restart at 1 with each Logon. Earlier messages cannot be resent."`
+	NextExpected      bool      `toml:"next_expected" json:"-" comment:"The exchange's Logon has NextExpectedMsgSeqNum (789)."`
+	DropCopy          bool      `toml:"drop_copy" json:"drop_copy,omitempty" comment:"The session gets copies of its participant's reports, and may not enter orders."`
+	TimePrecision     string    `toml:"time_precision" json:"-" comment:"The precision of timestamps, ms or us; empty: gateway.time_precision."`
+	TimeTolerance     Duration  `toml:"sending_time_tolerance" json:"-" comment:"How much SendingTime (52) may differ from the exchange's clock; 0: gateway.sending_time_tolerance."`
+	HeartbeatMin      Duration  `toml:"heartbeat_min" json:"-" comment:"The lowest HeartBtInt of this session; 0: gateway.heartbeat_min."`
+	HeartbeatMax      Duration  `toml:"heartbeat_max" json:"-" comment:"The highest HeartBtInt of this session; 0: gateway.heartbeat_max."`
+	CancelGrace       *Duration `toml:"cancel_grace,omitempty" json:"-" comment:"The cancel-on-disconnect timer: how long orders stay open after a disconnect. 0s cancels them at once. Not set: gateway.cancel_grace."`
+	MessagesPerSecond int       `toml:"messages_per_second" json:"-" comment:"Throttle: application messages accepted per second; more are refused (BusinessMessageReject). 0: gateway.messages_per_second, -1: no limit."`
+	ResetNumbers      string    `toml:"reset_numbers,omitempty" json:"reset_numbers,omitempty" comment:"When a new day resets the sequence numbers: daily, weekly or never. Empty: follow day.reset_numbers."`
 
 	CancelSparesGTC    bool  `toml:"cancel_spares_gtc,omitempty" json:"-" comment:"Cancel on disconnect keeps orders that are good till cancel or good till a date."`
 	CancelSparesLogout bool  `toml:"cancel_spares_logout,omitempty" json:"-" comment:"Cancel on disconnect cancels nothing after the client's Logout, or that of a new day."`
@@ -94,6 +94,8 @@ type FIXSession struct {
 	EchoTags           []int `toml:"echo_tags,omitempty" json:"-" comment:"Further tags that the client may send, and that come back in the order's reports. Tags that the exchange sets in reports are refused, and so are those that ignore_tags refuses."`
 
 	TradeCapture []string `toml:"trade_capture,omitempty" json:"-" comment:"For clearing: the participants besides its own whose trades the session may ask for (AD). * means all."`
+
+	SelfTrade string `toml:"self_trade,omitempty" json:"self_trade,omitempty" comment:"Self-trade prevention for orders without tag 2964: allowed, cancel-newest, cancel-oldest, cancel-both or decrement. Empty: allowed. Quotes use cancel-oldest in place of allowed."`
 
 	Dictionary string `toml:"dictionary,omitempty" json:"-" comment:"For FIX.5.0SP2, the client's data dictionary: quickfix (also QuickFIX/J), quickfix-ep (with extension packs) or quickfixgo. Empty: fields in which they differ are left out."`
 

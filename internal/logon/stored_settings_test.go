@@ -13,7 +13,7 @@ func TestSettingsHaveOneText(t *testing.T) {
 	session := FIXSession{Sender: "A>B", Target: "X", Username: "u", PasswordHash: storedHash, CancelOnDisconnect: true,
 		MayReset: true, Version: "FIX.4.2", Networks: []string{"10.0.0.0/8"}, Certificate: "c", ResetOnLogon: true,
 		NextExpected: true, TimePrecision: "us", TimeTolerance: seconds(90), HeartbeatMin: seconds(2),
-		HeartbeatMax: seconds(3), CancelGrace: seconds(4), MessagesPerSecond: -1, CancelSparesGTC: true,
+		HeartbeatMax: seconds(3), CancelGrace: new(seconds(4)), MessagesPerSecond: -1, CancelSparesGTC: true,
 		CancelSparesLogout: true, IgnoreTags: []int{9001}, EchoTags: []int{9002}}
 	want := `{"cancel_grace":"4s","cancel_spares_gtc":true,"cancel_spares_logout":true,"certificate":"c",` +
 		`"echo_tags":[9002],"heartbeat_max":"3s","heartbeat_min":"2s","ignore_tags":[9001],"messages_per_second":-1,` +

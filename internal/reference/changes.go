@@ -294,7 +294,7 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 	after := map[Key]*Entry{}
 	for _, c := range changes {
 		after[c.Key] = c.To
-		problem := cmp.Or(c.Problem, s.checkPerson(&c), s.checkCurrencies(&c))
+		problem := cmp.Or(c.Problem, s.checkPerson(&c), s.checkCurrencies(&c), s.checkVersion(c.To))
 		if problem != nil {
 			problems = append(problems, problem)
 		}
@@ -335,6 +335,19 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 		problems = append(problems[:problemsShown], fmt.Errorf("and %d more", n-problemsShown))
 	}
 	return errors.Join(problems...)
+}
+
+// checkVersion refuses a setting that the replicas of an older release would misread or refuse. The
+// entry may be nil.
+func (s *State) checkVersion(e *Entry) error {
+	if e == nil || s.version >= book.SafeVersion {
+		return nil
+	}
+	if v, is := e.value.(config.FIXSession); is && (v.SelfTrade != "" || v.HasNoGrace()) {
+		return fmt.Errorf("%v: self_trade and cancel_grace 0s need cluster version %d, and the cluster has %d; "+
+			"finish the upgrade of all replicas first", e.Key, book.SafeVersion, s.version)
+	}
+	return nil
 }
 
 // checkSession checks a session or an account against all entries. accounts collects the names of

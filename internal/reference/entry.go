@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -134,6 +135,9 @@ func newEntry(value any) *Entry {
 		key, value = Key{Participant, participantName(v.Name)}, v
 	case config.FIXSession:
 		v.Participant = participantName(v.Participant)
+		if v.HasNoGrace() && !v.CancelOnDisconnect { // Files of 1.5.0 have this in every session.
+			v.CancelGrace = nil
+		}
 		key, value = Key{Session, v.Name()}, v
 	case config.OUCHAccount:
 		v.Participant = participantName(v.Participant)
@@ -223,6 +227,9 @@ func check(value any) error {
 		_, err := v.ParticipantLimits.Book()
 		return cmp.Or(err, config.CheckGroup(v.Group))
 	case config.FIXSession:
+		if v.HasNoGrace() && !v.CancelOnDisconnect {
+			return errors.New("cancel_grace 0s needs cancel_on_disconnect; set both, or remove cancel_grace with an empty value")
+		}
 		return v.Check()
 	case config.OUCHAccount:
 		return v.Check()

@@ -27,6 +27,7 @@ type State struct {
 	currency  string
 	look      Look
 	founded   bool
+	version   int // the cluster version
 
 	// pastValues are read only for the entries that need them.
 	pastValues map[Key]pastValues
@@ -88,7 +89,7 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.ClusterVersion() >= book.ReferenceVersion
 		c.calendars = m.Calendars()
-		s.founded = Founded(m)
+		s.founded, s.version = Founded(m), m.ClusterVersion()
 		if part != nil {
 			only = part(m)
 		} else {

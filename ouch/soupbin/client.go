@@ -58,6 +58,8 @@ type Client struct {
 	// The measurement of the silence restarts if two calls of Tick are more than Silence/4 apart.
 	// In that case the client itself was paused, and may not have read the server's packets yet.
 	Silence int64
+	// TimeoutMillis goes into each login. See Login.
+	TimeoutMillis uint64
 
 	session      Session
 	want         uint64 // sequence number of the next message to deliver; 0 if not fixed yet
@@ -100,7 +102,7 @@ func (c *Client) LoggedIn() bool { return c.accepted && !c.ended }
 func (c *Client) Login(dst []byte, username, password string, now int64) []byte {
 	c.connected, c.accepted, c.ended = true, false, false
 	c.lastReceived, c.lastSent = now, now
-	l := Login{Session: c.session, Number: c.NextNumber()}
+	l := Login{Session: c.session, Number: c.NextNumber(), TimeoutMillis: c.TimeoutMillis}
 	appendLeft(l.Username[:0], username, usernameLen)
 	appendLeft(l.Password[:0], password, passwordLen)
 	return l.AppendTo(dst)
@@ -195,13 +197,18 @@ func (c *Client) Tick(dst []byte, now int64) ([]byte, error) {
 		c.watching = now
 	}
 	c.lastTick = now
-	switch {
-	case c.connected && (now-c.lastReceived >= int64(DeadAfter) || c.Silence != 0 &&
-		now-max(c.lastReceived, c.watching) >= c.Silence):
+	if c.connected && (now-c.lastReceived >= int64(DeadAfter) || c.Silence != 0 &&
+		now-max(c.lastReceived, c.watching) >= c.Silence) {
 		return dst, ErrDead
-	case c.LoggedIn() && now-c.lastSent >= int64(HeartbeatInterval):
-		c.lastSent = now
-		return appendHeader(dst, ClientHeartbeat, 0), nil
 	}
-	return dst, nil
+	return c.Heartbeat(dst, now), nil
+}
+
+// Heartbeat appends a heartbeat to dst if one is due.
+func (c *Client) Heartbeat(dst []byte, now int64) []byte {
+	if !c.LoggedIn() || now-c.lastSent < int64(HeartbeatInterval) {
+		return dst
+	}
+	c.lastSent = now
+	return appendHeader(dst, ClientHeartbeat, 0)
 }

@@ -14,7 +14,7 @@ type Login struct {
 	// messages, and 0 means new messages only.
 	Number uint64
 	// TimeoutMillis is the heartbeat timeout in a login of version 4.1, and 0 in version 3.00.
-	// Server passes it to the caller, but does not use it.
+	// Server passes it to the caller, who may put it into Server.Silence.
 	TimeoutMillis uint64
 }
 

@@ -19,8 +19,8 @@ const (
 const ServerMaxPayload = 4096
 
 var (
-	// ErrDead means that nothing was received for the time DeadAfter. A client may also set its own
-	// limit in Client.Silence.
+	// ErrDead means that nothing was received for the time DeadAfter, or for the limit in
+	// Client.Silence or Server.Silence.
 	ErrDead = errors.New("nothing was received for too long; the connection is dead")
 	// ErrNoLogin means that the client did not send a login within LoginLimit.
 	ErrNoLogin = errors.New("no login within 30 seconds")
@@ -61,6 +61,10 @@ const (
 
 // Server is the server's end of one connection. It is not safe for concurrent use.
 type Server struct {
+	// Silence is how long a client that has logged in may send nothing, in nanoseconds. MakeServer
+	// sets it to DeadAfter.
+	Silence int64
+
 	state        serverState
 	connected    int64
 	lastReceived int64
@@ -69,7 +73,9 @@ type Server struct {
 }
 
 // MakeServer returns the Server for a connection that was accepted at the time now.
-func MakeServer(now int64) Server { return Server{connected: now, lastReceived: now, lastSent: now} }
+func MakeServer(now int64) Server {
+	return Server{Silence: int64(DeadAfter), connected: now, lastReceived: now, lastSent: now}
+}
 
 // LoggedIn reports whether the login was accepted and the session has not ended, so that messages
 // may be sent.
@@ -171,7 +177,7 @@ func (s *Server) Tick(dst []byte, now int64) ([]byte, error) {
 	switch {
 	case s.state == awaitingLogin && now-s.connected >= int64(LoginLimit):
 		return dst, ErrNoLogin
-	case s.state == loggedIn && now-s.lastReceived >= int64(DeadAfter):
+	case s.state == loggedIn && now-s.lastReceived >= s.Silence:
 		return dst, ErrDead
 	case s.state == loggedIn && now-s.lastSent >= int64(HeartbeatInterval):
 		s.lastSent = now
