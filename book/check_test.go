@@ -25,7 +25,7 @@ import (
 //     matching or a trade cancel explains that. This check is skipped if a test has lowered the
 //     work budget. The list of triggered stops is empty.
 //   - The market's and each session's counts of open orders are correct.
-//   - The invariants of checkExposure, checkFunds and checkWaiting hold.
+//   - The invariants of checkExposure, checkFunds, checkWaiting and checkMakers hold.
 //
 // Package levels checks its own free lists and indexes.
 func (m *Market) check() error {
@@ -87,7 +87,7 @@ func (m *Market) check() error {
 			return fmt.Errorf("session %d has %d open orders, counted are %d", n, open[n], m.sessions.All[n].OpenOrders)
 		}
 	}
-	return errors.Join(m.checkExposure(), m.checkFunds(), m.checkWaiting(), m.checkLists(), m.checkCustomers())
+	return errors.Join(m.checkExposure(), m.checkFunds(), m.checkWaiting(), m.checkLists(), m.checkCustomers(), m.checkMakers())
 }
 
 // checkLists checks that each session's lists have exactly its open orders, sorted by order id.

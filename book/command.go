@@ -245,6 +245,18 @@ const (
 	// CaptureTrades is a step of FIX trade capture, from VenueVersion on.
 	// trade_capture_requests.go has its Codes.
 	CaptureTrades
+	// QuoteEntry stores one entry of a FIX session's next MassQuote, and consumes no sequence
+	// number. It uses Instrument and SetQuote. ClientID is the entry's id, with at most
+	// MaxQuoteEntryID bytes. This kind and the next two exist from SafeVersion on.
+	QuoteEntry
+	// MassQuote executes the session's stored entries (order_quote_message.go). Code is SetQuotes,
+	// CancelQuotes or CancelAllQuotes, and ClientID is the message's id. It uses SetQuoteTerms.
+	// SelfTrade and the fields of a Describe apply to all entries.
+	MassQuote
+	// ResetProtection ends a session's freeze, and clears its count of fills
+	// (session_protection.go). In a FIX session, it comes before the command of the message that
+	// asks for the reset, and has that message's InSeq without consuming it.
+	ResetProtection
 	commandKinds
 )
 

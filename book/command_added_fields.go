@@ -134,8 +134,11 @@ func hashAdded(h uint64, owner int, words []uint64) uint64 {
 //
 // Restrict marks two kinds of request to be rejected with UnsupportedOrder: an Enter or Replace
 // that used such a field (other than Credentials), and any request that the version in effect would
-// misread.
+// misread. It replaces a command of a kind that only later versions have.
 func (m *Market) Restrict(c *Command) {
+	if c.Kind >= QuoteEntry && !m.version.hasQuotes() {
+		c.replaceNewerKind()
+	}
 	if !m.version.checksCredentialsInLog() {
 		c.Credentials = 0 // in this version, only the gateway checks credentials
 	}
@@ -145,6 +148,17 @@ func (m *Market) Restrict(c *Command) {
 	if c.Reason == NoReason && (used && (c.Kind == Enter || c.Kind == Replace) || !m.Supports(c)) {
 		c.Reason = UnsupportedOrder
 	}
+}
+
+// replaceNewerKind turns a MassQuote into its reject, and any other command into one without
+// effect. A gateway refuses such requests itself, unless a new history has lowered the version.
+func (c *Command) replaceNewerKind() {
+	older := Command{Kind: Describe}
+	if c.Kind == MassQuote {
+		older = sessionReject(c, UnsupportedOrder)
+	}
+	older.Time = c.Time
+	*c = older
 }
 
 // clearNewer clears words[i] if since[i] is higher than the given cluster version. It reports

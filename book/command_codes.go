@@ -53,6 +53,14 @@ const (
 	CancelOfParticipant = 'P'
 )
 
+// These are the Codes of a MassQuote and of its answers. CancelQuotes deletes both sides in the
+// instrument of each entry. CancelAllQuotes has no entries.
+const (
+	SetQuotes       = 'Q'
+	CancelQuotes    = 'C'
+	CancelAllQuotes = 'A'
+)
+
 // These Codes of CancelRejected say which kind of request was refused.
 const (
 	RefusedCancel  = 'F'

@@ -61,7 +61,8 @@ const (
 	// Replaced reports a replacement by which the order loses its time priority. Ref is the new
 	// order reference, and OldRef is the old one. For a displayed order, the event is feed U if the
 	// order rests again at once without trading. Otherwise it is feed D for OldRef, and fills and a
-	// Rested may follow.
+	// Rested may follow. A web (REST) session gets the old price and open quantity in LastPrice and
+	// LastQty.
 	Replaced
 	// CancelRejected (FIX MsgType 9) reports that a Cancel, Replace or Reduce was refused, and
 	// Reason says why. Code is RefusedReplace for a Replace, and RefusedCancel otherwise. OrderID
@@ -145,6 +146,12 @@ const (
 	// old Cross Trade. The second (feed Q) has the remaining volume in its Indication, and a new
 	// Match.
 	Reprinted
+	// QuoteAnswered answers a MassQuote, and has its Code and ClientID. Each failed side has one
+	// such event, with the entry's id in OrigID. The last event is about the whole message, and has
+	// a Reason if none of its sides is in the book. Event.QuoteAnswer tells the two apart.
+	QuoteAnswered
+	// ProtectionReset answers the ResetProtection of a web (REST) session.
+	ProtectionReset
 	eventKinds
 )
 
@@ -351,9 +358,23 @@ const (
 	// NoDeposit rejects or ends an order that needs cover, because its participant is neither
 	// pre-funded nor exempt (order_cover.go).
 	NoDeposit
-	// DisksFull means that too few replicas have disk space. The leader then marks each Enter and
-	// Replace with this reason. Cancels still work.
+	// DisksFull means that too few replicas have disk space. The leader then marks each Enter,
+	// Replace and mass quote with this reason. Cancels still work.
 	DisksFull
+	// ProtectionTripped ends and rejects the orders of a session whose fills have reached a limit
+	// (session_protection.go).
+	ProtectionTripped
+	// ProtectionInvalid refuses a SessionProtection.
+	ProtectionInvalid
+	// QuoteCrossed refuses an entry whose bid is not below its offer. QuoteResent refuses a
+	// MassQuote with PossResend, and QuoteIncomplete one whose entries have not all arrived.
+	QuoteCrossed
+	QuoteResent
+	QuoteIncomplete
+	// OrderIsQuote refuses a Cancel or a Replace that names a quote by its order id.
+	OrderIsQuote
+	// ExchangeOutage ends the quotes after an outage of the whole cluster.
+	ExchangeOutage
 	reasons
 )
 

@@ -57,6 +57,7 @@ var recordKinds = [...]recordKind{
 	18: {IsolationVersion, reflect.TypeFor[ParticipantTerms]()},
 	19: {IsolationVersion, reflect.TypeFor[CoverRule]()},
 	20: {contractsVersion, reflect.TypeFor[AccountCancel]()},
+	21: {SafeVersion, reflect.TypeFor[SessionProtection]()},
 }
 
 // OnlyAboutCustomers reports whether c is a part of a Record that a back office sends all day. Such

@@ -22,6 +22,7 @@ func (m *Market) tradingAction() {
 		m.resume(c.Instrument)
 	default:
 		m.stateWithPriceBand(c.Instrument, StateHalted)
+		m.endQuotesIn(c.Instrument, InstrumentHalted)
 	}
 }
 
@@ -36,6 +37,9 @@ func (m *Market) haltMarket(halt bool) {
 			e.HaltedWithMarket = false
 			m.resume(uint16(number))
 		}
+	}
+	if halt {
+		m.endQuotesIn(0, InstrumentHalted)
 	}
 }
 

@@ -39,6 +39,7 @@ func (m *Market) setTime() {
 	limit(&m.capture.horizon.earlier)
 	limit(&m.capture.horizon.cancel)
 	shift(&m.outage.heldUntil)
+	m.protections.setBack(shift)
 	for number, v := range m.venue.of {
 		if m.ref.Entries[number].Revision > 1 {
 			continue // Move each instrument's timer only once: all its revisions share the same v.

@@ -129,7 +129,11 @@ func (m *Market) resting(slot uint32) RestingOrder {
 	r := RestingOrder{
 		OrderID: o.ID, Ref: o.Ref, Session: o.Session, Side: o.side(), Type: o.typ(), TIF: o.tif(),
 		Conditions: o.conditions(), SelfTrade: o.selfTrade(),
-		Price: o.Price, Qty: int64(o.Qty), Open: int64(o.Open), Shown: int64(m.orders.Slice(slot)), ClientID: o.Name,
+		Price: o.Price, Qty: int64(o.Qty), Open: int64(o.Open), Shown: int64(m.orders.Slice(slot)),
+		ClientID: m.clientIDOf(o.Session, &o.Name),
+	}
+	if m.isQuote(o) {
+		r.Conditions |= Quoted
 	}
 	if !m.orders.visible(slot) || m.venue.peakSpent(&m.orders, slot) {
 		r.Shown = 0

@@ -28,8 +28,8 @@ import (
 //
 // A third queue, Arrived, holds the orders that must let waiting requests go first, because their
 // firm has caused too much work (match_shares.go). It also holds the orders that a mass cancel or a
-// similar command is about to end. Before the cluster version TurnsVersion, new orders are
-// accepted at once, and wait in that queue for step 5.
+// similar command is about to end, and new quotes (order_quote_entry.go). Before the cluster
+// version TurnsVersion, new orders are accepted at once, and wait in that queue for step 5.
 
 // paused is a special value of Reason that is never reported. It means that the order's matching
 // continues in a later command.
@@ -80,6 +80,8 @@ type arrival struct {
 	stop        int64
 	minimum     uint32
 	untriggered bool
+	// The field index is that of the command that has queued a quote, and 0 for other orders.
+	index uint64
 }
 
 // backlog is an instrument's unfinished matching work, apart from the orders in its queues.
@@ -254,6 +256,7 @@ func (m *Market) beginBacklog() {
 	b := &m.venue.of[number].backlog
 	m.matching.due = 0
 	b.busy = true
+	m.tripProtections()
 	if m.orders.Of(number)[levels.Paused].Best != 0 || !m.workOff(number) {
 		if s := m.sessionOf(); s != nil {
 			b.owner = s.Participant
@@ -338,6 +341,9 @@ func (m *Market) workOff(number uint16) (done bool) {
 			*b = backlog{}
 			return true
 		}
+		if len(m.protections.reached) != 0 {
+			m.tripProtections()
+		}
 	}
 	return false
 }
@@ -419,6 +425,10 @@ func (m *Market) nextTurn(number uint16, queue uint8) bool {
 func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	o := m.order(slot)
 	b := &m.venue.of[o.Instrument].backlog
+	if a.index != 0 { // Earlier requests have been executed since this quote got its reference.
+		m.counters.ref++
+		o.Ref = m.counters.ref
+	}
 	why := m.endingReason(slot)
 	if why == NoReason && !a.untriggered {
 		why = m.turnReason(o, queue, a.minimum)
@@ -527,6 +537,9 @@ func (m *Market) codeBacklog(c *state.Codec, number uint16) {
 		for slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0; slot = m.orders.After(slot) {
 			a := m.matching.arrivalOf(m.order(slot))
 			c.Values(&a.stop, &a.minimum, &a.untriggered)
+			if o := m.order(slot); int(o.Session) <= m.NumSessions() && m.isQuote(o) {
+				c.Values(&a.index)
+			}
 			if c.Reading {
 				m.matching.keep(m.order(slot).ID, a)
 				if a.untriggered && int(m.order(slot).Session) <= m.NumSessions() {

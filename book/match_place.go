@@ -145,6 +145,9 @@ func (m *Market) forget(slot uint32, why Reason) {
 		if m.customers.has(slot) {
 			m.unlistForCustomer(slot)
 		}
+		if m.isQuote(o) {
+			m.countQuote(o.Session, -1)
+		}
 	}
 	m.former.forget(slot)
 	if m.lists.Unlink(slot) {

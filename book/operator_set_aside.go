@@ -83,14 +83,14 @@ func refusalOf(c Command) (_ Command, is bool) {
 	case c.Kind != SessionMessage && c.Kind != CaptureTrades && !again:
 		return c, true
 	}
-	return sessionReject(&c), c.Protocol != Web && c.InSeq != 0
+	return sessionReject(&c, SetAsideByOperator), c.Protocol != Web && c.InSeq != 0
 }
 
 // fromConnection reports whether commands of this kind are requests from a client that is logged
 // on.
 func fromConnection(kind CommandKind) bool {
 	switch kind {
-	case Enter, Cancel, Replace, Reduce, MassCancel, Status, SessionMessage, CaptureTrades:
+	case Enter, Cancel, Replace, Reduce, MassCancel, Status, SessionMessage, CaptureTrades, MassQuote:
 		return true
 	}
 	return false
@@ -100,13 +100,13 @@ func fromConnection(kind CommandKind) bool {
 const otherRejectReason Reason = 99
 
 // sessionReject returns the command that answers c with a session-level FIX Reject.
-func sessionReject(c *Command) Command {
+func sessionReject(c *Command, why Reason) Command {
 	reject := Command{Kind: SessionMessage, Protocol: c.Protocol, Code: MsgReject, Reason: otherRejectReason,
 		Session: c.Session, Epoch: c.Epoch, InSeq: c.InSeq}
 	if c.Kind == SessionMessage {
 		reject.SkipTo(c.skipsTo()) // If c is a gap fill, the reject still skips its sequence numbers.
 	}
-	reject.setText([]byte(SetAsideByOperator.String()))
+	reject.setText([]byte(why.String()))
 	return reject
 }
 

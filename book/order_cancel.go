@@ -60,13 +60,17 @@ func (m *Market) repeatsRequest(request clientid.Place, slot uint32) bool {
 }
 
 // unknownOrderReason returns the reject reason for a request whose order was not found. That is
-// normally UnknownOrder. It is TooLateToCancel in two cases in which the order has probably ended:
+// normally UnknownOrder, or OrderIsQuote. It is TooLateToCancel in two cases in which the order has
+// probably ended:
 //   - The client order id belongs to an order that ended before a snapshot in an old format was
 //     taken. Such a snapshot keeps only the id.
 //   - The request names an order id that was already assigned, and the market can no longer search
 //     all of the day's ended orders by order id.
 func (m *Market) unknownOrderReason(id *ClientID) Reason {
 	c := m.cmd
+	if m.namesQuoteByOrderID() {
+		return OrderIsQuote
+	}
 	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.version.findsByOrderID() &&
 		c.OrderID() <= m.counters.order && !m.ids.SearchesAll() {
 		return TooLateToCancel
@@ -79,6 +83,9 @@ func (m *Market) unknownOrderReason(id *ClientID) Reason {
 // outcome if it has ended. If neither is set, no order was found.
 func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *clientid.Outcome, why Reason) {
 	c := m.cmd
+	if c.Kind == Replace && m.has(c.Session, reusesRefusedID) {
+		request.State = clientid.NotOrder // An id that counts as known is not stored.
+	}
 	e := m.event(CancelRejected)
 	switch {
 	case slot != 0:
@@ -103,6 +110,9 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 	e.OrigID = c.OrigID
 	if c.Kind == Replace {
 		e.Code = RefusedReplace
+		if m.has(c.Session, keepsClientID) {
+			e.ClientID = c.OrigID
+		}
 	}
 	m.describeAnswer(e)
 	m.send(e, c.Session)
@@ -170,12 +180,17 @@ func (m *Market) reduce() {
 }
 
 // rename gives an order the client order id of the request, and returns the previous id. If the
-// request has no id, the order keeps its id and the result is empty. Later requests can still find
-// the order by the previous id. If the order has an entry in the table of ids, rename also
-// marks the order as amended.
+// request has no id, or the session has the trait keepsClientID, the order keeps its id and the
+// result is empty. Later requests can find the order by both ids. If the order has an entry in the
+// table of ids, rename also marks the order as amended.
 func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	o := m.order(slot)
-	if m.cmd.ClientID[0] != 0 {
+	switch {
+	case m.cmd.ClientID[0] == 0:
+	case m.has(o.Session, keepsClientID):
+		m.ids.AddName(p, o.Number)
+		m.ids.Locate(&o.Entry, slot)
+	default:
 		before = o.Name
 		if p.Numbered {
 			clear(before[NumberedLen:])

@@ -217,7 +217,7 @@ func (m *Market) describeAnswer(e *Event) {
 // order id, in which an OUCH order has its fields.
 func (m *Market) OrderDetails(session uint16, order uint64) (d Details, id ClientID) {
 	if slot := m.orders.FindID(session, order); slot != 0 {
-		return m.details.ofOrder(&m.orders, slot), m.order(slot).Name
+		return m.details.ofOrder(&m.orders, slot), m.clientIDOf(session, &m.order(slot).Name)
 	}
 	if over := m.outcomeOfOrder(order); over != nil {
 		d, _ = m.details.Get(over.Details)

@@ -64,7 +64,8 @@ func (m *Market) refusesMassCancel(session uint16) bool {
 			m.version.refusesMassCancelAtDayEnd() && dayEnds && m.Resting() > pieceSteps
 	}
 	c := m.cmd
-	filters := c.OrigID != ClientID{} || c.Flags&OneSide != 0 || c.Protocol == OUCH && c.saysOverOUCH(SaidGroup)
+	filters := c.OrigID != ClientID{} || c.Flags&OneSide != 0 || c.Protocol == OUCH && c.saysOverOUCH(SaidGroup) ||
+		c.Kind == MassQuote
 	searches := filters && m.accountOf(session).orders > pieceSteps
 	if open, ofCustomer := m.CustomerCost(c); ofCustomer {
 		searches = (c.Instrument != 0 || c.Flags&OneSide != 0) && open > pieceSteps

@@ -38,6 +38,9 @@ const (
 // Supports leaves two checks to Restrict: those of OUCH requests, for which it always returns true,
 // and those of the Command fields that newer versions have added.
 func (m *Market) Supports(c *Command) bool {
+	if c.amendsOverREST() {
+		return m.version.amendsWebOrders()
+	}
 	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
 		return m.version.convertsRequestDecimals()
 	}
@@ -55,6 +58,9 @@ func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID()
 // It returns the slot if the order is open, or the outcome if the order has ended.
 func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
 	if c := m.cmd; c.namesByOrderID() && m.version.findsByOrderID() {
+		if c.Kind != Status && m.namesQuoteByOrderID() {
+			return 0, nil
+		}
 		return m.findByOrderID(c.Session, c.OrderID())
 	}
 	slot, over = m.findOrder(&m.cmd.OrigID)
@@ -67,6 +73,13 @@ func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
 		return 0, nil
 	}
 	return m.findByPastID(&m.cmd.OrigID)
+}
+
+// namesQuoteByOrderID reports whether the command has the order id of one of its session's quotes.
+func (m *Market) namesQuoteByOrderID() bool {
+	c := m.cmd
+	return c.namesByOrderID() && m.sessions.All[c.Session].Quotes != 0 &&
+		m.isQuote(m.order(m.orders.FindID(c.Session, c.OrderID())))
 }
 
 // findByOrderID is like findSessionOrder, but finds a session's order by its order id. It also
@@ -104,10 +117,13 @@ func (m *Market) completeRequest(slot uint32, over *clientid.Outcome) {
 	}
 	o := m.order(slot)
 	if c.OrigID[0] == 0 {
-		c.OrigID = o.Name
+		c.OrigID = m.clientIDOf(o.Session, &o.Name)
 	}
 	if c.Says(AnyInstrument) {
 		c.Instrument = o.Instrument
+		if c.amendsOverREST() {
+			c.Side = o.side()
+		}
 		if to := m.ref.decimals(o.Instrument); m.version.convertsRequestDecimals() {
 			c.toDecimals(to)
 		}

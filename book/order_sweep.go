@@ -83,6 +83,7 @@ type sweepFilter uint8
 const (
 	onlyAccount   sweepFilter = 1 + iota // orders of the account in sweep.pattern
 	onlyDayOrders                        // orders that end with the trading day
+	onlyQuotes
 )
 
 type sweepScope uint8

@@ -24,7 +24,7 @@ func (m *Market) isSweptBy(s *sweep, slot uint32) bool {
 // criteria, such as the account.
 func (m *Market) selects(s *sweep, o *order) bool {
 	if s.instrument != 0 && o.Instrument != s.instrument || s.flags&OneSide != 0 && o.side() != s.side ||
-		s.only == onlyDayOrders && !o.endsWithDay() {
+		s.only == onlyDayOrders && !o.endsWithDay() || s.only == onlyQuotes && !m.isQuote(o) {
 		return false
 	}
 	switch s.whose {

@@ -200,6 +200,8 @@ func (all *blotters) note(e *Event, c *Command, u units, details *DetailsTable) 
 	}
 	o.Qty = e.Qty * u.lot
 	switch {
+	case e.Kind == Replaced:
+		o.Price, o.StopPrice = e.Price*u.tick, e.StopPrice*u.tick
 	case e.Kind == Triggered:
 		o.Triggered = e.Time
 	case e.Leaves == 0:

@@ -16,7 +16,7 @@ const DropCopy = session.DropCopy
 func (m *Market) copyReports(first int) {
 	for i, events := first, m.out; i < len(events); i++ {
 		report := &events[i] // the pointer stays valid even if m.out is reallocated
-		if report.OutSeq == 0 || !isDropCopied(report.Kind) || report.precedesCorrection() {
+		if report.OutSeq == 0 && !report.Quiet() || !isDropCopied(report.Kind) || report.precedesCorrection() {
 			continue
 		}
 		for _, session := range m.sessions.DropCopies(report.Session) {

@@ -76,7 +76,7 @@ func (c *Command) PastIDToRecall() (id *ClientID) {
 	switch {
 	case c.Kind == Status && c.Code != StatusOfAll:
 		id = &c.OrigID
-	case (c.Kind == Enter || c.Kind == MassCancel) && c.Flags&PossResend != 0:
+	case (c.Kind == Enter || c.Kind == MassCancel || c.amendsOverREST()) && c.Flags&PossResend != 0:
 		id = &c.ClientID
 	}
 	if id == nil || id[0] <= NumberedID {
@@ -102,7 +102,7 @@ func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	if ids[0] != nil && ids[0][0] <= NumberedID { // an empty id or a new OUCH UserRefNum needs no lookup
 		ids[0] = nil
 	}
-	if ids[1] != nil && ids[1][0] == 0 {
+	if ids[1] != nil && (ids[1][0] == 0 || c.amendsOverREST()) { // the blotter finds a REST order
 		ids[1] = nil
 	}
 	return ids

@@ -4,7 +4,7 @@ package book
 // or the request, which is called a trait. Only this file says which protocol has which trait.
 
 // traitSet is a set of traits, with one bit for each.
-type traitSet uint8
+type traitSet uint16
 
 const (
 	// reportsRested means that the session gets a report when its order comes to rest in the book
@@ -21,18 +21,23 @@ const (
 	// countsPrevented means that the total quantity in a replacement includes the quantity that
 	// self-trade prevention has taken off.
 	countsPrevented
-	// reusesRefusedID means that the client may send a rejected order again with the same client
-	// order id.
+	// reusesRefusedID means that the client may send a rejected order or replacement again with the
+	// same client order id.
 	reusesRefusedID
 	// ordersByFunds means that a market order or a stop order may give an amount of money instead
 	// of a quantity. Such an order does not trade with all-or-none orders.
 	ordersByFunds
+	// keepsClientID means that a replaced order keeps its client order id.
+	keepsClientID
+	// reportsOldTerms means that the event Replaced has the order's previous price and open
+	// quantity.
+	reportsOldTerms
 )
 
 func traitsOf(p Protocol, rules clusterVersion) traitSet {
 	switch {
 	case p == Web:
-		return reportsRested | reusesRefusedID | ordersByFunds
+		return reportsRested | reusesRefusedID | ordersByFunds | keepsClientID | reportsOldTerms
 	case p != OUCH:
 		return 0
 	case !rules.followsOUCHSpec():

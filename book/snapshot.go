@@ -130,6 +130,8 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.blotters.accountsSection(),
 		m.aliases.section(sessions),
 		m.ledger.keptSection(),
+		m.protectionSection(),
+		m.quoting.section(sessions),
 		m.ledger.lasting.section(), // must stay last: AppendSnapshot writes this section separately, after all others
 	)
 }

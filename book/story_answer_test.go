@@ -13,6 +13,9 @@ func (s *story) event(e *Event) string {
 	if line := s.venueEvent(e); line != "" {
 		return line
 	}
+	if e.Kind == QuoteAnswered {
+		return s.quoteAnswer(e)
+	}
 	b := e.Kind.String()
 	add := func(format string, args ...any) { b += " " + fmt.Sprintf(format, args...) }
 	if e.Session != 0 {
@@ -161,7 +164,7 @@ func terseTerms(side Side, qty, price int64, typ OrderType, tif TimeInForce, con
 		b = fmt.Sprintf("%s %d@market budget %d", side, qty, price)
 	}
 	b += [...]string{"", " ioc", " fok", " gtc", " gtd", " on-open", " on-close"}[tif]
-	for i, word := range []string{" post", " slide", " aon", " hidden"} {
+	for i, word := range []string{" post", " slide", " aon", " hidden", "", " quote"} {
 		if conditions>>i&1 != 0 {
 			b += word
 		}

@@ -36,6 +36,8 @@ func (s *story) command(words []string) Command {
 		}
 	case "phase":
 		c = Command{Kind: SetPhase, Instrument: s.instrument(take()), Code: byte(s.phase(take()))}
+	case "end-quotes":
+		c = EndQuotes()
 	case "tick":
 		c = Command{Kind: Tick}
 	case "behaviour":
@@ -144,6 +146,8 @@ func (s *story) sessionCommand(words []string) Command {
 		c.Kind, c.Code, c.ClientID, c.OrigID = Status, 'H', name(take()), name(take())
 	case "status-all":
 		c.Kind, c.Code, c.ClientID = Status, 'A', name(take())
+	case "reset-protection":
+		c.Kind = ResetProtection
 	case "disconnect":
 		c.Kind, c.InSeq = Disconnect, 0
 	case "cancel-session":

@@ -66,6 +66,9 @@ func (s *story) play(words []string) (events []Event) {
 	if words[0] == "leader" {
 		return s.lead(words[1:])
 	}
+	if len(words) > 2 && (words[1] == "quote" || words[1] == "quote-cancel") {
+		return s.quote(words)
+	}
 	r := s.record(words)
 	if r == nil {
 		return s.apply(s.command(words))

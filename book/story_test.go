@@ -25,6 +25,7 @@ import (
 //	balances            prints all balances, and the total of each currency
 //	ledger              prints the newest rows of the ledger
 //	exposure            prints each participant's use of its limits, and its position in ABC
+//	protection          prints the protection of each session that has one
 //	reference           prints the reference data
 //	sessions            prints the sessions' sequence numbers
 //
@@ -42,7 +43,7 @@ import (
 //	list SYMBOL tick=N lot=N
 //	participant NAME [with=OTHER]    with= joins the group of OTHER
 //	session NAME of=FIRM [ouch] [cod] [mayreset] [drop]
-//	system CODE | tick | new-day SESSION [reset]
+//	system CODE | tick | end-quotes | new-day SESSION [reset]
 //	behaviour N|newest               raises the cluster version
 //	halt SYMBOL | resume SYMBOL      the SYMBOL "-" means the whole market
 //	phase SYMBOL continuous|closed|opening|closing|intraday
@@ -61,6 +62,7 @@ import (
 //	OP session NAME [of=FIRM] [ouch] [drop] [mayreset] [reset=RULE] [settings=TEXT]
 //	OP operator NAME [settings=TEXT]
 //	calendar|rules|limits NAME [FIELD=VALUE ...]
+//	protect SESSION [FIELD=VALUE ...]
 //	cancel-trade MATCH [FIELD=VALUE ...]
 //	deposit|withdraw ID PARTICIPANT AMOUNT CURRENCY
 //	end-funds|omnibus|exempt|no-terms PARTICIPANT
@@ -77,7 +79,12 @@ import (
 //	A mass-cancel ID session|participant [SYMBOL] [buy|sell]
 //	A logon [seq=N] [expect=N] [reset] [possdup] [heartbeat=N]
 //	A message [code=C] [next=N] [reset] [reason=N]
-//	A disconnect | A cancel-session
+//	A disconnect | A cancel-session | A reset-protection
+//	A quote ID [ENTRY:SYMBOL:BID:OFFER ...] [answers=N] [lost] [stp=...] [reason=N] [possresend]
+//	A quote-cancel ID [SYMBOL ...]
+//
+// BID and OFFER are QTY@PRICE, or "-" for a side that is not stated. With the option lost, the last
+// entry does not arrive.
 //
 // QTY@best enters a market-to-limit order. stop= or trail= makes the order a stop, or a stop-limit
 // if it has a price. In a request about an order, is=buy|sell (for ABC) and order=N give values
@@ -151,6 +158,8 @@ func (s *story) run(d *datadriven.TestData) string {
 		return s.ledgerRows()
 	case "exposure":
 		return s.exposure()
+	case "protection":
+		return s.protection()
 	case "units":
 		return fmt.Sprintf("%+v\n", s.m.StatisticsInUnits(s.instrument("ABC")))
 	case "preview":

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -22,12 +23,12 @@ func (s *story) phase(word string) TradingPhase {
 // trade. It returns nil for any other line.
 func (s *story) venueRecord(words []string) Record {
 	r := map[string]Record{"calendar": CalendarChange{}, "rules": InstrumentRules{}, "limits": ParticipantRules{},
-		"cancel-trade": TradeCancel{}}[words[0]]
+		"cancel-trade": TradeCancel{}, "protect": SessionProtection{}}[words[0]]
 	if r == nil {
 		return nil
 	}
 	v, fields := reflect.New(reflect.TypeOf(r)).Elem(), reflect.VisibleFields(reflect.TypeOf(r))
-	first := map[bool]string{true: "match=", false: "name="}[words[0] == "cancel-trade"]
+	first := cmp.Or(map[string]string{"cancel-trade": "match=", "protect": "session="}[words[0]], "name=")
 	for _, word := range append([]string{first + words[1]}, words[2:]...) {
 		key, value, _ := strings.Cut(word, "=")
 		at := slices.IndexFunc(fields, func(f reflect.StructField) bool { return f.Tag.Get("record") == key })

@@ -22,10 +22,10 @@ type Trade struct {
 	Fees      TradeFees
 }
 
-func exportedTrade(t *trades.Trade) Trade {
+func (m *Market) exportedTrade(t *trades.Trade) Trade {
 	return Trade{t.Match, t.Time, t.Price, int64(t.Qty), t.Instrument, t.Code, Side(t.Resting), t.Orders,
-		[2]ClientID{ClientID(t.ClientIDs[Buy]), ClientID(t.ClientIDs[Sell])}, t.Sessions, t.Cancelled != 0,
-		exportedFees(&t.Fees)}
+		[2]ClientID{m.clientIDOf(t.Sessions[Buy], &t.ClientIDs[Buy]), m.clientIDOf(t.Sessions[Sell], &t.ClientIDs[Sell])},
+		t.Sessions, t.Cancelled != 0, exportedFees(&t.Fees)}
 }
 
 // TradesFrom appends up to n trades to dst, oldest first. The parameter from is the lowest match
@@ -34,7 +34,7 @@ func exportedTrade(t *trades.Trade) Trade {
 func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole bool) {
 	s := &m.venue.trades
 	for i := s.From(from); i < s.Len() && n > 0; i, n = i+1, n-1 {
-		dst = append(dst, exportedTrade(s.At(i)))
+		dst = append(dst, m.exportedTrade(s.At(i)))
 	}
 	return dst, !s.Dropped(max(from, s.Before+1))
 }

@@ -74,7 +74,7 @@ func (m *Market) restoreTradeFields(e *Event, t *trades.Trade, stored storedFiel
 	if !m.version.keepsTradeFields() {
 		return
 	}
-	if id := &t.ClientIDs[e.Side]; id[0] == NumberedID {
+	if id := &t.ClientIDs[e.Side]; id[0] == NumberedID && e.Conditions&Quoted == 0 {
 		e.ClientID[SideLetter] = id[SideLetter]
 		return
 	}

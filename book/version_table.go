@@ -782,7 +782,8 @@ func (v clusterVersion) tradesAtOlderPrice() bool { return v >= olderPriceVersio
 
 // -------------------------------------------------------------------------------------------------
 
-// SafeVersion requires cover for an order without any setting.
+// SafeVersion requires cover for an order without any setting. It has market maker protection, mass
+// quotes, and amendments over REST.
 const SafeVersion = 20
 
 // requiresCover reports whether an order needs cover wherever a currency is kept in balances, and
@@ -795,3 +796,13 @@ func (v clusterVersion) paysRebatesFromFees() bool { return v >= SafeVersion }
 
 // endsRevokedSessions reports whether a change of a session's credentials ends its connection.
 func (v clusterVersion) endsRevokedSessions() bool { return v >= SafeVersion }
+
+// protectsMakers reports whether a session can have market maker protection
+// (session_protection.go).
+func (v clusterVersion) protectsMakers() bool { return v >= SafeVersion }
+
+// hasQuotes reports whether a FIX session can send mass quotes (order_quote.go).
+func (v clusterVersion) hasQuotes() bool { return v >= SafeVersion }
+
+// amendsWebOrders reports whether a web (REST) session can send a Replace.
+func (v clusterVersion) amendsWebOrders() bool { return v >= SafeVersion }

@@ -65,10 +65,13 @@ func (e *Event) setStatusCount(n StatusCount) { e.LastQty, e.Shown = n.Total, n.
 func (e *Event) StatusCount() StatusCount { return StatusCount{e.LastQty, e.Shown} }
 
 // Source returns the session and the outbound sequence number of a report. For a drop copy, it
-// returns the session and the sequence number of the original report.
+// returns the session and the sequence number of the original report. See also Quiet.
 func (e *Event) Source() (session uint16, outSeq uint64) {
 	if e.Flags&DropCopy != 0 {
 		return e.Seconds, e.InSeq
+	}
+	if e.Quiet() {
+		return e.Session, e.InSeq
 	}
 	return e.Session, e.OutSeq
 }
@@ -77,7 +80,10 @@ func (e *Event) Source() (session uint16, outSeq uint64) {
 func (e *Event) setCopyOf(report *Event) {
 	e.set(report)
 	e.Feed, e.FeedSeq = 0, 0
-	e.Seconds, e.InSeq, e.Flags = report.Session, report.OutSeq, DropCopy|report.Flags&Amended
+	e.Seconds, e.Flags = report.Session, DropCopy|report.Flags&Amended
+	if report.OutSeq != 0 { // A quiet event has its number in InSeq already.
+		e.InSeq = report.OutSeq
+	}
 }
 
 // setOriginal fills an event of kind CarriedOver, which repeats an earlier report o. It stores that

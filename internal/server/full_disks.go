@@ -20,9 +20,11 @@ func (r *Replica) followDisks() {
 	r.disksFull = full
 }
 
-// refuseForSpace marks a new order or a replacement for rejection, unless it has another reason.
+// refuseForSpace marks a new order, a replacement or a mass quote for rejection, unless it has
+// another reason.
 func refuseForSpace(c *book.Command) {
-	if (c.Kind == book.Enter || c.Kind == book.Replace) && c.Reason == book.NoReason {
+	if (c.Kind == book.Enter || c.Kind == book.Replace || c.Kind == book.MassQuote && c.Code == book.SetQuotes) &&
+		c.Reason == book.NoReason {
 		c.Reason = book.DisksFull
 	}
 }

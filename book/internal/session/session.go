@@ -23,9 +23,12 @@ type State struct {
 	Participant, Heartbeat uint16
 	Protocol, Flags        uint8
 	Connected              bool
-	Epoch                  uint32
-	NextIn, NextOut        uint64
-	OpenOrders             int
+	// Protected is true if the session has market maker protection. Package book sets it, and the
+	// count of open Quotes, after a restore too.
+	Protected          bool
+	Epoch              uint32
+	NextIn, NextOut    uint64
+	OpenOrders, Quotes int
 	// Details is the number under which package book stores the optional order fields, such as
 	// Account, that the session last sent. Said counts how many new sets of such fields were stored
 	// for this session today.

@@ -10,8 +10,8 @@ import (
 
 // During an outage of the whole cluster, clients cannot cancel their orders, and timers become
 // overdue. So before a new leader accepts the first order, it cancels the orders of the sessions
-// whose grace period for cancel-on-disconnect has ended. After an outage, it also delays all
-// auctions until clients have had time to reconnect.
+// whose grace period for cancel-on-disconnect has ended. After an outage, it also deletes all
+// quotes, and delays all auctions until clients have had time to reconnect.
 //
 // A session that has lost its connection in the outage counts as
 // disconnected since the outage began. Its grace period has been running since then.
@@ -62,9 +62,8 @@ func (l *Leader) followsOutage() bool {
 }
 
 // returnFromOutage queues the cancel-on-disconnect commands that are overdue when a leadership
-// begins. After an outage, it also queues the command that delays auctions. It does so once per
-// leadership. It reports whether the
-// queue has any commands afterwards.
+// begins. After an outage, it also queues the commands that delete quotes and delay auctions. It
+// does so once per leadership. It reports whether the queue has any commands afterwards.
 func (l *Leader) returnFromOutage() bool {
 	m, o := l.r.Market(), &l.outage
 	if o.checked {
@@ -90,6 +89,9 @@ func (l *Leader) returnFromOutage() bool {
 	o.checked = true
 	l.queueDueCancels(l.r.Wall())
 	if o.happened {
+		if m.Quotes() != 0 {
+			l.queue = append(l.queue, book.EndQuotes())
+		}
 		l.holdCalls(min(hold, longestHold))
 	} else {
 		o.cancels = nil // without an outage, the gateways cancel when the remaining grace periods end

@@ -1,0 +1,319 @@
+package book
+
+import (
+	"bytes"
+	"cmp"
+
+	"exchange/book/internal/levels"
+)
+
+// An entry of a mass quote sets a session's bid and offer in one instrument, in these steps:
+//
+//  1. A side that keeps its price, and does not grow, keeps its time priority too (keepQuote).
+//  2. The old quotes of the other stated sides leave the book. So a maker never meets its own old
+//     quote, and no old quote counts against its funds or limits.
+//  3. Each of these sides is checked like a new order. If a check fails, the old quote is deleted.
+//  4. An unfilled quote that comes to rest at once moves, with one event. Any other quote is
+//     cancelled, and a new order takes its place. So a day's fills never add up in one order.
+//  5. Stops trigger, and protection trips, after both sides (Market.followUp).
+//
+// In a busy instrument, the new order is accepted at once, and is queued in levels.Arrived. It is
+// matched after the requests that arrived before it (Market.nextRequest). A later entry replaces it
+// there, so a session never has more than two quotes in that queue.
+//
+// In this file, m.cmd is the Enter that massQuote has prepared.
+
+// quoteChange is a side of an entry whose old quote, if there is one, has left the book (step 2).
+type quoteChange struct {
+	QuoteSide
+	// old is the slot of the old quote, or 0. visible is true if the feed still shows that quote.
+	old     uint32
+	visible bool
+}
+
+// findQuote returns the slot of the session's quote, or 0. It first ends a void quote.
+func (m *Market) findQuote(instrument uint16, side Side) uint32 {
+	var name ClientID
+	m.venue.setQuoteName(&name, instrument, side)
+	return m.open(&name)
+}
+
+// cancelQuote cancels the quote in a slot, which may be 0, and reports that to its owner. If an
+// auction may be filling the quote, a sweep cancels the rest after the fills.
+func (m *Market) cancelQuote(slot uint32, why Reason) {
+	switch o := m.order(slot); {
+	case slot == 0:
+	case !m.venue.allocated(&m.orders, slot):
+		m.end(slot, why, nil)
+	case !m.isVoid(slot):
+		m.sweep(sweep{whose: ofSession, of: o.Session, only: onlyQuotes, why: why,
+			instrument: o.Instrument, side: o.side(), flags: OneSide})
+	}
+}
+
+// setQuote executes one entry of a mass quote.
+func (m *Market) setQuote(entry *quoteEntry) {
+	if !m.ref.Has(entry.instrument) {
+		for side := Buy; side <= Sell; side++ {
+			if entry.Sides[side].Stated && m.quoting.message.refused == NoReason {
+				m.rejectQuote(entry, side, UnknownInstrument)
+			}
+		}
+		return
+	}
+	c := m.cmd
+	c.Instrument = m.ref.Current(entry.instrument)
+	c.ClientID = ClientID{}
+	*entryID(c.ClientID.raw()) = [MaxQuoteEntryID]byte(entry.id[:])
+	if m.venue.of[c.Instrument].behindAuction.len != 0 {
+		m.releaseAfterAuctions() // The requests that have waited for an auction go first.
+	}
+	changes := m.quoteChanges(entry)
+	for side := Buy; side <= Sell; side++ {
+		m.keepQuote(side, &changes[side])
+	}
+	for side := range changes {
+		if ch := &changes[side]; ch.Stated && ch.old != 0 {
+			ch.visible = m.takeOutForReplace(ch.old).visible
+		}
+	}
+	// The side that meets no order goes first, so that the feed never shows a crossed book. Both
+	// sides can meet orders only if some of those are all-or-none.
+	first := Buy
+	if m.meetsOrder(&changes, Buy) {
+		first = Sell
+		if m.meetsOrder(&changes, Sell) {
+			m.dropOldQuote(&changes[Buy], changes[Buy].Reason)
+		}
+	}
+	match := m.counters.match
+	m.changeQuote(entry, &changes, first, false)
+	hasLeftWork := m.counters.match != match || m.orders.Of(c.Instrument)[levels.Paused].Best != 0
+	m.changeQuote(entry, &changes, 1-first, hasLeftWork)
+	m.followUp()
+}
+
+// meetsOrder reports whether a changed side crosses the book, or the other side's old quote.
+func (m *Market) meetsOrder(changes *[2]quoteChange, side Side) bool {
+	ch, old := &changes[side], changes[1-side].old
+	return ch.enters() && (old != 0 && m.order(old).crosses(ch.Price) || m.quoteCrosses(side, ch.Price))
+}
+
+// quoteChanges returns an entry's sides in the instrument's current ticks and lots, with the
+// reasons that do not depend on the book.
+func (m *Market) quoteChanges(entry *quoteEntry) (changes [2]quoteChange) {
+	number := m.cmd.Instrument
+	for side := Buy; side <= Sell; side++ {
+		ch := &changes[side]
+		ch.QuoteSide, ch.old = entry.Sides[side], m.findQuote(number, side)
+		if number != entry.instrument && ch.enters() {
+			v := conversion{from: m.Instrument(entry.instrument), to: m.Instrument(number)}
+			v.prices(&ch.Price)
+			v.quantities(&ch.Qty)
+			ch.Reason = cmp.Or(ch.Reason, v.why)
+		}
+		if ch.enters() && (entry.id[0] <= NumberedID || entry.id[MaxQuoteEntryID] != 0) {
+			ch.Reason = UnsupportedOrder
+		}
+		ch.Reason = cmp.Or(m.quoting.message.refused, ch.Reason)
+	}
+	bid, offer := &changes[Buy], &changes[Sell]
+	if bid.enters() && offer.enters() && bid.Reason|offer.Reason == NoReason && offer.Price > 0 && bid.Price >= offer.Price {
+		bid.Reason, offer.Reason = QuoteCrossed, QuoteCrossed
+	}
+	return changes
+}
+
+// keepQuote does step 1, and clears ch.Stated if that completes the side. It also handles an old
+// quote that cannot leave the book now, because an auction may be filling it.
+func (m *Market) keepQuote(side Side, ch *quoteChange) {
+	if !ch.Stated || ch.old == 0 {
+		return
+	}
+	o, allocated := m.order(ch.old), m.venue.allocated(&m.orders, ch.old)
+	off := int64(o.Open) - ch.Qty
+	if ch.Reason == NoReason && ch.Price == o.Price && ch.Qty > 0 && off >= 0 && (off == 0 || !allocated) &&
+		m.hasTermsOfMessage(ch.old) {
+		ch.Stated = false
+		before, renamed := m.renameQuote(ch.old)
+		var e *Event
+		switch {
+		case off != 0:
+			e = m.shrink(ch.old, uint32(off))
+		case renamed:
+			e = m.orderEvent(Reduced, ch.old)
+		default:
+			return
+		}
+		e.OrigID = before
+		m.sendQuietly(e)
+	} else if allocated {
+		if ch.enters() {
+			ch.Reason = cmp.Or(ch.Reason, AuctionUnderWay)
+		}
+		why := UserRequest
+		if ch.Reason != NoReason {
+			why = AuctionUnderWay // The side's own reason may be a limit, whose value no sweep keeps.
+		}
+		m.cancelQuote(ch.old, why)
+		ch.old = 0
+	}
+}
+
+// hasTermsOfMessage reports whether a quote has the optional fields and the mode of self-trade
+// prevention that the mass quote states.
+func (m *Market) hasTermsOfMessage(slot uint32) bool {
+	return m.order(slot).selfTrade() == m.cmd.SelfTrade &&
+		bytes.Equal(m.details.fieldsOfOrder(&m.orders, slot), m.quoting.message.fields)
+}
+
+// renameQuote gives a quote the id of the current entry, and returns its previous id. The index of
+// open orders does not read that part of a name.
+func (m *Market) renameQuote(slot uint32) (before ClientID, renamed bool) {
+	id, next := entryID(&m.order(slot).Name), entryID(m.cmd.ClientID.raw())
+	*(*[MaxQuoteEntryID]byte)(before[:]) = *id
+	renamed, *id = *id != *next, *next
+	return before, renamed
+}
+
+// quoteCrosses reports whether a quote at the given price would go through matching.
+func (m *Market) quoteCrosses(side Side, price int64) bool {
+	var o order
+	o.Instrument, o.Side, o.Price = m.cmd.Instrument, uint8(side), price
+	return m.orders.crossesAny(&o) && !m.venue.collects(o.Instrument, Day)
+}
+
+// changeQuote does steps 3 and 4 for one side. If waits is true, the new quote is queued even if
+// the instrument is not busy.
+func (m *Market) changeQuote(entry *quoteEntry, changes *[2]quoteChange, side Side, waits bool) {
+	c, ch := m.cmd, &changes[side]
+	if !ch.Stated {
+		return
+	}
+	c.Side, c.Price, c.Qty = side, ch.Price, ch.Qty
+	why := ch.Reason
+	if why == NoReason && ch.Qty != 0 {
+		why = m.quoteReason()
+	}
+	if why != NoReason || ch.Qty == 0 {
+		m.dropOldQuote(ch, why)
+		if why != NoReason && m.quoting.message.refused == NoReason {
+			m.rejectQuote(entry, side, why)
+		}
+		return
+	}
+	if !changes[1-side].Stated {
+		m.cancelReachedQuote()
+	}
+	waits = waits || m.busy(c.Instrument)
+	if ch.old == 0 || waits || !m.moveQuote(ch) {
+		m.dropOldQuote(ch, NoReason)
+		m.enterQuote(waits)
+	}
+}
+
+// quoteReason returns the reason why the command's side may not enter the book, or NoReason.
+func (m *Market) quoteReason() Reason {
+	c := m.cmd
+	if why := m.termsReason(&m.ref.Instruments[c.Instrument], Limit, c.Price, c.Qty, true); why != NoReason {
+		return why
+	}
+	switch why := m.phaseReason(c.Instrument, Day, 0, 0); {
+	case why != NoReason:
+		return why
+	case m.orderShareUsed(c.Session):
+		return ShareOfOrdersFull
+	case m.hasLimits(c.Session, c.Instrument):
+		return m.entryLimitReason(c.Price)
+	}
+	return NoReason
+}
+
+// cancelReachedQuote cancels the session's quote on the other side, which the entry has left as it
+// is, if the command's side would trade with it.
+func (m *Market) cancelReachedQuote() {
+	c := m.cmd
+	if slot := m.findQuote(c.Instrument, 1-c.Side); slot != 0 && m.order(slot).crosses(c.Price) {
+		m.cancelQuote(slot, SelfTradePrevented)
+	}
+}
+
+// moveQuote puts an old quote back into the book with the command's price and quantity. It returns
+// false if a new order must take the quote's place instead.
+func (m *Market) moveQuote(ch *quoteChange) bool {
+	c, o := m.cmd, m.order(ch.old)
+	moved := order{Core: o.Core}
+	moved.Price = c.Price
+	if !ch.visible || o.cum() != 0 || !m.hasTermsOfMessage(ch.old) || m.quoteCrosses(c.Side, c.Price) ||
+		m.levelsUsed(&moved) {
+		return false
+	}
+	before, _ := m.renameQuote(ch.old)
+	old := o.Ref
+	m.counters.ref++
+	o.Ref, o.Price, o.Qty, o.Open = m.counters.ref, c.Price, uint32(c.Qty), uint32(c.Qty)
+	o.FeeBound = m.feeBoundOf(c.Session, c.Instrument)
+	m.keepValuation(ch.old, false)
+	e := m.orderEvent(Replaced, ch.old)
+	e.OldRef, e.OrigID = old, before
+	m.onFeed(e, feedReplace)
+	m.sendQuietly(e)
+	m.rest(ch.old)
+	m.retryAfter(o)
+	return true
+}
+
+// dropOldQuote ends a side's old quote, if it has one. The argument why is the reason for which the
+// side has failed, or NoReason. The owner gets a report only after a failure.
+func (m *Market) dropOldQuote(ch *quoteChange, why Reason) {
+	if ch.old == 0 {
+		return
+	}
+	e := m.orderEvent(Cancelled, ch.old)
+	m.venue.setEventReason(e, cmp.Or(why, UserRequest))
+	e.Leaves = 0
+	if ch.visible {
+		m.onFeed(e, feedDelete)
+	}
+	if why == NoReason {
+		m.sendQuietly(e)
+	} else {
+		m.send(e, m.cmd.Session)
+	}
+	m.forget(ch.old, e.Reason)
+	ch.old = 0
+}
+
+// enterQuote accepts the command's side as a new order, and matches or queues it.
+func (m *Market) enterQuote(waits bool) {
+	c := m.cmd
+	m.venue.setQuoteName(&c.ClientID, c.Instrument, c.Side)
+	slot := m.admit(m.ids.Look(c.Session, c.ClientID.raw()), c.Price)
+	m.orders.termsOf(slot) // Only an order with terms is tested for being a quote.
+	m.countQuote(c.Session, 1)
+	m.keepValuation(slot, false)
+	m.sendQuietly(m.orderEvent(Accepted, slot))
+	if !waits {
+		m.arrive(slot, 0)
+		return
+	}
+	m.backlogOf(c.Instrument)
+	m.enqueue(slot, levels.Arrived, 0, false)
+	m.matching.keep(m.order(slot).ID, arrival{index: m.counters.index})
+}
+
+// rejectQuote records a failed side as a rejected order, and answers it.
+func (m *Market) rejectQuote(entry *quoteEntry, side Side, why Reason) {
+	e := m.event(Rejected)
+	e.Side, e.Price, e.Qty, e.Conditions = side, entry.Sides[side].Price, entry.Sides[side].Qty, Quoted
+	if entry.id[0] > NumberedID {
+		e.ClientID = entry.id
+	}
+	if m.ref.Has(entry.instrument) {
+		e.Instrument = entry.instrument
+	}
+	m.describeIncoming(e)
+	m.venue.setEventReason(e, why)
+	m.sendQuietly(e)
+	m.answerSide(entry, side, why)
+}
