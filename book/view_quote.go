@@ -85,19 +85,19 @@ func (e *Event) SetQuoteAnswer(a QuoteAnswer) {
 	e.Seconds, e.OldRef, e.LastQty = uint16(state.Flag(a.OfSide)), a.Set, int64(a.Failed)
 }
 
-// firstQuiet is the number that the first quiet event of a command has in place of a sequence
+// FirstQuiet is the number that the first quiet event of a command has in place of a sequence
 // number. No session reaches it, so an ExecID that is made from it is unique.
-const firstQuiet = 1_000_000_000_000
+const FirstQuiet = 1_000_000_000_000
 
 // Quiet reports whether the event is a change of a quote that is not reported to its owner, who has
 // asked for it. Such an event has a Session but no OutSeq. Drop copies and the records have it, and
 // Source returns a number that stands for the OutSeq.
 func (e *Event) Quiet() bool {
-	return e.OutSeq == 0 && e.InSeq >= firstQuiet && e.Conditions&Quoted != 0
+	return e.OutSeq == 0 && e.InSeq >= FirstQuiet && e.Conditions&Quoted != 0
 }
 
 // setQuiet makes the event the n-th quiet event of its command, from 0.
-func (e *Event) setQuiet(session uint16, n int) { e.Session, e.InSeq = session, firstQuiet+uint64(n) }
+func (e *Event) setQuiet(session uint16, n int) { e.Session, e.InSeq = session, FirstQuiet+uint64(n) }
 
 // endsQuotes is the Code of the Tick that EndQuotes returns.
 const endsQuotes = 'O'
