@@ -425,7 +425,7 @@ func (m *Market) nextTurn(number uint16, queue uint8) bool {
 func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	o := m.order(slot)
 	b := &m.venue.of[o.Instrument].backlog
-	if a.index != 0 { // Earlier requests have been executed since this quote got its reference.
+	if a.index != 0 && o.Ref != m.counters.ref { // Other orders have gone before this quote.
 		m.counters.ref++
 		o.Ref = m.counters.ref
 	}
