@@ -13,8 +13,8 @@ import (
 // whose grace period for cancel-on-disconnect has ended. After an outage, it also deletes all
 // quotes, and delays all auctions until clients have had time to reconnect.
 //
-// A session that has lost its connection in the outage counts as
-// disconnected since the outage began. Its grace period has been running since then.
+// A session that has lost its connection in the outage counts as disconnected since the outage
+// began. Its grace period has been running since then.
 
 const (
 	// outageAfter is how long the log must have had no command, in ns, for a new leader to assume
