@@ -19,7 +19,8 @@ func TestEachNumberedEventIsOneReport(t *testing.T) {
 	unnumbered := []book.EventKind{book.InstrumentListed, book.TradingStateChanged, book.ParticipantAdded,
 		book.SessionAdded, book.Rested, book.SessionClosed, book.CommandDropped, book.Triggered, book.MassCancelled,
 		book.Told, book.Operated, book.RecordDone, book.RecordRefused, book.ReportsLost, book.ReferenceChanged,
-		book.Indicated, book.Uncrossed, book.CallTimed, book.TradeLogged, book.Reprinted}
+		book.Indicated, book.Uncrossed, book.CallTimed, book.TradeLogged, book.Reprinted, book.QuoteAnswered,
+		book.ProtectionReset}
 	table := lineDirectory{v: newVenue(t)}
 	for kind := book.EventKind(1); kind.String() != book.EventKind(0).String(); kind++ {
 		if slices.Contains(unnumbered, kind) {

@@ -139,6 +139,9 @@ const (
 	RejectMaxValue        RejectReason = 0x1F
 	RejectExposure        RejectReason = 0x20
 	RejectTooManyMessages RejectReason = 0x29
+	// RejectProtection is specific to this exchange. It lasts until the account's freeze time is
+	// over, or until an EnableEntry.
+	RejectProtection RejectReason = 0x100
 )
 
 var rejectTexts = map[RejectReason]string{
@@ -154,6 +157,7 @@ var rejectTexts = map[RejectReason]string{
 	RejectPegType: "unknown type of peg", RejectRetail: "retail orders are not supported",
 	RejectCollar: "price is outside the collar", RejectMaxQuantity: "quantity is above the instrument's limit",
 	RejectMaxValue: "value is above the instrument's limit", RejectExposure: "participant would exceed a limit or its funds",
+	RejectProtection: "frozen by market maker protection",
 }
 
 func (r RejectReason) String() string {
@@ -181,6 +185,9 @@ const (
 	// CanceledPostOnlyContra means that a post-only order would have traded with an order of the
 	// other side.
 	CanceledPostOnlyContra CancelReason = 'G'
+	// CanceledProtection means that market maker protection has tripped, and has frozen the
+	// account. It is specific to this exchange.
+	CanceledProtection CancelReason = 'P'
 )
 
 // The liquidity flags that this exchange sends. An execution in an auction has the auction's Cross

@@ -137,6 +137,7 @@ var pageWords = map[string]string{
 	"RejectMaxValue":        "The limit is `max_value`",
 	"RejectExposure":        "The limit is `max_open_orders`, `max_open_value`, `max_day_value`, `max_position` or the [buying power](../../venue/funds.md#what-an-order-needs). Only the FIX drop copy shows the limit's value",
 	"RejectTooManyMessages": "You exceeded `max_rate` or `max_orders_per_second`",
+	"RejectProtection":      "The [freeze](../../venue/risk-limits.md#market-maker-protection) ends with its time, or with your Enable",
 
 	"CanceledByUser":         "You requested the cancel",
 	"CanceledImmediate":      "The order was immediate-or-cancel, did not get its minimum quantity, found no liquidity, or was not filled in its auction",
@@ -148,4 +149,5 @@ var pageWords = map[string]string{
 	"CanceledCollar":         "A market order reached the edge of the collar",
 	"CanceledClosed":         "The day ended, or the instrument closed",
 	"CanceledPostOnlyContra": "A post-only order would have traded after a Replace",
+	"CanceledProtection":     "Your fills reached a limit of [market maker protection](../../venue/risk-limits.md#market-maker-protection)",
 }

@@ -35,6 +35,8 @@ func rejectReason(e *book.Event) RejectReason {
 		return RejectExposure
 	case book.AboveMaxOrderRate:
 		return RejectTooManyMessages
+	case book.ProtectionTripped:
+		return RejectProtection
 	case book.InstrumentHalted:
 		return RejectHalted
 	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull, book.TooManyMassCancels,
@@ -73,6 +75,8 @@ func cancelReason(r book.Reason) CancelReason {
 		return CanceledClosed
 	case book.WouldTrade:
 		return CanceledPostOnlyContra
+	case book.ProtectionTripped:
+		return CanceledProtection
 	}
 	return CanceledBySystem
 }
