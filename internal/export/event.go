@@ -14,10 +14,10 @@ import (
 
 // The values of the column event. Their comments go into the manual, like those of the columns.
 const (
-	// A new order was accepted.
+	// A new order or quote was accepted.
 	accepted = "accepted"
-	// A new order was rejected. It has no `order_id`, and a column is empty if its value was
-	// invalid.
+	// A new order, or one side of a quote, was rejected. It has no `order_id`, and a column is
+	// empty if its value was invalid.
 	rejected = "rejected"
 	// The order now rests in the book. This row appears only after fills or a trigger, when the
 	// order joins an auction, or if the order is hidden or all-or-none. For other orders,
@@ -50,7 +50,8 @@ const (
 	replaceRejected = "replace-rejected"
 	// A FIX or REST mass cancel was answered. The row has the account that it selected, if any.
 	massCancelled = "mass-cancelled"
-	// A mass cancel, or another OUCH request, was rejected.
+	// A mass cancel, or another OUCH request, was rejected. A mass quote or a quote cancel that was
+	// rejected as a whole has this row too, unless its client asked for no acknowledgement.
 	requestRejected = "request-rejected"
 )
 
@@ -133,7 +134,8 @@ var eventColumns = slices.Concat([]column[event]{
 	// Why the order or request was rejected, cancelled or reduced. If a limit was exceeded, the
 	// text includes the limit's value.
 	{"reason", table.Name, func(e *event) table.Value { return table.String(e.reason) }},
-	// The order's conditions and its self-trade prevention, separated by `|`.
+	// The order's conditions and its self-trade prevention, separated by `|`. A side of a mass
+	// quote has the condition `quote`.
 	{"conditions", table.Name, func(e *event) table.Value { return table.String(e.conditions) }},
 	// The price that triggers a stop order.
 	{"stop_price", table.Price, func(e *event) table.Value { return table.NonZero(e.stopPrice) }},
@@ -262,6 +264,10 @@ func kindOf(e *book.Event, c *book.Command, opening bool) string {
 			return requestRejected
 		}
 		return massCancelled
+	case book.QuoteAnswered: // a failed side has a Rejected of its own
+		if e.Reason != book.NoReason && !e.QuoteAnswer().OfSide {
+			return requestRejected
+		}
 	}
 	return ""
 }
@@ -315,7 +321,15 @@ func (s *step) sessionOfHeld(at int) uint16 {
 			return later.Session
 		}
 	}
-	return 0
+	// A quote that has waited for its turn comes to rest so too, and its id does not find it.
+	var owner uint16
+	s.Market.EachResting(e.Instrument, e.Side, func(o book.RestingOrder) bool {
+		if o.OrderID == e.OrderID {
+			owner = o.Session
+		}
+		return owner == 0
+	})
+	return owner
 }
 
 // sessionOfResting lists the book once for each new day: nothing changes it while the day opens.
@@ -441,6 +455,9 @@ func (row *event) setTerms(e *book.Event, in instrument) {
 		if e.Conditions>>bit&1 != 0 {
 			conditions = append(conditions, name)
 		}
+	}
+	if e.Conditions&book.Quoted != 0 {
+		conditions = append(conditions, "quote")
 	}
 	if name := selfTradeNames[terms.SelfTrade]; name != "" {
 		conditions = append(conditions, name)

@@ -119,7 +119,7 @@ func (p *parties) carriedBy(session uint16, order uint64) carried {
 func hasExecutionReport(e *book.Event) bool {
 	switch e.Kind {
 	case book.Accepted, book.Rejected, book.Filled, book.Cancelled, book.Reduced, book.Replaced, book.Triggered:
-		return e.OutSeq != 0
+		return e.OutSeq != 0 || e.Quiet()
 	case book.TradeCancelled: // FIX has only the new trade of a correction
 		return e.Code != book.Correction
 	}
@@ -194,12 +194,12 @@ func partyColumns[T any](prefix string, of func(*T) *party) []column[T] {
 		{prefix + "order_id", table.Integer, func(r *T) table.Value { return id(of(r).orderID) }},
 		// For FIX, the ClOrdID (11) at that moment. For OUCH, the UserRefNum, or
 		// `CHANNEL/UserRefNum` if the order has a channel. For REST, the `client_oid`, or a
-		// generated id that begins with `~`.
+		// generated id that begins with `~`. For a quote, the QuoteEntryID (299) at that moment.
 		{prefix + "client_order_id", table.Text, func(r *T) table.Value { return table.String(of(r).clientID) }},
 		// The ClOrdID of an OUCH order.
 		{prefix + "ouch_cl_ord_id", table.Text, func(r *T) table.Value { return table.String(of(r).ouchClOrdID) }},
-		// ExecID (17) of the FIX report, or of an OUCH order's drop copy. It is empty in the
-		// `cancel` row of a correction.
+		// ExecID (17) of the FIX report. For an OUCH order, and for a change that a mass quote has
+		// asked for, it is that of the drop copy. It is empty in the `cancel` row of a correction.
 		{prefix + "exec_id", table.Text, func(r *T) table.Value { return table.String(of(r).execID) }},
 		// The other fields that reports return, such as `528=A|439=CLR` for FIX, or
 		// `Side=T|Capacity=A` for OUCH.

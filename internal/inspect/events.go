@@ -74,6 +74,11 @@ func describeEvent(m *book.Market, entry uint64, e *book.Event) string {
 	if e.ClientID[0] > ' ' {
 		part("%s", idText(&e.ClientID))
 	}
+	if e.Kind == book.QuoteAnswered && e.QuoteAnswer().OfSide {
+		part("entry %s", idText(&e.OrigID))
+	} else if e.Conditions&book.Quoted != 0 {
+		part("%s", "quote")
+	}
 	switch {
 	case e.Qty == 0, e.Kind == book.InstrumentListed, e.Kind == book.ReferenceChanged:
 	case e.Kind == book.SessionMessageSent, e.Kind == book.Indicated, e.Kind == book.Uncrossed, e.Kind == book.CallTimed:

@@ -16,8 +16,8 @@ import (
 	"exchange/internal/listing"
 )
 
-// Row is one command of an entry. Prices and quantities are in the instrument's ticks and
-// lots, because a part of a journal does not say what these are.
+// Row is one command of an entry, or one side of a quote. Prices and quantities are in the
+// instrument's ticks and lots, because a part of a journal does not say what these are.
 type Row struct {
 	Entry      uint64 `json:"entry"`
 	Epoch      uint64 `json:"epoch"`
@@ -63,10 +63,27 @@ func (row Row) of(c *book.Command) Row {
 		if c.Expire == 0 {
 			row.Code = "indication"
 		}
-	case book.CaptureTrades: // its other fields are no lots and ticks
+	case book.CaptureTrades, book.QuoteEntry: // their other fields are no lots and ticks
 		row.Qty, row.Price = 0, 0
 	}
 	return row
+}
+
+// bySide returns a row for each side that a QuoteEntry states. A side without lots is deleted. Any
+// other command has one row.
+func (row Row) bySide(c *book.Command) (rows []Row) {
+	if c.Kind == book.QuoteEntry {
+		for side, q := range c.Quote().Sides {
+			if q.Stated {
+				row.Side, row.Qty, row.Price = book.Side(side).String(), q.Qty, q.Price
+				rows = append(rows, row)
+			}
+		}
+	}
+	if rows == nil {
+		return []Row{row}
+	}
+	return rows
 }
 
 // readable gives the command that a row shows. A record has one row, for its last part, and none of
@@ -118,6 +135,9 @@ func recordText(record book.Record) string {
 		return change("", "calendar and limits of instrument", r.Name, "calendar %q, %s", r.Calendar, setFields(r.InstrumentLimits))
 	case book.ParticipantRules:
 		return change("", "limits of participant", r.Name, "%s", setFields(r.ParticipantLimits))
+	case book.SessionProtection:
+		kind := map[bool]string{false: "session", true: "the REST orders of"}[r.Session == ""]
+		return change("", "protection of "+kind, r.Session+r.Participant, "%s", setFields(r.ProtectionLimits))
 	case book.TradeCancel:
 		if r.Price|r.Qty == 0 {
 			return fmt.Sprintf("cancel trade %d", r.Match)
@@ -173,7 +193,7 @@ func (row *Row) String() string {
 	part("%s", row.Code, row.Code != "")
 	part("session %d", row.Session, row.Session != 0)
 	part("instrument %d", row.Instrument, row.Instrument != 0)
-	part("%s", strings.Join([]string{row.Side, row.Type, row.TIF}, " "), row.Side != "")
+	part("%s", strings.TrimSpace(row.Side+" "+row.Type+" "+row.TIF), row.Side != "")
 	part("%d lots", row.Qty, row.Qty != 0)
 	part("%d ticks", row.Price, row.Price != 0)
 	part("%q", row.ClientID, row.ClientID != "")

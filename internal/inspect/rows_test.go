@@ -41,14 +41,16 @@ func TestRecordsAreShownWithoutSecrets(t *testing.T) {
 	for record, want := range map[book.Record]string{
 		book.InstrumentChange{Op: book.OpAdd, InstrumentSpec: book.InstrumentSpec{Name: "BTC-USD",
 			Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}}: `add instrument "BTC-USD": tick 0.01, lot 0.00001, feed symbol "BTC-USD"`,
-		book.SessionChange{SessionSpec: book.SessionSpec{Name: "A>B", Participant: "F", Settings: secret}}: `put session "A>B": participant "F"`,
-		book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: secret}}:                `put operator "ann"`,
-		book.CalendarChange{Calendar: book.Calendar{Name: "day", Continuous: 60, Close: 90}}:               `put calendar "day": continuous 60, close 90`,
-		book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{Collar: 500}}:            `put calendar and limits of instrument "ABC": calendar "", collar 500`,
-		book.ParticipantRules{Name: "F"}:             `put limits of participant "F": no limits`,
-		book.TradeCancel{Match: 7}:                   `cancel trade 7`,
-		book.TradeCancel{Match: 7, Qty: 5}:           `correct trade 7: qty 5`,
-		book.Note{Name: "session A>B", Text: secret}: `note on "session A>B"`,
+		book.SessionChange{SessionSpec: book.SessionSpec{Name: "A>B", Participant: "F", Settings: secret}}:    `put session "A>B": participant "F"`,
+		book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: secret}}:                   `put operator "ann"`,
+		book.CalendarChange{Calendar: book.Calendar{Name: "day", Continuous: 60, Close: 90}}:                  `put calendar "day": continuous 60, close 90`,
+		book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{Collar: 500}}:               `put calendar and limits of instrument "ABC": calendar "", collar 500`,
+		book.SessionProtection{Session: "A>B", ProtectionLimits: book.ProtectionLimits{Window: 9, MaxQty: 5}}: `put protection of session "A>B": window 9, max_qty 5`,
+		book.SessionProtection{Participant: "F"}:                                                              `put protection of the REST orders of "F": no limits`,
+		book.ParticipantRules{Name: "F"}:                                                                      `put limits of participant "F": no limits`,
+		book.TradeCancel{Match: 7}:                                                                            `cancel trade 7`,
+		book.TradeCancel{Match: 7, Qty: 5}:                                                                    `correct trade 7: qty 5`,
+		book.Note{Name: "session A>B", Text: secret}:                                                          `note on "session A>B"`,
 	} {
 		m := book.InitialMarket(book.Limits{})
 		m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, nil)
@@ -61,5 +63,20 @@ func TestRecordsAreShownWithoutSecrets(t *testing.T) {
 		if err != nil || len(rows) != 1 || rows[0] != want {
 			t.Errorf("%q, %v; want %q", rows, err, want)
 		}
+	}
+}
+
+func TestAQuoteHasARowForEachSide(t *testing.T) {
+	both := book.Command{Kind: book.QuoteEntry, Session: 1, Instrument: 2, ClientID: book.MakeClientID("e")}
+	none := both
+	both.SetQuote(book.Quote{Sides: [2]book.QuoteSide{{Stated: true, Price: 99, Qty: 5}, {Stated: true, Price: 101, Qty: 7}}})
+	var got []string
+	_ = rowsTo(func(row *Row) error {
+		_, text, _ := strings.Cut(row.String(), "instrument 2  ")
+		got = append(got, text)
+		return nil
+	})(&journal.Record{}, []book.Command{both, none})
+	if want := []string{`buy  5 lots  99 ticks  "e"`, `sell  7 lots  101 ticks  "e"`, `"e"`}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
 	}
 }

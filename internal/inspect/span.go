@@ -89,9 +89,11 @@ func rowsTo(f func(*Row) error) func(*journal.Record, []book.Command) error {
 		}
 		for i := 0; i < len(commands) && err == nil; i++ {
 			if c, text := readable(&commands[i], &parts); c != nil {
-				row := base.of(c)
-				row.Record = text
-				err = f(&row)
+				for _, row := range base.of(c).bySide(c) {
+					if row.Record = text; err == nil {
+						err = f(&row)
+					}
+				}
 			}
 		}
 		return err
