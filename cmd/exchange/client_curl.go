@@ -53,7 +53,7 @@ func (o *curlOptions) check() error {
 }
 
 // requestLine allows only what curl sends unchanged.
-var requestLine = regexp.MustCompile(`^(GET|POST|DELETE) +(/[!"$-~]*)$`)
+var requestLine = regexp.MustCompile(`^(GET|POST|PATCH|DELETE) +(/[!"$-~]*)$`)
 
 func (o *curlOptions) print(c *cobra.Command, configFile, dir string) error {
 	key, err := o.key()
@@ -82,7 +82,7 @@ func (o *curlOptions) print(c *cobra.Command, configFile, dir string) error {
 	}
 	line := requestLine.FindStringSubmatch(cmp.Or(request, "GET /orders"))
 	if line == nil {
-		return fmt.Errorf("--request %q: write GET, POST or DELETE and a path without blanks, like 'GET /fills?limit=5'", request)
+		return fmt.Errorf("--request %q: write GET, POST, PATCH or DELETE and a path without blanks, like 'GET /fills?limit=5'", request)
 	}
 	var options []string
 	authority := c.Flag("tls-authority").Value.String()

@@ -63,7 +63,7 @@ func TestClientCurl(t *testing.T) {
 	}
 
 	refused(t, exitCannotRun, []string{"client", "--curl", "-c", config}, "no API key")
-	refused(t, exitCannotRun, []string{"client", "--curl", "--dir", dir, "--request", "orders"}, "GET, POST or DELETE")
+	refused(t, exitCannotRun, []string{"client", "--curl", "--dir", dir, "--request", "orders"}, "GET, POST, PATCH or DELETE")
 	refused(t, exitCannotRun, []string{"client", "--dir", dir, "--data", "{}"}, "need --curl")
 	t.Setenv("API_KEY", key.Key)
 	t.Setenv("API_SECRET", key.Secret)

@@ -153,5 +153,5 @@ func (c *Client) send(ctx context.Context, replica, method, target string, body 
 	return response.Header, got, err
 }
 
-// newClientOID makes a client_oid that no other order has.
-func newClientOID() string { return rand.Text() }
+// newID makes a client_oid or a request_id that no other request has.
+func newID() string { return rand.Text() }

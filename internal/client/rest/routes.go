@@ -24,6 +24,14 @@ type NewOrder struct {
 	Account     string `json:"account,omitempty"`
 }
 
+// Amendment is the body of PATCH /orders/{id}. An empty term stays as it is.
+type Amendment struct {
+	RequestID string `json:"request_id"`
+	Price     string `json:"price,omitempty"`
+	Size      string `json:"size,omitempty"`
+	StopPrice string `json:"stop_price,omitempty"`
+}
+
 // Order is an order as the exchange has it.
 type Order struct {
 	NewOrder
@@ -64,7 +72,7 @@ func call[T any](ctx context.Context, c *Client, method, target string, body any
 // Create enters an order. One without a ClientOID gets a random one, so that it can be repeated.
 func (c *Client) Create(ctx context.Context, o NewOrder) (Order, error) {
 	if o.ClientOID == "" {
-		o.ClientOID = newClientOID()
+		o.ClientOID = newID()
 	}
 	return call[Order](ctx, c, "POST", "/orders", o)
 }
@@ -72,6 +80,21 @@ func (c *Client) Create(ctx context.Context, o NewOrder) (Order, error) {
 // Order gets an order by its id, or by "client:" and its client_oid.
 func (c *Client) Order(ctx context.Context, id string) (Order, error) {
 	return call[Order](ctx, c, "GET", "/orders/"+url.PathEscape(id), nil)
+}
+
+// Amend changes an order that is named as for Order. An amendment without a RequestID gets a random
+// one, so that it can be repeated.
+func (c *Client) Amend(ctx context.Context, id string, a Amendment) (Order, error) {
+	if a.RequestID == "" {
+		a.RequestID = newID()
+	}
+	return call[Order](ctx, c, "PATCH", "/orders/"+url.PathEscape(id), a)
+}
+
+// ResetProtection ends the freeze of market maker protection, and clears its count.
+func (c *Client) ResetProtection(ctx context.Context) error {
+	_, err := call[struct{}](ctx, c, "POST", "/reset-protection", nil)
+	return err
 }
 
 // Cancel cancels an order that is named as for Order. If the request had to be repeated, the error

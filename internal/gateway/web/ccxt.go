@@ -81,7 +81,7 @@ func (known ccxtOrders) frames(u *user, out *messages, e *book.Event) {
 		out.restate(earlier, out.first-1)
 	}
 	found := u.usual(out, e)
-	if e.Leaves > 0 && (e.Kind == book.Reduced || amends(e)) {
+	if e.Leaves > 0 && (e.Kind == book.Reduced || e.Kind == book.Replaced || amends(e)) {
 		out.restate(e, out.first+1)
 	}
 	if e.Kind == book.TradeCancelled && found {

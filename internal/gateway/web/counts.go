@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	countedMethods  = [...]string{"GET", "POST", "DELETE"}
+	countedMethods  = [...]string{"GET", "POST", "PATCH", "DELETE"}
 	countedStatuses = [...]int{200, 400, 401, 404, 413, 429, 503}
 )
 

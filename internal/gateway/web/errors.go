@@ -37,6 +37,8 @@ var (
 	errBusy       = &refusal{503, "this replica is overloaded, and the request was not executed: try again"}
 	errMayWait    = &refusal{503, "orders of yours wait for a busy instrument, and this may be one of them: try again"}
 	errUnknown    = &refusal{503, "the outcome is not known: repeat the request at any replica, an order with the same client_oid"}
+
+	errNotUpgraded = &refusal{400, "this request is not offered yet: the exchange has to finish its upgrade first"}
 )
 
 func refuse(status int, format string, args ...any) *refusal {
@@ -83,6 +85,8 @@ func (g *Gateway) refusalOf(e *book.Event) *refusal {
 		return invalid("Cancel only mode: %v", why)
 	case book.AuctionUnderWay, book.BookFull, book.TooManyMassCancels:
 		return refuse(fasthttp.StatusServiceUnavailable, "%v", why)
+	case book.ProtectionTripped:
+		return invalid("%v (POST /reset-protection resets it)", why)
 	case book.AboveMaxOrderRate:
 		return refuse(fasthttp.StatusTooManyRequests, "%v: %d", why, e.Limit())
 	case book.QuantityOutOfRange:

@@ -101,7 +101,7 @@ type route func(g *Gateway, dst []byte, c *call) ([]byte, *refusal)
 // key that may trade.
 var routes = map[string]map[string]route{
 	"/orders":        {"GET": (*Gateway).listOrders, "POST": (*Gateway).createOrder, "DELETE": (*Gateway).cancelAll},
-	"/orders/{id}":   {"GET": (*Gateway).getOrder, "DELETE": (*Gateway).cancelOrder},
+	"/orders/{id}":   {"GET": (*Gateway).getOrder, "PATCH": (*Gateway).amendOrder, "DELETE": (*Gateway).cancelOrder},
 	"/fills":         {"GET": (*Gateway).listFills},
 	"/accounts":      {"GET": (*Gateway).listAccounts},
 	"/accounts/{id}": {"GET": (*Gateway).getAccount},
@@ -110,6 +110,7 @@ var routes = map[string]map[string]route{
 	"/transfers":               {"GET": (*Gateway).listTransfers},
 	"/accounts/{id}/transfers": {"GET": (*Gateway).listTransfers},
 	"/accounts/{id}/ledger":    {"GET": (*Gateway).listLedger},
+	"/reset-protection":        {"POST": (*Gateway).resetProtection},
 }
 
 //go:embed openapi.json
@@ -221,7 +222,7 @@ func (g *Gateway) allowOrigin(c *fasthttp.RequestCtx) {
 	h.Set("Access-Control-Allow-Origin", origin)
 	h.Set("Access-Control-Expose-Headers", "CB-BEFORE, CB-AFTER, "+missingHeader)
 	if c.IsOptions() {
-		h.Set("Access-Control-Allow-Methods", "GET, POST, DELETE")
+		h.Set("Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE")
 		h.Set("Access-Control-Allow-Headers",
 			"Content-Type, CB-ACCESS-KEY, CB-ACCESS-PASSPHRASE, CB-ACCESS-TIMESTAMP, CB-ACCESS-SIGN")
 		h.Set("Access-Control-Max-Age", "600")

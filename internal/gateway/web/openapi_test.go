@@ -147,6 +147,7 @@ func TestEveryDescribedOperationWorks(t *testing.T) {
 			r, operation := newReplica(t), described.at("paths", path, method)
 			r.send(r.ann, post(`"side":"sell","price":"10","size":"50","account":"eve"`))
 			r.send(r.bob, post(`"side":"buy","price":"10","size":"5"`))
+			r.send(r.bob, post(`"side":"sell","price":"8","size":"5","stop_price":"9","account":"eve"`))
 			target, query := path, url.Values{}
 			for _, p := range operation.list("parameters") {
 				if p := resolved(p); p["in"] == "path" {
@@ -157,7 +158,7 @@ func TestEveryDescribedOperationWorks(t *testing.T) {
 			}
 			request := strings.TrimSuffix(strings.ToUpper(method)+" "+target+"?"+query.Encode(), "?")
 			if body := operation.at("requestBody", "content", "application/json"); body != nil {
-				r.checkExamples(request, body)
+				r.checkExamples(strings.Replace(request, idOf(1), idOf(3), 1), body) // BOB has order 3.
 			} else {
 				r.expect(r.ann, request, 200)
 			}

@@ -205,6 +205,16 @@ func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
 	}), nil
 }
 
+// resetProtection serves POST /reset-protection, which ends the freeze of market maker protection
+// and clears its count.
+func (g *Gateway) resetProtection(dst []byte, c *call) ([]byte, *refusal) {
+	bad := cmp.Or(c.params.refuseAny(), g.readIfUpgraded(func(*book.Market) {}))
+	if bad == nil {
+		_, bad = g.executeFor(c, &book.Command{Kind: book.ResetProtection})
+	}
+	return append(dst, "{}"...), bad
+}
+
 // cancel executes a cancel or a mass cancel. If the request has a product_id, the command is
 // restricted to that product.
 func (g *Gateway) cancel(c *call, command *book.Command) (*request, *refusal) {

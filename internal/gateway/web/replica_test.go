@@ -54,6 +54,11 @@ var now = time.Date(2026, 3, 9, 14, 30, 0, 0, time.UTC)
 
 // newReplica lists ABC-USD in cents and whole shares, and BTC-EUR in 0.1 and 0.001.
 func newReplica(t testing.TB, change ...func(*public.Settings)) *replica {
+	return newReplicaOf(t, book.NewestVersion, change...)
+}
+
+// newReplicaOf is newReplica with a cluster version.
+func newReplicaOf(t testing.TB, version byte, change ...func(*public.Settings)) *replica {
 	r := &replica{t: t, m: book.InitialMarket(book.Limits{Orders: 1 << 13, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4,
 		Participants: 4, Sessions: 8}), reports: reports.New(512), feed: feed.NewStore(1 << 24),
 		listed: map[uint16]itch.InstrumentInfo{}, time: now.UnixNano()}
@@ -71,7 +76,7 @@ func newReplica(t testing.TB, change ...func(*public.Settings)) *replica {
 			return true
 		}})
 	r.serving.Store(true)
-	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()})
+	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: version})
 	r.apply(book.Command{Kind: book.SystemEvent, Code: 'O'})
 	r.propose(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "ABC", Symbol: "ABC", Tick: 100, Lot: 1}})
 	r.propose(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "BTC/EUR", Symbol: "BTCEUR", Tick: 10, Lot: 1,

@@ -25,7 +25,9 @@ func messagesOf(e *book.Event) [2]string {
 		return [2]string{"match", "done"}
 	case e.Kind == book.Filled:
 		return [2]string{"match"}
-	case e.Kind == book.Reduced:
+	case e.Kind == book.Reduced && e.Leaves == 0 && e.Reason == book.NoReason:
+		return [2]string{"change", "done"} // The new size is no more than what has been filled.
+	case e.Kind == book.Reduced, e.Kind == book.Replaced:
 		return [2]string{"change"}
 	case e.Kind == book.Cancelled:
 		return [2]string{"done"}
@@ -84,7 +86,7 @@ func (out *messages) close(o *object) {
 // the order's current size, so a client can compute the filled quantity as size minus
 // remaining_size.
 func (out *messages) add(kind string, sequence uint64, e *book.Event) {
-	o, lot := out.open(kind, sequence, e), out.product.Lot
+	o := out.open(kind, sequence, e)
 	switch kind {
 	case "match":
 		o.match(e)
@@ -95,13 +97,10 @@ func (out *messages) add(kind string, sequence uint64, e *book.Event) {
 	case "open":
 		o.sizes(e, e.Leaves)
 	case "change":
-		o.sizes(e, e.Leaves)
-		o.text("reason", "STP")
-		o.size("old_size", (e.Leaves+e.LastQty)*lot)
-		o.size("new_size", e.Leaves*lot)
+		o.change(e)
 	case "done":
 		o.sizes(e, e.Qty-e.Cum)
-		o.doneReason("reason", e.Kind == book.Filled, e.Reason)
+		o.doneReason("reason", e.Kind == book.Filled || e.Kind == book.Reduced, e.Reason)
 	}
 	out.close(&o)
 }
@@ -138,6 +137,25 @@ func (o *object) sizes(e *book.Event, remaining int64) {
 	o.price("price", e.Price*o.product.Tick)
 	o.size("size", e.Qty*o.product.Lot)
 	o.size("remaining_size", remaining*o.product.Lot)
+}
+
+// change writes the fields of a "change" message, for an amendment or a prevented self-trade.
+func (o *object) change(e *book.Event) {
+	o.sizes(e, e.Leaves)
+	oldPrice, oldSize := e.Price, e.Leaves+e.LastQty
+	if e.Kind == book.Replaced {
+		oldPrice, oldSize = e.LastPrice, e.LastQty
+	}
+	if e.Reason == book.SelfTradePrevented {
+		o.text("reason", "STP")
+	} else {
+		o.text("reason", "modify_order")
+		o.price("old_price", oldPrice*o.product.Tick)
+		o.price("new_price", e.Price*o.product.Tick)
+		o.price("stop_price", e.StopPrice*o.product.Tick)
+	}
+	o.size("old_size", oldSize*o.product.Lot)
+	o.size("new_size", e.Leaves*o.product.Lot)
 }
 
 // match writes the fields of a "match" message. The field side is always the maker's side. The

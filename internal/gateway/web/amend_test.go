@@ -1,0 +1,118 @@
+package web
+
+import (
+	"testing"
+	"time"
+
+	"exchange/book"
+)
+
+func patch(order, fields string) string { return "PATCH /orders/" + order + " {" + fields + "}" }
+
+func TestAnAmendmentIsExecutedOnce(t *testing.T) {
+	r := newReplica(t)
+	r.expect(r.ann, post(`"side":"sell","price":"10","size":"10","client_oid":"a"`), 200)
+	const first = `"request_id":"1","price":"11"`
+	r.expect(r.ann, patch("client:a", first), 200, idOf(1), `"client_oid":"a"`, `"price":"11.00","size":"10"`)
+	r.expect(r.ann, patch(idOf(1), `"request_id":"2","price":"12","size":"8"`), 200, `"price":"12.00","size":"8"`)
+	for day := range 2 {
+		r.expect(r.ann, patch("client:a", first), 200, `"price":"12.00"`)
+		r.expect(r.ann, patch(idOf(1), `"price":11.0,"request_id":1`), 200, `"price":"12.00"`)
+		r.apply(book.Command{Kind: book.NewDay, ClientID: book.ClientID{'D', '2' + byte(day)}})
+	}
+	// An id that comes with other terms, or for another order, names another amendment.
+	r.expect(r.ann, patch("client:a", `"request_id":"1","price":"13"`), 200, `"price":"13.00"`)
+	r.expect(r.ann, post(`"side":"sell","price":"10","size":"10","client_oid":"1"`), 200, idOf(2))
+	r.expect(r.ann, patch("client:1", first), 200, idOf(2), `"price":"11.00"`)
+	r.expect(r.bob, post(`"side":"buy","price":"11","size":"10"`), 200, `"done_reason":"filled"`)
+	r.expect(r.ann, patch("client:1", first), 200, `"done_reason":"filled"`)
+	r.expect(r.ann, patch("client:1", `"request_id":"3","price":"12"`), 400, "Order already done")
+}
+
+func TestARefusedAmendmentChangesNothing(t *testing.T) {
+	r := newReplica(t)
+	before := r.expect(r.ann, post(`"side":"sell","price":"10","size":"10","account":"eve","post_only":true`), 200).text
+	r.expect(r.bob, post(`"side":"buy","price":"9","size":"1"`), 200)
+	for fields, message := range map[string]string{
+		`"price":"11"`:                              "request_id is required",
+		`"request_id":"1"`:                          "price, size or stop_price is required",
+		`"request_id":"1","price":"11.001"`:         "price too precise",
+		`"request_id":"1","price":"11","size":"0"`:  "size is too small",
+		`"request_id":"1","size":"5","side":"buy"`:  `parameter \"side\"`,
+		`"request_id":"1","stop_price":"9"`:         book.UnsupportedOrder.String(),
+		`"request_id":"1","price":"9"`:              book.WouldTrade.String(),
+		`"request_id":"1","size":"999999999999999"`: book.QuantityOutOfRange.String(),
+	} {
+		r.expect(r.ann, patch(idOf(1), fields), 400, message)
+	}
+	const valid = `"request_id":"1","price":"11"`
+	r.expect(r.bob, patch(idOf(1), valid), 404, "NotFound")
+	r.expect(r.ann, patch(idOf(1), valid+`,"account":"sam"`), 404, "NotFound")
+	r.expect(r.ann, patch("client:none", valid), 404, "NotFound")
+	r.expect(r.addKey("ANN", false, 0), patch(idOf(1), valid), 401, "may only read")
+	r.apply(book.Command{Kind: book.TradingAction, Instrument: 1, Code: book.StateHalted})
+	r.expect(r.ann, patch(idOf(1), valid), 400, "Cancel only mode")
+	r.expect(r.ann, "GET /orders/"+idOf(1), 200, before)
+	r.apply(book.Command{Kind: book.TradingAction, Instrument: 1, Code: book.StateTrading})
+	r.expect(r.ann, patch(idOf(1), valid), 200, `"price":"11.00"`, `"account":"eve"`, `"post_only":true`)
+}
+
+func TestAnAmendmentUsesTheNewTickSize(t *testing.T) {
+	r := newReplica(t)
+	r.expect(r.ann, post(`"side":"sell","price":"10","size":"10"`), 200)
+	r.propose(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "ABC", Symbol: "ABC", Tick: 10, Lot: 1}})
+	r.apply(book.Command{Kind: book.NewDay, ClientID: book.ClientID{'D', '2'}})
+	r.expect(r.ann, patch(idOf(1), `"request_id":"1","price":"10.001"`), 200, `"price":"10.001"`)
+}
+
+func TestTheChannelUserHasAmendments(t *testing.T) {
+	r := newReplica(t)
+	ann := r.subscribe(r.ann, nil)
+	ann.expect("subscriptions")
+	r.expect(r.ann, post(`"side":"sell","price":"10","size":"10","client_oid":"a"`), 200)
+	r.expect(r.bob, post(`"side":"buy","price":"9","size":"3"`), 200)
+	r.expect(r.ann, patch("client:a", `"request_id":"1","size":"8"`), 200)
+	r.expect(r.ann, patch("client:a", `"request_id":"2","size":"9","price":"11"`), 200)
+	r.expect(r.ann, patch("client:a", `"request_id":"2","size":"9","price":"11"`), 200)
+	r.expect(r.ann, patch("client:a", `"request_id":"3","price":"9"`), 200, `"filled_size":"3"`, `"status":"open"`)
+	r.expect(r.ann, patch("client:a", `"request_id":"4","size":"2"`), 200, `"size":"3"`, `"done_reason":"filled"`)
+	ann.expect("received", "open",
+		"change client_oid=a reason=modify_order old_size=10 new_size=8 old_price=10.00 new_price=10.00",
+		"change client_oid=a old_size=8 new_size=9 old_price=10.00 new_price=11.00 price=11.00 size=9",
+		"change old_price=11.00 new_price=9.00", "match client_oid=a size=3", "open remaining_size=6",
+		"change old_size=6 new_size=0 size=3", "done client_oid=a reason=filled size=3 remaining_size=0")
+}
+
+func TestProtectionOverREST(t *testing.T) {
+	const tripped = "market maker protection has tripped"
+	r := newReplica(t)
+	r.expect(r.ann, "POST /reset-protection", 200, "{}")
+	r.propose(book.SessionProtection{Participant: "ANN",
+		ProtectionLimits: book.ProtectionLimits{Window: int64(time.Hour), MaxValue: 50_0000}})
+	ann := r.subscribe(r.ann, nil)
+	ann.expect("subscriptions")
+	sell := post(`"side":"sell","price":"10","size":"5"`)
+	r.expect(r.ann, sell, 200)
+	r.expect(r.ann, sell, 200)
+	r.expect(r.bob, post(`"side":"buy","price":"10","size":"5"`), 200)
+	r.expect(r.ann, "GET /orders/"+idOf(2), 200, `"done_reason":"canceled","cancel_reason":"`+tripped)
+	r.expect(r.ann, sell, 400, tripped, "POST /reset-protection")
+	r.expect(r.addKey("ANN", false, 0), "POST /reset-protection", 401, "may only read")
+	r.expect(r.ann, "POST /reset-protection?product_id=ABC-USD", 400, "unknown or repeated parameter")
+	r.expect(r.ann, sell, 400, tripped)
+	r.expect(r.ann, "POST /reset-protection", 200, "{}")
+	r.expect(r.ann, sell, 200)
+	ann.expect("received", "open", "received", "open", "match", "done reason=filled",
+		"done reason=canceled cancel_reason=protection order_id="+idOf(2), "received")
+}
+
+func TestAnOlderClusterGetsNoAmendmentAndNoReset(t *testing.T) {
+	r := newReplicaOf(t, book.SafeVersion-1)
+	r.expect(r.ann, post(`"side":"sell","price":"10","size":"10"`), 200)
+	commands := r.m.Index()
+	r.expect(r.ann, patch(idOf(1), `"request_id":"1","price":"11"`), 400, "finish its upgrade")
+	r.expect(r.ann, "POST /reset-protection", 400, "finish its upgrade")
+	if r.m.Index() != commands {
+		t.Error("a command has reached the log")
+	}
+}
