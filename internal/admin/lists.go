@@ -144,10 +144,12 @@ func (r row) addMarket(m *book.Market, key reference.Key) {
 		if book.AccountsOf(m).Frozen(n) {
 			r["frozen"] = true
 		}
+		r.addProtection("rest_protection", m.Protection(m.WebSession(n)))
 	case reference.Session, reference.Account:
 		if n, known := m.SessionByName(key.Name); known {
 			s := m.Session(n)
 			r["connected"], r["next_in"], r["next_out"], r["orders"] = s.Connected, s.NextIn, s.NextOut, s.OpenOrders
+			r.addProtection("protection", m.Protection(n))
 		}
 	}
 }

@@ -269,6 +269,7 @@ func (k *checker) sessions() {
 			}
 			return nil
 		})
+		k.protection(key, "fix_sessions: "+s.Name(), s.Protection)
 		if !slices.Contains(k.Participants, s.Participant) {
 			k.wrong(key+".participant", "fix_sessions: %s: participant %q is not in participants%s", s.Name(),
 				s.Participant, k.instead())
@@ -302,9 +303,11 @@ func (k *checker) accounts() {
 			err = fmt.Errorf("participant %q is not in participants", a.Participant)
 		}
 		names[name] = true
+		key := fmt.Sprintf("ouch_accounts[%d]", n)
 		if err != nil {
-			k.wrong(k.keyIn(fmt.Sprintf("ouch_accounts[%d]", n), a, err), "ouch_accounts: %s: %v", a.Username, err)
+			k.wrong(k.keyIn(key, a, err), "ouch_accounts: %s: %v", a.Username, err)
 		}
+		k.protection(key, "ouch_accounts: "+a.Username, a.Protection)
 	}
 	if n, most := len(k.FIXSessions)+len(k.OUCHAccounts), k.BookLimits().Sessions; n > most {
 		k.wrong("fix_sessions", "fix_sessions, ouch_accounts: there are too many together: %d, and the limit is %d", n, most)

@@ -46,6 +46,7 @@ type ParticipantLimits struct {
 	WithoutCover  bool   `toml:"without_cover,omitempty" comment:"The participant trades on credit: its orders need no buying power, until its first deposit."`
 	Omnibus       bool   `toml:"omnibus,omitempty" comment:"The accounts of the participant's orders are different customers, who may trade with each other. It can change only while the participant has no open orders."`
 	WholeCapacity bool   `toml:"whole_capacity,omitempty" comment:"The participant is not limited to a firm's share of open orders, stops and ids. It can then leave no room for other participants."`
+	RESTProtection
 }
 
 // limit joins a written limit with the integer that the book keeps.
@@ -115,7 +116,8 @@ func InstrumentRulesOf(calendar string, l book.InstrumentLimits, d book.Decimals
 // Book returns the limits as the book keeps them.
 func (p ParticipantLimits) Book() (l book.ParticipantLimits, err error) {
 	_, wrongTerms := p.Terms()
-	err = cmp.Or(readLimits(p.limits(&l)), wrongTerms)
+	_, wrongProtection := p.Protection()
+	err = cmp.Or(readLimits(p.limits(&l)), wrongTerms, wrongProtection)
 	return l, err
 }
 

@@ -6,6 +6,7 @@
 //	settings.go         the keys of [gateway], of a FIX session and of an OUCH account
 //	fix_session.go      the checks of a FIX session
 //	ouch_account.go     the checks of an OUCH account, and the hash of its plain password
+//	protection.go       the keys of market maker protection, which both of them have
 //	operator.go         an operator, and its checks
 //	stored_settings.go  the form of these settings in the replicated state
 //	password.go         argon2id hashes

@@ -52,6 +52,8 @@ func (s *FIXSession) CheckSettings() error {
 		return errors.New("reset_on_logon needs may_reset")
 	case s.DropCopy && s.CancelOnDisconnect:
 		return errors.New("a drop-copy session has no orders: remove cancel_on_disconnect")
+	case s.DropCopy && s.Window != 0:
+		return errors.New("a drop-copy session has no orders: remove protection_window and its limits")
 	case (s.CancelSparesGTC || s.CancelSparesLogout) && !s.CancelOnDisconnect:
 		return errors.New("cancel_spares_gtc and cancel_spares_logout need cancel_on_disconnect")
 	case s.HeartbeatMin < 0 || s.HeartbeatMax < 0 || s.HeartbeatMax != 0 && s.HeartbeatMax < s.HeartbeatMin ||

@@ -99,6 +99,8 @@ type FIXSession struct {
 
 	Dictionary string `toml:"dictionary,omitempty" json:"-" comment:"For FIX.5.0SP2, the client's data dictionary: quickfix (also QuickFIX/J), quickfix-ep (with extension packs) or quickfixgo. Empty: fields in which they differ are left out."`
 
+	Protection
+
 	// Password is known to those who make a configuration for others to log on to; it is in no
 	// file.
 	Password string `toml:"-" json:"password"`
@@ -121,4 +123,6 @@ type OUCHAccount struct {
 	Certificate        string   `toml:"certificate" json:"-" comment:"The name that the client's TLS certificate must contain. Empty: any."`
 	SelfTrade          string   `toml:"self_trade" json:"self_trade" comment:"Self-trade prevention, when two orders of one participant would match: allowed, cancel-newest, cancel-oldest, cancel-both or decrement. Empty: allowed."`
 	ResetNumbers       string   `toml:"reset_numbers,omitempty" json:"reset_numbers,omitempty" comment:"When a new day resets the sequence numbers: daily, weekly or never. Empty: follow day.reset_numbers."`
+
+	Protection
 }

@@ -14,8 +14,8 @@ import (
 // without the keys that have their zero value. So equal settings have equal texts, and no text is
 // empty.
 //
-// The text leaves out what the book has as fields: the name, the participant, the flags and
-// reset_numbers. It never has a password.
+// The text leaves out what the book has as fields: the name, the participant, the flags,
+// reset_numbers and the Protection. It never has a password.
 
 // Text returns the session's settings as the state keeps them.
 func (s FIXSession) Text() string {
@@ -89,7 +89,7 @@ func ParseOperator(name, text string) (o Operator, err error) {
 func settingsByKey(v reflect.Value) map[string]reflect.Value {
 	all := map[string]reflect.Value{}
 	for field, value := range v.Fields() {
-		if key, _, _ := strings.Cut(field.Tag.Get("toml"), ","); key != "-" {
+		if key, _, _ := strings.Cut(field.Tag.Get("toml"), ","); key != "-" && !field.Anonymous {
 			all[key] = value
 		}
 	}

@@ -126,6 +126,9 @@ func (c *Change) Records() (all []book.Record) {
 	if r := c.moneyRecord(); r != nil {
 		all = append(all, r)
 	}
+	if c.changesProtection() {
+		all = append(all, c.To.protection())
+	}
 	return all
 }
 
@@ -262,7 +265,7 @@ func (s *State) Commanded(changes []Change) ([]Change, error) {
 		c := &changes[i]
 		c.pastValues = s.pastValues[c.Key].after(byCommand, c.From, c.To)
 		if c.Kind.isLogin() || c.Kind == Schedule || c.To == nil ||
-			(c.changesRules() || c.moneyRecord() != nil) && !c.To.hasRules() {
+			(c.changesRules() || c.moneyRecord() != nil || c.changesProtection()) && !c.To.hasRules() {
 			c.history = new(s.histories[c.Key].after(byCommand, c.From, c.To))
 		}
 	}
@@ -343,11 +346,19 @@ func (s *State) checkVersion(e *Entry) error {
 	if e == nil || s.version >= book.SafeVersion {
 		return nil
 	}
-	if v, is := e.value.(config.FIXSession); is && (v.SelfTrade != "" || v.HasNoGrace()) {
-		return fmt.Errorf("%v: self_trade and cancel_grace 0s need cluster version %d, and the cluster has %d; "+
-			"finish the upgrade of all replicas first", e.Key, book.SafeVersion, s.version)
+	var setting string
+	switch session, _ := e.value.(config.FIXSession); {
+	case session.SelfTrade != "":
+		setting = "self_trade"
+	case session.HasNoGrace():
+		setting = "cancel_grace 0s"
+	case e.hasProtection():
+		setting = "market maker protection"
+	default:
+		return nil
 	}
-	return nil
+	return fmt.Errorf("%v: %s needs cluster version %d, and the cluster has %d; finish the upgrade of all "+
+		"replicas first", e.Key, setting, book.SafeVersion, s.version)
 }
 
 // checkSession checks a session or an account against all entries. accounts collects the names of

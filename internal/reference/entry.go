@@ -131,16 +131,17 @@ func newEntry(value any) *Entry {
 	case participant:
 		limits, _ := v.ParticipantLimits.Book()
 		terms, _ := v.Terms()
-		v.ParticipantLimits = config.ParticipantLimitsOf(limits).WithTerms(terms)
+		protection, _ := v.Protection()
+		v.ParticipantLimits = config.ParticipantLimitsOf(limits).WithTerms(terms).WithProtection(protection)
 		key, value = Key{Participant, participantName(v.Name)}, v
 	case config.FIXSession:
-		v.Participant = participantName(v.Participant)
+		v.Participant, v.Protection = participantName(v.Participant), normalProtection(v.Protection)
 		if v.HasNoGrace() && !v.CancelOnDisconnect { // Files of 1.5.0 have this in every session.
 			v.CancelGrace = nil
 		}
 		key, value = Key{Session, v.Name()}, v
 	case config.OUCHAccount:
-		v.Participant = participantName(v.Participant)
+		v.Participant, v.Protection = participantName(v.Participant), normalProtection(v.Protection)
 		key, value = Key{Account, v.Username}, v.Hashed()
 	case config.Operator:
 		key = Key{Operator, v.Name}
@@ -230,9 +231,11 @@ func check(value any) error {
 		if v.HasNoGrace() && !v.CancelOnDisconnect {
 			return errors.New("cancel_grace 0s needs cancel_on_disconnect; set both, or remove cancel_grace with an empty value")
 		}
-		return v.Check()
+		_, err := config.BookProtection(v.Protection)
+		return cmp.Or(v.Check(), err)
 	case config.OUCHAccount:
-		return v.Check()
+		_, err := config.BookProtection(v.Protection)
+		return cmp.Or(v.Check(), err)
 	case config.Operator:
 		return v.Check()
 	case config.Day:

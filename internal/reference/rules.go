@@ -34,7 +34,7 @@ func (e *Entry) hasRules() bool {
 	case participant:
 		return v.ParticipantLimits != config.ParticipantLimits{}
 	}
-	return false
+	return e.hasProtection()
 }
 
 func (e *Entry) withoutRules() *Entry { return e.withRulesOf(Blank(e.Key)) }
@@ -49,6 +49,12 @@ func (e *Entry) withRulesOf(other *Entry) *Entry {
 		return with
 	case participant:
 		v.ParticipantLimits = other.value.(participant).ParticipantLimits
+		return newEntry(v)
+	case config.FIXSession:
+		v.Protection = other.value.(config.FIXSession).Protection
+		return newEntry(v)
+	case config.OUCHAccount:
+		v.Protection = other.value.(config.OUCHAccount).Protection
 		return newEntry(v)
 	}
 	return e

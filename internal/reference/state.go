@@ -66,8 +66,10 @@ type copied struct {
 	participants []book.ParticipantEntry
 	terms        []book.AccountTerms      // by index in participants
 	limits       []book.ParticipantLimits // by index in participants
+	rest         []book.ProtectionLimits  // by index in participants
 	sessions     []book.SessionEntry
-	orders       []int // by index in sessions
+	orders       []int                   // by index in sessions
+	protections  []book.ProtectionLimits // by index in sessions
 	operators    []book.OperatorSpec
 	schedule     []book.Schedule // none or one
 }
@@ -114,10 +116,12 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 	pieces(Participant, (*book.Market).NumParticipants, func(m *book.Market, n uint16) {
 		c.participants, c.limits = append(c.participants, m.ParticipantEntry(n)), append(c.limits, m.Exposure(n).ParticipantLimits)
 		c.terms = append(c.terms, book.AccountsOf(m).Terms(n))
+		c.rest = append(c.rest, m.Protection(m.WebSession(n)).ProtectionLimits)
 		s.held.readParticipant(m, n)
 	})
 	pieces(Session, (*book.Market).NumSessions, func(m *book.Market, n uint16) {
 		c.sessions, c.orders = append(c.sessions, m.SessionEntry(n)), append(c.orders, int(m.Session(n).OpenOrders))
+		c.protections = append(c.protections, m.Protection(n).ProtectionLimits)
 	})
 	if err == nil {
 		err = s.decode(&c)
@@ -151,7 +155,8 @@ func (s *State) decode(c *copied) error {
 	}
 	for i, p := range c.participants {
 		if !p.Retired {
-			s.put(newEntry(participant{p.Name, p.Group, config.ParticipantLimitsOf(c.limits[i]).WithTerms(c.terms[i])}))
+			limits := config.ParticipantLimitsOf(c.limits[i]).WithTerms(c.terms[i]).WithProtection(c.rest[i])
+			s.put(newEntry(participant{p.Name, p.Group, limits}))
 		} else if !p.Replaced {
 			s.removedNames[p.Name] = true
 		} else {
@@ -159,7 +164,7 @@ func (s *State) decode(c *copied) error {
 		}
 	}
 	for i, session := range c.sessions {
-		if err := s.decodeSession(session, c.orders[i]); err != nil {
+		if err := s.decodeSession(session, c.orders[i], c.protections[i]); err != nil {
 			return fmt.Errorf("session %s: %w", session.Name, err)
 		}
 	}
@@ -185,7 +190,7 @@ func (s *State) InForce(symbol string) (tick, lot string, waits bool) {
 	return "", "", false
 }
 
-func (s *State) decodeSession(e book.SessionEntry, orders int) error {
+func (s *State) decodeSession(e book.SessionEntry, orders int, protection book.ProtectionLimits) error {
 	key := Key{Session, e.Name}
 	if e.Protocol == book.OUCH {
 		key.Kind = Account
@@ -198,12 +203,12 @@ func (s *State) decodeSession(e book.SessionEntry, orders int) error {
 		s.ShutOut, s.orders[key] = append(s.ShutOut, shut), orders
 	case key.Kind == Account:
 		a, err := logon.ParseOUCHAccount(e.Name, e.Flags, e.Settings)
-		a.Participant, a.ResetNumbers = e.Participant, e.Reset
+		a.Participant, a.ResetNumbers, a.Protection = e.Participant, e.Reset, config.ProtectionOf(protection)
 		s.put(newEntry(a))
 		return err
 	default:
 		f, err := logon.ParseFIXSession(e.Name, e.Flags, e.Settings)
-		f.Participant, f.ResetNumbers = e.Participant, e.Reset
+		f.Participant, f.ResetNumbers, f.Protection = e.Participant, e.Reset, config.ProtectionOf(protection)
 		s.put(newEntry(f))
 		return err
 	}

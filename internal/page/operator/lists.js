@@ -28,7 +28,8 @@ const sessions = (title, kind) => ({
   title, path: `${kind}/list`, rows: (answer) => answer[`${kind}s`], actions: [act('Add', `${kind}/add`)],
   columns: [
     setting('Name', 'name'), setting('Participant', 'participant', 'participant'),
-    ['State', (s) => (s.shut_out ? 'shut out' : s.connected ? 'connected' : 'not connected') + (s.drop_copy ? ', drop copy' : '')],
+    ['State', (s) => (s.shut_out ? 'shut out' : s.connected ? 'connected' : 'not connected') + (s.drop_copy ? ', drop copy' : '')
+      + (s.protection ? `, protection ${s.protection}` : '')],
     figure('Next in', 'next_in'), figure('Next out', 'next_out'), figure('Open orders', 'orders'),
   ],
   buttons: (s) => [act('Disconnect', 'disconnect', { session: s.name }), act('Cancel orders', 'cancel-orders', { session: s.name }), ...edits(kind, 'name', s)],
@@ -40,7 +41,8 @@ export const lists = {
   accounts: sessions('OUCH accounts', 'account'),
   participants: {
     title: 'Participants', path: 'participant/list', rows: (answer) => answer.participants, actions: [act('Add', 'participant/add')],
-    columns: [setting('Name', 'name', 'participant'), setting('Group', 'group'), ['State', (p) => (p.frozen ? 'frozen' : p.blocked ? 'blocked' : 'may trade')], figure('Sessions', 'sessions'),
+    columns: [setting('Name', 'name', 'participant'), setting('Group', 'group'), ['State', (p) => (p.frozen ? 'frozen' : p.blocked ? 'blocked' : 'may trade')
+      + (p.rest_protection ? `, REST protection ${p.rest_protection}` : '')], figure('Sessions', 'sessions'),
       ['Limits', limits, 'long']],
     buttons: (p) => [
       p.blocked ? act('Unblock', 'unblock', { participant: p.name }) : act('Block', 'block', { participant: p.name }),
