@@ -49,6 +49,8 @@ func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 		return encodeCancelReject(dst, ev, ctx)
 	case book.MassCancelled:
 		return encodeMassCancelReport(dst, ev, ctx)
+	case book.QuoteAnswered:
+		return encodeQuoteAnswer(dst, ev, ctx)
 	case book.Accepted, book.Rejected, book.Filled, book.Cancelled, book.Reduced, book.Replaced, book.Triggered,
 		book.Told, book.TradeCancelled:
 		if ctx.originals != nil {

@@ -95,13 +95,15 @@ var textForms = []textForm{
 	{'b', "first sent before the sequence numbers were reset: not carried out", ""},
 	{'d', "a drop-copy session may not enter orders", ""},
 	{'f', "unsupported order characteristic: field ", ""},
-	{'u', "not supported until all replicas are upgraded", ""},
+	{'u', notUpgraded, ""},
 	{'m', "Mass status exceeded: 50,000 orders at once, then 10,000 a second", ""},
 	{'i', "unknown instrument", ""},
 	{'s', "too many subscriptions", ""},
 	{'n', "no subscription has this id", ""},
 	{'e', "SecurityStatusReqID is in use", ""},
 	{'t', "TradSesReqID is in use", ""},
+	{'q', tooManyEntries, ""},
+	{'l', badEntryID, ""},
 }
 
 // abbreviate returns the shortest extra that stands for the text.

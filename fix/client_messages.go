@@ -30,6 +30,8 @@ type Order struct {
 	// order keeps both when it is replaced.
 	PostOnly  bool
 	SelfTrade book.SelfTrade
+	// ResetProtection (9773=Y) on a new order first ends a freeze of the market maker protection.
+	ResetProtection bool
 }
 
 // SetDecimals sets the units of a symbol's prices and quantities in Order and Received. The unit of
@@ -48,6 +50,9 @@ func (i *Initiator) NewOrderSingle(now int64, o *Order) uint64 {
 	if o.Type == book.Budget {
 		places := i.decimals[string(o.Symbol)].Value()
 		e.decimal(tagCashOrderQty, o.Price, places, min(places, 2))
+	}
+	if o.ResetProtection {
+		e.char(tagMMProtectionReset, 'Y')
 	}
 	i.scratch = e.buf
 	return i.Send(now, "D", e.buf)
@@ -159,6 +164,8 @@ type Received struct {
 	// SendingTime and TransactTime are in ns since the Unix epoch.
 	SendingTime, TransactTime int64
 
+	// In the acknowledgement (b) of quotes, ClOrdID is the QuoteID. If it is about a failed side,
+	// OrigClOrdID is the id of the entry, and Text names the side.
 	ClOrdID, OrigClOrdID book.ClientID
 	// ExecID is the value of tag 17, and ExecIDLen is its length.
 	ExecID    [maxExecID]byte
@@ -229,8 +236,16 @@ func (r *Received) set(tag int, value []byte, read *secondsRead) {
 		r.TransactTime, _ = parseTimestamp(value, read)
 	case tagClOrdID:
 		copy(r.ClOrdID[:], value)
+	case tagQuoteID:
+		if r.Is("b") { // A report may echo the field.
+			copy(r.ClOrdID[:], value)
+		}
 	case tagOrigClOrdID:
 		copy(r.OrigClOrdID[:], value)
+	case tagQuoteEntryID:
+		if r.Is("b") {
+			copy(r.OrigClOrdID[:], value)
+		}
 	case tagExecID:
 		r.ExecIDLen = uint8(copy(r.ExecID[:], value))
 	case tagOrderID:
@@ -266,7 +281,8 @@ func (r *Received) set(tag int, value []byte, read *secondsRead) {
 		r.RefSeqNum, _ = parseUint(value)
 	case tagRefTagID:
 		r.RefTagID, _ = strconv.Atoi(string(value))
-	case tagOrdRejReason, tagCxlRejReason, tagSessionRejectReason, tagBusinessRejectReason:
+	case tagOrdRejReason, tagCxlRejReason, tagSessionRejectReason, tagBusinessRejectReason,
+		tagQuoteRejectReason, tagQuoteEntryRejectReason:
 		n, _ := parseUint(value)
 		r.Reason = int(n)
 	case tagText:

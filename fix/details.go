@@ -74,9 +74,9 @@ func (a *Acceptor) isHarmless(m *Message, tag int, value []byte) bool {
 	return ignored.has(tag)
 }
 
-// describe queues Describe commands for the fields of a new order or a replace request that its
-// reports must echo, such as Account. It must be called before the request's own command is
-// appended. The first result is book.Described if there are such fields, and 0 otherwise. The
+// describe queues Describe commands for the fields of an order, a replace request or a mass quote
+// that its reports must echo, such as Account. It must be called before the request's own command
+// is appended. The first result is book.Described if there are such fields, and 0 otherwise. The
 // second result is the tag of a field that is unsupported or cannot be stored, or 0 if there is
 // none.
 func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int) {
@@ -89,7 +89,8 @@ func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int)
 			continue
 		}
 		end := v.fieldAfter(m, i)
-		taken := rule.reported && carried.has(tag) || a.isHarmless(m, tag, m.valueAt(i))
+		taken := rule.reported && carried.has(tag) || a.isHarmless(m, tag, m.valueAt(i)) ||
+			massQuoteFields.has(tag) && m.is(tagMsgType, 'i')
 		if taken && rule.reported && !ignored.has(tag) {
 			text, taken = m.appendGroup(text, m.fields[i:end])
 		}

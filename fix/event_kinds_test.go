@@ -14,7 +14,7 @@ import (
 var messageOfKind = map[book.EventKind]string{
 	book.Accepted: "8", book.Rejected: "8", book.Filled: "8", book.Cancelled: "8", book.Reduced: "8", book.Replaced: "8",
 	book.Triggered: "8", book.Told: "8", book.TradeCancelled: "8", book.CarriedOver: "8", book.CancelRejected: "9",
-	book.MassCancelled: "r", book.ReportsLost: "j", book.SessionMessageSent: "0",
+	book.MassCancelled: "r", book.QuoteAnswered: "b", book.ReportsLost: "j", book.SessionMessageSent: "0",
 }
 
 // Every event with a sequence number must be encoded as one message. Otherwise the client would see
@@ -23,7 +23,7 @@ func TestEachNumberedEventIsOneMessage(t *testing.T) {
 	unnumbered := []book.EventKind{book.InstrumentListed, book.TradingStateChanged, book.SystemEventOccurred,
 		book.ParticipantAdded, book.SessionAdded, book.Rested, book.SessionClosed, book.CommandDropped, book.Refreshed,
 		book.Operated, book.RecordDone, book.RecordRefused, book.ReferenceChanged, book.Indicated, book.Uncrossed,
-		book.CallTimed, book.TradeLogged, book.Reprinted}
+		book.CallTimed, book.TradeLogged, book.Reprinted, book.ProtectionReset}
 	for kind := book.EventKind(1); kind.String() != book.EventKind(0).String(); kind++ {
 		if slices.Contains(unnumbered, kind) {
 			continue

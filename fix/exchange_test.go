@@ -27,6 +27,7 @@ import (
 //	     [version=N]                 sets the cluster version; the default is the newest
 //	     [rate=N] [burst=N]          set the rate limit
 //	     [refused=N]                 sets MaxRefused
+//	     [self-trade=N]              sets the sessions' mode of self-trade prevention
 //	     [silent=BC]                 checks the messages to these sessions, but does not print them
 //	     [dictionaries]              A uses quickfixgo's, B the extended one, and C QuickFIX's
 //	send                             sends the input lines
@@ -123,6 +124,8 @@ func (f tradingFloor) Instrument(symbol []byte) (Instrument, bool) {
 	return Instrument{}, false
 }
 
+func (f tradingFloor) ClusterVersion() int { return f.hall.market.ClusterVersion() }
+
 func (f tradingFloor) ListingRevision() uint64 { return f.hall.market.ReferenceRevision() }
 
 func (f tradingFloor) Listing(n uint16) Listing {
@@ -187,6 +190,9 @@ func openTrading(t *testing.T, d *datadriven.TestData) *trading {
 			case "refused":
 				d.ScanArgs(t, "refused", &n)
 				s.MaxRefused = n
+			case "self-trade":
+				d.ScanArgs(t, "self-trade", &n)
+				s.SelfTrade = book.SelfTrade(n)
 			case "dictionaries":
 				s.Dictionary = []ClientDictionary{QuickFIXGoDictionary, ExtendedDictionary, QuickFIXDictionary}[name[0]-'A']
 			case "silent", "version":

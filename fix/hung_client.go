@@ -28,7 +28,7 @@ func promisesHeartbeats(logon *Message) bool {
 
 // watchesForHang reports whether hungAfter is the limit of the client's silence.
 func (a *Acceptor) watchesForHang() bool {
-	return a.logon.promisesHeartbeats && a.session.CancelOnDisconnect && a.timers.heartbeat*12/5 > hungAfter
+	return a.logon.promisesHeartbeats && (a.session.CancelOnDisconnect || a.quoted) && a.timers.heartbeat*12/5 > hungAfter
 }
 
 // Heartbeat sends a Heartbeat if one is due. Tick does that too, but must not run within

@@ -111,8 +111,8 @@ func (i *Initiator) sendQueue(now int64) {
 		}
 		r := i.sent.number(i.nextOut)
 		i.nextOut++
-		r.time = now
 		r.possResend = r.doubtful && extra(r.body, tagPossResend) == nil
+		r.renew(now)
 		i.transmit(now, r, false)
 	}
 }
@@ -169,6 +169,8 @@ func answeredTypes(m *Received) string {
 		return "FG"
 	case m.Is("r"):
 		return "q"
+	case m.Is("b") && m.OrigClOrdID[0] == 0: // not the acknowledgement of a failed side
+		return "iZ"
 	case !m.Is("8"):
 		return ""
 	case string(m.ExecID[:m.ExecIDLen]) == "0": // a status report, in any FIX version
@@ -186,6 +188,9 @@ func (i *Initiator) takeAnswer(m *Message, answer *Received) bool {
 	types, id := answeredTypes(answer), m.get(tagClOrdID)
 	if types == "" {
 		return false
+	}
+	if answer.Is("b") {
+		id = m.get(tagQuoteID)
 	}
 	for k := range i.sent.records {
 		r := &i.sent.records[k]

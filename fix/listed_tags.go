@@ -64,6 +64,11 @@ func (v *Version) whyNotListed(tag int, echoed bool) string {
 	return ""
 }
 
+// lists reports whether the tag is in the session's IgnoreTags or EchoTags.
+func (m *Message) lists(tag int) bool {
+	return slices.Contains(m.ignore, tag) || slices.Contains(m.echo, tag)
+}
+
 // removeListedTags removes from m.fields the fields whose tags are in the session's IgnoreTags or
 // EchoTags. It collects the fields of EchoTags in m.echoed.
 func (m *Message) removeListedTags() {

@@ -2,7 +2,6 @@ package fix
 
 import (
 	"slices"
-	"strconv"
 
 	"exchange/book"
 )
@@ -40,7 +39,7 @@ func (s *selection) text() string {
 	if s.why != book.UnsupportedOrder {
 		return s.why.String()
 	}
-	return s.why.String() + ": " + refusedPrefix + strconv.Itoa(s.tag)
+	return unsupportedField(s.tag)
 }
 
 // massStatusRequest turns an OrderMassStatusRequest (AF) into a Status command for all open orders.

@@ -30,6 +30,8 @@ type Message struct {
 	// one of these tags is removed from m.fields. If its tag is in m.echo, it is moved to m.echoed.
 	ignore, echo []int
 	echoed       []field
+	// resetsProtection is set if the message had 9773=Y, which is not in m.fields (quotes.go).
+	resetsProtection bool
 }
 
 // maxTagDigits is the largest number of digits in a tag.
@@ -106,6 +108,8 @@ func (m *Message) split(frame []byte) garbledFrame {
 			if dataTags[tag] != 0 {
 				dataEnd = m.endOfData()
 			}
+		} else if tag == tagMMProtectionReset {
+			m.takeProtectionReset()
 		}
 	}
 	m.removeListedTags()
@@ -200,7 +204,7 @@ func (m *Message) envelope() garbledFrame {
 
 func (m *Message) clear() {
 	clear(m.first[:m.highest+1])
-	m.fields, m.highest = m.fields[:0], 0
+	m.fields, m.highest, m.resetsProtection = m.fields[:0], 0, false
 }
 
 func (m *Message) valueAt(i int) []byte {

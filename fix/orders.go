@@ -27,6 +27,9 @@ func (a *Acceptor) newOrder(in *inbound) {
 		return
 	}
 	m := in.m
+	if m.resetsProtection {
+		a.resetProtection(in)
+	}
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Enter, in)
 	instrument, known := a.instrument(c, m)

@@ -14,19 +14,19 @@ type overRate struct {
 	undecided []uint64
 }
 
-// mayLowerRisk reports whether a message above the rate is a cancel, a mass cancel or a possible
-// reduction, and is within its allowance.
+// mayLowerRisk reports whether a message above the rate is a cancel of any kind, a possible
+// reduction or a mass quote, which may only delete, and is within its allowance.
 func (a *Acceptor) mayLowerRisk(now int64, in *inbound) bool {
 	if in.fault.found || a.cfg.Application != nil {
 		return false
 	}
 	o, perSecond := &a.overRate, a.session.MessagesPerSecond
 	switch string(in.m.msgType()) {
-	case "F":
+	case "F", "Z":
 		return o.cancels.TakeExtra(now, perSecond)
 	case "q":
 		return o.massCancels.TakeExtra(now, perSecond)
-	case "G":
+	case "G", "i":
 		return o.replaces.TakeExtra(now, perSecond)
 	}
 	return false

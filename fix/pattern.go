@@ -112,6 +112,7 @@ func (a *Acceptor) notePattern(in *inbound, c *book.Command) {
 	p.misses++
 	switch {
 	case len(in.m.frame) > patternBytes: // too long for the fast path
+	case in.m.resetsProtection: // the reset is a command of its own
 	case in.m.has(tagExpireDate): // the meaning of the date changes with the market's time zone
 	case p.misses > mostMisses && p.misses%retryEvery != 0:
 		p.pieces = p.pieces[:0]

@@ -94,7 +94,7 @@ func ordRejReason(r book.Reason) uint64 {
 		return 2
 	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull,
 		book.ShareOfTrailingFull, book.ShareOfAllOrNoneFull, book.ShareOfStopsFull, book.ShareOfWaitingFull,
-		book.InsufficientFunds, book.FundsNeedLimit, book.NoDeposit:
+		book.InsufficientFunds, book.FundsNeedLimit, book.NoDeposit, book.ProtectionTripped:
 		return 3
 	case book.DuplicateClientID:
 		return 6

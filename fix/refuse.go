@@ -105,6 +105,7 @@ func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 	if in.seq == a.expected {
 		consumed = in.seq
 		a.expected++
+		a.deleteQuotesOfRejected(in)
 	}
 	c := a.sessionMessage(code, consumed)
 	var extras []byte

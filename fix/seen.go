@@ -3,6 +3,8 @@ package fix
 import (
 	"bytes"
 	"slices"
+
+	"exchange/book"
 )
 
 // seenReports recognizes the reports that a client has already got, when the exchange repeats them
@@ -49,7 +51,11 @@ func placeOf(dst []byte, r *Received) (key []byte, place reportPlace, ok bool) {
 	place.time = r.TransactTime
 	place.index, _ = parseUint(index)
 	place.number, ok = parseUint(number)
-	return append(append(dst, session...), rest[len(number):]...), place, ok && r.Is("8")
+	key = append(append(dst, session...), rest[len(number):]...)
+	if place.number >= book.FirstQuiet { // The copies of changed quotes have a series of their own.
+		key = append(key, 'q')
+	}
+	return key, place, ok && r.Is("8")
 }
 
 func (s *seenReports) has(key []byte, place reportPlace) bool {

@@ -79,6 +79,10 @@ const (
 	tagDeliverToCompID                = 128
 	tagDeliverToSubID                 = 129
 	tagQuoteReqID                     = 131
+	tagBidPx                          = 132
+	tagOfferPx                        = 133
+	tagBidSize                        = 134
+	tagOfferSize                      = 135
 	tagNoMiscFees                     = 136
 	tagResetSeqNumFlag                = 141
 	tagSenderLocationID               = 142
@@ -114,6 +118,18 @@ const (
 	tagMDReqRejReason                 = 281
 	tagDeleteReason                   = 285
 	tagOpenCloseSettlFlag             = 286
+	tagDefBidSize                     = 293
+	tagDefOfferSize                   = 294
+	tagNoQuoteEntries                 = 295
+	tagNoQuoteSets                    = 296
+	tagQuoteStatus                    = 297
+	tagQuoteCancelType                = 298
+	tagQuoteEntryID                   = 299
+	tagQuoteRejectReason              = 300
+	tagQuoteResponseLevel             = 301
+	tagQuoteSetID                     = 302
+	tagTotNoQuoteEntries              = 304
+	tagUnderlyingSymbol               = 311
 	tagSecurityReqID                  = 320
 	tagSecurityRequestType            = 321
 	tagSecurityResponseID             = 322
@@ -129,6 +145,7 @@ const (
 	tagNumberOfOrders                 = 346
 	tagEncodedTextLen                 = 354
 	tagEncodedText                    = 355
+	tagQuoteEntryRejectReason         = 368
 	tagRefTagID                       = 371
 	tagRefMsgType                     = 372
 	tagSessionRejectReason            = 373
@@ -163,6 +180,7 @@ const (
 	tagMassCancelResponse             = 531
 	tagMassCancelRejectReason         = 532
 	tagTotalAffectedOrders            = 533
+	tagQuoteType                      = 537
 	tagCrossID                        = 548
 	tagNoSides                        = 552
 	tagUsername                       = 553
@@ -226,7 +244,7 @@ const (
 // messages. reportTags lists those for the answers to orders (MsgType 8, 9 and r).
 const (
 	inboundTags = `1 7 11 16 18 21 36 37 38 40 41 44 45 54 55 58 59 60 95 96 98 99 100 108 110 111 112 114 121 123 126 141 146 152 204 211 262 263 264
-		265 266 267 269 320 321 324 335 336 371 372 373 379 380 384 386 432 530 553 554 559 568 569 580 584 585 789 790 1092 1133 1137 1138
+		265 266 267 269 320 321 324 335 336 371 372 373 379 380 386 432 530 553 554 559 568 569 580 584 585 789 790 1092 1133 1137 1138
 		1393 2964`
 	reportTags = `6 11 12 14 17 18 19 20 31 32 37 38 39 40 41 44 54 55 58 59 60 99 102 103 110 111 126 136 137 138 139 150 151 152 211 378 432 434
 		527 530 531 532 533 584 790 797 851 911 912 1092 1138 1369 2964`

@@ -313,17 +313,23 @@ func (t *termsReader) conditions() {
 		}
 	}
 	if m.has(tagSelfMatchPreventionInstruction) {
-		switch m.get(tagSelfMatchPreventionInstruction)[0] {
-		case '1':
-			c.SelfTrade = book.CancelNewest
-		case '2':
-			c.SelfTrade = book.CancelOldest
-		case '3':
-			c.SelfTrade = book.CancelBoth
-		case '4':
-			c.SelfTrade = book.DecrementAndCancel
-		}
+		c.SelfTrade = selfTradeOf(m)
 	}
+}
+
+// selfTradeOf returns the mode that SelfMatchPreventionInstruction (2964) names, or 0.
+func selfTradeOf(m *Message) book.SelfTrade {
+	switch first(m.get(tagSelfMatchPreventionInstruction)) {
+	case '1':
+		return book.CancelNewest
+	case '2':
+		return book.CancelOldest
+	case '3':
+		return book.CancelBoth
+	case '4':
+		return book.DecrementAndCancel
+	}
+	return book.SelfTradeAllowed
 }
 
 // protection reads PriceProtectionScope (1092). With the value 1, a post-only order that would

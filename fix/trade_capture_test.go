@@ -38,8 +38,8 @@ func (h *hall) readTrades(day, from uint64) ([]book.Event, bool) {
 // record applies a book.Record that is given as a line like `cancel {"Match":1}`.
 func (tr *trading) record(line string) {
 	recordTypes := map[string]book.Record{"cancel": &book.TradeCancel{}, "rules": &book.InstrumentRules{},
-		"limits": &book.ParticipantRules{},
-		"fees":   &book.InstrumentFees{}, "deposit": &book.Transfer{}}
+		"limits": &book.ParticipantRules{}, "protection": &book.SessionProtection{},
+		"fees": &book.InstrumentFees{}, "deposit": &book.Transfer{}}
 	kind, fields, _ := strings.Cut(line, " ")
 	if err := json.Unmarshal([]byte(fields), recordTypes[kind]); err != nil {
 		tr.t.Fatalf("%s: %v", line, err)

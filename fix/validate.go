@@ -28,6 +28,9 @@ func (v *Version) validate(m *Message) fault {
 		f := fields[i]
 		tag := int(f.tag)
 		if uint(tag) >= indexedTags || !v.fields[tag].defined || rule != nil && rule.fields != nil && !rule.fields.has(tag) {
+			if tag == tagMMProtectionReset && m.mayReset() { // A valid value is not among the fields.
+				return faultOf(rejectDataFormat, f.tag)
+			}
 			return faultOf(rejectInvalidTag, f.tag)
 		}
 		field := &v.fields[tag]

@@ -81,8 +81,8 @@ func (t *table) tagSource() ([]byte, error) {
 		"// messages. reportTags lists those for the answers to orders (MsgType 8, 9 and r).\nconst (\n")
 	fmt.Fprintf(&b, "inboundTags = %s\n", t.saidTags(func(m *message, s saying) bool {
 		// Leave out TradeDate (75) of the message AD, so that a session may still have that tag in
-		// its IgnoreTags or EchoTags.
-		return s.way != "out" && (m.kind != "AD" || s.tag != 75)
+		// its IgnoreTags or EchoTags. The same goes for quotes, whose QuoteID some orders have.
+		return s.way != "out" && (m.kind != "AD" || s.tag != 75) && m.kind != "i" && m.kind != "Z"
 	}))
 	fmt.Fprintf(&b, "reportTags = %s\n)\n", t.saidTags(func(m *message, _ saying) bool {
 		return m.kind == "8" || m.kind == "9" || m.kind == "r"

@@ -33,6 +33,8 @@ type Directory struct {
 	tradeLogAfter atomic.Uint64
 	// The field day is the value of book.Market.DayNumber.
 	day atomic.Uint64
+	// The field version is the cluster version.
+	version atomic.Int64
 	// The field earliest is a recent value of the market's time, in ns since the Unix epoch. This
 	// replica's clock may be behind it. It decreases only when an operator sets the time back.
 	earliest atomic.Int64
@@ -92,9 +94,13 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 func (d *Directory) DescribedBy(m *book.Market) {
 	d.details.Store(m.Details())
 	d.day.Store(m.DayNumber())
+	d.version.Store(int64(m.ClusterVersion()))
 	after, _ := m.TradeLogAfter()
 	d.tradeLogAfter.Store(after)
 }
+
+// ClusterVersion returns the value of book.Market.ClusterVersion.
+func (d *Directory) ClusterVersion() int { return int(d.version.Load()) }
 
 // DayNumber returns the value of book.Market.DayNumber.
 func (d *Directory) DayNumber() uint64 { return d.day.Load() }

@@ -1,0 +1,315 @@
+package fix
+
+import (
+	"cmp"
+	"encoding/binary"
+	"strconv"
+
+	"exchange/book"
+)
+
+// A MassQuote (i) takes these steps:
+//
+//  1. readEntries collects the fields of its entries.
+//  2. Each entry becomes a QuoteEntry command. An invalid price or size sets the Reason of its
+//     side, and the book then deletes the session's old quote on that side.
+//  3. One MassQuote command uses up the MsgSeqNum, and executes all entries. Its answers are in
+//     quote_answers.go.
+//
+// A QuoteCancel (Z) has the same commands. No failure leaves an old price in the book: if either
+// message gets a Reject or a BusinessMessageReject, the session's quotes are deleted first.
+
+// tagMMProtectionReset (Y or N) in a NewOrderSingle or a MassQuote resets the market maker
+// protection. It is a user-defined tag, and in no dictionary.
+const tagMMProtectionReset = 9773
+
+// staleQuoteAfter is the age at which a MassQuote that has waited for a connection is no longer
+// executed, in ns. A move to the standby connection takes much less.
+const staleQuoteAfter = nanosPerSecond
+
+const (
+	notUpgraded    = "not supported until all replicas are upgraded"
+	tooManyEntries = "a message may have at most 100 entries"
+	badEntryID     = "QuoteEntryID (299) must have at most 32 bytes, in entry "
+)
+
+// massQuoteFields has the top-level fields that only a MassQuote interprets.
+var massQuoteFields = setOf(tagQuoteID, tagQuoteResponseLevel, tagQuoteType, tagDefBidSize, tagDefOfferSize, tagNoQuoteSets)
+
+// ignoredInQuotes has the members of a quote set or an entry that only count or describe.
+var ignoredInQuotes = setOf(tagNoQuoteEntries, tagTotNoQuoteEntries, tagLastFragment, tagUnderlyingSymbol,
+	tagTransactTime, tagSecurityID, tagSecurityIDSource, tagSecurityExchange, tagIssuer, tagSecurityDesc, tagProduct,
+	tagCFICode)
+
+// quoteEntry has the fields of one entry, as slices of the frame. The arrays are indexed by side.
+type quoteEntry struct {
+	// set has the first 8 bytes of the QuoteSetID (302).
+	set         uint64
+	id, symbol  []byte
+	price, size [2][]byte
+}
+
+func (m *Message) isAboutQuotes() bool { return m.is(tagMsgType, 'i') || m.is(tagMsgType, 'Z') }
+
+// mayReset reports whether the message is of a type that may have MMProtectionReset.
+func (m *Message) mayReset() bool { return m.is(tagMsgType, 'D') || m.is(tagMsgType, 'i') }
+
+// takeProtectionReset moves a valid MMProtectionReset, which is the last element of m.fields, into
+// m.resetsProtection. The tables of a Version have no room for that tag.
+func (m *Message) takeProtectionReset() {
+	last := len(m.fields) - 1
+	value := string(m.valueAt(last))
+	if m.mayReset() && (value == "Y" || value == "N") && !m.lists(tagMMProtectionReset) {
+		m.fields, m.resetsProtection = m.fields[:last], value == "Y"
+	}
+}
+
+// hasQuotes reports whether all replicas know the commands for quotes and protection.
+func (a *Acceptor) hasQuotes() bool { return a.dir.ClusterVersion() >= book.SafeVersion }
+
+// resetProtection submits the reset that the message asks for. A possible resend resets nothing,
+// because its original may have done so, and the protection may have tripped again since.
+func (a *Acceptor) resetProtection(in *inbound) {
+	if !in.m.is(tagPossResend, 'Y') && a.hasQuotes() {
+		a.command(book.ResetProtection, in.seq)
+	}
+}
+
+// massQuote turns a MassQuote (i) into commands.
+func (a *Acceptor) massQuote(in *inbound) {
+	m, before := in.m, len(a.cmds)
+	if !a.mayQuote(in) {
+		return
+	}
+	described, refused := a.describe(m)
+	if m.has(tagQuoteType) && !m.is(tagQuoteType, '1') { // Only a tradeable quote may trade.
+		refused = tagQuoteType
+	}
+	why := a.readEntries(m)
+	if refused != 0 {
+		why = unsupportedField(refused)
+	}
+	if why != "" {
+		a.cmds = a.cmds[:before]
+		a.refuseRequest(in, businessOther, why)
+		return
+	}
+	first, enters := len(a.cmds), false
+	defaults := [2][]byte{m.get(tagDefBidSize), m.get(tagDefOfferSize)}
+	for k := range a.entries {
+		enters = a.submitEntry(k, &defaults) || enters
+	}
+	if in.refused && enters {
+		a.refuseQuotesForRate(in, a.cmds[first:])
+		return
+	}
+	stale := in.possDup && m.waited() > staleQuoteAfter
+	if m.resetsProtection && !stale {
+		a.resetProtection(in)
+	}
+	c := a.quoteCommand(in, book.SetQuotes, len(a.entries), described)
+	c.SelfTrade = cmp.Or(selfTradeOf(m), a.session.SelfTrade, book.CancelOldest)
+	if stale {
+		c.Flags |= book.PossResend
+	}
+	a.quoted = true
+}
+
+// mayQuote checks the cluster version and the QuoteID. If a check fails, it rejects the message and
+// returns false.
+func (a *Acceptor) mayQuote(in *inbound) bool {
+	if !a.hasQuotes() {
+		a.refuseRequest(in, businessUnsupportedMsgType, notUpgraded)
+		return false
+	}
+	return a.optionalIDs(in, book.ClientIDLen, tagQuoteID)
+}
+
+// waited returns the time between a resent message and its original, by the client's clock.
+func (m *Message) waited() int64 {
+	first, _ := m.time(tagOrigSendingTime)
+	sent, _ := m.time(tagSendingTime)
+	return sent - first
+}
+
+func unsupportedField(tag int) string {
+	return book.UnsupportedOrder.String() + ": " + refusedPrefix + strconv.Itoa(tag)
+}
+
+// readEntries fills a.entries from a valid MassQuote. It returns why the whole message must be
+// refused, or "".
+func (a *Acceptor) readEntries(m *Message) (why string) {
+	a.entries = a.entries[:0]
+	var e *quoteEntry // In a valid message, each entry begins with its QuoteEntryID.
+	var set [8]byte
+	at := int(m.first[tagNoQuoteSets])
+	for end := a.session.Version.endOfGroup(m, at-1); at < end; at++ {
+		switch tag, value := int(m.fields[at].tag), m.valueAt(at); tag {
+		case tagQuoteSetID:
+			set = [8]byte{}
+			copy(set[:], value)
+		case tagQuoteEntryID:
+			if len(a.entries) == book.MaxQuoteEntries {
+				return tooManyEntries
+			}
+			a.entries = append(a.entries, quoteEntry{set: binary.LittleEndian.Uint64(set[:]), id: value})
+			e = &a.entries[len(a.entries)-1]
+			if !fitsID(value, book.MaxQuoteEntryID) {
+				return badEntryID + strconv.Itoa(len(a.entries))
+			}
+		case tagSymbol:
+			e.symbol = value
+		case tagBidPx:
+			e.price[book.Buy] = value
+		case tagOfferPx:
+			e.price[book.Sell] = value
+		case tagBidSize:
+			e.size[book.Buy] = value
+		case tagOfferSize:
+			e.size[book.Sell] = value
+		default:
+			if a.isHarmlessInQuote(e, tag, value) {
+				continue
+			}
+			if !a.session.Version.inQuoteEntry(tag) {
+				return unsupportedField(tag)
+			}
+			return unsupportedField(tag) + " in entry " + strconv.Itoa(len(a.entries))
+		}
+	}
+	return ""
+}
+
+// isHarmlessInQuote is isHarmless for a member of a quote set or of the entry e.
+func (a *Acceptor) isHarmlessInQuote(e *quoteEntry, tag int, value []byte) bool {
+	switch tag {
+	case tagOrdType:
+		return string(value) == "2"
+	case tagSecurityType, tagCurrency:
+		instrument, known := a.dir.Instrument(e.symbol)
+		return !known || a.describes(&instrument, tag, value)
+	}
+	return ignoredInQuotes.has(tag) || ignored.has(tag)
+}
+
+func (v *Version) inQuoteEntry(tag int) bool {
+	sets := groupOf(v.one['i'].groups, tagNoQuoteSets)
+	return inGroup(groupOf(sets.groups, tagNoQuoteEntries), tag)
+}
+
+// submitEntry submits the entry with the index k, and reports whether it does more than delete. The
+// argument defaults has the sizes for a price without a size.
+func (a *Acceptor) submitEntry(k int, defaults *[2][]byte) (enters bool) {
+	e := &a.entries[k]
+	instrument, known := a.dir.Instrument(e.symbol)
+	if !known {
+		instrument = anyInstrument
+	}
+	q := book.Quote{Position: k, Set: e.set}
+	for side := range q.Sides {
+		s, price, size := &q.Sides[side], e.price[side], e.size[side]
+		s.Stated = price != nil || size != nil
+		if !s.Stated {
+			continue
+		}
+		if size == nil {
+			size = defaults[side]
+		}
+		s.Qty, s.Reason = instrument.lots(size)
+		switch {
+		case s.Qty == 0:
+		case price == nil:
+			s.Reason = book.MissingPrice
+		default:
+			s.Price, s.Reason = instrument.ticks(price, book.PriceOutOfRange)
+		}
+		enters = enters || s.Qty != 0
+	}
+	c := a.command(book.QuoteEntry, 0)
+	c.Instrument = instrument.Number
+	copy(c.ClientID[:], e.id)
+	c.SetQuote(q)
+	return enters
+}
+
+// quoteCommand appends the command that executes the submitted entries, and uses up the MsgSeqNum.
+// Without QuoteResponseLevel (301), the client learns of failures.
+func (a *Acceptor) quoteCommand(in *inbound, code byte, entries int, described book.Conditions) *book.Command {
+	terms := book.QuoteTerms{Entries: entries, Answers: book.AnswerFailures}
+	if level, given := parseUint(in.m.get(tagQuoteResponseLevel)); given {
+		terms.Answers = book.QuoteAnswers(min(level, uint64(book.AnswerAll)))
+	}
+	c := a.orderCommand(book.MassQuote, in)
+	c.Code, c.Conditions = code, described
+	copy(c.ClientID[:], in.m.get(tagQuoteID))
+	c.SetQuoteTerms(terms)
+	return c
+}
+
+// refuseQuotesForRate turns the submitted entries of a MassQuote above the rate into deletions of
+// their sides, and rejects the message.
+func (a *Acceptor) refuseQuotesForRate(in *inbound, entries []book.Command) {
+	for k := range entries {
+		q := entries[k].Quote()
+		for side := range q.Sides {
+			q.Sides[side] = book.QuoteSide{Stated: q.Sides[side].Stated && entries[k].Instrument != 0}
+		}
+		entries[k].SetQuote(q)
+	}
+	c := a.command(book.MassQuote, 0)
+	c.Code = book.SetQuotes
+	c.SetQuoteTerms(book.QuoteTerms{Entries: len(entries)})
+	in.quotesDeleted = true
+	a.throttle.refused++
+	if !a.endsFlood(a.timers.lastIn) {
+		a.refuseForRate(in)
+	}
+}
+
+// deleteQuotesOfRejected deletes all quotes of the session before a reject of a MassQuote or a
+// QuoteCancel. The client no longer wants some of them, and the message may not show which.
+func (a *Acceptor) deleteQuotesOfRejected(in *inbound) {
+	if in.m.isAboutQuotes() && !in.quotesDeleted && a.cfg.Application == nil && a.hasQuotes() {
+		a.command(book.MassQuote, 0).Code = book.CancelAllQuotes
+	}
+}
+
+// quoteCancel turns a QuoteCancel (Z) into commands. It ignores the fields that might narrow the
+// selection, because a quote that is deleted by mistake costs less than one that stays.
+func (a *Acceptor) quoteCancel(in *inbound) {
+	if !a.mayQuote(in) {
+		return
+	}
+	m := in.m
+	count, _ := parseUint(m.get(tagNoQuoteEntries))
+	switch {
+	case m.is(tagQuoteCancelType, '4'):
+		a.quoteCommand(in, book.CancelAllQuotes, 0, a.submitFields(a.requestFields(m)))
+	case !m.is(tagQuoteCancelType, '1'):
+		a.refuseRequest(in, businessOther, unsupportedField(tagQuoteCancelType))
+	case count == 0:
+		a.reject(in, faultOf(rejectRequiredMissing, tagNoQuoteEntries))
+	case count > book.MaxQuoteEntries:
+		a.refuseRequest(in, businessOther, tooManyEntries)
+	default:
+		a.submitSymbols(m)
+		a.quoteCommand(in, book.CancelQuotes, int(count), a.submitFields(a.requestFields(m)))
+	}
+}
+
+// submitSymbols submits an entry for each Symbol of a QuoteCancel. The symbol is the entry's id, so
+// that the answer can name an unknown one.
+func (a *Acceptor) submitSymbols(m *Message) {
+	position := 0
+	for at, f := range m.fields {
+		if f.tag != tagSymbol {
+			continue
+		}
+		instrument, _ := a.dir.Instrument(m.valueAt(at))
+		c := a.command(book.QuoteEntry, 0)
+		c.Instrument = instrument.Number
+		copy(c.ClientID[:book.MaxQuoteEntryID], m.valueAt(at))
+		c.SetQuote(book.Quote{Position: position})
+		position++
+	}
+}
