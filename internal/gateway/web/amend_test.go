@@ -1,10 +1,12 @@
 package web
 
 import (
+	"sync"
 	"testing"
 	"time"
 
 	"exchange/book"
+	"exchange/internal/client/rest"
 )
 
 func patch(order, fields string) string { return "PATCH /orders/" + order + " {" + fields + "}" }
@@ -55,6 +57,34 @@ func TestARefusedAmendmentChangesNothing(t *testing.T) {
 	r.expect(r.ann, "GET /orders/"+idOf(1), 200, before)
 	r.apply(book.Command{Kind: book.TradingAction, Instrument: 1, Code: book.StateTrading})
 	r.expect(r.ann, patch(idOf(1), valid), 200, `"price":"11.00"`, `"account":"eve"`, `"post_only":true`)
+}
+
+func TestARepeatWaitsBehindItsAmendmentInABusyInstrument(t *testing.T) {
+	r := newReplica(t)
+	r.expect(r.ann, post(`"side":"sell","price":"20","size":"10"`), 200)
+	for range 8 {
+		r.expect(r.ann, post(`"side":"sell","price":"10","size":"1000","max_floor":"1"`), 200)
+	}
+	r.submitted = make(chan book.Command)
+	var clients sync.WaitGroup
+	sequence := func(key rest.Key, request string) {
+		clients.Go(func() { r.expect(key, request, 200) })
+		c := <-r.submitted
+		r.loop.Lock()
+		defer r.loop.Unlock()
+		r.applyUnreleased(c)
+	}
+	sequence(r.bob, post(`"side":"buy","price":"10","size":"8000"`))
+	for _, fields := range []string{`"request_id":"1","price":"21"`, `"request_id":"2","price":"22"`, `"request_id":"1","price":"21"`} {
+		sequence(r.ann, patch(idOf(1), fields))
+	}
+	if waiting := r.m.Session(r.directory.WebSession("ANN")).Waiting; waiting != 3 {
+		t.Errorf("%d requests wait", waiting)
+	}
+	r.apply(book.Command{Kind: book.Tick})
+	clients.Wait()
+	r.submitted = nil
+	r.expect(r.ann, "GET /orders/"+idOf(1), 200, `"price":"22.00"`)
 }
 
 func TestAnAmendmentUsesTheNewTickSize(t *testing.T) {
