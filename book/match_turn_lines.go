@@ -100,7 +100,7 @@ func (m *Market) helpLine(r *waitingRequest) {
 	m.work.left -= saved
 	switch {
 	case r.place == behindWalks:
-		m.continueFirm(m.walksOf(r.Session), min(m.sweeps.piece, commandSteps/fillSteps*m.sweeps.end), true)
+		m.helpFirm(m.walksOf(r.Session), 1)
 	case r.place != behindMatching:
 	case m.busy(r.instrument):
 		done = m.shortenLine(r.instrument)
@@ -111,6 +111,11 @@ func (m *Market) helpLine(r *waitingRequest) {
 	if done {
 		m.endBacklog(r.instrument)
 	}
+}
+
+// helpFirm continues a firm's walks by as much work as the given number of commands may do.
+func (m *Market) helpFirm(f *firmWalks, commands int) {
+	m.continueFirm(f, min(m.sweeps.piece, commands*(commandSteps/fillSteps)*m.sweeps.end), true)
 }
 
 // makeBusy leaves the line of an instrument that was not busy to later commands.

@@ -39,6 +39,8 @@ func (m *Market) findTarget() (slot uint32, request clientid.Place) {
 		reason = TooLateToCancel
 	case slot == 0:
 		reason = m.unknownOrderReason(&c.OrigID)
+	case m.isQuote(o):
+		reason = OrderIsQuote
 	case m.venue.of[o.Instrument].frozen() && m.venue.allocated(&m.orders, slot):
 		reason = AuctionUnderWay
 	}
@@ -60,17 +62,13 @@ func (m *Market) repeatsRequest(request clientid.Place, slot uint32) bool {
 }
 
 // unknownOrderReason returns the reject reason for a request whose order was not found. That is
-// normally UnknownOrder, or OrderIsQuote. It is TooLateToCancel in two cases in which the order has
-// probably ended:
+// normally UnknownOrder. It is TooLateToCancel in two cases in which the order has probably ended:
 //   - The client order id belongs to an order that ended before a snapshot in an old format was
 //     taken. Such a snapshot keeps only the id.
 //   - The request names an order id that was already assigned, and the market can no longer search
 //     all of the day's ended orders by order id.
 func (m *Market) unknownOrderReason(id *ClientID) Reason {
 	c := m.cmd
-	if m.namesQuoteByOrderID() {
-		return OrderIsQuote
-	}
 	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.version.findsByOrderID() &&
 		c.OrderID() <= m.counters.order && !m.ids.SearchesAll() {
 		return TooLateToCancel

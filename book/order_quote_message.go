@@ -88,10 +88,10 @@ func (m *Market) massQuote() {
 	stored := m.quoting.entriesOf(c.Session)
 	entries := (*stored)[:min(len(*stored), terms.Entries)]
 	*stored = (*stored)[:0]
-	// A mass quote does not wait for its firm's mass cancel. It does a piece of that work instead,
-	// so that void orders seldom count against it.
+	// A mass quote does not wait for its firm's mass cancel. Each entry does some of that work
+	// instead, so that void orders seldom count against it.
 	if f := m.walksOf(c.Session); f.holdsRequests() {
-		m.continueFirm(f, m.sweeps.piece, true)
+		m.helpFirm(f, len(entries))
 	}
 	q := &m.quoting.message
 	*q = quoteMessage{id: c.ClientID, inSeq: c.InSeq, code: c.Code, answers: terms.Answers,

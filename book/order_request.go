@@ -58,9 +58,6 @@ func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID()
 // It returns the slot if the order is open, or the outcome if the order has ended.
 func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
 	if c := m.cmd; c.namesByOrderID() && m.version.findsByOrderID() {
-		if c.Kind != Status && m.namesQuoteByOrderID() {
-			return 0, nil
-		}
 		return m.findByOrderID(c.Session, c.OrderID())
 	}
 	slot, over = m.findOrder(&m.cmd.OrigID)
@@ -73,13 +70,6 @@ func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
 		return 0, nil
 	}
 	return m.findByPastID(&m.cmd.OrigID)
-}
-
-// namesQuoteByOrderID reports whether the command has the order id of one of its session's quotes.
-func (m *Market) namesQuoteByOrderID() bool {
-	c := m.cmd
-	return c.namesByOrderID() && m.sessions.All[c.Session].Quotes != 0 &&
-		m.isQuote(m.order(m.orders.FindID(c.Session, c.OrderID())))
 }
 
 // findByOrderID is like findSessionOrder, but finds a session's order by its order id. It also
