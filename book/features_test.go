@@ -144,6 +144,13 @@ var shown = map[string]feature{
 	"sequence numbers and duplicate detection": {"sessions numbered ouch_streams repeats", []string{
 		`(?m)^dropped `, `(?m) logon`, `\bouch\b`, `(?m)^sessions$`,
 	}},
+	"mass quotes and quote cancels": {"quotes quotes_ending", []string{
+		`(?m)^replaced A .* quote .* U\]$`, `(?m)^quote-answered .* because`, `(?m)^quote-answered \S+ A `,
+		`quote .*because "instrument is halted"`, `quote .*because "session disconnected"`,
+	}},
+	"market maker protection": {"protection", []string{
+		`(?m)^cancelled .*protection has tripped`, `(?m)^rejected .*protection has tripped`, `reset-protection`,
+	}},
 	"drop copies": {"dropcopy", []string{
 		`(?m) drop$`, `flags=1`,
 	}},

@@ -84,6 +84,7 @@ func (n *naive) pause(o *naiveOrder, minimum int64, reach *naiveReach) Reason {
 // An instrument whose work cannot be finished now becomes busy, and later Ticks continue that work.
 func (n *naive) followUp() {
 	n.runElected()
+	n.trip()
 	for i := uint16(1); n.work.on && int(i) < len(n.listings); i++ {
 		b := &n.listings[i].backlog
 		switch {
@@ -125,6 +126,7 @@ func (n *naive) changeDeferred(i uint16) {
 func (n *naive) workOff(i uint16) (done bool) {
 	l, w := &n.listings[i], &n.work
 	for b := &l.backlog; !l.frozen(); {
+		n.trip()
 		next := n.firstIn(i, inPaused)
 		switch side := slices.Index(b.retry[:], true); {
 		case len(b.prices) > 0:
@@ -267,6 +269,10 @@ func (n *naive) takeTurn(o *naiveOrder) {
 	queue, minimum, reach, i := o.held, o.minimum, o.reach, o.Instrument
 	n.remove(o)
 	o.held, o.minimum, o.reach = 0, 0, nil
+	if o.isQuote() && queue == inArrived && o.ref != n.lastRef {
+		n.lastRef++
+		o.ref = n.lastRef
+	}
 	why := n.ending(o)
 	if why == NoReason && !o.waits {
 		why = n.turnFault(o, queue, minimum)

@@ -83,7 +83,7 @@ func (n *naive) post(o *naiveOrder, price int64) (int64, Reason) {
 func (n *naive) enter(c *Command) {
 	o := &naiveOrder{Command: *c, account: n.customers.stated}
 	why := c.Reason
-	if n.fromVersion16 && why == NoReason && !n.seen[naiveID{c.Session, c.ClientID}] {
+	if n.fromVersion16 && why == NoReason && !n.seen[naiveID{c.Session, c.ClientID}] && !n.isFrozen(c.Session) {
 		n.clearWayOfRequest(naiveOrder{Command: *c, account: o.account, waits: o.isStop() && (c.StopPrice == 0 || !n.reached(o))})
 	}
 	if why == NoReason {
@@ -91,6 +91,9 @@ func (n *naive) enter(c *Command) {
 	}
 	if why == NoReason {
 		why = n.why(c.Instrument, c.Type, c.Price, c.Qty, o.canRest() || o.isStop() || n.busy(c.Instrument))
+	}
+	if why == NoReason && n.isFrozen(c.Session) {
+		why = ProtectionTripped
 	}
 	if why == NoReason && (o.canRest() || o.isStop() || n.busy(c.Instrument)) && n.placesUsed(c.Session) {
 		why = ShareOfOrdersFull

@@ -283,6 +283,8 @@ func (n *naive) fill(o, r *naiveOrder, qty int64) {
 	}
 	n.send(e, r.Session)
 	n.send(n.filled(o, r.Price, qty), o.Session)
+	n.countFill(r.Session, qty, r.Price)
+	n.countFill(o.Session, qty, r.Price)
 	if r.open() == 0 {
 		n.remove(r)
 		r.ends(NoReason)

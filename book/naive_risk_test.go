@@ -308,6 +308,11 @@ func (n *naive) record(c *Command) {
 			changed(OfParticipant, uint16(firm), r.Name)
 			orders = n.endUncovered(f)
 		}
+	case SessionProtection:
+		subject = r.Session
+		if session := uint16(r.Session[1] - '0'); n.protect(session, r.ProtectionLimits) {
+			changed(OfSession, session, r.Session)
+		}
 	case TradeCancel:
 		why = n.cancelTrade(&r)
 	default:
@@ -424,6 +429,8 @@ func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
 	for _, o := range t.orders {
 		switch {
 		case o.sign()*(price-t.price) <= 0:
+		case o.isQuote() && o.over:
+			return near && o.Side == Sell
 		case o.Price == 0 && n.fromVersion16:
 		case o.Side == Sell:
 			return near || !o.anyPrice() && o.Price != 0 && price >= o.Price
@@ -463,6 +470,10 @@ func (n *naive) amend(kind EventKind, code byte, t, old *naiveTrade, qty int64) 
 		e := n.of(kind, o)
 		if o.over {
 			e.Ref, e.Leaves, e.ClientID = 0, 0, t.ids[k]
+		}
+		if o.isQuote() && o.over { // the market has kept only the trade
+			*e = Event{Kind: kind, Index: n.index, Time: n.time, Instrument: o.Instrument, Side: o.Side, OrderID: o.id,
+				Conditions: Quoted, ClientID: t.ids[k], Qty: max(qty, 0), Cum: max(qty, 0), Notional: max(qty, 0) * t.price}
 		}
 		e.Code, e.LastPrice, e.LastQty, e.Match, e.Resting, e.Session = code, t.price, t.qty, t.match, k == 0, o.Session
 		for at, word := range []uint64{old.match, old.index, old.reports[k]} {

@@ -47,6 +47,7 @@ type naive struct {
 	fault       error // an invariant that the naive market found violated
 
 	customers naiveCustomers
+	makers    naiveMakers
 
 	maxOrders, maxIDs int
 	shared            bool              // true if each session has only a share of the day's ids
@@ -246,7 +247,13 @@ func (n *naive) apply(c *Command) []Event {
 		if c.Code == holdsCalls && n.work.on {
 			n.heldUntil = c.Expire
 		}
+		if c.Code == endsQuotes {
+			n.endQuotes(0, 0, ExchangeOutage)
+		}
 		n.sweepOn()
+		return n.events
+	case QuoteEntry, ResetProtection:
+		n.prepare(c)
 		return n.events
 	case Describe:
 		n.customers.describe(c)
@@ -297,6 +304,8 @@ func (n *naive) apply(c *Command) []Event {
 		n.replace(c)
 	case MassCancel:
 		n.massCancel(c)
+	case MassQuote:
+		n.massQuote(c)
 	case Status:
 		n.tell(c, c.OrigID, c.ClientID)
 	}
@@ -319,6 +328,7 @@ func (n *naive) connection(c *Command) {
 		n.away[c.Session] = true
 		e := n.event(SessionClosed)
 		e.Session, e.Epoch, e.NextIn = c.Session, c.Epoch, n.nextIn[c.Session]
+		n.endQuotes(c.Session, 0, SessionDisconnected)
 	case c.Kind == CancelSession && !n.away[c.Session]:
 		n.flow.saw("session is back before its orders are cancelled")
 	case c.Kind == CancelSession:

@@ -186,6 +186,9 @@ func (n *naive) halt(i uint16, halt bool) {
 	if n.fromVersion16 && (l.phase == PhaseVolatilityCall || l.phase.IsCall() && len(l.extended) > 0) {
 		n.showCorridor(i, n.reference(i), n.corridor(i))
 	}
+	if halt {
+		n.endQuotes(0, i, InstrumentHalted)
+	}
 	if n.work.on {
 		n.retry(i, Buy)
 		n.retry(i, Sell)

@@ -38,3 +38,18 @@ func TestPlantedReuseOfIDs(t *testing.T) {
 		t.Error("not found")
 	}
 }
+
+func TestPlantedFaultsOfMakers(t *testing.T) {
+	defer planted.Plant("")
+	for _, bug := range []string{"a trip comes one order late", "a snapshot forgets the freeze", "a failed side keeps its old quote",
+		"a halt keeps the quotes", "a quote entry outlives its message"} {
+		planted.Plant(bug)
+		var err error
+		for seed := 0; err == nil && seed < 8; seed++ {
+			err = playMakers(t, seed, &happened{times: map[string]int{}})
+		}
+		if err == nil {
+			t.Errorf("%s: not found", bug)
+		}
+	}
+}

@@ -7,6 +7,13 @@ import (
 
 // quote applies the commands of a mass quote or a quote cancel, and returns their events.
 func (s *story) quote(words []string) (events []Event) {
+	for _, c := range s.quoteCommands(words) {
+		events = append(events, s.apply(c)...)
+	}
+	return events
+}
+
+func (s *story) quoteCommands(words []string) []Command {
 	number, _ := s.m.SessionByName(words[0])
 	session := s.m.Session(number)
 	c := Command{Kind: MassQuote, Code: SetQuotes, Session: number, Epoch: session.Epoch, InSeq: session.NextIn,
@@ -47,10 +54,7 @@ func (s *story) quote(words []string) (events []Event) {
 	}
 	terms.Entries = len(entries)
 	c.SetQuoteTerms(terms)
-	for _, command := range append(entries[:len(entries)-lost], c) {
-		events = append(events, s.apply(command)...)
-	}
-	return events
+	return append(entries[:len(entries)-lost], c)
 }
 
 func (s *story) quoteAnswer(e *Event) string {
