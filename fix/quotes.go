@@ -305,9 +305,10 @@ func (a *Acceptor) submitSymbols(m *Message) {
 		if f.tag != tagSymbol {
 			continue
 		}
-		instrument, _ := a.dir.Instrument(m.valueAt(at))
 		c := a.command(book.QuoteEntry, 0)
-		c.Instrument = instrument.Number
+		if instrument, known := a.dir.Instrument(m.valueAt(at)); known {
+			c.Instrument = instrument.Number
+		}
 		copy(c.ClientID[:book.MaxQuoteEntryID], m.valueAt(at))
 		c.SetQuote(book.Quote{Position: position})
 		position++

@@ -45,10 +45,12 @@ const limitOrder = "21=1|55=ABC|40=2|44=10.00|38=10|60=<now>"
 // order's ClOrdID, the request has its OrderID instead.
 func TestTheRequiredFieldsAreEnough(t *testing.T) {
 	values := map[int]string{11: "next", 21: "1", 37: "1", 38: "10", 40: "2", 41: "rests", 54: "1", 55: "ABC",
-		60: "<now>", 146: "1", 263: "0", 264: "0", 267: "1", 269: "0", 321: "3", 530: "7", 559: "4", 585: "7", 569: "0"}
+		60: "<now>", 146: "1", 263: "0", 264: "0", 267: "1", 269: "0", 321: "3", 530: "7", 559: "4", 585: "7", 569: "0",
+		295: "1", 296: "1", 298: "4", 301: "2", 304: "1"}
 	answers := map[string]string{"D": "35=8 150=0", "F": "35=8 150=4 41=rests", "G": "35=8 150=5 38=10 44=10.00",
 		"H": "35=8 37=1 39=0", "V": "35=W 268=1", "c": "35=d 55=ABC", "e": "35=f 326=17", "g": "35=h 340=2",
-		"q": "35=r 533=1", "x": "35=y 146=2", "AF": "35=8 37=1 911=1", "BT": "35=BU", "AD": "35=AQ 749=0"}
+		"q": "35=r 533=1", "x": "35=y 146=2", "AF": "35=8 37=1 911=1", "BT": "35=BU", "AD": "35=AQ 749=0",
+		"i": "35=b 297=0", "Z": "35=b 297=4"}
 	for kind, m := range readPage(t) {
 		for _, v := range []*Version{FIX42, FIX44, FIX50SP2} {
 			if !m.versions[v.Name] || !slices.Equal(m.ways, []string{"in"}) {
@@ -62,6 +64,8 @@ func TestTheRequiredFieldsAreEnough(t *testing.T) {
 					own[40] = "1" // a market order needs no price
 				case "H":
 					own[11] = "rests"
+				case "i", "Z":
+					tags = append(tags, tagQuoteResponseLevel) // Success has no answer otherwise.
 				}
 				if name, has := map[string]int{"F": 41, "G": 41, "H": 11}[kind]; has && !slices.Contains(tags, name) {
 					tags = append(tags, tagOrderID)

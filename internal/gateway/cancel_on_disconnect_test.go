@@ -94,3 +94,23 @@ func TestSettingsOfASessionThatDoNothing(t *testing.T) {
 		}
 	}
 }
+
+// Nobody can update the quotes of a session whose replica has stopped serving.
+func TestQuotesDoNotWaitForTheReconnectGrace(t *testing.T) {
+	v := openVenue(t, nil, func(cfg *Config) { cfg.Gateway.ReconnectGrace = logon.Duration(1000 * time.Hour) })
+	v.do(func() { v.e.Directory().DescribedBy(v.market) }) // The cluster version has risen.
+	c := v.logon("CLIENT1")
+	c.send("D", "11=stays|"+restingBuy)
+	c.expect("150=0")
+	c.send("i", "117=q|301=2|296=1|302=1|304=1|295=1|299=e|55=DEF|132=9.98|133=10.02|134=10|135=10|")
+	c.expect("35=b", "297=0")
+	if open := v.orders(1); open != 3 {
+		t.Fatalf("%d orders and quotes are open, want 3", open)
+	}
+	v.leadAnew()
+	v.e.fix.disconnectAll("the leader changes")
+	await(t, "only the order is left", func() bool {
+		v.pass(time.Second)
+		return v.orders(1) == 1
+	})
+}
