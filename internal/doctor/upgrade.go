@@ -81,6 +81,13 @@ func changedDefaults(cfg *config.Config, s *replicaapi.Status) (all []Check) {
 				fmt.Sprintf("to prevent that, set %s = '%s' at all replicas", setting, from)})
 		}
 	}
+	for _, session := range cfg.FIXSessions {
+		if session.CancelOnDisconnect && session.HasNoGrace() {
+			all = append(all, Check{"upgrade: cancel_grace", Warning,
+				session.Name() + " has cancel_grace = '0s' in the file, which will mean at once",
+				"to keep gateway.cancel_grace, delete that line before the next `exchange admin apply`"})
+		}
+	}
 	changes("durability", s.Durability, cfg.Durability)
 	changes("gateway.serve", cmp.Or(s.Serve, "leader"), cmp.Or(cfg.Gateway.Serve, "all"))
 	if s.Records != nil && s.Records.KeepDays > 0 && s.Records.KeepDays != cfg.Records.Days {
