@@ -8,6 +8,7 @@
 #include <quickfix/Session.h>
 #include <quickfix/SessionSettings.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdio>
@@ -18,6 +19,7 @@
 #include <sstream>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 namespace {
 
@@ -32,6 +34,23 @@ std::string Utc(std::time_t seconds, const char* format) {
   char text[32];
   std::strftime(text, sizeof text, format, &utc);
   return text;
+}
+
+using Fields = std::vector<std::pair<int, std::string>>;
+
+// Fill sets the fields of a body or of an instance of a group. All fields after the tag 295 or 296
+// belong to that group, and the first of them begins each instance.
+void Fill(FIX::FieldMap& map, Fields::const_iterator at, Fields::const_iterator end) {
+  for (; at != end && at->first != 295 && at->first != 296; ++at) map.setField(at->first, at->second);
+  if (at == end) return;
+  const int count = at->first;
+  for (++at; at != end;) {
+    const auto next = std::find_if(at + 1, end, [&](const auto& field) { return field.first == at->first; });
+    FIX::Group instance(count, at->first);
+    Fill(instance, at, next);
+    map.addGroup(count, instance);
+    at = next;
+  }
 }
 
 // Pipe prints the messages that the engine sends and receives.
@@ -62,12 +81,14 @@ class Pipe : public FIX::Application {
       return;
     }
     if (word != "send") throw std::runtime_error("unknown line: " + line);
-    FIX::Message m;
-    std::istringstream fields(rest);
-    for (std::string field; std::getline(fields, field, '\x01');) {
-      const int tag = std::stoi(field);
-      (tag == 35 ? static_cast<FIX::FieldMap&>(m.getHeader()) : m).setField(tag, field.substr(field.find('=') + 1));
+    std::istringstream text(rest);
+    Fields fields;
+    for (std::string field; std::getline(text, field, '\x01');) {
+      fields.emplace_back(std::stoi(field), field.substr(field.find('=') + 1));
     }
+    FIX::Message m;
+    m.getHeader().setField(35, fields.at(0).second);
+    Fill(m, fields.begin() + 1, fields.end());
     FIX::Session::sendToTarget(m, session_);
   }
 

@@ -20,9 +20,9 @@ import (
 // must lists the MsgTypes that the input must contain for each FIX version. A missing type is an
 // error, because that type would go unchecked.
 var must = map[string]string{
-	"FIX.4.2":    "0 1 2 3 4 5 8 9 A W X Y f j",
-	"FIX.4.4":    "0 1 2 3 4 5 8 9 A W X Y f j r y AE AQ",
-	"FIX.5.0SP2": "0 1 2 3 4 5 8 9 A W X Y f j r y AE AQ BU",
+	"FIX.4.2":    "0 1 2 3 4 5 8 9 A W X Y b f j",
+	"FIX.4.4":    "0 1 2 3 4 5 8 9 A W X Y b f j r y AE AQ",
+	"FIX.5.0SP2": "0 1 2 3 4 5 8 9 A W X Y b f j r y AE AQ BU",
 }
 
 func main() {

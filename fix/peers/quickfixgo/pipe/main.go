@@ -85,19 +85,18 @@ func (a *application) obey(line string) error {
 		a.ahead.Store(ahead)
 		return err
 	case "send":
-		m := quickfix.NewMessage()
-		for field := range strings.SplitSeq(strings.TrimSuffix(rest, "\x01"), "\x01") {
-			name, value, _ := strings.Cut(field, "=")
+		var fields []field
+		for text := range strings.SplitSeq(strings.TrimSuffix(rest, "\x01"), "\x01") {
+			name, value, _ := strings.Cut(text, "=")
 			tag, err := strconv.Atoi(name)
 			if err != nil {
 				return err
 			}
-			if tag == tagMsgType {
-				m.Header.SetString(tagMsgType, value)
-			} else {
-				m.Body.SetString(quickfix.Tag(tag), value)
-			}
+			fields = append(fields, field{quickfix.Tag(tag), value})
 		}
+		m := quickfix.NewMessage()
+		m.Header.SetString(tagMsgType, fields[0].value)
+		fill(&m.Body.FieldMap, fields[1:])
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if a.mayReset && a.state != "up" {
@@ -106,6 +105,39 @@ func (a *application) obey(line string) error {
 		return quickfix.SendToTarget(m, a.session)
 	}
 	return fmt.Errorf("unknown line %q", line)
+}
+
+type field struct {
+	tag   quickfix.Tag
+	value string
+}
+
+// quoteGroups has the members of the groups of quotes, in the order of the dictionaries.
+var quoteGroups = map[quickfix.Tag][]quickfix.Tag{296: {302, 311, 304, 295}, 295: {299, 55, 132, 133, 134, 135}}
+
+// fill sets the fields of a body or of an instance of a group. All fields after the tag 295 or 296
+// belong to that group, and the first of them begins each instance.
+func fill(m *quickfix.FieldMap, fields []field) {
+	for ; len(fields) > 0 && quoteGroups[fields[0].tag] == nil; fields = fields[1:] {
+		m.SetString(fields[0].tag, fields[0].value)
+	}
+	if len(fields) == 0 {
+		return
+	}
+	var template quickfix.GroupTemplate
+	for _, tag := range quoteGroups[fields[0].tag] {
+		template = append(template, quickfix.GroupElement(tag))
+	}
+	group := quickfix.NewRepeatingGroup(fields[0].tag, template)
+	for fields = fields[1:]; len(fields) > 0; {
+		end := 1
+		for end < len(fields) && fields[end].tag != fields[0].tag {
+			end++
+		}
+		fill(&group.Add().FieldMap, fields[:end])
+		fields = fields[end:]
+	}
+	m.SetGroup(group)
 }
 
 func main() {

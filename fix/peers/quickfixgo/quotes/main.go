@@ -1,0 +1,204 @@
+// Command quotes starts one replica, and lets each engine that its arguments name quote in each FIX
+// version. The engines are the programs of fix/peers/install.sh. No side may reject a message.
+package main
+
+import (
+	"bufio"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+)
+
+var versions = []string{"FIX.4.2", "FIX.4.4", "FIX.5.0SP2"}
+
+// story has a line for each message that the maker (M) or the taker (T) sends (>) or must receive
+// next (<). The maker's protection trips at a quantity of 10.
+const story = `
+M > 35=i|117=q1|301=2|296=1|302=s|311=ABC|304=2|295=2|299=e1|55=ABC|132=9.98|133=10.02|134=10|135=10|299=e2|55=DEF|132=4.99|134=10
+M < 35=b|117=q1|297=0
+T > 35=D|11=t1|21=1|38=4|40=2|44=10.02|54=1|55=ABC|59=3|60=20270101-00:00:00
+M < 35=8|11=e1|32=4|151=6
+M > 35=i|117=q2|301=2|296=1|302=s|311=ABC|304=2|295=2|299=e3|55=ABC|132=10.085|133=10.12|134=10|135=10|299=e4|55=NONE|133=1|135=1
+M < 35=8|11=e1|54=1|150=4
+M < 35=b|117=q2|302=s|299=e3|55=ABC|368=8
+M < 35=b|117=q2|299=e4|368=1
+M < 35=b|117=q2|297=0
+T > 35=D|11=t2|21=1|38=10|40=2|44=10.12|54=1|55=ABC|59=3|60=20270101-00:00:00
+M < 35=8|11=e3|32=10|151=0
+M < 35=8|11=e2|150=4
+M > 35=i|117=q3|301=1|296=1|302=s|311=ABC|304=1|295=1|299=e5|55=ABC|132=9.98|134=10
+M < 35=b|117=q3|297=5|300=3
+M > 35=i|117=q4|301=2|9773=Y|296=1|302=s|311=ABC|304=2|295=2|299=e6|55=ABC|132=9.98|134=10|299=e7|55=DEF|132=4.99|134=10
+M < 35=b|117=q4|297=0
+M > 35=Z|117=c1|298=1|301=2|295=1|55=DEF
+M < 35=8|11=e7|150=4
+M < 35=b|117=c1|297=1
+M > 35=Z|117=c2|298=4|301=2|295=1|55=[N/A]
+M < 35=8|11=e6|150=4
+M < 35=b|117=c2|297=4
+M > 35=1|112=end
+M < 35=0|112=end`
+
+func main() {
+	exchange := flag.String("exchange", "", "the exchange program")
+	spec := flag.String("spec", "", "directory of the dictionaries")
+	port := flag.Int("base-port", 9700, "of the replica")
+	flag.Parse()
+	if err := run(*exchange, *spec, *port, flag.Args()); err != nil {
+		fmt.Fprintln(os.Stderr, "quotes:", err)
+		os.Exit(1)
+	}
+}
+
+// configuration has a maker and a taker for each of the pairs of an engine and a version.
+func configuration(dir string, port, pairs int) string {
+	text := fmt.Sprintf("cluster = 'quotes'\nid = 1\ndir = '%s'\nparticipants = ['M', 'T']\ndurability = 'memory'\n"+
+		"[gateway]\nallow_no_credentials = true\n[[members]]\nid = 1\nfix = '127.0.0.1:%d'\nitch = '127.0.0.1:%d'\n"+
+		"http = '127.0.0.1:%d'\nreplication = '127.0.0.1:%d'\nmold = ''\n", dir, port, port+1, port+2, port+3)
+	for _, symbol := range []string{"ABC", "DEF"} {
+		text += fmt.Sprintf("[[instruments]]\nsymbol = '%s'\ntick = '0.01'\nlot = 1\n", symbol)
+	}
+	const session = "[[fix_sessions]]\nsender = '%s%d'\ntarget = 'EXCHANGE'\nparticipant = '%[1]s'\nversion = '%[3]s'\n"
+	for n := range pairs {
+		version := versions[n%len(versions)]
+		text += fmt.Sprintf(session, "T", n, version) + fmt.Sprintf(session, "M", n, version) +
+			"protection_window = '1h'\nprotection_qty = 10\n"
+	}
+	return text
+}
+
+func run(exchange, spec string, port int, engines []string) error {
+	dir, err := os.MkdirTemp("", "quotes")
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	file, pairs := filepath.Join(dir, "replica.toml"), len(engines)*len(versions)
+	if err := os.WriteFile(file, []byte(configuration(filepath.Join(dir, "data"), port, pairs)), 0o600); err != nil {
+		return err
+	}
+	log, err := os.Create(filepath.Join(dir, "replica.log"))
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	server := command(ctx, exchange, "serve", "-c", file)
+	server.Stderr = log
+	if err := server.Start(); err != nil {
+		return err
+	}
+	if said, err := command(ctx, exchange, "found", "-c", file).CombinedOutput(); err != nil {
+		return fmt.Errorf("exchange found: %w: %s; the replica's log is in %s", err, said, dir)
+	}
+	for n := range pairs {
+		p := pair{n, engines[n/len(versions)], versions[n%len(versions)]}
+		if err := p.play(ctx, dir, spec, port); err != nil {
+			return fmt.Errorf("%s in %s: %w; the replica's log is in %s", filepath.Base(p.engine), p.version, err, dir)
+		}
+		fmt.Printf("%s has quoted in %s, and no message was rejected\n", filepath.Base(p.engine), p.version)
+	}
+	_ = server.Process.Signal(syscall.SIGINT)
+	_ = server.Wait()
+	return os.RemoveAll(dir)
+}
+
+func command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	c := exec.CommandContext(ctx, program, args...)
+	c.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	return c
+}
+
+// pair is an engine and a FIX version, with the number of their two sessions.
+type pair struct {
+	number          int
+	engine, version string
+}
+
+// settings leave all of the engine's default checks on.
+func (p pair) settings(sender, dir, spec string, port int) string {
+	text := fmt.Sprintf("[DEFAULT]\nConnectionType=initiator\nReconnectInterval=1\nHeartBtInt=300\nFileStorePath=%s\n"+
+		"StartTime=%s\nEndTime=%s\nUseDataDictionary=Y\nSocketConnectHost=127.0.0.1\nSocketConnectPort=%d\n"+
+		"[SESSION]\nSenderCompID=%s\nTargetCompID=EXCHANGE\n", filepath.Join(dir, sender),
+		time.Now().UTC().Add(-time.Hour).Format(time.TimeOnly), time.Now().UTC().Add(time.Hour).Format(time.TimeOnly), port, sender)
+	dictionary := filepath.Join(spec, strings.ReplaceAll(p.version, ".", "")+".xml")
+	if p.version != "FIX.5.0SP2" {
+		return text + fmt.Sprintf("BeginString=%s\nDataDictionary=%s\n", p.version, dictionary)
+	}
+	return text + fmt.Sprintf("BeginString=FIXT.1.1\nDefaultApplVerID=%s\nTransportDataDictionary=%s\nAppDataDictionary=%s\n",
+		p.version, filepath.Join(spec, "FIXT11.xml"), dictionary)
+}
+
+// session is a running engine.
+type session struct {
+	in    io.WriteCloser
+	lines *bufio.Scanner
+}
+
+func (p pair) play(ctx context.Context, dir, spec string, port int) error {
+	sessions := map[string]session{}
+	for _, role := range []string{"M", "T"} {
+		sender := fmt.Sprint(role, p.number)
+		file := filepath.Join(dir, sender+".cfg")
+		if err := os.WriteFile(file, []byte(p.settings(sender, dir, spec, port)), 0o600); err != nil {
+			return err
+		}
+		c := command(ctx, p.engine, "--settings", file, "--username", sender)
+		c.Env, c.Stderr = append(c.Environ(), "EXCHANGE_PASSWORD=unchecked"), os.Stderr
+		in, _ := c.StdinPipe() // A new command has neither pipe, so these calls cannot fail.
+		out, _ := c.StdoutPipe()
+		if err := c.Start(); err != nil {
+			return err
+		}
+		defer func() {
+			in.Close()
+			_ = c.Wait()
+		}()
+		sessions[role] = session{in, bufio.NewScanner(out)}
+		if _, err := sessions[role].next("up"); err != nil {
+			return err
+		}
+	}
+	for step := range strings.SplitSeq(strings.TrimSpace(story), "\n") {
+		words := strings.Fields(step)
+		if err := sessions[words[0]].do(words[1], words[2]); err != nil {
+			return fmt.Errorf("%s: %w", step, err)
+		}
+	}
+	return nil
+}
+
+// do sends a message, or checks that the next one has the given fields.
+func (s session) do(way, fields string) error {
+	if way == ">" {
+		_, err := fmt.Fprintln(s.in, "send", strings.ReplaceAll(fields, "|", "\x01"))
+		return err
+	}
+	got, err := s.next("in ")
+	for field := range strings.SplitSeq(fields, "|") {
+		if err == nil && !strings.Contains(got, "|"+field+"|") {
+			err = fmt.Errorf("the engine got %s", got)
+		}
+	}
+	return err
+}
+
+// next returns the engine's next line with the prefix. It passes over TestRequests.
+func (s session) next(prefix string) (string, error) {
+	for s.lines.Scan() {
+		switch line := strings.ReplaceAll(s.lines.Text(), "\x01", "|"); {
+		case strings.Contains(line, "|35=3|"), strings.Contains(line, "|35=j|"):
+			return "", fmt.Errorf("a message was rejected: %s", line)
+		case strings.HasPrefix(line, prefix) && !strings.Contains(line, "|35=1|"):
+			return line, nil
+		}
+	}
+	return "", io.ErrUnexpectedEOF
+}
