@@ -40,6 +40,7 @@ func TestExamples(t *testing.T) {
 	t.Run("clients use TLS", func(t *testing.T) { checkInstalled(t, bin) })
 	t.Run("killed clients book each fill", func(t *testing.T) { checkRestarts(t, bin) })
 	t.Run("a killed hedger hedges once", func(t *testing.T) { checkHedger(t, bin) })
+	t.Run("a maker survives", func(t *testing.T) { checkMaker(t, bin) })
 	t.Run("a broker settles once", func(t *testing.T) { checkBroker(t, bin) })
 	t.Run("negative decimals", func(t *testing.T) { checkNegativeDecimals(t, bin) })
 	t.Run("tests in CI", func(t *testing.T) { checkTestsInCI(t, bin) })

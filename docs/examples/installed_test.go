@@ -17,9 +17,11 @@ import (
 const password = "A-PASSWORD"
 
 // startInstalled starts a market from the files of `exchange config init`.
-func startInstalled(t *testing.T) *cluster.Cluster {
+func startInstalled(t *testing.T) *cluster.Cluster { return startInstalledWith(t, 1) }
+
+func startInstalledWith(t *testing.T, replicas int) *cluster.Cluster {
 	c, err := cluster.Start(cluster.Options{
-		Installed: true, OwnAddresses: true, Replicas: 1, Binary: program, Provider: "tcp", Durability: "disk",
+		Installed: true, OwnAddresses: true, Replicas: replicas, Binary: program, Provider: "tcp", Durability: "disk",
 		Serve: "all", Heartbeat: 200 * time.Millisecond, Market: func(*config.Config) {},
 	})
 	if err != nil {
