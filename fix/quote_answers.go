@@ -24,9 +24,6 @@ func encodeQuoteAnswer(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	if ev.ClientID[0] != 0 {
 		e.bytes(tagQuoteID, trimNULs(ev.ClientID[:]))
 	}
-	if answer.OfSide {
-		e.failedSide(ev, &instrument, known, ctx.Version)
-	}
 	switch {
 	case ev.Reason != book.NoReason && !answer.OfSide:
 		e.char(tagQuoteStatus, '5')
@@ -37,6 +34,9 @@ func encodeQuoteAnswer(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 		e.char(tagQuoteStatus, '4')
 	default:
 		e.char(tagQuoteStatus, '0')
+	}
+	if answer.OfSide { // The groups come last: quickfixgo misses a field after a nested group.
+		e.failedSide(ev, &instrument, known, ctx.Version)
 	}
 	return d.finish(&e)
 }
