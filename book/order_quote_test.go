@@ -110,8 +110,8 @@ func TestMakersAmongUnfinishedWork(t *testing.T) {
 	}
 }
 
-// busyMakerStory returns a market in which B's order, which trades one lot in each piece, has made ABC
-// busy. It still needs two of the three lots that C offers at 100.
+// busyMakerStory returns a market in which B's order, which trades one lot in each piece, has made
+// ABC busy. It still needs two of the three lots that C offers at 100.
 func busyMakerStory(t *testing.T) *story {
 	s := &story{t: t, limits: Limits{Orders: 64, ClientIDs: 256, PriceNodes: 4000, Instruments: 2, Participants: 3, Sessions: 3}}
 	s.m = NewMarket(s.limits)
