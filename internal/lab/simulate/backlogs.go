@@ -59,7 +59,7 @@ func tradingStepOf(e *book.Event) (o tradingStep, is bool) {
 // drawBacklogs chooses among the seeds of one day that have small pieces, and no
 // other operator. It draws nothing, so that the other seeds stay as they are.
 func (p *plan) drawBacklogs(seed uint64, o *Options) {
-	p.backlogs = p.pieces > 0 && !p.auctions && !p.changes && p.days == nil && p.spares == 0 && !o.Small && o.only == nil
+	p.backlogs = p.pieces > 0 && !p.auctions && !p.changes && !p.makers && p.days == nil && p.spares == 0 && !o.Small && o.only == nil
 	if p.backlogs {
 		p.limits.ReportsPerSession = 1 << 13 // there is no archive for a bidder that falls behind
 	}

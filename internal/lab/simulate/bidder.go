@@ -25,12 +25,16 @@ type bidder struct {
 
 func newBidders(w *world, rng *rand.Rand, senders ...string) (all []*bidder) {
 	for _, sender := range senders {
-		all = append(all, &bidder{w: w, rng: rng, name: sender, Initiator: fix.NewInitiator(fix.InitiatorConfig{
-			Sender: sender, Target: venue, HeartBtInt: 3, ResetOnLogon: true, Precision: fix.Microseconds,
-			LogonTimeout: int64(logonPatience), LogoutTimeout: int64(time.Second), SentMessages: 256, SentBytes: 64 << 10,
-		})})
+		all = append(all, &bidder{w: w, rng: rng, name: sender, Initiator: newBidderSession(sender, true)})
 	}
 	return all
+}
+
+func newBidderSession(sender string, resets bool) *fix.Initiator {
+	return fix.NewInitiator(fix.InitiatorConfig{
+		Sender: sender, Target: venue, HeartBtInt: 3, ResetOnLogon: resets, Precision: fix.Microseconds,
+		LogonTimeout: int64(logonPatience), LogoutTimeout: int64(time.Second), SentMessages: 256, SentBytes: 64 << 10,
+	})
 }
 
 // listBidders asks a leader for the bidders and more records, unless askedOf has its proposal

@@ -98,6 +98,22 @@ const (
 	wrongClocksAtStart
 	jumpsOfAllClocks
 
+	// Of the seeds with makers.
+	quoteMessages      // a MassQuote or a QuoteCancel was executed
+	messagesCut        // only some entries of a message reached the log
+	sidesFailed        // a side of an entry was refused
+	uncoveredQuotes    // a maker lacked the funds
+	quotesInBacklogs   // a message met a large order between two of its pieces
+	makersInAuctions   // an auction filled a maker's order
+	quotesHalted       // a halt ended a quote
+	quotesClosed       // or the close, or the end of the day
+	quotesDisconnected // or the end of its connection
+	quotesInOutages    // or an outage
+	quotesMoved        // a maker logged on again, and kept its quotes
+	protectionTrips    // a maker's fills reached a limit
+	frozenRequests     // a frozen maker's order was rejected
+	freezesReset       // a maker ended its freeze
+
 	earlyCommits // a follower has committed entries before its leader
 	cameKinds
 )
@@ -121,6 +137,9 @@ var cameNames = [cameKinds]string{
 	"backlogs-taken-over", "orders-queued", "guarded-trades", "orders-stopped-by-limits", "outages",
 	"rushes-cancelled", "rushes-mass-cancelled", "rushes-expired", "rushes-disconnected", "rushes-closed",
 	"rushes-at-night", "wrong-clocks-at-start", "jumps-of-all-clocks",
+	"quote-messages", "quote-messages-cut", "quote-sides-failed", "quotes-without-cover", "quotes-in-backlogs",
+	"makers-in-auctions", "quotes-halted", "quotes-closed", "quotes-disconnected", "quotes-in-outages",
+	"quotes-moved", "protection-trips", "orders-while-frozen", "freezes-reset",
 	"early-commits",
 }
 

@@ -44,6 +44,9 @@
 //	rushes.go            large orders that meet a cancel, an expiry, a close or the end of the day
 //	rush_check.go        what must not trade after that
 //	broker.go            an omnibus participant, and what must happen to its customers' orders
+//	makers.go            market makers with protection, their taker, and an operator
+//	maker_check.go       when their protection must trip, and what their orders hold
+//	quote_check.go       what their messages must do to their quotes
 //	bidder.go            a FIX client of those instruments
 //	funds.go             deposits and withdrawals of the newcomers' firms, and the expected balances
 //	members.go           an operator who adds, removes, promotes, demotes and moves members
@@ -96,6 +99,14 @@
 // With funds: after each command the balances and holds are those that transfers and reports give.
 // A firm with neither a deposit nor an exemption trades no currency that is in a balance.
 // None is negative, and trading changes no currency's sum. A repeated transfer is booked once.
+//
+// With market makers:
+//
+//   - The protection trips when the fills reach a limit, and only then. No earlier order trades
+//     after that, and none is accepted during the freeze.
+//   - A MassQuote is executed whole and once. A session has one bid and one offer in an instrument,
+//     as its last message has set them. A side that fails is deleted.
+//   - No quote outlives a halt, the close, a disconnect or an outage. None ends without a cause.
 //
 // Where every replica takes clients:
 //

@@ -179,9 +179,8 @@ func (w *world) checkEnd() {
 	first := w.replicas[0].v
 	hash := first.Market().Hash()
 	w.mix(hash, hash)
-	listed, listsMore := first.Market().NumInstruments(), w.plan.changes || w.plan.auctions || w.plan.backlogs || w.plan.rushes ||
-		w.plan.broker
-	if listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !listsMore {
+	listed := first.Market().NumInstruments()
+	if listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !w.plan.listsMore() {
 		w.violated("%d of %d instruments are listed", listed, len(w.plan.symbols))
 	}
 	for _, r := range w.replicas {
@@ -207,7 +206,7 @@ func (w *world) checkEnd() {
 		reports = append(reports, c.reports...)
 	}
 	pieces := cmp.Or(w.plan.pieces, defaultPiece)
-	if w.plan.auctions {
+	if w.plan.auctions || w.plan.makers {
 		pieces = marketLimits.Orders // an operator's change of phase may finish all pieces at once
 	}
 	if w.fail == nil {

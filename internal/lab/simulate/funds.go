@@ -260,11 +260,6 @@ func (f *funds) isInBalances(currencies [2]string) bool {
 // compare checks that the market's funds are those of the rules and of the ledger's rows, and not
 // negative, and that each currency's sum is its deposits less its withdrawals.
 func (f *funds) compare(m *book.Market) {
-	units := func(a book.Amount) int64 {
-		integer, fraction, _ := strings.Cut(a.String(), ".")
-		n, _ := strconv.ParseInt(integer+fraction+strings.Repeat("0", max(4-len(fraction), 0)), 10, 64)
-		return n
-	}
 	fail := func(format string, args ...any) {
 		f.w.violated("command %d: %s", m.Index(), fmt.Sprintf(format, args...))
 	}
@@ -279,18 +274,18 @@ func (f *funds) compare(m *book.Market) {
 	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
 		for _, b := range m.Balances(number) {
 			h := holding{m.Participant(number), b.Currency}
-			left[b.Currency] -= units(b.Total)
+			left[b.Currency] -= unitsOf(b.Total)
 			if b.Available().IsNegative() || b.Hold.IsNegative() {
 				fail("the funds of %s are negative: %v", h.firm, b)
-			} else if units(b.Total) != f.balances[h] || b.Total != f.rows[h] ||
-				units(b.Available()) != f.available(h) {
+			} else if unitsOf(b.Total) != f.balances[h] || b.Total != f.rows[h] ||
+				unitsOf(b.Available()) != f.available(h) {
 				fail("%s has %v; its transfers and reports give %d, and %d available", h.firm, b, f.balances[h], f.available(h))
 			}
 		}
 	}
 	for _, s := range m.Supplies() {
-		left[s.Currency] -= units(s.Unfunded)
-		if units(s.Unfunded) != f.unfunded[s.Currency] {
+		left[s.Currency] -= unitsOf(s.Unfunded)
+		if unitsOf(s.Unfunded) != f.unfunded[s.Currency] {
 			fail("the market has %v; the reports give %d without funds", s, f.unfunded[s.Currency])
 		}
 	}
@@ -299,4 +294,11 @@ func (f *funds) compare(m *book.Market) {
 			fail("%s is not conserved: %d are missing", currency, left[currency])
 		}
 	}
+}
+
+// unitsOf returns an amount in 1/10,000.
+func unitsOf(a book.Amount) int64 {
+	integer, fraction, _ := strings.Cut(a.String(), ".")
+	n, _ := strconv.ParseInt(integer+fraction+strings.Repeat("0", max(4-len(fraction), 0)), 10, 64)
+	return n
 }

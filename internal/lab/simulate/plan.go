@@ -42,6 +42,7 @@ type plan struct {
 	fileTurns int
 	backlogs  bool    // one more instrument has orders whose fills take several entries
 	broker    bool    // one more instrument has the customers of an omnibus participant
+	makers    bool    // three more instruments have market makers with protection
 	disks     bool    // the consensus nodes count disks, so three voters commit early
 	habits    *habits // of the clients; nil: none
 	// pieces is how many orders of an absent client end at a time. If it is 0, the exchange's
@@ -126,14 +127,22 @@ func (p *plan) protocol(client int) book.Protocol {
 	return book.FIX
 }
 
+// listsMore reports whether instruments and sessions are added during the run.
+func (p *plan) listsMore() bool {
+	return p.changes || p.auctions || p.backlogs || p.rushes || p.broker || p.makers
+}
+
 // limits are the state machine's.
 func (p *plan) marketLimits() book.Limits {
 	l := marketLimits
 	if p.backlogs { // protections.go
 		l.Participants, l.PriceNodes, l.ClientIDs = l.Participants+2, 2*l.PriceNodes, 2*l.ClientIDs
 	}
+	if p.makers {
+		l.Instruments, l.PriceNodes, l.ClientIDs = l.Instruments+len(quotedSymbols), 2*l.PriceNodes, 2*l.ClientIDs
+	}
 	l.EndAtOnce = p.pieces
-	if p.changes || p.auctions || p.backlogs || p.rushes || p.broker {
+	if p.listsMore() {
 		return roomForChanges(l)
 	}
 	return l

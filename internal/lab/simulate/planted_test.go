@@ -82,6 +82,10 @@ var searches = []search{
 		"pieces trade before what is overdue", "pieces trade while a day is due",
 	}},
 	{needs: func(p *plan) bool { return p.broker }, bugs: []string{"customers count as one"}},
+	{needs: func(p *plan) bool { return p.makers }, bugs: []string{
+		"a trip comes one order late", "a snapshot forgets the freeze", "a failed side keeps its old quote",
+		"a halt keeps the quotes", "a quote entry outlives its message",
+	}},
 	{needs: func(p *plan) bool { return p.days != nil }, bugs: []string{
 		"old numbers are let in", "requests from before a reset are carried out",
 		"a lost Logout lets old numbers in", "reports made while away are forgotten",

@@ -77,6 +77,7 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 	events = r.w.backlogs.follow(r.v.Market(), c, events)
 	events = r.w.rushes.follow(r.v.Market(), c, events)
 	events = r.w.broker.follow(r.v.Market(), c, events)
+	events = r.w.makers.follow(r.v.Market(), c, events)
 	t.account(r, events)
 	for i := range events {
 		e := &events[i]

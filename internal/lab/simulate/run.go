@@ -26,6 +26,7 @@ type world struct {
 	rushes      *rushes      // nil: no large order meets what is due
 	backlogs    *backlogs    // nil: no instrument has large orders
 	protections *protections // nil: no instrument has limits
+	makers      *makers      // nil: nobody quotes
 	poison      poison
 	clocks      clocks
 	roster      *roster // nil: the members never change
@@ -99,6 +100,7 @@ func drawWorld(seed uint64, o Options) *world {
 	w.clocks.rng = rand.New(rand.NewPCG(seed, 0x636c))
 	w.plan = drawPlan(w.rng, &w.o)
 	w.plan.drawPieces(seed)
+	w.plan.drawMakers(seed, &w.o)
 	w.plan.drawAccounts(seed, &w.o)
 	w.plan.drawDays(seed, &w.o)
 	w.plan.drawChanges(seed, &w.o)
@@ -141,7 +143,7 @@ func Run(seed uint64, o Options) Result {
 	w.changes = w.newChanges(seed)
 	w.auctions, w.backlogs = w.newAuctions(seed), w.newBacklogs(seed)
 	w.protections, w.rushes = w.newProtections(seed), w.newRushes(seed)
-	w.broker = w.newBroker(seed)
+	w.broker, w.makers = w.newBroker(seed), w.newMakers(seed)
 	w.suffer()
 	w.mend()
 	w.roster.finish()
@@ -164,6 +166,7 @@ func Run(seed uint64, o Options) Result {
 	w.backlogs.finish()
 	w.rushes.finish()
 	w.broker.finish()
+	w.makers.finish()
 	if w.fail == nil {
 		w.checkEnd()
 	}
@@ -307,6 +310,7 @@ func (w *world) run(until int64) {
 			w.protections.step()
 			w.rushes.step()
 			w.broker.step()
+			w.makers.step()
 			w.roster.step()
 		case first != nil && first.v == nil:
 			w.say(first.id, "starts again, without its memory")

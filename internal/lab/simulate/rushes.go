@@ -65,7 +65,7 @@ type rushes struct {
 // drawRushes chooses among the seeds with several days that have no other operator. It draws
 // nothing, so that the other seeds stay as they are.
 func (p *plan) drawRushes() {
-	p.rushes = p.days != nil && !p.auctions && !p.changes && p.spares == 0
+	p.rushes = p.days != nil && !p.auctions && !p.changes && !p.makers && p.spares == 0
 	if p.rushes {
 		p.limits.ReportsPerSession = 1 << 13 // there is no archive for a bidder that falls behind
 		p.fileTurns = 20                     // a new leader goes on with a large order before it has prepared the market
