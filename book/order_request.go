@@ -38,6 +38,9 @@ const (
 // Supports leaves two checks to Restrict: those of OUCH requests, for which it always returns true,
 // and those of the Command fields that newer versions have added.
 func (m *Market) Supports(c *Command) bool {
+	if c.amendsOverREST() {
+		return m.version.amendsWebOrders()
+	}
 	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
 		return m.version.convertsRequestDecimals()
 	}
@@ -104,10 +107,13 @@ func (m *Market) completeRequest(slot uint32, over *clientid.Outcome) {
 	}
 	o := m.order(slot)
 	if c.OrigID[0] == 0 {
-		c.OrigID = o.Name
+		c.OrigID = m.clientIDOf(o.Session, &o.Name)
 	}
 	if c.Says(AnyInstrument) {
 		c.Instrument = o.Instrument
+		if c.amendsOverREST() {
+			c.Side = o.side()
+		}
 		if to := m.ref.decimals(o.Instrument); m.version.convertsRequestDecimals() {
 			c.toDecimals(to)
 		}

@@ -25,6 +25,13 @@ type Order struct {
 	// same ClOrdID. The exchange then answers with the status of that order of today or yesterday,
 	// and does not execute it again.
 	PossResend bool
+	// PostOnly (18=6) has the exchange reject a new order that would trade on entry. SelfTrade
+	// (2964) is the order's mode of self-trade prevention; 0 leaves it to the session's setting. An
+	// order keeps both when it is replaced.
+	PostOnly  bool
+	SelfTrade book.SelfTrade
+	// ResetProtection (9773=Y) on a new order first ends a freeze of the market maker protection.
+	ResetProtection bool
 }
 
 // SetDecimals sets the units of a symbol's prices and quantities in Order and Received. The unit of
@@ -43,6 +50,9 @@ func (i *Initiator) NewOrderSingle(now int64, o *Order) uint64 {
 	if o.Type == book.Budget {
 		places := i.decimals[string(o.Symbol)].Value()
 		e.decimal(tagCashOrderQty, o.Price, places, min(places, 2))
+	}
+	if o.ResetProtection {
+		e.char(tagMMProtectionReset, 'Y')
 	}
 	i.scratch = e.buf
 	return i.Send(now, "D", e.buf)
@@ -95,6 +105,9 @@ func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 		e.char(tagPossResend, 'Y') // This field belongs to the header, so it must come first.
 	}
 	e.bytes(tagClOrdID, o.ClOrdID)
+	if o.PostOnly {
+		e.char(tagExecInst, '6')
+	}
 	if i.ctx.Version.isFIX42 { // Only this version requires HandlInst.
 		e.char(tagHandlInst, '1') // automated execution
 	}
@@ -114,6 +127,9 @@ func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 	e.bytes(tagSymbol, o.Symbol)
 	e.char(tagTimeInForce, timeInForce(o.TIF, i.ctx.Version))
 	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.second)
+	if instruction := selfMatchInstructions[o.SelfTrade]; instruction != 0 {
+		e.char(tagSelfMatchPreventionInstruction, instruction)
+	}
 	return e
 }
 
@@ -148,6 +164,8 @@ type Received struct {
 	// SendingTime and TransactTime are in ns since the Unix epoch.
 	SendingTime, TransactTime int64
 
+	// In the acknowledgement (b) of quotes, ClOrdID is the QuoteID. If it is about a failed side,
+	// OrigClOrdID is the id of the entry, and Text names the side.
 	ClOrdID, OrigClOrdID book.ClientID
 	// ExecID is the value of tag 17, and ExecIDLen is its length.
 	ExecID    [maxExecID]byte
@@ -218,8 +236,16 @@ func (r *Received) set(tag int, value []byte, read *secondsRead) {
 		r.TransactTime, _ = parseTimestamp(value, read)
 	case tagClOrdID:
 		copy(r.ClOrdID[:], value)
+	case tagQuoteID:
+		if r.Is("b") { // A report may echo the field.
+			copy(r.ClOrdID[:], value)
+		}
 	case tagOrigClOrdID:
 		copy(r.OrigClOrdID[:], value)
+	case tagQuoteEntryID:
+		if r.Is("b") {
+			copy(r.OrigClOrdID[:], value)
+		}
 	case tagExecID:
 		r.ExecIDLen = uint8(copy(r.ExecID[:], value))
 	case tagOrderID:
@@ -255,7 +281,8 @@ func (r *Received) set(tag int, value []byte, read *secondsRead) {
 		r.RefSeqNum, _ = parseUint(value)
 	case tagRefTagID:
 		r.RefTagID, _ = strconv.Atoi(string(value))
-	case tagOrdRejReason, tagCxlRejReason, tagSessionRejectReason, tagBusinessRejectReason:
+	case tagOrdRejReason, tagCxlRejReason, tagSessionRejectReason, tagBusinessRejectReason,
+		tagQuoteRejectReason, tagQuoteEntryRejectReason:
 		n, _ := parseUint(value)
 		r.Reason = int(n)
 	case tagText:

@@ -55,7 +55,8 @@ type Directory interface {
 	// define dates such as ExpireDate (432). The list must not be empty.
 	TimeZones() []*time.Location
 
-	// DayNumber returns the value of book.Market.DayNumber.
+	// ClusterVersion and DayNumber return the values of the methods of book.Market.
+	ClusterVersion() int
 	DayNumber() uint64
 	// Details returns an order's optional fields, such as Account. The argument is the result of
 	// book.Event.Details. The second result is false if the book has dropped these details.
@@ -97,6 +98,7 @@ func (EmptyDirectory) Listing(uint16) Listing                       { return Lis
 func (EmptyDirectory) ListingRevision() uint64                      { return 0 }
 func (EmptyDirectory) Currency() string                             { return "USD" }
 func (EmptyDirectory) TimeZones() []*time.Location                  { return []*time.Location{time.UTC} }
+func (EmptyDirectory) ClusterVersion() int                          { return book.NewestVersion }
 func (EmptyDirectory) DayNumber() uint64                            { return 0 }
 func (EmptyDirectory) Details(uint32) (book.Details, bool)          { return book.Details{}, true }
 func (EmptyDirectory) TradeLogAfter() uint64                        { return math.MaxUint64 }
@@ -135,6 +137,11 @@ type SessionConfig struct {
 	// DropCopy makes the session get copies of its participant's reports. Such a session cannot
 	// enter orders. It needs the flag book.DropCopy on the book's session.
 	DropCopy bool
+	// SelfTrade is the mode of self-trade prevention for orders that name none.
+	SelfTrade book.SelfTrade
+	// CancelOnDisconnect says that the book's session has the flag of that name. The acceptor then
+	// watches a client that promises frequent heartbeats (hung_client.go).
+	CancelOnDisconnect bool
 	// TradeCapture lists the other participants whose trades the session may request. The entry
 	// AllParticipants stands for all of them.
 	TradeCapture []string

@@ -27,12 +27,16 @@ func (a *Acceptor) newOrder(in *inbound) {
 		return
 	}
 	m := in.m
+	if m.resetsProtection {
+		a.resetProtection(in)
+	}
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Enter, in)
 	instrument, known := a.instrument(c, m)
 	if !known {
 		copy(c.OrigID[:], m.get(tagSymbol))
 	}
+	c.SelfTrade = a.session.SelfTrade
 	terms(c, m, &instrument, a.dir)
 	c.Conditions |= described
 	if refused != 0 {

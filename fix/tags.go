@@ -79,6 +79,10 @@ const (
 	tagDeliverToCompID                = 128
 	tagDeliverToSubID                 = 129
 	tagQuoteReqID                     = 131
+	tagBidPx                          = 132
+	tagOfferPx                        = 133
+	tagBidSize                        = 134
+	tagOfferSize                      = 135
 	tagNoMiscFees                     = 136
 	tagResetSeqNumFlag                = 141
 	tagSenderLocationID               = 142
@@ -114,6 +118,18 @@ const (
 	tagMDReqRejReason                 = 281
 	tagDeleteReason                   = 285
 	tagOpenCloseSettlFlag             = 286
+	tagDefBidSize                     = 293
+	tagDefOfferSize                   = 294
+	tagNoQuoteEntries                 = 295
+	tagNoQuoteSets                    = 296
+	tagQuoteStatus                    = 297
+	tagQuoteCancelType                = 298
+	tagQuoteEntryID                   = 299
+	tagQuoteRejectReason              = 300
+	tagQuoteResponseLevel             = 301
+	tagQuoteSetID                     = 302
+	tagTotNoQuoteEntries              = 304
+	tagUnderlyingSymbol               = 311
 	tagSecurityReqID                  = 320
 	tagSecurityRequestType            = 321
 	tagSecurityResponseID             = 322
@@ -129,6 +145,7 @@ const (
 	tagNumberOfOrders                 = 346
 	tagEncodedTextLen                 = 354
 	tagEncodedText                    = 355
+	tagQuoteEntryRejectReason         = 368
 	tagRefTagID                       = 371
 	tagRefMsgType                     = 372
 	tagSessionRejectReason            = 373
@@ -137,6 +154,8 @@ const (
 	tagExecRestatementReason          = 378
 	tagBusinessRejectRefID            = 379
 	tagBusinessRejectReason           = 380
+	tagNoMsgTypes                     = 384
+	tagMsgDirection                   = 385
 	tagNoTradingSessions              = 386
 	tagDiscretionInst                 = 388
 	tagTotNoRelatedSym                = 393
@@ -161,6 +180,7 @@ const (
 	tagMassCancelResponse             = 531
 	tagMassCancelRejectReason         = 532
 	tagTotalAffectedOrders            = 533
+	tagQuoteType                      = 537
 	tagCrossID                        = 548
 	tagNoSides                        = 552
 	tagUsername                       = 553
