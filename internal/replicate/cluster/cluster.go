@@ -255,14 +255,15 @@ func (c *Cluster) Stop() {
 	}
 }
 
-// WaitReady waits until a replica serves clients and all have the state.
+// WaitReady waits until a replica serves clients, and all have the state and know a leader. A
+// follower learns of the leader a moment after the leader has begun to serve.
 func (c *Cluster) WaitReady(ctx context.Context) (Survey, error) {
 	for {
 		s := c.Ask(false)
 		if s.Leader != 0 {
 			c.begun.Store(true)
 		}
-		if s.Ready() {
+		if s.Ready() && !slices.ContainsFunc(s.Replicas, Report.lacksLeader) {
 			return s, nil
 		}
 		if !c.begun.Load() {

@@ -140,6 +140,9 @@ func (r *Report) Fit() bool {
 	return r.Error == "" && r.Replica.Voter && r.Replica.State && r.Application.Trouble == ""
 }
 
+// lacksLeader tells whether the replica votes, and knows no leader.
+func (r Report) lacksLeader() bool { return r.Error == "" && r.Votes() && r.Replica.Leader == 0 }
+
 // Ready tells whether one replica serves clients, and all are fit to.
 func (s *Survey) Ready() bool {
 	for _, r := range s.Replicas {
@@ -163,6 +166,8 @@ func (s *Survey) Why() string {
 			why = append(why, fmt.Sprintf("replica %d waits for its state (%s)", r.ID, r.Replica.Reason))
 		case !r.Replica.Voter:
 			why = append(why, strings.TrimSuffix(fmt.Sprintf("replica %d does not vote yet (%s)", r.ID, r.Replica.Reason), " ()"))
+		case r.lacksLeader() && s.Leader != 0:
+			why = append(why, fmt.Sprintf("replica %d does not know the leader yet", r.ID))
 		}
 	}
 	if s.Leader == 0 {
