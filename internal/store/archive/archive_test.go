@@ -241,3 +241,13 @@ func TestRemoveLeavesOtherFiles(t *testing.T) {
 		t.Errorf("%v; left: %v", err, left)
 	}
 }
+
+func TestFilesOfAMacAreNoDamage(t *testing.T) {
+	m := newMemory("feed")
+	r := start(t, t.TempDir(), m)
+	grow(m, 2000, r)
+	for _, name := range []string{".DS_Store", "._feed" + indexSuffix, "._feed" + blocksSuffix} {
+		r.must(os.WriteFile(filepath.Join(r.o.Dir, name), bytes.Repeat([]byte("Mac OS X"), 512), 0o600))
+	}
+	r.lacks()
+}
