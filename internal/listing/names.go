@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/crc32"
+	"iter"
 	"regexp"
 	"strconv"
 	"strings"
@@ -124,17 +125,29 @@ func (set *Set) checkProduct(s *Spec, t Terms) error {
 	return nil
 }
 
-// defaultFeedSymbol returns a short name as it is. Of a long name it returns the first 8 characters
-// without separators, or if those are taken, the first 4 and a checksum of the name.
-func (set *Set) defaultFeedSymbol(name string) string {
-	if len(name) <= book.MaxSymbol {
-		return name
+// FeedSymbols yields the default feed symbols of a name, of which an instrument gets the first free
+// one. A short name has only itself. A long name has its first 8 characters without separators, and
+// then without end the first 4 with checksums of the name.
+func FeedSymbols(name string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if len(name) <= book.MaxSymbol {
+			yield(name)
+			return
+		}
+		const checksums = 36 * 36 * 36 * 36
+		short := cmp.Or(strings.NewReplacer("-", "", "/", "", "_", "").Replace(name), name)
+		symbol := short[:min(len(short), book.MaxSymbol)]
+		for sum := int64(crc32.ChecksumIEEE([]byte(name))); yield(symbol); sum++ {
+			symbol = short[:min(len(short), 4)] + strings.ToUpper(strconv.FormatInt(sum%checksums, 36))
+		}
 	}
-	const checksums = 36 * 36 * 36 * 36
-	short := cmp.Or(strings.NewReplacer("-", "", "/", "", "_", "").Replace(name), name)
-	symbol := short[:min(len(short), book.MaxSymbol)]
-	for sum := int64(crc32.ChecksumIEEE([]byte(name))); set.feedSymbols[symbol] != ""; sum++ {
-		symbol = short[:min(len(short), 4)] + strings.ToUpper(strconv.FormatInt(sum%checksums, 36))
+}
+
+func (set *Set) defaultFeedSymbol(name string) (symbol string) {
+	for symbol = range FeedSymbols(name) {
+		if set.feedSymbols[symbol] == "" {
+			break
+		}
 	}
 	return symbol
 }
