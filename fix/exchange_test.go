@@ -442,27 +442,19 @@ func replaceWord(fields, old, new string) string {
 	return strings.TrimSpace(strings.ReplaceAll(fields+" ", old+" ", new+" "))
 }
 
-// Depth and the methods below it let the test's market (the type hall) implement MarketView.
-func (h *hall) Depth(instrument uint16, side book.Side, n int, dst []book.PriceLevel) []book.PriceLevel {
-	return h.market.Depth(instrument, side, n, dst)
+// Revision and the methods below it let the test's market (the type hall) implement MarketView.
+func (h *hall) Revision(uint16) uint64 { return h.market.Index() + 1 }
+
+func (h *hall) MayWait() bool { return true }
+
+func (h *hall) Book(instrument uint16, _ bool) *MarketBook {
+	b := MarketBookOf(h.market, instrument)
+	b.Revision, b.Cursor = h.Revision(instrument), uint64(len(h.trades))
+	return b
 }
 
-func (h *hall) Last(instrument uint16) (price, qty int64) {
-	s := h.market.Statistics(instrument)
-	return s.Last, s.LastQty
-}
-
-func (h *hall) EarlierTrade(instrument uint16) (price, qty int64) {
-	return h.market.EarlierTrade(instrument)
-}
-
-func (h *hall) FollowTrades(instrument uint16) (price, qty int64, cursor uint64) {
-	price, qty = h.Last(instrument)
-	return price, qty, uint64(len(h.trades))
-}
-
-func (h *hall) Trades(instrument uint16, cursor uint64, n int) (trades []MarketTrade, next uint64, kept bool) {
-	for next = cursor; next < uint64(len(h.trades)) && len(trades) < n; next++ {
+func (h *hall) Trades(instrument uint16, from, to uint64, n int) (trades []MarketTrade, next uint64, kept bool) {
+	for next = from; next < to && len(trades) < n; next++ {
 		if e := &h.trades[next]; e.Instrument == instrument {
 			trades = append(trades, MarketTradeOf(e))
 		}

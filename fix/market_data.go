@@ -12,34 +12,70 @@ import (
 //     sequence number for the first message (askMarketData).
 //  2. When Deliver gets that event, sendMarketData reads the current market from the MarketView and
 //     encodes it (market_messages.go).
-//  3. On each Tick, followMarket compares the market with what each subscription sent last. If they
-//     differ, it submits a command for the next message.
+//  3. On each Tick, followMarket looks for subscriptions whose instrument has a new revision, and
+//     compares the market with what they sent last. If the two differ, it submits a command for the
+//     next message. While nothing changes, it reads nothing.
 //
 // A resend never repeats market data, because the data would be out of date. A subscription
 // recovers from a resend as market_resend.go describes.
 
 // MarketView gives an acceptor the current state of the market, for market data and status
-// requests. The acceptor calls its methods from Deliver and Tick. They may block while they wait
-// for the state machine.
+// requests. The acceptor calls its methods from Deliver and Tick. All but Revision and MayWait may
+// block while they wait for the state machine.
 type MarketView interface {
-	// Depth appends the n best visible price levels of a side to dst, the best level first.
-	Depth(instrument uint16, side book.Side, n int, dst []book.PriceLevel) []book.PriceLevel
-	// Last returns the price of the last trade in ticks, and its quantity in lots. Both are 0
-	// before the first trade.
-	Last(instrument uint16) (price, qty int64)
-	// FollowTrades returns the same values as Last, and a cursor for the trades after the last
-	// trade.
-	FollowTrades(instrument uint16) (price, qty int64, cursor uint64)
-	// Trades returns up to n trades of the instrument from the cursor on, the oldest first, and the
-	// cursor for the trades after them. The last result is false if the trade at the cursor is no
-	// longer stored. The caller owns the slice.
-	Trades(instrument uint16, cursor uint64, n int) (trades []MarketTrade, next uint64, kept bool)
-	// EarlierTrade returns the last trade if it took place under an earlier tick or lot size, and
-	// zeros otherwise. The values are in the units of the instrument's Decimals.
-	EarlierTrade(instrument uint16) (price, qty int64)
+	// Revision returns a number that rises whenever the result of Book may have changed. It is
+	// never 0. The revision of instrument 0 rises with that of any instrument. That of an old
+	// instrument number need not follow the phase, because subscriptions move to the new number.
+	Revision(instrument uint16) uint64
+	// MayWait reports whether Tick may block now. If not, Tick leaves the subscriptions that need
+	// the market to a later call.
+	MayWait() bool
+	// Book returns the result of MarketBookOf, with its Revision and Cursor. Unless current is set,
+	// it may return a result that is a moment old, but none older than an earlier result.
+	// Acceptors share the result, and never change it.
+	Book(instrument uint16, current bool) *MarketBook
+	// Trades returns up to n of the instrument's trades between two cursors, the oldest first, and
+	// the cursor for the trades after them. The last result is false if the first of these trades
+	// is no longer stored. Acceptors share the slice, and never change it.
+	Trades(instrument uint16, from, to uint64, n int) (trades []MarketTrade, next uint64, kept bool)
 	// TradingDays returns the result of TradingDayOf for each instrument, all from the same state
 	// of the market.
 	TradingDays(instruments ...uint16) []TradingDay
+}
+
+// MarketBook is the market data of one instrument, all from the same state of the market.
+type MarketBook struct {
+	// Revision is the value that MarketView.Revision had in that state. Cursor is the position
+	// after the instrument's newest trade, and rises with each trade.
+	Revision, Cursor uint64
+
+	// The field sides has the best visible price levels, the best level first.
+	sides [2][]book.PriceLevel
+	// The field last is in ticks and lots, and is zero before the first trade. If the last trade
+	// took place under an earlier tick or lot size, it is in the field earlier instead, in the
+	// units of the instrument's Decimals.
+	last, earlier priceAndQty
+	day           TradingDay
+}
+
+type priceAndQty struct{ price, qty int64 }
+
+// MarketBookOf reads an instrument's market data. The caller sets Revision and Cursor. Instrument 0
+// stands for the whole market, as in TradingDayOf.
+func MarketBookOf(m *book.Market, instrument uint16) *MarketBook {
+	b := &MarketBook{day: TradingDayOf(m, instrument)}
+	// Updates do not contain the price limits, so a change of the limits must not cause an update.
+	b.day.Low, b.day.High, b.day.Reference = 0, 0, 0
+	if instrument == 0 {
+		return b
+	}
+	for side := range b.sides {
+		b.sides[side] = m.Depth(instrument, book.Side(side), maxLevels, nil)
+	}
+	s := m.Statistics(instrument)
+	b.last = priceAndQty{s.Last, s.LastQty}
+	b.earlier.price, b.earlier.qty = m.EarlierTrade(instrument)
+	return b
 }
 
 // MarketTrade is one trade, with its match number. The price is in ticks, the quantity in lots, and
@@ -98,6 +134,8 @@ type marketData struct {
 	missedAnswers bool // a GapFill may have covered some of those answers
 	lists         []*listSubscription
 	revision      uint64 // the last ListingRevision that all subscriptions were updated to
+	// The field settled is the market's Revision at which followMarket found nothing to do, or 0.
+	settled uint64
 }
 
 // entryKinds is the set of MDEntryTypes (269) that a subscription has asked for.
@@ -151,15 +189,18 @@ type subscription struct {
 // subscription.sent holds the state as of the last message, but is emptied when the tick or lot
 // size changes. The field known is set in subscription.sent once the first message has been sent.
 type marketState struct {
-	known      bool
+	known bool
+	// The field revision is the instrument's Revision that the state covers in full. It is 0 if
+	// some trades of that revision are left for the next message.
+	revision   uint64
 	sides      [2][]book.PriceLevel
 	price, qty int64      // the last trade
 	day        TradingDay // set only for a status subscription
 	call       []callEntry
 	removed    bool
 	// The field earlier is the last trade before a change of the tick or lot size, in the units of
-	// Decimals. It is set only for a snapshot that has no newer trade.
-	earlier struct{ price, qty int64 }
+	// Decimals. It is set only for a subscription to trades that has no newer trade.
+	earlier priceAndQty
 	// The field trades has the trades since the previous message, and the field cursor is the
 	// position after them. The field lost is set if the next trade is no longer stored.
 	trades []MarketTrade
@@ -366,19 +407,35 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 func (a *Acceptor) followMarket() {
 	a.answerAgain()
 	a.followRevisions()
+	if len(a.market.subscriptions) == 0 {
+		return
+	}
+	view := a.cfg.Market
+	revision := view.Revision(0)
+	if revision == a.market.settled {
+		return
+	}
 	for _, s := range a.market.subscriptions {
-		if s.inProgress || s.once {
+		resent := s.trail.missed || s.trail.missedTrades
+		if s.inProgress || s.once || !resent && s.sent.revision == view.Revision(s.instrument) {
 			continue
 		}
-		now := a.marketStateOf(s)
+		if !view.MayWait() {
+			return
+		}
+		now := a.marketStateOf(s, false)
 		if now.lost || s.trail.missedTrades {
 			a.endSlowRequest(s)
 			return // endSlowRequest has changed the slice that this loop reads
 		}
 		if s.revised || s.trail.missed || now.differs(&s.sent) {
 			a.askUpdate(s)
+		} else {
+			s.sent.revision = now.revision
 		}
+		revision = 0 // The book that was read may be a moment old, so the next Tick checks again.
 	}
+	a.market.settled = revision
 }
 
 // followRevisions moves each subscription to its instrument's new number after a change of the tick
@@ -390,16 +447,23 @@ func (a *Acceptor) followRevisions() {
 		return
 	}
 	all := true
+	a.market.settled = 0
 	for _, s := range a.market.subscriptions {
-		number := a.currentInstrument(s.instrument).Number
-		if number == s.instrument || number == 0 {
+		in := a.currentInstrument(s.instrument)
+		if in.Removed != s.sent.removed && s.topic == ofSecurity {
+			s.sent.revision = 0 // The directory, and not the MarketView, knows of a removal.
+		}
+		if in.Number == s.instrument || in.Number == 0 {
 			continue
 		}
-		if now := a.marketStateOf(s); s.inProgress || len(now.trades) > 0 || now.lost {
+		if !a.cfg.Market.MayWait() {
+			return
+		}
+		if now := a.marketStateOf(s, true); s.inProgress || len(now.trades) > 0 || now.lost {
 			all = false
 			continue
 		}
-		s.instrument, s.revised, s.sent = number, true, marketState{known: true}
+		s.instrument, s.revised, s.sent = in.Number, true, marketState{known: true}
 	}
 	if all {
 		a.market.revision = revision
@@ -432,44 +496,51 @@ func (a *Acceptor) endSlowRequest(s *subscription) {
 	a.unsubscribe(s.id, ofPrices)
 }
 
-// marketStateOf returns the current state of the part of the market that the subscription covers.
-func (a *Acceptor) marketStateOf(s *subscription) (now marketState) {
-	view := a.cfg.Market
+// marketStateOf returns the state of the part of the market that the subscription covers. The
+// parameter current is that of MarketView.Book.
+func (a *Acceptor) marketStateOf(s *subscription, current bool) marketState {
+	b := a.cfg.Market.Book(s.instrument, current)
+	now := marketState{revision: b.Revision}
 	if s.topic != ofPrices {
-		now.day = a.tradingDay(s.instrument)
+		now.day = b.day
 		now.removed = s.topic == ofSecurity && a.currentInstrument(s.instrument).Removed
 		return now
 	}
 	for side, kind := range [2]entryKinds{bids, offers} {
 		if s.kinds&kind != 0 {
-			now.sides[side] = view.Depth(s.instrument, book.Side(side), s.levels, nil)
+			now.sides[side] = b.sides[side][:min(s.levels, len(b.sides[side]))]
 		}
 	}
 	if s.kinds&trades != 0 {
-		a.lookAtTrades(s, &now)
+		a.lookAtTrades(s, b, &now)
 	}
 	if s.kinds&ofCall != 0 {
-		day := a.tradingDay(s.instrument)
-		now.call = callEntries(&day, s.kinds)
+		now.call = callEntries(&b.day, s.kinds)
 	}
 	return now
 }
 
-func (a *Acceptor) lookAtTrades(s *subscription, now *marketState) {
-	switch view := a.cfg.Market; {
-	case s.once:
-		now.price, now.qty = view.Last(s.instrument)
-	case !s.sent.known:
-		now.price, now.qty, now.cursor = view.FollowTrades(s.instrument)
-	default:
+// lookAtTrades adds the last trade to a state, and the trades since the previous message.
+func (a *Acceptor) lookAtTrades(s *subscription, b *MarketBook, now *marketState) {
+	now.price, now.qty, now.cursor = s.sent.price, s.sent.qty, s.sent.cursor
+	switch {
+	case s.once || !s.sent.known:
+		now.price, now.qty, now.cursor = b.last.price, b.last.qty, b.Cursor
+	case now.cursor != b.Cursor:
 		var kept bool
-		now.trades, now.cursor, kept = view.Trades(s.instrument, s.sent.cursor, maxTrades)
-		now.price, now.qty, now.lost = s.sent.price, s.sent.qty, !kept
+		now.trades, now.cursor, kept = a.cfg.Market.Trades(s.instrument, now.cursor, b.Cursor, maxTrades)
+		now.lost = !kept
 		if n := len(now.trades); n > 0 && now.trades[n-1].Cancelled {
-			now.price, now.qty = view.Last(s.instrument)
+			now.price, now.qty = b.last.price, b.last.qty
 		} else if n > 0 {
 			now.price, now.qty = now.trades[n-1].Price, now.trades[n-1].Qty
 		}
+	}
+	if now.cursor != b.Cursor {
+		now.revision = 0
+	}
+	if now.qty == 0 {
+		now.earlier = b.earlier
 	}
 }
 
@@ -520,17 +591,16 @@ func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 		if s.id != id || s.instrument != subscribed(ev) || s.topic != topicOf(ev) {
 			continue
 		}
-		state := a.marketStateOf(s)
+		// The answer to a request must show all that the client did before it sent the request.
+		state := a.marketStateOf(s, !s.sent.known)
 		if s.trail.missed {
 			ev = s.startOver(ev, &state)
 		}
 		s.trail.add(ev.OutSeq, len(state.trades) > 0)
-		if ev.Code == codeMarketSnapshot && s.kinds&trades != 0 && state.qty == 0 {
-			state.earlier.price, state.earlier.qty = a.cfg.Market.EarlierTrade(s.instrument)
-		}
 		a.out = a.encodeMarketData(ev, s, &state, a.context(now, false))
 		s.sent, s.inProgress, s.revised = state, false, false
 		s.sent.known, s.sent.trades = true, nil
+		a.market.settled = 0
 		if len(state.trades) == maxTrades && a.state == stateActive {
 			a.askUpdate(s) // more trades may be waiting, and the next Tick could be too late
 		}

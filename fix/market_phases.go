@@ -74,14 +74,6 @@ func (d *TradingDay) inCall() bool {
 	return d.Phase.IsCall() && d.Point == book.StartOfMarketHours && d.State == book.StateTrading
 }
 
-// tradingDay returns the TradingDay for a subscription. It clears the price limits, because updates
-// do not contain them, and a change of the limits must not cause an update.
-func (a *Acceptor) tradingDay(instrument uint16) TradingDay {
-	d := a.cfg.Market.TradingDays(instrument)[0]
-	d.Low, d.High, d.Reference = 0, 0, 0
-	return d
-}
-
 // The values of SecurityTradingStatus (326).
 const (
 	statusHalted          = 2

@@ -49,7 +49,7 @@ func (t *marketTrail) add(seq uint64, hasTrades bool) {
 
 // noteResend marks the subscriptions that may have messages in the range of a resend.
 func (m *marketData) noteResend(from, to uint64) {
-	m.missedAnswers = len(m.answered) > 0
+	m.missedAnswers, m.settled = len(m.answered) > 0, 0
 	for _, s := range slices.Concat(m.subscriptions, m.answered) {
 		if t := &s.trail; t.first <= to && t.last >= from {
 			t.missed = true
@@ -114,7 +114,7 @@ func (s *subscription) startOver(ev *book.Event, state *marketState) *book.Event
 	if ev.Code != codeMarketIncrement {
 		return ev
 	}
-	state.trades, state.cursor = nil, s.sent.cursor
+	state.trades, state.cursor, state.revision = nil, s.sent.cursor, 0
 	state.price, state.qty = s.sent.price, s.sent.qty
 	snapshot := *ev
 	snapshot.Code = codeMarketSnapshot

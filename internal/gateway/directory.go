@@ -31,6 +31,8 @@ type Directory struct {
 	archivedDetails func(number uint32) (book.Details, bool)
 	// tradeLogAfter is the last match number before the trade log began.
 	tradeLogAfter atomic.Uint64
+	// The field revisions shows when an instrument's market data may have changed.
+	revisions bookRevisions
 	// The field day is the value of book.Market.DayNumber.
 	day atomic.Uint64
 	// The field version is the cluster version.
@@ -97,6 +99,7 @@ func (d *Directory) DescribedBy(m *book.Market) {
 	d.version.Store(int64(m.ClusterVersion()))
 	after, _ := m.TradeLogAfter()
 	d.tradeLogAfter.Store(after)
+	d.revisions.raiseAll() // A market that was loaded has no events that would show its changes.
 }
 
 // ClusterVersion returns the value of book.Market.ClusterVersion.

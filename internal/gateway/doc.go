@@ -32,6 +32,6 @@
 //	connections   gateway.go (both protocols), cancel_on_disconnect.go (grace periods)
 //	rates         request_times.go: what a session has sent over earlier connections
 //	mass status   mass_status.go: each participant's rate limit
-//	market data   fix_market_data.go: the book for FIX requests; fix_trade_tape.go: the trades
+//	market data   fix_market_data.go: shared copies of the books; fix_trade_tape.go: the trades
 //	settings      config.go; package logon has their keys and checks
 package gateway

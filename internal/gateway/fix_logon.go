@@ -39,7 +39,7 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 	e := of.g.e
 	c := &fixClient{client: of, Directory: e.directory}
 	cfg := fix.AcceptorConfig{
-		Market: marketView{e}, LogonTimeout: int64(e.cfg.Gateway.LogonTimeout),
+		Market: marketView{e, c.Conn}, LogonTimeout: int64(e.cfg.Gateway.LogonTimeout),
 		LogoutTimeout: int64(e.cfg.Gateway.LogoutTimeout), LogoutLinger: int64(time.Second), Gateway: e.cfg.ID,
 		Originals: &e.directory.originals,
 	}

@@ -63,9 +63,9 @@ func (t *tradeTape) add(instrument uint16, trade fix.MarketTrade) {
 	own.newest = t.count
 }
 
-// read returns up to n of the instrument's trades after the cursor, and the next cursor. The result
-// kept is false if a trade after the cursor has been overwritten.
-func (t *tradeTape) read(instrument uint16, cursor uint64, n int) (trades []fix.MarketTrade, next uint64, kept bool) {
+// read returns up to n of the instrument's trades from the cursor to a later cursor, and the next
+// cursor. The result kept is false if a trade after the cursor has been overwritten.
+func (t *tradeTape) read(instrument uint16, cursor, to uint64, n int) (trades []fix.MarketTrade, next uint64, kept bool) {
 	own := t.of(instrument)
 	if cursor < own.dropped {
 		return nil, cursor, false
@@ -74,18 +74,19 @@ func (t *tradeTape) read(instrument uint16, cursor uint64, n int) (trades []fix.
 	if cursor > own.dropped {
 		number = t.at(cursor).next
 	}
-	for ; number != 0 && len(trades) < n; number = t.at(number).next {
+	for ; number != 0 && number <= to && len(trades) < n; number = t.at(number).next {
 		trades, cursor = append(trades, t.at(number).trade), number
 	}
 	return trades, cursor, true
 }
 
-// NoteTrades records the trades among an applied command's events, for FIX market data. It does
-// nothing until the first client subscribes to trades.
+// NoteTrades records the trades among an applied command's events for FIX market data, and which
+// books may have changed. It does nothing until the first client asks for market data.
 func (e *Entry) NoteTrades(events []book.Event) {
 	if e.tape.ring == nil {
 		return
 	}
+	e.directory.revisions.follow(events)
 	for i := range events {
 		ev := &events[i]
 		if !fix.IsMarketTrade(ev) {
@@ -98,6 +99,7 @@ func (e *Entry) NoteTrades(events []book.Event) {
 			// and lots.
 			old := m.Instrument(instrument)
 			instrument, trade.Price, trade.Qty, trade.InUnits = m.Current(instrument), trade.Price*old.Tick, trade.Qty*old.Lot, true
+			e.directory.revisions.raise(instrument)
 		}
 		e.tape.add(instrument, trade)
 	}

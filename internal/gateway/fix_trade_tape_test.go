@@ -26,7 +26,7 @@ func TestTheTapeGivesEveryTradeOrSaysSo(t *testing.T) {
 			continue
 		}
 		i, n := uint16(random.IntN(3)), 1+random.IntN(5)
-		trades, next, kept := tape.read(i, cursors[i], n)
+		trades, next, kept := tape.read(i, cursors[i], match, n)
 		if want := len(unread[i]) == 0 || unread[i][0]+size > match; kept != want {
 			t.Fatalf("after trade %d: kept is %v with %v unread", match, kept, unread[i])
 		} else if !kept {

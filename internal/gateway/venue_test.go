@@ -36,6 +36,7 @@ type venue struct {
 	awake    chan struct{} // ends the loop's sleep
 	passed   atomic.Int64  // what the tests add to the monotonic time, ns,
 	later    atomic.Int64  // and to the wall clock
+	reads    atomic.Int64  // how often order entry has called Exchange.Read
 }
 
 // testConfig has two firms with a FIX session and an OUCH account each, and a drop-copy session.
@@ -127,7 +128,7 @@ func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
 	v.e = New(cfg, Exchange{
 		Log: logger, Reports: reports.New(keptReports), Monotonic: func() int64 { return int64(time.Since(start)/slower) + 1 + v.passed.Load() },
 		Wall: func() int64 { return time.Now().UnixNano() + v.later.Load() }, Pause: time.Sleep, Listen: listenHere, Wake: v.wake, Stopping: v.stopping.Load,
-		Read: v.do, Market: func() *book.Market { return v.market }, WakeFeed: func() {}, Processors: processors,
+		Read: v.read, Market: func() *book.Market { return v.market }, WakeFeed: func() {}, Processors: processors,
 	})
 	v.e.Directory().DescribedBy(v.market)
 	if err := v.e.Listen(); err != nil {
@@ -242,6 +243,11 @@ func (v *venue) apply(c *book.Command) {
 			v.e.Deliver(e)
 		}
 	}
+}
+
+func (v *venue) read(f func()) bool {
+	v.reads.Add(1)
+	return v.do(f)
 }
 
 // do runs f in the loop and waits for it; false: the loop has ended.
