@@ -176,7 +176,7 @@ func TestASnapshotIsTheBooksAtItsNumber(t *testing.T) {
 }
 
 func TestAKeeperThatGivesWayStillAnswers(t *testing.T) {
-	store := feed.NewStore(1 << 30)
+	store := feed.NewStore(0) // half full from the start, so that the Keeper follows it
 	publish(store, newDay(1, 3000), 20_000)
 	asked, stretches := make(chan struct{}), 0
 	address, keeper, _ := port(t, store, glimpse.KeeperConfig{GiveWay: func() bool {

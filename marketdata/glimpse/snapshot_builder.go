@@ -15,15 +15,19 @@ import (
 
 // A Keeper has one goroutine, which owns the order books:
 //
-//  1. At regular intervals, it applies new feed messages if the feed is quiet or the books are far
-//     behind. It stops early if the matching of orders needs the processors.
-//  2. When a client asks for a snapshot, it returns the last snapshot (an Image) if that is recent.
-//     Otherwise it brings the books up to date and makes a new one.
-//  3. If the feed store has dropped messages that the books need, it gets new books (seed.go).
+//  1. When a client asks for a snapshot, it returns the last snapshot (an Image) if that is recent.
+//     Otherwise it brings the books up to date, from the archive if necessary, and makes a new one.
+//  2. Without a client, it reads the feed only if messages could otherwise be lost (see
+//     KeeperConfig.Archived). It stops early if the matching of orders needs the processors.
+//  3. If messages that the books need are lost, it asks for another replica's books (seed.go).
 //  4. If a message contradicts the books, it reports the fault and makes no further snapshots.
 
 // KeeperConfig holds the settings of a Keeper. A zero field selects its default.
 type KeeperConfig struct {
+	// Archived, if not nil, reports whether the store's archive keeps every message of the session.
+	// While it does, the Keeper reads the feed only for a client. Otherwise it also follows the
+	// feed once the store is half full.
+	Archived func() bool
 	// MaxBehind is how many messages the books may lag behind a busy feed before the Keeper catches
 	// up on its own (default 1<<17). GiveWay can make the lag larger. MaxBehind must be far less
 	// than the number of messages that the store keeps.
@@ -36,8 +40,8 @@ type KeeperConfig struct {
 	// correct, because the client continues with the feed at that snapshot's sequence number.
 	MaxImages int
 	// Seed returns another replica's books, and the first feed number that they have not applied.
-	// The Keeper calls it when the store has dropped messages that the books need. If Seed is nil,
-	// the Keeper can only rebuild the books from feed number 1.
+	// The Keeper calls it when the books need messages that neither the store nor its archive has.
+	// It may be nil.
 	Seed func(ctx context.Context) (books *depth.Builder, next uint64, err error)
 	// Fault, if not nil, is called once if a feed message is invalid or contradicts the books.
 	Fault func(error)
@@ -50,8 +54,10 @@ const (
 	defaultMaxBehind = 1 << 17
 	defaultFresh     = 100 * time.Millisecond
 	defaultMaxImages = 4
-	// checkInterval is how often a Keeper decides whether to apply new messages.
+	// checkInterval is how often a Keeper decides whether to apply new messages. idleInterval
+	// takes its place while the feed is archived and no image is kept.
 	checkInterval = 100 * time.Millisecond
+	idleInterval  = time.Second
 	// messagesPerYield is the number of messages that the Keeper applies before it yields the
 	// processor. The feed counts as quiet if it grows by at most this many messages between two
 	// checks.
@@ -65,13 +71,13 @@ var (
 	ErrClosed = errors.New("the source of snapshots is closed")
 )
 
-// Keeper builds order books from the feed, and makes snapshots of them. While the feed is busy and
-// no client asks for a snapshot, it lets the books fall behind, to leave the processors to the
-// matching of orders.
+// Keeper builds order books from the feed, and makes snapshots of them. While no client asks for a
+// snapshot, it lets the books fall behind, to leave the processors to the matching of orders.
 type Keeper struct {
 	store  *feed.Store
 	config KeeperConfig
 	asked  chan chan answer
+	seeds  chan seed
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
@@ -79,18 +85,15 @@ type Keeper struct {
 	alive atomic.Int32 // number of images that the Keeper or a connection holds
 
 	// Only the Keeper's goroutine uses the fields of this group.
-	books  *depth.Builder // nil if the books are lost and must be rebuilt; see seed.go
+	books  *depth.Builder
 	reader feed.Reader
 	// shortLived lists the orders that are both added and deleted within a range of upcoming
 	// messages. Keeper.apply skips their messages. So the books are complete only when the reader
 	// has reached the end of that range.
 	shortLived shortLivedOrders
-	// replayed is the time at which the Keeper last began to rebuild the books from the feed's
-	// archive.
-	replayed time.Time
-	seeding  *seeding // a request for another replica's books, until it is taken or cancelled; else nil
-	image    *Image
-	fault    error
+	seeding    bool // true while a request for another replica's books is in progress
+	image      *Image
+	fault      error
 
 	next   atomic.Uint64
 	orders atomic.Int64
@@ -105,9 +108,9 @@ type answer struct {
 
 // KeeperStatus describes the progress of a Keeper.
 type KeeperStatus struct {
-	// Next is the feed number of the next message to apply, or 0 while there are no books. Orders
-	// is the number of resting orders in the books. The Keeper updates both only at the end of an
-	// attempt to catch up with the feed.
+	// Next is the feed number of the next message to apply, or 0 if that message was not available.
+	// Orders is the number of resting orders in the books. The Keeper updates both only at the end
+	// of an attempt to catch up with the feed.
 	Next   uint64
 	Orders int
 	// Images is the number of snapshots made so far.
@@ -127,8 +130,12 @@ func NewKeeper(store *feed.Store, config KeeperConfig) *Keeper {
 	if config.MaxImages <= 0 {
 		config.MaxImages = defaultMaxImages
 	}
-	k := &Keeper{store: store, config: config, asked: make(chan chan answer), books: depth.NewBuilder(),
-		reader: store.NewReader(1)}
+	if config.Archived == nil {
+		config.Archived = func() bool { return false }
+	}
+	k := &Keeper{store: store, config: config, asked: make(chan chan answer), seeds: make(chan seed, 1),
+		books: depth.NewBuilder(), reader: store.NewArchiveReader(1)}
+	k.next.Store(1)
 	k.ctx, k.cancel = context.WithCancel(context.Background())
 	k.wg.Add(1)
 	go func() {
@@ -186,17 +193,23 @@ func (k *Keeper) Image(ctx context.Context) (*Image, error) {
 }
 
 func (k *Keeper) run() {
-	look := time.NewTicker(checkInterval)
-	defer look.Stop()
+	checks, idleChecks := time.Tick(checkInterval), time.Tick(idleInterval)
 	last := uint64(0)
 	for {
+		check := checks
+		if k.image == nil && k.config.Archived() {
+			check = idleChecks
+		}
 		select {
 		case reply := <-k.asked:
 			image, err := k.take()
 			reply <- answer{image, err}
-		case <-look.C:
+		case s := <-k.seeds:
+			k.takeSeed(s)
+		case <-check:
 			next := k.store.Next()
-			if quiet := next-last <= messagesPerYield; quiet || next-k.reader.Number() > k.config.MaxBehind {
+			quiet, behind := next-last <= messagesPerYield, next-k.reader.Number() > k.config.MaxBehind
+			if k.mayLoseMessages() && (quiet || behind) {
 				k.catchUp(k.config.GiveWay)
 			}
 			last = next
@@ -207,6 +220,12 @@ func (k *Keeper) run() {
 			return
 		}
 	}
+}
+
+// mayLoseMessages reports whether the store drops messages that a later client would need, or will
+// soon.
+func (k *Keeper) mayLoseMessages() bool {
+	return !k.config.Archived() && (k.store.Fill() >= 0.5 || k.store.First() > 1)
 }
 
 // take returns an image for one client. It makes a new image unless the last image can be reused.
@@ -220,9 +239,9 @@ func (k *Keeper) take() (*Image, error) {
 		return nil, ErrClosed
 	case k.fault != nil:
 		return nil, k.fault
-	case k.books == nil || k.reader.Number() == 1:
-		// A started market has at least one feed message, so this replica has not yet received the
-		// market's state.
+	case k.next.Load() <= 1:
+		// Either messages are lost, or this replica has not yet received the market's state, since
+		// a started market has at least one feed message.
 		return nil, ErrNoBooks
 	}
 	k.drop()
@@ -250,21 +269,13 @@ func (k *Keeper) drop() {
 	}
 }
 
-// catchUp applies all commands that are published at the time of the call. If the store has dropped
-// some of them, it tries to get new books (see seed.go). It stops early after a fault or Close, or
-// if the optional function giveWay returns true.
+// catchUp applies all commands that are published at the time of the call. If one of them is not
+// available, it asks for another replica's books, and a later call tries the archive again. It
+// stops early after a fault or Close, or if the optional function giveWay returns true.
 func (k *Keeper) catchUp(giveWay func() bool) {
 	// A snapshot must not divide a command. After a Broken Trade, for example, a Cross Trade is a
 	// correction. A client that got only the Cross Trade would take it for the end of a call phase.
-	for to := k.store.Whole(); k.fault == nil && k.ctx.Err() == nil; {
-		if k.books == nil && !k.seed() {
-			break
-		}
-		k.takeSeed()
-		if k.reader.Number() >= to {
-			k.endSeeding()
-			break
-		}
+	for to := k.store.Whole(); k.reader.Number() < to && k.fault == nil && k.ctx.Err() == nil; {
 		if giveWay != nil && giveWay() {
 			break
 		}
@@ -273,18 +284,16 @@ func (k *Keeper) catchUp(giveWay func() bool) {
 		}
 		switch err := k.apply(k.shortLived.end); {
 		case errors.Is(err, feed.ErrDropped):
-			k.books, k.shortLived.end = nil, 0
+			k.next.Store(0)
+			k.askForSeed()
+			return
 		case err != nil && !errors.Is(err, feed.ErrNotYet):
 			k.giveUp(err)
 		}
 		runtime.Gosched()
 	}
-	if k.books != nil {
-		k.next.Store(k.reader.Number())
-		k.orders.Store(int64(k.books.Orders()))
-	} else {
-		k.next.Store(0)
-	}
+	k.next.Store(k.reader.Number())
+	k.orders.Store(int64(k.books.Orders()))
 }
 
 // apply applies up to messagesPerYield messages, and stops before the given feed number. It skips

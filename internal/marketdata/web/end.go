@@ -37,7 +37,7 @@ func (w *market) readToEnd() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer w.survive(new(error))
-	if w.market != nil && len(w.clients) > 0 {
+	if w.market != nil && len(w.readers) > 0 {
 		for more := true; more; {
 			var err error
 			if more, err = w.pump(func() {}); err != nil {

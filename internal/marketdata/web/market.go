@@ -15,12 +15,12 @@ import (
 )
 
 // market keeps a ws.Market for the WebSocket and REST clients. It is built from this replica's copy
-// of the feed, never on the replica's loop. Without clients, it reads the feed only when it has
-// fallen very far behind.
+// of the feed, never on the replica's loop. Without subscribers, it reads the feed only for a
+// request, or if messages could otherwise be lost (see mayLoseMessages).
 //
 //  1. The first request creates the ws.Market, which starts at the feed's first message.
-//  2. While there are WebSocket clients, the method run follows the feed. A REST request itself
-//     applies all messages that were published before it arrived.
+//  2. While there are subscribers, the method run follows the feed. A request itself applies all
+//     messages that were published before it arrived.
 //  3. After each batch of messages, the new frames go into the queues of all subscribers. Each
 //     frame is encoded only once.
 //
@@ -42,6 +42,12 @@ type market struct {
 	products map[*ws.Product]*product
 	status   map[*client]struct{}
 	clients  map[*client]struct{}
+	// readers has the clients that have subscribed to a public channel. The channel "user" needs no
+	// order book.
+	readers map[*client]struct{}
+	// awaited is the feed number that the last refused request has waited for. The method run reads
+	// up to there, so that the client's next request succeeds.
+	awaited uint64
 	// places counts the admitted WebSocket clients. The field standby counts the connections that
 	// arrived at a connection limit, and are not admitted yet. See places.go.
 	places, standby connlimit.Table
@@ -55,7 +61,7 @@ type market struct {
 	rewinding  []*client
 	rewindTurn sync.Mutex
 
-	wake    chan struct{} // wakes market.run when a client connects
+	wake    chan struct{} // wakes market.run when it has new work
 	stop    chan struct{}
 	stopped chan struct{}
 	started atomic.Bool // true once market.run has been called
@@ -83,12 +89,15 @@ func newMarket(from Source, cfg Settings) *market {
 	if from.OutOfDate == nil {
 		from.OutOfDate = func() error { return nil }
 	}
+	if from.Archived == nil {
+		from.Archived = func() bool { return false }
+	}
 	return &market{
 		Source: from, cfg: cfg, subscribeWithin: subscribeWithin, ahead: aheadTimeout,
 		places:   connlimit.Table{Most: cfg.MaxConnections, MostEach: cfg.MaxPerAddress},
 		standby:  connlimit.Table{Most: cmp.Or(cfg.MaxHTTPConnections, httpMaxPublic)},
 		products: map[*ws.Product]*product{}, status: map[*client]struct{}{}, clients: map[*client]struct{}{},
-		wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
+		readers: map[*client]struct{}{}, wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 }
 
@@ -104,11 +113,10 @@ func (w *market) begin() error {
 		return w.broken
 	}
 	number, last := w.Decided()
-	switch first := w.Feed.FirstAvailable(); {
-	case first > 1: // not permanent: the archive may still get the missing messages
-		return fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: "+
-			"use another replica%s, or raise feed.max_kept_bytes or journal.archive_bytes", first, w.elsewhere())
-	case number == 0:
+	if err := w.lacks(1); err != nil {
+		return err
+	}
+	if number == 0 {
 		return errNotOpen
 	}
 	day, dated := w.Feed.Midnight(1)
@@ -128,6 +136,16 @@ func (w *market) begin() error {
 		Names: w.Names, ReferencePrice: w.ReferencePrice, Instrument: w.Instrument, MaxQty: w.MaxQty,
 		Earlier: w.Earlier, Cancels: w.Cancels}
 	w.market = ws.NewMarket(w.config)
+	return nil
+}
+
+// lacks returns an error if the feed begins after the given feed number. That is not permanent,
+// because the archive may still get the missing messages.
+func (w *market) lacks(number uint64) error {
+	if first := w.Feed.FirstAvailable(); first > number {
+		return fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: "+
+			"use another replica%s, or raise feed.max_kept_bytes or journal.archive_bytes", first, w.elsewhere())
+	}
 	return nil
 }
 
@@ -157,11 +175,11 @@ func (w *market) pump(step func()) (more bool, err error) {
 	defer w.distribute()
 	for range sliceMessages {
 		step()
-		if more, err = w.read(); err != nil {
-			// If the archive has the message and only failed to read it, a later call tries again.
-			if !errors.Is(err, feed.ErrDropped) || w.Feed.FirstAvailable() > w.market.Next() {
-				w.fail(err)
-			}
+		more, err = w.read()
+		if errors.Is(err, feed.ErrDropped) {
+			return false, w.missing(err)
+		} else if err != nil {
+			w.fail(err)
 			return false, err
 		}
 		if !more {
@@ -170,6 +188,19 @@ func (w *market) pump(step func()) (more bool, err error) {
 	}
 	w.passTime()
 	return more, nil
+}
+
+// missing handles a message that could not be read, and returns the error for the client. A later
+// call of pump tries again, but subscribers do not wait for a message that the archive lacks.
+func (w *market) missing(err error) error {
+	lacking := w.lacks(w.market.Next())
+	if lacking == nil {
+		return err
+	}
+	for c := range w.readers {
+		c.fail("market data is not available", lacking.Error(), ws.CloseGoingAway)
+	}
+	return lacking
 }
 
 // survive recovers from a panic, and ends the market data service instead of the whole replica. It
@@ -269,7 +300,10 @@ func (w *market) of(p *ws.Product) *product {
 
 // current applies all messages that were published before the call, and returns with mu locked. The
 // caller must unlock mu. If current returns an error, mu is not locked.
-func (w *market) current() error {
+func (w *market) current() error { return w.currentWithin(catchUpTimeout) }
+
+// currentWithin is like current, with the given timeout.
+func (w *market) currentWithin(timeout time.Duration) error {
 	if err := w.OutOfDate(); err != nil {
 		return fmt.Errorf("%w: use another replica%s", err, w.elsewhere())
 	}
@@ -277,7 +311,7 @@ func (w *market) current() error {
 	for {
 		w.mu.Lock()
 		step := func() {}
-		if len(w.clients) == 0 && time.Since(start) < readPaced {
+		if len(w.readers) == 0 && time.Since(start) < readPaced {
 			step = w.reading.Step
 		}
 		more, err := w.pump(step)
@@ -285,14 +319,18 @@ func (w *market) current() error {
 			w.reading = bulk.Work{}
 			return nil
 		}
-		w.mu.Unlock()
 		waited := time.Since(start)
+		if waited > timeout {
+			w.awaited = max(w.awaited, target)
+			signal(w.wake)
+		}
+		w.mu.Unlock()
 		switch {
 		case errors.Is(err, errNotOpen) && waited < startTimeout:
 			time.Sleep(10 * time.Millisecond)
 		case err != nil:
 			return err
-		case waited > catchUpTimeout:
+		case waited > timeout:
 			return errors.New("the market is being loaded: try again in a moment")
 		case !more:
 			time.Sleep(time.Millisecond) // wait for a batch that is still being published
@@ -300,7 +338,7 @@ func (w *market) current() error {
 	}
 }
 
-// run follows the feed while there are WebSocket clients, and sends the periodic messages, such as
+// run follows the feed while there are subscribers, and sends the periodic messages, such as
 // heartbeats. It returns after stopFollowing, or at once if it cannot follow the feed.
 func (w *market) run() {
 	w.started.Store(true)
@@ -311,7 +349,7 @@ func (w *market) run() {
 		return
 	}
 	defer follower.Close()
-	ticks, batches := time.Tick(tickEvery), time.Tick(level2BatchEvery)
+	ticks, idleTicks, batches := time.Tick(tickEvery), time.Tick(idleTickEvery), time.Tick(level2BatchEvery)
 	for {
 		follower.Arm()
 		following, more, batching := w.turn()
@@ -328,8 +366,12 @@ func (w *market) run() {
 		if batching {
 			batch = batches
 		}
+		tick := ticks
+		if !following && w.countClients() == 0 && w.Archived() {
+			tick = idleTicks
+		}
 		select { // timed work has priority over reading the feed
-		case <-ticks:
+		case <-tick:
 			w.due(time.Now())
 			continue
 		case <-batch:
@@ -343,7 +385,7 @@ func (w *market) run() {
 		case <-now:
 		case <-news:
 		case <-w.wake:
-		case <-ticks:
+		case <-tick:
 			w.due(time.Now())
 		case <-batch:
 			w.sendBatches()
@@ -360,34 +402,32 @@ var always = func() chan struct{} {
 	return c
 }()
 
-// turn applies one batch of messages if there are WebSocket clients, or if the market is far behind
-// the feed. It reports whether there are clients, whether it should be called again at once, and
-// whether the channel "level2_batch" may have subscribers. All three are false if the service had
-// already ended.
+func (w *market) countClients() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.clients)
+}
+
+// turn applies one batch of messages if anybody needs them. It reports whether there are
+// subscribers, whether it should be called again at once, and whether the channel "level2_batch"
+// may have subscribers. All three are false if the service had already ended.
 func (w *market) turn() (following, more, batching bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	following = len(w.clients) > 0
-	if w.broken != nil || !following && !w.farBehind() {
-		return following && w.broken == nil, false, false
+	following = len(w.readers) > 0
+	awaited := w.market != nil && w.market.Done() < w.awaited
+	if w.broken != nil || !following && !awaited && !w.mayLoseMessages() {
+		return false, false, false
 	}
 	more, err := w.pump(func() {})
 	return following, more && err == nil, w.batching
 }
 
-// Once the feed has longFeed messages, the market reads it even without clients (see farBehind).
-// The first client would otherwise wait too long while the market catches up.
-const longFeed = 1 << 24
-
-// farBehind reports whether the market should read the feed although it has no clients. That keeps
-// the store from dropping messages that the market still needs, and shortens the first client's
-// wait. Two conditions must both hold:
-//
-//  1. The store is at least half full, or the feed has reached longFeed messages.
-//  2. More than half of the messages in memory are unread.
-func (w *market) farBehind() bool {
+// mayLoseMessages reports whether the market must read the feed although nobody asks, because the
+// store would soon drop unread messages that no archive keeps.
+func (w *market) mayLoseMessages() bool {
 	first, next := w.Feed.First(), w.Feed.Next()
-	if w.Feed.Fill() < 0.5 && next < longFeed {
+	if first == 1 && w.Feed.Fill() < 0.5 || w.Archived() {
 		return false
 	}
 	return w.market == nil || next-w.market.Next() > (next-first)/2

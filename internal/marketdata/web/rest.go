@@ -36,11 +36,7 @@ type Server struct {
 }
 
 // Clients returns the number of admitted WebSocket clients.
-func (s *Server) Clients() int {
-	s.feed.mu.Lock()
-	defer s.feed.mu.Unlock()
-	return len(s.feed.clients)
-}
+func (s *Server) Clients() int { return s.feed.countClients() }
 
 func newServer(feed *market) *Server {
 	s := &Server{feed: feed, books: largeBooks{feed: feed, book: map[bookOf]*Shared[[]byte]{}}}

@@ -15,6 +15,9 @@ type Source struct {
 	// Feed is the replica's copy of the feed, and Session is the id of that feed session.
 	Feed    *feed.Store
 	Session string
+	// Archived, if not nil, reports whether the archive of Feed keeps every message of the session.
+	// While it does, the server reads the feed only for a client.
+	Archived func() bool
 	// NeedsSession makes the server refuse a client's request to resume the feed if the request
 	// names no session, unless it resumes from sequence number 0. Set it if the same sequence
 	// numbers were used for other events before, for example by a data centre that was lost, or by
@@ -62,7 +65,7 @@ func New(from Source, cfg Settings) *Server {
 	return newServer(newMarket(from, cfg))
 }
 
-// Run follows the feed while there are WebSocket clients. It returns when the server is closed.
+// Run follows the feed while there are subscribers. It returns when the server is closed.
 func (s *Server) Run() { s.feed.run() }
 
 // Close ends the service. It disconnects all WebSocket clients, and tells them to continue at

@@ -76,7 +76,9 @@ const (
 	// client.queueFinalError gets writeTimeout.
 	closeTimeout = 3 * time.Second
 	// tickEvery is how often the server checks for timed work: heartbeats (every heartbeatEvery),
-	// ticker batches (every tickerBatchEvery), pings and timeouts.
+	// ticker batches (every tickerBatchEvery), pings and timeouts. idleTickEvery takes its place
+	// while there is no client and the feed is archived.
+	idleTickEvery    = time.Second
 	tickEvery        = 250 * time.Millisecond
 	heartbeatEvery   = time.Second
 	tickerBatchEvery = 5 * time.Second
@@ -96,11 +98,11 @@ const (
 	// number.
 	aheadTimeout = 5 * time.Second
 	// catchUpTimeout is how long a request waits for the market to apply all messages that were
-	// published before the request.
-	catchUpTimeout = 8 * time.Second
+	// published before the request. subscriberTimeout is the same for a request over WebSocket.
+	catchUpTimeout    = 8 * time.Second
+	subscriberTimeout = 10 * time.Minute
 	// readPaced is how long a request may read the feed with pauses (package bulk), which leave the
-	// processors to other work. After that, or if WebSocket clients are connected, it reads at full
-	// speed.
+	// processors to other work. After that, or if there are subscribers, it reads at full speed.
 	readPaced = 4 * time.Second
 	// startTimeout is how long a request waits for the market to start.
 	startTimeout = time.Second

@@ -29,7 +29,8 @@ type refusal struct{ message, reason string }
 // request executes a subscribe or unsubscribe request. If it returns a refusal, no part of the
 // request has taken effect.
 func (w *market) request(c *client, q *ws.Request) (bad *refusal) {
-	if err := w.current(); err != nil {
+	// The first subscriber of a long day waits for the books, because libraries do not try again.
+	if err := w.currentWithin(subscriberTimeout); err != nil {
 		return &refusal{"no subscription is possible now", err.Error()}
 	}
 	defer w.mu.Unlock()
@@ -107,6 +108,8 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 			}
 		}
 	}
+	w.readers[c] = struct{}{}
+	signal(w.wake)
 	var begun []byte
 	for i, e := range entries {
 		for channel := range ws.Channel(ws.AllChannels) {
@@ -442,6 +445,7 @@ func (w *market) remove(c *client) {
 	defer w.mu.Unlock()
 	c.slot.Leave()
 	delete(w.clients, c)
+	delete(w.readers, c)
 	c.gone = true
 	for _, s := range c.subscribed() {
 		w.leave(c, s)

@@ -91,14 +91,18 @@ func (v *venue) trade(n int) {
 
 // replica starts a replica with its own port. The given function, if not nil, adjusts its settings.
 func (v *venue) replica(change func(*Settings)) *replica {
-	r := &replica{venue: v, store: feed.NewStore(1 << 30)}
+	return v.replicaOn(feed.NewStore(1<<30), false, change)
+}
+
+func (v *venue) replicaOn(store *feed.Store, archived bool, change func(*Settings)) *replica {
+	r := &replica{venue: v, store: store}
 	cfg := DefaultSettings()
 	if change != nil {
 		change(&cfg)
 	}
 	r.catchUp(len(v.messages))
 	decided := func() (uint64, int64) { return r.store.Next() - 1, r.time.Load() }
-	r.feed = newMarket(Source{Feed: r.store, Session: "DAY0000001", Tick: v.tick, Names: v.namesOf,
+	r.feed = newMarket(Source{Feed: r.store, Archived: func() bool { return archived }, Session: "DAY0000001", Tick: v.tick, Names: v.namesOf,
 		ReferencePrice: v.referencePrice, Instrument: v.specOf, Decided: decided, Log: zerolog.Nop()}, cfg)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -62,9 +62,9 @@ func (f *Feed) listen(of Session) (opened *sessionPorts, err error) {
 	s := &sessionPorts{session: name, id: session, store: store, comparison: newComparison(cfg, name, store, r.Log),
 		day: of.Day, history: of.History, listeners: listenersOf(f.itch), glimpseListeners: listenersOf(f.glimpse)}
 	s.web = web.New(web.Source{Feed: store, Session: name, Instrument: r.instrument, Names: r.productNames,
-		NeedsSession: of.NeedsName,
-		MaxQty:       r.Directory.MaxQtyOnFeed,
-		Decided:      r.committedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
+		NeedsSession: of.NeedsName, Archived: r.archivesFeed,
+		MaxQty:  r.Directory.MaxQtyOnFeed,
+		Decided: r.committedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
 		OutOfDate: f.suspended, Log: r.Log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
 		Origins: func() []string { return ports.PageOrigins(cfg) }, Private: r.Private}, cfg.Web)
 	defer func() {
@@ -87,6 +87,7 @@ func (f *Feed) listen(of Session) (opened *sessionPorts, err error) {
 		return s, nil
 	}
 	s.keeper = glimpse.NewKeeper(store, glimpse.KeeperConfig{
+		Archived:  r.archivesFeed,
 		MaxBehind: min(snapshotsBehind, uint64(cfg.Feed.MaxKeptBytes/feed.ChunkSize)*keptPerChunk/2),
 		Seed:      func(ctx context.Context) (*depth.Builder, uint64, error) { return seedBooks(ctx, cfg, name) },
 		GiveWay:   r.GiveWay,
@@ -97,6 +98,20 @@ func (f *Feed) listen(of Session) (opened *sessionPorts, err error) {
 	s.glimpse, err = glimpse.NewServer(s.keeper,
 		glimpse.ServerConfig{Session: session, MaxConnections: cfg.Feed.MaxSnapshots})
 	return s, err
+}
+
+// archivesFeed reports whether the archive keeps the whole feed for a later client. An archive that
+// reaches journal.archive_bytes removes its oldest messages, so the books begin well before that.
+func (r *Replica) archivesFeed() bool {
+	limit := r.Config.Journal.ArchiveBytes
+	if r.Config.JournalDir() == "" || limit < smallArchive {
+		return false
+	}
+	if limit == config.Default().Journal.ArchiveBytes {
+		return true
+	}
+	s := r.Status()
+	return s == nil || s.Archive != nil && s.Archive.Bytes < int64(limit/2)
 }
 
 // instrument returns the terms of an instrument, such as its tick size, which the feed's messages
@@ -118,6 +133,9 @@ const (
 	// the number of messages in one chunk of the store.
 	snapshotsBehind = 1 << 18
 	keptPerChunk    = 1 << 14
+	// smallArchive is the lowest limit, in bytes, at which an archive cannot fill between two calls
+	// of archivesFeed.
+	smallArchive = 1 << 30
 	// seedTimeout is the timeout of one attempt to get the books from another replica.
 	seedTimeout = 30 * time.Second
 )

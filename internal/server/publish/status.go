@@ -17,7 +17,9 @@ func (f *sessionPorts) status() (s replicaapi.FeedStatus) {
 	s.Differ = append(s.Differ, differ...)
 	if f.glimpse != nil {
 		k := f.keeper.Status()
-		s.SnapshotNext = k.Next
+		if next := f.store.Whole(); next > 1 && k.Next != 0 && k.Fault == nil {
+			s.SnapshotNext = next // The books catch up when a client asks.
+		}
 		if k.Fault != nil {
 			s.SnapshotFault = k.Fault.Error()
 		}
