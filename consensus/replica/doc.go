@@ -5,7 +5,8 @@
 // There are two ways to write an application:
 //
 //   - Machine: any goroutine of the leader calls Service.Execute and gets the answer to its
-//     command. Begin with OpenMachine. examples/counter and examples/kv are whole programs.
+//     command. A Pipeline submits several commands without waiting. Begin with OpenMachine.
+//     examples/counter and examples/kv are whole programs.
 //   - Application: it runs on the replica's loop. The loop gives it the committed payloads and asks
 //     it for new ones, without another goroutine between them.
 //
