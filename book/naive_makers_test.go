@@ -143,7 +143,7 @@ func (n *naive) massQuote(c *Command) {
 		}
 	}
 	n.flow.saw("mass quote refused: " + q.refused.String())
-	if answers := c.QuoteTerms().Answers; answers == AnswerAll || answers == AnswerFailures && q.refused != NoReason {
+	if c.QuoteTerms().Answers == AnswerAll || q.refused != NoReason {
 		q.answer(q.refused, QuoteAnswer{Failed: q.failed})
 	}
 }
@@ -154,7 +154,12 @@ func (q *naiveMessage) answer(why Reason, a QuoteAnswer) *Event {
 	e.SetQuoteAnswer(a)
 	q.describe(e, &Command{}, q.customers.stated)
 	q.because(e, why)
-	q.send(e, q.c.Session)
+	if q.c.QuoteTerms().Answers == AnswerNone {
+		e.Conditions = Quoted
+		q.keepQuiet(e)
+	} else {
+		q.send(e, q.c.Session)
+	}
 	return e
 }
 
@@ -199,7 +204,12 @@ func (q *naiveMessage) order(entry *Command, side Side) *naiveOrder {
 
 func (q *naiveMessage) crosses(o *naiveOrder) bool {
 	book, wholes := q.opposite(o)
-	return !q.collects(o) && len(book)+len(wholes) > 0
+	return !q.collects(o) && len(book)+len(wholes) > 0 && q.next(o, q.reachOf(o)) != nil
+}
+
+func (q *naiveMessage) crossesShown(o *naiveOrder) bool {
+	best := q.bestKnown(o.Instrument, 1-o.Side)
+	return !q.collects(o) && best != 0 && o.reaches(best)
 }
 
 func (q *naiveMessage) entry(entry *Command) {
@@ -226,7 +236,7 @@ func (q *naiveMessage) entry(entry *Command) {
 	}
 	meets := func(side Side) bool {
 		o := asked[side]
-		return o != nil && o.Qty != 0 && (q.crosses(o) || old[1-side] != nil && o.reaches(old[1-side].Price))
+		return o != nil && o.Qty != 0 && (q.crossesShown(o) || old[1-side] != nil && o.reaches(old[1-side].Price))
 	}
 	sides, match := []Side{Buy, Sell}, q.lastMatch
 	if meets(Buy) {

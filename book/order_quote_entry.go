@@ -78,7 +78,7 @@ func (m *Market) setQuote(entry *quoteEntry) {
 		}
 	}
 	// The side that meets no order goes first, so that the feed never shows a crossed book. Both
-	// sides can meet orders only if some of those are all-or-none.
+	// sides can meet orders only if one of them fails.
 	first := Buy
 	if m.meetsOrder(&changes, Buy) {
 		first = Sell
@@ -93,10 +93,23 @@ func (m *Market) setQuote(entry *quoteEntry) {
 	m.followUp()
 }
 
-// meetsOrder reports whether a changed side crosses the book, or the other side's old quote.
+// meetsOrder reports whether a changed side crosses the other side's old quote, or a displayed
+// order. Hidden orders do not count, because the sequence of the events would reveal them.
 func (m *Market) meetsOrder(changes *[2]quoteChange, side Side) bool {
 	ch, old := &changes[side], changes[1-side].old
-	return ch.enters() && (old != 0 && m.order(old).crosses(ch.Price) || m.quoteCrosses(side, ch.Price))
+	if !ch.enters() {
+		return false
+	}
+	var o order
+	o.Instrument, o.Side, o.Price = m.cmd.Instrument, uint8(side), ch.Price
+	if old != 0 && o.crosses(m.order(old).Price) {
+		return true
+	}
+	if !m.mayTradeAtOnce(&o) {
+		return false
+	}
+	best := m.bestKnown(o.Instrument, 1-side)
+	return best != 0 && o.crosses(best)
 }
 
 // quoteChanges returns an entry's sides in the instrument's current ticks and lots, with the
@@ -176,11 +189,9 @@ func (m *Market) renameQuote(slot uint32) (before ClientID, renamed bool) {
 	return before, renamed
 }
 
-// quoteCrosses reports whether a quote at the given price would go through matching.
-func (m *Market) quoteCrosses(side Side, price int64) bool {
-	var o order
-	o.Instrument, o.Side, o.Price = m.cmd.Instrument, uint8(side), price
-	return m.orders.crossesAny(&o) && !m.venue.collects(o.Instrument, Day)
+// mayTradeAtOnce is a cheap check that saves the exact ones for most quotes.
+func (m *Market) mayTradeAtOnce(o *order) bool {
+	return m.orders.crossesAny(o) && !m.venue.collects(o.Instrument, Day)
 }
 
 // changeQuote does steps 3 and 4 for one side. If waits is true, the new quote is queued even if
@@ -242,20 +253,22 @@ func (m *Market) cancelReachedQuote() {
 // false if a new order must take the quote's place instead.
 func (m *Market) moveQuote(ch *quoteChange) bool {
 	c, o := m.cmd, m.order(ch.old)
-	moved := order{Core: o.Core}
-	moved.Price = c.Price
-	if !ch.visible || o.cum() != 0 || !m.hasTermsOfMessage(ch.old) || m.quoteCrosses(c.Side, c.Price) ||
-		m.levelsUsed(&moved) {
+	if !ch.visible || o.cum() != 0 || !m.hasTermsOfMessage(ch.old) {
+		return false
+	}
+	old := o.Core
+	o.Price, o.Qty, o.Open = c.Price, uint32(c.Qty), uint32(c.Qty)
+	if m.mayTradeAtOnce(o) && m.meets(o) || m.levelsUsed(o) {
+		o.Core = old
 		return false
 	}
 	before, _ := m.renameQuote(ch.old)
-	old := o.Ref
 	m.counters.ref++
-	o.Ref, o.Price, o.Qty, o.Open = m.counters.ref, c.Price, uint32(c.Qty), uint32(c.Qty)
+	o.Ref = m.counters.ref
 	o.FeeBound = m.feeBoundOf(c.Session, c.Instrument)
 	m.keepValuation(ch.old, false)
 	e := m.orderEvent(Replaced, ch.old)
-	e.OldRef, e.OrigID = old, before
+	e.OldRef, e.OrigID = old.Ref, before
 	m.onFeed(e, feedReplace)
 	m.sendQuietly(e)
 	m.rest(ch.old)

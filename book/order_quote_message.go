@@ -117,7 +117,7 @@ func (m *Market) massQuote() {
 	default:
 		q.refused = UnsupportedOrder
 	}
-	if q.answers >= AnswerAll || q.answers == AnswerFailures && q.refused != NoReason {
+	if q.answers >= AnswerAll || q.refused != NoReason {
 		m.answerQuote(q.refused, QuoteAnswer{Failed: q.failed})
 	}
 }
@@ -196,13 +196,19 @@ func (m *Market) answerSide(entry *quoteEntry, side Side, why Reason) {
 	}
 }
 
+// answerQuote appends an answer. If the client wants none, only the records get it.
 func (m *Market) answerQuote(why Reason, a QuoteAnswer) *Event {
 	q, e := &m.quoting.message, m.event(QuoteAnswered)
 	e.Code, e.InSeq, e.ClientID = q.code, q.inSeq, q.id
 	e.SetQuoteAnswer(a)
 	e.SetDetails(q.details)
 	m.venue.setEventReason(e, why)
-	m.send(e, m.cmd.Session)
+	if q.answers == AnswerNone {
+		e.Conditions = Quoted
+		m.sendQuietly(e)
+	} else {
+		m.send(e, m.cmd.Session)
+	}
 	return e
 }
 

@@ -248,3 +248,27 @@ func TestAnOlderVersionGetsNoCommandOfANewKind(t *testing.T) {
 		t.Errorf("got %+v", events)
 	}
 }
+
+// A quote that does not trade has the same events, whatever is hidden in the book.
+func TestAQuoteRevealsNoHiddenOrder(t *testing.T) {
+	for _, c := range []struct{ hidden, entry string }{
+		{"sell 1000@%d aon", "e:ABC:10@101:10@110"},
+		{"sell 10@%d hidden", "e:ABC:-5@101:10@110"},
+	} {
+		var events [2]string
+		for i, price := range []int{100, 200} {
+			s := newWebStory(t)
+			s.play("B enter h " + fmt.Sprintf(c.hidden, price))
+			for _, entry := range []string{"e:ABC:10@90:10@109", c.entry} {
+				for _, command := range s.quoteCommands(strings.Fields("A quote q " + entry)) {
+					for _, e := range s.apply(command) {
+						events[i] += s.event(&e) + "\n"
+					}
+				}
+			}
+		}
+		if events[0] != events[1] {
+			t.Errorf("%s within reach gives\n%sand out of reach\n%s", c.hidden, events[0], events[1])
+		}
+	}
+}

@@ -90,8 +90,8 @@ func (e *Event) SetQuoteAnswer(a QuoteAnswer) {
 const FirstQuiet = 1_000_000_000_000
 
 // Quiet reports whether the event is a change of a quote that is not reported to its owner, who has
-// asked for it. Such an event has a Session but no OutSeq. Drop copies and the records have it, and
-// Source returns a number that stands for the OutSeq.
+// asked for it, or a refusal that the owner does not want to get. Such an event has a Session but
+// no OutSeq. The records have it, and Source returns a number that stands for the OutSeq.
 func (e *Event) Quiet() bool {
 	return e.OutSeq == 0 && e.InSeq >= FirstQuiet && e.Conditions&Quoted != 0
 }
