@@ -79,14 +79,18 @@ type FIXLogon struct {
 	// TradeRequests is the count of the session's trade capture requests that are in progress. One
 	// event with the Code CaptureBegins follows for each request.
 	TradeRequests int
+	// Quotes is the count of the quotes that the session had when the Logon arrived.
+	Quotes int
 }
 
 func (e *Event) setFIXLogon(l FIXLogon) {
-	e.Seconds, e.Price, e.LastQty = l.Heartbeat, l.ResetAt, int64(l.TradeRequests)
+	e.Seconds, e.Price, e.LastQty, e.Qty = l.Heartbeat, l.ResetAt, int64(l.TradeRequests), int64(l.Quotes)
 }
 
 // FIXLogon returns the content of a MsgLogon event for a FIX session.
-func (e *Event) FIXLogon() FIXLogon { return FIXLogon{e.Seconds, e.Price, int(e.LastQty)} }
+func (e *Event) FIXLogon() FIXLogon {
+	return FIXLogon{e.Seconds, e.Price, int(e.LastQty), int(e.Qty)}
+}
 
 // OUCHLogin is the content of the message that accepts an OUCH login.
 type OUCHLogin struct {

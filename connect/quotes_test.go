@@ -92,15 +92,23 @@ func TestQuotesThatHaveWaitedStayOutOfTheBook(t *testing.T) {
 }
 
 func TestAHungProgramLosesItsQuotesWithoutCancelOnDisconnect(t *testing.T) {
-	q := newQuotingSession(nil)
-	q.quote(bothSides)
-	q.expect(t, 2)
-	p := slowProgram{wire: q.wire, protocol: q.protocol}
-	p.pass(3500 * time.Millisecond)
-	before := q.market.Quotes()
-	p.pass(time.Second)
-	if before != 2 || q.market.Quotes() != 0 {
-		t.Errorf("%d quotes after 3.5 s, and %d after 4.5 s", before, q.market.Quotes())
+	for _, moves := range []bool{false, true} {
+		q := newQuotingSession(nil)
+		q.quote(bothSides)
+		q.expect(t, 2)
+		if moves { // The replica fails, and the new connection has the quotes without sending any.
+			q.fail()
+			q.Initiator.Hangup(q.wire.now)
+			q.wire = logOnAt(q.venue, q.Session)
+			q.expect(t, 2)
+		}
+		p := slowProgram{wire: q.wire, protocol: q.protocol}
+		p.pass(3500 * time.Millisecond)
+		before := q.market.Quotes()
+		p.pass(time.Second)
+		if before != 2 || q.market.Quotes() != 0 {
+			t.Errorf("moved: %v; %d quotes after 3.5 s, and %d after 4.5 s", moves, before, q.market.Quotes())
+		}
 	}
 }
 
