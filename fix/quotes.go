@@ -30,6 +30,7 @@ const staleQuoteAfter = nanosPerSecond
 const (
 	notUpgraded    = "not supported until all replicas are upgraded"
 	tooManyEntries = "a message may have at most 100 entries"
+	badSetID       = "QuoteSetID (302) must have at most 8 bytes"
 	badEntryID     = "QuoteEntryID (299) must have at most 32 bytes, in entry "
 )
 
@@ -43,7 +44,7 @@ var ignoredInQuotes = setOf(tagNoQuoteEntries, tagTotNoQuoteEntries, tagLastFrag
 
 // quoteEntry has the fields of one entry, as slices of the frame. The arrays are indexed by side.
 type quoteEntry struct {
-	// set has the first 8 bytes of the QuoteSetID (302).
+	// set has the bytes of the QuoteSetID (302).
 	set         uint64
 	id, symbol  []byte
 	price, size [2][]byte
@@ -146,6 +147,9 @@ func (a *Acceptor) readEntries(m *Message) (why string) {
 	for end := a.session.Version.endOfGroup(m, at-1); at < end; at++ {
 		switch tag, value := int(m.fields[at].tag), m.valueAt(at); tag {
 		case tagQuoteSetID:
+			if !fitsID(value, len(set)) {
+				return badSetID
+			}
 			set = [8]byte{}
 			copy(set[:], value)
 		case tagQuoteEntryID:
