@@ -53,6 +53,10 @@ type WebOrder struct {
 	Account ClientID
 }
 
+// Repriced is a bit in the Conditions of a WebOrder. It says that an amendment may have changed
+// the prices with which the order was entered.
+const Repriced Conditions = 1 << 6
+
 // WebFill is a fill as the market keeps it for the queries of a REST session. It has the same units
 // as a WebOrder. If its trade is cancelled, the market drops the fill.
 type WebFill struct {
@@ -202,6 +206,7 @@ func (all *blotters) note(e *Event, c *Command, u units, details *DetailsTable) 
 	switch {
 	case e.Kind == Replaced:
 		o.Price, o.StopPrice = e.Price*u.tick, e.StopPrice*u.tick
+		o.Conditions |= Repriced
 	case e.Kind == Triggered:
 		o.Triggered = e.Time
 	case e.Leaves == 0:
