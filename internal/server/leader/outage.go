@@ -62,8 +62,8 @@ func (l *Leader) followsOutage() bool {
 }
 
 // returnFromOutage queues the cancel-on-disconnect commands that are overdue when a leadership
-// begins. After an outage, it also queues the commands that delete quotes and delay auctions. It
-// does so once per leadership. It reports whether the queue has any commands afterwards.
+// begins. After an outage, it also queues the command that delays auctions. It does so once per
+// leadership. It reports whether the queue has any commands afterwards.
 func (l *Leader) returnFromOutage() bool {
 	m, o := l.r.Market(), &l.outage
 	if o.checked {
@@ -89,9 +89,6 @@ func (l *Leader) returnFromOutage() bool {
 	o.checked = true
 	l.queueDueCancels(l.r.Wall())
 	if o.happened {
-		if m.Quotes() != 0 {
-			l.queue = append(l.queue, book.EndQuotes())
-		}
 		l.holdCalls(min(hold, longestHold))
 	} else {
 		o.cancels = nil // without an outage, the gateways cancel when the remaining grace periods end
