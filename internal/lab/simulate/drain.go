@@ -207,7 +207,9 @@ func (w *world) checkEnd() {
 	}
 	pieces := cmp.Or(w.plan.pieces, defaultPiece)
 	if w.plan.auctions || w.plan.makers {
-		pieces = marketLimits.Orders // an operator's change of phase may finish all pieces at once
+		// A halt or a change of phase begins a scan over all orders. That scan also ends the
+		// cancelled orders that it meets, and a Tick has a piece of it beside the firm's own.
+		pieces *= 2
 	}
 	if w.fail == nil {
 		if err := witness(operations, reports, w.truth.canceled, w.days.changes, pieces); err != nil {

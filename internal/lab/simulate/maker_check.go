@@ -62,8 +62,6 @@ type makerOrder struct {
 	// then, and may still fill the order.
 	ended     string
 	allocated bool
-	// overdue: the quote is from before an outage. Commands may precede its end, but no trade.
-	overdue bool
 }
 
 // protectedLot is one lot in the units of book.ProtectionLimits.MaxQty.
@@ -131,12 +129,12 @@ func (k *makers) makerOf(session uint16) *maker {
 	return nil
 }
 
-// followTime marks the quotes after an outage. If the new leader's clock hides the outage from the
-// market's time, the quotes may stay.
+// followTime ends the quotes at the first command after an outage. If the new leader's clock hides
+// the outage from the market's time, the quotes may stay.
 func (k *makers) followTime(now int64) {
 	if k.outageAfter != 0 && k.w.newestNumber > k.outageAfter && now > k.time {
-		for _, o := range k.orders {
-			o.overdue = o.overdue || o.isQuote && now-k.time > int64(outageLength-time.Second)
+		if now-k.time > int64(outageLength-time.Second) {
+			k.endQuotes("an outage", func(*makerOrder) bool { return true })
 		}
 		k.outageAfter = 0
 	}
@@ -251,7 +249,7 @@ func (k *makers) enter(of *maker, e *book.Event, isQuote bool) {
 	o := cmp.Or(k.orders[e.OrderID], k.waiting[e.ClientID], &makerOrder{of: of})
 	delete(k.waiting, e.ClientID)
 	o.id, o.at, o.side, o.isQuote = e.ClientID.Text(), int(e.Instrument-k.first), e.Side, isQuote
-	o.price, o.open, o.overdue = e.Price, e.Leaves, false
+	o.price, o.open = e.Price, e.Leaves
 	k.orders[e.OrderID] = o
 	// The trip accepts an order that waits for its turn, in order to cancel it.
 	if k.isFrozen(of) && (o.ended == "" || isQuote) {
@@ -291,8 +289,8 @@ func (k *makers) checkReject(of *maker, e *book.Event) {
 // fill checks that an order may trade, and counts the fill.
 func (k *makers) fill(o *makerOrder, e *book.Event) {
 	m, inAuction := o.of, e.Code != 0
-	if o.ended != "" && !(inAuction && o.allocated) || o.overdue && !inAuction {
-		k.w.violated("command %d: order %d (%s) trades after %s", e.Index, e.OrderID, o.id, cmp.Or(o.ended, "an outage"))
+	if o.ended != "" && !(inAuction && o.allocated) {
+		k.w.violated("command %d: order %d (%s) trades after %s", e.Index, e.OrderID, o.id, o.ended)
 	}
 	if o.open -= e.LastQty; o.open != e.Leaves || (e.LastPrice-o.price)*(1-2*int64(o.side)) > 0 {
 		k.w.violated("command %d: order %d trades %d at %d, beyond its terms: %+v", e.Index, e.OrderID, e.LastQty, e.LastPrice, *o)
