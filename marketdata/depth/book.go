@@ -72,6 +72,16 @@ func best(s *side) (Level, bool) {
 // Shares returns the quantity that rests at a price on one side (B or S).
 func (b *Book) Shares(sideLetter byte, price uint32) uint64 { return b.side(sideLetter).shares(price) }
 
+// First returns the order that has priority at a price on one side (B or S). It returns false if no
+// order rests there.
+func (b *Book) First(sideLetter byte, price uint32) (Order, bool) {
+	s := b.side(sideLetter)
+	if i, there := s.find(price); there {
+		return b.orders.node(s.levels[i].head).Order, true
+	}
+	return Order{}, false
+}
+
 // Crossed reports whether the best bid is at or above the best ask. That can happen in every
 // trading state except continuous trading, for example in a call phase or in a halt that interrupts
 // one.

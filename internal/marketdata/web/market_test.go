@@ -56,7 +56,7 @@ func TestWebSocketChannels(t *testing.T) {
 
 // lastSequence returns the sequence number of the last event of ABC-USD.
 func (v *venue) lastSequence() uint64 {
-	m := ws.NewMarket(ws.Config{})
+	m := ws.NewMarket(ws.Config{Cancels: presentSession()})
 	for _, message := range v.messages {
 		if err := m.Apply(message); err != nil {
 			v.t.Fatal(err)
@@ -108,24 +108,24 @@ func TestWebSocketGoesOnElsewhere(t *testing.T) {
 // The client must wait until the replica reaches it, and must get an error if that takes too long.
 func TestWebSocketWaitsForWhatOthersSaw(t *testing.T) {
 	v := openWebVenue(t)
-	v.order(book.Buy, 1, 1000) // sequence numbers 1 and 2
+	v.order(book.Buy, 1, 1000) // sequence numbers 2 and 3
 	r := v.replica(nil)
 	c := r.dial()
-	c.say(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["full","level2"],"from_sequence":4}`)
+	c.say(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["full","level2"],"from_sequence":5}`)
 	c.expect("subscriptions")
 	v.order(book.Buy, 1, 1000)
 	r.news()
 	v.order(book.Buy, 1, 1000)
 	r.news()
 	heard := map[string]uint64{}
-	for range 4 { // includes the update for sequence number 4, which the client may lack
+	for range 4 { // includes the update for sequence number 5, which the client may lack
 		m, err := c.receive()
 		if err != nil {
 			t.Fatal(err)
 		}
 		heard[m.Type] = m.Sequence
 	}
-	if heard["received"] != 5 || heard["open"] != 6 || heard["l2update"] != 6 {
+	if heard["received"] != 6 || heard["open"] != 7 || heard["l2update"] != 7 {
 		t.Errorf("heard %v", heard)
 	}
 
@@ -145,7 +145,7 @@ func TestWebSocketWaitsForWhatOthersSaw(t *testing.T) {
 
 func TestEachProductResumesAtItsOwnSequence(t *testing.T) {
 	v := openWebVenue(t)
-	v.order(book.Buy, 1, 1000) // sequence numbers 1 and 2
+	v.order(book.Buy, 1, 1000) // sequence numbers 2 and 3
 	c := v.replica(nil).dial()
 	const request = `{"type":"subscribe","product_ids":[%s],"channels":[%q],"from_sequence":%d}`
 	const both = `"ABC-USD","XYZ-USD"`
@@ -157,7 +157,7 @@ func TestEachProductResumesAtItsOwnSequence(t *testing.T) {
 	}
 	c.say(fmt.Sprintf(request, both, "matches", 0)) // unlike other sequence numbers, 0 is valid for several products
 	c.expect("subscriptions")
-	c.say(fmt.Sprintf(request, `"ABC-USD"`, "full", 1))
+	c.say(fmt.Sprintf(request, `"ABC-USD"`, "full", 2))
 	c.expect("subscriptions", "open")
 }
 
@@ -205,7 +205,7 @@ func TestWebSocketSlowReader(t *testing.T) {
 		c.say(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["full"]}`)
 		c.expect("subscriptions")
 	}
-	last := uint64(0)
+	last := uint64(1)
 	for cut := false; !cut; {
 		v.trade(100) // far less than a queue holds, so the client that reads is safe even if it runs late
 		r.news()
@@ -233,7 +233,7 @@ func TestWebSocketSlowReader(t *testing.T) {
 		cut = cut || len(r.feed.clients) == 1
 		r.feed.mu.Unlock()
 	}
-	heard := uint64(0)
+	heard := uint64(1)
 	for {
 		m, err := slow.receive()
 		if err != nil {
@@ -253,7 +253,7 @@ func TestWebSocketSlowReader(t *testing.T) {
 	if _, err := slow.receive(); !websocket.IsCloseError(err, websocket.ClosePolicyViolation) {
 		t.Errorf("the end: %v", err)
 	}
-	if heard == 0 || heard >= last {
+	if heard == 1 || heard >= last {
 		t.Errorf("the slow client heard %d of %d", heard, last)
 	}
 }

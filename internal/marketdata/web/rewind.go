@@ -28,9 +28,9 @@ const (
 	// rewindMessages is the number of feed messages that are read in one step when old events are
 	// rebuilt for a client (see the type rewind). rewindRecords is the number of events that the
 	// client's private market holds. It covers the messages of one step, plus those of a command
-	// that began in an earlier step, at four events at most for each message.
+	// that began in an earlier step, at six events at most for each message.
 	rewindMessages = 4096
-	rewindRecords  = 4 * (rewindMessages + ws.CommandMessages)
+	rewindRecords  = 6 * (rewindMessages + ws.CommandMessages)
 )
 
 // rewinds reports whether old events are being computed again for the client (see the type rewind).
@@ -103,7 +103,10 @@ func (w *market) rewound(e *entry) (frames []byte, done bool, err error) {
 		r.read(w.Feed, until) // read the rest now, while mu keeps the shared market still
 		frames, err = r.appendEvents(frames, e)
 	}
-	return frames, !r.unsent && r.market.Done() == until, err
+	// A product that has had no later event, such as a quiet one, need not wait for the whole feed.
+	caughtUp := r.market.Done() == until ||
+		e.cursor != nil && e.cursor.Sequence() == e.product.Sequence()
+	return frames, !r.unsent && caughtUp, err
 }
 
 // appendEvents appends the next frames for the subscription e, which resumes after the sequence

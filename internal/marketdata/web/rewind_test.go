@@ -46,6 +46,21 @@ func TestResumeBeyondKeptEvents(t *testing.T) {
 	}
 }
 
+// The first event of a quiet product is no longer kept, and its later events must follow it.
+func TestAQuietProductResumesFromItsFirstEvent(t *testing.T) {
+	v := openWebVenue(t)
+	v.trade(3 * rewindMessages)
+	r := v.replica(func(s *Settings) { s.KeptEvents = 8 })
+	c := r.dial()
+	c.say(`{"type":"subscribe","product_ids":["XYZ-USD"],"channels":["full"],"from_sequence":0}`)
+	c.expect("subscriptions", "listed")
+	v.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, Instrument: 2, ClientID: marketName("x"), Qty: 1, Price: 9})
+	r.news()
+	if m := c.expect("received", "open")[1]; m.Sequence != 3 {
+		t.Error(m.text)
+	}
+}
+
 func TestOneRewindForEachAddress(t *testing.T) {
 	v := openWebVenue(t)
 	v.trade(100)
@@ -58,8 +73,8 @@ func TestOneRewindForEachAddress(t *testing.T) {
 	if refused.Message != "too_old" || !strings.Contains(refused.Reason, "one for each address") {
 		t.Errorf("the second connection got %s", refused.text)
 	}
-	first.expect("received")
-	resumeAt(r, `"full"`, 0).expect("subscriptions", "received")
+	first.expect("listed", "received")
+	resumeAt(r, `"full"`, 0).expect("subscriptions", "listed")
 	if m := resumeAt(r, `"level2"`, 0).expect("error")[0]; m.Message != "too_old" {
 		t.Errorf("level2 alone got %s", m.text)
 	}

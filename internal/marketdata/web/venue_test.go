@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/marketdata/ws"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
 
@@ -58,6 +59,13 @@ func openWebVenue(t testing.TB) *venue {
 	return v
 }
 
+// presentSession returns the facts of a session that began under the newest cluster version.
+func presentSession() *ws.TradeCancels {
+	var f ws.Figures
+	f.ShowMakers()
+	return f.Cancels()
+}
+
 func marketName(s string) (c book.ClientID) {
 	copy(c[:], s)
 	return c
@@ -103,7 +111,7 @@ func (v *venue) replicaOn(store *feed.Store, archived bool, change func(*Setting
 	r.catchUp(len(v.messages))
 	decided := func() (uint64, int64) { return r.store.Next() - 1, r.time.Load() }
 	r.feed = newMarket(Source{Feed: r.store, Archived: func() bool { return archived }, Session: "DAY0000001", Tick: v.tick, Names: v.namesOf,
-		ReferencePrice: v.referencePrice, Instrument: v.specOf, Decided: decided, Log: zerolog.Nop()}, cfg)
+		ReferencePrice: v.referencePrice, Instrument: v.specOf, Cancels: presentSession(), Decided: decided, Log: zerolog.Nop()}, cfg)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		v.t.Fatal(err)

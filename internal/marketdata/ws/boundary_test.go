@@ -16,7 +16,8 @@ type watcher struct {
 }
 
 func newWatcher() *watcher {
-	return &watcher{byOrder: orders{received: map[string]bool{}}, byPrice: levels{sides: map[string]map[string]string{"buy": {}, "sell": {}}}}
+	return &watcher{seen: 1, byOrder: orders{sequence: 1, received: map[string]bool{}},
+		byPrice: levels{sequence: 1, sides: map[string]map[string]string{"buy": {}, "sell": {}}}}
 }
 
 func (w *watcher) take(t testing.TB, c Channel, m message) {
@@ -171,7 +172,7 @@ func TestReplayIsWhatWasSent(t *testing.T) {
 		}
 		// The replay has one extra message at its start. It repeats the level2 update of the last
 		// command that the client has seen.
-		if n := len(got) - len(want); all[i-1].end > 0 && (n <= 0 || len(contents(t, got[:n])) != 1 || string(got[n:]) != string(want)) {
+		if n := len(got) - len(want); all[i-1].end > 1 && (n <= 0 || len(contents(t, got[:n])) != 1 || string(got[n:]) != string(want)) {
 			t.Fatalf("behind %d: %d bytes, %d were sent", all[i-1].end, len(got), len(want))
 		}
 	}

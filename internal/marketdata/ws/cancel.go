@@ -33,7 +33,11 @@ type tradeCancel struct {
 
 // TradeCancels holds the results of a feed session's trade cancels. The book limits the number of
 // cancels, so the list is bounded. Any goroutine may use it.
-type TradeCancels struct{ list atomic.Pointer[[]tradeCancel] }
+type TradeCancels struct {
+	list atomic.Pointer[[]tradeCancel]
+	// showsMakers is the other fact about the session that the feed lacks. See Figures.ShowMakers.
+	showsMakers atomic.Bool
+}
 
 func (c *TradeCancels) all() []tradeCancel {
 	if c == nil || c.list.Load() == nil {
@@ -58,8 +62,17 @@ func (f *Figures) Cancels() *TradeCancels {
 // this TradeCancels sees the cancels of f from then on.
 func (f *Figures) Succeed(older *Figures) {
 	older.Cancels().set(f.cancels.all())
+	older.cancels.showsMakers.Store(f.ShowsMakers())
 	f.cancels = older.cancels
 }
+
+// ShowMakers gives the current session the event "listed", and the events of unseen.go. Release
+// 1.5.0 lacks them, and a client that resumes must find the same sequence numbers at all replicas.
+// So call it before the session's first message, and only if no such replica can serve the session.
+func (f *Figures) ShowMakers() { f.Cancels().showsMakers.Store(true) }
+
+// ShowsMakers reports whether ShowMakers was called in the current session.
+func (f *Figures) ShowsMakers() bool { return f.cancels != nil && f.cancels.showsMakers.Load() }
 
 // LogTrades starts the log of trades that trade cancels need, for this session and all later
 // sessions. Without the log, a cancel can correct the prices of a candle only from the instrument's

@@ -26,6 +26,7 @@ func reloaded(t *testing.T, f *Figures) *Figures {
 	if err != nil || len(rest) > 0 {
 		t.Fatalf("%d bytes are left: %v", len(rest), err)
 	}
+	loaded.ShowMakers()
 	loaded.Succeed(f)
 	return loaded
 }
@@ -42,7 +43,7 @@ func TestADayWithAuctionsAndCancelledTrades(t *testing.T) {
 	for _, p := range m.Products() {
 		m.Want(p, Full, true)
 		m.Want(p, Level2, true)
-		byOrder[p.ID], byPrice[p.ID] = &orders{received: map[string]bool{}}, &levels{}
+		byOrder[p.ID], byPrice[p.ID] = &orders{sequence: 1, received: map[string]bool{}}, &levels{}
 		byPrice[p.ID].take(t, read(t, contents(t, m.Snapshot(p))[0]))
 	}
 	for step := range 14_000 {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -26,6 +27,7 @@ type message struct {
 	Maker                           string `json:"maker_order_id"`
 	Remaining                       string `json:"remaining_size"`
 	NewSize                         string `json:"new_size"`
+	OldSize                         string `json:"old_size"`
 	Size                            string
 	Bids, Asks                      [][2]string
 	Changes                         [][3]string
@@ -154,18 +156,16 @@ func (o *orders) take(t testing.TB, m message) {
 		}
 		o.queue = append(o.queue, resting{m.OrderID, m.Side, m.Price, number(m.Remaining)})
 	case "match":
-		if i := at(m.Maker); i >= 0 {
-			if o.queue[i].size < number(m.Size) || o.queue[i].side != m.Side {
-				t.Fatalf("match of more than there is: %+v of %+v", m, o.queue[i])
-			}
-			o.queue[i].size -= number(m.Size)
-		} else if !strings.HasPrefix(m.Maker, "00000000-0000-0002-") && !strings.HasPrefix(m.Maker, "00000000-0000-0003-") {
-			t.Fatalf("match with an order that does not rest: %+v", m)
+		// The strictest library takes the match off the first order at its side and price.
+		i := slices.IndexFunc(o.queue, func(r resting) bool { return r.side == m.Side && r.price == m.Price })
+		if i < 0 || o.queue[i].id != m.Maker || o.queue[i].size < number(m.Size) {
+			t.Fatalf("the maker is not the first order of its level, or is too small: %+v", m)
 		}
+		o.queue[i].size -= number(m.Size)
 	case "change":
 		i := at(m.OrderID)
-		if i < 0 {
-			t.Fatalf("change of an order that does not rest: %+v", m)
+		if i < 0 || o.queue[i].size != number(m.OldSize) || o.queue[i].price != m.Price {
+			t.Fatalf("change of an order that does not rest like this: %+v", m)
 		}
 		o.queue[i].size = number(m.NewSize)
 	case "done":
@@ -213,7 +213,7 @@ func TestConsumersHaveTheEnginesBook(t *testing.T) {
 			for c := range streams {
 				m.Want(p, c, true)
 			}
-			byOrder[p.ID] = &orders{received: map[string]bool{}}
+			byOrder[p.ID] = &orders{sequence: 1, received: map[string]bool{}}
 			byPrice[p.ID] = &levels{}
 			byPrice[p.ID].take(t, read(t, contents(t, m.Snapshot(p))[0]))
 		}

@@ -11,6 +11,9 @@ func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 		return m.appendMatch(dst, "match", p, r)
 	case tradeCancelled:
 		return m.appendTradeCancel(dst, p, r)
+	case listed:
+		o := m.openEvent(dst, "listed", p, r.time, r.sequence)
+		return o.closeMessage()
 	}
 	o := m.openEvent(dst, eventTypes[r.kind], p, r.time, r.sequence)
 	o.id("order_id", r.orderKind, r.order)
@@ -37,6 +40,8 @@ func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 		o.size("new_size", r.size, p.format)
 		if r.auction {
 			o.text("reason", "auction")
+		} else if r.unseen {
+			o.text("reason", "trade")
 		}
 	}
 	return o.closeMessage()
@@ -46,7 +51,11 @@ func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 func (m *Market) appendMatch(dst []byte, messageType string, p *Product, r *record) []byte {
 	o := m.openEvent(dst, messageType, p, r.time, r.sequence)
 	o.number("trade_id", r.trade)
-	o.id("maker_order_id", r.orderKind, r.order)
+	if r.front != 0 {
+		o.id("maker_order_id", byReference, r.front)
+	} else {
+		o.id("maker_order_id", r.orderKind, r.order)
+	}
 	o.id("taker_order_id", r.takerKind, r.taker)
 	o.price("price", r.price, p.format)
 	o.size("size", r.size, p.format)

@@ -185,6 +185,7 @@ func (f *Figures) Clone() *Figures {
 	f.generation++
 	c := &Figures{earlier: f.earlier, present: slices.Clone(f.present), log: f.log.clone()}
 	c.Cancels().set(slices.Clip(f.cancels.all()))
+	c.cancels.showsMakers.Store(f.ShowsMakers())
 	return c
 }
 

@@ -29,7 +29,7 @@ const (
 	// larger command reaches clients in several parts, which are the same on every replica.
 	CommandMessages = 4096
 	// DefaultRecords is the default number of events that are kept for clients that resume, for all
-	// products together. Each event takes about 80 bytes.
+	// products together. Each event takes about 90 bytes.
 	DefaultRecords = 1 << 18
 )
 
@@ -104,6 +104,9 @@ type Market struct {
 	byID     map[string]*Product
 	ring     ring
 	clock    clock
+	// showsMakers is false in a session that keeps an older release's sequence numbers. See
+	// Figures.ShowMakers.
+	showsMakers bool
 
 	number uint64 // feed number of the next message to apply
 	// time is the market's time, in nanoseconds since the Unix epoch. See Market.Time.
@@ -120,19 +123,21 @@ type Market struct {
 	day   int64
 	// While Settle processes a complete command, m.changes has the effects of its messages on the
 	// books, and m.involved has the products that it affects.
-	changes  []depth.Change
+	changes  []change
 	involved []*Product
 
 	dirty       []*Product
 	statusDirty bool
 	status      []byte // cached frame of the channel "status", or nil if it must be rebuilt
+	// currencyList caches the result of the method currencies for as long as the field status.
+	currencyList []currency
 }
 
 // NewMarket returns an empty market, which expects feed number 1 as its first message.
 func NewMarket(cfg Config) *Market {
 	cfg.Quote, cfg.Records = cmp.Or(cfg.Quote, "USD"), cmp.Or(cfg.Records, DefaultRecords)
 	return &Market{cfg: cfg, builder: depth.NewBuilder(), byID: make(map[string]*Product), ring: makeRing(cfg.Records),
-		number: 1, day: cfg.Day}
+		number: 1, day: cfg.Day, showsMakers: cfg.Cancels != nil && cfg.Cancels.showsMakers.Load()}
 }
 
 // Next returns the feed number of the message that Apply expects next.
@@ -306,15 +311,18 @@ func (m *Market) Settle() error {
 	m.time = m.readTime
 	m.changes = m.changes[:0]
 	for i, message := range m.messages {
-		c, err := m.builder.ApplyBytes(message)
-		if err != nil {
+		m.changes = append(m.changes, change{})
+		c := &m.changes[len(m.changes)-1]
+		if err := m.builder.ApplyInto(&c.Change, message); err != nil {
 			return fmt.Errorf("message %d: %w", m.number-uint64(len(m.messages)-i), err)
 		}
-		if c.Type == itch.StockDirectory {
+		switch c.Type {
+		case 0:
+			m.changes = m.changes[:len(m.changes)-1]
+		case itch.StockDirectory:
 			m.list(c.Book)
-		}
-		if c.Type != 0 {
-			m.changes = append(m.changes, c)
+		case itch.Trade, itch.CrossTrade:
+			c.noteFronts()
 		}
 	}
 	clear(m.messages)

@@ -26,7 +26,8 @@ func (m *Market) beginOf(p *Product, after uint64) (uint64, error) {
 			return 0, fmt.Errorf("%w: the command of event %d of %s is no longer kept; take a snapshot", ErrTooOld,
 				after, p.ID)
 		}
-		if r.begins && r.sequence <= max(after, 1) {
+		// The event "listed" changes no level, so a client that has only that event can do without.
+		if r.begins && (r.sequence <= max(after, 1) || m.showsMakers && after == 1 && r.sequence == 2) {
 			return n, nil
 		}
 		n = r.prev
@@ -60,6 +61,9 @@ func (p *Product) bookNow() *past {
 // level returns the price level that an event changed, and the change in shares. It returns false
 // if the event changed no visible level.
 func (r *record) level() (l priceLevel, shares int64, shown bool) {
+	if r.unseen {
+		return l, 0, false
+	}
 	switch r.kind {
 	case opened:
 		shares = int64(r.size)

@@ -11,6 +11,7 @@ const (
 	canceled // sent as "done" with the reason "canceled"
 	changed
 	tradeCancelled
+	listed
 )
 
 // record is one event of the WebSocket channel "full". It has no pointers, so the garbage collector
@@ -26,6 +27,9 @@ type record struct {
 	// the match number of the cancelled trade.
 	order, taker uint64
 	trade        uint64
+	// If front is not 0, the match names the visible order with this reference as its maker, in
+	// place of the field order (see unseen.go).
+	front uint64
 	// size is the size of the order or the match. For an order that is done, it is the remaining
 	// size. In a change of an order and in a trade cancel, it is the new size, and the field
 	// "before" has the old size.
@@ -44,6 +48,8 @@ type record struct {
 	// auction is true for an event about a whole auction, and for the change of an order that an
 	// auction has filled.
 	auction bool
+	// unseen is true for the events around a match that has no visible maker (see unseen.go).
+	unseen bool
 }
 
 // ofTrades reports whether the event is also sent in the WebSocket channel "matches".

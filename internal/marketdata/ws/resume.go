@@ -34,6 +34,9 @@ type Cursor struct {
 	past  *past  // the price levels before the next event, or nil without Level2
 }
 
+// Sequence returns the sequence number of the newest event that the cursor can read.
+func (c *Cursor) Sequence() uint64 { return c.p.sequence }
+
 // Drop removes a channel from the rest of the replay.
 func (c *Cursor) Drop(channel Channel) { c.set &^= SetOf(channel) }
 

@@ -112,6 +112,9 @@ type currency struct {
 // currencies returns the currencies of all listed products, sorted by id. Each currency has the
 // highest number of decimals that any product uses for it.
 func (m *Market) currencies() []currency {
+	if m.currencyList != nil {
+		return m.currencyList
+	}
 	byID, listed := map[string]currency{}, m.Products()
 	add := func(id, kind string, places int) {
 		byID[id] = currency{id, cmp.Or(byID[id].kind, kind), max(byID[id].places, places)}
@@ -126,7 +129,8 @@ func (m *Market) currencies() []currency {
 	for _, p := range listed {
 		add(p.delivered, "instrument", p.format.sizePlaces)
 	}
-	return slices.SortedFunc(maps.Values(byID), func(a, b currency) int { return cmp.Compare(a.id, b.id) })
+	m.currencyList = slices.SortedFunc(maps.Values(byID), func(a, b currency) int { return cmp.Compare(a.id, b.id) })
+	return m.currencyList
 }
 
 func appendCurrency(dst []byte, c currency) []byte {
@@ -151,10 +155,9 @@ func (m *Market) AppendCurrencies(dst []byte) []byte {
 // AppendCurrency appends the currency with the given id as a JSON object. It appends nothing if the
 // id is unknown.
 func (m *Market) AppendCurrency(dst []byte, id string) []byte {
-	for _, c := range m.currencies() {
-		if c.id == id {
-			return appendCurrency(dst, c)
-		}
+	all := m.currencies()
+	if i, there := slices.BinarySearchFunc(all, id, func(c currency, id string) int { return cmp.Compare(c.id, id) }); there {
+		return appendCurrency(dst, all[i])
 	}
 	return dst
 }

@@ -1,7 +1,6 @@
 package ws
 
 import (
-	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
 )
 
@@ -27,6 +26,9 @@ type taker struct {
 //  6. A Broken Trade is a "trade_cancel", and a Trade directly after it is the correction. A Broken
 //     Trade with a Cross Trade directly after it only restates an auction's volume, so these two
 //     messages make no event.
+//  7. A match that has no visible maker has further events around it (unseen.go).
+//  8. A product's first event is "listed", so that no book has the sequence number 0. A library
+//     takes that number for a missing book.
 func (m *Market) translate() {
 	var t taker
 	for i := range m.changes {
@@ -38,8 +40,11 @@ func (m *Market) translate() {
 		}
 		switch c.Type {
 		case itch.SystemEvent, itch.StockDirectory, itch.TradingAction:
-			m.statusDirty, m.status = true, nil
+			m.statusDirty, m.status, m.currencyList = true, nil, nil
 			m.phaseChanged(p)
+			if c.Type == itch.StockDirectory && p.sequence == 0 && m.showsMakers {
+				m.event(p, record{kind: listed})
+			}
 		case itch.Imbalance, itch.AuctionCollar:
 			p.auction.changed = true
 		case itch.CrossTrade:
@@ -77,8 +82,8 @@ func (m *Market) translate() {
 
 // event gives an event its sequence number and stores it in the ring buffer of recent events. It
 // also makes the event's frames for the WebSocket channels "full" and "matches", if they are
-// enabled.
-func (m *Market) event(p *Product, r record) {
+// enabled. It returns the sequence number.
+func (m *Market) event(p *Product, r record) uint64 {
 	p.sequence++
 	r.prev, r.sequence = p.last, p.sequence
 	r.time, r.locate = m.time, p.book.Locate
@@ -93,11 +98,12 @@ func (m *Market) event(p *Product, r record) {
 	if r.ofTrades() && p.wanted[Matches] {
 		p.frames[Matches] = m.appendEvent(p.frames[Matches], p, &r)
 	}
+	return p.sequence
 }
 
 // entered makes the events for an order that has entered the book. If the order is the remainder of
 // the incoming order t, it already has its "received" event.
-func (m *Market) entered(t *taker, p *Product, ref uint64, c *depth.Change) {
+func (m *Market) entered(t *taker, p *Product, ref uint64, c *change) {
 	if t.open && t.p == p && t.id == ref && t.kind == byReference {
 		t.open = false
 	} else {
@@ -122,29 +128,28 @@ func (m *Market) executed(t *taker, p *Product, i int) {
 		price: c.Price, side: maker}
 	if c.Type == itch.Trade {
 		r.order, r.orderKind = c.Match, hidden
-	}
-	m.match(p, r)
-	if c.Type == itch.Trade {
+		m.addTrade(p, &r, m.matchUnseen(p, r, c))
 		return
 	}
+	m.addTrade(p, &r, m.event(p, r))
 	if c.Left == 0 {
 		m.done(p, c.Ref, c.Side, c.OrderPrice, 0, filled)
 	}
 	p.touch(c.Side, c.OrderPrice, -int64(c.Shares))
 }
 
-// match makes a match event, and adds the trade to the product's history.
-func (m *Market) match(p *Product, r record) {
-	m.event(p, r)
+// addTrade adds the trade of the match r, which has the given sequence number, to the product's
+// history.
+func (m *Market) addTrade(p *Product, r *record, sequence uint64) {
 	p.traded = true
 	p.trade = Trade{ID: r.trade, Price: r.price, Size: r.size, Maker: r.side, Time: m.time,
-		Sequence: p.sequence, Auction: r.auction}
+		Sequence: sequence, Auction: r.auction}
 	p.history.add(p.trade)
 }
 
 // filledInAuction makes the events for a visible order that an auction has filled. They have the
 // order's own price and not the auction price, so that they identify the level that changes.
-func (m *Market) filledInAuction(p *Product, c *depth.Change) {
+func (m *Market) filledInAuction(p *Product, c *change) {
 	m.event(p, record{kind: changed, order: c.Ref, size: c.Left, before: c.Left + c.Shares, price: c.OrderPrice,
 		side: c.Side, auction: true})
 	if c.Left == 0 {
@@ -155,11 +160,12 @@ func (m *Market) filledInAuction(p *Product, c *depth.Change) {
 
 // crossed handles the Cross Trade that ends an auction. If anything traded, it makes one match for
 // the whole auction.
-func (m *Market) crossed(p *Product, c *depth.Change) {
-	p.auction.changed, p.auction.cross = true, c
+func (m *Market) crossed(p *Product, c *change) {
+	p.auction.changed, p.auction.cross = true, &c.Change
 	if c.Traded() {
-		m.match(p, record{kind: matched, order: c.Match, orderKind: noOrder, taker: c.Match, takerKind: noOrder,
-			trade: c.Match, size: c.Shares, price: c.Price, side: 'B', auction: true})
+		r := record{kind: matched, order: c.Match, orderKind: noOrder, taker: c.Match, takerKind: noOrder,
+			trade: c.Match, size: c.Shares, price: c.Price, side: 'B', auction: true}
+		m.addTrade(p, &r, m.matchUnseen(p, r, c))
 	}
 }
 
@@ -175,18 +181,18 @@ func (m *Market) followsBroken(i int, typ byte) bool {
 func (m *Market) broken(p *Product, i int) {
 	c := m.cancelOf(p, m.changes[i].Match)
 	p.history.cancel(&c)
-	m.event(p, record{kind: tradeCancelled, order: c.match, trade: c.trade.ID, size: c.trade.Size,
+	sequence := m.event(p, record{kind: tradeCancelled, order: c.match, trade: c.trade.ID, size: c.trade.Size,
 		before: c.trade.Size + c.size, price: c.trade.Price, side: c.trade.Maker, auction: c.trade.Auction})
 	if m.followsBroken(i+1, itch.Trade) {
 		t := &m.changes[i+1]
-		m.event(p, record{kind: matched, order: c.match, orderKind: noOrder, taker: t.Match, takerKind: noOrder,
-			trade: t.Match, size: t.Shares, price: t.Price, side: c.trade.Maker})
+		sequence = m.matchUnseen(p, record{kind: matched, order: c.match, orderKind: noOrder, taker: t.Match, takerKind: noOrder,
+			trade: t.Match, size: t.Shares, price: t.Price, side: c.trade.Maker}, t)
 		p.history.add(Trade{ID: t.Match, Price: t.Price, Size: t.Shares, Maker: c.trade.Maker, Time: m.time,
-			Sequence: p.sequence, first: p.history.placeOf(&c)})
+			Sequence: sequence, first: p.history.placeOf(&c)})
 	}
 	p.traded = true
 	p.trade = p.history.lastTrade()
-	p.trade.Sequence = p.sequence
+	p.trade.Sequence = sequence
 	if p.trade.first != 0 {
 		p.lastMatch = p.last
 	}
@@ -233,6 +239,10 @@ scan:
 	for j := i; j < len(m.changes); j++ {
 		c := &m.changes[j]
 		if c.Book != p.book {
+			// A trade in another product, as in a mass quote, ends the incoming order.
+			if m.showsMakers && (c.Traded() || c.Unprinted) {
+				break
+			}
 			continue
 		}
 		if c.Unprinted || c.Type == itch.CrossTrade {
@@ -269,7 +279,7 @@ func (m *Market) finish(t *taker) {
 }
 
 // reduced makes the events for an order whose quantity was reduced without loss of priority.
-func (m *Market) reduced(p *Product, c *depth.Change) {
+func (m *Market) reduced(p *Product, c *change) {
 	m.event(p, record{kind: changed, order: c.Ref, size: c.Left, before: c.Left + c.Shares, price: c.Price,
 		side: c.Side})
 	if c.Left == 0 {

@@ -65,6 +65,7 @@ func name(text string) (c book.ClientID) {
 func openVenue() *venue {
 	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4, Participants: 8, Sessions: 8}
 	v := &venue{market: book.InitialMarket(limits), store: feed.NewStore(1 << 30), infos: make([]itch.InstrumentInfo, 1)}
+	v.figures.ShowMakers()
 	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), Time: opening.UnixNano()})
 	v.apply(book.Command{Kind: book.SystemEvent, Code: 'O', Time: opening.UnixNano()})
 	v.apply(book.Command{Kind: book.ListInstrument, ClientID: name("ABC"), Price: 100, Qty: 1})

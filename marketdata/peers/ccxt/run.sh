@@ -2,12 +2,13 @@
 # Lets ccxt, unmodified from npm, trade over TLS on a cluster from `exchange config init`. The bot of the manual does so while the leader is killed.
 # calls.js tries every method of ccxt, and watched.js compares what it watches with what it fetches; SEED chooses its flow.
 # Then ccxt reads the order book, trades and ticker from every replica of a demo, over REST and WebSocket.
+# Meanwhile, coinbase-pro follows the orders of another demo through a whole cycle of auctions.
 # Needs Linux, Go, node 20.19 or later with npm, and the npm registry.
 set -eu
 cd "$(dirname "$0")/../../.."
 command -v npm >/dev/null || { echo "ccxt: npm is not installed: apt-get install nodejs npm" >&2; exit 2; }
 out=$(mktemp -d)
-demo=
+demo= auctions= follower=
 stop_replicas() {
 	for file in "$out"/replica-?.pid; do
 		[ -e "$file" ] || continue
@@ -18,7 +19,11 @@ stop_replicas() {
 }
 finish() {
 	stop_replicas
-	[ -z "$demo" ] || { kill -INT "$demo" 2>/dev/null || true; wait "$demo" 2>/dev/null || true; }
+	[ -z "$follower" ] || kill "$follower" 2>/dev/null || true
+	for running in $demo $auctions; do
+		kill -INT "$running" 2>/dev/null || true
+		wait "$running" 2>/dev/null || true
+	done
 	rm -rf "$out"
 }
 trap finish EXIT
@@ -30,6 +35,13 @@ if [ -n "${EXCHANGE_PROGRAMS:-}" ]; then # CI has built it
 else
 	go build -o "$out/exchange" ./cmd/exchange
 fi
+
+# The cycle takes three minutes, so it runs beside the other checks.
+"$out/exchange" demo --quiet --replicas 1 --dir "$out/auctions" --for 10m >"$out/auctions.log" 2>&1 &
+auctions=$!
+"$out/exchange" demo wait --dir "$out/auctions" >/dev/null
+timeout 500 node "$out/orders.js" "$out/auctions/cluster.json" &
+follower=$!
 
 # Three hosts from `config init`. One machine needs other directories and ports, smaller tables, and
 # timers that a busy processor can keep.
@@ -97,3 +109,5 @@ wait "$demo"
 demo=$!
 page=$("$out/exchange" demo wait --dir "$out/demo" --json | node -p 'JSON.parse(fs.readFileSync(0)).page')
 timeout 120 node "$out/sandbox.mjs" "$page" 4
+wait "$follower"
+follower=
