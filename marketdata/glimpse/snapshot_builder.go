@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/wait"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/feed"
 )
@@ -193,12 +194,12 @@ func (k *Keeper) Image(ctx context.Context) (*Image, error) {
 }
 
 func (k *Keeper) run() {
-	checks, idleChecks := time.Tick(checkInterval), time.Tick(idleInterval)
+	checks := time.Tick(checkInterval)
 	last := uint64(0)
 	for {
 		check := checks
 		if k.image == nil && k.config.Archived() {
-			check = idleChecks
+			check = wait.Tick(idleInterval)
 		}
 		select {
 		case reply := <-k.asked:

@@ -11,6 +11,7 @@ import (
 	"exchange/internal/connlimit"
 	"exchange/internal/marketdata/bulk"
 	"exchange/internal/marketdata/ws"
+	"exchange/internal/wait"
 	"exchange/marketdata/feed"
 )
 
@@ -349,7 +350,7 @@ func (w *market) run() {
 		return
 	}
 	defer follower.Close()
-	ticks, idleTicks, batches := time.Tick(tickEvery), time.Tick(idleTickEvery), time.Tick(level2BatchEvery)
+	ticks, batches := time.Tick(tickEvery), time.Tick(level2BatchEvery)
 	for {
 		follower.Arm()
 		following, more, batching := w.turn()
@@ -368,7 +369,7 @@ func (w *market) run() {
 		}
 		tick := ticks
 		if !following && w.countClients() == 0 && w.Archived() {
-			tick = idleTicks
+			tick = wait.Tick(idleTickEvery)
 		}
 		select { // timed work has priority over reading the feed
 		case <-tick:
