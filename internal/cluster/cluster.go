@@ -67,7 +67,11 @@ func (e StartError) Unwrap() error { return e.Err }
 // WaitServing). Its errors are a StartError.
 func Start(o Options) (*Cluster, error) {
 	c := newCluster(o)
-	if err := c.prepare(); err != nil {
+	err := c.prepare()
+	if err == nil && !c.continues {
+		err = c.base.CheckFirstFile()
+	}
+	if err != nil {
 		c.release()
 		return nil, StartError{err}
 	}

@@ -117,6 +117,28 @@ func (c *Config) Disagreements(currency string) (all []string) {
 	return all
 }
 
+// CaseConflicts names each instrument of the file that has a symbol or a currency which differs
+// only in case from an earlier one, in a market with a currency. That is no error of the file,
+// because an earlier release may have listed both.
+func (c *Config) CaseConflicts(currency string) (all []string) {
+	set := listing.NewSet(currency, nil)
+	set.RefuseOtherCase(slices.Values([]string(nil)))
+	for _, i := range c.Instruments {
+		if _, err := set.Resolve(i.Spec); err != nil {
+			all = append(all, err.Error())
+		}
+	}
+	return all
+}
+
+// CheckFirstFile returns an error if a new market cannot list all instruments of the file.
+func (c *Config) CheckFirstFile() error {
+	if all := c.CaseConflicts(c.Web.Quote); len(all) > 0 {
+		return fmt.Errorf("the file cannot bootstrap a new market:\n  %s", strings.Join(all[:min(len(all), maxProblems)], "\n  "))
+	}
+	return nil
+}
+
 func (k *checker) fees() {
 	for n, i := range k.Instruments {
 		if i.FeesTo != "" && len(k.Participants) > 0 && !slices.Contains(k.Participants, i.FeesTo) {

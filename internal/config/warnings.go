@@ -50,6 +50,7 @@ func (c *Config) Warnings(file string) (all []string) {
 		}
 	}
 	all = append(all, c.Disagreements(c.Web.Quote)...)
+	all = append(all, c.CaseConflicts(c.Web.Quote)...)
 	all = append(all, c.LogonWarnings(c.FIXSessions, c.OUCHAccounts)...)
 	c.warnOfTLS(warn, time.Now())
 	return all

@@ -5,6 +5,7 @@ package daemon
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 	"exchange/internal/cli"
 	"exchange/internal/cli/datadir"
@@ -52,6 +54,23 @@ const tablesBytes = 64 << 20
 // leashPatience is how long a replica whose parent is gone may take to stop.
 const leashPatience = 2 * time.Second
 
+// checkFirstFile refuses --found with a file that cannot bootstrap a market. The file may still
+// describe the market that the replica's journal has.
+func checkFirstFile(cfg *config.Config, found bool) error {
+	if !found {
+		return nil
+	}
+	refusal := cfg.CheckFirstFile()
+	if refusal == nil || cfg.JournalDir() == "" {
+		return refusal
+	}
+	view, err := journal.Inspect(cfg.JournalDir(), journal.Options{Disk: journal.ReadOnlyDisk()})
+	if err != nil || view.Last().Index > 0 {
+		return nil // The replica reports a journal that it cannot read.
+	}
+	return fmt.Errorf("%w\nTo join a cluster that exists, start without --found", refusal)
+}
+
 // Run runs a replica until a signal stops it, or until it cannot go on.
 func Run(o Options) (err error) {
 	signals := make(chan os.Signal, 4)
@@ -61,6 +80,9 @@ func Run(o Options) (err error) {
 	}
 	cfg, err := config.Load(o.File)
 	if err != nil {
+		return err
+	}
+	if err := checkFirstFile(cfg, o.Found); err != nil {
 		return err
 	}
 	// Whoever reads the log may be slow, or gone.

@@ -11,8 +11,8 @@ import (
 )
 
 // assetChecks names the instruments whose trades move other currencies than they publish, or that
-// share a product id or a balance. It looks at the leader's, or without a leader at the file's.
-// Of the leader's it also names those whose fees are coarse.
+// share a product id or a balance, or whose names differ only in case. It looks at the leader's, or
+// without a leader at the file's. Of the leader's it also names those whose fees are coarse.
 func assetChecks(api *remote.Client, cfg *config.Config) (checks []Check) {
 	listed, addresses := cfg, remote.Addresses(cfg)
 	if survey := api.Look(addresses, false); survey.Leader != 0 &&
@@ -30,6 +30,8 @@ func assetChecks(api *remote.Client, cfg *config.Config) (checks []Check) {
 	}
 	warn("currencies", listed.Disagreements(cfg.Web.Quote),
 		"before participants have funds in them, remove these instruments and add them again with --base and --quote")
+	warn("case of names", listed.CaseConflicts(cfg.Web.Quote),
+		"they keep working, but such clients show wrong balances; remove these instruments, and add them again")
 	if listed != cfg {
 		warn("fee units", coarseFees(listed, feeUnits(api, addresses), cfg.Web.Quote),
 			"a small trade pays more than its rate: set a min_value, or remove these instruments and add them again")

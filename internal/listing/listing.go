@@ -7,13 +7,14 @@
 //
 // # Files
 //
-//	fields.go   the fields of an instrument: their keys and help, and how they are parsed and printed
-//	spec.go     the fields of a Spec by their keys
-//	listing.go  Terms, and the Set that resolves a Spec
-//	names.go    symbols, currencies and product ids
-//	assets.go   what the trades of instruments move, and where that is ambiguous
-//	numbers.go  prices, quantities and their decimals
-//	fees.go     the unit of fees, which depends on the kind of the quote currency
+//	fields.go     the fields of an instrument: their keys and help, and how they are parsed and printed
+//	spec.go       the fields of a Spec by their keys
+//	listing.go    Terms, and the Set that resolves a Spec
+//	names.go      symbols, currencies and product ids
+//	spellings.go  names that differ only in case
+//	assets.go     what the trades of instruments move, and where that is ambiguous
+//	numbers.go    prices, quantities and their decimals
+//	fees.go       the unit of fees, which depends on the kind of the quote currency
 package listing
 
 import (
@@ -66,6 +67,7 @@ type Set struct {
 	byName   map[string]Terms
 	// the name of the instrument that has a feed symbol, and a product id
 	feedSymbols, products map[string]string
+	spellings             spellings // nil until RefuseOtherCase is called
 }
 
 // NewSet takes the market's currency and the instruments that are listed.
@@ -84,6 +86,9 @@ func (set *Set) Currency() string { return set.currency }
 func (set *Set) add(t Terms) {
 	set.byName[t.Name] = t
 	set.feedSymbols[t.OnFeed()], set.products[set.product(t)] = t.Name, t.Name
+	if set.spellings != nil {
+		set.spellings.addTerms(t, set.currency)
+	}
 }
 
 // parser builds Terms from a Spec.
@@ -149,7 +154,7 @@ func (set *Set) parseFixed(p *parser) (err error) {
 	if set.FineFees {
 		p.Decimals = p.withFineFees(set.currency)
 	}
-	return set.checkProduct(&p.spec, p.Terms)
+	return cmp.Or(set.checkCase(&p.spec, p.Terms), set.checkProduct(&p.spec, p.Terms))
 }
 
 // relist says what to do about a term that cannot change.

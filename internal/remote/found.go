@@ -34,6 +34,9 @@ func (c *Client) Found(ctx context.Context, cfg *config.Config, waits func(why s
 		if s.Refused() {
 			return s, false, errors.New(s.stands())
 		}
+		if err := cfg.CheckFirstFile(); err != nil {
+			return s, false, err
+		}
 		// A replica that has just been started may write its token at any moment.
 		token := cfg.Token()
 		on, err := cfg.Host()
