@@ -98,9 +98,10 @@ func applyMembers(out io.Writer, api *remote.Client, addresses map[int]string,
 	return p, more, err
 }
 
-// withFileName puts the name of a command's file into an error about it.
+// withFileName puts the name of a command's file into an error about it. The leader has counted the
+// lines with those of the included files, so it also names these files and their own lines.
 func withFileName(err error, name string) error {
-	text := strings.Replace(err.Error(), admin.FileName, name, 1)
+	text := config.Locate(name, strings.Replace(err.Error(), admin.FileName, name, 1))
 	if errors.As(err, new(failure.Unconfirmed)) {
 		return failure.Unconfirmed(text)
 	}

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 
 	"exchange/internal/cli/textfile"
 
@@ -22,6 +24,7 @@ var includeLine = regexp.MustCompile(`(?m)^[ \t]*` + includeKey + `[ \t]*=.*$`)
 
 // source is the text of a file, with the included files in place.
 type source struct {
+	path     string
 	text     []byte
 	includes []inclusion
 }
@@ -46,6 +49,7 @@ func WithIncludes(path string, text []byte) ([]byte, error) {
 }
 
 func expand(path string, text []byte) (s source, err error) {
+	s.path = path
 	own, whole := 0, 0 // the lines so far, of the file and of the source
 	for line := range bytes.Lines(text) {
 		own, whole = own+1, whole+1
@@ -94,14 +98,54 @@ func (s source) locate(err error) error {
 }
 
 func (s source) located(p Problem) Problem {
+	p.Text = s.locateIn(p.Text)
+	path, line := s.origin(p.Line)
+	if path != s.path {
+		return Problem{key: p.key, Text: fmt.Sprintf("%s, line %d: %s", path, line, p.Text)}
+	}
+	p.Line = line
+	return p
+}
+
+// origin returns the file and the line from which a line of the source comes.
+func (s source) origin(line int) (path string, own int) {
 	inserted := 0
 	for _, in := range s.includes {
-		if p.Line >= in.first+in.lines {
+		if line >= in.first+in.lines {
 			inserted += in.lines - 1
-		} else if p.Line >= in.first {
-			return Problem{key: p.key, Text: fmt.Sprintf("%s, line %d: %s", in.path, p.Line-in.first+1, p.Text)}
+		} else if line >= in.first {
+			return in.path, line - in.first + 1
 		}
 	}
-	p.Line -= inserted
-	return p
+	return s.path, line - inserted
+}
+
+// lineInMessage matches the line of a Problem, and an earlier line to which its text refers.
+var lineInMessage = regexp.MustCompile(`(: |\n  | in )line (\d+)([:;])`)
+
+// locateIn changes the lines in a message from those of the source to those of the files.
+func (s source) locateIn(message string) string {
+	if len(s.includes) == 0 {
+		return message
+	}
+	return lineInMessage.ReplaceAllStringFunc(message, func(match string) string {
+		parts := lineInMessage.FindStringSubmatch(match)
+		number, _ := strconv.Atoi(parts[2])
+		path, line := s.origin(number)
+		if path == s.path && parts[1] != " in " { // The message begins with that file's name.
+			return fmt.Sprintf("%sline %d%s", parts[1], line, parts[3])
+		}
+		return fmt.Sprintf("%s%s, line %d%s", parts[1], path, line, parts[3])
+	})
+}
+
+// Locate takes a replica's error message about the result of WithIncludes for the file at path. It
+// changes the lines in that message to those of the files.
+func Locate(path, message string) string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return message // A pipe cannot be read again.
+	}
+	text, _ := textfile.Read(path) // Without the text, the message stays as it is.
+	s, _ := expand(path, text)
+	return s.locateIn(message)
 }

@@ -62,3 +62,28 @@ func TestErrorsNameTheIncludedFile(t *testing.T) {
 		}
 	}
 }
+
+// admin apply sends one text to the leader, which knows nothing of the files.
+func TestErrorsOfTheLeaderNameTheIncludedFile(t *testing.T) {
+	const right, wrong = "[[instruments]]\nsymbol = 'A'\ntick = '1'\n", "\r\n[[instruments]]\r\nsymbol = 'B'\r\ntick = '0,05'"
+	for own, want := range map[string][]string{
+		"\ninclude = 'right.toml'\ninclude = 'wrong.toml'\n": {`own: DIR/wrong.toml, line 4: instruments: tick "0,05"`},
+		"include = 'right.toml'\nlot = 0.5.\n":               {"own: line 2: "},
+		"include = 'wrong.toml'\nlott = 1\n":                 {"\n  DIR/wrong.toml, line 4: ", "\n  line 2: unknown key"},
+		"include = 'right.toml'\ntick = '2'\n":               {"own: line 2: ", "already set in DIR/right.toml, line 3;"},
+		"[day]\ninclude = 'day.toml'\n":                      {"DIR/day.toml, line 1: ", "already set in DIR/own.toml, line 1;"},
+	} {
+		path := writeIncluding(t, "own.toml", own, "right.toml", right, "wrong.toml", wrong, "day.toml", "[day]\n")
+		text, _ := WithIncludes(path, []byte(own))
+		_, _, err := ReadReference("own", text)
+		if err == nil {
+			t.Fatalf("%q is accepted", own)
+		}
+		got := strings.ReplaceAll(Locate(path, err.Error()), filepath.Dir(path), "DIR")
+		for _, part := range want {
+			if !strings.Contains(got, part) {
+				t.Errorf("%q: %s, want %q", own, got, part)
+			}
+		}
+	}
+}
