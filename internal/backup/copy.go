@@ -57,7 +57,9 @@ func copyDir(ctx context.Context, from, to string, o Options, as Kind) (c *Copie
 	if used, err := journal.Used(to); err != nil {
 		return nil, err
 	} else if used {
-		return nil, fmt.Errorf("%s is not empty; name a new directory, or move what is in it away", to)
+		names, _ := fs.Glob(os.DirFS(to), "*") // File managers do not show all of them.
+		return nil, fmt.Errorf("%s is not empty; name a new directory, or move what is in it away, such as %q",
+			to, names[:min(len(names), 3)])
 	}
 	err = withSource(ctx, from, o, func(s *source) (err error) {
 		if err = s.admit(ctx, as); err == nil {

@@ -11,8 +11,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -102,7 +102,10 @@ func (s *source) checkManifest(ctx context.Context) error {
 		return err
 	}
 	s.manifest, err = decodeManifest(text)
-	if errors.Is(err, errManifest) {
+	if errors.Is(err, errManifest) && bytes.HasSuffix(text, []byte("\r\n")) {
+		s.fault(name, "its line ends were changed, as by FTP in text mode or by git; copy the backup as binary files")
+		return nil
+	} else if errors.Is(err, errManifest) {
 		s.fault(name, "%v", err)
 		return nil
 	} else if err != nil {
@@ -137,20 +140,23 @@ func (s *source) compare(ctx context.Context, dir string, in []folder) error {
 	}
 	for _, f := range found {
 		if _, added := there[f.Name]; added {
-			s.fault(filepath.Join(dir, f.Name), "the file is not in the manifest: it belongs to another backup")
+			s.fault(filepath.Join(dir, f.Name), "the file is not in the manifest: it belongs to another backup, or is a copy; move it away")
 		}
 	}
 	return nil
 }
 
-// folder is a part of a backup. A replica reads no other files than those that it has.
+// folder is a part of a backup. A replica reads no other files than those that it has, so the files
+// that other programs leave in a backup do not count.
 type folder struct {
 	name string
-	has  func(file string) bool // nil: all files, also those in its folders
+	has  func(file string) bool // takes the path below the folder, with slashes
+	deep bool                   // it has folders of its own
 }
 
 func (f folder) contains(name string) bool {
-	return f.name == path.Dir(name) || f.has == nil && strings.HasPrefix(name, f.name+"/")
+	below, inside := strings.CutPrefix(name, f.name+"/")
+	return (inside || f.name == ".") && (f.deep || !strings.Contains(below, "/")) && f.has(below)
 }
 
 // list returns the folder's files in a backup, with their sizes.
@@ -161,10 +167,10 @@ func (f folder) list(dir string) (all []file, err error) {
 			return nil
 		case err != nil:
 			return err
-		case e.IsDir() && name != f.name && f.has != nil:
+		case e.IsDir() && name != f.name && (!f.deep || disk.IsForeign(e.Name())):
 			return fs.SkipDir
 		}
-		if info, err := e.Info(); err == nil && !e.IsDir() && (f.has == nil || f.has(e.Name())) {
+		if info, err := e.Info(); err == nil && !e.IsDir() && f.contains(name) {
 			all = append(all, file{Name: name, Bytes: info.Size()})
 		}
 		return nil
@@ -174,23 +180,20 @@ func (f folder) list(dir string) (all []file, err error) {
 
 var (
 	besideJournal = []folder{
-		{config.ArchiveDir, archive.IsFile},
-		{config.IDsDir, func(name string) bool {
+		{name: config.ArchiveDir, has: archive.IsFile},
+		{name: config.IDsDir, has: func(name string) bool {
 			_, is := oldids.MarkOf(name)
 			return is
 		}},
 	}
-	folders = append([]folder{{".", isJournalFile}, {records.Dir, nil}}, besideJournal...)
+	folders = append([]folder{{name: ".", has: journalFile.MatchString},
+		{name: records.Dir, has: records.IsFile, deep: true}}, besideJournal...)
 )
 
-const (
-	segmentSuffix  = ".segment"
-	snapshotSuffix = ".snapshot"
-)
+const snapshotSuffix = ".snapshot"
 
-func isJournalFile(name string) bool {
-	return filepath.Ext(name) == segmentSuffix || filepath.Ext(name) == snapshotSuffix
-}
+// journalFile matches the names of a journal's segments and snapshots.
+var journalFile = regexp.MustCompile(`^\d+\.(segment|snapshot)$`)
 
 // readFiles gives the sizes and checksums of the files in some folders of a directory.
 func readFiles(ctx context.Context, dir string, in []folder, progress func(done, total int64)) (all []file, err error) {

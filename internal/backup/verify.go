@@ -92,12 +92,12 @@ func (s *source) checkJournal(ctx context.Context) error {
 		known = append(known, filepath.Base(snapshot.File()))
 	}
 	for _, name := range names {
-		if slices.Contains(known, name) {
+		if slices.Contains(known, name) || !journalFile.MatchString(name) {
 			continue
 		}
 		if filepath.Ext(name) == snapshotSuffix {
 			s.fault(filepath.Join(s.dir, name), "the snapshot's header is damaged, or is that of another snapshot")
-		} else if filepath.Ext(name) == segmentSuffix && s.kind == OldBackup {
+		} else if s.kind == OldBackup {
 			s.fault(filepath.Join(s.dir, name), "the other segments do not continue this one")
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/internal/disk"
 )
 
 // Dir is the name of the folder for the records, inside the journal's directory.
@@ -121,6 +122,18 @@ func parseSegmentName(name string) (f segmentFile, ok bool) {
 	return f, f.after < f.last && name == segmentName(f.after, f.last)
 }
 
+// IsFile reports whether the records have a file with that path below Dir, written with slashes.
+func IsFile(path string) bool {
+	names := strings.Split(path, "/")
+	name := names[len(names)-1]
+	if len(names) == 1 {
+		return name == tombstonesName || name == scopeName
+	}
+	_, inPart := baseOfName(names[len(names)-2])
+	_, isSegment := parseSegmentName(name)
+	return inPart && (name == manifestName || name == marketName || isSegment)
+}
+
 // findParts returns the parts in a directory and below it, the oldest first. In a replica's
 // directory, only the newest part still grows.
 func findParts(dir string) ([]*part, error) {
@@ -153,7 +166,8 @@ func appendParts(all []*part, dir string, depth int) ([]*part, error) {
 	}
 	for _, e := range entries {
 		name, suffix := e.Name(), filepath.Ext(e.Name())
-		if !e.IsDir() || suffix == newSuffix || suffix == oldSuffix || name == journal.AsideDir || name == "lost+found" {
+		if !e.IsDir() || suffix == newSuffix || suffix == oldSuffix || name == journal.AsideDir || name == "lost+found" ||
+			disk.IsForeign(name) {
 			continue
 		}
 		if all, err = appendParts(all, filepath.Join(dir, name), depth-1); err != nil {
