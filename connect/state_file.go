@@ -5,9 +5,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"exchange/internal/disk"
 	"exchange/internal/savedstate"
@@ -23,6 +26,14 @@ const (
 	stateFileStates = 16
 	// mostLinks is how many symbolic links may lead to the file.
 	mostLinks = 40
+	// busyTries is how often whileBusy tries, with busyPause in between.
+	busyTries = 500
+)
+
+// Tests replace these variables.
+var (
+	replaceFile, openFile = disk.Replace, os.OpenFile
+	busyPause             = 20 * time.Millisecond
 )
 
 var errFileInUse = errors.New("another program uses it; end that program first")
@@ -45,7 +56,7 @@ func openStateFile(path, session string, restore func([]byte) error) (*stateFile
 	if err != nil {
 		return nil, err
 	}
-	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	lock, err := openWhenFree(path+".lock", os.O_CREATE|os.O_RDWR)
 	if err != nil {
 		return nil, err
 	}
@@ -85,10 +96,14 @@ func followLinks(path string) (string, error) {
 }
 
 func (f *stateFile) load(restore func([]byte) error) error {
-	all, err := os.ReadFile(f.path)
+	file, err := openWhenFree(f.path, os.O_RDONLY)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
+	} else if err != nil {
+		return err
 	}
+	defer file.Close()
+	all, err := io.ReadAll(file)
 	if err != nil {
 		return err
 	}
@@ -113,8 +128,19 @@ func (f *stateFile) save(state []byte) error {
 	if bytes.Equal(f.last, f.spare) {
 		return nil
 	}
-	if f.file == nil || f.size > max(stateFileBytes, stateFileStates*len(state)) {
-		return f.replace()
+	if f.file == nil { // The last run may have left a part of a state, so the file must begin again.
+		return whileBusy(f.replace)
+	}
+	if f.size > max(stateFileBytes, stateFileStates*len(state)) {
+		err := f.replace()
+		if !isBusy(err) {
+			return err
+		}
+		// The old file is as good, only longer. So the session does not wait, and tries again later.
+		f.size /= 2
+		if f.file, err = openWhenFree(f.path, os.O_WRONLY|os.O_APPEND); err != nil {
+			return err
+		}
 	}
 	n, err := f.file.Write(f.last)
 	f.size += n
@@ -123,12 +149,40 @@ func (f *stateFile) save(state []byte) error {
 
 func (f *stateFile) replace() (err error) {
 	f.file.Close()
-	if err = disk.Replace(f.path, append([]byte(f.head), f.last...)); err != nil {
+	if err = replaceFile(f.path, append([]byte(f.head), f.last...)); err != nil {
 		return err
 	}
 	f.size = len(f.last)
-	f.file, err = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0)
+	f.file, err = openWhenFree(f.path, os.O_WRONLY|os.O_APPEND)
 	return err
+}
+
+func openWhenFree(path string, flag int) (file *os.File, err error) {
+	err = whileBusy(func() (err error) {
+		file, err = openFile(path, flag, 0o600)
+		return err
+	})
+	return file, err
+}
+
+// isBusy reports whether an error may mean that another program has the file open. On Windows,
+// virus scanners, indexers and backups open files at any time, above all new ones. Meanwhile such a
+// file cannot be renamed, replaced or removed, and sometimes not opened.
+func isBusy(err error) bool {
+	return slices.ContainsFunc(busyErrors, func(busy error) bool { return errors.Is(err, busy) })
+}
+
+// whileBusy repeats a call while another program has its file open. If it gives up, its error is
+// no longer one for which isBusy is true.
+func whileBusy(call func() error) (err error) {
+	for range busyTries {
+		if err = call(); !isBusy(err) {
+			return err
+		}
+		time.Sleep(busyPause)
+	}
+	return fmt.Errorf("%v; check the file's permissions, and exclude its folder from virus scanners and backups "+
+		"that keep it open", err)
 }
 
 func (f *stateFile) close() {
