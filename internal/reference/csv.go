@@ -81,38 +81,54 @@ func ReadCSV(file []byte) (rows []Row, ignored []string, err error) {
 type table struct {
 	reader  *csv.Reader
 	above   int      // lines above the header
+	header  int      // the header's line
 	keys    []string // by column; empty: it is ignored
+	headers []string // those that are not empty
 	ignored []string
 }
 
 // findTable finds the header and the separator: the first line with a column of symbols and another
-// known column.
+// known column. If there is none, the error is about the line with the most cells.
 func findTable(text string) (*table, error) {
+	if why := otherFormat(text); why != "" {
+		return nil, errors.New(why)
+	}
+	var widest *table
 	for line := 0; line < headerLines && text != ""; line++ {
 		for _, separator := range ",;\t|" {
 			t := &table{reader: csv.NewReader(strings.NewReader(text)), above: line}
 			t.reader.Comma, t.reader.FieldsPerRecord, t.reader.TrimLeadingSpace = separator, -1, separator != '\t'
 			t.reader.LazyQuotes = true
-			if headers, err := t.reader.Read(); err == nil {
-				if found, err := t.takeHeader(headers); found {
-					return t, err
-				}
+			headers, err := t.reader.Read()
+			if err != nil {
+				continue
+			}
+			first, _ := t.reader.FieldPos(0) // The reader skips empty lines.
+			t.header = line + first
+			if found, err := t.takeHeader(headers); found {
+				return t, err
+			}
+			if widest == nil || len(t.headers) > len(widest.headers) {
+				widest = t
 			}
 		}
 		_, text, _ = strings.Cut(text, "\n")
 	}
-	return nil, errors.New("there is no header; the list needs a line like symbol,tick,lot above the instruments. Save a workbook as CSV first")
+	return nil, cmp.Or(widest, new(table)).whyNoHeader()
 }
 
 func (t *table) takeHeader(headers []string) (found bool, err error) {
 	known := 0
 	for _, header := range headers {
 		key := keyOfColumn(header)
+		if cell(header) != "" {
+			t.headers = append(t.headers, cell(header))
+		}
 		switch {
 		case key == "" && cell(header) != "":
 			t.ignored = append(t.ignored, cell(header))
 		case key != "" && slices.Contains(t.keys, key):
-			err = fmt.Errorf("line %d: the columns %q and %q both mean %s; rename or delete one", t.above+1,
+			err = fmt.Errorf("line %d: the columns %q and %q both mean %s; rename or delete one", t.header,
 				cell(headers[slices.Index(t.keys, key)]), cell(header), key)
 		case key != "":
 			known++

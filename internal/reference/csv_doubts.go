@@ -1,6 +1,8 @@
 package reference
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -34,11 +36,50 @@ func (t *table) checkIgnored() error {
 		for _, l := range lookalikes {
 			if l.words.MatchString(words) && !slices.Contains(t.keys, l.key) {
 				return fmt.Errorf("line %d: the column %q looks like %s but would not be read, and decimals and "+
-					"currencies are final; name it %[3]s, or delete it", t.above+1, header, l.key)
+					"currencies are final; name it %[3]s, or delete it", t.header, header, l.key)
 			}
 		}
 	}
 	return nil
+}
+
+// otherFormat says which format a text has in place of CSV, or returns "" if it may be CSV.
+func otherFormat(text string) string {
+	text = strings.TrimSpace(text)
+	switch {
+	case strings.HasPrefix(text, "PK\x03\x04"):
+		return "the file is a workbook or a ZIP archive; save the sheet as CSV, or unpack the archive"
+	case json.Valid([]byte(text)) && strings.IndexAny(text, "{[") == 0:
+		return "the file is JSON; convert it to CSV with a header like symbol,tick,lot"
+	case strings.HasPrefix(text, "<") && markup.MatchString(text[:min(len(text), 20)]):
+		return "the file is HTML or XML; download the list itself as CSV, or save it as CSV"
+	}
+	return ""
+}
+
+var markup = regexp.MustCompile(`(?i)^<(\?xml|!doctype|html|table)`)
+
+// columnsShown bounds the headers in an error.
+const columnsShown = 20
+
+// whyNoHeader says what the line that looks most like a header lacks. Exchanges publish their lists
+// with headers of their own, and mostly without ticks.
+func (t *table) whyNoHeader() error {
+	isNumber := func(text string) bool {
+		_, err := decimal.NewFromString(text)
+		return err == nil
+	}
+	symbols, shown := slices.Index(t.keys, "symbol"), t.headers[:min(len(t.headers), columnsShown)]
+	switch {
+	case slices.ContainsFunc(t.headers, isNumber), symbols < 0 && len(t.headers) < 2:
+		return errors.New("there is no header; the list needs a line like symbol,tick,lot above the instruments. " +
+			"Save a workbook as CSV first")
+	case symbols < 0:
+		return errors.Join(fmt.Errorf("line %d: none of the columns %q is named symbol; give that name to the column of "+
+			"symbols, or add a header like symbol,tick,lot", t.header, shown), t.checkIgnored())
+	}
+	return errors.Join(fmt.Errorf("line %d: the columns %q have the symbols, but no setting of an instrument; "+
+		"add a column tick, with values like 0.01", t.header, shown), t.checkIgnored())
 }
 
 var totalsWord = regexp.MustCompile(`^(grand|sub|zwischen|gesamt|ins)?` +

@@ -85,3 +85,30 @@ func TestListsThatAreTakenWhole(t *testing.T) {
 		}
 	}
 }
+
+// The headers are like those of lists that exchanges publish. The rows are made up.
+func TestPublishedListsAreToldWhatTheyLack(t *testing.T) {
+	const noTick, noSymbol = "no setting of an instrument; add a column tick", "is named symbol"
+	for text, says := range map[string][]string{
+		"Symbol|Security Name|Test Issue|Round Lot Size\nMNOP|Mnop, Inc.|N|100\nFile Creation Time: 0105202721:31|||\n": {
+			`line 1: the columns ["Symbol" "Security Name" `, noTick, `"Round Lot Size" looks like lot`},
+		"ACT Symbol|Security Name|Exchange|CQS Symbol\nMN|Mnop|N|MN\n":                      {`"ACT Symbol"`, noSymbol},
+		"SYMBOL,NAME OF COMPANY, SERIES, MARKET LOT\nMNOP,Mnop Limited,EQ,1\n":              {noTick, `"MARKET LOT" looks like lot`},
+		"Listed companies as at 5 January, 2027\n\nCompany name,XYZ code,Group\nMnop,MNO,A": {"line 3: ", `"XYZ code"`, noSymbol},
+		"Market:;XXXX\nUpdate:;05.01.2027\nStatus;ISIN;Mnemonic;Tick Size 1\nA;DE1;MN;0,01": {"line 3: ", `"Mnemonic"`, noSymbol},
+		"Stock Code\tName\tBoard Lot\tCurrency\n00001\tMnop\t500\tHKD\n":                    {`"Stock Code"`, noSymbol},
+		"Name;ISIN;Symbol;Market;Currency\nMnop;FR1;MN;Paris;EUR\n":                         {`"Symbol" and "Market" both mean symbol`},
+		"Symbol\nMNOP\nQRST\n":                                {noTick},
+		"MNOP,Mnop Inc.\n":                                    {"or add a header"},
+		`[{"symbol": "MNOP", "tick": "0.01"}]`:                {"is JSON"},
+		"<!DOCTYPE html>\n<html><body>Access denied, sorry\n": {"is HTML"},
+		"PK\x03\x04\x14\x00a,b;c":                             {"workbook"},
+	} {
+		_, _, err := ReadCSV([]byte(text))
+		for _, part := range says {
+			if err == nil || !strings.Contains(err.Error(), part) {
+				t.Errorf("%q: %v, want %q", text, err, part)
+			}
+		}
+	}
+}
