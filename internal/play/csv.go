@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/cli/spelling"
 	"exchange/internal/fixedpoint"
 	"exchange/internal/lab/orderflow"
 )
@@ -59,21 +58,14 @@ func (f *File) csv(c content) (reader, error) {
 	}
 	r := &csvReader{table: t, seen: make([]bool, len(f.Instruments)), sign: signOf(t.in.Comma),
 		symbols: f.recorded(func(i int) string { return f.Instruments[i].Symbol })}
-	var absent []string
 	for column, name := range columnNames {
 		index := t.column(name)
 		r.columns[column] = index
-		if index < 0 {
-			absent = append(absent, name)
-		} else if slices.Contains(t.names[index+1:], name) {
+		if index >= 0 && slices.Contains(t.names[index+1:], name) {
 			return nil, fmt.Errorf("the header has the column %q twice; remove or rename one", name)
 		}
 	}
-	for _, name := range t.names {
-		if hint := spelling.Hint(name, absent); hint != "" && !slices.Contains(columnNames[:], name) {
-			f.notify(fmt.Sprintf("the column %q is ignored%s", name, hint))
-		}
-	}
+	f.nameIgnored(t, columnNames[:]...)
 	if r.columns[columnTime] < 0 && slices.ContainsFunc(t.names, likeTime) {
 		f.notify("the file has no column named time, so its lines are played without pauses")
 	}

@@ -76,6 +76,8 @@ func (f *File) databento(c content) (reader, error) {
 	at.symbol, at.number = t.column("symbol", "instrument_id"), t.column("instrument_id")
 	at.publisher, at.action, at.side = t.column("publisher_id"), t.column("action"), t.column("side")
 	at.price, at.size, at.id = t.column("price"), t.column("size"), t.column("order_id")
+	f.nameIgnored(t, "ts_recv", "ts_event", "rtype", "publisher_id", "instrument_id", "action", "side", "price", "size",
+		"channel_id", "order_id", "flags", "ts_in_delta", "sequence", "symbol", "ts_out")
 	r.symbols, err = f.chooseSymbols(t, at.symbol)
 	if err != nil {
 		return nil, err

@@ -160,11 +160,21 @@ func TestTardisFilesFindEachOther(t *testing.T) {
 	}
 }
 
-func TestAMisspeltColumnGetsANotice(t *testing.T) {
-	said := ""
-	got := read(File{Notice: func(text string) { said += text }},
-		"tme,action,side,quantity,trader\n1,market,buy,1,ann\n")
-	if got != "market buy 1" || said != `the column "tme" is ignored; did you mean time?` {
-		t.Errorf("%s, and it says: %s", got, said)
+func TestNoColumnIsIgnoredInSilence(t *testing.T) {
+	for text, want := range map[string]string{
+		"tme,action,side,quantity,trader\n1,market,buy,1,ann\n":                                    `the column "tme" is ignored; did you mean time? | the column "trader" is ignored`,
+		"action,id,side,price,quantity,TIF\nadd,1,buy,1,1,IOC\n":                                   `the column "tif" is ignored`,
+		"action,,side,quantity,,\nmarket,x,buy,1,,\n":                                              "column 2 has no name, and is ignored",
+		"time,action,side,quantity\n1,market,buy,1\n":                                              "",
+		"ts_recv,rtype,action,side,price,size,order_id,tif,size\n1,160,A,B,1.00,1,1,IOC,2\n":       `the column "tif" is ignored | the second column "size" is ignored`,
+		"exchange,symbol,timestamp,is_snapshot,side,price,amount,hidden\nx,ABC,1,true,bid,1,1,1\n": `the column "hidden" is ignored | no file with Tardis' trades was named or found, so the levels change without any trade`,
+		"1,1,1,1,10000,1,NITE\n2,1,2,1,10000,1,NITE\n":                                             "the columns after the sixth are ignored",
+		"1,1,1,1,10000,1,,\n": "",
+	} {
+		var said []string
+		got := read(File{Notice: func(text string) { said = append(said, text) }}, text)
+		if strings.Join(said, " | ") != want {
+			t.Errorf("%q gives %s, and it says: %q", text, got, said)
+		}
 	}
 }

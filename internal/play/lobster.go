@@ -15,9 +15,14 @@ func (f *File) lobster(in io.Reader) (reader, error) {
 	}
 	return func(emit func(step) error) error {
 		b := newRecordedBook[uint64](f, emit, bestLevels)
+		named := false
 		for line, err := range lobsterLines(in) {
 			if err != nil {
 				return err
+			}
+			if line.Further && !named {
+				named = true
+				f.notify("the columns after the sixth are ignored")
 			}
 			b.advance(time.Duration(line.Time * float64(time.Second)))
 			followLobster(b, &line)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 	"strconv"
 )
 
@@ -32,6 +33,8 @@ type lobsterLine struct {
 	ID, Size        uint64
 	// Price is in 1/10,000. In a line about a halt it is 1 if trading resumes.
 	Price int64
+	// Further is set if the line has values in further columns, such as attributions.
+	Further bool
 }
 
 // lobsterLines yields the lines of a LOBSTER message file. An error is the last value.
@@ -60,7 +63,7 @@ func lobsterLines(r io.Reader) iter.Seq2[lobsterLine, error] {
 
 // readLobsterLine reads a line.
 func readLobsterLine(fields []string) (line lobsterLine, seconds float64, err error) {
-	if len(fields) < 6 { // some files have a seventh, of attributions
+	if len(fields) < 6 {
 		return line, 0, fmt.Errorf("%d fields, there must be 6: time, type, order id, size, price, direction", len(fields))
 	}
 	if seconds, err = strconv.ParseFloat(fields[0], 64); err != nil || !(seconds >= 0 && seconds <= 86400) {
@@ -73,7 +76,8 @@ func readLobsterLine(fields []string) (line lobsterLine, seconds float64, err er
 			return line, 0, fmt.Errorf("field %d, %q: not a whole number in digits alone", i+2, fields[i+1])
 		}
 	}
-	line = lobsterLine{Type: int(v[0]), ID: uint64(v[1]), Size: uint64(v[2]), Price: v[3], Direction: int(v[4])}
+	line = lobsterLine{Type: int(v[0]), ID: uint64(v[1]), Size: uint64(v[2]), Price: v[3], Direction: int(v[4]),
+		Further: slices.ContainsFunc(fields[6:], filled)}
 	switch {
 	case line.Type < lobsterAdd || line.Type > lobsterHalt:
 		return line, 0, fmt.Errorf("type %d: types are 1 to %d", line.Type, lobsterHalt)

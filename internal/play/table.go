@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"exchange/internal/cli/spelling"
 	"exchange/internal/fixedpoint"
 )
 
@@ -84,6 +85,22 @@ func (t *table) column(names ...string) int {
 		}
 	}
 	return -1
+}
+
+// nameIgnored notifies the user of each column that is not among those of the table's format. Such
+// a column may change the meaning of a line, as a time in force does.
+func (f *File) nameIgnored(t *table, format ...string) {
+	absent := slices.DeleteFunc(slices.Clone(format), func(name string) bool { return t.column(name) >= 0 })
+	for index, name := range t.names {
+		switch {
+		case name == "":
+			f.notify(fmt.Sprintf("column %d has no name, and is ignored", index+1))
+		case !slices.Contains(format, name):
+			f.notify(fmt.Sprintf("the column %q is ignored%s", name, spelling.Hint(name, absent)))
+		case t.column(name) < index:
+			f.notify(fmt.Sprintf("the second column %q is ignored", name))
+		}
+	}
 }
 
 // read returns the next line that has a field which is not empty.

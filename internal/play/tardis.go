@@ -72,25 +72,26 @@ type tardisReader struct {
 	message tardisLine
 }
 
-func newTardisFile(c content, name string) (*tardisFile, error) {
+func (f *File) tardisFile(c content, name string) (*tardisFile, error) {
 	t, err := newTable(c)
 	if err != nil {
 		return nil, err
 	}
-	f := &tardisFile{table: t, name: name, trades: c.format == tardisTradesFormat}
-	at := &f.column
+	f.nameIgnored(t, "exchange", "symbol", "timestamp", "local_timestamp", "is_snapshot", "id", "side", "price", "amount")
+	file := &tardisFile{table: t, name: name, trades: c.format == tardisTradesFormat}
+	at := &file.column
 	at.exchange, at.symbol, at.snapshot = t.column("exchange"), t.column("symbol"), t.column("is_snapshot")
 	at.sent, at.received = t.column("timestamp", "local_timestamp"), t.column("local_timestamp", "timestamp")
 	at.side, at.price, at.amount = t.column("side"), t.column("price"), t.column("amount")
-	return f, nil
+	return file, nil
 }
 
 // tardis reads a file of levels with its trades, in either order. The second file may be nil.
 func (f *File) tardis(first content, second *source) (_ reader, err error) {
 	r := &tardisReader{File: f, stated: map[levelKey]statedLevel{}, snapshots: make([]int, len(f.Instruments))}
-	r.levels, err = newTardisFile(first, "")
+	r.levels, err = f.tardisFile(first, "")
 	if err == nil && second != nil {
-		r.trades, err = newTardisFile(second.content, second.name)
+		r.trades, err = f.tardisFile(second.content, second.name)
 	}
 	if err != nil {
 		return nil, err
