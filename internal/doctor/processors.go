@@ -8,17 +8,31 @@ import (
 	"exchange/internal/machine"
 )
 
-// cpuQuota warns of a quota of any size. The kernel stops all threads of a group that has used its
-// quota until the period ends, which the other replicas take for a stalled leader.
+// cpuQuota warns of a quota that the process can use up. The kernel then stops all threads of the
+// group until the period ends, which the other replicas take for a stalled leader. Kubernetes gives
+// whole cores only to a pod with a CPU limit, and such a quota covers all of the pod's cores.
 func (h hostFiles) cpuQuota() Check {
 	const name = "CPU quota"
 	processors, group := machine.CPUQuota(string(h))
 	if processors == 0 {
 		return Check{name, OK, "none for this process; run doctor in the replica's unit or container", ""}
 	}
+	if usable := len(h.usableProcessors()); usable > 0 && processors >= float64(usable) {
+		return Check{name, OK, fmt.Sprintf("%.3g processors, which covers all %d that this process may use", processors, usable), ""}
+	}
 	return Check{name, Warning,
 		fmt.Sprintf("%.3g processors in %s: a throttled replica stalls, which causes spurious failovers", processors, group),
-		"remove CPUQuota=, --cpus or limits.cpu; to confine a replica, give it whole cores (AllowedCPUs=)"}
+		"remove CPUQuota=, --cpus or limits.cpu; to confine a replica, give it whole cores: with AllowedCPUs=, " +
+			"or in Kubernetes with the CPU manager's static policy, and limits that equal the requests"}
+}
+
+// usableProcessors returns the processors on which this process may run, or none if that is not
+// known.
+func (h hostFiles) usableProcessors() map[int]bool {
+	status, _ := h.read("proc/self/status")
+	_, allowed, _ := strings.Cut(status, "Cpus_allowed_list:")
+	allowed, _, _ = strings.Cut(allowed, "\n")
+	return processorSet(allowed)
 }
 
 // isolated warns if this process is confined to isolated processors. Linux does not balance threads
@@ -32,10 +46,7 @@ func (h hostFiles) isolated() Check {
 	case text == "":
 		return Check{name, OK, "none; on a host with other work, reserve cores with systemd's AllowedCPUs=", ""}
 	}
-	status, _ := h.read("proc/self/status")
-	_, allowed, _ := strings.Cut(status, "Cpus_allowed_list:")
-	allowed, _, _ = strings.Cut(allowed, "\n")
-	isolated, usable := processorSet(text), processorSet(allowed)
+	isolated, usable := processorSet(text), h.usableProcessors()
 	confined := len(usable) > 0
 	for processor := range usable {
 		confined = confined && isolated[processor]

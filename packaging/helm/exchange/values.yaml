@@ -26,7 +26,8 @@ voters:
   storage:
     size: 200Gi
     className: ""
-  # A replica fits its tables to the memory limit. A CPU limit would stall the leader.
+  # A replica fits its tables to the memory limit. A CPU limit would stall the leader, unless it
+  # reserves whole cores: on nodes with the static CPU manager, set it to the request.
   resources:
     requests: {cpu: "1", memory: 4Gi}
     limits: {memory: 4Gi}
