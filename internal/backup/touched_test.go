@@ -43,7 +43,7 @@ func touch(t *testing.T, dir string) {
 			folder + "Thumbs.db", folder + "desktop.ini", name + ":Zone.Identifier",
 			folder + stem + " - Copy" + suffix, folder + stem + " (1)" + suffix,
 			folder + "@eaDir/" + base + "@SynoEAStream", folder + "@eaDir/" + base + "/SYNOINDEX_MEDIA_INFO",
-			path.Dir(path.Dir(name)) + "/@eaDir/" + path.Base(path.Dir(name)) + "/" + base,
+			path.Dir(path.Dir(name)) + "/@eaDir/" + path.Base(path.Dir(name)) + "/" + base + "@SynoResource",
 			strings.Replace(name, "records/", "records/#recycle/", 1) + "~",
 		} {
 			must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, left)), 0o700))
