@@ -8,7 +8,9 @@ set -eu
 cd "$(dirname "$0")/../../.."
 command -v npm >/dev/null || { echo "ccxt: npm is not installed: apt-get install nodejs npm" >&2; exit 2; }
 out=$(mktemp -d)
-demo= auctions= follower=
+demo=
+auctions=
+follower=
 stop_replicas() {
 	for file in "$out"/replica-?.pid; do
 		[ -e "$file" ] || continue
