@@ -206,9 +206,9 @@ func (w *world) checkEnd() {
 		reports = append(reports, c.reports...)
 	}
 	pieces := cmp.Or(w.plan.pieces, defaultPiece)
-	if w.plan.auctions || w.plan.makers {
-		// A halt or a change of phase begins a scan over all orders. That scan also ends the
-		// cancelled orders that it meets, and a Tick has a piece of it beside the firm's own.
+	if w.plan.makers {
+		// The scan for quotes after an outage also ends the cancelled orders that it meets. A Tick
+		// has a piece of that scan, and a piece of the firm's own walk.
 		pieces *= 2
 	}
 	if w.fail == nil {
