@@ -67,6 +67,7 @@ func (g *Gateway) amendment(p *params, order *book.WebOrder) (c book.Command, ba
 	}
 	request := p.take("request_id")
 	f.need(c.Price|c.Qty|c.StopPrice != 0, "price, size or stop_price is required")
+	f.need(c.StopPrice == 0 || order.StopPrice != 0, "stop_price cannot be set, because the order is no stop order")
 	f.need(request != "", "request_id is required: give each amendment its own, so that you can safely repeat it")
 	c.ClientID = idOfAmendment(order.ID, request, c.Price*f.product.Tick, c.Qty*f.product.Lot, c.StopPrice*f.product.Tick)
 	return c, cmp.Or(f.bad, p.refuseUnknown())

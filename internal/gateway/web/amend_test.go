@@ -18,6 +18,7 @@ func TestAnAmendmentIsExecutedOnce(t *testing.T) {
 	r.expect(r.ann, patch("client:a", first), 200, idOf(1), `"client_oid":"a"`, `"price":"11.00","size":"10"`)
 	r.expect(r.ann, patch(idOf(1), `"request_id":"2","price":"12","size":"8"`), 200, `"price":"12.00","size":"8"`)
 	for day := range 2 {
+		r.expect(r.ann, post(`"side":"sell","price":"10","size":"10","client_oid":"a"`), 200, idOf(1), `"price":"12.00"`)
 		r.expect(r.ann, patch("client:a", first), 200, `"price":"12.00"`)
 		r.expect(r.ann, patch(idOf(1), `"price":11.0,"request_id":1`), 200, `"price":"12.00"`)
 		r.apply(book.Command{Kind: book.NewDay, ClientID: book.ClientID{'D', '2' + byte(day)}})
@@ -41,7 +42,7 @@ func TestARefusedAmendmentChangesNothing(t *testing.T) {
 		`"request_id":"1","price":"11.001"`:         "price too precise",
 		`"request_id":"1","price":"11","size":"0"`:  "size is too small",
 		`"request_id":"1","size":"5","side":"buy"`:  `parameter \"side\"`,
-		`"request_id":"1","stop_price":"9"`:         book.UnsupportedOrder.String(),
+		`"request_id":"1","stop_price":"9"`:         "the order is no stop order",
 		`"request_id":"1","price":"9"`:              book.WouldTrade.String(),
 		`"request_id":"1","size":"999999999999999"`: book.QuantityOutOfRange.String(),
 	} {

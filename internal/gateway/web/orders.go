@@ -45,7 +45,8 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 // appendRepeated answers a request whose client order id belongs to an earlier order. It appends
 // that order if the terms match. Otherwise it refuses the request, so that the client does not
 // believe that a new order was entered. Sizes are not compared, because self-trade prevention and
-// trade cancels change them. Prices are compared only if the instrument's tick size is unchanged.
+// trade cancels change them. Prices are compared only if the instrument's tick size is unchanged,
+// and no amendment can have changed them.
 //
 // Without a client_oid, the request may be a copy, or a second equal order with the same timestamp.
 // Both have the same bytes, so only a refusal misleads neither client.
@@ -55,7 +56,7 @@ func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, fir
 			"No new order was entered: give each order its own client_oid", appendOrderID(nil, first.ID))
 	}
 	asked := g.product(command.Instrument)
-	sameTick := command.Instrument == first.Instrument
+	samePrices := command.Instrument == first.Instrument && first.Conditions&book.Repriced == 0
 	var field string
 	switch {
 	case c.account != first.Account:
@@ -66,9 +67,9 @@ func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, fir
 		field = "side"
 	case typeOf(command.Type) != typeOf(first.Type):
 		field = "type"
-	case sameTick && command.StopPrice*asked.Tick != first.StopPrice:
+	case samePrices && command.StopPrice*asked.Tick != first.StopPrice:
 		field = "stop_price"
-	case sameTick && command.Price != 0 && command.Price*asked.Tick != first.Price:
+	case samePrices && command.Price != 0 && command.Price*asked.Tick != first.Price:
 		field = "price"
 	default:
 		return g.appendOrder(dst, first, c.key.Participant), nil

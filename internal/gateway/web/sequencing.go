@@ -196,9 +196,13 @@ func (r *request) noteAnswer(m *book.Market, events []book.Event) {
 // the order is no longer in memory. The order's times are then unknown, and appear as 1 January
 // 1970.
 func endedOrder(e *book.Event, in book.Instrument) book.WebOrder {
-	return book.WebOrder{ID: e.OrderID, Ended: 1, Price: e.Price * in.Tick, StopPrice: e.StopPrice * in.Tick,
+	o := book.WebOrder{ID: e.OrderID, Ended: 1, Price: e.Price * in.Tick, StopPrice: e.StopPrice * in.Tick,
 		Qty: e.Qty * in.Lot, Cum: e.Cum * in.Lot, Value: e.Notional * in.Tick * in.Lot, ClientID: e.ClientID,
 		Instrument: e.Instrument, Side: e.Side, Type: e.Type, TIF: e.TIF, Conditions: e.Conditions, Reason: e.Ended()}
+	if e.Flags&book.Amended != 0 {
+		o.Conditions |= book.Repriced
+	}
+	return o
 }
 
 // noteCancels collects the ids of the orders that a mass cancel has cancelled. When the mass cancel
