@@ -23,8 +23,8 @@ type bookRevisions struct {
 	// Instruments whose numbers are equal modulo the length share a counter. That can only cause a
 	// needless read.
 	own [4096]atomic.Uint64
-	// The field all counts the changes that may affect all instruments. The field total counts every
-	// change. It rises last, so a reader that has seen it rise also sees the other counters rise.
+	// The field all counts the changes that may affect all instruments. The field total counts
+	// every change. It rises last, so a reader that has seen it rise also sees the others rise.
 	all, total atomic.Uint64
 }
 
