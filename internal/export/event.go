@@ -50,8 +50,7 @@ const (
 	replaceRejected = "replace-rejected"
 	// A FIX or REST mass cancel was answered. The row has the account that it selected, if any.
 	massCancelled = "mass-cancelled"
-	// A mass cancel, or another OUCH request, was rejected. A mass quote or a quote cancel that was
-	// rejected as a whole has this row too, unless its client asked for no acknowledgement.
+	// A mass cancel, another OUCH request, or a whole mass quote or quote cancel was rejected.
 	requestRejected = "request-rejected"
 )
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"runtime"
 	"strings"
 	"time"
 
@@ -157,13 +156,11 @@ func (s *step) selectsOwner(name string, number uint16) bool {
 	return !earlier
 }
 
-// replay gives each command of the query to f, which may end the replay with io.EOF. The Result
-// has no market, so that its memory can be used again.
+// replay gives each command of the query to f, which may end the replay with io.EOF.
 func (q *Query) replay(ctx context.Context, f func(*step) error) (Coverage, records.Result, error) {
 	r, s := q.records, &step{selection: &q.selection}
 	covered := Coverage{FeedSessions: []string{}}
 	leftOut := false
-	runtime.GC() // the market of an earlier replay
 	result, err := r.reader.Replay(ctx, q.span, records.Visitor{
 		Progress: r.source.Progress,
 		Loaded:   func(m *book.Market) { s.parties, s.sessionsOfOrders = newParties(m), nil },
@@ -206,7 +203,6 @@ func (q *Query) replay(ctx context.Context, f func(*step) error) (Coverage, reco
 	case q.span.From.After(time.Now()):
 		err = fmt.Errorf("--from %s: that time has not come yet", q.selection.From)
 	}
-	result.Market = nil
 	return covered, result, err
 }
 

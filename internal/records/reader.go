@@ -24,6 +24,11 @@ type Reader struct {
 	catalog *catalog
 	days    []Day
 	end     uint64
+	// markets has the markets of earlier replays, whose tables the next ones reuse.
+	markets [2]struct {
+		market *book.Market
+		limits book.Limits
+	}
 }
 
 // Day describes the entries of one trading day, which is one feed session. The entries that change
