@@ -42,7 +42,7 @@ func failed(err error) error {
 func main() {
 	if err := cli.Execute(rootFor(os.Args[1:])); err != nil {
 		clearProgress()
-		text := folded(os.Stderr, "exchange: "+textfile.Printable(err.Error()))
+		text := folded(os.Stderr, "exchange: "+textfile.Printable(textfile.Shortened(err.Error())))
 		fmt.Fprintln(os.Stderr, colours(os.Stderr).red("exchange:")+strings.TrimPrefix(text, "exchange:"))
 		os.Exit(cli.StatusOf(err))
 	}

@@ -128,6 +128,7 @@ func (f *configFile) add(line int, key, text string) {
 			return
 		}
 	}
+	text = textfile.Shortened(text)
 	if len(f.problems) < maxProblems && !slices.ContainsFunc(f.problems,
 		func(p Problem) bool { return p.Text == text && p.Line == line }) {
 		f.problems = append(f.problems, Problem{Line: line, key: key, Text: text})
@@ -221,14 +222,9 @@ func (f *configFile) decode() {
 			f.add(0, "", fmt.Sprintf("the cluster's settings: %v; run the same version as the members", err))
 			return
 		}
-		err := toml.NewDecoder(bytes.NewReader(f.text())).DisallowUnknownFields().Decode(&f.config)
-		var unknown *toml.StrictMissingError
+		unknown, err := textfile.DecodeTOML(f.text(), &f.config)
 		var wrong *toml.DecodeError
 		switch {
-		case errors.As(err, &unknown):
-			f.unknownKeys(unknown)
-			f.read = true
-			return
 		case errors.As(err, &wrong):
 			line, _ := wrong.Position()
 			begin, key := f.places.at(line)
@@ -251,6 +247,7 @@ func (f *configFile) decode() {
 				f.parse()
 			}
 		default:
+			f.unknownKeys(unknown)
 			f.read = err == nil
 			if err != nil {
 				f.add(0, "", err.Error())
@@ -263,17 +260,13 @@ func (f *configFile) decode() {
 // decodeBase reads the cluster's settings. A member of the last release may send removed keys. They
 // are ignored whatever their values, because this host's operator cannot edit them.
 func (f *configFile) decodeBase() error {
-	err := toml.NewDecoder(bytes.NewReader(f.base)).DisallowUnknownFields().Decode(&f.config)
-	unknown, is := errors.AsType[*toml.StrictMissingError](err)
-	if !is {
-		return err
-	}
-	for i := range unknown.Errors {
-		if _, removed := removedKeys[strings.Join(unknown.Errors[i].Key(), ".")]; !removed {
-			return err
+	unknown, err := textfile.DecodeTOML(f.base, &f.config)
+	for _, key := range unknown {
+		if _, removed := removedKeys[key.String()]; !removed {
+			return fmt.Errorf("unknown key %q", key)
 		}
 	}
-	return nil
+	return err
 }
 
 // leaveOut takes a line out, and with a table's header all keys of the table.
@@ -289,19 +282,18 @@ func (f *configFile) isHeader(line int) bool {
 	return bytes.HasPrefix(bytes.TrimSpace(f.lines[line]), []byte("["))
 }
 
-func (f *configFile) unknownKeys(unknown *toml.StrictMissingError) {
-	for i := range unknown.Errors {
-		e := &unknown.Errors[i]
-		line, _ := e.Position()
-		key := e.Key()
-		if f.checkRemoved(line, strings.Join(key, ".")) {
+func (f *configFile) unknownKeys(unknown []textfile.UnknownKey) {
+	for _, key := range unknown {
+		if len(f.problems) == maxProblems {
+			return
+		} else if f.checkRemoved(key.Line, key.String()) {
 			continue
 		}
-		table, _ := fieldType(reflect.TypeFor[Config](), strings.Join(key[:len(key)-1], "."))
-		f.add(line, "", fmt.Sprintf("unknown key %q%s", strings.Join(key, "."),
-			whichKey(key[len(key)-1], table)))
-		_, whole := f.places.at(line)
-		f.unread[strings.TrimPrefix(parentKey(whole)+"."+spelling.Nearest(key[len(key)-1], keysOf(table)), ".")] = true
+		last := len(key.Parts) - 1
+		table, _ := fieldType(reflect.TypeFor[Config](), strings.Join(key.Parts[:last], "."))
+		f.add(key.Line, "", fmt.Sprintf("unknown key %q%s", key, whichKey(key.Parts[last], table)))
+		_, whole := f.places.at(key.Line)
+		f.unread[strings.TrimPrefix(parentKey(whole)+"."+spelling.Nearest(key.Parts[last], keysOf(table)), ".")] = true
 	}
 }
 
@@ -433,9 +425,8 @@ func fieldType(t reflect.Type, key string) (reflect.Type, bool) {
 		} else if t.Kind() != reflect.Struct {
 			return t, false
 		}
-		fields := reflect.VisibleFields(t)
-		i := slices.IndexFunc(fields,
-			func(f reflect.StructField) bool { return strings.TrimSuffix(f.Tag.Get("toml"), ",omitempty") == name })
+		fields := textfile.FieldsOf(t)
+		i := slices.IndexFunc(fields, func(f textfile.Field) bool { return f.Key == name })
 		if i < 0 {
 			return t, false
 		}
@@ -452,10 +443,8 @@ func keysOf(t reflect.Type) (keys []string) {
 	if t.Kind() != reflect.Struct {
 		return nil
 	}
-	for _, f := range reflect.VisibleFields(t) {
-		if key, _, _ := strings.Cut(f.Tag.Get("toml"), ","); key != "-" && key != "" {
-			keys = append(keys, key)
-		}
+	for _, f := range textfile.FieldsOf(t) {
+		keys = append(keys, f.Key)
 	}
 	return keys
 }

@@ -128,13 +128,10 @@ func (p *places) near(key string) int {
 
 // at gives the key or table that stands at a line, or goes on there, and where it begins.
 func (p *places) at(line int) (begin int, key string) {
-	begin = line
-	for _, v := range p.all {
-		if v.line <= line {
-			begin, key = v.line, v.key
-		}
+	if next := sort.Search(len(p.all), func(i int) bool { return p.all[i].line > line }); next > 0 {
+		return p.all[next-1].line, p.all[next-1].key
 	}
-	return begin, key
+	return line, ""
 }
 
 // dottedBefore finds a key such as gateway.serve that has begun the table before a line. TOML

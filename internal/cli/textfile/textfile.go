@@ -1,7 +1,7 @@
 // Package textfile reads text files as editors write them: in UTF-8, or in UTF-16 with a byte-order
 // mark, and with the line ends of any system. The result is UTF-8 with line feeds, so that line
-// numbers are those of an editor. The package also has Duration, for times in such files, and
-// Printable, for showing the text of others on a terminal.
+// numbers are those of an editor. The package also has DecodeTOML and Duration, for such files, and
+// Printable and Shortened, for showing the text of others.
 //
 //	text, err := textfile.Read("replica.toml")
 //	lines := bufio.NewScanner(textfile.NewReader(os.Stdin))

@@ -205,11 +205,9 @@ func split(text []byte) (own, reference []byte) {
 }
 
 func (f *File) decode(text []byte) error {
-	err := toml.NewDecoder(bytes.NewReader(text)).DisallowUnknownFields().Decode(f)
-	if strict, is := errors.AsType[*toml.StrictMissingError](err); is {
-		line, _ := strict.Errors[0].Position()
-		return fmt.Errorf("line %d: unknown key %q; `exchange demo --help` lists the keys",
-			line, strings.Join(strict.Errors[0].Key(), "."))
+	unknown, err := textfile.DecodeTOML(text, f)
+	if len(unknown) > 0 {
+		return fmt.Errorf("line %d: unknown key %q; `exchange demo --help` lists the keys", unknown[0].Line, unknown[0])
 	}
 	if wrong, is := errors.AsType[*toml.DecodeError](err); is {
 		return explain(text, wrong)
