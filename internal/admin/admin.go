@@ -60,6 +60,8 @@ type Parameter struct {
 	Bool        bool
 	// Optional is for the last argument.
 	Optional bool
+	// list is true if it takes several values with commas between them.
+	list bool
 }
 
 // The keys of parameters that the command line does not pass on as they are.
@@ -86,7 +88,8 @@ type Revealer interface{ Reveal(generated string) }
 var _, _ Revealer = (*Changes)(nil), (*NewKey)(nil)
 
 // Replica is what an operation needs of the replica that serves it. Callbacks run on the replica's
-// loop: they must not wait, and must not keep the market.
+// loop while orders wait: they must not wait, must not keep the market, and must do no more with an
+// operator's text than look it up (names.go).
 type Replica interface {
 	Config() *config.Config
 	// Role is the role of the operator who asks. Whoever has a replica's files is an admin.

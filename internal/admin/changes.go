@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"exchange/book"
+	"exchange/internal/config"
 	"exchange/internal/failure"
 	"exchange/internal/membership"
 	"exchange/internal/reference"
@@ -156,7 +157,7 @@ type plan struct {
 	// data has the entries that may be missing in the state.
 	data *reference.Data
 	// part selects the entries that the plan needs. If it is nil, the plan gets them all.
-	part reference.Part
+	part func(*config.Config) reference.Part
 	// setsPrice: the subject is an instrument whose reference price is to hold at once.
 	setsPrice bool
 	// wholeFile: data is the file of an apply, which may be outdated or for another cluster.
@@ -305,7 +306,11 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 
 // prepare takes the steps 1 to 3.
 func (e *edit) prepare(p plan) ([]reference.Change, error) {
-	state, err := readPart(e, e.editor.Look, p.data, p.part)
+	var part reference.Part
+	if p.part != nil {
+		part = p.part(e.Config())
+	}
+	state, err := readPart(e, e.editor.Look, p.data, part)
 	if err != nil {
 		return nil, err
 	}

@@ -11,9 +11,11 @@ import (
 
 	"exchange/book"
 	"exchange/internal/apikey"
+	"exchange/internal/logon"
 )
 
-// largeMarket returns a market with 5 instruments for every 2 participants, who each have a key.
+// largeMarket returns a market with 5 instruments and a session for every 2 participants, who each
+// have a key.
 func largeMarket(t *testing.T, participants int) *oneMarket {
 	r := emptyMarket(book.KnownBehaviour())
 	var records []book.Record
@@ -22,9 +24,14 @@ func largeMarket(t *testing.T, participants int) *oneMarket {
 		records = append(records, book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: name}},
 			apikey.New(name).Record(true, 0))
 	}
+	for n := range participants / 2 {
+		records = append(records, book.SessionChange{SessionSpec: book.SessionSpec{Name: fmt.Sprintf("C%d>EXCHANGE", n),
+			Protocol: book.FIX, Participant: "P0", Settings: "{}"}})
+	}
 	for n := range participants * 5 / 2 {
-		name := fmt.Sprint("S", n)
-		records = append(records, book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: name, Symbol: name, Tick: 100, Lot: 1}})
+		symbol := fmt.Sprint("S", n)
+		name := symbol + [...]string{"", "-USD", "/EUR", "-2027-CALL"}[n%4]
+		records = append(records, book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: name, Symbol: symbol, Tick: 100, Lot: 1}})
 	}
 	_, err := r.Decide(records)
 	if err != nil || len(r.APIKeys()) != participants || r.NumInstruments() != participants*5/2 {
@@ -47,7 +54,7 @@ func allocated(runs int, f func(run int)) (count, bytes uint64) {
 }
 
 func TestACommandAllocatesNoMoreThanItsJobNeeds(t *testing.T) {
-	markets := []*oneMarket{largeMarket(t, 400), largeMarket(t, 4000)}
+	markets := []*oneMarket{largeMarket(t, 250), largeMarket(t, 2500)}
 	for _, c := range []struct {
 		request, says string
 		runs          int
@@ -58,6 +65,18 @@ func TestACommandAllocatesNoMoreThanItsJobNeeds(t *testing.T) {
 		{"participant/change?name=P#&group=G", "1 change made", 4, 2},
 		{"key/add?participant=NEW#", "has a new key", 4, 2},
 		{`apply?file=participants=["P0"]&dry_run=true`, "removes its API keys", 1, 20},
+		{"instrument/add?symbol=N#&tick=0.01", "1 change made", 4, 2},
+		{"instrument/add?symbol=COIN#-USD&tick=0.01&fees_to=P1&taker_fee=0.1%", "1 change made", 4, 2},
+		{"instrument/add?symbol=S3-2027-PUT#&tick=0.01", "1 change made", 4, 2},
+		{"instrument/change?symbol=N#&tick=0.05", "1 change made", 4, 2},
+		{"instrument/remove?symbol=N#", "1 change made", 4, 2},
+		{"session/add?name=NEW#&participant=P1&password_hash=", "1 change made", 4, 2},
+		{"session/change?name=C#&may_reset=true", "1 change made", 4, 2},
+		{"session/remove?name=NEW#", "1 change made", 4, 2},
+		{"calendar/add?name=K#&continuous=09:00&close=17:00", "1 change made", 4, 2},
+		{"calendar/change?name=K#&close=18:00", "1 change made", 4, 2},
+		{"disconnect?session=C#&operator=ann", "has no connection", 4, 2},
+		{"calendar/list?", "K0", 4, 2},
 	} {
 		var count, bytes [2]uint64
 		for i, r := range markets {
@@ -76,14 +95,30 @@ func TestAPartOfTheStateGivesTheSamePlan(t *testing.T) {
 	rng, r, seen := rand.New(rand.NewPCG(1, 2)), openMarket(), ""
 	pick := func(words ...string) string { return words[rng.IntN(len(words))] }
 	firm := func() string { return fmt.Sprint("FIRM", rng.IntN(8)) }
+	hash := logon.HashPassword("secret", logon.PassingHashCost)
 	rate := func() string { return pick("", "", "0.1%", "0.3%", "-0.2%") }
-	for step := range 1500 {
-		g, verb := groups[[]int{1, 2, 2, 2, 3}[rng.IntN(5)]], pick("add", "change", "remove")
+	symbol := func() string {
+		return pick("X", "x", "Y", "USD", "EUR", "X-USD", "X/USD", "Y/X", "Y-usd", "X-EUR", "EUR/USD", "X_USD", "X-Y-Z",
+			"X-DEC27", "LONGNAME1", "LONGNAME2", "LONG-NAME-3", "LONGNAME")
+	}
+	currency := func() string { return pick("", "", "", "", "X", "Y", "USD", "eur", "EUR") }
+	for step := range 3000 {
+		g, verb := groups[[]int{0, 1, 1, 1, 1, 2, 2, 2, 3, 3, 4}[rng.IntN(11)]], pick("add", "add", "change", "remove")
 		request := map[string]url.Values{
-			"instrument":  {"symbol": {pick("X", "Y", "Z")}, "tick": {"0.01"}, "fees_to": {firm()}, "taker_fee": {rate()}},
+			"calendar": {"name": {pick("MAIN", "MAIM")}, "continuous": {"09:00"}, "close": {pick("17:00", "18:00")}},
+			"instrument": {"symbol": {symbol()}, "tick": {pick("0.01", "0.05")}, "base": {currency()}, "quote": {currency()},
+				"feed_symbol": {pick("", "", "", "X", "LONGNAME")}, "fees_to": {pick("", "", firm())},
+				"calendar": {pick("", "", "MAIN")}},
 			"participant": {"name": {firm()}, pick("maker_fee", "taker_fee", "group"): {rate()}},
-			"session":     {"name": {pick("A", "B")}, "participant": {firm()}},
+			"session": {"name": {pick("A", "B", "A>T", "B>U", "C>T", "ANN")}, "participant": {firm()}, "password_hash": {""},
+				"trade_capture": {pick("", "", firm())}},
+			"account": {"name": {pick("A", "a", "B")}, "participant": {firm()}, "password_hash": {hash}},
 		}[g.kind.String()]
+		if step == 1000 { // From now on, balances of removed instruments matter.
+			_ = serve(t, r, "instrument/add?symbol=HELD&tick=1&base=Y&quote=GBP")
+			expectPrinted(t, r, [][2]string{{"deposit?participant=FIRM&currency=Y&amount=1&transfer_id=a&yes=true", "booked"},
+				{"instrument/remove?symbol=HELD", "1 change made"}})
+		}
 		if verb == "remove" {
 			request = url.Values{g.nameKey(): request[g.nameKey()]}
 		}
@@ -108,7 +143,9 @@ func TestAPartOfTheStateGivesTheSamePlan(t *testing.T) {
 		request.Set("yes", "true")
 		_ = serve(t, r, g.kind.String()+"/"+verb+"?"+request.Encode()) // Many drawn commands are refused.
 	}
-	for _, text := range []string{"did you mean", "exists already", "had this name", "none yet"} {
+	for _, text := range []string{"did you mean", "exists already", "had this name", "none yet",
+		"would share the balance", "the product id", "that name on the feed", "several targets", "not case-sensitive",
+		"trade_capture names", "follows it", "go to it"} {
 		if !strings.Contains(seen, text) {
 			t.Errorf("no command has said %q", text)
 		}

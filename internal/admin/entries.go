@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"exchange/book"
-	"exchange/internal/cli/spelling"
+	"exchange/internal/config"
 	"exchange/internal/logon"
 	"exchange/internal/reference"
 )
@@ -149,6 +149,7 @@ func settingParameters(k reference.Kind) (all []Parameter) {
 		p := Parameter{Key: s.Key, Flag: strings.ReplaceAll(s.Key, "_", "-"), Bool: s.Type.Kind() == reflect.Bool,
 			Usage: cmp.Or(strings.ReplaceAll(s.Comment, "`", ""), fmt.Sprintf("As %s of %s in the configuration.", s.Key, k.Section()))}
 		if s.Type.Kind() == reflect.Slice {
+			p.list = true
 			p.Usage += " Put commas between several, or repeat the flag."
 		}
 		if s.Key == roleKey {
@@ -254,7 +255,9 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 		return plan{}, fmt.Errorf("no change was given; see exchange admin %v change --help", g.kind)
 	}
 	p := plan{subject: typed, data: reference.NewData()}
-	p.part = reference.PartFor(book.Op(verb), reference.Key{Kind: g.kind, Name: typed}, settings)
+	p.part = func(cfg *config.Config) reference.Part {
+		return reference.PartFor(cfg, book.Op(verb), reference.Key{Kind: g.kind, Name: typed}, settings)
+	}
 	p.setsPrice = verb == "change" && settings["reference_price"] != ""
 	p.changes = func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		key, err := keyOf(s, g.kind, typed, verb == "add")
@@ -309,8 +312,7 @@ func keyOf(s *reference.State, k reference.Kind, typed string, adds bool) (refer
 }
 
 func unknown(s *reference.State, key reference.Key) error {
-	return fmt.Errorf("%v is not known%s", key, cmp.Or(spelling.Hint(key.Name, reference.Names(s.Entries(key.Kind))),
-		fmt.Sprintf("; see exchange admin %v list", key.Kind)))
+	return fmt.Errorf("%v is not known%s", key, cmp.Or(s.Hint(key), fmt.Sprintf("; see exchange admin %v list", key.Kind)))
 }
 
 // removal succeeds also for an entry that was removed before: the first answer may have been lost.

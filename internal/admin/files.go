@@ -16,8 +16,6 @@ import (
 // The operations that read or write reference data as a file.
 
 const (
-	// MaxBody bounds the body of a request, and so a file.
-	MaxBody = 32 << 20
 	// FileName stands in errors for the name of a request's file.
 	FileName = config.FileName
 	// OnlyEditsKey makes apply leave out the entries in which the file is merely older than a
@@ -151,6 +149,10 @@ func optionalColumns() string {
 
 func planImport(request url.Values) (plan, error) {
 	rows, ignored, err := reference.ReadCSV([]byte(request.Get(FileKey)))
+	if defaults := config.Default(); len(rows) > defaults.BookLimits().Instruments {
+		err = fmt.Errorf("the file has %d instruments, and the limit is %d; import only those that are to trade",
+			len(rows), defaults.BookLimits().Instruments)
+	}
 	return plan{data: reference.NewData(), changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		if len(ignored) > 0 {
 			a.Warnings = append(a.Warnings, fmt.Sprintf("the columns %q are not settings of an instrument, "+

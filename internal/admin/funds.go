@@ -14,7 +14,6 @@ import (
 	"text/tabwriter"
 
 	"exchange/book"
-	"exchange/internal/cli/spelling"
 	"exchange/internal/failure"
 )
 
@@ -257,8 +256,7 @@ func knownCurrency(m *book.Market, typed, configured string, participant uint16)
 		base, quote := m.Currencies(number)
 		return fmt.Errorf("%s is an instrument; its currencies are %s and %s", typed, base, cmp.Or(quote, configured))
 	}
-	return fmt.Errorf("no listed instrument trades %q or is priced in it%s", typed,
-		cmp.Or(spelling.Hint(typed, known), "; list the instrument first"))
+	return &unknownName{"no listed instrument trades %q or is priced in it", typed, "; list the instrument first", known}
 }
 
 // Balance is what a participant has of a currency. The amounts are exact decimals.

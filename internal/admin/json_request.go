@@ -63,10 +63,11 @@ func textOfJSON(value any) (text string, plain bool) {
 	case []any:
 		texts := make([]string, len(value))
 		for i, element := range value {
-			texts[i], plain = textOfJSON(element)
-			if !plain || element == nil {
+			switch element.(type) {
+			case nil, []any, map[string]any:
 				return "", false
 			}
+			texts[i] = fmt.Sprint(element)
 		}
 		return strings.Join(texts, ","), true
 	}

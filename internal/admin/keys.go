@@ -169,9 +169,9 @@ func serveKeyAdd(r Replica, request url.Values) (any, error) {
 	if key.Label != "" {
 		result += ", label " + key.Label
 	}
-	subject := key.Participant
+	subject, number := key.Participant, uint64(0)
 	if hasID(request) {
-		subject += " " + key.ID
+		subject, number = subject+" "+key.ID, requestNumber("key add", request)
 	}
 	return answer, enact(r, "key add", request, &enactment{
 		subject: subject, result: result,
@@ -179,7 +179,7 @@ func serveKeyAdd(r Replica, request url.Values) (any, error) {
 			if present, _ := m.APIKey(key.ID); present == stored {
 				return nil, nil
 			}
-			if added := keyAddedBy(m, request); added != "" {
+			if added := keyAddedBy(m, number); added != "" {
 				return nil, fmt.Errorf("this request has already added the key %s, whose secret is shown only once; "+
 					"if it is lost, remove that key, and add one with another id", added)
 			}
@@ -189,13 +189,10 @@ func serveKeyAdd(r Replica, request url.Values) (any, error) {
 	})
 }
 
-// keyAddedBy returns the key that an earlier request with the same id has added, or "" if there is
-// none. The line's subject ends with the key, because a leader may die before it records a result.
-func keyAddedBy(m *book.Market, request url.Values) string {
-	if !hasID(request) {
-		return ""
-	}
-	earlier, _ := m.ActionByRequest(requestNumber("key add", request))
+// keyAddedBy returns the key that an earlier request with a request number has added, or "". The
+// line's subject ends with the key, because a leader may die before it records a result.
+func keyAddedBy(m *book.Market, request uint64) string {
+	earlier, _ := m.ActionByRequest(request)
 	id := earlier.Subject[strings.LastIndexByte(earlier.Subject, ' ')+1:]
 	if _, exists := m.APIKey(id); !earlier.Refused && (earlier.Done || exists || keyWasRemoved(m, id)) {
 		return id

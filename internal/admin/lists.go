@@ -84,13 +84,19 @@ func reading(r Replica) reference.Look {
 }
 
 func (g group) list(r Replica) (*List, error) {
-	s, err := readState(r, reading(r), reference.NewData())
+	s, err := readPart(r, reading(r), reference.NewData(), reference.PartOfKind(g.kind))
 	if err != nil {
 		return nil, err
 	}
 	l, sessions := &List{group: g, Rows: []row{}}, map[string]int{}
-	for _, e := range slices.Concat(s.Entries(reference.Session), s.Entries(reference.Account)) {
-		sessions[e.Settings["participant"]]++
+	if g.kind == reference.Participant {
+		if err := reading(r).Pieces((*book.Market).NumSessions, func(m *book.Market, i int) {
+			if e := m.SessionEntry(uint16(i + 1)); !e.Retired && e.Protocol != book.Web && e.Settings != "" {
+				sessions[e.Participant]++
+			}
+		}); err != nil {
+			return nil, err
+		}
 	}
 	var entries []*reference.Entry
 	for _, e := range slices.Concat(s.Entries(g.kind), s.ShutOut) {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/cli/spelling"
 	"exchange/internal/listing"
 	"exchange/internal/reference"
 	"exchange/internal/schedule"
@@ -89,13 +88,6 @@ func servePhase(r Replica, request url.Values) (any, error) {
 	})
 }
 
-func knownInstrument(m *book.Market, symbol string) (uint16, error) {
-	if number, listed := m.InstrumentBySymbol(symbol); listed {
-		return number, nil
-	}
-	return 0, fmt.Errorf("symbol %q is not listed%s", symbol, cmp.Or(spelling.Hint(symbol, symbols(m)), "; see exchange admin instrument list"))
-}
-
 // termsOf gives what is needed to write an instrument's prices and quantities.
 func termsOf(m *book.Market, instrument uint16) listing.Terms {
 	return listing.Of(m.InstrumentEntry(instrument).InstrumentSpec)
@@ -120,18 +112,26 @@ func describePhase(m *book.Market, instrument uint16) string {
 // previewCloses asks for a yes if a new calendar or time zone closes an instrument that has orders.
 func (e *edit) previewCloses(all []reference.Timetable) error {
 	var closing []string
+	var now int64
+	trading := make([]bool, len(all))
 	err := reference.Look(e.editor.Look).Pieces(func(*book.Market) int { return len(all) }, func(m *book.Market, i int) {
 		number, _ := m.InstrumentBySymbol(all[i].Symbol)
-		calendar, _ := all[i].Calendar.Book() // checked with the plan
-		zone, _ := schedule.LoadZone(all[i].Day.TimeZone)
-		if due, _ := calendar.PhaseAt(m.Time(), zone); due == book.PhaseClosed && m.PhaseStatus(number).Phase != due && m.OpenOrders(number) > 0 {
-			closing = append(closing, all[i].Symbol)
-		}
+		now, trading[i] = m.Time(), m.PhaseStatus(number).Phase != book.PhaseClosed && m.OpenOrders(number) > 0
 	})
 	a := &e.answer
-	for _, t := range all {
-		if w := t.Calendar.Warning(t.Day); w != "" && !slices.Contains(a.Warnings, w) {
-			a.Warnings = append(a.Warnings, w)
+	due := map[string]book.TradingPhase{} // by calendar
+	for i, t := range all {
+		name := t.Calendar.Name
+		if _, known := due[name]; !known {
+			calendar, _ := t.Calendar.Book() // checked with the plan
+			zone, _ := schedule.LoadZone(t.Day.TimeZone)
+			due[name], _ = calendar.PhaseAt(now, zone)
+			if w := t.Calendar.Warning(t.Day); w != "" && !slices.Contains(a.Warnings, w) {
+				a.Warnings = append(a.Warnings, w)
+			}
+		}
+		if trading[i] && due[name] == book.PhaseClosed {
+			closing = append(closing, t.Symbol)
 		}
 	}
 	if len(closing) > 0 {

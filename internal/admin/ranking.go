@@ -76,10 +76,10 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 			return answer, err
 		}
 		// One read, so that the balances and the prices are of one moment.
-		var rates, opening []rate
-		held := map[string][]book.Balance{}
+		var priced []pricedInstrument
+		held, currency := map[string][]book.Balance{}, ""
 		err = r.Read(func(m *book.Market, _ bool) {
-			rates, opening = ratesOf(m, r.Config().Web.Quote)
+			priced, currency = pricesOf(m), cmp.Or(m.MarketCurrency(), r.Config().Web.Quote)
 			for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
 				if m.HasFunds(number) && !m.ParticipantEntry(number).Retired {
 					held[m.Participant(number)] = m.Balances(number)
@@ -92,6 +92,7 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 		if r.Config().TestMarket { // A demo's visitor does not compete with the firms.
 			delete(held, config.PageFirm)
 		}
+		rates, opening := ratesOf(priced, currency)
 		ranking, err := rank(held, rates, request.Get(ValueInKey))
 		if err != nil {
 			return nil, err
@@ -109,22 +110,34 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 	}
 }
 
-// ratesOf returns the instruments' last prices, and their reference_price settings. Where an
-// instrument lacks one of the two, the other stands in.
-func ratesOf(m *book.Market, marketCurrency string) (last, opening []rate) {
+// pricedInstrument is a listed instrument with its last price in units, or 0.
+type pricedInstrument struct {
+	listing.Terms
+	last int64
+}
+
+func pricesOf(m *book.Market) (all []pricedInstrument) {
 	for number := uint16(1); int(number) <= m.NumInstruments(); number++ {
 		if entry := m.InstrumentEntry(number); !entry.Retired {
-			base, quote := m.Currencies(number)
-			at := func(units int64) rate {
-				r := rate{base: base, quote: cmp.Or(quote, marketCurrency)}
-				if units > 0 {
-					r.price, _ = new(big.Rat).SetString(listing.Of(entry.InstrumentSpec).Price(units))
-				}
-				return r
-			}
-			units := m.Bands(number).Reference * m.Instrument(number).Tick
-			last, opening = append(last, at(units)), append(opening, at(cmp.Or(entry.ReferencePrice, units)))
+			all = append(all, pricedInstrument{listing.Of(entry.InstrumentSpec), m.Bands(number).Reference * entry.Tick})
 		}
+	}
+	return all
+}
+
+// ratesOf returns the instruments' last prices, and their reference_price settings. Where an
+// instrument lacks one of the two, the other stands in.
+func ratesOf(all []pricedInstrument, marketCurrency string) (last, opening []rate) {
+	for _, in := range all {
+		base, quote := in.Moves(marketCurrency)
+		at := func(units int64) rate {
+			r := rate{base: base, quote: quote}
+			if units > 0 {
+				r.price, _ = new(big.Rat).SetString(in.Price(units))
+			}
+			return r
+		}
+		last, opening = append(last, at(in.last)), append(opening, at(cmp.Or(in.ReferencePrice, in.last)))
 	}
 	return last, opening
 }

@@ -133,14 +133,19 @@ func (l *line) complete(result string, orders int64) {
 
 // refused puts a refusal on record, and returns it. It does not wait: the cluster may be stuck.
 func (l *line) refused(err error) error {
-	if !errors.As(err, new(BadRequest)) {
-		l.note.Refused = true
-		_ = l.Replica.Propose(func(m *book.Market) ([]book.Command, error) {
-			l.note.Subject = briefSubject(conceal(m, l.typed, cmp.Or(l.subject, l.note.Subject)))
-			l.note.Result, l.note.Orders = brief(conceal(m, l.typed, err.Error())), 0
-			return m.AppendRecord(nil, l.note, l.request)
-		})
+	if errors.As(err, new(BadRequest)) {
+		return err
 	}
+	doubtful := doubtfulValues(l.typed)
+	if l.Replica.Propose(func(m *book.Market) ([]book.Command, error) {
+		doubtful.dropKnown(m)
+		return nil, nil
+	}) != nil {
+		return err
+	}
+	conceal := doubtful.concealer().Replace
+	l.note.Refused, l.note.Subject = true, briefSubject(conceal(cmp.Or(l.subject, l.note.Subject)))
+	l.finish(conceal(err.Error()), 0)
 	return err
 }
 

@@ -16,7 +16,7 @@ import (
 
 // An operator may paste a secret into any parameter, and the record of actions is kept for years.
 // So a request that has a recognisable secret is refused (CheckSecrets), and the line of a refused
-// request repeats only those of its values that the state knows (conceal).
+// request repeats only those of its values that the state knows (doubtful).
 
 var (
 	// secretForm matches the secret of an API key. A + that was not escaped has become a blank.
@@ -62,7 +62,7 @@ func CheckSecrets(request url.Values, keys *apikey.Table, ownPassword string) er
 	request.Del(TransferIDKey) // a random id may have the form of a password
 	var words []string
 	for _, value := range typedValues(request) {
-		if secretForm.MatchString(value) || strings.ContainsAny(passwordForm.FindString(value), "234567") {
+		if hasSecret(value) || strings.ContainsAny(passwordForm.FindString(value), "234567") {
 			return BadRequest{errSecret}
 		}
 		words = append(words, passphraseForm.FindAllString(value, passphrasesChecked)...)
@@ -79,10 +79,15 @@ func CheckSecrets(request url.Values, keys *apikey.Table, ownPassword string) er
 	return nil
 }
 
+// hasSecret spares most texts the slow pattern.
+func hasSecret(text string) bool { return strings.Contains(text, "==") && secretForm.MatchString(text) }
+
 // withoutSecrets replaces everything in a text that has the form of a secret.
 func withoutSecrets(text string) string {
 	text = hashForm.ReplaceAllString(text, concealed)
-	text = secretForm.ReplaceAllString(text, concealed)
+	if hasSecret(text) {
+		text = secretForm.ReplaceAllString(text, concealed)
+	}
 	return passwordForm.ReplaceAllStringFunc(text, func(word string) string {
 		if strings.ContainsAny(word, "234567") {
 			return concealed
@@ -91,41 +96,84 @@ func withoutSecrets(text string) string {
 	})
 }
 
-// conceal replaces each value of a request in a text, unless it is short, a number or a name that
-// the market knows.
-func conceal(m *book.Market, request url.Values, text string) string {
+// doubtful has the texts of a request that may be secrets. The line of a refused request shows only
+// those that turn out to be names in the market.
+type doubtful struct {
+	// parts has each value that is neither short nor a number, and its parts that are neither. A
+	// list or a session's name may be repeated in parts.
+	parts map[string][]string
+	// unknown has the values and parts that may be names, until the market has them.
+	unknown map[string]bool
+}
+
+// namesLookedUp bounds the texts of a request that the replica's loop looks up.
+const namesLookedUp = 64
+
+func doubtfulValues(request url.Values) doubtful {
 	request = maps.Clone(request)
 	request.Del("operator")
-	for _, value := range typedValues(request) {
-		if isHarmless(m, value) {
-			continue
+	d := doubtful{map[string][]string{}, map[string]bool{}}
+	for _, value := range slices.DeleteFunc(typedValues(request), isPlain) {
+		parts := strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(",>\n", r) })
+		for i := range parts {
+			parts[i] = strings.TrimSpace(parts[i])
 		}
-		// A list or a session's name may be repeated in parts.
-		for part := range strings.FieldsFuncSeq(value, func(r rune) bool { return strings.ContainsRune(",>\n", r) }) {
-			part = strings.TrimSpace(part)
-			if !isHarmless(m, part) {
-				quoted := strconv.Quote(part)
-				text = strings.NewReplacer(part, concealed, quoted[1:len(quoted)-1], concealed,
-					strings.ToUpper(part), concealed).Replace(text)
+		d.parts[value] = slices.DeleteFunc(parts, isPlain)
+		for _, text := range append([]string{value}, d.parts[value]...) {
+			if len(text) <= book.ClientIDLen && len(d.unknown) < namesLookedUp {
+				d.unknown[text] = true
 			}
 		}
 	}
-	return text
+	return d
 }
 
-func isHarmless(m *book.Market, value string) bool {
-	if _, err := strconv.ParseInt(value, 10, 64); err == nil || len(value) < shortestSecret || plainValue.MatchString(value) {
-		return true
+func isPlain(value string) bool {
+	_, err := strconv.ParseInt(value, 10, 64)
+	return err == nil || len(value) < shortestSecret || plainValue.MatchString(value)
+}
+
+// dropKnown runs on the replica's loop. It sets unknown to false for the names in the market.
+func (d doubtful) dropKnown(m *book.Market) {
+	left := false
+	for text := range d.unknown {
+		_, isParticipant := m.ParticipantByName(text)
+		_, isInstrument := m.InstrumentBySymbol(text)
+		_, isOperator := m.Operator(text)
+		_, isKey := m.APIKey(text)
+		d.unknown[text] = !isParticipant && !isInstrument && !isOperator && !isKey
+		left = left || d.unknown[text]
 	}
-	_, isParticipant := m.ParticipantByName(value)
-	_, isInstrument := m.InstrumentBySymbol(value)
-	_, isOperator := m.Operator(value)
-	_, isKey := m.APIKey(value)
-	for number := uint16(1); int(number) <= m.NumSessions(); number++ {
+	for number := uint16(1); left && int(number) <= m.NumSessions(); number++ {
 		name := m.Session(number).Name
-		if sender, target, _ := strings.Cut(name, ">"); value == name || value == sender || value == target {
-			return true
+		sender, target, _ := strings.Cut(name, ">")
+		for _, text := range [...]string{name, sender, target} {
+			if d.unknown[text] {
+				d.unknown[text] = false
+			}
 		}
 	}
-	return isParticipant || isInstrument || isOperator || isKey
+}
+
+// concealer returns what replaces the texts that are no known names, in one pass.
+func (d doubtful) concealer() *strings.Replacer {
+	isName := func(text string) bool {
+		unknown, lookedUp := d.unknown[text]
+		return lookedUp && !unknown
+	}
+	var forms, pairs []string
+	for value, parts := range d.parts {
+		for _, part := range parts {
+			if !isName(value) && !isName(part) {
+				quoted := strconv.Quote(part)
+				forms = append(forms, part, quoted[1:len(quoted)-1], strings.ToUpper(part))
+			}
+		}
+	}
+	// The longest come first, so that no secret is replaced only in part.
+	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) })
+	for _, form := range forms {
+		pairs = append(pairs, form, concealed)
+	}
+	return strings.NewReplacer(pairs...)
 }

@@ -85,21 +85,25 @@ func ParseOperator(name, text string) (o Operator, err error) {
 	return o, err
 }
 
-// settingsByKey returns the fields of a struct that a configuration has keys for.
-func settingsByKey(v reflect.Value) map[string]reflect.Value {
-	all := map[string]reflect.Value{}
-	for field, value := range v.Fields() {
-		if key, _, _ := strings.Cut(field.Tag.Get("toml"), ","); key != "-" && !field.Anonymous {
-			all[key] = value
+// fieldsByKey has the index of each field that a configuration has a key for, by the struct's type.
+var fieldsByKey = func() map[reflect.Type]map[string]int {
+	all := map[reflect.Type]map[string]int{}
+	for _, settings := range []any{FIXSession{}, OUCHAccount{}, Operator{}} {
+		t := reflect.TypeOf(settings)
+		all[t] = map[string]int{}
+		for field := range t.Fields() {
+			if key, _, _ := strings.Cut(field.Tag.Get("toml"), ","); key != "-" && !field.Anonymous {
+				all[t][key] = field.Index[0]
+			}
 		}
 	}
 	return all
-}
+}()
 
 func encodeSettings(settings any) string {
-	set := map[string]any{}
-	for key, value := range settingsByKey(reflect.ValueOf(settings)) {
-		if !value.IsZero() && (value.Kind() != reflect.Slice || value.Len() > 0) {
+	set, v := map[string]any{}, reflect.ValueOf(settings)
+	for key, index := range fieldsByKey[v.Type()] {
+		if value := v.Field(index); !value.IsZero() && (value.Kind() != reflect.Slice || value.Len() > 0) {
 			set[key] = value.Interface()
 		}
 	}
@@ -116,13 +120,13 @@ func decodeSettings(text string, settings any) error {
 	if err := json.Unmarshal([]byte(text), &set); err != nil {
 		return fmt.Errorf("the stored settings cannot be read: %w", err)
 	}
-	fields := settingsByKey(reflect.ValueOf(settings).Elem())
+	v := reflect.ValueOf(settings).Elem()
 	for key, value := range set {
-		field, known := fields[key]
+		index, known := fieldsByKey[v.Type()][key]
 		if !known {
 			return fmt.Errorf("this program does not know the stored setting %s; upgrade it", key)
 		}
-		if err := json.Unmarshal(value, field.Addr().Interface()); err != nil {
+		if err := json.Unmarshal(value, v.Field(index).Addr().Interface()); err != nil {
 			return fmt.Errorf("the stored setting %s cannot be read: %w", key, err)
 		}
 	}

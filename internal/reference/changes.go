@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"exchange/book"
-	"exchange/internal/cli/spelling"
 	"exchange/internal/config"
 	"exchange/internal/listing"
 )
@@ -232,6 +231,9 @@ func (s *State) Imported(rows []Row) ([]Change, error) {
 			return nil, fmt.Errorf("line %d: %v is also in line %d; keep one", row.Line, key, lines[key])
 		case err != nil:
 			return nil, fmt.Errorf("line %d: %w", row.Line, err)
+		case s.Entry(key) == nil && settings["tick"] == "":
+			return nil, fmt.Errorf("line %d: %v is new, and needs a tick; give it one in a column named tick, "+
+				"like 0.01", row.Line, key)
 		}
 		d.put(e)
 		lines[key] = row.Line
@@ -358,7 +360,7 @@ func (s *State) checkVersion(e *Entry) error {
 		return nil
 	}
 	return fmt.Errorf("%v: %s needs cluster version %d, and the cluster has %d; finish the upgrade of all "+
-		"replicas first", e.Key, setting, book.SafeVersion, s.version)
+		"replicas first, or remove the setting", e.Key, setting, book.SafeVersion, s.version)
 }
 
 // checkSession checks a session or an account against all entries. accounts collects the names of
@@ -389,7 +391,7 @@ func (s *State) checkSession(e *Entry, all map[Key]*Entry, accounts map[string]s
 		return fmt.Errorf("%v would be removed, but %v belongs to it; remove or move that too", firm, e.Key)
 	case !known:
 		return fmt.Errorf("%v: %v is not known%s", e.Key, firm,
-			cmp.Or(spelling.Hint(firm.Name, Names(s.entries[Participant])), "; add it with exchange admin participant add NAME"))
+			cmp.Or(s.Hint(firm), "; add it with exchange admin participant add NAME"))
 	case e.tooLong():
 		return fmt.Errorf("%v: its settings take more than the limit of %d bytes; shorten its lists", e.Key, book.MaxSettings)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
 
 	"github.com/pelletier/go-toml/v2"
@@ -53,6 +54,18 @@ func (d *Data) Entry(key Key) *Entry { return d.byKey[key] }
 
 // Entries returns the entries of a kind. The caller must not change the list.
 func (d *Data) Entries(k Kind) []*Entry { return d.entries[k] }
+
+// Only returns the data without the entries that have other keys.
+func (d *Data) Only(keys []Key) *Data {
+	part := NewData()
+	part.has = d.has
+	for _, key := range keys {
+		if e := d.Entry(key); e != nil {
+			part.put(e)
+		}
+	}
+	return part
+}
 
 // Has tells whether the data says anything of a kind.
 func (d *Data) Has(k Kind) bool { return d.has[k] }
@@ -136,9 +149,9 @@ func (d *Data) Export() []byte {
 	}
 	table := func(header string, settings any) {
 		fmt.Fprintf(b, "\n%s\n", header)
-		for _, field := range reflect.VisibleFields(reflect.TypeOf(settings)) {
-			if value := reflect.ValueOf(settings).FieldByIndex(field.Index); keyOf(field) != "-" && textOf(value) != "" {
-				line(keyOf(field), value.Interface())
+		for _, field := range textfile.FieldsOf(reflect.TypeOf(settings)) {
+			if value := reflect.ValueOf(settings).FieldByIndex(field.Index); textOf(value) != "" {
+				line(field.Key, value.Interface())
 			}
 		}
 	}

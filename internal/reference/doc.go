@@ -14,5 +14,5 @@
 // files.go says how a replica's file bootstraps a market. persons.go has the rule for the name of a
 // removed participant.
 //
-// A command about one entry reads only the Part of the state that it needs.
+// A command about one entry reads only the Part of the state that it needs (part.go).
 package reference

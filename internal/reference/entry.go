@@ -15,6 +15,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/cli/spelling"
+	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
 	"exchange/internal/listing"
 )
@@ -70,23 +71,14 @@ type Setting struct {
 
 var settingsOfKinds = func() (all [numKinds][]Setting) {
 	for k, kind := range kinds {
-		for _, f := range reflect.VisibleFields(reflect.TypeOf(kind.value)) {
-			if key := keyOf(f); key != "-" && key != "password" && !slices.Contains(kind.nameKeys, key) {
-				all[k] = append(all[k], Setting{key, f.Tag.Get("comment"), f.Type, f.Index})
+		for _, f := range textfile.FieldsOf(reflect.TypeOf(kind.value)) {
+			if f.Key != "password" && !slices.Contains(kind.nameKeys, f.Key) {
+				all[k] = append(all[k], Setting{f.Key, f.Tag.Get("comment"), f.Type, f.Index})
 			}
 		}
 	}
 	return all
 }()
-
-// keyOf is "-" for a field that is no key.
-func keyOf(f reflect.StructField) string {
-	if f.Anonymous {
-		return "-"
-	}
-	key, _, _ := strings.Cut(f.Tag.Get("toml"), ",")
-	return key
-}
 
 // loginKinds are the kinds that give access, the most powerful first.
 var loginKinds = []Kind{Operator, Session, Account}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"exchange/book"
-	"exchange/internal/cli/spelling"
 	"exchange/internal/config"
 	"exchange/internal/listing"
 )
@@ -63,7 +62,6 @@ func newHoldings() holdings {
 
 func (h *holdings) readParticipant(m *book.Market, number uint16) {
 	name := m.Participant(number)
-	h.needsCover = book.AccountsOf(m).NeedsCover()
 	for _, b := range m.Balances(number) {
 		h.balances[name], h.currencies[b.Currency] = true, true
 	}
@@ -169,8 +167,7 @@ func (s *State) checkPayee(e *Entry, all map[Key]*Entry) error {
 			payee, e.Key)
 	case all[payee] == nil:
 		return fmt.Errorf("%v: fees_to: %v is not known%s", e.Key, payee,
-			cmp.Or(spelling.Hint(payee.Name, Names(s.entries[Participant])),
-				"; add it with exchange admin participant add NAME"))
+			cmp.Or(s.Hint(payee), "; add it with exchange admin participant add NAME"))
 	case s.held.uncovered[payee.Name]:
 		return fmt.Errorf("%v: fees_to: %v would become pre-funded, but has open orders that were not checked "+
 			"for buying power; cancel them first",

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"exchange/book"
-	"exchange/internal/cli/spelling"
 	"exchange/internal/config"
 )
 
@@ -78,7 +77,7 @@ func (s *State) checkCalendar(e *Entry, all map[Key]*Entry) error {
 		return fmt.Errorf("%v would be removed, but %v follows it; change that instrument too", calendar, e.Key)
 	default:
 		return fmt.Errorf("%v: %v is not known%s", e.Key, calendar,
-			cmp.Or(spelling.Hint(calendar.Name, Names(s.entries[Calendar])), "; add it with exchange admin calendar add"))
+			cmp.Or(s.Hint(calendar), "; add it with exchange admin calendar add"))
 	}
 }
 

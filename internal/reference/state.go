@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"exchange/book"
+	"exchange/internal/cli/spelling"
 	"exchange/internal/config"
 	"exchange/internal/listing"
 	"exchange/internal/logon"
@@ -26,6 +27,7 @@ type State struct {
 	held      holdings
 	currency  string
 	look      Look
+	partial   bool // it has only a Part
 	founded   bool
 	version   int // the cluster version
 
@@ -87,11 +89,12 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look,
 		removedNames: map[string]bool{}, inherited: map[string]bool{}}
 	var c copied
-	var only selection
+	var only *selection
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.ClusterVersion() >= book.ReferenceVersion
-		c.calendars = m.Calendars()
+		c.calendars, c.operators = m.Calendars(), m.Operators()
 		s.founded, s.version = Founded(m), m.ClusterVersion()
+		s.held.needsCover = book.AccountsOf(m).NeedsCover()
 		if part != nil {
 			only = part(m)
 		} else {
@@ -99,11 +102,11 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 				s.held.keys[key.Participant] = true
 			}
 		}
-		c.operators = append(c.operators, m.Operators()...)
 		if schedule, _, decided := m.Schedule(); decided {
 			c.schedule = append(c.schedule, schedule)
 		}
 	})
+	s.partial = only != nil
 	pieces := func(k Kind, count func(*book.Market) int, each func(*book.Market, uint16)) {
 		if err == nil {
 			err = only.visit(look, k, count, each)
@@ -113,18 +116,24 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 		c.instruments, c.rules = append(c.instruments, m.InstrumentEntry(n)), append(c.rules, m.InstrumentRules(n))
 		c.fees = append(c.fees, book.AccountsOf(m).Fees(n))
 	})
+	pieces(Session, (*book.Market).NumSessions, func(m *book.Market, n uint16) {
+		c.sessions, c.orders = append(c.sessions, m.SessionEntry(n)), append(c.orders, int(m.Session(n).OpenOrders))
+		c.protections = append(c.protections, m.Protection(n).ProtectionLimits)
+	})
+	if err == nil {
+		err = s.decodeReferring(&c)
+	}
+	if err == nil {
+		err = only.follow(look, s.Data)
+	}
 	pieces(Participant, (*book.Market).NumParticipants, func(m *book.Market, n uint16) {
 		c.participants, c.limits = append(c.participants, m.ParticipantEntry(n)), append(c.limits, m.Exposure(n).ParticipantLimits)
 		c.terms = append(c.terms, book.AccountsOf(m).Terms(n))
 		c.rest = append(c.rest, m.Protection(m.WebSession(n)).ProtectionLimits)
 		s.held.readParticipant(m, n)
 	})
-	pieces(Session, (*book.Market).NumSessions, func(m *book.Market, n uint16) {
-		c.sessions, c.orders = append(c.sessions, m.SessionEntry(n)), append(c.orders, int(m.Session(n).OpenOrders))
-		c.protections = append(c.protections, m.Protection(n).ProtectionLimits)
-	})
 	if err == nil {
-		err = s.decode(&c)
+		err = s.decodeOthers(&c, only)
 	}
 	if err == nil {
 		err = s.ReadHistories(s.keysWithHistory(other)...)
@@ -135,13 +144,8 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 	return s, err
 }
 
-func (s *State) decode(c *copied) error {
-	for k := range s.has {
-		s.has[k] = true
-	}
-	for _, calendar := range c.calendars {
-		s.put(newEntry(config.CalendarOf(calendar)))
-	}
+// decodeReferring decodes the instruments and sessions, which refer to other entries.
+func (s *State) decodeReferring(c *copied) error {
 	for i, in := range c.instruments {
 		if in.Retired {
 			s.held.removed = append(s.held.removed, listing.Of(in.InstrumentSpec))
@@ -153,6 +157,23 @@ func (s *State) decode(c *copied) error {
 		}
 		s.put(instrumentEntry(t, c.rules[i].Calendar, c.rules[i].InstrumentLimits, c.fees[i], s.currency))
 	}
+	for i, session := range c.sessions {
+		if err := s.decodeSession(session, c.orders[i], c.protections[i]); err != nil {
+			return fmt.Errorf("session %s: %w", session.Name, err)
+		}
+	}
+	return nil
+}
+
+func (s *State) decodeOthers(c *copied, only *selection) error {
+	for k := range s.has {
+		s.has[k] = true
+	}
+	for _, calendar := range c.calendars {
+		if only.has(Key{Calendar, calendar.Name}) {
+			s.put(newEntry(config.CalendarOf(calendar)))
+		}
+	}
 	for i, p := range c.participants {
 		if !p.Retired {
 			limits := config.ParticipantLimitsOf(c.limits[i]).WithTerms(c.terms[i]).WithProtection(c.rest[i])
@@ -163,12 +184,10 @@ func (s *State) decode(c *copied) error {
 			s.inherited[p.Name] = true
 		}
 	}
-	for i, session := range c.sessions {
-		if err := s.decodeSession(session, c.orders[i], c.protections[i]); err != nil {
-			return fmt.Errorf("session %s: %w", session.Name, err)
-		}
-	}
 	for _, o := range c.operators {
+		if !only.has(Key{Operator, o.Name}) {
+			continue
+		}
 		operator, err := logon.ParseOperator(o.Name, o.Settings)
 		if err != nil {
 			return fmt.Errorf("operator %s: %w", o.Name, err)
@@ -179,6 +198,16 @@ func (s *State) decode(c *copied) error {
 		s.put(newEntry(config.DayOf(schedule)))
 	}
 	return nil
+}
+
+// Hint is spelling.Hint for a key that the state lacks. The intended entry may be outside the
+// state's Part, so Hint reads the others then.
+func (s *State) Hint(key Key) string {
+	if s.partial {
+		// After an error, the names that were read must do.
+		s, _ = ReadPart(s.look, s.currency, NewData(), PartOfKind(key.Kind))
+	}
+	return spelling.Hint(key.Name, Names(s.entries[key.Kind]))
 }
 
 // InForce returns the tick and the lot of an instrument whose entry has others, which wait for the

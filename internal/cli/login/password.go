@@ -53,15 +53,28 @@ func warnOfBlanks(w io.Writer, password, where string) {
 	}
 }
 
-// ReadPassword asks for a password on the terminal, or reads a line of standard input.
+// maxPassword is the limit of a new password, in bytes.
+const maxPassword = 1024
+
+// ReadPassword asks for a new password on the terminal, or reads a line of standard input.
 func ReadPassword(c *cobra.Command) (string, error) {
+	// In UTF-16, a password has up to twice as many bytes. The rest is for the end of the line.
+	in := &io.LimitedReader{R: c.InOrStdin(), N: 4 * maxPassword}
+	password, err := readPassword(c, in)
+	if len(password) > maxPassword || password == "" && in.N == 0 {
+		return "", fmt.Errorf("the password has more than the limit of %d bytes; choose a shorter one", maxPassword)
+	}
+	return password, err
+}
+
+func readPassword(c *cobra.Command, piped io.Reader) (string, error) {
 	if in, ok := c.InOrStdin().(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		fmt.Fprint(c.ErrOrStderr(), "password: ")
 		text, err := term.ReadPassword(int(in.Fd()))
 		fmt.Fprintln(c.ErrOrStderr())
 		return string(text), err
 	}
-	line, err := bufio.NewReader(textfile.NewReader(c.InOrStdin())).ReadString('\n')
+	line, err := bufio.NewReader(textfile.NewReader(piped)).ReadString('\n')
 	if err != nil && line == "" {
 		return "", fmt.Errorf("no password on standard input: %w", err)
 	}

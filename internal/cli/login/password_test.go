@@ -1,6 +1,7 @@
 package login
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,6 +35,23 @@ func TestBlanksAroundAPasswordStayAndGetAWarning(t *testing.T) {
 		said, _ := os.ReadFile(stderr.Name())
 		if strings.Count(string(said), "warning: ") != warnings || strings.Contains(string(said), password) {
 			t.Errorf("for %q: %q, want %d warnings without the password", password, said, warnings)
+		}
+	}
+}
+
+// endless is an input without an end of line.
+type endless struct{}
+
+func (endless) Read(p []byte) (int, error) { return copy(p, strings.Repeat("x", len(p))), nil }
+
+func TestANewPasswordHasALimit(t *testing.T) {
+	longest := strings.Repeat("x", maxPassword)
+	for i, in := range []io.Reader{strings.NewReader(longest + "\r\n"), strings.NewReader(longest + "x\n"), endless{}} {
+		c := &cobra.Command{}
+		c.SetIn(in)
+		got, err := ReadPassword(c)
+		if i == 0 && got != longest || i > 0 && (err == nil || !strings.Contains(err.Error(), "limit of 1024 bytes")) {
+			t.Errorf("input %d gives %d bytes, and %v", i, len(got), err)
 		}
 	}
 }

@@ -10,8 +10,12 @@ func Nearest(typed string, known []string) string {
 	slips := max(1, len(typed)/3) // one in three letters
 	best, least := "", 1+slips
 	for _, word := range known {
-		d := distance(typed, strings.ToLower(word))
-		if len(typed) >= 3 && strings.HasPrefix(strings.ToLower(word), typed) {
+		lower := strings.ToLower(word)
+		if len(typed)-len(lower) >= least { // A long text costs no more than a word.
+			continue
+		}
+		d := distance(typed, lower)
+		if len(typed) >= 3 && strings.HasPrefix(lower, typed) {
 			d = min(d, slips) // cut short
 		}
 		if d < least {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/internal/admin"
+	"exchange/internal/cli/textfile"
 	"exchange/internal/failure"
 	"exchange/internal/ledger"
 	"exchange/internal/membership"
@@ -50,44 +51,50 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 
 // answerOperation answers with an operation's result, or with its error.
 func answerOperation(c *fasthttp.RequestCtx, result any, err error) {
+	status := fasthttp.StatusConflict
 	switch {
 	case err == nil:
 		answer(c, result)
+		return
 	case errors.Is(err, leader.ErrRevoked):
 		refuseLogin(c, leader.ErrRevoked)
+		return
 	case errors.As(err, new(admin.BadRequest)):
-		c.Error(err.Error(), fasthttp.StatusBadRequest)
-	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided), errors.Is(err, membership.ErrAgain):
-		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
-	case errors.Is(err, ledger.ErrGap):
-		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
-	case errors.As(err, new(failure.Unconfirmed)):
-		c.Error(err.Error(), fasthttp.StatusConflict)
+		status = fasthttp.StatusBadRequest
+	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided), errors.Is(err, membership.ErrAgain),
+		errors.Is(err, ledger.ErrGap):
+		status = fasthttp.StatusServiceUnavailable
+	}
+	c.Error(textfile.Shortened(err.Error()), status)
+	if status == fasthttp.StatusConflict && errors.As(err, new(failure.Unconfirmed)) {
 		c.Response.Header.Set(failure.UnconfirmedHeader, "true")
-	default:
-		c.Error(err.Error(), fasthttp.StatusConflict)
 	}
 }
 
 // bodyTimeout is how long a client may take to send a request's body.
 const bodyTimeout = time.Minute
 
-// bodyOf reads a request's body. It stops after admin.MaxBody+1 bytes, so that the caller can
-// detect a body that is too large.
-func bodyOf(c *fasthttp.RequestCtx) ([]byte, error) {
+// bodyOf reads a request's body. It keeps at most most+1 bytes, so that the caller can detect a body
+// that is too large.
+func bodyOf(c *fasthttp.RequestCtx, most int) ([]byte, error) {
 	stream := c.RequestBodyStream()
 	if stream == nil {
 		return c.PostBody(), nil
 	}
 	_ = c.Conn().SetReadDeadline(time.Now().Add(bodyTimeout)) // if this fails, the read fails too
-	return io.ReadAll(io.LimitReader(stream, admin.MaxBody+1))
+	stream = io.LimitReader(stream, admin.MaxBody+1)
+	body, err := io.ReadAll(io.LimitReader(stream, int64(most)+1))
+	if err == nil { // Most clients read the refusal only when they have sent everything.
+		_, err = io.Copy(io.Discard, stream)
+	}
+	return body, err
 }
 
 // requestOf reads an operation's parameters from the query and the body. The body is a JSON object,
 // a form, or a file if the operation takes one. If the query names the operator, a name in the body
 // is ignored, because the handler of the port "admin" puts the authenticated name into the query.
 func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, isJSON bool, err error) {
-	body, err := bodyOf(c)
+	body, err := bodyOf(c, o.BodyLimit())
 	text, typed := bytes.TrimSpace(body), hasJSONType(c.Request.Header.ContentType())
 	// The content type alone is not reliable: curl labels every body as a form, and some clients
 	// label a form as JSON.
@@ -97,6 +104,9 @@ func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, 
 	case err != nil:
 	case len(body) > admin.MaxBody:
 		err = fmt.Errorf("it has more than the limit of %d MB", admin.MaxBody>>20)
+	case len(body) > o.BodyLimit():
+		err = fmt.Errorf("it has more than the limit of %d KB; give each parameter one value, not a file",
+			o.BodyLimit()>>10)
 	case isJSON && len(text) > 0:
 		request, err = o.ReadJSON(text)
 	case o.Takes(admin.FileKey):
@@ -117,7 +127,7 @@ func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, 
 	for key, value := range c.QueryArgs().All() {
 		request.Add(string(key), string(value))
 	}
-	if isJSON && len(text) > 0 {
+	if err = o.CheckLengths(request); err == nil && isJSON && len(text) > 0 {
 		err = o.CompleteJSON(request)
 	}
 	return request, isJSON, err
