@@ -22,7 +22,7 @@ func (f *File) CheckReload(cfg *config.Config) (*reference.Data, error) {
 		return nil, errors.New("the file's reference data was edited, and this replica cannot compare it with " +
 			"the cluster's now; restart the replica, and change a running market with exchange admin apply")
 	}
-	edits := differencesOf(state, state.Unapplied(before, now))
+	edits := textsOf(differencesOf(state, state.Unapplied(before, now)))
 	if len(edits) == 0 {
 		return now, nil
 	}
@@ -37,4 +37,5 @@ func (f *File) CheckReload(cfg *config.Config) (*reference.Data, error) {
 // Reloaded stores the result of CheckReload, for the following comparisons.
 func (f *File) Reloaded(data *reference.Data) {
 	f.file.Store(&reference.File{Replica: f.r.Config.ID, Data: data})
+	f.changes.addAll()
 }

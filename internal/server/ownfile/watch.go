@@ -13,6 +13,7 @@ package ownfile
 
 import (
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -26,8 +27,7 @@ import (
 )
 
 const (
-	// fileEvery is how often watch checks whether the file or the state's reference data has
-	// changed.
+	// fileEvery is how often watch checks whether it can make a comparison that is due.
 	fileEvery = 20 * time.Millisecond
 	// Comparisons must not take much of the replica's time. So once the file's changes have been
 	// made, watch pauses after each comparison before it compares the same file again. The
@@ -64,8 +64,8 @@ type Replica struct {
 type File struct {
 	r    Replica
 	file atomic.Pointer[reference.File]
-	// The field revision changes when the file must be compared with the state again.
-	revision fileRevision
+	// The field changes says what must be compared with the state again.
+	changes changes
 	// The flag watched is true if watch runs. It is set before the replica's main loop starts.
 	watched bool
 	// Delay is how many more calls of Unwatched return nil. With it, a simulated leader waits for
@@ -78,6 +78,12 @@ type File struct {
 	// The flag superseded is true once only the state decides which sessions and accounts may log
 	// on. Only watch uses it.
 	superseded bool
+	// The flag settled is true while the file can give the market nothing more, so that changed
+	// entries can be compared by themselves. The lists have the results so far. Only watch uses
+	// these fields.
+	settled     bool
+	differences []difference
+	unfiled     []reference.Key
 }
 
 // New takes the reference data from the replica's configuration.
@@ -85,6 +91,8 @@ func New(r Replica) *File {
 	f, cfg := &File{r: r}, r.Config
 	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg)})
 	f.status.Store(new(replicaapi.ReferenceStatus))
+	f.changes.wake = make(chan struct{}, 1)
+	f.changes.addAll()
 	return f
 }
 
@@ -101,15 +109,25 @@ func (f *File) Status() replicaapi.ReferenceStatus { return *f.status.Load() }
 // watch keeps comparing the configuration file with the state until the channel ended is closed.
 func (f *File) watch(ended <-chan struct{}) {
 	var compared *reference.File
-	var revision uint64
-	// The variable at is the time when the last comparison began. The variable rested is the
-	// earliest time at which a change of the state may cause the next comparison.
-	var at, rested time.Time
+	// The variable rested is the earliest time at which a change of the state may cause the next
+	// comparison. The channel again delivers when the differences are due to be checked.
+	var rested time.Time
+	var again <-chan time.Time
 	// After a failed comparison, the next one waits until retryAt, but only while the replica
 	// failedUnder is still the leader.
 	var retryAt time.Time
 	var failedUnder int
-	for logged := false; ; {
+	for due, logged := false, false; ; {
+		if !due {
+			select {
+			case <-ended:
+			case <-f.changes.wake:
+			case <-again:
+				again = nil
+				f.changes.addAll()
+			}
+			due = true
+		}
 		select {
 		case <-ended:
 			return
@@ -122,21 +140,21 @@ func (f *File) watch(ended <-chan struct{}) {
 		if s.Leader == failedUnder && time.Now().Before(retryAt) {
 			continue
 		}
-		current := f.revision.published.Load()
-		due := current != revision || f.status.Load().Differences > 0 && time.Since(at) > differencesEvery
-		if file == compared && (!due || f.Followed.Load() && time.Now().Before(rested)) {
+		if file == compared && f.Followed.Load() && time.Now().Before(rested) {
 			continue
 		}
-		at = time.Now()
-		err := f.compareFile(file, s.Leader)
+		at := time.Now()
+		err := f.compare(file, s.Leader)
 		rest := min(fileRest*time.Since(at), longestRest)
 		if err == nil {
-			compared = file
-			revision = current
+			compared, due, logged = file, false, false
 			rested = time.Now().Add(rest)
-			logged = false
+			if again == nil && len(f.differences) > 0 {
+				again = time.After(differencesEvery)
+			}
 			continue
 		}
+		f.changes.addAll()
 		retryAt = time.Now().Add(min(max(rest, fileRetry), time.Second))
 		failedUnder = s.Leader
 		if errors.Is(err, errTryAgain) || errors.Is(err, admin.ErrStopping) {
@@ -157,6 +175,21 @@ func (f *File) watch(ended <-chan struct{}) {
 // has lost the leadership. That is normal, so it is not logged.
 var errTryAgain = errors.New("this replica cannot bootstrap the market now")
 
+// compare compares what has changed since the last comparison.
+func (f *File) compare(file *reference.File, leader int) error {
+	keys, all := f.changes.take()
+	if all || !f.settled {
+		return f.compareFile(file, leader)
+	}
+	part := file.Data.Only(keys)
+	state, err := reference.ReadPart(f.r.Look, f.r.Config.Web.Quote, part, reference.PartWith(keys))
+	if err != nil {
+		return err
+	}
+	f.r.FollowOperators()
+	return f.reportFile(state, part, func(key reference.Key) bool { return slices.Contains(keys, key) })
+}
+
 // compareFile compares the configuration file with the replicated state once, and publishes the
 // differences. Before that, the leader of a new market adds the file's entries.
 func (f *File) compareFile(file *reference.File, leader int) error {
@@ -175,8 +208,9 @@ func (f *File) compareFile(file *reference.File, leader int) error {
 	}
 	f.r.FollowOperators() // The file's operators count only until the market is bootstrapped.
 	f.Followed.Store(state.Managed)
+	f.settled = state.Managed && len(state.ShutOut) == 0
 	if state.Managed {
-		return f.reportFile(state, file.Data)
+		return f.reportFile(state, file.Data, func(reference.Key) bool { return true })
 	}
 	return nil
 }
