@@ -142,7 +142,8 @@ func (s *story) checkWeb() {
 	r, t, n := s.random, s.t.(*testing.T), s.random.IntN(fewCustomers)
 	moment := func() int64 { return s.rows[r.IntN(len(s.rows))].Time }
 	q := s.webQuery(n)
-	q.Instruments, q.From, q.Limit, q.Rising = perhaps(r, []bool{2: true}), perhaps(r, moment()), 1<<r.IntN(11), r.IntN(2) == 0
+	q.Instruments = perhaps(r, func(number uint16) bool { return number == 2 })
+	q.From, q.Limit, q.Rising = perhaps(r, moment()), 1<<r.IntN(11), r.IntN(2) == 0
 	q.Low = perhaps(r, r.Uint64N(book.LastOrderID(s.market)))
 	if r.IntN(3) == 0 {
 		q.High = r.Uint64N(book.LastOrderID(s.market))

@@ -13,9 +13,9 @@ type WebQuery struct {
 	// Since is the index of the command that added the participant (see book.Accounts.Since). The
 	// query waits until the segments cover the command with the index Through.
 	Since, Through uint64
-	// Instruments is indexed by instrument number, and is true for the selected instruments. A nil
-	// slice selects all instruments. If Order is not 0, only the fills of that order are selected.
-	Instruments []bool
+	// Instruments is true for the numbers of the selected instruments. A nil function selects all
+	// instruments. If Order is not 0, only the fills of that order are selected.
+	Instruments func(uint16) bool
 	Order       uint64
 	// Account restricts the query to one account. An empty Account selects all accounts.
 	Account book.ClientID
@@ -43,7 +43,7 @@ func (q *WebQuery) search(l list) search {
 	s := search{owner: q.owner(l), low: sortKey{q.Low, 0}, high: sortKey{q.High, 0}, from: q.From, to: q.To,
 		limit: q.Limit, rising: q.Rising, account: unpadded(&q.Account)}
 	if q.Instruments != nil {
-		s.wants = func(c *class) bool { return int(c.Instrument) < len(q.Instruments) && q.Instruments[c.Instrument] }
+		s.wants = func(c *class) bool { return q.Instruments(c.Instrument) }
 	}
 	return s
 }

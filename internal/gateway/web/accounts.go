@@ -20,9 +20,9 @@ func (g *Gateway) balances(c *call) (all []book.Balance, bad *refusal) {
 	}
 	bad = g.read(func(m *book.Market) { all = m.Balances(m.Session(c.session).Participant) })
 	byName := map[string]book.Balance{}
-	for _, p := range g.listed().byID {
-		if !p.removed {
-			byName[p.base], byName[p.quote] = book.Balance{Currency: p.base}, book.Balance{Currency: p.quote}
+	for currency, listed := range g.listed().traded {
+		if listed {
+			byName[currency] = book.Balance{Currency: currency}
 		}
 	}
 	for _, b := range all {
@@ -53,12 +53,45 @@ func (g *Gateway) getAccount(dst []byte, c *call) ([]byte, *refusal) {
 	if bad := g.checkIgnored(c); bad != nil {
 		return dst, bad
 	}
-	all, bad := g.balances(c)
-	at := slices.IndexFunc(all, func(b book.Balance) bool { return c.namesAccount(b.Currency) })
-	if bad == nil && at < 0 && strings.Contains(c.id, "/") {
+	if bad := g.catchUp(c.login); bad != nil {
+		return dst, bad
+	}
+	currency, bad := g.currencyOfAccount(c)
+	if bad == errNotFound && strings.Contains(c.id, "/") {
 		return dst, refuse(errNotFound.status, "not found: this route is not offered; /openapi.json lists all")
-	} else if bad != nil || at < 0 {
+	} else if bad != nil {
+		return dst, bad
+	}
+	b := book.Balance{Currency: currency}
+	bad = g.read(func(m *book.Market) {
+		for _, held := range m.Balances(m.Session(c.session).Participant) {
+			if held.Currency == currency {
+				b = held
+			}
+		}
+	})
+	if bad != nil || b == (book.Balance{Currency: currency}) && !g.listed().traded[currency] {
 		return dst, cmp.Or(bad, errNotFound)
 	}
-	return appendAccount(dst, &all[at], c), nil
+	return appendAccount(dst, &b, c), nil
+}
+
+// currencyOfAccount returns the currency of the account in the request's path. It also considers
+// the currencies of removed instruments, whose ledger rows remain after the balance is gone.
+func (g *Gateway) currencyOfAccount(c *call) (string, *refusal) {
+	all := g.listed()
+	if currency, found := g.accountAmong(all, c); found {
+		return currency, nil
+	}
+	// The market's currency can be deposited before any product has it.
+	var balances []book.Balance
+	if bad := g.read(func(m *book.Market) { balances = m.Balances(m.Session(c.session).Participant) }); bad != nil {
+		return "", bad
+	}
+	for _, b := range balances {
+		if !all.hasCurrency(b.Currency) && c.namesAccount(b.Currency) {
+			return b.Currency, nil
+		}
+	}
+	return "", errNotFound
 }

@@ -73,7 +73,7 @@ func (of *history[T]) complete(g *Gateway, c *call, p *page, kept []T) ([]T, *re
 	if bad != nil || !p.lacks(highest, latest, enough(kept), func() uint64 { return of.position(&kept[len(kept)-1]) }) {
 		return kept, bad
 	}
-	q.Instruments, q.Order, q.Low, q.High, q.Rising = p.numbers, p.order, p.low, min(p.high, highest+1), p.rising
+	q.Instruments, q.Order, q.Low, q.High, q.Rising = p.ofProduct, p.order, p.low, min(p.high, highest+1), p.rising
 	q.From, q.To = p.times()
 	var found ledger.WebPage[T]
 	for q.Limit = p.limit + 1; ; q.Limit = min(4*q.Limit, maxItems+1) {

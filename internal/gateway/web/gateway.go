@@ -59,6 +59,8 @@ type Exchange struct {
 type Gateway struct {
 	on       Exchange
 	products atomic.Pointer[products]
+	// listing is held while the products are renewed.
+	listing  sync.Mutex
 	requests requests
 	barriers barriers
 	users    users
@@ -67,6 +69,8 @@ type Gateway struct {
 	// pageMarks maps a session number to a *marks, which remembers where the session's recent pages
 	// have ended (paging_trail.go).
 	pageMarks sync.Map
+	// accountMarks maps a participant's name to a []byte for finding its accounts (ids.go).
+	accountMarks sync.Map
 
 	// limiting guards the map rates, which holds the rate limiters of the API keys.
 	limiting sync.Mutex

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 
 	"exchange/internal/apikey"
@@ -26,8 +27,10 @@ func appendNameID(dst []byte, name string) []byte {
 
 func profileID(participant string) string { return string(appendNameID(nil, participant)) }
 
+func accountName(participant, currency string) string { return participant + "\x00" + currency }
+
 func accountID(participant, currency string) string {
-	return string(appendNameID(nil, participant+"\x00"+currency))
+	return string(appendNameID(nil, accountName(participant, currency)))
 }
 
 // transferUUID returns the UUID under which clients see a transfer. If the id that the operator
@@ -42,8 +45,37 @@ func transferUUID(id string) string {
 // namesAccount reports whether the request's path names the client's account in the given currency,
 // either by the account's UUID or by the currency's name.
 func (c *call) namesAccount(currency string) bool {
-	plain := func(id string) string { return strings.ReplaceAll(id, "-", "") }
-	return c.id == currency || strings.EqualFold(plain(c.id), plain(accountID(c.key.Participant, currency)))
+	return c.id == currency || strings.EqualFold(withoutDashes(c.id), withoutDashes(accountID(c.key.Participant, currency)))
+}
+
+func withoutDashes(id string) string { return strings.ReplaceAll(id, "-", "") }
+
+// accountAmong returns the currency of the account in the request's path, if a product has it. A
+// UUID cannot be turned back into its currency, and deriving those of all currencies takes long.
+// So the gateway keeps the first byte of each, which leaves one currency in 256 to try.
+func (g *Gateway) accountAmong(all *products, c *call) (currency string, found bool) {
+	if all.hasCurrency(c.id) {
+		return c.id, true
+	}
+	id, err := hex.DecodeString(withoutDashes(c.id))
+	if err != nil || len(id) == 0 {
+		return "", false
+	}
+	kept, _ := g.accountMarks.Load(c.key.Participant)
+	marks, _ := kept.([]byte)
+	if len(marks) < len(all.currencies) {
+		marks = slices.Clip(marks)
+		for _, currency := range all.currencies[len(marks):] {
+			marks = append(marks, sha256.Sum256([]byte(accountName(c.key.Participant, currency)))[0])
+		}
+		g.accountMarks.Store(c.key.Participant, marks)
+	}
+	for i, currency := range all.currencies {
+		if marks[i] == id[0] && c.namesAccount(currency) {
+			return currency, all.hasCurrency(currency)
+		}
+	}
+	return "", false
 }
 
 var escape = regexp.MustCompile(`%[[:xdigit:]]{2}`)

@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"math"
 	"net/url"
 	"slices"
@@ -121,28 +120,6 @@ func parseRowCursor(text string) (_ rowCursor, valid bool) {
 	}
 	id, valid := ledger.ParseID(text)
 	return rowCursor{id: id}, valid
-}
-
-// currencyOfAccount returns the currency of the account in the request's path. It also considers
-// the currencies of removed instruments, whose ledger rows remain after the balance is gone.
-func (g *Gateway) currencyOfAccount(c *call) (string, *refusal) {
-	var balances []book.Balance
-	if bad := g.read(func(m *book.Market) { balances = m.Balances(m.Session(c.session).Participant) }); bad != nil {
-		return "", bad
-	}
-	currencies := map[string]bool{}
-	for _, b := range balances {
-		currencies[b.Currency] = true
-	}
-	for _, p := range g.listed().byNumber[1:] {
-		currencies[p.base], currencies[p.quote] = true, true
-	}
-	for _, currency := range slices.Sorted(maps.Keys(currencies)) {
-		if c.namesAccount(currency) {
-			return currency, nil
-		}
-	}
-	return "", errNotFound
 }
 
 // collectRows finds the ledger rows for a page, in the page's direction. It repeats the query with

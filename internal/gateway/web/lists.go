@@ -54,8 +54,8 @@ type page struct {
 	// has copied it from an item.
 	exactEnd bool
 	product  *product
-	// numbers is indexed by instrument number, and is true for each number of the selected product.
-	numbers []bool
+	// ofProduct is true for each instrument number of the selected product, or nil without one.
+	ofProduct func(uint16) bool
 	// order restricts a list of fills to the order with this id. The value 0 selects all orders.
 	order uint64
 	// ccxt is true if the headers identify the client as ccxt, and mayBeCCXT is true if they do not
@@ -162,9 +162,8 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 		bad = g.catchUp(c.login)
 	}
 	if p.product != nil {
-		for _, other := range g.listed().byNumber {
-			p.numbers = append(p.numbers, other.id == p.product.id)
-		}
+		all, id := g.listed().byNumber, p.product.id
+		p.ofProduct = func(number uint16) bool { return int(number) < len(all) && all[number].id == id }
 	}
 	return p, bad
 }
@@ -174,7 +173,7 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 // the market's time back.
 func (p *page) has(instrument uint16, ns int64) bool {
 	ms := millisecond(ns)
-	return ms >= p.start && ms <= p.end && (p.product == nil || int(instrument) < len(p.numbers) && p.numbers[instrument])
+	return ms >= p.start && ms <= p.end && (p.product == nil || p.ofProduct(instrument))
 }
 
 // collect copies the matching orders or fills from the market's memory, in the page's direction. It

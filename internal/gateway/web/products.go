@@ -1,7 +1,9 @@
 package web
 
 import (
+	"cmp"
 	"net/url"
+	"slices"
 	"strings"
 
 	"exchange/internal/listing"
@@ -22,25 +24,44 @@ type products struct {
 	byNumber []*product
 	// byID maps a product id, and also its upper-case form, to the newest product with that id.
 	byID map[string]*product
+	// currencies has those of all products, also of earlier snapshots. A currency keeps its index
+	// there. The map traded has those of this snapshot, with true if a listed product has it.
+	currencies []string
+	traded     map[string]bool
 }
 
 func (g *Gateway) listed() *products {
 	d := g.on.Directory
-	all, revision := g.products.Load(), d.ListingRevision()
-	if all != nil && all.revision == revision {
+	if all := g.products.Load(); all != nil && all.revision == d.ListingRevision() {
 		return all
 	}
-	all = &products{revision, []*product{{}}, map[string]*product{}}
+	g.listing.Lock()
+	defer g.listing.Unlock()
+	old, revision := cmp.Or(g.products.Load(), new(products)), d.ListingRevision()
+	if old.byID != nil && old.revision == revision {
+		return old
+	}
+	all := &products{revision: revision, byNumber: []*product{{}}, byID: make(map[string]*product, len(old.byID)),
+		currencies: slices.Clip(old.currencies), traded: make(map[string]bool, len(old.traded))}
 	for number := uint16(1); number != 0; number++ {
 		terms, removed, known := d.Terms(number)
 		if !known {
 			break
 		}
-		p := &product{Terms: terms, number: number, removed: removed}
-		first, second := terms.IDHalves(d.Currency())
-		p.id = url.PathEscape(first) + "-" + url.PathEscape(second)
-		p.base, p.quote = terms.Moves(d.Currency())
+		var p *product
+		if int(number) < len(old.byNumber) {
+			p = old.byNumber[number]
+		}
+		if p == nil || p.Terms != terms || p.removed != removed {
+			p = newProduct(terms, number, removed, d.Currency())
+		}
 		all.byNumber = append(all.byNumber, p)
+		for _, currency := range [...]string{p.base, p.quote} {
+			if _, wasKnown := old.traded[currency]; !wasKnown && !all.hasCurrency(currency) {
+				all.currencies = append(all.currencies, currency)
+			}
+			all.traded[currency] = false
+		}
 		if newest, _ := d.Instrument([]byte(terms.Name)); newest.Number != number {
 			continue
 		}
@@ -50,8 +71,27 @@ func (g *Gateway) listed() *products {
 			}
 		}
 	}
+	for _, p := range all.byID {
+		if !p.removed {
+			all.traded[p.base], all.traded[p.quote] = true, true
+		}
+	}
 	g.products.Store(all)
 	return all
+}
+
+func newProduct(terms listing.Terms, number uint16, removed bool, currency string) *product {
+	p := &product{Terms: terms, number: number, removed: removed}
+	first, second := terms.IDHalves(currency)
+	p.id = url.PathEscape(first) + "-" + url.PathEscape(second)
+	p.base, p.quote = terms.Moves(currency)
+	return p
+}
+
+// hasCurrency reports whether a product has the currency, even a removed one.
+func (all *products) hasCurrency(currency string) bool {
+	_, has := all.traded[currency]
+	return has
 }
 
 // product returns the product with the given instrument number. The number must come from an event
