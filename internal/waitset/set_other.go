@@ -21,6 +21,7 @@ func (*Set) Add(int, func()) (*Watch, error) { return nil, errors.ErrUnsupported
 func (*Set) Begin()                          {}
 func (*Set) Cork(bool)                       {}
 func (*Set) Corked() bool                    { return false }
+func (*Set) Yield()                          {}
 func (*Set) Wake()                           {}
 func (*Set) Wait(_, _ time.Duration)         {}
 func (*Set) Absent() <-chan struct{}         { return nil }

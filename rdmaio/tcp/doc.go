@@ -17,6 +17,7 @@
 //     RetryExceeded after Config.Unreachable, whereas a card would continue to write. That is safe,
 //     because no unfinished request is reported as successful.
 //  4. An unsignaled WRITE that succeeds gets no response of its own. The next response counts it.
+//  5. The owner may also send a word of its own among the responses (rdmaio.Replier).
 //
 // The loop of package replica sleeps on the sockets (Provider.ServeFrom), and executes the requests
 // of step 3 itself. The background goroutines then do so only while that loop is busy for long.

@@ -50,6 +50,7 @@ type inbound struct {
 	done        uint64 // the number of work requests completed on this connection
 	readBytes   uint64 // the bytes that were already queued for the READ at the start of in
 	respondedAt int64  // when the last response was sent
+	replied     uint64 // the last word that was sent by reply
 	in, out     []byte
 }
 
@@ -78,11 +79,14 @@ func (in *inbound) close() {
 
 // serveInLoop is called by the owner loop when the connection is ready.
 func (in *inbound) serveInLoop() {
-	if in.mu.TryLock() {
-		in.step()
-		in.mu.Unlock()
-		in.sendEpoch()
+	if !in.mu.TryLock() {
+		// The connection stays ready, so the loop would spin while the holder needs its processor.
+		in.owner.set.Yield()
+		return
 	}
+	in.step()
+	in.mu.Unlock()
+	in.sendEpoch()
 }
 
 // standIn serves the connection whenever the owner loop does not, until the connection ends.

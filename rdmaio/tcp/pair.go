@@ -1,6 +1,8 @@
 package tcp
 
 import (
+	"sync/atomic"
+
 	"exchange/internal/waitset"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/contract"
@@ -40,6 +42,8 @@ type queuePair struct {
 	remoteSize  uint64
 	epoch       uint64
 	piece       []byte // the block of local memory that a request used last; it saves a search
+	// takesReplies is the peer's last incarnation that is known to understand Reply, or 0.
+	takesReplies atomic.Uint64
 
 	stream       *stream
 	ring         [sendQueueDepth]pending
@@ -53,6 +57,7 @@ type queuePair struct {
 	filled       int    // the bytes that this READ has received so far
 	out          []byte // encoded requests that the stream has not taken yet
 	in           []byte // received bytes that have not been parsed yet
+	replied      uint64 // the word of the peer's last Reply
 
 	silent    int64 // the nanoseconds of the peer's silence that count towards the timeout
 	checkedAt int64
@@ -296,6 +301,8 @@ func (q *queuePair) handleResponse(r response, data []byte) {
 		q.completed(r.value)
 	case tellData:
 		q.fill(data)
+	case tellWord:
+		q.replied = r.value
 	case tellEpoch:
 		q.epoch = r.value
 	case tellDenied:
@@ -392,7 +399,10 @@ func (q *queuePair) linked(l *link) {
 	q.stream = l.stream
 	q.incarnation = l.incarnation
 	q.remoteSize = l.size
-	q.epoch = l.epoch
+	q.epoch, q.replied = l.epoch, 0
+	if l.words && q.owner.set != nil {
+		q.takesReplies.Store(l.incarnation)
+	}
 	q.allowance = int64(l.allowance)
 	q.posted, q.encoded, q.encodedBytes, q.due, q.done, q.retired, q.reading, q.filled = 0, 0, 0, 0, 0, 0, 0, 0
 	q.out, q.in = q.out[:0], q.in[:0]
