@@ -42,6 +42,9 @@ func (n *Node) NextPoll(now int64) time.Duration {
 	if pushAt := n.lead.proposed + n.cfg.CommitPush; n.role == Leader && n.now < pushAt && n.owesCommit() {
 		due = min(due, pushAt)
 	}
+	if n.role == Leader && slices.ContainsFunc(n.peers, n.awaitsEntry) {
+		due = min(due, n.lead.proposed+unhurriedFor)
+	}
 	// If the timers are already overdue, the caller has paused since the last Poll. That pause must
 	// not count as an allowed sleep.
 	r.until = max(due, n.now)

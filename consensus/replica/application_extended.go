@@ -24,6 +24,7 @@ type ExtendedApplication interface {
 	HasClients() bool
 	// MayLag reports whether a follower without clients may apply no entries for a moment, to copy
 	// its live state for a snapshot. It is called before the copy, and every millisecond during it.
+	// It is also called a few times a second: such a follower may release its output 2 ms late.
 	MayLag() bool
 	// FlushArchive returns nil when the files whose data a snapshot omits are safe from a power
 	// cut, with the data of all released entries. It calls pause between the steps of its work, and

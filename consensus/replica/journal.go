@@ -127,7 +127,7 @@ func (r *Replica) lockStorage() error {
 	s.home = &lockedDisk{Disk: r.cfg.Disk(), r: r, dir: s.dir}
 	s.options.Disk = s.home
 	s.options.Every = r.cfg.syncEvery()
-	s.options.Notify = r.Wake
+	s.options.Notify = s.synced
 	s.options.Pause = func() { verifying.pause() }
 	err := s.home.lock()
 	if err != nil {
@@ -349,7 +349,15 @@ func (s *storage) appendRecord(r journal.Record) bool {
 // give the application's state. Such a journal may have entries that the cluster has given up. It
 // also returns 0 while the journal is damaged. The loop calls it.
 func (s *storage) Stored() uint64 {
-	if !s.counts.Load() || !s.r.haveState || s.gap.Load() || s.damage.Load() != nil {
+	if !s.r.haveState {
+		return 0
+	}
+	return s.counted()
+}
+
+// counted is Stored for a replica that has the application's state. Any goroutine may call it.
+func (s *storage) counted() uint64 {
+	if !s.counts.Load() || s.gap.Load() || s.damage.Load() != nil {
 		return 0
 	}
 	return s.journal.Stored()

@@ -17,6 +17,28 @@ type timed struct {
 func (a timed) WaitIn(*waitset.Set) (time.Duration, error) { return a.sleep, nil }
 func (timed) Polls() bool                                  { return false }
 
+// Goroutines answer in place of a follower's loop at once only if clients would otherwise wait.
+func TestWhenGoroutinesStandInForAFollower(t *testing.T) {
+	for _, c := range []struct {
+		policy   policy
+		election bool
+		want     time.Duration
+	}{
+		{policyDisk, false, consensus.DefaultHeartbeatInterval},
+		{policyDisk, true, 0},
+		{policyMemory, false, 0},
+	} {
+		r := newReplica(Config{}, timed{})
+		r.node, r.gate.policy = new(consensus.Node), c.policy
+		if c.election {
+			r.electionUntil = electionFor
+		}
+		if got := r.standInAfter(); got != c.want {
+			t.Errorf("%+v: the interval is %v", c, got)
+		}
+	}
+}
+
 // A loop over TCP must not sleep through the timers that its settings and its application ask for.
 func TestSleepsOverTCPFollowTheTimers(t *testing.T) {
 	const ms = time.Millisecond

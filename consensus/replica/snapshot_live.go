@@ -69,14 +69,18 @@ func (r *Replica) awaited(disks *note) bool {
 	return awaited || !r.extended.MayLag()
 }
 
+// clientsWait reports whether this replica has clients, or a client without a lasting connection
+// has just sent a command. It runs on the loop, and needs an ExtendedApplication.
+func (r *Replica) clientsWait() bool {
+	own := &r.streams.own
+	return r.extended.HasClients() || own.kept < own.end || r.now-r.streams.activeAt <= streamNapsFor
+}
+
 // loopAwaited is the part of awaited that runs on the loop.
 func (r *Replica) loopAwaited(disks *note) bool {
-	own := &r.streams.own
 	switch {
-	case r.extended.HasClients():
+	case r.clientsWait():
 		return true
-	case own.kept < own.end || r.now-r.streams.activeAt <= streamNapsFor:
-		return true // a client without a lasting connection has just sent a command
 	case r.node.Leading() || r.node.Standing() || r.now-r.electionUntil <= streamNapsFor:
 		return true // a new leader needs this replica's disk, or is this replica
 	case r.gate.aside.bytes >= liveBacklog:
