@@ -30,6 +30,7 @@ func (r *Replica) clientsReconnecting() bool { return replica.Now() < r.reconnec
 // notice logs an event of the consensus node. If the event may lead to a new leader, notice also
 // prepares this replica for the clients that will reconnect.
 func (r *Replica) notice(e consensus.Event) {
+	r.statusOutline = outline{} // the event may have changed any part of the status
 	if e.Kind == consensus.RoleChanged && e.Role == consensus.Candidate {
 		r.entry.Expect(electionTime)
 	}

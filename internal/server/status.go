@@ -28,6 +28,51 @@ func (r *Replica) freshStatus() *replicaapi.Status {
 	return r.status.Load()
 }
 
+// statusLasts is how long the loop keeps a status that nobody has asked for, and whose outline is
+// still right, in ns. Only its counters and times are then out of date.
+const statusLasts = int64(100 * time.Millisecond)
+
+// outline has those facts of the status on which other goroutines act, and so must learn soon.
+type outline struct {
+	role, reason, feedSession           string
+	leader                              int
+	current, voter, majority, haveState bool
+	serving, halted, begun, feedBegun   bool
+	phase                               byte
+	version                             uint64
+	revision                            uint64
+	history                             time.Time
+}
+
+func (r *Replica) outline() outline {
+	m, on := r.market, r.loop.Status()
+	return outline{
+		role: on.Role, reason: on.Reason, feedSession: r.outbox.FeedSession(), leader: on.Leader,
+		current: on.Current, voter: on.Voter, majority: on.Majority, haveState: on.State,
+		serving: r.entry.Serving(), halted: m.Halted(), begun: m.Index() > 0, feedBegun: r.outbox.Feed.Next() > 1,
+		phase: byte(m.Phase()), version: uint64(m.ClusterVersion()), revision: m.ReferenceRevision(), history: r.history,
+	}
+}
+
+// tendStatus publishes a new status if somebody has asked for one, if its outline has changed, or
+// after statusLasts. It also passes the market's progress to the parts that must not wait so long.
+func (r *Replica) tendStatus(now int64) {
+	m, on := r.market, r.loop.Progress()
+	r.standby.Note(on.Applied.Index, now)
+	r.file.PublishRevision(m)
+	if on.HaveState && r.feedIsOfToday() {
+		r.feed.Admit(r.outbox.Feed)
+	}
+	if m.Phase() == book.EndOfMessages && r.outbox.Feed.Next() == m.NextFeedSeq() {
+		r.feed.EndSession(r.outbox.Feed)
+	}
+	outline := r.outline()
+	if r.statusWanted.Load() || outline != r.statusOutline || now-r.statusPublishedAt.Load() >= statusLasts {
+		r.statusOutline = outline
+		r.publishStatus(now)
+	}
+}
+
 // publishStatus builds the replica's status, and publishes it for other goroutines. Only the loop
 // calls it.
 func (r *Replica) publishStatus(now int64) {
@@ -72,7 +117,6 @@ func (r *Replica) publishStatus(now int64) {
 			s.NonVoters = append(s.NonVoters, member.ID)
 		}
 	}
-	r.standby.Note(on.Applied.Index, now)
 	if kept.Current {
 		s.Standby = r.standby.Sites(r.cfg.Current(), r.cfg.ID, kept.Disks)
 	}
@@ -83,7 +127,6 @@ func (r *Replica) publishStatus(now int64) {
 	s.Card, s.CardProblems = r.loop.Card()
 	s.Reference = r.file.Status()
 	s.Reference.Revision = m.ReferenceRevision()
-	r.file.PublishRevision(m)
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))
 	}
@@ -91,12 +134,6 @@ func (r *Replica) publishStatus(now int64) {
 		if !p.Alive {
 			s.Unreachable = append(s.Unreachable, int(p.ID))
 		}
-	}
-	if on.HaveState && r.feedIsOfToday() {
-		r.feed.Admit(r.outbox.Feed)
-	}
-	if m.Phase() == book.EndOfMessages && r.outbox.Feed.Next() == m.NextFeedSeq() {
-		r.feed.EndSession(r.outbox.Feed)
 	}
 	if h, err := r.outbox.Feed.HashAt(s.FeedNumber); err == nil {
 		s.FeedHash = replicaapi.HashText(h)
@@ -110,13 +147,13 @@ func (r *Replica) publishStatus(now int64) {
 	r.statusPublishedAt.Store(now)
 }
 
-// currentStatus returns the last published status, or nil while the replica waits to join its
-// cluster. A status from before that wait describes a state that has ended.
+// currentStatus returns a fresh status, or nil while the replica waits to join its cluster. A
+// status from before that wait describes a state that has ended.
 func (r *Replica) currentStatus() *replicaapi.Status {
-	if r.loop.Waits() != "" {
+	if r.loop.Waits() != "" || r.status.Load() == nil {
 		return nil
 	}
-	return r.status.Load()
+	return r.freshStatus()
 }
 
 // completeStatus fills in the fields that the loop does not publish. s must be a copy of the

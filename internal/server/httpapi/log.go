@@ -30,7 +30,6 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 		return
 	}
 	request, err := records.ParseRequest(query)
-	status := r.Status()
 	switch {
 	case err != nil:
 		c.Error(err.Error(), fasthttp.StatusBadRequest)
@@ -38,7 +37,7 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 	case r.Config.JournalDir() == "":
 		c.Error("this replica has no journal; set durability to 'memory' or more", fasthttp.StatusNotImplemented)
 		return
-	case status == nil || r.loop.Lasting() == 0:
+	case r.Status() == nil || r.loop.Lasting() == 0:
 		c.Error("this replica has not caught up yet", fasthttp.StatusServiceUnavailable)
 		return
 	case !take(h.queries.logs):
@@ -46,7 +45,7 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 			fasthttp.StatusServiceUnavailable)
 		return
 	}
-	version := r.MembersVersion()
+	status, version := r.FreshStatus(), r.MembersVersion()
 	members, login := h.logMembers(c), loginOf(c)
 	sender := records.Sender{
 		Head: records.Head{Cluster: r.Config.Cluster, ClusterID: r.loop.ClusterID(), Replica: r.Config.ID, Members: members,

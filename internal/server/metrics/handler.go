@@ -29,7 +29,7 @@ import (
 type Replica struct {
 	Config *config.Config
 	Log    zerolog.Logger
-	// Status returns the last status that the loop has published. It returns nil while the replica
+	// Status asks the loop for a new status, and returns it. It returns nil while the replica
 	// is not part of a running cluster.
 	Status func() *replicaapi.Status
 	// Ready reports whether the replica can serve (see httpapi.Server.Ready).
