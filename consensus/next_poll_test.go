@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ type sleepers struct {
 	arrived [4]bool
 	frozen  [4]bool
 	reads   int
+	polls   [4]int
 }
 
 const sleepersSuspectAfter = 5 * time.Millisecond
@@ -53,6 +55,7 @@ func (s *sleepers) sleepUntil(limit time.Duration, so func() bool) time.Duration
 		s.turn()
 		for id := 1; id <= 3; id++ {
 			if n := s.nodes[id]; !s.asleep[id] {
+				s.polls[id]++
 				s.wakeAt[id] = n.now + int64(n.NextPoll(n.now))
 			}
 		}
@@ -79,6 +82,17 @@ func TestAQuietClusterSendsLittle(t *testing.T) {
 		if st := n.Status(); st.SuspectAfter != sleepersSuspectAfter || st.FalseAlarms != 0 || st.Patience != testSilentAfter {
 			t.Errorf("replica %d: timeouts of %v and %v, and %d false alarms", id+1, st.SuspectAfter, st.Patience, st.FalseAlarms)
 		}
+	}
+}
+
+// An idle replica wakes up only to look at the leader and at its peers, and to answer them.
+func TestAnIdleReplicaSeldomWakes(t *testing.T) {
+	s := newSleepers(t)
+	s.sleepUntil(2*testSilentAfter, nil)
+	clear(s.polls[:])
+	s.sleepUntil(time.Second, nil)
+	if slices.Max(s.polls[:]) > 220 {
+		t.Errorf("the replicas woke up %v times in a second, want at most 220", s.polls[1:])
 	}
 }
 

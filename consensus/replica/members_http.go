@@ -148,12 +148,10 @@ func (r *Replica) compareMembers(ctx context.Context) {
 			})
 		}
 	}
-	every := time.NewTicker(compareEvery)
-	defer every.Stop()
-	for hints := 0; ; {
+	for hints, due := 0, wait.Tick(compareEvery); ; {
 		select {
-		case <-every.C:
-			hints = 0
+		case <-due:
+			hints, due = 0, wait.Tick(compareEvery)
 			for _, m := range r.membersToAsk() {
 				ask(m)
 			}

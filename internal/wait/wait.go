@@ -20,7 +20,7 @@ func Sleep(ctx context.Context, d time.Duration) error {
 
 // Tick returns a channel that receives once, when the program's age is next a multiple of the
 // period. Periodic tasks that wait with Tick are due at the same moments, so an idle process wakes
-// up once for all of them. Choose a multiple of 20 ms where that is possible.
+// up once for all of them. Choose a multiple of 100 ms where that is possible.
 func Tick(period time.Duration) <-chan time.Time {
 	return time.After(untilTick(time.Since(started), period))
 }

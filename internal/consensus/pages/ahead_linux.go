@@ -18,7 +18,11 @@ const (
 	// change any mapping during the call. KeepAhead pauses for pieceEvery between two calls.
 	piece      = 128 << 10
 	pieceEvery = time.Millisecond
-	lookEvery  = 20 * time.Millisecond
+	// KeepAhead looks at the heap at the interval lookEvery until it has not grown for growsFor,
+	// and then at the interval calmLookEvery.
+	lookEvery     = 20 * time.Millisecond
+	calmLookEvery = 100 * time.Millisecond
+	growsFor      = time.Second
 	// probeBytes is the size of the allocation in nextInHeap. It is so large that the runtime does
 	// not serve it from a per-processor page cache.
 	probeBytes = 128 << 10
@@ -32,6 +36,7 @@ const (
 func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 	var seen heapSize
 	var at, end uintptr
+	var grewAt time.Time
 	for next := time.After(0); ; {
 		select {
 		case <-done:
@@ -44,12 +49,16 @@ func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 				at = front
 			}
 			seen = readHeapSize()
-			end = front + ahead
+			end, grewAt = front+ahead, time.Now()
 		} else {
 			seen.used = min(seen.used, now.used)
 		}
 		if at >= end || giveWay() {
-			next = wait.Tick(lookEvery)
+			every := lookEvery
+			if time.Since(grewAt) > growsFor {
+				every = calmLookEvery
+			}
+			next = wait.Tick(every)
 			continue
 		}
 		if _, _, errno := unix.Syscall(unix.SYS_MADVISE, at, piece, unix.MADV_POPULATE_WRITE); errno != 0 {
