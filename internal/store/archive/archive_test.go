@@ -242,11 +242,11 @@ func TestRemoveLeavesOtherFiles(t *testing.T) {
 	}
 }
 
-func TestFilesOfAMacAreNoDamage(t *testing.T) {
+func TestFilesOfOtherProgramsAreNoDamage(t *testing.T) {
 	m := newMemory("feed")
 	r := start(t, t.TempDir(), m)
 	grow(m, 2000, r)
-	for _, name := range []string{".DS_Store", "._feed" + indexSuffix, "._feed" + blocksSuffix} {
+	for _, name := range []string{".DS_Store", "._feed" + indexSuffix, "feed - Copy" + indexSuffix} {
 		r.must(os.WriteFile(filepath.Join(r.o.Dir, name), bytes.Repeat([]byte("Mac OS X"), 512), 0o600))
 	}
 	r.lacks()
