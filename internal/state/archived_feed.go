@@ -21,9 +21,7 @@ type ArchivedFeed struct {
 
 func (ArchivedFeed) Name() string { return archive.FeedName }
 
-// Saved does nothing, because the feed store keeps messages for many seconds whether or not they
-// are archived.
-func (ArchivedFeed) Saved(uint64)                 {}
+func (f ArchivedFeed) Saved(number uint64)        { f.Store.Archived(number) }
 func (f ArchivedFeed) Kept() (first, next uint64) { return f.Store.First(), f.Store.Next() }
 
 func (f ArchivedFeed) Mark(number uint64) (uint64, bool) {
@@ -32,15 +30,7 @@ func (f ArchivedFeed) Mark(number uint64) (uint64, bool) {
 }
 
 func (f ArchivedFeed) AppendBlock(dst []byte, first uint64) ([]byte, bool) {
-	reader := f.Store.NewReader(first)
-	for range archive.BlockMessages {
-		message, err := reader.Next()
-		if err != nil {
-			return dst, false
-		}
-		dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(message))), message...)
-	}
-	return dst, true
+	return f.Store.AppendMessages(dst, first, archive.BlockMessages)
 }
 
 func (f ArchivedFeed) First() uint64 { return f.Archive.First(f) }

@@ -1,5 +1,7 @@
 package feed
 
+import "encoding/binary"
+
 // Archive provides old messages that a store has dropped from memory. Its methods may wait for a
 // disk. Any goroutine may call them, except the store's writer.
 type Archive interface {
@@ -14,6 +16,24 @@ type Archive interface {
 
 // UseArchive sets the archive in which readers find the messages that the store has dropped.
 func (s *Store) UseArchive(a Archive) { s.archive.Store(&a) }
+
+// AppendMessages appends count messages to dst, from the feed number first on, for an archive. Each
+// has its length before it, as a big-endian u16. It returns false unless all of them are in memory.
+func (s *Store) AppendMessages(dst []byte, first, count uint64) (_ []byte, ok bool) {
+	dir := s.look()
+	defer s.endLook()
+	for end := first + count; first < end; {
+		c := dir.find(first)
+		if c == nil || first-c.first >= uint64(c.count.Load()) {
+			return dst, false
+		}
+		for to := min(end, c.first+uint64(c.count.Load())); first < to; first++ {
+			m := c.message(uint32(first - c.first))
+			dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(m))), m...)
+		}
+	}
+	return dst, true
+}
 
 // FirstAvailable is like First, but includes the messages in the archive. It may wait for a disk.
 func (s *Store) FirstAvailable() uint64 {

@@ -41,7 +41,8 @@ func hashMessage(h uint64, message []byte) uint64 {
 // computes that from the nearest stored hash. It returns ErrDropped if the feed number is below
 // Store.First()-1, and ErrNotYet if the message is not yet published.
 func (s *Store) HashAt(number uint64) (uint64, error) {
-	dir := s.dir.Load()
+	dir := s.look()
+	defer s.endLook()
 	c := dir.find(number)
 	if c == nil {
 		// The oldest chunk also stores the hash of all messages before it.

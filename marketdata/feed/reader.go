@@ -51,7 +51,8 @@ func (r *Reader) find() error {
 	if r.number >= r.store.Next() {
 		return ErrNotYet
 	}
-	c := r.store.dir.Load().find(r.number)
+	c := r.store.look().find(r.number)
+	defer r.store.endLook()
 	if c == nil {
 		return ErrDropped
 	}
@@ -60,6 +61,7 @@ func (r *Reader) find() error {
 	if r.number-c.first >= uint64(c.count.Load()) {
 		return ErrNotYet
 	}
+	c.lent.Store(true)
 	r.chunk = c
 	return nil
 }

@@ -37,10 +37,11 @@ var (
 )
 
 // chunk holds consecutive messages of the feed. Its first count messages are published, and their
-// entries in ends and data never change.
+// entries in ends and data do not change until the chunk is reused (reuse.go).
 type chunk struct {
 	first uint64 // feed number of the chunk's first message
 	count atomic.Uint32
+	lent  atomic.Bool
 	ends  [chunkMessages]uint32
 	// hashes[i] is the rolling hash before the chunk's message with the index i*hashEvery.
 	hashes [chunkMessages / hashEvery]uint64
@@ -59,7 +60,10 @@ func (c *chunk) message(i uint32) []byte {
 
 // directory lists the chunks in memory, oldest first. A directory never changes: the writer
 // replaces it with a new directory.
-type directory struct{ chunks []*chunk }
+type directory struct {
+	chunks []*chunk
+	first  uint64 // feed number of the oldest message
+}
 
 // find returns the last chunk that begins at or before the feed number. It returns nil if that
 // message was dropped.
@@ -84,6 +88,7 @@ type Store struct {
 	used    uint32
 	hash    uint64
 	today   int64 // midnight of the last message's day; see days.go
+	spare   []*chunk
 
 	dir  atomic.Pointer[directory]
 	days atomic.Pointer[[]day]
@@ -95,6 +100,8 @@ type Store struct {
 	// readers. Only the writer uses it.
 	owesWake bool
 
+	archived  atomic.Uint64 // see Archived
+	looking   atomic.Int32  // counts the goroutines between look and endLook
 	archive   atomic.Pointer[Archive]
 	followers atomic.Pointer[[]*Follower]
 	raise     func()     // if not nil, called instead of Wake, so that another goroutine wakes the readers
@@ -115,21 +122,15 @@ func NewStore(maxBytes int64) *Store {
 // begin empties the store. Its first message will have the given feed number, and hash is the
 // rolling hash before that message.
 func (s *Store) begin(number, hash uint64) {
-	s.last = newChunk(number, hash)
+	s.last = s.emptyChunk(number, hash)
 	s.written, s.used, s.hash = 0, 0, hash
-	s.dir.Store(&directory{chunks: []*chunk{s.last}})
+	s.dir.Store(&directory{chunks: []*chunk{s.last}, first: number})
 	s.next.Store(number)
 	s.whole.Store(number)
 }
 
-func newChunk(first, hash uint64) *chunk {
-	c := &chunk{first: first}
-	c.hashes[0] = hash
-	return c
-}
-
 // First returns the lowest feed number in memory, or Next if the store is empty.
-func (s *Store) First() uint64 { return s.dir.Load().chunks[0].first }
+func (s *Store) First() uint64 { return s.dir.Load().first }
 
 // Next returns the feed number of the next message to be published.
 func (s *Store) Next() uint64 { return s.next.Load() }
@@ -157,17 +158,16 @@ func (s *Store) Append(number uint64, message []byte) {
 	s.written++
 }
 
-// extend publishes the current chunk and starts a new chunk. If the store is full, it drops the
-// oldest chunk.
+// extend publishes the current chunk and starts a new chunk. It drops the chunks that are no longer
+// needed, or the oldest chunk if the store is full.
 func (s *Store) extend() {
 	s.makeVisible()
 	s.wake()
-	c := newChunk(s.last.first+uint64(s.written), s.hash)
+	c := s.emptyChunk(s.last.first+uint64(s.written), s.hash)
 	chunks := s.dir.Load().chunks
-	if len(chunks) >= s.maxChunks {
-		chunks = chunks[1:]
-	}
-	s.dir.Store(&directory{chunks: append(chunks[:len(chunks):len(chunks)], c)})
+	n := s.needless(chunks, c.first)
+	s.dir.Store(&directory{chunks: append(chunks[n:len(chunks):len(chunks)], c), first: chunks[n].first})
+	s.spare = append(s.spare, chunks[:min(n, spareChunks-len(s.spare))]...)
 	s.last, s.written, s.used = c, 0, 0
 }
 

@@ -43,7 +43,7 @@ type Export struct {
 // it.
 func (s *Store) Export() Export {
 	s.Publish()
-	chunks := s.dir.Load().chunks
+	chunks := s.lend()
 	return Export{chunks: chunks, first: chunks[0].first, next: s.next.Load(), before: chunks[0].hashes[0],
 		after: s.hash, days: *s.days.Load()}
 }
@@ -196,10 +196,10 @@ func (s *Store) Clone() *Store {
 	copy(last.ends[:], s.last.ends[:s.written])
 	copy(last.data[:], s.last.data[:s.used])
 	last.count.Store(s.written)
-	chunks := append([]*chunk(nil), s.dir.Load().chunks...)
+	chunks := append([]*chunk(nil), s.lend()...)
 	chunks[len(chunks)-1] = last
 	c.last = last
-	c.dir.Store(&directory{chunks: chunks})
+	c.dir.Store(&directory{chunks: chunks, first: chunks[0].first})
 	c.next.Store(s.next.Load())
 	c.whole.Store(s.whole.Load())
 	return c
