@@ -17,14 +17,14 @@
 //
 //	payload   the commands of one entry of the log
 //	to file   to put events into the report store and the feed store, where clients read them
-//	held      applied, and not filed until the durability policy releases the entry
+//	held      applied and packed, but not filed until the durability policy releases the entry
 //	piece     a part of the two stores, which another replica loads before the snapshot
 //
 // # Files
 //
 //	entry.go          decoding and executing an entry
 //	outbox.go         filing events
-//	held.go           events that wait for their release; event_queue.go is their queue
+//	held.go           events that wait for their release; event_queue.go keeps their order
 //	figures.go        trades and candles that outlive a day
 //	history.go        the marks of restores in the log
 //	rejections.go     counts of rejected requests

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 
 	"exchange/book"
@@ -104,8 +105,9 @@ func (s *Staged) Restore(snapshot io.Reader) error {
 		}
 	}
 	in.figures.followRules(market)
-	s.Market, s.entry, s.Outbox.held, s.Outbox.figures = market, in.entry, in.held, in.figures
+	s.Market, s.entry, s.Outbox.figures = market, in.entry, in.figures
 	s.Outbox.relist(market)
+	s.Outbox.holdAgain(in.held)
 	s.Outbox.day = s.Outbox.dayIn(market)
 	if s.options.Restored != nil {
 		s.options.Restored(market)
@@ -171,11 +173,11 @@ func (s *Staged) Replay(payload []byte, following uint64) (err error) {
 	if mayWait := 2 * heldAtMost(o.cfg); s.entry != 0 {
 		s.entry++
 		if following > uint64(mayWait) {
-			o.held.trim(0, o.file)
+			o.fileHeld(o.held.remove(allReleased))
 			o.holds = false
 		} else {
 			o.BeginEntry(s.entry, len(payload))
-			defer o.held.trim(mayWait, o.file)
+			defer func() { o.fileHeld(o.held.trim(mayWait, math.MaxInt)) }()
 		}
 	}
 	if err := s.executor.Execute(s.Market, payload, s.then); err != nil {
@@ -193,7 +195,7 @@ func (s *Staged) afterCommand(c *book.Command, events []book.Event) {
 	o.NoteCommand(m, c)
 	o.Take(m.WithTradeLog(events))
 	if o.holds {
-		o.held.trimEvents(replayedEventsAtMost, o.file)
+		o.fileHeld(o.held.trim(math.MaxInt, replayedEventsAtMost))
 		o.holds = o.held.waiting() > 0
 	}
 	o.touched = o.touched[:0] // Flush, which would empty this list, is not called during a replay.

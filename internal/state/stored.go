@@ -28,7 +28,7 @@ func LoadStored(cfg *config.Config, snapshot io.Reader) (_ *Stored, err error) {
 	} else if err := s.Restore(snapshot); err != nil {
 		return nil, err
 	}
-	s.Outbox.held.trim(0, s.Outbox.file)
+	s.Outbox.Release(allReleased)
 	s.Outbox.Feed.Publish()
 	return &Stored{s}, nil
 }

@@ -133,7 +133,7 @@ func TestStoredArchive(t *testing.T) {
 func blockOf(reports ...book.Event) []byte {
 	c := newChunk(0)
 	for i := range reports {
-		c.put(uint64(i), &reports[i])
+		c.add(&reports[i])
 	}
 	return c.appendBlock(nil)
 }

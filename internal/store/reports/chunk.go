@@ -26,11 +26,14 @@ const chunkLen = 256
 type chunk struct {
 	// data has the packed reports. When it is full, the writer replaces it by a longer copy.
 	data atomic.Pointer[[]byte]
-	// used is how many bytes of data are filled. Only the writer changes it.
-	used uint32
 	base words
 	// starts has the offset of each report in data.
 	starts [chunkLen]uint32
+	// The chunk has count reports of a session, from the sequence number first on. They fill used
+	// bytes of data. Only the writer changes these fields.
+	first, count uint64
+	used         uint32
+	session      uint16
 }
 
 // The type words views the fixed fields at the front of a book.Event as integers. Their layout
@@ -68,16 +71,16 @@ func (c *chunk) resize(bytes int, content []byte) {
 func (c *chunk) packed() []byte { return (*c.data.Load())[:c.used] }
 
 func (c *chunk) clone() *chunk {
-	other := &chunk{used: c.used, base: c.base, starts: c.starts}
+	other := &chunk{base: c.base, starts: c.starts, first: c.first, count: c.count, used: c.used, session: c.session}
 	other.resize(int(c.used), c.packed())
 	return other
 }
 
-// put packs an event as report i of the chunk. Reports must be added in order, and report 0 resets
-// the chunk.
-func (c *chunk) put(i uint64, e *book.Event) {
+// add packs an event as the chunk's next report.
+func (c *chunk) add(e *book.Event) Packed {
+	i := c.count
 	if i == 0 {
-		c.base, c.used = *wordsOf(e), 0
+		c.base, c.first, c.session, c.used = *wordsOf(e), e.OutSeq, e.Session, 0
 	}
 	if used := int(c.used); used+maxPacked > len(*c.data.Load()) {
 		c.resize(min(4*used, used*(chunkLen+16)/int(i)), c.packed())
@@ -86,6 +89,8 @@ func (c *chunk) put(i uint64, e *book.Event) {
 	data := *c.data.Load()
 	c.used += packAdded(data[c.used:], addedOf(e))
 	c.used += pack((*[maxFixed]byte)(data[c.used:]), &c.base, wordsOf(e))
+	c.count++
+	return Packed{c, i}
 }
 
 func (c *chunk) get(i uint64, e *book.Event) {

@@ -42,7 +42,10 @@ func (s *Store) handOver(session uint16, r *sessionReports) {
 
 // Read works like Store.Read, but reads only the Reader's generation.
 func (r *Reader) Read(from uint64, dst []book.Event) (n int, first uint64) {
-	return r.within(func(of source) (int, uint64) { return of.read(from, dst) })
+	return r.within(func(of source) (int, uint64) {
+		of.reports.wanted.Store(from)
+		return of.read(from, dst)
+	})
 }
 
 // PollAvailable works like Store.PollAvailable, but reads only the Reader's generation.

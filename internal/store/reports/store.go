@@ -1,8 +1,8 @@
 // Package reports stores the outbound messages of all sessions, which are the market's events that
 // have an outbound sequence number. A generation is a session's reports between two resets of its
-// sequence numbers. A returning replica gets the reports from another replica (transfer.go). Older
-// reports are on disk (archived.go). The log of the day's trades is stored like a session
-// (trades.go).
+// sequence numbers. A report is stored before clients may see it (packed.go). A returning replica
+// gets the reports from another replica (transfer.go). Older reports are on disk (archived.go). The
+// log of the day's trades is stored like a session (trades.go).
 package reports
 
 import (
@@ -19,7 +19,7 @@ import (
 type Store struct {
 	// sessions has the reports of each session, indexed by Place.
 	sessions atomic.Pointer[[]*sessionReports]
-	// keep is the number of chunks that each session normally keeps in memory.
+	// keep is the number of chunks that each session may keep in memory.
 	keep int
 	// archive has the older reports. It is nil if the replica has no archive.
 	archive *archive.Archive
@@ -36,6 +36,10 @@ type Store struct {
 	batch bool
 	// pending lists the sessions with reports that are appended, but not yet visible to readers.
 	pending []*sessionReports
+	// unnumbered is the open chunk for events without a sequence number, or nil.
+	unnumbered *chunk
+	// pool has chunks to which nothing refers any more.
+	pool []*chunk
 }
 
 // MaxSessions is the upper limit for session numbers. The market refuses to add more sessions.
@@ -53,15 +57,16 @@ type sessionReports struct {
 	// readers counts the goroutines that are reading the session's chunks now.
 	readers atomic.Int32
 	saved   atomic.Pointer[savedUntil]
-	// window is how many reports the session normally keeps in memory. It never changes.
+	// wanted is the sequence number that the session's connection reads next, or 0.
+	wanted atomic.Uint64
+	// window is how many reports the session may keep in memory. It never changes.
 	window uint64
 
-	// spare has dropped chunks, which can be reused once no reader refers to them. Only the store's
-	// writer uses this field and the fields below.
-	spare  [spareChunks]*chunk
-	spares int
-	// free is how many of the spare chunks are known to have no readers.
-	free int
+	// open is the chunk that Pack fills, or nil. Only the store's writer uses this field and the
+	// fields below.
+	open *chunk
+	// dropped has chunks that have left the directory, and that a reader may still be using.
+	dropped []*chunk
 	// shared is the sequence number up to which a clone or an export refers to the chunks. Those
 	// chunks must not be reused.
 	shared uint64
@@ -78,7 +83,9 @@ type sessionReports struct {
 // reports must not evict the Logon or each other, so they get extra chunks, and the book limits
 // their number. Once the session's memory is full, each new chunk reduces the extra allowance by
 // one.
-func (s *Store) noteChunk(r *sessionReports, first *book.Event) {
+func (s *Store) noteChunk(r *sessionReports, c *chunk) {
+	var first book.Event
+	c.get(0, &first)
 	switch {
 	case first.Kind == book.CarriedOver:
 		r.carried++
@@ -90,42 +97,6 @@ func (s *Store) noteChunk(r *sessionReports, first *book.Event) {
 // share returns how many chunks a session may keep, not counting extra chunks that the archive has
 // yet to save.
 func (s *Store) share(r *sessionReports) int { return s.keep + r.carried }
-
-// spareChunks limits the dropped chunks that a session keeps for reuse.
-const spareChunks = 4
-
-// chunkAfter returns a chunk for the reports that follow the given chunks. It reuses a spare chunk
-// if one is free.
-func (r *sessionReports) chunkAfter(others []*chunk) *chunk {
-	if len(others) == 0 {
-		return newChunk(0)
-	}
-	if r.free == 0 {
-		return newChunk(others[len(others)-1].used)
-	}
-	r.free--
-	r.spares--
-	c := r.spare[r.free]
-	r.spare[r.free] = r.spare[r.spares]
-	return c
-}
-
-// sweep marks all spare chunks as reusable if no reader is active. A reader increments r.readers
-// before it loads the directory, so at a count of zero no reader can refer to a dropped chunk.
-func (r *sessionReports) sweep() {
-	if r.free < r.spares && r.readers.Load() == 0 {
-		r.free = r.spares
-	}
-}
-
-// dropped keeps an evicted chunk for reuse, unless the chunk is shared or there are enough spares.
-// The parameter first is the sequence number of the chunk's first report.
-func (r *sessionReports) dropped(c *chunk, first uint64) {
-	if first > r.shared && r.spares < spareChunks {
-		r.spare[r.spares] = c
-		r.spares++
-	}
-}
 
 // A directory is an immutable list of a session's chunks. The writer replaces it when a chunk is
 // added or dropped, and when the sequence numbers are reset.
@@ -150,53 +121,9 @@ func New(perSession int) *Store {
 	return s
 }
 
-// Append stores a report under its session and its outbound sequence number. A session's numbers
-// must be consecutive, except that the number 1 resets them.
-func (s *Store) Append(e *book.Event) {
-	r := s.session(e.Session)
-	if r == nil {
-		r = s.grow(e.Session)
-	}
-	d := r.state.Load()
-	if r.appended == 0 || (e.OutSeq-d.first)%chunkLen == 0 {
-		r.sweep()
-	}
-	if e.OutSeq == 1 && (d.first != 1 || len(d.chunks) > 0) {
-		s.Publish()
-		s.handOver(e.Session, r)
-		d = &directory{generation: d.generation + 1, first: 1,
-			ended: &directory{generation: d.generation, first: d.first, chunks: d.chunks, last: r.last.Load()}}
-		r.carried = 0
-		r.last.Store(0)
-		r.state.Store(d)
-	}
-	at := e.OutSeq - d.first
-	if at/chunkLen == uint64(len(d.chunks)) {
-		s.noteChunk(r, e)
-		n := d.extended(s.chunksToKeep(r), r.chunkAfter(d.chunks))
-		if n.first > r.last.Load()+1 {
-			// Readers must be able to see a report before it is dropped.
-			s.Publish()
-		}
-		r.state.Store(n)
-		if n.first > d.first {
-			r.dropped(d.chunks[0], d.first)
-		}
-		d, at = n, e.OutSeq-n.first
-	}
-	d.chunks[at/chunkLen].put(at%chunkLen, e)
-	if r.appended == 0 {
-		s.pending = append(s.pending, r)
-	}
-	r.appended = e.OutSeq
-	if !s.batch {
-		s.Publish()
-	}
-}
-
-// BeginBatch makes Append hide new reports from readers until EndBatch. So a replica that crashes
+// BeginBatch makes Show hide new reports from readers until EndBatch. So a replica that crashes
 // in the middle of an entry has sent none of its reports, and an operator can still set the command
-// aside. Until EndBatch, the writer may call only Append and Publish.
+// aside. Until EndBatch, the writer may call only Pack, Show, Append and Publish.
 func (s *Store) BeginBatch() { s.batch = true }
 
 // EndBatch ends a batch, and makes all its reports visible to readers.
@@ -217,18 +144,20 @@ func (s *Store) Publish() {
 // Restart discards a session's reports. The session's next report must have the sequence number
 // first.
 func (s *Store) Restart(session uint16, first uint64) {
-	r := s.session(session)
-	if r == nil {
-		r = s.grow(session)
-	}
-	s.handOver(session, r)
-	r.carried = 0
-	r.last.Store(0)
-	r.state.Store(&directory{generation: r.state.Load().generation + 1, first: first})
+	s.reset(session, s.writable(session), first, nil)
 }
 
-// Clone returns an independent store with the same reports. The two stores share the full chunks,
-// which never change. Only the store's writer may call it.
+// reset begins a session's next generation at the sequence number first.
+func (s *Store) reset(session uint16, r *sessionReports, first uint64, ended *directory) {
+	s.handOver(session, r)
+	r.carried, r.shared = 0, 0
+	r.wanted.Store(min(r.wanted.Load(), 1))
+	r.last.Store(0)
+	r.state.Store(&directory{generation: r.state.Load().generation + 1, first: first, ended: ended})
+}
+
+// Clone returns an independent store with the same visible reports. The two stores share the full
+// chunks, which never change. Only the store's writer may call it.
 //
 // The journal is replayed into a clone, which has no archive. A power cut may have taken the
 // archive's newest blocks, so the clone keeps more reports, for the archive to save after Replace.
@@ -250,15 +179,16 @@ func (s *Store) Clone() *Store {
 		all[i] = &sessionReports{shared: r.shared, carried: r.carried, window: r.window}
 		all[i].state.Store(&d)
 		all[i].last.Store(r.last.Load())
+		all[i].forgetHidden()
 	}
 	c.sessions.Store(&all)
 	return c
 }
 
 // extended returns a copy of the directory with one more chunk. It drops the oldest chunks, so that
-// at most keep chunks remain.
-func (d *directory) extended(keep int, more *chunk) *directory {
-	n := &directory{generation: d.generation, first: d.first, ended: d.ended.within(keep - len(d.chunks) - 1)}
+// at most keep chunks remain. The ended generation may use the rest of the session's share.
+func (d *directory) extended(keep, share int, more *chunk) *directory {
+	n := &directory{generation: d.generation, first: d.first, ended: d.ended.within(share - len(d.chunks) - 1)}
 	old := d.chunks
 	if len(old) >= keep {
 		drop := len(old) - keep + 1
@@ -308,6 +238,14 @@ func (s *Store) session(number uint16) *sessionReports {
 		return nil
 	}
 	return all[Place(number)]
+}
+
+// writable is like session, but adds a session that is missing. Only the writer may call it.
+func (s *Store) writable(number uint16) *sessionReports {
+	if r := s.session(number); r != nil {
+		return r
+	}
+	return s.grow(number)
 }
 
 func (s *Store) grow(number uint16) *sessionReports {
@@ -366,6 +304,7 @@ func (s *Store) Follow(session uint16, generation, from uint64, dst []book.Event
 	defer r.readers.Add(-1)
 	d, last := r.now()
 	if d.generation != generation {
+		r.wanted.Store(1)
 		if e := d.ended; e != nil && e.generation == generation {
 			n, first = e.read(e.last, from, dst)
 			if n > 0 {
@@ -374,6 +313,7 @@ func (s *Store) Follow(session uint16, generation, from uint64, dst []book.Event
 		}
 		from = 1
 	}
+	r.wanted.Store(from)
 	n, first = d.read(last, from, dst)
 	return n, first, d.generation
 }

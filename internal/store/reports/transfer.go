@@ -127,13 +127,17 @@ func (all Export) Encode(out io.Writer) error {
 	return err
 }
 
-// Load adds the reports that Export.Encode has written to the store.
+// Load adds the reports that Export.Encode has written to the store. It discards the reports that
+// were packed and not shown.
 func (s *Store) Load(rest []byte) error {
 	if len(rest) < 4 {
 		return io.ErrUnexpectedEOF
 	}
 	sessions := binary.LittleEndian.Uint32(rest)
 	rest = rest[4:]
+	for _, r := range *s.sessions.Load() {
+		r.forgetHidden()
+	}
 	var e book.Event
 	for session := range sessions + 1 {
 		if session == sessions {
@@ -150,6 +154,7 @@ func (s *Store) Load(rest []byte) error {
 		next := first &^ startsAnew
 		if first != next {
 			s.Restart(uint16(session), next)
+			s.session(uint16(session)).forgetHidden()
 		} else if have, _ := s.Last(uint16(session)); count > 0 && have+1 != next {
 			return fmt.Errorf("reports of session %d from %d do not follow %d", session, next, have)
 		}
