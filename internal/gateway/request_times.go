@@ -7,8 +7,9 @@ import (
 	"exchange/book"
 )
 
-// reportsRecounted is the maximum number of reports that RequestTimes examines at a logon.
-const reportsRecounted = 1 << 16
+// reportsRecounted is the maximum number of reports that RequestTimes examines at a logon. A
+// replica with an archive may have no more in memory.
+const reportsRecounted = 1 << 14
 
 // RequestTimes yields the times of the session's recent requests, which it takes from their answers
 // in the report store. Every replica has that store, so a client cannot escape its rate limit by

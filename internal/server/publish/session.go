@@ -181,8 +181,9 @@ func (f *sessionPorts) start() error {
 // messages".
 func (f *sessionPorts) finished() bool {
 	var m itch.Message
-	last, err := f.store.Read(f.store.Next() - 1)
-	return err == nil && itch.Decode(last, &m) == nil && m.Type == itch.SystemEvent && m.Code == 'C'
+	// Unlike Read, AppendMessages lets the store reuse the message's memory.
+	last, ok := f.store.AppendMessages(nil, f.store.Next()-1, 1)
+	return ok && itch.Decode(last[2:], &m) == nil && m.Type == itch.SystemEvent && m.Code == 'C'
 }
 
 // endSession tells all subscribers that the session's last message has been published. They can
