@@ -15,6 +15,11 @@ func TestWarningsOfLogonsThatCannotWork(t *testing.T) {
 		}
 	}
 	warns("")
+	sessions[0].CancelGrace = new(Duration(0))
+	warns("")
+	sessions[0].CancelOnDisconnect = true
+	warns("cancel_grace: 0s, as in A>X, means at once")
+	sessions[0].CancelGrace = nil
 	sessions[0].Certificate = "a"
 	warns("like A>X, and cannot log on; set gateway.tls_client_authority")
 	c.Gateway.TLSClientAuthority, c.Members[0].OUCH = "authority.pem", ""

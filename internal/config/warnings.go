@@ -128,6 +128,10 @@ func (c *Config) LogonWarnings(sessions []FIXSession, accounts []OUCHAccount) (a
 		warn("ouch_accounts: %d cannot log in, like %s: no member has a port for OUCH; set ouch or ouch_tls in [[members]]",
 			len(accounts), accounts[0].Username)
 	}
+	if at := slices.IndexFunc(sessions, func(s FIXSession) bool { return s.CancelOnDisconnect && s.HasNoGrace() }); at >= 0 {
+		warn("cancel_grace: 0s, as in %s, means at once, but older releases wrote it for \"not set\"; remove it to "+
+			"wait for gateway.cancel_grace, or use 1ms to end this warning", sessions[at].Name())
+	}
 	return all
 }
 
