@@ -17,7 +17,7 @@ func (v *venue) quote(id string, bidLots, bid, offerLots, offer int64) {
 	entry.InSeq = 0
 	v.decide(entry)
 	message := book.Command{Kind: book.MassQuote, Code: book.SetQuotes, ClientID: name("all-" + id)}
-	message.SetQuoteTerms(book.QuoteTerms{Entries: 1, Answers: book.AnswerAll})
+	message.SetQuoteTerms(book.QuoteTerms{Entries: 1, Answers: book.AnswerNone})
 	v.send(alice, message, "1=MM|")
 }
 
@@ -42,13 +42,13 @@ accepted ALICE MM 2 a - sell 10.01 10 quote 21-1-1000000000001 -
 reduced ALICE MM 2 b a sell 10.01 5 quote 24-1-1000000000000 -
 replaced ALICE MM 1 b a buy 9.98 10 quote 24-1-1000000000001 -
 cancelled ALICE MM 1 b - buy 9.98 0 quote 27-1-1000000000000 cancelled on request
-cancelled ALICE MM 2 b - sell 10.01 0 quote 27-1-4 price out of range
+cancelled ALICE MM 2 b - sell 10.01 0 quote 27-1-2 price out of range
 rejected ALICE MM - c - sell -0.01 - quote 27-1-1000000000001 price out of range
 accepted ALICE MM 3 d - buy 9.99 10 quote 30-1-1000000000000 -
 accepted ALICE MM 4 d - sell 10.01 10 quote 30-1-1000000000001 -
-filled ALICE MM 3 d - buy 9.99 6 quote 31-1-8 -
-cancelled ALICE MM 3 d - buy 9.99 0 quote 31-1-9 TRIPPED
-cancelled ALICE MM 4 d - sell 10.01 0 quote 31-1-10 TRIPPED
+filled ALICE MM 3 d - buy 9.99 6 quote 31-1-3 -
+cancelled ALICE MM 3 d - buy 9.99 0 quote 31-1-4 TRIPPED
+cancelled ALICE MM 4 d - sell 10.01 0 quote 31-1-5 TRIPPED
 request-rejected ALICE MM - all-e - - - - - - TRIPPED`)
 	got, _ = v.trades(Selection{}, "buy_session buy_account buy_client_order_id sell_client_order_id quantity")
 	expect(t, got, "ALICE MM d hit 4")
