@@ -172,6 +172,7 @@ func (s *State) listed(stays func(*Entry) bool) *listing.Set {
 	}
 	set := listing.NewSet(s.currency, terms)
 	set.FineFees = true
+	set.RefuseOtherCase(maps.Keys(s.held.currencies))
 	return set
 }
 
