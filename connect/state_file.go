@@ -136,7 +136,7 @@ func (f *stateFile) save(state []byte) error {
 		if !isBusy(err) {
 			return err
 		}
-		// The old file is as good, only longer. So the session does not wait, and tries again later.
+		// The old file is as good, only longer. So the session goes on, and tries again later.
 		f.size /= 2
 		if f.file, err = openWhenFree(f.path, os.O_WRONLY|os.O_APPEND); err != nil {
 			return err
