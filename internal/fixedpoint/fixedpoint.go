@@ -44,6 +44,23 @@ const (
 
 // Parse reads a decimal into units of 10^-places. Only an Exact result may be used as a value.
 func Parse(b []byte, places int) (int64, Status) {
+	// This fast path takes a number without a sign that is too short to overflow or to be inexact.
+	n, at, missing := uint64(0), 0, places
+	for ; at < len(b) && b[at]-'0' <= 9; at++ {
+		n = n*10 + uint64(b[at]-'0')
+	}
+	if at > 0 && at < len(b) && b[at] == '.' {
+		for at++; at < len(b) && b[at]-'0' <= 9; at++ {
+			n, missing = n*10+uint64(b[at]-'0'), missing-1
+		}
+	}
+	if at == 0 || at < len(b) || missing < 0 || at+missing > MaxPlaces {
+		return parseAny(b, places)
+	}
+	return int64(n * powersOfTen[missing]), Exact
+}
+
+func parseAny(b []byte, places int) (int64, Status) {
 	if places < 0 {
 		return parseLargeUnits(b, places)
 	}
