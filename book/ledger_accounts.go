@@ -24,6 +24,14 @@ func (a Accounts) NewestRows(participant uint16, transfers bool) (rows iter.Seq[
 	return a.m.ledger.rows.newest(participant, transfers)
 }
 
+// Balance returns what a participant has of one currency. It is zero if the participant has none.
+func (a Accounts) Balance(participant uint16, currency string) Balance {
+	if b := a.m.ledger.accounts[participant].find(currency); b != nil {
+		return *b
+	}
+	return Balance{Currency: currency}
+}
+
 // InUse reports whether the market has ever booked a transfer of funds, or has ever had an
 // instrument with fees.
 func (a Accounts) InUse() bool { return a.m.ledger.inUse() }
