@@ -192,13 +192,10 @@ const (
 	// filters as a MassCancel. ClientID is the request's own id, which the market does not
 	// remember. Reason is set if the gateway has refused the request.
 	Status
-	// Describe carries optional fields, such as the account, for the session's next request.
-	// ClientID and OrigID hold the fields, each as NAME=VALUE followed by FieldEnd. With the flag
-	// OneSide, the fields are appended to those of the previous Describe. A Describe consumes no
-	// sequence number.
-	//
-	// The request that uses the fields has Described in its Conditions. An Enter or Replace stores
-	// the fields with the order. A Cancel, MassCancel or Status returns them in its answer.
+	// Describe carries optional fields for the session's next request, which has the condition
+	// Described. Gateways send it only before SafeVersion, where a request has nothing Attached.
+	// ClientID and OrigID hold the fields. With the flag OneSide, they are appended to those of the
+	// previous Describe. A Describe consumes no sequence number.
 	Describe
 	// RaiseBehaviour raises the cluster version to the value in Code (version_table.go). ClientID
 	// gives the id of the feed session, in case the market does not know that id yet.
@@ -245,13 +242,13 @@ const (
 	// CaptureTrades is a step of FIX trade capture, from VenueVersion on.
 	// trade_capture_requests.go has its Codes.
 	CaptureTrades
-	// QuoteEntry stores one entry of a FIX session's next MassQuote, and consumes no sequence
-	// number. It uses Instrument and SetQuote. ClientID is the entry's id, with at most
-	// MaxQuoteEntryID bytes. This kind and the next two exist from SafeVersion on.
+	// QuoteEntry stores entries of a FIX session's next MassQuote, and consumes no sequence number.
+	// Attached has the entries (Quote.AppendTo). They begin a message, unless Code is MoreQuotes.
+	// This kind and the next two exist from SafeVersion on.
 	QuoteEntry
 	// MassQuote executes the session's stored entries (order_quote_message.go). Code is SetQuotes,
 	// CancelQuotes or CancelAllQuotes, and ClientID is the message's id. It uses SetQuoteTerms.
-	// SelfTrade and the fields of a Describe apply to all entries.
+	// SelfTrade and the optional fields apply to all entries.
 	MassQuote
 	// ResetProtection ends a session's freeze, and clears its count of fills
 	// (session_protection.go). In a FIX session, it comes before the command of the message that
@@ -295,12 +292,12 @@ const (
 	OUCH Protocol = session.OUCH
 )
 
-// Command is one committed input of the state machine. It has a fixed size and no pointers. The
-// comment of each CommandKind says which fields that kind uses. Some kinds give a field another
-// meaning than its usual one, which is described below.
+// Command is one committed input of the state machine. The comment of each CommandKind says which
+// fields that kind uses. Some kinds give a field another meaning than its usual one, which is
+// described below.
 //
-// To pass a new value, add a field at the end or use a Record. Do not give an existing field yet
-// another meaning.
+// To pass a new value, add a field before Attached or use a Record. Do not give an existing field
+// yet another meaning.
 type Command struct {
 	Kind     CommandKind
 	Side     Side
@@ -369,8 +366,14 @@ type Command struct {
 	Credentials int64
 	// Fee is used only by CaptureTrades, for the fee of its TradeReport.
 	Fee int64
-	// Add new fields here, each with an entry in addedSince. command_added_fields.go explains how
-	// they are stored.
+	// Add new fields here, each with an entry in addedSince and in isFixed. command_added_fields.go
+	// explains how they are stored.
+
+	// Attached is the part of a request that has no fixed size, with at most MaxFields bytes. If
+	// the command has the condition Described, it holds the client's optional fields. A QuoteEntry
+	// has its entries in it. A cluster may use it from SafeVersion on. The market keeps no
+	// reference to it.
+	Attached string
 }
 
 // addedSince gives the first cluster version of each field after Command.OrigID, in field order.

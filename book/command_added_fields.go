@@ -10,7 +10,7 @@ import (
 
 // Hashes and stored files depend on the layout of Command, Event and Details. So the fields up to
 // OrigID (in Details, up to Fields) never change. A new field must be an 8-byte integer at the end
-// of its struct, and is called an added field.
+// of its struct (in Command, before Attached), and is called an added field.
 //
 // The functions in this file treat the added fields as a slice of words, and leave them out of
 // encodings and hashes while they are 0. So a value that does not use a new field keeps its bytes
@@ -23,7 +23,7 @@ const (
 	fixedEventWords   = 32
 	fixedDetailsWords = (unsafe.Offsetof(Details{}.Fields) + unsafe.Sizeof("")) / 8
 
-	commandWords = unsafe.Sizeof(Command{}) / 8
+	commandWords = unsafe.Offsetof(Command{}.Attached) / 8
 	eventWords   = unsafe.Sizeof(Event{}) / 8
 	detailsWords = unsafe.Sizeof(Details{}) / 8
 )
@@ -59,7 +59,7 @@ func (e *Event) set(from *Event) {
 	h.back = other.back
 }
 
-// HasAddedFields reports whether any field after OrigID is not 0.
+// HasAddedFields reports whether any integer field after OrigID is not 0.
 func (c *Command) HasAddedFields() bool {
 	type addedWords = [commandWords - fixedCommandWords]uint64
 	return *(*addedWords)(c.added()) != addedWords{}

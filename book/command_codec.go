@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"unsafe"
 )
 
@@ -22,6 +23,9 @@ import (
 // before the ids. Version 3 also has the struct fields that follow OrigID, after the ids
 // (command_added_fields.go). A value is always written in the lowest version that can hold it. So
 // each value has exactly one encoding, and older programs can read all values that use nothing new.
+//
+// Byte 11 of a command is 1 if the command ends with Attached, as a length in 2 bytes and the text.
+// Programs that do not know Attached refuse that value.
 const (
 	plainVersion     = 1
 	conditionVersion = 2
@@ -29,11 +33,12 @@ const (
 
 	commandFields = 28 + 5*8
 	commandTerms  = 5 * 8 // the extra bytes from version 2 on
+	attachedFlag  = 11    // the offset of that byte
 	eventFields   = 28 + 18*8
 	eventTerms    = 2 * 8
 	// MaxCommandLen and MaxEventLen are the most bytes that AppendTo appends, not counting the
-	// struct fields after OrigID (see MaxAddedLen).
-	MaxCommandLen = commandFields + commandTerms + 2*ClientIDLen
+	// added fields (see MaxAddedLen) and the bytes of Command.Attached.
+	MaxCommandLen = commandFields + commandTerms + 2*ClientIDLen + 2
 	MaxEventLen   = eventFields + eventTerms + 2*ClientIDLen
 )
 
@@ -53,11 +58,19 @@ var (
 
 // idWordsUsed returns the length of an id in 8-byte words, without its trailing zero words.
 func idWordsUsed(id *ClientID) int {
-	n := ClientIDLen / 8
-	for n > 0 && binary.LittleEndian.Uint64(id[8*n-8:]) == 0 {
-		n--
+	switch w := (*[ClientIDLen / 8]uint64)(unsafe.Pointer(id)); {
+	case w[4] != 0:
+		return 5
+	case w[3] != 0:
+		return 4
+	case w[2] != 0:
+		return 3
+	case w[1] != 0:
+		return 2
+	case w[0] != 0:
+		return 1
 	}
-	return n
+	return 0
 }
 
 // plain reports whether the command uses none of the fields that version 2 of the encoding added.
@@ -66,9 +79,9 @@ func (c *Command) plain() bool {
 }
 
 // versionFor returns the lowest version of the encoding that can hold a command or an event.
-func versionFor(plain bool, added []uint64) byte {
+func versionFor(plain, added bool) byte {
 	switch {
-	case usedWords(added) > 0:
+	case added:
 		return addedVersion
 	case plain:
 		return plainVersion
@@ -78,9 +91,10 @@ func versionFor(plain bool, added []uint64) byte {
 
 // AppendTo appends the encoded command to dst, and returns the extended buffer.
 func (c *Command) AppendTo(dst []byte) []byte {
-	a, b, version := idWordsUsed(&c.ClientID), idWordsUsed(&c.OrigID), versionFor(c.plain(), c.added())
-	dst = slices.Grow(dst, commandFields)[:len(dst)+commandFields]
-	f := (*[commandFields]byte)(dst[len(dst)-commandFields:]) // an array needs no bounds checks
+	a, b, version := idWordsUsed(&c.ClientID), idWordsUsed(&c.OrigID), versionFor(c.plain(), c.HasAddedFields())
+	start := len(dst)
+	dst = slices.Grow(dst, commandFields)[:start+commandFields]
+	f := (*[commandFields]byte)(dst[start:]) // an array needs no bounds checks
 	f[0], f[1], f[2], f[3] = version, byte(c.Kind), byte(a), byte(b)
 	binary.LittleEndian.PutUint64(f[4:], c.words()[0]>>8) // the fields Side to Reason, and a zero byte
 	*(*instrumentToQty)(f[12:]) = *(*instrumentToQty)(unsafe.Pointer(&c.Instrument))
@@ -96,24 +110,36 @@ func (c *Command) AppendTo(dst []byte) []byte {
 	if version == addedVersion {
 		dst = appendAdded(dst, c.added())
 	}
+	if c.Attached != "" {
+		dst[start+attachedFlag] = 1
+		dst = append(binary.LittleEndian.AppendUint16(dst, uint16(len(c.Attached))), c.Attached...)
+	}
 	return dst
 }
 
-// EncodedCommand is a command as Command.AppendTo encodes it. Its methods save the leader from
-// decoding a command and encoding it again.
+// EncodedCommand begins with a command as Command.AppendTo encodes it. Its methods save a replica
+// from copying the command, or from decoding it and encoding it again.
 type EncodedCommand []byte
 
 // Kind returns the command's Kind.
-func (c EncodedCommand) Kind() CommandKind { return CommandKind(c[1]) }
+func (src EncodedCommand) Kind() CommandKind { return CommandKind(src[1]) }
 
 // SetTime changes the command's Time.
-func (c EncodedCommand) SetTime(time int64) {
+func (src EncodedCommand) SetTime(time int64) {
 	const at = 12 + unsafe.Offsetof(Command{}.Time) - unsafe.Offsetof(Command{}.Instrument)
-	binary.LittleEndian.PutUint64(c[at:], uint64(time))
+	binary.LittleEndian.PutUint64(src[at:], uint64(time))
 }
 
 // DecodeCommand decodes the command at the start of src into c, and returns its length in bytes.
 func DecodeCommand(src []byte, c *Command) (n int, err error) {
+	n, err = EncodedCommand(src).Decode(c)
+	c.Attached = strings.Clone(c.Attached)
+	return n, err
+}
+
+// Decode is DecodeCommand without an allocation: c.Attached shares the memory of src. So the caller
+// must not change src while it uses c.
+func (src EncodedCommand) Decode(c *Command) (n int, err error) {
 	*c = Command{}
 	n, err = decodeFrame(src, commandFields, commandTerms, &c.ClientID, &c.OrigID, c.added())
 	if err != nil {
@@ -124,10 +150,29 @@ func DecodeCommand(src []byte, c *Command) (n int, err error) {
 	if src[0] > plainVersion {
 		*(*stopToExpire)(unsafe.Pointer(&c.StopPrice)) = stopToExpire(src[commandFields:])
 	}
-	if c.Kind == 0 || c.Kind >= commandKinds || src[11] != 0 || src[0] != versionFor(c.plain(), c.added()) {
+	if c.Kind == 0 || c.Kind >= commandKinds || src[attachedFlag] > 1 || src[0] != versionFor(c.plain(), c.HasAddedFields()) {
 		return 0, fmt.Errorf("%w in a command of kind %d and version %d", ErrValue, src[1], src[0])
 	}
-	return n, nil
+	if src[attachedFlag] == 0 {
+		return n, nil
+	}
+	return c.decodeAttached(src, n)
+}
+
+// decodeAttached decodes Attached from src[at:], and returns the offset after it.
+func (c *Command) decodeAttached(src []byte, at int) (end int, err error) {
+	if len(src) < at+2 {
+		return 0, fmt.Errorf("%w in a command", ErrShort)
+	}
+	length := int(binary.LittleEndian.Uint16(src[at:]))
+	end = at + 2 + length
+	if length == 0 {
+		return 0, fmt.Errorf("%w: an empty attachment in a command", ErrValue)
+	} else if len(src) < end {
+		return 0, fmt.Errorf("%w in a command", ErrShort)
+	}
+	c.Attached = textOf(src[at+2 : end])
+	return end, nil
 }
 
 // decodeFrame decodes the parts that commands and events have in common: the two ids, and the
@@ -152,7 +197,9 @@ func decodeFrame(src []byte, fields, terms int, id, origID *ClientID, added []ui
 		return 0, ErrShort
 	}
 	copy(id[:], src[fields:fields+a])
-	copy(origID[:], src[fields+a:n])
+	if b > 0 {
+		copy(origID[:], src[fields+a:n])
+	}
 	if le := binary.LittleEndian; a > 0 && le.Uint64(src[fields+a-8:]) == 0 || b > 0 && le.Uint64(src[n-8:]) == 0 {
 		return 0, fmt.Errorf("%w: an id that ends in zeros", ErrValue)
 	}
@@ -167,7 +214,7 @@ func (e *Event) plain() bool { return e.Conditions == 0 && e.StopPrice|e.Shown =
 
 // AppendTo appends the encoded event to dst, and returns the extended buffer.
 func (e *Event) AppendTo(dst []byte) []byte {
-	a, b, version := idWordsUsed(&e.ClientID), idWordsUsed(&e.OrigID), versionFor(e.plain(), e.added())
+	a, b, version := idWordsUsed(&e.ClientID), idWordsUsed(&e.OrigID), versionFor(e.plain(), usedWords(e.added()) > 0)
 	le := binary.LittleEndian
 	dst = slices.Grow(dst, eventFields)[:len(dst)+eventFields]
 	f := (*[eventFields]byte)(dst[len(dst)-eventFields:])
@@ -205,7 +252,7 @@ func DecodeEvent(src []byte, e *Event) (n int, err error) {
 		e.StopPrice, e.Shown = word(eventFields), word(eventFields+8)
 	}
 	if e.Kind == 0 || e.Kind >= eventKinds || src[10] > 1 || src[23] != 0 || word(156) != e.Notional>>63 ||
-		src[0] != versionFor(e.plain(), e.added()) {
+		src[0] != versionFor(e.plain(), usedWords(e.added()) > 0) {
 		return 0, fmt.Errorf("%w in an event of kind %d and version %d", ErrValue, src[1], src[0])
 	}
 	return n, nil

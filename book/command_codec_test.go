@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"reflect"
+	"strings"
 	"testing"
 )
 
@@ -31,6 +32,8 @@ func setRandom(v reflect.Value, r *rand.Rand) {
 		v.SetBool(r.IntN(2) == 0)
 	case reflect.Int64:
 		v.SetInt(int64(r.Uint64()))
+	case reflect.String:
+		v.SetString(strings.Repeat("x", r.IntN(2)*(1+r.IntN(MaxFields))))
 	default:
 		v.SetUint(r.Uint64() >> (64 - v.Type().Bits()))
 	}
@@ -59,7 +62,7 @@ func TestCodecKeepsEveryField(t *testing.T) {
 		b := c.AppendTo([]byte("before"))
 		split := len(b)
 		b = e.AppendTo(b)
-		if split-6 > MaxCommandLen+MaxAddedLen() || len(b)-split > MaxEventLen+MaxAddedLen() {
+		if split-6 > MaxCommandLen+MaxAddedLen()+len(c.Attached) || len(b)-split > MaxEventLen+MaxAddedLen() {
 			t.Fatalf("%d and %d bytes are longer than the bounds", split-6, len(b)-split)
 		}
 		b = append(b, "behind"...)
@@ -90,6 +93,7 @@ func TestAnEncodedCommandGetsItsTimeAsIfItWereEncodedAgain(t *testing.T) {
 func TestCodecRefusesWhatIsCutOrWrong(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	c, e := randomCommand(r), randomEvent(r)
+	c.Attached = "1=A"
 	full := [2][]byte{c.AppendTo(nil), e.AppendTo(nil)}
 	decode := [2]func([]byte) (int, error){
 		func(b []byte) (int, error) { return DecodeCommand(b, new(Command)) },

@@ -61,6 +61,9 @@ const (
 	CancelAllQuotes = 'A'
 )
 
+// MoreQuotes is the Code of a QuoteEntry that continues the entries of the previous one.
+const MoreQuotes = 'M'
+
 // These Codes of CancelRejected say which kind of request was refused.
 const (
 	RefusedCancel  = 'F'

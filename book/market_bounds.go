@@ -68,6 +68,9 @@ func (m *Market) applyBounds() {
 		m.details.limit = min(b.ClientIDs, maxDetails)
 	}
 	m.details.spills = m.version.spillsDetails()
+	if m.details.recent == nil && m.version.appendsDetails() {
+		m.details.rememberRecent()
+	}
 	m.details.batchLen = uint32(max(m.details.limit/batchesInMemory, shortestBatch))
 	m.ids.Places = m.limits.ids()
 	if decided {

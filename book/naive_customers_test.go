@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// naiveCustomers is what the naive market knows of omnibus participants. It assumes that a Describe
-// has only an account, and comes right before its request.
+// naiveCustomers is what the naive market knows of omnibus participants. It assumes that a request's
+// fields are only an account, and that a Describe comes right before its request.
 type naiveCustomers struct {
 	omnibus [4]bool // by participant
 	// The field described is the account of the last Describe. The field stated is that of the
@@ -16,12 +16,15 @@ type naiveCustomers struct {
 }
 
 func (all *naiveCustomers) describe(c *Command) {
-	all.described = strings.TrimSuffix(strings.TrimPrefix(c.ClientID.Text(), "1="), "\x01")
+	all.described = strings.TrimSuffix(strings.TrimPrefix(c.ClientID.Text()+c.Attached, "1="), "\x01")
 }
 
 func (all *naiveCustomers) take(c *Command) {
 	all.stated = ""
 	if c.Conditions&Described != 0 {
+		if c.Attached != "" {
+			all.describe(&Command{Attached: c.Attached})
+		}
 		all.stated = all.described
 	}
 	c.Conditions &^= Described
@@ -109,6 +112,10 @@ func (f *flow) withAccount(c Command) []Command {
 		c.SetAccount(name(account))
 	case c.Kind == Enter, c.Kind == Replace && f.n.customers.omnibus[f.n.firm[c.Session]]:
 		c.Conditions |= Described
+		if account != "" && c.InSeq%2 == 0 {
+			c.Attached = fieldOfAccount(account)
+			break
+		}
 		return []Command{{Kind: Describe, Session: c.Session, Epoch: c.Epoch, ClientID: name(fieldOfAccount(account))}, c}
 	}
 	return []Command{c}

@@ -16,7 +16,7 @@ type naiveMakers struct {
 	fills   [5][]naiveFill // the fills of the current window
 	reached []uint16       // the sessions that have reached a limit, in that sequence
 	thaws   [5]int64       // the end of the freeze, or -1 for a freeze until a reset
-	entries [5][]Command
+	entries [5][]Quote
 }
 
 type naiveFill struct{ time, qty, price int64 }
@@ -91,10 +91,10 @@ func (n *naive) prepare(c *Command) {
 	all := &n.makers
 	switch {
 	case n.away[c.Session] || c.Epoch != n.epoch[c.Session]:
-	case c.Kind == QuoteEntry && c.Quote().Position == 0:
-		all.entries[c.Session] = []Command{*c}
+	case c.Kind == QuoteEntry && c.Code != MoreQuotes:
+		all.entries[c.Session] = c.AppendQuotes(nil)
 	case c.Kind == QuoteEntry:
-		all.entries[c.Session] = append(all.entries[c.Session], *c)
+		all.entries[c.Session] = c.AppendQuotes(all.entries[c.Session])
 	case c.InSeq == n.nextIn[c.Session]:
 		n.flow.saw(fmt.Sprint("a reset, frozen: ", n.isFrozen(c.Session)))
 		all.fills[c.Session], all.thaws[c.Session] = nil, 0
@@ -168,12 +168,12 @@ func (q *naiveMessage) keepQuiet(e *Event) {
 	q.quiet++
 }
 
-func (q *naiveMessage) set(entries []Command) {
-	enters := slices.ContainsFunc(entries, func(entry Command) bool {
-		sides := entry.Quote().Sides
+func (q *naiveMessage) set(entries []Quote) {
+	enters := slices.ContainsFunc(entries, func(entry Quote) bool {
+		sides := entry.Sides
 		return slices.ContainsFunc(sides[:], func(s QuoteSide) bool { return s.Stated && s.Qty != 0 })
 	})
-	switch probe := q.order(&Command{}, Buy); {
+	switch probe := q.order(&Quote{}, Buy); {
 	case !enters || q.refused != NoReason:
 	case q.c.Flags&PossResend != 0:
 		q.refused = QuoteResent
@@ -195,10 +195,10 @@ func (q *naiveMessage) set(entries []Command) {
 }
 
 // order returns the order that one side of an entry asks for.
-func (q *naiveMessage) order(entry *Command, side Side) *naiveOrder {
-	s := entry.Quote().Sides[side]
+func (q *naiveMessage) order(entry *Quote, side Side) *naiveOrder {
+	s := entry.Sides[side]
 	return &naiveOrder{account: q.customers.stated, Command: Command{Kind: Enter, Session: q.c.Session, Instrument: entry.Instrument,
-		Side: side, Price: s.Price, Qty: s.Qty, SelfTrade: q.c.SelfTrade, Conditions: Quoted, ClientID: entry.ClientID,
+		Side: side, Price: s.Price, Qty: s.Qty, SelfTrade: q.c.SelfTrade, Conditions: Quoted, ClientID: entry.ID,
 		Reason: cmp.Or(q.refused, s.Reason)}}
 }
 
@@ -212,9 +212,9 @@ func (q *naiveMessage) crossesShown(o *naiveOrder) bool {
 	return !q.collects(o) && best != 0 && o.reaches(best)
 }
 
-func (q *naiveMessage) entry(entry *Command) {
+func (q *naiveMessage) entry(entry *Quote) {
 	var asked, old [2]*naiveOrder
-	for side, s := range entry.Quote().Sides {
+	for side, s := range entry.Sides {
 		old[side] = q.quoteOf(q.c.Session, entry.Instrument, Side(side))
 		if s.Stated {
 			asked[side] = q.order(entry, Side(side))
@@ -305,7 +305,7 @@ func (q *naiveMessage) fault(o *naiveOrder) Reason {
 	return why
 }
 
-func (q *naiveMessage) change(entry *Command, old, o *naiveOrder, otherStays, waits bool) {
+func (q *naiveMessage) change(entry *Quote, old, o *naiveOrder, otherStays, waits bool) {
 	if why := q.fault(o); why != NoReason || o.Qty == 0 {
 		q.drop(old, why)
 		if why != NoReason && q.refused == NoReason {
@@ -343,7 +343,7 @@ func (q *naiveMessage) change(entry *Command, old, o *naiveOrder, otherStays, wa
 	}
 }
 
-func (q *naiveMessage) reject(entry *Command, o *naiveOrder, why Reason) {
+func (q *naiveMessage) reject(entry *Quote, o *naiveOrder, why Reason) {
 	q.flow.saw("side failed: " + why.String())
 	e := q.event(Rejected)
 	e.Instrument, e.Side, e.Price, e.Qty, e.ClientID, e.Conditions = o.Instrument, o.Side, o.Price, o.Qty, o.ClientID, Quoted
@@ -352,7 +352,7 @@ func (q *naiveMessage) reject(entry *Command, o *naiveOrder, why Reason) {
 	q.keepQuiet(e)
 	q.failed++
 	if q.c.QuoteTerms().Answers != AnswerNone {
-		e := q.answer(why, QuoteAnswer{OfSide: true, Set: entry.Quote().Set})
+		e := q.answer(why, QuoteAnswer{OfSide: true, Set: entry.Set})
 		e.Instrument, e.Side, e.Price, e.Qty, e.OrigID = o.Instrument, o.Side, o.Price, o.Qty, o.ClientID
 	}
 }
@@ -387,28 +387,33 @@ func (f *flow) makerCommands(m *Market) (commands []Command) {
 	case k < 55:
 		c.SelfTrade = SelfTrade(r.IntN(int(selfTrades)))
 	}
-	for position := range terms.Entries {
-		commands = append(commands, f.quoteEntry(head, position))
+	entries := head
+	entries.Kind, entries.InSeq = QuoteEntry, 0
+	for k := range terms.Entries { // The first two entries share a command.
+		q := f.quoteEntry(session)
+		entries.Attached += string(q.AppendTo(nil))
+		if k > 0 || terms.Entries == 1 {
+			commands = append(commands, entries)
+			entries.Code, entries.Attached = MoreQuotes, ""
+		}
 	}
 	if terms.Entries > 1 && r.IntN(50) == 0 {
 		commands = commands[:len(commands)-1]
 	}
 	if r.IntN(10) == 0 {
-		commands = append(commands, Command{Kind: Describe, Session: session, Epoch: c.Epoch,
-			ClientID: name(fieldOfAccount(oneOf(r, "c0", "c1", "c0", "c\t")))})
-		c.Conditions = Described
+		c.Conditions, c.Attached = Described, fieldOfAccount(oneOf(r, "c0", "c1", "c0", "c\t"))
 	}
 	c.SetQuoteTerms(terms)
 	return append(commands, c)
 }
 
-func (f *flow) quoteEntry(c Command, position int) Command {
-	r, q := f.r, Quote{Position: position, Set: f.r.Uint64N(3)}
-	c.Kind, c.InSeq, c.Instrument, c.ClientID = QuoteEntry, 0, uint16(1+r.IntN(3)), name(fmt.Sprint("quote", r.IntN(3)))
+func (f *flow) quoteEntry(session uint16) Quote {
+	r, q := f.r, Quote{Set: f.r.Uint64N(3)}
+	q.Instrument, q.ID = uint16(1+r.IntN(3)), name(fmt.Sprint("quote", r.IntN(3)))
 	for _, side := range []Side{Buy, Sell} {
 		s := &q.Sides[side]
-		*s = QuoteSide{Stated: r.IntN(6) != 0, Price: f.price(c.Instrument, side), Qty: f.qty()}
-		switch old, k := f.n.quoteOf(c.Session, c.Instrument, side), r.IntN(40); {
+		*s = QuoteSide{Stated: r.IntN(6) != 0, Price: f.price(q.Instrument, side), Qty: f.qty()}
+		switch old, k := f.n.quoteOf(session, q.Instrument, side), r.IntN(40); {
 		case k == 0:
 			s.Reason = PriceOffTick
 		case k < 3:
@@ -416,11 +421,10 @@ func (f *flow) quoteEntry(c Command, position int) Command {
 		case k < 12 && old != nil:
 			s.Price, s.Qty = old.Price, old.open()+r.Int64N(3)-1
 		case k < 25:
-			s.Price = f.mid[c.Instrument] + (2*int64(side)-1)*r.Int64N(4)
+			s.Price = f.mid[q.Instrument] + (2*int64(side)-1)*r.Int64N(4)
 		}
 	}
-	c.SetQuote(q)
-	return c
+	return q
 }
 
 // playMakers mixes quotes and protection into a seed's random flow. Most seeds also have phases,

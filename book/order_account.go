@@ -7,10 +7,8 @@ import (
 	"exchange/book/internal/clientid"
 )
 
-// An order's account is one of its optional fields (AccountField). A FIX gateway sends it in a
-// Describe command. That is not possible for REST, because all replicas share a web session, and
-// another order could come between the two commands. So a REST order has the account in its own
-// command (Command.SetAccount).
+// An order's account is one of its optional fields (AccountField). A FIX gateway sends it with the
+// client's other fields (Described). A REST order has only the account (Command.SetAccount).
 
 // Account returns the order's account, which is empty if the order has none.
 func (d Details) Account() string { return string(accountIn([]byte(d.Fields))) }
@@ -72,8 +70,7 @@ func (t *DetailsTable) accountOfReport(e *Event) (account ClientID) {
 	return account
 }
 
-// describeWebOrder turns the account of a REST order into an optional field, as if a Describe
-// command had come before the order.
+// describeWebOrder turns the account of a REST order into an optional field.
 func (m *Market) describeWebOrder() {
 	c := m.copyCommandAs(Enter)
 	if account := clientid.Bytes(c.Account().raw()); IsAccount(account) {

@@ -6,17 +6,17 @@ import (
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
+	"exchange/book/internal/session"
 )
 
 // This file connects commands with the table of order details (order_details.go). Details are an
 // order's optional fields, and a details number identifies them in the table.
 //
-//  1. A Command has no room for the client's own fields, such as the account. So the gateway sends
-//     them first, in one or more Describe commands.
-//  2. describe stores those fields, and keeps their details number in the session.
-//  3. The next request has the condition Described. An Enter combines the fields with its own
-//     optional values (detailsOf), and a Replace merges them into the order's details
-//     (updateDetails).
+//  1. A request with the condition Described has the client's own fields, such as the account, in
+//     Attached. Before SafeVersion, the gateway sends them first, in Describe commands.
+//  2. keepDescribed stores those fields, and keeps their details number in the session.
+//  3. An Enter combines the fields with its own optional values (detailsOf), and a Replace merges
+//     them into the order's details (updateDetails).
 
 // Details returns the table of the orders' optional fields, which the code that encodes reports
 // needs. The market keeps the same table for its whole life.
@@ -51,9 +51,17 @@ const (
 	SideField = "54="
 )
 
-// noDetails is stored in a session's field Details if the fields of its Describe commands were too
-// long, or did not fit into the table. An order that refers to those fields is rejected.
+// noDetails is stored in a session's field Details if the fields of its request were too long, or
+// did not fit into the table. An order that refers to those fields is rejected.
 const noDetails = ^uint32(0)
+
+// takeAttachedFields stores the optional fields that the command itself carries.
+func (m *Market) takeAttachedFields() {
+	if s, t := m.connection(), m.details; s != nil && m.cmd.Conditions&Described != 0 {
+		t.key = append(append(t.key[:0], noDetailsKey[:]...), m.cmd.Attached...)
+		m.keepDescribed(s, false)
+	}
+}
 
 // describe executes a Describe command, which carries optional fields for the session's next
 // request. Describe commands come before that request, on the same connection. With the flag
@@ -73,17 +81,22 @@ func (m *Market) describe() {
 	if c.OrigID[0] != 0 {
 		t.key = clientid.Append(t.key, c.OrigID.raw())
 	}
-	switch {
-	case m.details.isFullFor(m.version, &m.sessions, c.Session) || s.Details == noDetails && continues ||
-		len(t.key) > detailsFixed+MaxFields:
+	m.keepDescribed(s, s.Details == noDetails && continues)
+}
+
+// keepDescribed gives the session a details number for the fields in m.details.key. The argument
+// incomplete is true if their first part was refused.
+func (m *Market) keepDescribed(s *session.State, incomplete bool) {
+	switch t := m.details; {
+	case incomplete || t.isFullFor(m.version, &m.sessions, m.cmd.Session) || len(t.key) > detailsFixed+MaxFields:
 		s.Details = noDetails
 	case !t.has(s.Details, t.key): // Most sessions repeat the same fields, which then need no lookup.
 		s.Details = t.numberOfKey(t.renewBelow())
 	}
 }
 
-// describedFields returns the fields that Describe commands have sent for the current command. It
-// returns nil if the command does not have the condition Described.
+// describedFields returns the client's fields for the current command. It returns nil if the
+// command does not have the condition Described.
 func (m *Market) describedFields() []byte {
 	if m.cmd.Conditions&Described == 0 {
 		return nil
@@ -116,11 +129,10 @@ func (m *Market) detailsReason() Reason {
 	return NoReason
 }
 
-// detailed reports whether a command has optional fields, either its own or from Describe commands.
+// detailed reports whether a command has optional fields, as terms or as the client's fields.
 func detailed(c *Command) bool { return c.Conditions&Described != 0 || hasOwnDetails(c) }
 
-// hasOwnDetails reports whether the command itself has optional fields. It ignores fields from
-// Describe commands.
+// hasOwnDetails reports whether the command has optional terms. It ignores the client's fields.
 func hasOwnDetails(c *Command) bool {
 	return c.Expire|c.Trail|c.MinQty|c.Display != 0 || c.SelfTrade != 0 || c.HasAddedFields()
 }

@@ -14,7 +14,7 @@ import (
 // Events have a fixed size, so an order's optional fields (its details) are stored in a table:
 //
 //  1. A new set of details is encoded, and gets the next details number. Number 0 means no details.
-//     An index finds equal details, so that orders can share a number (order_details_index.go).
+//     Orders share a number if equal details were stored recently (order_details_recent.go).
 //  2. Orders and events carry only that number. Other goroutines call Get to encode reports.
 //  3. A new day removes old details (beginDay, takeOver, endDay). Today's and yesterday's details
 //     always stay readable.
@@ -56,8 +56,10 @@ const FieldEnd = 0x01
 // Details.Fields. An order's Fields can grow longer if later requests add fields with other names.
 const MaxFields = 800
 
-// Described is a bit in a command's Conditions. It says that the session's preceding Describe
-// commands carry optional fields for this command.
+// Described is a bit in a command's Conditions. It says that the request has optional fields, each
+// as NAME=VALUE followed by FieldEnd. They are in Attached, or else in the session's preceding
+// Describe commands. An Enter or Replace stores the fields with the order. A Cancel, MassCancel or
+// Status returns them in its answer.
 const Described Conditions = 1 << 4
 
 // These bits for Command.Say mark the terms that a Replace states, besides price and quantity. A
@@ -93,6 +95,7 @@ type DetailsTable struct {
 	//     batch if that began later.
 	//   - limit is how many details numbers a day may use, unless the table spills.
 	//   - key is a buffer for the encoded details that are being looked up.
+	recent   *recentDetails // nil before SafeVersion, which uses index instead
 	index    detailsIndex
 	next     uint32
 	today    uint32
@@ -233,11 +236,11 @@ func decodeDetails(b []byte) Details {
 func (t *DetailsTable) left() int { return t.limit - int(t.next-t.today) }
 
 // isReusable reports whether a details number is so recent that a new order can use it as it is,
-// without a lookup in the index.
+// without a lookup.
 func (t *DetailsTable) isReusable(number uint32) bool { return number-t.reusable < t.age(t.reusable) }
 
 // has reports whether number can be used again, and belongs to the encoded details in key. It is a
-// fast check that saves a lookup in the index.
+// fast check that saves a lookup.
 func (t *DetailsTable) has(number uint32, key []byte) bool {
 	return t.isReusable(number) && bytes.Equal(t.view.Load().at(number), key)
 }
@@ -252,6 +255,27 @@ func (t *DetailsTable) renewBelow() uint32 { return t.today * uint32(state.Flag(
 func (t *DetailsTable) number(d *Details, more []byte) uint32 {
 	t.key = d.appendTo(t.key[:0], more)
 	return t.numberOfKey(t.renewBelow())
+}
+
+// numberOfKey returns the number for the encoded details in t.key, or 0 if they are empty. It adds
+// them unless it finds an equal entry. The argument is the lowest number that it may reuse.
+func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
+	switch {
+	case string(t.key) == string(noDetailsKey[:]):
+		return 0
+	case t.recent == nil:
+		return t.numberInIndex(lowest)
+	}
+	return t.recentNumber()
+}
+
+// rebuildLookup lets a table that was read from a snapshot find what the original finds.
+func (t *DetailsTable) rebuildLookup() {
+	if t.recent == nil {
+		t.reindex()
+	} else {
+		t.rememberRecent()
+	}
 }
 
 // add stores encoded details under the next number, and returns that number. It needs no lock: no
@@ -368,7 +392,7 @@ func (t *DetailsTable) code(c *state.Codec) {
 	}
 	if c.Reading && c.Err == nil {
 		t.followBatches()
-		t.reindex()
+		t.rebuildLookup()
 	}
 }
 

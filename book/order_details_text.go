@@ -2,7 +2,9 @@ package book
 
 import "unsafe"
 
-// textOf returns a part of encoded details as a string. It avoids a copy, because every report
-// reads its order's details. This is safe only because an entry of a DetailsTable never changes
-// after it is added.
+// textOf returns bytes as a string without a copy, because every request and report reads them.
+// They must not change while the string is in use. An entry of a DetailsTable never changes.
 func textOf(encoded []byte) string { return unsafe.String(unsafe.SliceData(encoded), len(encoded)) }
+
+// bytesOf returns a string as bytes without a copy. The caller must not change them.
+func bytesOf(text string) []byte { return unsafe.Slice(unsafe.StringData(text), len(text)) }

@@ -62,7 +62,7 @@ func (m *Market) findSessionOrder(session uint16, id *ClientID) (slot uint32, ov
 	if slot == 0 {
 		slot, over = m.lookUpClientID(session, id)
 	}
-	if slot != 0 && m.sweeps.mayEnd(m.order(slot)) { // the cheap test saves a call for most requests
+	if slot != 0 && m.mayEnd(slot) {
 		if why := m.endingNow(slot); why != NoReason {
 			m.end(slot, why, nil)
 			return m.lookUpClientID(session, id)

@@ -35,7 +35,8 @@ type quoteChange struct {
 func (m *Market) findQuote(instrument uint16, side Side) uint32 {
 	var name ClientID
 	m.venue.setQuoteName(&name, instrument, side)
-	return m.open(&name)
+	slot, _ := m.findSessionOrder(m.cmd.Session, &name)
+	return slot
 }
 
 // cancelQuote cancels the quote in a slot, which may be 0, and reports that to its owner. If an
@@ -52,8 +53,8 @@ func (m *Market) cancelQuote(slot uint32, why Reason) {
 }
 
 // setQuote executes one entry of a mass quote.
-func (m *Market) setQuote(entry *quoteEntry) {
-	if !m.ref.Has(entry.instrument) {
+func (m *Market) setQuote(entry *Quote) {
+	if !m.ref.Has(entry.Instrument) {
 		for side := Buy; side <= Sell; side++ {
 			if entry.Sides[side].Stated && m.quoting.message.refused == NoReason {
 				m.rejectQuote(entry, side, UnknownInstrument)
@@ -62,19 +63,21 @@ func (m *Market) setQuote(entry *quoteEntry) {
 		return
 	}
 	c := m.cmd
-	c.Instrument = m.ref.Current(entry.instrument)
+	c.Instrument = m.ref.Current(entry.Instrument)
 	c.ClientID = ClientID{}
-	*entryID(c.ClientID.raw()) = [MaxQuoteEntryID]byte(entry.id[:])
+	*entryID(c.ClientID.raw()) = [MaxQuoteEntryID]byte(entry.ID[:])
 	if m.venue.of[c.Instrument].behindAuction.len != 0 {
 		m.releaseAfterAuctions() // The requests that have waited for an auction go first.
 	}
-	changes := m.quoteChanges(entry)
+	var changes [2]quoteChange
+	m.readChanges(entry, &changes)
 	for side := Buy; side <= Sell; side++ {
 		m.keepQuote(side, &changes[side])
 	}
 	for side := range changes {
 		if ch := &changes[side]; ch.Stated && ch.old != 0 {
-			ch.visible = m.takeOutForReplace(ch.old).visible
+			ch.visible = m.orders.visible(ch.old)
+			m.withdraw(ch.old)
 		}
 	}
 	// The side that meets no order goes first, so that the feed never shows a crossed book. Both
@@ -112,29 +115,30 @@ func (m *Market) meetsOrder(changes *[2]quoteChange, side Side) bool {
 	return best != 0 && o.crosses(best)
 }
 
-// quoteChanges returns an entry's sides in the instrument's current ticks and lots, with the
+// readChanges fills in an entry's sides in the instrument's current ticks and lots, with the
 // reasons that do not depend on the book.
-func (m *Market) quoteChanges(entry *quoteEntry) (changes [2]quoteChange) {
+func (m *Market) readChanges(entry *Quote, changes *[2]quoteChange) {
 	number := m.cmd.Instrument
 	for side := Buy; side <= Sell; side++ {
 		ch := &changes[side]
 		ch.QuoteSide, ch.old = entry.Sides[side], m.findQuote(number, side)
-		if number != entry.instrument && ch.enters() {
-			v := conversion{from: m.Instrument(entry.instrument), to: m.Instrument(number)}
+		if number != entry.Instrument && ch.enters() {
+			v := conversion{from: m.Instrument(entry.Instrument), to: m.Instrument(number)}
 			v.prices(&ch.Price)
 			v.quantities(&ch.Qty)
 			ch.Reason = cmp.Or(ch.Reason, v.why)
 		}
-		if ch.enters() && (entry.id[0] <= NumberedID || entry.id[MaxQuoteEntryID] != 0) {
+		if ch.enters() && (entry.ID[0] <= NumberedID || entry.ID[MaxQuoteEntryID] != 0) {
 			ch.Reason = UnsupportedOrder
 		}
-		ch.Reason = cmp.Or(m.quoting.message.refused, ch.Reason)
+		if why := m.quoting.message.refused; why != NoReason {
+			ch.Reason = why
+		}
 	}
 	bid, offer := &changes[Buy], &changes[Sell]
 	if bid.enters() && offer.enters() && bid.Reason|offer.Reason == NoReason && offer.Price > 0 && bid.Price >= offer.Price {
 		bid.Reason, offer.Reason = QuoteCrossed, QuoteCrossed
 	}
-	return changes
 }
 
 // keepQuote does step 1, and clears ch.Stated if that completes the side. It also handles an old
@@ -176,8 +180,8 @@ func (m *Market) keepQuote(side Side, ch *quoteChange) {
 // hasTermsOfMessage reports whether a quote has the optional fields and the mode of self-trade
 // prevention that the mass quote states.
 func (m *Market) hasTermsOfMessage(slot uint32) bool {
-	return m.order(slot).selfTrade() == m.cmd.SelfTrade &&
-		bytes.Equal(m.details.fieldsOfOrder(&m.orders, slot), m.quoting.message.fields)
+	has, stated := m.details.fieldsOfOrder(&m.orders, slot), m.quoting.message.fields
+	return m.order(slot).selfTrade() == m.cmd.SelfTrade && (len(has)|len(stated) == 0 || bytes.Equal(has, stated))
 }
 
 // renameQuote gives a quote the id of the current entry, and returns its previous id. The index of
@@ -196,7 +200,7 @@ func (m *Market) mayTradeAtOnce(o *order) bool {
 
 // changeQuote does steps 3 and 4 for one side. If waits is true, the new quote is queued even if
 // the instrument is not busy.
-func (m *Market) changeQuote(entry *quoteEntry, changes *[2]quoteChange, side Side, waits bool) {
+func (m *Market) changeQuote(entry *Quote, changes *[2]quoteChange, side Side, waits bool) {
 	c, ch := m.cmd, &changes[side]
 	if !ch.Stated {
 		return
@@ -316,14 +320,14 @@ func (m *Market) enterQuote(waits bool) {
 }
 
 // rejectQuote records a failed side as a rejected order, and answers it.
-func (m *Market) rejectQuote(entry *quoteEntry, side Side, why Reason) {
+func (m *Market) rejectQuote(entry *Quote, side Side, why Reason) {
 	e := m.event(Rejected)
 	e.Side, e.Price, e.Qty, e.Conditions = side, entry.Sides[side].Price, entry.Sides[side].Qty, Quoted
-	if entry.id[0] > NumberedID {
-		e.ClientID = entry.id
+	if entry.ID[0] > NumberedID {
+		e.ClientID = entry.ID
 	}
-	if m.ref.Has(entry.instrument) {
-		e.Instrument = entry.instrument
+	if m.ref.Has(entry.Instrument) {
+		e.Instrument = entry.Instrument
 	}
 	m.describeIncoming(e)
 	m.venue.setEventReason(e, why)

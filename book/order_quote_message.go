@@ -8,7 +8,7 @@ import (
 
 // A mass quote or a quote cancel does not fit into one command. It takes these steps:
 //
-//  1. Each QuoteEntry command stores one entry with the session, and does nothing else.
+//  1. QuoteEntry commands store the entries with the session, and do nothing else.
 //  2. The MassQuote command consumes the message's sequence number, and executes all entries. So a
 //     failover never leaves a part of a message executed, and no order comes between its entries.
 //  3. The same command answers the message. A mass quote never waits for its turn.
@@ -19,17 +19,11 @@ import (
 // quoting has the state of quotes, apart from the orders themselves.
 type quoting struct {
 	// entries has the stored entries of each session's next message. It grows when it is needed.
-	entries [][]quoteEntry
+	entries [][]Quote
 	// open counts the open quotes. A restore recomputes it.
 	open int
 	// message is valid only during a MassQuote command.
 	message quoteMessage
-}
-
-type quoteEntry struct {
-	Quote
-	instrument uint16
-	id         ClientID
 }
 
 // quoteMessage describes the MassQuote that is being executed.
@@ -47,7 +41,7 @@ type quoteMessage struct {
 	failed, quiet int
 }
 
-func (q *quoting) entriesOf(session uint16) *[]quoteEntry {
+func (q *quoting) entriesOf(session uint16) *[]Quote {
 	for len(q.entries) <= int(session) {
 		q.entries = append(q.entries, nil)
 	}
@@ -60,20 +54,19 @@ func (m *Market) mayQuote() bool {
 	return s != nil && s.IsFIX() && m.cmd.Protocol != OUCH && m.version.hasQuotes()
 }
 
-// storeQuoteEntry executes a QuoteEntry command. A first entry discards the entries of a message
-// that a lost connection has left unfinished.
+// storeQuoteEntry executes a QuoteEntry command. A message's first one discards the entries that
+// a lost connection has left unfinished.
 func (m *Market) storeQuoteEntry() {
 	if !m.mayQuote() || m.connection() == nil {
 		return
 	}
 	c := m.cmd
-	entries, q := m.quoting.entriesOf(c.Session), c.Quote()
-	if q.Position == 0 {
+	entries := m.quoting.entriesOf(c.Session)
+	if c.Code != MoreQuotes {
 		*entries = (*entries)[:0]
 	}
-	if len(*entries) < MaxQuoteEntries {
-		*entries = append(*entries, quoteEntry{q, c.Instrument, c.ClientID})
-	}
+	all := c.AppendQuotes(*entries)
+	*entries = all[:min(len(all), MaxQuoteEntries)]
 }
 
 // massQuote executes a MassQuote command.
@@ -124,9 +117,9 @@ func (m *Market) massQuote() {
 
 // setQuotes executes the entries of a mass quote. If one of them trips the session's protection,
 // all its quotes have ended, and the remaining entries are dropped.
-func (m *Market) setQuotes(entries []quoteEntry) {
+func (m *Market) setQuotes(entries []Quote) {
 	q, session := &m.quoting.message, m.cmd.Session
-	enters := slices.ContainsFunc(entries, func(e quoteEntry) bool { return e.Sides[Buy].enters() || e.Sides[Sell].enters() })
+	enters := slices.ContainsFunc(entries, func(e Quote) bool { return e.Sides[Buy].enters() || e.Sides[Sell].enters() })
 	switch {
 	case enters && q.refused == NoReason:
 		q.refused = m.massQuoteReason()
@@ -169,30 +162,30 @@ func (m *Market) massQuoteReason() Reason {
 }
 
 // cancelQuotes cancels both sides in the instrument of each entry.
-func (m *Market) cancelQuotes(entries []quoteEntry) {
+func (m *Market) cancelQuotes(entries []Quote) {
 	for i := range entries {
 		entry := &entries[i]
-		if !m.ref.Has(entry.instrument) {
+		if !m.ref.Has(entry.Instrument) {
 			m.answerSide(entry, Buy, UnknownInstrument)
 			continue
 		}
 		for side := Buy; side <= Sell; side++ {
-			m.cancelQuote(m.findQuote(entry.instrument, side), UserRequest)
+			m.cancelQuote(m.findQuote(entry.Instrument, side), UserRequest)
 		}
 	}
 }
 
 // answerSide counts a failed side, and reports it if the client wants that.
-func (m *Market) answerSide(entry *quoteEntry, side Side, why Reason) {
+func (m *Market) answerSide(entry *Quote, side Side, why Reason) {
 	q := &m.quoting.message
 	q.failed++
 	if q.answers == AnswerNone {
 		return
 	}
 	e := m.answerQuote(why, QuoteAnswer{OfSide: true, Set: entry.Set})
-	e.OrigID, e.Side, e.Price, e.Qty = entry.id, side, entry.Sides[side].Price, entry.Sides[side].Qty
-	if m.ref.Has(entry.instrument) {
-		e.Instrument = entry.instrument
+	e.OrigID, e.Side, e.Price, e.Qty = entry.ID, side, entry.Sides[side].Price, entry.Sides[side].Qty
+	if m.ref.Has(entry.Instrument) {
+		e.Instrument = entry.Instrument
 	}
 }
 
@@ -220,10 +213,10 @@ func (m *Market) sendQuietly(e *Event) {
 
 // section returns the snapshot section of the entries whose MassQuote has not come yet.
 func (q *quoting) section(sessions int) state.Section {
-	used := slices.ContainsFunc(q.entries, func(entries []quoteEntry) bool { return len(entries) != 0 })
+	used := slices.ContainsFunc(q.entries, func(entries []Quote) bool { return len(entries) != 0 })
 	return state.Section{Name: "quote entries", Empty: !used, Code: func(c *state.Codec) {
 		for session := range state.Each[uint16](c, sessions, sessions, "sessions with quote entries") {
-			var entries []quoteEntry
+			var entries []Quote
 			if session < len(q.entries) {
 				entries = q.entries[session]
 			}
@@ -237,10 +230,10 @@ func (q *quoting) section(sessions int) state.Section {
 	}}
 }
 
-func (e *quoteEntry) code(c *state.Codec) {
-	c.Values(&e.instrument, &e.id, &e.Set)
-	for i := range e.Sides {
-		s := &e.Sides[i]
+func (q *Quote) code(c *state.Codec) {
+	c.Values(&q.Instrument, &q.ID, &q.Set)
+	for i := range q.Sides {
+		s := &q.Sides[i]
 		c.Values(&s.Stated, &s.Reason, &s.Price, &s.Qty)
 	}
 }

@@ -507,8 +507,10 @@ func (m *Market) dueReason(slot uint32) Reason {
 }
 
 // mayEnd reports whether an order could have expired, or be selected by an unfinished request such
-// as a mass cancel. It is a cheap check that saves the full check for most orders.
-func (t *sweeps) mayEnd(o *order) bool { return t.inProgress() || o.Marks&levels.HasTerms != 0 }
+// as a mass cancel. It is a cheap test that saves the call of endingNow.
+func (m *Market) mayEnd(slot uint32) bool {
+	return m.sweeps.inProgress() || m.order(slot).Marks&levels.HasTerms != 0 && m.orders.Terms(slot).Expire != 0
+}
 
 // codeSweeps writes or reads the snapshot section for work that is done in batches. The section has
 // the counters, the unfinished requests to end many orders, their scans, and the state of a change

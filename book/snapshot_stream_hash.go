@@ -18,7 +18,7 @@ import (
 //     the fourth lane.
 //  3. The lanes are merged into two words, low and high, which are mixed into the hash: h =
 //     fold(h^time^low, high^K3) + K1.
-//  4. The fields that step 2 has left out are hashed separately, unless they are 0.
+//  4. The fields that step 2 has left out are hashed separately, unless they are 0 or empty.
 //
 // Steps 1 and 2 do not depend on earlier commands, so a processor can overlap the work for several
 // commands. rollSoft is the portable reference implementation of steps 1 to 3. The hash only
@@ -26,30 +26,30 @@ import (
 
 // roll adds a command and its events to the rolling hash h, and returns the new hash.
 func roll(h uint64, time int64, c *Command, events []Event) uint64 {
-	fees := int64(0)
-	for i := range events {
-		fees |= events[i].Fee | events[i].SellFee // must cover all of Event's later fields, those after OrigID
-	}
-	if hasAES && fees == 0 && !c.HasAddedFields() {
-		return rollAES(h^uint64(time), c, unsafe.SliceData(events), len(events))
-	}
-	return rollAll(h, time, c, events)
-}
-
-// rollAll is the general path of roll, for added fields and for processors without AES.
-func rollAll(h uint64, time int64, c *Command, events []Event) uint64 {
 	if hasAES {
 		h = rollAES(h^uint64(time), c, unsafe.SliceData(events), len(events))
 	} else {
 		h = rollSoft(h, time, c, events)
 	}
 	h = hashAdded(h, 0, c.added())
+	if c.Attached != "" {
+		h = state.HashTexts(h, c.Attached)
+	}
 	for i := range events {
 		if e := &events[i]; e.Fee|e.SellFee != 0 {
 			h = hashAdded(h, i+1, e.added())
 		}
 	}
 	return h
+}
+
+// isFixed reports whether a command and its events need only steps 1 to 3 of the rolling hash.
+func isFixed(c *Command, events []Event) bool {
+	later := c.Credentials | c.Fee | int64(len(c.Attached)) // must cover all fields after OrigID
+	for i := range events {
+		later |= events[i].Fee | events[i].SellFee // likewise
+	}
+	return later == 0
 }
 
 // block is the 16 bytes that an AES round works on, with the low word first.

@@ -25,6 +25,8 @@ func TestStreamHashSeesEveryField(t *testing.T) {
 				v.SetBool(!v.Bool())
 			case reflect.Int64:
 				v.SetInt(v.Int() ^ 1)
+			case reflect.String:
+				v.SetString(v.String() + "x")
 			default:
 				v.SetUint(v.Uint() ^ 1)
 			}
@@ -51,6 +53,20 @@ func TestStreamHashSeesEveryField(t *testing.T) {
 	}
 }
 
+// Market.Apply hashes only the fixed fields if isFixed says so.
+func TestIsFixedSeesEveryLaterField(t *testing.T) {
+	c, events := Command{}, make([]Event, 1)
+	for _, words := range [][]uint64{c.added(), events[0].added()} {
+		for i := range words {
+			words[i] = 1
+			wantEqual(t, false, isFixed(&c, events))
+			words[i] = 0
+		}
+	}
+	wantEqual(t, true, isFixed(&c, events))
+	wantEqual(t, false, isFixed(&Command{Attached: "x"}, events))
+}
+
 // TestStreamHashIsTheSameOnAllProcessors checks that the AES instructions and the lookup table give
 // the same hash. It also checks two known values, which must never change.
 func TestStreamHashIsTheSameOnAllProcessors(t *testing.T) {
@@ -64,6 +80,7 @@ func TestStreamHashIsTheSameOnAllProcessors(t *testing.T) {
 		was := h
 		time := r.Int64()
 		clear(c.added())
+		c.Attached = ""
 		for i := range events {
 			clear(events[i].added())
 		}

@@ -22,13 +22,16 @@ func (s *story) quoteCommands(words []string) []Command {
 	var entries []Command
 	for _, word := range words[3:] {
 		entry := Command{Kind: QuoteEntry, Session: number, Epoch: session.Epoch}
-		q := Quote{Position: len(entries)}
+		if len(entries) > 0 {
+			entry.Code = MoreQuotes
+		}
+		var q Quote
 		parts := strings.Split(word, ":")
 		switch answers, hasAnswers := strings.CutPrefix(word, "answers="); {
 		case words[1] == "quote-cancel":
-			entry.Instrument = s.instrument(word)
+			q.Instrument = s.instrument(word)
 		case len(parts) == 4:
-			entry.ClientID, entry.Instrument = name(parts[0]), s.instrument(parts[1])
+			q.ID, q.Instrument = name(parts[0]), s.instrument(parts[1])
 			for side, text := range parts[2:] {
 				if qty, price, stated := strings.Cut(text, "@"); stated {
 					q.Sides[side] = QuoteSide{Stated: true, Qty: int64(s.number(qty)), Price: int64(s.number(price))}
@@ -46,7 +49,7 @@ func (s *story) quoteCommands(words []string) []Command {
 			s.options(&c, []string{word})
 			continue
 		}
-		entry.SetQuote(q)
+		entry.Attached = string(q.AppendTo(nil))
 		entries = append(entries, entry)
 	}
 	if words[1] == "quote-cancel" {

@@ -804,5 +804,9 @@ func (v clusterVersion) protectsMakers() bool { return v >= SafeVersion }
 // hasQuotes reports whether a FIX session can send mass quotes (order_quote.go).
 func (v clusterVersion) hasQuotes() bool { return v >= SafeVersion }
 
+// appendsDetails reports whether an order shares a details number only with recent orders
+// (order_details_recent.go). Earlier versions have an index of the whole day.
+func (v clusterVersion) appendsDetails() bool { return v >= SafeVersion }
+
 // amendsWebOrders reports whether a web (REST) session can send a Replace.
 func (v clusterVersion) amendsWebOrders() bool { return v >= SafeVersion }

@@ -1,11 +1,17 @@
 package book
 
-import "exchange/book/internal/state"
+import (
+	"encoding/binary"
+	"slices"
+
+	"exchange/book/internal/clientid"
+	"exchange/book/internal/state"
+)
 
 // Some fields of Command and Event have a different meaning in each kind, and a view is a method
 // that gives such a field its proper name. This file has the views for quotes (order_quote.go).
 
-// QuoteSide is what a QuoteEntry asks for one side of its instrument.
+// QuoteSide is what a Quote asks for one side of its instrument.
 type QuoteSide struct {
 	// Stated is false if the entry leaves the side as it is.
 	Stated bool
@@ -15,30 +21,64 @@ type QuoteSide struct {
 	Price, Qty int64
 }
 
-// Quote is the content of a QuoteEntry command, besides its Instrument and ClientID.
+// Quote is one entry of a mass quote or a quote cancel.
 type Quote struct {
-	// Position counts the entries of one message, from 0.
-	Position int
-	// Set is a value of the gateway, which the answer to a failed side repeats.
-	Set   uint64
 	Sides [2]QuoteSide // indexed by Side
+	// Set is a value of the gateway, which the answer to a failed side repeats.
+	Set        uint64
+	Instrument uint16
+	// ID is the entry's id, with at most MaxQuoteEntryID bytes.
+	ID ClientID
 }
 
-// SetQuote stores the content of a QuoteEntry.
-func (c *Command) SetQuote(q Quote) {
-	bid, offer := &q.Sides[Buy], &q.Sides[Sell]
-	c.Seconds, c.NextIn = uint16(q.Position), q.Set
-	c.RefTag = uint16(state.Flag(bid.Stated) | state.Flag(offer.Stated)<<1)
-	c.RefMsgType = [2]byte{byte(bid.Reason), byte(offer.Reason)}
-	c.Price, c.Qty, c.StopPrice, c.MinQty = bid.Price, bid.Qty, offer.Price, offer.Qty
+// An encoded Quote has Set in 8 bytes, Instrument in 2 bytes, the bid and the offer, and the length
+// of ID in 1 byte. The text of ID follows. A side has Stated, Reason, Price and Qty.
+const (
+	quoteSidesAt, quoteSideLen = 8 + 2, 1 + 1 + 8 + 8
+	quoteFixedLen              = quoteSidesAt + 2*quoteSideLen + 1
+)
+
+// AppendTo appends the entry in the form that a QuoteEntry has in Attached.
+func (q *Quote) AppendTo(dst []byte) []byte {
+	le, start := binary.LittleEndian, len(dst)
+	dst = clientid.Append(slices.Grow(dst, quoteFixedLen)[:start+quoteFixedLen], q.ID.raw())
+	f := (*[quoteFixedLen]byte)(dst[start:])
+	le.PutUint64(f[:], q.Set)
+	le.PutUint16(f[8:], q.Instrument)
+	q.Sides[Buy].encode((*[quoteSideLen]byte)(f[quoteSidesAt:]))
+	q.Sides[Sell].encode((*[quoteSideLen]byte)(f[quoteSidesAt+quoteSideLen:]))
+	f[quoteFixedLen-1] = byte(len(dst) - start - quoteFixedLen)
+	return dst
 }
 
-// Quote returns the content of a QuoteEntry.
-func (c *Command) Quote() Quote {
-	return Quote{int(c.Seconds), c.NextIn, [2]QuoteSide{
-		Buy:  {c.RefTag&1 != 0, Reason(c.RefMsgType[Buy]), c.Price, c.Qty},
-		Sell: {c.RefTag&2 != 0, Reason(c.RefMsgType[Sell]), c.StopPrice, c.MinQty},
-	}}
+func (s *QuoteSide) encode(f *[quoteSideLen]byte) {
+	f[0], f[1] = byte(state.Flag(s.Stated)), byte(s.Reason)
+	binary.LittleEndian.PutUint64(f[2:], uint64(s.Price))
+	binary.LittleEndian.PutUint64(f[10:], uint64(s.Qty))
+}
+
+func (s *QuoteSide) decode(f *[quoteSideLen]byte) {
+	s.Stated, s.Reason = f[0] != 0, Reason(f[1])
+	s.Price, s.Qty = int64(binary.LittleEndian.Uint64(f[2:])), int64(binary.LittleEndian.Uint64(f[10:]))
+}
+
+// AppendQuotes appends the entries of a QuoteEntry to dst. It leaves out an entry that is cut short.
+func (c *Command) AppendQuotes(dst []Quote) []Quote {
+	for rest := bytesOf(c.Attached); len(rest) >= quoteFixedLen; {
+		f := (*[quoteFixedLen]byte)(rest)
+		end := quoteFixedLen + int(f[quoteFixedLen-1])
+		if end > len(rest) {
+			break
+		}
+		dst = append(dst, Quote{})
+		q := &dst[len(dst)-1]
+		q.Set, q.Instrument = binary.LittleEndian.Uint64(f[:]), binary.LittleEndian.Uint16(f[8:])
+		q.Sides[Buy].decode((*[quoteSideLen]byte)(f[quoteSidesAt:]))
+		q.Sides[Sell].decode((*[quoteSideLen]byte)(f[quoteSidesAt+quoteSideLen:]))
+		copy(q.ID[:], rest[quoteFixedLen:end])
+		rest = rest[end:]
+	}
+	return dst
 }
 
 // QuoteAnswers says which QuoteAnswered events a MassQuote gets. The values are those of the FIX

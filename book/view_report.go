@@ -19,10 +19,11 @@ func (e *Event) setEnded(why Reason) { e.Seconds = uint16(why) }
 // if there are none. It always returns 0 for session messages, and for OUCH rejects and their drop
 // copies, because those events use the same bytes for other values.
 func (e *Event) Details() uint32 {
-	if e.Kind == SessionMessageSent || e.Kind == Rejected && e.ClientID[0] == NumberedID {
+	number := unpackDetails(e.RefTag, e.RefMsgType)
+	if number == 0 || e.Kind == SessionMessageSent || e.Kind == Rejected && e.ClientID[0] == NumberedID {
 		return 0
 	}
-	return unpackDetails(e.RefTag, e.RefMsgType)
+	return number
 }
 
 // SetDetails stores the number that Details returns.

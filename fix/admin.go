@@ -93,6 +93,9 @@ func header(e *encoder, ctx *EncodeContext, msgType string, seq uint64, origTime
 	}
 	b = ctx.second.append(append(b, "\x0152="...), ctx.SendingTime, ctx.Precision)
 	e.end(append(append(b, "\x0156="...), ctx.Target...))
+	if len(extras) == 0 && !ctx.possResend && !ctx.PossDup {
+		return // fast path
+	}
 	appendExtras(e, extras, tagTargetSubID, tagTargetSubID)
 	if ctx.possResend {
 		e.char(tagPossResend, 'Y')

@@ -18,8 +18,8 @@ import (
 //  1. Acceptor.describe collects these fields as a text of tag=value SOH. A repeating group counts
 //     as one field, with groupSeparator between its members. An order is rejected if it has a field
 //     that is neither interpreted, ignored nor carried.
-//  2. submitFields sends the text to the book in Describe commands, just before the order's own
-//     command. The book stores it in the order's "details" (book.Details).
+//  2. describedCommand attaches the text to the order's command. The book stores it in the order's
+//     "details" (book.Details).
 //  3. To encode a report, detailsOf looks up the details and sorts their fields by tag.
 //  4. The encoder calls reportDetails.before ahead of each field of its own. This merges the
 //     details into the report in ascending order of tags.
@@ -74,14 +74,12 @@ func (a *Acceptor) isHarmless(m *Message, tag int, value []byte) bool {
 	return ignored.has(tag)
 }
 
-// describe queues Describe commands for the fields of an order, a replace request or a mass quote
-// that its reports must echo, such as Account. It must be called before the request's own command
-// is appended. The first result is book.Described if there are such fields, and 0 otherwise. The
-// second result is the tag of a field that is unsupported or cannot be stored, or 0 if there is
-// none.
-func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int) {
+// describe returns the fields of an order, a replace request or a mass quote that its reports must
+// echo, such as Account. The result refused is the tag of a field that is unsupported or cannot be
+// stored, or 0 if there is none.
+func (a *Acceptor) describe(m *Message) (text []byte, refused int) {
 	v := a.session.Version
-	text, refused := appendRequestFields(appendShortMark(a.carried[:0], m), m)
+	text, refused = appendRequestFields(appendShortMark(a.carried[:0], m), m)
 	for i := 3; i < len(m.fields); i++ {
 		tag := int(m.fields[i].tag)
 		rule := &v.fields[tag]
@@ -99,7 +97,7 @@ func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int)
 			refused = tag
 		}
 	}
-	return a.submitFields(text), refused
+	return text, refused
 }
 
 // requestFields returns the fields that the answer must repeat, for a request that is not a new
@@ -178,20 +176,56 @@ func (m *Message) appendGroup(text []byte, fields []field) (with []byte, kept bo
 	return with, true
 }
 
-// submitFields submits the text of the fields that reports must echo, split over as many Describe
-// commands as it needs. The command that the fields belong to must come next. The result is
-// book.Described, which that command must have in its Conditions, or 0 if the text is empty.
-func (a *Acceptor) submitFields(text []byte) (described book.Conditions) {
-	for a.carried = text; len(text) > 0; described = book.Described {
-		c := a.command(book.Describe, 0)
-		if described != 0 {
-			c.Flags |= book.OneSide // on a Describe, this flag means that the text continues the previous command's
-		}
-		n := min(len(text), book.MaxText)
-		setText(c, text[:n])
-		text = text[n:]
+// describedCommand is orderCommand for a request whose answers must echo the fields in text.
+func (a *Acceptor) describedCommand(kind book.CommandKind, in *inbound, text []byte) *book.Command {
+	attached := a.submitFields(text)
+	c := a.orderCommand(kind, in)
+	if len(text) > 0 {
+		c.Conditions, c.Attached = book.Described, attached
 	}
-	return described
+	return c
+}
+
+// submitFields returns the text as the value of Attached for the next command. Until all replicas
+// know that field, it submits the text in Describe commands instead, and returns "".
+func (a *Acceptor) submitFields(text []byte) (attached string) {
+	a.carried = text
+	if len(text) == 0 || a.dir.ClusterVersion() >= book.SafeVersion {
+		return a.attachments.keep(text)
+	}
+	flags := uint8(0)
+	for part := range slices.Chunk(text, book.MaxText) {
+		c := a.command(book.Describe, 0)
+		setText(c, part)
+		c.Flags, flags = flags, book.OneSide // On a Describe, this flag continues the previous text.
+	}
+	return ""
+}
+
+// attachments makes the strings that a connection attaches to its commands. A command may wait in
+// queues for any time, so its string never changes. Many strings share one allocation.
+type attachments struct {
+	block strings.Builder
+	last  string
+}
+
+// largestBlock is the size in bytes up to which the blocks of a busy connection grow.
+const largestBlock = 32 << 10
+
+func (all *attachments) keep(text []byte) string {
+	switch {
+	case len(text) == 0:
+		return ""
+	case string(text) == all.last:
+		return all.last
+	}
+	if size := all.block.Cap(); size-all.block.Len() < len(text) {
+		all.block.Reset()
+		all.block.Grow(min(2*(size+len(text)), largestBlock))
+	}
+	all.block.Write(text)
+	all.last = all.block.String()[all.block.Len()-len(text):]
+	return all.last
 }
 
 // fieldAfter returns the index of the field after the field at index i. If that field starts a
@@ -207,12 +241,17 @@ func (v *Version) fieldAfter(m *Message, i int) int {
 // valid message. The group ends at the next top-level field of the body, or at the trailer.
 func (v *Version) endOfGroup(m *Message, i int) int {
 	allowed := &v.message(m.msgType()).allowed
-	for i++; i < len(m.fields); i++ {
-		if tag := int(m.fields[i].tag); allowed.has(tag) || v.fields[tag].place != inBody {
-			break
+	for n, f := range m.fields[i+1:] {
+		if v.endsGroup(allowed, int(f.tag)) {
+			return i + 1 + n
 		}
 	}
-	return i
+	return len(m.fields)
+}
+
+// endsGroup reports whether a tag is in no group of a body that has the allowed top-level fields.
+func (v *Version) endsGroup(allowed *tagSet, tag int) bool {
+	return allowed.has(tag) || v.fields[tag].place != inBody
 }
 
 // reportField is one field of an order's details: its tag and its position in reportDetails.text.

@@ -59,9 +59,8 @@ func (a *Acceptor) massStatusRequest(in *inbound) {
 		a.refuseRequest(in, reason, s.text())
 		return
 	}
-	described := a.submitFields(a.requestFields(m))
-	c := a.orderCommand(book.Status, in)
-	c.Code, c.Conditions = book.StatusOfAll, described
+	c := a.describedCommand(book.Status, in, a.requestFields(m))
+	c.Code = book.StatusOfAll
 	a.answering = in.seq
 	copy(c.ClientID[:], m.get(tagMassStatusReqID))
 	s.fill(c)
@@ -82,9 +81,8 @@ func (a *Acceptor) massCancelRequest(in *inbound) {
 	if s.why == book.UnsupportedOrder {
 		fields, _ = appendCarried(fields, tagText, []byte(s.text()))
 	}
-	described := a.submitFields(fields)
-	c := a.orderCommand(book.MassCancel, in)
-	c.Code, c.Conditions = book.CancelOfSession, described
+	c := a.describedCommand(book.MassCancel, in, fields)
+	c.Code = book.CancelOfSession
 	s.fill(c)
 	if s.why != book.NoReason {
 		// The command cancels nothing, so its Code is free to carry the MassCancelRequestType,

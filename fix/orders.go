@@ -11,8 +11,8 @@ import (
 // these steps:
 //
 //  1. It checks the ids. An id that is missing or too long gets a session-level Reject.
-//  2. It submits the fields that the reports must return, in Describe commands (details.go).
-//  3. It submits the request's own command, with the order's terms (terms.go). If a value is
+//  2. It collects the fields that the reports must return (details.go).
+//  3. It submits the command, with those fields and the order's terms (terms.go). If a value is
 //     invalid, the command gets a Reason, and the book rejects the request.
 //
 // A request that has the same layout as an earlier one may take the fast path instead (pattern.go),
@@ -30,15 +30,14 @@ func (a *Acceptor) newOrder(in *inbound) {
 	if m.resetsProtection {
 		a.resetProtection(in)
 	}
-	described, refused := a.describe(m)
-	c := a.orderCommand(book.Enter, in)
+	fields, refused := a.describe(m)
+	c := a.describedCommand(book.Enter, in, fields)
 	instrument, known := a.instrument(c, m)
 	if !known {
 		copy(c.OrigID[:], m.get(tagSymbol))
 	}
 	c.SelfTrade = a.session.SelfTrade
 	terms(c, m, &instrument, a.dir)
-	c.Conditions |= described
 	if refused != 0 {
 		refuseField(c, m, refused)
 	}
@@ -51,9 +50,7 @@ func (a *Acceptor) cancelRequest(in *inbound) {
 		return
 	}
 	m := in.m
-	described := a.submitFields(a.requestFields(m))
-	c := a.orderCommand(book.Cancel, in)
-	c.Conditions = described
+	c := a.describedCommand(book.Cancel, in, a.requestFields(m))
 	a.identifyOrder(c, m, tagOrigClOrdID)
 	a.notePattern(in, c)
 }
@@ -104,8 +101,8 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 		return
 	}
 	m := in.m
-	described, refused := a.describe(m)
-	c := a.orderCommand(book.Replace, in)
+	fields, refused := a.describe(m)
+	c := a.describedCommand(book.Replace, in, fields)
 	instrument := a.identifyOrder(c, m, tagOrigClOrdID)
 	if c.Says(book.AnyInstrument) {
 		c.Say(fineTerms(m))
@@ -113,7 +110,6 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	}
 	terms(c, m, &instrument, a.dir)
 	c.Say(specifiedTerms(m))
-	c.Conditions |= described
 	if refused != 0 {
 		refuseField(c, m, refused)
 	}
@@ -171,9 +167,8 @@ func (a *Acceptor) statusRequest(in *inbound) {
 	if m.has(tagAccount) { // the book compares it with that of an earlier day's order
 		fields, _ = appendCarried(fields, tagAccount, m.get(tagAccount))
 	}
-	described := a.submitFields(appendShortMark(fields, m))
-	c := a.orderCommand(book.Status, in)
-	c.Code, c.Conditions, c.ClientID = book.StatusOfOrder, described, book.ClientID{}
+	c := a.describedCommand(book.Status, in, appendShortMark(fields, m))
+	c.Code, c.ClientID = book.StatusOfOrder, book.ClientID{}
 	copy(c.ClientID[:], m.get(tagOrdStatusReqID))
 	a.identifyOrder(c, m, tagClOrdID)
 }

@@ -29,7 +29,7 @@ import (
 type pattern struct {
 	pieces     []piece // the text and its blanks; empty if no pattern is known
 	command    book.Command
-	carried    carriedPattern // the fields that reports must echo; submitted before the command
+	carried    carriedPattern // the fields that reports must echo
 	instrument Instrument     // the instrument of the last request, to save a look-up
 	revision   uint64         // the ListingRevision at the time of that look-up
 	// currency and securityType are the values of the tags 15 and 167 in the pattern's fixed text.

@@ -16,22 +16,22 @@ func (a *Acceptor) takeByPattern(now int64, frame []byte) bool {
 	if len(p.pieces) == 0 || len(frame) > patternBytes || !f.fill(p, frame) || !a.isNext(now, frame, f) {
 		return false
 	}
-	before := len(a.cmds)
+	before, attached := len(a.cmds), ""
 	if len(p.carried.text) > 0 {
 		text, kept := p.carried.appendFilled(a.carried[:0], f)
 		if !kept {
 			return false
 		}
-		a.submitFields(text)
+		attached = a.submitFields(text)
 	}
-	a.cmds = append(a.cmds, p.command)
-	c, s, throttle := &a.cmds[len(a.cmds)-1], &a.session, a.throttle
+	c, s, throttle := a.nextCommand(), &a.session, a.throttle
+	*c = p.command
 	if !a.fillOrder(c, p, f) || !fillTerms(c, &p.instrument, f) ||
 		!throttle.take(now, s.MessagesPerSecond, s.MessageBurst) {
 		a.cmds = a.cmds[:before]
 		return false
 	}
-	c.Epoch, c.InSeq = a.epoch, a.expected
+	c.Epoch, c.InSeq, c.Attached = a.epoch, a.expected, attached
 	a.expected++
 	a.throttle, p.misses = throttle, 0
 	return true

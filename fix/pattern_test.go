@@ -217,9 +217,46 @@ func TestOrdersOfOtherClientsFitAPattern(t *testing.T) {
 		a.readFrame(storyStart, seal(fmt.Sprintf("8=FIX.4.4|9=?|35=D|34=%d|49=TW|52=20240229-23:59:58|56=ISLD|1=A%d|11=a|"+
 			"453=2|448=T%d|452=12|448=C%d|452=3|526=%[2]d|38=1|40=1|54=1|55=ABC|60=20240229-23:59:58|10=?|", a.expected, i, i%3, 7*i)))
 		want := fmt.Sprintf("1=A%d\x01453=2\x02448=T%d\x02452=12\x02448=C%d\x02452=3\x01526=%[1]d\x01", i, i%3, 7*i)
-		c := a.Commands()
-		if got := string(trimNULs(append(c[0].ClientID[:], c[0].OrigID[:]...))); got != want || i > 0 && a.msg.frame != nil {
+		if got := a.Commands()[0].Attached; got != want || i > 0 && a.msg.frame != nil {
 			t.Fatalf("order %d carries %q, want %q; taken by a pattern: %v", i, got, want, a.msg.frame == nil)
+		}
+	}
+}
+
+// versionedDirectory is a directory whose cluster version the test can raise.
+type versionedDirectory struct {
+	Directory
+	version int
+}
+
+func (d *versionedDirectory) ClusterVersion() int { return d.version }
+
+// A replica of the last release cannot decode Attached. The version rises while a pattern is known.
+func TestFieldsAreAttachedOnlyIfAllReplicasCanReadThem(t *testing.T) {
+	a := activeAcceptor(FIX44)
+	dir := &versionedDirectory{a.dir, book.SafeVersion - 1}
+	a.dir, a.session.MessagesPerSecond = dir, 0
+	for i := range 4 {
+		account := fmt.Sprintf("1=%0100d", i)
+		a.readFrame(storyStart, seal(fmt.Sprintf("8=FIX.4.4|9=?|35=D|34=%d|49=TW|52=20240229-23:59:58|56=ISLD|%s|11=a|"+
+			"38=1|40=1|54=1|55=ABC|60=20240229-23:59:58|10=?|", a.expected, account)))
+		var got []string
+		for _, c := range a.Commands() {
+			if c.Kind == book.Describe {
+				got = append(got, fmt.Sprint(c.Flags == book.OneSide, " ", string(takeText(&c))))
+			} else if c.Conditions == book.Described {
+				got = append(got, c.Attached)
+			}
+		}
+		want := []string{account + "\x01"}
+		if dir.version < book.SafeVersion {
+			want = []string{"false " + account[:book.MaxText], "true " + account[book.MaxText:] + "\x01", ""}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("order %d has %q, want %q", i, got, want)
+		}
+		if i == 1 {
+			dir.version = book.SafeVersion
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 // A MassQuote (i) takes these steps:
 //
 //  1. readEntries collects the fields of its entries.
-//  2. Each entry becomes a QuoteEntry command. An invalid price or size sets the Reason of its
+//  2. The entries go into QuoteEntry commands. An invalid price or size sets the Reason of its
 //     side, and the book then deletes the session's old quote on that side.
 //  3. One MassQuote command uses up the MsgSeqNum, and executes all entries. Its answers are in
 //     quote_answers.go.
@@ -42,12 +42,12 @@ var ignoredInQuotes = setOf(tagNoQuoteEntries, tagTotNoQuoteEntries, tagLastFrag
 	tagTransactTime, tagSecurityID, tagSecurityIDSource, tagSecurityExchange, tagIssuer, tagSecurityDesc, tagProduct,
 	tagCFICode)
 
-// quoteEntry has the fields of one entry, as slices of the frame. The arrays are indexed by side.
+// quoteEntry is one entry of a message. Its Set has the bytes of the QuoteSetID (302).
 type quoteEntry struct {
-	// set has the bytes of the QuoteSetID (302).
-	set         uint64
-	id, symbol  []byte
-	price, size [2][]byte
+	book.Quote
+	// These are indexes into Message.fields, or 0 for a missing field. The arrays are indexed by side.
+	symbol      int
+	price, size [2]int
 }
 
 func (m *Message) isAboutQuotes() bool { return m.is(tagMsgType, 'i') || m.is(tagMsgType, 'Z') }
@@ -78,11 +78,11 @@ func (a *Acceptor) resetProtection(in *inbound) {
 
 // massQuote turns a MassQuote (i) into commands.
 func (a *Acceptor) massQuote(in *inbound) {
-	m, before := in.m, len(a.cmds)
+	m := in.m
 	if !a.mayQuote(in) {
 		return
 	}
-	described, refused := a.describe(m)
+	fields, refused := a.describe(m)
 	if m.has(tagQuoteType) && !m.is(tagQuoteType, '1') { // Only a tradeable quote may trade.
 		refused = tagQuoteType
 	}
@@ -91,24 +91,23 @@ func (a *Acceptor) massQuote(in *inbound) {
 		why = unsupportedField(refused)
 	}
 	if why != "" {
-		a.cmds = a.cmds[:before]
 		a.refuseRequest(in, businessOther, why)
 		return
 	}
-	first, enters := len(a.cmds), false
-	defaults := [2][]byte{m.get(tagDefBidSize), m.get(tagDefOfferSize)}
+	enters := false
 	for k := range a.entries {
-		enters = a.submitEntry(k, &defaults) || enters
+		enters = a.readSides(m, &a.entries[k]) || enters
 	}
 	if in.refused && enters {
-		a.refuseQuotesForRate(in, a.cmds[first:])
+		a.refuseQuotesForRate(in)
 		return
 	}
+	a.submitEntries()
 	stale := in.possDup && m.waited() > staleQuoteAfter
 	if m.resetsProtection && !stale {
 		a.resetProtection(in)
 	}
-	c := a.quoteCommand(in, book.SetQuotes, len(a.entries), described)
+	c := a.quoteCommand(in, book.SetQuotes, len(a.entries), fields)
 	c.SelfTrade = cmp.Or(selfTradeOf(m), a.session.SelfTrade, book.CancelOldest)
 	if stale {
 		c.Flags |= book.PossResend
@@ -143,10 +142,11 @@ func (a *Acceptor) readEntries(m *Message) (why string) {
 	a.entries = a.entries[:0]
 	var e *quoteEntry // In a valid message, each entry begins with its QuoteEntryID.
 	var set [8]byte
-	at := int(m.first[tagNoQuoteSets])
-	for end := a.session.Version.endOfGroup(m, at-1); at < end; at++ {
-		switch tag, value := int(m.fields[at].tag), m.valueAt(at); tag {
+	v := a.session.Version
+	for at := int(m.first[tagNoQuoteSets]); at < len(m.fields); at++ {
+		switch tag := int(m.fields[at].tag); tag {
 		case tagQuoteSetID:
+			value := m.valueAt(at)
 			if !fitsID(value, len(set)) {
 				return badSetID
 			}
@@ -156,26 +156,32 @@ func (a *Acceptor) readEntries(m *Message) (why string) {
 			if len(a.entries) == book.MaxQuoteEntries {
 				return tooManyEntries
 			}
-			a.entries = append(a.entries, quoteEntry{set: binary.LittleEndian.Uint64(set[:]), id: value})
+			a.entries = append(a.entries, quoteEntry{})
 			e = &a.entries[len(a.entries)-1]
+			value := m.valueAt(at)
+			e.Set = binary.LittleEndian.Uint64(set[:])
+			copy(e.ID[:], value)
 			if !fitsID(value, book.MaxQuoteEntryID) {
 				return badEntryID + strconv.Itoa(len(a.entries))
 			}
 		case tagSymbol:
-			e.symbol = value
+			e.symbol = at
 		case tagBidPx:
-			e.price[book.Buy] = value
+			e.price[book.Buy] = at
 		case tagOfferPx:
-			e.price[book.Sell] = value
+			e.price[book.Sell] = at
 		case tagBidSize:
-			e.size[book.Buy] = value
+			e.size[book.Buy] = at
 		case tagOfferSize:
-			e.size[book.Sell] = value
+			e.size[book.Sell] = at
 		default:
-			if a.isHarmlessInQuote(e, tag, value) {
+			if v.endsGroup(&v.one['i'].allowed, tag) {
+				return ""
+			}
+			if a.isHarmlessInQuote(m, e, at) {
 				continue
 			}
-			if !a.session.Version.inQuoteEntry(tag) {
+			if !v.inQuoteEntry(tag) {
 				return unsupportedField(tag)
 			}
 			return unsupportedField(tag) + " in entry " + strconv.Itoa(len(a.entries))
@@ -184,13 +190,14 @@ func (a *Acceptor) readEntries(m *Message) (why string) {
 	return ""
 }
 
-// isHarmlessInQuote is isHarmless for a member of a quote set or of the entry e.
-func (a *Acceptor) isHarmlessInQuote(e *quoteEntry, tag int, value []byte) bool {
+// isHarmlessInQuote is isHarmless for the field at an index, in a quote set or in the entry e.
+func (a *Acceptor) isHarmlessInQuote(m *Message, e *quoteEntry, at int) bool {
+	tag, value := int(m.fields[at].tag), m.valueAt(at)
 	switch tag {
 	case tagOrdType:
 		return string(value) == "2"
 	case tagSecurityType, tagCurrency:
-		instrument, known := a.dir.Instrument(e.symbol)
+		instrument, known := a.dir.Instrument(m.valueOrNil(e.symbol))
 		return !known || a.describes(&instrument, tag, value)
 	}
 	return ignoredInQuotes.has(tag) || ignored.has(tag)
@@ -201,68 +208,92 @@ func (v *Version) inQuoteEntry(tag int) bool {
 	return inGroup(groupOf(sets.groups, tagNoQuoteEntries), tag)
 }
 
-// submitEntry submits the entry with the index k, and reports whether it does more than delete. The
-// argument defaults has the sizes for a price without a size.
-func (a *Acceptor) submitEntry(k int, defaults *[2][]byte) (enters bool) {
-	e := &a.entries[k]
-	instrument, known := a.dir.Instrument(e.symbol)
+// readSides completes an entry's Quote, and reports whether it does more than delete.
+func (a *Acceptor) readSides(m *Message, e *quoteEntry) (enters bool) {
+	instrument, known := a.dir.Instrument(m.valueOrNil(e.symbol))
 	if !known {
 		instrument = anyInstrument
 	}
-	q := book.Quote{Position: k, Set: e.set}
-	for side := range q.Sides {
-		s, price, size := &q.Sides[side], e.price[side], e.size[side]
-		s.Stated = price != nil || size != nil
-		if !s.Stated {
+	e.Instrument = instrument.Number
+	for side := range e.Sides {
+		s, price, size := &e.Sides[side], e.price[side], e.size[side]
+		s.Stated = price|size != 0
+		switch {
+		case !s.Stated:
 			continue
+		case size == 0:
+			s.Qty, s.Reason = instrument.lots(m.get([...]int{tagDefBidSize, tagDefOfferSize}[side]))
+		default:
+			s.Qty, s.Reason = instrument.lots(m.valueAt(size))
 		}
-		if size == nil {
-			size = defaults[side]
-		}
-		s.Qty, s.Reason = instrument.lots(size)
 		switch {
 		case s.Qty == 0:
-		case price == nil:
+		case price == 0:
 			s.Reason = book.MissingPrice
 		default:
-			s.Price, s.Reason = instrument.ticks(price, book.PriceOutOfRange)
+			s.Price, s.Reason = instrument.ticks(m.valueAt(price), book.PriceOutOfRange)
 		}
 		enters = enters || s.Qty != 0
 	}
-	c := a.command(book.QuoteEntry, 0)
-	c.Instrument = instrument.Number
-	copy(c.ClientID[:], e.id)
-	c.SetQuote(q)
 	return enters
+}
+
+// valueOrNil is valueAt for an index that is 0 if the message lacks the field.
+func (m *Message) valueOrNil(i int) []byte {
+	if i == 0 {
+		return nil
+	}
+	return m.valueAt(i)
+}
+
+// submitEntries submits a.entries, as many in each command as fit.
+func (a *Acceptor) submitEntries() {
+	text, code := a.packed[:0], byte(0)
+	submit := func(text []byte) {
+		c := a.command(book.QuoteEntry, 0)
+		c.Code, c.Attached, code = code, a.attachments.keep(text), book.MoreQuotes
+	}
+	for k := range a.entries {
+		before := len(text)
+		text = a.entries[k].AppendTo(text)
+		if len(text) > book.MaxFields {
+			submit(text[:before])
+			text = append(text[:0], text[before:]...)
+		}
+	}
+	if len(text) > 0 {
+		submit(text)
+	}
+	a.packed = text
 }
 
 // quoteCommand appends the command that executes the submitted entries, and uses up the MsgSeqNum.
 // Without QuoteResponseLevel (301), the client learns of failures.
-func (a *Acceptor) quoteCommand(in *inbound, code byte, entries int, described book.Conditions) *book.Command {
+func (a *Acceptor) quoteCommand(in *inbound, code byte, entries int, fields []byte) *book.Command {
 	terms := book.QuoteTerms{Entries: entries, Answers: book.AnswerFailures}
 	if level, given := parseUint(in.m.get(tagQuoteResponseLevel)); given {
 		terms.Answers = book.QuoteAnswers(min(level, uint64(book.AnswerAll)))
 	}
-	c := a.orderCommand(book.MassQuote, in)
-	c.Code, c.Conditions = code, described
+	c := a.describedCommand(book.MassQuote, in, fields)
+	c.Code = code
 	copy(c.ClientID[:], in.m.get(tagQuoteID))
 	c.SetQuoteTerms(terms)
 	return c
 }
 
-// refuseQuotesForRate turns the submitted entries of a MassQuote above the rate into deletions of
-// their sides, and rejects the message.
-func (a *Acceptor) refuseQuotesForRate(in *inbound, entries []book.Command) {
-	for k := range entries {
-		q := entries[k].Quote()
-		for side := range q.Sides {
-			q.Sides[side] = book.QuoteSide{Stated: q.Sides[side].Stated && entries[k].Instrument != 0}
+// refuseQuotesForRate turns the entries of a MassQuote above the rate into deletions of their
+// sides, and rejects the message.
+func (a *Acceptor) refuseQuotesForRate(in *inbound) {
+	for k := range a.entries {
+		e := &a.entries[k]
+		for side := range e.Sides {
+			e.Sides[side] = book.QuoteSide{Stated: e.Sides[side].Stated && e.Instrument != 0}
 		}
-		entries[k].SetQuote(q)
 	}
+	a.submitEntries()
 	c := a.command(book.MassQuote, 0)
 	c.Code = book.SetQuotes
-	c.SetQuoteTerms(book.QuoteTerms{Entries: len(entries)})
+	c.SetQuoteTerms(book.QuoteTerms{Entries: len(a.entries)})
 	in.quotesDeleted = true
 	a.throttle.refused++
 	if !a.endsFlood(a.timers.lastIn) {
@@ -288,7 +319,7 @@ func (a *Acceptor) quoteCancel(in *inbound) {
 	count, _ := parseUint(m.get(tagNoQuoteEntries))
 	switch {
 	case m.is(tagQuoteCancelType, '4'):
-		a.quoteCommand(in, book.CancelAllQuotes, 0, a.submitFields(a.requestFields(m)))
+		a.quoteCommand(in, book.CancelAllQuotes, 0, a.requestFields(m))
 	case !m.is(tagQuoteCancelType, '1'):
 		a.refuseRequest(in, businessOther, unsupportedField(tagQuoteCancelType))
 	case count == 0:
@@ -297,24 +328,24 @@ func (a *Acceptor) quoteCancel(in *inbound) {
 		a.refuseRequest(in, businessOther, tooManyEntries)
 	default:
 		a.submitSymbols(m)
-		a.quoteCommand(in, book.CancelQuotes, int(count), a.submitFields(a.requestFields(m)))
+		a.quoteCommand(in, book.CancelQuotes, int(count), a.requestFields(m))
 	}
 }
 
 // submitSymbols submits an entry for each Symbol of a QuoteCancel. The symbol is the entry's id, so
 // that the answer can name an unknown one.
 func (a *Acceptor) submitSymbols(m *Message) {
-	position := 0
+	a.entries = a.entries[:0]
 	for at, f := range m.fields {
 		if f.tag != tagSymbol {
 			continue
 		}
-		c := a.command(book.QuoteEntry, 0)
+		var e quoteEntry
 		if instrument, known := a.dir.Instrument(m.valueAt(at)); known {
-			c.Instrument = instrument.Number
+			e.Instrument = instrument.Number
 		}
-		copy(c.ClientID[:book.MaxQuoteEntryID], m.valueAt(at))
-		c.SetQuote(book.Quote{Position: position})
-		position++
+		copy(e.ID[:book.MaxQuoteEntryID], m.valueAt(at))
+		a.entries = append(a.entries, e)
 	}
+	a.submitEntries()
 }

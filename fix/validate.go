@@ -191,6 +191,8 @@ func (v *Version) checkGroup(m *Message, i int, group *groupRule) (int, fault) {
 	fields, countTag := m.fields, m.fields[i].tag
 	want, _ := parseUint(m.valueAt(i))
 	have, instance := uint64(0), 0 // the number of instances so far, and the index at which the last one begins
+	// The word seen has a bit for each tag of that instance. Several tags share a bit.
+	seen := uint64(0)
 	for i++; i < len(fields) && group != nil; {
 		f := fields[i]
 		tag := int(f.tag)
@@ -203,17 +205,22 @@ func (v *Version) checkGroup(m *Message, i int, group *groupRule) (int, fault) {
 					return 0, bad
 				}
 			}
-			have, instance = have+1, i
+			have, instance, seen = have+1, i, 0
 		} else if have == 0 {
 			// Each instance must begin with the delimiter, so this member belongs to no instance.
 			return 0, faultOf(rejectGroupCount, countTag)
-		} else if hasTag(fields[instance:i], f.tag) {
+		} else if seen&(1<<(tag&63)) != 0 && hasTag(fields[instance:i], f.tag) {
 			return 0, faultOf(rejectTagTwice, f.tag)
 		}
+		seen |= 1 << (tag & 63)
 		if f.start == f.end {
 			return 0, faultOf(rejectNoValue, f.tag)
 		}
 		rule := &v.fields[tag]
+		if rule.format == formatFloat && rule.values == 0 && wellFormedFloat(m.frame[f.start:f.end]) {
+			i++ // fast path: most members of a mass quote are prices and sizes
+			continue
+		}
 		if !rule.plainlyGood(m, f) {
 			if reason := v.badValue(rule, m.frame[f.start:f.end], &m.seconds); reason != 0 {
 				return 0, faultOf(reason, f.tag)

@@ -59,7 +59,6 @@ func (v *venue) apply(c *book.Command, now int64) (events []book.Event) {
 		v.connected = false
 		base.Kind = book.SessionClosed
 		emit(base)
-	case book.Describe: // this fake does not store the details of orders
 	case book.SessionMessage:
 		if c.NextIn != 0 {
 			v.nextIn = c.NextIn

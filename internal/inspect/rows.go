@@ -63,25 +63,30 @@ func (row Row) of(c *book.Command) Row {
 		if c.Expire == 0 {
 			row.Code = "indication"
 		}
-	case book.CaptureTrades, book.QuoteEntry: // their other fields are no lots and ticks
+	case book.CaptureTrades: // its other fields are no lots and ticks
 		row.Qty, row.Price = 0, 0
 	}
 	return row
 }
 
-// bySide returns a row for each side that a QuoteEntry states. A side without lots is deleted. Any
-// other command has one row.
+// bySide returns a row for each side that a QuoteEntry states, and for each entry without sides. A
+// side without lots is deleted. Any other command has one row.
 func (row Row) bySide(c *book.Command) (rows []Row) {
-	if c.Kind == book.QuoteEntry {
-		for side, q := range c.Quote().Sides {
-			if q.Stated {
-				row.Side, row.Qty, row.Price = book.Side(side).String(), q.Qty, q.Price
-				rows = append(rows, row)
+	if c.Kind != book.QuoteEntry {
+		return []Row{row}
+	}
+	for _, q := range c.AppendQuotes(nil) {
+		entry := row
+		entry.Instrument, entry.ClientID, entry.Code = q.Instrument, idText(&q.ID), ""
+		if !q.Sides[book.Buy].Stated && !q.Sides[book.Sell].Stated {
+			rows = append(rows, entry)
+		}
+		for side, s := range q.Sides {
+			if s.Stated {
+				entry.Side, entry.Qty, entry.Price = book.Side(side).String(), s.Qty, s.Price
+				rows = append(rows, entry)
 			}
 		}
-	}
-	if rows == nil {
-		return []Row{row}
 	}
 	return rows
 }

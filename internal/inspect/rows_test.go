@@ -67,15 +67,16 @@ func TestRecordsAreShownWithoutSecrets(t *testing.T) {
 }
 
 func TestAQuoteHasARowForEachSide(t *testing.T) {
-	both := book.Command{Kind: book.QuoteEntry, Session: 1, Instrument: 2, ClientID: book.MakeClientID("e")}
-	none := both
-	both.SetQuote(book.Quote{Sides: [2]book.QuoteSide{{Stated: true, Price: 99, Qty: 5}, {Stated: true, Price: 101, Qty: 7}}})
+	none := book.Quote{Instrument: 2, ID: book.MakeClientID("e")}
+	both := none
+	both.Sides = [2]book.QuoteSide{{Stated: true, Price: 99, Qty: 5}, {Stated: true, Price: 101, Qty: 7}}
+	entries := book.Command{Kind: book.QuoteEntry, Session: 1, Attached: string(none.AppendTo(both.AppendTo(nil)))}
 	var got []string
 	_ = rowsTo(func(row *Row) error {
 		_, text, _ := strings.Cut(row.String(), "instrument 2  ")
 		got = append(got, text)
 		return nil
-	})(&journal.Record{}, []book.Command{both, none})
+	})(&journal.Record{}, []book.Command{entries})
 	if want := []string{`buy  5 lots  99 ticks  "e"`, `sell  7 lots  101 ticks  "e"`, `"e"`}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}

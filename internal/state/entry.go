@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"exchange/book"
 	"exchange/consensus/journal"
@@ -28,12 +29,12 @@ func (e *DecodeError) Unwrap() error { return e.Err }
 
 // decode appends the payload's commands to dst, starting at offset, until the payload ends or dst
 // has limit elements. It also returns the offset of the next command. After an error, the result
-// holds the commands before the invalid one.
+// holds the commands before the invalid one. The commands share the payload's memory.
 func decode(dst []book.Command, payload []byte, offset, limit int) ([]book.Command, int, error) {
 	for offset < len(payload) && len(dst) < limit {
 		n := len(dst)
 		dst = slices.Grow(dst, 1)[:n+1]
-		size, err := book.DecodeCommand(payload[offset:], &dst[n])
+		size, err := book.EncodedCommand(payload[offset:]).Decode(&dst[n])
 		if err != nil {
 			return dst[:n], offset, &DecodeError{offset, err}
 		}
@@ -45,8 +46,11 @@ func decode(dst []book.Command, payload []byte, offset, limit int) ([]book.Comma
 // AppendCommands decodes all commands of a payload, and appends them to dst. After an error, the
 // result holds the commands before the invalid one.
 func AppendCommands(dst []book.Command, payload []byte) ([]book.Command, error) {
-	dst, _, err := decode(dst, payload, 0, math.MaxInt)
-	return dst, err
+	all, _, err := decode(dst, payload, 0, math.MaxInt)
+	for i := len(dst); i < len(all); i++ {
+		all[i].Attached = strings.Clone(all[i].Attached)
+	}
+	return all, err
 }
 
 // Payload returns the encoded commands in a journal entry. The result is empty for an entry that
@@ -119,7 +123,7 @@ func (x *Executor) Reserve() {
 
 // Execute applies the commands of a payload to a market. It passes each command and its events to
 // the callback, as book.Market.ApplyInParts does. An error is either a *DecodeError or the error
-// that Before returned.
+// that Before returned. A command's Attached is valid only during the callback.
 func (x *Executor) Execute(m *book.Market, payload []byte, then func(*book.Command, []book.Event)) (err error) {
 	if x.Before != nil {
 		return x.executeSingly(m, payload, then)

@@ -22,7 +22,7 @@ func TestABacklogLastsWhileItsCommandsOutlastASample(t *testing.T) {
 	q.SetFirm(2, 2)
 	take := func(n int) {
 		for range n {
-			q.Take(new(book.Command))
+			q.Take(new(book.Command), 0)
 		}
 	}
 	q.Put(commandsOf(1, 100)...)

@@ -32,7 +32,7 @@ func TestInboxKeepsEachProducersOrder(t *testing.T) {
 	var last [producers]uint64
 	var c book.Command
 	for got := 0; got < producers*each; {
-		if !q.Take(&c) {
+		if !q.Take(&c, 0) {
 			runtime.Gosched()
 			continue
 		}
@@ -43,7 +43,7 @@ func TestInboxKeepsEachProducersOrder(t *testing.T) {
 		last[c.Session] = c.InSeq
 	}
 	all.Wait()
-	if q.Take(&c) || q.Waiting() != 0 {
+	if q.Take(&c, 0) || q.Waiting() != 0 {
 		t.Fatal("something is left over")
 	}
 }
@@ -96,7 +96,7 @@ func TestAFloodFillsOnlyItsFirmsShareOfTheInbox(t *testing.T) {
 	var sessions []uint16
 	for range 8 {
 		var c book.Command
-		q.Take(&c)
+		q.Take(&c, 0)
 		sessions = append(sessions, c.Session)
 	}
 	if want := []uint16{1, other, 1, other, 1, other, 1, 1}; !slices.Equal(sessions, want) {
@@ -116,7 +116,7 @@ func TestAFirmSitsOutAfterALongCommand(t *testing.T) {
 	q.Put(commandsOf(1, 3)...)
 	q.Put(commandsOf(2, 7)...)
 	var sessions []uint16
-	for c := new(book.Command); q.Take(c); sessions = append(sessions, c.Session) {
+	for c := new(book.Command); q.Take(c, 0); sessions = append(sessions, c.Session) {
 		if c.Session == 1 {
 			q.SitOut(1, 4)
 		}
@@ -164,7 +164,7 @@ func TestABurstThatSitsOutDoesNotFillTheRing(t *testing.T) {
 				t.Fatalf("command %d of the other firm finds no room", others)
 			}
 		}
-		q.Take(c)
+		q.Take(c, 0)
 		if c.Session != 1 {
 			continue
 		} else if c.InSeq != long {
@@ -176,5 +176,19 @@ func TestABurstThatSitsOutDoesNotFillTheRing(t *testing.T) {
 	q.Drain()
 	if q.Waiting() != 0 {
 		t.Errorf("%d commands are counted in the empty inbox", q.Waiting())
+	}
+}
+
+func TestACommandThatDoesNotFitStaysFirst(t *testing.T) {
+	for firms := range uint16(2) {
+		q := newInbox(64, func() {})
+		q.SetFirm(1, 1)
+		q.SetFirm(2, 1+firms)
+		q.Put(book.Command{Session: 1, Attached: "1=A"})
+		q.Put(book.Command{Session: 2})
+		var first, second book.Command
+		if q.Take(&first, 2) || !q.Take(&first, 3) || !q.Take(&second, 0) || first.Attached != "1=A" || second.Session != 2 {
+			t.Errorf("%d firms: took %+v and %+v", 1+firms, first, second)
+		}
 	}
 }

@@ -68,7 +68,7 @@ func TestAnUnansweredLogonKeepsItsSession(t *testing.T) {
 			conn.Claim(1)
 			for n := range c.logons {
 				v.Receive([]byte("Logon"))
-				if !g.Inbox.Take(new(book.Command)) {
+				if !g.Inbox.Take(new(book.Command), 0) {
 					t.Fatal("the Logon was not submitted")
 				}
 				adapter.active = n < c.accepted

@@ -1,7 +1,6 @@
 package orderflow
 
 import (
-	"slices"
 	"strconv"
 
 	"exchange/book"
@@ -63,20 +62,14 @@ func (s *Sender) Opening(symbols int) []book.Command {
 	return commands
 }
 
-// Append appends a request under the session's next sequence number, after the commands that
-// describe it.
+// Append appends a request under the session's next sequence number.
 func (s *Sender) Append(dst []book.Command, request book.Command) []book.Command {
 	s.requests++
 	request.Epoch, request.InSeq = 1, s.requests+1 // the Logon had 1
 	if s.Detailed && request.Kind == book.Enter {
 		request.Conditions |= book.Described
 		s.fields = AppendCarried(s.fields[:0], 1, s.requests)
-		describe := book.Command{Kind: book.Describe, Protocol: book.FIX, Session: 1, Epoch: 1}
-		for text := range slices.Chunk(s.fields, book.MaxText) {
-			c := describe
-			copy(c.OrigID[:], text[copy(c.ClientID[:], text):])
-			dst, describe.Flags = append(dst, c), book.OneSide // the next command continues this one
-		}
+		request.Attached = string(s.fields)
 	}
 	return append(dst, request)
 }

@@ -81,7 +81,7 @@ func (k *makers) followEnds(m *book.Market, c *book.Command, e *book.Event) {
 
 // followEntry counts the messages whose entries a failover has cut off from their end.
 func (k *makers) followEntry(of *maker, c *book.Command) {
-	if c.Quote().Position == 0 && of.hasEntries {
+	if c.Code != book.MoreQuotes && of.hasEntries {
 		k.w.came[messagesCut]++
 	}
 	of.hasEntries = true

@@ -197,8 +197,8 @@ func TestTheFirstCommandAfterAnOutageEndsTheQuotes(t *testing.T) {
 	for pause, left := range map[time.Duration]int{time.Second: 1, 30 * time.Second: 0} {
 		a := inCall(t, opensAt20)
 		s := a.market.Session(2)
-		entry := book.Command{Kind: book.QuoteEntry, Session: 2, Epoch: s.Epoch, Instrument: 1, ClientID: book.MakeClientID("e")}
-		entry.SetQuote(book.Quote{Sides: [2]book.QuoteSide{{Stated: true, Price: 900, Qty: 1}}})
+		q := book.Quote{Instrument: 1, ID: book.MakeClientID("e"), Sides: [2]book.QuoteSide{{Stated: true, Price: 900, Qty: 1}}}
+		entry := book.Command{Kind: book.QuoteEntry, Session: 2, Epoch: s.Epoch, Attached: string(q.AppendTo(nil))}
 		a.apply(entry)
 		message := book.Command{Kind: book.MassQuote, Code: book.SetQuotes, Session: 2, Epoch: s.Epoch, InSeq: s.NextIn}
 		message.SetQuoteTerms(book.QuoteTerms{Entries: 1})

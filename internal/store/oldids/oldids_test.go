@@ -100,7 +100,7 @@ func (l *leader) ask(c book.Command) book.Event {
 	}
 	for range 3 {
 		l.doWork()
-		if next := l.queue.Next(); next != nil {
+		if next := l.queue.Next(0); next != nil {
 			return l.apply(next...)[0]
 		}
 	}
@@ -152,13 +152,13 @@ func TestOnlyTheSessionWaitsAndKeepsItsOrder(t *testing.T) {
 			t.Fatalf("command %d overtakes", i)
 		}
 	}
-	if other := order(2, "old"); l.queue.Delays(&other) || !l.delayed[1] || l.delayed[2] || l.queue.Next() != nil {
+	if other := order(2, "old"); l.queue.Delays(&other) || !l.delayed[1] || l.delayed[2] || l.queue.Next(0) != nil {
 		t.Fatalf("delayed: %v", l.delayed)
 	}
 	l.doWork()
 	var got []book.Command
 	for l.queue.Ready() {
-		got = append(got, l.queue.Next()...)
+		got = append(got, l.queue.Next(0)...)
 	}
 	if len(got) != 4 || got[0].Kind != book.Recall || !slices.Equal(got[1:], sent) || l.delayed[1] {
 		t.Errorf("delayed: %v; proposed: %+v", l.delayed, got)
@@ -175,7 +175,7 @@ func TestLookupIsRepeatedAfterASeal(t *testing.T) {
 	l.doWork()
 	l.forget("second")
 	for answers := 0; answers < 2; l.doWork() {
-		if next := l.queue.Next(); next != nil {
+		if next := l.queue.Next(0); next != nil {
 			answers++
 			if l.apply(next...)[0].Reason != book.DuplicateClientID {
 				t.Errorf("request %d is not refused as a duplicate", answers)

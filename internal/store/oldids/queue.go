@@ -142,9 +142,9 @@ func (q *Queue) Delays(c *book.Command) bool {
 }
 
 // Next returns a command whose lookup has finished, preceded by its Recall commands, or nil if no
-// command is ready. The caller must propose the returned commands at once, with no other command
-// between them.
-func (q *Queue) Next() []book.Command {
+// command is ready. It also returns nil if that command has more than room bytes attached. The
+// caller must propose the returned commands at once, with no other command between them.
+func (q *Queue) Next(room int) []book.Command {
 	for i, l := range q.sessions {
 		k := l.lookup
 		if k == nil || !k.done.Load() {
@@ -161,6 +161,9 @@ func (q *Queue) Next() []book.Command {
 			n++
 		}
 		next := k.commands[:n]
+		if len(next[n-1].Attached) > room {
+			return nil
+		}
 		q.waiting--
 		k.commands = k.commands[n:]
 		if len(k.commands) == 0 {

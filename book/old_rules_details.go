@@ -6,9 +6,9 @@ import (
 )
 
 // detailsIndex finds the number under which a DetailsTable already stores a set of optional order
-// fields (details). No command takes time in proportion to the size of the index. Each day has its
-// own map, so a change of day moves no entries. And a Go map grows in parts of at most 1,024
-// entries. The index has no details of closed batches, and is not in snapshots or hashes.
+// fields (details), before SafeVersion. No command takes time in proportion to its size. Each day
+// has its own map, so a change of day moves no entries. And a Go map grows in parts of at most
+// 1,024 entries. The index has no details of closed batches, and is not in snapshots or hashes.
 type detailsIndex struct {
 	// days[0] is today's map and days[1] is yesterday's. days[2] holds the day before yesterday,
 	// but only during a change of day.
@@ -54,13 +54,8 @@ func (x *detailsIndex) beginDay() { x.days = [3]detailsOfDay{nil, x.days[0], x.d
 // argument is the number of yesterday's first entry.
 func (x *detailsIndex) endDay(yesterday uint32) { x.days[2], x.lowest = nil, yesterday }
 
-// numberOfKey returns the table's number for the encoded optional order fields in t.key, or 0 if
-// they are empty. The argument is the lowest number that it may reuse. If it finds no equal entry
-// from that number on, it adds one. It allocates only in that case.
-func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
-	if string(t.key) == string(noDetailsKey[:]) {
-		return 0
-	}
+// numberInIndex is numberOfKey for a table with an index, which finds every equal entry.
+func (t *DetailsTable) numberInIndex(lowest uint32) uint32 {
 	v, x, hash := t.view.Load(), &t.index, hashOfDetails(t.key)
 	number, place := x.days[0].find(v, t.key, hash)
 	for day := 1; number == 0 && lowest != t.today && day < len(x.days); day++ {
