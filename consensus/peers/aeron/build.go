@@ -37,7 +37,7 @@ func (c *comparison) build(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("the source was not found; run this program in consensus/peers/aeron: %w", err)
 	}
-	if slices.Contains(c.contestants, "library") {
+	if slices.Contains(c.contestants, "library") || slices.Contains(c.contestants, "machine") {
 		module := filepath.Join(root, "consensus/peers/aeron")
 		if _, err := c.tool(ctx, "go", "build", "-C", module, "-o", c.dir, "./smallbook"); err != nil {
 			return err

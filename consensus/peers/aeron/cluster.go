@@ -16,31 +16,30 @@ import (
 const (
 	replicas = 3
 	ports    = 340 // how many ports a cluster may use
-	// peakInFlight is the number of orders in flight for throughput and processor time.
-	peakInFlight = 1024
 	// clusterTimeout limits the wait for a leader, and for the last trades.
 	clusterTimeout = 20 * time.Second
 )
 
-// cluster is three replicas of an entrant, and their client.
+// cluster is three replicas of a contestant, and their client.
 type cluster struct {
 	*comparison
-	ctx     context.Context
-	entrant entrant
-	setting setting
-	files   string // a directory on the disk
-	memory  string // a directory in shared memory
+	ctx        context.Context
+	contestant *contestant
+	setting    setting
+	files      string // a directory on the disk
+	memory     string // a directory in shared memory
 
 	replicas map[int]*process
 	client   *process
-	leader   int // as of the last call of awaitLeader
-	trades   int // how many trades the answered orders must have made
+	warm     bool // the warm-up has ended
+	leader   int  // as of the last call of awaitLeader
+	trades   int  // how many trades the answered orders must have made
 }
 
 // withCluster starts a new cluster, warms it up, and calls measure. It then checks the trades, and
 // removes the cluster.
-func (c *comparison) withCluster(ctx context.Context, e entrant, s setting, measure func(*cluster) error) error {
-	k := &cluster{comparison: c, ctx: ctx, entrant: e, setting: s, replicas: map[int]*process{}}
+func (c *comparison) withCluster(ctx context.Context, e *contestant, s setting, measure func(*cluster) error) error {
+	k := &cluster{comparison: c, ctx: ctx, contestant: e, setting: s, replicas: map[int]*process{}}
 	defer k.remove()
 	if err := k.start(); err != nil {
 		return err
@@ -48,6 +47,7 @@ func (c *comparison) withCluster(ctx context.Context, e entrant, s setting, meas
 	if err := e.system.warmUp(k); err != nil {
 		return err
 	}
+	k.warm = true
 	if err := measure(k); err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func (c *comparison) withCluster(ctx context.Context, e entrant, s setting, meas
 }
 
 // fail reports a cluster's failure. The comparison continues, and its exit status is 1.
-func (c *comparison) fail(ctx context.Context, e entrant, s setting, err error) {
+func (c *comparison) fail(ctx context.Context, e *contestant, s setting, err error) {
 	if ctx.Err() == nil {
 		c.failed++
 		c.progress("FAILED: %v, %v: %v", e, s, err)
@@ -79,7 +79,7 @@ func (c *cluster) start() (err error) {
 	if _, err := c.awaitLeader(); err != nil {
 		return err
 	}
-	c.client, err = startProcess(c.ctx, "the client", c.entrant.system.client(c))
+	c.client, err = startProcess(c.ctx, "the client", c.contestant.system.client(c))
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (c *cluster) start() (err error) {
 }
 
 func (c *cluster) startReplica(id int) error {
-	command, err := c.entrant.system.replica(c, id)
+	command, err := c.contestant.system.replica(c, id)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (c *cluster) sleep(d time.Duration) error {
 func (c *cluster) await(what string, met func([replicas]status) bool) (all [replicas]status, err error) {
 	for began := time.Now(); time.Since(began) < clusterTimeout; {
 		for i := range all {
-			all[i], err = c.entrant.system.status(c, i+1)
+			all[i], err = c.contestant.system.status(c, i+1)
 			if err != nil {
 				return all, err
 			}
@@ -195,7 +195,7 @@ func (c *cluster) choose(s setting) ([replicas]status, error) {
 }
 
 func (c *cluster) setIdle(how string) error {
-	if err := c.entrant.system.idle(c, how); err != nil {
+	if err := c.contestant.system.idle(c, how); err != nil {
 		return err
 	}
 	return c.client.tell("idle %s", how)
@@ -236,22 +236,25 @@ type outcome struct {
 }
 
 // run sends orders for a time, and waits for their answers.
-func (c *cluster) run(inFlight int, d time.Duration) (o outcome, err error) {
-	err = c.client.ask(&o, "run %d %d", inFlight, d.Milliseconds())
+func (c *cluster) run(l load, d time.Duration) (o outcome, err error) {
+	err = c.client.ask(&o, "run %d %t %d", l.inFlight, l.packed, d.Milliseconds())
 	c.trades = o.Trades
 	return o, err
 }
 
-// exercise runs both loads, for a time each.
+// exercise runs the contestant's loads, for a time each.
 func (c *cluster) exercise(idle string, d time.Duration) error {
 	if err := c.setIdle(idle); err != nil {
 		return err
 	}
-	if _, err := c.run(peakInFlight, d); err != nil {
-		return err
+	for _, name := range c.contestant.measures {
+		if l, is := loads[name]; is {
+			if _, err := c.run(l, d); err != nil {
+				return err
+			}
+		}
 	}
-	_, err := c.run(1, d)
-	return err
+	return nil
 }
 
 // processorTimeOf returns the processor time that the replicas use while f runs.

@@ -8,16 +8,22 @@ import (
 // contestant is a replicated system, with the settings that it is tried with.
 type contestant struct {
 	name string
+	// The field measures has the values of --measure that apply to the contestant.
+	measures []string
 	// A change between the servers' settings needs a new cluster. The idle strategies and the
 	// pinning change in a running cluster.
 	serverKey string
 	servers   []string
 	idles     []string
+	// The field withoutSyncs is one of the servers' settings that is not worth a trial with syncs.
+	withoutSyncs string
 	// Failover is measured with this setting, and the shortest of the timeouts that is stable.
 	failover setting
 	timeouts []time.Duration
 	system   system
 }
+
+func (c *contestant) String() string { return c.name }
 
 // system starts and watches the processes of a contestant. Replicas have the ids 1 to 3.
 type system interface {
@@ -29,7 +35,7 @@ type system interface {
 	status(c *cluster, id int) (status, error)
 	// idle gives the replicas the idle strategy, if they have one.
 	idle(c *cluster, how string) error
-	// warmUp runs both loads until the programs have their full speed.
+	// warmUp runs the loads until the programs have their full speed.
 	warmUp(c *cluster) error
 }
 
@@ -40,21 +46,21 @@ type status struct {
 	Trades    int
 }
 
-var contestants = map[string]*contestant{"aeron": &aeron, "library": &library, "exchange": &exchange}
-
-// entrant is a contestant with or without syncs.
-type entrant struct {
-	*contestant
-	syncs bool
+var contestants = map[string]*contestant{
+	"aeron": &aeron, "library": &library, "machine": &machine, "exchange": &exchange,
 }
 
-func (e entrant) String() string { return e.name + ", " + syncsName(e.syncs) }
+// load is how the client sends its orders.
+type load struct {
+	inFlight int
+	packed   bool // the application puts several orders into one message or payload
+}
 
-func syncsName(syncs bool) string {
-	if syncs {
-		return "sync"
-	}
-	return "no sync"
+// loads has the loads by their names in --measure.
+var loads = map[string]load{
+	"latency": {inFlight: 1},
+	"packed":  {inFlight: 1024, packed: true},
+	"alone":   {inFlight: 1024},
 }
 
 type setting struct {

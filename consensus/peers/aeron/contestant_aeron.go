@@ -10,13 +10,15 @@ import (
 )
 
 var aeron = contestant{
-	name:      "aeron",
-	serverKey: "threads", // see java/Node.java
-	servers:   []string{"1", "2", "4"},
-	idles:     []string{"sleep", "backoff", "yield"},
-	failover:  setting{serverKey: "threads", server: "4", idle: "backoff"},
-	timeouts:  milliseconds(25, 50, 100, 250, 1000),
-	system:    aeronCluster{},
+	name:         "aeron",
+	measures:     []string{"packed", "alone", "latency", "failover"},
+	serverKey:    "threads", // see java/Node.java
+	servers:      []string{"1", "2", "4"},
+	idles:        []string{"backoff", "yield"},
+	withoutSyncs: "4",
+	failover:     setting{serverKey: "threads", server: "4", idle: "backoff"},
+	timeouts:     milliseconds(25, 50, 100, 250, 1000), // each step of an election must fit, too
+	system:       aeronCluster{},
 }
 
 const udp = "aeron:udp?interface=127.0.0.1"
@@ -51,13 +53,16 @@ func failoverProperties(timeout time.Duration) map[string]string {
 		"aeron.cluster.leader.heartbeat.interval": ns(timeout / 10),
 		"aeron.cluster.election.timeout":          ns(timeout / 2),
 		"aeron.cluster.election.status.interval":  ns(timeout / 20),
-		"aeron.cluster.startup.canvass.timeout":   "2s", // must be a multiple of the timeout
+		"aeron.cluster.startup.canvass.timeout":   "5s", // must be a multiple of the timeout
 		"aeron.cluster.log.channel":               udp + "|term-length=1m",
 		"aeron.term.buffer.length":                "1m",
 		"aeron.term.buffer.sparse.file":           "true",
 		"aeron.mtu.length":                        "8192",
-		"aeron.timer.interval":                    "10ms",
+		"aeron.timer.interval":                    "1ms",
 		"aeron.rcv.status.message.timeout":        "10ms",
+		// A service would sleep for up to 16 ms before it sees the new leader's log.
+		"aeron.client.idle.sleep.duration": "1ms",
+		"timers.nanos":                     ns(time.Millisecond), // see java/Timers.java
 	}
 }
 
@@ -70,7 +75,7 @@ func (aeronCluster) java(c *cluster, id int, args ...string) []string {
 	if c.setting.timeout > 0 {
 		maps.Copy(properties, failoverProperties(c.setting.timeout))
 	}
-	if c.entrant.syncs {
+	if c.syncs {
 		properties["aeron.archive.file.sync.level"] = "1" // fdatasync
 		properties["aeron.archive.catalog.file.sync.level"] = "1"
 		properties["aeron.cluster.file.sync.level"] = "1"
@@ -112,7 +117,7 @@ func (aeronCluster) status(c *cluster, id int) (s status, err error) {
 
 func (aeronCluster) idle(c *cluster, how string) error {
 	for _, node := range c.replicas {
-		if err := node.tell("idle %s", how); err != nil {
+		if err := node.tell("idle %s %t", how, c.warm); err != nil {
 			return err
 		}
 	}
@@ -121,8 +126,8 @@ func (aeronCluster) idle(c *cluster, how string) error {
 
 // warmUp rests after each load, because polling threads leave the JIT compilers no processor.
 func (aeronCluster) warmUp(c *cluster) error {
-	for _, idle := range []string{"backoff", "sleep", "yield", "yield"} {
-		if err := c.exercise(idle, min(c.time/2, 500*time.Millisecond)); err != nil {
+	for _, idle := range []string{"backoff", "backoff", "yield", "yield"} {
+		if err := c.exercise(idle, min(c.time/3, 400*time.Millisecond)); err != nil {
 			return err
 		}
 		if err := c.setIdle("rest"); err != nil {

@@ -11,24 +11,30 @@ import (
 )
 
 var (
-	library  = ourContestant("library", smallBook{})
-	exchange = ourContestant("exchange", wholeExchange{})
+	library  = ourContestant("library", smallBook{}, "packed", "latency", "failover")
+	machine  = ourContestant("machine", smallBook{asMachine: true}, "alone", "latency")
+	exchange = ourContestant("exchange", wholeExchange{}, "packed", "latency", "failover")
 )
 
-func ourContestant(name string, s system) contestant {
+func ourContestant(name string, s system, measures ...string) contestant {
 	return contestant{
-		name:      name,
-		serverKey: "spin",
-		servers:   []string{"adaptive", "busy", "park"},
-		idles:     []string{"block", "yield"},
-		failover:  setting{serverKey: "spin", server: "adaptive", idle: "sleep"},
-		timeouts:  milliseconds(10, 25, 50, 100, 250, 1000),
-		system:    s,
+		name:         name,
+		measures:     measures,
+		serverKey:    "spin",
+		servers:      []string{"busy", "park", "adaptive"},
+		idles:        []string{"block", "yield"},
+		withoutSyncs: "adaptive",
+		failover:     setting{serverKey: "spin", server: "adaptive", idle: "sleep"},
+		timeouts:     milliseconds(10, 25, 50, 100, 250, 1000),
+		system:       s,
 	}
 }
 
 // smallBook is the library with the small book: the program in the directory smallbook.
-type smallBook struct{ overTCP }
+type smallBook struct {
+	overTCP
+	asMachine bool
+}
 
 func (s smallBook) replica(c *cluster, id int) ([]string, error) {
 	return []string{
@@ -39,6 +45,7 @@ func (s smallBook) replica(c *cluster, id int) ([]string, error) {
 		"-durability", s.durability(c),
 		"-spin", c.setting.server,
 		"-suspect-after", c.setting.timeout.String(),
+		"-machine=" + strconv.FormatBool(s.asMachine),
 		s.found(c, id),
 	}, nil
 }
@@ -84,7 +91,7 @@ func (overTCP) found(c *cluster, id int) string {
 }
 
 func (overTCP) durability(c *cluster) string {
-	if c.entrant.syncs {
+	if c.syncs {
 		return "disk"
 	}
 	return "memory"
@@ -118,7 +125,7 @@ func (overTCP) idle(*cluster, string) error { return nil }
 
 // warmUp is mainly for the client, whose code the JVM compiles meanwhile.
 func (overTCP) warmUp(c *cluster) error {
-	for _, idle := range c.entrant.idles {
+	for _, idle := range c.contestant.idles {
 		if err := c.exercise(idle, min(c.time/4, 250*time.Millisecond)); err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -14,30 +15,25 @@ const (
 	faultRun   = 400 * time.Millisecond
 )
 
-// measureFailover measures each entrant with the shortest of its timeouts that is stable. With
-// syncs, a contestant does not try again the timeouts that were unstable without syncs.
-func (c *comparison) measureFailover(ctx context.Context, entrants []entrant) {
-	unstable := map[*contestant]int{}
-	for _, e := range entrants {
-		s := e.failover
-		for ctx.Err() == nil {
-			s.timeout = e.timeouts[unstable[e.contestant]]
-			stable, err := c.tryTimeout(ctx, e, s)
-			if err == nil || ctx.Err() != nil {
-				break
-			}
-			if stable || unstable[e.contestant] == len(e.timeouts)-1 {
-				c.fail(ctx, e, s, err)
-				break
-			}
-			c.progress("failover %-18v %v is not stable: %v", e, s, err)
-			unstable[e.contestant]++
+// measureFailover measures a contestant with the shortest of its timeouts that is stable.
+func (c *comparison) measureFailover(ctx context.Context, e *contestant) {
+	s := e.failover
+	for i, timeout := range e.timeouts {
+		s.timeout = timeout
+		stable, err := c.tryTimeout(ctx, e, s)
+		if err == nil || ctx.Err() != nil {
+			return
 		}
+		if stable || i == len(e.timeouts)-1 {
+			c.fail(ctx, e, s, err)
+			return
+		}
+		c.progress("failover %-8v %v is not stable: %v", e, s, err)
 	}
 }
 
 // tryTimeout starts a cluster, and times its failovers if it is stable.
-func (c *comparison) tryTimeout(ctx context.Context, e entrant, s setting) (stable bool, err error) {
+func (c *comparison) tryTimeout(ctx context.Context, e *contestant, s setting) (stable bool, err error) {
 	measured := results{}
 	err = c.withCluster(ctx, e, s, func(k *cluster) error {
 		if err := k.checkStable(); err != nil {
@@ -51,7 +47,7 @@ func (c *comparison) tryTimeout(ctx context.Context, e entrant, s setting) (stab
 				if err != nil {
 					return err
 				}
-				c.progress("failover %-18v %v  %s", e, s, measured.add(e, f, s, took.Seconds()*1e3))
+				c.progress("failover %-8v %v  %s", e, s, measured.add(e, f, s, took.Seconds()*1e3))
 			}
 		}
 		return nil
@@ -62,18 +58,18 @@ func (c *comparison) tryTimeout(ctx context.Context, e entrant, s setting) (stab
 	return stable, err
 }
 
-// checkStable runs both loads twice, and returns an error after a spurious failover.
+// checkStable runs a light and a heavy load twice, and returns an error after a spurious failover.
 func (c *cluster) checkStable() error {
 	before, err := c.choose(c.setting)
 	if err != nil {
 		return err
 	}
-	for _, inFlight := range []int{1, peakInFlight, 1, peakInFlight} {
+	for _, l := range slices.Repeat([]load{loads["latency"], loads["packed"]}, 2) {
 		length := c.time
-		if inFlight > 1 {
+		if l.inFlight > 1 {
 			length /= 5 // a restarted replica has to replay these orders
 		}
-		o, err := c.run(inFlight, length)
+		o, err := c.run(l, length)
 		if err != nil {
 			return err
 		}
@@ -102,7 +98,7 @@ func (c *cluster) failLeader(f figure) (time.Duration, error) {
 	}
 	signalled := make(chan error, 1)
 	time.AfterFunc(faultAfter, func() { signalled <- leader.cmd.Process.Signal(signal) })
-	o, err := c.run(1, faultRun)
+	o, err := c.run(loads["latency"], faultRun)
 	if err := errors.Join(err, <-signalled); err != nil {
 		return 0, err
 	}
@@ -121,6 +117,6 @@ func (c *cluster) failLeader(f figure) (time.Duration, error) {
 	if _, err := c.awaitLeader(); err != nil {
 		return 0, err
 	}
-	_, err = c.run(1, faultRun) // the old leader warms up
+	_, err = c.run(loads["latency"], faultRun) // the old leader warms up
 	return o.Max, err
 }

@@ -27,10 +27,10 @@ the same OUCH orders. It needs Linux, a JDK 17 or later, and an idle machine. Ru
 directory. The journals go to $TMPDIR, which must be on a disk.
 
 Examples:
-  go run . --aeron aeron-all-1.52.2.jar    # all three
-  go run .                                 # only the library and the exchange
+  go run . --aeron aeron-all-1.52.2.jar    # all contestants
+  go run .                                 # only ours
   go run . --rounds 1 --time 200ms         # a short trial
-  go run . --contestants library --measure latency --syncs no --settings 'busy.*yield$'
+  go run . --contestants library --measure latency --syncs=false --settings 'busy.*yield$'
 
 Exit status 1: the run or a part of it failed; 2: wrong usage.
 
@@ -43,7 +43,7 @@ type options struct {
 	exchange    string
 	contestants []string
 	measures    []string
-	syncs       []string
+	syncs       bool
 	settings    *regexp.Regexp
 	rounds      int
 	time        time.Duration
@@ -82,16 +82,16 @@ func parseFlags() (options, error) {
 	o := options{settings: regexp.MustCompile("")}
 	flag.StringVar(&o.classPath, "aeron", "", "the `class path` of Aeron and Agrona; without it, Aeron does not run")
 	flag.StringVar(&o.exchange, "exchange", "", "the `program` exchange (default: built from this tree)")
-	listFlag(&o.contestants, "contestants", "aeron", "library", "exchange")
-	listFlag(&o.measures, "measure", "latency", "throughput", "failover")
-	listFlag(&o.syncs, "syncs", "no", "yes")
+	listFlag(&o.contestants, "contestants", "aeron", "library", "machine", "exchange")
+	listFlag(&o.measures, "measure", "latency", "packed", "alone", "failover")
+	flag.BoolVar(&o.syncs, "syncs", true, "answers wait for a majority's disks")
 	flag.Func("settings", "measure latency and throughput only with the settings that match this `regexp`",
 		func(pattern string) (err error) {
 			o.settings, err = regexp.Compile(pattern)
 			return err
 		})
 	flag.IntVar(&o.rounds, "rounds", 3, "how often each figure is measured")
-	flag.DurationVar(&o.time, "time", 1200*time.Millisecond, "the length of one measurement")
+	flag.DurationVar(&o.time, "time", time.Second, "the length of one measurement")
 	flag.IntVar(&o.port, "port", 27400, fmt.Sprintf("the first of %d ports of 127.0.0.1", ports))
 	flag.Usage = func() {
 		fmt.Fprint(flag.CommandLine.Output(), usage)
@@ -115,7 +115,7 @@ func parseFlags() (options, error) {
 		o.contestants = slices.DeleteFunc(o.contestants, func(name string) bool { return name == "aeron" })
 	}
 	for _, name := range o.contestants {
-		if e := (entrant{contestant: contestants[name]}); len(o.settingsOf(e)) == 0 {
+		if e := contestants[name]; len(o.settingsOf(e)) == 0 {
 			return o, fmt.Errorf("--settings matches no setting of %s, such as %q", name, e.settings()[0])
 		}
 	}
@@ -140,11 +140,9 @@ func listFlag(chosen *[]string, name string, words ...string) {
 
 func compare(ctx context.Context, o options) error {
 	c := &comparison{options: o, began: time.Now(), results: results{}}
-	var entrants []entrant
-	for _, syncs := range o.syncs {
-		for _, name := range o.contestants {
-			entrants = append(entrants, entrant{contestants[name], syncs == "yes"})
-		}
+	var chosen []*contestant
+	for _, name := range o.contestants {
+		chosen = append(chosen, contestants[name])
 	}
 	err := adoptOrphans()
 	if err != nil {
@@ -158,9 +156,11 @@ func compare(ctx context.Context, o options) error {
 	if err := c.build(ctx); err != nil {
 		return err
 	}
-	c.measureSpeed(ctx, entrants)
-	if slices.Contains(o.measures, "failover") {
-		c.measureFailover(ctx, entrants)
+	c.measureSpeed(ctx, chosen)
+	for _, e := range chosen {
+		if slices.Contains(o.measures, "failover") && slices.Contains(e.measures, "failover") {
+			c.measureFailover(ctx, e)
+		}
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -17,27 +17,31 @@ type figure struct {
 }
 
 var (
-	p50           = figure{"latency p50, µs", "latency", false}
-	p99           = figure{"latency p99, µs", "latency", false}
-	throughput    = figure{"orders a second", "throughput", true}
-	processorTime = figure{"processor µs an order", "throughput", false}
-	afterKill     = figure{"failover after kill -9, ms", "failover", false}
-	afterStop     = figure{"failover after SIGSTOP, ms", "failover", false}
+	p50       = figure{"latency p50, µs", "latency", false}
+	p99       = figure{"latency p99, µs", "latency", false}
+	afterKill = figure{"failover after kill -9, ms", "failover", false}
+	afterStop = figure{"failover after SIGSTOP, ms", "failover", false}
 
-	figures = []figure{p50, p99, throughput, processorTime, afterKill, afterStop}
+	figures = []figure{
+		p50, p99, throughput("packed"), throughput("alone"), processorTime("packed"), processorTime("alone"),
+		afterKill, afterStop,
+	}
 )
+
+func throughput(load string) figure    { return figure{"orders a second, " + load, load, true} }
+func processorTime(load string) figure { return figure{"processor µs an order, " + load, load, false} }
 
 // results has the measured values.
 type results map[series][]float64
 
 type series struct {
-	entrant entrant
-	figure  figure
-	setting setting
+	contestant *contestant
+	figure     figure
+	setting    setting
 }
 
 // add records a value, and returns it as text.
-func (r results) add(e entrant, f figure, s setting, value float64) string {
+func (r results) add(e *contestant, f figure, s setting, value float64) string {
 	key := series{e, f, s}
 	r[key] = append(r[key], value)
 	return f.title + ": " + rounded(value)
@@ -50,9 +54,9 @@ func (r results) merge(more results) {
 }
 
 // best returns the setting with the best median, and its values. They are nil if there are none.
-func (r results) best(e entrant, f figure) (s setting, values []float64) {
+func (r results) best(e *contestant, f figure) (s setting, values []float64) {
 	for key, other := range r {
-		if key.entrant != e || key.figure != f {
+		if key.contestant != e || key.figure != f {
 			continue
 		}
 		if values == nil || median(other) > median(values) == f.higherIsBetter {
@@ -73,18 +77,18 @@ func (r results) print(w io.Writer, names []string) {
 
 func (r results) printTable(w io.Writer, title string, names []string, cell func(setting, []float64) string) {
 	fmt.Fprintf(w, "\n| %s | %s |\n|---|%s\n", title, strings.Join(names, " | "), strings.Repeat("---|", len(names)))
-	for _, syncs := range []bool{false, true} {
-		for _, f := range figures {
-			cells := slices.Repeat([]string{"failed"}, len(names))
-			measured := false
-			for i, name := range names {
-				if s, values := r.best(entrant{contestants[name], syncs}, f); values != nil {
-					cells[i], measured = cell(s, values), true
-				}
+	for _, f := range figures {
+		cells := make([]string, len(names))
+		measured := false
+		for i, name := range names {
+			if s, values := r.best(contestants[name], f); values != nil {
+				cells[i], measured = cell(s, values), true
+			} else if slices.Contains(contestants[name].measures, f.load) {
+				cells[i] = "failed"
 			}
-			if measured {
-				fmt.Fprintf(w, "| %s: %s | %s |\n", syncsName(syncs), f.title, strings.Join(cells, " | "))
-			}
+		}
+		if measured {
+			fmt.Fprintf(w, "| %s | %s |\n", f.title, strings.Join(cells, " | "))
 		}
 	}
 }

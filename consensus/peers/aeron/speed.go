@@ -10,35 +10,37 @@ import (
 // trial is a load with a setting.
 type trial struct {
 	setting setting
-	load    string // "latency" or "throughput"
+	load    string // a key of loads
 }
 
-// measureSpeed finds each entrant's best settings in a sweep. It then measures these settings in
-// rounds, in which the entrants take turns. The sweep's own figures do not count, because the best
-// of many short measurements is partly luck.
-func (c *comparison) measureSpeed(ctx context.Context, entrants []entrant) {
-	winners := map[entrant][]trial{}
-	for _, e := range entrants {
+// measureSpeed finds each contestant's best settings in a sweep. It then measures these settings in
+// rounds, in which the contestants take turns. The sweep's own figures do not count, because the
+// best of many short measurements is partly luck.
+func (c *comparison) measureSpeed(ctx context.Context, chosen []*contestant) {
+	winners := map[*contestant][]trial{}
+	for _, e := range chosen {
 		winners[e] = c.sweep(ctx, e)
 	}
 	for round := 1; round <= c.rounds; round++ {
-		for _, e := range entrants {
+		for _, e := range chosen {
 			c.runTrials(ctx, fmt.Sprint("round ", round), e, winners[e], c.time, c.results)
 		}
 	}
 }
 
-func (o options) settingsOf(e entrant) []setting {
-	return slices.DeleteFunc(e.settings(), func(s setting) bool { return !o.settings.MatchString(s.String()) })
+func (o options) settingsOf(e *contestant) []setting {
+	return slices.DeleteFunc(e.settings(), func(s setting) bool {
+		return o.syncs && s.server == e.withoutSyncs || !o.settings.MatchString(s.String())
+	})
 }
 
 // sweep returns the trials that are the best for at least one figure.
-func (c *comparison) sweep(ctx context.Context, e entrant) []trial {
+func (c *comparison) sweep(ctx context.Context, e *contestant) []trial {
 	var trials []trial
 	settings := c.settingsOf(e)
 	for _, load := range c.measures {
 		for _, s := range settings {
-			if load != "failover" {
+			if load != "failover" && slices.Contains(e.measures, load) {
 				trials = append(trials, trial{s, load})
 			}
 		}
@@ -57,7 +59,7 @@ func (c *comparison) sweep(ctx context.Context, e entrant) []trial {
 }
 
 // runTrials runs each trial once. Trials with the same setting of the servers share a new cluster.
-func (c *comparison) runTrials(ctx context.Context, phase string, e entrant, trials []trial, d time.Duration,
+func (c *comparison) runTrials(ctx context.Context, phase string, e *contestant, trials []trial, d time.Duration,
 	into results) {
 	for _, server := range e.servers {
 		own := slices.DeleteFunc(slices.Clone(trials), func(t trial) bool { return t.setting.server != server })
@@ -71,7 +73,7 @@ func (c *comparison) runTrials(ctx context.Context, phase string, e entrant, tri
 				if err != nil {
 					return err
 				}
-				c.progress("%-8s %-18v %-32v %s", phase, e, t.setting, text)
+				c.progress("%-8s %-8v %-32v %s", phase, e, t.setting, text)
 			}
 			return nil
 		})
@@ -88,28 +90,25 @@ func (c *cluster) runTrial(t trial, d time.Duration, into results) (string, erro
 	if _, err := c.choose(t.setting); err != nil {
 		return "", err
 	}
-	inFlight := 1
-	if t.load == "throughput" {
-		inFlight = peakInFlight
-	}
-	if _, err := c.run(inFlight, d/10); err != nil { // lets the scheduler adapt to the setting
+	if _, err := c.run(loads[t.load], d/10); err != nil { // lets the scheduler adapt to the setting
 		return "", err
 	}
 	var o outcome
 	used, err := c.processorTimeOf(func() (err error) {
-		o, err = c.run(inFlight, d)
+		o, err = c.run(loads[t.load], d)
 		return err
 	})
 	if err != nil {
 		return "", err
 	}
-	add := func(f figure, value float64) string { return into.add(c.entrant, f, t.setting, value) }
+	add := func(f figure, value float64) string { return into.add(c.contestant, f, t.setting, value) }
 	var text string
 	if t.load == "latency" {
 		text = add(p50, o.P50.Seconds()*1e6) + "; " + add(p99, o.P99.Seconds()*1e6)
 	} else {
 		orders := float64(o.Orders)
-		text = add(throughput, orders/o.Took.Seconds()) + "; " + add(processorTime, used.Seconds()*1e6/orders)
+		text = add(throughput(t.load), orders/o.Took.Seconds()) + "; " +
+			add(processorTime(t.load), used.Seconds()*1e6/orders)
 	}
 	if o.Failovers > 0 {
 		text += fmt.Sprintf("; spurious failovers: %d", o.Failovers)

@@ -7,6 +7,7 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.aeron.logbuffer.Header;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.StringJoiner;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.AgentInvoker;
@@ -18,8 +19,12 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 final class AeronClient extends Client implements EgressListener {
     private static final long TIMEOUT_NANOS = 30_000_000_000L;
+    /** The answer to so many orders still fits into one packet, so Aeron need not reassemble it. */
+    private static final int PACKED_ORDERS = 512;
 
     private final UnsafeBuffer orderView = new UnsafeBuffer(order);
+    private final UnsafeBuffer packed = new UnsafeBuffer(ByteBuffer.allocateDirect(PACKED_ORDERS * ORDER_BYTES));
+    private int packedBytes;
     private final Idle idle = new Idle();
     private final AgentInvoker driver;
     private final AgentInvoker conductor;
@@ -50,18 +55,36 @@ final class AeronClient extends Client implements EgressListener {
             .egressListener(this));
     }
 
-    public static void main(String[] args) throws IOException, InterruptedException {
+    public static void main(String[] args) throws IOException, InterruptedException, ReflectiveOperationException {
         Node.haltOnUncaughtException();
+        Timers.shorten();
         new AeronClient(Integer.parseInt(args[0])).serve();
     }
 
     @Override
     boolean offer() {
-        return cluster.offer(orderView, 0, ORDER_BYTES) > 0;
+        if (!packs) {
+            return cluster.offer(orderView, 0, ORDER_BYTES) > 0;
+        }
+        if (packedBytes == packed.capacity() && !offerPacked()) {
+            return false;
+        }
+        packed.putBytes(packedBytes, orderView, 0, ORDER_BYTES);
+        packedBytes += ORDER_BYTES;
+        return true;
+    }
+
+    /** Offers the packed orders as one message, and returns true if none is left. */
+    private boolean offerPacked() {
+        if (packedBytes > 0 && cluster.offer(packed, 0, packedBytes) > 0) {
+            packedBytes = 0;
+        }
+        return packedBytes == 0;
     }
 
     @Override
     int poll() {
+        offerPacked();
         int work = driver.invoke() + conductor.invoke();
         for (int got = cluster.pollEgress(); got > 0; got = cluster.pollEgress()) {
             work += got;
@@ -72,14 +95,22 @@ final class AeronClient extends Client implements EgressListener {
         return work;
     }
 
-    /** Reads the reports of one order, of which the first is its Accepted. */
+    /** Reads the reports of the orders of one message. */
     @Override
     public void onMessage(long session, long time, DirectBuffer in, int at, int length, Header header) {
-        accepted(in.getInt(at + ACCEPTED_REF, BIG_ENDIAN));
+        for (int report = at; report < at + length;) {
+            if (in.getByte(report) == 'A') {
+                accepted(in.getInt(report + ACCEPTED_REF, BIG_ENDIAN));
+                report += ACCEPTED_BYTES;
+            } else {
+                report += EXECUTED_BYTES;
+            }
+        }
     }
 
     @Override
     public void onNewLeader(long session, long term, int leader, String endpoints) {
+        packedBytes = 0;
         failedOver();
     }
 

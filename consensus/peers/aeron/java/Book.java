@@ -14,8 +14,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Matches the limit orders of one instrument by price and time, like smallbook/book.go. It answers
- * an OUCH Enter Order with one message, which has an Accepted, and two Executed for each trade. It
- * has no cancels, risk checks, accounts, stored reports, feed or snapshots.
+ * a message of OUCH Enter Orders with one message, which has an Accepted for each order, and two
+ * Executed for each trade. It has no cancels, risk checks, accounts, stored reports, feed or
+ * snapshots.
  */
 final class Book implements ClusteredService {
     private static final int LEVELS = 1 << 12;
@@ -37,7 +38,7 @@ final class Book implements ClusteredService {
     private long orders;
     private long trades;
     private int lastRef;
-    private final UnsafeBuffer answer = new UnsafeBuffer(ByteBuffer.allocateDirect(1 << 16));
+    private final UnsafeBuffer answer = new UnsafeBuffer(ByteBuffer.allocateDirect(1 << 18));
     private int answerBytes;
     private Cluster cluster;
 
@@ -54,16 +55,23 @@ final class Book implements ClusteredService {
 
     /**
      * A client resends its orders after a failover, so an order whose UserRefNum does not increase
-     * only gets the last answer again.
+     * is skipped. A message without a new order gets the last answer again.
      */
     @Override
     public void onSessionMessage(ClientSession session, long time, DirectBuffer in, int at, int length, Header header) {
-        int ref = in.getInt(at + 1, BIG_ENDIAN);
-        if (ref > lastRef) {
-            lastRef = ref;
-            accept(time, in, at);
-            int limit = (int) (in.getLong(at + 18, BIG_ENDIAN) / TICK);
-            match(time, ref, in.getByte(at + 5) == 'B', in.getInt(at + 6, BIG_ENDIAN), limit);
+        int lastAnswerBytes = answerBytes;
+        answerBytes = 0;
+        for (int order = at; order < at + length; order += Client.ORDER_BYTES) {
+            int ref = in.getInt(order + 1, BIG_ENDIAN);
+            if (ref > lastRef) {
+                lastRef = ref;
+                accept(time, in, order);
+                int limit = (int) (in.getLong(order + 18, BIG_ENDIAN) / TICK);
+                match(time, ref, in.getByte(order + 5) == 'B', in.getInt(order + 6, BIG_ENDIAN), limit);
+            }
+        }
+        if (answerBytes == 0) {
+            answerBytes = lastAnswerBytes;
         }
         cluster.idleStrategy().reset();
         while (mustRetry(session.offer(answer, 0, answerBytes))) {
@@ -130,17 +138,18 @@ final class Book implements ClusteredService {
         }
     }
 
-    /** Begins a new answer with an Accepted, which repeats most fields of the order. */
+    /** Adds an Accepted to the answer. It repeats most fields of the order. */
     private void accept(long time, DirectBuffer in, int at) {
         orders++;
-        answer.putByte(0, (byte) 'A');
-        answer.putLong(1, time, BIG_ENDIAN);
-        answer.putBytes(9, in, at + 1, 27);
-        answer.putLong(36, orders, BIG_ENDIAN);
-        answer.putBytes(44, in, at + 28, 3);
-        answer.putByte(47, (byte) 'L');
-        answer.putBytes(48, in, at + 31, 16);
-        answerBytes = Client.ACCEPTED_BYTES;
+        int to = answerBytes;
+        answer.putByte(to, (byte) 'A');
+        answer.putLong(to + 1, time, BIG_ENDIAN);
+        answer.putBytes(to + 9, in, at + 1, 27);
+        answer.putLong(to + 36, orders, BIG_ENDIAN);
+        answer.putBytes(to + 44, in, at + 28, 3);
+        answer.putByte(to + 47, (byte) 'L');
+        answer.putBytes(to + 48, in, at + 31, 16);
+        answerBytes += Client.ACCEPTED_BYTES;
     }
 
     /** Adds an Executed to the answer. */

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
  * <p>The client reads commands from its standard input, and answers each with a line of JSON:
  *
  * <pre>
- * idle HOW               chooses how the client waits
- * leader ID              names the leader, at which the client must be connected
- * run IN_FLIGHT MILLIS   sends orders for that long, and waits for their answers
+ * idle HOW                     chooses how the client waits
+ * leader ID                    names the leader, at which the client must be connected
+ * run IN_FLIGHT PACKS MILLIS   sends orders for that long, and waits for their answers
  * </pre>
  */
 abstract class Client {
@@ -35,6 +35,9 @@ abstract class Client {
     /** The order to send next. The dots are the UserRefNum, the quantity and the price. */
     final ByteBuffer order = ByteBuffer.allocateDirect(ORDER_BYTES)
         .put(0, "O....B....ABC     ........0YPNNbench         \0\0".getBytes(StandardCharsets.US_ASCII));
+
+    /** Whether several orders may share a message. Over TCP the replica decides that. */
+    boolean packs;
 
     /** The times between answers, in ns. With one order in flight, they are the latencies. */
     private final long[] waits = new long[1 << 22];
@@ -133,7 +136,8 @@ abstract class Client {
                 moveTo(Integer.parseInt(words[1]));
                 return "{}";
             case "run":
-                return run(Integer.parseInt(words[1]), Long.parseLong(words[2]));
+                packs = Boolean.parseBoolean(words[2]);
+                return run(Integer.parseInt(words[1]), Long.parseLong(words[3]));
             default:
                 throw new IllegalArgumentException("unknown command " + words[0]);
         }

@@ -9,9 +9,8 @@ import org.agrona.concurrent.IdleStrategy;
  */
 final class Idle implements IdleStrategy {
     /** BACKOFF is Aeron's default. REST leaves the processors to the JIT compiler. */
-    private enum How { BACKOFF, YIELD, SLEEP, REST }
+    private enum How { BACKOFF, YIELD, REST }
 
-    private static final long SLEEP_NANOS = 20_000;
     private static final long REST_NANOS = 1_000_000;
     private static volatile How how = How.BACKOFF;
 
@@ -38,7 +37,7 @@ final class Idle implements IdleStrategy {
         } else if (chosen == How.YIELD) {
             Thread.yield();
         } else {
-            LockSupport.parkNanos(chosen == How.SLEEP ? SLEEP_NANOS : REST_NANOS);
+            LockSupport.parkNanos(REST_NANOS);
         }
     }
 

@@ -22,8 +22,8 @@ import org.agrona.concurrent.IdleStrategy;
  * <p>With 4 threads, the media driver, the archive, the consensus module and the service have one
  * each. With 2, only the archive has its own, and with 1 they all share a thread (see OneThread).
  *
- * <p>The node answers each line of its standard input with its status, as JSON. The line "idle HOW"
- * also chooses the idle strategy.
+ * <p>The node answers each line of its standard input with its status, as JSON. The line
+ * "idle HOW WARM" also chooses the idle strategy, and says whether the warm-up has ended.
  */
 final class Node {
     static final int MEMBERS = 3;
@@ -32,6 +32,7 @@ final class Node {
     private static final String ANY_PORT = "aeron:udp?endpoint=127.0.0.1:0";
     /** A member has the ports 0 to 4: for clients, consensus, the log, catch-up and the archive. */
     private static final int ARCHIVE_PORT = 4;
+    private static final long COLD_NANOS = 1_000_000_000;
     private static final ErrorHandler LOG = e -> System.err.println(Thread.currentThread().getName() + ": " + e);
 
     private final int member;
@@ -49,15 +50,18 @@ final class Node {
         threads = Integer.parseInt(args[3]);
     }
 
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws IOException, ReflectiveOperationException {
         haltOnUncaughtException();
+        Timers.shorten();
         Node node = new Node(args);
         node.launchDriver();
         node.launchCluster(node.launchArchive());
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
-            if (line.startsWith("idle ")) {
-                Idle.choose(line.substring("idle ".length()));
+            String[] words = line.split(" ");
+            if (words[0].equals("idle")) {
+                Idle.choose(words[1]);
+                node.limitElections(Boolean.parseBoolean(words[2]));
             }
             System.out.println(node.status());
         }
@@ -131,6 +135,17 @@ final class Node {
             .replicationChannel(ANY_PORT);
         shared.consensus.set(ConsensusModule.launch(module).conductorAgentInvoker());
         consensus = module;
+        limitElections(false);
+    }
+
+    /**
+     * Gives the steps of an election a second each until the node is warm. A new JVM needs longer
+     * than the short timeouts allow, and would begin its election again and again.
+     */
+    private void limitElections(boolean warm) {
+        consensus
+            .leaderHeartbeatTimeoutNs(warm ? ConsensusModule.Configuration.leaderHeartbeatTimeoutNs() : COLD_NANOS)
+            .electionTimeoutNs(warm ? ConsensusModule.Configuration.electionTimeoutNs() : COLD_NANOS);
     }
 
     private String members() {

@@ -47,13 +47,34 @@ type held struct {
 	end   int
 }
 
-// logIn reads a Login Request, and takes the socket away from Go's poller, which would wake a
-// thread for each packet. It accepts any account. The connection calls wake for wakeOnInput.
-func logIn(conn *net.TCPConn, wake func()) (*connection, error) {
-	defer conn.Close()
+// readLogin reads a Login Request of any account. It returns the Login Accepted, which repeats the
+// request's session and sequence number.
+func readLogin(conn net.Conn) ([]byte, error) {
 	_ = conn.SetReadDeadline(time.Now().Add(loginTimeout)) // if this fails, so does the read
 	login := make([]byte, loginBytes)
 	if _, err := io.ReadFull(conn, login); err != nil {
+		return nil, err
+	}
+	return append([]byte{0, 31, 'A'}, login[19:]...), conn.SetReadDeadline(time.Time{})
+}
+
+// orderIn returns the order in a packet whose length is cut off, or nil for a heartbeat.
+func orderIn(packet []byte) ([]byte, error) {
+	switch {
+	case string(packet) == "R":
+		return nil, nil
+	case len(packet) > 0 && packet[0] == 'U' && isOrder(packet[1:]):
+		return packet[1:], nil
+	}
+	return nil, errors.New("the packet is neither an order nor a heartbeat")
+}
+
+// logIn reads a Login Request, and takes the socket away from Go's poller, which would wake a
+// thread for each packet. The connection calls wake for wakeOnInput.
+func logIn(conn *net.TCPConn, wake func()) (*connection, error) {
+	defer conn.Close()
+	accepted, err := readLogin(conn)
+	if err != nil {
 		return nil, err
 	}
 	raw, err := conn.SyscallConn()
@@ -65,9 +86,7 @@ func logIn(conn *net.TCPConn, wake func()) (*connection, error) {
 	if err := errors.Join(closed, err); err != nil {
 		return nil, err
 	}
-	// Login Accepted repeats the session and the sequence number of the request.
-	c.reports = append([]byte{0, 31, 'A'}, login[19:]...)
-	c.sendable = len(c.reports)
+	c.reports, c.sendable = accepted, len(accepted)
 	go c.watchSocket(wake)
 	return c, nil
 }
@@ -87,13 +106,11 @@ func (c *connection) receive() error {
 		if len(rest) < end {
 			break
 		}
-		switch packet := rest[2:end]; {
-		case string(packet) == "R": // a heartbeat
-		case len(packet) > 0 && packet[0] == 'U' && isOrder(packet[1:]):
-			c.orders = append(c.orders, packet[1:]...)
-		default:
-			return errors.New("the packet is neither an order nor a heartbeat")
+		order, err := orderIn(rest[2:end])
+		if err != nil {
+			return err
 		}
+		c.orders = append(c.orders, order...)
 		rest = rest[end:]
 	}
 	c.input = append(c.input[:0], rest...)
