@@ -10,10 +10,9 @@ import (
 
 // quote sends a mass quote of ALICE with one entry in ABC. The sides are lots and ticks.
 func (v *venue) quote(id string, bidLots, bid, offerLots, offer int64) {
-	entry := book.Command{Kind: book.QuoteEntry, Instrument: abc, ClientID: name(id)}
-	entry.SetQuote(book.Quote{Sides: [2]book.QuoteSide{{Stated: true, Qty: bidLots, Price: bid},
-		{Stated: true, Qty: offerLots, Price: offer}}})
-	entry = v.from(alice, entry)
+	q := book.Quote{Instrument: abc, ID: name(id), Sides: [2]book.QuoteSide{{Stated: true, Qty: bidLots, Price: bid},
+		{Stated: true, Qty: offerLots, Price: offer}}}
+	entry := v.from(alice, book.Command{Kind: book.QuoteEntry, Attached: string(q.AppendTo(nil))})
 	entry.InSeq = 0
 	v.decide(entry)
 	message := book.Command{Kind: book.MassQuote, Code: book.SetQuotes, ClientID: name("all-" + id)}
