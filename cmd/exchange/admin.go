@@ -145,6 +145,9 @@ func requestOf(o *admin.Operation, c *cobra.Command, args []string, operator str
 	if err := addHolidayFiles(c, request); err != nil {
 		return nil, err
 	}
+	if err := o.CheckLengths(request); err != nil {
+		return nil, err
+	}
 	if o.Prepare != nil {
 		if err := o.Prepare(request); err != nil {
 			return nil, err
