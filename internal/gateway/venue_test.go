@@ -207,7 +207,7 @@ func (v *venue) wake() {
 
 func (v *venue) take(c *book.Command) bool {
 	if len(v.queue) == 0 {
-		return v.e.Take(c)
+		return v.e.Take(c, book.MaxFields)
 	}
 	*c = v.queue[0]
 	v.queue = append(v.queue[:0], v.queue[1:]...)
