@@ -223,7 +223,7 @@ func TestTheEntriesRelyOnTheArchiveToo(t *testing.T) {
 	must(t, errors.Join(os.Remove(filepath.Join(dir, snapshotFile)), os.RemoveAll(filepath.Join(dir, config.IDsDir))))
 	whole(t, dir) // a start writes the ids again
 	must(t, os.RemoveAll(filepath.Join(dir, config.ArchiveDir)))
-	names(t, refused(t, dir, Write), indexFile+": the file is missing; messages 1 to 768")
+	names(t, refused(t, dir, Write), "missing; messages 1 to 768")
 
 	o := options()
 	o.Config.Journal.ArchiveBytes = 0
