@@ -18,6 +18,10 @@ type gateways struct {
 	suspectAfter int64
 }
 
+// smallestLogBytes is the smallest log whose entries have room for a client's request with its
+// fields and its recalled ids. A request that fits into no entry would wait for ever.
+const smallestLogBytes = 1 << 14
+
 // gatewayLogBytes is the smallest log whose entries have room for a record of a stream.
 const gatewayLogBytes = 1 << 15
 

@@ -94,7 +94,7 @@ func drawPlan(rng *rand.Rand, o *Options) plan {
 		MaxLogPin: config.Duration(p.heartbeat * (5 + rng.Int64N(100))),
 	}
 	p.limits = config.Limits{
-		LogBytes: 1 << (13 + rng.IntN(3)), InboxCommands: inboxSize * gateway.InboxShare, BatchCommands: 1 + rng.IntN(4)*rng.IntN(4), ReportsPerSession: 1,
+		LogBytes: smallestLogBytes << (rng.IntN(3) / 2), InboxCommands: inboxSize * gateway.InboxShare, BatchCommands: 1 + rng.IntN(4)*rng.IntN(4), ReportsPerSession: 1,
 		ClientIDs: marketLimits.ClientIDs,
 	}
 	return p
