@@ -1,10 +1,13 @@
 package export
 
 import (
+	"fmt"
 	"io"
 	"runtime"
+	"strings"
 	"testing"
 
+	"exchange/book"
 	"exchange/internal/export/table"
 )
 
@@ -14,7 +17,7 @@ func TestAFilterNeedsNoFurtherTables(t *testing.T) {
 	v := threeDays(t)
 	v.close()
 	limits := testLimits
-	limits.Orders, limits.ClientIDs = 1<<18, 1<<20
+	limits.Orders, limits.ClientIDs = 1<<20, 1<<22
 	allocated := func(export func(*Records) error) uint64 {
 		r, err := Open(Source{Places: []string{v.dir}, Limits: &limits})
 		must(t, err)
@@ -45,5 +48,32 @@ func TestAFilterNeedsNoFurtherTables(t *testing.T) {
 	})
 	if life > most {
 		t.Errorf("the life of an order allocates %d bytes, and the limit is %d", life, most)
+	}
+}
+
+func TestAFilterExecutesNoOrderTwice(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	trade := func(from, to int) {
+		for n := from; n < to; n++ {
+			v.send(bob, order(name(fmt.Sprint("b", n)), book.Sell, abc, 1, 2000, book.Day))
+			v.send(alice, order(name(fmt.Sprint("a", n)), book.Buy, abc, 1, 2000, book.Day))
+		}
+	}
+	early := int64(v.at.Index)
+	trade(0, 50)
+	v.record(book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: "LATE"}})
+	late := int64(v.at.Index)
+	trade(50, 100)
+	v.close()
+	for s, most := range map[Selection]int64{{Symbol: "ABC"}: early, {Participant: "FIRM1"}: early,
+		{From: "2021-03-01"}: early, {Participant: "LATE"}: late, {Participant: "LATTE"}: early + late} {
+		var entries int64
+		r, err := Open(Source{Places: []string{v.dir}, Limits: &testLimits, Progress: func(done, _ int64) { entries += done }})
+		must(t, err)
+		_, err = r.Query(t.Context(), s)
+		if mistyped := s.Participant == "LATTE"; mistyped != strings.Contains(fmt.Sprint(err), "did you mean LATE?") ||
+			!mistyped && err != nil || entries == 0 || entries > most {
+			t.Errorf("%+v is checked with %d entries, and the limit is %d: %v", s, entries, most, err)
+		}
 	}
 }

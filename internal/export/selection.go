@@ -45,6 +45,7 @@ func (q *Query) Records() *Records { return q.records }
 // Query checks a selection. An unknown day, symbol or participant is an error.
 func (r *Records) Query(ctx context.Context, s Selection) (*Query, error) {
 	q := &Query{records: r, selection: s}
+	r.need(names{symbol: s.Symbol, participant: s.Participant})
 	for _, check := range []func(context.Context) error{q.chooseDay, q.chooseTimes, q.checkNames} {
 		if err := check(ctx); err != nil {
 			return nil, err
@@ -249,7 +250,12 @@ func (q *Query) checkNames(ctx context.Context) error {
 		return err
 	}
 	s.since = d.since[s.Participant]
-	return cmp.Or(checkName("symbol", s.Symbol, d.symbols), checkName("participant", s.Participant, d.participants))
+	err = cmp.Or(checkName("symbol", s.Symbol, d.symbols), checkName("participant", s.Participant, d.participants))
+	if err != nil && !q.records.named.all { // The error suggests other names.
+		q.records.need(names{all: true})
+		return q.checkNames(ctx)
+	}
+	return err
 }
 
 // namesShown bounds the list of names in an error.

@@ -31,9 +31,34 @@ type Records struct {
 	reader *records.Reader
 	days   []records.Day // at least one
 
-	// The newest market, and the history in force. Reading them costs a replay.
+	// The newest market, and the history in force. Reading them costs a replay, which may leave out
+	// the changes of instruments and participants that the present query does not name.
 	newest  *directory
 	history time.Time
+	named   names
+}
+
+// names says which instruments and participants a directory must have.
+type names struct {
+	symbol, participant string
+	all                 bool
+}
+
+func (n names) changedBy(record book.Record) bool {
+	switch r := record.(type) {
+	case book.InstrumentChange:
+		return n.all || r.Name == n.symbol
+	case book.ParticipantChange:
+		return n.all || r.Name == n.participant
+	}
+	return false
+}
+
+// need makes the next directory have some names.
+func (r *Records) need(n names) {
+	if n != r.named && !r.named.all {
+		r.named, r.newest = n, nil
+	}
 }
 
 // directory is what a selection needs to know of a market, without the memory of its tables.
@@ -111,8 +136,7 @@ func (r *Records) directory(ctx context.Context) (*directory, error) {
 		if day < 0 {
 			return nil, &MissingError{Sentences(missing)}
 		}
-		last := r.days[day].Last
-		result, err := r.reader.Replay(ctx, records.Span{First: last, Last: last},
+		result, err := r.reader.ReplayNames(ctx, r.days[day].Last, r.named.changedBy,
 			records.Visitor{Step: note, Before: note, Progress: r.source.Progress})
 		if err != nil {
 			return nil, err

@@ -25,10 +25,15 @@ type Reader struct {
 	days    []Day
 	end     uint64
 	// markets has the markets of earlier replays, whose tables the next ones reuse.
-	markets [2]struct {
-		market *book.Market
-		limits book.Limits
-	}
+	markets [2]keptMarket
+	// small is true if replays get only the tables with which a Tail begins.
+	small bool
+}
+
+type keptMarket struct {
+	market *book.Market
+	limits book.Limits
+	unused bool
 }
 
 // Day describes the entries of one trading day, which is one feed session. The entries that change

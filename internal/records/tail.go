@@ -79,10 +79,7 @@ func (t *Tail) Start(r *Reader, floor, after, end uint64) bool {
 func (t *Tail) load(r *Reader, b *base) (err error) {
 	defer state.PanicAsError(&err)
 	t.full = r.limits(b)
-	m, limits, more := t.Market(), t.full, t.grown*growthBits
-	limits.Orders = min(limits.Orders, firstOrders<<more)
-	limits.ClientIDs = min(limits.ClientIDs, firstIDs<<more)
-	limits.PriceNodes = min(limits.PriceNodes, firstNodes<<more)
+	m, limits := t.Market(), cutDown(t.full, t.grown)
 	if m != nil && limits == t.limits {
 		m = m.Renewed()
 	} else {
@@ -103,6 +100,15 @@ func (t *Tail) load(r *Reader, b *base) (err error) {
 		return ErrOutgrown
 	}
 	return err
+}
+
+// cutDown returns the limits for small tables that have been enlarged so many times.
+func cutDown(limits book.Limits, grown int) book.Limits {
+	more := grown * growthBits
+	limits.Orders = min(limits.Orders, firstOrders<<more)
+	limits.ClientIDs = min(limits.ClientIDs, firstIDs<<more)
+	limits.PriceNodes = min(limits.PriceNodes, firstNodes<<more)
+	return limits
 }
 
 // isCramped reports whether the Tail's smaller tables could reject an order that the replica has
