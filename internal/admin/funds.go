@@ -236,11 +236,11 @@ func holdsFunds(m *book.Market, number uint16) bool {
 // most likely mistyped.
 func knownCurrency(m *book.Market, typed, configured string, participant uint16) error {
 	known := []string{cmp.Or(m.MarketCurrency(), configured)}
+	if typed == known[0] || book.AccountsOf(m).Balance(participant, typed) != (book.Balance{Currency: typed}) {
+		return nil
+	}
 	for _, b := range m.Balances(participant) {
 		known = append(known, b.Currency)
-	}
-	if slices.Contains(known, typed) {
-		return nil
 	}
 	for number := 1; number <= m.NumInstruments(); number++ {
 		if m.InstrumentEntry(uint16(number)).Retired {
@@ -274,12 +274,7 @@ func describeBalance(participant string, b book.Balance) Balance {
 
 func balanceOf(m *book.Market, participant, currency string) Balance {
 	number, _ := holder(m, participant) // 0 has no balances
-	for _, b := range m.Balances(number) {
-		if b.Currency == currency {
-			return describeBalance(participant, b)
-		}
-	}
-	return describeBalance(participant, book.Balance{Currency: currency})
+	return describeBalance(participant, book.AccountsOf(m).Balance(number, currency))
 }
 
 // Transferred is the answer to a deposit, a withdrawal or a transfer, with the balance after it.

@@ -41,12 +41,7 @@ func (a *Transferred) preview(r Replica, e *enactment, t *book.Transfer) (refusa
 // balanceAfter returns what a participant would have of a currency after a change.
 func balanceAfter(m *book.Market, participant, currency string, change book.Amount) Balance {
 	number, _ := holder(m, participant) // 0 has no balances
-	after := book.Balance{Currency: currency}
-	for _, b := range m.Balances(number) {
-		if b.Currency == currency {
-			after = b
-		}
-	}
+	after := book.AccountsOf(m).Balance(number, currency)
 	after.Total = after.Total.Add(change)
 	return describeBalance(participant, after)
 }

@@ -62,14 +62,8 @@ func (g *Gateway) getAccount(dst []byte, c *call) ([]byte, *refusal) {
 	} else if bad != nil {
 		return dst, bad
 	}
-	b := book.Balance{Currency: currency}
-	bad = g.read(func(m *book.Market) {
-		for _, held := range m.Balances(m.Session(c.session).Participant) {
-			if held.Currency == currency {
-				b = held
-			}
-		}
-	})
+	var b book.Balance
+	bad = g.read(func(m *book.Market) { b = book.AccountsOf(m).Balance(m.Session(c.session).Participant, currency) })
 	if bad != nil || b == (book.Balance{Currency: currency}) && !g.listed().traded[currency] {
 		return dst, cmp.Or(bad, errNotFound)
 	}
