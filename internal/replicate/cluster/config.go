@@ -3,7 +3,6 @@
 package cluster
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -123,15 +122,14 @@ func (c *Config) DataPaths(file string) datadir.Paths {
 
 // decode reads a text over the configuration.
 func (c *Config) decode(text []byte) error {
-	err := toml.NewDecoder(bytes.NewReader(text)).DisallowUnknownFields().Decode(c)
-	var unknown *toml.StrictMissingError
+	const keysShown = 100
+	unknown, err := textfile.DecodeTOML(text, c)
 	var wrong *toml.DecodeError
 	switch {
-	case errors.As(err, &unknown):
+	case len(unknown) > 0:
 		var all []string
-		for _, e := range unknown.Errors {
-			line, _ := e.Position()
-			all = append(all, fmt.Sprintf("line %d: unknown key %q", line, strings.Join(e.Key(), ".")))
+		for _, key := range unknown[:min(len(unknown), keysShown)] {
+			all = append(all, fmt.Sprintf("line %d: unknown key %q", key.Line, key))
 		}
 		err = errors.New(strings.Join(all, "; "))
 	case errors.As(err, &wrong):
