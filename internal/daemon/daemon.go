@@ -65,10 +65,10 @@ func checkFirstFile(cfg *config.Config, found bool) error {
 		return refusal
 	}
 	view, err := journal.Inspect(cfg.JournalDir(), journal.Options{Disk: journal.ReadOnlyDisk()})
-	if err != nil || view.Last().Index > 0 {
-		return nil // The replica reports a journal that it cannot read.
+	if errors.Is(err, journal.ErrNone) || err == nil && view.Last().Index == 0 {
+		return fmt.Errorf("%w\nTo join a cluster that exists, start without --found", refusal)
 	}
-	return fmt.Errorf("%w\nTo join a cluster that exists, start without --found", refusal)
+	return nil // The journal has a market, or the replica reports why it cannot be read.
 }
 
 // Run runs a replica until a signal stops it, or until it cannot go on.

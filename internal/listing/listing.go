@@ -7,7 +7,7 @@
 //
 // # Files
 //
-//	fields.go     the fields of an instrument: their keys and help, and how they are parsed and printed
+//	fields.go     the fields of an instrument: their keys and help, how they are parsed and printed
 //	spec.go       the fields of a Spec by their keys
 //	listing.go    Terms, and the Set that resolves a Spec
 //	names.go      symbols, currencies and product ids

@@ -28,10 +28,10 @@ func (all spellings) add(n name, user string) {
 	}
 }
 
-// find returns the spelling in use of a name, if possible the name's own. Its text is empty if
-// there is none.
+// find returns the name's own spelling if that is in use, and otherwise the first one. Its text is
+// empty if there is none.
 func (all spellings) find(n name) (found spelling, exact bool) {
-	for _, found = range all[n.folded()] {
+	for _, found = range slices.Backward(all[n.folded()]) {
 		if found.text == n.text {
 			return found, true
 		}
