@@ -88,7 +88,13 @@ func (o *object) value(name string, units int64) {
 }
 
 func (o *object) time(name string, ns int64) {
-	o.b = append(time.Unix(0, ns).UTC().AppendFormat(o.quote(name), "2006-01-02T15:04:05.000000Z"), '"')
+	// Package time is several times faster with this layout than with one that has microseconds.
+	t := time.Unix(0, ns).UTC()
+	b := t.AppendFormat(o.quote(name), time.RFC3339)
+	point := len(b) - len("Z")
+	b = fixedpoint.AppendWhole(b[:point], uint64(1e6+t.Nanosecond()/1e3))
+	b[point] = '.' // It replaces the leading 1, which has kept the zeros after it.
+	o.b = append(b, 'Z', '"')
 }
 
 func (o *object) clientOID(id *book.ClientID) {
