@@ -48,8 +48,13 @@ func (e *Error) Error() string {
 	return text
 }
 
-// maxProblems bounds what is reported of one file.
-const maxProblems = 100
+const (
+	// maxProblems bounds what is reported of one file.
+	maxProblems = 100
+	// The decoder stops at a wrong line, and must then read the file again without it. maxReread
+	// bounds the lines that are read again, so a large file may show fewer problems at a time.
+	maxReread = 30_000
+)
 
 // Load reads a TOML file over the defaults and checks it. A table or list that the file names
 // replaces the default one. The error is a *Error with all that is wrong, if the file can be
@@ -106,6 +111,7 @@ type configFile struct {
 	config   Config
 	problems []Problem
 	unread   map[string]bool // keys whose values are not known: nothing more is said of them
+	reread   int             // lines that were read again
 	read     bool            // config holds what could be read
 }
 
@@ -140,13 +146,14 @@ func (f *configFile) add(line int, key, text string) {
 // such lines.
 func (f *configFile) parse() bool {
 	out := 0 // the last line left out
-	for range 2 * maxProblems {
+	for round := 0; round < 2*maxProblems && f.reread < maxReread; round++ {
 		var line int
 		var what string
 		f.places, line, what = findPlaces(f.text())
 		if line == 0 {
 			return true
 		}
+		f.reread += line
 		if begin := f.beginOf(line); begin < line {
 			line, what = begin, "the text or list that begins here does not end"
 		}
@@ -214,7 +221,7 @@ func (f *configFile) durations() {
 
 // decode fills the configuration, and finds all values of a wrong kind and all unknown keys.
 func (f *configFile) decode() {
-	for range maxProblems {
+	for round := 0; round < maxProblems && f.reread < maxReread; round++ {
 		f.config = Default()
 		f.config.Members, f.config.Instruments, f.config.Participants, f.config.FIXSessions,
 			f.config.OUCHAccounts = nil, nil, nil, nil, nil
@@ -227,6 +234,7 @@ func (f *configFile) decode() {
 		switch {
 		case errors.As(err, &wrong):
 			line, _ := wrong.Position()
+			f.reread += line
 			begin, key := f.places.at(line)
 			if first := f.places.line[key]; first < begin {
 				f.add(begin, "", fmt.Sprintf("%s is already set in line %d; %s", key, first, orRepeat(key, f.lines[line])))

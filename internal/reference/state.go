@@ -28,6 +28,7 @@ type State struct {
 	currency  string
 	look      Look
 	partial   bool // it has only a Part
+	hints     int  // calls of Hint
 	founded   bool
 	version   int // the cluster version
 
@@ -203,6 +204,10 @@ func (s *State) decodeOthers(c *copied, only *selection) error {
 // Hint is spelling.Hint for a key that the state lacks. The intended entry may be outside the
 // state's Part, so Hint reads the others then.
 func (s *State) Hint(key Key) string {
+	s.hints++
+	if s.hints > problemsShown { // A file may have thousands of such keys.
+		return ""
+	}
 	if s.partial {
 		// After an error, the names that were read must do.
 		s, _ = ReadPart(s.look, s.currency, NewData(), PartOfKind(key.Kind))

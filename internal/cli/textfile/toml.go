@@ -21,13 +21,13 @@ type UnknownKey struct {
 
 func (k UnknownKey) String() string { return strings.Join(k.Parts, ".") }
 
+// mostUnknown is more unknown keys than any error shows.
+const mostUnknown = 200
+
 // DecodeTOML reads a text into the struct that v points to, and returns the keys for which it has
 // no field. The decoder's own strict mode reads the whole text again for each of them, which takes
-// minutes for a large file.
+// minutes for a large file. If there are hundreds, DecodeTOML returns the first, and reads no value.
 func DecodeTOML(text []byte, v any) ([]UnknownKey, error) {
-	if err := toml.Unmarshal(text, v); err != nil {
-		return nil, err
-	}
 	s, root := keySearch{text: text, line: 1}, reflect.TypeOf(v)
 	var parser unstable.Parser
 	var path []string
@@ -39,6 +39,12 @@ func DecodeTOML(text []byte, v any) ([]UnknownKey, error) {
 		case unstable.KeyValue:
 			s.value(table, path, e)
 		}
+		if len(s.unknown) >= mostUnknown {
+			return s.unknown, nil
+		}
+	}
+	if err := toml.Unmarshal(text, v); err != nil {
+		return nil, err
 	}
 	return s.unknown, nil
 }
