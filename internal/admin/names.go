@@ -15,7 +15,8 @@ import (
 // unknownName is the error for a name that the market does not have. It must not be wrapped or
 // printed on the replica's loop.
 type unknownName struct {
-	// format has a %q for the typed name. The text otherwise follows it if no known name is similar.
+	// format has a %q for the typed name. The text otherwise follows it if no known name is
+	// similar.
 	format, typed, otherwise string
 	known                    []string
 }

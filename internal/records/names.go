@@ -13,7 +13,8 @@ import (
 // the last entry that matters, and replays only up to that one. In most markets that leaves few
 // commands, for which small tables will do.
 
-// These are the largest snapshot, in bytes, and the most commands that surely fit into small tables.
+// These are the largest snapshot, in bytes, and the most commands that surely fit into small
+// tables.
 const fewBytes, fewCommands = 1 << 20, firstNodes
 
 // ReplayNames is Replay for the single entry last, but it may stop at an earlier entry. The market
@@ -27,7 +28,8 @@ func (r *Reader) ReplayNames(ctx context.Context, last uint64, wanted func(book.
 	enough, commands := r.lastNaming(ctx, b, last, wanted)
 	span := Span{First: enough, Last: enough}
 	if commands <= fewCommands && b.isSmall() {
-		// The tables for the next replay come first, while Go has no freed memory to fill with zeros.
+		// The tables for the next replay come first, while Go has no freed memory to fill with
+		// zeros.
 		if kept, limits := &r.markets[0], r.limits(b); kept.market == nil {
 			*kept = keptMarket{book.InitialMarket(limits), limits, true}
 		}
@@ -39,8 +41,9 @@ func (r *Reader) ReplayNames(ctx context.Context, last uint64, wanted func(book.
 	return r.Replay(ctx, span, v)
 }
 
-// lastNaming returns the last entry after a snapshot that ReplayNames must execute, and the count of
-// commands up to there. If an entry cannot be read, it returns last, and the replay will say why.
+// lastNaming returns the last entry after a snapshot that ReplayNames must execute, and the count
+// of commands up to there. If an entry cannot be read, it returns last, and the replay will say
+// why.
 func (r *Reader) lastNaming(ctx context.Context, b *base, last uint64, wanted func(book.Record) bool) (entry uint64, count int) {
 	var commands []book.Command
 	var parts book.RecordReader

@@ -97,7 +97,8 @@ func (s *selection) addRivals(m *book.Market, listed newInstrument) {
 		for _, quote := range w.quotes {
 			switch {
 			case in.Retired:
-				// Its quote matters if the new instrument has it as its base, or spells it otherwise.
+				// Its quote matters if the new instrument has it as its base, or spells it
+				// otherwise.
 				rival = rival || anyAlike(quote, listed.bases) || anyAlike(quote, listed.all) && !slices.Contains(listed.all, quote)
 			case anyAlike(quote, listed.all) && !slices.Contains(quotes, quote):
 				// The half of a name like ES-DEC27 is no quote.

@@ -26,7 +26,8 @@ const mostUnknown = 200
 
 // DecodeTOML reads a text into the struct that v points to, and returns the keys for which it has
 // no field. The decoder's own strict mode reads the whole text again for each of them, which takes
-// minutes for a large file. If there are hundreds, DecodeTOML returns the first, and reads no value.
+// minutes for a large file. If there are hundreds, DecodeTOML returns the first, and reads no
+// value.
 func DecodeTOML(text []byte, v any) ([]UnknownKey, error) {
 	s, root := keySearch{text: text, line: 1}, reflect.TypeOf(v)
 	var parser unstable.Parser

@@ -74,8 +74,8 @@ func answerOperation(c *fasthttp.RequestCtx, result any, err error) {
 // bodyTimeout is how long a client may take to send a request's body.
 const bodyTimeout = time.Minute
 
-// bodyOf reads a request's body. It keeps at most most+1 bytes, so that the caller can detect a body
-// that is too large.
+// bodyOf reads a request's body. It keeps at most most+1 bytes, so that the caller can detect a
+// body that is too large.
 func bodyOf(c *fasthttp.RequestCtx, most int) ([]byte, error) {
 	stream := c.RequestBodyStream()
 	if stream == nil {

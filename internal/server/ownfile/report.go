@@ -32,7 +32,8 @@ func (f *File) reportFile(state *reference.State, file *reference.Data, compared
 	f.differences = append(f.differences, differencesOf(state, c.Edits)...)
 	f.unfiled = slices.DeleteFunc(f.unfiled, compared)
 	for _, change := range c.Unfiled {
-		// The file of a host that has joined need not ever have had logins, and nobody edits a demo's.
+		// The file of a host that has joined need not ever have had logins, and nobody edits a
+		// demo's.
 		if compared(change.Key) && f.r.Config.Join == "" && !f.r.Config.TestMarket {
 			f.unfiled = append(f.unfiled, change.Key)
 		}
