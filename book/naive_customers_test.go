@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// naiveCustomers is what the naive market knows of omnibus participants. It assumes that a request's
-// fields are only an account, and that a Describe comes right before its request.
+// naiveCustomers is what the naive market knows of omnibus participants. It assumes that the only
+// field is an account, and that a Describe comes right before its request.
 type naiveCustomers struct {
 	omnibus [4]bool // by participant
 	// The field described is the account of the last Describe. The field stated is that of the

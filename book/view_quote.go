@@ -62,7 +62,7 @@ func (s *QuoteSide) decode(f *[quoteSideLen]byte) {
 	s.Price, s.Qty = int64(binary.LittleEndian.Uint64(f[2:])), int64(binary.LittleEndian.Uint64(f[10:]))
 }
 
-// AppendQuotes appends the entries of a QuoteEntry to dst. It leaves out an entry that is cut short.
+// AppendQuotes appends the entries of a QuoteEntry to dst. It leaves out an incomplete entry.
 func (c *Command) AppendQuotes(dst []Quote) []Quote {
 	for rest := bytesOf(c.Attached); len(rest) >= quoteFixedLen; {
 		f := (*[quoteFixedLen]byte)(rest)

@@ -45,7 +45,7 @@ var ignoredInQuotes = setOf(tagNoQuoteEntries, tagTotNoQuoteEntries, tagLastFrag
 // quoteEntry is one entry of a message. Its Set has the bytes of the QuoteSetID (302).
 type quoteEntry struct {
 	book.Quote
-	// These are indexes into Message.fields, or 0 for a missing field. The arrays are indexed by side.
+	// These are indexes into Message.fields, or 0 for a missing field. Each side has its own.
 	symbol      int
 	price, size [2]int
 }
