@@ -48,7 +48,7 @@ func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 // checkFirm marks the command for rejection if the request names a firm that the account may not
 // use.
 func (a *Acceptor) checkFirm(c *book.Command, firm Firm) {
-	if firms := a.account.Firms; firms != nil && len(Trim(firm[:])) > 0 && firm != a.account.Firm &&
+	if firms := a.account.Firms; firms != nil && !firm.isBlank() && firm != a.account.Firm &&
 		!slices.Contains(firms, firm) {
 		markInvalid(c, book.NotAuthorized, RejectNotAuthorized)
 	}

@@ -148,12 +148,11 @@ func (r *Request) Parse(b []byte) error {
 	f := fields{b[1:]}
 	switch r.Type {
 	case EnterOrder:
-		r.UserRefNum, r.Side, r.Quantity = f.u32(), f.letter(), f.u32()
-		f.text(r.Symbol[:])
-		r.Price = f.u64()
-		r.TimeInForce, r.Display, r.Capacity, r.Sweep, r.Cross = f.letter(), f.letter(), f.letter(), f.letter(),
-			f.letter()
-		f.text(r.ClOrdID[:])
+		e, be := (*[45]byte)(b), binary.BigEndian // Fixed offsets are faster, and most requests are orders.
+		r.UserRefNum, r.Side, r.Quantity = be.Uint32(e[1:]), e[5], be.Uint32(e[6:])
+		r.Symbol, r.Price = Symbol(e[10:]), be.Uint64(e[18:])
+		r.TimeInForce, r.Display, r.Capacity, r.Sweep, r.Cross = e[26], e[27], e[28], e[29], e[30]
+		r.ClOrdID, f.b = ClOrdID(e[31:]), b[len(e):]
 	case ReplaceOrder:
 		r.OrigUserRefNum, r.UserRefNum, r.Quantity, r.Price = f.u32(), f.u32(), f.u32(), f.u64()
 		r.TimeInForce, r.Display, r.Sweep = f.letter(), f.letter(), f.letter()

@@ -71,16 +71,19 @@ func enterID(r *Request, firm Firm) (id book.ClientID) {
 	id[carriedSide] = r.Side
 	copy(id[carriedClOrdID:], r.ClOrdID[:])
 	id[carriedTIF], id[carriedDisplay], id[carriedCapacity] = r.TimeInForce, r.Display, r.Capacity
-	if named := r.Tags.Text(TagFirm); len(Trim(named[:])) > 0 {
+	if named := r.Tags.Text(TagFirm); !named.isBlank() {
 		firm = named
 	}
-	if len(Trim(firm[:])) > 0 {
+	if !firm.isBlank() {
 		copy(id[carriedFirm:], firm[:])
 	}
 	binary.BigEndian.PutUint16(id[carriedGroup:], uint16(r.Tags.Number(TagGroupID)))
 	id[carriedCustomer] = r.Tags.Letter(TagCustomerType)
 	return id
 }
+
+// isBlank reports whether the firm has only spaces and zero bytes.
+func (f Firm) isBlank() bool { return binary.LittleEndian.Uint32(f[:])&^0x20202020 == 0 }
 
 // Attributed returns the firm that the feed shows for the order with this client id. It returns
 // false unless the order is an OUCH order with Display A (attributable) and a firm.
