@@ -16,7 +16,12 @@ func MakeClientID(text string) (id ClientID) {
 
 // Text returns the id up to its first NUL byte. The id of an OUCH order is binary, so use the
 // method Number for such an id.
-func (id *ClientID) Text() string { return string(clientid.Bytes(id.raw())) }
+func (id *ClientID) Text() string {
+	if id[0] == 0 {
+		return "" // fast path: each turn of a leader asks for an id that is empty all day
+	}
+	return string(clientid.Bytes(id.raw()))
+}
 
 func (id *ClientID) raw() *clientid.ID { return (*clientid.ID)(id) }
 

@@ -196,17 +196,18 @@ func decodeFrame(src []byte, fields, terms int, id, origID *ClientID, added []ui
 	} else if len(src) < n {
 		return 0, ErrShort
 	}
-	copy(id[:], src[fields:fields+a])
-	if b > 0 {
-		copy(origID[:], src[fields+a:n])
-	}
-	if le := binary.LittleEndian; a > 0 && le.Uint64(src[fields+a-8:]) == 0 || b > 0 && le.Uint64(src[n-8:]) == 0 {
+	if a > 0 && !decodeID(id, src[fields:fields+a]) || b > 0 && !decodeID(origID, src[fields+a:n]) {
 		return 0, fmt.Errorf("%w: an id that ends in zeros", ErrValue)
 	}
 	if src[0] == addedVersion {
 		return decodeAdded(src, n, added)
 	}
 	return n, nil
+}
+
+// decodeID copies the words of an id. It returns false if the last word is 0.
+func decodeID(id *ClientID, words []byte) bool {
+	return binary.LittleEndian.Uint64(id[copy(id[:], words)-8:]) != 0
 }
 
 // plain reports whether the event uses none of the fields that version 2 of the encoding added.

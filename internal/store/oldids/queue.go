@@ -81,6 +81,9 @@ func NewQueue(s *Store, o QueueOptions) *Queue {
 // sealed table to disk. Call it after each applied entry, and when the market has been replaced.
 func (q *Queue) Follow(m *book.Market) {
 	past, marks, sealed := m.ForgottenInPast(), m.Forgotten(), m.Sealed()
+	if len(past)|len(marks)|len(q.marks) == 0 && sealed == nil && q.store.changes.Load() == q.changes {
+		return // fast path: all ids are in memory
+	}
 	tables, last := len(marks), uint64(0)
 	if sealed != nil {
 		tables, last = tables+1, sealed.Mark()
