@@ -145,11 +145,19 @@ func (h *harmedArchives) takeFolder(id int) {
 	h.must(os.Rename(h.folder(id), filepath.Join(h.cfg[id].Dir, fmt.Sprint("taken-", h.random.Uint64()))))
 }
 
-// spoil changes a bit in the oldest quarter of a file, or cuts the file off there.
-func (h *harmedArchives) spoil(id int, name string, cut bool) {
-	name = filepath.Join(h.folder(id), name)
-	content, err := os.ReadFile(name)
-	h.must(err)
+// spoil changes a bit in the oldest quarter of the first file with a suffix, or cuts the file off
+// there.
+func (h *harmedArchives) spoil(id int, suffix string, cut bool) {
+	var name string
+	var content []byte
+	h.until("the archive has a file "+suffix, func() bool {
+		names, _ := filepath.Glob(filepath.Join(h.folder(id), "*"+suffix))
+		if len(names) > 0 {
+			name = names[0]
+			content, _ = os.ReadFile(name)
+		}
+		return len(content) > 0
+	})
 	at := int64(h.random.Float64() * float64(len(content)/4))
 	f, err := os.OpenFile(name, os.O_WRONLY, 0)
 	h.must(err)
@@ -171,13 +179,11 @@ type archiveHarm struct {
 func (h *harmedArchives) run(more ...archiveHarm) {
 	harms := append(more, archiveHarm{"a deleted folder", h.takeFolder},
 		archiveHarm{"changed bits", func(id int) {
-			h.spoil(id, "session-1.blocks1", false)
-			h.spoil(id, "session-2.index1", false)
+			h.spoil(id, ".blocks2", false)
+			h.spoil(id, ".index2", false)
 		}},
-		archiveHarm{"shortened files", func(id int) {
-			h.spoil(id, "session-1.index1", true)
-			h.spoil(id, "session-2.blocks1", true)
-		}})
+		archiveHarm{"a shortened index", func(id int) { h.spoil(id, ".index2", true) }},
+		archiveHarm{"a shortened segment", func(id int) { h.spoil(id, ".blocks2", true) }})
 	for _, n := range h.random.Perm(len(harms)) {
 		id := 1 + h.random.IntN(3)
 		h.trade(100, func() { harms[n].do(id) })
@@ -201,7 +207,7 @@ func TestOperatorsLearnWhatTheArchivesLack(t *testing.T) {
 			t.Fatalf("the backup of replica %d has the status %d, and should say %q:\n%s%s", id, status, says, out, errs)
 		}
 	}
-	h.spoil(2, "session-1.blocks1", false)
+	h.spoil(2, ".blocks2", false)
 	backup(2)
 
 	// Member 3 has the last copy, and is down. Replica 1 is frozen, so that it fetches nothing.
@@ -223,7 +229,7 @@ func TestOperatorsLearnWhatTheArchivesLack(t *testing.T) {
 			gone, _ := figure(all, "exchange_archive_gone_messages")
 			return fetching == 0 && gone > 0 && strings.Contains(h.log[id].String(), session)
 		})
-		backup(id, "session-1.index1", "no replica has them")
+		backup(id, "of session-1", "no replica has them")
 	}
 	h.untilSays("status", "gone from the archives of all replicas: messages 1 to", 1)
 }

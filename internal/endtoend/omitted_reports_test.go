@@ -130,7 +130,7 @@ func TestAReplicaWithoutAJournalResendsOmittedReports(t *testing.T) {
 		d.start(id)
 		d.status()
 		d.until(fmt.Sprint("replica ", id, " fetches the reports"), func() bool {
-			fetched, _ := filepath.Glob(filepath.Join(without.Path(config.ArchiveDir), "*.index1"))
+			fetched, _ := filepath.Glob(filepath.Join(without.Path(config.ArchiveDir), "*.index2"))
 			return len(fetched) > 0
 		})
 	}

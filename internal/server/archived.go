@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
@@ -40,6 +41,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	opened := archive.New(archive.Options{
 		Dir: r.archiveDir(), Peers: r.withOwnDoubt(archivePeers(r.cfg)), GiveWay: r.clientsReconnecting,
 		ExpiredParts: details.Expired,
+		OldFormat:    func() bool { return r.entry.Directory().ClusterVersion() < book.SafeVersion },
 		Sources: func() []archive.Source {
 			all := append(details.Sources(), messages.Sources()...)
 			// A short feed fits in memory and in a snapshot, so it need not be archived.

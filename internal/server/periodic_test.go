@@ -4,7 +4,6 @@ package server
 
 import (
 	"math"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -71,7 +70,6 @@ func (l decidingLoop) Fail(err error)           { l.t.Error(err) }
 func openDefaultDay(t *testing.T) *defaultDay {
 	cfg := config.Default()
 	cfg.Members, cfg.Journal.Dir = cfg.Members[:1], t.TempDir()
-	cfg.Journal.ArchiveBytes = 32 << 30   // overfill needs a limit.
 	cfg.Gateway.Serve = logon.ServeLeader // The fake loop has no streams.
 	d, on := &defaultDay{T: t, inSeq: 1}, decidingLoop{newTestLoop(), t}
 	r := &Replica{cfg: &cfg, hashes: peers.NewHashes(peers.HashesKept), loop: on,
@@ -187,15 +185,14 @@ func (d *defaultDay) gaps() (gaps []archive.Finding, stored *state.Stored) {
 	return gaps, stored
 }
 
-// overfill makes one file of the archive larger than the limit of the whole archive, and checks
-// that the archive makes room. The file is sparse, so it uses no disk space.
-func (d *defaultDay) overfill(stream string) {
-	name := filepath.Join(d.r.cfg.Journal.Dir, config.ArchiveDir, stream+".blocks1")
-	if err := os.Truncate(name, 2*int64(d.r.cfg.Journal.ArchiveBytes)); err != nil {
-		d.Fatal(err)
-	}
+// overfill lowers the archive's limit below its size for a while, and checks that it makes room.
+func (d *defaultDay) overfill() {
+	limit, usual := &d.r.cfg.Journal.ArchiveBytes, d.r.cfg.Journal.ArchiveBytes
+	before := d.r.archive.Bytes()
+	*limit = int(before / 8 * 7)
 	d.pass(3 * time.Second)
-	if size := d.r.archive.Bytes(); size > int64(d.r.cfg.Journal.ArchiveBytes) {
+	*limit = usual
+	if size := d.r.archive.Bytes(); size >= before {
 		d.Fatalf("the archive still has %d bytes", size)
 	}
 }
@@ -231,7 +228,7 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 			t.Fatalf("files of ids: %x\n%s", oldids.Marks(ids), &d.log)
 		}
 
-		d.overfill("session-1")
+		d.overfill()
 		d.trade(100_000)
 		if gaps, _ := d.gaps(); len(gaps) != 1 || gaps[0].State != archive.Removed || !strings.Contains(d.log.String(), "session-1 were removed") {
 			t.Errorf("after the session was removed: %+v\n%s", gaps, &d.log)
@@ -258,7 +255,7 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 			t.Errorf("an id of the last day: %v, %v", e.Kind, e.Reason)
 		}
 		before := d.log.String()
-		d.overfill("feed")
+		d.overfill()
 		if d.log.String() != before {
 			t.Errorf("the feed of the last day is not removed first:\n%s", &d.log)
 		}

@@ -39,7 +39,8 @@ func (s *Store) needless(chunks []*chunk, next uint64) (n int) {
 // emptyChunk returns a chunk whose first message will have the given feed number. The parameter
 // hash is the rolling hash before that message.
 func (s *Store) emptyChunk(first, hash uint64) *chunk {
-	// The spare chunks have left the directory, so a goroutine that begins to look cannot find them.
+	// The spare chunks have left the directory, so a goroutine that begins to look cannot find
+	// them.
 	for len(s.spare) > 0 && s.looking.Load() == 0 {
 		last := len(s.spare) - 1
 		c := s.spare[last]

@@ -56,10 +56,24 @@ func start(t *testing.T, dir string, sources ...Source) *replica {
 	r := &replica{t: t, sources: sources, room: 1 << 30}
 	r.Archive = New(Options{
 		Dir: dir, Sources: func() []Source { return r.sources }, MaxBytes: func() int64 { return r.room },
-		GiveWay: func() bool { return r.busy },
-		Warn:    func(err error) { r.warnings = append(r.warnings, err.Error()) },
+		GiveWay: func() bool { return r.busy }, OldFormat: func() bool { return oldFormat },
+		Warn: func(err error) { r.warnings = append(r.warnings, err.Error()) },
 	})
 	return r
+}
+
+func sizes(dir string) map[string]int64 { return readLog(dir).sizesWithOld() }
+
+// paths returns the files that have the first block of a stream, and its index entry.
+func (r *replica) paths(m *memory) (blocks, index string) {
+	f := r.files(m.name)
+	e, _, err := f.block(0)
+	r.must(err)
+	blocks, _ = f.locate(e)
+	if e.offset < inLog {
+		return filepath.Join(r.o.Dir, blocks), string(f.old) + indexSuffix
+	}
+	return filepath.Join(r.o.Dir, blocks), f.log.index.path
 }
 
 // grow adds messages, so slowly that all are saved.
@@ -188,13 +202,15 @@ func TestAChangedBitIsRepairedAndNeverRead(t *testing.T) {
 	for seed := range uint64(100) {
 		random, m := rand.New(rand.NewPCG(seed, 0)), newMemory("feed")
 		good, dir := start(t, t.TempDir(), m), t.TempDir()
-		grow(m, 5000, good, start(t, dir, m))
-		name := filepath.Join(dir, "feed"+[]string{blocksSuffix, indexSuffix}[seed%2])
+		before := start(t, dir, m)
+		grow(m, 5000, good, before)
+		blocks, index := before.paths(m)
+		name := []string{blocks, index}[seed%2]
 		b, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		b[random.IntN(len(b))] ^= 1 << random.IntN(8)
+		b[random.IntN(len(bytes.TrimRight(b, "\x00")))] ^= 1 << random.IntN(8)
 		if err := os.WriteFile(name, b, 0o600); err != nil {
 			t.Fatal(err)
 		}

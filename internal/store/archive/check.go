@@ -5,14 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 )
 
 // A Finding is a gap that Check has found. It is Fetching unless the replica has noted otherwise.
 type Finding struct {
 	Gap
-	// File is the name of the affected file, relative to the archive's directory.
+	// File is the name of the affected file, relative to the archive's directory. It is empty if
+	// there is none.
 	File   string
 	Offset int64
 	Found  string
@@ -25,14 +25,15 @@ type Finding struct {
 // Check verifies every block in a directory. It also finds the messages that a source has dropped
 // from memory, and that no linked block has. It calls progress with the number of bytes read.
 func Check(ctx context.Context, dir string, sources []Source, progress func(done, total int64)) (all []Finding, err error) {
-	names, byName := sizes(dir), map[string]Source{}
+	log := readLog(dir)
+	names, byName := log.sizesWithOld(), map[string]Source{}
 	for _, source := range sources {
 		byName[source.Name()] = source
 		names[source.Name()] += 0 // the stream's files may be missing
 	}
 	read := counting(ctx, names, progress)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		found, err := files(filepath.Join(dir, name)).check(name, byName[name], read)
+		found, err := log.files(name).check(byName[name], read)
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +42,7 @@ func Check(ctx context.Context, dir string, sources []Source, progress func(done
 	return all, nil
 }
 
-func (f files) check(name string, source Source, read func(bytes int64) error) (all []Finding, err error) {
+func (f files) check(source Source, read func(bytes int64) error) (all []Finding, err error) {
 	var end boundary
 	if source != nil {
 		first, _ := source.Kept()
@@ -59,7 +60,7 @@ func (f files) check(name string, source Source, read func(bytes int64) error) (
 	}
 	var gaps runs
 	var buffer []byte
-	err = f.eachEntry(func(block uint64, e entry) (err error) {
+	err = f.eachEntry(f.blocks(), func(block uint64, e entry) (err error) {
 		unwritten = unwritten && block >= oldest
 		if buffer, err = f.read(buffer, block, e); errors.Is(err, errDamaged) {
 			gaps, err = gaps.with(lacking(block, block+1)), nil
@@ -67,14 +68,20 @@ func (f files) check(name string, source Source, read func(bytes int64) error) (
 		return errors.Join(err, read(entryBytes+int64(e.length)))
 	})
 	for _, r := range gaps.with(lacking(0, oldest)) {
-		g := Finding{Gap: Gap{name, r.From*BlockMessages + 1, r.To * BlockMessages, r.State},
+		g := Finding{Gap: Gap{f.name, r.From*BlockMessages + 1, r.To * BlockMessages, r.State},
 			Needed: r.From < end.block, Unwritten: unwritten && r.To == oldest}
-		g.Found = fmt.Sprintf("messages %d to %d are missing or damaged", g.First, g.Last)
-		g.File, g.Offset = name+indexSuffix, int64(r.To-1)*entryBytes
-		if e, _, _ := f.block(r.From); e.length > 0 && r.From >= oldest {
-			g.File, g.Offset = name+blocksSuffix, int64(e.offset)
-		} else if f.size(indexSuffix) < 0 {
-			g.Offset, g.Found = 0, "the file is missing; "+g.Found
+		g.Found = fmt.Sprintf("messages %d to %d of %s are missing or damaged", g.First, g.Last, f.name)
+		switch e, _, _ := f.block(r.From); {
+		case e.length > 0 && r.From >= oldest && e.offset != inLog:
+			g.File, g.Offset = f.locate(e)
+		case f.old.size(indexSuffix) >= 0:
+			g.File, g.Offset = f.name+indexSuffix, int64(r.To-1)*entryBytes
+		case f.log.inUse():
+			g.File, g.Offset = indexName, f.log.pageOffset(f.name, r.To-1)
+		case len(f.log.segments()) > 0:
+			g.File, g.Found = indexName, "the file is missing; "+g.Found
+		default:
+			g.Found = "the files are missing; " + g.Found
 		}
 		all = append(all, g)
 	}

@@ -1,39 +1,58 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
+
+	"exchange/internal/disk"
 )
 
 // Copy replaces the archive in one directory by a copy of the archive in another, which may be in
 // use. It calls progress with the number of bytes copied. Unless exact is set, the copy leaves out
-// the space of removed blocks.
+// the space of removed blocks. An archive without a log is copied in format 1.
 func Copy(ctx context.Context, from, to string, exact bool, progress func(done, total int64)) error {
 	if err := Remove(to); err != nil {
 		return err
 	}
-	all := sizes(from)
+	if exact {
+		return copyFiles(ctx, from, to, progress)
+	}
+	source := readLog(from)
+	logged := source.inUse()
+	target, all := newLog(to, func() bool { return logged }), source.sizesWithOld()
 	copied := counting(ctx, all, progress)
 	for name := range all {
-		if err := makeDir(to); err != nil {
-			return err
-		}
-		source, target := files(filepath.Join(from, name)), files(filepath.Join(to, name))
-		var err error
-		if source.hasNote() && !exact {
-			err = source.copyBlocksTo(target, copied)
-		} else {
+		f, t := source.files(name), target.files(name)
+		err := makeDir(to)
+		if err == nil && (logged || f.old.hasNote()) {
+			err = f.copyBlocksTo(t, copied)
+		} else if err == nil {
 			// The index is copied first, so that every block that it lists is in the data file.
-			err = unlessMissing(source.copyTo(target, indexSuffix, copied), source.copyTo(target, blocksSuffix, copied))
+			err = unlessMissing(copyFile(from, to, name+indexSuffix, copied), copyFile(from, to, name+blocksSuffix, copied))
 		}
-		if err := unlessMissing(err, source.copyTo(target, removedSuffix, copied), target.sync()); err != nil {
+		if err := unlessMissing(err, copyFile(from, to, name+removedSuffix, copied), t.old.sync(false)); err != nil {
 			return err
 		}
 	}
-	return nil
+	return unlessMissing(target.flush(), target.sync(moverName), disk.SyncDir(to))
+}
+
+func copyFiles(ctx context.Context, from, to string, progress func(done, total int64)) error {
+	all := map[string]int64{}
+	for _, name := range listFiles(from) {
+		all[name] = fileSize(filepath.Join(from, name))
+	}
+	copied := counting(ctx, all, progress)
+	for name := range all {
+		if err := cmp.Or(makeDir(to), copyFile(from, to, name, copied)); err != nil {
+			return err
+		}
+	}
+	return unlessMissing(disk.SyncDir(to))
 }
 
 // counting returns a function that adds up the processed bytes, and passes the sum to progress.
@@ -50,13 +69,14 @@ func counting(ctx context.Context, sizes map[string]int64, progress func(done, t
 	}
 }
 
-func (f files) copyTo(target files, suffix string, copied func(bytes int64) error) error {
-	return f.use(suffix, os.O_RDONLY, func(in *os.File) error {
-		return target.use(suffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, func(out *os.File) error {
+func copyFile(from, to, name string, copied func(bytes int64) error) error {
+	return useFile(filepath.Join(from, name), os.O_RDONLY, func(in *os.File) error {
+		return useFile(filepath.Join(to, name), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, func(out *os.File) error {
+			defer disk.DropCache(out)
 			for {
 				n, err := io.CopyN(out, in, 16<<20)
 				if err == io.EOF {
-					return copied(n)
+					return cmp.Or(copied(n), disk.Sync(out))
 				}
 				if err = errors.Join(err, copied(n)); err != nil {
 					return err
@@ -70,10 +90,9 @@ func (f files) copyTo(target files, suffix string, copied func(bytes int64) erro
 // copies a damaged block as it is, so that a check of the copy finds the damage.
 func (f files) copyBlocksTo(target files, copied func(bytes int64) error) error {
 	var data []byte
-	return f.eachEntry(func(block uint64, e entry) error {
-		data = append(data[:0], make([]byte, min(e.length, maxBlockBytes))...)
-		err := f.readAt(blocksSuffix, data, e.offset)
-		e.offset = 0
+	return f.eachEntry(f.blocks(), func(block uint64, e entry) (err error) {
+		data, err = f.unverified(data, e)
+		e.offset, e.length = 0, uint32(len(data))
 		return errors.Join(err, target.write(block, []entry{e}, data), copied(int64(len(data))))
 	})
 }

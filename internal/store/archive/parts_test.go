@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"testing"
@@ -13,7 +14,7 @@ func TestPartsExpireAndMakeRoomAsOneStream(t *testing.T) {
 		MaxBytes: func() int64 { return most }, Warn: func(error) {}})
 	for name, size := range map[string]int{"feed": 1500, PartName(14): 900, PartName(15): 900, PartName(16): 1000} {
 		sources = append(sources, newMemory(name))
-		if err := a.files(name).write(0, nil, make([]byte, size)); err != nil {
+		if err := cmp.Or(a.files(name).write(0, []entry{{length: uint32(size)}}, make([]byte, size)), a.log.flush()); err != nil {
 			t.Fatal(err)
 		}
 	}

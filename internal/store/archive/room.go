@@ -1,20 +1,17 @@
 package archive
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"os"
-	"slices"
-
-	"exchange/internal/disk"
 )
 
-// cutShare is the divisor for the share of its blocks that a stream loses in one step.
-const cutShare = 4
-
-// freeRange is a variable so that a test can play a file system without holes.
-var freeRange = disk.Free
+const (
+	// cutShare is the divisor for the share of its blocks that a stream loses in one step.
+	cutShare = 4
+	// A segment of the log is emptied if the share 1/looseShare of it is unused. In a full archive,
+	// 1/tightShare is enough.
+	looseShare, tightShare = 2, 8
+)
 
 // HalfFull reports whether the archive may soon have to make room.
 func (a *Archive) HalfFull() bool { return a.Bytes() > a.o.MaxBytes()/2 }
@@ -23,9 +20,9 @@ func (a *Archive) HalfFull() bool { return a.Bytes() > a.o.MaxBytes()/2 }
 // then the oldest blocks of the largest stream. So a session that floods the archive loses its own
 // reports, and not those of other sessions.
 func (a *Archive) makeRoom() {
-	all := sizes(a.o.Dir)
+	all := a.log.sizesWithOld()
 	a.removeExpired(all)
-	a.bytes.Store(sum(all))
+	a.bytes.Store(sum(all) + a.compact(looseShare))
 	if a.Bytes() <= a.o.MaxBytes() {
 		return
 	}
@@ -38,8 +35,11 @@ func (a *Archive) makeRoom() {
 			delete(all, name)
 		}
 	}
+	unused := a.compact(tightShare)
+	defer a.compact(tightShare)
 	for warned := ""; !a.closed.Load(); {
-		total, most := sum(all), a.o.MaxBytes()
+		// Unused space above the tight share is about to be freed, and must cost no messages.
+		total, most := sum(all)+min(unused, sum(all)/(tightShare-1)), a.o.MaxBytes()
 		if total <= most {
 			return
 		}
@@ -90,7 +90,7 @@ func (s *stream) removableBytes(source Source, size int64) int64 {
 }
 
 // removeOldest removes a share of the stream's blocks. It removes all blocks of a part (parts.go),
-// and all but the window if the file system cannot free the beginning of a file.
+// and all but the window if the file system cannot free the beginning of a file of format 1.
 func (s *stream) removeOldest(source Source) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,35 +129,5 @@ func (s *stream) keepOnly(first uint64) error {
 	if err := errors.Join(err, s.files.remove()); err != nil || len(entries) == 0 {
 		return err
 	}
-	return errors.Join(s.files.write(first, entries, data), s.files.sync())
-}
-
-// removeBefore frees the disk space of all blocks before the given one. The files keep their
-// length, so the other blocks keep their offsets.
-func (f files) removeBefore(block uint64) error {
-	kept, err := f.entries(block, max(block, f.blocks()))
-	if err != nil {
-		return err
-	}
-	// The index changes first, so that it lists no removed block after a power cut.
-	err = f.use(indexSuffix, os.O_WRONLY, func(index *os.File) error {
-		return errors.Join(freeRange(index, 0, int64(block*entryBytes)), disk.Sync(index))
-	})
-	if err != nil {
-		return err
-	}
-	slices.SortFunc(kept, func(a, b entry) int { return cmp.Compare(a.offset, b.offset) })
-	return f.use(blocksSuffix, os.O_WRONLY, func(file *os.File) error {
-		end := uint64(0)
-		for _, e := range append(kept, entry{offset: uint64(f.size(blocksSuffix))}) {
-			// Fetched blocks have an index entry between them, which is not worth a system call.
-			if e.offset > end+entryBytes {
-				if err := freeRange(file, int64(end), int64(e.offset-end)); err != nil {
-					return err
-				}
-			}
-			end = max(end, e.offset+uint64(e.length))
-		}
-		return nil
-	})
+	return errors.Join(s.files.write(first, entries, data), s.files.sync(true))
 }

@@ -40,7 +40,7 @@ func TestTheLargestStreamLosesItsOldestBlocks(t *testing.T) {
 	if err := Copy(t.Context(), r.o.Dir, backup, false, progress); err != nil {
 		t.Fatal(err)
 	}
-	if size := files(filepath.Join(backup, large.name)).size(blocksSuffix); size > r.room {
+	if size := start(t, backup).diskBytes(); size > r.room {
 		t.Errorf("the copy has %d bytes, so it includes the removed blocks", size)
 	}
 	for _, dir := range []string{r.o.Dir, backup} {
@@ -50,6 +50,13 @@ func TestTheLargestStreamLosesItsOldestBlocks(t *testing.T) {
 			t.Errorf("%s has the gaps %+v: %v", dir, gaps, err)
 		}
 	}
+}
+
+func TestFormat1MakesRoomToo(t *testing.T) {
+	inOldFormat(t)
+	t.Run("largest stream", TestTheLargestStreamLosesItsOldestBlocks)
+	t.Run("window", TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit)
+	t.Run("newer half", TestAFullArchiveKeepsItsNewerHalf)
 }
 
 type windowed struct{ *memory }
@@ -70,6 +77,7 @@ func TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
 }
 
 func TestAFileSystemWithoutHolesKeepsThoseBlocksToo(t *testing.T) {
+	inOldFormat(t)
 	freeRange = func(*os.File, int64, int64) error { return errors.ErrUnsupported }
 	defer func() { freeRange = disk.Free }()
 	TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit(t)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"exchange/internal/disk"
@@ -111,7 +110,7 @@ type note struct {
 // noted reads the stream's note, and ignores a damaged one. Releases up to 1.3.0 wrote an empty
 // file, which says that the blocks before the oldest linked block were removed.
 func (f files) noted(oldest uint64) runs {
-	text, err := os.ReadFile(string(f) + removedSuffix)
+	text, err := os.ReadFile(string(f.old) + removedSuffix)
 	if err == nil && len(text) == 0 {
 		return runs{{0, oldest, Removed}}
 	}
@@ -129,5 +128,5 @@ func (f files) note(lacking runs) error {
 		return nil
 	}
 	text, _ := json.Marshal(note{1, settled})
-	return cmp.Or(makeDir(filepath.Dir(string(f))), disk.Replace(string(f)+removedSuffix, text))
+	return cmp.Or(makeDir(f.log.dir), disk.Replace(string(f.old)+removedSuffix, text))
 }

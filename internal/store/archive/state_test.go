@@ -2,6 +2,7 @@ package archive
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -30,8 +31,9 @@ func (r *replica) spoil(m *memory, block uint64) {
 	f := r.files(m.name)
 	e, _, err := f.block(block)
 	r.must(err)
-	r.must(f.use(blocksSuffix, os.O_WRONLY, func(file *os.File) error {
-		_, err := file.WriteAt([]byte{0}, int64(e.offset))
+	name, offset := f.locate(e)
+	r.must(useFile(filepath.Join(r.o.Dir, name), os.O_WRONLY, func(file *os.File) error {
+		_, err := file.WriteAt([]byte{0}, offset)
 		return err
 	}))
 }
@@ -49,12 +51,12 @@ func (r *replica) lacks(want ...Gap) {
 func TestDamageIsRepairedWithoutAReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, r, _ := pair(t, "session-1")
-		path := string(r.files(m.name))
+		blocks, index := r.paths(m)
 		for _, harm := range []func(){
 			func() { r.spoil(m, 7) },
 			func() { r.must(os.RemoveAll(r.o.Dir)) },
-			func() { r.must(os.Remove(path + blocksSuffix)) },
-			func() { r.must(os.Truncate(path+indexSuffix, 100)) },
+			func() { r.must(os.Remove(blocks)) },
+			func() { r.must(os.Truncate(index, 100)) },
 		} {
 			harm()
 			r.patrol()
@@ -71,7 +73,7 @@ func TestDamageIsRepairedWithoutAReader(t *testing.T) {
 func TestALostBlockIsReportedOnceAndHidesNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, r, peer := pair(t, "session-1")
-		path := string(peer.files(m.name)) + blocksSuffix
+		path, _ := peer.paths(m)
 		sound, err := os.ReadFile(path)
 		r.must(err)
 		r.spoil(m, 2)
@@ -204,7 +206,7 @@ func TestOwnOlderFilesFillAGap(t *testing.T) {
 // The notes of each format stay readable. Release 1.3.0 has written the empty one.
 func TestStoredNotes(t *testing.T) {
 	for name, want := range map[string]runs{"empty": {{0, 9, Removed}}, "version1": {{0, 4, Removed}, {7, 8, Gone}}} {
-		if got := files("testdata/" + name).noted(9); !slices.Equal(got, want) {
+		if got := readLog("testdata").files(name).noted(9); !slices.Equal(got, want) {
 			t.Errorf("%s has %v, want %v", name, got, want)
 		}
 	}

@@ -97,7 +97,7 @@ func TestABurstStaysInMemoryUntilItIsSaved(t *testing.T) {
 	add(20_000)
 	readsAll(t, s, last)
 	a.Start()
-	for began := time.Now(); s.session(1).saved.Load() == nil; time.Sleep(time.Millisecond) {
+	for began := time.Now(); s.session(1).unsaved() > 2; time.Sleep(time.Millisecond) {
 		if time.Since(began) > time.Minute {
 			t.Fatal("nothing is saved")
 		}

@@ -72,7 +72,7 @@ func TestALostArchiveIsWrittenAgainBeforeASnapshot(t *testing.T) {
 	h := newHost(t, t.TempDir())
 	fill(h.Store, 10*chunkLen)
 	h.must(h.flush())
-	blocks := filepath.Join(h.dir, "session-1.blocks1")
+	blocks := filepath.Join(h.dir, "output-00000001.blocks2")
 	for _, harm := range []func() error{func() error { return os.RemoveAll(h.dir) }, func() error { return os.Truncate(blocks, 30_000) }} {
 		h.must(harm())
 		h.must(h.flush())

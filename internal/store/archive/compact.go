@@ -1,0 +1,230 @@
+package archive
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"exchange/internal/disk"
+)
+
+// The archive empties two kinds of files: those of format 1, and segments that have few blocks
+// left. It moves their blocks to the end of the log. Each block is readable after each step, so a
+// kill or a power cut at any point leaves only unused bytes, and the next start continues the work:
+//
+//  1. Append the bytes of some blocks to the log, and sync them.
+//  2. Change the index entries of those blocks. An entry of the log hides one of format 1.
+//  3. When all blocks have moved, sync the index.
+//  4. Remove the old files.
+
+// afterStep is called after each of those steps. A test replaces it.
+var afterStep = func() {}
+
+// movedAtOnce is how many bytes of blocks are moved between two syncs.
+const movedAtOnce = 4 << 20
+
+var errPostponed = errors.New("the blocks are moved later")
+
+// migrate moves the streams of format 1 into the log, as soon as that is in use.
+func (a *Archive) migrate() {
+	if !a.log.inUse() {
+		return
+	}
+	for _, name := range oldStreams(a.o.Dir) {
+		if old := a.files(name).old; old.exist() && a.hasRoomFor(old.bytes()) {
+			a.moving.Lock()
+			err := a.move(a.stream(name), func(e entry) bool { return e.offset < inLog })
+			a.warnUnlessPostponed(a.finishMove(err, string(old)+indexSuffix, string(old)+blocksSuffix))
+			a.moving.Unlock()
+		}
+	}
+}
+
+// segmentUse has a segment's size, and how much of that belongs to blocks that the index lists.
+type segmentUse struct{ size, live int64 }
+
+// unused leaves out the padding at the segment's end.
+func (u segmentUse) unused() int64 { return max(u.size-u.live-alignBytes, 0) }
+
+// compact empties the segments of which at least the share 1/divisor is unused. It returns the
+// unused bytes that remain.
+func (a *Archive) compact(divisor int64) (unused int64) {
+	if !a.moving.TryLock() {
+		return 0 // a migration may take minutes
+	}
+	defer a.moving.Unlock()
+	if a.log.takeFreed() {
+		a.measureSegments()
+	}
+	chosen, live := map[uint32]bool{}, int64(0)
+	for _, segment := range slices.Sorted(maps.Keys(a.segments)) {
+		u := a.segments[segment]
+		if u.live == 0 || u.unused()*divisor >= u.size && live < segmentBytes && a.hasRoomFor(live+u.live) {
+			chosen[segment], live = true, live+u.live
+		}
+	}
+	if len(chosen) > 0 {
+		a.warnUnlessPostponed(a.emptySegments(chosen))
+	}
+	for _, u := range a.segments {
+		unused += u.unused()
+	}
+	return unused
+}
+
+func (l *outputLog) takeFreed() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	freed := l.freed
+	l.freed = false
+	return freed
+}
+
+// measureSegments reads the whole index. Its result only chooses the segments to empty.
+func (a *Archive) measureSegments() {
+	a.segments = map[uint32]segmentUse{}
+	for segment, size := range a.log.segments() {
+		a.segments[segment] = segmentUse{size: size}
+	}
+	streams, err := a.log.sizes()
+	a.warn(err)
+	for name := range streams {
+		f := a.files(name)
+		a.warn(f.eachEntry(f.blocks(), func(_ uint64, e entry) error {
+			if u, exists := a.segments[e.segment()]; exists && e.offset > inLog {
+				a.segments[e.segment()] = segmentUse{u.size, u.live + int64(e.length)}
+			}
+			return nil
+		}))
+	}
+}
+
+func (a *Archive) emptySegments(chosen map[uint32]bool) error {
+	a.log.mu.Lock()
+	if chosen[a.log.segment] && a.log.closeSegment() != nil {
+		delete(chosen, a.log.segment) // the disk may be full, and the others make room
+	}
+	a.log.mu.Unlock()
+	streams, err := a.log.sizes()
+	for name := range streams {
+		if err == nil {
+			err = a.move(a.stream(name), func(e entry) bool { return e.offset > inLog && chosen[e.segment()] })
+		}
+	}
+	var paths []string
+	for segment := range chosen {
+		paths = append(paths, filepath.Join(a.o.Dir, segmentName(segment)))
+	}
+	if err = a.finishMove(err, paths...); err == nil {
+		maps.DeleteFunc(a.segments, func(segment uint32, _ segmentUse) bool { return chosen[segment] })
+	}
+	return err
+}
+
+// hasRoomFor reports whether the disk has room for a copy of so many bytes, and as many for the
+// journal.
+func (a *Archive) hasRoomFor(bytes int64) bool {
+	free, _, err := disk.Space(a.o.Dir)
+	return err != nil || free >= 2*uint64(bytes)
+}
+
+func (a *Archive) warnUnlessPostponed(err error) {
+	if err != errPostponed {
+		a.warn(err)
+	}
+}
+
+// move does steps 1 and 2 for the selected blocks of a stream. It moves a damaged block as it is,
+// because its marks still link the others. The caller must hold a.moving.
+func (a *Archive) move(s *stream, selects func(entry) bool) error {
+	// The lock waits for a running write in format 1. Later writes go to the open segment.
+	s.mu.Lock()
+	blocks := s.files.blocks()
+	s.mu.Unlock()
+	var batch []movedBlock
+	var data []byte
+	bytes := 0
+	err := s.files.eachEntry(blocks, func(block uint64, e entry) (err error) {
+		if e.length == 0 || !selects(e) {
+			return nil
+		}
+		if a.closed.Load() || a.o.GiveWay() {
+			return errPostponed
+		}
+		if data, err = s.files.unverified(data, e); err != nil {
+			return err
+		}
+		a.log.mu.Lock()
+		offset, err := a.log.append(data)
+		a.log.mu.Unlock()
+		batch, bytes = append(batch, movedBlock{placed{block, e}, offset}), bytes+len(data)
+		if err == nil && bytes >= movedAtOnce {
+			err, batch, bytes = s.redirect(batch), batch[:0], 0
+		}
+		return err
+	})
+	if err != nil || len(batch) == 0 {
+		return err
+	}
+	return s.redirect(batch)
+}
+
+// A movedBlock has a block's old index entry, and the offset of its copy.
+type movedBlock struct {
+	placed
+	to uint64
+}
+
+// moverName is the name under which moves sync the log. No stream has it.
+const moverName = ""
+
+// redirect syncs the copies of some blocks, and then makes the index refer to them.
+func (s *stream) redirect(batch []movedBlock) error {
+	l := s.files.log
+	if err := cmp.Or(l.flush(), l.sync(moverName)); err != nil {
+		return err
+	}
+	afterStep()
+	defer afterStep()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var changed []placed
+	for _, b := range batch {
+		now, err := s.files.entries(b.block, b.block+1)
+		if err != nil {
+			return err
+		}
+		if now[0] == b.entry { // otherwise the block was removed or replaced meanwhile
+			b.offset = b.to
+			changed = append(changed, b.placed)
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.writeIndex(func(file *os.File) error {
+		_, err := l.index.put(file, s.name, changed)
+		return err
+	})
+}
+
+// finishMove does steps 3 and 4, unless the move has failed.
+func (a *Archive) finishMove(failure error, paths ...string) error {
+	if failure != nil {
+		return failure
+	}
+	if err := a.log.sync(moverName); err != nil {
+		return err
+	}
+	a.answering.Lock()
+	defer a.answering.Unlock()
+	for _, path := range paths {
+		afterStep()
+		if err := unlessMissing(os.Remove(path)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,326 @@
+package archive
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+
+	"exchange/internal/disk"
+)
+
+// In format 2, all streams share the output log. Their blocks are appended to one file in large
+// writes, which bypass the page cache. The log is divided into segments, output-NUMBER.blocks2, so
+// that its space can be freed (compact.go). The file output.index2 says where each block is
+// (log_index.go). An entry's offset has the bit inLog, the segment's number from bit 32 on, and the
+// offset in the segment below that.
+const (
+	indexName     = "output.index2"
+	segmentPrefix = "output-"
+	segmentSuffix = ".blocks2"
+	inLog         = 1 << 63
+
+	// bufferBytes is the size of the largest write. The offset and the length of each write are
+	// multiples of alignBytes.
+	bufferBytes = 1 << 20
+	alignBytes  = 4096
+)
+
+// Only tests change these variables.
+var (
+	// segmentBytes is the size from which a segment takes no further block.
+	segmentBytes int64 = 64 << 20
+	syncFile           = disk.Sync
+)
+
+func segmentName(segment uint32) string {
+	return fmt.Sprintf("%s%08d%s", segmentPrefix, segment, segmentSuffix)
+}
+
+// segmentOf returns the number in a name from segmentName, and false for any other name.
+func segmentOf(name string) (uint32, bool) {
+	number, _ := strconv.ParseUint(strings.TrimSuffix(strings.TrimPrefix(name, segmentPrefix), segmentSuffix), 10, 31)
+	return uint32(number), name == segmentName(uint32(number))
+}
+
+func (e *entry) segment() uint32 { return uint32(e.offset &^ inLog >> 32) }
+
+// An outputLog is the log in one directory. It opens its files by name for each use, and so notices
+// if they are deleted. It is safe for concurrent use.
+type outputLog struct {
+	dir string
+	// The function allowed reports whether the log may be begun.
+	allowed func() bool
+	// syncing is held while the files are synced. It must be locked before mu.
+	syncing sync.Mutex
+
+	mu    sync.Mutex
+	begun bool
+	index logIndex
+	// New blocks go into segment, if it is open. The buffer has that file's end, from the offset
+	// bufferAt on, and the file already has the first written bytes of it.
+	segment  uint32
+	open     bool
+	buffer   []byte
+	bufferAt int64
+	written  int
+	// The field pending has the index entries of the blocks that were added since the last flush.
+	pending map[string][]placed
+	// The field unsynced has the names of the files that have changed since the last sync.
+	// inherited is true until the first sync, as an earlier process may have left such files.
+	unsynced  map[string]bool
+	inherited bool
+	// The field failures counts the failed syncs, and failure is the last error. told has, for each
+	// stream, the count that it knows of.
+	failures int
+	failure  error
+	told     map[string]int
+	// The field freed is true if blocks may have become unused since the last call of takeFreed.
+	freed bool
+}
+
+func newLog(dir string, allowed func() bool) *outputLog {
+	return &outputLog{dir: dir, allowed: allowed, index: logIndex{path: filepath.Join(dir, indexName)},
+		pending: map[string][]placed{}, unsynced: map[string]bool{}, told: map[string]int{},
+		inherited: true, freed: true}
+}
+
+// readLog returns a log that is only read, while a replica may be writing it.
+func readLog(dir string) *outputLog {
+	l := newLog(dir, func() bool { return false })
+	l.index.frozen = true
+	return l
+}
+
+// inUse reports whether new blocks go to the log. Once it is true, it stays true.
+func (l *outputLog) inUse() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.begun = l.begun || l.allowed() || fileSize(l.index.path) >= 0
+	return l.begun
+}
+
+// add appends consecutive blocks of a stream. The offsets in the entries are relative to data. If
+// there is no data, the blocks are lost, and only their marks are stored. The blocks may stay in
+// the buffer until the next flush.
+func (l *outputLog) add(name string, first uint64, entries []entry, data []byte) (err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, e := range entries {
+		if len(data) == 0 {
+			e.offset = inLog // there is no segment 0
+		} else if e.offset, err = l.append(data[e.offset:][:e.length]); err != nil {
+			return err
+		}
+		l.pending[name] = append(l.pending[name], placed{first + uint64(i), e})
+	}
+	return nil
+}
+
+// append adds bytes to the log, and returns their offset. The caller must hold l.mu.
+func (l *outputLog) append(data []byte) (offset uint64, err error) {
+	if l.bufferAt+int64(len(l.buffer)) >= segmentBytes {
+		if err := l.closeSegment(); err != nil {
+			return 0, err
+		}
+	}
+	if !l.open {
+		for segment := range l.segments() {
+			l.segment = max(l.segment, segment)
+		}
+		// The runtime aligns so large an allocation with a page.
+		l.segment, l.open, l.buffer = l.segment+1, true, slices.Grow(l.buffer, bufferBytes)[:0:bufferBytes]
+	}
+	offset = inLog | uint64(l.segment)<<32 | uint64(l.bufferAt+int64(len(l.buffer)))
+	for len(data) > 0 && err == nil {
+		n := min(len(data), bufferBytes-len(l.buffer))
+		l.buffer, data = append(l.buffer, data[:n]...), data[n:]
+		if len(l.buffer) == bufferBytes {
+			err = l.writeOut()
+		}
+	}
+	return offset, err
+}
+
+// closeSegment makes the next block begin a new segment. The caller must hold l.mu.
+func (l *outputLog) closeSegment() error {
+	err := l.writeOut()
+	if err == nil {
+		l.open, l.buffer, l.bufferAt, l.written = false, l.buffer[:0], 0, 0
+	}
+	return err
+}
+
+// flush writes the buffered blocks, and then their index entries. After an error they stay in the
+// buffer, and the next call tries again.
+func (l *outputLog) flush() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.writeOut()
+}
+
+// writeOut is flush for a caller that holds l.mu.
+func (l *outputLog) writeOut() error {
+	if n := len(l.buffer); n > l.written {
+		padded := l.buffer[:(n+alignBytes-1)/alignBytes*alignBytes]
+		clear(padded[n:])
+		if err := l.writeSegment(padded); err != nil {
+			return err
+		}
+		// The next write repeats an incomplete page.
+		whole := n / alignBytes * alignBytes
+		l.buffer, l.bufferAt, l.written = l.buffer[:copy(l.buffer, l.buffer[whole:])], l.bufferAt+int64(whole), n-whole
+	}
+	if len(l.pending) == 0 {
+		return nil
+	}
+	return l.writeIndex(func(file *os.File) error {
+		for name, all := range l.pending {
+			replaced, err := l.index.put(file, name, all)
+			l.freed = l.freed || replaced
+			if err != nil {
+				return err
+			}
+			delete(l.pending, name)
+		}
+		return nil
+	})
+}
+
+func (l *outputLog) writeSegment(b []byte) error {
+	name := segmentName(l.segment)
+	write := func(flags int) error {
+		return useFile(filepath.Join(l.dir, name), os.O_WRONLY|os.O_CREATE|flags, func(file *os.File) error {
+			_, err := file.WriteAt(b, l.bufferAt)
+			return err
+		})
+	}
+	if err := makeDir(l.dir); err != nil {
+		return err
+	}
+	l.unsynced[name] = true
+	if err := write(directFlag); !errors.Is(err, syscall.EINVAL) {
+		return err
+	}
+	return write(0) // the file system has no direct writes
+}
+
+func (l *outputLog) writeIndex(write func(*os.File) error) error {
+	if err := makeDir(l.dir); err != nil {
+		return err
+	}
+	l.unsynced[indexName] = true
+	return l.index.use(os.O_RDWR|os.O_CREATE, write)
+}
+
+// buffers reports whether blocks of a stream wait for a flush.
+func (l *outputLog) buffers(name string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.pending[name]) > 0
+}
+
+// entries reads the index entries of a stream into dst, beginning with the given block.
+func (l *outputLog) entries(name string, from uint64, dst []entry) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.pending[name]) > 0 {
+		_ = l.writeOut() // the stream's older blocks can be read even if the disk is full
+	}
+	return l.index.entries(name, from, dst)
+}
+
+func (l *outputLog) blocks(name string) uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.index.blocks(name)
+}
+
+// pageOffset returns the offset of the index's page for a block, or 0 if there is no such page.
+func (l *outputLog) pageOffset(name string, block uint64) int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	at, _ := l.index.place(name, block/pageEntries)
+	return at.offset
+}
+
+// removeBefore removes a stream's blocks before the given one. It frees no space yet.
+func (l *outputLog) removeBefore(name string, end uint64) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.pending[name] = slices.DeleteFunc(l.pending[name], func(p placed) bool { return p.block < end })
+	if len(l.pending[name]) == 0 {
+		delete(l.pending, name)
+	}
+	had, err := l.index.removeBefore(name, end)
+	if had {
+		l.unsynced[indexName], l.freed = true, true
+	}
+	return err
+}
+
+// sizes returns the size of each stream's blocks in the log, keyed by the stream's name.
+func (l *outputLog) sizes() (map[string]int64, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := map[string]int64{}
+	return all, l.index.use(os.O_RDONLY, func(*os.File) error {
+		for name, s := range l.index.streams {
+			all[name] = s.bytes
+		}
+		return nil
+	})
+}
+
+// segments returns the size of each segment, keyed by its number.
+func (l *outputLog) segments() map[uint32]int64 {
+	all := map[uint32]int64{}
+	for _, name := range listFiles(l.dir) {
+		if segment, is := segmentOf(name); is {
+			all[segment] = fileSize(filepath.Join(l.dir, name))
+		}
+	}
+	return all
+}
+
+// sync returns when everything that was flushed before the call is on disk. A failed sync may have
+// lost blocks of all streams, so each stream that calls gets its error once.
+func (l *outputLog) sync(stream string) error {
+	l.syncing.Lock()
+	defer l.syncing.Unlock()
+	l.mu.Lock()
+	if l.inherited {
+		for segment := range l.segments() {
+			l.unsynced[segmentName(segment)], l.unsynced[indexName] = true, true
+		}
+	}
+	names := slices.Sorted(maps.Keys(l.unsynced))
+	clear(l.unsynced)
+	l.inherited = false
+	l.mu.Unlock()
+
+	var err error
+	for _, name := range names {
+		err = unlessMissing(err, useFile(filepath.Join(l.dir, name), os.O_WRONLY, syncFile))
+	}
+	if len(names) > 0 {
+		err = unlessMissing(err, disk.SyncDir(l.dir)) // the files may be new
+	}
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err != nil {
+		l.failures, l.failure, l.inherited = l.failures+1, err, true
+	}
+	if l.told[stream] == l.failures {
+		return nil
+	}
+	l.told[stream] = l.failures
+	return l.failure
+}
