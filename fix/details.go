@@ -210,7 +210,7 @@ type attachments struct {
 }
 
 // largestBlock is the size in bytes up to which the blocks of a busy connection grow.
-const largestBlock = 32 << 10
+const largestBlock = 64 << 10
 
 func (all *attachments) keep(text []byte) string {
 	switch {

@@ -23,7 +23,11 @@ func encoderOn(dst []byte) encoder { return encoder{buf: dst} }
 func (e *encoder) begin(beginString string, msgType string) {
 	b := append(append(append(e.buf, "8="...), beginString...), "\x019=000\x0135="...)
 	e.start, e.body = len(e.buf), len(b)-len("35=")
-	e.buf = append(append(b, msgType...), soh)
+	if len(msgType) == 1 { // fast path, which saves the call of a copy
+		e.buf = append(b, msgType[0], soh)
+	} else {
+		e.buf = append(append(b, msgType...), soh)
+	}
 }
 
 // tag returns the buffer with "tag=" appended. The caller appends the value and passes the result
@@ -59,5 +63,7 @@ func (e *encoder) finish() []byte {
 		b = slices.Replace(b, e.body-4, e.body-1, appendUint(text[:0], uint64(length))...)
 	}
 	sum := checkSum(b[e.start:])
-	return append(b, '1', '0', '=', '0'+sum/100, '0'+sum/10%10, '0'+sum%10, soh)
+	b = append(b, "10=000\x01"...)
+	putThree(b[len(b)-4:], uint32(sum))
+	return b
 }

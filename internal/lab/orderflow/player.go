@@ -91,9 +91,7 @@ func (p *Player) Play(number int, r *Record) []book.Event {
 // apply applies the command and follows its events; false: it was refused.
 func (p *Player) apply(c *book.Command) bool {
 	p.sent = p.sender.Append(p.sent[:0], *c)
-	for i := range p.sent { // only the last has events
-		p.events = p.Market.Apply(&p.sent[i], p.events[:0])
-	}
+	p.events = p.Market.Apply(&p.sent[0], p.events[:0])
 	if p.observe != nil {
 		p.observe(p.Market, p.events)
 	}
