@@ -134,25 +134,31 @@ func unpackAdded(added []uint64, src []byte) []byte {
 // overwrite a few bytes after that length.
 func pack(dst *[maxFixed]byte, base, report *words) uint32 {
 	sizes, n := uint64(0), uintptr(8)
-	word := func(x uint64, i int) {
+	// The codes enter sizes at its top, so that each shift is by a constant.
+	word := func(x uint64, at int) {
 		if x == 0 {
 			return
 		}
 		*(*uint64)(unsafe.Add(unsafe.Pointer(dst), n)) = x
 		switch {
 		case x < 1<<16:
-			sizes, n = sizes|1<<(2*i&63), n+2
+			sizes, n = sizes|1<<at, n+2
 		case x < 1<<32:
-			sizes, n = sizes|2<<(2*i&63), n+4
+			sizes, n = sizes|2<<at, n+4
 		default:
-			sizes, n = sizes|3<<(2*i&63), n+8
+			sizes, n = sizes|3<<at, n+8
 		}
 	}
-	for i := 0; i <= len(base)-4; i += 4 {
-		word(base[i]^report[i], i)
-		word(base[i+1]^report[i+1], i+1)
-		word(base[i+2]^report[i+2], i+2)
-		word(base[i+3]^report[i+3], i+3)
+	for i := 0; i <= len(base)-8; i += 8 {
+		sizes >>= 16
+		word(base[i]^report[i], 48)
+		word(base[i+1]^report[i+1], 50)
+		word(base[i+2]^report[i+2], 52)
+		word(base[i+3]^report[i+3], 54)
+		word(base[i+4]^report[i+4], 56)
+		word(base[i+5]^report[i+5], 58)
+		word(base[i+6]^report[i+6], 60)
+		word(base[i+7]^report[i+7], 62)
 	}
 	binary.LittleEndian.PutUint64(dst[:], sizes)
 	return uint32(n)
@@ -162,10 +168,10 @@ func pack(dst *[maxFixed]byte, base, report *words) uint32 {
 var unusedBits = [4]uint8{1: 48, 2: 32}
 
 // unpack decodes the packed report at the start of src. It reads no byte after that report, where
-// the writer may be adding the next one.
+// the writer may be adding the next one. The caller must check a report from outside with
+// packedLen.
 func unpack(report, base *words, src []byte) {
 	*report = *base
-	_ = src[packedLen(src)-1]
 	// last points to the eight bytes that were read most recently.
 	last := unsafe.Pointer(&src[0])
 	for sizes := binary.LittleEndian.Uint64(src); sizes != 0; {

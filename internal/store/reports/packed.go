@@ -25,7 +25,10 @@ func (s *Store) Pack(e *book.Event) Packed {
 	if e.OutSeq == 0 {
 		return s.packUnnumbered(e)
 	}
-	r := s.writable(e.Session)
+	r := s.session(e.Session)
+	if r == nil {
+		r = s.grow(e.Session)
+	}
 	c := r.open
 	switch {
 	case c == nil || e.OutSeq != c.first+c.count:

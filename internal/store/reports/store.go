@@ -144,7 +144,11 @@ func (s *Store) Publish() {
 // Restart discards a session's reports. The session's next report must have the sequence number
 // first.
 func (s *Store) Restart(session uint16, first uint64) {
-	s.reset(session, s.writable(session), first, nil)
+	r := s.session(session)
+	if r == nil {
+		r = s.grow(session)
+	}
+	s.reset(session, r, first, nil)
 }
 
 // reset begins a session's next generation at the sequence number first.
@@ -238,14 +242,6 @@ func (s *Store) session(number uint16) *sessionReports {
 		return nil
 	}
 	return all[Place(number)]
-}
-
-// writable is like session, but adds a session that is missing. Only the writer may call it.
-func (s *Store) writable(number uint16) *sessionReports {
-	if r := s.session(number); r != nil {
-		return r
-	}
-	return s.grow(number)
 }
 
 func (s *Store) grow(number uint16) *sessionReports {
