@@ -4,11 +4,11 @@ import "cmp"
 
 var eventTypes = [...]string{received: "received", opened: "open", filled: "done", canceled: "done", changed: "change"}
 
-// appendEvent appends the frame for one event of the WebSocket channel "full".
-func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
+// appendEvent appends the frame for one event of the channel Full or Matches.
+func (m *Market) appendEvent(dst []byte, c Channel, p *Product, r *record) []byte {
 	switch r.kind {
 	case matched:
-		return m.appendMatch(dst, "match", p, r)
+		return m.appendMatch(dst, "match", c, p, r)
 	case tradeCancelled:
 		return m.appendTradeCancel(dst, p, r)
 	case listed:
@@ -47,19 +47,25 @@ func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 	return o.closeMessage()
 }
 
-// appendMatch appends the frame for a match event. messageType is "match" or "last_match".
-func (m *Market) appendMatch(dst []byte, messageType string, p *Product, r *record) []byte {
+// appendMatch appends the frame for a match event. messageType is "match" or "last_match". Only
+// the channel Full adapts the maker to the client's book of orders (see unseen.go).
+func (m *Market) appendMatch(dst []byte, messageType string, c Channel, p *Product, r *record) []byte {
 	o := m.openEvent(dst, messageType, p, r.time, r.sequence)
 	o.number("trade_id", r.trade)
-	if r.front != 0 {
+	if c == Full && r.front != 0 {
 		o.id("maker_order_id", byReference, r.front)
+		o.flag("hidden_maker", true)
 	} else {
 		o.id("maker_order_id", r.orderKind, r.order)
 	}
 	o.id("taker_order_id", r.takerKind, r.taker)
 	o.price("price", r.price, p.format)
 	o.size("size", r.size, p.format)
-	o.text("side", sideName(r.side))
+	side := r.side
+	if c == Full && r.asAsk {
+		side = 'S'
+	}
+	o.text("side", sideName(side))
 	if r.auction {
 		o.flag("auction", true)
 	} else if r.orderKind == noOrder {
@@ -98,7 +104,7 @@ func (m *Market) AppendLastMatch(dst []byte, p *Product) []byte {
 	}
 	last := *r
 	last.size = p.trade.Size // smaller than the event's size if fills of an auction were cancelled
-	return m.appendMatch(dst, "last_match", p, &last)
+	return m.appendMatch(dst, "last_match", Matches, p, &last)
 }
 
 // AppendTicker appends a frame for the channel Ticker or TickerBatch. The frame has the last trade,

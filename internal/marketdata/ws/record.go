@@ -27,8 +27,8 @@ type record struct {
 	// the match number of the cancelled trade.
 	order, taker uint64
 	trade        uint64
-	// If front is not 0, the match names the visible order with this reference as its maker, in
-	// place of the field order (see unseen.go).
+	// If front is not 0, the channel "full" names the visible order with this reference as the
+	// match's maker, in place of the field order (see unseen.go).
 	front uint64
 	// size is the size of the order or the match. For an order that is done, it is the remaining
 	// size. In a change of an order and in a trade cancel, it is the new size, and the field
@@ -50,6 +50,8 @@ type record struct {
 	auction bool
 	// unseen is true for the events around a match that has no visible maker (see unseen.go).
 	unseen bool
+	// asAsk is true for the match of an auction whose placeholder is a sell order (see unseen.go).
+	asAsk bool
 }
 
 // ofTrades reports whether the event is also sent in the WebSocket channel "matches".

@@ -136,10 +136,10 @@ func (m *Market) Read(dst []byte, c *Cursor, bytes int) (out []byte, done bool, 
 		}
 		last = r
 		if r.sequence > c.after && c.set.Has(Full) {
-			dst = m.appendEvent(dst, c.p, r)
+			dst = m.appendEvent(dst, Full, c.p, r)
 		}
 		if r.sequence > c.after && c.set.Has(Matches) && r.ofTrades() {
-			matches = m.appendEvent(matches, c.p, r)
+			matches = m.appendEvent(matches, Matches, c.p, r)
 		}
 		if l, shares, shown := r.level(); shown && c.past != nil {
 			c.past.apply(r, 1)

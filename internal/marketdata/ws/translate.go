@@ -93,10 +93,10 @@ func (m *Market) event(p *Product, r record) uint64 {
 		p.lastMatch = p.last
 	}
 	if p.wanted[Full] {
-		p.frames[Full] = m.appendEvent(p.frames[Full], p, &r)
+		p.frames[Full] = m.appendEvent(p.frames[Full], Full, p, &r)
 	}
 	if r.ofTrades() && p.wanted[Matches] {
-		p.frames[Matches] = m.appendEvent(p.frames[Matches], p, &r)
+		p.frames[Matches] = m.appendEvent(p.frames[Matches], Matches, p, &r)
 	}
 	return p.sequence
 }

@@ -31,11 +31,13 @@ func (c *change) noteFronts() {
 // matchUnseen makes the events for the match r of the trade c, which has no visible maker. It
 // returns the match's sequence number.
 func (m *Market) matchUnseen(p *Product, r record, c *change) (sequence uint64) {
-	first := c.firstBid
-	if r.side == 'S' {
-		first = c.firstAsk
+	// An auction has no maker's side, so its placeholder takes a side where it is the first order.
+	r.asAsk = m.showsMakers && r.auction && c.firstBid.size > 0 && c.firstAsk.size == 0
+	first, side := c.firstBid, r.side
+	if side == 'S' || r.asAsk {
+		first, side = c.firstAsk, 'S'
 	}
-	order := record{order: r.order, orderKind: r.orderKind, size: r.size, price: r.price, side: r.side, unseen: true}
+	order := record{order: r.order, orderKind: r.orderKind, size: r.size, price: r.price, side: side, unseen: true}
 	event := func(kind recordKind) {
 		order.kind = kind
 		m.event(p, order)
@@ -51,8 +53,8 @@ func (m *Market) matchUnseen(p *Product, r record, c *change) (sequence uint64) 
 		event(filled)
 		return sequence
 	}
-	// A placeholder would be last at this price, so the first order grows instead. If the trade is
-	// from an iceberg's reserve, that order is the true maker.
+	// A placeholder would be last at this price, so the first order grows instead. Its owner must
+	// not take the match for a fill, so appendMatch marks the match.
 	order.order, order.orderKind, r.front = first.ref, byReference, first.ref
 	order.before, order.size = first.size, first.size+r.size
 	event(changed)

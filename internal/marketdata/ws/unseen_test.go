@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"exchange/book"
@@ -42,14 +43,14 @@ func (v *venue) disturb(t *testing.T, r *rand.Rand, c *book.Command) {
 		v.record(t, book.TradeCancel{Match: 1 + r.Uint64N(v.market.LastMatch()+1)})
 	case k < 36:
 		entries := 1 + r.IntN(3)
+		var quotes []byte
 		for i := range entries {
 			mid := 995 + r.Int64N(14)
-			entry := book.Command{Kind: book.QuoteEntry, Session: c.Session, Epoch: 1, Instrument: uint16(1 + r.IntN(2)),
-				ClientID: name(fmt.Sprint("e", i))}
-			entry.SetQuote(book.Quote{Position: i, Sides: [2]book.QuoteSide{
-				{Stated: true, Price: mid - 1, Qty: r.Int64N(30)}, {Stated: true, Price: mid + 1, Qty: r.Int64N(30)}}})
-			v.apply(entry)
+			q := book.Quote{Instrument: uint16(1 + r.IntN(2)), ID: name(fmt.Sprint("e", i)), Sides: [2]book.QuoteSide{
+				{Stated: true, Price: mid - 1, Qty: r.Int64N(30)}, {Stated: true, Price: mid + 1, Qty: r.Int64N(30)}}}
+			quotes = q.AppendTo(quotes)
 		}
+		v.apply(book.Command{Kind: book.QuoteEntry, Session: c.Session, Epoch: 1, Attached: string(quotes)})
 		*c = book.Command{Kind: book.MassQuote, Code: book.SetQuotes, Session: c.Session, Epoch: 1, ClientID: c.ClientID}
 		c.SetQuoteTerms(book.QuoteTerms{Entries: entries})
 	case c.Kind != book.Enter:
@@ -123,7 +124,7 @@ func ownRecords(m *Market, seen map[string]int) (all []record) {
 	for n := uint64(1); n < m.ring.next; n++ {
 		r := *m.ring.at(n)
 		if r.kind == matched && r.orderKind != byReference {
-			seen[fmt.Sprint(r.orderKind, r.auction, r.front != 0)]++
+			seen[fmt.Sprint(r.orderKind, r.auction, r.front != 0 || r.asAsk)]++
 		}
 		if !r.unseen && r.kind != listed {
 			all = append(all, record{kind: r.kind, time: r.time, trade: r.trade, side: r.side})
@@ -133,4 +134,50 @@ func ownRecords(m *Market, seen map[string]int) (all []record) {
 		}
 	}
 	return all
+}
+
+// A customer knows its order reference, so a match that names that order looks like its own fill.
+// Only the channel "full" may name an order that has not traded, and it must say so.
+func TestNoMatchLooksLikeTheFillOfAnotherOrder(t *testing.T) {
+	v, random := openVenue(), rand.New(rand.NewPCG(0, 138))
+	v.figures.LogTrades()
+	m, f := v.newMarket(1<<16), flow{random: random}
+	v.pump(t, m)
+	p := m.Products()[0]
+	m.Want(p, Full, true)
+	m.Want(p, Matches, true)
+	marked := 0
+	check := func(_ *Product, c Channel, frames []byte) {
+		for _, text := range contents(t, frames) {
+			one, has := read(t, text), func(key string) bool { return bytes.Contains(text, []byte(key)) }
+			visible := strings.HasPrefix(one.Maker, "00000000-0000-0000-")
+			r := m.ring.at(p.last)
+			for r.sequence != one.Sequence {
+				r = m.ring.at(r.prev)
+			}
+			falseMaker := visible && r.orderKind != byReference
+			if falseMaker {
+				marked++
+			}
+			if falseMaker != has(`"hidden_maker":true`) || falseMaker && (c != Full || r.auction) {
+				t.Fatalf("channel %v: %s", c, text)
+			}
+		}
+	}
+	for range 2500 {
+		c := f.next()
+		v.disturb(t, random, &c)
+		for v.apply(c); v.market.Unfinished() != 0; {
+			v.apply(book.Command{Kind: book.Tick})
+		}
+		v.pump(t, m)
+		m.Take(check)
+		check(p, Matches, m.AppendLastMatch(nil, p))
+	}
+	cursor, err := m.Resume(p, Matches, 0)
+	if err != nil || marked == 0 {
+		t.Fatalf("%d matches have named an order that has not traded: %v", marked, err)
+	}
+	frames, _, _ := m.Read(nil, &cursor, 1<<30)
+	check(p, Matches, frames)
 }
