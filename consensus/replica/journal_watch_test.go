@@ -280,3 +280,18 @@ func TestALostDirectoryBehindALinkIsWrittenAgain(t *testing.T) {
 	c.stop(1)
 	c.startWith(state, all)
 }
+
+// A Mac leaves a file ._NAME beside each file that it copies, and a file manager names its copies
+// in a similar way. The journal never reads such files, so they are no damage.
+func TestFilesOfOtherProgramsAreNoDamage(t *testing.T) {
+	t.Parallel()
+	c, all := newWatchedCluster(t, 1, func(cfg *Config) {
+		cfg.Damaged = func(why error, _ int) { t.Error(why) }
+	})
+	for _, name := range []string{"._00000000000000000050.snapshot", "00000000000000000050 copy.snapshot"} {
+		if err := os.WriteFile(filepath.Join(c.journal(1), name), []byte("Mac OS X"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.restartAll(all)
+}

@@ -54,7 +54,7 @@ func journalDirMetrics(dir string) (all []metric) {
 			gauge("exchange_journal_disk_size_bytes", "Size of the disk of the journal.", size))
 	}
 	var newest time.Time
-	files, _ := filepath.Glob(filepath.Join(dir, "*.snapshot"))
+	files, _ := filepath.Glob(filepath.Join(dir, "[0-9]*.snapshot"))
 	for _, file := range files {
 		if info, err := os.Stat(file); err == nil && info.ModTime().After(newest) {
 			newest = info.ModTime()
