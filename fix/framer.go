@@ -149,6 +149,12 @@ func (f *framer) next() ([]byte, frameStatus) {
 // and the value of BodyLength. If the fields are garbled, it drops the bytes that it has read.
 func (f *framer) bodyLength(in []byte) (body, length int, status frameStatus) {
 	const maxBeginString, maxLengthDigits = 16, 9
+	if len(in) >= 16 && in[9] == soh && string(in[:6]) == "8=FIX." && in[10] == '9' && in[11] == '=' && in[15] == soh {
+		// fast path: FIX 4, and a length of three digits
+		if a, b, c := in[12]-'0', in[13]-'0', in[14]-'0'; max(a, b, c) <= 9 && min(in[6], in[7], in[8]) > soh {
+			return 16, 100*int(a) + 10*int(b) + int(c), frameReady
+		}
+	}
 	first := bytes.IndexByte(in[:min(len(in), maxBeginString)], soh)
 	if first < 0 {
 		if len(in) < maxBeginString {

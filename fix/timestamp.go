@@ -60,9 +60,10 @@ func (t *secondText) append(b []byte, ns int64, precision TimePrecision) []byte 
 func putTwo(b []byte, n uint32) { b[1], b[0] = byte('0'+n%10), byte('0'+n/10) }
 
 func putThree(b []byte, n uint32) {
-	b[2] = byte('0' + n%10)
-	b[1] = byte('0' + n/10%10)
-	b[0] = byte('0' + n/100)
+	hundreds := n * 41 >> 12 // These products divide exactly for such small numbers.
+	n -= 100 * hundreds
+	tens := n * 103 >> 10
+	b[2], b[1], b[0] = byte('0'+n-10*tens), byte('0'+tens), byte('0'+hundreds)
 }
 
 // civil converts a number of days since 1970-01-01 into a Gregorian date. days must not be
