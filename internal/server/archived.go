@@ -30,6 +30,9 @@ const (
 	// archive blocks. archiveAnswer is the largest answer that is accepted, in bytes.
 	archiveTimeout = 2 * time.Second
 	archiveAnswer  = 64 << 20
+	// shortFeed is the most messages that a feed has before it is archived. The archive then has
+	// them by the time that the feed store could reuse their memory.
+	shortFeed = 1 << 18
 )
 
 // openArchive creates the archive, which keeps on disk the reports, feed messages and optional
@@ -45,7 +48,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 		Sources: func() []archive.Source {
 			all := append(details.Sources(), messages.Sources()...)
 			// A short feed fits in memory and in a snapshot, so it need not be archived.
-			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages || store.First() > 1 {
+			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > shortFeed || store.First() > 1 {
 				all = append(all, state.ArchivedFeed{Store: store, Archive: r.archive})
 			}
 			return all

@@ -7,7 +7,7 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// SnapshotMessages is the number of recent feed messages that a snapshot keeps even if they are
+// SnapshotMessages limits the recent feed messages that a snapshot keeps even if they are
 // archived. They spare a restarted replica the disk when clients ask for recent messages.
 const SnapshotMessages = 1 << 20
 

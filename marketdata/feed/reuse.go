@@ -9,13 +9,13 @@ package feed
 
 const (
 	// recentMessages is how many of the newest messages stay in memory although they are archived.
-	recentMessages = 1 << 20
+	recentMessages = 1 << 19
 	// spareChunks limits the dropped chunks that wait for reuse.
 	spareChunks = 4
 )
 
 // Archived tells the store that its archive has the messages up to the given feed number. The store
-// then keeps only the newest million of them in memory. Any goroutine may call it.
+// then keeps only the newest half million of them in memory. Any goroutine may call it.
 func (s *Store) Archived(number uint64) { s.archived.Store(number) }
 
 // look returns the directory. No chunk of it is reused until the caller has called endLook.
