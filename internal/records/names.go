@@ -33,8 +33,7 @@ func (r *Reader) ReplayNames(ctx context.Context, last uint64, wanted func(book.
 		if kept, limits := &r.markets[0], r.limits(b); kept.market == nil {
 			*kept = keptMarket{book.InitialMarket(limits), limits, true}
 		}
-		small := Reader{places: r.places, o: r.o, catalog: r.catalog, days: r.days, end: r.end, small: true}
-		if result, err := small.Replay(ctx, span, v); err == nil && len(result.Missing) == 0 {
+		if result, err := r.withSmallTables(0).Replay(ctx, span, v); err == nil && len(result.Missing) == 0 {
 			return result, nil
 		}
 	}

@@ -26,8 +26,9 @@ type Reader struct {
 	end     uint64
 	// markets has the markets of earlier replays, whose tables the next ones reuse.
 	markets [2]keptMarket
-	// small is true if replays get only the tables with which a Tail begins.
+	// small is true if replays get only the tables of a Tail that has grown so many times.
 	small bool
+	grown int
 }
 
 type keptMarket struct {

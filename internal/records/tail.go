@@ -114,9 +114,12 @@ func cutDown(limits book.Limits, grown int) book.Limits {
 // isCramped reports whether the Tail's smaller tables could reject an order that the replica has
 // accepted. That is possible with the log of an old release, which does not contain the market's
 // limits.
-func (t *Tail) isCramped() bool {
-	_, decided := t.Market().Bounds()
-	return !decided && t.limits != t.full && t.Market().Orders() > 0
+func (t *Tail) isCramped() bool { return t.limits != t.full && needsFullTables(t.Market()) }
+
+// needsFullTables reports whether the sizes of a market's tables decide which orders it rejects.
+func needsFullTables(m *book.Market) bool {
+	_, decided := m.Bounds()
+	return !decided && m.Orders() > 0
 }
 
 // Position returns the log position after the last executed entry.

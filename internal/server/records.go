@@ -231,14 +231,14 @@ func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Even
 	if err != nil {
 		return err
 	}
-	result, err := reader.Replay(context.Background(), records.Span{Session: session},
-		records.Visitor{Step: func(s *records.Step) error {
+	result, err := reader.ReplayGrowing(context.Background(), records.Span{Session: session},
+		func(s *records.Step) error {
 			visit(s.Market, s.Events)
 			if o.r.loop.Stopping() {
 				return admin.ErrStopping
 			}
 			return nil
-		}})
+		})
 	if err == nil && len(result.Missing) > 0 {
 		err = fmt.Errorf("replica %d: %v. Let a replica with the whole day lead: exchange admin switchover",
 			cfg.ID, result.Missing[0])
