@@ -90,6 +90,33 @@ func TestACommandAllocatesNoMoreThanItsJobNeeds(t *testing.T) {
 	}
 }
 
+// These commands pass over all names or keys, but must not decode the entries. The market allocates
+// a participant's name whenever it returns one, also in the entry of a session.
+func TestAGlanceAtOtherEntriesDecodesNone(t *testing.T) {
+	const few, many = 250, 2500
+	markets := []*oneMarket{largeMarket(t, few), largeMarket(t, many)}
+	for _, c := range []struct {
+		request, says string
+		furtherNames  uint64
+	}{
+		{"instrument/change?symbol=S13-UDS&tick=0.05", "did you mean S13-USD?", 0},
+		{"session/change?name=C7>EXCHNAGE&may_reset=true", "did you mean C7>EXCHANGE?", (many - few) / 2},
+		{"participant/change?name=p17&group=G", "did you mean P17?", many - few},
+		{"participant/remove?name=P1#&yes=true", "removes its API keys", (many - few) / 2},
+	} {
+		var count [2]uint64
+		for i, r := range markets {
+			count[i], _ = allocated(3, func(run int) {
+				expectPrinted(t, r, [][2]string{{strings.ReplaceAll(c.request, "#", fmt.Sprint(run)), c.says}})
+			})
+		}
+		t.Logf("%s at one and at ten times the size: %v allocations", c.request, count)
+		if most := 2*count[0] + c.furtherNames; count[1] > most {
+			t.Errorf("%s: more than %d allocations", c.request, most)
+		}
+	}
+}
+
 // Each drawn command is planned from its part of the state and from the whole, and is then made.
 func TestAPartOfTheStateGivesTheSamePlan(t *testing.T) {
 	rng, r, seen := rand.New(rand.NewPCG(1, 2)), openMarket(), ""

@@ -34,16 +34,18 @@ const previewsInLook = 64
 
 // previewEffects adds to the answer the orders, keys and balances that the changes would touch.
 func (e *edit) previewEffects(touched []touchedEntry) (err error) {
-	counted := map[string]int{} // by participant: the orders that end with its sessions and accounts
-	var keys map[string][]string
+	counted := map[string]int{}     // by participant: the orders that end with its sessions and accounts
+	removed := map[string]*Change{} // by participant
+	var keys []book.APIKey
 	preview := func(m *book.Market, t touchedEntry) (hasOrders bool) {
 		change, p := &e.answer.Changes[t.change], m.Preview(t.record)
 		change.Orders, change.NextDay = p.Orders+p.OrdersNextDay, p.Pending
 		if t.entry.Kind == reference.Participant && change.Action == "remove" {
-			if keys == nil {
-				keys = keysByParticipant(m)
+			if len(removed) == 0 {
+				keys = m.APIKeys()
 			}
-			change.describeRemoval(m, counted[change.Name], keys[change.Name])
+			removed[change.Name] = change
+			change.describeRemoval(m, counted[change.Name])
 		}
 		counted[t.entry.Settings["participant"]] += change.Orders
 		e.answer.Orders += change.Orders
@@ -57,6 +59,11 @@ func (e *edit) previewEffects(touched []touchedEntry) (err error) {
 				touched = touched[1:]
 			}
 		})
+	}
+	for _, key := range keys {
+		if change := removed[key.Participant]; change != nil {
+			change.Keys = append(change.Keys, key.ID)
+		}
 	}
 	return err
 }
@@ -78,12 +85,4 @@ func (e *edit) previewListings(l listings) error {
 			e.answer.Orders += n
 		}
 	})
-}
-
-func keysByParticipant(m *book.Market) map[string][]string {
-	keys := map[string][]string{}
-	for _, key := range m.APIKeys() {
-		keys[key.Participant] = append(keys[key.Participant], key.ID)
-	}
-	return keys
 }

@@ -81,10 +81,9 @@ func bringsBack(c *reference.Change) bool {
 
 // describeRemoval adds what the removal of a participant touches. counted is how many of its orders
 // end with the changes of its sessions and accounts.
-func (c *Change) describeRemoval(m *book.Market, counted int, keys []string) {
+func (c *Change) describeRemoval(m *book.Market, counted int) {
 	number, _ := m.ParticipantByName(c.Name)
 	c.Orders = max(c.Orders-counted, 0)
-	c.Keys = keys
 	for _, b := range m.Balances(number) {
 		c.Balances = append(c.Balances, describeBalance(c.Name, b))
 	}

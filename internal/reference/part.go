@@ -207,6 +207,9 @@ func (s *selection) addFollowers(m *book.Market, calendar string) {
 // may capture its trades, and the instruments whose fees it gets.
 func (s *selection) addDependants(m *book.Market, name string) {
 	for i := range m.NumSessions() {
+		if m.Session(uint16(i+1)).Protocol == book.Web { // A State does not have these.
+			continue
+		}
 		if e := m.SessionEntry(uint16(i + 1)); e.Participant == name || strings.Contains(e.Settings, `"trade_capture"`) {
 			s.add(Session, uint16(i+1))
 		}

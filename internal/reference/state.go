@@ -74,6 +74,7 @@ type copied struct {
 	orders       []int                   // by index in sessions
 	protections  []book.ProtectionLimits // by index in sessions
 	operators    []book.OperatorSpec
+	keys         []book.APIKey
 	schedule     []book.Schedule // none or one
 }
 
@@ -99,14 +100,15 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 		if part != nil {
 			only = part(m)
 		} else {
-			for _, key := range m.APIKeys() {
-				s.held.keys[key.Participant] = true
-			}
+			c.keys = m.APIKeys()
 		}
 		if schedule, _, decided := m.Schedule(); decided {
 			c.schedule = append(c.schedule, schedule)
 		}
 	})
+	for _, key := range c.keys {
+		s.held.keys[key.Participant] = true
+	}
 	s.partial = only != nil
 	pieces := func(k Kind, count func(*book.Market) int, each func(*book.Market, uint16)) {
 		if err == nil {
@@ -202,17 +204,52 @@ func (s *State) decodeOthers(c *copied, only *selection) error {
 }
 
 // Hint is spelling.Hint for a key that the state lacks. The intended entry may be outside the
-// state's Part, so Hint reads the others then.
+// state's Part, so Hint reads the other names then.
 func (s *State) Hint(key Key) string {
 	s.hints++
 	if s.hints > problemsShown { // A file may have thousands of such keys.
 		return ""
 	}
 	if s.partial {
-		// After an error, the names that were read must do.
-		s, _ = ReadPart(s.look, s.currency, NewData(), PartOfKind(key.Kind))
+		return spelling.Hint(key.Name, s.look.names(key.Kind))
 	}
 	return spelling.Hint(key.Name, Names(s.entries[key.Kind]))
+}
+
+// names reads the names of a kind's entries, which is much cheaper than decoding the entries. After
+// an error, the names that were read must do.
+func (look Look) names(k Kind) (names []string) {
+	read := func(count func(*book.Market) int, entry func(*book.Market, uint16) (name string, exists bool)) {
+		_ = look.Pieces(count, func(m *book.Market, i int) {
+			if name, exists := entry(m, uint16(i+1)); exists {
+				names = append(names, name)
+			}
+		})
+	}
+	switch k {
+	case Instrument:
+		read((*book.Market).NumInstruments, func(m *book.Market, n uint16) (string, bool) {
+			in := m.InstrumentEntry(n)
+			return in.Name, !in.Retired
+		})
+	case Participant:
+		read((*book.Market).NumParticipants, func(m *book.Market, n uint16) (string, bool) {
+			p := m.ParticipantEntry(n)
+			return p.Name, !p.Retired
+		})
+	case Session, Account:
+		read((*book.Market).NumSessions, func(m *book.Market, n uint16) (string, bool) {
+			if p := m.Session(n).Protocol; p == book.Web || (p == book.OUCH) != (k == Account) {
+				return "", false
+			}
+			e := m.SessionEntry(n)
+			return e.Name, !e.Retired && e.Settings != ""
+		})
+	default: // A market has few calendars and operators.
+		s, _ := ReadPart(look, "", NewData(), PartOfKind(k))
+		return Names(s.entries[k])
+	}
+	return names
 }
 
 // InForce returns the tick and the lot of an instrument whose entry has others, which wait for the

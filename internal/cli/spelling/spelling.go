@@ -1,7 +1,12 @@
 // Package spelling finds the intended word for a mistyped command, flag or configuration key.
 package spelling
 
-import "strings"
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
 
 // Nearest gives the known word that the typed one was meant to be, "" if it is like none of them.
 // Of several that are as near, the first.
@@ -9,13 +14,20 @@ func Nearest(typed string, known []string) string {
 	typed = strings.ToLower(typed)
 	slips := max(1, len(typed)/3) // one in three letters
 	best, least := "", 1+slips
+	// A market has thousands of names, so all words share these buffers.
+	var lower []byte
+	var rows []int
 	for _, word := range known {
-		lower := strings.ToLower(word)
+		lower = lower[:0]
+		for _, letter := range word {
+			lower = utf8.AppendRune(lower, unicode.ToLower(letter))
+		}
 		if len(typed)-len(lower) >= least { // A long text costs no more than a word.
 			continue
 		}
-		d := distance(typed, lower)
-		if len(typed) >= 3 && strings.HasPrefix(lower, typed) {
+		rows = slices.Grow(rows, 3*(len(lower)+1))
+		d := distance(typed, lower, rows[:cap(rows)])
+		if len(typed) >= 3 && len(lower) >= len(typed) && string(lower[:len(typed)]) == typed {
 			d = min(d, slips) // cut short
 		}
 		if d < least {
@@ -34,9 +46,10 @@ func Hint(typed string, known []string) string {
 }
 
 // distance counts the letters to insert, delete, replace or exchange with their neighbour to make b
-// of a.
-func distance(a, b string) int {
-	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+// of a. It works in rows, which must have room for three times len(b)+1 numbers.
+func distance(a string, b []byte, rows []int) int {
+	n := len(b) + 1
+	before, last, row := rows[:n], rows[n:2*n], rows[2*n:3*n]
 	for j := range last {
 		last[j] = j
 	}
