@@ -115,7 +115,7 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 	for known := len(days); r.Position().Index < last; {
 		entry, err := r.Next()
 		if err == nil {
-			commands, err = state.AppendCommands(commands[:0], state.Payload(entry.Payload))
+			commands, err = state.AppendSharing(commands[:0], state.Payload(entry.Payload))
 		}
 		if err != nil {
 			return days, fmt.Errorf("after entry %d: %w", r.Position().Index, err)

@@ -46,10 +46,17 @@ func decode(dst []book.Command, payload []byte, offset, limit int) ([]book.Comma
 // AppendCommands decodes all commands of a payload, and appends them to dst. After an error, the
 // result holds the commands before the invalid one.
 func AppendCommands(dst []book.Command, payload []byte) ([]book.Command, error) {
-	all, _, err := decode(dst, payload, 0, math.MaxInt)
+	all, err := AppendSharing(dst, payload)
 	for i := len(dst); i < len(all); i++ {
 		all[i].Attached = strings.Clone(all[i].Attached)
 	}
+	return all, err
+}
+
+// AppendSharing is AppendCommands for a caller that uses the commands only while the payload stays
+// unchanged. Their Attached shares the payload's memory.
+func AppendSharing(dst []book.Command, payload []byte) ([]book.Command, error) {
+	all, _, err := decode(dst, payload, 0, math.MaxInt)
 	return all, err
 }
 
