@@ -2,14 +2,18 @@ package exchange_test
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode"
 	"unicode/utf8"
+
+	"exchange/internal/testprogram/generated"
 )
 
 var (
@@ -21,7 +25,7 @@ var (
 
 // TestLinksAndFilesInTheDocs: each link in a page leads to a file of this tree and to a heading
 // there, and each make target that it names between backquotes exists. So does each file or folder
-// that a page in docs/ names.
+// that the manual or another guide names.
 func TestLinksAndFilesInTheDocs(t *testing.T) {
 	pages := map[string]string{}
 	var tree strings.Builder // all paths, each behind a slash and on a line
@@ -54,8 +58,9 @@ func TestLinksAndFilesInTheDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checked := 0
+	checked, guides := 0, generated.Pages(t)
 	for page, text := range pages {
+		_, isGuide := guides[page]
 		text = blocks.ReplaceAllString(text, "")
 		for _, m := range links.FindAllStringSubmatch(text, -1) {
 			if strings.Contains(m[1], "://") {
@@ -80,7 +85,7 @@ func TestLinksAndFilesInTheDocs(t *testing.T) {
 			}
 		}
 		for _, m := range fileName.FindAllStringSubmatch(text, -1) {
-			if !strings.HasPrefix(page, "docs/") || madeByPrograms[m[1]] || strings.HasPrefix(m[1], "github.com/") {
+			if !isGuide || madeByPrograms[m[1]] || strings.HasPrefix(m[1], "github.com/") {
 				continue
 			}
 			checked++
@@ -117,23 +122,15 @@ func anchors(text string) map[string]bool {
 // madeByPrograms are files that are not in the tree.
 var madeByPrograms = map[string]bool{"cluster.json": true, "demo-record.json": true, "replica-N.toml": true}
 
-// manualPages lists the pages in all folders of docs/, except the design decisions.
-func manualPages(t *testing.T) (pages []string) {
-	err := fs.WalkDir(os.DirFS("."), "docs", func(file string, _ fs.DirEntry, err error) error {
-		if path.Ext(file) == ".md" && path.Dir(file) != "docs/decisions" {
-			pages = append(pages, file)
-		}
-		return err
-	})
-	if err != nil || len(pages) < 40 {
-		t.Fatalf("%d pages: %v", len(pages), err)
-	}
-	return pages
+// manualPages lists the pages of the manual and the other guides, without the design decisions.
+func manualPages(t *testing.T) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(generated.Pages(t))),
+		func(page string) bool { return path.Dir(page) == "docs/decisions" })
 }
 
-var nameInDocs = regexp.MustCompile(`\bdocs/[\w./-]*[\w/](#[\w-]+)?`)
+var nameInDocs = regexp.MustCompile(`\b(docs/[\w./-]*[\w/]|(contributing|cmd/replicate)/\w+\.md)(#[\w-]+)?`)
 
-// deadNames returns the paths below docs/ that a text names, and that do not exist.
+// deadNames returns the paths of pages that a text names, and that do not exist.
 func deadNames(text string) (dead []string) {
 	for _, name := range nameInDocs.FindAllString(text, -1) {
 		file, anchor, _ := strings.Cut(name, "#")
@@ -163,7 +160,7 @@ func TestPagesThatOtherFilesName(t *testing.T) {
 			return nil
 		}
 		text := readFile(t, file)
-		if !strings.Contains(text, "docs/") || !utf8.ValidString(text) {
+		if !strings.Contains(text, "docs/") && !strings.Contains(text, ".md") || !utf8.ValidString(text) {
 			return nil
 		}
 		named++
@@ -204,9 +201,9 @@ func TestEachDecisionIsInTheIndex(t *testing.T) {
 // A reader must find each page in the manual's index, or in the README.md of the page's folder.
 func TestEachPageIsInAnIndex(t *testing.T) {
 	pages := manualPages(t)
-	listed := map[string]bool{"docs/README.md": true}
+	listed := map[string]bool{"README.md": true, "docs/README.md": true}
 	for _, index := range pages {
-		if path.Base(index) != "README.md" {
+		if path.Base(index) != "README.md" || index == "README.md" {
 			continue
 		}
 		for _, m := range links.FindAllStringSubmatch(readFile(t, index), -1) {

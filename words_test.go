@@ -260,7 +260,7 @@ func matches(pattern, file string) bool {
 func TestTheManualHasNoRetiredWords(t *testing.T) {
 	blocksAndLinks := regexp.MustCompile("(?ms)^ *```.*?^ *```|\\]\\([^)]*\\)")
 	check := wordChecker(t)
-	for _, page := range append(manualPages(t), "README.md") {
+	for _, page := range manualPages(t) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
@@ -269,7 +269,7 @@ func TestTheManualHasNoRetiredWords(t *testing.T) {
 		for kept := range keptTexts {
 			prose = strings.ReplaceAll(prose, kept, "")
 		}
-		if page != "docs/reference/glossary.md" && page != "docs/internals/terms.md" {
+		if page != "docs/reference/glossary.md" && page != "contributing/terms.md" {
 			check(page, prose)
 		}
 	}

@@ -17,7 +17,7 @@ type feature struct {
 	patterns []string
 }
 
-// The map shown has an entry for each feature in the table of docs/internals/book.md.
+// The map shown has an entry for each feature in the table of contributing/book.md.
 var shown = map[string]feature{
 	"limit orders with price-time priority": {"matching", []string{
 		`(?m)^filled .* resting `, `(?m)^sell \d+@\d+ a`,
@@ -180,11 +180,11 @@ func partsUnderNewestRules(story string) string {
 	return parts.String()
 }
 
-// Each feature that docs/internals/book.md lists must have stories (test scripts) that show it
+// Each feature that contributing/book.md lists must have stories (test scripts) that show it
 // under the newest rules. Each story must belong to a feature, except the stories in old_rules, and
 // those in faults_elsewhere, which cover bugs of other order books.
 func TestFeaturesHaveStories(t *testing.T) {
-	doc, err := os.ReadFile("../docs/internals/book.md")
+	doc, err := os.ReadFile("../contributing/book.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +194,7 @@ func TestFeaturesHaveStories(t *testing.T) {
 	for line := range strings.Lines(table) {
 		cells := strings.Split(line, "|")
 		if len(cells) != 4 {
-			t.Fatalf("docs/internals/book.md: a row of two cells is expected, not %s", line)
+			t.Fatalf("contributing/book.md: a row of two cells is expected, not %s", line)
 		}
 		for _, name := range strings.Split(cells[2], ";") {
 			name = strings.TrimSpace(name)
@@ -206,7 +206,7 @@ func TestFeaturesHaveStories(t *testing.T) {
 	}
 	for name, f := range shown {
 		if !inDoc[name] {
-			t.Errorf("docs/internals/book.md does not name the feature %q", name)
+			t.Errorf("contributing/book.md does not name the feature %q", name)
 		}
 		var stories strings.Builder
 		for _, story := range strings.Fields(f.stories) {

@@ -15,7 +15,7 @@ import (
 
 // Old journals must replay with their original results. So the files testdata/vN/*.cases hold lists
 // of commands, called cases, with the results that the release of cluster version N computed.
-// docs/internals/HACKING.md says how a release adds its files.
+// contributing/HACKING.md says how a release adds its files.
 //
 // An earlier release records its results with a copy of this file. So this file may use only the
 // package's exported names, and nothing from other test files.

@@ -14,7 +14,7 @@ import (
 // This file searches for the requests with which one firm can cause the most work. A plan is a list
 // of bursts, and a burst is many requests of one kind. The search plays a plan, and counts the
 // orders that each command examines and the events that it produces. It compares both counts with
-// the bounds in docs/internals/book.md. The count of events also bounds a command's memory.
+// the bounds in contributing/book.md. The count of events also bounds a command's memory.
 
 // burstLen is the number of bytes that encode a burst. The bytes select the kind of request, the
 // sender, the side, the price, the quantity, the conditions, the number of requests, and the number

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -17,34 +16,10 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// docPages reads README.md and the pages below docs/.
-func docPages(t *testing.T) map[string]string {
-	t.Helper()
-	pages := map[string]string{}
-	read := func(path string) {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		pages[path] = string(text)
-	}
-	read("../../README.md")
-	err := filepath.WalkDir("../../docs", func(path string, _ fs.DirEntry, err error) error {
-		if strings.HasSuffix(path, ".md") {
-			read(path)
-		}
-		return err
-	})
-	if err != nil || len(pages) < 10 {
-		t.Fatalf("%d pages: %v", len(pages), err)
-	}
-	return pages
-}
-
 // The commands and flags that the pages name are there.
 func TestCommandsInTheDocs(t *testing.T) {
 	all := 0
-	for page, text := range docPages(t) {
+	for page, text := range generated.Pages(t) {
 		unknown, read := generated.Unknown(rootCommand(), text)
 		all += read
 		for _, fault := range unknown {
@@ -112,7 +87,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 	setting := regexp.MustCompile(`^(?:[a-z]+(?:_[a-z]+)+|([a-z_]+)\.[a-z_]+)$`)
 	request := regexp.MustCompile(`^(?:/v1/[a-z/-]+|/healthz|/readyz|/metrics|exchange(?:_[a-z]+)+)`)
 	found := 0
-	for page, text := range docPages(t) {
+	for page, text := range generated.Pages(t) {
 		for _, code := range generated.Code(text) {
 			if name := request.FindString(code); name != "" {
 				found++
@@ -143,6 +118,6 @@ var jsonKeys = map[string]bool{"client_oid": true, "from_sequence": true, "clust
 
 // settingsAlone matches the pages in which words like cancel_grace are settings. In others they may
 // be stories, or fields of messages.
-var settingsAlone = regexp.MustCompile(`/(operate|reference/fix)/|/(README|promises|concepts)\.md|` +
+var settingsAlone = regexp.MustCompile(`/(operate|reference/fix)/|^(docs/)?(README|promises|concepts)\.md|` +
 	`/venue/(days|halting|instruments|participants|operators|reference-data)\.md|` +
 	`/reference/(ouch|marketdata|itch|limits|access|membership|storage)`)

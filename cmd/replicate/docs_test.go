@@ -10,11 +10,11 @@ import (
 
 // The commands and flags that the pages about this program name must exist.
 func TestCommandsInTheDocs(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/replicate/*.md")
+	pages, err := filepath.Glob("*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages = append(pages, "../../docs/reference/replicated-servers.md")
+	pages = append(pages, "../../consensus/replica/examples/README.md")
 	lines := 0
 	for _, page := range pages {
 		text, err := os.ReadFile(page)

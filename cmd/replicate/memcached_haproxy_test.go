@@ -18,11 +18,11 @@ import (
 	"exchange/internal/testprogram"
 )
 
-// startCacheProxy runs the recipe of docs/replicate/memcached.md, with nothing but the addresses
+// startCacheProxy runs the recipe of cmd/replicate/memcached.md, with nothing but the addresses
 // changed.
 func startCacheProxy(t *testing.T, c *cluster.Cluster) (address string) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/replicate/memcached.md")
+	page, err := os.ReadFile("memcached.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // cacheCommands makes the random commands of one client, for keys that no other client uses. It
-// leaves out what docs/reference/replicated-servers.md lists, and what a plain memcached 1.6.18
+// leaves out what cmd/replicate/differences.md lists, and what a plain memcached 1.6.18
 // answers by chance:
 //
 //   - It counts in place only if no unsent answer has the item, and a get with a key that is too

@@ -4,13 +4,12 @@ package examples_test
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"exchange/internal/testprogram/generated"
 )
 
 // A page marks its examples in the first line of a fenced block, after the language:
@@ -61,25 +60,11 @@ func parsePage(markdown string) page {
 	return p
 }
 
-// readPages parses the README and the manual. The keys are paths from the project's root.
+// readPages parses the manual and the other guides. The keys are paths from the project's root.
 func readPages(t *testing.T) map[string]page {
-	var files []string
-	err := filepath.WalkDir("../../docs", func(file string, _ fs.DirEntry, err error) error {
-		if filepath.Ext(file) == ".md" {
-			files = append(files, file)
-		}
-		return err
-	})
-	if err != nil || len(files) < 10 {
-		t.Fatalf("%d pages: %v", len(files), err)
-	}
 	pages := map[string]page{}
-	for _, file := range append(files, "../../README.md") {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		pages[strings.TrimPrefix(filepath.ToSlash(file), "../../")] = parsePage(string(text))
+	for name, text := range generated.Pages(t) {
+		pages[name] = parsePage(text)
 	}
 	return pages
 }

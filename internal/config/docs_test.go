@@ -78,7 +78,7 @@ func TestLimitsInTheManual(t *testing.T) {
 		small.FitContainer(memory)
 		return small.Limits.Orders
 	}
-	const limits, bounds, readme = "reference/limits.md: ", "internals/book.md: ", "../README.md: "
+	const limits, bounds, readme = "reference/limits.md: ", "../contributing/book.md: ", "../README.md: "
 	for _, limit := range []struct {
 		value   int
 		phrases []string

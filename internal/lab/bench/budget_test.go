@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// The budgets are the table of counts in the manual, so that the manual is never behind.
+// The budgets are the table of counts in their page, so that the page is never behind.
 const (
-	budgetsFile = "../../../docs/internals/budgets.md"
+	budgetsFile = "../../../contributing/budgets.md"
 	// budgetSlack is by how much a count may be above its budget. Allocations may also be above it
 	// by allocationsSlack, since their budgets are rounded to that.
 	budgetSlack, allocationsSlack = 0.03, 0.01
