@@ -28,13 +28,22 @@ func Fold(a, b uint64) uint64 {
 // HashBytes adds b and its length to the rolling hash h.
 func HashBytes(h uint64, b []byte) uint64 {
 	h = Fold(h^uint64(len(b)), K5) + K2
+	if len(b) < 8 {
+		var short [8]byte
+		copy(short[:], b)
+		return Fold(h^binary.LittleEndian.Uint64(short[:]), K1) + K4
+	}
+	// The last round takes the remaining bytes, filled up with zeros. A copy of them could be read
+	// only after all earlier writes have reached the cache, so they are shifted out of last.
+	last := binary.LittleEndian.Uint64(b[len(b)-8:])
 	for len(b) >= 16 {
 		h = Fold(h^binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])^K1) + K3
 		b = b[16:]
 	}
-	var tail [16]byte
-	copy(tail[:], b)
-	return Fold(h^binary.LittleEndian.Uint64(tail[:]), binary.LittleEndian.Uint64(tail[8:])^K1) + K4
+	if len(b) < 8 {
+		return Fold(h^last>>uint(64-8*len(b)), K1) + K4
+	}
+	return Fold(h^binary.LittleEndian.Uint64(b), last>>uint(128-8*len(b))^K1) + K4
 }
 
 // HashTexts adds each string to the rolling hash h, as HashBytes does.
