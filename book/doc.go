@@ -12,7 +12,7 @@
 // apply Tick commands while Market.Unfinished is not 0.
 //
 // The package starts no goroutine, reads no clock and logs nothing. From this project it imports
-// only its own sub-packages, internal/fixedpoint and internal/localtime.
+// only its own sub-packages, internal/fixedpoint, internal/localtime and internal/prefetch.
 //
 // # Terms
 //

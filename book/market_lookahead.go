@@ -17,9 +17,9 @@ const (
 	// aheadRing is the length of the ring buffer Market.ahead, which has an entry for each command
 	// that is being prefetched.
 	aheadRing = 16
-	// ApplyAll prefetches only if at least aheadFrom orders are open. A smaller market fits into
-	// the processor's second-level cache.
-	aheadFrom = 1 << 14
+	// ApplyAll prefetches only if at least aheadFrom orders are open. A smaller market stays in
+	// the processor's second-level cache, although a replica's reports pass through it too.
+	aheadFrom = 1 << 11
 	// aheadFewest is the smallest batch of commands for which prefetching helps. A smaller batch is
 	// finished before the prefetched data arrives.
 	aheadFewest = 4
@@ -41,6 +41,9 @@ func (m *Market) lookAheadAt(commands []Command, at uint) {
 	n := uint(len(commands))
 	if at < n {
 		m.foreseeIDs(&commands[at], &m.ahead[at%aheadRing])
+	}
+	if t := m.details; t.recent != nil && t.view.Load().isLarge() {
+		t.lookAheadAt(commands, at)
 	}
 	if k := at - (aheadIDs - aheadOrder); k < n {
 		m.orders.ForeseeOrder(&m.ahead[k%aheadRing])

@@ -57,8 +57,8 @@ const noDetails = ^uint32(0)
 
 // takeAttachedFields stores the optional fields that the command itself carries.
 func (m *Market) takeAttachedFields() {
-	if s, t := m.connection(), m.details; s != nil && m.cmd.Conditions&Described != 0 {
-		t.key = append(append(t.key[:0], noDetailsKey[:]...), m.cmd.Attached...)
+	if s := m.connection(); s != nil && m.cmd.Conditions&Described != 0 {
+		m.details.setKey(m.cmd.Attached)
 		m.keepDescribed(s, false)
 	}
 }

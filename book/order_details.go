@@ -108,6 +108,8 @@ type DetailsTable struct {
 	renews bool
 	batching
 	held heldDetails
+	// ahead has the state of prefetching (order_details_lookahead.go).
+	ahead [aheadRing]detailsAhead
 }
 
 // detailsView is the list of chunks that hold the encoded details. Readers use it without a lock.
@@ -255,6 +257,11 @@ func (t *DetailsTable) renewBelow() uint32 { return t.today * uint32(state.Flag(
 func (t *DetailsTable) number(d *Details, more []byte) uint32 {
 	t.key = d.appendTo(t.key[:0], more)
 	return t.numberOfKey(t.renewBelow())
+}
+
+// setKey encodes details that have only client fields into t.key.
+func (t *DetailsTable) setKey(fields string) {
+	t.key = append(append(t.key[:0], noDetailsKey[:]...), fields...)
 }
 
 // numberOfKey returns the number for the encoded details in t.key, or 0 if they are empty. It adds

@@ -10,6 +10,9 @@ const (
 	// maxSpareChunks limits the empty chunks that the pool keeps. The pool reuses them, so that a
 	// new report seldom causes an allocation.
 	maxSpareChunks = 1024
+	// cachedReports is about how many reports stay in the processor's cache. With more of them, the
+	// market prefetches their memory.
+	cachedReports = 1024
 )
 
 // keptReport is a report that the market keeps until it knows that the client has received it. A

@@ -3,8 +3,10 @@ package fix
 import (
 	"sync"
 	"sync/atomic"
+	"unsafe"
 
 	"exchange/book"
+	"exchange/internal/prefetch"
 )
 
 // Originals is a cache of the bodies of recent ExecutionReports. With it, a drop copy is built from
@@ -95,9 +97,14 @@ func encodeLiveReport(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	place, key := ctx.originals.placeOf(ev, ctx)
 	isCopy, d := ev.Flags&book.DropCopy != 0, ctx.details
 	if place != nil && isCopy && d.copies {
+		prefetch.Long(place, unsafe.Sizeof(*place)) // the slot of the session's next report
 		if b, found := place.appendCopy(dst, &key, ev, ctx); found {
 			return b
 		}
+	}
+	if place != nil && !isCopy { // The slot arrives in the cache while the report is encoded.
+		prefetch.Long(place, 0)
+		prefetch.Short(place, 5*64)
 	}
 	e := executionReport(dst, ev, ev, ctx)
 	if place != nil && !isCopy {

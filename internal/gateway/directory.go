@@ -157,12 +157,13 @@ func (d *Directory) UseArchive(read func(number uint32) (book.Details, bool)) {
 }
 
 // NeedsDisk reports whether the optional fields of any of the reports must be read from the
-// archive.
+// archive. The caller is about to encode the reports, so it prefetches the fields in memory.
 func (d *Directory) NeedsDisk(reports []book.Event) bool {
 	if d.archivedDetails == nil {
 		return false
 	}
 	table := d.details.Load()
+	table.Prefetch(reports)
 	if _, spilled, _ := table.Batches(); spilled == 0 {
 		return false
 	}

@@ -3,7 +3,7 @@ package clientid
 import (
 	"cmp"
 
-	"exchange/book/internal/table"
+	"exchange/internal/prefetch"
 )
 
 // Store holds the client order ids of the day. New ids go into the table in the field present.
@@ -109,7 +109,7 @@ func (s *Store) lookEverywhere(k Key, session uint16, id *ID) Place {
 
 // Foresee prefetches the head of the hash chain that Look will read for an id.
 func (s *Store) Foresee(session uint16, id *ID) {
-	table.PrefetchOne(s.present.chainHead(MakeKey(session, id)))
+	prefetch.One(s.present.chainHead(MakeKey(session, id)))
 }
 
 // AddOrder adds the id of a new order, and returns the order's table number (see Entry.Number). p

@@ -8,6 +8,7 @@ import (
 
 	"exchange/book/internal/state"
 	"exchange/book/internal/table"
+	"exchange/internal/prefetch"
 )
 
 // Table holds client order ids and the outcomes of their orders.
@@ -206,7 +207,7 @@ func (t *Table) addBlock(k Key) uint32 {
 // prefetchBlock prefetches a block and its chain link. The block may be old, and so not in the
 // cache.
 func (t *Table) prefetchBlock(at uint32) {
-	table.Prefetch(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.nextBlock[at]))
+	prefetch.Two(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.nextBlock[at]))
 }
 
 // add adds a new id with the given State, and returns its position in the table, counted from 1.
@@ -248,7 +249,7 @@ func (t *Table) number(k Key) (n uint32) {
 	// two of them. So prefetch the range that the search will probably read.
 	const line = 8
 	for at := int(b.last); at > max(0, int(b.last)-2*bits.OnesCount64(b.seen>>k.Member)); at -= 2 * line {
-		table.Prefetch(unsafe.Pointer(&t.leads[at]), unsafe.Pointer(&t.leads[max(at-line, 0)]))
+		prefetch.Two(unsafe.Pointer(&t.leads[at]), unsafe.Pointer(&t.leads[max(at-line, 0)]))
 	}
 	for n = b.last; n != 0 && t.leads[n].member>>memberShift != uint32(k.Member); {
 		n = t.leads[n].member & MostIDs

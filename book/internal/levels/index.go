@@ -5,6 +5,7 @@ import (
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/table"
+	"exchange/internal/prefetch"
 )
 
 // Store.byName is a hash table that finds open orders by session and client order id. Its chains
@@ -46,7 +47,7 @@ func (s *Store) linkName(slot uint32, o *Order, session uint16, id *clientid.ID)
 	head := s.byName.Head(o.hash)
 	o.sameChain, *head = *head, slot
 	for s.byName.Short(chainsPerOrder * s.used) {
-		table.PrefetchOne(&s.orders[s.byName.Split(s.chainLink)].hash)
+		prefetch.One(&s.orders[s.byName.Split(s.chainLink)].hash)
 		s.indexAllIfLarge()
 	}
 }
@@ -74,10 +75,10 @@ func (s *Store) linkNames(slots []uint32) (duplicate *Order) {
 	for _, slot := range slots {
 		o := &s.orders[slot]
 		o.hash = clientid.ChainHash(o.Session, &o.Name)
-		table.PrefetchOne(s.byName.Head(o.hash))
+		prefetch.One(s.byName.Head(o.hash))
 	}
 	for _, slot := range slots {
-		table.PrefetchOne(&s.orders[*s.byName.Head(s.orders[slot].hash)].Name)
+		prefetch.One(&s.orders[*s.byName.Head(s.orders[slot].hash)].Name)
 	}
 	for _, slot := range slots {
 		o := &s.orders[slot]

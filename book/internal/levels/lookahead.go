@@ -3,7 +3,7 @@ package levels
 import (
 	"unsafe"
 
-	"exchange/book/internal/table"
+	"exchange/internal/prefetch"
 )
 
 // In a large market, a command touches about ten distant places in memory, and most of them are
@@ -56,10 +56,10 @@ type Ahead struct {
 // ForeseeChains is prefetch step 1. It prefetches the head of the order's hash chain. For a new
 // order, it also prefetches the roots of the instrument's bids and asks.
 func (s *Store) ForeseeChains(a *Ahead) {
-	table.PrefetchOne(s.byName.Head(a.Hash))
+	prefetch.One(s.byName.Head(a.Hash))
 	if a.Enters {
 		l := &s.ladders[a.Instrument]
-		table.Prefetch(unsafe.Pointer(&l[InBook]), unsafe.Pointer(&l[InBook+1]))
+		prefetch.Two(unsafe.Pointer(&l[InBook]), unsafe.Pointer(&l[InBook+1]))
 	}
 }
 
@@ -72,17 +72,17 @@ func (s *Store) ForeseeOrder(a *Ahead) {
 		l, key := &s.ladders[a.Instrument], KeyOf(a.Side, a.Price)
 		if other := &l[InBook+1-a.Side]; key <= other.reach || a.AnyPrice {
 			a.meets = other.Best
-			table.PrefetchOne(&s.levels[a.meets])
+			prefetch.One(&s.levels[a.meets])
 		}
 		a.leaf = &s.nodes.nodes[s.nodes.leaf(&l[InBook+a.Side], key)].child[key&digitMask]
-		table.PrefetchOne(a.leaf)
+		prefetch.One(a.leaf)
 	case a.Names:
 		a.slot = s.prefetchOrder(*s.byName.Head(a.Hash))
 	}
 }
 
 func (s *Store) prefetchOrder(slot uint32) uint32 {
-	table.Prefetch(unsafe.Pointer(&s.orders[slot]), unsafe.Pointer(&s.orders[slot].Name))
+	prefetch.Two(unsafe.Pointer(&s.orders[slot]), unsafe.Pointer(&s.orders[slot].Name))
 	return slot
 }
 
@@ -97,7 +97,7 @@ func (s *Store) ForeseeNext(a *Ahead) {
 		}
 		if int(*a.leaf) < len(s.levels) { // since step 2, the leaf may have been reused as an inner node
 			a.level = *a.leaf
-			table.PrefetchOne(&s.levels[a.level])
+			prefetch.One(&s.levels[a.level])
 		}
 	case a.slot != 0 && s.orders[a.slot].hash != a.Hash:
 		a.slot = s.prefetchOrder(s.orders[a.slot].sameChain)
@@ -111,13 +111,13 @@ func (s *Store) ForeseeNeighbours(a *Ahead) {
 	switch {
 	case a.Enters:
 		if a.meets != 0 {
-			table.Prefetch(unsafe.Pointer(s.byName.Head(s.orders[a.meets].hash)), unsafe.Pointer(&s.owners[a.meets]))
+			prefetch.Two(unsafe.Pointer(s.byName.Head(s.orders[a.meets].hash)), unsafe.Pointer(&s.owners[a.meets]))
 		}
-		table.PrefetchOne(&s.orders[s.levels[a.level].LastSeen])
+		prefetch.One(&s.orders[s.levels[a.level].LastSeen])
 	case a.slot != 0:
 		o := &s.orders[a.slot]
-		table.Prefetch(unsafe.Pointer(&s.orders[o.Prev]), unsafe.Pointer(&s.orders[o.Next]))
+		prefetch.Two(unsafe.Pointer(&s.orders[o.Prev]), unsafe.Pointer(&s.orders[o.Next]))
 		// After a cancel, the next new order reuses this slot and writes to its entry in s.owners.
-		table.Prefetch(unsafe.Pointer(&s.levels[o.Level]), unsafe.Pointer(&s.owners[a.slot]))
+		prefetch.Two(unsafe.Pointer(&s.levels[o.Level]), unsafe.Pointer(&s.owners[a.slot]))
 	}
 }

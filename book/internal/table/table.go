@@ -50,6 +50,3 @@ var ErrTooSmall = errors.New("book: the tables are too small for this market")
 
 // Outgrown returns an error that wraps ErrTooSmall, and names the setting that must be raised.
 func Outgrown(setting string) error { return fmt.Errorf("%w: raise %s", ErrTooSmall, setting) }
-
-// PrefetchOne starts to load the cache line at p, and does not wait for it.
-func PrefetchOne[T any](p *T) { Prefetch(unsafe.Pointer(p), unsafe.Pointer(p)) }

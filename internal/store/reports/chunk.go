@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"exchange/book"
+	"exchange/internal/prefetch"
 )
 
 // chunkLen is the number of reports in a full chunk.
@@ -87,6 +88,7 @@ func (c *chunk) add(e *book.Event) Packed {
 	}
 	c.starts[i] = c.used
 	data := *c.data.Load()
+	prefetch.Short(&data[c.used], 128) // for the next reports
 	c.used += packAdded(data[c.used:], addedOf(e))
 	c.used += pack((*[maxFixed]byte)(data[c.used:]), &c.base, wordsOf(e))
 	c.count++
@@ -164,6 +166,9 @@ func pack(dst *[maxFixed]byte, base, report *words) uint32 {
 	return uint32(n)
 }
 
+// lowBits selects the lower bit of each size code.
+const lowBits = 0x5555555555555555
+
 // unusedBits maps a word's two-bit size code to the number of high bits that are not stored.
 var unusedBits = [4]uint8{1: 48, 2: 32}
 
@@ -174,10 +179,11 @@ func unpack(report, base *words, src []byte) {
 	*report = *base
 	// last points to the eight bytes that were read most recently.
 	last := unsafe.Pointer(&src[0])
-	for sizes := binary.LittleEndian.Uint64(src); sizes != 0; {
-		at := bits.TrailingZeros64(sizes) & 62
+	sizes := binary.LittleEndian.Uint64(src)
+	// With one bit for each stored word, a round need not wait for the size in the round before.
+	for stored := (sizes | sizes>>1) & lowBits; stored != 0; stored &= stored - 1 {
+		at := bits.TrailingZeros64(stored) & 62
 		size := sizes >> at & 3
-		sizes ^= size << at
 		last = unsafe.Add(last, 1<<size)
 		report[at/2] ^= binary.LittleEndian.Uint64((*[8]byte)(last)[:]) >> (unusedBits[size] & 63)
 	}
@@ -189,9 +195,8 @@ func packedLen(src []byte) int {
 	if len(src) < 8 {
 		return 0
 	}
-	const each = 0x5555555555555555
 	sizes := binary.LittleEndian.Uint64(src)
-	low, high := sizes&each, sizes>>1&each
+	low, high := sizes&lowBits, sizes>>1&lowBits
 	if n := 8 + 2*bits.OnesCount64(low) + 4*bits.OnesCount64(high) + 2*bits.OnesCount64(low&high); n <= len(src) {
 		return n
 	}
