@@ -28,7 +28,9 @@ var (
 
 // Half of an omnibus participant's customers rest an order, and then each customer trades. The open
 // orders still belong to their customers after the leader is killed, and after all replicas are.
-// With -v, the test prints the figures of docs/operate/sizing.md.
+// To measure the memory and processor time of a large day:
+//
+//	go test -tags long ./internal/endtoend -v -timeout 1h -run ManyCustomers -customers 2000000
 func TestManyCustomers(t *testing.T) {
 	n := *omnibusCustomers
 	fills := n * *omnibusRounds
