@@ -14,7 +14,9 @@ type source byte
 const byCommand source = '3'
 
 // history is what the state remembers of an entry, so that apply can tell when an old file would
-// undo a change. The book keeps it as a note, also after the entry is removed.
+// undo a change. The book keeps it as a note, also after the entry is removed. A version is a short
+// hash of the entry. The absence of the entry counts as a version too, which covers additions and
+// removals.
 type history struct {
 	// files has the bit of the replica whose file has added the entry, or has left it shut out.
 	files uint64

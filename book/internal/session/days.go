@@ -151,6 +151,17 @@ func (d *Days) Judge(channel uint8, number, contents uint32, next uint64) Verdic
 }
 
 // mayBeResend reports whether a request may repeat a request of an earlier day.
+//
+// The request is new if the login has shown that the client has read the old answer, or if it
+// differs from the old request. After a resend, further old UserRefNums are resends too, unless the
+// client returns to the first of them. Otherwise there are two signs of a resend:
+//
+//   - The connection recovers: its login has named a session or a sequence number above 1, and it
+//     has sent no new request in this channel yet.
+//   - The client has not confirmed the old answer.
+//
+// Only the answers to the first and the last old UserRefNum are known. The last answer stands in
+// for those between them.
 func (d *Days) mayBeResend(n *numbering, number, contents uint32) bool {
 	answer := n.earlier.answerTo(number)
 	switch {
