@@ -14,5 +14,6 @@
 //		// Orders are taken here too, but those at the leader are answered sooner.
 //	}
 //
-// docs/connect/rings.md describes the setting, and has the layout for clients in other languages.
+// docs/connect/rings.md describes the setting. This package's README.md has the format, for clients
+// in other languages.
 package ring

@@ -114,7 +114,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 
 // jsonKeys look like settings, but are keys of messages and files.
 var jsonKeys = map[string]bool{"client_oid": true, "from_sequence": true, "cluster_id": true, "snapshot_index": true,
-	"cluster_index": true, "not_logged_before": true}
+	"cluster_index": true, "not_logged_before": true, "request_id": true}
 
 // settingsAlone matches the pages in which words like cancel_grace are settings. In others they may
 // be stories, or fields of messages.

@@ -1,6 +1,6 @@
 // Command replicate runs other programs' servers as replicated ones: each write is in the memory of
 // a majority of replicas before its answer, and another replica continues when the leader dies.
-// `replicate --help` lists the applications.
+// `replicate --help` lists the applications, and README.md says how to run a cluster.
 package main
 
 import (

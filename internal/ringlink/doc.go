@@ -1,6 +1,6 @@
 // Package ringlink carries a byte stream in each direction through memory that a replica shares
-// with one client. The page docs/connect/rings.md defines the handshake and the layout. Package
-// ring uses it in the client, and package eventloop uses it in the replica.
+// with one client. The page ring/README.md defines the handshake and the layout. Package ring
+// uses it in the client, and package eventloop uses it in the replica.
 //
 // A client connects to a Unix socket, and receives its own shared memory with two ring buffers. The
 // socket stays open, and closing it ends the connection. A side that wants to sleep asks the other

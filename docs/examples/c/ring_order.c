@@ -1,5 +1,5 @@
 // ring_order enters orders over OUCH through shared memory, and prints the exchange's answers.
-// It follows docs/connect/rings.md, and needs nothing but Linux and the C library:
+// It follows ring/README.md, and needs nothing but Linux and the C library:
 //
 //     cc -O2 -o ring_order ring_order.c
 //     ./ring_order SOCKET USERNAME PASSWORD SYMBOL ORDERS

@@ -10,7 +10,7 @@ import (
 // besideTheCode matches the guides that are not in docs/, but get the same checks as the manual.
 // The function list_names in .ci/compat/run names those of them that are for users.
 var besideTheCode = []string{"README.md", "contributing/*.md", "cmd/replicate/*.md",
-	"consensus/replica/examples/README.md"}
+	"consensus/replica/examples/README.md", "ring/README.md"}
 
 // Pages returns the text of the README, of each page below docs/, and of the guides beside the
 // code. The keys are paths from the module's root.
