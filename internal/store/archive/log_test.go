@@ -334,3 +334,24 @@ func TestStoredArchives(t *testing.T) {
 	r.has(second, 1)
 	r.lacks()
 }
+
+// Saving block 0 removes all blocks of the stream, also those whose index entries were just read.
+func TestLaterBlocksSurviveTheRepairOfTheFirst(t *testing.T) {
+	dir, m := t.TempDir(), newMemory("feed")
+	m.next, m.width = 3*BlockMessages+1, writtenAtOnce
+	first := start(t, dir, m)
+	first.save()
+	blocks, _ := first.paths(m)
+	first.must(useFile(blocks, os.O_WRONLY, func(file *os.File) error {
+		_, err := file.WriteString("damage")
+		return err
+	}))
+
+	again := start(t, dir, m)
+	again.save()
+	for block := range uint64(3) {
+		if _, _, err := again.files(m.name).block(block); err != nil {
+			t.Error(err)
+		}
+	}
+}
