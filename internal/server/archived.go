@@ -38,17 +38,21 @@ const (
 // openArchive creates the archive, which keeps on disk the reports, feed messages and optional
 // order fields that no longer fit in memory. A replica archives nothing if it has no journal, or if
 // journal.archive_bytes is 0. But it still fetches the reports that its copy of the state omits.
-func (r *Replica) openArchive(servedFeed func() *feed.Store) {
+func (r *Replica) openArchive(servedFeed func() *feed.Store, servesEnded func() bool) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
 	details := &state.ArchivedDetails{Table: r.entry.Directory().DetailsTable}
 	opened := archive.New(archive.Options{
 		Dir: r.archiveDir(), Peers: r.withOwnDoubt(archivePeers(r.cfg)), GiveWay: r.clientsReconnecting,
 		ExpiredParts: details.Expired,
+		Limited:      r.cfg.Journal.ArchiveBytes < config.Default().Journal.ArchiveBytes,
 		OldFormat:    func() bool { return r.entry.Directory().ClusterVersion() < book.SafeVersion },
 		Sources: func() []archive.Source {
 			all := append(details.Sources(), messages.Sources()...)
-			// A short feed fits in memory and in a snapshot, so it need not be archived.
-			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > shortFeed || store.First() > 1 {
+			// A short feed fits in memory and in a snapshot, so it need not be archived. A longer
+			// one waits while an ended session is served, whose blocks it would replace.
+			store := servedFeed()
+			long := store.Next() > shortFeed && !servesEnded()
+			if long || store.Fill() >= 0.25 || store.First() > 1 {
 				all = append(all, state.ArchivedFeed{Store: store, Archive: r.archive})
 			}
 			return all

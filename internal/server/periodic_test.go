@@ -81,7 +81,7 @@ func openDefaultDay(t *testing.T) *defaultDay {
 	var served atomic.Pointer[feed.Store] // replaces publish.Feed, which would open ports
 	served.Store(r.outbox.Feed)
 	r.outbox.FeedBegun = func() { served.Store(r.outbox.Feed) }
-	r.openArchive(served.Load)
+	r.openArchive(served.Load, func() bool { return false })
 	r.archive.Start()
 	go r.watchIDFiles()
 	t.Cleanup(func() {

@@ -21,7 +21,13 @@ type ArchivedFeed struct {
 
 func (ArchivedFeed) Name() string { return archive.FeedName }
 
-func (f ArchivedFeed) Saved(number uint64)        { f.Store.Archived(number) }
+// Saved lets the store drop messages early, unless the archive may remove them later.
+func (f ArchivedFeed) Saved(number uint64) {
+	if !f.Archive.Limited() {
+		f.Store.Archived(number)
+	}
+}
+
 func (f ArchivedFeed) Kept() (first, next uint64) { return f.Store.First(), f.Store.Next() }
 
 func (f ArchivedFeed) Mark(number uint64) (uint64, bool) {
@@ -33,9 +39,18 @@ func (f ArchivedFeed) AppendBlock(dst []byte, first uint64) ([]byte, bool) {
 	return f.Store.AppendMessages(dst, first, archive.BlockMessages)
 }
 
-func (f ArchivedFeed) First() uint64 { return f.Archive.First(f) }
+// First includes the archive also for a session that has ended, until the next one is archived.
+func (f ArchivedFeed) First() uint64 {
+	if f.Archive.Replaced(f) {
+		return f.Store.First()
+	}
+	return f.Archive.First(f)
+}
 
 func (f ArchivedFeed) Read(number uint64) (messages [][]byte, first uint64) {
+	if f.Archive.Replaced(f) {
+		return nil, 0
+	}
 	block, first := f.Archive.Read(f, number)
 	messages = make([][]byte, 0, archive.BlockMessages)
 	for len(block) >= 2 {

@@ -188,14 +188,14 @@ func TestEndedSessionsGo(t *testing.T) {
 		d.publish("C")
 		d.nextDay("O")
 	}
-	if got := fmt.Sprint(d.answered()); got != "[3 4 5 6 7]" {
-		t.Errorf("requests are answered for the days %s", got)
+	if got := fmt.Sprint(d.answered()); got != "[3 4 5 6 7]" || !d.ServesEnded() {
+		t.Errorf("requests are answered for the days %s; ServesEnded is %v", got, d.ServesEnded())
 	}
 	d = serveDays(t, time.Millisecond)
 	d.publish("OC")
 	d.nextDay("O")
 	d.awaitDay()
-	d.await("day 1 to go", func() bool { return len(d.answered()) == 1 })
+	d.await("day 1 to go", func() bool { return len(d.answered()) == 1 && !d.ServesEnded() })
 }
 
 // A replica that has caught up by copying a later state lacks the old feed session's last messages.
