@@ -68,7 +68,7 @@ func (m *Market) applyBounds() {
 		m.details.limit = min(b.ClientIDs, maxDetails)
 	}
 	m.details.spills = m.version.spillsDetails()
-	if m.details.recent == nil && m.version.appendsDetails() {
+	if !m.details.appends && m.version.appendsDetails() {
 		m.details.rememberRecent()
 	}
 	m.details.batchLen = uint32(max(m.details.limit/batchesInMemory, shortestBatch))

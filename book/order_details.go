@@ -95,7 +95,8 @@ type DetailsTable struct {
 	//     batch if that began later.
 	//   - limit is how many details numbers a day may use, unless the table spills.
 	//   - key is a buffer for the encoded details that are being looked up.
-	recent   *recentDetails // nil before SafeVersion, which uses index instead
+	appends  bool           // from SafeVersion on, recent takes the place of index
+	recent   *recentDetails // nil while it is empty
 	index    detailsIndex
 	next     uint32
 	today    uint32
@@ -270,7 +271,7 @@ func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 	switch {
 	case string(t.key) == string(noDetailsKey[:]):
 		return 0
-	case t.recent == nil:
+	case !t.appends:
 		return t.numberInIndex(lowest)
 	}
 	return t.recentNumber()
@@ -278,10 +279,10 @@ func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 
 // rebuildLookup lets a table that was read from a snapshot find what the original finds.
 func (t *DetailsTable) rebuildLookup() {
-	if t.recent == nil {
-		t.reindex()
-	} else {
+	if t.appends {
 		t.rememberRecent()
+	} else {
+		t.reindex()
 	}
 }
 

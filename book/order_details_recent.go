@@ -31,6 +31,14 @@ func (r *recentDetails) bucketOf(encoded []byte) (b *recentBucket, tag uint32) {
 	return &r[hash%recentBuckets], uint32(hash >> 32)
 }
 
+// cache makes the cache at its first use, so that a market without details does not pay for it.
+func (t *DetailsTable) cache() *recentDetails {
+	if t.recent == nil {
+		t.recent = new(recentDetails)
+	}
+	return t.recent
+}
+
 func (b *recentBucket) put(tag, number uint32) {
 	copy(b[1:], b[:])
 	b[0].tag, b[0].number = tag, number
@@ -38,7 +46,7 @@ func (b *recentBucket) put(tag, number uint32) {
 
 // recentNumber returns the number of recent details that are equal to t.key, or else adds t.key.
 func (t *DetailsTable) recentNumber() uint32 {
-	b, tag := t.recent.bucketOf(t.key)
+	b, tag := t.cache().bucketOf(t.key)
 	for i := range b {
 		if e := &b[i]; e.tag == tag && t.age(e.number) <= recentAge && t.has(e.number, t.key) {
 			return e.number
@@ -51,11 +59,11 @@ func (t *DetailsTable) recentNumber() uint32 {
 
 // rememberRecent fills the cache from the table.
 func (t *DetailsTable) rememberRecent() {
-	t.recent, t.index = new(recentDetails), detailsIndex{}
+	t.appends, t.recent, t.index = true, nil, detailsIndex{}
 	v := t.view.Load()
 	for number := t.next - min(t.age(t.reusable), recentAge); number != t.next; number++ {
 		if encoded := v.at(number); encoded != nil && number != noDetails {
-			b, tag := t.recent.bucketOf(encoded)
+			b, tag := t.cache().bucketOf(encoded)
 			b.put(tag, number)
 		}
 	}
