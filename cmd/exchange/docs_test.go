@@ -119,5 +119,5 @@ var jsonKeys = map[string]bool{"client_oid": true, "from_sequence": true, "clust
 // settingsAlone matches the pages in which words like cancel_grace are settings. In others they may
 // be stories, or fields of messages.
 var settingsAlone = regexp.MustCompile(`/(operate|reference/fix)/|^(docs/)?(README|promises|concepts)\.md|` +
-	`/venue/(days|halting|instruments|participants|operators|reference-data)\.md|` +
+	`/venue/(trading-day|participants|reference-data)\.md|` +
 	`/reference/(ouch|marketdata|itch|limits|access|membership|storage)`)

@@ -129,7 +129,8 @@ func (s *scene) judgeCounterparties() error {
 		return nil
 	}
 	return fmt.Errorf("somebody else has traded with the drill in %s, which moved real %s (trades: %d, "+
-		"the first has the id %d); find them with `exchange trades`, and cancel them as docs/venue/cancel-a-trade.md says",
+		"the first has the id %d); find them with `exchange trades`, and cancel them as "+
+		"docs/venue/risk-limits.md#cancel-or-correct-a-trade says",
 		r.Symbol, r.RealCurrency, r.OutsideTrades, r.OutsideTradeIDs[0])
 }
 
