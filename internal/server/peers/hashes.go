@@ -7,8 +7,9 @@ import "sync"
 type Hashes struct {
 	fresh []hashCell // stored but not yet published; only the loop uses it
 
-	mu    sync.Mutex
-	cells []hashCell
+	mu     sync.Mutex
+	cells  []hashCell
+	newest hashCell // the last one that was published
 }
 
 // HashesKept is how many state hashes a replica keeps, except in tests.
@@ -38,8 +39,16 @@ func (r *Hashes) Publish() {
 	for _, c := range r.fresh {
 		r.cells[c.index&uint64(len(r.cells)-1)] = c
 	}
+	r.newest = r.fresh[len(r.fresh)-1]
 	r.mu.Unlock()
 	r.fresh = r.fresh[:0]
+}
+
+// last returns the index and the state hash of the last published command, or zeros.
+func (r *Hashes) last() (index, hash uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.newest.index, r.newest.hash
 }
 
 // At returns the state hash after the command with the given index. It returns false if that hash

@@ -192,11 +192,12 @@ func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 // compare asks every other replica for its state hash after the last command that this replica has
 // applied, and compares the hashes. A replica that does not answer is skipped.
 func (s *Monitor) compare() {
-	own := s.r.Status()
-	if own == nil || own.Commands == 0 {
+	// The hash in the status may be 100 ms old. Under load, the others no longer keep that one.
+	command, own := s.r.Hashes.last()
+	if command == 0 || s.r.Status() == nil {
 		return
 	}
-	command, hashes := own.Commands, map[int]string{s.cfg.ID: own.StateHash}
+	hashes := map[int]string{s.cfg.ID: replicaapi.HashText(own)}
 	site := s.ownSite()
 	var asking sync.WaitGroup // ask concurrently, so that a stalled member delays no other request
 	for _, m := range s.cfg.Others() {

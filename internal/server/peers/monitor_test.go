@@ -33,7 +33,7 @@ func hashServer(t *testing.T, id int, cluster, hash string) config.Member {
 			http.Error(w, "not applied yet", http.StatusNotFound)
 			return
 		}
-		fmt.Fprintf(w, `{"cluster":%q,"index":100,"epoch_id":1,"hash":%q}`, cluster, hash)
+		fmt.Fprintf(w, `{"cluster":%q,"index":100,"epoch_id":1,"hash":"%016s"}`, cluster, hash)
 	}))
 	t.Cleanup(s.Close)
 	return config.Member{ID: id, HTTP: strings.TrimPrefix(s.URL, "http://")}
@@ -137,8 +137,24 @@ func TestTheDifferencesOfAStoppedReplicaAreForgotten(t *testing.T) {
 
 // monitorOf returns the Monitor of a replica that has the hash "a" after command 100.
 func monitorOf(cfg *config.Config, fail func(error)) *Monitor {
-	return New(Replica{Config: cfg, Log: zerolog.Nop(), Plan: PlanOf(cfg), Fail: fail,
-		Status: func() *replicaapi.Status { return &replicaapi.Status{Commands: 100, StateHash: "a"} }})
+	hashes := NewHashes(1)
+	hashes.Store(100, 0xa)
+	hashes.Publish()
+	status := &replicaapi.Status{Commands: 100, StateHash: replicaapi.HashText(0xa)}
+	return New(Replica{Config: cfg, Log: zerolog.Nop(), Plan: PlanOf(cfg), Fail: fail, Hashes: hashes,
+		Status: func() *replicaapi.Status { return status }})
+}
+
+// Under load, the other replicas no longer keep the hash of the last command in the status.
+func TestStatesAreComparedAfterTheNewestCommand(t *testing.T) {
+	cfg := config.Default()
+	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, hashServer(t, 2, cfg.Cluster, "a")}
+	s := monitorOf(&cfg, nil)
+	s.r.Status = func() *replicaapi.Status { return &replicaapi.Status{Commands: 7, StateHash: "c"} }
+	s.compare()
+	if equalAt, differ, _ := s.States(); equalAt != 100 {
+		t.Errorf("equal at %d, and %v differ", equalAt, differ)
+	}
 }
 
 // A replica that does not answer may return with an older program, as in a rollback. So the cluster
