@@ -10,11 +10,11 @@ const maxReused = 4 << 10
 
 // Pipeline submits the commands of one client without waiting for each answer. They are executed in
 // the order of Submit, which concurrent calls of Service.Execute cannot ensure. A Pipeline ends
-// with the replica's leadership, so no command is executed after an earlier one was lost. Only one
-// goroutine at a time may use it.
+// with the replica's leadership, or with its first ErrNotLeader. So no command is executed after an
+// earlier one was lost. Only one goroutine at a time may use it.
 type Pipeline struct {
 	service *Service
-	demoted int // the value of Service.demoted when the Pipeline was made
+	demoted int // the value of Service.demoted when the Pipeline was made, or -1 after a refusal
 
 	// The field calls is a ring. It has the pending calls from the index first on, and then unused
 	// calls. The loop ends calls in their order, so they can share one channel.
@@ -48,6 +48,7 @@ func (p *Pipeline) Submit(command []byte) error {
 	c := p.calls[p.index(p.pending)]
 	c.command, c.answer = append(c.command[:0], command...), c.answer[:0]
 	if !p.service.put(c) {
+		p.demoted = -1 // A follower may become the leader before the next command.
 		return ErrNotLeader
 	}
 	p.pending++

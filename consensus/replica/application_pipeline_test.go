@@ -73,3 +73,14 @@ func TestAPipelineEndsWithItsLeadership(t *testing.T) {
 	p = s.Pipeline()
 	submit("through a new pipeline", nil)
 }
+
+func TestAPipelineEndsWithItsFirstRefusal(t *testing.T) {
+	_, s := newWorld(t).leader()
+	s.Follow("the test says so")
+	p := s.Pipeline()
+	first := p.Submit([]byte("at a follower"))
+	s.Lead()
+	if second := p.Submit([]byte("at the new leader")); first != ErrNotLeader || second != ErrNotLeader {
+		t.Errorf("got %v and %v, want %v twice", first, second, ErrNotLeader)
+	}
+}
