@@ -28,6 +28,7 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 			"flight on one TCP connection")
 	f.IntSliceVar(&o.InFlight, "in-flight", inFlight, "orders in flight on each connection")
 	f.BoolVar(&o.Plain, "plain", false, plainUsage)
+	clusterTLSFlag(f, &o.TLS, "The baselines")
 	serveFlag(f, &o.Serve)
 	f.BoolVar(&o.AtFollower, "follower", false, "connect to a follower, not to the leader")
 	return asBenchmark(c, &o.Setup, func() error {
@@ -37,8 +38,14 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 		if o.Ring && (o.Connections[0] != 1 || f.Changed("plain") && !o.Plain) {
 			return errors.New("--ring measures one client with plain orders; leave out --connections and --plain")
 		}
+		if o.TLS && o.Ring {
+			return errors.New("--ring uses shared memory, which has no TLS; leave out --tls")
+		}
+		if o.TLS && o.WithPeers {
+			return errors.New("--with-peers measures the other engines without TLS; leave out --tls")
+		}
 		return cmp.Or(checkServe(o.Serve), allWithin("--in-flight", o.InFlight, 1, mostInFlight), atLeast("--orders", o.Orders, 1),
-			allWithin("--connections", o.Connections, 1, bench.MaxConnections))
+			allWithin("--connections", o.Connections, 1, bench.MaxConnections), checkClusterTLS(o.TLS, o.Provider))
 	}, func(ctx context.Context) (*bench.Report, error) {
 		if asked, most := slices.Max(o.InFlight), o.MostInFlight(); asked > most {
 			onStandardError(fmt.Sprintf("--in-flight %d is not reached: a connection's share of a round of orders is %d", asked, most))
@@ -130,13 +137,14 @@ the pauses of a host and its disk. The two loads without a fixed rate last a min
 	f.DurationVar(&o.Time, "time", 3*time.Second, "duration of each load")
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.BoolVar(&o.Plain, "plain", false, plainUsage)
+	clusterTLSFlag(f, &o.TLS, "The baselines")
 	return asBenchmark(c, &o.Setup, func() error {
 		if o.FIX == 0 && o.OUCH == 0 {
 			return errors.New("--fix and --ouch are both 0; choose at least one")
 		}
 		return cmp.Or(within("--fix", o.FIX, 0, bench.MaxConnections), within("--ouch", o.OUCH, 0, bench.MaxConnections),
 			within("--in-flight", o.InFlight, 1, 1024), allWithin("--loads", o.Loads, 1, 100),
-			within("--time", o.Time, 10*time.Millisecond, 30*time.Minute))
+			within("--time", o.Time, 10*time.Millisecond, 30*time.Minute), checkClusterTLS(o.TLS, o.Provider))
 	}, func(ctx context.Context) (*bench.Report, error) { return bench.Orders(ctx, o) })
 }
 

@@ -95,6 +95,9 @@ func scenarioCommand(s drill.Scenario) *cobra.Command {
 	} else {
 		_ = c.Flags().MarkHidden("rest")
 	}
+	if !s.SuitsTLS() {
+		_ = c.Flags().MarkHidden("tls")
+	}
 	if s.NeedsOlder() {
 		c.Example = "  exchange drill upgrade --from /usr/bin/exchange\n  exchange drill upgrade --from ./exchange-old --runs 3 --json"
 	} else {
@@ -169,6 +172,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 		"it sends a fiftieth while the killed replica returns")
 	f.Uint64Var(&d.o.Seed, "seed", 0, "seed for the clients' orders and the timing of faults (default: a new one)")
 	testClusterFlags(f, &d.o.Cluster)
+	clusterTLSFlag(f, &d.o.Cluster.TLS, "Shared memory, REST and the feed")
 	f.StringVar(&d.o.Serve, "serve", "", "which replicas have clients, as gateway.serve: all or leader (default: all)")
 	f.StringVar(&d.o.Older, "from", "", "the older exchange program that the scenario upgrade begins with")
 	f.IntVar(&d.o.Cluster.Gateways, "gateways", 0, "additional non-voters; the clients connect only to them")
@@ -217,6 +221,7 @@ func (d *drillFlags) begin() (err error) {
 		within("--window", o.Window, 1, 4096), atLeast("--rate", o.Rate, 0), threeOrFive(o.Cluster.Replicas),
 		checkServe(cmp.Or(o.Serve, drill.ServeAll)), within("--rest", o.REST, 0, drill.MostRESTClients),
 		within("--gateways", o.Cluster.Gateways, 0, max(cluster.MostMembers-o.Cluster.Replicas, 0)),
+		checkClusterTLS(o.Cluster.TLS, o.Cluster.Provider),
 	); err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func (r *runningFlags) flags(c *cobra.Command) {
 		"with --cluster: SenderCompIDs of FIX.4.4 sessions that nobody else uses (a demo: its last traders)")
 	f.StringVar(&r.passwordFile, "password-file", "", "with --cluster: file whose first line is the password of --sessions (default: "+login.PasswordVariable+")")
 	for _, own := range []string{"ouch", "rest", "receivers", "replicas", "provider", "dir", "base-port", "keep", "heartbeat",
-		"serve", "gateways", "suspect-after"} {
+		"serve", "gateways", "suspect-after", "tls"} {
 		c.MarkFlagsMutuallyExclusive("cluster", own)
 	}
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"os"
@@ -33,6 +34,7 @@ type Cluster struct {
 	joins     sync.Map     // by id: the address that a replica is started with, in place of a file
 	lastHosts sync.Map     // see environment
 	operator  *Account     // of a demo
+	ordersTLS *tls.Config  // see File.TLS
 	reserved  net.Listener // see localcluster.Ports
 	stop      sync.Once
 	leader    atomic.Int64 // the last one that was seen
@@ -273,6 +275,7 @@ func (c *Cluster) Describe() File {
 	now.Members = c.Members()
 	f := FileOf(&now)
 	f.Leader, f.Demo, f.Operator = int(c.leader.Load()), c.options.Demo, c.operator
+	f.TLS = c.ordersTLS
 	c.offer.Load().applyTo(&f)
 	if c.opening.Load() {
 		f.Leader = 0

@@ -44,6 +44,9 @@ type File struct {
 	Certificate string `json:"certificate,omitempty"`
 	// NATS is the URL of a demo's NATS server.
 	NATS string `json:"nats,omitempty"`
+	// TLS is what clients need at the ports fix and ouch, or nil if those have no TLS. Only
+	// Cluster.Describe sets it.
+	TLS *tls.Config `json:"-"`
 
 	// trust is set by SeenFrom.
 	trust func() (*tls.Config, error)

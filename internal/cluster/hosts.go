@@ -32,6 +32,16 @@ func (c *Cluster) Members() []config.Member { return c.roster.Load().members }
 // HTTP gives their HTTP addresses by id.
 func (c *Cluster) HTTP() map[int]string { return c.roster.Load().addresses }
 
+// Admin gives the addresses by id at which Client may administer them. With certificates, the ports
+// http serve only monitoring.
+func (c *Cluster) Admin() map[int]string {
+	addresses := map[int]string{}
+	for _, m := range c.Members() {
+		addresses[m.ID] = c.base.Inner(m)
+	}
+	return addresses
+}
+
 // adopt takes a newer list from a survey, and tells whether there was one.
 func (c *Cluster) adopt(s *Survey) bool {
 	for {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net"
 	"os"
@@ -8,6 +9,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/install"
+	"exchange/internal/logon"
 
 	"github.com/pelletier/go-toml/v2"
 )
@@ -24,7 +26,7 @@ func (c *Cluster) install() error {
 	}
 	defer os.RemoveAll(venue)
 	var names []string
-	for id := 1; id <= c.options.Replicas; id++ {
+	for id := 1; id <= c.options.members()|1; id++ { // install.Create needs an odd number
 		names = append(names, ownAddress(id))
 	}
 	hosts, err := install.Create(venue, names, []string{sharedHost})
@@ -42,10 +44,25 @@ func (c *Cluster) install() error {
 		return err
 	}
 	c.base.Members = nil
-	err = toml.Unmarshal(text, &c.base)
+	if err := toml.Unmarshal(text, &c.base); err != nil {
+		return err
+	}
 	c.base.Dir = c.dir
 	c.useCertificates(&c.base)
-	return err
+	return c.useTLS()
+}
+
+// useTLS lets the cluster's client log in at the ports admin as a replica does, and makes the
+// clients for orders trust the authority.
+func (c *Cluster) useTLS() error {
+	files, err := c.base.Replication.LoadTLS()
+	if err != nil {
+		return err
+	}
+	c.client.LogIn("", "", c.base.InnerTLSWith(func() *logon.TLSFiles { return files }))
+	// With small records, a client would need several writes for one batch of orders.
+	c.ordersTLS = &tls.Config{RootCAs: files.Authority.Pool(), DynamicRecordSizingDisabled: true}
+	return nil
 }
 
 func hostFolder(id int) string { return fmt.Sprint("host-", id) }

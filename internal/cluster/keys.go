@@ -49,5 +49,5 @@ func (c *Cluster) Perform(route string, request url.Values) (admin.Answer, error
 	if o.Recorded {
 		request.Set("operator", demoOperator)
 	}
-	return c.client.Perform(c.HTTP(), o, request)
+	return c.client.Perform(c.Admin(), o, request)
 }

@@ -72,6 +72,9 @@ type Options struct {
 	// Installed starts from the files of `exchange config init`, and the caller bootstraps the
 	// cluster. Its reference data is only in Base, and the caller creates the market.
 	Installed bool
+	// TLS takes only the certificates and settings of those files, and needs the provider tcp. The
+	// replicas then use TLS with each other, and at their ports fix and ouch; see File.TLS.
+	TLS bool
 	// FileHead begins each replica's file. It has settings that only an older program needs.
 	FileHead string
 	// Notice is told one line for each change a person would want to know of; may be nil.
@@ -79,3 +82,5 @@ type Options struct {
 }
 
 func (o *Options) members() int { return o.Replicas + o.Gateways }
+
+func (o *Options) hasCertificates() bool { return o.Installed || o.TLS }

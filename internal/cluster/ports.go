@@ -32,8 +32,8 @@ func (c *Cluster) choosePorts() (err error) {
 			for more := range c.options.LineReceivers {
 				m.Mold += fmt.Sprintf(",127.0.0.%d:%s", 2+more, port)
 			}
-			if c.options.Demo {
-				m.Admin = net.JoinHostPort("127.0.0.1", fmt.Sprint(base+adminDecade+id))
+			if c.options.Demo || c.options.TLS {
+				m.Admin = net.JoinHostPort(c.hostOf(id), fmt.Sprint(base+adminDecade+id))
 				addresses = append(addresses, m.Admin)
 			}
 			addresses = append(addresses, c.openToNetwork(&m, base)...)
@@ -49,7 +49,7 @@ func (c *Cluster) choosePorts() (err error) {
 	return err
 }
 
-// adminDecade has a demo's ports admin, behind the decades of config.MemberAt.
+// adminDecade has the ports admin, behind the decades of config.MemberAt.
 const adminDecade = 80
 
 // MostMembers is how many members have room in the decades of ports of config.MemberAt.

@@ -166,7 +166,7 @@ func (d *dayAccount) dial(file *cluster.File) (p *pipeline, err error) {
 	symbol := symbols[(d.number-1)%len(symbols)]
 	if d.o.FIX {
 		c := newFIXClient(fixSender(d.number), 0)
-		if p, err = c.dial(file.Addresses(cluster.Replica.FIXAddress)); err != nil {
+		if p, err = c.dial(file); err != nil {
 			return nil, err
 		}
 		c.prefix, p.next = "", uint64(d.answered+1)
@@ -243,7 +243,7 @@ func isDuplicate(m fixMessage) bool { return bytes.Contains(m, []byte("\x01103=6
 // repeatIDs sends orders of the whole day again, one at a time. Each must be refused.
 func repeatIDs(c *cluster.Cluster, o DayOptions) (*samples, error) {
 	client, file := newFIXClient(fixSender(1), 0), c.Describe()
-	p, err := client.dial(file.Addresses(cluster.Replica.FIXAddress))
+	p, err := client.dial(&file)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,7 @@ func startEcho(s Setup, settings echoSettings) (e *echoServer, err error) {
 
 // dialCopies connects the drop copies. They read until the server ends.
 func (e *echoServer) dialCopies() error {
-	copies, err := dialCrowd(e.Copies, func(int) (*pipeline, error) { return dialPipeline(e.address) })
+	copies, err := dialCrowd(e.Copies, func(int) (*pipeline, error) { return dialPipeline(e.address, nil) })
 	for _, p := range copies {
 		_ = p.conn.SetDeadline(time.Time{})
 		go func() {
@@ -72,7 +72,7 @@ func (e *echoServer) dialCopies() error {
 func (e *echoServer) dial(connections int) (crowd, error) {
 	request := make([]byte, e.Request)
 	return dialCrowd(connections, func(int) (*pipeline, error) {
-		p, err := dialPipeline(e.address)
+		p, err := dialPipeline(e.address, nil)
 		if err == nil {
 			p.request = func(dst []byte) []byte { return append(dst, request...) }
 			p.answers = func(b []byte) (int, int, error) { return len(b) / e.Answer, len(b) - len(b)%e.Answer, nil }

@@ -37,7 +37,7 @@ func (r *feedReader) drain() error {
 
 // openSoup reads a replica's feed over SoupBinTCP, for one round: it sends no heartbeats.
 func openSoup(replica cluster.Replica) (*feedReader, error) {
-	c, err := dialSoup(replica.ITCH, "bench", "")
+	c, err := dialSoup(replica.ITCH, nil, "bench", "")
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bytes"
+	"crypto/tls"
 	"fmt"
 	"strconv"
 	"time"
@@ -35,15 +36,27 @@ func newFIXClient(sender string, firm int) *fixClient {
 		prefix: strconv.FormatInt(time.Now().UnixNano()/1e6%1e9, 36) + "-"}
 }
 
-// dial begins the session anew, at the address that takes it.
-func (c *fixClient) dial(addresses []string) (*pipeline, error) {
+// dial begins the session anew, at the replica that takes it.
+func (c *fixClient) dial(f *cluster.File) (*pipeline, error) {
+	credentials := ""
+	for _, s := range f.FIXSessions {
+		if s.Sender == c.sender && s.Password != "" {
+			credentials = "553=" + s.Username + "\x01554=" + s.Password + soh
+		}
+	}
+	return c.dialAt(f.Addresses(cluster.Replica.FIXAddress), f.TLS, credentials)
+}
+
+// dialAt is dial for any server. credentials are further fields of the Logon.
+func (c *fixClient) dialAt(addresses []string, secure *tls.Config, credentials string) (*pipeline, error) {
+	logon := []byte("98=0\x01108=3600\x01141=Y\x01" + credentials)
 	return dialAny(addresses, func(address string) (p *pipeline, err error) {
-		if p, err = dialPipeline(address); err != nil {
+		if p, err = dialPipeline(address, secure); err != nil {
 			return nil, err
 		}
 		c.pipeline, c.seq, p.respond = p, 1, c.answerTestRequests
 		p.request, p.answers, p.cancel, p.cancelAll = c.order, countFIX(isNewOrCancelled), c.cancelOrder, c.massCancel
-		if err := p.ask(c.message(nil, "A", []byte("98=0\x01108=3600\x01141=Y\x01")), countFIX(hasType('A'))); err != nil {
+		if err := p.ask(c.message(nil, "A", logon), countFIX(hasType('A'))); err != nil {
 			p.conn.Close()
 			return nil, fmt.Errorf("no Logon over FIX: %w", err)
 		}

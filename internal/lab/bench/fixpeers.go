@@ -63,7 +63,7 @@ func (b *entryBench) throughPeer(program string) error {
 
 func (b *entryBench) throughSessions(name string, addresses []string, connections int) error {
 	sessions, err := dialCrowd(connections, func(n int) (*pipeline, error) {
-		return b.o.clients(connections).fixClient(n).dial(addresses)
+		return b.o.clients(connections).fixClient(n).dialAt(addresses, nil, "")
 	})
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"crypto/tls"
 	"encoding/binary"
 	"fmt"
 
@@ -19,9 +20,9 @@ type soupClient struct {
 	soup soupbin.Client
 }
 
-func dialSoup(address, user, password string) (c *soupClient, err error) {
+func dialSoup(address string, secure *tls.Config, user, password string) (c *soupClient, err error) {
 	c = &soupClient{soup: soupbin.MakeClient(soupbin.Session{}, 0)}
-	c.pipeline, err = dialPipeline(address)
+	c.pipeline, err = dialPipeline(address, secure)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func dialOUCHAt(addresses []string, f *cluster.File, account string) (*ouchClien
 		}
 	}
 	return dialAny(addresses, func(address string) (*ouchClient, error) {
-		soup, err := dialSoup(address, account, password)
+		soup, err := dialSoup(address, f.TLS, account, password)
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -54,13 +55,19 @@ func newPipeline(conn net.Conn) *pipeline {
 	return p
 }
 
-func dialPipeline(address string) (*pipeline, error) {
+// dialPipeline connects to a ring, or to a port. It uses TLS at a port unless secure is nil.
+func dialPipeline(address string, secure *tls.Config) (*pipeline, error) {
 	if ringlink.IsPath(address) {
 		return dialRing(address)
 	}
 	conn, err := net.DialTimeout("tcp", address, time.Second)
 	if err != nil {
 		return nil, err
+	}
+	if secure != nil {
+		secure = secure.Clone()
+		secure.ServerName, _, _ = net.SplitHostPort(address)
+		conn = tls.Client(conn, secure) // the login's write does the handshake
 	}
 	return newPipeline(conn), nil
 }

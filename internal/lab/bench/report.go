@@ -18,6 +18,8 @@ type Setup struct {
 	// Serve is the cluster's gateway.serve. AtFollower connects the clients to a follower.
 	Serve      string
 	AtFollower bool
+	// TLS is used between the replicas and by FIX and OUCH clients, which all have passwords then.
+	TLS bool
 }
 
 // Report is what a benchmark found: the object of `exchange bench WHAT --json`.
@@ -27,6 +29,7 @@ type Report struct {
 	Date       string `json:"date"`
 	Provider   string `json:"provider,omitempty"`
 	Durability string `json:"durability,omitempty"`
+	TLS        bool   `json:"tls,omitempty"`
 	Replicas   int    `json:"replicas,omitempty"`
 	// Orders says what orders were measured.
 	Orders string `json:"orders,omitempty"`
@@ -70,7 +73,7 @@ type with = map[string]any
 func newReport(what string, s Setup, replicas int) *Report {
 	return &Report{
 		Schema: "exchange.bench." + what + "/v1", Machine: release.Machine(), Date: time.Now().UTC().Format(time.DateOnly),
-		Provider: s.Provider, Durability: s.Durability, Replicas: replicas, Clock: clockFigure().P50,
+		Provider: s.Provider, Durability: s.Durability, TLS: s.TLS, Replicas: replicas, Clock: clockFigure().P50,
 		Figures: []Figure{}, Floors: []Figure{}, Peers: []Figure{}, Ratios: map[string]float64{},
 	}
 }

@@ -35,7 +35,7 @@ func BenchmarkRequote(b *testing.B) {
 	makers := []*requoter{{fixClient: newFIXClient(fixSender(1), 0)}, {fixClient: newFIXClient(fixSender(2), 0), byMassQuote: true}}
 	for _, m := range makers {
 		if err := atLeader(b.Context(), c, func(file *cluster.File) error {
-			_, err := m.dial(file.Addresses(cluster.Replica.FIXAddress))
+			_, err := m.dial(file)
 			return err
 		}); err != nil {
 			b.Fatal(err)

@@ -123,7 +123,7 @@ func dialREST(ctx context.Context, c *cluster.Cluster, connections int) (web cro
 			return err
 		}
 		web, err = dialCrowd(connections, func(n int) (*pipeline, error) {
-			p, err := dialPipeline(file.Addresses(cluster.Replica.HTTPAddress)[0])
+			p, err := dialPipeline(file.Addresses(cluster.Replica.HTTPAddress)[0], nil)
 			if err == nil {
 				p.request, p.answers = restOrders(keys[n%2], [2]string{"buy", "sell"}[n%2], n, time.Now), countHTTP
 			}

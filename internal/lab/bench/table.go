@@ -59,6 +59,9 @@ func (r *Report) Print(w io.Writer) {
 	} else if r.Provider != "" {
 		fmt.Fprintf(w, "%d replicas, transport %s\n", r.Replicas, r.Provider)
 	}
+	if r.TLS {
+		printSentences(w, "The replicas use TLS with each other and with the clients. The baselines have no TLS")
+	}
 	printSentences(w, r.Orders)
 	fmt.Fprintf(w, "p50 is the median; 99 %% of the times are at most p99. A time includes %d ns for reading the clock.\n",
 		r.Clock)

@@ -89,12 +89,25 @@ func (c clients) market(cfg *config.Config) {
 // clusterOptions are those of a cluster with a market.
 func (s Setup) clusterOptions(replicas int, market func(*config.Config)) cluster.Options {
 	return cluster.Options{Replicas: replicas, Provider: s.Provider, Durability: s.Durability, Binary: s.Binary,
-		Serve: s.Serve, Market: func(c *config.Config) {
+		Serve: s.Serve, TLS: s.TLS, Market: func(c *config.Config) {
 			market(c)
+			if s.TLS {
+				addPasswords(c.FIXSessions)
+			}
 			if s.Serve == logon.ServeAll {
 				c.Timing.SuspectAfter = "off" // the clients' replica is to keep its role
 			}
 		}}
+}
+
+// addPasswords gives a password to each session that has none.
+func addPasswords(sessions []config.FIXSession) {
+	for i := range sessions {
+		if s := &sessions[i]; s.Password == "" {
+			s.Username, s.Password = s.Sender, rand.Text()
+			s.PasswordHash = logon.HashPassword(s.Password, logon.PassingHashCost)
+		}
+	}
 }
 
 // atLeader calls dial when a replica leads, until it succeeds.
@@ -132,11 +145,11 @@ func (v *venue) connect(ctx context.Context) error {
 		if v.atFollower {
 			file.Leader = file.Leader%len(file.Replicas) + 1 // its addresses are tried first
 		}
-		addresses, copied := file.Addresses(cluster.Replica.FIXAddress), new(atomic.Int64)
+		copied := new(atomic.Int64)
 		v.copied = copied
 		v.copiedBytes.Store(0)
 		v.copies, err = dialCrowd(v.dropCopies(), func(n int) (*pipeline, error) {
-			return newFIXClient(copySender(n), 0).dial(addresses)
+			return newFIXClient(copySender(n), 0).dial(file)
 		})
 		if err != nil {
 			return err
@@ -153,7 +166,7 @@ func (v *venue) connect(ctx context.Context) error {
 		}
 		v.traders, err = dialCrowd(v.fix+v.ouch, func(n int) (*pipeline, error) {
 			if n <= v.fix {
-				return v.fixClient(n).dial(addresses)
+				return v.fixClient(n).dial(file)
 			}
 			dial := dialOUCH
 			if v.ring {

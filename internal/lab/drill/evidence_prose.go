@@ -265,6 +265,9 @@ func (r *Report) introduction() string {
 	}
 	cluster := fmt.Sprintf("The cluster had %d replicas, the transport %s, and durability %s%s.", r.Replicas, r.Provider,
 		r.Durability, prefixed(": an acknowledged order is ", acknowledgedWhen[r.Durability]))
+	if r.TLS {
+		cluster += " It used TLS between the replicas and at its FIX and OUCH ports, but not for REST or the feed."
+	}
 	if r.Unfinished() {
 		return sentences(what, cluster, "The scenario did not finish, and has no figures.")
 	}

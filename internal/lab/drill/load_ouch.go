@@ -37,7 +37,7 @@ func newOUCHLoad(a cluster.Account, addresses, symbols []string, o Options, i in
 		executed: map[uint64]bool{}, orders: map[book.ClientID]placed{},
 	}
 	l.content.add(0)
-	l.login.Silence = o.silence
+	l.login.Silence, l.login.TLS = o.silence, o.secure
 	options := l.login
 	options.Number, options.OnReport, options.OnUp, options.OnDown = 1, l.received, l.loggedOn, l.disconnected
 	l.protocol, l.OUCHClient = l, client.NewOUCH(options)

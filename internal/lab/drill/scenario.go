@@ -100,6 +100,10 @@ func (s Scenario) NeedsNetwork() bool { return s.network }
 // HasREST tells whether the drill has REST clients, if the cluster is its own.
 func (s Scenario) HasREST() bool { return s.rest }
 
+// SuitsTLS tells whether the drill's own cluster may have TLS. The scenarios for a running cluster
+// can, because they add no clients or replicas of their own.
+func (s Scenario) SuitsTLS() bool { return s.SuitsRunning() }
+
 // leaderScenarios take the lead from the leader.
 var leaderScenarios = []Scenario{
 	{
@@ -158,7 +162,7 @@ func (s *scene) awaitSilence(stopped int) {
 // matter of milliseconds. One that has lost the lead by itself in the meantime cannot.
 func (s *scene) handOver(ctx context.Context, leader int) (int64, error) {
 	for {
-		done, err := s.cluster.Client().SwitchoverBy(s.o.Operator, s.cluster.HTTP()[leader], 0)
+		done, err := s.cluster.Client().SwitchoverBy(s.o.Operator, s.adminPorts()[leader], 0)
 		if err == nil {
 			return done.At + s.clockOffsets[leader], nil
 		}

@@ -3,6 +3,7 @@ package drill
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"math"
@@ -60,6 +61,7 @@ type Options struct {
 
 	interrupted func() bool   // whether the user wants no further run; may be nil
 	silence     time.Duration // Scenario.clientSilence
+	secure      *tls.Config   // of the FIX and OUCH clients; nil: they have no TLS
 }
 
 // Values of Options.Serve.
@@ -350,6 +352,7 @@ func newScene(scenario Scenario, o Options, run uint64) *scene {
 // populate starts the clients and the feed's receivers.
 func (s *scene) populate(ctx context.Context) error {
 	file := s.places()
+	s.o.secure = file.TLS
 	s.followFeeds(ctx, cluster.Route{Port: cluster.Replica.ITCHAddress}, 0)
 	for _, r := range file.Replicas {
 		line, _, _ := strings.Cut(r.Mold, ",")
@@ -383,6 +386,15 @@ func (s *scene) places() cluster.File {
 		return s.own.DescribePlaces()
 	}
 	return s.cluster.Describe()
+}
+
+// adminPorts returns the addresses for requests that need more rights than monitoring. Other
+// requests stay at the ports http, because their TLS handshakes would delay a failover.
+func (s *scene) adminPorts() map[int]string {
+	if s.own != nil {
+		return s.own.Admin()
+	}
+	return s.cluster.HTTP()
 }
 
 // followFeeds reads each replica's feed, from behind a number on.

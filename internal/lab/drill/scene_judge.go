@@ -79,7 +79,7 @@ func (s *scene) judge() {
 // judgeReplicas compares the replicas' states with each other, and the number of orders left with
 // none.
 func (s *scene) judgeReplicas(fault func(string, ...any)) {
-	v := s.cluster.Client().Look(s.cluster.HTTP(), s.o.Running == nil)
+	v := s.cluster.Client().Look(s.adminPorts(), s.o.Running == nil)
 	if !v.Agree {
 		s.report.Diverged++
 		fault("state hashes at command %d differ: %v", v.CommonIndex, v.Hashes)

@@ -52,6 +52,8 @@ func (o *Options) Fits(s Scenario) error {
 	switch p := o.Cluster.Provider; {
 	case o.Running != nil:
 		return o.Running.fits(s)
+	case o.Cluster.TLS && !s.SuitsTLS():
+		return fmt.Errorf("it cannot use TLS; with --tls choose %s or %s", strings.Join(withSignals, ", "), handoverScenario)
 	case s.NeedsOlder() && o.Older == "":
 		return errors.New("it needs the program to begin with; name it with --from")
 	case s.stepwise && o.Cluster.Gateways > 0:

@@ -177,7 +177,7 @@ func (s *scene) restored(ctx context.Context, struck int, at int64, t *Turn) err
 		back <- 0
 	} else {
 		go func() {
-			_, err := s.cluster.Client().WaitFor(ctx, s.cluster.HTTP(), func(v cluster.Survey) bool {
+			_, err := s.cluster.Client().WaitFor(ctx, s.adminPorts(), func(v cluster.Survey) bool {
 				own := v.Status(struck)
 				return own != nil && own.Voter && v.Hashes[struck] != "" && len(v.Hashes) > 1 && v.Agree
 			})
