@@ -85,7 +85,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Replica {{ $labels.replica }} and others have different states or feeds.
-          action: Halt each instrument (`exchange admin halt SYMBOL`), and keep all directories and logs.
+          action: Halt the whole market (`exchange admin halt`), and keep all directories and logs.
       - alert: ExchangeOutputHeld
         expr: exchange_output_held == 1
         for: 5s
