@@ -2,7 +2,6 @@ package archive
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -59,13 +58,12 @@ func (f files) check(source Source, read func(bytes int64) error) (all []Finding
 		return run{from, to, Fetching}
 	}
 	var gaps runs
-	var buffer []byte
-	err = f.eachEntry(f.blocks(), func(block uint64, e entry) (err error) {
+	err = f.eachBlock(func(block uint64, e entry, _ []byte, whole bool) error {
 		unwritten = unwritten && block >= oldest
-		if buffer, err = f.read(buffer, block, e); errors.Is(err, errDamaged) {
-			gaps, err = gaps.with(lacking(block, block+1)), nil
+		if !whole {
+			gaps = gaps.with(lacking(block, block+1))
 		}
-		return errors.Join(err, read(entryBytes+int64(e.length)))
+		return read(entryBytes + int64(e.length))
 	})
 	for _, r := range gaps.with(lacking(0, oldest)) {
 		g := Finding{Gap: Gap{f.name, r.From*BlockMessages + 1, r.To * BlockMessages, r.State},

@@ -89,10 +89,8 @@ func copyFile(from, to, name string, copied func(bytes int64) error) error {
 // copyBlocksTo copies the blocks that the index lists, without the space of removed blocks. It
 // copies a damaged block as it is, so that a check of the copy finds the damage.
 func (f files) copyBlocksTo(target files, copied func(bytes int64) error) error {
-	var data []byte
-	return f.eachEntry(f.blocks(), func(block uint64, e entry) (err error) {
-		data, err = f.unverified(data, e)
+	return f.eachBlock(func(block uint64, e entry, data []byte, _ bool) error {
 		e.offset, e.length = 0, uint32(len(data))
-		return errors.Join(err, target.write(block, []entry{e}, data), copied(int64(len(data))))
+		return errors.Join(target.write(block, []entry{e}, data), copied(int64(len(data))))
 	})
 }

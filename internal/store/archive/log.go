@@ -57,6 +57,8 @@ type outputLog struct {
 	dir string
 	// The function allowed reports whether the log may be begun.
 	allowed func() bool
+	// In a log from readLog, unmoved has the streams that were in format 1 at the last look.
+	unmoved map[string]bool
 	// syncing is held while the files are synced. It must be locked before mu.
 	syncing sync.Mutex
 
@@ -95,7 +97,17 @@ func newLog(dir string, allowed func() bool) *outputLog {
 func readLog(dir string) *outputLog {
 	l := newLog(dir, func() bool { return false })
 	l.index.frozen = true
+	l.look()
 	return l
+}
+
+// look makes a log from readLog load the places of the index's pages again. Such a log is not safe
+// for concurrent use.
+func (l *outputLog) look() {
+	l.index.loaded, l.unmoved = nil, map[string]bool{}
+	for _, name := range oldStreams(l.dir) {
+		l.unmoved[name] = l.files(name).old.size(indexSuffix) >= 0
+	}
 }
 
 // inUse reports whether new blocks go to the log. Once it is true, it stays true.

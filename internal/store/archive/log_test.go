@@ -355,3 +355,38 @@ func TestLaterBlocksSurviveTheRepairOfTheFirst(t *testing.T) {
 		}
 	}
 }
+
+// A backup or a check reads the files of a running replica, which may move blocks at any time.
+func TestBlocksThatMoveAreCopiedAndChecked(t *testing.T) {
+	smallSegments(t)
+	inOldFormat(t)
+	prepare := func(migrates bool) (_ *replica, kept []*memory, progress func(_, _ int64)) {
+		all, sources := wide(5)
+		oldFormat = migrates
+		r := start(t, t.TempDir(), sources...)
+		r.growAll(all, 10)
+		oldFormat = false
+		r.growAll(all[4:], 1)
+		for _, m := range all[2:] {
+			r.must(r.stream(m.name).drop())
+		}
+		r.sources = sources[:2]
+		return r, all[:2], func(_, _ int64) {
+			r.migrate()
+			r.makeRoom()
+		}
+	}
+	for _, migrates := range []bool{false, true} {
+		r, _, progress := prepare(migrates)
+		if found, err := Check(t.Context(), r.o.Dir, r.sources, progress); len(found) > 0 || err != nil {
+			t.Errorf("with migration %v, the check finds %v: %v", migrates, found, err)
+		}
+		r, kept, progress := prepare(migrates)
+		backup := t.TempDir()
+		r.must(Copy(t.Context(), r.o.Dir, backup, false, progress))
+		restored := start(t, backup, r.sources...)
+		for _, m := range kept {
+			restored.has(m, 1)
+		}
+	}
+}
