@@ -196,7 +196,7 @@ type Config struct {
 	// example because its directory is empty or its journal needs a repair.
 	Waits func(why string)
 	// Joined is called when the replica's memory is connected to the cluster, before the loop
-	// starts.
+	// starts. It is called again each time that the replica joins a new epoch.
 	Joined func()
 	// Over is called after Stop, on a replica without a journal. It returns true if the application
 	// no longer needs the replicated state. These members then start next time as with empty

@@ -267,3 +267,27 @@ func TestFilesOfOtherProgramsAreNoDamage(t *testing.T) {
 	}
 	r.lacks()
 }
+
+// A replica calls Start whenever it joins an epoch. Two goroutines that save would share a buffer.
+func TestASecondStartAddsNoGoroutines(t *testing.T) {
+	r := start(t, t.TempDir(), newMemory(FeedName))
+	saving, release := make(chan struct{}), make(chan struct{})
+	r.o.GiveWay = func() bool {
+		select {
+		case saving <- struct{}{}:
+			<-release
+		case <-release:
+		}
+		return false
+	}
+	r.Start()
+	r.Start()
+	defer r.Close()
+	defer close(release)
+	<-saving
+	select {
+	case <-saving:
+		t.Fatal("two goroutines save at the same time")
+	case <-time.After(3 * saveEvery):
+	}
+}
