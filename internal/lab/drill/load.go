@@ -112,6 +112,7 @@ func (l *load) run(ctx context.Context, work *sync.WaitGroup) {
 		l.leave()
 		cancel()
 		session.Wait()
+		l.left()
 	}
 	l.protocol.Locked(l.fill)
 	session.Go(func() { l.protocol.Run(ctx) })

@@ -12,6 +12,7 @@ type silence struct {
 	address     string // of the present connection; empty: there is none
 	connectedAt int64
 	leaving     bool // the client logs out by itself
+	returning   bool // it has done so, and has not logged on since
 	logons      int
 	closed      []closure // since takeClosed
 
@@ -34,10 +35,10 @@ func (s *silence) connected(address string, now int64) {
 	s.guard.Lock()
 	defer s.guard.Unlock()
 	s.address, s.connectedAt = address, now
-	if !s.leaving {
+	if !s.leaving && !s.returning {
 		s.logons++
 	}
-	s.leaving = false
+	s.returning = false
 }
 
 func (s *silence) disconnected(reason string) {
@@ -49,11 +50,19 @@ func (s *silence) disconnected(reason string) {
 	s.first, s.address = 0, ""
 }
 
-// leave announces a logout. Neither it nor the next logon is counted.
+// leave announces a logout. Nothing is counted until left, because the session may still complete
+// a logon before it ends.
 func (s *silence) leave() {
 	s.guard.Lock()
 	defer s.guard.Unlock()
 	s.leaving = true
+}
+
+// left reports that the session has ended. The next logon is not counted either.
+func (s *silence) left() {
+	s.guard.Lock()
+	defer s.guard.Unlock()
+	s.leaving, s.returning = false, true
 }
 
 // connection returns the address of the present connection, and when it was logged on.

@@ -64,10 +64,29 @@ func TestOnlyAFailedReplicaMayCloseConnections(t *testing.T) {
 		l.connected("b:1", 2)
 		l.leave() // it returns home
 		l.disconnected("logout")
+		l.left()
 		l.connected("a:1", 3)
 		s.countConnections()
 		if r := &s.report; r.Logons != 3 || r.Closed != 2 || r.ClosedElsewhere != c.elsewhere || r.Passed() != (c.elsewhere == 0) {
 			t.Errorf("%+v: %d logons, %d closed, %d elsewhere; faults %q", c, r.Logons, r.Closed, r.ClosedElsewhere, r.Faults)
 		}
+	}
+}
+
+// A session may complete a logon, or a move, after the drill has begun to end it.
+func TestALogonDuringALogoutIsNoClosedConnection(t *testing.T) {
+	var s silence
+	s.leave()
+	s.connected("b", 1)
+	s.disconnected("logged out")
+	s.left()
+	s.connected("a", 2)
+	if closed, logons := s.takeClosed(); len(closed) > 0 || logons > 0 {
+		t.Errorf("the return home counts as %d logons and the closures %v", logons, closed)
+	}
+	s.disconnected("EOF")
+	s.connected("b", 3)
+	if closed, logons := s.takeClosed(); len(closed) != 1 || logons != 1 {
+		t.Errorf("a later failover counts as %d logons and the closures %v", logons, closed)
 	}
 }
