@@ -78,6 +78,8 @@ func (f files) check(source Source, read func(bytes int64) error) (all []Finding
 			g.File, g.Offset = indexName, f.log.pageOffset(f.name, r.To-1)
 		case len(f.log.segments()) > 0:
 			g.File, g.Found = indexName, "the file is missing; "+g.Found
+		case f.old.exist():
+			g.File, g.Found = f.name+indexSuffix, "the file is missing; "+g.Found
 		default:
 			g.Found = "the files are missing; " + g.Found
 		}
