@@ -42,7 +42,8 @@ const (
 
 // obstaclesByDay has those twice that often come too late.
 var obstaclesByDay = []obstacle{
-	cancelOfBuy, cancelOfBuy, cancelOfIceberg, massCancel, expiry, disconnect, disconnect, closeOfInstrument,
+	cancelOfBuy, cancelOfBuy, cancelOfIceberg, massCancel, massCancel, expiry, disconnect, disconnect,
+	closeOfInstrument,
 }
 
 // rushes runs the seller and the buyer. All methods do nothing on nil.
