@@ -42,13 +42,16 @@ jobs:
     timeout-minutes: ${{ matrix.stage && 240 || 90 }}
     container:
       # The stages install Debian packages as root. Drills need network namespaces and /dev/shm.
-      image: golang:1.26-trixie
+      image: golang:1.27-trixie
       options: --init --privileged --shm-size 4g
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the stage upgrade builds the last release
           persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: '26'
       - run: git config --global --add safe.directory "$PWD"
       - if: contains(fromJSON('["records", "redis-versions", "kubernetes"]'), matrix.stage)
         uses: mamba-org/setup-micromamba@v2
@@ -66,7 +69,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v5
         with:
-          go-version: '1.26'
+          go-version: '1.27'
       - run: go test ./...
       - if: ${{ !cancelled() }}
         run: sh .ci/macos/first-steps.sh

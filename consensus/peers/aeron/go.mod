@@ -1,10 +1,10 @@
 module exchange/consensus/peers/aeron
 
-go 1.26.0
+go 1.27.0
 
 require (
 	exchange v0.0.0
-	golang.org/x/sys v0.49.0
+	golang.org/x/sys v0.51.0
 )
 
 replace exchange => ../../..

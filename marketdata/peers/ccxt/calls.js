@@ -44,7 +44,7 @@ async function walked(fetch, name, limit) {
   assert.deepEqual(ids(found).sort(), ids(await e[fetch](name)).sort(), `${fetch} in pages of ${limit}`);
 }
 
-// In ccxt 4.5.84 three calls wait under a symbol, and its handlers answer under a product's id. So
+// In ccxt 4.5.92 three calls wait under a symbol, and its handlers answer under a product's id. So
 // they never return, at any server. Their subscriptions hold, and fill ccxt's lists.
 async function filling(call, list) {
   const last = () => list()?.at(-1)?.id, was = last();
