@@ -23,7 +23,10 @@ echo "the feed of a day of $records orders builds the engine's books"
 ./exchange demo --dir "$dir/demo" --traders 0 --quiet --for 5m ${BASE_PORT:+--base-port $BASE_PORT} > demo.log 2>&1 &
 demo=$!
 until grep -q '^directory' demo.log; do kill -0 $demo || { cat demo.log >&2; demo=; exit 1; }; sleep 0.2; done
-sh "$root/marketdata/testdata/auction-day.sh" ./exchange demo > day.log
+# AUC has auctions by the clock, which would change the counts below. A new day begins without it.
+./exchange admin instrument remove AUC --yes --dir demo > day.log
+./exchange admin new-day --id without-AUC --dir demo >> day.log
+sh "$root/marketdata/testdata/auction-day.sh" ./exchange demo >> day.log
 python3 -c 'import json, sys, urllib.request
 replica = json.load(open("demo/cluster.json"))["replicas"][0]
 sys.stdout.buffer.write(urllib.request.urlopen("http://" + replica["http"] + "/v1/books").read())' > auctions.books
