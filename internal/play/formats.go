@@ -45,6 +45,8 @@ type content struct {
 
 const readBuffer = 64 << 10
 
+var errCutOff = errors.New("it is cut off; download or copy it again")
+
 // detect finds the format by the first bytes. It waits for no more than the first line that shows
 // the format, so that a program can write its orders one by one.
 func detect(r io.Reader) (content, error) {
@@ -53,7 +55,9 @@ func detect(r io.Reader) (content, error) {
 		return content{}, err
 	}
 	first, err := in.Peek(8)
-	if err != nil && err != io.EOF {
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return content{}, errCutOff
+	} else if err != nil && err != io.EOF {
 		return content{}, err
 	}
 	switch {

@@ -137,8 +137,8 @@ func TestFilesBecomeSteps(t *testing.T) {
 		}
 	}
 	for says, got := range map[string]string{
-		"it is empty":                              read(File{}, ""),
-		"its format is unknown":                    read(File{}, "dear reader\n"),
+		"it is empty":           read(File{}, ""),
+		"its format is unknown": read(File{}, "dear reader\n"),
 		"ends at 09:31:00, before the start at 10": read(File{From: 10 * time.Hour}, lobster),
 		"line 11: 2 fields":                        read(File{}, lobster+"1,2\n"),
 		"header is in line 2, but":                 read(File{}, "Orders of March\n"+header+"1,add,a,buy,1,1\n"),
@@ -148,7 +148,8 @@ func TestFilesBecomeSteps(t *testing.T) {
 		"has one instrument":       read(msft, lobster),
 		"no orders in ABC; name the recorded symbol, such as AAPL, MSFT": read(File{}, day),
 		"cut off in message 7":        read(msft, day[:len(day)-1]),
-		"cut off in message":          read(msft, packed(day)[:40]),
+		"cut off in message":          read(msft, packed(day)[:len(packed(day))-12]),
+		"it is cut off; download":     read(msft, packed(day)[:12]),
 		`column "id" twice`:           read(File{}, "action,id,ID\n"),
 		"line 2: add needs the colu":  read(File{}, header+"1,add,a,buy,1\n"),
 		`line 2: price "1.00001"`:     read(File{}, header+"1,add,a,buy,1,1.00001\n"),

@@ -109,7 +109,7 @@ func (t *table) read() (record, error) {
 		fields, err := t.in.Read()
 		t.limited.length = 0
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			return record{}, errors.New("it is cut off; download or copy it again")
+			return record{}, errCutOff
 		} else if err != nil {
 			return record{}, err
 		}
