@@ -169,13 +169,14 @@ func explainFlag(c *cobra.Command, err error) error {
 		}
 		return fmt.Errorf("%sunknown flag %s; `%s --help` lists all", prefix(c), written, c.CommandPath())
 	case errors.As(err, &value):
+		// Only the errors of lists keep their cause, so a single number is parsed again.
 		why := value.Unwrap().Error()
+		_, asNumber := strconv.ParseUint(value.GetValue(), 0, 64)
 		switch kind := value.GetFlag().Value.Type(); {
 		case kind == "duration":
 			why = "a number with its unit is needed, like 500ms, 10s or 2m"
-		case errors.Is(err, strconv.ErrRange):
+		case errors.Is(err, strconv.ErrRange), strings.Contains(kind, "int") && !errors.Is(asNumber, strconv.ErrSyntax):
 			why = "the number is out of range"
-		case !errors.Is(err, strconv.ErrSyntax):
 		case strings.HasPrefix(kind, "int"):
 			why = "a whole number is needed"
 		case strings.HasPrefix(kind, "uint"):
