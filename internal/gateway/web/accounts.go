@@ -38,7 +38,7 @@ func appendAccount(dst []byte, b *book.Balance, c *call) []byte {
 		`{"id":"%s","currency":"%s","balance":"%v","hold":"%v","available":"%v","profile_id":"%s","trading_enabled":%t,`+
 			`"user_id":%s}`,
 		accountID(c.key.Participant, b.Currency), url.PathEscape(b.Currency), b.Total, b.Hold, b.Available(),
-		profileID(c.key.Participant), c.key.Trade, quoted(c.key.Participant))
+		profileID(c.key.Participant), c.key.Trade, appendQuoted(nil, c.key.Participant))
 }
 
 func (g *Gateway) listAccounts(dst []byte, c *call) ([]byte, *refusal) {

@@ -123,6 +123,6 @@ func (r *request) selects(m *book.Market, e *book.Event) bool {
 // account writes the field "account", unless the account is empty.
 func (o *object) account(account *book.ClientID) {
 	if account[0] != 0 {
-		o.b = append(o.key("account"), quoted(account.Text())...)
+		o.b = appendQuoted(o.key("account"), account.Text())
 	}
 }

@@ -1,7 +1,7 @@
 package web
 
 import (
-	"encoding/json"
+	"encoding/json/jsontext"
 	"fmt"
 
 	"exchange/book"
@@ -58,14 +58,13 @@ func (r *refusal) write(c *fasthttp.RequestCtx) {
 		c.Response.Header.Set(fasthttp.HeaderRetryAfter, "1")
 	}
 	c.SetStatusCode(r.status)
-	c.SetBodyString(`{"message":` + quoted(r.message) + "}")
+	c.SetBody(append(appendQuoted([]byte(`{"message":`), r.message), '}'))
 }
 
-// quoted encodes a text as a JSON string, with quotes and escapes.
-func quoted(text string) string {
-	// Marshal cannot fail for a string.
-	b, _ := json.Marshal(text)
-	return string(b)
+// appendQuoted appends a text as a JSON string, with quotes and escapes.
+func appendQuoted(dst []byte, text string) []byte {
+	dst, _ = jsontext.AppendQuote(dst, text) // the error only reports that invalid UTF-8 was replaced
+	return dst
 }
 
 // refusalOf converts a reject event of the book to an HTTP error.

@@ -166,7 +166,7 @@ func (g *Gateway) readRows(c *call, q ledger.Query) (_ []ledger.Row, bad *refusa
 
 // openRow begins a JSON object with the fields that ledger entries and transfers share.
 func openRow(dst []byte, id string, r *ledger.Row) object {
-	o := object{b: append(append(dst, `{"id":`...), quoted(id)...)}
+	o := object{b: appendQuoted(append(dst, `{"id":`...), id)}
 	o.text("account_id", accountID(r.Owner, r.Currency))
 	o.text("currency", url.PathEscape(r.Currency))
 	o.time("created_at", r.Time)
@@ -175,7 +175,7 @@ func openRow(dst []byte, id string, r *ledger.Row) object {
 
 // details begins the nested object "details", and writes its first field. The caller must close it.
 func (o *object) details(firstKey, value string) {
-	o.b = append(append(o.key("details"), `{"`+firstKey+`":`...), quoted(value)...)
+	o.b = appendQuoted(append(o.key("details"), `{"`+firstKey+`":`...), value)
 }
 
 func (g *Gateway) appendLedgerEntry(dst []byte, r *ledger.Row) []byte {
@@ -207,7 +207,7 @@ func (g *Gateway) appendLedgerEntry(dst []byte, r *ledger.Row) []byte {
 
 func appendTransfer(dst []byte, r *ledger.Row) []byte {
 	o := openRow(dst, transferUUID(r.TransferID), r)
-	o.b = append(o.key("user_id"), quoted(r.Owner)...)
+	o.b = appendQuoted(o.key("user_id"), r.Owner)
 	o.text("type", transferTypeOf(r))
 	o.text("amount", strings.TrimPrefix(r.Amount.String(), "-"))
 	o.time("completed_at", r.Time)
@@ -216,7 +216,7 @@ func appendTransfer(dst []byte, r *ledger.Row) []byte {
 	o.details("ledger_id", r.ID().String())
 	o.text("reference", r.TransferID)
 	if r.Other != "" {
-		o.b = append(o.key("counterparty"), quoted(r.Other)...)
+		o.b = appendQuoted(o.key("counterparty"), r.Other)
 	}
 	return append(o.close(), '}')
 }

@@ -105,7 +105,7 @@ func (o *object) clientOID(id *book.ClientID) {
 
 // owner writes the fields user_id and profile_id, which both identify the participant.
 func (o *object) owner(participant string) {
-	o.b = append(o.key("user_id"), quoted(participant)...)
+	o.b = appendQuoted(o.key("user_id"), participant)
 	o.b = append(appendNameID(o.quote("profile_id"), participant), '"')
 }
 
@@ -122,7 +122,7 @@ func (o *object) doneReason(name string, filled bool, why book.Reason) {
 	}
 	o.text(name, "canceled")
 	if why != book.NoReason {
-		o.b = append(o.key("cancel_reason"), quoted(why.String())...)
+		o.b = appendQuoted(o.key("cancel_reason"), why.String())
 	}
 }
 

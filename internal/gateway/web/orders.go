@@ -184,7 +184,7 @@ func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
 		cancel.SetOrderID(id)
 		_, bad = g.cancel(c, &cancel)
 	}
-	return append(dst, quoted(strings.TrimPrefix(c.id, "client:"))...), bad
+	return appendQuoted(dst, strings.TrimPrefix(c.id, "client:")), bad
 }
 
 func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {

@@ -330,7 +330,7 @@ func (u *user) resume() {
 	if !u.all {
 		ids = slices.Sorted(maps.Keys(u.products))
 	}
-	list := appendArray(nil, ids, func(dst []byte, id *string) []byte { return append(dst, quoted(*id)...) })
+	list := appendArray(nil, ids, func(dst []byte, id *string) []byte { return appendQuoted(dst, *id) })
 	u.conn.Send(ws.AppendText(nil, fmt.Appendf(nil,
 		`{"type":"subscriptions","channels":[{"name":"user","product_ids":%s,"sequence":%d}]}`, list, u.base+u.sent)))
 	stop, ended := make(chan struct{}), make(chan struct{})
