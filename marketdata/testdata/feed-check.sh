@@ -26,6 +26,7 @@ until grep -q '^directory' demo.log; do kill -0 $demo || { cat demo.log >&2; dem
 # AUC has auctions by the clock, which would change the counts below. A new day begins without it.
 ./exchange admin instrument remove AUC --yes --dir demo > day.log
 ./exchange admin new-day --id without-AUC --dir demo >> day.log
+sleep 10 # the lines repeat the end of the old session for so long
 sh "$root/marketdata/testdata/auction-day.sh" ./exchange demo >> day.log
 python3 -c 'import json, sys, urllib.request
 replica = json.load(open("demo/cluster.json"))["replicas"][0]
