@@ -27,7 +27,7 @@ async function walk(method, name, limit) {
 async function untilShort(path, query, limit, next) {
   const all = [];
   for (let further = {}; ;) {
-    const { url, headers } = e.sign(path, 'private', 'GET', { ...query, limit, ...further });
+    const { url, headers } = e.sign(path, ['private'], 'GET', { ...query, limit, ...further });
     const answer = await fetch(url, { headers }), page = await answer.json();
     assert.ok(answer.ok, page.message);
     all.push(...page);
