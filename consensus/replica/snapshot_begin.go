@@ -53,10 +53,9 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 		// applies entries again, which is after the copy.
 		s.uncopied.Store(false)
 		inForce, members = r.gate.policy, r.members.state
-		r.tail.begin(r.applied.Index, r.now)
-		r.tail.held = true
+		r.tail.hold(r.applied.Index)
 	})
-	defer r.Do(func() { r.tail.held = false })
+	defer r.Do(r.tail.release)
 	if err != nil {
 		return at, err
 	}
@@ -67,7 +66,7 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 		r.Do(func() {
 			err = nil
 			if !begun {
-				if _, err = r.tail.after(at.Index, r.now); err != nil {
+				if _, err = r.tail.after(at.Index); err != nil {
 					return
 				}
 				if err = s.journal.Begin(at); err != nil {
@@ -95,7 +94,7 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 // loop appends entries again.
 func (s *storage) catchUp(at consensus.Position) (consensus.Position, error) {
 	r := s.r
-	chunks, err := r.tail.after(at.Index, r.now)
+	chunks, err := r.tail.after(at.Index)
 	if err != nil {
 		return at, err
 	}

@@ -13,3 +13,17 @@ func TestAnAnswerThatWasCutOffIsNotTheLast(t *testing.T) {
 		}
 	}
 }
+
+func TestEntriesOutlastAHoldOnlyForAnotherReplica(t *testing.T) {
+	for _, asked := range []bool{false, true} {
+		var tail entryTail
+		tail.hold(7)
+		if asked {
+			tail.begin(9, 1000)
+		}
+		tail.release()
+		if _, err := tail.after(9); (err == nil) != asked {
+			t.Errorf("asked by another replica: %v; the entries after the hold: %v", asked, err)
+		}
+	}
+}
