@@ -9,7 +9,7 @@ import { generateApi } from 'swagger-typescript-api';
 const file = process.argv[2], cluster = JSON.parse(fs.readFileSync(file)), output = import.meta.dirname;
 const [first, second] = cluster.replicas.filter(r => r.id !== cluster.leader);
 const spec = await (await fetch(`http://${first.http}/v1/openapi.json`)).json();
-await generateApi({ spec, output, name: 'generated.ts', toJS: true, silent: true, unwrapResponseData: true });
+await generateApi({ spec, output, fileName: 'generated.ts', toJS: true, silent: true, unwrapResponseData: true });
 const { Api } = await import(path.join(output, 'generated.js'));
 
 // login returns a client at a replica's port admin.
