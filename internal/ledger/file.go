@@ -97,6 +97,7 @@ func (d *memtable) encode(h *header) ([]byte, error) {
 			if len(block) < blockBytes && i+1 < len(offsets) {
 				continue
 			}
+			//lint:ignore SA1019 S2 is the stored format, which a member of the last release must read.
 			packed = s2.Encode(packed[:cap(packed)], block)
 			first := firstItem(block)
 			e := blockEntry{k.digest, first.sortKey(), first.time(), uint32(len(file)), uint32(len(packed)), checksum(packed), 0}
