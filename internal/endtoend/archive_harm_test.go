@@ -60,7 +60,9 @@ func startHarmedArchives(s *served, seed uint64) *harmedArchives {
 	// Memory keeps reports until they are saved, and drops them when later ones come.
 	h.trade(700, func() {})
 	for id := 1; id <= 3; id++ {
-		for _, stream := range []string{"session-1", "session-2"} {
+		// The first request can leave a block in the log's buffer until it reads that block. Only
+		// the second one is sure to tell memory that the block is saved.
+		for _, stream := range []string{"session-1", "session-2", "session-1", "session-2"} {
 			h.until("the reports are archived", func() bool {
 				status, blocks := h.ask(id, "/v1/state/archive?count=1&before=5&stream="+stream)
 				return status == 200 && blocks != ""
