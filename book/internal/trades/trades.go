@@ -10,6 +10,7 @@ import (
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/state"
+	"exchange/internal/prefetch"
 )
 
 const (
@@ -138,6 +139,7 @@ func (s *Store) Next() *Trade {
 	s.count++
 	if s.count > Kept {
 		s.addToPrices(&s.Older[t.Instrument], t)
+		prefetch.Long(s.place(s.count), 0) // for the next trade
 	}
 	return t
 }

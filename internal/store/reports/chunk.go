@@ -86,17 +86,20 @@ func (c *chunk) add(e *book.Event) Packed {
 	if used := int(c.used); used+maxPacked > len(*c.data.Load()) {
 		c.resize(min(4*used, used*(chunkLen+16)/int(i)), c.packed())
 	}
+	p := Packed{c, uint32(i), c.used}
 	c.starts[i] = c.used
 	data := *c.data.Load()
 	prefetch.Short(&data[c.used], 128) // for the next reports
 	c.used += packAdded(data[c.used:], addedOf(e))
 	c.used += pack((*[maxFixed]byte)(data[c.used:]), &c.base, wordsOf(e))
 	c.count++
-	return Packed{c, i}
+	return p
 }
 
-func (c *chunk) get(i uint64, e *book.Event) {
-	unpack(wordsOf(e), &c.base, unpackAdded(addedOf(e), (*c.data.Load())[c.starts[i]:]))
+func (c *chunk) get(i uint64, e *book.Event) { c.unpackAt(c.starts[i], e) }
+
+func (c *chunk) unpackAt(start uint32, e *book.Event) {
+	unpack(wordsOf(e), &c.base, unpackAdded(addedOf(e), (*c.data.Load())[start:]))
 }
 
 // packAdded writes an event's added fields to dst, up to the last non-zero field. It returns the

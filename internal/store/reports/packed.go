@@ -1,6 +1,11 @@
 package reports
 
-import "exchange/book"
+import (
+	"unsafe"
+
+	"exchange/book"
+	"exchange/internal/prefetch"
+)
 
 // An event is packed once, when its log entry is applied, and stays in the same memory until it is
 // dropped:
@@ -13,11 +18,17 @@ import "exchange/book"
 // Packed refers to a packed event. It is valid until it has been passed to Show.
 type Packed struct {
 	chunk *chunk
-	place uint64
+	// The event is the chunk's report number place, and begins at the offset start of its data.
+	place, start uint32
+}
+
+// Prefetch begins to load the event into the processor's cache, for a later Unpack.
+func (p Packed) Prefetch() {
+	prefetch.Short(unsafe.SliceData(*p.chunk.data.Load()), uintptr(p.start))
 }
 
 // Unpack decodes the event.
-func (p Packed) Unpack(e *book.Event) { p.chunk.get(p.place, e) }
+func (p Packed) Unpack(e *book.Event) { p.chunk.unpackAt(p.start, e) }
 
 // Pack stores an event without showing it to readers. The results must be passed to Show in the
 // same order. An event without an outbound sequence number is kept only until then.
@@ -69,7 +80,7 @@ func (s *Store) Show(p Packed) (session uint16, isReport bool) {
 	if r.appended == 0 {
 		s.pending = append(s.pending, r)
 	}
-	r.appended = c.first + p.place
+	r.appended = c.first + uint64(p.place)
 	if !s.batch {
 		s.Publish()
 	}
