@@ -1,9 +1,11 @@
 package remote
 
 import (
+	"errors"
 	"maps"
 	"net/url"
 	"slices"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/admin"
@@ -23,6 +25,12 @@ var (
 // whether the operation needs a yes. The operation then always needs one. The leader is nil
 // only for a read.
 func requestFor(leader *replicaapi.Status, o *admin.Operation, request url.Values) (url.Values, error) {
+	// A leader of release 1.5.0 takes a grace of 0s for "not set", and would report success.
+	grace, err := time.ParseDuration(request.Get("cancel_grace"))
+	if err == nil && grace == 0 && !o.ReadOnly && leader.Build.ClusterVersion < book.SafeVersion {
+		return nil, errors.New("the leader runs an older program, which ignores a cancel grace of 0s; " +
+			"finish the upgrade of all replicas first, or use 1ms")
+	}
 	unchecked := slices.Contains(uncheckedByOlderLeaders, o.Name)
 	differs := unchecked || slices.Contains(unaskedByOlderLeaders, o.Name)
 	if !differs || leader.Build.ClusterVersion >= book.SafeVersion {

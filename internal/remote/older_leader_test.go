@@ -28,3 +28,25 @@ func TestAnOlderLeaderDestroysNothingWithoutAYes(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOlderLeaderGetsNoGraceOfZero(t *testing.T) {
+	for _, route := range []string{"session/add", "session/change"} {
+		for _, c := range []struct {
+			version int
+			grace   string
+			refused bool
+		}{
+			{book.SafeVersion - 1, "0s", true},
+			{book.SafeVersion - 1, "0", true},
+			{book.SafeVersion - 1, "1ms", false},
+			{book.SafeVersion - 1, "", false},
+			{book.SafeVersion, "0s", false},
+		} {
+			leader := &replicaapi.Status{Build: replicaapi.Build{ClusterVersion: c.version}}
+			_, err := requestFor(leader, admin.At("/v1/"+route), url.Values{"cancel_grace": {c.grace}})
+			if (err != nil) != c.refused {
+				t.Errorf("%s with the grace %q at a leader of version %d: error %v", route, c.grace, c.version, err)
+			}
+		}
+	}
+}
