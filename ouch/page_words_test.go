@@ -129,7 +129,7 @@ var pageWords = map[string]string{
 	"TagUserRefIdx":          "The channel: any value. The default is 0",
 
 	"RejectClosed":          "The market or the instrument is closed",
-	"RejectProcessing":      "A [capacity limit](../limits.md#size-of-a-market) is reached, or an auction is being executed",
+	"RejectProcessing":      "A [capacity limit](../limits.md#size-of-a-market) is reached, the disks are full, or an auction is being executed",
 	"RejectNotAuthorized":   "Also if the participant is blocked or frozen, or the Firm is not yours",
 	"RejectOther":           "Any other cause, such as a value below the instrument's `min_value`, or a [resend of an earlier day](../ouch.md#outside-the-contract)",
 	"RejectCross":           "The Cross Type is invalid, or the instrument does not accept this kind of order in its current [phase](../../venue/trading-day.md)",
