@@ -31,8 +31,8 @@ func (g *Gateway) amendOrder(dst []byte, c *call) ([]byte, *refusal) {
 }
 
 // orderToAmend looks up the order in the request's path. An amendment uses only the order's id,
-// product, side and account, which never change. So the replica has to catch up with the leader
-// only if it does not know the order yet.
+// product, side, account and funds, which never change. So the replica has to catch up with the
+// leader only if it does not know the order yet.
 func (g *Gateway) orderToAmend(c *call) (order book.WebOrder, bad *refusal) {
 	id, name, bad := orderNamed(c.id)
 	if bad != nil {
@@ -66,6 +66,8 @@ func (g *Gateway) amendment(p *params, order *book.WebOrder) (c book.Command, ba
 		c.Say(book.KeepsQty)
 	}
 	request := p.take("request_id")
+	// The size of such an order follows from its first stop price, and would not fit a new one.
+	f.need(order.Funds == 0, "an order with funds cannot be amended: cancel it, and enter a new one")
 	f.need(c.Price|c.Qty|c.StopPrice != 0, "price, size or stop_price is required")
 	f.need(c.StopPrice == 0 || order.StopPrice != 0, "stop_price cannot be set, because the order is no stop order")
 	f.need(request != "", "request_id is required: give each amendment its own, so that you can safely repeat it")

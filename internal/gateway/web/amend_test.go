@@ -147,3 +147,13 @@ func TestAnOlderClusterGetsNoAmendmentAndNoReset(t *testing.T) {
 		t.Error("a command has reached the log")
 	}
 }
+
+func TestAnOrderWithFundsIsNotAmended(t *testing.T) {
+	r := newReplica(t)
+	const stop = `"side":"buy","type":"market","stop":"entry","stop_price":"22","funds":"220"`
+	before := r.expect(r.ann, post(stop), 200).text
+	for _, terms := range []string{`"stop_price":"11"`, `"stop_price":"44"`, `"size":"20"`} {
+		r.expect(r.ann, patch(idOf(1), `"request_id":"1",`+terms), 400, "an order with funds cannot be amended")
+	}
+	r.expect(r.ann, "GET /orders/"+idOf(1), 200, before)
+}
