@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -208,6 +209,27 @@ func TestStoredNotes(t *testing.T) {
 	for name, want := range map[string]runs{"empty": {{0, 9, Removed}}, "version1": {{0, 4, Removed}, {7, 8, Gone}}} {
 		if got := readLog("testdata").files(name).noted(9); !slices.Equal(got, want) {
 			t.Errorf("%s has %v, want %v", name, got, want)
+		}
+	}
+}
+
+// A full disk fails each write and each sync. Readers must still give up when their time is over.
+func TestAFailingDiskDoesNotProlongTheWait(t *testing.T) {
+	m := newMemory(FeedName)
+	r := start(t, t.TempDir(), m)
+	grow(m, 2*BlockMessages, r)
+	segment := filepath.Join(r.o.Dir, segmentName(1))
+	r.must(errors.Join(os.Remove(segment), os.Mkdir(segment, 0o700)))
+	grow(m, 3*inMemory, r)
+	r.CheckEnds()
+	r.stream(m.name).waitSince = time.Now().Add(-fetchTimeout)
+	for _, step := range []func(){r.sync, r.save, r.patrol, r.sync, r.save} {
+		step()
+		if data, first := r.Poll(m, 1); data != nil || first == 0 {
+			t.Fatalf("the reader gets %q, and the sequence number %d", data, first)
+		}
+		if _, awaited := r.stateOf(m, 0, fetchTimeout); awaited || time.Since(r.stream(m.name).waitSince) < fetchTimeout {
+			t.Fatal("the wait has begun again")
 		}
 	}
 }
