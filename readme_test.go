@@ -15,20 +15,10 @@ import (
 // the table / row / column".
 var readmeSources = map[string][]string{
 	"order-to-ack latency": {"| one order / | FIX, installed / 0", "| one order / | FIX, installed / 4"},
-	"p99 latency": {
-		"| at a fixed rate / | installed, 4,765 / 1", "| at a fixed rate / | installed, 4,765 / 5"},
 	"peak throughput of 128": {
 		"| requests a second / | peak throughput / 0", "| requests a second / | peak throughput / 3"},
-	"tuned: latency":                       besideAeron("latency with one order in flight, p50"),
-	"tuned: peak throughput":               besideAeron("peak throughput"),
-	"tuned: its failover time after `kill": besideAeron("failover time after a kill"),
-	"tuned: its failover time after the":   besideAeron("failover time after SIGSTOP"),
-}
-
-// besideAeron returns the sources of the exchange's figure and of Aeron's, in a row of the
-// comparison with syncs.
-func besideAeron(row string) []string {
-	return []string{"| with syncs / | " + row + " / 2", "| with syncs / | " + row + " / 0"}
+	"failover time of the leader's own": {"| the leader | all clients / | is killed / 1"},
+	"failover time of those clients":    {"| the leader | all clients / | stalls / 1"},
 }
 
 // sectionOf returns the text between a heading and the next heading of the second level.
