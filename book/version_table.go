@@ -808,5 +808,9 @@ func (v clusterVersion) hasQuotes() bool { return v >= SafeVersion }
 // (order_details_recent.go). Earlier versions have an index of the whole day.
 func (v clusterVersion) appendsDetails() bool { return v >= SafeVersion }
 
+// packsTrades reports whether a snapshot stores each of the day's newest trades as its difference
+// from the previous one.
+func (v clusterVersion) packsTrades() bool { return v >= SafeVersion }
+
 // amendsWebOrders reports whether a web (REST) session can send a Replace.
 func (v clusterVersion) amendsWebOrders() bool { return v >= SafeVersion }

@@ -18,7 +18,7 @@ const (
 	Kept = 1 << 17
 	// MaxCancels is how many trades can be cancelled or corrected in one day.
 	MaxCancels = 1 << 14
-	// StoredBytes is the size of a trade in a snapshot, without its fees.
+	// StoredBytes is the size of a trade in a snapshot, unpacked and without its fees.
 	StoredBytes = int(unsafe.Offsetof(Trade{}.Fees))
 	chunkLen    = 1 << 9
 )
@@ -139,8 +139,8 @@ func (s *Store) Next() *Trade {
 	s.count++
 	if s.count > Kept {
 		s.addToPrices(&s.Older[t.Instrument], t)
-		prefetch.Long(s.place(s.count), 0) // for the next trade
 	}
+	prefetch.Long(t, unsafe.Sizeof(*t)) // for the next trade
 	return t
 }
 
@@ -191,9 +191,21 @@ func (s *Store) CodeHead(c *state.Codec) {
 	codeAdjustments(c, &s.Adjustments)
 }
 
-// Code writes the trades in memory to a snapshot, or reads them from it, without their fees. It
-// must be called after CodeHead. The argument sessions is the highest valid session number.
-func (s *Store) Code(c *state.Codec, sessions int) {
+// Section returns the snapshot's section with the trades in memory, without their fees. It must
+// come after CodeHead. The argument sessions is the highest valid session number. There are two
+// such sections, and a section is written only if used is true. The packed one stores each trade as
+// its difference from the previous trade.
+func (s *Store) Section(sessions int, packed, used bool) state.Section {
+	name := "trades"
+	if packed {
+		name = "packed trades"
+	}
+	return state.Section{Name: name, Empty: !used || s.Len() == 0, Large: true,
+		Code: func(c *state.Codec) { s.code(c, sessions, packed) }}
+}
+
+func (s *Store) code(c *state.Codec, sessions int, packed bool) {
+	var previous Trade
 	read := 0
 	for i := range state.Each[uint32](c, s.Len(), s.Len(), "trades") {
 		n := s.count - uint64(s.Len()-i+1)
@@ -201,7 +213,11 @@ func (s *Store) Code(c *state.Codec, sessions int) {
 			*chunk = new([chunkLen]Trade)
 		}
 		t := s.place(n)
-		state.Value(c, t.stored())
+		if packed {
+			state.Difference(c, previous.stored()[:], t.stored()[:])
+		} else {
+			state.Value(c, t.stored())
+		}
 		if int(t.Instrument) >= len(s.Older) ||
 			int(max(t.Sessions[0], t.Sessions[1])) > sessions ||
 			t.Resting > 1 || t.Price < 1 || t.Price > math.MaxInt32 {
@@ -215,7 +231,7 @@ func (s *Store) Code(c *state.Codec, sessions int) {
 }
 
 // CodeFees writes each trade's Fees to a snapshot, or reads them from it. It must be called after
-// the method Code. The argument participants is the highest valid participant number.
+// the trades' Section. The argument participants is the highest valid participant number.
 func (s *Store) CodeFees(c *state.Codec, participants int) {
 	for i := 0; i < s.Len() && c.Err == nil; i++ {
 		if s.chunks[(s.count-uint64(s.Len()-i))%Kept/chunkLen] == nil {
