@@ -1,6 +1,11 @@
 package book
 
-import "exchange/book/internal/state"
+import (
+	"unsafe"
+
+	"exchange/book/internal/state"
+	"exchange/internal/prefetch"
+)
 
 // This file has the queues for undelivered reports (session_delivery.go). A queue is a linked list
 // of chunks, and all queues share one pool of empty chunks.
@@ -13,6 +18,9 @@ const (
 	// cachedReports is about how many reports stay in the processor's cache. With more of them, the
 	// market prefetches their memory.
 	cachedReports = 1024
+	// reportsAhead is how many reports in advance the market prefetches. One command often makes
+	// several reports for a session, and a read from memory takes longer than dropping a report.
+	reportsAhead = 6
 )
 
 // keptReport is a report that the market keeps until it knows that the client has received it. A
@@ -65,11 +73,28 @@ func (p *reportPool) push(q *reportQueue) *keptReport {
 	}
 	q.len++
 	p.len++
+	if p.len >= cachedReports {
+		prefetch.Long(placeAhead(q.tail, p.spare, at))
+	}
 	return &q.tail.reports[at]
+}
+
+// placeAhead returns the chunk and the offset of the report that is reportsAhead places after
+// c.reports[at], for a prefetch. The parameter next is the chunk after c, and may be nil.
+func placeAhead(c, next *reportChunk, at uint) (_ *reportChunk, offset uintptr) {
+	if at += reportsAhead; at >= reportsInChunk {
+		c, at = next, at-reportsInChunk
+	}
+	return c, unsafe.Offsetof(c.reports) + uintptr(at)*unsafe.Sizeof(keptReport{})
 }
 
 // pop removes the oldest report of q, which must not be empty.
 func (p *reportPool) pop(q *reportQueue) {
+	if p.len >= cachedReports {
+		// Dropping a report needs only its first and its last fields.
+		c, offset := placeAhead(q.head, q.head.next, uint(q.start))
+		prefetch.Short(c, offset-16)
+	}
 	p.len--
 	q.start, q.len = q.start+1, q.len-1
 	if q.start < reportsInChunk && q.len > 0 {
