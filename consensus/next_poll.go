@@ -12,14 +12,19 @@ import (
 //
 // A cluster is quiet if it had at most one entry, and no Event, within the normal failure timeout.
 // A single entry does not count, because applications propose one now and then to mark the time.
+//
+// A cluster under heavy load has fewer heartbeats too, because its commits show that the leader and
+// a majority run. The next heartbeat then comes at most one normal interval after the last commit.
 
 const (
 	// quietLook is how many times Config.SuspectAfter a follower of a quiet cluster waits before it
 	// READs the leader's heartbeat counter again.
 	quietLook = 2
 	// quietHeartbeats is how many heartbeat intervals pass between two heartbeats in a quiet
-	// cluster.
+	// cluster, or under heavy load.
 	quietHeartbeats = 4
+	// The load is heavy if heavyBytes of the log were committed since the last heartbeat.
+	heavyBytes = 32 << 10
 )
 
 // rest is what a node knows about its caller's sleeps, and about how quiet the cluster is. Times
@@ -28,6 +33,7 @@ type rest struct {
 	until   int64    // the end of the last sleep that NextPoll has allowed; 0 if it was never called
 	fuo     uint64   // the commit offset at the last call of NextPoll
 	entryAt [2]int64 // the last two times at which that offset rose, the older one first
+	beatFUO uint64   // the commit offset at the last heartbeat
 }
 
 // NextPoll returns how long after now the caller may sleep. It is for a caller that its transport
@@ -88,19 +94,29 @@ func (n *Node) looksSeldom() bool {
 	return n.isQuiet() && w.leader != nil && !w.leader.probed
 }
 
-// nextHeartbeat returns when the next heartbeat is due. In a quiet cluster it comes later, as long
-// as every peer is alive, and has shown progress since the last heartbeat.
+// nextHeartbeat returns when the next heartbeat is due. In a quiet cluster and under heavy load it
+// comes later, as long as every peer is alive, and has shown progress since the last heartbeat.
 func (n *Node) nextHeartbeat() int64 {
 	missed := func(p *peer) bool { return !p.alive || n.silence(p) >= n.cfg.HeartbeatInterval }
-	if !n.isQuiet() || slices.ContainsFunc(n.peers, missed) {
-		return n.heartbeatAt
+	latest := n.heartbeatAt + (quietHeartbeats-1)*n.cfg.HeartbeatInterval
+	switch {
+	case !n.isSettled() || slices.ContainsFunc(n.peers, missed):
+	case n.isQuiet():
+		return latest
+	case n.fuo.Offset >= n.rest.beatFUO+heavyBytes:
+		return max(n.heartbeatAt, min(latest, n.rest.entryAt[1]+n.cfg.HeartbeatInterval))
 	}
-	return n.heartbeatAt + (quietHeartbeats-1)*n.cfg.HeartbeatInterval
+	return n.heartbeatAt
 }
 
-// isQuiet reports whether the cluster is quiet, and no election is in progress. It returns false if
-// the caller does not use NextPoll.
+// isQuiet reports whether the cluster is settled and quiet.
 func (n *Node) isQuiet() bool {
+	return n.isSettled() && n.now-n.rest.entryAt[0] > silentIntervals*n.cfg.HeartbeatInterval
+}
+
+// isSettled reports whether no election is in progress, and there was no Event within the normal
+// failure timeout. It returns false if the caller does not use NextPoll.
+func (n *Node) isSettled() bool {
 	return n.rest.until != 0 && n.holder != 0 && n.role != Candidate && !n.requestWaits() &&
-		n.now-max(n.rest.entryAt[0], n.watch.changedAt) > silentIntervals*n.cfg.HeartbeatInterval
+		n.now-n.watch.changedAt > silentIntervals*n.cfg.HeartbeatInterval
 }

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,12 +22,15 @@ type sleepers struct {
 
 const sleepersSuspectAfter = 5 * time.Millisecond
 
-func newSleepers(t *testing.T) *sleepers {
+func newSleepers(t *testing.T) *sleepers { return newSleepersWith(t, func(*Config) {}) }
+
+func newSleepersWith(t *testing.T, change func(*Config)) *sleepers {
 	fabric := calmFabric()
 	fabric.RetryTime = int64(250 * time.Millisecond) // as over TCP
 	s := &sleepers{stage: newStage(t, 3, fabric, func(int) Config {
 		c := smallConfig()
 		c.HeartbeatInterval, c.SuspectAfter, c.CommitPush = DefaultHeartbeatInterval, int64(sleepersSuspectAfter), 100_000
+		change(&c)
 		return c
 	})}
 	s.wrap = func(id int, p rdmaio.Provider) rdmaio.Provider {
@@ -183,6 +187,32 @@ func TestAPauseBeforeNextPollIsNoSilenceOfThePeers(t *testing.T) {
 		n.Poll(resumed)
 		if counted := n.detector.clock - clock; counted > (quietHeartbeats+1)*DefaultHeartbeatInterval {
 			t.Errorf("replica %d counts %v of its own pause as silence", id+1, time.Duration(counted))
+		}
+	}
+}
+
+// Under heavy load the members READ each other less often, and yet notice a stalled leader as soon
+// as at any other time.
+func TestHeavyLoadNeedsFewHeartbeats(t *testing.T) {
+	for loadFor := 3 * testSilentAfter; loadFor < 4*testSilentAfter; loadFor += 11 * time.Millisecond {
+		s := newSleepersWith(t, func(c *Config) { c.SuspectAfter, c.LogBytes, c.WindowBytes, c.MaxPayload = 0, 1<<20, 1<<16, 1<<13 })
+		load := func(lasts time.Duration) {
+			for range lasts / time.Millisecond {
+				s.propose(1, strings.Repeat("x", 8000))
+				s.sleepUntil(time.Millisecond, nil)
+			}
+		}
+		load(2 * testSilentAfter)
+		s.reads = 0
+		load(loadFor)
+		if most := 3 * 2 * int(loadFor/(quietHeartbeats*DefaultHeartbeatInterval)+1); s.reads > most {
+			t.Errorf("%d READs in %v, want at most %d", s.reads, loadFor, most)
+		}
+		s.frozen[1] = true
+		s.cut(1, 2)
+		s.cut(1, 3)
+		if took := s.sleepUntil(time.Second, s.nodes[2].Leading); took > testSilentAfter+2*DefaultHeartbeatInterval {
+			t.Errorf("after a load of %v, the leader was replaced after %v", loadFor, took)
 		}
 	}
 }
