@@ -23,6 +23,7 @@ type reservedFile struct {
 
 	mu     sync.Mutex
 	filled int64 // nothing has been written from this offset on
+	recent int   // the length of the last long write, halved for each write since
 }
 
 func (f *reservedFile) WriteAt(b []byte, at int64) (int, error) {
@@ -30,12 +31,13 @@ func (f *reservedFile) WriteAt(b []byte, at int64) (int, error) {
 	defer f.mu.Unlock()
 	n, err := f.osFile.WriteAt(b, at)
 	end := at + int64(len(b))
+	f.recent = max(len(b), f.recent/2)
 	if end <= f.filled {
 		return n, err
 	}
 	f.filled = end
-	// After a long write, the zeros would help few syncs, and double the bytes for a busy disk.
-	if err != nil || len(b) >= zerosAhead/4 {
+	// Among long writes, the zeros would help few syncs, and double the bytes for a busy disk.
+	if err != nil || f.recent >= zerosAhead/4 {
 		return n, err
 	}
 	// All replicas write the same records. With a random length, their slow syncs seldom coincide.

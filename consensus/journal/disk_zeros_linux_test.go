@@ -58,3 +58,29 @@ func TestZerosAreWrittenJustAheadOfTheRecords(t *testing.T) {
 		t.Errorf("the file of %d bytes differs from what was written: %v", len(got), err)
 	}
 }
+
+// The next long write would overwrite the zeros at once.
+func TestAShortWriteAmongLongOnesComesWithoutZeros(t *testing.T) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	name, before := filepath.Join(t.TempDir(), "segment"), bytesWritten(t)
+	f, err := SystemDisk().Create(name, 2<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	var want []byte
+	for i := range 20 {
+		record := bytes.Repeat([]byte{byte(i + 1)}, []int{100_000, 500}[i%2])
+		if n, err := f.WriteAt(record, int64(len(want))); n != len(record) || err != nil {
+			t.Fatal(n, err)
+		}
+		want = append(want, record...)
+	}
+	if extra := bytesWritten(t) - before - len(want); extra > zerosAhead/4 {
+		t.Errorf("%d zeros were written", extra)
+	}
+	if got, err := os.ReadFile(name); err != nil || !bytes.HasPrefix(got, want) {
+		t.Errorf("the file differs from what was written: %v", err)
+	}
+}

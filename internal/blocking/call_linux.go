@@ -57,3 +57,16 @@ func Fdatasync(fd int) error {
 	_, errno := call(unix.SYS_FDATASYNC, uintptr(fd), 0, 0, 0)
 	return failure(errno)
 }
+
+// Pwrite is unix.Pwrite.
+func Pwrite(fd int, b []byte, offset int64) (int, error) {
+	n, errno := call(unix.SYS_PWRITE64, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)),
+		uintptr(offset))
+	return int(n), failure(errno)
+}
+
+// Madvise is madvise(2) for a range of addresses.
+func Madvise(from, bytes uintptr, advice int) error {
+	_, errno := call(unix.SYS_MADVISE, from, bytes, uintptr(advice), 0)
+	return failure(errno)
+}

@@ -3,6 +3,7 @@ package disk
 import (
 	"io/fs"
 	"os"
+	"runtime"
 
 	"exchange/internal/blocking"
 
@@ -20,6 +21,24 @@ func Sync(f *os.File) error {
 			return &fs.PathError{Op: "sync", Path: f.Name(), Err: err}
 		}
 	}
+}
+
+// longWrite is the size from which a write counts as a wait (see package blocking).
+const longWrite = 32 << 10
+
+// WriteAt is f.WriteAt, for a file that no other goroutine closes meanwhile.
+func WriteAt(f *os.File, b []byte, at int64) (int, error) {
+	if len(b) < longWrite {
+		return f.WriteAt(b, at)
+	}
+	n, err := blocking.Pwrite(int(f.Fd()), b, at)
+	runtime.KeepAlive(f)
+	if err != nil && err != unix.EINTR {
+		return 0, &fs.PathError{Op: "write", Path: f.Name(), Err: err}
+	}
+	n = max(n, 0)
+	rest, err := f.WriteAt(b[n:], at+int64(n)) // usually empty
+	return n + rest, err
 }
 
 // DropCache frees the system's copy of what is on disk of a file, and begins to write the rest.

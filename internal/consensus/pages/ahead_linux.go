@@ -6,6 +6,7 @@ import (
 	"time"
 	"unsafe"
 
+	"exchange/internal/blocking"
 	"exchange/internal/wait"
 
 	"golang.org/x/sys/unix"
@@ -15,9 +16,10 @@ const (
 	// ahead is how many bytes of unused heap KeepAhead tries to keep backed by physical pages.
 	ahead = 4 << 20
 	// piece is how many bytes one system call populates. It is small, because the process cannot
-	// change any mapping during the call. KeepAhead pauses for pieceEvery between two calls.
-	piece      = 128 << 10
-	pieceEvery = time.Millisecond
+	// change any mapping during the call. KeepAhead sleeps for pause after piecesAtOnce calls.
+	piece        = 128 << 10
+	piecesAtOnce = 4
+	pause        = 4 * time.Millisecond
 	// KeepAhead looks at the heap at the interval lookEvery until it has not grown for growsFor,
 	// and then at the interval calmLookEvery.
 	lookEvery     = 20 * time.Millisecond
@@ -61,12 +63,14 @@ func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 			next = wait.Tick(every)
 			continue
 		}
-		if _, _, errno := unix.Syscall(unix.SYS_MADVISE, at, piece, unix.MADV_POPULATE_WRITE); errno != 0 {
-			end = at // the heap ends here for now, or the kernel is older than 5.14
-		} else {
-			at += piece
+		for n := 0; n < piecesAtOnce && at < end; n++ {
+			if blocking.Madvise(at, piece, unix.MADV_POPULATE_WRITE) != nil {
+				end = at // the heap ends here for now, or the kernel is older than 5.14
+			} else {
+				at += piece
+			}
 		}
-		next = time.After(pieceEvery)
+		next = time.After(pause)
 	}
 }
 

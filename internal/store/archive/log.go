@@ -154,7 +154,7 @@ func (l *outputLog) append(data []byte) (offset uint64, err error) {
 		n := min(len(data), bufferBytes-len(l.buffer))
 		l.buffer, data = append(l.buffer, data[:n]...), data[n:]
 		if len(l.buffer) == bufferBytes {
-			err = l.writeOut()
+			err = l.writeBlocks()
 		}
 	}
 	return offset, err
@@ -177,8 +177,8 @@ func (l *outputLog) flush() error {
 	return l.writeOut()
 }
 
-// writeOut is flush for a caller that holds l.mu.
-func (l *outputLog) writeOut() error {
+// writeBlocks writes the buffer. The caller must hold l.mu.
+func (l *outputLog) writeBlocks() error {
 	if n := len(l.buffer); n > l.written {
 		padded := l.buffer[:(n+alignBytes-1)/alignBytes*alignBytes]
 		clear(padded[n:])
@@ -189,8 +189,13 @@ func (l *outputLog) writeOut() error {
 		whole := n / alignBytes * alignBytes
 		l.buffer, l.bufferAt, l.written = l.buffer[:copy(l.buffer, l.buffer[whole:])], l.bufferAt+int64(whole), n-whole
 	}
-	if len(l.pending) == 0 {
-		return nil
+	return nil
+}
+
+// writeOut is flush for a caller that holds l.mu.
+func (l *outputLog) writeOut() error {
+	if err := l.writeBlocks(); err != nil || len(l.pending) == 0 {
+		return err
 	}
 	return l.writeIndex(func(file *os.File) error {
 		for name, all := range l.pending {
@@ -209,7 +214,7 @@ func (l *outputLog) writeSegment(b []byte) error {
 	name := segmentName(l.segment)
 	write := func(flags int) error {
 		return useFile(filepath.Join(l.dir, name), os.O_WRONLY|os.O_CREATE|flags, func(file *os.File) error {
-			_, err := file.WriteAt(b, l.bufferAt)
+			_, err := disk.WriteAt(file, b, l.bufferAt)
 			return err
 		})
 	}
