@@ -27,14 +27,18 @@ const chunkLen = 256
 type chunk struct {
 	// data has the packed reports. When it is full, the writer replaces it by a longer copy.
 	data atomic.Pointer[[]byte]
-	base words
-	// starts has the offset of each report in data.
-	starts [chunkLen]uint32
+	// The field own is the writer's copy of *data. So one cache line has all that it needs to find
+	// the place of the next report.
+	own []byte
 	// The chunk has count reports of a session, from the sequence number first on. They fill used
 	// bytes of data. Only the writer changes these fields.
 	first, count uint64
 	used         uint32
 	session      uint16
+
+	base words
+	// starts has the offset of each report in data.
+	starts [chunkLen]uint32
 }
 
 // The type words views the fixed fields at the front of a book.Event as integers. Their layout
@@ -66,6 +70,7 @@ func newChunk(bytes uint32) *chunk {
 func (c *chunk) resize(bytes int, content []byte) {
 	data := append(slices.Grow([]byte(nil), bytes+maxPacked), content...)
 	data = data[:cap(data)]
+	c.own = data
 	c.data.Store(&data)
 }
 
@@ -83,13 +88,17 @@ func (c *chunk) add(e *book.Event) Packed {
 	if i == 0 {
 		c.base, c.first, c.session, c.used = *wordsOf(e), e.OutSeq, e.Session, 0
 	}
-	if used := int(c.used); used+maxPacked > len(*c.data.Load()) {
+	if used := int(c.used); used+maxPacked > len(c.own) {
 		c.resize(min(4*used, used*(chunkLen+16)/int(i)), c.packed())
 	}
 	p := Packed{c, uint32(i), c.used}
 	c.starts[i] = c.used
-	data := *c.data.Load()
-	prefetch.Short(&data[c.used], 128) // for the next reports
+	data := c.own
+	// One command often makes three reports for a session, so the prefetch must be further ahead.
+	prefetch.Short(&data[c.used], 320)
+	if i%16 == 0 {
+		prefetch.Short(&c.starts[i], 64)
+	}
 	c.used += packAdded(data[c.used:], addedOf(e))
 	c.used += pack((*[maxFixed]byte)(data[c.used:]), &c.base, wordsOf(e))
 	c.count++

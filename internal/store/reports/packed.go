@@ -1,11 +1,6 @@
 package reports
 
-import (
-	"unsafe"
-
-	"exchange/book"
-	"exchange/internal/prefetch"
-)
+import "exchange/book"
 
 // An event is packed once, when its log entry is applied, and stays in the same memory until it is
 // dropped:
@@ -22,11 +17,6 @@ type Packed struct {
 	place, start uint32
 }
 
-// Prefetch begins to load the event into the processor's cache, for a later Unpack.
-func (p Packed) Prefetch() {
-	prefetch.Short(unsafe.SliceData(*p.chunk.data.Load()), uintptr(p.start))
-}
-
 // Unpack decodes the event.
 func (p Packed) Unpack(e *book.Event) { p.chunk.unpackAt(p.start, e) }
 
@@ -36,20 +26,17 @@ func (s *Store) Pack(e *book.Event) Packed {
 	if e.OutSeq == 0 {
 		return s.packUnnumbered(e)
 	}
-	r := s.session(e.Session)
-	if r == nil {
-		r = s.grow(e.Session)
-	}
-	c := r.open
-	switch {
+	open := &s.open[Place(e.Session)]
+	switch c := *open; {
 	case c == nil || e.OutSeq != c.first+c.count:
-		c = newChunk(0) // most sessions are quiet, and need only a small chunk
-		r.open = c
+		if s.session(e.Session) == nil {
+			s.grow(e.Session)
+		}
+		*open = newChunk(0) // most sessions are quiet, and need only a small chunk
 	case c.count == chunkLen:
-		c = s.emptyChunk(c.used)
-		r.open = c
+		*open = s.emptyChunk(c.used)
 	}
-	return c.add(e)
+	return (*open).add(e)
 }
 
 func (s *Store) packUnnumbered(e *book.Event) Packed {
@@ -142,13 +129,14 @@ func (s *Store) emptyChunk(bytes uint32) *chunk {
 
 // forgetHidden discards the reports that were packed and not shown, so that Pack continues after
 // the session's last visible report.
-func (r *sessionReports) forgetHidden() {
-	r.open = nil
+func (s *Store) forgetHidden(session uint16) {
+	r, open := s.session(session), &s.open[Place(session)]
+	*open = nil
 	if chunks := r.state.Load().chunks; len(chunks) > 0 {
 		c := chunks[len(chunks)-1]
 		if shown := r.last.Load() + 1 - c.first; shown < c.count {
 			c.count, c.used = shown, c.starts[shown]
 		}
-		r.open = c
+		*open = c
 	}
 }

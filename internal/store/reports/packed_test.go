@@ -73,7 +73,7 @@ func TestArchivedChunksAreReusedUnlessAConnectionWantsThem(t *testing.T) {
 			for range 16 {
 				last += chunkLen
 				fill(s, last)
-				seen[s.session(1).open] = true
+				seen[s.open[Place(1)]] = true
 			}
 		}
 		first, _ := s.Kept(1)

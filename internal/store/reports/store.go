@@ -40,6 +40,8 @@ type Store struct {
 	unnumbered *chunk
 	// pool has chunks to which nothing refers any more.
 	pool []*chunk
+	// open has, for each session, the chunk that Pack fills, or nil. It is indexed by Place.
+	open [MaxSessions + 1]*chunk
 }
 
 // MaxSessions is the upper limit for session numbers. The market refuses to add more sessions.
@@ -62,9 +64,8 @@ type sessionReports struct {
 	// window is how many reports the session may keep in memory. It never changes.
 	window uint64
 
-	// open is the chunk that Pack fills, or nil. Only the store's writer uses this field and the
-	// fields below.
-	open *chunk
+	// Only the store's writer uses the fields below.
+
 	// dropped has chunks that have left the directory, and that a reader may still be using.
 	dropped []*chunk
 	// shared is the sequence number up to which a clone or an export refers to the chunks. Those
@@ -183,9 +184,11 @@ func (s *Store) Clone() *Store {
 		all[i] = &sessionReports{shared: r.shared, carried: r.carried, window: r.window}
 		all[i].state.Store(&d)
 		all[i].last.Store(r.last.Load())
-		all[i].forgetHidden()
 	}
 	c.sessions.Store(&all)
+	for place := range all {
+		c.forgetHidden(SessionAt(place))
+	}
 	return c
 }
 
@@ -234,7 +237,10 @@ func (s *Store) Kept(session uint16) (first, next uint64) {
 
 // Replace takes over the reports of another store, which must not be used afterwards. Readers of
 // this store continue with the new content. Only the store's writer may call it.
-func (s *Store) Replace(in *Store) { s.sessions.Store(in.sessions.Load()) }
+func (s *Store) Replace(in *Store) {
+	s.sessions.Store(in.sessions.Load())
+	s.open = in.open
+}
 
 func (s *Store) session(number uint16) *sessionReports {
 	all := *s.sessions.Load()

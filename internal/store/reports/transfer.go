@@ -135,8 +135,8 @@ func (s *Store) Load(rest []byte) error {
 	}
 	sessions := binary.LittleEndian.Uint32(rest)
 	rest = rest[4:]
-	for _, r := range *s.sessions.Load() {
-		r.forgetHidden()
+	for place := range *s.sessions.Load() {
+		s.forgetHidden(SessionAt(place))
 	}
 	var e book.Event
 	for session := range sessions + 1 {
@@ -154,7 +154,7 @@ func (s *Store) Load(rest []byte) error {
 		next := first &^ startsAnew
 		if first != next {
 			s.Restart(uint16(session), next)
-			s.session(uint16(session)).forgetHidden()
+			s.forgetHidden(uint16(session))
 		} else if have, _ := s.Last(uint16(session)); count > 0 && have+1 != next {
 			return fmt.Errorf("reports of session %d from %d do not follow %d", session, next, have)
 		}
