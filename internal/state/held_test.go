@@ -60,6 +60,11 @@ func TestHeldEventsGiveTheSameOutput(t *testing.T) {
 			book.Event{Kind: book.Filled, Feed: itch.Trade, Session: 1, OutSeq: uint64(tick/500 + 1), Match: uint64(tick),
 				LastPrice: 7, LastQty: 2})
 	}
+	// Displayed orders trade too: first in one command with a hidden order, and then alone.
+	for i, message := range []byte{itch.OrderExecuted, itch.Trade, itch.OrderExecuted, itch.OrderExecuted, itch.OrderExecuted, itch.OrderExecuted} {
+		events = append(events, book.Event{Kind: book.Filled, Feed: message, Side: book.Side(i % 2), Time: int64(i) * 4e10,
+			Match: uint64(600 + i), LastPrice: int64(8 + i), LastQty: int64(1 + i)})
+	}
 	for i := range events {
 		events[i].Instrument, events[i].Index, events[i].FeedSeq = 1, uint64(1+i/3), uint64(1+i)
 	}

@@ -56,17 +56,46 @@ func element[T any](all []*T, i int) *T {
 	return all[i]
 }
 
+// A Fill is the trade of a displayed order outside an auction. Unlike other trades, it can be added
+// to the figures without the events of its command.
+type Fill struct {
+	id, size uint64
+	time     int64
+	price    uint32
+	locate   uint16
+	maker    byte
+}
+
+// IsFill reports whether an event that appears on the feed is a Fill.
+func IsFill(e *book.Event) bool { return e.Kind == book.Filled && e.Code == 0 && e.Feed != itch.Trade }
+
+// Set copies an event's trade into the fill.
+func (t *Fill) Set(e *book.Event, info *itch.InstrumentInfo) {
+	t.id, t.size, t.time, t.price = e.Match, uint64(e.LastQty*info.Lot), e.Time, uint32(e.LastPrice*info.Tick)
+	t.locate, t.maker = cmp.Or(info.Locate, e.Instrument), sideLetter(e.Side)
+}
+
+func (t *Fill) trade() Trade {
+	return Trade{ID: t.id, Price: t.price, Size: t.size, Maker: t.maker, Time: t.time}
+}
+
+// AddFill has the same effect as Add for the fill's event.
+func (f *Figures) AddFill(t *Fill) { f.add(t.locate, t.trade()) }
+
 // Add updates the figures for events[i], which must be an event that appears on the feed. It adds a
 // trade or an auction, removes a cancelled trade, and ignores other events. events must contain all
 // events of the same command.
 func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 	e := &events[i]
-	locate := cmp.Or(info.Locate, e.Instrument)
-	t := Trade{ID: e.Match, Price: uint32(e.LastPrice * info.Tick), Size: uint64(e.LastQty * info.Lot), Maker: 'B',
-		Time: e.Time}
+	fill := new(Fill)
+	fill.Set(e, &info)
+	locate, t := fill.locate, fill.trade()
+	t.Maker = 'B'
 	switch {
+	case IsFill(e):
+		t.Maker = fill.maker
 	case e.Kind == book.Filled && e.Code == 0:
-		t.Maker = publishedSide(events, i, f.own(locate))
+		t.Maker = hiddenSide(events, i, f.own(locate))
 	case e.Kind == book.Filled && e.Code == book.Correction:
 		if all := f.cancels.all(); len(all) > 0 {
 			cancel := &all[len(all)-1]
@@ -82,6 +111,10 @@ func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 	default:
 		return
 	}
+	f.add(locate, t)
+}
+
+func (f *Figures) add(locate uint16, t Trade) {
 	f.own(locate).add(t)
 	if f.log != nil {
 		f.log.add(locate, &t)
@@ -107,15 +140,11 @@ func (f *Figures) own(locate uint16) *history {
 	return h
 }
 
-// publishedSide returns the side of the resting order that clients see for the trade events[i]. The
-// feed does not reveal the side of a hidden order, so Market.makerOf infers it from the command's
-// other messages. For such an order, publishedSide must return the same side as makerOf. h has the
-// instrument's earlier trades.
-func publishedSide(events []book.Event, i int, h *history) byte {
+// hiddenSide returns the side that clients see for the hidden order in the trade events[i]. The
+// feed does not reveal that side, so Market.makerOf infers it from the command's other messages.
+// hiddenSide must return the same side as makerOf. h has the instrument's earlier trades.
+func hiddenSide(events []book.Event, i int, h *history) byte {
 	trade := &events[i]
-	if trade.Feed != itch.Trade {
-		return sideLetter(trade.Side)
-	}
 	var bought, sold bool // true if a buy or sell order has entered the book since the previous trade
 	for j := i - 1; j >= 0 && events[j].Index == trade.Index; j-- {
 		e := &events[j]

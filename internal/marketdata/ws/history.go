@@ -4,6 +4,8 @@ import (
 	"iter"
 	"math"
 	"slices"
+
+	"exchange/internal/prefetch"
 )
 
 // history holds an instrument's recent trades, and its candles for each granularity. The candles
@@ -66,6 +68,7 @@ func (h *history) addToRing(t Trade) {
 		h.trades = append(h.trades, t)
 	} else {
 		h.trades[h.count%TradesKept] = t
+		prefetch.Short(&h.trades[(h.count+1)%TradesKept], 0)
 	}
 	h.count++
 }

@@ -204,7 +204,7 @@ func (m *Market) broken(p *Product, i int) {
 // makerOf infers the side of the hidden resting order in the trade m.changes[i], because the feed
 // does not reveal that side. It uses the incoming order's other matches, or the side on which the
 // incoming order rests. If there is neither, it returns the message's side, which is always 'B'.
-// The function publishedSide (figures.go) must return the same side.
+// The function hiddenSide (figures.go) must return the same side.
 func (m *Market) makerOf(t *taker, p *Product, i int) byte {
 	if t.open && t.p == p {
 		return t.maker
