@@ -4,6 +4,7 @@ import (
 	"io"
 	"testing"
 
+	"exchange/book"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/marketdata/feed"
@@ -47,11 +48,18 @@ func archiveOf(t *testing.T, store *feed.Store, dir string) (a *archive.Archive)
 }
 
 func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
-	const older = 5000
+	t.Run("old rules", func(t *testing.T) { snapshotLeavesOut(t, book.SafeVersion-1, state.SnapshotMessages) })
+	t.Run("new rules", func(t *testing.T) { snapshotLeavesOut(t, book.SafeVersion, 1<<16) })
+}
+
+func snapshotLeavesOut(t *testing.T, version byte, wholeUpTo uint64) {
 	all, _ := openSources(t, 2)
 	r, dir := all[0].r, t.TempDir()
+	raise := book.Command{Kind: book.RaiseBehaviour, Code: version, Time: r.market.Time()}
+	r.Apply(raise.AppendTo(nil))
 	store := r.outbox.Feed
-	for n := store.Next(); n < state.SnapshotMessages+older; n++ {
+	store.Publish()
+	for n := store.Next(); n < wholeUpTo+5000; n++ {
 		store.Append(n, []byte{byte(n), byte(n >> 8)})
 	}
 	r.archive = archiveOf(t, store, dir)
@@ -65,11 +73,11 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	// first messages. In the latter, a gap separates those from the snapshot's messages.
 	for _, into := range []*Replica{bareReplica(r.cfg), all[1].r} {
 		back := restored(t, into, snapshotOf(t, r)).Outbox.Feed
-		if back.First() != older {
-			t.Fatalf("the snapshot begins with message %d, want %d", back.First(), older)
+		if want := store.Next() - 1<<16; back.First() != want {
+			t.Fatalf("the snapshot begins with message %d, want %d", back.First(), want)
 		}
 		archiveOf(t, back, dir)
-		for reader := back.NewArchiveReader(1); reader.Number() < 2*older; {
+		for reader := back.NewArchiveReader(1); reader.Number() < store.Next(); {
 			want, _ := store.Read(reader.Number())
 			if got, err := reader.Next(); err != nil || string(got) != string(want) {
 				t.Fatalf("before message %d: %q, want %q: %v", reader.Number(), got, want, err)

@@ -7,9 +7,14 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// SnapshotMessages limits the recent feed messages that a snapshot keeps even if they are
-// archived. They spare a restarted replica the disk when clients ask for recent messages.
-const SnapshotMessages = 1 << 20
+const (
+	// SnapshotMessages is the length up to which a snapshot has the whole feed, before
+	// book.SafeVersion.
+	SnapshotMessages = 1 << 20
+	// newestMessages is how many messages of any other feed a snapshot keeps even if they are
+	// archived. They spare a restarted replica the disk when clients ask for recent messages.
+	newestMessages = 1 << 16
+)
 
 // ArchivedFeed connects the store of one feed session to the archive. The archive uses it to save
 // messages, and the store uses it to read old messages back. In a block of the archive, each

@@ -3,19 +3,19 @@ package feed
 // Fresh memory costs more than the messages that fill it. So a store drops older chunks as soon as
 // its archive has them, and fills them again. That is safe only if nobody refers to the chunk:
 //
-//   - A chunk is lent once a Reader, an Export or a clone has it. They may keep its bytes for any
-//     time, so a lent chunk is left to the garbage collector.
+//   - A chunk is lent once a Reader or a clone has it. They may keep its bytes for any time, so a
+//     lent chunk is left to the garbage collector. So is a chunk that an Export still has.
 //   - Other goroutines use a chunk only briefly, and are counted in Store.looking meanwhile.
 
 const (
 	// recentMessages is how many of the newest messages stay in memory although they are archived.
-	recentMessages = 1 << 19
+	recentMessages = 1 << 18
 	// spareChunks limits the dropped chunks that wait for reuse.
 	spareChunks = 4
 )
 
 // Archived tells the store that its archive has the messages up to the given feed number. The store
-// then keeps only the newest half million of them in memory. Any goroutine may call it.
+// then keeps only the newest quarter million of them in memory. Any goroutine may call it.
 func (s *Store) Archived(number uint64) { s.archived.Store(number) }
 
 // look returns the directory. No chunk of it is reused until the caller has called endLook.
@@ -45,7 +45,7 @@ func (s *Store) emptyChunk(first, hash uint64) *chunk {
 		last := len(s.spare) - 1
 		c := s.spare[last]
 		s.spare[last], s.spare = nil, s.spare[:last]
-		if !c.lent.Load() {
+		if !c.lent.Load() && c.exports.Load() == 0 {
 			c.count.Store(0)
 			c.first, c.hashes[0] = first, hash
 			return c

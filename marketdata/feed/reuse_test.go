@@ -50,3 +50,25 @@ func TestArchivedChunksAreReusedUnlessTheyAreLent(t *testing.T) {
 		}
 	}
 }
+
+func TestATrimmedExportReleasesOnlyWhatItOmits(t *testing.T) {
+	s := NewStore(1 << 30)
+	appendNumbers(s, 4*chunkMessages)
+	chunks, trimmed, used := s.dir.Load().chunks, s.Export(), map[*chunk]bool{}
+	trimmed.Trim(2*chunkMessages + 5)
+	for range 40 {
+		s.Archived(s.Next() - 1)
+		appendNumbers(s, chunkMessages)
+		used[s.last] = true
+	}
+	for i, c := range chunks {
+		if used[c] != (i < 2) {
+			t.Errorf("chunk %d: reused is %v", i, used[c])
+		}
+	}
+	var b bytes.Buffer
+	_, _ = trimmed.WriteTo(&b)
+	if _, err := NewStore(1 << 30).Load(b.Bytes()); err != nil {
+		t.Error(err)
+	}
+}

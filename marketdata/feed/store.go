@@ -42,7 +42,9 @@ type chunk struct {
 	first uint64 // feed number of the chunk's first message
 	count atomic.Uint32
 	lent  atomic.Bool
-	ends  [chunkMessages]uint32
+	// The field exports counts the exports that have not released the chunk.
+	exports atomic.Int32
+	ends    [chunkMessages]uint32
 	// hashes[i] is the rolling hash before the chunk's message with the index i*hashEvery.
 	hashes [chunkMessages / hashEvery]uint64
 	data   [chunkBytes]byte

@@ -43,7 +43,10 @@ type Export struct {
 // it.
 func (s *Store) Export() Export {
 	s.Publish()
-	chunks := s.lend()
+	chunks := s.dir.Load().chunks
+	for _, c := range chunks {
+		c.exports.Add(1)
+	}
 	return Export{chunks: chunks, first: chunks[0].first, next: s.next.Load(), before: chunks[0].hashes[0],
 		after: s.hash, days: *s.days.Load()}
 }
@@ -60,6 +63,16 @@ func (x Export) From(number uint64) Export {
 	}
 	x.first, x.before = number, before
 	return x
+}
+
+// Trim is From, and lets the store reuse the memory of the omitted messages. So no copy of the
+// export may be used afterwards.
+func (x *Export) Trim(number uint64) {
+	rest := x.From(number)
+	for _, c := range x.chunks[:len(x.chunks)-len(rest.chunks)] {
+		c.exports.Add(-1)
+	}
+	*x = rest
 }
 
 // Within shortens the export to its first messages, so that WriteTo needs at most the given number
