@@ -124,6 +124,9 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 		days[len(days)-1].Last = index
 		for i := range commands {
 			c, day := &commands[i], &days[len(days)-1]
+			if i > 0 && c.Time == commands[i-1].Time && (c.Kind == book.Enter || c.Kind == book.Cancel) {
+				continue // most commands are orders, which tell nothing but their time
+			}
 			switch at := timeOf(c.Time); {
 			case at.After(day.Until):
 				day.Until = at
