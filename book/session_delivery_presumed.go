@@ -48,6 +48,7 @@ func (d *delivery) presumeRead(p *period, r *keptReport) {
 	kept := d.reports.push(&p.missed)
 	kept.number, kept.made = r.number, presumedRead
 	kept.set(&r.Event)
+	d.reports.foreseeWrite(kept)
 	p.presumed++
 	d.presumed++
 }
@@ -65,7 +66,8 @@ func (d *delivery) acceptPresumed(rules clusterVersion, session uint16) {
 // dropOldestPresumed drops the session's oldest presumed fill. If other reports stand before that
 // fill, the whole queue has to be copied. It then drops half of the fills, to make that rare.
 func (d *delivery) dropOldestPresumed(p *period) {
-	if p.missed.first().made == presumedRead {
+	if oldest := p.missed.first(); oldest.made == presumedRead {
+		d.reports.foreseeDrop(oldest)
 		d.pop(p, &p.missed)
 		return
 	}

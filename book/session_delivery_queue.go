@@ -63,6 +63,9 @@ func (p *reportPool) push(q *reportQueue) *keptReport {
 			c = new(reportChunk)
 		} else {
 			p.spare, p.spares, c.next = c.next, p.spares-1, nil
+			for i := range uintptr(reportsAhead) { // foreseeWrite cannot reach a chunk's first reports
+				prefetch.Long(p.spare, i*unsafe.Sizeof(keptReport{}))
+			}
 		}
 		if q.len == 0 {
 			q.head = c
@@ -73,28 +76,26 @@ func (p *reportPool) push(q *reportQueue) *keptReport {
 	}
 	q.len++
 	p.len++
-	if p.len >= cachedReports {
-		prefetch.Long(placeAhead(q.tail, p.spare, at))
-	}
 	return &q.tail.reports[at]
 }
 
-// placeAhead returns the chunk and the offset of the report that is reportsAhead places after
-// c.reports[at], for a prefetch. The parameter next is the chunk after c, and may be nil.
-func placeAhead(c, next *reportChunk, at uint) (_ *reportChunk, offset uintptr) {
-	if at += reportsAhead; at >= reportsInChunk {
-		c, at = next, at-reportsInChunk
+// foreseeWrite prefetches the report that is reportsAhead places after r.
+func (p *reportPool) foreseeWrite(r *keptReport) {
+	if p.len >= cachedReports {
+		prefetch.Long(r, reportsAhead*unsafe.Sizeof(*r))
 	}
-	return c, unsafe.Offsetof(c.reports) + uintptr(at)*unsafe.Sizeof(keptReport{})
+}
+
+// foreseeDrop is foreseeWrite for a report that will only be dropped. That needs its first field,
+// and the last fields of the report before it.
+func (p *reportPool) foreseeDrop(r *keptReport) {
+	if p.len >= cachedReports {
+		prefetch.Short(r, reportsAhead*unsafe.Sizeof(*r)-16)
+	}
 }
 
 // pop removes the oldest report of q, which must not be empty.
 func (p *reportPool) pop(q *reportQueue) {
-	if p.len >= cachedReports {
-		// Dropping a report needs only its first and its last fields.
-		c, offset := placeAhead(q.head, q.head.next, uint(q.start))
-		prefetch.Short(c, offset-16)
-	}
 	p.len--
 	q.start, q.len = q.start+1, q.len-1
 	if q.start < reportsInChunk && q.len > 0 {
