@@ -41,11 +41,12 @@ func Main(m *testing.M, name string, path *string) {
 	}
 }
 
-// build builds a program into a new directory, or ends the process.
+// build builds a program into a new directory, or ends the process. Without the compiler's profile,
+// the build reuses the packages that were compiled for the tests.
 func build(name string) (dir string) {
 	dir, err := os.MkdirTemp("", name+"-test-")
 	if err == nil {
-		c := exec.Command("go", "build", "-o", dir, "exchange/cmd/"+name)
+		c := exec.Command("go", "build", "-pgo=off", "-o", dir, "exchange/cmd/"+name)
 		c.Stdout, c.Stderr = os.Stderr, os.Stderr
 		err = c.Run()
 	}
