@@ -83,15 +83,16 @@ func daysOf(j Journal, bases []*base, last uint64) (days []journalDay, err error
 		day := &days[len(days)-1]
 		day.Last, day.Until = b.at.Index, b.time
 		until := last
+		var next *base
 		if i+1 < len(bases) && bases[i+1].at.Index <= last {
-			next := bases[i+1]
+			next = bases[i+1]
 			until = next.at.Index
 			if next.session == b.session && next.began.Equal(b.began) && b.at.Index > 0 {
 				continue
 			}
 		}
 		var unread error
-		days, unread = scanDays(j, days, b, until)
+		days, unread = scanDays(j, days, b, next, until)
 		if unread != nil {
 			err = unread
 		}
@@ -101,8 +102,10 @@ func daysOf(j Journal, bases []*base, last uint64) (days []journalDay, err error
 
 // scanDays reads the entries from a snapshot up to the index last, and extends the list of days
 // with them. It finds a change of day by the NewDay commands, without executing them. If a change
-// takes several such commands, only a replay can tell which of them ends the day.
-func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalDay, error) {
+// takes several such commands, only a replay can tell which of them ends the day. The snapshot next
+// is the one at last, or nil. scanDays stops early when a market's first day turns out to be the
+// day of that snapshot.
+func scanDays(j Journal, days []journalDay, from, next *base, last uint64) ([]journalDay, error) {
 	if from.at.Index >= last {
 		return days, nil
 	}
@@ -139,14 +142,17 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 			}
 			if c.Kind == book.RaiseBehaviour && day.Session == "" {
 				day.Session = c.ClientID.Text()
+				if next != nil && next.session == day.Session && next.began.Equal(day.Until) {
+					return days, nil
+				}
 			}
 			if c.Kind != book.NewDay || day.Session == "" {
 				continue
 			}
 			if session := c.ClientID.Text(); session != day.Session {
 				day.Ends = true
-				next := dayRange{Session: session, Began: day.Until, First: index, Last: index, Until: day.Until, Begins: true}
-				days = append(days, journalDay{next, from})
+				begun := dayRange{Session: session, Began: day.Until, First: index, Last: index, Until: day.Until, Begins: true}
+				days = append(days, journalDay{begun, from})
 			} else if len(days) > known {
 				// The leader repeats NewDay until all orders of the old day have expired.
 				before := &days[len(days)-2]
