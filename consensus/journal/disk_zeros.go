@@ -3,6 +3,8 @@ package journal
 import (
 	"math/rand/v2"
 	"sync"
+
+	"exchange/internal/disk"
 )
 
 // zeros is written to new files, and is also used to recognize unused space. The slice is short,
@@ -24,11 +26,20 @@ type reservedFile struct {
 	mu     sync.Mutex
 	filled int64 // nothing has been written from this offset on
 	recent int   // the length of the last long write, halved for each write since
+	cached int64 // the page cache was last dropped up to this offset
 }
+
+// cachedBytes is how many bytes a reservedFile writes before it drops them from the page cache. The
+// next writes then reuse that memory, and a verification reads the disk itself.
+const cachedBytes = 2 << 20
 
 func (f *reservedFile) WriteAt(b []byte, at int64) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if at-f.cached >= cachedBytes {
+		disk.DropCacheBefore(f.File, at) // the pages from there on stay, or the write would read them
+		f.cached = at
+	}
 	n, err := f.osFile.WriteAt(b, at)
 	end := at + int64(len(b))
 	f.recent = max(len(b), f.recent/2)

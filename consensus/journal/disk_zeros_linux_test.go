@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // bytesWritten returns how many bytes this thread has passed to write calls.
@@ -82,5 +85,54 @@ func TestAShortWriteAmongLongOnesComesWithoutZeros(t *testing.T) {
 	}
 	if got, err := os.ReadFile(name); err != nil || !bytes.HasPrefix(got, want) {
 		t.Errorf("the file differs from what was written: %v", err)
+	}
+}
+
+// cachedPages returns one byte for each page of a file, whose lowest bit is set if it is cached.
+func cachedPages(t *testing.T, name string, size int) []byte {
+	f, err := os.Open(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	mapped, err := unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ, unix.MAP_SHARED)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Munmap(mapped)
+	pages := make([]byte, size/os.Getpagesize())
+	_, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&mapped[0])), uintptr(size),
+		uintptr(unsafe.Pointer(&pages[0])))
+	if errno != 0 {
+		t.Fatal(errno)
+	}
+	return pages
+}
+
+func TestSyncedRecordsLeaveThePageCache(t *testing.T) {
+	const size = 4 * cachedBytes
+	name := filepath.Join(t.TempDir(), "segment")
+	f, err := SystemDisk().Create(name, size)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	record := bytes.Repeat([]byte{1}, 100_000)
+	for at := 0; at+len(record) <= size; at += len(record) {
+		if _, err := f.WriteAt(record, int64(at)); err != nil {
+			t.Fatal(err)
+		}
+		if err := f.Sync(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cached := func() int { return bytes.Count(cachedPages(t, name, size), []byte{1}) * os.Getpagesize() }
+	before := cached()
+	f.DropCache()
+	if _, reserves := f.(*reservedFile); !reserves || cached() > size/2 {
+		t.Skip("this file system cannot reserve space, or keeps its files in memory")
+	}
+	if before > size/2 {
+		t.Errorf("%d of %d bytes were in the page cache", before, size)
 	}
 }

@@ -263,6 +263,12 @@ func (f pausingFile) ReadAt(b []byte, at int64) (int, error) {
 	return f.File.ReadAt(b, at)
 }
 
+// Close frees the file's page cache, so that the check of the next file reuses that memory.
+func (f pausingFile) Close() error {
+	f.DropCache()
+	return f.File.Close()
+}
+
 // SegmentInfo describes a segment.
 type SegmentInfo struct {
 	File  string

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"io/fs"
+	"math"
 	"os"
 	"runtime"
 
@@ -44,4 +45,11 @@ func WriteAt(f *os.File, b []byte, at int64) (int, error) {
 // DropCache frees the system's copy of what is on disk of a file, and begins to write the rest.
 // The next writes then use that memory: fresh memory costs more than a write, above all in a
 // virtual machine.
-func DropCache(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) }
+func DropCache(f *os.File) { DropCacheBefore(f, math.MaxInt64) }
+
+// DropCacheBefore is DropCache for the whole pages before an offset.
+func DropCacheBefore(f *os.File, end int64) {
+	if end > 0 { // to the system, 0 means the whole file
+		_ = unix.Fadvise(int(f.Fd()), 0, end, unix.FADV_DONTNEED)
+	}
+}

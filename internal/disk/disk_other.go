@@ -12,3 +12,6 @@ func WriteAt(f *os.File, b []byte, at int64) (int, error) { return f.WriteAt(b, 
 
 // DropCache does nothing on this system.
 func DropCache(*os.File) {}
+
+// DropCacheBefore does nothing on this system.
+func DropCacheBefore(*os.File, int64) {}
