@@ -38,7 +38,8 @@ type longDay struct {
 const longDayFIX, longDayOUCH = 3000, 72_000 // orders, each of 10 shares
 
 // Every protocol gives the day's first messages when memory has dropped them: after all replicas
-// were killed, on a replica that lost its disk, and after a backup was restored.
+// were killed, on a replica that lost its disk, and after a backup was restored. A replica without
+// an archive has the feed too, if that would fit in its memory.
 func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 	t.Parallel()
 	needShm(t)
@@ -81,6 +82,13 @@ func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 		}
 	}, 1, 2, 3)
 	d.readMarketData(3)
+	d.restart(func() {
+		d.must(os.RemoveAll(c.Journal(2)))
+		d.must(c.Configure(2, func(cfg *config.Config) {
+			cfg.Journal.ArchiveBytes, cfg.Feed.MaxKeptBytes = 0, config.Default().Feed.MaxKeptBytes
+		}))
+	}, 2)
+	d.readMarketData(2)
 	c.Stop()
 	if left, _ := os.ReadDir(c.Dir()); len(left) > 0 {
 		t.Errorf("left behind: %v", left)

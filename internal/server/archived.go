@@ -37,11 +37,12 @@ const (
 
 // openArchive creates the archive, which keeps on disk the reports, feed messages and optional
 // order fields that no longer fit in memory. A replica archives nothing if it has no journal, or if
-// journal.archive_bytes is 0. But it still fetches the reports that its copy of the state omits.
+// journal.archive_bytes is 0. But it still fetches the reports and feed messages that its copy of
+// the state omits.
 func (r *Replica) openArchive(servedFeed func() *feed.Store, servesEnded func() bool) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
 	details := &state.ArchivedDetails{Table: r.entry.Directory().DetailsTable}
-	opened := archive.New(archive.Options{
+	r.blocks = archive.New(archive.Options{
 		Dir: r.archiveDir(), Peers: r.withOwnDoubt(archivePeers(r.cfg)), GiveWay: r.clientsReconnecting,
 		ExpiredParts: details.Expired,
 		Limited:      r.cfg.Journal.ArchiveBytes < config.Default().Journal.ArchiveBytes,
@@ -53,7 +54,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store, servesEnded func() 
 			store := servedFeed()
 			long := store.Next() > shortFeed && !servesEnded()
 			if long || store.Fill() >= 0.25 || store.First() > 1 {
-				all = append(all, state.ArchivedFeed{Store: store, Archive: r.archive})
+				all = append(all, state.ArchivedFeed{Store: store, Archive: r.blocks})
 			}
 			return all
 		},
@@ -66,10 +67,10 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store, servesEnded func() 
 		Warn: r.logArchive,
 	})
 	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
-		messages.ReadArchive(opened)
+		messages.ReadArchive(r.blocks)
 		return
 	}
-	r.archive = opened
+	r.archive = r.blocks
 	messages.UseArchive(r.archive)
 	details.Archive = r.archive
 	r.entry.Directory().UseArchive(details.Get)
@@ -166,10 +167,12 @@ func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
 	return bytes.NewReader(blocks), nil
 }
 
-// archiveFeed lets the store of a feed session read its older messages from the archive, if there
-// is an archive.
+// archiveFeed lets the store of a feed session read its older messages from this replica's
+// archive, or else from those of other replicas.
 func (r *Replica) archiveFeed(store *feed.Store) {
-	if r.archive != nil {
-		store.UseArchive(state.ArchivedFeed{Store: store, Archive: r.archive})
+	if from := (state.ArchivedFeed{Store: store, Archive: r.blocks}); r.archive != nil {
+		store.UseArchive(from)
+	} else {
+		store.UseArchive(&state.OmittedFeed{From: from})
 	}
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/binary"
+	"sync/atomic"
 
 	"exchange/internal/store/archive"
 	"exchange/marketdata/feed"
@@ -66,4 +67,40 @@ func (f ArchivedFeed) Read(number uint64) (messages [][]byte, first uint64) {
 		messages, block = append(messages, block[2:end:end]), block[end:]
 	}
 	return messages, first
+}
+
+// OmittedFeed replaces ArchivedFeed at a replica that archives nothing. Its state may still come
+// from a replica that has the feed's beginning only in its archive. OmittedFeed fetches those
+// messages, as long as the whole feed would fit in the store.
+type OmittedFeed struct {
+	From     ArchivedFeed
+	fetching atomic.Bool
+}
+
+// wanted reports whether the store lacks messages for which it would have room.
+func (f *OmittedFeed) wanted() bool {
+	s := f.From.Store
+	first, next := s.First(), s.Next()
+	return first > 1 && s.Fill()*float64(next) < float64(next-first)
+}
+
+// First does not wait for other replicas, because its callers hold locks.
+func (f *OmittedFeed) First() uint64 {
+	if !f.wanted() {
+		return f.From.Store.First()
+	}
+	if !f.fetching.Swap(true) {
+		go func() {
+			defer f.fetching.Store(false)
+			f.From.Archive.Fetch(f.From, 1)
+		}()
+	}
+	return f.From.First()
+}
+
+func (f *OmittedFeed) Read(number uint64) (messages [][]byte, first uint64) {
+	if !f.wanted() {
+		return nil, 0
+	}
+	return f.From.Read(number)
 }
