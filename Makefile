@@ -17,7 +17,7 @@ planted-patches: ; sh internal/planted/patches.sh write
 instructions: ; go test -ldflags='-s=false -w=false' ./internal/lab/bench -run '^$$' -bench Instructions -benchtime 1x $(STORE)
 budgets: ; $(MAKE) instructions STORE=-store
 profile:
-	dir=$$(mktemp -d) && trap 'rm -r $$dir' EXIT && go build -pgo=off -o $$dir ./cmd/exchange && \
+	dir=$$(mktemp -d) && trap 'rm -r $$dir' EXIT && go build -trimpath -o $$dir ./cmd/exchange && \
 	go test -tags long ./internal/lab/bench -run '^$$' -bench Profile -benchtime 1x -profiled $$dir/exchange
 # Every package with a test that writes a page of docs/reference/generated.
 GENERATORS = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestGenerated.*Page' .)))

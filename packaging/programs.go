@@ -12,9 +12,9 @@ import (
 
 var programNames = []string{"exchange", "replicate"}
 
-// profile guides the compiler's optimisation; `make profile` records it. Both programs use it, so
-// that the packages which they share are compiled only once.
-const profile = "cmd/exchange/default.pgo"
+// profile guides the compiler's optimisation; `make profile` records it. A plain `go build` does
+// not use it, since that would compile the standard library again.
+const profile = "packaging/exchange.pgo"
 
 // programs are those of one platform.
 type programs struct {

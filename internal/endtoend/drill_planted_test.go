@@ -18,7 +18,7 @@ import (
 func TestPlantedBugsAreFoundByDrills(t *testing.T) {
 	needShm(t)
 	withBugs := filepath.Join(t.TempDir(), "exchange")
-	if out, err := exec.Command("go", "build", "-pgo=off", "-tags", "planted", "-o", withBugs, "exchange/cmd/exchange").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-tags", "planted", "-o", withBugs, "exchange/cmd/exchange").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for _, c := range []struct{ bug, drill, says string }{

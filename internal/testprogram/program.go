@@ -41,12 +41,11 @@ func Main(m *testing.M, name string, path *string) {
 	}
 }
 
-// build builds a program into a new directory, or ends the process. Without the compiler's profile,
-// the build reuses the packages that were compiled for the tests.
+// build builds a program into a new directory, or ends the process.
 func build(name string) (dir string) {
 	dir, err := os.MkdirTemp("", name+"-test-")
 	if err == nil {
-		c := exec.Command("go", "build", "-pgo=off", "-o", dir, "exchange/cmd/"+name)
+		c := exec.Command("go", "build", "-o", dir, "exchange/cmd/"+name)
 		c.Stdout, c.Stderr = os.Stderr, os.Stderr
 		err = c.Run()
 	}

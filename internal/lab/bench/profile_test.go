@@ -20,10 +20,10 @@ import (
 	"exchange/internal/testprogram"
 )
 
-var profiled = flag.String("profiled", "", "the exchange program from which BenchmarkProfile records the compiler's profile")
+var profiled = flag.String("profiled", "", "the exchange program from which BenchmarkProfile records the packages' profile")
 
 const (
-	profileFile = "../../../cmd/exchange/default.pgo"
+	profileFile = "../../../packaging/exchange.pgo"
 	profileFor  = 30 * time.Second
 )
 
@@ -33,7 +33,7 @@ type profiledLoad struct {
 	orders, inFlight int
 }
 
-// BenchmarkProfile records the profile with which the program is optimised: make profile. One
+// BenchmarkProfile records the profile with which the packages are optimised: make profile. One
 // half has lone orders without a wait for the disk, since they gain most. The other half has a busy
 // market with the default durability, which holds back all reports until their release.
 func BenchmarkProfile(b *testing.B) {
