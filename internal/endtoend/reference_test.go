@@ -80,8 +80,8 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	s.whole()
 	s.differences(follower, 1)
 	s.log[follower].wait(t, "account OUCH1: the file has another password", 1)
-	// The commands have the token of replica 1, which may stop next. A restarted replica learns that
-	// token at its first use.
+	// The commands have the token of replica 1, which may stop next. A restarted replica learns
+	// that token at its first use.
 	s.until("the restarted replica knows the token", func() bool {
 		status, _ := s.askWith(s.token(1), follower, "/v1/status?full")
 		return status == 200
