@@ -14,6 +14,9 @@ import (
 // The files of `config init` ask for no schedule, but the sessions' own reset rules hold only under
 // one. So the first such rule brings the default schedule into effect.
 func (l *Leader) watchPlan() {
+	if l.editor != nil && len(l.editor.unapplied()) > 0 {
+		return // those changes may include a schedule, which a later one would replace
+	}
 	plan, agreed := l.planOfMajority()
 	_, _, hasSchedule := l.r.Market().Schedule()
 	needsDefault := !hasSchedule && plan.Silent && hasResetRules(l.r.Market())
