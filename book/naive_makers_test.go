@@ -431,6 +431,7 @@ func (f *flow) quoteEntry(session uint16) Quote {
 // limits, funds and trade cancels, and some have an omnibus participant or a book that fills up.
 func playMakers(t *testing.T, seed int, all *happened) error {
 	o := &oracle{limits: oracleLimits, feed: newFeedBook()}
+	o.limits.ClientIDs = 1 << 15 // Each of the many restores allocates a table of this size.
 	if seed%8 == 4 {
 		o.limits.Orders = 25
 	}

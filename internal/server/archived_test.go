@@ -29,10 +29,8 @@ func TestOnlyAReplicaThatHasCaughtUpLogsALoss(t *testing.T) {
 	}
 	store.Publish()
 	for role, want := range map[string]bool{"starting": false, "learner": false, "follower": true} {
-		cfg := config.Default()
-		cfg.Members, cfg.Journal.Dir = cfg.Members[:1], t.TempDir()
 		var log strings.Builder
-		r := bareReplica(&cfg)
+		r := bareReplica(archiveConfig(t))
 		r.log, r.loop = zerolog.New(&log), loopInRole{newTestLoop(), role}
 		r.openArchive(func() *feed.Store { return store }, func() bool { return false })
 		r.archive.Fetch(state.ArchivedFeed{Store: store, Archive: r.archive}, 1)
@@ -40,6 +38,15 @@ func TestOnlyAReplicaThatHasCaughtUpLogsALoss(t *testing.T) {
 			t.Errorf("in the role %s, a loss is logged: %v; the log is %q", role, got, &log)
 		}
 	}
+}
+
+// archiveConfig returns the settings of a single replica with an archive. Its book is small,
+// because the tests supply the feed themselves and enter no order.
+func archiveConfig(t *testing.T) *config.Config {
+	cfg := config.Default()
+	cfg.Members, cfg.Journal.Dir = cfg.Members[:1], t.TempDir()
+	cfg.Limits.Orders, cfg.Limits.ClientIDs = 1<<12, 1<<14
+	return &cfg
 }
 
 // archivingReplica is a replica whose feed sessions the test supplies.
@@ -51,9 +58,9 @@ type archivingReplica struct {
 }
 
 func newArchivingReplica(t *testing.T, archiveBytes int) *archivingReplica {
-	cfg := config.Default()
-	cfg.Members, cfg.Journal.Dir, cfg.Journal.ArchiveBytes = cfg.Members[:1], t.TempDir(), archiveBytes
-	r := &archivingReplica{Replica: bareReplica(&cfg), t: t}
+	cfg := archiveConfig(t)
+	cfg.Journal.ArchiveBytes = archiveBytes
+	r := &archivingReplica{Replica: bareReplica(cfg), t: t}
 	r.loop = loopInRole{newTestLoop(), "follower"}
 	r.openArchive(func() *feed.Store { return r.served }, func() bool { return r.servesEnded })
 	return r

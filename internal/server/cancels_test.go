@@ -87,7 +87,7 @@ func (s *contest) sendExpensive(r *rand.Rand) {
 // withdraw plays one seed. It returns how many of the withdrawn orders had not traded.
 func withdraw(t *testing.T, seed uint64) (ended int) {
 	r, how := rand.New(rand.NewPCG(seed, 125)), withdrawals[seed%uint64(len(withdrawals))]
-	s := newContest(t, firmsPlan{gateway: 1 + r.IntN(2)})
+	s := newContestOfSize(t, firmsPlan{gateway: 1 + r.IntN(2)}, 1<<14)
 	desk, rival, symbol := s.clients["W1"], s.clients["L"], []string{"ABC", "DEF"}[seed/uint64(len(withdrawals))%2]
 	rival.send("D", fmt.Sprintf("11=bid|55=%s|54=1|38=1000|40=2|44=5|59=1|60=%s", symbol, rival.now()))
 	s.sendExpensive(r)

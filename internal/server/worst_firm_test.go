@@ -92,7 +92,11 @@ type contest struct {
 	fault string
 }
 
-func newContest(t *testing.T, plan firmsPlan) *contest {
+// newContest returns a contest with room for the largest plan.
+func newContest(t *testing.T, plan firmsPlan) *contest { return newContestOfSize(t, plan, 1<<18) }
+
+// newContestOfSize returns a contest with room for so many orders, and for twice as many ids.
+func newContestOfSize(t *testing.T, plan firmsPlan, orders int) *contest {
 	s := &contest{plan: plan, clients: map[string]*fixPeer{}, most: map[string]delay{}}
 	firms := map[string]string{"W1": "WORST", "W2": "WORST", "X": "OTHER", "L": "LARGE"}
 	senders := []string{"W1", "W2", "X", "L"}
@@ -108,8 +112,8 @@ func newContest(t *testing.T, plan firmsPlan) *contest {
 		}
 		usual := config.Default().Limits
 		cfg.Limits.InboxCommands, cfg.Limits.BatchCommands = usual.InboxCommands, usual.BatchCommands
-		cfg.Limits.LogBytes, cfg.Limits.ClientIDs, cfg.Limits.ReportsPerSession = 1<<22, 1<<19, 1<<16
-		c.Limits.Orders, c.Limits.ClientIDs, c.Limits.PriceNodes = 1<<18, 1<<19, 1<<12
+		cfg.Limits.LogBytes, cfg.Limits.ClientIDs, cfg.Limits.ReportsPerSession = 1<<22, 2*orders, 1<<16
+		c.Limits.Orders, c.Limits.ClientIDs, c.Limits.PriceNodes = orders, 2*orders, 1<<12
 		if cfg.ID == plan.gateway {
 			c.Applied = s.count
 		}
