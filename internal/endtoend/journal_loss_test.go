@@ -17,6 +17,7 @@ import (
 // the health check and the metrics all show that. After the repair, it survives kill -9 with all
 // orders.
 func TestADamagedJournalIsShown(t *testing.T) {
+	t.Parallel()
 	s := newServed(t, func(c *config.Config) { c.Durability, c.Members = "disk", c.Members[:1] })
 	s.start(1)
 	s.untilHealth(1, 200, "applied index", "")

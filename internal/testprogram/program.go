@@ -41,11 +41,12 @@ func Main(m *testing.M, name string, path *string) {
 	}
 }
 
-// build builds a program into a new directory, or ends the process.
+// build builds a program into a new directory, or ends the process. Like go test, it leaves out the
+// information for debuggers, which takes much of the linker's time.
 func build(name string) (dir string) {
 	dir, err := os.MkdirTemp("", name+"-test-")
 	if err == nil {
-		c := exec.Command("go", "build", "-o", dir, "exchange/cmd/"+name)
+		c := exec.Command("go", "build", "-ldflags=-w", "-o", dir, "exchange/cmd/"+name)
 		c.Stdout, c.Stderr = os.Stderr, os.Stderr
 		err = c.Run()
 	}
