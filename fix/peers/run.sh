@@ -13,11 +13,11 @@ if ! [ -e /usr/include/quickfix/Application.h ]; then
 fi
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
-if [ -n "${EXCHANGE_PROGRAMS:-}" ]; then # CI has built it
-	ln -s "$EXCHANGE_PROGRAMS/exchange" "$out/exchange"
-else
-	go build -o "$out/exchange" ./cmd/exchange
-fi
-(cd fix/peers/quickfixgo && go build -o "$out/quickfixgo" ./client && go build -o "$out/drill" ./drill)
-g++ -std=c++14 -w -o "$out/quickfix" fix/peers/quickfix/client.cc -lquickfix -lssl -lcrypto -lpthread
-"$out/drill" --exchange "$out/exchange" --clients "$(printf "$out/quickfixgo,$out/quickfix,%.0s" 1 2 3)$out/quickfixgo,$out/quickfix" --kills "$kills" "$@"
+bin=${EXCHANGE_PROGRAMS:-$out} # CI builds each program once, for all its runs
+[ -n "${EXCHANGE_PROGRAMS:-}" ] || go build -o "$bin/exchange" ./cmd/exchange
+go -C fix/peers/quickfixgo build -o "$bin/quickfixgo" ./client
+go -C fix/peers/quickfixgo build -o "$bin/drill" ./drill
+[ -x "$bin/quickfix" ] ||
+	g++ -std=c++14 -w -o "$bin/quickfix" fix/peers/quickfix/client.cc -lquickfix -lssl -lcrypto -lpthread
+pair=$bin/quickfixgo,$bin/quickfix
+"$bin/drill" --exchange "$bin/exchange" --clients "$pair,$pair,$pair,$pair" --kills "$kills" "$@"
