@@ -41,7 +41,13 @@ var virtualStart = time.Date(2026, 3, 2, 10, 0, 0, 0, time.UTC)
 
 // newVirtualCluster starts replicas with these values of gateway.serve. It waits until replica 1
 // serves as the leader, and then runs the cluster for another 50 ms.
+//
+// The cluster and its clients all run on the test's goroutine, so they cannot race. The stage
+// race-quick therefore leaves these tests to the stage test, with the flag -short.
 func newVirtualCluster(t *testing.T, serve [3]string, change ...func(*VirtualConfig)) *virtualCluster {
+	if testing.Short() {
+		t.Skip("a simulation on one goroutine")
+	}
 	c := &virtualCluster{t: t, check: func() {},
 		net: sim.New(sim.Config{Seed: 1, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000})}
 	for id := 1; id <= 3; id++ {
