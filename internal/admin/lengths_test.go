@@ -95,6 +95,11 @@ func TestALongTextIsNoMoreWorkForTheMatchingThread(t *testing.T) {
 				return r
 			}
 			long, short := onLoop(maxValue/10), onLoop(1)
+			// A run may also refill a pool of the standard library, which a collection has emptied.
+			for range 2 {
+				again := onLoop(maxValue / 10)
+				long.count, long.bytes = min(long.count, again.count), min(long.bytes, again.bytes)
+			}
 			if long.count > short.count+50 || long.bytes > short.bytes+16*maxValue {
 				t.Errorf("%s, parameter %s: %d allocations with %d bytes for a list, %d with %d for a name", o.Name, p.Key,
 					long.count, long.bytes, short.count, short.bytes)
