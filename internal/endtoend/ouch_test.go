@@ -178,7 +178,9 @@ func TestOUCHPortBearsAnything(t *testing.T) {
 			t.Errorf("a follower takes connections at %s", address)
 		}
 	}
-	out, errs, status := run(t, "buy XYZ3 5@1.00\nsell XYZ3 5@1.00 fok\norders\n", "client", "--ouch", "demo", "--dir", dir, "--username", "ouch3")
+	// The client waits for answers, and a fill is none. The answer to the cancel follows both fills.
+	script := "buy XYZ3 5@1.00\nsell XYZ3 5@1.00 fok\nbuy XYZ3 1@1.00\ncancel 3\norders\n"
+	out, errs, status := run(t, script, "client", "--ouch", "demo", "--dir", dir, "--username", "ouch3")
 	if status != 0 || !strings.Contains(out, "1 filled 5@1.00, nothing open") || !strings.Contains(out, "no open orders") {
 		t.Errorf("afterwards, status %d:\n%s%s", status, out, errs)
 	}
