@@ -178,7 +178,7 @@ func TestOUCHPortBearsAnything(t *testing.T) {
 			t.Errorf("a follower takes connections at %s", address)
 		}
 	}
-	// The client waits for answers, and a fill is none. The answer to the cancel follows both fills.
+	// The client waits for answers, not for fills. The answer to the cancel follows both fills.
 	script := "buy XYZ3 5@1.00\nsell XYZ3 5@1.00 fok\nbuy XYZ3 1@1.00\ncancel 3\norders\n"
 	out, errs, status := run(t, script, "client", "--ouch", "demo", "--dir", dir, "--username", "ouch3")
 	if status != 0 || !strings.Contains(out, "1 filled 5@1.00, nothing open") || !strings.Contains(out, "no open orders") {
