@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -92,13 +93,18 @@ func TestRecordCases(t *testing.T) {
 
 // underNewestVersion returns the case with its highest cluster version replaced by the newest one
 // that this program knows. A case of a later release ends before the first command that this
-// program cannot decode, because no journal of this program has such a command.
+// program cannot decode, or whose reason it does not know, because no journal of this program has
+// such a command.
 func (c storedCase) underNewestVersion(t *testing.T) storedCase {
 	var commands []Command
 	var highest byte
 	for i, encoded := range c.Commands {
 		var command Command
-		if _, err := DecodeCommand(encoded, &command); err != nil {
+		_, err := DecodeCommand(encoded, &command)
+		if err == nil && command.Reason.String() == Reason(math.MaxUint8).String() {
+			err = fmt.Errorf("the reason %d is unknown", command.Reason)
+		}
+		if err != nil {
 			t.Logf("%s ends before command %d: %v", c.Name, i+1, err)
 			break
 		}
