@@ -93,7 +93,7 @@ func TestStoredClustersOfReleasesContinue(t *testing.T) {
 		keepCluster(t, file)
 	}
 	for _, name := range []string{"cluster-1bca3a00", "cluster-78b740cc", "cluster-da455184", "cluster-a069a170",
-		"cluster-0c908b75"} {
+		"cluster-0c908b75", "cluster-b8da9bf9"} {
 		t.Run(name, func(t *testing.T) { continueStoredCluster(t, name) })
 	}
 }

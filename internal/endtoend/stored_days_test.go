@@ -194,6 +194,7 @@ func TestStoredDaysContinue(t *testing.T) {
 		{"days-cluster-a069a170", movedDays, true},
 		{"days-cluster-0c908b75", 0, true},
 		{"moved-days-cluster-0c908b75", movedDays, true},
+		{"days-cluster-b8da9bf9", movedDays, true},
 	} {
 		t.Run(stored.name, stored.continues)
 	}

@@ -78,7 +78,7 @@ func TestStoredBackupAfterATakeOverContinues(t *testing.T) {
 		keepAfterTakeOver(t, file)
 	}
 	for _, name := range []string{"backup-68152c4d", "backup-1bca3a00", "backup-78b740cc", "backup-da455184",
-		"backup-a069a170", "backup-0c908b75"} {
+		"backup-a069a170", "backup-0c908b75", "backup-b8da9bf9"} {
 		t.Run(name, func(t *testing.T) {
 			d := newDurable(t).withOUCH(func(*config.Config) {})
 			d.restore(filepath.Join(d.unpack(name), "backup"))
