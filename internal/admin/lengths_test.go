@@ -100,7 +100,8 @@ func TestALongTextIsNoMoreWorkForTheMatchingThread(t *testing.T) {
 				again := onLoop(maxValue / 10)
 				long.count, long.bytes = min(long.count, again.count), min(long.bytes, again.bytes)
 			}
-			if long.count > short.count+50 || long.bytes > short.bytes+16*maxValue {
+			// Under the race detector, pools drop their buffers at random, so only the count holds.
+			if long.count > short.count+50 || !raceDetector && long.bytes > short.bytes+16*maxValue {
 				t.Errorf("%s, parameter %s: %d allocations with %d bytes for a list, %d with %d for a name", o.Name, p.Key,
 					long.count, long.bytes, short.count, short.bytes)
 			}
