@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -73,6 +74,13 @@ func (s *site) note(format string, a ...any) {
 	s.logging.Lock()
 	defer s.logging.Unlock()
 	s.log = append(s.log, fmt.Sprintf("%7.3f %s", time.Since(s.began).Seconds(), s.label)+fmt.Sprintf(format, a...))
+}
+
+// noted returns the log so far. Running replicas add to it from their own goroutines.
+func (s *site) noted() string {
+	s.logging.Lock()
+	defer s.logging.Unlock()
+	return strings.Join(s.log, "\n")
 }
 
 func (s *site) find(format string, a ...any) {

@@ -3,7 +3,6 @@ package replica
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -43,9 +42,7 @@ func TestPeriodicWorkAtDefaultSizes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		await("the repair", func() bool {
-			return slices.ContainsFunc(s.log, func(line string) bool { return strings.Contains(line, "replica 2: repaired from 1") })
-		})
+		await("the repair", func() bool { return strings.Contains(s.noted(), "replica 2: repaired from 1") })
 		s.step = 50 * time.Millisecond
 		s.run(DefaultSnapshotEvery, nil)
 		for _, h := range s.hosts {

@@ -80,7 +80,7 @@ func TestContinueFromAReplicaFarBehind(t *testing.T) {
 		if len(o.leader().ledger.orders) != 160 {
 			t.Errorf("it has %d orders, and the chosen replica had 160", len(o.leader().ledger.orders))
 		}
-		if log := strings.Join(o.log, "\n"); !strings.Contains(log, "replica 1 sets entries") || !strings.Contains(log, "replica 2 sets entries") {
+		if log := o.noted(); !strings.Contains(log, "replica 1 sets entries") || !strings.Contains(log, "replica 2 sets entries") {
 			t.Errorf("not both others have set their entries aside:\n%s", log)
 		}
 	})
