@@ -35,6 +35,9 @@ type defaultDay struct {
 	orders int
 	inSeq  uint64
 	epoch  uint32
+
+	// limit orders the test's changes of the archive's limit before the archive's reads of it.
+	limit sync.Mutex
 }
 
 // sharedLog is written by the background jobs and read by the test.
@@ -60,18 +63,25 @@ func (l *sharedLog) String() string {
 // fails the test if the replica fails.
 type decidingLoop struct {
 	*testLoop
-	t *testing.T
+	d *defaultDay
 }
 
-func (decidingLoop) Status() replica.Status     { return replica.Status{State: true} }
+// Status passes the day's lock, because the archive calls it before each read of its limit.
+func (l decidingLoop) Status() replica.Status {
+	l.d.limit.Lock()
+	defer l.d.limit.Unlock()
+	return replica.Status{State: true}
+}
+
 func (decidingLoop) Progress() replica.Progress { return replica.Progress{} }
-func (l decidingLoop) Fail(err error)           { l.t.Error(err) }
+func (l decidingLoop) Fail(err error)           { l.d.Error(err) }
 
 func openDefaultDay(t *testing.T) *defaultDay {
 	cfg := config.Default()
 	cfg.Members, cfg.Journal.Dir = cfg.Members[:1], t.TempDir()
 	cfg.Gateway.Serve = logon.ServeLeader // The fake loop has no streams.
-	d, on := &defaultDay{T: t, inSeq: 1}, decidingLoop{newTestLoop(), t}
+	d := &defaultDay{T: t, inSeq: 1}
+	on := decidingLoop{newTestLoop(), d}
 	r := &Replica{cfg: &cfg, hashes: peers.NewHashes(peers.HashesKept), loop: on,
 		log: zerolog.New(&d.log).Level(zerolog.WarnLevel)}
 	now := func() int64 { return time.Now().UnixNano() }
@@ -187,14 +197,21 @@ func (d *defaultDay) gaps() (gaps []archive.Finding, stored *state.Stored) {
 
 // overfill lowers the archive's limit below its size for a while, and checks that it makes room.
 func (d *defaultDay) overfill() {
-	limit, usual := &d.r.cfg.Journal.ArchiveBytes, d.r.cfg.Journal.ArchiveBytes
-	before := d.r.archive.Bytes()
-	*limit = int(before / 8 * 7)
+	usual, before := d.r.cfg.Journal.ArchiveBytes, d.r.archive.Bytes()
+	d.limitArchive(int(before / 8 * 7))
 	d.pass(3 * time.Second)
-	*limit = usual
+	d.limitArchive(usual)
 	if size := d.r.archive.Bytes(); size >= before {
 		d.Fatalf("the archive still has %d bytes", size)
 	}
+}
+
+// limitArchive changes a setting that a real replica never changes, so the archive must be idle.
+func (d *defaultDay) limitArchive(bytes int) {
+	synctest.Wait()
+	d.limit.Lock()
+	defer d.limit.Unlock()
+	d.r.cfg.Journal.ArchiveBytes = bytes
 }
 
 // This test runs the background work at the default sizes. Reports and feed messages go to the
