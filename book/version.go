@@ -3,7 +3,7 @@ package book
 import "fmt"
 
 // NewestVersion is the newest cluster version that this program knows.
-const NewestVersion = SafeVersion
+const NewestVersion = EquityVersion
 
 // clusterVersion selects the market's rules, and is part of the replicated state. Its methods
 // report which rules it has (version_table.go).

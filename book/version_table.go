@@ -814,3 +814,8 @@ func (v clusterVersion) packsTrades() bool { return v >= SafeVersion }
 
 // amendsWebOrders reports whether a web (REST) session can send a Replace.
 func (v clusterVersion) amendsWebOrders() bool { return v >= SafeVersion }
+
+// -------------------------------------------------------------------------------------------------
+
+// EquityVersion has the rules of release 2.1.
+const EquityVersion = 21
