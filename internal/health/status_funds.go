@@ -2,6 +2,8 @@ package health
 
 import (
 	"fmt"
+
+	"exchange/internal/cli/shell"
 )
 
 // printUnbacked names the currencies whose balances exceed their deposits, and the participants
@@ -14,7 +16,7 @@ func printUnbacked(out *report, s Survey) {
 		}
 		for _, name := range leader.Uncovered {
 			out.warn(fmt.Sprintf("warning: %s has open orders but no deposit, so they are cancelled when they could "+
-				"trade; to keep them, run exchange admin participant change %[1]s --without-cover", name))
+				"trade; to keep them, run exchange admin participant change --without-cover %s", name, shell.Arguments(name)))
 		}
 	}
 }

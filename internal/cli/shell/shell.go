@@ -4,6 +4,7 @@ package shell
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -15,6 +16,19 @@ func Word(word string) string {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// Arguments returns the words that end a command. If one of them begins with a dash, "--" precedes
+// them, so that the command does not read it as a flag. No flag may follow them.
+func Arguments(words ...string) string {
+	var quoted []string
+	if slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, "-") }) {
+		quoted = append(quoted, "--")
+	}
+	for _, word := range words {
+		quoted = append(quoted, Word(word))
+	}
+	return strings.Join(quoted, " ")
 }
 
 // Path is Word for a path, which it makes independent of the working directory.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"exchange/book"
+	"exchange/internal/cli/shell"
 )
 
 // watchVersion raises the cluster version when all replicas support a newer one. It also updates
@@ -40,8 +41,9 @@ func (l *Leader) warnOfUncovered() {
 	refused := book.AccountsOf(m).Refused()
 	for _, participant := range refused {
 		if _, named := slices.BinarySearch(l.uncovered, participant); !named {
+			name := m.Participant(participant)
 			l.r.Log.Warn().Msgf("orders of %s are refused, because it has no deposit; book one, or let it trade on "+
-				"credit with exchange admin participant change %[1]s --without-cover", m.Participant(participant))
+				"credit with exchange admin participant change --without-cover %s", name, shell.Arguments(name))
 		}
 	}
 	l.uncovered = refused
