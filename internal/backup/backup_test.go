@@ -204,7 +204,7 @@ func TestFilesOfAnotherBackupAreRefused(t *testing.T) {
 	must(t, err)
 	for from, to := range map[string]string{
 		"00000000000000000175.snapshot": "00000000000000000175.snapshot", "0000000002.segment": "0000000003.segment",
-		blocksFile: "archive/session-2.blocks1", manifestName: manifestName,
+		"archive/output-00000001.blocks2": "archive/session-2.blocks1", manifestName: manifestName,
 	} {
 		dir := unpack(t, newBackup)
 		b, err := os.ReadFile(filepath.Join(other, from))

@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
@@ -46,7 +45,6 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store, servesEnded func() 
 		Dir: r.archiveDir(), Peers: r.withOwnDoubt(archivePeers(r.cfg)), GiveWay: r.clientsReconnecting,
 		ExpiredParts: details.Expired,
 		Limited:      r.cfg.Journal.ArchiveBytes < config.Default().Journal.ArchiveBytes,
-		OldFormat:    func() bool { return r.entry.Directory().ClusterVersion() < book.SafeVersion },
 		Sources: func() []archive.Source {
 			all := append(details.Sources(), messages.Sources()...)
 			// A short feed fits in memory and in a snapshot, so it need not be archived. A longer

@@ -56,8 +56,8 @@ func start(t *testing.T, dir string, sources ...Source) *replica {
 	r := &replica{t: t, sources: sources, room: 1 << 30}
 	r.Archive = New(Options{
 		Dir: dir, Sources: func() []Source { return r.sources }, MaxBytes: func() int64 { return r.room },
-		GiveWay: func() bool { return r.busy }, OldFormat: func() bool { return oldFormat },
-		Warn: func(err error) { r.warnings = append(r.warnings, err.Error()) },
+		GiveWay: func() bool { return r.busy },
+		Warn:    func(err error) { r.warnings = append(r.warnings, err.Error()) },
 	})
 	return r
 }
@@ -108,7 +108,7 @@ func TestSavingGivesWay(t *testing.T) {
 	m.next = 2*BlockMessages + 1
 	r := start(t, t.TempDir(), m)
 	s, asked := r.stream(m.name), 0
-	_, err := s.save(m, nil, 0, r.o.GiveWay, func() bool {
+	_, err := s.save(m, nil, r.o.GiveWay, func() bool {
 		asked++
 		return asked == 2
 	})

@@ -74,7 +74,7 @@ func (f files) check(source Source, read func(bytes int64) error) (all []Finding
 			g.File, g.Offset = f.locate(e)
 		case f.old.size(indexSuffix) >= 0:
 			g.File, g.Offset = f.name+indexSuffix, int64(r.To-1)*entryBytes
-		case f.log.inUse():
+		case fileSize(f.log.index.path) >= 0:
 			g.File, g.Offset = indexName, f.log.pageOffset(f.name, r.To-1)
 		case len(f.log.segments()) > 0:
 			g.File, g.Found = indexName, "the file is missing; "+g.Found

@@ -28,11 +28,8 @@ const movedAtOnce = 4 << 20
 
 var errPostponed = errors.New("the blocks are moved later")
 
-// migrate moves the streams of format 1 into the log, as soon as that is in use.
+// migrate moves the streams of format 1 into the log.
 func (a *Archive) migrate() {
-	if !a.log.inUse() {
-		return
-	}
 	for _, name := range oldStreams(a.o.Dir) {
 		if old := a.files(name).old; old.exist() && a.hasRoomFor(old.bytes()) {
 			a.moving.Lock()
@@ -140,14 +137,10 @@ func (a *Archive) warnUnlessPostponed(err error) {
 // move does steps 1 and 2 for the selected blocks of a stream. It moves a damaged block as it is,
 // because its marks still link the others. The caller must hold a.moving.
 func (a *Archive) move(s *stream, selects func(entry) bool) error {
-	// The lock waits for a running write in format 1. Later writes go to the open segment.
-	s.mu.Lock()
-	blocks := s.files.blocks()
-	s.mu.Unlock()
 	var batch []movedBlock
 	var data []byte
 	bytes := 0
-	err := s.files.eachEntry(blocks, func(block uint64, e entry) (err error) {
+	err := s.files.eachEntry(s.files.blocks(), func(block uint64, e entry) (err error) {
 		if e.length == 0 || !selects(e) {
 			return nil
 		}

@@ -13,7 +13,7 @@ import (
 
 // Copy replaces the archive in one directory by a copy of the archive in another, which may be in
 // use. It calls progress with the number of bytes copied. Unless exact is set, the copy leaves out
-// the space of removed blocks. An archive without a log is copied in format 1.
+// the space of removed blocks, and has all blocks in its log, also those of format 1.
 func Copy(ctx context.Context, from, to string, exact bool, progress func(done, total int64)) error {
 	if err := Remove(to); err != nil {
 		return err
@@ -22,19 +22,14 @@ func Copy(ctx context.Context, from, to string, exact bool, progress func(done, 
 		return copyFiles(ctx, from, to, progress)
 	}
 	source := readLog(from)
-	logged := source.inUse()
-	target, all := newLog(to, func() bool { return logged }), source.sizesWithOld()
+	target, all := newLog(to), source.sizesWithOld()
 	copied := counting(ctx, all, progress)
 	for name := range all {
-		f, t := source.files(name), target.files(name)
-		err := makeDir(to)
-		if err == nil && (logged || f.old.hasNote()) {
-			err = f.copyBlocksTo(t, copied)
-		} else if err == nil {
-			// The index is copied first, so that every block that it lists is in the data file.
-			err = unlessMissing(copyFile(from, to, name+indexSuffix, copied), copyFile(from, to, name+blocksSuffix, copied))
+		if err := makeDir(to); err != nil {
+			return err
 		}
-		if err := unlessMissing(err, copyFile(from, to, name+removedSuffix, copied), t.old.sync(false)); err != nil {
+		err := source.files(name).copyBlocksTo(target.files(name), copied)
+		if err := unlessMissing(err, copyFile(from, to, name+removedSuffix, copied)); err != nil {
 			return err
 		}
 	}

@@ -55,15 +55,12 @@ func (e *entry) segment() uint32 { return uint32(e.offset &^ inLog >> 32) }
 // if they are deleted. It is safe for concurrent use.
 type outputLog struct {
 	dir string
-	// The function allowed reports whether the log may be begun.
-	allowed func() bool
 	// In a log from readLog, unmoved has the streams that were in format 1 at the last look.
 	unmoved map[string]bool
 	// syncing is held while the files are synced. It must be locked before mu.
 	syncing sync.Mutex
 
 	mu    sync.Mutex
-	begun bool
 	index logIndex
 	// New blocks go into segment, if it is open. The buffer has that file's end, from the offset
 	// bufferAt on, and the file already has the first written bytes of it.
@@ -87,15 +84,15 @@ type outputLog struct {
 	freed bool
 }
 
-func newLog(dir string, allowed func() bool) *outputLog {
-	return &outputLog{dir: dir, allowed: allowed, index: logIndex{path: filepath.Join(dir, indexName)},
+func newLog(dir string) *outputLog {
+	return &outputLog{dir: dir, index: logIndex{path: filepath.Join(dir, indexName)},
 		pending: map[string][]placed{}, unsynced: map[string]bool{}, told: map[string]int{},
 		inherited: true, freed: true}
 }
 
 // readLog returns a log that is only read, while a replica may be writing it.
 func readLog(dir string) *outputLog {
-	l := newLog(dir, func() bool { return false })
+	l := newLog(dir)
 	l.index.frozen = true
 	l.look()
 	return l
@@ -108,14 +105,6 @@ func (l *outputLog) look() {
 	for _, name := range oldStreams(l.dir) {
 		l.unmoved[name] = l.files(name).old.size(indexSuffix) >= 0
 	}
-}
-
-// inUse reports whether new blocks go to the log. Once it is true, it stays true.
-func (l *outputLog) inUse() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.begun = l.begun || l.allowed() || fileSize(l.index.path) >= 0
-	return l.begun
 }
 
 // add appends consecutive blocks of a stream. The offsets in the entries are relative to data. If

@@ -17,13 +17,25 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "stores an archive in the newest format, if there is none")
 
-// oldFormat is the option OldFormat of all archives that the tests start.
-var oldFormat bool
-
-// inOldFormat lets the archives write format 1 until the test ends, or oldFormat is changed.
-func inOldFormat(t *testing.T) {
-	oldFormat = true
-	t.Cleanup(func() { oldFormat = false })
+// inFormat1 rewrites the replica's archive in format 1, and returns the restarted replica.
+func (r *replica) inFormat1() *replica {
+	written := map[string][]byte{}
+	for name := range sizes(r.o.Dir) {
+		blocks, index := name+blocksSuffix, name+indexSuffix
+		r.must(r.files(name).eachBlock(func(_ uint64, e entry, data []byte, _ bool) error {
+			e.offset = uint64(len(written[blocks]))
+			written[blocks], written[index] = append(written[blocks], data...), e.appendTo(written[index])
+			return nil
+		}))
+	}
+	r.must(errors.Join(Remove(r.o.Dir), makeDir(r.o.Dir)))
+	for name, content := range written {
+		r.must(os.WriteFile(filepath.Join(r.o.Dir, name), content, 0o600))
+	}
+	again := start(r.t, r.o.Dir, r.sources...)
+	again.o.Peers = r.o.Peers
+	again.save()
+	return again
 }
 
 func smallSegments(t *testing.T) {
@@ -66,28 +78,38 @@ func (r *replica) hasOnlyTheLog() {
 	}
 }
 
-func TestFormat1StillWorks(t *testing.T) {
-	inOldFormat(t)
-	for i, test := range []func(*testing.T){TestMessagesOutlastMemoryAndARestart, TestBlocksOfAnotherHistoryAreNotRead,
-		TestPeersGiveWhatWasMissed, TestAChangedBitIsRepairedAndNeverRead, TestEndedStreamsMakeRoomFirst,
-		TestDamageIsRepairedWithoutAReader, TestANewReplicaFetchesPastALostBlock, TestOwnOlderFilesFillAGap} {
-		t.Run(fmt.Sprint(i), test)
+// A replica that opens stored data replays its journal, and so adds blocks before any has moved.
+func TestFormat1IsContinuedInTheLog(t *testing.T) {
+	m, r, _ := pair(t, "session-1")
+	r = r.inFormat1()
+	old := r.files(m.name).old.bytes()
+	grow(m, 40*BlockMessages+1, r)
+	r.must(r.Flush(func() bool { return true }))
+	if now := r.files(m.name).old.bytes(); now != old {
+		t.Errorf("the files of format 1 had %d bytes, and have %d", old, now)
 	}
+	restarted := start(t, r.o.Dir, m)
+	restarted.has(m, 1)
+	restarted.lacks()
 }
 
-// Release 1.5.0 must be able to open the archive, and its backups, until the cluster version rises.
-func TestNoLogIsBegunInTheOldFormat(t *testing.T) {
-	inOldFormat(t)
+func TestABlockOfFormat1IsRepairedInTheLog(t *testing.T) {
 	m, r, _ := pair(t, "session-1")
+	r = r.inFormat1()
+	r.spoil(m, 7)
+	r.has(m, 1)
 	r.migrate()
-	r.makeRoom()
+	r.hasOnlyTheLog()
+	start(t, r.o.Dir, m).has(m, 1)
+}
+
+func TestACopyOfFormat1HasOnlyTheLog(t *testing.T) {
+	m, r, _ := pair(t, "session-1")
 	backup := t.TempDir()
-	r.must(Copy(t.Context(), r.o.Dir, backup, false, func(_, _ int64) {}))
-	for _, dir := range []string{r.o.Dir, backup} {
-		if got := listFiles(dir); !slices.Equal(got, []string{m.name + blocksSuffix, m.name + indexSuffix}) {
-			t.Errorf("the files are %q", got)
-		}
-	}
+	r.must(Copy(t.Context(), r.inFormat1().o.Dir, backup, false, func(_, _ int64) {}))
+	restored := start(t, backup, m)
+	restored.hasOnlyTheLog()
+	restored.has(m, 1)
 }
 
 func TestAllStreamsShareOneFile(t *testing.T) {
@@ -221,11 +243,10 @@ func restartFrom(t *testing.T, image map[string]string, all []*memory, sources [
 
 func TestAMigrationSurvivesACrashAtEachStep(t *testing.T) {
 	smallSegments(t)
-	inOldFormat(t)
 	all, sources := wide(2)
 	r := start(t, t.TempDir(), sources...)
 	r.growAll(all, 20)
-	oldFormat = false
+	r = r.inFormat1()
 	r.growAll(all, 2)
 	r.sync()
 	images := r.crashImages(r.migrate)
@@ -239,12 +260,11 @@ func TestAMigrationSurvivesACrashAtEachStep(t *testing.T) {
 }
 
 func TestAMigrationKeepsGapsAndTheirMarks(t *testing.T) {
-	inOldFormat(t)
 	m, r, peer := pair(t, "session-1")
+	r = r.inFormat1()
 	r.spoil(m, 2)
 	peer.spoil(m, 2)
 	r.Read(m, 600)
-	oldFormat = false
 	r.migrate()
 	r = start(t, r.o.Dir, m)
 	if older, _ := r.Read(m, 1); older == nil || r.files(m.name).old.exist() {
@@ -254,9 +274,8 @@ func TestAMigrationKeepsGapsAndTheirMarks(t *testing.T) {
 }
 
 func TestAResetDuringAMigrationKeepsTheNewBlocks(t *testing.T) {
-	inOldFormat(t)
 	_, r, _ := pair(t, "session-1")
-	oldFormat = false
+	r = r.inFormat1()
 	reset := &memory{name: "session-1", next: 1, forks: 1}
 	afterStep = func() {
 		afterStep, r.sources = func() {}, []Source{reset}
@@ -359,13 +378,13 @@ func TestLaterBlocksSurviveTheRepairOfTheFirst(t *testing.T) {
 // A backup or a check reads the files of a running replica, which may move blocks at any time.
 func TestBlocksThatMoveAreCopiedAndChecked(t *testing.T) {
 	smallSegments(t)
-	inOldFormat(t)
 	prepare := func(migrates bool) (_ *replica, kept []*memory, progress func(_, _ int64)) {
 		all, sources := wide(5)
-		oldFormat = migrates
 		r := start(t, t.TempDir(), sources...)
 		r.growAll(all, 10)
-		oldFormat = false
+		if migrates {
+			r = r.inFormat1()
+		}
 		r.growAll(all[4:], 1)
 		for _, m := range all[2:] {
 			r.must(r.stream(m.name).drop())

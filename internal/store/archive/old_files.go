@@ -14,8 +14,8 @@ import (
 
 // In format 1, a stream has two files of its own. NAME.blocks1 has the blocks in any order.
 // NAME.index1 has the index entry of block k at the offset k*entryBytes, or zeros if the block is
-// missing. Both may have holes if the stream has a note. Release 1.5.0 reads only this format, so a
-// replica writes it until the cluster version has risen.
+// missing. Both may have holes if the stream has a note. Stored data may still have this format.
+// A replica adds no blocks to such files, and reads them until it has moved them (compact.go).
 const (
 	blocksSuffix = ".blocks1"
 	indexSuffix  = ".index1"
@@ -60,36 +60,6 @@ func (f oldFiles) entries(from uint64, dst []entry) error {
 	}))
 }
 
-// write appends consecutive blocks to the stream's data file, and then writes their index entries.
-// The offsets in the given entries are relative to data.
-func (f oldFiles) write(first uint64, entries []entry, data []byte) error {
-	if err := makeDir(filepath.Dir(string(f))); err != nil {
-		return err
-	}
-	var end int64
-	if err := f.use(blocksSuffix, os.O_WRONLY|os.O_CREATE, func(file *os.File) (err error) {
-		if end, err = file.Seek(0, io.SeekEnd); err == nil {
-			_, err = file.Write(data)
-		}
-		if len(data) >= writtenAtOnce {
-			// Blocks are rarely read, so they should not fill the page cache.
-			disk.DropCache(file)
-		}
-		return err
-	}); err != nil {
-		return err
-	}
-	index := make([]byte, 0, len(entries)*entryBytes)
-	for _, e := range entries {
-		e.offset += uint64(end)
-		index = e.appendTo(index)
-	}
-	return f.use(indexSuffix, os.O_WRONLY|os.O_CREATE, func(file *os.File) error {
-		_, err := file.WriteAt(index, int64(first*entryBytes))
-		return err
-	})
-}
-
 // bytes returns the size of the stream's files, without the holes that removed blocks have left.
 func (f oldFiles) bytes() int64 {
 	if f.hasNote() {
@@ -103,7 +73,8 @@ func (f oldFiles) blocks() uint64 { return uint64(max(f.size(indexSuffix), 0)) /
 
 func (f oldFiles) hasNote() bool { return f.size(removedSuffix) >= 0 }
 
-// sync also syncs the directory if the files may be new.
+// sync covers what an earlier process has written. It also syncs the directory if the files may be
+// new.
 func (f oldFiles) sync(mayBeNew bool) (err error) {
 	if mayBeNew && f.exist() {
 		err = disk.SyncDir(filepath.Dir(string(f)))

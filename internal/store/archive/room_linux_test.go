@@ -52,21 +52,43 @@ func TestTheLargestStreamLosesItsOldestBlocks(t *testing.T) {
 	}
 }
 
+// A disk may have no room for the migration.
 func TestFormat1MakesRoomToo(t *testing.T) {
-	inOldFormat(t)
-	t.Run("largest stream", TestTheLargestStreamLosesItsOldestBlocks)
-	t.Run("window", TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit)
-	t.Run("newer half", TestAFullArchiveKeepsItsNewerHalf)
+	m := newMemory("session-1")
+	m.width = 5000
+	r := start(t, t.TempDir(), m)
+	grow(m, 100*BlockMessages+1, r)
+	r = r.inFormat1()
+	before := r.files(m.name).old.bytes()
+	r.room = before - 1
+	r.makeRoom()
+	if left := r.files(m.name).old.bytes(); left > before*4/5 {
+		t.Errorf("%d of %d bytes are left", left, before)
+	}
+	start(t, r.o.Dir, m).has(m, 25*BlockMessages+1)
 }
 
 type windowed struct{ *memory }
 
 func (windowed) Window() uint64 { return 6 * BlockMessages }
 
-func TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
+// withWindow returns a replica that has 20 blocks of a windowed stream.
+func withWindow(t *testing.T) (*memory, *replica) {
 	m := newMemory("session-1")
 	r := start(t, t.TempDir(), windowed{m})
 	grow(m, 20*BlockMessages+1, r)
+	return m, r
+}
+
+func TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
+	m, r := withWindow(t)
+	r.keepsTheWindow(m)
+	m, r = withWindow(t)
+	r.inFormat1().keepsTheWindow(m)
+}
+
+func (r *replica) keepsTheWindow(m *memory) {
+	t := r.t
 	r.room = 0
 	r.makeRoom()
 	start(t, r.o.Dir, m).has(m, 14*BlockMessages+1)
@@ -77,10 +99,10 @@ func TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit(t *testing.T) {
 }
 
 func TestAFileSystemWithoutHolesKeepsThoseBlocksToo(t *testing.T) {
-	inOldFormat(t)
 	freeRange = func(*os.File, int64, int64) error { return errors.ErrUnsupported }
 	defer func() { freeRange = disk.Free }()
-	TestAFullArchiveLeavesTheBlocksThatSnapshotsOmit(t)
+	m, r := withWindow(t)
+	r.inFormat1().keepsTheWindow(m)
 }
 
 func TestRemovedBlocksComeBackWithAHigherLimit(t *testing.T) {
