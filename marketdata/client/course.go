@@ -11,8 +11,8 @@ import (
 // sessions (see feed.Offer), so one replica's answer proves which session is the next one, however
 // many others lag.
 //
-// A replica of release 1.5.0 gives no numbers. The client then has only the ids, and takes a
-// current session with a new id for the next one.
+// A client has only the ids if it has nobody to ask, as a Mold without request servers, or if a
+// server has no cluster behind it. It then takes a current session with a new id for the next one.
 type course struct {
 	session feed.Session    // the session to follow; its id is blank until one is chosen
 	before  soupbin.Session // the id of the session before it, if the client has followed that
@@ -72,9 +72,4 @@ func (c course) skips(later feed.Session) error {
 	}
 	return fmt.Errorf("feed client: %w: the days between the sessions %s and %s; start again to follow the current day",
 		ErrDayMissed, c.session.ID, later.ID)
-}
-
-// offerOf returns the offer of a replica that has sent none, but has named its current session.
-func offerOf(id soupbin.Session) *feed.Offer {
-	return &feed.Offer{Sessions: []feed.Offered{{Session: feed.Session{ID: id}}}}
 }

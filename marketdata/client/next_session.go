@@ -120,7 +120,6 @@ func (s *Soup) askForOffer(ctx context.Context, address string, number uint64) (
 	})
 	if err == nil {
 		_, _ = conn.Write(core.Logout(nil, 0))
-		offer = cmp.Or(offer, offerOf(core.Session()))
 	}
 	return offer, err
 }

@@ -89,8 +89,8 @@ func (s *requestServers) take(datagram []byte) *feed.Offer {
 }
 
 // silent is called for a line's packet that only an offer can explain. It polls at once, and
-// reports whether no offer is to be had, although packets arrive. The servers then run release
-// 1.5.0, or are out of reach.
+// reports whether no offer is to be had, although packets arrive. The servers are then out of
+// reach, or there are none.
 func (s *requestServers) silent() bool {
 	if time.Since(s.doubtedAt) >= urgentPoll {
 		s.doubts++
@@ -130,7 +130,7 @@ func (s *requestServer) find(id soupbin.Session) (_ feed.Session, found bool) {
 }
 
 // choose returns the index of a server that may be asked for the session's messages. The search
-// begins at the index from. Servers that have never sent an offer are the last resort.
+// begins at the index from.
 func (s *requestServers) choose(session feed.Session, from int) (place int, found bool) {
 	for i := range s.all {
 		place := (from + i) % len(s.all)
@@ -139,12 +139,6 @@ func (s *requestServers) choose(session feed.Session, from int) (place int, foun
 			if session.Day != 0 || s.all[place].offer.Suspended == "" || s.polls >= enoughPolls {
 				return place, true
 			}
-		}
-	}
-	for i := range s.all {
-		place := (from + i) % len(s.all)
-		if s.all[place].offer == nil && (s.polls >= enoughPolls || session.Day == 0 && s.polls > 1) {
-			return place, true
 		}
 	}
 	return 0, false

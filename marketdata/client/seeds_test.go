@@ -24,8 +24,8 @@ var seeds = flag.Int("seeds", 200, "how many seeds TestNoDayIsRepeatedOrSkipped 
 
 // A Market follows three simulated replicas through several days, in simulated time. The seed
 // chooses the transport, the lengths and ids of the days, and when replicas are cut off, frozen,
-// killed and brought back. In some seeds the subscriber sleeps or is offline, the cluster is
-// restored, or one replica gives no numbers.
+// killed and brought back. In some seeds the subscriber sleeps or is offline, or the cluster
+// is restored.
 //
 // The Market must get each day once, in order and whole, and must reach the last message, even if a
 // replica is still faulty. To run one seed, use -run 'NoDayIs/^17$' -seeds 17.
@@ -61,9 +61,9 @@ type world struct {
 	random *rand.Rand
 	began  time.Time
 	// These fields say what the seed includes. The field ids is how many ids are used in turn.
-	ids                     uint64
-	sleeps, restores, mixed bool
-	lossPercent             uint32
+	ids              uint64
+	sleeps, restores bool
+	lossPercent      uint32
 
 	mu       sync.Mutex
 	days     []*modelDay
@@ -87,17 +87,15 @@ func newWorld(seed uint64) *world {
 	w := &world{seed: seed, random: rand.New(rand.NewPCG(seed, 135)), began: time.Now(), ids: 1000}
 	w.lossPercent = []uint32{0, 5}[w.random.IntN(2)]
 	switch w.random.IntN(8) {
-	case 0:
-		w.mixed = true
 	case 1:
 		w.restores = true
 	case 2, 3, 4:
 		w.ids = 2 + w.random.Uint64N(2)
 	}
-	w.sleeps = !w.mixed && w.random.IntN(3) == 0
+	w.sleeps = w.random.IntN(3) == 0
 	w.begin(0, 1)
 	for place := range 3 {
-		w.replicas = append(w.replicas, &modelReplica{world: w, place: place, old: w.mixed && place == int(seed%3)})
+		w.replicas = append(w.replicas, &modelReplica{world: w, place: place})
 		w.replicas[place].catchUp(true)
 	}
 	return w
@@ -139,7 +137,7 @@ func (w *world) market() *Market {
 	if w.seed%4 >= 2 {
 		m.Snapshot = &Snapshot{Addresses: addresses(snapshotPort)}
 	}
-	w.say("SoupBinTCP %v, snapshots %v, %d %% loss, mixed %v", m.Soup != nil, m.Snapshot != nil, w.lossPercent, w.mixed)
+	w.say("SoupBinTCP %v, snapshots %v, %d %% loss", m.Soup != nil, m.Snapshot != nil, w.lossPercent)
 	naps := rand.New(rand.NewPCG(w.seed, 2))
 	m.Ended = func() bool {
 		if nap := time.Duration(naps.IntN(24)-12) * time.Second; w.sleeps && nap > 0 {
@@ -298,10 +296,9 @@ func (p *plan) trade(now time.Duration) {
 		p.say("day %d ends with message %d", d.Day, len(d.messages))
 		p.dayAt = now + p.between(0, 4*time.Second)*time.Duration(p.random.IntN(2))
 	default:
-		// A datagram has only the id. So it takes time until all replicas have given up an id, and
-		// a subscriber that gets no numbers must see each day while it lasts.
+		// A datagram has only the id. So it takes time until all replicas have given up an id.
 		least := step
-		if p.ids < 1000 || p.mixed {
+		if p.ids < 1000 {
 			least = noticesAfter + time.Second
 		}
 		p.begin(d.History, d.Day+1)

@@ -42,7 +42,6 @@ func (c *modelCopy) finished() bool { return c.closed && c.has == len(c.messages
 type modelReplica struct {
 	world *world
 	place int
-	old   bool // the replica runs release 1.5.0, and gives no numbers
 	fault fault
 
 	copies    []*modelCopy
@@ -138,7 +137,7 @@ func (r *modelReplica) readPackets(c *modelConn) {
 		if n == 0 {
 			return
 		}
-		c.asked = c.asked || string(c.request[soupbin.HeaderLen:n]) == feed.Question && !r.old
+		c.asked = c.asked || string(c.request[soupbin.HeaderLen:n]) == feed.Question
 		c.request = c.request[n:]
 		switch e.Kind {
 		case soupbin.LoginRequested:
@@ -201,12 +200,11 @@ func (r *modelReplica) answer(request []byte) []byte {
 	q, _ := moldudp64.ParseRequest(request)
 	c, from := r.find(q.Session), int(q.Number-1)
 	switch {
-	case q.Session.Blank() && r.old:
 	case q.Session.Blank():
 		return moldudp64.AppendMessage(moldudp64.AppendHeader(nil, q.Session, q.Number, 1), []byte(r.offer().String()))
 	case c != nil && from < c.has:
 		return c.packet(from, min(c.has, from+int(q.Count)))
-	case c != nil && from == c.has && c.finished() && !r.old:
+	case c != nil && from == c.has && c.finished():
 		return moldudp64.AppendEndOfSession(nil, c.ID, q.Number)
 	}
 	return nil

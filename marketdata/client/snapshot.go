@@ -158,7 +158,6 @@ func (s *Snapshot) from(ctx context.Context, address string, id soupbin.Session,
 	err = readAnswer(conn, &core, ErrSnapshotCut, &offer, func(e soupbin.ClientEvent) (bool, error) {
 		reader.set(position{next: e.Number})
 		if e.Kind == soupbin.LoginWasAccepted {
-			offer = cmp.Or(offer, offerOf(e.Session))
 			if err := confirmed.confirm(offer, e.Session); err != nil {
 				return true, err
 			}
