@@ -95,7 +95,7 @@ var textForms = []textForm{
 	{'b', "first sent before the sequence numbers were reset: not carried out", ""},
 	{'d', "a drop-copy session may not enter orders", ""},
 	{'f', "unsupported order characteristic: field ", ""},
-	{'u', notUpgraded, ""},
+	{'u', "not supported until all replicas are upgraded", ""},
 	{'m', "Mass status exceeded: 50,000 orders at once, then 10,000 a second", ""},
 	{'i', "unknown instrument", ""},
 	{'s', "too many subscriptions", ""},

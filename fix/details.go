@@ -178,7 +178,7 @@ func (m *Message) appendGroup(text []byte, fields []field) (with []byte, kept bo
 
 // describedCommand is orderCommand for a request whose answers must echo the fields in text.
 func (a *Acceptor) describedCommand(kind book.CommandKind, in *inbound, text []byte) *book.Command {
-	attached := a.submitFields(text)
+	attached := a.attach(text)
 	c := a.orderCommand(kind, in)
 	if len(text) > 0 {
 		c.Conditions, c.Attached = book.Described, attached
@@ -186,20 +186,10 @@ func (a *Acceptor) describedCommand(kind book.CommandKind, in *inbound, text []b
 	return c
 }
 
-// submitFields returns the text as the value of Attached for the next command. Until all replicas
-// know that field, it submits the text in Describe commands instead, and returns "".
-func (a *Acceptor) submitFields(text []byte) (attached string) {
+// attach returns the text as the value of Attached for the next command.
+func (a *Acceptor) attach(text []byte) string {
 	a.carried = text
-	if len(text) == 0 || a.dir.ClusterVersion() >= book.SafeVersion {
-		return a.attachments.keep(text)
-	}
-	flags := uint8(0)
-	for part := range slices.Chunk(text, book.MaxText) {
-		c := a.command(book.Describe, 0)
-		setText(c, part)
-		c.Flags, flags = flags, book.OneSide // On a Describe, this flag continues the previous text.
-	}
-	return ""
+	return a.attachments.keep(text)
 }
 
 // attachments makes the strings that a connection attaches to its commands. A command may wait in

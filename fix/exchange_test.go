@@ -124,8 +124,6 @@ func (f tradingFloor) Instrument(symbol []byte) (Instrument, bool) {
 	return Instrument{}, false
 }
 
-func (f tradingFloor) ClusterVersion() int { return f.hall.market.ClusterVersion() }
-
 func (f tradingFloor) ListingRevision() uint64 { return f.hall.market.ReferenceRevision() }
 
 func (f tradingFloor) Listing(n uint16) Listing {

@@ -22,7 +22,7 @@ func (a *Acceptor) takeByPattern(now int64, frame []byte) bool {
 		if !kept {
 			return false
 		}
-		attached = a.submitFields(text)
+		attached = a.attach(text)
 	}
 	c, s, throttle := a.nextCommand(), &a.session, a.throttle
 	*c = p.command

@@ -28,7 +28,6 @@ const tagMMProtectionReset = 9773
 const staleQuoteAfter = nanosPerSecond
 
 const (
-	notUpgraded    = "not supported until all replicas are upgraded"
 	tooManyEntries = "a message may have at most 100 entries"
 	badSetID       = "QuoteSetID (302) must have at most 8 bytes"
 	badEntryID     = "QuoteEntryID (299) must have at most 32 bytes, in entry "
@@ -65,13 +64,10 @@ func (m *Message) takeProtectionReset() {
 	}
 }
 
-// hasQuotes reports whether all replicas know the commands for quotes and protection.
-func (a *Acceptor) hasQuotes() bool { return a.dir.ClusterVersion() >= book.SafeVersion }
-
 // resetProtection submits the reset that the message asks for. A possible resend resets nothing,
 // because its original may have done so, and the protection may have tripped again since.
 func (a *Acceptor) resetProtection(in *inbound) {
-	if !in.m.is(tagPossResend, 'Y') && a.hasQuotes() {
+	if !in.m.is(tagPossResend, 'Y') {
 		a.command(book.ResetProtection, in.seq)
 	}
 }
@@ -79,7 +75,7 @@ func (a *Acceptor) resetProtection(in *inbound) {
 // massQuote turns a MassQuote (i) into commands.
 func (a *Acceptor) massQuote(in *inbound) {
 	m := in.m
-	if !a.mayQuote(in) {
+	if !a.optionalIDs(in, book.ClientIDLen, tagQuoteID) {
 		return
 	}
 	fields, refused := a.describe(m)
@@ -113,16 +109,6 @@ func (a *Acceptor) massQuote(in *inbound) {
 		c.Flags |= book.PossResend
 	}
 	a.quoted = true
-}
-
-// mayQuote checks the cluster version and the QuoteID. If a check fails, it rejects the message and
-// returns false.
-func (a *Acceptor) mayQuote(in *inbound) bool {
-	if !a.hasQuotes() {
-		a.refuseRequest(in, businessUnsupportedMsgType, notUpgraded)
-		return false
-	}
-	return a.optionalIDs(in, book.ClientIDLen, tagQuoteID)
 }
 
 // waited returns the time between a resent message and its original, by the client's clock.
@@ -304,7 +290,7 @@ func (a *Acceptor) refuseQuotesForRate(in *inbound) {
 // deleteQuotesOfRejected deletes all quotes of the session before a reject of a MassQuote or a
 // QuoteCancel. The client no longer wants some of them, and the message may not show which.
 func (a *Acceptor) deleteQuotesOfRejected(in *inbound) {
-	if in.m.isAboutQuotes() && !in.quotesDeleted && a.cfg.Application == nil && a.hasQuotes() {
+	if in.m.isAboutQuotes() && !in.quotesDeleted && a.cfg.Application == nil {
 		a.command(book.MassQuote, 0).Code = book.CancelAllQuotes
 	}
 }
@@ -312,7 +298,7 @@ func (a *Acceptor) deleteQuotesOfRejected(in *inbound) {
 // quoteCancel turns a QuoteCancel (Z) into commands. It ignores the fields that might narrow the
 // selection, because a quote that is deleted by mistake costs less than one that stays.
 func (a *Acceptor) quoteCancel(in *inbound) {
-	if !a.mayQuote(in) {
+	if !a.optionalIDs(in, book.ClientIDLen, tagQuoteID) {
 		return
 	}
 	m := in.m
