@@ -300,7 +300,7 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 	after := map[Key]*Entry{}
 	for _, c := range changes {
 		after[c.Key] = c.To
-		problem := cmp.Or(c.Problem, s.checkPerson(&c), s.checkCurrencies(&c), s.checkVersion(c.To))
+		problem := cmp.Or(c.Problem, s.checkPerson(&c), s.checkCurrencies(&c))
 		if problem != nil {
 			problems = append(problems, problem)
 		}
@@ -341,27 +341,6 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 		problems = append(problems[:problemsShown], fmt.Errorf("and %d more", n-problemsShown))
 	}
 	return errors.Join(problems...)
-}
-
-// checkVersion refuses a setting that the replicas of an older release would misread or refuse. The
-// entry may be nil.
-func (s *State) checkVersion(e *Entry) error {
-	if e == nil || s.version >= book.SafeVersion {
-		return nil
-	}
-	var setting string
-	switch session, _ := e.value.(config.FIXSession); {
-	case session.SelfTrade != "":
-		setting = "self_trade"
-	case session.HasNoGrace():
-		setting = "cancel_grace 0s"
-	case e.hasProtection():
-		setting = "market maker protection"
-	default:
-		return nil
-	}
-	return fmt.Errorf("%v: %s needs cluster version %d, and the cluster has %d; finish the upgrade of all "+
-		"replicas first, or remove the setting", e.Key, setting, book.SafeVersion, s.version)
 }
 
 // checkSession checks a session or an account against all entries. accounts collects the names of

@@ -73,7 +73,7 @@ func (f *following) mark(key Key) *history {
 
 // possible tells whether the book can take an entry by then.
 func (f *following) possible(e *Entry) bool {
-	if f.checkOmnibus(e) != nil || f.checkVersion(e) != nil {
+	if f.checkOmnibus(e) != nil {
 		return false
 	}
 	exists := func(key Key) bool { return f.Entry(key) != nil || f.added[key] }

@@ -8,7 +8,7 @@ import (
 	"exchange/book"
 )
 
-// A WebSocket client that resumes during an upgrade must find the sequence numbers of the older
+// A WebSocket client that resumes after an upgrade must find the sequence numbers of the older
 // release. So the event "listed", and the other new ones, begin with the next feed session.
 func TestTheChannelFullIsRenumberedOnlyInANewSession(t *testing.T) {
 	expect := func(d *tradingDays, sequence string) {

@@ -7,10 +7,9 @@ import "exchange/book"
 // all replicas reject the same requests, and the market needs no state for it. Cancels and
 // operators' commands get no mark.
 
-// followDisks decides whether this replica refuses new orders when it leads. Programs that do not
-// know book.SafeVersion do not know the reason either.
+// followDisks decides whether this replica refuses new orders when it leads.
 func (r *Replica) followDisks() {
-	full := r.peers.DisksFull() && r.market.ClusterVersion() >= book.SafeVersion
+	full := r.peers.DisksFull()
 	if full && !r.disksFull {
 		r.log.Error().Msg("too few voters have records.keep_free_bytes free, so new orders are refused; " +
 			"free the journals' disks, or move days elsewhere (exchange records move -c FILE --to DIR)")

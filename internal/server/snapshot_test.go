@@ -48,8 +48,8 @@ func archiveOf(t *testing.T, store *feed.Store, dir string) (a *archive.Archive)
 }
 
 func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
-	t.Run("old rules", func(t *testing.T) { snapshotLeavesOut(t, book.SafeVersion-1, state.SnapshotMessages) })
-	t.Run("new rules", func(t *testing.T) { snapshotLeavesOut(t, book.SafeVersion, 1<<16) })
+	t.Run("old rules", func(t *testing.T) { snapshotLeavesOut(t, book.FiguresVersion-1, state.SnapshotMessages) })
+	t.Run("new rules", func(t *testing.T) { snapshotLeavesOut(t, book.NewestVersion, 1<<16) })
 }
 
 func snapshotLeavesOut(t *testing.T, version byte, wholeUpTo uint64) {

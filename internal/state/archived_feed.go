@@ -10,7 +10,7 @@ import (
 
 const (
 	// SnapshotMessages is the length up to which a snapshot has the whole feed, before
-	// book.SafeVersion.
+	// book.FiguresVersion.
 	SnapshotMessages = 1 << 20
 	// newestMessages is how many messages of any other feed a snapshot keeps even if they are
 	// archived. They spare a restarted replica the disk when clients ask for recent messages.

@@ -50,8 +50,10 @@ func trimmedSnapshot(t *testing.T, source Source, copyMarket func(*Copy) error) 
 	return c, snapshot.Bytes()
 }
 
-func TestSnapshotsOmitReportsOnlyWhenNoOlderReleaseCanCopyThem(t *testing.T) {
-	for version, want := range map[uint8]uint64{16: 1, 17: 2*archive.BlockMessages + 1} {
+// A replica may take a snapshot of stored data before the cluster version has risen.
+func TestSnapshotsOmitArchivedReports(t *testing.T) {
+	const want = 2*archive.BlockMessages + 1
+	for _, version := range []uint8{16, book.NewestVersion} {
 		source := sourceWithReports(t, version)
 		_, snapshot := trimmedSnapshot(t, source, (*Copy).Copy)
 		stored, err := LoadStored(source.Outbox.cfg, bytes.NewReader(snapshot))

@@ -66,9 +66,9 @@ func (f *Figures) Succeed(older *Figures) {
 	f.cancels = older.cancels
 }
 
-// ShowMakers gives the current session the event "listed", and the events of unseen.go. Release
-// 1.5.0 lacks them, and a client that resumes must find the same sequence numbers at all replicas.
-// So call it before the session's first message, and only if no such replica can serve the session.
+// ShowMakers gives the current session the event "listed", and the events of unseen.go. A session
+// that began before book.SafeVersion lacks them, and a client that resumes must find the same
+// sequence numbers again. So call it before the session's first message.
 func (f *Figures) ShowMakers() { f.Cancels().showsMakers.Store(true) }
 
 // ShowsMakers reports whether ShowMakers was called in the current session.
