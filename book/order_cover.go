@@ -24,7 +24,8 @@ import (
 // Nobody confirms the rise of the cluster version, so it ends no order. The orders that lack cover
 // then stay open, and the operator can still exempt their participants. Until then they are void
 // (order_overdue.go), but end only when they could trade: when matching meets them, when they
-// trigger, or before an auction with a trade.
+// trigger, or before an auction with a trade. So a leader halts the market before such a rise
+// (Accounts.Uncovered), and an operator decides.
 
 // lacksCover reports whether the owner of an account may not trade in an instrument.
 func (m *Market) lacksCover(a *account, instrument uint16) bool {
@@ -155,7 +156,7 @@ func (m *Market) heldCurrencies() (held []string) {
 
 // recountUncovered clears ledger.hasUncovered once no open order lacks cover.
 func (m *Market) recountUncovered() {
-	m.ledger.hasUncovered = len(AccountsOf(m).Uncovered()) != 0
+	m.ledger.hasUncovered = m.ledger.hasUncovered && len(AccountsOf(m).Uncovered()) != 0
 }
 
 // isLeftUncovered reports whether an order lacks cover, although no sweep may have selected it.
@@ -200,6 +201,12 @@ func (m *Market) uncoveredIn(instruments []uint16) (orders int, owners []uint16)
 	if !m.version.requiresCover() || len(instruments) == 0 {
 		return 0, nil
 	}
+	return m.ordersWithoutDeposit(instruments)
+}
+
+// ordersWithoutDeposit counts the open orders in some instruments whose owners are neither
+// pre-funded nor exempt, and returns these owners.
+func (m *Market) ordersWithoutDeposit(instruments []uint16) (orders int, owners []uint16) {
 	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
 		if !m.ledger.accounts[number].needsDeposit() {
 			continue
@@ -309,12 +316,18 @@ func (a Accounts) EndedByListing(specs ...InstrumentSpec) []int {
 }
 
 // Uncovered returns the participants that still have open orders without cover from before cluster
-// version 20. Such an order is cancelled when it could trade.
+// version 20. Such an order is cancelled when it could trade. Under a lower version, Uncovered
+// returns the participants that the rise would leave with such orders.
 func (a Accounts) Uncovered() []uint16 {
-	if !a.m.ledger.hasUncovered {
+	m := a.m
+	if m.version.requiresCover() && !m.ledger.hasUncovered {
 		return nil
 	}
-	_, owners := a.m.uncoveredIn(a.m.instrumentsWhere(a.m.needsCover))
+	instruments := m.instrumentsWhere(m.needsCover)
+	if !m.version.requiresCover() && !m.ledger.coverRequired {
+		_, instruments = m.linkedTo(m.heldCurrencies(), m.ledger.marketCurrency)
+	}
+	_, owners := m.ordersWithoutDeposit(instruments)
 	return owners
 }
 

@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/internal/config"
 	"exchange/internal/failure"
+	"exchange/internal/reference"
 )
 
 // endingDay is a replica whose leader takes the further steps of a day's end.
@@ -39,6 +41,32 @@ func TestTheLeaderRequiresAYes(t *testing.T) {
 		}
 		if err := serve(t, r, request+"&yes=true"); err != nil || !c.done(s.r) {
 			t.Errorf("%s with a yes: done is %t, error %v", request, c.done(s.r), err)
+		}
+	}
+}
+
+// An order from before cluster version 20 that lacks cover ends only if an operator has decided so.
+func TestResumeNeedsAYesWhileOrdersLackCover(t *testing.T) {
+	for _, decision := range []string{"resume?yes=true", "participant/change?name=FIRM1&without_cover=true",
+		"cancel-orders?participant=FIRM1&operator=ann"} {
+		s := &story{t: t, r: emptyMarket(book.SafeVersion - 1)}
+		if _, err := Follow(s.r, reference.File{Replica: 1, Data: reference.OfConfig(new(config.Default()))}); err != nil {
+			t.Fatal(err)
+		}
+		s.step("open", nil)
+		s.order("CLIENT1>EXCHANGE", "ABC", book.Sell, 1000, 5)
+		s.ask("deposit?participant=FIRM2&currency=USD&amount=100&transfer_id=one", nil)
+		if uncovered := book.AccountsOf(s.r.Market).Uncovered(); len(uncovered) != 1 {
+			t.Fatalf("the rise would leave the participants %v without cover, want FIRM1", uncovered)
+		}
+		s.r.apply(book.Command{Kind: book.TradingAction, Code: book.StateHalted},
+			book.Command{Kind: book.RaiseBehaviour, Code: book.NewestVersion})
+		err := serve(t, s.r, "resume")
+		if !errors.As(err, new(failure.Unconfirmed)) || !strings.Contains(err.Error(), "FIRM1") || !s.r.Halted() {
+			t.Errorf("resume: halted is %t, error %v", s.r.Halted(), err)
+		}
+		if err := errors.Join(serve(t, s.r, decision), serve(t, s.r, "resume")); err != nil || s.r.Halted() {
+			t.Errorf("after %s: halted is %t, error %v", decision, s.r.Halted(), err)
 		}
 	}
 }

@@ -228,6 +228,11 @@ func setTradingState(state byte) func(Replica, url.Values) (any, error) {
 				return nil, errors.New("the market is not open; only an open market can be halted")
 			case !whole && state == book.StateTrading && m.Halted():
 				return nil, errors.New("the whole market is halted; end that first, with exchange admin resume")
+			case whole && state == book.StateTrading:
+				if err := confirmResume(m, request); err != nil {
+					return nil, err
+				}
+				return marketAction(m, state)
 			case whole:
 				return marketAction(m, state)
 			}
@@ -240,6 +245,21 @@ func setTradingState(state byte) func(Replica, url.Values) (any, error) {
 			return !listed || m.Instrument(number).State == state
 		})
 	}
+}
+
+// confirmResume requires a yes to end a halt of the whole market while orders from older data lack
+// cover, because those orders would then be cancelled.
+func confirmResume(m *book.Market, request url.Values) error {
+	var names []string
+	for _, participant := range book.AccountsOf(m).Uncovered() {
+		names = append(names, m.Participant(participant))
+	}
+	why := ""
+	if m.Halted() && len(names) > 0 {
+		why = fmt.Sprintf("the open orders of %s have no deposit, and would be cancelled when they could trade (%s)",
+			someOf(names), exemptionStep)
+	}
+	return confirmed(request, why)
 }
 
 func tradingState(a *MarketAnswer) string {

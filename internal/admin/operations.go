@@ -50,7 +50,8 @@ end-day cannot be undone; repeating it changes nothing. It needs --yes if good-t
 		Long: `Without a symbol it ends a halt of the whole market. Instruments that were halted one by one stay halted.
 After a restore, a forced recovery or a site failover, it also lets withdrawals and transfers continue.`,
 		Example:    "  exchange admin resume ABC\n  exchange admin resume",
-		Parameters: []Parameter{symbolOrMarket}, Serve: setTradingState(book.StateTrading),
+		Parameters: []Parameter{symbolOrMarket, yesFor("that open orders without buying power end")},
+		Serve:      setTradingState(book.StateTrading),
 	}, tradingState),
 	recorded(Operation{
 		Name: "cancel-orders", Short: "Cancel the open orders of a participant, a session or an instrument",

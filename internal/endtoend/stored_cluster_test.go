@@ -79,6 +79,26 @@ func (d *durable) exempt(firms ...string) {
 	}
 }
 
+// keepOrdersOnCredit takes the operator's steps for stored data in which firms without a deposit
+// have open orders. The market must be halted then, and stay so until the firms are exempt.
+func (d *durable) keepOrdersOnCredit(firms ...string) {
+	d.t.Helper()
+	resume := func() error {
+		_, err := d.client(1).Perform(d.addresses, admin.At("/v1/resume"), url.Values{})
+		return err
+	}
+	uncovered := d.status().Uncovered
+	if len(uncovered) > 0 {
+		if err := resume(); err == nil || !strings.Contains(err.Error(), uncovered[0]) {
+			d.t.Errorf("%q have orders without cover, and resume answers: %v", uncovered, err)
+		}
+	}
+	d.exempt(firms...)
+	if len(uncovered) > 0 {
+		d.must(resume())
+	}
+}
+
 func (d *durable) allServe() {
 	d.t.Helper()
 	d.until("all replicas serve", func() bool {
@@ -108,7 +128,7 @@ func continueStoredCluster(t *testing.T, name string) {
 			s.Resting, s.Trades, s.FeedSession, d.Resting, d.FeedSession)
 	}
 	d.allServe()
-	d.exempt("P1", "P2")
+	d.keepOrdersOnCredit("P1", "P2")
 	answers := d.enter("o1-0", "o1-399", "o2-4", "new")
 	for i, m := range answers[:3] {
 		if m.ExecType != '8' || m.Reason != 6 {

@@ -226,7 +226,7 @@ func (stored storedDays) continues(t *testing.T) {
 	if stored.funds {
 		saysInOrder(t, d.admin("", "withdraw", "P3", "USD", "30", "--id", "out1"), "not again")
 		saysInOrder(t, d.admin("", "balances", "P3"), "USD", "280")
-		d.exempt("P1") // 08eee3a9 has no exemptions.
+		d.keepOrdersOnCredit("P1") // 08eee3a9 has no exemptions.
 		d.admin("", "deposit", "P2", "ABC", "1", "--id", "after")
 	}
 	saysInOrder(t, succeeds(t, "sell ABC 1@10.00\n", "client", "--ouch", "demo", "-c", d.file[1]), "filled 1@10.00")
