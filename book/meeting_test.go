@@ -26,14 +26,17 @@ func (c *cell) fills() string {
 }
 
 // playLines executes script lines that are separated by "; ". The line "trade N" makes a trade at
-// the price N. A line that begins with "buy" or "sell" is an order of the session B, and a line
-// that begins with "x" enters the order under test. The market is restored from a snapshot after
-// each line.
+// the price N. So does "sold N", with a seller whose limit allows any lower price. A line that
+// begins with "buy" or "sell" is an order of the session B, and a line that begins with "x" enters
+// the order under test. The market is restored from a snapshot after each line.
 func (c *cell) playLines(lines string) *cell {
 	for line := range strings.SplitSeq(lines, "; ") {
 		switch word, rest, _ := strings.Cut(line, " "); word {
 		case "trade":
 			c.trade(c.number(rest))
+		case "sold":
+			c.other("buy 2@" + rest)
+			c.other("sell 2@1")
 		case "buy", "sell":
 			c.other(line)
 		case "x":
@@ -51,7 +54,7 @@ func TestTheLastPrice(t *testing.T) {
 	for lines, want := range map[string]string{
 		"trade 110; trade 120; cancel-trade 1 qty=1":                                "120: 100 120 100 120",
 		"trade 110; trade 120; cancel-trade 1 price=90":                             "120: 90 120 90 120",
-		"trade 110; cancel-trade 2 price=105":                                       "105: 100 105 100 105",
+		"sold 110; cancel-trade 2 price=105":                                        "105: 100 105 100 105",
 		"trade 110; cancel-trade 1 price=90; cancel-trade 3 price=95":               "110: 95 110 95 110",
 		"trade 110; cancel-trade 1 price=90; cancel-trade 2":                        "90: 90 90 90 90",
 		"trade 110; cancel-trade 1 price=90; new-day DAY2":                          "110: 0 0 0 110",
@@ -63,7 +66,7 @@ func TestTheLastPrice(t *testing.T) {
 		priced + "put instrument ABC tick=1 reference=50; trade 52; cancel-trade 2": "50: 100 100 100 100",
 		"remove instrument ABC; add instrument ABC tick=1 reference=5":              "5: 0 0 0 0",
 	} {
-		c := newCell(t).playLines(lines)
+		c := (&cell{story: venueStory(t, 64)}).playLines("sold 100; " + lines)
 		number := c.instrument("ABC")
 		d := c.m.Statistics(number)
 		if got := fmt.Sprintf("%d: %d %d %d %d", c.m.Bands(number).Reference, d.Open, d.High, d.Low, d.Last); got != want {
@@ -202,7 +205,7 @@ func TestTheFeedHasTheVolumeThatStands(t *testing.T) {
 func TestChangesKeepTheTimeOfTheirTrade(t *testing.T) {
 	c := newCell(t)
 	at := c.m.Time()
-	c.playLines("at 9000000000; cancel-trade 1 price=99; cancel-trade 2")
+	c.playLines("at 9000000000; cancel-trade 1 qty=1; cancel-trade 2")
 	for _, report := range []TradeReport{{Match: 2, Code: Correction}, {Match: 2, Cancel: true}} {
 		command := Command{Kind: CaptureTrades, Code: CaptureReports, Session: 1, Epoch: c.m.Session(1).Epoch}
 		report.Time = c.m.Time()

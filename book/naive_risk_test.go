@@ -35,6 +35,7 @@ type naiveTrade struct {
 	orders       [2]*naiveOrder
 	ids          [2]ClientID
 	reports      [2]uint64
+	limits       [2]int64 // the orders' limit prices at the trade, or 0
 	cancelled    bool
 	inAuction    bool
 	// place is the trade's position among the day's trades, which is normally its own match number.
@@ -54,6 +55,11 @@ func (n *naive) count(first, second *naiveOrder, price, qty int64) *naiveTrade {
 		ids: [2]ClientID{first.ClientID, second.ClientID}, reports: [2]uint64{n.nextOut[first.Session], n.nextOut[second.Session]}}
 	if first.Session == second.Session {
 		t.reports[1]++
+	}
+	for i, o := range t.orders {
+		if o.Type != Budget {
+			t.limits[i] = o.Price
+		}
 	}
 	if i := first.Instrument; !n.dry {
 		n.trades++
@@ -393,7 +399,7 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	n.amend(TradeCancelled, code, t, t, -t.qty)
 	if code == Correction {
 		again := n.count(t.orders[0], t.orders[1], price, qty)
-		again.ids = t.ids
+		again.ids, again.limits = t.ids, t.limits
 		if n.work.on {
 			again.place, again.inAuction = t.place, t.inAuction
 			slices.SortStableFunc(n.day[i], func(a, b *naiveTrade) int { return cmp.Compare(a.place, b.place) })
@@ -418,28 +424,16 @@ func (n *naive) movesUncovered(t *naiveTrade, qty, sum int64) bool {
 }
 
 // allowsPrice reports whether a trade may be corrected to the given price. It checks only the order
-// for which the new price is worse. A buy order must stay within its budget or limit price. A sell
-// order may accept any price down to its limit price. A sell order, or a buy order with no budget
-// or limit price, also accepts a price within 10% of the original trade's price. From version 16
-// on, an order with no budget or limit price accepts any price.
+// for which the new price is worse. That order must stay within its budget, or within the limit
+// price that it had at the trade.
 func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
-	day := n.day[t.orders[0].Instrument]
-	first := day[slices.IndexFunc(day, func(other *naiveTrade) bool { return other.match == t.place })]
-	near := 10*price >= 9*first.price && 10*price <= 11*first.price
-	for _, o := range t.orders {
+	for i, o := range t.orders {
 		switch {
 		case o.sign()*(price-t.price) <= 0:
-		case o.isQuote() && o.over:
-			return near && o.Side == Sell
-		case o.Price == 0 && n.fromVersion16:
-		case o.Side == Sell:
-			return near || !o.anyPrice() && o.Price != 0 && price >= o.Price
 		case o.Type == Budget:
-			return o.notional-t.price*t.qty+price*qty <= o.Price
-		case o.Price != 0:
-			return price <= o.Price
-		default:
-			return near
+			return o.sign()*(o.notional-t.price*t.qty+price*qty-o.Price) <= 0
+		case t.limits[i] != 0:
+			return o.sign()*(price-t.limits[i]) <= 0
 		}
 	}
 	return true

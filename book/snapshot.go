@@ -132,6 +132,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.ledger.keptSection(),
 		m.protectionSection(),
 		m.quoting.section(sessions),
+		m.venue.trades.LimitsSection(m.version.keepsLimitsOfTrades()),
 		m.ledger.lasting.section(), // must stay last: AppendSnapshot writes this section separately, after all others
 	)
 }

@@ -37,6 +37,8 @@ func (s *story) venueRecord(words []string) Record {
 		}
 		if field := v.FieldByIndex(fields[at].Index); field.Kind() == reflect.String {
 			field.SetString(value)
+		} else if field.Kind() == reflect.Bool {
+			field.SetBool(s.number(value) != 0)
 		} else {
 			field.Set(reflect.ValueOf(s.number(value)).Convert(field.Type()))
 		}

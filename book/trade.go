@@ -78,6 +78,9 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 		t.Orders[o.Side&1], t.ClientIDs[o.Side&1], t.Sessions[o.Side&1] = o.ID, o.Name, o.Session
 		t.Reports[o.Side&1] = m.sessions.All[o.Session].NextOut
 	}
+	if m.version.keepsLimitsOfTrades() {
+		t.Limits[resting.Side&1], t.Limits[other.Side&1] = resting.limit(), other.limit()
+	}
 	t.Index = m.counters.index
 	if other.Session == resting.Session {
 		t.Reports[other.Side&1]++

@@ -12,11 +12,11 @@ import (
 //
 //  1. Under cluster version 15, a correction must not lower a trade's value below the instrument's
 //     MinValue, unless the value was already below it.
-//  2. A correction must not make a buyer pay more than its limit price, its budget or its funds.
-//  3. A correction may lower the price by at most slackPercent from that of the original trade,
-//     unless the seller's limit price allows more. The same bound applies to raising the price for
-//     a buyer with neither a limit price nor a budget. From cluster version 16 on, such a buyer or
-//     seller takes any price, unless its fee could then reach the cap (maxOrderFees).
+//  2. A correction must not fill an order beyond the limit price that it had at the trade, or
+//     beyond its budget or its funds. Before cluster version 21, the order's present limit counts,
+//     and a seller may get up to slackPercent less (old_rules_corrections.go).
+//  3. An order with none of these takes any price, unless a buyer's fee could then reach the cap
+//     (maxOrderFees). The price may then rise by slackPercent from that of the original trade.
 //  4. If the orders need cover, the change must not move money that would not be booked to a
 //     participant's balances. An example is a participant that is no longer pre-funded.
 //     ledger.coverReason lists the exceptions.
@@ -24,8 +24,7 @@ import (
 //     because nobody could access that balance.
 
 // slackPercent is how far, in percent, a correction may move the price from that of the original
-// trade. A seller's limit price may allow a larger decrease. For an increase, the buyer's limit
-// price or budget applies instead, if the order has one.
+// trade where no term of an order bounds it.
 const slackPercent = 10
 
 // boundsReason returns the reject reason if the trade cancel or correction would move money in a
@@ -38,16 +37,17 @@ func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 		price = cmp.Or(r.Price/u.tick, s.price)
 		lots = cmp.Or(r.Qty/u.lot, s.lots)
 	}
+	changesPrice := lots != 0 && price != s.price
 	least := m.ref.Entries[t.Instrument].MinValue
 	wasBelow := u.isBelow(u.value(uint64(s.price*s.lots)), least)
 	switch {
 	case lots != 0 && !wasBelow && !m.version.boundsCorrectionsByOrders() && u.isBelow(u.value(uint64(price*lots)), least):
 		return BelowMinValue
-	case price > s.price && !m.buyerAllows(t, price, lots):
+	case changesPrice && m.version.keepsLimitsOfTrades() && !r.limitsOf(t).Known():
+		return TradeNotKept
+	case changesPrice && !m.allowsPrice(t, r.limitsOf(t), price, lots):
 		return BeyondOrderLimit
 	case lots != 0 && m.version.keepsFeesWithinFunds() && m.exceedsFunds(t, price*lots):
-		return BeyondOrderLimit
-	case lots != 0 && price < s.price && !m.sellerAllows(t, price):
 		return BeyondOrderLimit
 	case m.isReplacedWithFunds(s.parties[Buy]) || m.isReplacedWithFunds(s.parties[Sell]):
 		return ParticipantRemoved
@@ -85,26 +85,70 @@ func (m *Market) boundOf(t *trades.Trade, side Side) (b orderBound, known bool) 
 	return orderBound{OrderType(levels.KindOf(over.Kind).Type), over.Price, notional}, true
 }
 
-// buyerAllows reports whether the buy order allows a correction that raises the trade's price.
-func (m *Market) buyerAllows(t *trades.Trade, price, lots int64) bool {
-	b, known := m.boundOf(t, Buy)
+// limit returns what trades.Limits holds for an order.
+func (o *order) limit() int32 {
+	if o.Price == 0 || o.typ() == Budget {
+		return trades.NoLimit
+	}
+	return int32(o.Price)
+}
+
+// limitsOf returns the limit prices that the orders had at a trade. They come from the sender of
+// the TradeCancel if the market does not have them.
+func (s *StoredTrade) limitsOf(t *trades.Trade) trades.Limits {
+	if t.Limits.Known() || !s.HasLimits {
+		return t.Limits
+	}
+	return trades.Limits{
+		Buy:  int32(cmp.Or(s.BuyLimit, trades.NoLimit)),
+		Sell: int32(cmp.Or(s.SellLimit, trades.NoLimit)),
+	}
+}
+
+// allowsPrice reports whether a correction may give a trade another price. It checks only the order
+// for which that price is worse.
+func (m *Market) allowsPrice(t *trades.Trade, limits trades.Limits, price, lots int64) bool {
+	if !m.version.keepsLimitsOfTrades() {
+		return m.presentTermsAllow(t, price, lots)
+	}
+	side := Buy
+	if price < t.Price {
+		side = Sell
+	}
+	if limits[side] != trades.NoLimit {
+		return isWithin(side, price, int64(limits[side]))
+	}
+	b, known := m.boundOf(t, side)
 	sum := b.notional - t.Price*int64(t.Qty) + price*lots
 	switch {
-	case !known:
+	case !known: // The order may have had a budget or funds.
 		return false
 	case b.typ == Budget:
-		return sum <= b.price
-	case b.price != 0:
-		return price <= b.price
+		return isWithin(side, sum, b.price)
 	}
+	return side == Sell || m.unlimitedBuyerAllows(t, price, sum)
+}
+
+// isWithin reports whether a price or a sum is at least as good for a side as a bound.
+func isWithin(side Side, value, bound int64) bool {
+	if side == Buy {
+		return value <= bound
+	}
+	return value >= bound
+}
+
+// unlimitedBuyerAllows reports whether a buy order with neither a limit price nor a budget allows a
+// higher price. The order's fills would then have the value sum, in ticks times lots.
+func (m *Market) unlimitedBuyerAllows(t *trades.Trade, price, sum int64) bool {
 	if m.sessions.All[t.Sessions[Buy]].IsWeb() {
 		entered := m.WebOrder(t.Sessions[Buy], t.Orders[Buy], nil)
 		u, rate := m.ref.units(t.Instrument), max(t.Fees.Rates[Buy], 0)
-		if entered == nil || entered.Funds != 0 && sum > u.spendable(entered.Funds, Buy, rate) {
+		if entered == nil || (entered.Funds != 0 && sum > u.spendable(entered.Funds, Buy, rate)) {
 			return false
 		}
 	}
-	return m.version.boundsCorrectionsByOrders() && !m.feesLimitValue(t.Instrument) || m.withinSlack(t, price)
+	takesAnyPrice := m.version.boundsCorrectionsByOrders() && !m.feesLimitValue(t.Instrument)
+	return takesAnyPrice || m.withinSlack(t, price)
 }
 
 // exceedsFunds reports whether a correction to the value sum, in ticks times lots, raises the cost
@@ -119,15 +163,6 @@ func (m *Market) exceedsFunds(t *trades.Trade, sum int64) bool {
 	saved := before.Sub(u.cost(uint64(sum), t.Fees.Rates[Buy]))
 	left := amountOf(uint64(max(o.Funds-o.Value, 0)), u.decimals.Value()).Sub(u.feeAmount(o.Fee))
 	return saved.IsNegative() && left.Add(saved).IsNegative()
-}
-
-// sellerAllows reports whether the sell order allows a correction that lowers the trade's price.
-func (m *Market) sellerAllows(t *trades.Trade, price int64) bool {
-	b, known := m.boundOf(t, Sell)
-	if known && b.price == 0 && m.version.boundsCorrectionsByOrders() {
-		return true
-	}
-	return b.typ != Budget && b.price != 0 && price >= b.price || m.withinSlack(t, price)
 }
 
 // withinSlack reports whether a price is within slackPercent of the original trade's price. It

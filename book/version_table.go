@@ -819,3 +819,7 @@ func (v clusterVersion) amendsWebOrders() bool { return v >= SafeVersion }
 
 // EquityVersion has the rules of release 2.1.
 const EquityVersion = 21
+
+// keepsLimitsOfTrades reports whether a trade stores the limit prices of its orders, and whether
+// these bound a correction on both sides (trade_cancel_bounds.go).
+func (v clusterVersion) keepsLimitsOfTrades() bool { return v >= EquityVersion }

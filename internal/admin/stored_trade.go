@@ -26,6 +26,8 @@ type tradeSearch struct {
 	sums    []tradeSum
 	// firstOf has, by the match number of a correction, that of its chain's first trade.
 	firstOf map[uint64]uint64
+	// limits has the limit prices of both orders, by side, in each trade of leftOut.
+	limits map[uint64][2]int64
 }
 
 // tradeSum sums up an instrument's trades. openAt and lastAt are the places of Open and Last.
@@ -56,6 +58,9 @@ func (s *tradeSearch) record(m *book.Market, r *book.TradeCancel) book.StoredTra
 	if len(s.fields[book.Buy])+len(s.fields[book.Sell]) <= fieldsRoom {
 		stored.HasFields, stored.BuyFields, stored.SellFields = true, s.fields[book.Buy], s.fields[book.Sell]
 	}
+	if limits, found := s.limits[cmp.Or(s.firstOf[t.Match], t.Match)]; found && m.ClusterVersion() >= book.EquityVersion {
+		stored.HasLimits, stored.BuyLimit, stored.SellLimit = true, limits[book.Buy], limits[book.Sell]
+	}
 	stored.Through, stored.Open, stored.High, stored.Low = sum.Through, sum.Open, sum.High, sum.Low
 	stored.Last, stored.LastQty = sum.Last, sum.LastQty
 	return stored
@@ -71,7 +76,7 @@ func (s *tradeSearch) setAccounts(t *Trade) {
 // readStored takes step 1 from the records. Nobody else cancels a trade meanwhile.
 func (e *tradeEdit) readStored() error {
 	s, session := tradeSearch{leftOut: map[uint64]bool{e.record.Match: true}, trade: book.Trade{Match: e.record.Match}}, ""
-	s.firstOf = map[uint64]uint64{}
+	s.firstOf, s.limits = map[uint64]uint64{}, map[uint64][2]int64{}
 	if err := e.editor.Look(func(m *book.Market) {
 		session = m.FeedSession()
 		for _, match := range m.CancelledTrades() {
@@ -81,7 +86,8 @@ func (e *tradeEdit) readStored() error {
 		return err
 	}
 	if err := e.ReplayDay(session, s.visit); err != nil {
-		return fmt.Errorf("it is older than the last %d trades, and cannot be read from the day's records: %w", book.KeptTrades, err)
+		return fmt.Errorf("it is older than the last %d trades or than the last upgrade, and cannot be read from "+
+			"the day's records: %w", book.KeptTrades, err)
 	}
 	if s.trade.Instrument == 0 {
 		return refusal(book.UnknownTrade)
@@ -121,12 +127,23 @@ func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 		if e.Code == book.Correction && m.ClusterVersion() >= book.IsolationVersion {
 			s.firstOf[e.Match] = cmp.Or(s.firstOf[e.Amends().Match], e.Amends().Match)
 		}
+		if s.leftOut[e.Match] && e.Code != book.Correction {
+			s.limits[e.Match] = [2]int64{book.Buy: limitOf(t.Of(book.Buy)), book.Sell: limitOf(t.Of(book.Sell))}
+		}
 		sum := &s.sums[e.Instrument]
 		sum.Through = e.Match
 		if !s.leftOut[e.Match] {
 			sum.add(cmp.Or(s.firstOf[e.Match], e.Match), e.LastPrice, e.LastQty)
 		}
 	}
+}
+
+// limitOf returns the limit price of a fill's order, or 0 if it has none.
+func limitOf(fill *book.Event) int64 {
+	if fill.Type == book.Budget {
+		return 0
+	}
+	return fill.Price
 }
 
 // found takes one of the trade's two fills.

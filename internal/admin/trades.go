@@ -49,7 +49,7 @@ corrected. Nothing returns to the book. The cancel cannot be undone; repeating i
 		Name: "trade correct", Short: "Give a trade of the day another price or a lower quantity",
 		Long: `The trade is cancelled, and a trade of the same two orders follows under a new match number. That one
 can be cancelled or corrected again. Repeating the command changes nothing. It needs --yes if the price
-is more than 10 % from the trade's. A price above the buyer's limit is refused.`,
+is more than 10 % from the trade's. A price beyond the limit that either order had at the trade is refused.`,
 		Example: "  exchange admin trade correct 4711 --price 9.99\n  exchange admin trade correct 4711 --qty 50 --dry-run",
 		Parameters: append([]Parameter{{Key: "price", Flag: "price", Usage: "the corrected price"},
 			{Key: "qty", Flag: "qty", Usage: "the corrected quantity, at most the original one"},
@@ -286,8 +286,8 @@ func (r refusal) Error() string {
 		book.TradeOfOldRevision: "; it can be cancelled, but not corrected",
 		book.MarketClosed:       "; the day has ended, and its trades are final",
 		book.TradeNotKept:       "; the instrument trades faster than its records are read: halt it, and try again",
-		book.BeyondOrderLimit: "; a buyer pays at most its limit or its funds, and a seller gets at least its " +
-			"limit or 90 % of the first trade's price: cancel the trade instead",
+		book.BeyondOrderLimit: "; no order is filled beyond its limit at the trade, its budget or its funds: " +
+			"cancel the trade instead",
 		book.BelowMinValue: "; cancel the trade instead",
 		book.NotCovered: "; its funds were ended, or began after the trade, so the money would not be backed by " +
 			"deposits: settle with exchange admin transfer instead",

@@ -38,7 +38,7 @@ func TestTradesThatTheStateHasDropped(t *testing.T) {
 	s.step("open", nil)
 	trade := func(symbol string, ticks, lots int) {
 		s.order("CLIENT1>EXCHANGE", symbol, book.Buy, ticks, lots)
-		s.enter("CLIENT2>EXCHANGE", symbol, book.Sell, ticks, lots)
+		s.enter("CLIENT2>EXCHANGE", symbol, book.Sell, ticks-50, lots)
 	}
 	trade("ABC", 900, 1) // 1, the previous close
 	r.apply(NewDay("DAY2", false))
@@ -54,6 +54,7 @@ func TestTradesThatTheStateHasDropped(t *testing.T) {
 		{"trade/cancel?match=3", "trade 3 (3 ABC at 20.00, FIRM1 buys from FIRM2) is cancelled", "2 trades, 1000 1100 1000 1100"},
 		{"trade/cancel?match=3", "an earlier request", "2 trades, 1000 1100 1000 1100"},
 		{"trade/correct?match=2&price=12", "beyond what an order", "2 trades, 1000 1100 1000 1100"},
+		{"trade/correct?match=2&price=9.49", "beyond what an order", "2 trades, 1000 1100 1000 1100"},
 		{"trade/correct?match=2&price=9.5", "corrected to 2 at 9.5, as trade 131077", "2 trades, 950 1100 950 1100"},
 		{"trade/correct?match=131077&qty=1", "corrected to 1 at 9.50, as trade 131078", "2 trades, 950 1100 950 1100"},
 		{"trade/cancel?match=4", "is cancelled", "1 trades, 950 950 950 950"},
@@ -69,6 +70,29 @@ func TestTradesThatTheStateHasDropped(t *testing.T) {
 	}
 	if said := s.ask("trade/list?symbol=ABC", nil); strings.Count(said, "\n") != 3 {
 		t.Errorf("the kept trades of ABC are:\n%s", said)
+	}
+}
+
+// The limits of a trade from before the upgrade come from the records, also for its correction.
+func TestCorrectionOfATradeFromBeforeTheUpgrade(t *testing.T) {
+	r := emptyMarket(book.SafeVersion)
+	if _, err := Follow(r, reference.File{Replica: 1, Data: reference.OfConfig(new(config.Default()))}); err != nil {
+		t.Fatal(err)
+	}
+	s := &story{t: t, r: r}
+	s.step("open", nil)
+	s.order("CLIENT1>EXCHANGE", "ABC", book.Buy, 1000, 5)
+	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 998, 5)
+	s.ask("trade/correct?match=1&qty=4", nil)
+	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.NewestVersion})
+	for _, step := range [][2]string{
+		{"trade/correct?match=2&price=9.97", "beyond what an order"},
+		{"trade/correct?match=2&price=10.01", "beyond what an order"},
+		{"trade/correct?match=2&price=9.98", "corrected to 4 at 9.98, as trade 3"},
+	} {
+		if said := s.ask(step[0], nil); !strings.Contains(said, step[1]) {
+			t.Errorf("%s: %s, want %q", step[0], said, step[1])
+		}
 	}
 }
 

@@ -15,7 +15,7 @@ admin phase XYZ3 closed
 admin phase XYZ3 call
 orders 'buy XYZ3 500@10.03' 'sell XYZ3 110@10.00' 'sell XYZ3 190@10.01' 'buy XYZ3 70@9.90 gtc' 'sell XYZ3 80@10.90 gtc'
 admin phase XYZ3 continuous
-orders 'sell XYZ3 200@10.03' 'sell XYZ3 25@10.50' 'buy XYZ3 60@10.50'
+orders 'sell XYZ3 200@10.02' 'sell XYZ3 25@10.50' 'buy XYZ3 60@10.50'
 admin phase XYZ3 continuous
 admin trade cancel "$(trade 190)"
 admin trade correct "$(trade 200)" --price 10.02

@@ -18,7 +18,7 @@ const (
 	Kept = 1 << 17
 	// MaxCancels is how many trades can be cancelled or corrected in one day.
 	MaxCancels = 1 << 14
-	// StoredBytes is the size of a trade in a snapshot, unpacked and without its fees.
+	// StoredBytes is the size of a trade in a snapshot, unpacked and without its fees and limits.
 	StoredBytes = int(unsafe.Offsetof(Trade{}.Fees))
 	chunkLen    = 1 << 9
 )
@@ -43,6 +43,7 @@ type Trade struct {
 	Index   uint64
 	Reports [2]uint64
 	Fees    Fees
+	Limits  Limits
 }
 
 // Fees has the amount and the rate that each side of a trade was charged. Payee is the participant
@@ -130,7 +131,7 @@ func (s *Store) place(n uint64) *Trade { return &s.chunks[n%Kept/chunkLen][n%chu
 
 // Next returns the memory for a new trade. If the store is full (the constant Kept), Next adds the
 // oldest trade to the summary in s.Older and reuses that trade's memory. So the caller must set
-// every field. It may leave out Fees only if the market has never charged fees.
+// every field. It may leave out Fees or Limits only if no trade of the market has had them.
 func (s *Store) Next() *Trade {
 	if chunk := &s.chunks[s.count%Kept/chunkLen]; *chunk == nil {
 		*chunk = new([chunkLen]Trade)
@@ -257,6 +258,9 @@ func (s *Store) Hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 		h = state.HashWords(h, t.stored()[:]...)
 		if t.Fees.Payee != 0 {
 			h = state.HashWords(h, state.Words(&t.Fees)...)
+		}
+		if t.Limits.Known() {
+			h = state.HashWords(h, uint64(uint32(t.Limits[0]))<<32|uint64(uint32(t.Limits[1])))
 		}
 	}
 	return s.Fields.hash(h, stop)

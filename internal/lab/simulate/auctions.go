@@ -109,7 +109,8 @@ func (a *auctions) operate(l *replica) {
 		route, request = "trade/cancel", url.Values{"match": {fmt.Sprint(t.match)}}
 		if k < 3 {
 			route = "trade/correct"
-			request.Set("price", fix.FormatPrice((t.price-1)*priceTick))
+			ticks := []int64{-1, 1}[k%2] // The orders' limits often allow only one direction.
+			request.Set("price", fix.FormatPrice((t.price+ticks)*priceTick))
 			request.Set("qty", fmt.Sprint(1+a.rng.Int64N(t.qty)))
 		}
 	case a.phase == book.PhaseContinuous || a.phase == book.PhaseClosed:

@@ -55,7 +55,8 @@ async function amend(e) {
   const trade = oneOf(await repeated(() => e.fetchMyTrades(symbol)));
   if (!trade) return;
   const corrects = below(2);
-  const parameters = { match: trade.id, ...corrects ? { price: price(), qty: 1, yes: true } : {} };
+  const moved = below(2) ? { price: price() } : {}; // the orders' limits refuse most prices
+  const parameters = { match: trade.id, ...corrects ? { ...moved, qty: 1, yes: true } : {} };
   const done = await refusable(repeated(() => admin(corrects ? 'trade/correct' : 'trade/cancel', parameters)));
   seen[corrects ? 'correction' : 'cancel'] += Boolean(done);
 }
