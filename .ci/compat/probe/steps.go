@@ -66,7 +66,7 @@ func (d *demo) run(step string) error {
 		return d.command(commandName.FindString(step), strings.Fields(rest), "")
 	case "client":
 		return d.command("exchange client", []string{"client", "--dir", d.values["dir"], "--sender", first}, more+"\n")
-	case "GET", "HEAD", "POST", "DELETE":
+	case "GET", "HEAD", "POST", "PATCH", "DELETE":
 		return d.request(verb+" "+routeName.FindString(written), verb, first, more)
 	case "socket":
 		return d.subscribe(first, more)
