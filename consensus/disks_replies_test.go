@@ -11,7 +11,7 @@ import (
 type replying struct {
 	*stage
 	words   [4][4]uint64 // the last reply, by receiver and sender
-	refuses bool         // set if Reply fails, as it does for a peer with an older program
+	refuses bool         // set if Reply fails, as it does while the connection is busy
 	alone   int          // counts the WRITEs of an index to a background region
 }
 

@@ -86,7 +86,7 @@ func TestAnOlderProgramIsRefused(t *testing.T) {
 	poll := s.asEarlierProgram(3)
 	poll()
 	s.followChanges(3*time.Millisecond, poll)
-	if _, has := s.nodes[3].Holds(at); has || n.voters.Version != 1 || !strings.Contains(s.told(), "older than release 1.5.0") {
+	if _, has := s.nodes[3].Holds(at); has || n.voters.Version != 1 || !strings.Contains(s.told(), "older than release 2.0.0") {
 		t.Errorf("the older program has the change: %v\n%s", has, s.statuses())
 	}
 }

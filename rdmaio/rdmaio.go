@@ -150,8 +150,8 @@ var (
 	ErrClosed = errors.New("rdmaio: provider closed")
 	// ErrOlderPeer is the reason for refusing a peer that lacks a part of today's protocols. It
 	// advises no stop of the cluster, which would lose the state of replicas without a journal.
-	ErrOlderPeer = errors.New("its program is older than release 1.5.0: " +
-		"first upgrade all replicas to 1.5.0 by a rolling restart")
+	ErrOlderPeer = errors.New("its program is older than release 2.0.0: " +
+		"first upgrade all replicas to 2.0.0 by a rolling restart")
 )
 
 // Provider is one process's instance of a transport. One goroutine, the owner loop, must make all

@@ -26,6 +26,7 @@ import (
 	"exchange/internal/server"
 	"exchange/internal/server/httpapi"
 	"exchange/internal/server/peers"
+	"exchange/rdmaio"
 )
 
 // Options are the flags of serve, and what standard error can show.
@@ -174,7 +175,7 @@ func Run(o Options) (err error) {
 		return nil
 	}
 	if err == nil || errors.As(err, new(replica.StartError)) || errors.Is(err, server.ErrStaysOut) ||
-		errors.Is(err, peers.ErrOlderMember) {
+		errors.Is(err, peers.ErrOlderMember) || errors.Is(err, rdmaio.ErrOlderPeer) {
 		return err // it cannot be run with this configuration
 	}
 	return cli.Failed(err)

@@ -119,7 +119,7 @@ func (p *Provider) checkHello(h *hello, conn net.Conn, in *inbound) answer {
 	in.in = make([]byte, 0, 2*(maxPiece+requestBytes))
 	in.out = make([]byte, 0, 2*(maxPiece+responseBytes))
 	var before *inbound
-	a.verdict, a.size, a.quiet, a.words = welcome, region.size, true, true
+	a.verdict, a.size, a.current = welcome, region.size, true
 	a.epoch, before = region.admit(in)
 	if before != nil {
 		before.end()

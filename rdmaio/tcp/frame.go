@@ -14,7 +14,7 @@ import (
 // responses. Field sizes are in bytes, and all integers are little-endian.
 //
 //	hello     magic 4, version 1, from 1, to 1, pd 1, incarnation 8, length of name 1, cluster name
-//	answer    verdict 1, length of text 1, quiet 1, words 1, unused 4, incarnation 8, region size 8, epoch 8, text
+//	answer    verdict 1, length of text 1, current 2, unused 4, incarnation 8, region size 8, epoch 8, text
 //	request   kind 1, last 1, length (upper 2, lower 4), offset 8, epoch 8, the data of a WRITE
 //	response  kind 1, unused 3, length 4, value 8, the data of a READ
 //
@@ -24,9 +24,8 @@ import (
 // requests completed on this connection. While a long WRITE is arriving, the owner repeats the same
 // count as a sign of life.
 //
-// The field "quiet" of a welcome is 1, which says that the owner knows askQuietWrite. A writer
-// refuses an owner that sends 0. The field "words" is 1 if the owner, when it is the writer of
-// another connection, knows tellWord. Release 1.5.0 sends 0.
+// Both bytes of the field "current" are 1 in a welcome, which says that the owner knows all kinds
+// of request and response. A writer refuses an owner that sends a 0 there.
 //
 // The field "epoch" is not Config.Epoch. It changes when write permission is revoked, and the owner
 // refuses a WRITE that has an old value.
@@ -111,8 +110,7 @@ func readHello(r io.Reader) (h hello, err error) {
 
 type answer struct {
 	verdict                  byte
-	quiet                    bool // the owner knows askQuietWrite
-	words                    bool // the owner knows tellWord
+	current                  bool // the owner knows all kinds of request and response
 	incarnation, size, epoch uint64
 	text                     string
 }
@@ -121,11 +119,8 @@ func (a *answer) encode() []byte {
 	text := a.text[:min(len(a.text), 255)]
 	b := make([]byte, answerBytes, answerBytes+len(text))
 	b[0], b[1] = a.verdict, byte(len(text))
-	if a.quiet {
-		b[2] = 1
-	}
-	if a.words {
-		b[3] = 1
+	if a.current {
+		b[2], b[3] = 1, 1
 	}
 	binary.LittleEndian.PutUint64(b[8:], a.incarnation)
 	binary.LittleEndian.PutUint64(b[16:], a.size)
@@ -140,8 +135,7 @@ func readAnswer(r io.Reader) (a answer, err error) {
 	}
 	a = answer{
 		verdict:     b[0],
-		quiet:       b[2] == 1,
-		words:       b[3] == 1,
+		current:     b[2] == 1 && b[3] == 1,
 		incarnation: binary.LittleEndian.Uint64(b[8:]),
 		size:        binary.LittleEndian.Uint64(b[16:]),
 		epoch:       binary.LittleEndian.Uint64(b[24:]),

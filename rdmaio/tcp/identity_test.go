@@ -38,7 +38,7 @@ func TestIDsOfClusters(t *testing.T) {
 	}
 }
 
-// An owner of release 1.1.0 would end the connection at the request askQuietWrite. A still older
+// An owner of release 1.5.0 would end its own connection at the response tellWord. A much older
 // owner takes the cluster id for a hello, and refuses it.
 func TestAnOlderOwnerIsRefused(t *testing.T) {
 	for clusterID, verdict := range map[string]byte{"": welcome, "0123456789abcdef": refused} {
@@ -50,7 +50,9 @@ func TestAnOlderOwnerIsRefused(t *testing.T) {
 		go func() {
 			for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 				if _, err := readHello(conn); err == nil {
-					_, _ = conn.Write((&answer{verdict: verdict, incarnation: 1, size: 64}).encode())
+					older := (&answer{verdict: verdict, current: true, incarnation: 1, size: 64}).encode()
+					older[3] = 0
+					_, _ = conn.Write(older)
 				}
 				conn.Close()
 			}
@@ -61,7 +63,7 @@ func TestAnOlderOwnerIsRefused(t *testing.T) {
 			Peers: map[rdmaio.NodeID]string{2: l.Addr().String()}, ClusterID: func() string { return clusterID },
 			Older: func(peer rdmaio.NodeID) { older.Store(peer == 2) },
 			Notice: func(_ rdmaio.NodeID, what string) {
-				if strings.Contains(what, "upgrade all replicas to 1.5.0") {
+				if strings.Contains(what, "upgrade all replicas to 2.0.0") {
 					told.Store(true)
 				}
 			},

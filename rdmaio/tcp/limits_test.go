@@ -106,7 +106,7 @@ func answeringAll(t *testing.T, size uint64) (w *side, asked <-chan request) {
 		if _, err := readHello(conn); err != nil {
 			return
 		}
-		_, _ = conn.Write((&answer{verdict: welcome, quiet: true, incarnation: 1, size: size}).encode())
+		_, _ = conn.Write((&answer{verdict: welcome, current: true, incarnation: 1, size: size}).encode())
 		var b [requestBytes]byte
 		for done := uint64(0); ; {
 			if _, err := io.ReadFull(conn, b[:]); err != nil {

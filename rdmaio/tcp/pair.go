@@ -42,7 +42,7 @@ type queuePair struct {
 	remoteSize  uint64
 	epoch       uint64
 	piece       []byte // the block of local memory that a request used last; it saves a search
-	// takesReplies is the peer's last incarnation that is known to understand Reply, or 0.
+	// takesReplies is the incarnation of the peer to which Reply may send, or 0.
 	takesReplies atomic.Uint64
 
 	stream       *stream
@@ -400,7 +400,7 @@ func (q *queuePair) linked(l *link) {
 	q.incarnation = l.incarnation
 	q.remoteSize = l.size
 	q.epoch, q.replied = l.epoch, 0
-	if l.words && q.owner.set != nil {
+	if q.owner.set != nil {
 		q.takesReplies.Store(l.incarnation)
 	}
 	q.allowance = int64(l.allowance)

@@ -25,15 +25,3 @@ func TestAReplyWakesTheWriter(t *testing.T) {
 	reply(3)
 	w.sleepUntil(func() bool { return writer.Replied() == 3 })
 }
-
-// A writer of release 1.5.0 would end the connection if it got a reply.
-func TestNoReplyToAPeerThatDoesNotKnowIt(t *testing.T) {
-	_, o := sidesInSets(t)
-	owner := o.pairs[1].(*queuePair)
-	owner.takesReplies.Store(0)
-	owner.stream.leave()
-	owner.linked(&link{stream: owner.stream, incarnation: owner.incarnation, size: owner.remoteSize})
-	if owner.Reply(1) {
-		t.Error("the reply was sent")
-	}
-}
