@@ -137,8 +137,6 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 	c.Flags().StringSliceVar(&hosts, "hosts", nil, "the replicas' hosts, ADDRESS[,ADDRESS…]")
 	c.Flags().StringSliceVar(&gateways, "gateways", nil, "hosts of non-voters that serve clients, ADDRESS[,ADDRESS…]")
 	c.Flags().BoolVar(&short, "short", false, "print only the settings that a first cluster needs")
-	c.Flags().Bool("strict", false, "has no effect")
-	_ = c.Flags().MarkHidden("strict") // Scripts from the manual of 1.5.0 give it.
 	c.Flags().IntVar(&id, "id", id, "the replica that the configuration is for, from 1")
 	c.Flags().StringVar(&dir, "dir", "", "directory for the replica's files (default: exchange-data in the working directory)")
 	return c

@@ -75,8 +75,6 @@ type Options struct {
 	// TLS takes only the certificates and settings of those files, and needs the provider tcp. The
 	// replicas then use TLS with each other, and at their ports fix and ouch; see File.TLS.
 	TLS bool
-	// FileHead begins each replica's file. It has settings that only an older program needs.
-	FileHead string
 	// Notice is told one line for each change a person would want to know of; may be nil.
 	Notice func(string)
 }

@@ -7,7 +7,7 @@ import (
 	"exchange/consensus/replica"
 )
 
-// A replica of release 1.5.0 sends these values, and compares them with ours during an upgrade.
+// A replica of release 2.0.0 sends these values, and compares them with ours during an upgrade.
 func TestSharedSettingsStayTheSame(t *testing.T) {
 	for durability, code := range map[string]string{
 		replica.DurabilityNone:    "44444c4f30f8a511",

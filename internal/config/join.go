@@ -20,17 +20,13 @@ import (
 
 // A file with the key join is read over the cluster's settings; see package membership.
 
-// safeKeys ask 1.5.0 for today's behaviour. During an upgrade, a host of 1.5.0 takes its settings
-// from upgraded members at each start, and without these keys it would need no login.
-const safeKeys = "strict = true\nfile_founds_only = true\n"
-
 // ClusterSettings returns what a member gives to a host that joins: see membership.Settings.
 func (c *Config) ClusterSettings(h *membership.Host) ([]byte, error) {
 	own, err := c.withoutHost()
 	if err != nil {
 		return nil, err
 	}
-	return membership.Settings(append([]byte(safeKeys), own...), c.copyFile, h)
+	return membership.Settings(own, c.copyFile, h)
 }
 
 // withoutHost encodes the settings without those of this host, and without the reference data,

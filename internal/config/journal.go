@@ -45,14 +45,14 @@ func (c *Config) JournalDir() string {
 	return c.journalDir()
 }
 
-// OlderReleaseAdvice says how to upgrade this cluster from a release before 1.5.0. A cluster
+// OlderReleaseAdvice says how to upgrade this cluster from a release before 2.0.0. A cluster
 // without journals must never stop as a whole.
 func (c *Config) OlderReleaseAdvice() string {
 	if c.JournalDir() == "" {
-		return "first upgrade all replicas to 1.5.0 by a rolling restart, because with durability none " +
+		return "first upgrade all replicas to 2.0.0 by a rolling restart, because with durability none " +
 			"a stop of the cluster loses the market"
 	}
-	return "stop all replicas and start them with this program, or first upgrade all of them to 1.5.0 " +
+	return "stop all replicas and start them with this program, or first upgrade all of them to 2.0.0 " +
 		"by a rolling restart"
 }
 

@@ -6,7 +6,8 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// removedKey is a top-level key that earlier releases had.
+// removedKey is a top-level key that earlier releases wrote into new files. The files of running
+// clusters still have it.
 type removedKey struct {
 	// kept is the value that asked for today's behaviour. A file may still have it. If
 	// kept is nil, the key has no effect whatever its value.

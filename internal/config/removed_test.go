@@ -28,6 +28,7 @@ func TestRemovedKeys(t *testing.T) {
 		"strict = false":           "line 1: strict = false is no longer supported: empty replicas",
 		"file_founds_only = true":  "",
 		"file_founds_only = false": "exchange admin apply",
+		"plain_book = 0":           "",
 		"strict = [true]":          "no longer supported",
 		"gateway.strict = true":    `unknown key "gateway.strict"`,
 	} {
@@ -47,24 +48,5 @@ func TestRemovedKeysInTheClustersSettings(t *testing.T) {
 	}
 	if f = readConfigFile(own, []byte("strict = true\nnewer = 1\n")); len(f.problems) != 1 {
 		t.Errorf("with an unknown key: %v", f.problems)
-	}
-}
-
-// A host of 1.5.0 that has joined takes these keys from the members at each start. Without strict,
-// it would let any local program administer the cluster.
-func TestAJoinedHostOfTheLastReleaseStaysStrict(t *testing.T) {
-	member := Default()
-	settings, err := member.ClusterSettings(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, line := range []string{"strict = true\n", "file_founds_only = true\n"} {
-		if !strings.Contains(string(settings), line) {
-			t.Errorf("the settings lack %q", line)
-		}
-	}
-	own := Config{ID: 4, Dir: t.TempDir(), Join: "10.0.0.1:9151"}
-	if f := overSettings(&own, []byte("id = 4\n"), settings); len(f.problems) > 0 {
-		t.Errorf("today's program refuses them: %v", f.problems)
 	}
 }

@@ -49,7 +49,6 @@ func Diagnose(file string) ([]Check, error) {
 	all = append(all, hostFiles("/").ringCustomers(cfg, file)...)
 	all = append(all, Names(cfg), membersCheck(cfg))
 	others = append(append(others, referenceChecks(api, cfg, file)...), assetChecks(api, cfg)...)
-	others = append(others, upgradeChecks(api, cfg)...)
 	return slices.Concat(all, portChecks(cfg, running), ringChecks(cfg, running), others), nil
 }
 

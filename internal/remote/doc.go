@@ -7,7 +7,6 @@
 //	identity.go        a command acts only on the cluster that it was given
 //	query.go           questions to replicas; operate.go sends the operations of package admin
 //	leader.go          finds the leader, and notices that it was replaced
-//	older_leader.go    the yes that a leader of 1.5.0 does not ask for
 //	refusal.go         the errors of replicas that a command cannot ask
 //	found.go           the operator's request to create a cluster
 //	members.go         the members in effect, and changes of them

@@ -66,6 +66,28 @@ func TestACommandThatIsNotRepeatableEndsWithItsLeader(t *testing.T) {
 	}
 }
 
+// A leader of release 1.5.0 would end a day with good-till orders without asking for a yes.
+func TestALeaderOfARefusedReleaseGetsNoChange(t *testing.T) {
+	var asked atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		if q.URL.Path != replicaapi.StatusPath {
+			asked.Add(1)
+		}
+		_ = json.NewEncoder(w).Encode(replicaapi.Status{ID: 1, Role: "leader", Leader: 1, Serving: true,
+			Build: replicaapi.Build{ClusterVersion: 19}})
+	}))
+	t.Cleanup(server.Close)
+	addresses := map[int]string{1: server.Listener.Addr().String()}
+	_, ended := NewClient().Perform(addresses, admin.At("/v1/end-day"), url.Values{})
+	_, removed := NewClient().ChangeMembers(t.Context(), addresses, admin.At("/v1/member/remove"),
+		url.Values{"id": {"2"}}, func(string) {})
+	for _, err := range []error{ended, removed} {
+		if err == nil || !strings.Contains(err.Error(), "older than 2.0.0") || asked.Load() > 0 {
+			t.Errorf("the leader has got %d requests: %v", asked.Load(), err)
+		}
+	}
+}
+
 func TestASwitchoverNeedsOnlyTheLeadersAddress(t *testing.T) {
 	for _, to := range []string{"", "2"} {
 		var handedOver atomic.Bool

@@ -126,12 +126,10 @@ func (c *Client) ChangeMembers(ctx context.Context, addresses map[int]string, o 
 		maps.Copy(addresses, all)
 	}
 	leader := 0
-	var status *replicaapi.Status // of the leader
 	return membership.Drive(ctx, request, func(query url.Values) (*membership.Progress, error) {
 		if leader == 0 {
 			s := c.lookForLeader(addresses)
-			leader = s.Leader
-			if leader == 0 {
+			if s.Leader == 0 {
 				if p, err := c.ListMembers(addresses); err == nil {
 					follow(p.List().Members)
 				}
@@ -146,11 +144,10 @@ func (c *Client) ChangeMembers(ctx context.Context, addresses map[int]string, o 
 				}
 				return nil, membership.ErrNoLeader
 			}
-			status = s.Status(leader)
-		}
-		query, err := requestFor(status, o, query)
-		if err != nil {
-			return nil, err
+			if err := checkRelease(s.Status(s.Leader)); err != nil {
+				return nil, err
+			}
+			leader = s.Leader
 		}
 		if c.meant.sender != 0 && o.Takes(admin.FileKey) {
 			query = maps.Clone(query)

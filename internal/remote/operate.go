@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/failure"
 	"exchange/internal/reference"
@@ -62,12 +63,13 @@ func (c *Client) PerformAndWarn(warnings io.Writer, addresses map[int]string, o 
 		}
 		return nil, noLeader(survey, "there is no leader, so nothing can be committed")
 	}
-	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
-		query, err := requestFor(seen.Status(seen.Leader), o, request)
-		if err != nil {
+	if !o.ReadOnly {
+		if err := checkRelease(seen.Status(seen.Leader)); err != nil {
 			return nil, err
 		}
-		answer, answered, err := c.requestOnce(warnings, addresses, address, o, query)
+	}
+	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
+		answer, answered, err := c.requestOnce(warnings, addresses, address, o, request)
 		switch {
 		case o.ReadOnly && errors.Is(err, replicaapi.ErrLeaderChanged) && time.Now().Before(until):
 		case answered || o.ReadOnly:
@@ -83,11 +85,21 @@ func (c *Client) PerformAndWarn(warnings io.Writer, addresses map[int]string, o 
 		request = maps.Clone(request)
 		o.MarkRepeated(request)
 		if next, now := c.leaderOf(addresses, o); next != "" {
-			address, seen = next, now
+			address = next
 		} else if foreign := now.foreign(); foreign != "" {
 			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again%s", err, foreign)
 		}
 	}
+}
+
+// checkRelease refuses a change at a leader whose release this program does not run beside. Such a
+// leader would destroy things without asking for a yes.
+func checkRelease(leader *replicaapi.Status) error {
+	if known := leader.Build.ClusterVersion; known > 0 && known < book.SafeVersion {
+		return errors.New("the leader runs a release older than 2.0.0; use the program of that release, " +
+			"or upgrade the cluster first")
+	}
+	return nil
 }
 
 // leaderOf returns the address at which to ask; empty: there is none. A replica that was named

@@ -86,8 +86,6 @@ type Status struct {
 	// that is repaired. JournalRepaired is the damage that was repaired within the last hour.
 	JournalDamage   string `json:"journal_damage,omitempty"`
 	JournalRepaired string `json:"journal_repaired,omitempty"`
-	// Strict is set only by a replica of release 1.5.0 or older. Doctor reads it before an upgrade.
-	Strict bool `json:"strict,omitempty"`
 	// Certificates describes the certificates in use.
 	Certificates CertificateStatus `json:"certificates,omitzero"`
 	// DiskFree and DiskSize are those of the journal's disk.

@@ -45,7 +45,7 @@ type idleLoop struct{ loop }
 
 func (idleLoop) Progress() replica.Progress { return replica.Progress{} }
 
-// A leader of release 1.5.0 keeps an older cluster version while a member is down.
+// A leader of release 2.0.0 keeps an older cluster version while a member is down.
 func TestAFollowerServesNoClientsBelowTheLowestVersion(t *testing.T) {
 	r := bareReplica(transferConfig())
 	for _, version := range []int{peers.LowestVersion - 1, peers.LowestVersion} {

@@ -22,11 +22,11 @@ import (
 // own log says that it needs the newer program.
 
 // LowestVersion is the lowest cluster version under which this program serves clients. It is the
-// newest version of release 1.5.0.
-const LowestVersion = 19
+// newest version of release 2.0.0.
+const LowestVersion = 20
 
 // ErrOlderMember means that a member runs a program that does not know LowestVersion.
-var ErrOlderMember = errors.New("runs a release older than 1.5.0")
+var ErrOlderMember = errors.New("runs a release older than 2.0.0")
 
 func olderMember(cfg *config.Config, id int) error {
 	return fmt.Errorf("replica %d %w, and this program does not run beside it; %s",
@@ -50,7 +50,7 @@ func CheckMembers(cfg *config.Config) (err error) {
 // a market that is below LowestVersion. It returns 0 if the leader must ask again, or has been
 // stopped.
 //
-// A member that does not answer may return with release 1.5.0, so it keeps the version at
+// A member that does not answer may return with release 2.0.0, so it keeps the version at
 // LowestVersion. That is not so in a new cluster, where the member has no data and no clients yet.
 func (s *Monitor) FirstVersion(isNew bool) int {
 	version, silent := book.NewestVersion, len(s.cfg.Others())

@@ -51,11 +51,11 @@ func TestAReplicaDoesNotStartBesideAnOlderMember(t *testing.T) {
 		second, third program
 		refused       bool
 	}{
-		"both run 1.4.0":                     {program{18, 18}, program{18, 18}, true},
-		"one runs 1.4.0":                     {program{19, 18}, program{18, 18}, true},
-		"one runs 1.5.0, and one is down":    {program{19, 18}, program{}, false},
+		"both run 1.5.0":                     {program{19, 19}, program{19, 19}, true},
+		"one runs 1.5.0":                     {program{20, 19}, program{19, 19}, true},
+		"one runs 2.0.0, and one is down":    {program{20, 19}, program{}, false},
 		"both are down":                      {program{}, program{}, false},
-		"1.4.0 has returned after the raise": {program{18, 18}, program{20, 19}, false},
+		"1.5.0 has returned after the raise": {program{19, 19}, program{21, 20}, false},
 	} {
 		if err := CheckMembers(beside(t, c.second, c.third)); errors.Is(err, ErrOlderMember) != c.refused {
 			t.Errorf("%s: %v", name, err)
@@ -64,9 +64,9 @@ func TestAReplicaDoesNotStartBesideAnOlderMember(t *testing.T) {
 }
 
 func TestAnOlderMemberThatStartsLaterStopsAReplicaOnlyBeforeTheRaise(t *testing.T) {
-	for inEffect, stops := range map[int]bool{18: true, LowestVersion: false} {
+	for inEffect, stops := range map[int]bool{19: true, LowestVersion: false} {
 		s, failure := monitorAt(beside(t, program{}), inEffect)
-		s.noteVersion(2, 18)
+		s.noteVersion(2, 19)
 		if errors.Is(*failure, ErrOlderMember) != stops {
 			t.Errorf("with version %d in effect: %v", inEffect, *failure)
 		}
@@ -81,9 +81,9 @@ func TestTheFirstVersion(t *testing.T) {
 		want           int
 	}{
 		"all run this program":           {program{newest, 9}, program{newest, 9}, false, false, newest},
-		"one runs 1.5.0":                 {program{newest, 1}, program{19, 1}, true, false, 19},
-		"one runs 1.4.0":                 {program{newest, 18}, program{18, 18}, false, true, 0},
-		"one is down":                    {program{newest, 18}, program{}, false, false, 19},
+		"one runs 2.0.0":                 {program{newest, 1}, program{20, 1}, true, false, 20},
+		"one runs 1.5.0":                 {program{newest, 19}, program{19, 19}, false, true, 0},
+		"one is down":                    {program{newest, 18}, program{}, false, false, 20},
 		"one is down, in a new cluster":  {program{newest, 1}, program{}, true, false, newest},
 		"the majority does not say what": {program{}, program{}, false, false, 0},
 	} {
@@ -99,10 +99,10 @@ func TestTheFirstVersion(t *testing.T) {
 
 func TestAClusterWithoutJournalsIsNotToldToStop(t *testing.T) {
 	for durability, mayStop := range map[string]bool{"none": false, "memory": true, "disk": true} {
-		cfg := beside(t, program{18, 18})
+		cfg := beside(t, program{19, 19})
 		cfg.Durability = durability
 		advice := CheckMembers(cfg).Error()
-		if strings.Contains(advice, "stop all replicas") != mayStop || !strings.Contains(advice, "rolling restart") {
+		if strings.Contains(advice, "stop all replicas") != mayStop || !strings.Contains(advice, "to 2.0.0 by a rolling restart") {
 			t.Errorf("durability %s: %s", durability, advice)
 		}
 	}

@@ -17,7 +17,7 @@ func TestOnlyDurabilityIsComparedBetweenFiles(t *testing.T) {
 	}
 	other.Durability = own.Durability
 	theirs := other.SharedSettings()
-	theirs["day"], theirs["instruments"] = "another schedule", "as release 1.5.0 sends it"
+	theirs["day"] = "another schedule"
 	s.compareSettings(2, theirs)
 	if got := s.SettingsDiffer(); len(got) > 0 {
 		t.Errorf("with the same durability, the differences are %v", got)

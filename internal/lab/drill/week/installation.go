@@ -19,9 +19,6 @@ import (
 // check the name that the hosts' certificates share. The operator uses the port admin. The files
 // have no reference data: `exchange found` and `exchange admin apply` create the market.
 
-// olderInitSettings are what `exchange config init` of 1.5.0 writes. Today they always apply.
-const olderInitSettings = "strict = true\nfile_founds_only = true\n"
-
 // loadCertificates reads the authority for the clients, and replica 1's key for the operator.
 func (w *week) loadCertificates() error {
 	base := w.cluster.Base()

@@ -288,10 +288,6 @@ func (l *life) endDay(ctx context.Context) error {
 			o.closed = true
 		}
 	}
-	step := "end-day yes=true" // Good-till orders are open.
-	if l.program == l.o.From { // Release 1.5.0 does not know the key.
-		step = "end-day"
-	}
-	_, err := l.post(ctx, parseStep(step))
+	_, err := l.post(ctx, parseStep("end-day yes=true")) // Good-till orders are open.
 	return err
 }

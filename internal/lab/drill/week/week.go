@@ -93,9 +93,6 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		configure, play = l.configure, l.play
 		o.Cluster.Heartbeat = cmp.Or(o.Cluster.Heartbeat, calmHeartbeat)
 	}
-	if o.From != "" {
-		o.Cluster.FileHead = olderInitSettings
-	}
 	w.ahead.Store(int64(time.Until(w.first.Add(opening))))
 	o.Cluster.Market, o.Cluster.ClocksAhead = configure, time.Duration(w.ahead.Load())
 	o.Cluster.Installed, o.Cluster.OwnAddresses, o.Cluster.Binary = true, true, w.program
