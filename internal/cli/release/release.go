@@ -10,7 +10,7 @@ import (
 )
 
 // Version is that of all programs of the module.
-const Version = "2.0.0"
+const Version = "2.1.0"
 
 // Commit is the source of a program: a git checkout, or an archive that git has written.
 type Commit struct {
