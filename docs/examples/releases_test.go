@@ -13,20 +13,9 @@ import (
 
 var releases = flag.String("releases", "", "commits whose manuals TestEarlierManuals runs, with commas between them")
 
-// upgradeSteps changes the commands of the last release's manual as the changelog says.
-var upgradeSteps = strings.NewReplacer(
-	"deposit OUTSIDE1 ABC 500", "deposit OUTSIDE1 ABC 500 --id 1",
-	"withdraw OUTSIDE1 USD 2500.50", "withdraw OUTSIDE1 USD 2500.50 --id 2",
-	"transfer OUTSIDE1 OUTSIDE2 USD 250", "transfer OUTSIDE1 OUTSIDE2 USD 250 --id 3 --yes",
-	"withdraw OUTSIDE2 USD 250", "withdraw OUTSIDE2 USD 250 --id 4",
-	"admin new-day", "admin new-day --id day$RANDOM$RANDOM",
-	"admin end-day", "admin end-day --yes",
-	"require-cover off", "participant change OUTSIDE2 --without-cover",
-	"participant add BROKER", "participant add BROKER --without-cover",
-	"operator add ann", "operator add ann --role admin",
-	"session add BOB", "session add BOB --password-hash ''",
-	"echo 'records.days = 36500'", "echo 'gateway.allow_no_credentials = true'",
-)
+// upgradeSteps changes the commands of the last release's manual as the changelog says. Each
+// step is a pair of texts: a part of a command, and its replacement.
+var upgradeSteps = strings.NewReplacer()
 
 // TestEarlierManuals runs the pages and the example clients of releases against today's program.
 func TestEarlierManuals(t *testing.T) {

@@ -3,7 +3,6 @@
 package endtoend
 
 import (
-	"flag"
 	"fmt"
 	"strings"
 	"syscall"
@@ -14,8 +13,6 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/config"
 )
-
-var lastProgram = flag.String("last-exchange", "", "the program of a release that changes members, for TestUpgradeAfterAChangeOfMembers")
 
 // upgrading is a cluster whose clients trade all the time.
 type upgrading struct {
@@ -28,7 +25,7 @@ type upgrading struct {
 // startOlder starts three replicas of an older program, and a FIX and an OUCH client.
 func startOlder(t *testing.T, program string) *upgrading {
 	if program == "" {
-		t.Skip("it needs -older-exchange and -last-exchange; .ci/run upgrade builds them")
+		t.Skip("it needs -older-exchange and -refused-exchange; .ci/run upgrade builds them")
 	}
 	u := &upgrading{served: newServed(t, func(c *config.Config) {
 		roomForStreams(c)
@@ -173,8 +170,8 @@ func TestAHostJoinsDuringAnUpgrade(t *testing.T) {
 // The older program has replaced a member. A host joins through a member that still runs it, and
 // the cluster keeps one id from the first upgraded replica on.
 func TestUpgradeAfterAChangeOfMembers(t *testing.T) {
-	u, four := startOlder(t, *lastProgram), t.TempDir()
-	u.add(4, *lastProgram, four, 1)
+	u, four := startOlder(t, *olderProgram), t.TempDir()
+	u.add(4, *olderProgram, four, 1)
 	u.says(0, "admin member remove 3 --yes", "remove member 3")
 	delete(u.addresses, 3)
 	u.upgrade(2, 3)

@@ -12,7 +12,7 @@ import (
 	"exchange/internal/server/peers"
 )
 
-var refusedProgram = flag.String("refused-exchange", "", "the program of release 1.4.0, for TestBesideARefusedRelease")
+var refusedProgram = flag.String("refused-exchange", "", "the program of release 1.5.0, for TestBesideARefusedRelease")
 
 // exitsWithStatus2 waits until a replica has ended in the way that tells a service manager not to
 // start it again, and checks that its log has a text.
@@ -24,7 +24,7 @@ func (u *upgrading) exitsWithStatus2(id int, says string) {
 	}
 }
 
-// A rolling restart from 1.4.0 is refused, and the old replicas trade on. The upgrade then succeeds
+// A rolling restart from 1.5.0 is refused, and the old replicas trade on. The upgrade then succeeds
 // by the advice, although one member misses it and returns with the old program.
 func TestBesideARefusedRelease(t *testing.T) {
 	u := startOlder(t, *refusedProgram)
@@ -32,12 +32,9 @@ func TestBesideARefusedRelease(t *testing.T) {
 		u.program = program
 		u.start(id)
 	}
-	if out, _, _ := run(t, "", "doctor", "-c", u.file[1]); !strings.Contains(out, "stop all replicas") {
-		t.Errorf("doctor names no step:\n%s", out)
-	}
 	u.end(1) // Replica 1 would be the first choice as a leader.
 	restart(1, "")
-	u.exitsWithStatus2(1, "stop all replicas and start them with this program, or first upgrade all of them to 1.5.0")
+	u.exitsWithStatus2(1, "stop all replicas and start them with this program, or first upgrade all of them to 2.0.0")
 	u.trade()
 	restart(1, *refusedProgram)
 	u.votes(3)
@@ -50,12 +47,12 @@ func TestBesideARefusedRelease(t *testing.T) {
 	u.until("replica 1 waits for the others", func() bool { return strings.Contains(u.log[1].String(), `"level":"warn"`) })
 	restart(2, *refusedProgram)
 	restart(3, *refusedProgram)
-	u.exitsWithStatus2(1, peers.ErrOlderMember.Error())
+	u.exitsWithStatus2(1, "to 2.0.0 by a rolling restart") // The transport may be the first to refuse.
 	u.trade()
 	restart(1, *refusedProgram)
 	u.votes(3)
 	for id, status := range new(u.survey()).Answers() {
-		if status.ClusterVersion != 18 {
+		if status.ClusterVersion != 19 {
 			t.Fatalf("replica %d has cluster version %d", id, status.ClusterVersion)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -23,7 +22,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-var olderProgram = flag.String("older-exchange", "", "the program of the last release, for TestRollingUpgrade")
+var olderProgram = flag.String("older-exchange", "", "the program of the last release, for the tests of an upgrade")
 
 // orderStream is a client that enters a numbered order whenever the one before is accepted.
 type orderStream struct {
@@ -288,12 +287,7 @@ func TestRollingUpgrade(t *testing.T) {
 	if status := new(anyCluster.Look(s.addresses, false)).Status(s.leader(0)); status.Resting != orders || len(status.StateDiffer) > 0 {
 		t.Errorf("%d of %d orders rest; replicas with another state: %v", status.Resting, orders, status.StateDiffer)
 	}
-	added := regexp.MustCompile(`"(base_max_size|max_slippage_percentage)":"\d+",`) // the oldest programs lack them
-	_, now := s.ask(1, "/products")
-	if !added.MatchString(listed) {
-		now = added.ReplaceAllString(now, "")
-	}
-	if now != listed || !strings.Contains(now, "0.05") {
+	if _, now := s.ask(1, "/products"); now != listed || !strings.Contains(now, "0.05") {
 		t.Errorf("the instruments were\n%s\nand are\n%s", listed, now)
 	}
 	for _, who := range clients("2") { // they have never logged on, so no replica remembers their passwords

@@ -5,7 +5,9 @@ package endtoend
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,15 +18,17 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/journal"
+	"exchange/internal/admin"
 	"exchange/internal/client"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
 	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
 	"exchange/internal/testprogram"
 )
 
-// oldVenue is a cluster from the last release's `config init`. ANN and BOB are pre-funded, BANK
-// trades on credit, and BOB's session has no password.
+// oldVenue is a cluster from the last release's `config init`. ANN and BOB are pre-funded, and BANK
+// trades on credit. Each firm has a session with its name, and one whose name ends with DESK.
 type oldVenue struct {
 	*served
 	secure *tls.Config
@@ -76,14 +80,17 @@ func installOlder(t *testing.T) *oldVenue {
 	v.startAll()
 	v.older("found", "-c", v.file[1])
 	v.olderAdmin("instrument add ABC --tick 0.01 --lot 1")
+	hash := logon.HashPassword("secret", logon.PassingHashCost)
 	for _, firm := range []string{"ANN", "BOB", "BANK"} {
 		v.olderAdmin("participant add " + firm)
-		v.olderAdmin("session add " + firm + " --may-reset --participant " + firm)
+		for _, session := range []string{firm, firm + "DESK"} {
+			v.olderAdmin("session add " + session + " --may-reset --participant " + firm + " --password-hash " + hash)
+		}
 	}
-	v.setPassword("ANN")
-	v.setPassword("BANK")
-	v.olderAdmin("deposit ANN USD 1000000000")
-	v.olderAdmin("deposit BOB USD 1000000000")
+	v.olderAdmin("participant change BANK --without-cover")
+	v.olderAdmin("deposit ANN USD 1000000000 --id 1")
+	v.olderAdmin("deposit BOB USD 1000000000 --id 2")
+	v.olderAdmin("deposit BOB ABC 1000 --id 3")
 	return v
 }
 
@@ -100,95 +107,123 @@ func (v *oldVenue) olderAdmin(command string) {
 	v.older(append(strings.Fields("admin "+command), "-c", v.file[1])...)
 }
 
-func (v *oldVenue) setPassword(session string) {
-	v.t.Helper()
-	v.olderAdmin("session change " + session + " --password-hash " + logon.HashPassword("secret", logon.PassingHashCost))
-}
-
-// stream starts a firm's client. The last release ignores the password of a session that has none.
+// stream starts a firm's client.
 func (v *oldVenue) stream(firm string) *orderStream {
 	return v.streamOrders(client.Credentials{Sender: firm, Target: "EXCHANGE", Password: "secret"}, "ABC",
 		func(o *client.Options) { o.TLS = v.secure })
 }
 
-// upgrade restarts one replica after another with the program under test, and calls between after
-// each. It returns when the cluster version has risen.
-func (v *oldVenue) upgrade(between func()) {
+// enter sends an order of a firm's desk, and checks that the answers have some texts.
+func (v *oldVenue) enter(firm, order string, answers ...string) {
+	v.t.Helper()
+	out, errs, _ := run(v.t, order+"\n", "client", "-c", v.file[1], "--sender", firm+"DESK", "--password", "secret")
+	saysInOrder(v.t, out+errs, answers...)
+}
+
+// upgrade restarts a replica with the program under test, and makes it the leader.
+func (v *oldVenue) upgrade(id int) {
+	v.t.Helper()
 	v.program = ""
-	for id := 1; id <= 3; id++ {
-		v.end(id)
-		v.start(id)
-		v.whole()
-		between()
-	}
-	v.until("the cluster version rises", func() bool {
-		survey := anyCluster.Look(v.addresses, false)
-		return survey.Leader != 0 && survey.Status(survey.Leader).ClusterVersion == book.NewestVersion
+	v.end(id)
+	v.start(id)
+	v.whole()
+	v.until("the upgraded replica leads", func() bool {
+		run(v.t, "", "admin", "switchover", "--to", strconv.Itoa(id), "-c", v.file[id])
+		return v.leader(0) == id
 	})
 }
 
-func (v *oldVenue) doctor() string {
-	out, _, _ := run(v.t, "", "doctor", "-c", v.file[1])
-	return out
+// untilLeader waits until the leader's status meets a condition.
+func (v *oldVenue) untilLeader(what string, ok func(*replicaapi.Status) bool) {
+	v.t.Helper()
+	v.until(what, func() bool {
+		survey := anyCluster.Look(v.addresses, false)
+		return survey.Leader != 0 && ok(survey.Status(survey.Leader))
+	})
 }
 
-func (v *oldVenue) resting() int {
-	return new(anyCluster.Look(v.addresses, false)).Status(v.leader(0)).Resting
+// holding is an owner's amount of a currency.
+type holding struct{ owner, currency string }
+
+// unfunded stands as the owner for the column UNFUNDED of `admin balances`.
+const unfunded = "UNFUNDED"
+
+// holdings has whole amounts, which a float64 holds exactly.
+type holdings map[holding]float64
+
+// trade books a trade in ABC.
+func (h holdings) trade(buyer, seller string, qty, price float64) {
+	h[holding{buyer, "ABC"}] += qty
+	h[holding{seller, "ABC"}] -= qty
+	h[holding{buyer, "USD"}] -= qty * price
+	h[holding{seller, "USD"}] += qty * price
 }
 
-func TestAVenueUpgradeByTheChangelogLosesNoOrder(t *testing.T) {
+// checkBalances compares `admin balances` with the wanted holdings, and checks that each currency
+// adds up to its deposits.
+func (v *oldVenue) checkBalances(want holdings) {
+	v.t.Helper()
+	out, errs, status := run(v.t, "", "admin", "balances", "--json", "-c", v.file[1])
+	var answer admin.Balances
+	if err := json.Unmarshal([]byte(out), &answer); err != nil || status != 0 {
+		v.t.Fatalf("admin balances: status %d, %v\n%s%s", status, err, out, errs)
+	}
+	amount := func(text string) float64 {
+		n, err := strconv.ParseFloat(text, 64)
+		if err != nil {
+			v.t.Fatalf("%v\n%s", err, out)
+		}
+		return n
+	}
+	got, sums := holdings{}, map[string]float64{}
+	for _, b := range answer.Balances {
+		got[holding{b.Participant, b.Currency}] = amount(b.Balance)
+		sums[b.Currency] += amount(b.Balance)
+	}
+	for _, s := range answer.Currencies {
+		got[holding{unfunded, s.Currency}] = amount(s.Unfunded)
+		sum := sums[s.Currency]
+		if amount(s.Balances) != sum || amount(s.Deposited) != sum+amount(s.Unfunded) {
+			v.t.Errorf("%s does not add up:\n%s", s.Currency, out)
+		}
+	}
+	maps.DeleteFunc(got, func(_ holding, n float64) bool { return n == 0 })
+	if !maps.Equal(got, want) {
+		v.t.Fatalf("the holdings are\n%v\nand should be\n%v", got, want)
+	}
+}
+
+// While all three firms enter orders, BANK's good-till order trades under each mix of programs. The
+// debt that BANK makes under the last release's rules stays in UNFUNDED. Its later trades go to its
+// own balances.
+func TestAVenueWithAFirmOnCreditIsUpgraded(t *testing.T) {
 	v := installOlder(t)
 	u := &upgrading{served: v.served, streams: []*orderStream{v.stream("ANN"), v.stream("BOB"), v.stream("BANK")}}
-	stop := keepTrading(t, u.streams)
-	u.trade()
-	saysInOrder(t, v.doctor(), "records.days", "(ABC)", "trade: BANK;", "NAME --without-cover",
-		"session change", "'BOB>EXCHANGE' --generate-password", "--id", "--yes", "--role", "client_oid")
-	v.olderAdmin("participant change BANK --without-cover")
-	v.setPassword("BOB")
-	if out := v.doctor(); regexp.MustCompile(`upgrade: (password|buying power)`).MatchString(out) {
-		t.Errorf("doctor still misses a step:\n%s", out)
+	u.stop = keepTrading(t, u.streams)
+	want := holdings{{"ANN", "USD"}: 1e9, {"BOB", "USD"}: 1e9, {"BOB", "ABC"}: 1000}
+	v.checkBalances(want)
+	v.enter("BANK", "buy ABC 100@11.00 gtc", "accepted")
+	v.enter("BANK", "sell ABC 100@12.00 gtc", "accepted")
+	u.others = 2
+	tradeWithBank := func(bookedTo string) {
+		t.Helper()
+		u.trade()
+		v.enter("BOB", "sell ABC 10@11.00 ioc", "filled")
+		want.trade(bookedTo, "BOB", 10, 11)
+		v.enter("ANN", "buy ABC 3@12.00 ioc", "filled")
+		want.trade("ANN", bookedTo, 3, 12)
+		v.checkBalances(want)
 	}
-	v.upgrade(u.trade)
-	u.trade()
-	stop()
-	orders := 0
-	for i, o := range u.streams {
-		v.until("the last order is answered", func() (all bool) {
-			o.locked(func() { all = o.accepted >= o.sent })
-			return all
-		})
-		o.end()
-		if len(o.faults) > 0 {
-			t.Errorf("client %d: %q", i, o.faults)
-		}
-		orders += o.accepted
+	for id := 1; id <= 3; id++ {
+		tradeWithBank(unfunded)
+		v.upgrade(id)
 	}
-	if resting := v.resting(); resting != orders {
-		t.Errorf("%d of %d orders rest", resting, orders)
-	}
-	if out := v.doctor(); strings.Contains(out, "upgrade:") {
-		t.Errorf("doctor names a step after the upgrade:\n%s", out)
-	}
-}
+	v.untilLeader("the cluster version rises", func(s *replicaapi.Status) bool { return s.ClusterVersion == book.NewestVersion })
+	v.checkBalances(want)
+	tradeWithBank("BANK")
+	u.finish()
 
-func TestAVenueUpgradeWithoutItsStepsNamesThem(t *testing.T) {
-	v := installOlder(t)
-	enter := func(firm string) string {
-		out, errs, _ := run(t, "buy ABC 1@10.00\n", "client", "-c", v.file[1], "--sender", firm, "--password", "secret")
-		return out + errs
-	}
-	for _, firm := range []string{"ANN", "BOB", "BANK"} {
-		saysInOrder(t, enter(firm), "accepted")
-	}
-	v.upgrade(func() {})
-	if resting := v.resting(); resting != 3 {
-		t.Errorf("%d of 3 orders rest", resting)
-	}
-	status, _, _ := run(t, "", "status", "-c", v.file[1])
-	saysInOrder(t, status, "BANK", "--without-cover")
-	saysInOrder(t, enter("ANN"), "accepted")
-	saysInOrder(t, enter("BANK"), "rejected", "--without-cover")
-	saysInOrder(t, enter("BOB"), "--generate-password", "gateway.allow_no_credentials")
-	_, errs, _ := run(t, "", "admin", "withdraw", "ANN", "USD", "1", "-c", v.file[1])
-	saysInOrder(t, errs, "--id")
+	v.says(0, "admin new-day --id next")
+	v.untilLeader("only the good-till orders rest", func(s *replicaapi.Status) bool { return s.Resting == 2 })
+	v.checkBalances(want)
 }
