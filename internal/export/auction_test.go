@@ -28,9 +28,9 @@ func auctionDay(t *testing.T) *venue {
 	v.send(bob, order(name("large"), book.Sell, abc, 3000, 2000, book.Day))
 	v.send(alice, order(name("close"), book.Buy, abc, 70, 2010, book.OnClose))
 	v.phase(book.PhaseContinuous)
-	v.send(olga, order(ouchID(1, 'B', "", ""), book.Buy, abc, 100, 2000, book.Day))
+	v.send(olga, order(ouchID(1, 'B', "", ""), book.Buy, abc, 100, 2005, book.Day))
 	v.record(book.TradeCancel{Match: 1})
-	v.record(book.TradeCancel{Match: 3, Price: 19_9000, Qty: 80})
+	v.record(book.TradeCancel{Match: 3, Price: 20_0500, Qty: 80})
 	v.phase(book.PhaseClosingCall)
 	v.phase(book.PhaseClosed)
 	return v
@@ -44,7 +44,7 @@ trade 1 - opening - 20.00 150 3000.00 FIRM1 FIRM2
 trade 3 - - buy 20.00 100 2000.00 FIRM3 FIRM2
 cancel 1 - - - 20.00 -150 -3000.00 FIRM1 FIRM2
 cancel 3 - - - 20.00 -100 -2000.00 FIRM3 FIRM2
-correction 5 3 - - 19.90 80 1592.00 FIRM3 FIRM2
+correction 5 3 - - 20.05 80 1604.00 FIRM3 FIRM2
 trade 6 - closing - 20.10 50 1005.00 FIRM1 FIRM2`)
 	s := v.market.Statistics(abc)
 	expect(t, fmt.Sprint(trades.Totals, trades.Cancels, trades.Rows()),
@@ -75,11 +75,11 @@ cancelled close on-close 70 50 0 - not filled in the auction`)
 	expect(t, words.String(), `
 Order 4 of FIRM3, session OLGA
   day DAY1
-    2021-03-01 09:30:05.000000  accepted as 1: buy 100 ABC at 20.00, limit, for the day
+    2021-03-01 09:30:05.000000  accepted as 1: buy 100 ABC at 20.05, limit, for the day
     2021-03-01 09:30:05.000000  bought 100 at 20.00 in trade 3, as taker; 100 filled, 0 open
     2021-03-01 09:30:05.000000  trade 3 of 100 at 20.00 was cancelled by the exchange; 0 filled, 0 open
-    2021-03-01 09:30:05.000000  bought 80 at 19.90 in trade 5, as a correction; 80 filled, 0 open
-  It is filled: 80 of 80 traded, for 1592.00.
+    2021-03-01 09:30:05.000000  bought 80 at 20.05 in trade 5, as a correction; 80 filled, 0 open
+  It is filled: 80 of 80 traded, for 1604.00.
 
 Times are in America/New_York.`)
 }

@@ -98,15 +98,15 @@ func TestADayWithAuctionsAndCancelledTrades(t *testing.T) {
 func TestACorrectionKeepsThePlaceOfItsTrade(t *testing.T) {
 	v := openVenue()
 	m := v.newMarket(1 << 8)
-	for i, ticks := range []int64{1000, 1000, 1100, 1100, 1200, 1300} { // the last buyer allows a higher price
+	for i, ticks := range []int64{1000, 1050, 1100, 1100, 1200, 1300} { // two buyers allow a higher price
 		v.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: uint64(2 + i), Instrument: 1,
 			Side: book.Side(1 - i%2), Price: ticks, Qty: 5, ClientID: book.ClientID{byte('a' + i)}})
 	}
 	for _, step := range []struct {
 		book.TradeCancel
 		last uint32
-	}{{book.TradeCancel{Match: 1, Price: 90_000}, 120_000}, {book.TradeCancel{Match: 3, Price: 130_000}, 130_000},
-		{book.TradeCancel{Match: 4, Qty: 1}, 130_000}, {book.TradeCancel{Match: 5}, 110_000}, {book.TradeCancel{Match: 2}, 90_000}} {
+	}{{book.TradeCancel{Match: 1, Price: 105_000}, 120_000}, {book.TradeCancel{Match: 3, Price: 130_000}, 130_000},
+		{book.TradeCancel{Match: 4, Qty: 1}, 130_000}, {book.TradeCancel{Match: 5}, 110_000}, {book.TradeCancel{Match: 2}, 105_000}} {
 		v.record(t, step.TradeCancel)
 		v.pump(t, m)
 		p, stored := m.Products()[0], reloaded(t, func() *Figures {
