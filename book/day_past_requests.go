@@ -1,8 +1,6 @@
 package book
 
 import (
-	"slices"
-
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 )
@@ -73,7 +71,6 @@ func (m *Market) repeatsPastReplace(slot uint32) bool {
 
 // pastMassCancel returns the stored answer to the earlier day's mass cancel that the command
 // repeats, or nil. A client may reuse its ids, so instrument, side and account must match too.
-// A client resends before it enters new orders, so a mass cancel after an order of today is new.
 func (m *Market) pastMassCancel() *clientid.Outcome {
 	c := m.cmd
 	if !m.version.knowsPastRequests() || c.ClientID[0] == 0 {
@@ -85,22 +82,13 @@ func (m *Market) pastMassCancel() *clientid.Outcome {
 	}
 	was := repeatedMassCancel(r)
 	if was.why != NoReason || !m.ref.Succeeds(c.Instrument, was.instrument) || was.side != c.Side ||
-		(was.flags^c.Flags)&OneSide != 0 || r.Price != accountHash(c.Account()) || m.mayHaveTodaysOrder(c.Session) {
+		(was.flags^c.Flags)&OneSide != 0 || r.Price != accountHash(c.Account()) {
+		return nil
+	}
+	if !m.version.trustsPastMassCancelIDs() && m.mayHaveTodaysOrder(c.Session) {
 		return nil
 	}
 	return r
-}
-
-// mayHaveTodaysOrder reports whether a session has an open order that it entered or replaced today,
-// a waiting request, or too many open orders to search in one command.
-func (m *Market) mayHaveTodaysOrder(session uint16) bool {
-	if m.waiting.ofSession[session] != 0 || m.sessions.All[session].OpenOrders > pieceSteps {
-		return true
-	}
-	return slices.ContainsFunc(m.ordersOf(nil, session), func(slot uint32) bool {
-		o := m.order(slot) // A new day clears the flag Amended.
-		return o.Number&clientid.Amended != 0 || m.past.StayedOpen(session, &o.Name).ID != o.ID
-	})
 }
 
 // wasRequestID reports whether the command's client order id belonged to a Cancel or Replace on an

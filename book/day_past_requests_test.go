@@ -33,6 +33,18 @@ func TestFIXRequestsWithYesterdaysIDs(t *testing.T) {
 	})
 }
 
+func TestYesterdaysMassCancelIsNotExecutedAgain(t *testing.T) {
+	const pulled = "A mass-cancel m session; A enter a buy 5@10 gtc; day"
+	const resent = "A mass-cancel m session possresend"
+	playNewest(t, []newestCase{
+		{"after an order of today", pulled + "; A enter b buy 5@9", resent, "C:a C:b X:m", "X:m"},
+		{"after a Replace of today", pulled + "; A replace b a 5@9", resent, "C:b X:m", "X:m"},
+		{"after a weekend", pulled + "; day; day; A enter b buy 5@9", resent, "C:a C:b X:m", "X:m"},
+		{"without PossResend", pulled + "; A enter b buy 5@9", "A mass-cancel m session", "C:a C:b X:m", "C:a C:b X:m"},
+		{"with another id", pulled, "A mass-cancel n session possresend", "C:a X:n", "C:a X:n"},
+	})
+}
+
 func TestAFormerIDInYesterdaysSealedTableFindsItsOrder(t *testing.T) {
 	s := newCrossing(t, MakersVersion)
 	s.answers("A enter a buy 5@10 gtc; A replace b a 6@10")

@@ -1,10 +1,17 @@
 package book
 
+import (
+	"slices"
+
+	"exchange/book/internal/clientid"
+)
+
 // Only older cluster versions reach this file. It has their forms of requests and answers:
 //
 //	appendBookByBook    versions 1 to 5 (listsOldestFirst)
 //	supportsOldRequest  versions 1 to 10 (knowsAllFIXRequests)
 //	appendHaltOfEach    versions 1 to 11 (haltsWholeMarket)
+//	mayHaveTodaysOrder  versions 16 to 20 (trustsPastMassCancelIDs)
 
 // appendBookByBook appends the slots of a session's open orders, instrument by instrument. Within
 // each side of a book, the orders are in priority order.
@@ -41,4 +48,16 @@ func (ref *catalog) appendHaltOfEach(dst []Command) []Command {
 		dst = append(dst, Command{Kind: TradingAction, Code: StateHalted, Instrument: uint16(number)})
 	}
 	return dst
+}
+
+// mayHaveTodaysOrder reports whether a session has an open order that it entered or replaced today,
+// a waiting request, or too many open orders to search in one command.
+func (m *Market) mayHaveTodaysOrder(session uint16) bool {
+	if m.waiting.ofSession[session] != 0 || m.sessions.All[session].OpenOrders > pieceSteps {
+		return true
+	}
+	return slices.ContainsFunc(m.ordersOf(nil, session), func(slot uint32) bool {
+		o := m.order(slot) // A new day clears the flag Amended.
+		return o.Number&clientid.Amended != 0 || m.past.StayedOpen(session, &o.Name).ID != o.ID
+	})
 }

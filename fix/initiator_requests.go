@@ -123,7 +123,8 @@ func (i *Initiator) caughtUp() bool {
 }
 
 // mayRepeat reports whether PossResend keeps the venue from executing the request a second time.
-// The venue remembers today's requests, and all of yesterday's except mass cancels.
+// The venue remembers today's and yesterday's requests. But under cluster version 20 it may execute
+// yesterday's mass cancel again, and the client does not know the version.
 func (i *Initiator) mayRepeat(r *sentRecord) bool {
 	today := i.period.day
 	switch {

@@ -13,15 +13,15 @@ import (
 // could take today's request or order for yesterday's.
 
 // pullWithDailyID quotes one instrument, and sends a mass cancel that has the same ClOrdID on each
-// morning. The request has PossResend, as if its first copy had been lost.
+// morning. It has no PossResend, which would make it a repeat of yesterday's request.
 func (m *maker) pullWithDailyID(c *fixClient) {
 	const id = massCancel + changed + "daily"
 	pair := m.quotes[len(m.quotes)-2:]
 	symbol := pair[0].in.symbol
 	m.fill(pair)
 	m.locked(func() { c.asked[id] = true })
-	c.request("q", "97=Y|"+c.massCancelBody(id, symbol, 0))
-	m.demandCancelled("a mass cancel with PossResend and its daily ClOrdID", symbol, 0)
+	c.request("q", c.massCancelBody(id, symbol, 0))
+	m.demandCancelled("a mass cancel with its daily ClOrdID", symbol, 0)
 }
 
 // inTransit is about how long a message takes to its gateway. A slower machine can miss a finding,
