@@ -4,6 +4,7 @@ package outfile
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -95,7 +96,7 @@ func Write(flag, path string, force bool, write func(io.Writer) error) error {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real // the link stays one
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+	f, err := createBeside(path)
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", flag, path, Reason(err))
 	}
@@ -114,17 +115,26 @@ func Write(flag, path string, force bool, write func(io.Writer) error) error {
 		// Whoever wrote the equal file may not have synced it.
 		return errors.Join(disk.SyncFile(path), disk.SyncDir(filepath.Dir(path)))
 	}
-	mode := fs.FileMode(0o644)
-	if info, err := os.Stat(path); err == nil {
-		mode = info.Mode().Perm()
-	}
-	if err := os.Chmod(f.Name(), mode); err != nil {
-		return err
+	if old, err := os.Stat(path); err == nil {
+		if err := os.Chmod(f.Name(), old.Mode().Perm()); err != nil {
+			return err
+		}
 	}
 	if err := os.Rename(f.Name(), path); err != nil {
 		return err
 	}
 	return disk.SyncDir(filepath.Dir(path))
+}
+
+// createBeside creates the hidden file that will get the name path. The umask decides who may read
+// a new file. A file that replaces another is private until it gets the other's mode.
+func createBeside(path string) (*os.File, error) {
+	mode := fs.FileMode(0o644)
+	if _, err := os.Stat(path); err == nil {
+		mode = 0o600
+	}
+	hidden := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+rand.Text()[:10])
+	return os.OpenFile(hidden, os.O_RDWR|os.O_CREATE|os.O_EXCL, mode)
 }
 
 func sameContents(a, b string) (bool, error) {
