@@ -72,13 +72,26 @@ func appendCSVText(b []byte, s string) []byte {
 	if !quoted {
 		return append(b, s...)
 	}
-	return append(append(b, strings.ReplaceAll(s, `"`, `""`)...), '"')
+	return append(append(b, strings.ReplaceAll(guardSemicolons(s), `"`, `""`)...), '"')
 }
 
-// isFormula tells whether a spreadsheet may take text for a formula. Some skip blanks first, and
-// some read the wide forms of the signs too.
+// guardSemicolons writes each semicolon before a formula as \x3b. A spreadsheet that splits at
+// semicolons begins a cell there, because it ignores quotation marks in the middle of a cell. Tabs
+// and line ends need no guard, because Printable has escaped them.
+func guardSemicolons(s string) string {
+	for i := strings.LastIndexByte(s, ';'); i >= 0; i = strings.LastIndexByte(s[:i], ';') {
+		if isFormula(s[i+1:]) {
+			s = s[:i] + `\x3b` + s[i+1:]
+		}
+	}
+	return s
+}
+
+// isFormula tells whether a spreadsheet may take text for a formula. Some skip blanks or
+// quotation marks first, and some read the wide forms of the signs too.
 func isFormula(s string) bool {
-	switch first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(s, unicode.IsSpace)); first {
+	skipped := func(r rune) bool { return r == '"' || unicode.IsSpace(r) }
+	switch first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(s, skipped)); first {
 	case '=', '+', '-', '@', '＝', '＋', '－', '＠':
 		return true
 	}

@@ -114,9 +114,41 @@ func TestFormulasStayText(t *testing.T) {
 	for text, want := range map[string]string{
 		"=A1": "'=A1", "+1": "'+1", "-1": "'-1", "@SUM(A1)": "'@SUM(A1)", "  =A1": "'  =A1", "＝A1": "'＝A1",
 		"\t=A1": `\x09=A1`, "\r=A1": `\x0d=A1`, "'a": "''a", `=F("a")`: `"'=F(""a"")"`, "a=b": "a=b", "a;b": `"a;b"`,
+		"x;=1+1;x": `"x\x3b=1+1;x"`, `x; "-1`: `"x\x3b ""-1"`, "x,=1": `"x,=1"`,
 	} {
 		if got := string(appendCSVText(nil, String(text).text)); got != want {
 			t.Errorf("%q is written as %s, want %s", text, got, want)
+		}
+	}
+}
+
+// The test writes all short texts of the characters that matter, in the first and in the last
+// column.
+func TestNoCellIsAFormulaAtEitherSeparator(t *testing.T) {
+	texts := []string{""}
+	for i := 0; len(texts[i]) < 4; i++ {
+		for _, c := range "a=;,\"' \t\n\\" {
+			texts = append(texts, texts[i]+string(c))
+		}
+	}
+	undo := strings.NewReplacer(`\x3b`, ";", `\x09`, "\t", `\x0a`, "\n")
+	for _, text := range texts {
+		line := appendCSVRow(nil, []Column{{"a", Text}, {"b", Integer}, {"c", Text}}, []Value{String(text), Number(1), String(text)})
+		for _, separator := range ";\t," {
+			in := csv.NewReader(bytes.NewReader(line))
+			in.Comma, in.LazyQuotes = separator, true
+			cells, err := in.Read()
+			if err != nil {
+				t.Fatalf("%s: %v", line, err)
+			}
+			for _, cell := range cells {
+				if strings.HasPrefix(strings.TrimLeft(cell, `" `), "=") {
+					t.Fatalf("split at %q, %s has the cell %s", separator, line, cell)
+				}
+			}
+			if separator == ',' && undo.Replace(strings.TrimPrefix(cells[2], "'")) != text {
+				t.Fatalf("%q is read back from %s", text, line)
+			}
 		}
 	}
 }
