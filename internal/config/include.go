@@ -48,6 +48,25 @@ func WithIncludes(path string, text []byte) ([]byte, error) {
 	return s.text, err
 }
 
+// Peek reads some keys of a file and of the files that it includes into the struct that v points
+// to. It checks only the syntax, so it also works for the file of another host.
+func Peek(path string, v any) error {
+	text, err := textfile.Read(path)
+	if err != nil {
+		return err
+	}
+	s, err := expand(path, text)
+	if err != nil {
+		return err
+	}
+	err = toml.Unmarshal(s.text, v)
+	if wrong, is := errors.AsType[*toml.DecodeError](err); is {
+		line, _ := wrong.Position()
+		return s.locate(&Error{File: path, Problems: []Problem{{Line: line, Text: wrong.Error()}}})
+	}
+	return err
+}
+
 func expand(path string, text []byte) (s source, err error) {
 	s.path = path
 	own, whole := 0, 0 // the lines so far, of the file and of the source

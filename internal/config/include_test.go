@@ -20,6 +20,19 @@ func writeIncluding(t *testing.T, files ...string) string {
 
 const loneMember = "members = [{id=1, fix='127.0.0.1:1', itch='127.0.0.1:2', http='127.0.0.1:3'}]\n"
 
+func TestPeekFollowsIncludes(t *testing.T) {
+	const own = "dir = '/of/another/host'\n\ninclude = 'a.toml'\n"
+	var keys struct{ Cluster string }
+	err := Peek(writeIncluding(t, "own.toml", own, "a.toml", "cluster = 'north'"), &keys)
+	if err != nil || keys.Cluster != "north" {
+		t.Errorf("got the cluster %q, %v", keys.Cluster, err)
+	}
+	err = Peek(writeIncluding(t, "own.toml", own, "a.toml", "\ncluster = 'north\n"), &keys)
+	if err == nil || !strings.Contains(err.Error(), "a.toml, line 2: ") {
+		t.Errorf("a wrong line in the included file: %v", err)
+	}
+}
+
 func TestAFileIncludesOthers(t *testing.T) {
 	own := "dir = '/data'\ninclude = 'a.toml' # shared\n" + loneMember + "include = \"b.toml\""
 	path := writeIncluding(t, "own.toml", own,
