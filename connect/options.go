@@ -22,6 +22,7 @@ type Options struct {
 	// selects a connection through shared memory (see package ring).
 	Addresses []string
 	// TLS is the configuration for ports with TLS. If it is nil, the session uses plain TCP.
+	// Trust makes one from a cluster's authority.pem.
 	TLS *tls.Config
 	// StateFile names a file in which the session keeps its state, so that the program's next run
 	// continues it. The session saves after the callbacks, and before it writes to the exchange. A

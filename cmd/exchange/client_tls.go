@@ -4,7 +4,7 @@ import (
 	"crypto/x509"
 
 	"exchange/internal/config"
-	"exchange/internal/logon"
+	"exchange/internal/pemfile"
 )
 
 // authorityForClients returns the file of the replicas' authority, if that authority has also
@@ -14,11 +14,11 @@ func authorityForClients(configFile string) string {
 	if err != nil {
 		return ""
 	}
-	authority, err := logon.LoadAuthority(cfg.Replication.TLSAuthority)
+	authority, err := pemfile.ReadCertificates(cfg.Replication.TLSAuthority)
 	if err != nil {
 		return ""
 	}
-	shown, err := logon.LoadAuthority(cfg.Gateway.TLSCertificate)
+	shown, err := pemfile.ReadCertificates(cfg.Gateway.TLSCertificate)
 	if err != nil || authority.Verify(shown, "", x509.ExtKeyUsageServerAuth) != nil {
 		return ""
 	}

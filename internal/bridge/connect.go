@@ -3,6 +3,7 @@ package bridge
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"exchange/internal/handshake"
+	"exchange/internal/pemfile"
 	"exchange/internal/wait"
 
 	"github.com/nats-io/nats.go"
@@ -121,13 +123,26 @@ func (s *stream) connectionOptions() ([]nats.Option, error) {
 		}
 		options = append(options, nkey)
 	}
-	if s.Authority != "" {
-		options = append(options, nats.RootCAs(s.Authority))
-	}
-	if s.Certificate != "" {
-		options = append(options, nats.ClientCert(s.Certificate, s.Key))
+	if s.Authority != "" || s.Certificate != "" {
+		options = append(options, s.tlsOption())
 	}
 	return options, nil
+}
+
+// tlsOption makes NATS read the files again for each connection, so that renewals need no restart.
+func (s *stream) tlsOption() nats.Option {
+	var own nats.TLSCertHandler
+	if s.Certificate != "" {
+		own = func() (tls.Certificate, error) { return pemfile.ReadPair(s.Certificate, s.Key) }
+	}
+	var trusted nats.RootCAsHandler
+	if s.Authority != "" {
+		trusted = func() (*x509.CertPool, error) {
+			authorities, err := pemfile.ReadCertificates(s.Authority)
+			return authorities.Pool(), err
+		}
+	}
+	return nats.ClientTLSConfig(own, trusted)
 }
 
 func (s *stream) close() { s.conn.Close() }

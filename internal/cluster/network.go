@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/pemfile"
 )
 
 // With Options.Listen the clients' ports are opened a second time, with TLS and the same numbers,
@@ -68,7 +69,7 @@ func (c *Cluster) NetworkPage() string {
 
 // Certificate returns the certificate of the ports at Options.Listen.
 func (c *Cluster) Certificate() (tls.Certificate, error) {
-	return tls.LoadX509KeyPair(c.base.Gateway.TLSCertificate, c.base.Gateway.TLSKey)
+	return pemfile.ReadPair(c.base.Gateway.TLSCertificate, c.base.Gateway.TLSKey)
 }
 
 // certify makes the certificate, unless a demo that continues has one that is good for another

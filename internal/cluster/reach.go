@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"exchange/internal/config"
-	"exchange/internal/logon"
+	"exchange/internal/pemfile"
 )
 
 // A configuration says where each member listens. A client needs something else: the ports that it
@@ -103,7 +103,7 @@ func (f *File) TLSAt(s Service, addresses []string, given *tls.Config) (*tls.Con
 // ClientTLS returns the TLS settings of a client that has a replica's configuration. The client
 // accepts the certificate that this file names, and those that isOfMemberHost accepts.
 func ClientTLS(cfg *config.Config) (*tls.Config, error) {
-	chain, err := logon.LoadAuthority(cfg.Gateway.TLSCertificate)
+	chain, err := pemfile.ReadCertificates(cfg.Gateway.TLSCertificate)
 	if err != nil {
 		return nil, fmt.Errorf("gateway.tls_certificate: %w; add --tls or --tls-authority", err)
 	}
@@ -126,7 +126,7 @@ func ClientTLS(cfg *config.Config) (*tls.Config, error) {
 // the replicas' authority, as `exchange config init` does, or by one of the system's authorities.
 func isOfMemberHost(cfg *config.Config, shown []*x509.Certificate) bool {
 	// After an error, only the system's authorities count.
-	authority, _ := logon.LoadAuthority(cfg.Replication.TLSAuthority)
+	authority, _ := pemfile.ReadCertificates(cfg.Replication.TLSAuthority)
 	for _, m := range cfg.Current() {
 		host, _, _ := net.SplitHostPort(cmp.Or(m.FIXTLS, m.FIX))
 		if host == "" {
@@ -135,7 +135,7 @@ func isOfMemberHost(cfg *config.Config, shown []*x509.Certificate) bool {
 		if authority.Verify(shown, host, x509.ExtKeyUsageServerAuth) == nil {
 			return true
 		}
-		system := x509.VerifyOptions{DNSName: host, Intermediates: logon.Certificates(shown[1:]).Pool()}
+		system := x509.VerifyOptions{DNSName: host, Intermediates: pemfile.Certificates(shown[1:]).Pool()}
 		if _, err := shown[0].Verify(system); err == nil {
 			return true
 		}

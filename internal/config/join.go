@@ -14,8 +14,8 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/cli/shell"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/logon"
 	"exchange/internal/membership"
+	"exchange/internal/pemfile"
 )
 
 // A file with the key join is read over the cluster's settings; see package membership.
@@ -129,7 +129,7 @@ func Join(ctx context.Context, path string, waits func(why string)) error {
 		return err
 	}
 	if secure != nil { // the host's own certificate names the cluster
-		pair, _ := logon.LoadCertificate(own.Replication.TLSCertificate, own.Replication.TLSKey)
+		pair, _ := pemfile.ReadPair(own.Replication.TLSCertificate, own.Replication.TLSKey)
 		for _, name := range pair.Leaf.DNSNames {
 			if cluster, is := strings.CutPrefix(name, fmt.Sprintf("replica-%d.", own.ID)); is {
 				own.Cluster = cluster

@@ -11,6 +11,7 @@ import (
 
 	"exchange/internal/logon"
 	"exchange/internal/membership"
+	"exchange/internal/pemfile"
 	"exchange/rdmaio"
 	"exchange/rdmaio/tcp"
 )
@@ -26,11 +27,11 @@ func (r *Replication) LoadTLS() (*logon.TLSFiles, error) {
 	if r.TLSCertificate == "" || r.TLSKey == "" || r.TLSAuthority == "" {
 		return nil, errHalfReplicationTLS
 	}
-	own, err := logon.LoadCertificate(r.TLSCertificate, r.TLSKey)
+	own, err := pemfile.ReadPair(r.TLSCertificate, r.TLSKey)
 	if err != nil {
 		return nil, fmt.Errorf("replication: tls_certificate, tls_key: %w", err)
 	}
-	authority, err := logon.LoadAuthority(r.TLSAuthority)
+	authority, err := pemfile.ReadCertificates(r.TLSAuthority)
 	if err != nil {
 		return nil, fmt.Errorf("replication: tls_authority: %w", err)
 	}

@@ -5,7 +5,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -14,6 +13,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"exchange/internal/pemfile"
 )
 
 const (
@@ -54,7 +55,7 @@ func ensureAuthority(dir string) error {
 
 func loadAuthority(dir string) (*authority, error) {
 	stem := filepath.Join(dir, authorityStem)
-	pair, err := tls.LoadX509KeyPair(stem+".pem", stem+".key")
+	pair, err := pemfile.ReadPair(stem+".pem", stem+".key")
 	if err != nil {
 		return nil, fmt.Errorf("read the authority: %w; put its authority.pem and authority.key into %s", err, dir)
 	}

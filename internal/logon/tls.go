@@ -4,6 +4,8 @@ import (
 	"crypto/tls"
 	"fmt"
 	"sync/atomic"
+
+	"exchange/internal/pemfile"
 )
 
 // RenewalName is the server name with which a replica asks another one to use its next TLSFiles in
@@ -51,13 +53,13 @@ func (c *Certificate) Server(clients tls.ClientAuthType, minVersion uint16) *tls
 
 // LoadTLS reads the files of the ports for clients.
 func (g *Settings) LoadTLS() (*TLSFiles, error) {
-	pair, err := LoadCertificate(g.TLSCertificate, g.TLSKey)
+	pair, err := pemfile.ReadPair(g.TLSCertificate, g.TLSKey)
 	if err != nil {
 		return nil, fmt.Errorf("gateway.tls_certificate, tls_key: %w; both are PEM files", err)
 	}
 	files := &TLSFiles{Pair: pair}
 	if g.TLSClientAuthority != "" {
-		files.Authority, err = LoadAuthority(g.TLSClientAuthority)
+		files.Authority, err = pemfile.ReadCertificates(g.TLSClientAuthority)
 		if err != nil {
 			return nil, fmt.Errorf("gateway.tls_client_authority: %w", err)
 		}

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"exchange/internal/logon"
+	"exchange/internal/pemfile"
 
 	"github.com/spf13/cobra"
 )
@@ -34,7 +34,7 @@ func (o *TLS) Config() (*tls.Config, error) {
 	}
 	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.name}
 	if o.authority != "" {
-		authority, err := logon.LoadAuthority(o.authority)
+		authority, err := pemfile.ReadCertificates(o.authority)
 		if err != nil {
 			return nil, fmt.Errorf("--tls-authority: %w", err)
 		}
@@ -44,7 +44,7 @@ func (o *TLS) Config() (*tls.Config, error) {
 		return nil, errors.New("--tls-certificate and --tls-key: give both")
 	}
 	if o.certificate != "" {
-		own, err := logon.LoadCertificate(o.certificate, o.key)
+		own, err := pemfile.ReadPair(o.certificate, o.key)
 		if err != nil {
 			return nil, fmt.Errorf("--tls-certificate, --tls-key: %w", err)
 		}

@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,6 +21,7 @@ import (
 	"exchange/internal/consensus/ending"
 	"exchange/internal/membership"
 	"exchange/internal/names"
+	"exchange/internal/pemfile"
 	"exchange/internal/replicate/behind"
 	"exchange/internal/replicate/cluster"
 	"exchange/internal/replicate/redis"
@@ -213,20 +213,17 @@ func listenTLS(l net.Listener, r *cluster.Redis) (net.Listener, error) {
 	if r.Certificate == "" && r.Key == "" {
 		return l, nil
 	}
-	pair, err := tls.LoadX509KeyPair(r.Certificate, r.Key)
+	pair, err := pemfile.ReadPair(r.Certificate, r.Key)
 	if err != nil {
 		return nil, fmt.Errorf("tls_certificate and tls_key: %w", err)
 	}
 	c := &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12}
 	if r.ClientCA != "" {
-		text, err := os.ReadFile(r.ClientCA)
+		authorities, err := pemfile.ReadCertificates(r.ClientCA)
 		if err != nil {
 			return nil, fmt.Errorf("tls_client_ca: %w", err)
 		}
-		c.ClientCAs, c.ClientAuth = x509.NewCertPool(), tls.RequireAndVerifyClientCert
-		if !c.ClientCAs.AppendCertsFromPEM(text) {
-			return nil, errors.New("tls_client_ca: the file has no certificate in PEM format")
-		}
+		c.ClientCAs, c.ClientAuth = authorities.Pool(), tls.RequireAndVerifyClientCert
 	}
 	return tls.NewListener(l, c), nil
 }

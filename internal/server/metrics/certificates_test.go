@@ -11,6 +11,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/logon"
+	"exchange/internal/pemfile"
 )
 
 // certificateUntil returns a certificate in DER encoding that expires at a Unix time.
@@ -34,7 +35,7 @@ func TestTheCertificatesInUseExpire(t *testing.T) {
 	expect := func(own float64, authority int64, chain ...[]byte) {
 		t.Helper()
 		cfg.Replication.Shown.InUse.Store(&logon.TLSFiles{Pair: tls.Certificate{Certificate: chain},
-			Authority: logon.Certificates{{NotAfter: time.Unix(authority, 0)}}})
+			Authority: pemfile.Certificates{{NotAfter: time.Unix(authority, 0)}}})
 		got := map[string]float64{}
 		for _, m := range read() {
 			got[m.labels[1]] = m.value

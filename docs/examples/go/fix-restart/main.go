@@ -6,8 +6,6 @@ package main
 import (
 	"context"
 	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -23,8 +21,12 @@ func main() {
 	o := connect.Options{Addresses: os.Args[1:], StateFile: "fix.state", Number: 1} // Without a state, read all.
 	o.Sender, o.Target = "CLIENT1", "EXCHANGE"
 	o.Username, o.Password = "CLIENT1", os.Getenv("EXCHANGE_PASSWORD")
-	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM([]byte(os.Getenv("EXCHANGE_AUTHORITY"))) {
-		o.TLS = &tls.Config{RootCAs: roots}
+	if authority := os.Getenv("EXCHANGE_AUTHORITY"); authority != "" {
+		config, err := connect.Trust([]byte(authority))
+		if err != nil {
+			log.Fatal(err)
+		}
+		o.TLS = config
 	}
 	o.OnReceived = func(_ *fix.Initiator, m *fix.Received, _ int64) {
 		if m.ExecType == 'F' && !m.Duplicate { // A fill that comes again gets the same file.

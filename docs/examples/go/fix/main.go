@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -63,7 +62,9 @@ func trust() *tls.Config {
 	if err != nil {
 		log.Fatal(err)
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(pem)
-	return &tls.Config{RootCAs: roots}
+	config, err := connect.Trust(pem)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return config
 }

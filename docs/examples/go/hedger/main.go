@@ -10,8 +10,6 @@ package main
 import (
 	"context"
 	"crypto/sha256"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -70,8 +68,12 @@ func logOn(ctx context.Context, name string, handle func(*fix.Received)) *sessio
 	o := connect.Options{Addresses: os.Args[1:], StateFile: name + ".state"}
 	o.Sender, o.Target = name, "EXCHANGE"
 	o.Username, o.Password = name, os.Getenv("EXCHANGE_PASSWORD")
-	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM([]byte(os.Getenv("EXCHANGE_AUTHORITY"))) {
-		o.TLS = &tls.Config{RootCAs: roots}
+	if authority := os.Getenv("EXCHANGE_AUTHORITY"); authority != "" {
+		config, err := connect.Trust([]byte(authority))
+		if err != nil {
+			log.Fatal(err)
+		}
+		o.TLS = config
 	}
 	o.OnReceived = func(_ *fix.Initiator, m *fix.Received, _ int64) {
 		if !m.Duplicate {

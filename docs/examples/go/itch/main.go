@@ -4,13 +4,13 @@ package main
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log"
 	"math"
 	"os"
 	"strings"
 
+	"exchange/connect"
 	"exchange/marketdata/client"
 	"exchange/marketdata/depth"
 )
@@ -63,7 +63,9 @@ func trust(file string) *tls.Config {
 	if err != nil {
 		log.Fatal(err)
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(pem)
-	return &tls.Config{RootCAs: roots}
+	config, err := connect.Trust(pem)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return config
 }

@@ -8,8 +8,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log"
 	"math/rand/v2"
@@ -52,8 +50,12 @@ func main() {
 	o.Sender, o.Target = "CLIENT1", "EXCHANGE"
 	o.Username, o.Password = "CLIENT1", os.Getenv("EXCHANGE_PASSWORD")
 	o.OnDown = func(reason string) { m.show("disconnected: " + reason) }
-	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM([]byte(os.Getenv("EXCHANGE_AUTHORITY"))) {
-		o.TLS = &tls.Config{RootCAs: roots}
+	if authority := os.Getenv("EXCHANGE_AUTHORITY"); authority != "" {
+		config, err := connect.Trust([]byte(authority))
+		if err != nil {
+			log.Fatal(err)
+		}
+		o.TLS = config
 	}
 	session, err := connect.FIX(ctx, o)
 	if err != nil {

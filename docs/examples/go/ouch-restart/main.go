@@ -5,8 +5,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -20,8 +18,12 @@ func main() {
 	ctx, _ := signal.NotifyContext(context.Background(), os.Interrupt)
 	o := connect.Options{Addresses: os.Args[1:], StateFile: "ouch.state", Number: 1} // Without a state, read all.
 	o.Username, o.Password = "OUCH1", os.Getenv("EXCHANGE_PASSWORD")
-	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM([]byte(os.Getenv("EXCHANGE_AUTHORITY"))) {
-		o.TLS = &tls.Config{RootCAs: roots}
+	if authority := os.Getenv("EXCHANGE_AUTHORITY"); authority != "" {
+		config, err := connect.Trust([]byte(authority))
+		if err != nil {
+			log.Fatal(err)
+		}
+		o.TLS = config
 	}
 	o.OnReport = func(_ *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
 		if r.Type == ouch.Executed { // A fill that comes again gets the same file.

@@ -4,7 +4,6 @@ package main
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -67,7 +66,9 @@ func trust() *tls.Config {
 	if err != nil {
 		log.Fatal(err)
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(pem)
-	return &tls.Config{RootCAs: roots}
+	config, err := connect.Trust(pem)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return config
 }

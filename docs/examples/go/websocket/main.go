@@ -3,11 +3,12 @@ package main
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
 	"strings"
+
+	"exchange/connect"
 
 	"github.com/fasthttp/websocket"
 )
@@ -64,7 +65,9 @@ func trust(file string) *tls.Config {
 	if err != nil {
 		log.Fatal(err)
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(pem)
-	return &tls.Config{RootCAs: roots}
+	config, err := connect.Trust(pem)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return config
 }

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"exchange/internal/config"
-	"exchange/internal/logon"
+	"exchange/internal/pemfile"
 	"exchange/internal/replicaapi"
 	"exchange/internal/wait"
 )
@@ -22,7 +22,7 @@ import (
 // loadCertificates reads the authority for the clients, and replica 1's key for the operator.
 func (w *week) loadCertificates() error {
 	base := w.cluster.Base()
-	authority, err := logon.LoadAuthority(w.authority())
+	authority, err := pemfile.ReadCertificates(w.authority())
 	if err != nil {
 		return err
 	}
