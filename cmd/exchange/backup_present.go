@@ -14,14 +14,9 @@ import (
 // configuration, because asking may change its members.
 func presentForBackup(cfg config.Config) backup.Present {
 	found := remote.AskPresent(&cfg)
-	p := backup.Present{Applied: found.Applied}
-	switch {
-	case found.CheckJournal(cfg.JournalDir()) != nil:
+	p := backup.Present{Applied: found.Applied, Doubt: found.Doubt(&cfg)}
+	if found.CheckJournal(cfg.JournalDir()) != nil {
 		p.Doubt = "the cluster has begun a new history, which this replica has not joined; take a backup at another replica"
-	case found.Applied == 0 && len(cfg.Others()) > 0:
-		p.Doubt = "no replica has said how far the cluster is, so the others may have later entries; check exchange status -c FILE"
-	case found.Applied > 0 && !found.Quorum:
-		p.Doubt = "no replica that this host can reach has a quorum, so the others may have continued; check exchange status -c FILE"
 	}
 	return p
 }

@@ -5,14 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strconv"
 	"time"
 
 	"exchange/consensus/journal"
 	"exchange/internal/cli/outfile"
+	"exchange/internal/config"
 	"exchange/internal/inspect"
 	"exchange/internal/records"
+	"exchange/internal/remote"
 	"exchange/internal/replicaapi"
 
 	"github.com/spf13/cobra"
@@ -28,7 +31,8 @@ type journalReplay struct {
 
 func (j *journalReplay) flags(c *cobra.Command) {
 	c.Flags().StringVar(&j.dir, "journal", "", "directory of a replica's journal, in place of FILE")
-	c.Flags().StringVarP(&j.config, "config", "c", "", "with --journal: the replica's configuration file, if its limits are not the default ones")
+	c.Flags().StringVarP(&j.config, "config", "c", "", "with --journal: the replica's configuration file, for its limits, "+
+		"and to ask the cluster whether the journal is current")
 	c.Flags().StringVar(&j.to, "to", "", "with --journal: up to this entry, or this time, like 2027-01-31T09:30:00.5Z (default: all)")
 	c.Flags().BoolVar(&j.events, "events", false, "with --journal: print every event")
 	c.Flags().StringVar(&j.order, "order", "", "with --journal: print the history of one order, by its OrderID or any of its ClOrdIDs")
@@ -69,6 +73,11 @@ func (j *journalReplay) run(out io.Writer) error {
 	} else if err != nil {
 		return failed(fmt.Errorf("replay the journal in %s: %w", j.dir, err))
 	}
+	if p.EndsEarly && !j.stillCurrent(cfg, p, to) {
+		return failed(fmt.Errorf("--to %s: %s ends before that moment, with entry %d at %s. Read a later backup, "+
+			"or a running replica's journal with its -c FILE. For the state at that entry, leave out --to",
+			j.to, j.dir, p.At, time.Unix(0, p.Market.Time()).UTC().Format(time.RFC3339Nano)))
+	}
 	if history != nil { // an order has nothing in the entries before its first one
 		p.Missing = slices.DeleteFunc(p.Missing, func(g records.Gap) bool { return g.Last != 0 && g.Last < history.Began })
 	}
@@ -96,6 +105,21 @@ func (j *journalReplay) run(out io.Writer) error {
 	fmt.Fprintf(out, "  orders      %d\n  trades      %d\n  resting     %d\n", r.Orders, r.Trades, r.Resting)
 	fmt.Fprintf(out, "  state hash  %s (of the whole state: %s)\n", r.StateHash, r.FullHash)
 	return incomplete(p.Missing)
+}
+
+// stillCurrent reports whether the cluster confirms that nothing has happened between the end of
+// the journal and a time. So a quiet market's book can be asked for after its last command.
+func (j *journalReplay) stillCurrent(cfg *config.Config, p *records.Past, to records.Moment) bool {
+	if cfg == nil || to.Index != 0 || to.Time > time.Now().UnixNano() {
+		return false
+	}
+	named, _ := os.Stat(j.dir) // SameFile is false after an error.
+	own, _ := os.Stat(cfg.JournalDir())
+	if !os.SameFile(named, own) {
+		return false
+	}
+	present := remote.AskPresent(cfg)
+	return present.Applied <= p.At && present.Doubt(cfg) == "" && present.CheckJournal(j.dir) == nil
 }
 
 // moment reads an entry's index or a time.

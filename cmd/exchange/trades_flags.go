@@ -29,7 +29,8 @@ trading day, yesterday the one before it. A date is the time from midnight to mi
 records lists the days.
 
 If the daily records lack a part of the selection, the command writes the rest and reports the missing part, and the
-exit status is 1.`
+exit status is 1. That also holds for an open day, unless the running replicas (-c) confirm that the records are
+current. Without a day or a time, or with --day all, a backup is exported as far as it goes.`
 
 // exportFlags are the flags of trades and orders.
 type exportFlags struct {
@@ -38,6 +39,7 @@ type exportFlags struct {
 	selection                export.Selection
 	output, formatName       string
 	force, asJSON, fullSpeed bool
+	allowEarlyEnd            bool
 
 	format  table.Format // as chosen by check
 	inWords bool         // no table is written
@@ -52,6 +54,8 @@ func (e *exportFlags) add(c *cobra.Command) {
 	f.StringVar(&s.To, "to", "", "before this time; a date alone includes that date")
 	f.StringVar(&s.Symbol, "symbol", "", "only this instrument")
 	f.StringVar(&s.Participant, "participant", "", "only this participant")
+	f.BoolVar(&e.allowEarlyEnd, "allow-early-end", false, "accept records that may end before the selection does; "+
+		"today is then their newest day")
 	f.StringVarP(&e.output, "output", "o", "", "the output file, which is written completely or not at all "+
 		"(default: standard output)")
 	f.StringVar(&e.formatName, "format", "", "csv, jsonl or parquet (default: as the file's name ends; csv on standard output)")
@@ -146,7 +150,12 @@ func (e *exportFlags) query(ctx context.Context) (*export.Query, error) {
 	return all.Query(ctx, e.selection)
 }
 
+// directoryDoubt is the doubt about directories whose cluster was not asked.
+const directoryDoubt = "a directory cannot show whether the cluster has continued; " +
+	"use -c FILE on the host of a running replica"
+
 func (e *exportFlags) source() (s export.Source, err error) {
+	s.Doubt, s.AllowEarlyEnd = directoryDoubt, e.allowEarlyEnd
 	cfg, err := configIfNamed(e.config)
 	if err != nil {
 		return s, err
@@ -161,7 +170,7 @@ func (e *exportFlags) source() (s export.Source, err error) {
 		if _, err := os.Stat(dir); len(dirs) == 0 || !errors.Is(err, os.ErrNotExist) {
 			dirs = append([]string{dir}, dirs...)
 			present := remote.AskPresent(cfg)
-			s.Applied, s.FeedSession = present.Applied, present.FeedSession
+			s.Applied, s.FeedSession, s.Doubt = present.Applied, present.FeedSession, present.Doubt(cfg)
 			err = present.CheckJournal(dir)
 			if err != nil {
 				return s, failed(err)
@@ -180,6 +189,9 @@ func (e *exportFlags) source() (s export.Source, err error) {
 			return s, err
 		}
 		s.Places = append(s.Places, journals...)
+		if cluster.IsDemo(dir) {
+			s.Doubt = ""
+		}
 		if cfg == nil {
 			cfg = ofDemo
 		}

@@ -11,6 +11,13 @@ import (
 // mostReplicas is the highest id of a replica.
 const mostReplicas = 16
 
+// IsDemo reports whether a directory is that of a demo that runs or has stopped. It then has the
+// journals of all replicas.
+func IsDemo(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, lockName))
+	return err == nil
+}
+
 // Journals gives the journals in the directory of a demo that runs or has stopped, and one
 // replica's configuration if that is still there. Any other directory is returned as it is.
 func Journals(dir string) (journals []string, cfg *config.Config, err error) {

@@ -197,7 +197,8 @@ func TestTheMarketReturnsFromAWrongTime(t *testing.T) {
 		if s := c.status(); s.Resting != 4 || s.Trades != 3 {
 			t.Errorf("%d orders rest after %d trades, want 4 after 3", s.Resting, s.Trades)
 		}
-		trades := succeeds(t, "", "trades", "--to", tomorrow, "--format", "csv", "--full-speed", "-c", c.file[1])
+		trades := succeeds(t, "", "trades", "--to", tomorrow, "--allow-early-end", "--format", "csv", "--full-speed",
+			"-c", c.file[1])
 		if !strings.Contains(trades, "10.00") || strings.Contains(trades, "10.01") || !strings.Contains(trades, "10.02") {
 			t.Errorf("the trades until tomorrow are:\n%s", trades)
 		}

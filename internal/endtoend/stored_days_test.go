@@ -123,11 +123,12 @@ func (d *durable) relocate(id int, from, to string) {
 	}
 }
 
-// export returns the CSV file that a command writes from a replica's records.
+// export returns the CSV file that a command writes from a replica's records. The cluster may have
+// stopped.
 func (d *durable) export(id int, command string) string {
 	d.t.Helper()
 	file := filepath.Join(d.t.TempDir(), "export.csv")
-	succeeds(d.t, "", append(strings.Fields(command), "-c", d.file[id], "-o", file)...)
+	succeeds(d.t, "", append(strings.Fields(command), "--allow-early-end", "-c", d.file[id], "-o", file)...)
 	text, err := os.ReadFile(file)
 	d.must(err)
 	return string(text)

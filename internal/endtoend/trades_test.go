@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"exchange/internal/cluster"
 )
@@ -61,7 +62,18 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 		summary.Value != "3007.50" || !summary.Complete {
 		t.Errorf("%v: %s", err, out)
 	}
-	has(must("", "orders", "--full-speed", "--dir", backup, "--day", "yesterday"), ",accepted,ABC,", "4 order events")
+	has(must("", "orders", "--full-speed", "--dir", backup, "--day", "yesterday", "--allow-early-end"),
+		",accepted,ABC,", "4 order events")
+	has(must("", "trades", "--full-speed", "--dir", backup, "--day", "all"), "2 trades")
+	refused(t, exitFailed, []string{"orders", "--full-speed", "--dir", backup, "--day", "yesterday"}, "may not be today")
+
+	// A quiet market's book is known after its last command, but only with the cluster's word.
+	journal := strings.TrimSuffix(config, "toml") + "journal"
+	now := time.Now().Format(time.RFC3339Nano)
+	has(must("", "replay", "--journal", journal, "-c", config, "--to", now), "trades      2")
+	refused(t, exitFailed, []string{"replay", "--journal", backup, "-c", config, "--to", now}, "ends before that moment")
+	refused(t, exitFailed, []string{"replay", "--journal", journal, "-c", config, "--to", "2099-01-01T00:00:00Z"},
+		"ends before that moment")
 
 	for _, c := range []struct{ flags, says string }{
 		{"--symbol NONE", "no such symbol"}, {"--participant NONE", "no such participant"}, {"--day 2001-01-01", "nothing of that date"},
@@ -101,6 +113,14 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 		t.Errorf("from a stopped replica: status %d", status)
 	}
 	has(must("", "trades", "--full-speed", "--dir", dir), "2 trades")
+	for _, day := range []string{"today", "all"} {
+		out, errs, status = run(t, "", "trades", "--full-speed", "--dir", journal, "--day", day)
+		has(out+errs, ",ABC,20.05,50,", "NOT COMPLETE", "--allow-early-end")
+		if status != exitFailed {
+			t.Errorf("%s from a stopped replica's directory: status %d", day, status)
+		}
+	}
+	has(must("", "trades", "--full-speed", "--dir", journal, "--allow-early-end"), "1 trade of")
 	leader := filepath.Join(dir, "replica-"+string(rune('0'+survey.Leader))+".toml")
 	has(must("", "trades", "--full-speed", "-c", leader, "--dir", backup), "2 trades")
 

@@ -190,7 +190,7 @@ func (q *Query) replay(ctx context.Context, f func(*step) error) (Coverage, reco
 	covered.Namesake = s.namesake
 	covered.Earlier = r.days[0].First > 1 && result.First != 1 && q.day == nil && q.span.From.IsZero() && q.span.First == 0
 	if result.Open {
-		covered.Missing = append(covered.Missing, r.behind()...)
+		covered.Missing = append(covered.Missing, q.earlyEnd(result)...)
 	}
 	switch {
 	case result.Last != 0:

@@ -37,6 +37,8 @@ type Query struct {
 	span      records.Span
 	day       *records.Day // of span.Session
 	date      bool         // Day is a date
+	// until is the time that To names, or the start of the date that it names.
+	until time.Time
 }
 
 // Records are those that the query is about.
@@ -92,6 +94,9 @@ func (r *Records) recentDay(ctx context.Context, word string) (int, error) {
 		return 0, r.unknownDay(word, "these records have only closed days, so they cannot tell which day that is")
 	case word == "today":
 		return at, nil
+	case r.source.Doubt != "" && !r.source.AllowEarlyEnd:
+		return 0, &MissingError{[]string{fmt.Sprintf("the records end in the day %s, which may not be today: %s. "+
+			"Or select the day by its feed session or date. %s", today.Session, r.source.Doubt, acceptEarlyEnd)}}
 	case at > 0 && r.days[at-1].Last >= today.First: // the entry that changes the day belongs to both
 		return at - 1, nil
 	}
@@ -168,6 +173,7 @@ func (q *Query) chooseTimes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	q.until, _ = q.parseTime(ctx, "--to", s.To, 0) // The same text was just parsed.
 	if from.After(q.span.From) {
 		q.span.From = from
 	}

@@ -21,6 +21,11 @@ type Source struct {
 	Applied uint64
 	// FeedSession is the one that the cluster served at that entry.
 	FeedSession string
+	// Doubt says why the cluster may have entries after those of the places, even if they have
+	// Applied. It is empty if the places are known to reach the present.
+	Doubt string
+	// AllowEarlyEnd accepts records that end, or may end, before the selection does.
+	AllowEarlyEnd bool
 	// Progress is told how many entries of a replay are done; nil: nobody is.
 	Progress func(done, total int64)
 }
@@ -78,7 +83,7 @@ const (
 // Open reads which days a source has.
 func Open(s Source) (*Records, error) {
 	for attempt := 1; ; attempt++ {
-		reader, err := records.Open(s.Places, records.Options{Limits: s.Limits})
+		reader, err := records.Open(s.Places, records.Options{Limits: s.Limits, AllowEarlyEnd: s.AllowEarlyEnd})
 		if err != nil {
 			return nil, err
 		}
@@ -101,7 +106,7 @@ func (r *Records) lastDay() *records.Day { return &r.days[len(r.days)-1] }
 // behind names the entries that the cluster has and the records lack; empty: none are known.
 func (r *Records) behind() []string {
 	last := r.lastDay().Last
-	if last >= r.source.Applied {
+	if last >= r.source.Applied || r.source.AllowEarlyEnd {
 		return nil
 	}
 	return []string{fmt.Sprintf("entries %d to %d are missing: the cluster has them, and this replica is stopped or behind; "+

@@ -51,7 +51,7 @@ const (
 	whyAway = "this replica was down, and got the state of another one; " + awaitFetch + ". Meanwhile, " + readTogether
 	whyNew  = "this replica began after them, with another replica's state or a backup; " + awaitFetch +
 		". Meanwhile, " + readTogether + ". Only if the gap stays, and " + giveArchive
-	whyNotThere = "this replica has no folder with them; " + giveArchive + ", or also name the folder that has them with --dir"
+	whyNotThere = "this replica has no folder with them; " + giveArchive + ", or name the folder that has them"
 	whyNotKept  = "the journal dropped them while no records were kept; " + readTogether
 	whyNotFound = "they are not in the directories that were named; also name the folder that they were moved to, " +
 		"a backup, or another replica's directory"

@@ -73,7 +73,7 @@ func TestADayCanBeMovedByHand(t *testing.T) {
 	v.days(4, 60)
 	must(t, os.Rename(r.folder(2), elsewhere))
 	v.days(1, 60)
-	v.expectGap(v.open(r.dir), Span{}, "also name the folder")
+	v.expectGap(v.open(r.dir), Span{}, "name the folder that has them")
 	v.expectWhole(v.open(r.dir), Span{Session: "DAY1"}, v.tradesOf(1, 1))
 	v.expectWhole(v.open(r.dir), Span{Session: "DAY3"}, v.tradesOf(3, 3))
 	v.expectWhole(v.open(r.dir, elsewhere), Span{}, v.trades)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"time"
 
@@ -29,6 +30,16 @@ type Past struct {
 	From, At uint64
 	// Missing lists the gaps between From and At.
 	Missing []Gap
+	// EndsEarly is true if the directory ends before the moment. At is then its last entry, and
+	// Market lacks whatever has happened since.
+	EndsEarly bool
+}
+
+// endAt notes that the replay has reached the directory's last entry.
+func (p *Past) endAt(last uint64, to Moment) {
+	if to.Index > last || to.Time > p.Market.Time() {
+		p.At, p.EndsEarly = last, true
+	}
 }
 
 // MarketAt rebuilds the market as it was at a moment, from one directory. If the callback each is
@@ -36,6 +47,7 @@ type Past struct {
 // is an error. Otherwise the replay begins at the oldest snapshot, and passes every command to the
 // callback.
 func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*Step)) (*Past, error) {
+	o.AllowEarlyEnd = true // Past.EndsEarly reports it for every kind of directory.
 	r, err := Open([]string{dir}, o)
 	if each == nil && isDamage(err) {
 		// The journal's own error already names the directory.
@@ -73,6 +85,8 @@ func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*
 		return nil, errors.Join(unread, errors.New(past.Missing[0].String()))
 	case past.Market == nil:
 		return nil, errors.Join(unread, fmt.Errorf("%s has no snapshot from before that moment", dir))
+	case result.atEnd:
+		past.endAt(r.end, to)
 	}
 	return past, nil
 }
@@ -116,6 +130,9 @@ func (r *Reader) replayJournal(to Moment) (past *Past, err error) {
 	defer entries.Close()
 	for past = (&Past{Market: p.result.Market, From: b.at.Index, At: b.at.Index}); ; past.At++ {
 		e, err := entries.Next()
+		if errors.Is(err, io.EOF) {
+			past.endAt(past.At, to)
+		}
 		if err == nil && e.After.Index > to.lastEntry() {
 			return past, nil
 		}
@@ -174,7 +191,7 @@ func (r *Reader) spanUpTo(to Moment, all bool) Span {
 	case to.Time != 0:
 		span.From = time.Unix(0, to.Time)
 	case to.Index != 0:
-		span.First = to.Index
+		span.First = min(to.Index, r.end)
 	case len(r.days) > 0:
 		span.First = r.days[len(r.days)-1].Last
 	}

@@ -13,6 +13,8 @@ type Options struct {
 	// Limits has the table sizes for the replayed market. If it is nil, the sizes stored in the
 	// records or the defaults apply. Larger sizes in the records always take precedence.
 	Limits *book.Limits
+	// AllowEarlyEnd makes it no gap if a backup or an archive ends before a span does.
+	AllowEarlyEnd bool
 }
 
 // A Reader reads the records in one or more directories, which can fill each other's gaps. It sees
@@ -84,6 +86,10 @@ func (r *Reader) Days() []Day { return slices.Clone(r.days) }
 
 // Last returns the index of the newest entry in the records.
 func (r *Reader) Last() uint64 { return r.end }
+
+// ReadsReplica reports whether one of the directories is a replica's, and not a backup or an
+// archive.
+func (r *Reader) ReadsReplica() bool { return r.catalog.replica }
 
 // TimeWasSetBack reports whether an operator has set the market's time back within the records.
 // A day can then have commands with times before its start, or after its end.

@@ -91,5 +91,5 @@ func whyUnread(folder string) string {
 	if _, err := os.ReadDir(folder); ignoreMissing(err) != nil {
 		return "cannot be read (" + err.Error() + "); check its disk, and give the archive to the replica's user (chown -R)"
 	}
-	return "is not there now; mount its disk, or add the folder that has it with --dir"
+	return "is not there now; mount its disk, or name the folder that has it"
 }

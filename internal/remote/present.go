@@ -62,6 +62,18 @@ func (c *Client) presentAt(cfg *config.Config, m config.Member) (p Present) {
 	return p
 }
 
+// Doubt says why the cluster may be further than Applied, or is empty if it is not. The parameter
+// is the configuration that AskPresent has got.
+func (p Present) Doubt(cfg *config.Config) string {
+	switch {
+	case p.Applied == 0 && len(cfg.Others()) > 0:
+		return "no replica has said how far the cluster is, so the others may have later entries; check exchange status -c FILE"
+	case p.Applied > 0 && !p.Quorum:
+		return "no replica that this host can reach has a quorum, so the others may have continued; check exchange status -c FILE"
+	}
+	return ""
+}
+
 // CheckJournal fails if the cluster has begun a history that a replica's directory does not know.
 // The numbers of entries then say nothing, because both histories have used them.
 func (p Present) CheckJournal(dir string) error {

@@ -51,7 +51,7 @@ func (r *Replica) recordsMayLeave(id int, down bool) (warning string, err error)
 	}
 	if len(own.Own) == 0 && len(lacking) > 0 {
 		return fmt.Sprintf("it did not say which daily records it has, and no other member has %s. "+
-			"Keep its journal's directory: exchange trades --dir reads it", strings.Join(lacking, ", and ")), nil
+			"Keep its journal's directory: exchange trades --dir DIR --allow-early-end reads it", strings.Join(lacking, ", and ")), nil
 	}
 	only, found := own.OnlyHere(all)
 	if !found {
