@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"exchange/internal/cli/shell"
 	"exchange/internal/cluster"
 	"exchange/internal/logon"
 )
@@ -52,12 +53,12 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 	lines = append(lines, p.explained("  WebSocket "+feed, "market data as JSON, without a login"))
 	self, in := self(), ""
 	if named {
-		in = " --dir " + quoted(dir)
+		in = " --dir " + shell.Word(dir)
 	}
 	lines = append(lines, p.bold("in another terminal"))
 	symbol := "SYMBOL"
-	if len(f.Instruments) > 0 {
-		symbol = quoted(f.Instruments[0].Symbol)
+	if len(f.Instruments) > 0 && !strings.HasPrefix(f.Instruments[0].Symbol, "-") {
+		symbol = shell.Word(f.Instruments[0].Symbol)
 	}
 	for _, c := range [][2]string{
 		{"watch " + symbol, "price levels and trades from the feed"},
@@ -79,7 +80,8 @@ func keyLines(f cluster.File, p paint) []string {
 	}
 	lines := []string{p.bold("trade over REST") + " at the HTTP ports, as a pre-funded firm"}
 	for _, k := range f.APIKeys[:min(len(f.APIKeys), shown)] {
-		lines = append(lines, fmt.Sprintf("  %s  API_KEY=%s API_SECRET=%s API_PASSPHRASE=%s", k.Participant, k.Key, k.Secret, k.Passphrase))
+		lines = append(lines, fmt.Sprintf("  %s  API_KEY=%s API_SECRET=%s API_PASSPHRASE=%s", k.Participant,
+			shell.Word(k.Key), shell.Word(k.Secret), shell.Word(k.Passphrase)))
 	}
 	return lines
 }
@@ -109,13 +111,5 @@ func self() string {
 	if path, err := os.Executable(); err == nil && strings.Contains(path, string(filepath.Separator)+"go-build") {
 		return "go run ./cmd/exchange"
 	}
-	return quoted(os.Args[0])
-}
-
-// quoted is a path as a shell takes it.
-func quoted(path string) string {
-	if strings.Trim(path, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._-+@%:,=") == "" && path != "" {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+	return shell.Word(os.Args[0])
 }

@@ -93,7 +93,7 @@ func initFurtherHost(out io.Writer, dir, name string, id int) error {
 	} else {
 		fmt.Fprintln(out, "\nAdd the member. If it replaces a lost host, first run admin member remove for that host:")
 	}
-	printOnHost(out, asked, fmt.Sprintf("exchange admin member add %d --host %s -c %s", id, name, asked.ConfigFile()))
+	printOnHost(out, asked, fmt.Sprintf("exchange admin member add %d --host %s -c %s", id, shell.Word(name), asked.ConfigFile()))
 	fmt.Fprintln(out, "Install the package on the new host. Then copy the files, and start the replica:")
 	printHostStart(out, added.Host)
 	if len(added.Outdated) > 0 {
@@ -129,8 +129,8 @@ func printHostStart(out io.Writer, h install.Host) {
 	printOnHost(out, h, fmt.Sprintf("systemctl enable --now exchange@%d exchange-backup@%[1]d.timer", h.ID))
 }
 
-func printOnHost(out io.Writer, h install.Host, command string) {
-	fmt.Fprintf(out, "  ssh %s %s\n", shell.Word("root@"+h.Name), command)
+func printOnHost(out io.Writer, h install.Host, remoteCommand string) {
+	fmt.Fprintf(out, "  ssh %s %s\n", shell.Word("root@"+h.Name), remoteCommand)
 }
 
 // printCopyToHost prints the command that copies the matching files of a folder to its host.

@@ -14,6 +14,7 @@ import (
 	"exchange/internal/cli"
 	"exchange/internal/cli/outfile"
 	"exchange/internal/cli/release"
+	"exchange/internal/cli/shell"
 	"exchange/internal/cluster"
 	"exchange/internal/lab/drill"
 	"exchange/internal/lab/drill/week"
@@ -359,7 +360,7 @@ func again(c *cobra.Command, seed uint64) string {
 		switch f.Name {
 		case "seed", "json", "html", "junit", "out", "against", "force":
 		default:
-			words = append(words, "--"+f.Name+"="+quoted(strings.Trim(f.Value.String(), "[]")))
+			words = append(words, "--"+f.Name+"="+shell.Word(strings.Trim(f.Value.String(), "[]")))
 		}
 	})
 	return strings.Join(append(words, fmt.Sprintf("--seed=%d", seed)), " ")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
+	"exchange/internal/cli/shell"
 	"exchange/internal/inspect"
 
 	"github.com/spf13/cobra"
@@ -161,7 +162,7 @@ func printAside(out io.Writer, title string, all []journal.Aside) {
 		fmt.Fprintf(out, "  %s\n    %s\n    %s\n", a.Folder, asideContent(a), a.Why)
 	}
 	if a := all[len(all)-1]; a.Last >= a.First {
-		fmt.Fprintf(out, "  to read it: exchange journal dump --dir %s --from %d\n", a.Folder, a.First)
+		fmt.Fprintf(out, "  to read it: exchange journal dump --dir %s --from %d\n", shell.Word(a.Folder), a.First)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"exchange/consensus/journal"
+	"exchange/internal/cli/shell"
 	"exchange/internal/config"
 	"exchange/internal/records"
 )
@@ -51,9 +52,9 @@ func forgetForeignArchives(cfg *config.Config) (warnings []string) {
 		return []string{fmt.Sprintf("the backup's moved days cannot be checked: %v", err)}
 	}
 	for _, dir := range foreign {
-		warnings = append(warnings, fmt.Sprintf("the backup's replica had moved days to %[1]s, and they are not "+
+		warnings = append(warnings, fmt.Sprintf("the backup's replica had moved days to %s, and they are not "+
 			"there on this host. If this replica should have that directory, mount it, start the replica, and run: "+
-			"exchange records move -c FILE --to %[1]s", dir))
+			"exchange records move -c FILE --to %s", dir, shell.Word(dir)))
 	}
 	return warnings
 }

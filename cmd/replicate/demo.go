@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"exchange/internal/cli/shell"
 	"exchange/internal/localcluster"
 	"exchange/internal/replicate/cluster"
 
@@ -132,7 +133,7 @@ func printDemo(out io.Writer, a application, c *cluster.Cluster, s cluster.Surve
 	host, port, _ := strings.Cut(s.Replicas[0].Clients, ":")
 	for _, line := range append(a.try(host, port), fmt.Sprintf("replicate %s status", a.name), fmt.Sprintf("kill -9 %d      # the leader: another one continues", c.PID(s.Leader))) {
 		if dir != "" && strings.HasPrefix(line, "replicate ") { // only those without one are found
-			line += " --dir " + dir
+			line += " --dir " + shell.Word(dir)
 		}
 		fmt.Fprintln(out, "  "+line)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"exchange/internal/admin"
+	"exchange/internal/cli/shell"
 )
 
 // Target has the flags that name a cluster, as a shell takes them. At most one of Config, Dir and
@@ -34,18 +35,22 @@ var (
 
 // Complete adds the target's flags to each command in a text that names no cluster.
 func (t Target) Complete(text string) string {
+	if !strings.Contains(text, "exchange") {
+		return text
+	}
 	var done strings.Builder
-	for strings.Contains(text, "exchange") {
-		end, flags := t.next(text)
+	// masked is always as long as the rest of the text.
+	for masked := shell.Mask(text); masked != ""; masked = masked[len(masked)-len(text):] {
+		end, flags := t.next(masked)
 		done.WriteString(text[:end])
 		text = text[end:]
-		rest := placeholder.ReplaceAllString(text, "")
+		rest := placeholder.ReplaceAllString(masked[end:], "")
 		if flags != "" && !hasTarget.MatchString(rest[:clauseEnd.FindStringIndex(rest)[0]]) {
 			done.WriteString(" " + flags)
-			text = rest
+			text = text[len(text)-len(rest):]
 		}
 	}
-	return done.String() + text
+	return done.String()
 }
 
 // next returns the end of the first command's name, and the flags for that command.

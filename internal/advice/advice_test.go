@@ -16,6 +16,8 @@ func TestCommandsGetTheFlagsOfTheirCluster(t *testing.T) {
 		"run exchange admin apply b.toml -c b.toml. Or exchange admin export#",
 		"see exchange admin halt --help",
 		"exchange serve --id 4",
+		`run exchange admin participant change# 'it'\''s an exchange status -c x', and exchange status#`,
+		"run exchange admin participant change# --without-cover -- -c",
 	} {
 		got := Target{Config: "-c a.toml"}.Complete(strings.ReplaceAll(text, "#", ""))
 		if want := strings.ReplaceAll(text, "#", " -c a.toml"); got != want {

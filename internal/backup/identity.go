@@ -9,6 +9,7 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/consensus/replica"
+	"exchange/internal/cli/shell"
 )
 
 // A backup has the id of its cluster, and a replica's dir keeps its own when the journal is moved
@@ -41,9 +42,11 @@ func (s *source) checkCluster() error {
 	}
 	switch {
 	case s.cluster != "" && s.cluster != wanted:
-		return fmt.Errorf("%s is of cluster %q, not of %q; if that is intended, add --from-cluster %s", s.dir, s.cluster, wanted, s.cluster)
+		return fmt.Errorf("%s is of cluster %q, not of %q; if that is intended, add --from-cluster %s",
+			s.dir, s.cluster, wanted, shell.Word(s.cluster))
 	case wanted == s.Config.Cluster && s.clusterID != "" && own != "" && s.clusterID != own && !slices.Contains(s.restoredIDs(), s.clusterID):
-		return fmt.Errorf("%s is of the cluster with the id %s, and this replica of %s; if that is intended, add --from-cluster %[2]s", s.dir, s.clusterID, own)
+		return fmt.Errorf("%s is of the cluster with the id %s, and this replica of %s; if that is intended, add --from-cluster %s",
+			s.dir, s.clusterID, own, shell.Word(s.clusterID))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"exchange/internal/cli/shell"
 	"exchange/internal/export"
 	"exchange/internal/records"
 )
@@ -90,7 +91,7 @@ func (b *bridge) checkRefill(day *records.Day, name string, kept *records.Head) 
 	}
 	for i := range kept.Days {
 		if d := &kept.Days[i]; reaches(d) && len(d.Missing) == 0 {
-			advice = "To publish them, give --from-day " + records.ServedAs(d.Session, kept.History)
+			advice = "To publish them, give --from-day " + shell.Word(records.ServedAs(d.Session, kept.History))
 		}
 	}
 	return fmt.Errorf("stream %s no longer has its last message, %d, and --from-day %s would leave out the events between that "+

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/cli/shell"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
 	"exchange/internal/remote"
@@ -257,7 +258,7 @@ func (c *Cluster) remedy(s Survey, lost bool) string {
 	var pids []string
 	for _, r := range s.Replicas {
 		if r.Waits != "" {
-			return "Choose one with: exchange recover --dir " + c.dir
+			return "Choose one with: exchange recover --dir " + shell.Word(c.dir)
 		}
 		if p := c.Process(r.ID); r.Status == nil && p != nil && p.Alive() {
 			pids = append(pids, fmt.Sprint(p.PID()))

@@ -15,6 +15,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/apikey"
+	"exchange/internal/cli/shell"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
@@ -190,7 +191,8 @@ func ReadFile(dir string) (*File, error) {
 		text, err = textfile.Read(filepath.Join(dir, FileName))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("no cluster runs in %s; start one with `exchange demo --dir %s`, or name a replica's configuration with -c", dir, dir)
+		return nil, fmt.Errorf("no cluster runs in %s; start one with `exchange demo --dir %s`, or name a replica's configuration with -c",
+			dir, shell.Word(dir))
 	}
 	if err != nil {
 		return nil, err
@@ -213,7 +215,7 @@ var ErrEnded = errors.New("has ended")
 func ReadRunning(dir string) (*File, error) {
 	f, err := ReadFile(dir)
 	if err == nil && !locked(filepath.Join(dir, lockName)) {
-		return nil, fmt.Errorf("the cluster in %s %w; start one with `exchange demo --dir %[1]s`", dir, ErrEnded)
+		return nil, fmt.Errorf("the cluster in %s %w; start one with `exchange demo --dir %s`", dir, ErrEnded, shell.Word(dir))
 	}
 	return f, err
 }
@@ -251,7 +253,7 @@ func Running() []string {
 		if f, err := ReadFile(dir); err == nil && f.Demo {
 			demos = append(demos, dir)
 		} else if err == nil {
-			others = append(others, dir)
+			others = append(others, "--dir "+shell.Word(dir))
 		}
 	}
 	newest := func(a, b string) int { return began[b].Compare(began[a]) }
@@ -265,7 +267,7 @@ func Others(found string, demo bool) string {
 	var others []string
 	for _, dir := range Running() {
 		if f, err := ReadFile(dir); err == nil && f.Demo == demo && dir != found {
-			others = append(others, dir)
+			others = append(others, "--dir "+shell.Word(dir))
 		}
 	}
 	switch {
@@ -274,5 +276,5 @@ func Others(found string, demo bool) string {
 	case len(others) == 0:
 		return ""
 	}
-	return fmt.Sprintf("%d demos are running; this is the newest, in %s. For another one: --dir %s", len(others)+1, found, strings.Join(others, " or --dir "))
+	return fmt.Sprintf("%d demos are running; this is the newest, in %s. For another one: %s", len(others)+1, found, strings.Join(others, " or "))
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"exchange/consensus/replica"
+	"exchange/internal/cli/shell"
 	"exchange/internal/replicafile"
 )
 
@@ -52,12 +53,12 @@ func (c *Cluster) findMarket() error {
 		o.Gateways = cmp.Or(o.Gateways, c.claim.Gateways)
 	}
 	if !o.Fresh && o.Gateways != c.claim.Gateways {
-		return fmt.Errorf("directory %s has the market of a demo with %d gateways; nothing was changed; continue it with `exchange demo --dir %[1]s`, or choose another --dir",
-			c.dir, c.claim.Gateways)
+		return fmt.Errorf("directory %s has the market of a demo with %d gateways; nothing was changed; continue it with `exchange demo --dir %s`, or choose another --dir",
+			c.dir, c.claim.Gateways, shell.Word(c.dir))
 	}
 	if !o.Fresh && (!o.lasts() || o.Replicas != voters) {
-		return fmt.Errorf("directory %s has the market of a demo with %d replicas and durability %s; nothing was changed; continue it with `exchange demo --dir %[1]s`, or choose another --dir",
-			c.dir, voters, c.claim.Lasts)
+		return fmt.Errorf("directory %s has the market of a demo with %d replicas and durability %s; nothing was changed; continue it with `exchange demo --dir %s`, or choose another --dir",
+			c.dir, voters, c.claim.Lasts, shell.Word(c.dir))
 	}
 	for _, name := range c.neededNames() {
 		if _, err := os.Lstat(filepath.Join(c.dir, name)); err == nil && !c.claim.owns(c.dir, name) {
@@ -84,7 +85,7 @@ func (c *Cluster) neededNames() []string {
 func (c *Cluster) checkSameMarket() error {
 	switch o, had := &c.options, c.claim; {
 	case o.MarketFile == "" && had.MarketFile != "":
-		return fmt.Errorf("the market of a file; continue it with --market %s", had.MarketFile)
+		return fmt.Errorf("the market of a file; continue it with --market %s", shell.Word(had.MarketFile))
 	case o.MarketFile != "" && had.MarketFile == "":
 		return errors.New("the market of a demo without a file; continue it without --market")
 	case o.Seed != "" && o.Seed != had.Passwords[keySeed]:

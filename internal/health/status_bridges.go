@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"exchange/internal/cli/shell"
 	"exchange/internal/replicaapi"
 )
 
@@ -31,7 +32,7 @@ func printBridges(out *report, s Survey) {
 		switch {
 		case b.Silent > bridgeSilence:
 			out.alarm(fmt.Sprintf("no bridge of stream %s has reported for %v. Start one, or check its log. If the stream "+
-				"is no longer needed, run exchange admin retire-bridge %s", b.Stream, b.Silent.Round(time.Second), b.Stream))
+				"is no longer needed, run exchange admin retire-bridge %s", b.Stream, b.Silent.Round(time.Second), shell.Arguments(b.Stream)))
 		case b.Lag > bridgeLag:
 			out.alarm(fmt.Sprintf("the bridge of stream %s runs, but is %v behind; check its log and NATS", b.Stream, lag))
 		default:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"exchange/book"
+	"exchange/internal/cli/shell"
 )
 
 // Assets knows what the trades of a market's instruments move. It keeps a new instrument from
@@ -100,7 +101,7 @@ func (a *Assets) withCurrencies(s Spec) (Spec, error) {
 func ambiguous(halves []string, currency string) error {
 	return &Error{"base", fmt.Sprintf("%s may be a currency pair or a single asset, so it needs both base and quote: "+
 		"--base %s --quote %s to trade %[2]s for %[3]s, or --base %s --quote %s to trade %[1]s itself",
-		halves[0], halves[1], halves[2], separators.Replace(halves[0]), currency)}
+		halves[0], shell.Word(halves[1]), shell.Word(halves[2]), shell.Word(separators.Replace(halves[0])), shell.Word(currency))}
 }
 
 // Guess returns an error if an instrument that is listed as it stands looks like a pair, but would

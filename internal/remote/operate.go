@@ -17,6 +17,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
+	"exchange/internal/cli/shell"
 	"exchange/internal/failure"
 	"exchange/internal/reference"
 	"exchange/internal/replicaapi"
@@ -78,7 +79,7 @@ func (c *Client) PerformAndWarn(warnings io.Writer, addresses map[int]string, o 
 			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again", err)
 		case time.Now().After(until) && request.Has(admin.TransferIDKey):
 			return nil, fmt.Errorf("%w. It may have been booked: when exchange status shows a leader, run the command again with --id %s",
-				err, request.Get(admin.TransferIDKey))
+				err, shell.Word(request.Get(admin.TransferIDKey)))
 		case time.Now().After(until):
 			return nil, fmt.Errorf("%w. A part may have been done: run the command again when exchange status shows a leader", err)
 		}

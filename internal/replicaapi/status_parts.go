@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/cli/shell"
 	"exchange/internal/membership"
 )
 
@@ -70,7 +71,7 @@ type ReferenceStatus struct {
 func ReferenceAdvice(file string) string {
 	return fmt.Sprintf("if the file is right, make these changes with the admin commands for each entry. If the cluster is right, "+
 		"delete the file's reference data, insert the output of exchange admin export -c %s "+
-		"above the file's first [table] or else at its end, and reload", file)
+		"above the file's first [table] or else at its end, and reload", shell.Word(file))
 }
 
 // PhasesStatus counts the listed instruments. A halted instrument counts as "halted" only.

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"exchange/internal/cli/shell"
+
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 )
@@ -41,7 +43,8 @@ func columns(out io.Writer) int {
 	return 80
 }
 
-// Fold breaks each line that is too long, and leaves the others.
+// Fold breaks each line that is too long, and leaves the others. It keeps the quoted words of
+// suggested commands whole, because a line break would become part of the word.
 func Fold(text string, columns int) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
@@ -50,10 +53,23 @@ func Fold(text string, columns int) string {
 		}
 		words := strings.TrimLeft(line, " ")
 		indent := line[:len(line)-len(words)]
-		words = Wrap(strings.Join(strings.Fields(words), " "), columns-len(indent))
-		lines[i] = indent + strings.ReplaceAll(words, "\n", "\n"+indent)
+		words = Wrap(strings.Join(strings.Fields(fixQuotedBlanks(words)), " "), columns-len(indent))
+		lines[i] = indent + strings.NewReplacer("\n", "\n"+indent, string(fixedBlank), " ").Replace(words)
 	}
 	return strings.Join(lines, "\n")
+}
+
+// fixedBlank stands for a blank at which a line must not break.
+const fixedBlank = '\x00'
+
+func fixQuotedBlanks(line string) string {
+	fixed, masked := []byte(line), shell.Mask(line)
+	for i := range fixed {
+		if fixed[i] == ' ' && masked[i] != ' ' {
+			fixed[i] = fixedBlank
+		}
+	}
+	return string(fixed)
 }
 
 // Wrap breaks the lines of each paragraph anew.

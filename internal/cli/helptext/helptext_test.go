@@ -55,3 +55,10 @@ func TestFit(t *testing.T) {
 		}
 	}
 }
+
+func TestFoldKeepsAQuotedWordWhole(t *testing.T) {
+	got := Fold(`it's wrong; run change 'A  &  B'\''s bank' now`, 24)
+	if want := "it's wrong; run change\n'A  &  B'\\''s bank' now"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

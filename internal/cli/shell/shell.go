@@ -31,6 +31,18 @@ func Arguments(words ...string) string {
 	return strings.Join(quoted, " ")
 }
 
+// quotedWord matches the result of Word after a blank, also inside a JSON string, and a word that
+// Arguments has put after "--".
+var quotedWord = regexp.MustCompile(`\s(?:--\s)?'[^'\n]*'(?:\\+''[^'\n]*')*|\s--\s-\S*`)
+
+// Mask returns a text of the same length, in which each byte of the quoted words is an x. Code that
+// edits messages searches that text, so that it never changes a user's word.
+func Mask(text string) string {
+	return quotedWord.ReplaceAllStringFunc(text, func(word string) string {
+		return word[:1] + strings.Repeat("x", len(word)-1)
+	})
+}
+
 // Path is Word for a path, which it makes independent of the working directory.
 func Path(path string) string {
 	if whole, err := filepath.Abs(path); err == nil {
