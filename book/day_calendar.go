@@ -201,17 +201,29 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 			return now >= end+int64(late*state.Flag(secret != 0))
 		}
 		at, has := m.venue.findCalendar(v.calendar)
+		// passed is v.point by this leader's zone rules, and isDue is true if the calendar has had a
+		// further change of phase.
+		passed, isDue := v.point, has && !v.hasPassed(points[at].since)
+		if isDue {
+			if moved := m.passedByOtherRules(v, &m.venue.calendars[at], zone); moved != 0 {
+				passed, isDue = moved, points[at].since > moved
+			}
+		}
+		change := func(p phasePoint) Command {
+			p.local = m.localTime(p.at, zone)
+			return p.command(number)
+		}
 		switch {
-		case has && points[at].phase != PhaseClosed && points[at].closed == v.point && v.phase == PhaseClosingCall &&
+		case has && points[at].phase != PhaseClosed && points[at].closed == passed && v.phase == PhaseClosingCall &&
 			v.next == PhaseClosed && m.version.finishesExtendedClose():
 			// The calendar has opened again, but the previous day's closing call phase is still in
 			// an extension.
 			dst = append(dst, FinishClose(number))
-		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
-			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))
-		case has && !v.hasPassed(points[at].since) &&
-			(!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):
-			dst = append(dst, phasePoint{to: points[at].phase, at: points[at].since}.command(number))
+		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 &&
+			points[at].closed > max(v.point, passed):
+			dst = append(dst, change(phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}))
+		case isDue && (!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):
+			dst = append(dst, change(phasePoint{to: points[at].phase, at: points[at].since}))
 		case !v.phase.IsCall() || !m.live(number):
 		case v.endsAt != 0 && isOver(v.endsAt):
 			dst = append(dst, Command{Kind: CallTimer, Instrument: number, Expire: v.endsAt})

@@ -75,6 +75,7 @@ func (m *Market) nextDay() {
 	if d.next == (ClientID{}) {
 		d.next, d.reset = session, m.cmd.Flags&ResetNumbers != 0
 		m.schedule.beginNewDay(m.cmd.Code)
+		m.keepRollover()
 		if m.phase != 0 {
 			m.pointOfNewDay(EndOfMarketHours)
 		}

@@ -64,6 +64,7 @@ type schedule struct {
 	rules []uint8  // each session's index in resetRules, indexed by session number
 	// newDay is the Code of the NewDay command that is in progress, or 0.
 	newDay byte
+	done   localTimes
 }
 
 func (s Schedule) valid() bool {
@@ -79,9 +80,10 @@ func (s Schedule) apply(m *Market) Reason {
 	old, now := &m.schedule, m.counters.time
 	newZone := len(old.zones) == 0 || s.TimeZone != old.TimeZone
 	if newZone || s.BeginsAt != old.BeginsAt {
-		old.since = now
+		old.since, old.done.rollover = now, 0
 	}
 	if newZone {
+		old.done.points = nil
 		old.zones = append(old.zones[max(0, len(old.zones)+1-maxZones):], s.TimeZone)
 	}
 	if old.Schedule != s {

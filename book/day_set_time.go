@@ -36,6 +36,7 @@ func (m *Market) setTime() {
 	// back between them.
 	m.day.began = min(m.day.began+1, now)
 	limit(&m.schedule.since)
+	m.schedule.done = localTimes{}
 	limit(&m.capture.horizon.earlier)
 	limit(&m.capture.horizon.cancel)
 	shift(&m.outage.heldUntil)

@@ -83,18 +83,32 @@ type phasePoint struct {
 	// operator's command was proposed. It is 0 if that is not known, and in the calendar's own
 	// commands.
 	due int64
+	// local is the local time of at or due (day_local_time.go).
+	local int64
 }
 
 const missedClose = 1
 
 func (p phasePoint) command(instrument uint16) Command {
 	return Command{Kind: SetPhase, Instrument: instrument, Code: byte(p.to), Expire: p.at, Price: p.due,
-		Flags: missedClose * uint8(state.Flag(p.missed))}
+		Qty: p.local, Flags: missedClose * uint8(state.Flag(p.missed))}
 }
 
 func (c *Command) phasePoint() phasePoint {
-	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose, c.Price}
+	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose, c.Price, c.Qty}
 }
+
+// rollover is what a NewDay command says about the schedule (day_local_time.go).
+type rollover struct {
+	// local is the last time of the schedule that has passed, or 0 if the command does not say.
+	local int64
+	// since identifies the schedule from which local was computed, as in Market.Schedule.
+	since int64
+}
+
+func (c *Command) rollover() rollover { return rollover{local: c.Qty, since: c.Price} }
+
+func (c *Command) setRollover(r rollover) { c.Qty, c.Price = r.local, r.since }
 
 // NoteDuePoint keeps the calendar from undoing an operator's SetPhase command. A change of phase in
 // the calendar may be due but not yet applied, for example during the random end of a call phase.
@@ -104,8 +118,12 @@ func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
 	if c.phasePoint().at != 0 || !m.ref.Has(c.Instrument) || !m.version.operatorPassesPoint() {
 		return
 	}
-	if at, has := m.venue.findCalendar(m.venue.of[c.Instrument].calendar); has {
-		_, c.Price = m.venue.calendars[at].PhaseAt(now, zone)
+	v := m.venue.of[c.Instrument]
+	if at, has := m.venue.findCalendar(v.calendar); has {
+		k := &m.venue.calendars[at]
+		if _, due := k.PhaseAt(now, zone); due > m.passedByOtherRules(v, k, zone) {
+			c.Price, c.Qty = due, m.localTime(due, zone)
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"exchange/internal/cli/login"
 	"exchange/internal/config"
+	"exchange/internal/daemon"
 	"exchange/internal/doctor"
 	"exchange/internal/logon"
 
@@ -29,6 +30,9 @@ func configCommand() *cobra.Command {
 			}
 			if err != nil {
 				return err
+			}
+			if err := cfg.Day.CheckZone(); err != nil && cfg.Join == "" && !daemon.HasMarket(cfg) {
+				return fmt.Errorf("%s: %w", args[0], err)
 			}
 			place := fmt.Sprintf("replica %d of %d", cfg.ID, len(cfg.Members))
 			if cfg.Join != "" { // Its members are those of its last start, when it may not have voted yet.

@@ -16,7 +16,7 @@ import (
 // Day holds the settings of the day's change.
 type Day struct {
 	BeginsAt     string `toml:"begins_at" comment:"The time of the end-of-day rollover, which begins the next trading day, like '22:00'. Empty: only by exchange admin new-day."`
-	TimeZone     string `toml:"time_zone" comment:"The time zone of begins_at and the calendars: a name like Europe/Berlin, or UTC."`
+	TimeZone     string `toml:"time_zone" comment:"The time zone of begins_at and the calendars: a name like Europe/Berlin, or UTC. Local and fixed offsets like EST are refused."`
 	ResetNumbers bool   `toml:"reset_numbers" comment:"true: at a new day all clients are logged out, and the sequence numbers of their sessions begin at 1. false: sessions continue."`
 	WeekBegins   string `toml:"week_begins,omitempty" comment:"The weekday on which sessions with reset_numbers = 'weekly' are reset."`
 }
@@ -58,6 +58,15 @@ func (d Day) Check() error {
 	k.day()
 	if len(k.found) > 0 {
 		return errors.New(k.found[0].Text)
+	}
+	return nil
+}
+
+// CheckZone returns an error if a market must not get the time zone. It is no part of Check,
+// because the files and exports of a market that has such a zone must stay usable.
+func (d Day) CheckZone() error {
+	if err := schedule.CheckZone(d.TimeZone); err != nil {
+		return fmt.Errorf("day.time_zone: %w", err)
 	}
 	return nil
 }

@@ -131,9 +131,14 @@ func (c *Config) CaseConflicts(currency string) (all []string) {
 	return all
 }
 
-// CheckFirstFile returns an error if a new market cannot list all instruments of the file.
+// CheckFirstFile returns an error if a new market cannot take the file's time zone, or cannot list
+// all its instruments.
 func (c *Config) CheckFirstFile() error {
-	if all := c.CaseConflicts(c.Web.Quote); len(all) > 0 {
+	all := c.CaseConflicts(c.Web.Quote)
+	if err := c.Day.CheckZone(); err != nil {
+		all = slices.Insert(all, 0, err.Error())
+	}
+	if len(all) > 0 {
 		return fmt.Errorf("the file cannot bootstrap a new market:\n  %s", strings.Join(all[:min(len(all), maxProblems)], "\n  "))
 	}
 	return nil

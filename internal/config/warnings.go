@@ -40,9 +40,8 @@ func (c *Config) Warnings(file string) (all []string) {
 	if c.Provider == "tcp" && runtime.GOOS == "linux" && c.FollowerNap != defaultFollowerNap {
 		warn("follower_nap has no effect with provider = 'tcp', because each entry wakes the followers; remove it")
 	}
-	if c.Day.TimeZone == "Local" {
-		warn("day.time_zone: Local becomes the zone of the first leader's host, permanently; use a name like " +
-			"Europe/Berlin")
+	if err := c.Day.CheckZone(); err != nil {
+		warn("%v", err)
 	}
 	for _, calendar := range c.Calendars {
 		if warning := calendar.Warning(c.Day); warning != "" {

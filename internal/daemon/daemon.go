@@ -62,14 +62,26 @@ func checkFirstFile(cfg *config.Config, found bool) error {
 		return nil
 	}
 	refusal := cfg.CheckFirstFile()
-	if refusal == nil || cfg.JournalDir() == "" {
+	switch {
+	case refusal == nil || cfg.JournalDir() == "":
 		return refusal
+	case HasMarket(cfg):
+		return nil
+	}
+	return fmt.Errorf("%w\nTo join a cluster that exists, start without --found", refusal)
+}
+
+// HasMarket reports whether a replica's journal has a market, so that its file bootstraps none. A
+// journal that cannot be read counts too, and the replica reports that error at its start.
+func HasMarket(cfg *config.Config) bool {
+	if cfg.JournalDir() == "" {
+		return false
 	}
 	view, err := journal.Inspect(cfg.JournalDir(), journal.Options{Disk: journal.ReadOnlyDisk()})
-	if errors.Is(err, journal.ErrNone) || err == nil && view.Last().Index == 0 {
-		return fmt.Errorf("%w\nTo join a cluster that exists, start without --found", refusal)
+	if err != nil {
+		return !errors.Is(err, journal.ErrNone)
 	}
-	return nil // The journal has a market, or the replica reports why it cannot be read.
+	return view.Last().Index != 0
 }
 
 // Run runs a replica until a signal stops it, or until it cannot go on.

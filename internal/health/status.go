@@ -261,6 +261,9 @@ func printSchedule(out *report, inForce replicaapi.ScheduleStatus, s Survey) {
 		fmt.Fprintf(out.details(), "the next day begins on %s (%s)\n",
 			time.Unix(0, inForce.NextDay).In(zone).Format("Monday, 2006-01-02, at 15:04"), zone)
 	}
+	if err := schedule.CheckZone(inForce.TimeZone); err != nil {
+		out.warn(fmt.Sprintf("the market's time zone: %v (exchange admin schedule change --time-zone NAME)", err))
+	}
 	for id, st := range s.Answers() {
 		if st.Schedule.FileDiffers {
 			out.alarm(fmt.Sprintf("the [day] settings of replica %d are not in effect: "+

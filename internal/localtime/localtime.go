@@ -18,3 +18,9 @@ func In(local time.Time, zone *time.Location) time.Time {
 	}
 	return local.Add(-before)
 }
+
+// Of returns the date and time that the clocks of a zone show at a moment, as a time in UTC.
+func Of(moment time.Time, zone *time.Location) time.Time {
+	_, offset := moment.In(zone).Zone()
+	return moment.UTC().Add(time.Duration(offset) * time.Second)
+}

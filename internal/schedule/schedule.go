@@ -41,6 +41,20 @@ func NextWeek(s book.Schedule, zone *time.Location, after int64) int64 {
 		func(d time.Weekday) bool { return d == time.Weekday(s.WeekBegins) })
 }
 
+// LastPassed returns the last date and time of day at which the schedule has begun a day, up to a
+// given moment, as a time in UTC. Without a time of day it returns the last midnight, as NextWeek
+// counts.
+func LastPassed(s book.Schedule, zone *time.Location, now int64) time.Time {
+	at, _ := time.Parse("15:04", cmp.Or(s.BeginsAt, "00:00"))
+	year, month, day := time.Unix(0, now).In(zone).Date()
+	for day++; ; day-- {
+		local := time.Date(year, month, day, at.Hour(), at.Minute(), 0, 0, time.UTC)
+		if localtime.In(local, zone).UnixNano() <= now {
+			return local
+		}
+	}
+}
+
 // next returns the first local time of day after a time, on a weekday that is wanted. Each date
 // gives one moment, even if a change of summer time skips or repeats the time of day.
 func next(timeOfDay string, zone *time.Location, after int64, wanted func(time.Weekday) bool) int64 {

@@ -8,6 +8,7 @@ package market
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"errors"
 	"fmt"
@@ -165,7 +166,8 @@ func Load(name string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = f.decode(own); err == nil {
+	err = cmp.Or(f.reference.Day.CheckZone(), f.decode(own))
+	if err == nil {
 		err = f.check()
 	}
 	if err != nil {

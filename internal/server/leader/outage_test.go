@@ -183,6 +183,8 @@ func TestTheLocalZoneIsResolvedOnce(t *testing.T) {
 	defer func() { schedule.LocalName = host }()
 	a := newAlone(func(*book.Limits) {})
 	a.withDay(config.Day{TimeZone: schedule.LocalZone})
+	a.await(t, "the market opens", a.Ready)
+	a.record(t, a.r.Config.Day.Schedule())
 	for i, zone := range []string{"Asia/Singapore", "Europe/Berlin"} {
 		schedule.LocalName = func() string { return zone }
 		a.Begin(a.Raise(book.NewestVersion))

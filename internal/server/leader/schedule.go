@@ -2,6 +2,7 @@ package leader
 
 import (
 	"exchange/book"
+	"exchange/internal/config"
 	"exchange/internal/reference"
 	"exchange/internal/replicaapi"
 	"exchange/internal/schedule"
@@ -9,7 +10,8 @@ import (
 )
 
 // watchPlan gives a market that has no schedule the one in the configuration files of a majority of
-// the voters. After that, only commands change the schedule.
+// the voters. After that, only commands change the schedule, except that a stored zone "Local" gets
+// its name.
 //
 // The files of `config init` ask for no schedule, but the sessions' own reset rules hold only under
 // one. So the first such rule brings the default schedule into effect.
@@ -20,19 +22,22 @@ func (l *Leader) watchPlan() {
 	plan, agreed := l.planOfMajority()
 	_, _, hasSchedule := l.r.Market().Schedule()
 	needsDefault := !hasSchedule && plan.Silent && hasResetRules(l.r.Market())
-	if !agreed && !needsDefault {
+	if !hasSchedule && !agreed && !needsDefault {
 		return
 	}
 	record := scheduleChange(l.r.Market(), plan.Schedule)
-	switch record.(type) {
+	switch r := record.(type) {
 	case nil:
 		return
 	case book.Note:
 		l.day.looked = 0 // run again as soon as the time zone is stored, to propose the schedule
 		l.asked = l.r.Market().Index() + 1
 	case book.Schedule:
-		l.r.Log.Info().Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
-			Msg("the schedule in the files of a majority takes effect")
+		message := "the schedule in the files of a majority takes effect"
+		if hasSchedule {
+			message = "the time zone Local is replaced by the name of the leader's zone"
+		}
+		l.r.Log.Info().Str("begins_at", r.BeginsAt).Str("time_zone", r.TimeZone).Msg(message)
 	}
 	l.queue, _ = l.r.Market().AppendRecord(l.queue, record, 0)
 }
@@ -79,11 +84,19 @@ func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
 
 // planOfMajority returns the schedule that the configuration files of a majority have. If no
 // majority agrees, it returns this replica's schedule and false.
+//
+// Files whose time zone is refused count as files without a schedule. They were edited after the
+// bootstrap, which checks the zone. But a cluster without journals bootstraps itself from its old
+// files at each start, and must keep its hours.
 func (l *Leader) planOfMajority() (plan *peers.Plan, agreed bool) {
-	if l.r.Peers() == nil {
-		return l.r.Plan(), true
+	plan, agreed = l.r.Plan(), true
+	if l.r.Peers() != nil {
+		plan, agreed = l.r.Peers().PlanOfMajority()
 	}
-	return l.r.Peers().PlanOfMajority()
+	if schedule.CheckZone(plan.TimeZone) != nil && l.r.Config.JournalDir() != "" {
+		return &peers.Plan{Plan: new(config.Config).Schedule(), Silent: true}, false
+	}
+	return plan, agreed
 }
 
 // clocksReached reports whether the clocks of a majority of the voters have reached the given time,
