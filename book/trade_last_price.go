@@ -33,6 +33,15 @@ func (ref *catalog) lastInTicks(number uint16) int64 {
 	return ref.Instruments[number].Day.Last
 }
 
+// ReferencePrice returns the reference price that is in effect for an instrument, in the units of
+// its Decimals, or 0 if it has none. The result untouched is true if the instrument has no last
+// price, and its static price band is centred on InstrumentSpec.ReferencePrice too.
+func (m *Market) ReferencePrice(instrument uint16) (price int64, untouched bool) {
+	number := m.ref.Current(instrument)
+	return m.ref.referencePrice(number) * m.ref.Instruments[number].Tick,
+		m.ref.LastPrice(number) == 0 && m.venue.of[number].static == 0
+}
+
 // hasPast reports whether an instrument has price data that a new listing must not inherit: a last
 // price, statistics, or a reference price that an operator has changed (refdata.SetPrice).
 func (ref *catalog) hasPast(number uint16) bool {

@@ -15,8 +15,8 @@ type Listing struct {
 	// instrument itself, as with a share. Quote is the currency of prices, and may be empty if that
 	// is the market's currency.
 	Base, Quote string
-	// ReferencePrice is a typical price, in the units of the instrument's Decimals, or 0 if there
-	// is none.
+	// ReferencePrice is the reference price in effect (book.Market.ReferencePrice), in the units of
+	// the instrument's Decimals, or 0 if there is none.
 	ReferencePrice int64
 
 	// The flag bare is set if the instrument was listed like a share: without a separate feed
@@ -26,8 +26,8 @@ type Listing struct {
 	bare bool
 }
 
-// ListingOf returns the Listing for one of the book's instruments. It copies Base and Quote as they
-// were listed, without filling in defaults.
+// ListingOf returns the Listing for one of the book's instruments. It copies Base, Quote and
+// ReferencePrice as they were listed, without filling in defaults or following trades.
 func ListingOf(in book.InstrumentSpec) Listing {
 	l := Listing{Base: in.Base, Quote: in.Quote, ReferencePrice: in.ReferencePrice}
 	if in.Symbol != in.Name {

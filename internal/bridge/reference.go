@@ -133,6 +133,7 @@ func (e *encoder) addInstrument(event int, number uint16) {
 	entry, rules := e.Market.InstrumentEntry(number), e.Market.InstrumentRules(number)
 	in := listing.Of(entry.InstrumentSpec)
 	base, quote := in.Currencies()
+	reference, _ := e.Market.ReferencePrice(number)
 	e.addEntry(named{instrumentTopic, in.Name, number}, event, firstPart,
 		// The instrument's full name.
 		field{"symbol", in.Name},
@@ -158,8 +159,8 @@ func (e *encoder) addInstrument(event int, number uint16) {
 		field{"next_tick", price(in, entry.PendingTick)},
 		// The lot size that applies from the next day.
 		field{"next_lot", quantity(in, entry.PendingLot)},
-		// The instrument's setting `reference_price`.
-		field{"reference_price", price(in, in.ReferencePrice)},
+		// The reference price in effect at this time. The next trade replaces it, without a message.
+		field{"reference_price", price(in, reference)},
 		// The name of the instrument's calendar.
 		field{"calendar", orNull(rules.Calendar)},
 		// The largest quantity of an order.

@@ -17,6 +17,9 @@ type instruments struct {
 	byName, byFeedSymbol nameIndex
 	revision             atomic.Uint64
 	hasDecimals          atomic.Bool
+	// prices has the reference prices in effect, which move with each trade. It is indexed by
+	// locate code, which all numbers of an instrument share.
+	prices [1 << 16]atomic.Int64
 }
 
 // instrument describes one instrument in the forms that the protocols need. It is never modified
@@ -27,6 +30,7 @@ type instrument struct {
 	listing fix.Listing
 	terms   listing.Terms
 	maxQty  int64
+	locate  uint16
 }
 
 func nameOf(in *instrument) string       { return in.fix.Symbol }
@@ -74,6 +78,7 @@ func (t *instruments) index(x *nameIndex, in *instrument, of func(*instrument) s
 // FollowInstrument copies a new or changed instrument from the market into the directory. Only the
 // replica's loop may call it.
 func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
+	d.FollowPrice(m, number)
 	t, entry, newest := &d.instruments, m.InstrumentEntry(number), m.Current(number) == number
 	terms, removed := listing.Of(entry.InstrumentSpec), entry.Retired && newest
 	maxQty := m.InstrumentRules(number).MaxQty
@@ -85,7 +90,7 @@ func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
 		fix: fix.Instrument{Symbol: entry.Name, Number: number, Tick: entry.Tick, Lot: entry.Lot,
 			Decimals: entry.Decimals, Removed: removed},
 		ouch:    ouch.Instrument{Symbol: ouch.MakeSymbol(entry.Symbol), Number: number, Tick: entry.Tick, Lot: entry.Lot},
-		listing: fix.ListingOf(entry.InstrumentSpec), terms: terms, maxQty: maxQty,
+		listing: fix.ListingOf(entry.InstrumentSpec), terms: terms, maxQty: maxQty, locate: entry.Locate,
 	}
 	in.listing.Base, in.listing.Quote = terms.Currencies()
 	if entry.Decimals.WithFee(0) != 0 {
@@ -98,6 +103,16 @@ func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
 	}
 	t.revision.Add(1)
 }
+
+// FollowPrice copies an instrument's reference price from the market into the directory. Only the
+// replica's loop may call it.
+func (d *Directory) FollowPrice(m *book.Market, number uint16) {
+	price, _ := m.ReferencePrice(number)
+	d.FollowFill(m.InstrumentEntry(number).Locate, price)
+}
+
+// FollowFill makes the price of a trade the reference price of the instrument with the locate code.
+func (d *Directory) FollowFill(locate uint16, price int64) { d.instruments.prices[locate].Store(price) }
 
 // FollowInstruments copies all instruments of a restored market into the directory. Only the
 // replica's loop may call it.
@@ -137,11 +152,13 @@ func (d *Directory) Terms(number uint16) (_ listing.Terms, removed, known bool) 
 // removed.
 func (d *Directory) ListingRevision() uint64 { return d.instruments.revision.Load() }
 
-// Listing returns an instrument's descriptive fields for FIX, such as its currencies. It returns
-// the zero value if the number is unknown.
+// Listing returns an instrument's descriptive fields for FIX, such as its currencies and its
+// reference price in effect. It returns the zero value if the number is unknown.
 func (d *Directory) Listing(number uint16) fix.Listing {
 	if in := d.instruments.byNumber[number].Load(); in != nil {
-		return in.listing
+		l := in.listing
+		l.ReferencePrice = d.instruments.prices[in.locate].Load()
+		return l
 	}
 	return fix.Listing{}
 }
@@ -151,10 +168,12 @@ func (d *Directory) onFeed(symbol []byte) *instrument {
 }
 
 // TermsOnFeed returns the current listing terms of the instrument with the given feed symbol, or
-// the zero value if the symbol is unknown.
+// the zero value if the symbol is unknown. Their ReferencePrice is the price in effect.
 func (d *Directory) TermsOnFeed(symbol string) listing.Terms {
 	if in := d.onFeed([]byte(symbol)); in != nil {
-		return in.terms
+		terms := in.terms
+		terms.ReferencePrice = d.instruments.prices[in.locate].Load()
+		return terms
 	}
 	return listing.Terms{}
 }

@@ -27,6 +27,18 @@ func (g outboxGateways) FollowInstrument(number uint16) {
 	}
 }
 
+func (g outboxGateways) FollowPrice(number uint16) {
+	if !g.staged {
+		g.r.entry.Directory().FollowPrice(g.r.market, number)
+	}
+}
+
+func (g outboxGateways) FollowFill(locate uint16, price int64) {
+	if !g.staged {
+		g.r.entry.Directory().FollowFill(locate, price)
+	}
+}
+
 func (g outboxGateways) NamePeriod(session uint16, id string) {
 	g.r.entry.Directory().NameStream(session, records.ServedAs(id, *g.history))
 }

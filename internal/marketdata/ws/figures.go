@@ -75,6 +75,9 @@ func (t *Fill) Set(e *book.Event, info *itch.InstrumentInfo) {
 	t.locate, t.maker = cmp.Or(info.Locate, e.Instrument), sideLetter(e.Side)
 }
 
+// Price returns the fill's instrument and its price, as the feed has them.
+func (t *Fill) Price() (locate uint16, price int64) { return t.locate, int64(t.price) }
+
 func (t *Fill) trade() Trade {
 	return Trade{ID: t.id, Price: t.price, Size: t.size, Maker: t.maker, Time: t.time}
 }

@@ -129,6 +129,8 @@ type Market struct {
 	dirty       []*Product
 	statusDirty bool
 	status      []byte // cached frame of the channel "status", or nil if it must be rebuilt
+	// statusPrices has the reference prices in that frame. They change without a feed message.
+	statusPrices []int64
 	// currencyList caches the result of the method currencies for as long as the field status.
 	currencyList []currency
 }

@@ -14,13 +14,22 @@ import (
 // Status returns the frame of the WebSocket channel "status", which lists all products and
 // currencies. The bytes are shared, and the caller must not change them.
 func (m *Market) Status() []byte {
-	if m.status == nil {
+	hasPrice := func(p *Product, price int64) bool { return m.referencePrice(p) == price }
+	if products := m.Products(); m.status == nil || !slices.EqualFunc(products, m.statusPrices, hasPrice) {
+		m.statusPrices = m.statusPrices[:0]
+		for _, p := range products {
+			m.statusPrices = append(m.statusPrices, m.referencePrice(p))
+		}
 		o := openMessage(nil, "status")
 		o.end(m.AppendProducts(o.key("products")))
 		o.end(m.AppendCurrencies(o.key("currencies")))
 		m.status = slices.Clip(o.closeMessage())
 	}
 	return m.status
+}
+
+func (m *Market) referencePrice(p *Product) int64 {
+	return m.cfg.instrument(p.book.Symbol).ReferencePrice
 }
 
 // AppendProducts appends all products as a JSON array.
