@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"exchange/internal/cli/shell"
 )
 
 // Warnings lists what is allowed and most likely not wanted: secrets that others can read, default
@@ -96,12 +98,12 @@ func closingCommand(path string) string {
 		switch owner, known := info.Sys().(*syscall.Stat_t); {
 		case !known || owner.Uid != 0:
 		case os.Getuid() != 0:
-			return fmt.Sprintf("chgrp %d %s && chmod 640 %[2]s", os.Getgid(), path)
+			return fmt.Sprintf("chgrp %d %s && chmod 640 %[2]s", os.Getgid(), shell.Arguments(path))
 		case owner.Gid != 0:
-			return "chmod 640 " + path
+			return "chmod 640 " + shell.Arguments(path)
 		}
 	}
-	return "chmod 600 " + path
+	return "chmod 600 " + shell.Arguments(path)
 }
 
 // LogonWarnings lists what this replica's ports and certificates mean for sessions and accounts,
