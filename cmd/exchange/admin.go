@@ -203,6 +203,9 @@ func applyFile(out io.Writer, api *remote.Client, addresses map[int]string, o *a
 	request url.Values, name string, asJSON bool) error {
 	var members *membership.Progress
 	if o == admin.Apply {
+		if err := awaitRollout(api, addresses, request.Get(admin.FileKey)); err != nil {
+			return failed(err)
+		}
 		var more bool
 		var err error
 		members, more, err = applyMembers(out, api, addresses, request, asJSON)

@@ -39,7 +39,10 @@ So edit a fresh export. An operator without the key role is an admin, and adding
 
 If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing,
 demoting or moving a member needs --yes. After any change of members, a file may be out of date, so one run may change
-the members or the reference data, but not both.`,
+the members or the reference data, but not both.
+
+A file with rolled_out = true, such as that of the Helm chart, describes only a part of the market. It removes an entry or a setting only if an
+earlier version of the file had it, and never one that only commands have added. The command waits up to 10 minutes for a rolling restart.`,
 	Example:    "  exchange admin apply venue.toml --dry-run\n  exchange admin apply venue.toml -c replica-1.toml",
 	Parameters: []Parameter{{Key: FileKey}},
 }, planApply)
@@ -55,6 +58,9 @@ func planApply(request url.Values) (plan, error) {
 	}
 	if request.Has(OnlyEditsKey) {
 		return planEdits(file, request)
+	}
+	if file.RolledOut {
+		return planRollout(file), nil
 	}
 	return plan{data: file, wholeFile: true, changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		changes := s.Differences(file)
@@ -109,7 +115,7 @@ func (e *edit) guardAgainstFile(s *reference.State, file *reference.Data, planne
 	if file.Cluster != "" && file.Cluster != cfg.Cluster && len(planned) > 0 {
 		object(fmt.Sprintf("the file belongs to the cluster %q, but this cluster is %q", file.Cluster, cfg.Cluster))
 	}
-	revived, undone, err := s.Undone(planned)
+	revived, undone, err := s.Undone(file, planned)
 	if len(revived) > 0 {
 		object("the file brings back revoked access (" + someOf(revived) + ")")
 	}

@@ -23,6 +23,7 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 	}
 	planned := state.Follow(f)
 	reference.MarkFiled(planned, f.Replica)
+	planned = append(planned, state.EndOfRollout(f.Data)...)
 	if err := e.preview(planned); err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func (c *Config) problems() []Problem {
 	k.durations()
 	k.reference()
 	k.cover()
-	if len(k.Instruments) == 0 && k.HasReferenceData() {
+	if len(k.Instruments) == 0 && k.HasReferenceData() && !k.RolledOut {
 		k.wrong("instruments", "instruments: none; add an [[instruments]] table, or leave out the participants, sessions and accounts too")
 	}
 	k.repeat("web", &c.Web, web.DefaultSettings(), func(w any) error { return w.(*Web).Check() })

@@ -23,7 +23,7 @@ type Config struct {
 	ID          int                  `toml:"id" comment:"This replica, 1..16. It must be one of the members."`
 	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. With shm, all replicas of a cluster share it. Two clusters must not share one."`
 	Join        string               `toml:"join,omitempty" comment:"For a host that joins a running cluster, in place of members: one member's http address, or https:// and its admin address. The host gets the members and all settings that its file lacks from there."`
-	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and applies them with a rolling restart. A starting replica then takes its client ports from the file, and leaves out the members that the cluster does not have yet."`
+	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and applies them with a rolling restart. A starting replica then takes its client ports from the file, and leaves out the members that the cluster does not have yet. Such a file describes only a part of the reference data: exchange admin apply leaves alone what only commands have added."`
 	Provider    string               `toml:"provider" comment:"The transport by which replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
 	Durability  string               `toml:"durability" comment:"Where an order is stored before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals are written to disk shortly after. one-disk: one replica has synced it too. disk: a majority has synced it."`
 	Spin        string               `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps, for the lowest latency), adaptive (polls, then sleeps), park (sleeps at once). Over tcp, whatever arrives wakes the loop, so adaptive polls only for clients on shared memory."`
@@ -73,7 +73,9 @@ type Config struct {
 
 	inForce  *inForce // nil: Members are in force
 	included []string // the paths of the files that its file includes
-	token    string   // of a running replica; see token.go
+	// written has the keys and tables of a file with rolled_out, and is nil for any other file.
+	written map[string]bool
+	token   string // of a running replica; see token.go
 
 	// Of a host that has joined: its membership.SettingsFile, and whether its own file leaves the
 	// durability to the cluster.

@@ -87,6 +87,7 @@ func Load(path string) (*Config, error) {
 // checked returns the configuration, or all problems of the file with their lines.
 func (f *configFile) checked(path string, problems func(*Config) []Problem) (*Config, error) {
 	if f.read {
+		f.noteWritten()
 		if err := f.config.dataPaths(path).Resolve(); err != nil {
 			f.add(f.places.near("dir"), "dir", "dir: "+err.Error())
 		}

@@ -33,9 +33,30 @@ func (c *Config) HasReferenceData() bool {
 }
 
 // HasSchedule tells whether the file says anything of the schedule. With reference data, the
-// defaults count too.
+// defaults count too, unless the file is rolled out.
 func (c *Config) HasSchedule() bool {
-	return c.HasReferenceData() || c.Day.Schedule() != Day{}.Schedule()
+	return (c.HasReferenceData() && !c.RolledOut) || c.Writes("day") || c.Day.Schedule() != Day{}.Schedule()
+}
+
+// Writes reports whether a file with rolled_out has a key or a table, such as instruments or
+// instruments[0].lot, whatever its value. Such a file leaves all other reference data to commands.
+func (c *Config) Writes(key string) bool { return c.written[key] }
+
+// noteWritten prepares Config.Writes.
+func (f *configFile) noteWritten() {
+	if !f.config.RolledOut {
+		return
+	}
+	written := map[string]bool{}
+	for _, p := range f.places.all {
+		for key := p.key; key != ""; key = parentKey(key) {
+			written[key] = true
+		}
+	}
+	f.config.written = written
+	if !written["participants"] {
+		f.unread["participants"] = true // Those of the cluster hold.
+	}
 }
 
 // ReadReference reads the reference data in a replica's file or in an export, and checks nothing

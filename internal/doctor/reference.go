@@ -25,7 +25,7 @@ func referenceChecks(api *remote.Client, cfg *config.Config, file string) []Chec
 	if s == nil || s.Cluster != cfg.Cluster {
 		return nil
 	}
-	if !cfg.HasSchedule() && len(cfg.Operators) == 0 {
+	if !cfg.HasReferenceData() && !cfg.HasSchedule() && len(cfg.Operators) == 0 {
 		return []Check{{name, OK, "the file has none: exchange admin manages it", ""}}
 	}
 	request := url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"},

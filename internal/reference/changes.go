@@ -22,6 +22,8 @@ type Change struct {
 	Problem    error
 	history    *history   // nil: it stays
 	pastValues pastValues // nil: they stay
+	// rollout is set in a change without a key, which notes the digest of a rolled-out file.
+	rollout string
 	// SameCustomer makes a change that adds a participant bring the removed one back.
 	SameCustomer bool
 }
@@ -115,6 +117,9 @@ func (c *Change) Records() (all []book.Record) {
 	}
 	if c.pastValues != nil {
 		all = append(all, book.Note{Name: pastValuesNote(c.Key), Text: strings.Join(c.pastValues, " ")})
+	}
+	if c.rollout != "" {
+		all = append(all, book.Note{Name: rolloutNote, Text: c.rollout})
 	}
 	if r := c.Record(); r != nil {
 		all = append(all, r)

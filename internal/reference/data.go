@@ -17,12 +17,16 @@ import (
 type Data struct {
 	// Cluster is the name of the cluster that the data is from or for, if that is known.
 	Cluster string
+	// RolledOut is true for a file with the setting rolled_out (rollout.go).
+	RolledOut bool
 
 	entries [numKinds][]*Entry // in the order of the file
 	byKey   map[Key]*Entry
 	// has tells of which kinds the data says anything. With a kind that it has and no entries, it
 	// says that there are none.
 	has [numKinds]bool
+	// cleared has the settings that a rolled-out file writes as false or empty.
+	cleared map[Key][]string
 }
 
 // NewData returns data that has only these entries, and no kind as a whole.
@@ -72,15 +76,19 @@ func (d *Data) Has(k Kind) bool { return d.has[k] }
 
 // OfConfig returns the reference data of a replica's file. A file without instruments,
 // participants, sessions and accounts has only the operators and the schedule, and only if it sets
-// them.
+// them. A rolled-out file has only the sections that it writes.
 func OfConfig(c *config.Config) *Data {
 	return dataOf(c, func(k Kind) bool {
+		if c.RolledOut {
+			return c.Writes(k.Section())
+		}
 		return c.HasReferenceData() || k == Operator && len(c.Operators) > 0 || k == Schedule && c.HasSchedule()
 	})
 }
 
 func dataOf(c *config.Config, has func(Kind) bool) *Data {
 	d := NewData()
+	d.RolledOut, d.cleared = c.RolledOut, map[Key][]string{}
 	participants := make([]participant, len(c.Participants))
 	for i, name := range c.Participants {
 		participants[i] = participant{name, c.ParticipantGroups[name], c.ParticipantLimits[name]}
@@ -89,12 +97,36 @@ func dataOf(c *config.Config, has func(Kind) bool) *Data {
 		c.Operators, []config.Day{c.Day}} {
 		d.has[k] = has(Kind(k))
 		if d.has[k] {
-			for _, value := range reflect.ValueOf(list).Seq2() {
-				d.put(newEntry(value.Interface()))
+			for i, value := range reflect.ValueOf(list).Seq2() {
+				e := newEntry(value.Interface())
+				d.put(e)
+				if c.RolledOut {
+					d.cleared[e.Key] = clearedIn(c, e, int(i.Int()))
+				}
 			}
 		}
 	}
 	return d
+}
+
+// clearedIn lists the settings that a file writes, and that the entry does not have. The argument
+// index is the entry's place in its section.
+func clearedIn(c *config.Config, e *Entry, index int) (cleared []string) {
+	for _, s := range e.Kind.Settings() {
+		key := fmt.Sprintf("%s[%d].%s", e.Kind.Section(), index, s.Key)
+		switch {
+		case e.Kind == Schedule:
+			key = "day." + s.Key
+		case e.Kind == Participant && s.Key == "group":
+			key = "participant_groups." + c.Participants[index]
+		case e.Kind == Participant:
+			key = "participant_limits." + c.Participants[index] + "." + s.Key
+		}
+		if e.Settings[s.Key] == "" && c.Writes(key) {
+			cleared = append(cleared, s.Key)
+		}
+	}
+	return cleared
 }
 
 // An export stands between these lines, so that a part of it is not taken for the whole.

@@ -7,11 +7,17 @@ import (
 	"strings"
 )
 
-// source says how a change came about. Notes of releases up to 1.5.0 also have two lower sources:
-// '1' is a file at the start of its replica, and '2' a file at a reload.
+// source says how a change came about. In the notes of releases up to 1.5.0, '1' is a file at the
+// start of its replica, and '2' is a file at a reload.
 type source byte
 
-const byCommand source = '3'
+const (
+	byRollout source = '2' // see rollout.go
+	byCommand source = '3'
+)
+
+// rolloutFile is the bit in history.files for a rolled-out file. No replica has the id 0.
+const rolloutFile = 1 << 0
 
 // history is what the state remembers of an entry, so that apply can tell when an old file would
 // undo a change. The book keeps it as a note, also after the entry is removed. A version is a short
@@ -60,12 +66,18 @@ func (h history) removedBy() source {
 	return source(h.past[len(h.past)-1][0])
 }
 
-// after returns the history after a source has replaced an entry. No file has the new one yet.
+// after returns the history after a source has replaced an entry. No file has a new version of a
+// login yet. Any other entry remains a file's until it is removed.
 func (h history) after(by source, replaced, next *Entry) history {
+	files := h.files
 	if password := replaced.passwordNotIn(next); password != "" {
 		h = h.with(by, password)
 	}
-	return h.with(by, replaced.version())
+	h = h.with(by, replaced.version())
+	if replaced != nil && next != nil && !next.Kind.isLogin() {
+		h.files = files
+	}
+	return h
 }
 
 func (h history) with(by source, version string) history {

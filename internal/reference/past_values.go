@@ -42,14 +42,19 @@ func (p pastValues) after(by source, from, to *Entry) pastValues {
 	if from == nil || to == nil {
 		return nil
 	}
-	p = slices.Clone(p)
 	for _, s := range from.Kind.Settings() {
 		if from.Settings[s.Key] != to.Settings[s.Key] {
-			hash := hashOfValue(s.Key, from.Settings[s.Key])
-			p = slices.DeleteFunc(p, func(word string) bool { return word[1:] == hash })
-			p = append(p, string(by)+hash)
+			p = p.with(by, s.Key, from.Settings[s.Key])
 		}
 	}
+	return p
+}
+
+// with returns the past values after a source has replaced one value of a setting.
+func (p pastValues) with(by source, setting, value string) pastValues {
+	hash := hashOfValue(setting, value)
+	p = slices.DeleteFunc(slices.Clone(p), func(word string) bool { return word[1:] == hash })
+	p = append(p, string(by)+hash)
 	for len(p) > valuesKept {
 		at := p.leastNeeded()
 		p = slices.Delete(p, at, at+1)

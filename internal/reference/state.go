@@ -32,6 +32,8 @@ type State struct {
 	founded   bool
 	version   int // the cluster version
 
+	// lastRollout is the digest of the file that was last rolled out, or empty (rollout.go).
+	lastRollout string
 	// pastValues are read only for the entries that need them.
 	pastValues map[Key]pastValues
 	// removedNames has the names of the participants that were removed, and can come back.
@@ -96,6 +98,7 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 		s.Revision, s.Managed = m.ReferenceRevision(), m.ClusterVersion() >= book.ReferenceVersion
 		c.calendars, c.operators = m.Calendars(), m.Operators()
 		s.founded, s.version = Founded(m), m.ClusterVersion()
+		s.lastRollout = m.Note(rolloutNote)
 		s.held.needsCover = book.AccountsOf(m).NeedsCover()
 		if part != nil {
 			only = part(m)

@@ -66,6 +66,8 @@ func (s *State) addedBy(key Key) source {
 		return h.replacedBy(absent)
 	case s.Managed && key.Kind != Schedule && h.files == 0:
 		return byCommand
+	case h.files == rolloutFile:
+		return byRollout
 	}
 	return 0
 }
@@ -130,8 +132,9 @@ func grows(from, to string) bool {
 }
 
 // Undone names the logins whose revoked access the changes would bring back, and the other entries
-// in which the changes would undo a command.
-func (s *State) Undone(changes []Change) (revived, undone []string, err error) {
+// in which the changes would undo a command. For any file but a rolled-out one, a rollout counts as
+// a command.
+func (s *State) Undone(file *Data, changes []Change) (revived, undone []string, err error) {
 	if err := s.recall(changes); err != nil {
 		return nil, nil, err
 	}
@@ -139,7 +142,7 @@ func (s *State) Undone(changes []Change) (revived, undone []string, err error) {
 		switch u := s.undoes(c.From, c.To); {
 		case u.revives:
 			revived = append(revived, c.Key.String())
-		case u.by == byCommand:
+		case u.by == byCommand, u.by == byRollout && !file.RolledOut:
 			undone = append(undone, c.Key.String())
 		}
 	}
