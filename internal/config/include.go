@@ -48,21 +48,28 @@ func WithIncludes(path string, text []byte) ([]byte, error) {
 	return s.text, err
 }
 
+// ErrOnlyOwnKeys says that Peek has read a file, but not the files that it includes.
+var ErrOnlyOwnKeys = errors.New("the included files were not read")
+
 // Peek reads some keys of a file and of the files that it includes into the struct that v points
-// to. It checks only the syntax, so it also works for the file of another host.
+// to. It checks only the syntax, so it also works for the file of another host. If an included file
+// cannot be read here, v gets the file's own keys, and the error wraps ErrOnlyOwnKeys.
 func Peek(path string, v any) error {
 	text, err := textfile.Read(path)
 	if err != nil {
 		return err
 	}
-	s, err := expand(path, text)
-	if err != nil {
-		return err
+	s, unread := expand(path, text)
+	if unread != nil {
+		s = source{path: path, text: includeLine.ReplaceAll(text, nil)}
 	}
 	err = toml.Unmarshal(s.text, v)
 	if wrong, is := errors.AsType[*toml.DecodeError](err); is {
 		line, _ := wrong.Position()
 		return s.locate(&Error{File: path, Problems: []Problem{{Line: line, Text: wrong.Error()}}})
+	}
+	if err == nil && unread != nil {
+		return fmt.Errorf("%w: %w", ErrOnlyOwnKeys, unread)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -30,6 +31,10 @@ func TestPeekFollowsIncludes(t *testing.T) {
 	err = Peek(writeIncluding(t, "own.toml", own, "a.toml", "\ncluster = 'north\n"), &keys)
 	if err == nil || !strings.Contains(err.Error(), "a.toml, line 2: ") {
 		t.Errorf("a wrong line in the included file: %v", err)
+	}
+	err = Peek(writeIncluding(t, "own.toml", "cluster = 'south'\n"+own), &keys)
+	if !errors.Is(err, ErrOnlyOwnKeys) || keys.Cluster != "south" {
+		t.Errorf("without the included file: got the cluster %q, %v", keys.Cluster, err)
 	}
 }
 
