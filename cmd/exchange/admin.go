@@ -63,11 +63,14 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 				return err
 			}
 			return askIfUnconfirmed(c, request, func() error {
+				if o.Takes(admin.FileKey) {
+					if err := applyFile(c.OutOrStdout(), api, addresses, o, request, asJSON); err != nil {
+						return failed(withFileName(err, args[0]))
+					}
+					return nil
+				}
 				if o.ChangesMembers() {
 					return changeMembers(c.OutOrStdout(), api, addresses, o, request, asJSON)
-				}
-				if o.Takes(admin.FileKey) {
-					return applyFile(c.OutOrStdout(), api, addresses, o, request, args[0], asJSON)
 				}
 				answer, err := api.PerformAndWarn(c.ErrOrStderr(), addresses, o, request)
 				if err != nil {
@@ -200,18 +203,21 @@ func readFile(c *cobra.Command, name string, request url.Values) error {
 
 // applyFile shows the changes that a file asks for, and makes them.
 func applyFile(out io.Writer, api *remote.Client, addresses map[int]string, o *admin.Operation,
-	request url.Values, name string, asJSON bool) error {
+	request url.Values, asJSON bool) error {
+	if o.ChangesMembers() {
+		return changeMembers(out, api, addresses, o, request, asJSON)
+	}
 	var members *membership.Progress
 	if o == admin.Apply {
 		if err := awaitRollout(api, addresses, request.Get(admin.FileKey)); err != nil {
-			return failed(err)
+			return err
 		}
 		var more bool
 		var err error
 		members, more, err = applyMembers(out, api, addresses, request, asJSON)
 		switch {
 		case err != nil:
-			return failed(withFileName(err, name))
+			return err
 		case !more && asJSON:
 			return printJSON(out, cli.WithSchema(o.Schema, &admin.Changes{Changes: []admin.Change{}, DryRun: members.DryRun, Members: members}))
 		case !more:
@@ -233,7 +239,7 @@ func applyFile(out io.Writer, api *remote.Client, addresses map[int]string, o *a
 	})
 	switch {
 	case err != nil:
-		return failed(withFileName(err, name))
+		return err
 	case asJSON:
 		changes.Members = members
 		return printJSON(out, cli.WithSchema(o.Schema, changes))
