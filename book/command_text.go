@@ -114,7 +114,7 @@ var reasonTexts = [reasons]string{
 	TransferIDUsed:          "another deposit or withdrawal has that id",
 	OrdersWithoutFunds: "the participant has open orders that were not checked for buying power: cancel them before " +
 		"its first deposit",
-	FundsLeft:        "the participant has balances: withdraw them first",
+	FundsLeft:        "the participant has balances: withdraw them first, and collect what it owes",
 	FundsGone:        "a participant no longer has available what it would give back: cancel its orders, or deposit first",
 	TradeBeforeFunds: "a trade from before a participant's first deposit can be cancelled, but not corrected",
 	CurrenciesFixed:  "currencies are fixed while participants have funds: remove the instrument and add it again",

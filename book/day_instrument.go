@@ -62,6 +62,8 @@ type tradingDay struct {
 	// hasKeptCurrency is true if the base or the quote is kept in balances (order_cover.go). A
 	// restore recomputes it.
 	hasKeptCurrency bool
+	// keptAfter is the last match number before that became true, from cluster version 21 on.
+	keptAfter uint64
 	// paidWith caches the currency with which each Side pays. The method Market.product fills it.
 	paidWith [2]string
 	fees     feeSchedule

@@ -36,7 +36,7 @@ var shown = map[string]feature{
 	"funds":                                  {"funds funds_ouch funds_stops funds_all_or_none funds_trade_cancel", []string{`(?m)^rejected .* "insufficient funds"$`, `, held [1-9]`}},
 	"fees": {"fees fees_of_the_payee fees_rebates trade_cancel_bounds",
 		[]string{`(?m)^filled .* fee=[1-9]`, `(?m)^filled .* fee=-`, `(?m)^trade-cancelled .* fee=`}},
-	"mandatory pre-funding, transfers and minimum order values": {"cover cover_currencies",
+	"mandatory pre-funding, transfers and minimum order values": {"cover cover_currencies credit",
 		[]string{`than was ever deposited`, `: transfer t1`, `min_value"`}},
 	"trade cancel and correction": {"trade_cancel trade_cancel_prices",
 		[]string{`(?m)^trade-cancelled .* B\]$`, `(?m)^filled \S+ G .* P\]$`}},

@@ -5,18 +5,18 @@ import (
 	"exchange/book/internal/state"
 )
 
-// ledger keeps the participants' accounts: their limits, funds (ledger_funds.go), fees
-// (ledger_fees.go) and booked transfers (ledger_transfers.go). It also records each change of a
-// balance as a row (ledger_rows.go).
+// ledger keeps the participants' accounts: their limits, funds (ledger_funds.go), debts
+// (ledger_credit.go), fees (ledger_fees.go) and booked transfers (ledger_transfers.go). It also
+// records each change of a balance as a row (ledger_rows.go).
 //
 // The ledger knows nothing about order books or sessions. The market passes it participant numbers
 // and amounts (order_funds.go, order_fees.go, order_limits.go, trade.go).
 type ledger struct {
 	accounts []account // indexed by participant number
 	// marketCurrency is the quote currency of instruments that name none. It is empty while no
-	// participant is pre-funded.
+	// participant has balances.
 	marketCurrency string
-	funded         int // the count of pre-funded participants, which is recomputed after a restore
+	funded         int // the count of participants with balances; a restore recomputes it
 	supplies       []Supply
 	booked         bookedTransfers
 	lasting        lastingIDs
@@ -63,7 +63,9 @@ type ParticipantLimits struct {
 type account struct {
 	accountState
 	wallet
-	terms  AccountTerms
+	terms AccountTerms
+	// mayOwe is true if trades of the participant may have changed Supply.Unfunded.
+	mayOwe bool
 	open   risk.Sum
 	orders int64
 }

@@ -78,12 +78,10 @@ func (a Accounts) TradesWithoutCover(participant uint16) bool {
 	return !p.funded && (p.orders > 0 || mayEnter)
 }
 
-// Unbacked returns the currencies in which the sum of all balances exceeds the deposits minus the
-// withdrawals. That happens when participants that are not pre-funded have paid more than they have
-// received. In each returned Supply, the field Unfunded is the excess with a negative sign.
+// Unbacked returns the currencies in which participants have debts (Supply.Unbacked).
 func (a Accounts) Unbacked() (all []Supply) {
 	for _, s := range a.m.ledger.supplies {
-		if s.Unfunded.IsNegative() {
+		if s.Unbacked() != (Amount{}) {
 			all = append(all, s)
 		}
 	}

@@ -33,7 +33,8 @@ type LedgerRow struct {
 	Kind  LedgerKind
 	// Cancel is true if the row reverses a trade or its fee.
 	Cancel bool
-	// Participant owns the balance. Counterparty is the other participant in a LedgerTransfer.
+	// Participant owns the balance. Counterparty is the other participant in a LedgerTransfer, or 0
+	// in one from or to Supply.Unfunded.
 	Participant, Counterparty uint16
 	// Instrument, Match and OrderID are set in the rows of a trade. OrderID is 0 in the row in
 	// which the participant that collects the fees receives a fee or pays a rebate.

@@ -38,29 +38,29 @@ func wantLedger(t *testing.T, l *ledger, want string) {
 	}
 }
 
-const asDeposited = "[{EUR 100 0}] [{BTC 3 0}] [{BTC 3 0} {EUR 100 0}]"
+const asDeposited = "[{EUR 100 0}] [{BTC 3 0}] [{BTC 3 0 0} {EUR 100 0 0}]"
 
 func TestLedgerHoldsSettlesAndReverses(t *testing.T) {
 	l := fundedLedger(t)
 	var bid order
 	bid.Kind, bid.Price, bid.Open = levels.Kind{Side: uint8(Buy)}, 41, 200
 	l.accounts[buyer].hold(coin, &bid, 0, 1)
-	wantLedger(t, l, "[{EUR 100 41}] [{BTC 3 0}] [{BTC 3 0} {EUR 100 0}]")
+	wantLedger(t, l, "[{EUR 100 41}] [{BTC 3 0}] [{BTC 3 0 0} {EUR 100 0 0}]")
 	l.accounts[buyer].hold(coin, &bid, 0, -1)
 
-	trade := settlement{match: 6, parties: [2]uint16{buyer, seller}, price: 41, lots: 200}
-	l.settle(coin, trade, 1)
-	wantLedger(t, l, "[{BTC 2 0} {EUR 59 0}] [{BTC 1 0} {EUR 41 0}] [{BTC 3 0} {EUR 100 0}]")
+	trade := settlement{match: 6, origin: 6, parties: [2]uint16{buyer, seller}, price: 41, lots: 200}
+	l.settle(coin, trade, 1, VenueVersion)
+	wantLedger(t, l, "[{BTC 2 0} {EUR 59 0}] [{BTC 1 0} {EUR 41 0}] [{BTC 3 0 0} {EUR 100 0 0}]")
 	old := trade
-	old.match = 5
+	old.match, old.origin = 5, 5
 	wantEqual(t, [...]Reason{NoReason, NoReason, FundsGone, TradeBeforeFunds}, [...]Reason{l.reversalReason(coin, trade, 0, 0),
 		l.reversalReason(coin, trade, 100, 200), l.reversalReason(coin, trade, 101, 200), l.reversalReason(coin, old, 41, 100)})
-	l.settle(coin, trade, -1)
+	l.settle(coin, trade, -1, VenueVersion)
 	wantLedger(t, l, asDeposited)
 
 	trade.parties[Sell] = unfunded
-	l.settle(coin, trade, 1)
-	wantLedger(t, l, "[{BTC 2 0} {EUR 59 0}] [{BTC 3 0}] [{BTC 3 -2} {EUR 100 41}]")
+	l.settle(coin, trade, 1, VenueVersion)
+	wantLedger(t, l, "[{BTC 2 0} {EUR 59 0}] [{BTC 3 0}] [{BTC 3 -2 0} {EUR 100 41 0}]")
 }
 
 func TestLedgerBooksATransferOnce(t *testing.T) {

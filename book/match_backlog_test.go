@@ -178,7 +178,7 @@ func TestABusyInstrumentWithANewTickIsRestored(t *testing.T) {
 func TestWhatMustTradeAtOnceNeedsFundsForAll(t *testing.T) {
 	for terms, want := range map[string]uint64{"fok": 0, "ioc min=11": 0, "ioc min=10": 10} {
 		s := backlogStory(t, IsolationVersion)
-		s.propose(Transfer{"d", "OTHER", "USD", "10", false, "USD", "", false})
+		s.propose(Transfer{"d", "OTHER", "USD", "10", false, "USD", "", false, false})
 		s.play("A enter s sell 100@100 ABC show=3")
 		if why := s.reasonOf("B enter b buy 50@market ABC " + terms); why != InsufficientFunds || s.m.Statistics(1).Volume != want {
 			t.Errorf("%s: %d have traded, then %q", terms, s.m.Statistics(1).Volume, why)

@@ -56,8 +56,8 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 	h.propose(APIKeyChange{APIKey: APIKey{"k", "FIRM", "{}"}})
 	if public.IntN(2) == 0 {
 		h.propose(exempt("OTHER"))
-		h.propose(Transfer{"1", "FIRM", "USD", oneOf(public, "0.5", "1.04", "7", "1000"), false, "USD", "", false})
-		h.propose(Transfer{"2", "FIRM", "ABC", oneOf(public, "3", "1000"), false, "USD", "", false})
+		h.propose(Transfer{"1", "FIRM", "USD", oneOf(public, "0.5", "1.04", "7", "1000"), false, "USD", "", false, false})
+		h.propose(Transfer{"2", "FIRM", "ABC", oneOf(public, "3", "1000"), false, "USD", "", false, false})
 	}
 	// FIRM enters an order, so that the request under test (the probe) can be a Replace.
 	h.apply(Command{Kind: Enter, Session: hiddenFIX, Side: 1 - side, Qty: 2, Price: 100 - 80*(2*int64(side)-1)})

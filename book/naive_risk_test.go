@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"math"
 	"math/big"
 	"slices"
@@ -23,8 +24,19 @@ type naiveFirm struct {
 	passed   []int64 // the second of each request that has recently counted against the order rate
 	funded   bool
 	exempt   bool
-	since    uint64           // the last match number before the first deposit
-	balances map[uint16]int64 // indexed by instrument; the key 0 is for money
+	since    uint64           // the last match number before it got balances
+	balances map[uint16]int64 // indexed by instrument; the key 0 is for money; nil if it has none
+}
+
+func (f *naiveFirm) onCredit() bool { return f.exempt && !f.funded }
+
+func (n *naive) hasOrders(f *naiveFirm) bool {
+	return slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return n.firmOf(o) == f })
+}
+
+// finishCredit makes a firm pre-funded that has balances, but neither credit nor open orders.
+func (n *naive) finishCredit(f *naiveFirm) {
+	f.funded = f.funded || (f.balances != nil && !f.exempt && !n.hasOrders(f))
 }
 
 // naiveTrade is a trade. The first element of each array is for the resting order, or for the buy
@@ -50,6 +62,11 @@ func plus(a, b int64) int64 { return a + min(b, math.MaxInt64-a) }
 
 // count records a trade. The caller must send the trade's two reports next.
 func (n *naive) count(first, second *naiveOrder, price, qty int64) *naiveTrade {
+	for _, o := range []*naiveOrder{first, second} {
+		if f := n.firmOf(o); n.needsCover && !n.dry && f.balances == nil {
+			f.since, f.balances = n.lastMatch, map[uint16]int64{}
+		}
+	}
 	n.lastMatch++
 	t := &naiveTrade{price: price, qty: qty, match: n.lastMatch, place: n.lastMatch, index: n.index, orders: [2]*naiveOrder{first, second},
 		ids: [2]ClientID{first.ClientID, second.ClientID}, reports: [2]uint64{n.nextOut[first.Session], n.nextOut[second.Session]}}
@@ -74,7 +91,7 @@ func (n *naive) count(first, second *naiveOrder, price, qty int64) *naiveTrade {
 // number of shares, and sum is the money in ticks.
 func (n *naive) settle(t *naiveTrade, qty, sum int64) {
 	for _, o := range t.orders {
-		if f := n.firmOf(o); f.funded && t.match > f.since {
+		if f := n.firmOf(o); f.balances != nil && t.match > f.since {
 			f.balances[o.Instrument] += o.sign() * qty
 			f.balances[0] -= o.sign() * sum * naiveTick
 		}
@@ -224,7 +241,7 @@ func (n *naive) cover(o *naiveOrder) (currency uint16, amount int64) {
 func (n *naive) availableTo(f *naiveFirm, currency uint16, but *naiveOrder) int64 {
 	amount := f.balances[currency]
 	for _, o := range slices.Concat(n.orders, n.elected) {
-		if n.firmOf(o) == f && o != but {
+		if n.firmOf(o) == f && o != but && f.funded {
 			if in, held := n.cover(o); in == currency {
 				amount -= held
 			}
@@ -251,8 +268,12 @@ func (n *naive) endUncovered(f *naiveFirm) (orders int64) {
 		}
 	}
 	if orders != 0 {
-		n.sweep(&naiveSweep{why: NoDeposit, means: n.lacksCover,
-			saw: func(*naiveOrder) string { return "an order loses its cover" }})
+		s := &naiveSweep{why: NoDeposit, means: n.lacksCover,
+			saw: func(*naiveOrder) string { return "an order loses its cover" }}
+		if f != nil {
+			s.answer = func(Reason) { n.finishCredit(f) }
+		}
+		n.sweep(s)
 	}
 	return orders
 }
@@ -311,6 +332,8 @@ func (n *naive) record(c *Command) {
 		subject = r.Name
 		if f := &n.accounts[firm]; f.exempt != r.WithoutCover {
 			f.exempt = r.WithoutCover
+			f.funded = f.funded && !f.exempt
+			n.finishCredit(f)
 			changed(OfParticipant, uint16(firm), r.Name)
 			orders = n.endUncovered(f)
 		}
@@ -343,17 +366,22 @@ func (n *naive) transfer(r *Transfer) Reason {
 		currency = uint16(r.Currency[1] - '0')
 	}
 	switch {
-	case r.Withdraw && (!f.funded || amount > n.availableTo(f, currency, nil)):
+	case r.Withdraw && (amount > n.availableTo(f, currency, nil) || slices.Min(slices.Collect(maps.Values(f.balances))) < 0):
 		return InsufficientFunds
 	case r.Withdraw && n.work.on && amount > n.deposited[currency]:
 		return NotDeposited
 	case r.Withdraw:
 		amount = -amount
 	case f.funded:
-	case slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return n.firmOf(o) == f }):
+	case f.exempt && (f.balances != nil || n.hasOrders(f)):
+		n.flow.saw("a deposit on credit")
+	case n.hasOrders(f):
 		return OrdersWithoutFunds
 	default:
-		f.funded, f.since, f.balances = true, n.lastMatch, map[uint16]int64{}
+		f.funded = true
+	}
+	if f.balances == nil {
+		f.since, f.balances = n.lastMatch, map[uint16]int64{}
 	}
 	f.balances[currency] += amount
 	n.deposited[currency] += amount
@@ -391,9 +419,6 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	if n.fromVersion15 && code == Correction && !n.allowsPrice(t, price, qty) {
 		return BeyondOrderLimit
 	}
-	if n.movesUncovered(t, qty-t.qty, price*qty-t.price*t.qty) {
-		return NotCovered
-	}
 	t.cancelled = true
 	n.settle(t, -t.qty, -t.qty*t.price)
 	n.amend(TradeCancelled, code, t, t, -t.qty)
@@ -412,15 +437,6 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 		n.retrail(i)
 	}
 	return NoReason
-}
-
-// movesUncovered reports whether changing a trade's shares and money would move them between a
-// pre-funded firm and a firm that has neither funds nor an exemption. It assumes that a firm which
-// gets its funds after a trade is exempt.
-func (n *naive) movesUncovered(t *naiveTrade, qty, sum int64) bool {
-	a, b := t.orders[0], t.orders[1]
-	return (qty != 0 || sum != 0) &&
-		(n.firmOf(a).funded && n.lacksCover(b) || n.firmOf(b).funded && n.lacksCover(a))
 }
 
 // allowsPrice reports whether a trade may be corrected to the given price. It checks only the order
@@ -445,11 +461,18 @@ func (n *naive) reversalFault(t *naiveTrade, price, qty int64) Reason {
 	if qty != 0 && slices.ContainsFunc(t.orders[:], func(o *naiveOrder) bool { return n.firmOf(o).funded && t.match <= n.firmOf(o).since }) {
 		return TradeBeforeFunds
 	}
+	var before [2]map[uint16]int64
+	for k, o := range t.orders {
+		before[k] = maps.Clone(n.firmOf(o).balances)
+	}
 	n.settle(t, qty-t.qty, price*qty-t.price*t.qty)
 	defer n.settle(t, t.qty-qty, t.price*t.qty-price*qty)
-	for _, o := range t.orders {
-		if f := n.firmOf(o); f.funded && min(n.availableTo(f, 0, nil), n.availableTo(f, o.Instrument, nil)) < 0 {
-			return FundsGone
+	for k, o := range t.orders {
+		f := n.firmOf(o)
+		for _, currency := range []uint16{0, o.Instrument} {
+			if !f.onCredit() && f.balances[currency] < before[k][currency] && n.availableTo(f, currency, nil) < 0 {
+				return FundsGone
+			}
 		}
 	}
 	return NoReason

@@ -77,7 +77,7 @@ func (f *flow) found(m *Market) {
 	}
 	for _, currency := range []string{"USD", "I1", "I2"} {
 		f.propose(Transfer{"first " + currency, "SISTER", currency,
-			map[bool]string{true: "20000", false: "300"}[currency == "USD"], false, "USD", "", false})
+			map[bool]string{true: "20000", false: "300"}[currency == "USD"], false, "USD", "", false, false})
 	}
 }
 
@@ -124,7 +124,7 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	case k >= 60 && k < 75 && l.phase.IsCall():
 		f.now = max(f.now, n.time) + second
 		return Command{Kind: CallTimer, Instrument: i, Time: f.now}, true
-	case n.fromVersion20 && (k == 953 || k > 900 && !n.accounts[1].exempt): // FIRM never gets funds
+	case n.fromVersion20 && (k == 953 || k > 900 && !n.accounts[1].exempt): // FIRM never gets a deposit
 		f.exempt("FIRM", !n.accounts[1].exempt)
 	case k < 954:
 		return c, false
@@ -162,7 +162,7 @@ func (f *flow) venueCommand() (c Command, is bool) {
 		f.propose(ParticipantRules{firm, ParticipantLimits{one(0, 10), one(1, 5e9), one(2, day), one(3, 100), one(4, 20)}})
 	case k < 985:
 		t := Transfer{fmt.Sprint(n.index), oneOf(r, "SISTER", "SISTER", "SISTER", "STRANGER"), "USD",
-			fmt.Sprint(1 + r.IntN(10_000)), r.IntN(3) == 0, "USD", "", false}
+			fmt.Sprint(1 + r.IntN(10_000)), r.IntN(3) == 0, "USD", "", false, false}
 		if r.IntN(2) == 0 {
 			t.Currency, t.Amount = fmt.Sprint("I", i), fmt.Sprint(1+r.IntN(300))
 		}

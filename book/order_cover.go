@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// A participant that is not pre-funded has no balances, so its trades would put money into other
-// participants' balances that nobody has paid in. From cluster version 20 on, these rules prevent
+// The orders of a participant that is not pre-funded are unchecked, so its trades would put money
+// into other balances that nobody has paid in. From cluster version 20 on, these rules prevent
 // that:
 //
 //  1. A currency is kept in balances from its first deposit or transfer on. Fees alone do not
@@ -127,8 +127,19 @@ func (m *Market) coverListing(number uint16) {
 		return
 	}
 	if base, quote := m.Currencies(number); m.ledger.keeps(base) || m.ledger.keeps(quote) {
-		m.endUncoveredIn(m.keep(base, quote))
+		m.beginToKeep(base, quote)
 	}
+}
+
+// beginToKeep keeps further currencies, and ends the orders that lose their cover by that.
+func (m *Market) beginToKeep(currencies ...string) {
+	instruments := m.keep(currencies...)
+	if m.version.booksCredit() {
+		for _, number := range instruments {
+			m.venue.of[number].keptAfter = m.counters.match
+		}
+	}
+	m.endUncoveredIn(instruments)
 }
 
 // beginCover is called when the cluster version begins to require cover. It keeps the currencies
@@ -139,15 +150,16 @@ func (m *Market) beginCover() {
 	m.recountUncovered()
 }
 
-// heldCurrencies returns the currencies whose deposits were not all withdrawn. In a market that has
-// never had fees, it adds those that are in balances. Elsewhere such a balance may be only fees.
+// heldCurrencies returns the currencies that are owed, or whose deposits were not all withdrawn. In
+// a market that has never had fees, it adds those that are in balances. Elsewhere such a balance
+// may be only fees.
 func (m *Market) heldCurrencies() (held []string) {
 	l := &m.ledger
 	if l.funded == 0 {
 		return nil
 	}
 	for _, s := range l.supplies {
-		if s.Deposited.negated().IsNegative() || !l.charges && s.Deposited != s.Unfunded {
+		if s.Deposited.negated().IsNegative() || s.Owed != (Amount{}) || (!l.charges && s.Deposited != s.Unfunded) {
 			held = append(held, s.Currency)
 		}
 	}

@@ -15,11 +15,11 @@ type InstrumentFees struct {
 	Name string `record:"name"`
 	FeeRates
 	// FeesTo names the payee: the participant that receives the fees and pays the rebates. The
-	// payee becomes pre-funded. If FeesTo is empty, the instrument has no fees, and the rates must
-	// be 0.
+	// payee becomes pre-funded, unless it uses its credit. If FeesTo is empty, the instrument has
+	// no fees, and the rates must be 0.
 	FeesTo string `record:"fees_to"`
 	// MarketCurrency is the quote currency of instruments that name none. As in a Transfer, it is
-	// used only if no participant is pre-funded yet.
+	// used only if no participant has balances yet.
 	MarketCurrency string `record:"market_currency"`
 }
 
@@ -35,7 +35,7 @@ func (r InstrumentFees) check(m *Market) (p Preview) {
 		p.Reason = UnknownParticipant
 	case m.ledger.funded == 0 && !isCurrency(r.MarketCurrency):
 		p.Reason = CurrencyInvalid
-	case !m.HasFunds(payee) && m.sessions.OpenOrdersOf(payee) > 0:
+	case !m.HasFunds(payee) && !AccountsOf(m).UsesCredit(payee) && m.sessions.OpenOrdersOf(payee) > 0:
 		p.Reason = OrdersWithoutFunds
 	}
 	return p
@@ -47,7 +47,7 @@ func (r InstrumentFees) apply(m *Market) Reason {
 	if payee != 0 {
 		m.ledger.charges = true
 		m.venue.payees.set(payee, true)
-		m.ledger.giveFunds(payee, r.MarketCurrency, m.counters.match)
+		m.ledger.giveFunds(payee, r.MarketCurrency, m.counters.match, m.version)
 	}
 	if v, fees := m.venue.of[number], (feeSchedule{r.FeeRates, payee}); v.fees != fees {
 		v.fees = fees
@@ -89,6 +89,8 @@ func (r ParticipantTerms) apply(m *Market) Reason {
 		m.changed(OfParticipant, number, r.Name)
 		if before.WithoutCover {
 			m.endUncoveredOf(number)
+		} else if r.WithoutCover {
+			m.grantCredit(number)
 		}
 		m.recountUncovered()
 	}

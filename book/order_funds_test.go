@@ -10,17 +10,21 @@ import (
 )
 
 // fundsRecord parses a line of a test script that deposits, withdraws or transfers funds, or ends
-// pre-funding. It passes any other line to feesRecord.
+// pre-funding. The words owes and is-owed begin a transfer to and from Supply.Unfunded. It passes
+// any other line to feesRecord.
 func (s *story) fundsRecord(words []string) Record {
 	switch {
 	case words[0] == "end-funds" && len(words) == 2:
 		return FundsEnd{words[1]}
 	case (words[0] == "deposit" || words[0] == "withdraw") && len(words) == 5:
-		return Transfer{words[1], words[2], words[4], words[3], words[0] == "withdraw", "USD", "", false}
+		return Transfer{words[1], words[2], words[4], words[3], words[0] == "withdraw", "USD", "", false, false}
 	case words[0] == "insist" && len(words) == 5:
-		return Transfer{words[1], words[2], words[4], words[3], true, "USD", "", true}
+		return Transfer{words[1], words[2], words[4], words[3], true, "USD", "", true, false}
+	case (words[0] == "owes" || words[0] == "is-owed") && len(words) == 5:
+		return Transfer{ID: words[1], Participant: words[2], Amount: words[3], Currency: words[4],
+			Withdraw: words[0] == "owes", Unfunded: true}
 	case words[0] == "transfer" && len(words) == 6:
-		return Transfer{words[1], words[2], words[5], words[4], true, "USD", words[3], false}
+		return Transfer{words[1], words[2], words[5], words[4], true, "USD", words[3], false, false}
 	}
 	return s.feesRecord(words)
 }
@@ -60,13 +64,19 @@ func (m *Market) checkFunds() error {
 	add := func(key string, r *big.Rat) { left[key] = r.Add(r, cmp.Or(left[key], new(big.Rat))) }
 	for _, s := range m.Supplies() {
 		add(s.Currency, exactly(s.Unfunded.Sub(s.Deposited)))
+		add("the debt in "+s.Currency, exactly(s.Owed))
 	}
 	for n := uint16(1); int(n) <= m.NumParticipants(); n++ {
 		for _, b := range m.Balances(n) {
 			if m.version.requiresCover() && !m.ledger.charges && !m.ledger.keeps(b.Currency) {
 				return fmt.Errorf("participant %d has %v, which is not kept", n, b)
 			}
-			if b.Hold.IsNegative() || b.Available().IsNegative() || !m.HasFunds(n) {
+			w := &m.ledger.accounts[n].wallet
+			isDebt := b.Total.IsNegative() && b.Hold == Amount{} && w.creditFrom != 0
+			if isDebt {
+				add("the debt in "+b.Currency, exactly(b.Total))
+			}
+			if b.Hold.IsNegative() || (b.Available().IsNegative() && !isDebt) || !w.hasBalances {
 				return fmt.Errorf("participant %d has %v", n, b)
 			}
 			add(b.Currency, exactly(b.Total))
@@ -172,7 +182,7 @@ func TestCurrenciesOfInstruments(t *testing.T) {
 func TestOlderRulesRememberOnlyTheNewestTransfers(t *testing.T) {
 	m := venueStoryUnder(t, IsolationVersion, 16, 2).m
 	for i := range KeptTransfers + 1 {
-		Transfer{fmt.Sprint(i), "FIRM", "USD", "1", false, "USD", "", false}.apply(m)
+		Transfer{fmt.Sprint(i), "FIRM", "USD", "1", false, "USD", "", false, false}.apply(m)
 	}
 	restored, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))
 	if err != nil || restored.Hash() != m.Hash() || restored.Booked("0") || m.Booked("0") || !restored.Booked("1") {

@@ -424,6 +424,9 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 		m.finishAction(s.action, s.count)
 	}
 	m.closeRetired(s)
+	if s.whose == ofUncovered || (s.whose == ofParticipant && s.why == ParticipantRemoved) {
+		m.finishCredit(s.of)
+	}
 	if s.session == 0 {
 		return nil
 	}

@@ -109,6 +109,7 @@ func (m *Market) setAccountTerms(participant uint16, terms AccountTerms) {
 		}
 	}
 	a.terms = terms
+	m.finishCredit(participant)
 	m.customers.inUse = m.customers.inUse || terms.Omnibus
 }
 

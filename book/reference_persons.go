@@ -7,8 +7,8 @@ package book
 // marked as Replaced, and cannot be found by name.
 //
 // The name is refused while the removed person still has a balance, because nobody could withdraw
-// that money afterwards. With ParticipantChange.SameCustomer, the removed person returns under the
-// old number instead.
+// that money or pay that debt afterwards. With ParticipantChange.SameCustomer, the removed person
+// returns under the old number instead.
 
 // needsNumber reports whether the change adds a new customer or firm, which needs a new participant
 // number. The parameter last is the participant number that the name has had so far, or 0 for a new
@@ -37,6 +37,8 @@ func (r *ParticipantChange) admissionReason(m *Market) Reason {
 // parameter last is the participant number that the name has had so far, or 0 for a new name. If
 // the table of participants is full, addPerson reuses the number of a removed participant.
 func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
+	// The same firm may return under its name, so a debt without a name may still be its own.
+	mayOwe := m.ledger.accounts[last].mayOwe
 	if last != 0 {
 		m.replacePerson(last)
 	}
@@ -50,6 +52,7 @@ func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
 		m.operations.restrict(OperateUnblock, number)
 		m.operations.restrict(OperateUnfreeze, number)
 	}
+	m.ledger.accounts[number].mayOwe = mayOwe
 	m.personAdded(number, name)
 	return number
 }

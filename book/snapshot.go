@@ -134,6 +134,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.quoting.section(sessions),
 		m.venue.trades.LimitsSection(m.version.keepsLimitsOfTrades()),
 		m.schedule.done.section(m.NumInstruments()),
+		m.creditSection(),
 		m.ledger.lasting.section(), // must stay last: AppendSnapshot writes this section separately, after all others
 	)
 }

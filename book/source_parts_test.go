@@ -16,7 +16,7 @@ import (
 // partFiles lists the files of each part of the state that must not refer to Market.
 var partFiles = map[string][]string{
 	"ledger": {"ledger.go", "ledger_funds.go", "ledger_transfers.go", "ledger_fees.go", "ledger_rows.go",
-		"ledger_amount.go", "old_rules_transfers.go"},
+		"ledger_amount.go", "ledger_credit.go", "old_rules_transfers.go"},
 	"blotters": {"session_blotter.go", "old_rules_blotter.go"},
 	"delivery": {"session_delivery.go", "session_delivery_period.go", "session_delivery_presumed.go", "session_delivery_queue.go"},
 	"capture":  {"trade_capture_requests.go"},

@@ -104,18 +104,27 @@ func (m *Market) partiesOf(t *trades.Trade) [2]uint16 {
 }
 
 func (m *Market) settlementOf(t *trades.Trade) settlement {
-	return settlement{t.Match, m.partiesOf(t), t.Instrument, t.Orders, t.Price, int64(t.Qty), t.Fees}
+	origin, v := t.Match, m.venue.of[t.Instrument]
+	// Only a correction has another origin. A trade from a StoredTrade has no Code to show that.
+	if (t.Code == Correction || t.Match != m.counters.match) && m.version.booksCredit() {
+		origin, _ = m.venue.trades.Origin(t.Match)
+	}
+	return settlement{t.Match, m.partiesOf(t), t.Instrument, t.Orders, t.Price, int64(t.Qty), t.Fees,
+		origin, v.hasKeptCurrency && origin > v.keptAfter}
 }
 
 // movePositions applies a trade to the positions, traded values and funds of both participants.
 // sign is 1 for a new trade, and -1 to reverse a trade.
 func (m *Market) movePositions(t *trades.Trade, sign int64) {
-	parties, u := m.partiesOf(t), m.ref.units(t.Instrument)
+	parties, u, v := m.partiesOf(t), m.ref.units(t.Instrument), m.venue.of[t.Instrument]
+	if v.hasKeptCurrency && sign > 0 && t.Code != Correction && m.version.booksCredit() {
+		m.ledger.openCredit(parties, t.Match)
+	}
 	if m.ledger.involvesFunds(parties) {
 		m.ledger.rows.begin(m.counters.index, m.counters.time)
-		m.ledger.settle(m.product(t.Instrument), m.settlementOf(t), sign)
+		m.ledger.settle(m.product(t.Instrument), m.settlementOf(t), sign, m.version)
 	}
-	qty, positions := int64(t.Qty)*u.lot, &m.venue.of[t.Instrument].positions
+	qty, positions := int64(t.Qty)*u.lot, &v.positions
 	m.ledger.countTraded(parties, sign*u.decimals.money(t.Price*u.tick*qty))
 	positions.Of(parties[Buy]).Net += sign * qty
 	positions.Of(parties[Sell]).Net -= sign * qty

@@ -52,13 +52,13 @@ func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 	case m.isReplacedWithFunds(s.parties[Buy]) || m.isReplacedWithFunds(s.parties[Sell]):
 		return ParticipantRemoved
 	case m.needsCover(t.Instrument) && m.ledger.involvesFunds(s.parties):
-		return m.ledger.coverReason(reversalLegs(m.product(t.Instrument), s, price, lots), s.match)
+		return m.ledger.coverReason(reversalLegs(m.product(t.Instrument), s, price, lots), &s)
 	}
 	return NoReason
 }
 
 func (m *Market) isReplacedWithFunds(participant uint16) bool {
-	return m.ref.Participants[participant].Replaced && m.ledger.accounts[participant].funded
+	return m.ref.Participants[participant].Replaced && m.ledger.accounts[participant].hasBalances
 }
 
 // orderBound holds what is needed to check a correction against the terms of one order. The field

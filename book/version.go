@@ -50,6 +50,9 @@ func (m *Market) raiseVersion() {
 			m.sessions.BeginDays()
 		}
 		beginsCover := !m.version.requiresCover() && to.requiresCover()
+		if !m.version.booksCredit() && to.booksCredit() {
+			m.beginCredit()
+		}
 		m.version = to
 		m.details.renews = to.renewsDetails()
 		m.applyBounds()

@@ -100,7 +100,7 @@ func (a *attack) begin() {
 	a.propose(APIKeyChange{APIKey: APIKey{"f", "FUNDED", "{}"}})
 	a.propose(exempt("WORST"))
 	a.propose(exempt("OTHER"))
-	a.propose(Transfer{"1", "FUNDED", "USD", "20000", false, "USD", "", false})
+	a.propose(Transfer{"1", "FUNDED", "USD", "20000", false, "USD", "", false, false})
 }
 
 func (a *attack) propose(r Record) {

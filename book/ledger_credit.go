@@ -1,0 +1,67 @@
+package book
+
+import "slices"
+
+// From cluster version 21 on, a participant that trades on credit (AccountTerms.WithoutCover) has
+// balances too. A negative balance is a debt.
+//
+//  1. Its balances begin with its first trade in a kept currency (order_cover.go). Its orders need
+//     no buying power, and hold none. Its trades in other currencies are settled outside the
+//     market, and move none of its balances.
+//  2. A deposit adds to the balance, and so pays the debt. It makes the participant pre-funded
+//     only if the participant has not used its credit yet (account.usesCredit).
+//  3. A participant with a debt in one currency cannot withdraw or transfer any currency. The
+//     market has no safe price at which one balance could be the collateral for another.
+//  4. When its credit ends, it keeps its balances, and is pre-funded once its orders have ended.
+//  5. Older debts are in Supply.Unfunded, without a name. An operator moves them to a participant's
+//     balance with Transfer.Unfunded. Until then, account.mayOwe marks the possible debtors.
+
+// usesCredit reports whether a participant is exempt, and has balances, open orders or an older
+// debt that may come from that exemption.
+func (a *account) usesCredit(rules clusterVersion) bool {
+	return rules.booksCredit() && !a.funded && a.terms.WithoutCover && (a.hasBalances || a.orders > 0 || a.mayOwe)
+}
+
+// owes reports whether any balance is negative.
+func (w *wallet) owes() bool {
+	return slices.ContainsFunc(w.balances, func(b Balance) bool { return b.Total.IsNegative() })
+}
+
+// debt returns what a participant with the balance a owes.
+func (a Amount) debt() Amount {
+	if a.IsNegative() {
+		return a.negated()
+	}
+	return Amount{}
+}
+
+// Unbacked returns how much of the currency participants owe, by name or in Unfunded. The other
+// balances contain that much money that nobody has deposited.
+func (s Supply) Unbacked() Amount { return s.Owed.Add(s.Unfunded.debt()) }
+
+// allowDebts gives a participant balances that may be negative, after the match number lastMatch.
+func (l *ledger) allowDebts(participant uint16, marketCurrency string, lastMatch uint64) {
+	l.openBalances(participant, marketCurrency, lastMatch)
+	if w := &l.accounts[participant].wallet; w.creditFrom == 0 {
+		w.creditFrom = lastMatch + 1
+	}
+}
+
+// openCredit gives balances to those parties of a new trade in a kept currency that have none. They
+// are exempt, because their orders would otherwise lack cover.
+func (l *ledger) openCredit(parties [2]uint16, match uint64) {
+	for _, participant := range parties {
+		if !l.accounts[participant].hasBalances {
+			l.allowDebts(participant, l.marketCurrency, match-1)
+		}
+	}
+}
+
+// markDebtors marks the participants whose legs of a trade have changed Supply.Unfunded.
+func (l *ledger) markDebtors(s *settlement, legs []leg) {
+	for i := range legs {
+		if a := &l.accounts[legs[i].participant]; !a.movedBy(s, &legs[i]) {
+			a.mayOwe = true
+		}
+	}
+}
