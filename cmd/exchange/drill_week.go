@@ -37,7 +37,8 @@ out while a fill is on its way. OUCH clients, drop copies and subscribers of the
 
 At the end, each client's reports, the drop copies, the feed, the figures of REST and the output of
 ` + "`exchange trades`" + ` must agree trade by trade. No order may have been executed twice, or have outlived its day.
-All firms are pre-funded and pay fees, and each day a trade is cancelled. After a restore from a backup, the rows of
+All firms pay fees, and each day a trade is cancelled. One firm trades on credit, cannot withdraw while it has a debt,
+and settles every second day. After a restore from a backup, the rows of
 ` + "`exchange ledger`" + ` must give every balance. Exit status 3 if they disagree; 1 if the week could not be played to its end.
 
 With --drawn, the seed draws four days from the operators' actions and from failures of processes and disks.

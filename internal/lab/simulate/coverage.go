@@ -64,6 +64,9 @@ const (
 	newcomerLogons    // a session that no file has logged on
 	fundedFills       // a fill has moved a participant's funds
 	uncoveredOrders   // an order was refused for lack of funds
+	creditFills       // a fill has moved the balances of a firm on credit
+	debtsPaid         // a deposit or a transfer has lowered a debt
+	debtorsRefused    // a debtor could not withdraw a currency that it had
 	repeatedTransfers // a transfer that was booked was decided again
 
 	// Of the seeds with auctions.
@@ -130,7 +133,8 @@ var cameNames = [cameKinds]string{
 	"old-requests-refused", "day-orders-expired", "filled-while-away", "reports-carried-over",
 	"reports-repeated", "old-orders-known", "drop-copies", "ouch-sessions-ended",
 	"reference-changes", "orders-ended-by-changes", "newcomer-logons",
-	"fills-with-funds", "orders-without-cover", "transfers-repeated",
+	"fills-with-funds", "orders-without-cover", "fills-on-credit", "debts-paid", "debtors-refused",
+	"transfers-repeated",
 	"auctions", "auctions-taken-over", "volatility-calls", "calls-ended-by-clock", "calendar-points", "trades-cancelled",
 	"member-changes", "leaders-killed-in-changes", "members-left",
 	"commands-set-aside",

@@ -97,6 +97,7 @@
 // their own terms, the price is inside the collar that held for them, and no limit is passed.
 //
 // With funds: after each command the balances and holds are those that transfers and reports give.
+// That includes the debts of a firm on credit, which can withdraw nothing while it has any.
 // A firm with neither a deposit nor an exemption trades no currency that is in a balance.
 // None is negative, and trading changes no currency's sum. A repeated transfer is booked once.
 //

@@ -14,8 +14,9 @@ import (
 // In half of the seeds with newcomers (reference_changes.go), a cashier makes deposits and
 // withdrawals for their firms. It repeats a transfer at each new leader until it is answered, and
 // now and then afterwards. Between the transfers, it gives the second firm an exemption from cover,
-// and sometimes takes it away. The rules here (docs/venue/funds.md) follow the balances from the
-// records and the reports alone. Amounts are in 1/10,000.
+// and sometimes takes it away. While that firm has a debt, the cashier often pays it, or tries to
+// withdraw what the firm has got for it. The rules here (docs/venue/funds.md) follow the balances
+// from the records and the reports alone. Amounts are in 1/10,000.
 
 const (
 	maxTransfers = 40
@@ -38,11 +39,13 @@ type funds struct {
 	// termsAfter is the count of transfers at which the exemption was last proposed.
 	termsAfter int
 
-	records  book.RecordReader
-	booked   map[string]bool
-	funded   map[string]bool
-	balances map[holding]int64
-	orders   map[uint64]heldCover // all open orders of the newcomers
+	records book.RecordReader
+	booked  map[string]bool
+	// A firm that is exempt and not pre-funded trades on credit, and may have balances too.
+	funded, exempt, hasBalances map[string]bool
+	numbers                     map[string]uint16 // by the name of a firm
+	balances                    map[holding]int64
+	orders                      map[uint64]heldCover // all open orders of the newcomers
 	// deposited and unfunded are by currency, as in book.Supply.
 	deposited, unfunded map[string]int64
 	// rows has the sum of the ledger's rows of each balance.
@@ -65,8 +68,9 @@ func (w *world) newFunds(seed uint64) *funds {
 	}
 	return &funds{w: w, rng: rand.New(rand.NewPCG(seed, 0x6675)), booked: map[string]bool{}, funded: map[string]bool{},
 		balances: map[holding]int64{}, orders: map[uint64]heldCover{}, deposited: map[string]int64{},
-		unfunded: map[string]int64{},
-		rows:     map[holding]book.Amount{}, moves: seed%60 >= 50}
+		unfunded: map[string]int64{}, exempt: map[string]bool{}, hasBalances: map[string]bool{},
+		numbers: map[string]uint16{},
+		rows:    map[holding]book.Amount{}, moves: seed%60 >= 50}
 }
 
 // currenciesOf gives what the two sides of a newcomers' instrument pay with.
@@ -90,7 +94,9 @@ func (f *funds) step(l *replica) {
 		}
 		return
 	}
-	if !f.open && now >= f.nextAt && len(f.transfers) < maxTransfers {
+	isDue := now >= f.nextAt && len(f.transfers) < maxTransfers
+	collects := len(f.transfers) < 2*maxTransfers && f.owes(addedFirms[1])
+	if !f.open && (isDue || collects) {
 		f.transfers, f.open, f.askedUnder = append(f.transfers, f.draw()), true, 0
 	}
 	if !f.open || f.askedUnder == w.newestNumber {
@@ -108,6 +114,9 @@ func (f *funds) draw() book.Transfer {
 	rng := f.rng
 	if len(f.transfers) > 0 && rng.IntN(5) == 0 {
 		return pick(rng, f.transfers)
+	}
+	if f.owes(addedFirms[1]) && rng.IntN(4) > 0 {
+		return f.drawForDebtor(addedFirms[1])
 	}
 	side := book.Side(rng.IntN(2))
 	amount := 1 + rng.Int64N(100)
@@ -127,17 +136,72 @@ func (f *funds) draw() book.Transfer {
 	return t
 }
 
+// drawForDebtor pays one of a firm's debts or a part of it, or tries to withdraw one of its other
+// balances. Sometimes the amount comes from UNFUNDED, or goes there.
+func (f *funds) drawForDebtor(firm string) book.Transfer {
+	var currencies []string
+	for h, amount := range f.balances {
+		if h.firm == firm && amount != 0 {
+			currencies = append(currencies, h.currency)
+		}
+	}
+	slices.Sort(currencies)
+	currency := pick(f.rng, currencies)
+	balance := f.balances[holding{firm, currency}]
+	amount := max(balance/whole, (whole-1-balance)/whole, 1)
+	if f.rng.IntN(2) == 0 {
+		amount = 1 + amount/2
+	}
+	_, isKept := f.deposited[currency]
+	return book.Transfer{ID: fmt.Sprint("T", len(f.transfers)), Participant: firm, Currency: currency,
+		Amount: fmt.Sprint(amount), Withdraw: balance > 0,
+		Unfunded: isKept && f.rng.IntN(5) == 0, MarketCurrency: otherClientsQuote}
+}
+
+func (f *funds) owes(firm string) bool {
+	for h, amount := range f.balances {
+		if h.firm == firm && amount < 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (f *funds) hasOrders(firm string) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(f.orders)), func(o heldCover) bool { return o.firm == firm })
+}
+
+// followCredit notes the firms whose credit has begun or ended. A firm whose credit has ended
+// becomes pre-funded at the end of a sweep, so the rules only check that it has no order left.
+func (f *funds) followCredit(m *book.Market) {
+	accounts := book.AccountsOf(m)
+	for _, firm := range addedFirms {
+		number := accounts.Holder(firm)
+		if number != f.numbers[firm] && f.numbers[firm] != 0 {
+			f.funded[firm], f.hasBalances[firm] = false, false // The name has gone to a new person.
+		}
+		f.numbers[firm] = number
+		exempt := accounts.Terms(number).WithoutCover
+		if exempt && !f.exempt[firm] {
+			f.funded[firm] = false
+		}
+		f.exempt[firm] = exempt
+		if !exempt && f.hasBalances[firm] && !f.hasOrders(firm) && m.HasFunds(number) {
+			f.funded[firm] = true
+		}
+		if m.HasFunds(number) != f.funded[firm] {
+			f.w.violated("command %d: %s is pre-funded: %t, and should not be so", m.Index(), firm, m.HasFunds(number))
+		}
+	}
+}
+
 // follow takes a command's events, and then compares all balances. It gives the events that are not
 // the cashier's.
 func (f *funds) follow(m *book.Market, cmd *book.Command, events []book.Event) []book.Event {
 	if f == nil {
 		return events
 	}
-	for i := range events {
-		if e := &events[i]; int(e.Instrument) > len(f.w.plan.symbols) && e.OutSeq != 0 && e.Kind != book.CarriedOver {
-			f.report(m, e)
-		}
-	}
+	// The transfer comes before the reports, because a first deposit may cancel orders.
 	if cmd.Kind == book.RecordPart && cmd.InSeq == transferRequest {
 		if record, last := f.records.Read(cmd); last {
 			at := slices.IndexFunc(events, func(e book.Event) bool { return e.Kind == book.RecordDone || e.Kind == book.RecordRefused })
@@ -147,6 +211,12 @@ func (f *funds) follow(m *book.Market, cmd *book.Command, events []book.Event) [
 			events = slices.Delete(slices.Clone(events), at, at+1)
 		}
 	}
+	for i := range events {
+		if e := &events[i]; int(e.Instrument) > len(f.w.plan.symbols) && e.OutSeq != 0 && e.Kind != book.CarriedOver {
+			f.report(m, e)
+		}
+	}
+	f.followCredit(m)
 	f.compare(m)
 	return events
 }
@@ -154,7 +224,7 @@ func (f *funds) follow(m *book.Market, cmd *book.Command, events []book.Event) [
 func (f *funds) available(h holding) int64 {
 	amount := f.balances[h]
 	for _, o := range f.orders {
-		if o.holding == h {
+		if o.holding == h && f.funded[h.firm] {
 			amount -= o.amount
 		}
 	}
@@ -170,30 +240,48 @@ func (f *funds) transfer(m *book.Market, t book.Transfer, answer book.Reason) {
 	if t.Withdraw {
 		gets = t.To
 	}
-	hasOrders := slices.ContainsFunc(slices.Collect(maps.Values(f.orders)),
-		func(o heldCover) bool { return o.firm == gets })
+	hasOrders := f.hasOrders(gets)
+	usesCredit := f.exempt[gets] && !f.funded[gets] && (f.hasBalances[gets] || hasOrders)
+	receive := func() {
+		if f.balances[holding{gets, t.Currency}] < 0 {
+			f.w.came[debtsPaid]++
+		}
+		f.booked[t.ID], f.hasBalances[gets], f.funded[gets] = true, true, !usesCredit
+		f.balances[holding{gets, t.Currency}] += amount
+	}
 	amount *= whole
 	switch {
 	case f.booked[t.ID]:
 		f.w.came[repeatedTransfers]++
-	case !known || gets != "" && !f.w.changes.firms[gets] && !f.funded[gets]:
-		want = book.UnknownParticipant
-	case t.Withdraw && (!f.funded[h.firm] || amount > f.available(h)):
+	case t.Unfunded && t.Withdraw && f.available(h) != f.balances[h] && amount > f.available(h):
 		want = book.InsufficientFunds
-	case hasOrders && !f.funded[gets]:
+	case t.Unfunded:
+		if t.Withdraw {
+			amount = -amount
+		}
+		f.booked[t.ID], f.hasBalances[h.firm] = true, true
+		f.balances[h] += amount
+		f.unfunded[h.currency] -= amount
+	case !known || (gets != "" && !f.w.changes.firms[gets] && !f.hasBalances[gets]):
+		want = book.UnknownParticipant
+	case t.Withdraw && amount > f.available(h):
+		want = book.InsufficientFunds
+	case t.Withdraw && f.owes(h.firm):
+		f.w.came[debtorsRefused]++
+		want = book.InsufficientFunds
+	case hasOrders && !f.funded[gets] && !usesCredit:
 		want = book.OrdersWithoutFunds
 	case gets == "" && !t.Insist && amount > f.deposited[h.currency]:
 		want = book.NotDeposited
 	case t.To != "":
-		f.booked[t.ID], f.funded[gets] = true, true
 		f.balances[h] -= amount
-		f.balances[holding{gets, t.Currency}] += amount
+		receive()
+	case t.Withdraw:
+		f.booked[t.ID] = true
+		f.balances[h] -= amount
+		f.deposited[h.currency] -= amount
 	default:
-		if t.Withdraw {
-			amount = -amount
-		}
-		f.booked[t.ID], f.funded[h.firm] = true, true
-		f.balances[h] += amount
+		receive()
 		f.deposited[h.currency] += amount
 	}
 	if answer != want {
@@ -226,13 +314,16 @@ func (f *funds) report(m *book.Market, e *book.Event) {
 		if !f.funded[firm] || cost(e.Side, e.Price, e.Qty) <= f.available(pays) {
 			f.w.violated("command %d: %s has %d %s available, and its order is refused", e.Index, firm, f.available(pays), pays.currency)
 		}
-	case e.Kind == book.Filled && f.funded[firm]:
-		f.w.came[fundedFills]++
+	case e.Kind == book.Filled && f.wasDeposited(paid):
+		// A trade in other currencies moves nothing, because neither firm can be pre-funded.
+		if f.funded[firm] {
+			f.w.came[fundedFills]++
+		} else {
+			f.w.came[creditFills]++
+		}
+		f.hasBalances[firm] = true
 		f.balances[pays] -= cost(e.Side, e.LastPrice, e.LastQty)
 		f.balances[holding{firm, paid[1-e.Side]}] += cost(1-e.Side, e.LastPrice, e.LastQty)
-	case e.Kind == book.Filled:
-		f.unfunded[pays.currency] -= cost(e.Side, e.LastPrice, e.LastQty)
-		f.unfunded[paid[1-e.Side]] += cost(1-e.Side, e.LastPrice, e.LastQty)
 	}
 	f.orders[e.OrderID] = (heldCover{pays, cost(e.Side, e.Price, e.Leaves)})
 	if e.Leaves == 0 {
@@ -257,8 +348,8 @@ func (f *funds) isInBalances(currencies [2]string) bool {
 	return false
 }
 
-// compare checks that the market's funds are those of the rules and of the ledger's rows, and not
-// negative, and that each currency's sum is its deposits less its withdrawals.
+// compare checks that the market's funds are those of the rules and of the ledger's rows, that only
+// the second firm has debts, and that each currency's sum is its deposits less its withdrawals.
 func (f *funds) compare(m *book.Market) {
 	fail := func(format string, args ...any) {
 		f.w.violated("command %d: %s", m.Index(), fmt.Sprintf(format, args...))
@@ -270,12 +361,14 @@ func (f *funds) compare(m *book.Market) {
 			fail("the ledger has %+v, and the rows so far give %v", row, f.rows[h])
 		}
 	}
-	left := maps.Clone(f.deposited)
+	left, owed := maps.Clone(f.deposited), map[string]int64{}
 	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
 		for _, b := range m.Balances(number) {
 			h := holding{m.Participant(number), b.Currency}
 			left[b.Currency] -= unitsOf(b.Total)
-			if b.Available().IsNegative() || b.Hold.IsNegative() {
+			owed[b.Currency] -= min(unitsOf(b.Total), 0)
+			isDebt := h.firm == addedFirms[1] && b.Hold == book.Amount{}
+			if (b.Available().IsNegative() && !isDebt) || b.Hold.IsNegative() {
 				fail("the funds of %s are negative: %v", h.firm, b)
 			} else if unitsOf(b.Total) != f.balances[h] || b.Total != f.rows[h] ||
 				unitsOf(b.Available()) != f.available(h) {
@@ -285,8 +378,9 @@ func (f *funds) compare(m *book.Market) {
 	}
 	for _, s := range m.Supplies() {
 		left[s.Currency] -= unitsOf(s.Unfunded)
-		if unitsOf(s.Unfunded) != f.unfunded[s.Currency] {
-			fail("the market has %v; the reports give %d without funds", s, f.unfunded[s.Currency])
+		if unitsOf(s.Unfunded) != f.unfunded[s.Currency] || unitsOf(s.Owed) != owed[s.Currency] {
+			fail("the market has %v; the transfers give %d unfunded, and the balances %d owed", s,
+				f.unfunded[s.Currency], owed[s.Currency])
 		}
 	}
 	for _, currency := range slices.Sorted(maps.Keys(left)) {

@@ -64,8 +64,8 @@ var searches = []search{
 	}},
 	{needs: func(p *plan) bool { return p.changes }, bugs: []string{
 		"an order keeps the ticks of an old revision", "orders that do not fit are kept",
-		"a moved session keeps its orders", "participants without funds pay nothing",
-		"a repeated transfer is booked again", "a sell needs no cover",
+		"a moved session keeps its orders", "a debt has no name",
+		"a repeated transfer is booked again", "a sell needs no cover", "a debtor withdraws another currency",
 	}},
 	{needs: func(p *plan) bool { return p.auctions }, bugs: []string{
 		"an auction ignores the reference price", "sells pass the corridor",

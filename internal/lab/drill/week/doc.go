@@ -16,6 +16,7 @@
 //	ouch_client.go  an OUCH client
 //	feed.go         a subscriber at each replica, over all sessions
 //	money.go        funds, fees, trade cancels and the restore; judge_money.go checks the ledger
+//	credit.go       a firm on credit, its debts and its payments
 //	statements.go   the paged ledger, also after its files were damaged or deleted
 //	collect.go      what REST and `exchange trades` say
 //	facts.go        all that was seen, as plain data

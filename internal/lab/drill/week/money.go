@@ -18,9 +18,9 @@ import (
 	"exchange/internal/wait"
 )
 
-// All firms have funds and pay fees. Each day a cashier moves money, and an operator cancels a
-// trade. At the end the cluster is restored from a backup, and the ledger must explain every
-// balance.
+// All firms pay fees. One trades on credit in the fixed plan (credit.go), and the others have
+// funds. Each day a cashier moves money, and an operator cancels a trade. At the end the cluster is
+// restored from a backup, and the ledger must explain every balance.
 
 // house is the participant that gets the fees.
 const house = "HOUSE"
@@ -82,12 +82,17 @@ func (w *week) awaitFees(ctx context.Context) error {
 	})
 }
 
-// fundFirms gives each firm more than its clients can spend in the week.
+// fundFirms gives each firm credit, or more than its clients can spend in the week.
 func (w *week) fundFirms(ctx context.Context) (err error) {
 	if err := w.awaitFees(ctx); err != nil {
 		return err
 	}
 	for _, firm := range firms {
+		if firm == debtor {
+			_, granted := w.admin(ctx, "participant", "change", firm, "--without-cover")
+			err = errors.Join(err, granted)
+			continue
+		}
 		err = errors.Join(err, w.move(ctx, movement{to: firm, currency: w.currency, amount: 1e12 * 1e4}))
 		for _, in := range append(instruments(), mistaken) {
 			err = errors.Join(err, w.move(ctx, movement{to: firm, currency: in.symbol, amount: 1e10 * 1e4}))
@@ -96,14 +101,11 @@ func (w *week) fundFirms(ctx context.Context) (err error) {
 	return err
 }
 
-// moveMoney has two firms make a trade that is cancelled or corrected, and books two movements.
+// moveMoney has two firms make a trade that is cancelled or corrected, books two movements,
+// and settles the debts.
 func (w *week) moveMoney(ctx context.Context) error {
-	for i, side := range []byte{sell, buy} {
-		w.traders[i].send(order{symbol: mistaken.symbol, side: side, timeInForce: forDay, quantity: 7,
-			price: mistaken.mid})
-		if err := w.traders[i].answered(ctx); err != nil {
-			return err
-		}
+	if err := w.tradeMistaken(ctx, w.traders[0], w.traders[1]); err != nil {
+		return err
 	}
 	var last struct{ Trades []struct{ Match uint64 } }
 	said, err := w.admin(ctx, "trade", "list", "--symbol", mistaken.symbol, "--json")
@@ -116,8 +118,21 @@ func (w *week) moveMoney(ctx context.Context) error {
 		mend[1] = "correct"
 	}
 	_, err = w.admin(ctx, mend...)
-	return errors.Join(err, w.move(ctx, movement{firms[w.today%2], firms[2], w.currency, 1234_5600}),
-		w.move(ctx, movement{from: firms[w.today%len(firms)], currency: busy[0].symbol, amount: 10 * 1e4}))
+	return errors.Join(err, w.move(ctx, movement{firms[w.today%2], debtor, w.currency, 1234_5600}),
+		w.move(ctx, movement{from: firms[w.today%2], currency: busy[0].symbol, amount: 10 * 1e4}),
+		w.settleCredit(ctx))
+}
+
+// tradeMistaken makes one trade in the instrument that only the ledger's check sees.
+func (w *week) tradeMistaken(ctx context.Context, seller, buyer *trader) error {
+	o := order{symbol: mistaken.symbol, side: sell, timeInForce: forDay, quantity: 7, price: mistaken.mid}
+	seller.send(o)
+	if err := seller.answered(ctx); err != nil {
+		return err
+	}
+	o.side = buy
+	buyer.send(o)
+	return buyer.answered(ctx)
 }
 
 // withoutMistaken takes the trades that were cancelled, and their orders, out of the facts.
