@@ -51,7 +51,8 @@ func (e *tradeEdit) doubt(tick int64) string {
 
 // confirmTransfer requires a yes for the first deposit of a currency, if that ends orders without
 // cover. It also requires one for a transfer that ends trading on credit: a deposit says that
-// trading is pre-funded, but a transfer may be only a rebate.
+// trading is pre-funded, but a transfer may be only a rebate. creditDoubts has that and the other
+// cases about credit.
 func confirmTransfer(m *book.Market, t book.Transfer, request url.Values) error {
 	const exempt = " (exempt those that trade on credit with exchange admin participant change NAME " +
 		"--without-cover)"
@@ -60,17 +61,23 @@ func confirmTransfer(m *book.Market, t book.Transfer, request url.Values) error 
 	if p.Orders > 0 {
 		why = append(why, orders(int64(p.Orders))+" of participants without a deposit would end"+exempt)
 	}
-	if to := accounts.Holder(t.To); t.To != "" && p.Reason == book.NoReason {
-		if len(accounts.NewlyKept(t)) > 0 {
-			why = append(why, fmt.Sprintf("nobody has deposited %s, but it would be kept in balances, "+
-				"so that participants without a deposit could no longer trade in it", t.Currency))
-		}
-		if accounts.Terms(to).WithoutCover && !m.HasFunds(to) {
-			why = append(why, t.To+" trades on credit, but would become pre-funded, so that its orders "+
-				"would need buying power")
-		}
+	if t.To != "" && p.Reason == book.NoReason && len(accounts.NewlyKept(t)) > 0 {
+		why = append(why, fmt.Sprintf("nobody has deposited %s, but it would be kept in balances, "+
+			"so that participants without a deposit could no longer trade in it", t.Currency))
+	}
+	if p.Reason == book.NotDeposited {
+		why = append(why, beyondDeposits(m, t.Currency))
+	}
+	if p.Reason == book.NoReason || p.Reason == book.NotDeposited {
+		why = append(why, creditDoubts(m, t)...)
 	}
 	return confirmed(request, strings.Join(why, ", and "))
+}
+
+// beyondDeposits says why a withdrawal of more than the deposits of its currency needs a yes.
+func beyondDeposits(m *book.Market, currency string) string {
+	return fmt.Sprintf("deposits less withdrawals are %v %s, and the rest of the balance "+
+		"came from participants that are not pre-funded", supplyOf(m, currency).Deposited, currency)
 }
 
 // confirmEndOfDay requires a yes if orders are open that would outlive the day.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -32,6 +33,8 @@ var fundsOperations = []*Operation{
 power, over every protocol, and trades change its balances. It must have no open order at the first deposit. CURRENCY
 is what a listed instrument trades, like ABC or BTC, or is priced in, like USD.
 
+A participant that has used its credit (--without-cover) stays on credit, and the deposit pays its debt.
+
 A participant without a deposit cannot trade a currency that is kept in balances, unless it has
 --without-cover. So the first deposit of a currency needs --yes if it would end such orders.`,
 		Example:    "  exchange admin deposit FIRM1 USD 1000000 --id wire-4710\n  exchange admin deposit FIRM1 ABC 500 --id wire-4711 --json",
@@ -39,28 +42,34 @@ A participant without a deposit cannot trade a currency that is kept in balances
 	}),
 	transferring(Operation{
 		Name: "withdraw", Short: "Withdraw from a participant's available balance",
-		Long: `Funds on hold for open orders cannot be withdrawn. The participant's orders still need buying power
-afterwards: see exchange admin end-funds. You need --yes if the total withdrawals of a currency would exceed its total
-deposits.` + heldPayoutsHelp,
+		Long: `Funds on hold for open orders cannot be withdrawn, and nothing can while a balance of the participant is
+negative. A pre-funded participant's orders still need buying power afterwards: see exchange admin end-funds. You need
+--yes if the total withdrawals of a currency would exceed its total deposits, or if the participant may owe what
+exchange admin balances shows as UNFUNDED.` + heldPayoutsHelp,
 		Example: "  exchange admin withdraw FIRM1 USD 2500.50 --id wire-4712\n" +
 			"  exchange admin withdraw FIRM1 ABC 100 --id wire-4713 --json",
 		Parameters: []Parameter{{Key: "participant"},
-			yesFor("a withdrawal beyond the total deposits of the currency, or from a restored market")},
+			yesFor("a withdrawal beyond the total deposits of the currency, by a possible debtor, or from a restored market")},
 	}),
 	transferring(Operation{
 		Name: "transfer", Short: "Move an amount from one participant to another",
-		Long: "Both balances change at once, or neither does. FROM must have the amount available. For TO it " +
-			"counts like a deposit." + heldPayoutsHelp,
+		Long: `Both balances change at once, or neither does. FROM must have the amount available, and no debt. For TO it
+counts like a deposit.
+
+FROM or TO may be UNFUNDED, the column of exchange admin balances. A transfer to it says that FROM owes that amount, so
+the balance of FROM may become negative.` + heldPayoutsHelp,
 		Example: "  exchange admin transfer FIRM1 FIRM2 USD 250 --id move-17\n" +
 			"  exchange admin transfer HOUSE FIRM1 USD 12.50 --id refund-3 --json",
 		Parameters: []Parameter{{Key: "from"}, {Key: "to"},
-			yesFor("a transfer that ends trading on credit, or one in a restored market")},
+			yesFor("a transfer that ends trading on credit, comes from a possible debtor, moves UNFUNDED away from 0, " +
+				"or is in a restored market")},
 	}),
 	listTransfers, listLedger, requireCover, freeze, unfreeze,
 	strict(Operation{
-		Name: "balances", Short: "List the balances of all pre-funded participants, or of one",
-		Long: `Without a participant, a second table accounts for each currency: all deposits less withdrawals, and how much of that
-participants that are not pre-funded have got by trading. The rest is the sum of the balances.`,
+		Name: "balances", Short: "List the balances and debts of all participants, or of one",
+		Long: `A negative balance is a debt. Without a participant, a second table accounts for each currency: all deposits less
+withdrawals, the sum of the balances, how much participants without balances have got by trading, and the sum of the
+debts.`,
 		Example:    "  exchange admin balances\n  exchange admin balances FIRM1 --json\n  exchange admin balances --value-in USD",
 		Parameters: []Parameter{{Key: "participant", Optional: true}, valueIn},
 		ReadOnly:   true, Schema: "exchange.balances/v1", NewAnswer: func() Answer { return new(Balances) }, Serve: withRanking(serveBalances),
@@ -133,31 +142,38 @@ func requestedTransfer(verb string, request url.Values) (t book.Transfer, err er
 	return t, nil
 }
 
-func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Transferred, error) {
-	a, gets := &Transferred{ID: t.ID, Action: verb, Amount: t.Amount}, cmp.Or(t.To, t.Participant)
+func transfer(r Replica, verb string, request url.Values, requested book.Transfer) (*Transferred, error) {
+	t := requested
+	a := &Transferred{ID: t.ID, Action: verb, Amount: t.Amount}
 	who := t.Participant
 	if t.To != "" {
 		who += " to " + t.To
 	}
 	e := &enactment{subject: fmt.Sprintf("%s %s %s%s%s", who, t.Currency, t.Amount, beforeTransferID, t.ID),
 		result: "done"}
-	e.record = func(m *book.Market) (book.Record, error) {
+	e.record = func(m *book.Market) (_ book.Record, err error) {
+		t, err = resolveUnfunded(m, requested)
+		if err != nil {
+			return nil, err
+		}
 		a.Repeated = m.Booked(t.ID)
 		if a.Repeated {
 			e.result = "booked before"
 			return t, nil
 		}
-		number, unknown := holder(m, t.Participant)
-		other, err := holder(m, gets)
-		if err = cmp.Or(unknown, err); err != nil {
+		number, other, err := partiesOf(m, t)
+		if err != nil {
 			return nil, err
 		}
-		if t.Withdraw {
+		if requested.Withdraw {
 			if err := checkPayout(m, r.Role(), request); err != nil {
 				return nil, err
 			}
 		}
-		a.First = !m.HasFunds(other)
+		if !t.Unfunded && (!t.Withdraw || t.To != "") {
+			a.First, a.EndsCredit = becomesPreFunded(m, other), endsCredit(m, other)
+			a.OnCredit = book.AccountsOf(m).UsesCredit(other)
+		}
 		if err := knownCurrency(m, t.Currency, t.MarketCurrency, number); err != nil {
 			return nil, err
 		}
@@ -177,10 +193,21 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 		a.Warnings = restrictionsOf(m, t.Participant, t.To)
 		if t.To != "" {
 			a.To = new(balanceOf(m, t.To, t.Currency))
-		} else if !t.Withdraw {
+		} else if !requested.Withdraw {
 			a.WithoutCover = withoutCover(m)
 		}
 	})
+}
+
+// partiesOf returns the numbers of t.Participant, and of t.To or else t.Participant again. Even a
+// participant that was removed without balances may owe what is in UnfundedName.
+func partiesOf(m *book.Market, t book.Transfer) (number, other uint16, err error) {
+	if removed := book.AccountsOf(m).Holder(t.Participant); t.Unfunded && removed != 0 {
+		return removed, removed, nil
+	}
+	number, unknown := holder(m, t.Participant)
+	other, err = holder(m, cmp.Or(t.To, t.Participant))
+	return number, other, cmp.Or(unknown, err)
 }
 
 // beforeTransferID stands before the id, with which the subject of a transfer's action ends.
@@ -197,30 +224,33 @@ func wasBooked(m *book.Market, verb, subject string) bool {
 func explainTransfer(m *book.Market, t *book.Transfer, why book.Reason) error {
 	switch why {
 	case book.InsufficientFunds:
+		if debts := debtsOf(m, book.AccountsOf(m).Holder(t.Participant)); debts != "" && !t.Unfunded {
+			return fmt.Errorf("%v: %s owes %s, so nothing can leave its balances; book its payment with "+
+				"exchange admin deposit first", why, t.Participant, debts)
+		}
 		b := balanceOf(m, t.Participant, t.Currency)
 		return fmt.Errorf("%v: %s has %s %s available, and open orders hold %s", why, t.Participant, b.Available,
 			b.Currency, b.Hold)
 	case book.ParticipantFrozen:
 		return errors.New(why.String() + explainFrozen(m, t))
 	case book.NotDeposited:
-		var left book.Amount
-		for _, s := range m.Supplies() {
-			if s.Currency == t.Currency {
-				left = s.Deposited
-			}
+		return failure.NeedsYes(beyondDeposits(m, t.Currency))
+	case book.UnknownRecord:
+		return fmt.Errorf("cluster version %d cannot book this yet; finish the upgrade first", m.ClusterVersion())
+	case book.CurrencyInvalid:
+		if t.Unfunded {
+			return fmt.Errorf("%s is not kept in balances; book a deposit of it first", t.Currency)
 		}
-		return failure.NeedsYes(fmt.Sprintf("deposits less withdrawals are %v %s, and the rest of the balance "+
-			"came from participants that are not pre-funded", left, t.Currency))
 	}
 	return errors.New(why.String())
 }
 
-// holder finds a participant that is admitted, or was removed with funds.
+// holder finds a participant that is admitted, or was removed with balances.
 func holder(m *book.Market, name string) (uint16, error) {
 	if number, known := m.ParticipantByName(name); known {
 		return number, nil
 	}
-	if number := book.AccountsOf(m).Holder(name); m.HasFunds(number) {
+	if number := book.AccountsOf(m).Holder(name); book.AccountsOf(m).HasBalances(number) {
 		return number, nil
 	}
 	_, err := knownParticipant(m, name)
@@ -229,7 +259,7 @@ func holder(m *book.Market, name string) (uint16, error) {
 
 // holdsFunds leaves out a participant whose name has gone to a new person. It has no balance.
 func holdsFunds(m *book.Market, number uint16) bool {
-	return m.HasFunds(number) && !m.ParticipantEntry(number).Replaced
+	return book.AccountsOf(m).HasBalances(number) && !m.ParticipantEntry(number).Replaced
 }
 
 // knownCurrency refuses a currency that the participant does not have and no instrument uses. It is
@@ -285,6 +315,10 @@ type Transferred struct {
 	// Repeated: an earlier request has booked it. First: it has given a participant funds.
 	Repeated bool `json:"repeated"`
 	First    bool `json:"first"`
+	// OnCredit is true if the participant that gets the amount stays on credit. EndsCredit is true
+	// if it had credit, and is pre-funded now.
+	OnCredit   bool `json:"on_credit,omitempty"`
+	EndsCredit bool `json:"ends_credit,omitempty"`
 	// DryRun is true if nothing was booked. The balances are then those that would result.
 	DryRun bool `json:"dry_run,omitempty"`
 	Balance
@@ -318,24 +352,28 @@ func (a *Transferred) Print(out io.Writer) {
 	if a.First {
 		fmt.Fprintf(out, "from now on, all orders of %s need buying power\n", cmp.Or(a.To, &a.Balance).Participant)
 	}
+	fmt.Fprint(out, a.creditNote(cmp.Or(a.To, &a.Balance).Participant))
 	for _, warning := range a.Warnings {
 		fmt.Fprintln(out, "warning:", warning)
 	}
 }
 
-// Supply accounts for the whole of a currency: Deposited is Balances plus Unfunded.
+// Supply accounts for the whole of a currency: Deposited is Balances plus Unfunded. Owed is the sum
+// of the debts, which Balances includes with a negative sign.
 type Supply struct {
 	Currency  string `json:"currency"`
 	Deposited string `json:"deposited"`
 	Balances  string `json:"balances"`
 	Unfunded  string `json:"unfunded"`
+	Owed      string `json:"owed"`
 }
 
 // Balances is the answer with the balances that are not 0.
 type Balances struct {
 	Ranking *Ranking `json:"ranking,omitempty"`
-	// Participants are those with funds.
+	// Participants are those that are pre-funded. OnCredit are the others that have balances.
 	Participants []string  `json:"participants"`
+	OnCredit     []string  `json:"on_credit,omitempty"`
 	Balances     []Balance `json:"balances"`
 	Currencies   []Supply  `json:"currencies,omitempty"`
 	Warnings     []string  `json:"warnings,omitempty"`
@@ -349,9 +387,10 @@ func (a *Balances) Print(out io.Writer) {
 		return
 	}
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
-	if len(a.Participants) == 0 && a.CoverRequired {
+	names := slices.Concat(a.Participants, a.OnCredit)
+	if len(names) == 0 && a.CoverRequired {
 		fmt.Fprintln(w, "no participant is pre-funded, and the market requires buying power")
-	} else if len(a.Participants) == 0 {
+	} else if len(names) == 0 {
 		fmt.Fprintln(w, "no participant is pre-funded, so orders are not checked for buying power")
 	} else {
 		fmt.Fprintln(w, "PARTICIPANT\tCURRENCY\tBALANCE\tHOLD\tAVAILABLE")
@@ -361,18 +400,21 @@ func (a *Balances) Print(out io.Writer) {
 		listed[b.Participant] = true
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", b.Participant, b.Currency, b.Balance, b.Hold, b.Available)
 	}
-	for _, name := range a.Participants {
+	for _, name := range names {
 		if !listed[name] {
 			fmt.Fprintf(w, "%s\t-\t0\t0\t0\n", name)
 		}
 	}
 	if len(a.Currencies) > 0 {
-		fmt.Fprintln(w, "\nCURRENCY\tDEPOSITED\tBALANCES\tUNFUNDED")
+		fmt.Fprintln(w, "\nCURRENCY\tDEPOSITED\tBALANCES\tUNFUNDED\tOWED")
 	}
 	for _, s := range a.Currencies {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", s.Currency, s.Deposited, s.Balances, s.Unfunded)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", s.Currency, s.Deposited, s.Balances, s.Unfunded, s.Owed)
 	}
 	w.Flush()
+	if len(a.OnCredit) > 0 {
+		fmt.Fprintln(out, "on credit:", someOf(a.OnCredit))
+	}
 	for _, warning := range a.Warnings {
 		fmt.Fprintln(out, "warning:", warning)
 	}
@@ -394,24 +436,36 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 			supplies, unbacked = m.Supplies(), Unbacked(m, r.Config())
 		}
 		for number := first; number <= last; number++ {
-			if name := m.Participant(number); holdsFunds(m, number) {
-				a.Participants, balances[name] = append(a.Participants, name), m.Balances(number)
+			if !holdsFunds(m, number) {
+				continue
+			}
+			name := m.Participant(number)
+			balances[name] = m.Balances(number)
+			if m.HasFunds(number) {
+				a.Participants = append(a.Participants, name)
+			} else {
+				a.OnCredit = append(a.OnCredit, name)
 			}
 		}
 	})
 	slices.Sort(a.Participants)
+	slices.Sort(a.OnCredit)
 	sums := map[string]book.Amount{}
-	for _, name := range a.Participants {
+	for _, name := range slices.Sorted(maps.Keys(balances)) {
 		for _, b := range balances[name] {
 			a.Balances, sums[b.Currency] = append(a.Balances, describeBalance(name, b)), sums[b.Currency].Add(b.Total)
 		}
 	}
 	for _, s := range supplies {
-		a.Currencies = append(a.Currencies, Supply{s.Currency, s.Deposited.String(), sums[s.Currency].String(), s.Unfunded.String()})
+		a.Currencies = append(a.Currencies, Supply{s.Currency, s.Deposited.String(), sums[s.Currency].String(),
+			s.Unfunded.String(), s.Owed.String()})
 	}
 	for _, s := range unbacked {
-		a.Warnings = append(a.Warnings, fmt.Sprintf("%v %s of the balances are not backed by deposits",
-			book.Amount{}.Sub(s.Unfunded), s.Currency))
+		warning := fmt.Sprintf("%v %s of the balances are not backed by deposits", s.Unbacked(), s.Currency)
+		if s.Unfunded.IsNegative() {
+			warning += fmt.Sprintf("; no balance shows the debt in %s, so %s", UnfundedName, namingStep)
+		}
+		a.Warnings = append(a.Warnings, warning)
 	}
 	if configured := r.Config().Web.Quote; marketCurrency != "" && marketCurrency != configured {
 		a.Warnings = append(a.Warnings, fmt.Sprintf("web.quote_currency is %s, but instruments without a quote are paid in %s, "+

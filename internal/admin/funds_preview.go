@@ -57,6 +57,7 @@ func (a *Transferred) printPreview(out io.Writer, what string) {
 	if a.First {
 		fmt.Fprintf(out, "all orders of %s would then need buying power\n", cmp.Or(a.To, &a.Balance).Participant)
 	}
+	fmt.Fprint(out, a.creditNote(cmp.Or(a.To, &a.Balance).Participant))
 	for _, warning := range a.Warnings {
 		fmt.Fprintln(out, "warning:", warning)
 	}

@@ -93,7 +93,7 @@ func explainFundsGone(m *book.Market, t *book.Trade, payee uint16) string {
 	base, quote := m.Currencies(t.Instrument)
 	var all []string
 	add := func(role string, participant uint16, currencies ...string) {
-		if participant == 0 || !m.HasFunds(participant) {
+		if participant == 0 || !book.AccountsOf(m).HasBalances(participant) || book.AccountsOf(m).UsesCredit(participant) {
 			return
 		}
 		name := m.Participant(participant)

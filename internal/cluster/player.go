@@ -25,10 +25,15 @@ func (f *File) AdmitPlayer(client *remote.Client, symbol string) (Account, error
 	for _, r := range f.Replicas {
 		addresses[r.ID] = r.HTTP
 	}
-	// The participant may be there with limits that an operator has set. If it is missing after
-	// all, the next request says so.
-	_, _ = client.Perform(addresses, admin.At("/v1/participant/add"), url.Values{"operator": {demoOperator},
-		"name": {PlayerFirm}, "without_cover": {"true"}})
+	// The participant may be there with limits that an operator has set, or may have been removed
+	// with balances. If it is missing after all, the next request says so.
+	for _, returns := range []string{"false", "true"} {
+		_, err := client.Perform(addresses, admin.At("/v1/participant/add"), url.Values{"operator": {demoOperator},
+			"name": {PlayerFirm}, "without_cover": {"true"}, "same_customer": {returns}})
+		if err == nil {
+			break
+		}
+	}
 	_, err := client.Perform(addresses, admin.At("/v1/account/add"), url.Values{"operator": {demoOperator},
 		"name": {account.Username}, "participant": {PlayerFirm}, reference.PasswordKey: {account.Hashed().PasswordHash}})
 	return Account{account.Username, account.Password}, err

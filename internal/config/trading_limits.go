@@ -43,7 +43,7 @@ type ParticipantLimits struct {
 	// The exceptions from the fees and from the rule for cover: see fees.go.
 	MakerFee      string `toml:"maker_fee,omitempty" comment:"The participant's own maker fee in all instruments that have fees, like 0.05%. A negative one is a rebate."`
 	TakerFee      string `toml:"taker_fee,omitempty" comment:"The participant's own taker fee in all instruments that have fees."`
-	WithoutCover  bool   `toml:"without_cover,omitempty" comment:"The participant trades on credit: its orders need no buying power, until its first deposit."`
+	WithoutCover  bool   `toml:"without_cover,omitempty" comment:"The participant trades on credit: its orders need no buying power, and its balances may be negative. A deposit before it has used that credit makes it pre-funded."`
 	Omnibus       bool   `toml:"omnibus,omitempty" comment:"The accounts of the participant's orders are different customers, who may trade with each other. It can change only while the participant has no open orders."`
 	WholeCapacity bool   `toml:"whole_capacity,omitempty" comment:"The participant is not limited to a firm's share of open orders, stops and ids. It can then leave no room for other participants."`
 	RESTProtection

@@ -89,9 +89,12 @@ func (r *round) plan() (*changes, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The visitor's funds are no firm's result, so they stand in the way of no change.
-	c.balances = slices.DeleteFunc(balances.(*admin.Balances).Balances,
-		func(b admin.Balance) bool { return b.Participant == market.PageFirm })
+	// The visitor's funds and the balances of those on credit are no firm's result, so they stand
+	// in the way of no change.
+	all := balances.(*admin.Balances)
+	c.balances = slices.DeleteFunc(all.Balances, func(b admin.Balance) bool {
+		return b.Participant == market.PageFirm || slices.Contains(all.OnCredit, b.Participant)
+	})
 	return c, nil
 }
 

@@ -60,7 +60,7 @@ var postingColumns = []column[posting]{
 	{"currency", table.Name, func(p *posting) table.Value { return table.String(p.Currency) }},
 	// The change, with its sign. It is 0 in an opening row.
 	{"amount", table.Amount, func(p *posting) table.Value { return table.Decimal(p.Amount.String()) }},
-	// The balance after the change.
+	// The balance after the change. A negative balance is a debt.
 	{"balance", table.Amount, func(p *posting) table.Value { return table.Decimal(p.Balance.String()) }},
 	// The cause: `deposit`, `withdrawal`, `transfer`, `trade`, `fee`, `trade cancel` or `opening`.
 	// A fee that a trade cancel refunds is a `fee` row with the opposite sign.
@@ -71,7 +71,8 @@ var postingColumns = []column[posting]{
 	{"symbol", table.Name, func(p *posting) table.Value { return table.String(p.symbol) }},
 	// The participant's own order in a trade, a fee or a trade cancel.
 	{"order_id", table.Integer, func(p *posting) table.Value { return id(p.OrderID) }},
-	// The other participant of a transfer. The other side of a trade is not named.
+	// The other participant of a transfer, unless that is `UNFUNDED`. The other side of a trade is
+	// not named.
 	{"counterparty", table.Name, func(p *posting) table.Value { return table.String(p.Other) }},
 }
 

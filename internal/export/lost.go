@@ -216,10 +216,21 @@ func (t *lostTables) transferOf(s *records.Step) (transfer book.Transfer, done b
 	transfer, done = record.(book.Transfer)
 	for row := range book.AccountsOf(s.Market).Rows() {
 		if done && row.TransferID == transfer.ID {
-			return transfer, true
+			return asRequested(transfer), true
 		}
 	}
 	return transfer, false
+}
+
+// asRequested names both sides of a transfer from or to UNFUNDED, so that it can be booked again.
+func asRequested(t book.Transfer) book.Transfer {
+	switch {
+	case t.Unfunded && t.Withdraw:
+		t.To = admin.UnfundedName
+	case t.Unfunded:
+		t.Participant, t.To = admin.UnfundedName, t.Participant
+	}
+	return t
 }
 
 type lostTransfer struct {

@@ -78,7 +78,7 @@ var tradeColumns = slices.Concat([]column[trade]{
 		{"buy_fee", table.Amount, func(t *trade) table.Value { return fee(t.fees[book.Buy], t.decimals) }},
 		// The fee that the seller paid, with the same signs as `buy_fee`.
 		{"sell_fee", table.Amount, func(t *trade) table.Value { return fee(t.fees[book.Sell], t.decimals) }},
-		// The currency of the price, the value and the fees. If no participant is pre-funded, an
+		// The currency of the price, the value and the fees. If no participant has balances, an
 		// empty value means `web.quote_currency`.
 		{"currency", table.Name, func(t *trade) table.Value { return table.String(t.currency) }},
 	},

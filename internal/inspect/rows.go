@@ -157,6 +157,10 @@ func recordText(record book.Record) string {
 	case book.CoverRule:
 		return fmt.Sprintf("buying power is required: %t", r.Required)
 	case book.Transfer:
+		if r.Unfunded {
+			way := map[bool]string{false: "from UNFUNDED to participant %q", true: "from participant %q to UNFUNDED"}
+			return fmt.Sprintf("transfer %q "+way[r.Withdraw]+": %q of %q", r.ID, r.Participant, r.Amount, r.Currency)
+		}
 		if r.To != "" {
 			return fmt.Sprintf("transfer %q from participant %q to %q: %q of %q", r.ID, r.Participant, r.To, r.Amount,
 				r.Currency)

@@ -68,7 +68,7 @@ func (h *holdings) readParticipant(m *book.Market, number uint16) {
 	if m.Exposure(number).OpenOrders > 0 {
 		h.trading[name] = true
 	}
-	if !m.HasFunds(number) && m.Exposure(number).OpenOrders > 0 {
+	if !m.HasFunds(number) && !book.AccountsOf(m).UsesCredit(number) && m.Exposure(number).OpenOrders > 0 {
 		h.uncovered[name] = true
 	}
 }

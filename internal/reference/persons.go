@@ -26,7 +26,7 @@ func (s *State) checkPerson(c *Change) error {
 		return nil
 	case s.held.balances[c.Name]:
 		return fmt.Errorf("%v was removed, and still has balances. %s. For a new customer, choose another name, "+
-			"or withdraw or transfer those balances first", c.Key, same)
+			"or withdraw or transfer those balances first, and collect any debt", c.Key, same)
 	}
 	return nil
 }

@@ -188,7 +188,7 @@ type Event struct {
 	Shared bool `json:"shared,omitempty"`
 }
 
-// Unbacked is by how much the balances of a currency exceed its deposits less its withdrawals.
+// Unbacked is how much of a currency is owed, so that other balances have it without a deposit.
 type Unbacked struct {
 	Currency string `json:"currency"`
 	Amount   string `json:"amount"`

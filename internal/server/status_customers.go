@@ -55,7 +55,7 @@ func (c *countedCustomers) setUnbacked(supplies []book.Supply) {
 		if i < len(c.supplies) && c.supplies[i] == s {
 			unbacked[i] = c.unbacked[i]
 		} else {
-			unbacked[i] = replicaapi.Unbacked{Currency: s.Currency, Amount: book.Amount{}.Sub(s.Unfunded).String()}
+			unbacked[i] = replicaapi.Unbacked{Currency: s.Currency, Amount: s.Unbacked().String()}
 		}
 	}
 	c.supplies, c.unbacked = supplies, unbacked

@@ -117,7 +117,8 @@ export class Money {
     const available = this.held.find((a) => a.currency === currency)?.available ?? '0';
     const rates = this.ratesFor(product);
     let most = '';
-    if (side === 'sell') most = mostToSell(product, available);
+    if (available.startsWith('-')) most = ''; // a debt buys nothing
+    else if (side === 'sell') most = mostToSell(product, available);
     else if (offers.length > 0 && rates) most = mostToBuy(product, available, rates, offers);
     const limit = most && `\nYou can ${side} up to ${amount(most)} ${product.base_currency}`;
     write(id('afford'), `${exact(available)} ${currency} available${limit}`);
