@@ -227,7 +227,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The balances in {{ $labels.currency }} exceed its deposits less withdrawals."
-          action: "Participants that trade on credit have paid with money that nobody deposited. `exchange admin balances` shows how much. Collect it from them, or limit their trades."
+          action: "Participants that trade on credit have paid with money that nobody deposited. `exchange admin balances` shows who owes how much. Collect it from them, or limit their trades."
       - alert: ExchangeClockOff
         expr: abs(exchange_peer_clock_offset_seconds) > 0.1
         for: 1m
