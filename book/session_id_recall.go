@@ -71,12 +71,14 @@ func (m *Market) endRecall() {
 }
 
 // PastIDToRecall returns the client order id that the market may also look up among the ids of
-// earlier days, or nil if there is none. A command with such an id needs no other id from disk.
+// earlier days, or nil if there is none. A command with such an id needs at most one other id from
+// disk.
 func (c *Command) PastIDToRecall() (id *ClientID) {
 	switch {
 	case c.Kind == Status && c.Code != StatusOfAll:
 		id = &c.OrigID
-	case (c.Kind == Enter || c.Kind == MassCancel || c.amendsOverREST()) && c.Flags&PossResend != 0:
+	case c.Flags&PossResend == 0:
+	case c.Kind == Enter, c.Kind == MassCancel, c.Kind == ResetProtection, c.amendsOverREST():
 		id = &c.ClientID
 	}
 	if id == nil || id[0] <= NumberedID {
@@ -86,11 +88,12 @@ func (c *Command) PastIDToRecall() (id *ClientID) {
 }
 
 // IDsToRecall returns the client order ids that may have to come from disk for the command. The
-// first is the request's own id, and the second names an order. An element is nil if the command
-// has no such id. The first is also nil for an OUCH request.
+// first is the request's own id. The second names an order, or an earlier refusal of a REST
+// amendment. An element is nil if the command has no such id. The first is also nil for an OUCH
+// request.
 func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	switch c.Kind {
-	case Enter, MassCancel:
+	case Enter, MassCancel, ResetProtection:
 		ids[0] = &c.ClientID
 	case Cancel, Replace, Reduce:
 		ids[0], ids[1] = &c.ClientID, &c.OrigID
@@ -102,7 +105,9 @@ func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	if ids[0] != nil && ids[0][0] <= NumberedID { // an empty id or a new OUCH UserRefNum needs no lookup
 		ids[0] = nil
 	}
-	if ids[1] != nil && (ids[1][0] == 0 || c.amendsOverREST()) { // the blotter finds a REST order
+	if c.amendsOverREST() { // the blotter finds a REST order
+		ids[1] = new(c.idOfRefusal())
+	} else if ids[1] != nil && ids[1][0] == 0 {
 		ids[1] = nil
 	}
 	return ids

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"exchange/book/internal/clientid"
 	"exchange/book/internal/risk"
 	"exchange/book/internal/state"
 )
@@ -203,13 +204,37 @@ func (m *Market) resetProtection() {
 	switch {
 	case s == nil || !m.version.protectsMakers():
 	case s.IsWeb() && c.Protocol == Web:
-		m.unfreeze(c.Session)
+		why := m.resetOnce()
 		e := m.event(ProtectionReset)
-		e.InSeq = c.InSeq
+		e.InSeq, e.Reason = c.InSeq, why
 		m.send(e, c.Session)
 	case s.IsFIX() && m.isNextRequest():
 		m.unfreeze(c.Session)
 	}
+}
+
+// resetOnce resets the protection of a REST session, unless the command is a copy of an earlier
+// one. A copy and a second reset with the same timestamp have the same id. So a copy is refused if
+// a reset would change something, and no client believes in a reset that has not happened.
+func (m *Market) resetOnce() Reason {
+	c := m.cmd
+	if c.ClientID[0] == 0 || !m.version.remembersWebRequests() {
+		m.unfreeze(c.Session)
+		return NoReason
+	}
+	if m.keptWebRequest(&c.ClientID) != nil {
+		if p := m.Protection(c.Session); p.Frozen || p.Qty != 0 || p.Value != 0 {
+			return DuplicateClientID
+		}
+		return NoReason
+	}
+	m.sessionOf().NextIn++ // NextIn counts the session's ids, as in webRequest.
+	why := m.idQuotaReason()
+	if why == NoReason {
+		m.keepWebRequest(&c.ClientID, clientid.Outcome{})
+		m.unfreeze(c.Session)
+	}
+	return why
 }
 
 // setBack keeps the remaining time of each window and freeze when the market's time is set back.

@@ -54,6 +54,55 @@ func TestAWebOrderIsAmendedOnce(t *testing.T) {
 	s.expect(webAmendment("~4", "a", 2, 0), "told 1")
 }
 
+func TestACopyOfARefusedAmendmentUndoesNoLaterOne(t *testing.T) {
+	for version, answer := range map[int]string{
+		SafeVersion: "replaced 1", EquityVersion: "cancel-rejected 1 " + DuplicateClientID.String(),
+	} {
+		s := newWebStoryUnder(t, version)
+		s.expect(webLimit("a", Sell, 5, 1000), "accepted 1")
+		halted := "cancel-rejected 1 " + InstrumentHalted.String()
+		first, second := webAmendment("~1", "a", 6, 100_100), webAmendment("~2", "a", 6, 100_200)
+		s.m.Apply(&Command{Kind: TradingAction, Instrument: 1, Code: StateHalted}, nil)
+		s.expect(first, halted)
+		s.expect(second, halted)
+		s.m.Apply(&Command{Kind: TradingAction, Instrument: 1, Code: StateTrading}, nil)
+		s.expect(second, "replaced 1")
+		s.play("new-day DAY2")
+		s.m = restored(t, s.limits, s.m)
+		s.expect(second, "told 1")
+		s.expect(first, answer)
+	}
+}
+
+func TestACopyOfAResetEndsNoLaterFreeze(t *testing.T) {
+	reset := func(id string) Command {
+		return Command{Kind: ResetProtection, Protocol: Web, Session: webSession, ClientID: name(id), Flags: PossResend}
+	}
+	for version, once := range map[int]bool{SafeVersion: false, EquityVersion: true} {
+		for _, newDay := range []bool{false, true} {
+			s := newWebStoryUnder(t, version)
+			s.expect(reset("~1"), "protection-reset 0")
+			s.expect(reset("~1"), "protection-reset 0")
+			limits := ProtectionLimits{Window: second, MaxQty: 1e8}
+			wantEqual(t, NoReason, s.propose(SessionProtection{Participant: "FIRM", ProtectionLimits: limits}))
+			if newDay {
+				s.play("new-day DAY2")
+			}
+			s.expect(webLimit("a", Sell, 5, 1000), "accepted 1")
+			s.play("B enter b buy 1@1000")
+			s.m = restored(t, s.limits, s.m)
+			if once {
+				s.expect(reset("~1"), "protection-reset 0 "+DuplicateClientID.String())
+			} else {
+				s.expect(reset("~1"), "protection-reset 0")
+			}
+			wantEqual(t, once, s.m.Protection(webSession).Frozen)
+			s.expect(reset("~2"), "protection-reset 0")
+			wantEqual(t, false, s.m.Protection(webSession).Frozen)
+		}
+	}
+}
+
 func TestAWebStopIsAmended(t *testing.T) {
 	s := newWebStory(t)
 	stop := webLimit("a", Buy, 5, 1000)

@@ -12,13 +12,14 @@ import (
 // amendOrder serves PATCH /orders/{id}. The answer has the order's current state, also if the
 // request repeats an amendment that was executed before.
 func (g *Gateway) amendOrder(dst []byte, c *call) ([]byte, *refusal) {
+	var command book.Command
 	order, bad := g.orderToAmend(c)
-	if bad != nil {
-		return dst, bad
+	if bad == nil {
+		command, bad = g.amendment(&c.params, &order)
 	}
-	command, bad := g.amendment(&c.params, &order)
 	if bad != nil {
-		return dst, bad
+		// The refusal tells something about the order, and the key may have been removed.
+		return dst, cmp.Or(g.catchUp(c.login), bad)
 	}
 	r, bad := g.executeFor(c, &command)
 	if bad != nil {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"net/http"
 	"sync"
 	"testing"
 	"time"
@@ -58,6 +59,41 @@ func TestARefusedAmendmentChangesNothing(t *testing.T) {
 	r.expect(r.ann, "GET /orders/"+idOf(1), 200, before)
 	r.apply(book.Command{Kind: book.TradingAction, Instrument: 1, Code: book.StateTrading})
 	r.expect(r.ann, patch(idOf(1), valid), 200, `"price":"11.00"`, `"account":"eve"`, `"post_only":true`)
+}
+
+func TestACopyOfARefusedAmendmentUndoesNoLaterOne(t *testing.T) {
+	r := newReplica(t)
+	r.expect(r.ann, post(`"side":"sell","price":"10","size":"10"`), 200)
+	first := patch(idOf(1), `"request_id":"1","price":"11"`)
+	r.apply(book.Command{Kind: book.TradingAction, Instrument: 1, Code: book.StateHalted})
+	r.expect(r.ann, first, 400, "Cancel only mode")
+	r.apply(book.Command{Kind: book.TradingAction, Instrument: 1, Code: book.StateTrading})
+	r.expect(r.ann, patch(idOf(1), `"request_id":"2","price":"12"`), 200)
+	r.expect(r.ann, first, 400, "duplicate request", "a new request_id")
+	r.expect(r.ann, "GET /orders/"+idOf(1), 200, `"price":"12.00"`)
+}
+
+func TestACopyOfAResetEndsNoFreezeButACopyOfACancelActs(t *testing.T) {
+	r := newReplica(t)
+	r.propose(book.SessionProtection{Participant: "ANN",
+		ProtectionLimits: book.ProtectionLimits{Window: int64(time.Hour), MaxValue: 50_0000}})
+	reset := func() answer {
+		return r.send(r.ann, "POST /reset-protection", func(q *http.Request) {
+			q.Header = r.ann.Headers(now, "POST", "/reset-protection", "")
+		})
+	}
+	sell := post(`"side":"sell","price":"10","size":"5"`)
+	for order := range uint64(2) {
+		reset().expect(t, "a reset that changes nothing", 200)
+		r.expect(r.ann, sell, 200)
+		r.expect(r.ann, "DELETE /orders", 200, idOf(order+1))
+	}
+	r.expect(r.ann, sell, 200)
+	r.expect(r.bob, post(`"side":"buy","price":"10","size":"5"`), 200)
+	reset().expect(t, "the copy", 400, "duplicate request", "Sign the request anew")
+	r.expect(r.ann, sell, 400, "has tripped")
+	r.expect(r.ann, "POST /reset-protection", 200)
+	r.expect(r.ann, sell, 200)
 }
 
 func TestARepeatWaitsBehindItsAmendmentInABusyInstrument(t *testing.T) {

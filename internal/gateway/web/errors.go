@@ -38,6 +38,11 @@ var (
 	errMayWait    = &refusal{503, "orders of yours wait for a busy instrument, and this may be one of them: try again"}
 	errUnknown    = &refusal{503, "the outcome is not known: repeat the request at any replica, an order with the same client_oid"}
 
+	errResetCopy = &refusal{400, "duplicate request: an equal request with the same timestamp was executed before, " +
+		"so the protection was not reset again. Sign the request anew, with another timestamp"}
+	errOvertaken = &refusal{400, "duplicate request: this amendment was refused before, and the order has changed since. " +
+		"Nothing was changed: give the amendment a new request_id"}
+
 	errNotUpgraded = &refusal{400, "this request is not offered yet: the exchange has to finish its upgrade first"}
 )
 
@@ -72,6 +77,12 @@ func (g *Gateway) refusalOf(e *book.Event) *refusal {
 	switch why := e.Reason; why {
 	case book.CredentialsChanged:
 		return errKey
+	case book.DuplicateClientID:
+		if e.Kind == book.ProtectionReset {
+			return errResetCopy
+		} else if e.Kind == book.CancelRejected {
+			return errOvertaken
+		}
 	case book.UnknownOrder, book.OrderDiffers:
 		return errNotFound
 	case book.TooLateToCancel:

@@ -207,11 +207,12 @@ func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
 }
 
 // resetProtection serves POST /reset-protection, which ends the freeze of market maker protection
-// and clears its count.
+// and clears its count. The book recognizes a copy of the request by its id.
 func (g *Gateway) resetProtection(dst []byte, c *call) ([]byte, *refusal) {
 	bad := cmp.Or(c.params.refuseAny(), g.readIfUpgraded(func(*book.Market) {}))
 	if bad == nil {
-		_, bad = g.executeFor(c, &book.Command{Kind: book.ResetProtection})
+		reset := book.Command{Kind: book.ResetProtection, ClientID: idOfSignature(c.signature), Flags: book.PossResend}
+		_, bad = g.executeFor(c, &reset)
 	}
 	return append(dst, "{}"...), bad
 }
