@@ -89,6 +89,8 @@ type Preview struct {
 	// orders would be cancelled on that day, because they do not fit the new tick or lot size.
 	Orders, OrdersNextDay int
 	Pending               bool
+	// Reports is how many undelivered reports the change would put out of their clients' reach.
+	Reports int
 }
 
 // checkedRecord is a Record that can be checked without being applied. It is applied only if the

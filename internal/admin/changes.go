@@ -21,7 +21,8 @@ import (
 //
 //  1. read the state, with the sole right to change it;
 //  2. plan the changes, and check the state that they would leave;
-//  3. count the orders that would end; a dry run ends here, and so does what lacks a needed yes;
+//  3. count the orders that would end, and the reports that would be discarded; a dry run ends
+//     here, and so does what lacks a needed yes;
 //  4. propose the changes in batches, between which orders pass.
 
 // Changes is the answer to a change of reference data.
@@ -30,6 +31,8 @@ type Changes struct {
 	// Orders is the sum over the changes. A dry run counts an order twice that two changes would
 	// end.
 	Orders int `json:"orders"`
+	// Reports is the sum over the changes.
+	Reports int `json:"reports,omitempty"`
 	// Done is how many of the changes were made. Left more are to be asked for again.
 	Done   int  `json:"done"`
 	Left   int  `json:"left"`
@@ -55,6 +58,8 @@ type Change struct {
 	Orders  int    `json:"orders"`
 	NextDay bool   `json:"next_day,omitempty"`
 	Refused string `json:"refused,omitempty"`
+	// Reports have not been confirmed by the session's client, which can no longer get them.
+	Reports int `json:"reports,omitempty"`
 	// Understood says what a new instrument trades, and how large its orders can be.
 	Understood string `json:"understood,omitempty"`
 	// Keys are the API keys that go with a removed participant. Its Balances stay in the market.
@@ -81,6 +86,9 @@ func (c *Change) text(title string) string {
 	}
 	if c.Orders > 0 {
 		parts = append(parts, "ends "+orders(int64(c.Orders)))
+	}
+	if c.Reports > 0 {
+		parts = append(parts, "discards "+undelivered(c.Reports))
 	}
 	parts = append(parts, c.holdingsText()...)
 	return strings.TrimSuffix(title+": "+strings.Join(parts, ", "), ": ")
@@ -169,7 +177,7 @@ type plan struct {
 // changeOptions are the parameters of every change.
 var changeOptions = []Parameter{
 	{Key: "dry_run", Flag: "dry-run", Bool: true, Usage: "show what would change, and change nothing"},
-	yesFor("a change that cancels open orders or removes many entries"),
+	yesFor("a change that cancels open orders, discards undelivered reports or removes many entries"),
 }
 
 // LimitKey bounds the changes of one request, so that a client can show progress.
@@ -330,9 +338,8 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n := int64(e.answer.Orders); n > 0 {
-		e.answer.NeedsYes = strings.TrimSuffix(orders(n)+" would end, and "+e.answer.NeedsYes, ", and ")
-	}
+	why := append(e.answer.losses(), e.answer.NeedsYes)
+	e.answer.NeedsYes = strings.TrimSuffix(strings.Join(why, ", and "), ", and ")
 	return state.Commanded(planned)
 }
 
@@ -347,7 +354,7 @@ func (e *edit) preview(planned []reference.Change) error {
 		change := Change{Action: c.Action(), Kind: c.Kind.String(), Name: c.Name, Settings: c.Settings(),
 			Difference: c.Difference(), Understood: c.Understood(), returns: bringsBack(&c)}
 		if record := endingRecord(&c); record != nil {
-			touched = append(touched, touchedEntry{len(e.answer.Changes), c.From, record})
+			touched = append(touched, touchedEntry{len(e.answer.Changes), cmp.Or(c.From, c.To), record})
 		} else if r, is := c.Record().(book.InstrumentChange); is {
 			listed.changes = append(listed.changes, len(e.answer.Changes))
 			listed.specs = append(listed.specs, r.InstrumentSpec)

@@ -1,21 +1,27 @@
 package admin
 
 import (
+	"fmt"
+
 	"exchange/book"
 	"exchange/internal/reference"
 )
 
-// touchedEntry is an existing entry whose change or removal may end orders.
+// touchedEntry is an entry whose change may end orders, or discard reports.
 type touchedEntry struct {
 	change int // the index in the answer's changes
 	entry  *reference.Entry
 	record book.Record
 }
 
-// endingRecord returns the record of a change that may end orders, or nil if it has none. A
+// endingRecord returns the record of a change that may end orders or discard reports, or nil if it
+// has none. A new session may take the name under which the reports of a removed one wait. A
 // participant that stays loses orders only with its exemption from cover.
 func endingRecord(c *reference.Change) book.Record {
 	if c.From == nil {
+		if r, is := c.Record().(book.SessionChange); is {
+			return r
+		}
 		return nil
 	}
 	if c.Kind != reference.Participant || c.To == nil {
@@ -32,14 +38,15 @@ func endingRecord(c *reference.Change) book.Record {
 // previewsInLook bounds the previews in one look at the market, while orders wait.
 const previewsInLook = 64
 
-// previewEffects adds to the answer the orders, keys and balances that the changes would touch.
+// previewEffects adds to the answer the orders, reports, keys and balances that the changes would
+// touch.
 func (e *edit) previewEffects(touched []touchedEntry) (err error) {
-	counted := map[string]int{}     // by participant: the orders that end with its sessions and accounts
-	removed := map[string]*Change{} // by participant
+	counted := map[string]book.Preview{} // by participant: the sums over its sessions and accounts
+	removed := map[string]*Change{}      // by participant
 	var keys []book.APIKey
 	preview := func(m *book.Market, t touchedEntry) (hasOrders bool) {
 		change, p := &e.answer.Changes[t.change], m.Preview(t.record)
-		change.Orders, change.NextDay = p.Orders+p.OrdersNextDay, p.Pending
+		change.Orders, change.Reports, change.NextDay = p.Orders+p.OrdersNextDay, p.Reports, p.Pending
 		if t.entry.Kind == reference.Participant && change.Action == "remove" {
 			if len(removed) == 0 {
 				keys = m.APIKeys()
@@ -47,8 +54,12 @@ func (e *edit) previewEffects(touched []touchedEntry) (err error) {
 			removed[change.Name] = change
 			change.describeRemoval(m, counted[change.Name])
 		}
-		counted[t.entry.Settings["participant"]] += change.Orders
+		if owner := t.entry.Settings["participant"]; change.Action != "add" {
+			sum := counted[owner]
+			counted[owner] = book.Preview{Orders: sum.Orders + change.Orders, Reports: sum.Reports + change.Reports}
+		}
 		e.answer.Orders += change.Orders
+		e.answer.Reports += change.Reports
 		return p.Orders > 0 || p.Pending
 	}
 	for len(touched) > 0 && err == nil {
@@ -66,6 +77,24 @@ func (e *edit) previewEffects(touched []touchedEntry) (err error) {
 		}
 	}
 	return err
+}
+
+// losses says what the changes would destroy, and so why they need a yes.
+func (a *Changes) losses() (all []string) {
+	if a.Orders > 0 {
+		all = append(all, orders(int64(a.Orders))+" would end")
+	}
+	if a.Reports > 0 {
+		all = append(all, undelivered(a.Reports)+" would be discarded")
+	}
+	return all
+}
+
+func undelivered(reports int) string {
+	if reports == 1 {
+		return "1 undelivered report"
+	}
+	return fmt.Sprintf("%d undelivered reports", reports)
 }
 
 // listings has the new instruments of a request, and their indexes in the answer's changes.

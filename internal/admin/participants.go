@@ -81,9 +81,9 @@ func bringsBack(c *reference.Change) bool {
 
 // describeRemoval adds what the removal of a participant touches. counted is how many of its orders
 // end with the changes of its sessions and accounts.
-func (c *Change) describeRemoval(m *book.Market, counted int) {
+func (c *Change) describeRemoval(m *book.Market, counted book.Preview) {
 	number, _ := m.ParticipantByName(c.Name)
-	c.Orders = max(c.Orders-counted, 0)
+	c.Orders, c.Reports = max(c.Orders-counted.Orders, 0), max(c.Reports-counted.Reports, 0)
 	for _, b := range m.Balances(number) {
 		c.Balances = append(c.Balances, describeBalance(c.Name, b))
 	}

@@ -44,7 +44,7 @@ interface OpenAction {
 interface Change {
   action: string; kind: string; name: string; understood?: string; refused?: string;
   settings?: { key: string; from: string; to: string }[];
-  next_day?: boolean; orders?: number; keys?: string[]; balances?: Balance[];
+  next_day?: boolean; orders?: number; reports?: number; keys?: string[]; balances?: Balance[];
 }
 
 /** Column of the class "participant" links each name to that participant's ledger. */

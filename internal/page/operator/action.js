@@ -128,6 +128,7 @@ function describeChange(c) {
   return [
     `${c.action} ${c.kind} ${c.name}`, ...(c.settings ?? []).map(setting),
     c.understood, c.next_day && 'tick and lot from the next day', c.orders && `open orders that end: ${count(c.orders)}`,
+    c.reports && `undelivered reports that are discarded: ${count(c.reports)}`,
     c.keys && `API keys that are removed: ${c.keys.join(', ')}`,
     c.balances && `balances that stay until they are withdrawn: ${c.balances.map((b) => `${b.balance} ${b.currency}`).join(', ')}`,
     c.refused && `refused: ${c.refused}`,
