@@ -166,7 +166,7 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 		web.Identify(c, who)
 		err = h.admitLogin(c)
 	}
-	if errors.Is(err, errUnconfirmed) || errors.Is(err, errStarting) {
+	if errors.Is(err, errUnconfirmed) {
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
 		return
 	} else if err != nil {

@@ -148,12 +148,12 @@ func TestAccessTable(t *testing.T) {
 			}
 		},
 		"admin": func(t *testing.T) {
-			const path = "/v1/hash?index=99999"
+			const path = "/v1/balances"
 			want("without a login", status(h.adminHandler, asked("GET", path, "192.0.2.1", "127.0.0.1")), 401)
 			want("with a wrong password", status(h.adminHandler, asked("GET", path, "192.0.2.1", "198.51.100.7", "ann:wrong")), 401)
 			want("with a wrong name", status(h.adminHandler, asked("GET", path, "192.0.2.1", "198.51.100.7", "bob:secret")), 401)
 			want("with a login, before the replica runs", status(h.adminHandler, asked("GET", path, "192.0.2.1", "198.51.100.7", "ann:secret")), 503)
-			want("a change with a login", status(h.adminHandler, asked("POST", "/v1/none", "192.0.2.1", "198.51.100.7", "ann:secret")), 405)
+			want("a change with a login, before the replica runs", status(h.adminHandler, asked("POST", "/v1/none", "192.0.2.1", "198.51.100.7", "ann:secret")), 503)
 			if plain(func(c *config.Config) { c.Members[0].Admin = away }) {
 				t.Error("without TLS on the network")
 			}

@@ -22,8 +22,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// backOffice returns a server that has an operator of each role. The second result points to the
-// parameters of the last operation that the server has executed.
+// backOffice returns the server of a leader that has an operator of each role. The second result
+// points to the parameters of the last operation that the server has executed.
 func backOffice() (*Server, *url.Values) {
 	h, served, hash := startingServer(), new(url.Values), logon.HashPassword("right", logon.PassingHashCost)
 	all := []config.Operator{{Name: "old", PasswordHash: hash}}
@@ -31,6 +31,10 @@ func backOffice() (*Server, *url.Values) {
 		all = append(all, config.Operator{Name: string(role), PasswordHash: hash, Role: role})
 	}
 	h.r.Operators.Admit(nil, all)
+	h.r.loop = inMajority{}
+	h.r.Status = func() *replicaapi.Status { return &replicaapi.Status{Leader: h.r.Config.ID} }
+	h.r.ReadIndex = func(leader.Login, time.Duration) *replicaapi.ReadIndex { return new(replicaapi.ReadIndex) }
+	h.r.AwaitApplied = func(uint64, time.Duration) bool { return true }
 	h.r.Operate = func(_ *admin.Operation, request url.Values, _ leader.Login) (any, error) {
 		*served = request
 		return struct{}{}, nil
@@ -178,7 +182,7 @@ func TestALaggingReplicaGivesNoOldBalances(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(replicaapi.ReadIndex{Cluster: h.r.Config.Cluster, Index: 7})
 	}))
 	defer leading.Close()
-	h.r.Config.Members[1].HTTP, h.r.loop = leading.Listener.Addr().String(), inMajority{}
+	h.r.Config.Members[1].HTTP = leading.Listener.Addr().String()
 	h.r.Status = func() *replicaapi.Status { return &replicaapi.Status{Leader: 2} }
 	for applied, want := range map[uint64]int{6: 503, 7: 200} {
 		h.r.AwaitApplied = func(index uint64, _ time.Duration) bool { return applied >= index }
@@ -206,7 +210,6 @@ func TestAReadIsCurrentOrSaysThatItMayBeOld(t *testing.T) {
 	} {
 		h, _ := backOffice()
 		awaited := uint64(0)
-		h.r.loop = inMajority{}
 		h.r.Status = func() *replicaapi.Status { return &replicaapi.Status{Leader: c.leader} }
 		h.r.ReadIndex = func(leader.Login, time.Duration) *replicaapi.ReadIndex {
 			c.refusals--

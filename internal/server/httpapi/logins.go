@@ -3,6 +3,7 @@ package httpapi
 import (
 	"errors"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 // of date. So the leader checks the login again:
 //
 //  1. Before the replica answers a request, it asks the leader whether the login is still valid.
+//     Without that confirmation, the operator may have been removed, and gets only the status.
 //  2. The leader checks the login once more when it queues the request's first command. It uses its
 //     state, and also the changes of operators that it has already queued. So the check follows the
 //     order of the log.
@@ -28,18 +30,18 @@ const (
 	// credentialsHeader carries Login.Credentials when a replica passes an operator's request to
 	// the leader. The header grants no rights. It can only make the leader refuse the request.
 	credentialsHeader = "Exchange-Operator-Credentials"
-	// loginTimeout is how long a request waits for the leader to confirm its login. urgentTimeout
-	// is the shorter wait of a request that continues without a confirmation (mustGetThrough).
+	// loginTimeout is how long a request waits for the leader to confirm its login. statusTimeout
+	// is the shorter wait of a request for the status, which needs no confirmation.
 	loginTimeout  = 3 * time.Second
-	urgentTimeout = 300 * time.Millisecond
+	statusTimeout = 300 * time.Millisecond
 	loginRetry    = 10 * time.Millisecond
 )
 
-var (
-	errUnconfirmed = errors.New("the leader has not confirmed the login; try again, or ask another replica")
-	errStarting    = errors.New("this replica is starting, and cannot check the login yet; " +
-		"try again, or ask another replica")
-)
+var errUnconfirmed = errors.New("no leader has confirmed the login, so this replica gives out only its status; " +
+	"try again, or ask another replica. To diagnose or recover the cluster, use -c FILE on a replica's host")
+
+// statusPaths lists the routes that say only how the replica is doing.
+var statusPaths = []string{replicaapi.StatusPath, replicaapi.HashPath, replicaapi.LastHourPath, web.MetricsPath}
 
 // loginOf returns the login of the operator who made the request, either at this replica or at the
 // replica that passed the request on. It returns the zero Login if there is none.
@@ -68,51 +70,45 @@ func requestWithOperator(c *fasthttp.RequestCtx) string {
 	return path + "?" + query.Encode()
 }
 
-// mustGetThrough reports whether a request continues even if the leader does not confirm its login
-// in time. Operators need the status, the metrics and their page most when the leader fails. A
-// change may continue too, because the leader checks the login again when it queues the change.
-func mustGetThrough(c *fasthttp.RequestCtx) bool {
-	path := string(c.Path())
-	return c.IsPost() || path == replicaapi.StatusPath || path == web.MetricsPath || !web.IsInner(c.Path())
+// asksForStatus reports whether a request is for the replica's status or metrics, for the
+// operator's page, which shows them, or for a public route. Operators need these most when the
+// leader fails. The page gets everything else from the routes below /v1/.
+func asksForStatus(c *fasthttp.RequestCtx) bool {
+	return slices.Contains(statusPaths, string(c.Path())) || !web.IsInner(c.Path())
 }
 
-// admitLogin returns an error unless an operator's request may be answered now. While a replica
-// replays its journal, it knows only the operators of an early state, but its disk already has all
-// later orders. So until it is running, it refuses the requests that could show orders.
+// admitLogin returns an error unless an operator's request may be answered now. A change needs the
+// leader's confirmation too, because its dry run and its refusals describe the market. A caller
+// without a login, such as a replica, needs none.
 func (h *Server) admitLogin(c *fasthttp.RequestCtx) error {
 	login, _ := c.UserValue(loginKey).(leader.Login)
-	if login.Name != "" && h.r.Status() == nil && !mustGetThrough(c) && string(c.Path()) != replicaapi.MembersPath {
-		return errStarting
+	switch {
+	case login.Name == "":
+		return nil
+	case !asksForStatus(c):
+		return h.confirmLogin(login, loginTimeout)
 	}
-	return h.confirmLogin(login, mustGetThrough(c))
+	if err := h.confirmLogin(login, statusTimeout); !errors.Is(err, errUnconfirmed) {
+		return err
+	}
+	return nil
 }
 
 // confirmLogin asks the leader whether the login is still valid. It returns leader.ErrRevoked if
-// the login is not, and errUnconfirmed if no answer comes in time. It returns nil without a
-// confirmation in these cases:
-//
-//   - The login is empty, because the caller needs no password. A replica is such a caller.
-//   - The request is urgent, and no answer has come in time.
-//   - This replica has not joined its cluster, or has no contact with a majority. It then has only
-//     its last state, which the operator was allowed to read.
-func (h *Server) confirmLogin(login leader.Login, urgent bool) error {
-	until := time.Now().Add(loginTimeout)
-	if urgent {
-		until = time.Now().Add(urgentTimeout)
-	}
-	for login.Name != "" && h.r.expectsLeader() {
+// the login is not. It returns errUnconfirmed if no answer comes in time, and at once if this
+// replica has not joined its cluster, or has no contact with a majority.
+func (h *Server) confirmLogin(login leader.Login, timeout time.Duration) error {
+	for until := time.Now().Add(timeout); h.r.expectsLeader() && time.Now().Before(until); {
 		a, err := h.readIndex(login, min(time.Until(until), readIndexTimeout))
-		switch late := time.Now().After(until); {
+		switch {
 		case err == nil && a.Revoked:
 			return leader.ErrRevoked
-		case err == nil, late && urgent:
+		case err == nil:
 			return nil
-		case late:
-			return errUnconfirmed
 		}
 		time.Sleep(loginRetry)
 	}
-	return nil
+	return errUnconfirmed
 }
 
 // expectsLeader reports whether this replica is in contact with a majority, so that a leader exists

@@ -133,9 +133,9 @@ func (h *Server) catchUp(timeout time.Duration) error {
 }
 
 // prepareRead catches up before an operator's read, also if this replica believes that it leads. If
-// that fails, the answer gets replicaapi.StaleHeader, because an operator must be able to read in
-// an outage too. But a follower that knows that the leader has more refuses the request, and
-// prepareRead returns false.
+// that fails, the answer gets replicaapi.StaleHeader, because a command on a replica's host must
+// be able to read in an outage too. But a follower that knows that the leader has more refuses the
+// request, and prepareRead returns false.
 func (h *Server) prepareRead(c *fasthttp.RequestCtx) bool {
 	err := h.catchUpForRead()
 	if _, follows := h.otherLeader(); follows && errors.Is(err, errBehind) {

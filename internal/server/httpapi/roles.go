@@ -39,15 +39,9 @@ func (h *Server) admitRole(c *fasthttp.RequestCtx, needed logon.Role) bool {
 		return true
 	}
 	role, holds := h.r.Operators.Role(login.Name, login.Credentials)
-	readsState := needed != logon.Viewer && !c.IsPost() && admin.At(string(c.Path())) == nil
 	switch {
 	case !holds:
 		refuseLogin(c, leader.ErrRevoked)
-	case readsState && !h.r.loop.Status().State:
-		// Until it has loaded the replicated state, the replica knows only the operators in its
-		// configuration file, and they may have been removed since. The operations of package admin
-		// are still allowed, because the leader checks their logins.
-		c.Error("this replica has no state yet, so it cannot check an operator's rights", fasthttp.StatusServiceUnavailable)
 	case !role.Includes(needed):
 		h.r.Log.Warn().Str("operator", login.Name).Str("request", forLog(c)).
 			Msg("an operator's role does not allow a request")

@@ -45,6 +45,9 @@ func (h *Server) hash(c *fasthttp.RequestCtx) {
 		c.Error("not applied yet, or no longer kept", fasthttp.StatusNotFound)
 		return
 	}
+	if c.UserValue(loginKey) != nil {
+		hash.Secret = "" // It protects the digests of passwords, and only other replicas need it.
+	}
 	answer(c, hash)
 }
 
