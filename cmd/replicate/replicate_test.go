@@ -153,8 +153,8 @@ func TestPrintedConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if len(c.Secret) < 20 || c.Durability != "disk" || c.Journal != "/var/lib/replicate/journal-2" {
-		t.Errorf("secret %q, durability %q, journal %q", c.Secret, c.Durability, c.Journal)
+	if len(c.Secret) < 20 || !c.ReplicationTLS || c.Durability != "disk" || c.Journal != "/var/lib/replicate/journal-2" {
+		t.Errorf("secret %q, TLS %t, durability %q, journal %q", c.Secret, c.ReplicationTLS, c.Durability, c.Journal)
 	}
 	if said, status := run(t, nil, "redis", "serve", "-c", file); status != cli.ExitCannotRun || !strings.Contains(said, "set password") {
 		t.Errorf("serve without a password: exit status %d, %s", status, said)

@@ -113,8 +113,8 @@ func configCommand(a application) *cobra.Command {
 	var id, base int
 	c := &cobra.Command{
 		Use: "config", Short: "Print the configuration file of a replica", Args: cobra.NoArgs,
-		Long: `Unless all hosts are loopback addresses, the file gets a random secret, which all members need. So run this
-command once, copy the file to the other hosts, and change only its id there.`,
+		Long: `Unless all hosts are loopback addresses, the file gets a random secret, which all members need, and TLS for
+replication. So run this command once, copy the file to the other hosts, and change only its id there.`,
 		Example: fmt.Sprintf("  replicate %s config --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 1 > replica.toml", a.name),
 		RunE: func(c *cobra.Command, _ []string) error {
 			all := strings.Split(hosts, ",")
@@ -129,7 +129,7 @@ command once, copy the file to the other hosts, and change only its id there.`,
 				return err
 			}
 			if !cluster.OnOneHost(cfg.Members) {
-				cfg.Secret = rand.Text()
+				cfg.Secret, cfg.ReplicationTLS = rand.Text(), true
 				fmt.Fprintln(c.ErrOrStderr(), "all members need this file's secret: copy the file to the other hosts, and change only its id")
 			}
 			if err := cfg.CheckAccess(a.name, cfg.Members[id-1]); err != nil {

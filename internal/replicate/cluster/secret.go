@@ -27,6 +27,12 @@ func (c *Config) checkSecrets() error {
 	if c.PreviousSecret != "" && len(c.secrets()) == 0 {
 		return errors.New("previous_secret: there is no current secret; set secret, or remove previous_secret")
 	}
+	switch {
+	case c.ReplicationTLS && c.Provider != "tcp":
+		return errors.New("replication_tls: only the transport tcp has TLS; set provider = 'tcp', or remove replication_tls")
+	case c.ReplicationTLS && len(c.secrets()) == 0:
+		return errors.New("replication_tls: its keys come from the secret, and there is none; set secret")
+	}
 	return nil
 }
 
@@ -34,7 +40,7 @@ func (c *Config) checkSecrets() error {
 // password, or to those whom Redis would refuse. Only a replica checks this, so that a command can
 // still use an older file.
 func (c *Config) CheckAccess(application string, m Member) error {
-	return errors.Join(c.checkMemberPorts(m), c.checkClientPorts(application, m))
+	return errors.Join(c.checkMemberPorts(m), c.checkClientPorts(application, m), c.checkReplication(m))
 }
 
 func (c *Config) checkMemberPorts(m Member) error {
@@ -51,6 +57,17 @@ func (c *Config) checkMemberPorts(m Member) error {
 		return fmt.Errorf("secret is not set, and other hosts reach replication = %q; %s", m.Replication, advice)
 	}
 	return nil
+}
+
+// checkReplication does not choose TLS by itself, because members with and without it do not
+// connect, and the others may be running.
+func (c *Config) checkReplication(m Member) error {
+	if !reachesOtherHosts(m.Replication) || c.Provider == "shm" || c.ReplicationTLS || c.AllowPlain {
+		return nil
+	}
+	return fmt.Errorf("other hosts could pose as a replica at replication = %q; stop all members, and put "+
+		"replication_tls = true at the top of their files. For a rolling upgrade or for verbs, let only the "+
+		"replicas reach that address, and put allow_plain = true there instead", m.Replication)
 }
 
 func (c *Config) checkClientPorts(application string, m Member) error {

@@ -28,6 +28,7 @@ func TestSecrets(t *testing.T) {
 
 func TestOtherHostsNeedASecretAndAPassword(t *testing.T) {
 	const noSecret, noPassword, noLogins = "secret is not set", "set password", "allow_no_credentials = true"
+	const noTLS = "replication_tls = true"
 	local, far := MembersAt([]string{"127.0.0.1"}, 6400)[0], MembersAt([]string{"10.0.0.1"}, 6400)[0]
 	settings := func(lines ...string) Config { return Config{Redis: Redis{Settings: lines}} }
 	for _, c := range []struct {
@@ -48,11 +49,14 @@ func TestOtherHostsNeedASecretAndAPassword(t *testing.T) {
 		{"redis", Config{Secret: "s"}, Member{Clients: "0.0.0.0:1"}, noPassword},
 		{"redis", Config{Secret: "s"}, Member{Sentinel: "10.0.0.1:4"}, noPassword},
 		{"redis", Config{Secret: "s", Redis: Redis{ClientCA: "ca.pem"}}, far, noPassword},
-		{"redis", Config{Secret: "s", Redis: Redis{ClientCA: "ca.pem", Certificate: "own.pem"}}, far, ""},
-		{"redis", Config{Redis: Redis{Password: "p"}}, far, ""},
+		{"redis", Config{Secret: "s", AllowPlain: true, Redis: Redis{ClientCA: "ca.pem", Certificate: "own.pem"}}, far, ""},
+		{"redis", Config{Redis: Redis{Password: "p"}}, far, noTLS},
+		{"redis", Config{Provider: "verbs", Redis: Redis{Password: "p"}}, far, noTLS},
+		{"redis", Config{Provider: "shm", Redis: Redis{Password: "p"}}, far, ""},
+		{"redis", Config{ReplicationTLS: true, Redis: Redis{Password: "p"}}, far, ""},
 		{"memcached", Config{Redis: Redis{Password: "p"}}, far, noLogins},
 		{"kv", Config{Secret: "s"}, far, noLogins},
-		{"memcached", Config{Secret: "s", AllowNoCredentials: true}, far, ""},
+		{"memcached", Config{Secret: "s", AllowNoCredentials: true, ReplicationTLS: true}, far, ""},
 	} {
 		err := c.cfg.CheckAccess(c.application, c.member)
 		if (err == nil) != (c.says == "") || !strings.Contains(fmt.Sprint(err), c.says) {

@@ -55,6 +55,10 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	if err := cfg.CheckAccess(name, self); err != nil {
 		return err
 	}
+	on.Provider.TLS, err = cfg.TransportTLS()
+	if err != nil {
+		return err
+	}
 	cfg.Follow(nil)
 	on.MembersChanged = func(list replica.Membership) {
 		cfg.Follow(membership.Of(list.Members))
