@@ -62,6 +62,7 @@ type storage struct {
 	// restarts at the next snapshot (snapshot_begin.go).
 	gap    atomic.Bool
 	due    atomic.Bool // set until a snapshot is saved that is needed at once
+	wanted atomic.Bool // set from Replica.RequestSnapshot until the next snapshot
 	spoilt atomic.Bool // set until a journal with damage that no member can repair has restarted
 	saving atomic.Bool // set while a snapshot may be in progress
 	// s.uncopied is set from the arrival of another replica's state until that state is copied for

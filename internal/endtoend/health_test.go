@@ -3,6 +3,7 @@
 package endtoend
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,6 +14,9 @@ import (
 	"time"
 
 	"exchange/internal/cli/release"
+	"exchange/internal/client/rest"
+	"exchange/internal/config"
+	"exchange/internal/logon"
 )
 
 // A replica that waits for the others works and is not ready; with them it is, in its role; and
@@ -124,5 +128,38 @@ func fill(t *testing.T, w *os.File) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// The others have not filed the entries that the new disk lacks, and no snapshot is due by itself.
+func TestAMemberWithANewDiskIsReadyWhenItAnswersLists(t *testing.T) {
+	s := newServed(t, func(c *config.Config) {
+		c.Durability, c.Journal.SnapshotEvery = "disk", config.Duration(24*time.Hour)
+		c.Gateway.Serve = logon.ServeAll
+	})
+	s.startAll()
+	renewed, firm := s.whole()%3+1, s.cfg[1].Participants[0]
+	s.until("a deposit is booked", func() bool {
+		_, _, status := run(t, "", "admin", "deposit", firm, "USD", "5", "--id", "first", "--yes", "-c", s.file[1])
+		return status == 0
+	})
+	var key rest.Key
+	if err := json.Unmarshal([]byte(s.admin("", "key", "add", firm, "--json")), &key); err != nil {
+		t.Fatal(err)
+	}
+	s.end(renewed)
+	s.removeAll(new(s.cfg[renewed]).JournalDir())
+	s.start(renewed)
+	s.until("the member is ready", func() bool {
+		status, _ := s.ask(renewed, "/readyz")
+		return status == http.StatusOK
+	})
+	q, _ := http.NewRequest(http.MethodGet, "http://"+s.addresses[renewed]+"/transfers", nil)
+	q.Header = key.Headers(time.Now(), http.MethodGet, "/transfers", "")
+	if status, said := sendOnly(t, q)(); status != http.StatusOK || !strings.Contains(said, "deposit") {
+		t.Errorf("the list: %d %s", status, said)
+	}
+	if !strings.Contains(s.log[renewed].String(), "gap in the daily records was filled") {
+		t.Error("the member is ready before it has the records")
 	}
 }

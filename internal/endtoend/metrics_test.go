@@ -76,7 +76,8 @@ func TestMetrics(t *testing.T) {
 			trades, _ := figure(all, "exchange_trades_total")
 			equal, _ := figure(all, "exchange_state_equal_at")
 			clocks := len(all["exchange_peer_clock_offset_seconds"].GetMetric())
-			if trades != 1 || equal == 0 || clocks != 2 {
+			ready, _ := figure(all, "exchange_ready")
+			if trades != 1 || equal == 0 || clocks != 2 || ready != 1 {
 				return false
 			}
 		}

@@ -59,7 +59,7 @@ func TestSignalsOfAReplica(t *testing.T) {
 	s.write(leader, c)
 	s.signal(leader, syscall.SIGHUP)
 	s.log[leader].wait(t, "the old settings stay in effect", 1)
-	if status, said := s.ask(leader, "/readyz"); status != 200 || !strings.HasPrefix(said, "leader") {
+	if status, said := s.ask(leader, "/readyz?role=leader"); status != 200 || !strings.HasPrefix(said, "leader") {
 		t.Errorf("after a wrong file: %d %s", status, said)
 	}
 

@@ -83,25 +83,48 @@ func (s *store) run(ctx context.Context) {
 			continue
 		}
 		s.Warn(err)
-		pause, wake = min(2*pause, longestPause), nil
+		pause, wake = s.afterFailure(pause), nil
 	}
 }
 
-func (b *builder) round(ctx context.Context) error {
-	if !b.needed.Load() && !b.Needed() {
-		return nil
+// afterFailure returns the builder's next pause. After many failures in a row, the segments no
+// longer count as being made.
+func (s *store) afterFailure(pause time.Duration) time.Duration {
+	if pause == longestPause {
+		s.begun.Store(true)
 	}
-	b.needed.Store(true)
+	return min(2*pause, longestPause)
+}
+
+func (b *builder) round(ctx context.Context) error {
 	if b.Lasting() == 0 {
 		return nil
 	}
+	if !b.needed.Load() && !b.Needed() {
+		b.begun.Store(true)
+		return nil
+	}
+	b.needed.Store(true)
 	if !b.following || b.asked.Load() != b.answered || time.Since(b.reconciledAt) > reconcileEvery {
 		if err := b.reconcile(ctx); err != nil {
 			b.following = false
 			return err
 		}
 	}
-	return b.advance(ctx, b.Lasting())
+	err := b.advance(ctx, b.Lasting())
+	if err == nil && !b.begun.Load() && !b.awaitsRecords() && b.asked.Load() == b.answered {
+		b.begun.Store(true)
+	}
+	return err
+}
+
+// awaitsRecords reports whether some queries fail for lack of entries that the replica has yet to
+// fetch from the others.
+func (b *builder) awaitsRecords() bool {
+	if k := b.keeper(); k == nil || k.TriedToFill() {
+		return false
+	}
+	return !b.following || slices.ContainsFunc(b.catalog.holes(), func(h hole) bool { return b.refusalFor(&h) != nil })
 }
 
 // reconcile brings the segments into agreement with the records: it removes the damaged and stale
@@ -271,7 +294,7 @@ func (b *builder) flush(ctx context.Context) error {
 		b.catalog.remove(g)
 		return nil
 	}
-	for pause := followEvery; ; pause = min(2*pause, longestPause) {
+	for pause := followEvery; ; pause = b.afterFailure(pause) {
 		err := b.catalog.write(g)
 		if err == nil {
 			return nil

@@ -83,6 +83,11 @@ func NewReader(from *Source) *Reader {
 // no longer in the live market.
 func (r *Reader) HasRecords() bool { return r.store != nil }
 
+// Making reports whether the replica is still making its segments after its start, so that queries
+// may fail. That takes long with a new disk. Making also ends when the work cannot continue: the
+// disk is short or fails, or missing entries could not be fetched.
+func (r *Reader) Making() bool { return r.store != nil && !r.store.begun.Load() && r.store.mayFill() }
+
 // Run builds the segment files until the context is cancelled.
 func (r *Reader) Run(ctx context.Context) {
 	if r.store != nil {

@@ -53,6 +53,8 @@ type store struct {
 	asked, reconciled atomic.Uint64
 	// filling is true while the builder is rebuilding missing segments, so a hole may be temporary.
 	filling atomic.Bool
+	// begun is set once the builder has done all that it can after a start (Reader.Making).
+	begun atomic.Bool
 
 	damagedMu sync.Mutex
 	damaged   map[*segment]bool

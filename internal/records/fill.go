@@ -25,10 +25,15 @@ import (
 // of them is down or has a gap.
 const agreeEvery = time.Minute
 
+// firstFillLasts is how long Fill may keep failing after a start before its gaps count as lasting.
+// The other replicas may need that time for a snapshot (ErrNotFiled).
+const firstFillLasts = 3 * time.Minute
+
 // Fill fetches the entries that are missing from the records, as far as the peers have them. It
 // calls filled for each fetched part. The error says why a gap remains. Fill must not be called
 // concurrently.
-func (k *Keeper) Fill(ctx context.Context, peers iter.Seq[Peer], filled func(session string, first, last uint64)) error {
+func (k *Keeper) Fill(ctx context.Context, peers iter.Seq[Peer], filled func(session string, first, last uint64)) (failed error) {
+	defer func() { k.noteAttempt(failed) }()
 	if !k.needsOthers() {
 		return nil
 	}
@@ -66,6 +71,24 @@ func (k *Keeper) Fill(ctx context.Context, peers iter.Seq[Peer], filled func(ses
 		remains = errors.Join(remains, err)
 	}
 	return ctx.Err()
+}
+
+// TriedToFill reports whether the Keeper has fetched what it can since its start. A gap that
+// remains may last for long: no other replica has its entries, or the downloads keep failing.
+func (k *Keeper) TriedToFill() bool { return k.triedToFill.Load() }
+
+func (k *Keeper) noteAttempt(failed error) {
+	now := k.o.Now()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.gaps.first == 0 {
+		return
+	}
+	k.fillBegan = cmp.Or(k.fillBegan, now)
+	mayCome := slices.ContainsFunc(k.gaps.shown, func(g Gap) bool { return !slices.Contains(k.lost, g.Last) })
+	if failed == nil || !mayCome || now.Sub(k.fillBegan).Abs() >= firstFillLasts {
+		k.triedToFill.Store(true)
+	}
 }
 
 // needsOthers reports whether Fill has a reason to ask the other replicas.

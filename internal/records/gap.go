@@ -46,7 +46,7 @@ func (g Gap) String() string {
 const (
 	readTogether = "read another replica's directory with this one: exchange records --dir DIR --dir OTHER"
 	giveArchive  = "if they were moved, give the replica that directory (exchange records move -c FILE --to DIR)"
-	awaitFetch   = "it fetches them while it runs, but may have to wait for the others' next snapshot (journal.snapshot_every)"
+	awaitFetch   = "it fetches them while it runs, but may have to wait for the others' next snapshot"
 
 	whyAway = "this replica was down, and got the state of another one; " + awaitFetch + ". Meanwhile, " + readTogether
 	whyNew  = "this replica began after them, with another replica's state or a backup; " + awaitFetch +

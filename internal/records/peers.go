@@ -36,6 +36,9 @@ const maxOffer = 1 << 20
 // for.
 var ErrNoPart = errors.New("the records here do not have these entries")
 
+// ErrNotFiled is an ErrNoPart for entries that the records will get with the next snapshot.
+var ErrNotFiled = fmt.Errorf("%w yet; wait for this replica's next snapshot", ErrNoPart)
+
 // A Peer sends a query to another replica's Keeper.Answer, and returns the answer.
 type Peer func(ctx context.Context, query url.Values) (io.ReadCloser, error)
 
@@ -69,7 +72,7 @@ func (k *Keeper) Answer(ctx context.Context, query url.Values) (io.WriterTo, err
 		}
 	}
 	if err == nil && (open == nil || open.Last < before-1) {
-		err = fmt.Errorf("%w yet; wait for this replica's next snapshot (journal.snapshot_every)", ErrNoPart)
+		err = ErrNotFiled
 	}
 	return nil, cmp.Or(err, ErrNoPart)
 }

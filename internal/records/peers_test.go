@@ -134,9 +134,15 @@ func TestTheAdviceForANewDiskNamesTheNextSnapshot(t *testing.T) {
 	if err := r.tend(); err == nil || !strings.Contains(err.Error(), advice) || len(r.logged(advice)) != 1 {
 		t.Errorf("%v; %v", err, r.log)
 	}
+	if r.keeper.TriedToFill() {
+		t.Error("the gap counts as lasting before that snapshot")
+	}
 	v.snapshot()
 	must(t, r.tend())
 	r.expectSound()
+	if !r.keeper.TriedToFill() {
+		t.Error("the Keeper still awaits entries")
+	}
 }
 
 // The replica cannot know that the cluster gave up its last entries while it was away.

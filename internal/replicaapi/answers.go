@@ -26,6 +26,8 @@ type StateHash struct {
 	Tables book.Bounds `json:"tables"`
 	// LacksRoom is true if the replica's disk has less than records.keep_free_bytes free.
 	LacksRoom bool `json:"lacks_room,omitempty"`
+	// MakesStatements is true while the replica cannot answer all REST lists yet, after its start.
+	MakesStatements bool `json:"makes_statements,omitempty"`
 	// Schedule is that of the replica's file, if the asking replica has another one.
 	Schedule *schedule.Plan `json:"schedule,omitempty"`
 	// Secret is the replica's secret for proofs of logons.

@@ -19,7 +19,8 @@ func (r *Replica) forPeers() peers.Replica {
 		Config: r.cfg, Log: r.log, Status: r.status.Load, Hashes: r.hashes, Clock: r.clock, Plan: r.plan,
 		Tables:    r.host.limits.Bounds(),
 		UseSecret: r.entry.Directory().SetProofSecret, Fail: r.fail, LacksRoom: r.records.lacksRoom,
-		EpochID:   func() uint64 { return r.loop.Status().EpochID },
-		HistoryAt: func(command uint64) time.Time { return records.HistoryAt(r.records.allHistories(), command) },
+		MakesStatements: func() bool { return r.ledger.Making() },
+		EpochID:         func() uint64 { return r.loop.Status().EpochID },
+		HistoryAt:       func(command uint64) time.Time { return records.HistoryAt(r.records.allHistories(), command) },
 	}
 }

@@ -197,6 +197,9 @@ func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 		r.records.fillNow() // mayLeave asks in this way, and a member's removal may wait for the days
 	}
 	part, err := r.records.keeper.Answer(context.Background(), query)
+	if errors.Is(err, records.ErrNotFiled) {
+		r.loop.RequestSnapshot() // The other replica refuses some REST lists until it has the entries.
+	}
 	if errors.Is(err, records.ErrNoPart) {
 		err = noRecordsError{err}
 	}

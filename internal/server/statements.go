@@ -38,7 +38,8 @@ func (r *Replica) newLedgerReader() *ledger.Reader {
 	if dir == "" {
 		return ledger.NewReader(nil)
 	}
-	asked, tables := time.Now(), book.Memory(r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs)
+	var asked time.Time
+	tables := book.Memory(r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs)
 	memtable := int(min(max(tables/memtableShare, leastMemtable), math.MaxInt32))
 	if r.cfg.InDemo() {
 		memtable = demoMemtable
@@ -53,7 +54,7 @@ func (r *Replica) newLedgerReader() *ledger.Reader {
 		Lasting: func() uint64 { return r.loop.Lasting() },
 		Keeper:  func() *records.Keeper { return r.records.keeper },
 		Needed: func() (needed bool) {
-			if time.Since(asked) >= needEvery && r.loop.Lasting() != 0 {
+			if time.Since(asked) >= needEvery {
 				asked = time.Now()
 				r.loop.Do(func() { needed = hasStatements(r.market) })
 			}

@@ -41,7 +41,7 @@ type Config struct {
 	// Releases before 2.0 refuse this key, also in the settings for a host that joins.
 	AllowNoCredentials bool `toml:"allow_no_credentials,omitempty" comment:"true: serve clients of other hosts without a password"`
 	// Release 2.0 refuses these two keys in the same way.
-	ReplicationTLS bool `toml:"replication_tls,omitempty" comment:"true: with provider tcp, the port replication uses TLS, and admits only holders of the secret"`
+	ReplicationTLS bool `toml:"replication_tls,omitempty" comment:"true: with the transport tcp, the port replication uses TLS, and admits only holders of the secret"`
 	AllowPlain     bool `toml:"allow_plain,omitempty" comment:"true: allow replication without TLS at an address that other hosts reach; anybody who reaches it can then pose as a replica"`
 
 	Members   []Member `toml:"members"`

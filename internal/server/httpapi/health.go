@@ -35,6 +35,9 @@ func (h *Server) answerHealth(c *fasthttp.RequestCtx, roles bool) bool {
 		problem, fine = h.r.stuck(replica.Now()), "ok"
 	case readyPath:
 		problem, fine = h.r.ready(role == "leader")
+		if problem == "" && !byRole {
+			problem = h.r.listsProblem()
+		}
 		if role == "gateway" {
 			problem, fine = h.r.takesConnections(problem), "takes FIX and OUCH connections"
 		} else if !roles {
@@ -83,6 +86,15 @@ func diskProblem(on replica.Status) string {
 		on.DiskHung = 0
 	}
 	return replicaapi.FailedDiskText(on.DiskHung, on.JournalDamage)
+}
+
+// listsProblem says why clients should use another replica for their REST lists, or returns "". If
+// only the leader serves REST, there is no other replica to use.
+func (r *Replica) listsProblem() string {
+	if r.Status().Serve != logon.ServeAll || !r.Peers.OthersHaveStatements() {
+		return ""
+	}
+	return "is still making its statements from the records, and another replica has them"
 }
 
 // takesConnections returns why the replica cannot serve FIX and OUCH connections, or "" if it can.
@@ -134,5 +146,5 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 // not wait for a demo to build its market.
 func (h *Server) Ready() bool {
 	problem, _ := h.r.ready(false)
-	return problem == ""
+	return problem == "" && h.r.listsProblem() == ""
 }

@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 )
 
@@ -44,6 +47,17 @@ func TestAHungDiskIsAProblemOnlyIfOtherReplicasContinue(t *testing.T) {
 	} {
 		if got := diskProblem(c.on); (got != "") != c.problem {
 			t.Errorf("%s: the problem is %q", c.name, got)
+		}
+	}
+}
+
+func TestAReplicaWithoutStatementsIsReadyIfOnlyTheLeaderServes(t *testing.T) {
+	h := startingServer()
+	h.r.Peers = peers.New(peers.Replica{Config: h.r.Config, MakesStatements: func() bool { return true }})
+	for serve, ready := range map[string]bool{logon.ServeAll: false, logon.ServeLeader: true} {
+		h.r.Status = func() *replicaapi.Status { return &replicaapi.Status{Serve: serve} }
+		if problem := h.r.listsProblem(); (problem == "") != ready {
+			t.Errorf("serve = %s: the problem is %q", serve, problem)
 		}
 	}
 }

@@ -12,6 +12,7 @@
 //	settings.go        the settings that must be equal at all replicas
 //	tables.go          the sizes of all replicas' tables
 //	disks.go           whether enough voters have disk space
+//	statements.go      whether other replicas can answer the lists that this one cannot yet
 //	schedules.go       the schedule in the configuration files of a majority
 //	proof_secret.go    the shared key for remembering checked passwords
 //	bridges.go         how far the bridges have published

@@ -36,6 +36,8 @@ type Replica struct {
 	EpochID func() uint64
 	// LacksRoom reports whether this replica's disk is short of space. It may be nil.
 	LacksRoom func() bool
+	// MakesStatements reports whether this replica is still making its statements. It may be nil.
+	MakesStatements func() bool
 	// UseSecret gives the gateway the key for its proofs that a password was checked (see
 	// proofSecret).
 	UseSecret func(secret []byte)
@@ -88,6 +90,7 @@ type Monitor struct {
 	tables        map[int]book.Bounds // by replica id: its table sizes in its last answer
 	disks         [17]voterDisk       // by replica id: whether it lacked room in its last answer
 	plans         [17]*Plan           // by replica id: the schedule in its configuration file, or nil if unknown
+	noStatements  [17]bool            // by replica id: whether it makes its statements, or does not answer
 }
 
 const (
@@ -144,7 +147,7 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 	answer := &replicaapi.StateHash{Cluster: s.cfg.Cluster, Index: command, Hash: replicaapi.HashText(hash),
 		ClusterVersion: book.NewestVersion, Wall: HostTime(s.cfg).UnixNano(), Kept: s.keptTime(),
 		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: s.historyAt(command),
-		EpochID: s.epochID(), Bridges: s.Bridges.all(), LacksRoom: s.lacksRoom()}
+		EpochID: s.epochID(), Bridges: s.Bridges.all(), LacksRoom: s.lacksRoom(), MakesStatements: s.makesStatements()}
 	if own := s.r.Plan; plan != "" && plan != own.Hash && !own.Silent {
 		answer.Schedule = &own.Plan
 	}
@@ -182,6 +185,7 @@ func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 	s.Bridges.merge(answer.Bridges...)
 	s.noteTables(id, answer.Tables)
 	s.noteDisk(id, answer.LacksRoom, asked)
+	s.noteStatements(id, !answer.MakesStatements)
 	s.notePlan(id, answer)
 	s.warnOfSecret(s.secret.offer(answer.Secret))
 	s.noteVersion(id, answer.ClusterVersion)
@@ -209,6 +213,7 @@ func (s *Monitor) compare() {
 			h, ok := s.ask(m.ID, s.cfg.Inner(m), command, until)
 			if !ok {
 				s.ForgetProgram(m.ID)
+				s.noteStatements(m.ID, false)
 			}
 			s.mu.Lock()
 			defer s.mu.Unlock()
