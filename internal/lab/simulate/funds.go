@@ -149,8 +149,8 @@ func (f *funds) drawForDebtor(firm string) book.Transfer {
 	currency := pick(f.rng, currencies)
 	balance := f.balances[holding{firm, currency}]
 	amount := max(balance/whole, (whole-1-balance)/whole, 1)
-	if f.rng.IntN(2) == 0 {
-		amount = 1 + amount/2
+	if f.rng.IntN(8) > 0 {
+		amount = 1 + amount/16
 	}
 	_, isKept := f.deposited[currency]
 	return book.Transfer{ID: fmt.Sprint("T", len(f.transfers)), Participant: firm, Currency: currency,
