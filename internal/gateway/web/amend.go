@@ -39,7 +39,7 @@ func (g *Gateway) orderToAmend(c *call) (order book.WebOrder, bad *refusal) {
 	if bad != nil {
 		return order, bad
 	}
-	bad = g.readIfUpgraded(func(m *book.Market) {
+	bad = g.read(func(m *book.Market) {
 		if o := m.WebOrder(c.session, id, &name); o != nil {
 			order = *o
 		}

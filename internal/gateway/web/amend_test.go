@@ -173,17 +173,6 @@ func TestProtectionOverREST(t *testing.T) {
 		"done reason=canceled cancel_reason=protection order_id="+idOf(2), "received")
 }
 
-func TestAnOlderClusterGetsNoAmendmentAndNoReset(t *testing.T) {
-	r := newReplicaOf(t, book.SafeVersion-1)
-	r.expect(r.ann, post(`"side":"sell","price":"10","size":"10"`), 200)
-	commands := r.m.Index()
-	r.expect(r.ann, patch(idOf(1), `"request_id":"1","price":"11"`), 400, "finish its upgrade")
-	r.expect(r.ann, "POST /reset-protection", 400, "finish its upgrade")
-	if r.m.Index() != commands {
-		t.Error("a command has reached the log")
-	}
-}
-
 func TestAnOrderWithFundsIsNotAmended(t *testing.T) {
 	r := newReplica(t)
 	const stop = `"side":"buy","type":"market","stop":"entry","stop_price":"22","funds":"220"`

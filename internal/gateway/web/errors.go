@@ -42,8 +42,6 @@ var (
 		"so the protection was not reset again. Sign the request anew, with another timestamp"}
 	errOvertaken = &refusal{400, "duplicate request: this amendment was refused before, and the order has changed since. " +
 		"Nothing was changed: give the amendment a new request_id"}
-
-	errNotUpgraded = &refusal{400, "this request is not offered yet: the exchange has to finish its upgrade first"}
 )
 
 func refuse(status int, format string, args ...any) *refusal {

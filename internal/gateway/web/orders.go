@@ -209,7 +209,7 @@ func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
 // resetProtection serves POST /reset-protection, which ends the freeze of market maker protection
 // and clears its count. The book recognizes a copy of the request by its id.
 func (g *Gateway) resetProtection(dst []byte, c *call) ([]byte, *refusal) {
-	bad := cmp.Or(c.params.refuseAny(), g.readIfUpgraded(func(*book.Market) {}))
+	bad := c.params.refuseAny()
 	if bad == nil {
 		reset := book.Command{Kind: book.ResetProtection, ClientID: idOfSignature(c.signature), Flags: book.PossResend}
 		_, bad = g.executeFor(c, &reset)

@@ -314,17 +314,3 @@ func (g *Gateway) read(f func(*book.Market)) *refusal {
 	}
 	return nil
 }
-
-// readIfUpgraded is like read, for a request that needs book.SafeVersion. It refuses the request
-// while the cluster may have replicas of an older release, which could not execute it.
-func (g *Gateway) readIfUpgraded(f func(*book.Market)) *refusal {
-	upgraded := false
-	bad := g.read(func(m *book.Market) {
-		upgraded = m.ClusterVersion() >= book.SafeVersion
-		f(m)
-	})
-	if bad == nil && !upgraded {
-		return errNotUpgraded
-	}
-	return bad
-}
