@@ -288,8 +288,8 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 		return nil, e.refused(err)
 	}
 	a.NeedsYes = ""
-	if e.limit > 0 && len(planned) > e.limit {
-		a.Left, a.Changes, planned = len(planned)-e.limit, a.Changes[:e.limit], planned[:e.limit]
+	if e.limit > 0 && len(a.Changes) > e.limit { // The changes that have only notes come last.
+		a.Left, a.Changes, planned = len(a.Changes)-e.limit, a.Changes[:e.limit], planned[:e.limit]
 	}
 	if e.note.Subject == "" {
 		e.note.Subject = brief(a.Overview())
@@ -308,7 +308,7 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 			return nil, err
 		}
 	}
-	e.completeChanges(len(planned))
+	e.completeChanges(len(a.Changes))
 	return a, nil
 }
 
@@ -340,6 +340,9 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 	}
 	why := append(e.answer.losses(), e.answer.NeedsYes)
 	e.answer.NeedsYes = strings.TrimSuffix(strings.Join(why, ", and "), ", and ")
+	if p.wholeFile && p.data.RolledOut {
+		return state.RolledOut(p.data, planned), nil
+	}
 	return state.Commanded(planned)
 }
 

@@ -19,8 +19,8 @@ const rolloutNote = "rollout"
 // Rollout is what a rolled-out file asks for.
 type Rollout struct {
 	Changes []Change
-	// Overridden are the differences that stay, because the file is the same as at the last rollout,
-	// and commands have acted since.
+	// Overridden are the differences that stay, because the file is the same as at the last
+	// rollout, and commands have acted since.
 	Overridden []Change
 	// Dropped are the removals among Changes of logins whose whole section the file no longer has.
 	Dropped []Change
@@ -138,7 +138,7 @@ func (s *State) RolledOut(file *Data, changes []Change) []Change {
 		case file.Entry(have.Key) != nil:
 			s.adopt(&c, file, have)
 		case s.lastRollout == "" && !s.isCommanded(have.Key) && have.Kind != Schedule:
-			// The first rollout leaves the sections that it lacks to commands, whoever has filled them.
+			// The first rollout leaves the sections that it lacks to commands for good.
 			c.history = new(s.histories[have.Key].with(byCommand, absent))
 		}
 		if c.history != nil || c.pastValues != nil {
