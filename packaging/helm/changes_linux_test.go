@@ -67,7 +67,7 @@ func (r *release) changesWithOneVoterDown() {
 	}
 	withoutTLS := regexp.MustCompile(`REVISION: (\d+)`).FindStringSubmatch(notes)[1]
 	r.change("tls.membersSecret=own,tls.clientsSecret=own")
-	r.change("config.participants={FIRM1,FIRM2,NEW,LATE,LAST}")
+	r.change("config.participants={FIRM1,FIRM2,NEW,LAST}")
 	r.eachServiceLeadsTo(r.pods["market-voter-1"])
 	r.hasChangedEachValue()
 
@@ -90,7 +90,7 @@ func (r *release) changesWithOneVoterDown() {
 	}
 
 	r.t.Log("with all voters ready, a typing error stops the update at the first pod")
-	r.upgrade("config.durabilty=disk")
+	r.refuses("config.durabilty=disk", "market-apply")
 	r.awaitSet("market-voter", "has one pod that fails", func(s statefulSet) bool {
 		return s.Status.UpdatedReplicas == 1 && s.Status.ReadyReplicas == 2
 	})
@@ -106,6 +106,8 @@ func (r *release) changesWithOneVoterDown() {
 	if left := len(r.configSecrets("market")); left != 1 {
 		r.t.Errorf("%d versions of the settings are left", left)
 	}
+	r.expectListed("participant", "LAST", false) // They have applied the values of the rollback.
+	r.expectListed("participant", "LATE", true)
 }
 
 // hasChangedEachValue requires a change of each key in the first three levels of values.yaml. Of
@@ -137,7 +139,7 @@ func (r *release) evictionFault() error {
 
 func (r *release) survivesWrongValues() {
 	for _, values := range []string{"config.durabilty=disk", "clusterDomain=example.com"} {
-		r.change(values)
+		r.change(values, "--no-hooks")       // The Job could not reach the cluster with these values.
 		r.restartContainer("market-voter-2") // the pod that the controller wants to replace
 		r.run("helm", "rollback", "market")
 		r.keepsItsVoters()
@@ -159,12 +161,14 @@ func (r *release) replacesPodOfDeletedNode() {
 }
 
 // upgrade returns what Helm prints.
-func (r *release) upgrade(values string) string {
+func (r *release) upgrade(values string, flags ...string) string {
 	r.t.Helper()
 	// The API server checks the objects anyway, and Helm's own check takes most of its time.
-	notes, err := r.helm("upgrade", "market", "exchange", "--reuse-values", "--disable-openapi-validation",
-		"--set", values)
-	r.must(err)
+	notes, err := r.helm(append([]string{"upgrade", "market", "exchange", "--reuse-values",
+		"--disable-openapi-validation", "--set", values}, flags...)...)
+	if err != nil {
+		r.t.Fatalf("%v\nthe last Job says: %s", err, r.jobOutput)
+	}
 	return notes
 }
 
@@ -176,10 +180,10 @@ func (r *release) refuses(values, why string) {
 }
 
 // change is an upgrade while a voter is down.
-func (r *release) change(values string) string {
+func (r *release) change(values string, flags ...string) string {
 	r.t.Log(values)
 	r.changed += "," + values
-	notes := r.upgrade(values)
+	notes := r.upgrade(values, flags...)
 	r.keepsItsVoters()
 	return notes
 }

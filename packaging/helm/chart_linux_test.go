@@ -16,6 +16,7 @@ func TestChart(t *testing.T) {
 	k := startControlPlane(t)
 	k.run("helm", "lint", "--strict", "exchange")
 	refusesWrongValues(k)
+	hasNoReferenceDataOfItsOwn(k)
 	k.run("kubectl", "apply", "-f", k.write("class.yaml", `{apiVersion: storage.k8s.io/v1, kind: StorageClass,
   metadata: {name: growing}, provisioner: example.com/none, allowVolumeExpansion: true}`))
 	k.run("helm", "install", "market", "exchange", "-f", k.write("market.yaml", `
@@ -30,6 +31,8 @@ config: # the timers are for a busy machine
   spin: park
   keep_awake: false
   records: {keep_free_bytes: 268435456}
+  instruments: [{symbol: ABC, tick: "0.01", lot: 1}]
+  participants: [FIRM1, FIRM2]
   ouch_accounts: [{username: FILED, password: secret1, participant: FIRM2}]
 `))
 	n := startNode(k)
@@ -84,7 +87,9 @@ config: # the timers are for a busy machine
 	awaitBids(pods, "500")
 
 	r := &release{node: n, password: password, bids: 500}
+	r.waitsForLateClaim()
 	r.takesBackup()
+	r.appliesAfterTimeout()
 	r.changesWithOneVoterDown()
 
 	t.Log("all pods end at once, and return with the members' old certificate")
@@ -105,7 +110,7 @@ config: # the timers are for a busy machine
 	k.run("helm", "install", "market", "exchange", "-f", values, "-f", instruments, "--set", "tls.allowPlain=false")
 	r.chartsCertificate = true
 	r.awaitUpdate()
-	_, err := n.pods["market-voter-0"].exchange("admin", "apply", "/etc/exchange/settings.toml", "--yes")
+	_, err := n.pods["market-voter-0"].exchange("admin", "apply", "/etc/exchange/settings.toml")
 	k.must(err)
 	r.until("all instruments are listed", func() error {
 		list, err := n.pods["market-voter-1"].exchange("admin", "instrument", "list")
@@ -120,8 +125,8 @@ config: # the timers are for a busy machine
 	t.Log("a second release gets its own name, and both keep their names")
 	namesEachCluster(k)
 
-	t.Log("an upgrade from the chart of 1.5.0 names its steps")
-	namesTheStepsOfAnUpgrade(k)
+	t.Log("an upgrade from the chart of 2.0.0 must keep the reference data")
+	refusesOtherDataFromEarlierChart(k)
 }
 
 // largeMarket writes values with 5,000 instruments.
@@ -143,7 +148,7 @@ func refusesWrongValues(k *controlPlane) {
 		"config.dir=/data":                 "config.dir is set by the chart",
 		"voters.podAnnotations.port=9151":  "podAnnotations",
 		"voter.count=5":                    "voter",
-		"strict=true":                      "strict is gone",
+		"config.participant_groups.A=B":    "needs config.participants",
 		"config.provider=shm":              "config.provider is set by the chart",
 		"config.gateway.serve=leader":      "config.gateway.serve is set by the chart",
 		"backup.keep=0":                    "keep",

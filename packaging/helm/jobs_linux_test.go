@@ -1,10 +1,8 @@
 package helm
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 )
@@ -15,6 +13,7 @@ func (n *node) runJobs() {
 	n.must(n.get(core+"pods?labelSelector=job-name&fieldSelector=status.phase=Pending", &list))
 	for _, o := range list.Items {
 		p := n.startPod(o.Metadata.Name)
+		p.bindClaims()
 		n.until(p.name+" has ended", func() error { return unless(p.exit() != nil, "it runs") })
 		phase := map[bool]string{true: "Succeeded", false: "Failed"}[p.exit().Success()]
 		output, err := os.ReadFile(p.log)
@@ -22,6 +21,15 @@ func (n *node) runJobs() {
 		n.jobOutput = string(output)
 		p.end(syscall.SIGKILL)
 		n.must(n.call("PATCH", core+"pods/"+p.name+"/status", `{"status": {"phase": "`+phase+`"}}`, nil))
+	}
+}
+
+// bindClaims does what a storage class with WaitForFirstConsumer does for a pod.
+func (p *pod) bindClaims() {
+	for _, v := range p.spec.Volumes {
+		if claim := v.PersistentVolumeClaim.ClaimName; claim != "" {
+			p.must(p.call("PATCH", core+"persistentvolumeclaims/"+claim+"/status", `{"status": {"phase": "Bound"}}`, nil))
+		}
 	}
 }
 
@@ -42,46 +50,15 @@ func (n *node) helm(args ...string) (out string, err error) {
 	}
 }
 
-// changesReferenceData runs while a voter is down, so no pod gets the new files.
-func (r *release) changesReferenceData() {
-	r.t.Log("an upgrade applies the reference data")
-	r.change("config.ouch_accounts[0].username=FILED,config.ouch_accounts[0].password=secret1," +
-		"config.ouch_accounts[0].participant=FIRM2,config.ouch_accounts[1].username=OTHER," +
-		"config.ouch_accounts[1].password=secret2,config.ouch_accounts[1].participant=FIRM2")
-	r.expectListed("account", "OTHER", true)
-
-	r.t.Log("it fails if it would undo a command, until the values have that change too")
-	_, err := r.pods["market-voter-1"].exchange("admin", "participant", "add", "LATE")
-	r.must(err)
-	r.change("config.log_level=info")
-	for range 2 {
-		r.jobOutput = ""
-		r.refuses("config.participants={FIRM1,FIRM2,NEW}", "market-apply")
-		if !strings.Contains(r.jobOutput, "undoes what commands have done (participant LATE)") {
-			r.t.Errorf("the Job says: %s", r.jobOutput)
-		}
-	}
-	r.expectListed("participant", "NEW", false)
-	r.change("config.participants={FIRM1,FIRM2,NEW,LATE}")
-	r.expectListed("participant", "NEW", true)
-
-	r.t.Log("a section cannot be dropped in silence")
-	_, err = r.helm("upgrade", "market", "exchange", "--set", "voters.storage.className=other")
-	if !strings.Contains(fmt.Sprint(err), "config.ouch_accounts is gone") {
-		r.t.Fatalf("an upgrade without the values: %v", err)
-	}
-}
-
-func (r *release) expectListed(kind, name string, listed bool) {
-	r.t.Helper()
-	list, err := r.pods["market-voter-1"].exchange("admin", kind, "list")
-	if err != nil || strings.Contains(list, name) != listed {
-		r.t.Errorf("the %s %s should be listed: %t; the list is %s, error %v", kind, name, listed, list, err)
-	}
+func (r *release) waitsForLateClaim() {
+	r.t.Log("an upgrade that waits ends before the first backup, although claims bind late")
+	r.awaitUpdate()
+	r.upgrade("updates=automatic", "--wait", "--timeout=4m")
 }
 
 func (r *release) takesBackup() {
 	r.t.Log("the backup's Job reads the volume of a running voter")
+	r.jobOutput = ""
 	r.run("kubectl", "create", "job", "first", "--from=cronjob/market-backup")
 	r.until("the Job has run", func() error {
 		r.runJobs()

@@ -29,10 +29,10 @@ func namesEachCluster(k *controlPlane) {
 	}
 	for range 2 {
 		for _, verb := range []string{"install", "upgrade"} {
-			k.run("helm", verb, "west", "exchange", "--set", "updates=manual")
+			k.run("helm", verb, "west", "exchange", "--no-hooks", "--set", "updates=manual")
 			expect("west", "west")
 		}
-		k.run("helm", "upgrade", "market", "exchange", "--reuse-values")
+		k.run("helm", "upgrade", "market", "exchange", "--reuse-values", "--no-hooks")
 		expect("market", "exchange")
 		k.run("helm", "uninstall", "west")
 	}

@@ -12,7 +12,7 @@ image:
 # Kubernetes 1.30. manual, and on older versions: you delete the pods, one at a time.
 updates: automatic
 
-# true: `helm upgrade` applies a change of the reference data in config, by `exchange admin apply`.
+# true: each `helm upgrade` applies the reference data in config, by `exchange admin apply`.
 # false: that data only bootstraps the market, and you change it with commands.
 applyReferenceData: true
 
@@ -83,6 +83,7 @@ clusterDomain: cluster.local
 # marks. The chart sets id, dir, provider, rolled_out, members and the files for TLS.
 config:
   durability: disk
-  instruments:
-    - {symbol: ABC, tick: "0.01", lot: 1}
-  participants: [FIRM1, FIRM2]
+  # The chart has no reference data of its own, because Helm would merge it into every release.
+  # instruments:
+  #   - {symbol: ABC, tick: "0.01", lot: 1}
+  # participants: [FIRM1, FIRM2]

@@ -47,7 +47,17 @@ would write a lot of 1 as 1.0. */}}
 {{- if not .Values.config.cluster -}}
   {{- with include "exchange.chosenCluster" . }}{{ $_ = set $own "cluster" . }}{{ end -}}
 {{- end -}}
-{{- range $key, $value := mergeOverwrite (deepCopy .Values.config) $own }}
+{{- $config := deepCopy .Values.config -}}
+{{- range list "instruments" "participants" -}}
+  {{- /* In Helm, null is the usual way to leave out a section. */ -}}
+  {{- if kindIs "invalid" (index $config .) }}{{ $_ = unset $config . }}{{ end -}}
+{{- end -}}
+{{- range list "participant_groups" "participant_limits" -}}
+  {{- if and (get $config .) (not $config.participants) -}}
+    {{- fail (printf "config.%s needs config.participants; list its participants there too" .) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $key, $value := mergeOverwrite $config $own }}
 {{ $key }} = {{ include "exchange.toml" $value }}
 {{- end }}
 {{- end }}

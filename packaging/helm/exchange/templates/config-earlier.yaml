@@ -6,12 +6,15 @@ the next upgrade deletes it. Not sooner: a rollback deletes Secrets without look
 */ -}}
 {{- $used := dict }}
 {{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
-  {{- range .spec.volumes }}
-    {{- with .secret }}{{ $_ := set $used .secretName true }}{{ end }}
+  {{- /* The pod of a failed Job stays for its log, but needs no files. */}}
+  {{- if not (has (dig "status" "phase" "" .) (list "Succeeded" "Failed")) }}
+    {{- range .spec.volumes }}
+      {{- with .secret }}{{ $_ := set $used .secretName true }}{{ end }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- $present := include "exchange.configSecret" . }}
-{{- $ours := printf "^%s-config(-[0-9a-f]{10})?$" (regexQuoteMeta .Release.Name) }}
+{{- $ours := printf "^%s-config-[0-9a-f]{10}$" (regexQuoteMeta .Release.Name) }}
 {{- $unusedBytes := 0 }}
 {{- range (lookup "v1" "Secret" .Release.Namespace "").items }}
 {{- $name := .metadata.name }}

@@ -1,4 +1,3 @@
-{{- include "exchange.checkUpgrade" . }}
 {{- range $role := list "voter" "gateway" }}
 {{- $set := get $.Values (print $role "s") }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: %s" (include "exchange.selector" $) $role }}
@@ -34,7 +33,7 @@ spec:
   template:
     metadata:
       labels: {{- $selector | nindent 8 }}
-        exchange/chart: "2"
+        exchange/chart: "3"
       {{- with $set.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
