@@ -194,8 +194,8 @@ func (v *oldVenue) checkBalances(want holdings) {
 }
 
 // While all three firms enter orders, BANK's good-till order trades under each mix of programs. The
-// debt that BANK makes under the last release's rules stays in UNFUNDED. Its later trades go to its
-// own balances.
+// debt that BANK makes under the last release's rules stays in UNFUNDED, until the operator assigns
+// it. Its later trades go to its own balances, and its payment settles both debts.
 func TestAVenueWithAFirmOnCreditIsUpgraded(t *testing.T) {
 	v := installOlder(t)
 	u := &upgrading{served: v.served, streams: []*orderStream{v.stream("ANN"), v.stream("BOB"), v.stream("BANK")}}
@@ -221,6 +221,17 @@ func TestAVenueWithAFirmOnCreditIsUpgraded(t *testing.T) {
 	v.untilLeader("the cluster version rises", func(s *replicaapi.Status) bool { return s.ClusterVersion == book.NewestVersion })
 	v.checkBalances(want)
 	tradeWithBank("BANK")
+
+	// In each of the four rounds, BANK has got 7 ABC for 74 USD. Three of them are in UNFUNDED.
+	v.says(0, "admin transfer BANK UNFUNDED USD 222 --id old-1")
+	v.says(0, "admin transfer UNFUNDED BANK ABC 21 --id old-2")
+	v.says(1, "admin withdraw BANK ABC 8 --id early")
+	v.says(0, "admin deposit BANK USD 300 --id payment")
+	v.says(0, "admin withdraw BANK ABC 8 --id delivery")
+	maps.DeleteFunc(want, func(h holding, _ float64) bool { return h.owner == unfunded })
+	want[holding{"BANK", "USD"}], want[holding{"BANK", "ABC"}] = 4, 20
+	v.checkBalances(want)
+	u.trade()
 	u.finish()
 
 	v.says(0, "admin new-day --id next")
