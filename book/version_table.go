@@ -823,3 +823,20 @@ const EquityVersion = 21
 // keepsLimitsOfTrades reports whether a trade stores the limit prices of its orders, and whether
 // these bound a correction on both sides (trade_cancel_bounds.go).
 func (v clusterVersion) keepsLimitsOfTrades() bool { return v >= EquityVersion }
+
+// booksCredit reports whether a participant that trades on credit has balances, which may be
+// negative (ledger_credit.go). Before that, its trades change only Supply.Unfunded.
+func (v clusterVersion) booksCredit() bool { return v >= EquityVersion }
+
+// keepsLocalTimes reports whether the market stores the local times of the last rollover and of the
+// calendars' last changes of phase (day_local_time.go).
+func (v clusterVersion) keepsLocalTimes() bool { return v >= EquityVersion }
+
+// remembersWebRequests reports whether the market remembers a REST session's resets of its
+// protection and its refused amendments, so that a copy of such a request undoes no later event.
+func (v clusterVersion) remembersWebRequests() bool { return v >= EquityVersion }
+
+// trustsPastMassCancelIDs reports whether a resent mass cancel of an earlier day is always answered
+// with its first report. Earlier versions execute it again if the session may have an order of
+// today.
+func (v clusterVersion) trustsPastMassCancelIDs() bool { return v >= EquityVersion }
