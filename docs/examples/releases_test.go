@@ -15,7 +15,9 @@ var releases = flag.String("releases", "", "commits whose manuals TestEarlierMan
 
 // upgradeSteps changes the commands of the last release's manual as the changelog says. Each
 // step is a pair of texts: a part of a command, and its replacement.
-var upgradeSteps = strings.NewReplacer()
+var upgradeSteps = strings.NewReplacer(
+	"correct MATCH --price 9.99", "correct MATCH", // The price is below the seller's limit.
+)
 
 // TestEarlierManuals runs the pages and the example clients of releases against today's program.
 func TestEarlierManuals(t *testing.T) {
