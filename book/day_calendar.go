@@ -201,8 +201,8 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 			return now >= end+int64(late*state.Flag(secret != 0))
 		}
 		at, has := m.venue.findCalendar(v.calendar)
-		// passed is v.point by this leader's zone rules, and isDue is true if the calendar has had a
-		// further change of phase.
+		// passed is v.point by this leader's zone rules, and isDue is true if the calendar has had
+		// a further change of phase.
 		passed, isDue := v.point, has && !v.hasPassed(points[at].since)
 		if isDue {
 			if moved := m.passedByOtherRules(v, &m.venue.calendars[at], zone); moved != 0 {

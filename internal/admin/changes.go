@@ -166,8 +166,6 @@ type plan struct {
 	data *reference.Data
 	// part selects the entries that the plan needs. If it is nil, the plan gets them all.
 	part func(*config.Config) reference.Part
-	// setsPrice: the subject is an instrument whose reference price is to hold at once.
-	setsPrice bool
 	// wholeFile: data is the file of an apply, which may be outdated or for another cluster.
 	wholeFile bool
 	// changes gives the changes. It may add warnings to the answer, and set NeedsYes.
@@ -274,9 +272,6 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 	defer e.editor.Close()
 	a := &e.answer
 	planned, err := e.prepare(p)
-	if err == nil && e.dryRun && p.setsPrice && len(a.Changes) == 0 {
-		err = e.setPrice(p.subject)
-	}
 	switch {
 	case e.dryRun || errors.Is(err, ErrUndecided) || errors.Is(err, ErrStopping):
 		a.DryRun = true
@@ -288,7 +283,9 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 		return nil, e.refused(err)
 	}
 	a.NeedsYes = ""
-	if e.limit > 0 && len(a.Changes) > e.limit { // The changes that have only notes come last.
+	// Repeated prices and the changes that have only notes come last. The prices are given all at
+	// once, or each request could find them again.
+	if e.limit > 0 && len(a.Changes) > e.limit && !planned[e.limit].OnlyRepeatsPrice() {
 		a.Left, a.Changes, planned = len(a.Changes)-e.limit, a.Changes[:e.limit], planned[:e.limit]
 	}
 	if e.note.Subject == "" {
@@ -303,12 +300,7 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 	if err := a.refusal(); err != nil {
 		return nil, e.refused(err)
 	}
-	if p.setsPrice {
-		if err := e.setPrice(p.subject); err != nil {
-			return nil, err
-		}
-	}
-	e.completeChanges(len(a.Changes))
+	e.completeChanges()
 	return a, nil
 }
 

@@ -45,7 +45,7 @@ var groups = []group{
 			"XYZ --maker-fee 0.1% --taker-fee 0.25% --fees-to HOUSE",
 		changeHelp: "A new tick or lot applies at once if the book is empty, and otherwise from the next day. Orders that do not fit then are cancelled.\n" +
 			"A calendar and limits apply at once. New limits do not affect open orders.\n" +
-			"A reference price replaces the last price at once, until the next trade.",
+			"A reference price replaces the last price at once, until the next trade, even if the same price was given before.",
 		removal: "Its open orders are cancelled with reports.",
 		columns: []string{"symbol", "tick", "lot", "reference_price", "state", "phase", "orders", "pending",
 			"calendar", "max_qty", "max_value", "collar", "collar_ticks", "dynamic_corridor", "static_corridor",
@@ -258,7 +258,6 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 	p.part = func(cfg *config.Config) reference.Part {
 		return reference.PartFor(cfg, book.Op(verb), reference.Key{Kind: g.kind, Name: typed}, settings)
 	}
-	p.setsPrice = verb == "change" && settings["reference_price"] != ""
 	p.changes = func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		key, err := keyOf(s, g.kind, typed, verb == "add")
 		if err == nil {
@@ -345,6 +344,9 @@ func put(s *reference.State, key reference.Key, settings map[string]string, adds
 	changes := s.Differences(reference.NewData(to))
 	if adds && len(changes) > 0 && changes[0].From != nil && !changes[0].OnlyAddsRules() {
 		return nil, fmt.Errorf("%v exists already, with other settings or another password; use exchange admin %v change", key, key.Kind)
+	}
+	if settings[reference.PriceKey] != "" {
+		changes = s.GivePrices(changes, key.Name)
 	}
 	return changes, nil
 }

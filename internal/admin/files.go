@@ -37,6 +37,9 @@ needed to remove a participant with balances or API keys, and to list an instrum
 --yes is also needed if the file is another cluster's, if it brings back revoked access, or if it undoes a command or an earlier apply.
 So edit a fresh export. An operator without the key role is an admin, and adding one needs --yes too.
 
+A reference_price takes effect only if it differs from the one that was given last, so the same file never moves a price back. An instrument
+without that key keeps its price.
+
 If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing,
 demoting or moving a member needs --yes. After any change of members, a file may be out of date, so one run may change
 the members or the reference data, but not both.
@@ -63,7 +66,11 @@ func planApply(request url.Values) (plan, error) {
 		return planRollout(file), nil
 	}
 	return plan{data: file, wholeFile: true, changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
-		changes := s.Differences(file)
+		changes := s.GivePrices(s.Differences(file))
+		if symbols := s.PricesNotGiven(file, changes); len(symbols) > 0 {
+			a.Warnings = append(a.Warnings, "the file repeats the last reference_price of "+someOf(symbols)+
+				", so the price of the last trade stays in effect; to give a price again, use exchange admin instrument import")
+		}
 		var lacks []string
 		removes := false
 		for k := range reference.Schedule + 1 {
@@ -139,7 +146,8 @@ var importInstruments = changing(Operation{
 	Name: "instrument import", Short: "Add and change instruments from a CSV file",
 	Long: `The file has a header with symbol and tick, and may have ` + optionalColumns() + ` and the limits. It may
 be saved by any spreadsheet: with commas, semicolons or tabs, decimal commas, and UTF-8 or UTF-16. An empty cell keeps the value of a listed
-instrument. Nothing is removed, and if one row is wrong, the whole file is refused.`,
+instrument. Nothing is removed, and if one row is wrong, the whole file is refused. Each reference price in the file takes effect, even if the
+same price was given before.`,
 	Example:    "  exchange admin instrument import instruments.csv --dry-run\n  exchange admin instrument import instruments.csv",
 	Parameters: []Parameter{{Key: FileKey}},
 }, planImport)
@@ -164,7 +172,17 @@ func planImport(request url.Values) (plan, error) {
 			a.Warnings = append(a.Warnings, fmt.Sprintf("the columns %q are not settings of an instrument, "+
 				"and were not read", ignored))
 		}
-		return s.Imported(rows)
+		var priced []string
+		for _, row := range rows {
+			if row.Settings[reference.PriceKey] != "" {
+				priced = append(priced, row.Settings["symbol"])
+			}
+		}
+		changes, err := s.Imported(rows)
+		if err != nil {
+			return nil, err
+		}
+		return s.GivePrices(changes, priced...), nil
 	}}, err
 }
 

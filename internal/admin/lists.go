@@ -119,6 +119,9 @@ func (g group) row(s *reference.State, e *reference.Entry, sessions int) row {
 	}
 	switch g.kind {
 	case reference.Instrument:
+		if price := s.PriceInEffect(e.Name); price != "" {
+			r[reference.PriceKey] = price
+		}
 		if tick, lot, waits := s.InForce(e.Name); waits {
 			r["tick"], r["lot"], r["pending"] = tick, lot, fmt.Sprintf("tick %s and lot %s from the next day", r["tick"], r["lot"])
 		}

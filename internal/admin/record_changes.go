@@ -48,26 +48,18 @@ func (e *edit) beginChanges() error {
 	return err
 }
 
-// completeChanges puts the operation's result on record. The argument planned is how many changes
-// beginChanges has seen, because setPrice may have added one.
-func (e *edit) completeChanges(planned int) {
+// completeChanges puts the operation's result on record.
+func (e *edit) completeChanges() {
 	a := &e.answer
 	result := a.Summary()
-	switch {
-	case e.itemized:
-		e.itemize(a.Changes[planned:]...)
-	case a.Done == 1:
+	if !e.itemized && a.Done == 1 {
 		result = a.Changes[0].recordedText("done")
-	default:
-		e.itemize(a.Changes...)
 	}
 	e.complete(result, int64(a.Orders))
 }
 
-// itemize gives lines to changes whose outcome is known already. If that fails, the leader has
+// itemize gives lines to a change whose outcome is known already. If that fails, the leader has
 // changed, and the operation's line shows that its result is not on record.
-func (e *edit) itemize(changes ...Change) {
-	for _, c := range changes {
-		_, _ = e.editor.Decide(c.notes(e.note.Operator))
-	}
+func (e *edit) itemize(c Change) {
+	_, _ = e.editor.Decide(c.notes(e.note.Operator))
 }

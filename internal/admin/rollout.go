@@ -24,7 +24,7 @@ func planRollout(file *reference.Data) plan {
 				someOf(keysOf(r.Dropped))+")")
 		}
 		a.NeedsYes = strings.Join(slices.DeleteFunc(why, func(reason string) bool { return reason == "" }), ", and ")
-		return r.Changes, nil
+		return s.GivePrices(r.Changes), nil
 	}}
 }
 

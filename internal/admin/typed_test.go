@@ -21,32 +21,9 @@ func traded(t *testing.T) *story {
 	return s
 }
 
-func TestATypedReferencePriceHoldsAtOnce(t *testing.T) {
-	s := traded(t)
-	for _, step := range []struct {
-		more, says string
-		reference  int64
-	}{
-		{"", "1 change made", 500}, {"", "nothing to change", 500}, {"trade", "", 1000},
-		{"&dry_run=true", "reference_price 10.00 -> 5.00", 1000}, {"", "1 change made", 500},
-	} {
-		said := ""
-		if step.more == "trade" {
-			s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 1000, 1)
-		} else {
-			said = s.ask("instrument/change?symbol=ABC&reference_price=5"+step.more, nil)
-		}
-		if got := s.r.Bands(1).Reference; got != step.reference || !strings.Contains(said, step.says) {
-			t.Errorf("%+v: the reference is %d: %s", step, got, said)
-		}
-	}
-}
-
 func TestTypedSettingsThatMeanSomethingElse(t *testing.T) {
 	s := traded(t)
 	for request, says := range map[string]string{
-		"schedule/change?time_zone=Local":                 "another zone on each host",
-		"schedule/change?time_zone=localtime":             "another zone on each host",
 		"calendar/add?name=A&continuous=9:30&close=4:00":  "write 16:00 for the afternoon, or 04:00",
 		"calendar/add?name=B&continuous=9:30&close=04:00": "1 change made",
 		"calendar/add?name=C&continuous=18:00&close=3:00": "1 change made",
@@ -56,6 +33,39 @@ func TestTypedSettingsThatMeanSomethingElse(t *testing.T) {
 		"phase?symbol=ABC&phase=closing-call":             "ABC: closing call",
 	} {
 		if said := s.ask(request, nil); !strings.Contains(said, says) {
+			t.Errorf("%s: %s", request, said)
+		}
+	}
+}
+
+func TestCommandsAndFilesRefuseTheSameZones(t *testing.T) {
+	for zone, says := range map[string]string{
+		"Local": "another zone on each host", "EST": "America/New_York", "MST": "America/Denver",
+		"HST": "Pacific/Honolulu", "GMT": "Europe/London", "Europe//Berlin": "use a name like",
+		"CET": "1 change made", "America/Phoenix": "1 change made",
+	} {
+		s := traded(t)
+		s.texts = map[string]string{"day": "[day]\nbegins_at = '22:00'\ntime_zone = '" + zone + "'\n"}
+		for _, said := range []string{s.ask("schedule/change?time_zone="+zone, nil), s.ask("apply?yes=true", []string{"day"})} {
+			if !strings.Contains(said, says) {
+				t.Errorf("%s: %s", zone, said)
+			}
+		}
+	}
+}
+
+func TestAMarketKeepsAZoneThatIsRefused(t *testing.T) {
+	s := traded(t)
+	s.texts = map[string]string{}
+	if _, err := s.r.Decide([]book.Record{config.Day{TimeZone: "EST"}.Schedule()}); err != nil {
+		t.Fatal(err)
+	}
+	s.ask("export", nil)
+	if said := s.ask("apply", []string{"export"}); !strings.Contains(said, "nothing to change") {
+		t.Error(said)
+	}
+	for _, request := range []string{"begins_at=22:00", "time_zone=America/New_York"} {
+		if said := s.ask("schedule/change?"+request, nil); !strings.Contains(said, "1 change made") {
 			t.Errorf("%s: %s", request, said)
 		}
 	}

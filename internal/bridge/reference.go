@@ -159,7 +159,7 @@ func (e *encoder) addInstrument(event int, number uint16) {
 		field{"next_tick", price(in, entry.PendingTick)},
 		// The lot size that applies from the next day.
 		field{"next_lot", quantity(in, entry.PendingLot)},
-		// The reference price in effect at this time. The next trade replaces it, without a message.
+		// The reference price in effect. The next trade replaces it, without a new message here.
 		field{"reference_price", price(in, reference)},
 		// The name of the instrument's calendar.
 		field{"calendar", orNull(rules.Calendar)},

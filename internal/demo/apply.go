@@ -25,7 +25,7 @@ func (c *changes) apply() error {
 		member.Standing, member.Person = market.Leaving, c.now.persons[name].Since
 	}
 	for _, step := range []func([]admin.Change) error{c.saveIntent, c.removeKeys, c.emptyBooks, c.dropBackstops,
-		c.makeChanges, c.setPrices, c.setCover} {
+		c.makeChanges, c.setCover} {
 		err = step(planned)
 		if err != nil {
 			return err
@@ -121,24 +121,6 @@ func (c *changes) makeChanges(planned []admin.Change) error {
 	if err != nil {
 		return fmt.Errorf("only a part of %s was applied: %w; correct the file, and start the demo again",
 			c.source(), err)
-	}
-	return nil
-}
-
-// setPrices makes a new reference price the last price, as it is in a new market. The flows begin
-// there, and a collar around the old price would reject their orders.
-func (c *changes) setPrices(planned []admin.Change) error {
-	for _, change := range planned {
-		for _, s := range change.Settings {
-			if change.Action != "change" || s.Key != "reference_price" || s.To == "" {
-				continue
-			}
-			_, err := c.perform("/v1/instrument/change",
-				url.Values{"symbol": {change.Name}, s.Key: {s.To}, "yes": {"true"}})
-			if err != nil {
-				return fmt.Errorf("the reference_price of %s: %w", change.Name, err)
-			}
-		}
 	}
 	return nil
 }

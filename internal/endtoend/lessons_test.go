@@ -197,7 +197,7 @@ func TestEditsOfTheReferenceDataMeetTheOperatorsCommands(t *testing.T) {
 	c.begin(edited + flows("ABC"))
 	c.lists("export", `tick = '0.05'`, `collar = '90%'`, `symbol = 'OWN'`, `taker_fee = '0.2%'`, `max_position = '?77`,
 		`max_open_orders = '?9`, `!max_open_orders = '?5`, `!max_qty`, `begins_at = '03:00'`)
-	c.lists("instrument list", `!(?i)pending`, `DEF +0.01 +1 +- +trading +0 `)
+	c.lists("instrument list", `!(?i)pending`, `DEF +0.01 +1 +\S+ +trading +0 `)
 	c.lists("export", `HOUSE"\]\nwithout_cover = '?true`)
 	c.lists("balances --value-in USD", `ABC +(19|20)\d\.`)
 	if status := succeeds(t, "", "status", "--dir", c.dir); strings.Contains(status, "differ") {

@@ -18,7 +18,7 @@ type Spec struct {
 	Tick   string `toml:"tick" json:"tick" comment:"Smallest price step, a decimal."`
 	// Lot is a number or a text, as the file has it.
 	Lot              any    `toml:"lot" json:"lot" comment:"Smallest quantity step: a whole number, or a decimal like '0.001'. A new instrument's default is 1."`
-	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"A typical price, which is published. It serves as the last price until the first trade. If it is above 20,000 at the listing, prices get the tick's decimals, for a larger range."`
+	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"The price on which collars and price bands are centred until the next trade. If it is above 20,000 at the listing, prices get the tick's decimals, for a larger range."`
 	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the symbol, or the first half of a pair like EUR/USD."`
 	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: web.quote_currency, or the second half of such a symbol."`
 	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: the symbol, shortened if necessary."`

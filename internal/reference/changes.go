@@ -24,6 +24,8 @@ type Change struct {
 	pastValues pastValues // nil: they stay
 	// rollout is set in a change without a key, which notes the digest of a rolled-out file.
 	rollout string
+	// price is set if the change gives a listed instrument a reference price (prices.go).
+	price *givenPrice
 	// SameCustomer makes a change that adds a participant bring the removed one back.
 	SameCustomer bool
 }
@@ -52,6 +54,10 @@ type SettingChange struct {
 func (c *Change) Settings() []SettingChange {
 	all, old := []SettingChange{}, cmp.Or(c.From, Blank(c.Key))
 	for _, s := range c.Kind.Settings() {
+		if s.Key == PriceKey && c.price != nil {
+			all = append(all, SettingChange{s.Key, c.price.replaces, c.To.Settings[s.Key]})
+			continue
+		}
 		if c.To == nil || old.Settings[s.Key] == c.To.Settings[s.Key] ||
 			c.From != nil && c.Problem == nil && strings.HasSuffix(s.Key, "_decimals") { // they only follow from another tick
 			continue
@@ -121,6 +127,9 @@ func (c *Change) Records() (all []book.Record) {
 	if c.rollout != "" {
 		all = append(all, book.Note{Name: rolloutNote, Text: c.rollout})
 	}
+	if r := c.priceRemoval(); r != nil {
+		all = append(all, r)
+	}
 	if r := c.Record(); r != nil {
 		all = append(all, r)
 	}
@@ -156,7 +165,11 @@ func (s *State) Differences(d *Data) []Change {
 	for _, entries := range d.entries {
 		for _, e := range entries {
 			c := Change{Key: e.Key, From: s.Entry(e.Key)}
-			c.To, c.Problem = resolve(listed, e)
+			if d.has[Instrument] {
+				c.To, c.Problem = s.resolveInFile(listed, e)
+			} else {
+				c.To, c.Problem = resolve(listed, e)
+			}
 			if equal(c.From, c.To) {
 				continue
 			}
@@ -305,7 +318,7 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 	after := map[Key]*Entry{}
 	for _, c := range changes {
 		after[c.Key] = c.To
-		problem := cmp.Or(c.Problem, s.checkPerson(&c), s.checkCurrencies(&c))
+		problem := cmp.Or(c.Problem, s.checkPerson(&c), s.checkCurrencies(&c), checkZone(&c))
 		if problem != nil {
 			problems = append(problems, problem)
 		}
@@ -346,6 +359,15 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 		problems = append(problems[:problemsShown], fmt.Errorf("and %d more", n-problemsShown))
 	}
 	return errors.Join(problems...)
+}
+
+// checkZone refuses a change to a time zone that a market must not get. A market that has such a
+// zone can still change its other settings.
+func checkZone(c *Change) error {
+	if c.Kind != Schedule || c.To == nil || (c.From != nil && c.From.Settings["time_zone"] == c.To.Settings["time_zone"]) {
+		return nil
+	}
+	return c.To.value.(config.Day).CheckZone()
 }
 
 // checkSession checks a session or an account against all entries. accounts collects the names of

@@ -24,6 +24,7 @@ type State struct {
 	orders    map[Key]int // open orders of each entry of ShutOut
 	histories map[Key]history
 	inForce   map[string]listing.Terms // of the instruments whose tick or lot waits
+	prices    map[string]priceState    // by symbol
 	held      holdings
 	currency  string
 	look      Look
@@ -68,6 +69,7 @@ type copied struct {
 	instruments  []book.InstrumentEntry
 	rules        []book.InstrumentRules // by index in instruments
 	fees         []book.InstrumentFees  // likewise
+	prices       []priceState           // likewise
 	participants []book.ParticipantEntry
 	terms        []book.AccountTerms      // by index in participants
 	limits       []book.ParticipantLimits // by index in participants
@@ -91,7 +93,7 @@ func Read(look Look, currency string, other *Data) (*State, error) {
 func ReadPart(look Look, currency string, other *Data, part Part) (*State, error) {
 	s := &State{Data: NewData(), orders: map[Key]int{}, histories: map[Key]history{},
 		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look,
-		removedNames: map[string]bool{}, inherited: map[string]bool{}}
+		removedNames: map[string]bool{}, inherited: map[string]bool{}, prices: map[string]priceState{}}
 	var c copied
 	var only *selection
 	err := look(func(m *book.Market) {
@@ -121,6 +123,8 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 	pieces(Instrument, (*book.Market).NumInstruments, func(m *book.Market, n uint16) {
 		c.instruments, c.rules = append(c.instruments, m.InstrumentEntry(n)), append(c.rules, m.InstrumentRules(n))
 		c.fees = append(c.fees, book.AccountsOf(m).Fees(n))
+		price, untouched := m.ReferencePrice(n)
+		c.prices = append(c.prices, priceState{price, untouched, m.InstrumentEntry(n).Complete})
 	})
 	pieces(Session, (*book.Market).NumSessions, func(m *book.Market, n uint16) {
 		c.sessions, c.orders = append(c.sessions, m.SessionEntry(n)), append(c.orders, int(m.Session(n).OpenOrders))
@@ -161,6 +165,7 @@ func (s *State) decodeReferring(c *copied) error {
 		if in.PendingTick != 0 { // what waits for the next day counts as set
 			s.inForce[in.Name], t.Tick, t.Lot = t, in.PendingTick, in.PendingLot
 		}
+		s.prices[in.Name] = c.prices[i]
 		s.put(instrumentEntry(t, c.rules[i].Calendar, c.rules[i].InstrumentLimits, c.fees[i], s.currency))
 	}
 	for i, session := range c.sessions {

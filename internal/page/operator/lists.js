@@ -60,7 +60,9 @@ export const lists = {
     ],
     buttons: (i) => [
       i.state === 'H' ? act('Resume', 'resume', { symbol: i.symbol }) : act('Halt', 'halt', { symbol: i.symbol }),
-      act('Phase', 'phase', { symbol: i.symbol }), act('Cancel orders', 'cancel-orders', { symbol: i.symbol }), ...edits('instrument', 'symbol', i),
+      act('Phase', 'phase', { symbol: i.symbol }), act('Cancel orders', 'cancel-orders', { symbol: i.symbol }),
+      // The form sends only what the operator has changed, and she may want to give the price that the list shows.
+      ...edits('instrument', 'symbol', { ...i, reference_price: '' }),
     ],
   },
   calendars: {
