@@ -81,12 +81,13 @@ func TestStoredBackupAfterATakeOverContinues(t *testing.T) {
 		"backup-a069a170", "backup-0c908b75", "backup-b8da9bf9"} {
 		t.Run(name, func(t *testing.T) {
 			d := newDurable(t).withOUCH(func(*config.Config) {})
-			d.restore(filepath.Join(d.unpack(name), "backup"))
+			d.restoreHalted(filepath.Join(d.unpack(name), "backup"))
 			if s := d.status(); s.Resting != d.Resting || s.Trades != 20 {
 				t.Errorf("%d orders rest after %d trades, want %d after 20", s.Resting, s.Trades, d.Resting)
 			}
 			saysInOrder(t, d.admin("", "balances", "P3"), "USD", "200.5")
-			d.exempt("P1", "P2")
+			d.keepOrdersOnCredit("P1", "P2")
+			d.admin("", "resume")
 			saysInOrder(t, succeeds(t, "sell ABC 1@10.00\n", "client", "--ouch", "demo", "-c", d.file[1]), "filled 1@10.00")
 		})
 	}

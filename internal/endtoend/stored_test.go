@@ -97,13 +97,19 @@ func (d *durable) place(name string) {
 // restore restores a backup on the stopped replicas, starts them, and resumes the market.
 func (d *durable) restore(backup string, says ...string) {
 	d.t.Helper()
+	d.restoreHalted(backup, says...)
+	d.admin("", "resume")
+}
+
+// restoreHalted is restore without the resume.
+func (d *durable) restoreHalted(backup string, says ...string) {
+	d.t.Helper()
 	for id := 1; id <= 3; id++ {
 		d.must(os.RemoveAll(d.journal(id)))
 		expectOutput(d.t, 0, []string{"restore", backup, "-c", d.file[id]}, says...)
 	}
 	d.startAll()
 	d.whole()
-	d.admin("", "resume")
 }
 
 // status waits until all replicas vote and name the same feed session, and gives the leader's.
