@@ -393,3 +393,20 @@ func TestALogonMayBeAsLongAsMaxLogonFrame(t *testing.T) {
 		t.Errorf("%d of %d bytes are taken, and give %d commands: %s", taken, len(logon), len(commands), a.reason)
 	}
 }
+
+// A GapFill would skip the messages for good, and a Logout would make QuickFIX skip one of them.
+func TestAnAbandonedResendEndsWithOnlyItsReason(t *testing.T) {
+	const why = "this replica lacks older messages: ask another replica"
+	s := newStory(t, &datadriven.TestData{})
+	s.receive(clientFrame("A", "1", "98=0\x01108=30"))
+	s.out.Reset()
+	s.acceptor.Receive(storyStart, clientFrame("2", "2", "7=1\x0116=0"))
+	s.acceptor.ResendRequest()
+	s.acceptor.AbandonResend(storyStart, why)
+	s.settle()
+	out := s.out.String()
+	if strings.Count(out, "|35=") != 1 || !strings.Contains(out, "|35=j|") ||
+		!strings.Contains(out, "|58="+why+"|372=2|") || !strings.Contains(out, "closed: "+why) {
+		t.Error(out)
+	}
+}

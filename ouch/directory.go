@@ -97,3 +97,10 @@ type Account struct {
 	// Gateway is the id of this acceptor's replica in the book. See book.Command.LogonAt.
 	Gateway int
 }
+
+// Archive is implemented by a Directory that has messages before those of Directory.Stream.
+type Archive interface {
+	// Older reports whether the caller can deliver such a message, and may block. If it cannot, but
+	// another server may have the message, elsewhere is the reason for the client.
+	Older(session uint16, number uint64) (kept bool, elsewhere string)
+}

@@ -132,8 +132,9 @@ func TestOUCHOrdersLiveAsLongAsTheyAreTo(t *testing.T) {
 // noClaims claims nothing: there is no connection.
 type noClaims struct{}
 
-func (noClaims) Claim(uint16)                       {}
-func (noClaims) Stream(uint16) (first, next uint64) { return 1, 1 }
+func (noClaims) Claim(uint16)                        {}
+func (noClaims) Stream(uint16) (first, next uint64)  { return 1, 1 }
+func (noClaims) Older(uint16, uint64) (bool, string) { return false, "" }
 
 func loginOf(username, password string) *soupbin.Login {
 	client := soupbin.MakeClient(soupbin.Session{}, 0)

@@ -71,6 +71,6 @@ func (r *Replica) logArchive(err error) {
 			Msg("no replica has these messages in its archive, so they cannot be sent again")
 	default:
 		r.log.Warn().Str("missing", r.describeGap(gap).Text()).
-			Msg("a resend lacks messages that the archive could not fetch in time: check the other members and this disk")
+			Msg("a client was sent to another replica for messages that cannot be fetched: check the other members and this disk")
 	}
 }

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// archiveTimeout is how long another replica may take to begin its answer to a request for
+	// archiveTimeout is how long another replica may be silent in its answer to a request for
 	// archive blocks. archiveAnswer is the largest answer that is accepted, in bytes.
 	archiveTimeout = 2 * time.Second
 	archiveAnswer  = 64 << 20
@@ -41,10 +41,12 @@ const (
 func (r *Replica) openArchive(servedFeed func() *feed.Store, servesEnded func() bool) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
 	details := &state.ArchivedDetails{Table: r.entry.Directory().DetailsTable}
+	readOnly := dir == "" || r.cfg.Journal.ArchiveBytes == 0
 	r.blocks = archive.New(archive.Options{
 		Dir: r.archiveDir(), Peers: r.withOwnDoubt(archivePeers(r.cfg)), GiveWay: r.clientsReconnecting,
 		ExpiredParts: details.Expired,
-		Limited:      r.cfg.Journal.ArchiveBytes < config.Default().Journal.ArchiveBytes,
+		ReadOnly:     readOnly,
+		Limited:      readOnly || r.cfg.Journal.ArchiveBytes < config.Default().Journal.ArchiveBytes,
 		Sources: func() []archive.Source {
 			all := append(details.Sources(), messages.Sources()...)
 			// A short feed fits in memory and in a snapshot, so it need not be archived. A longer
@@ -64,7 +66,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store, servesEnded func() 
 		},
 		Warn: r.logArchive,
 	})
-	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
+	if readOnly {
 		messages.ReadArchive(r.blocks)
 		return
 	}
@@ -131,14 +133,22 @@ func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 			defer cancel()
 			late := time.AfterFunc(archiveTimeout, cancel)
 			body, err := client.Download(ctx, cfg.Inner(m), path)
-			late.Stop()
+			defer late.Stop()
 			if err != nil {
 				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}
 			defer body.Close()
-			return io.ReadAll(http.MaxBytesReader(nil, body, archiveAnswer))
+			return io.ReadAll(io.TeeReader(http.MaxBytesReader(nil, body, archiveAnswer), postponer{late}))
 		}
 	})
+}
+
+// A postponer restarts a timer with each piece of an answer, so that only silence ends a download.
+type postponer struct{ *time.Timer }
+
+func (p postponer) Write(b []byte) (int, error) {
+	p.Reset(archiveTimeout)
+	return len(b), nil
 }
 
 // archivedBlocks answers another replica's request for blocks of this replica's archive. The
@@ -150,16 +160,13 @@ func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
 		text, err := json.Marshal(replicaapi.ArchiveGaps{Bytes: stored.Bytes(), Gaps: stored.Gaps()})
 		return bytes.NewReader(text), err
 	}
-	if stored == nil {
-		// A replica that archives nothing may have the last copy of reports that snapshots omit.
-		stored = archive.New(archive.Options{Dir: r.archiveDir(), Sources: func() []archive.Source { return nil }})
-	}
 	before, count := uint64(q.GetUintOrZero("before")), uint64(q.GetUintOrZero("count"))
-	blocks, err := stored.Answer(string(q.Peek("stream")), before, count)
+	// Even a replica that archives nothing may have the last copy of the messages.
+	blocks, err := r.blocks.Answer(string(q.Peek("stream")), before, count)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", replica.ErrGone, err)
 	}
-	if len(blocks) == 0 && r.archive != nil && !hasState {
+	if len(blocks) < archive.BlockMessages && !hasState { // too short for a block
 		return nil, errors.New("this replica is loading its state, which may have the messages")
 	}
 	return bytes.NewReader(blocks), nil

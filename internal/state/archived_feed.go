@@ -2,7 +2,9 @@ package state
 
 import (
 	"encoding/binary"
+	"fmt"
 	"sync/atomic"
+	"time"
 
 	"exchange/internal/store/archive"
 	"exchange/marketdata/feed"
@@ -15,6 +17,8 @@ const (
 	// newestMessages is how many messages of any other feed a snapshot keeps even if they are
 	// archived. They spare a restarted replica the disk when clients ask for recent messages.
 	newestMessages = 1 << 16
+	// OmittedFeed tries to fetch once in fetchPause, for the time fetchFor after a client has asked.
+	fetchPause, fetchFor = 200 * time.Millisecond, time.Minute
 )
 
 // ArchivedFeed connects the store of one feed session to the archive. The archive uses it to save
@@ -69,6 +73,20 @@ func (f ArchivedFeed) Read(number uint64) (messages [][]byte, first uint64) {
 	return messages, first
 }
 
+// WhyMissing implements feed.Store.WhyMissing.
+func (f ArchivedFeed) WhyMissing(number uint64) string {
+	if f.Archive.Replaced(f) {
+		return ""
+	}
+	switch f.Archive.StateOf(f, number) {
+	case archive.Removed:
+		return ""
+	case archive.Gone:
+		return fmt.Sprintf("no replica has message %d of the feed any more: begin with a snapshot", number)
+	}
+	return fmt.Sprintf("this replica is still fetching message %d of the feed: ask another replica", number)
+}
+
 // OmittedFeed replaces ArchivedFeed at a replica that archives nothing. Its state may still come
 // from a replica that has the feed's beginning only in its archive. OmittedFeed fetches those
 // messages, as long as the whole feed would fit in the store.
@@ -89,18 +107,39 @@ func (f *OmittedFeed) First() uint64 {
 	if !f.wanted() {
 		return f.From.Store.First()
 	}
-	if !f.fetching.Swap(true) {
-		go func() {
-			defer f.fetching.Store(false)
-			f.From.Archive.Fetch(f.From, 1)
-		}()
-	}
+	f.fetch()
 	return f.From.First()
+}
+
+// fetch begins to fetch the omitted messages, unless that is under way. It does not stop at a peer
+// that fails once, because no client may come to begin it again.
+func (f *OmittedFeed) fetch() {
+	if f.fetching.Swap(true) {
+		return
+	}
+	go func() {
+		defer f.fetching.Store(false)
+		for a, began := f.From.Archive, time.Now(); ; time.Sleep(fetchPause) {
+			a.Fetch(f.From, 1)
+			if time.Since(began) > fetchFor || a.Replaced(f.From) || a.StateOf(f.From, 1) != archive.Fetching {
+				return
+			}
+		}
+	}()
+}
+
+// WhyMissing implements feed.Store.WhyMissing.
+func (f *OmittedFeed) WhyMissing(number uint64) string {
+	if !f.wanted() {
+		return ""
+	}
+	return f.From.WhyMissing(number)
 }
 
 func (f *OmittedFeed) Read(number uint64) (messages [][]byte, first uint64) {
 	if !f.wanted() {
 		return nil, 0
 	}
+	f.fetch()
 	return f.From.Read(number)
 }

@@ -43,6 +43,17 @@ func (s *Store) FirstAvailable() uint64 {
 	return s.First()
 }
 
+// WhyMissing returns the reason why the archive lacks a message, for a client. The archive gives it
+// with a method of the same name. The result is empty if the message was dropped by a limit.
+func (s *Store) WhyMissing(number uint64) string {
+	if a := s.archive.Load(); a != nil {
+		if explains, ok := (*a).(interface{ WhyMissing(uint64) string }); ok {
+			return explains.WhyMissing(number)
+		}
+	}
+	return ""
+}
+
 // NewArchiveReader is like NewReader, but the reader gets dropped messages from the archive. Its
 // Next may therefore wait for a disk.
 func (s *Store) NewArchiveReader(number uint64) Reader {

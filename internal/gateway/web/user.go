@@ -251,8 +251,13 @@ func (g *Gateway) checkResume(session uint16, sequence uint64) (message, reason 
 	base := d.BaseOfSequence(sequence)
 	own := sequence - base
 	for until := time.Now().Add(aheadTimeout); ; time.Sleep(10 * time.Millisecond) {
-		first, next := g.on.Reports.Available(session)
+		first, next := g.on.Reports.Kept(session)
+		if own/2+1 < first {
+			_, first = g.on.Reports.ReadAvailable(session, own/2+1, make([]book.Event, 1))
+		}
 		switch reached := own <= 2*(next-1); {
+		case first == reports.Elsewhere:
+			return ws.ErrNotYet.Error(), reports.WhyElsewhere
 		case own/2+1 < first:
 			return ws.ErrTooOld.Error(), tooOld
 		case reached && g.baseOfReport(session, (own+1)/2) == base:
@@ -355,6 +360,9 @@ func (u *user) follow(stop <-chan struct{}) {
 		switch {
 		case !u.g.valid(u.login):
 			u.conn.Fail("Authentication Failed", "the API key was removed")
+			return
+		case first == reports.Elsewhere:
+			u.conn.Fail(ws.ErrNotYet.Error(), reports.WhyElsewhere)
 			return
 		case n > 0 && first > next:
 			u.conn.Fail(ws.ErrTooOld.Error(), tooOld)

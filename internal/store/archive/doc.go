@@ -16,6 +16,7 @@
 //	stream.go     links and saves a stream's blocks
 //	read.go       reads blocks, and finds damage
 //	peers.go      fetches blocks from another replica
+//	relay.go      passes a peer's blocks to readers if they cannot be stored here
 //	sync.go       makes the streams safe from a power cut before a snapshot relies on them
 //	room.go       limits the space that the streams take
 //	parts.go      removes the expired streams of orders' optional fields

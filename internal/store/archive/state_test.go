@@ -111,17 +111,21 @@ func TestANewReplicaFetchesPastALostBlock(t *testing.T) {
 			if oldest, _ := r.Read(m, 1); oldest == nil {
 				t.Errorf("the gaps are %v", r.Gaps())
 			}
+			time.Sleep(askEvery)
+			r.fetchOlder()
 			r.lacks(Gap{m.name, 9*BlockMessages + 1, 10 * BlockMessages, Gone})
 		}
 	})
 }
 
-func TestNobodyWaitsForRemovedBlocksWhileAPeerIsDown(t *testing.T) {
+func TestAPeerThatIsDownMayHaveRemovedBlocksUnlessTheLimitIsTheRule(t *testing.T) {
 	down := func(string, uint64, uint64) ([]byte, error) { return nil, os.ErrDeadlineExceeded }
 	full := func(string, uint64, uint64) ([]byte, error) { return []byte(Removed), nil }
-	a := New(Options{Peers: slices.Values([]Peer{down, full, down})})
-	if _, _, state := a.ask("session-1", boundary{block: 1}, 1); state != Removed {
-		t.Errorf("the blocks are %s", state)
+	for limited, want := range map[bool]State{true: Removed, false: Fetching} {
+		a := New(Options{Peers: slices.Values([]Peer{down, full, down}), Limited: limited})
+		if _, _, state := a.ask("session-1", boundary{block: 1}, 1); state != want {
+			t.Errorf("with a limit %t, the blocks are %s, want %s", limited, state, want)
+		}
 	}
 }
 
@@ -149,6 +153,8 @@ func TestAReaderWaitsForASilentPeer(t *testing.T) {
 				}
 				if (data != nil) != (silence < limit) {
 					t.Fatalf("%s after a silence of %v: %q", name, silence, data)
+				} else if data == nil && first != Elsewhere {
+					t.Fatalf("%s: the reader is told to skip to %d", name, first)
 				} else if data == nil {
 					r.lacks(Gap{name, 1, 256, Fetching})
 				}
@@ -160,7 +166,7 @@ func TestAReaderWaitsForASilentPeer(t *testing.T) {
 	}
 }
 
-func TestEachSessionWhoseResendSkipsIsReported(t *testing.T) {
+func TestEachSessionWhoseResendIsRefusedIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first, second := newMemory("session-1"), newMemory("session-2")
 		r := start(t, t.TempDir(), first, second)
@@ -173,8 +179,8 @@ func TestEachSessionWhoseResendSkipsIsReported(t *testing.T) {
 		time.Sleep(fetchTimeout)
 		for _, m := range []*memory{first, second} {
 			r.Poll(m, 1)
-			if skipped := (Gap{m.name, 1, 256, Fetching}); !slices.Contains(r.warnings, skipped.Error()) {
-				t.Errorf("%q is not among the warnings %q", skipped, r.warnings)
+			if refused := (Gap{m.name, 1, 256, Fetching}); !slices.Contains(r.warnings, refused.Error()) {
+				t.Errorf("%q is not among the warnings %q", refused, r.warnings)
 			}
 		}
 	})

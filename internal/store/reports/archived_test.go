@@ -33,8 +33,8 @@ func archivedStore(t *testing.T, dir string) (*Store, *archive.Archive) {
 
 func readsAll(t *testing.T, s *Store, last uint64) {
 	t.Helper()
-	if first, next := s.Available(1); first != 1 || next != last+1 {
-		t.Fatalf("reports %d to before %d are available, want 1 to %d", first, next, last)
+	if _, next := s.Kept(1); next != last+1 {
+		t.Fatalf("the next report is %d, want %d", next, last+1)
 	}
 	var got [50]book.Event
 	for next := uint64(1); next <= last; {

@@ -18,7 +18,7 @@ func TestTheLogOfTradesIsReadByDay(t *testing.T) {
 	expect := func(day, from, wantDay, wantFirst uint64, wantKept bool) {
 		t.Helper()
 		var got [8]book.Event
-		n, kept := s.ReadTrades(day, from, got[:], func() bool { return true })
+		n, kept, _ := s.ReadTrades(day, from, got[:], func() bool { return true })
 		if n == 0 || !kept {
 			got[0] = book.Event{}
 		}

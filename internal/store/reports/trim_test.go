@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"exchange/book"
 	"exchange/internal/store/archive"
 )
 
@@ -104,6 +105,28 @@ func TestOmittedReportsComeFromAPeer(t *testing.T) {
 		h := newHost(t, t.TempDir(), peer.archive.Answer)
 		h.saves = saves
 		readsAll(t, h.load(peer, peer.Export(nil), 9*chunkLen+1).Store, 10*chunkLen)
+	}
+}
+
+func TestAReplicaWithoutAnArchiveSkipsOnlyWhatNoPeerHas(t *testing.T) {
+	peer := newHost(t, t.TempDir())
+	for last := uint64(chunkLen); last <= 100*chunkLen; last += chunkLen {
+		fill(peer.Store, last)
+		peer.must(peer.flush())
+	}
+	unarchived := func(ask archive.Peer) *Store {
+		s := New(2 * chunkLen)
+		s.ReadArchive(archive.New(archive.Options{Dir: t.TempDir(), Sources: s.Sources, Limited: true, ReadOnly: true,
+			Peers: slices.Values([]archive.Peer{ask}), Warn: func(error) {}}))
+		fill(s, 100*chunkLen)
+		return s
+	}
+	readsAll(t, unarchived(peer.archive.Answer), 100*chunkLen)
+
+	twin := unarchived(nil)
+	oldest, _ := twin.Kept(1)
+	if _, first := unarchived(twin.archive.Answer).ReadAvailable(1, 1, make([]book.Event, 1)); first != oldest {
+		t.Errorf("without any archive, the resend continues at %d, want %d", first, oldest)
 	}
 }
 
