@@ -2,6 +2,7 @@ package marketdata
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -37,6 +38,7 @@ type connection struct {
 	core   soupbin.Server
 	answer []byte // the login's answer or a debug packet; sent before any further message
 	fault  error  // if not nil, the connection ends with this error after answer is sent
+	store  *feed.Store
 	reader feed.Reader
 	live   uint64 // the store's next feed number at login; earlier messages are a replay
 	ended  bool   // true if the client logged in to a finished feed session
@@ -175,8 +177,19 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 		return
 	}
 	store := session.Store
-	first, next := store.FirstAvailable(), store.Next()
-	number, ok := l.Decide(session.ID, first, next)
+	next := store.Next()
+	number, ok := l.Decide(session.ID, 1, next)
+	reader := store.NewArchiveReader(number)
+	if ok && number < store.First() {
+		// Only a read shows whether the archive has this very message.
+		probe := reader
+		if _, err := probe.Next(); err != nil {
+			why := cmp.Or(store.WhyMissing(number), fmt.Sprintf("this replica no longer keeps message %d "+
+				"of the feed: ask another replica, or begin with a snapshot", number))
+			c.answer = soupbin.AppendPacket(c.answer, soupbin.Debug, []byte(why))
+			c.fault, ok = fmt.Errorf("%w: %s", ErrLoginRefused, why), false
+		}
+	}
 	if empty := next == 1; empty && l.Number == 0 {
 		// The client wants only new messages, but the store is empty, as it is when a replica
 		// rejoins. Reject the login, because the store may next be filled with the day's old
@@ -188,7 +201,7 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 		return
 	}
 	c.answer = c.core.Accept(c.answer, session.ID, number, now)
-	c.reader = store.NewArchiveReader(number)
+	c.store, c.reader = store, reader
 	c.live = next
 	c.ended = session.Finished
 }
@@ -310,7 +323,11 @@ func (c *connection) fill(out []byte, most int) (_ []byte, last error) {
 		case errors.Is(err, feed.ErrNotYet):
 			return c.core.Tick(out, now)
 		case err != nil:
-			return soupbin.AppendPacket(out, soupbin.Debug, []byte(ErrTooSlow.Error())), ErrTooSlow
+			last = ErrTooSlow
+			if why := c.store.WhyMissing(c.reader.Number()); why != "" {
+				last = errors.New(why)
+			}
+			return soupbin.AppendPacket(out, soupbin.Debug, []byte(last.Error())), last
 		}
 		out = c.core.AppendSequenced(out, message, now)
 	}

@@ -384,3 +384,30 @@ func TestNonsenseAndTooManyConnections(t *testing.T) {
 	d.conn.Write(other.Logout(nil, 0))
 	wantEnd(t, why, ErrLoggedOut)
 }
+
+// fetchingArchive has no message yet, although it offers the first.
+type fetchingArchive struct{}
+
+func (fetchingArchive) First() uint64                  { return 1 }
+func (fetchingArchive) Read(uint64) ([][]byte, uint64) { return nil, 0 }
+func (fetchingArchive) WhyMissing(uint64) string       { return "it is being fetched" }
+
+func TestALoginForAMissingMessageIsRejectedWithTheCause(t *testing.T) {
+	store := feed.NewStore(2 * feed.ChunkSize)
+	store.UseArchive(fetchingArchive{})
+	for big := make([]byte, feed.MaxMessage); store.First() == 1; {
+		store.Append(store.Next(), big)
+		store.Publish()
+	}
+	var config ServerConfig
+	why := ended(&config)
+	_, address := serve(t, store, config)
+	core := soupbin.MakeClient(soupbin.Session{}, 1)
+	d := dial(t, address, &core, "early")
+	d.conn.SetReadDeadline(time.Now().Add(patience))
+	got, _ := io.ReadAll(d.conn)
+	if want := soupbin.AppendRefusal(nil, soupbin.SessionNotAvailable, "it is being fetched"); string(got) != string(want) {
+		t.Errorf("the answer is %q, want %q", got, want)
+	}
+	wantEnd(t, why, ErrLoginRefused)
+}

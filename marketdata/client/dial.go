@@ -68,11 +68,16 @@ func readAnswer(conn net.Conn, core *soupbin.Client, cut error, offer **feed.Off
 	buffer := make([]byte, receiveBuffer)
 	var in []byte
 	var readErr error
+	var reason string
 	for {
 		e, used, err := core.Receive(in, 0)
 		var offered *feed.Offer
 		if used > 0 && e.Kind == soupbin.NothingFromServer {
-			offered = feed.ParseOffer(debugText(in[:used]))
+			text := debugText(in[:used])
+			offered = feed.ParseOffer(text)
+			if offered == nil {
+				reason = text
+			}
 		}
 		in = in[used:]
 		switch {
@@ -80,6 +85,8 @@ func readAnswer(conn net.Conn, core *soupbin.Client, cut error, offer **feed.Off
 			return err
 		case offered != nil:
 			*offer = offered
+		case e.Kind == soupbin.LoginWasRejected && reason != "":
+			return fmt.Errorf("%w; the replica says %q", rejected(e.Reason), reason)
 		case e.Kind == soupbin.LoginWasRejected:
 			return rejected(e.Reason)
 		case used > 0:

@@ -184,8 +184,8 @@ func (r *stream) run(ctx context.Context) error {
 				return fmt.Errorf("feed client: %w; session %s has ended", ErrNewSession, r.core.Session())
 			}
 			if limit := r.soup.NotServedAfter; limit > 0 && refused > limit {
-				return fmt.Errorf("feed client: %w, %d; the last one tried was %s", ErrNotServed, r.core.NextNumber(),
-					address)
+				return fmt.Errorf("feed client: %w, %d; the last one tried was %s: %v", ErrNotServed,
+					r.core.NextNumber(), address, err)
 			}
 		}
 		var behind behindError
@@ -265,6 +265,9 @@ func (r *stream) follow(ctx context.Context, address string) (accepted bool, err
 			r.reader.set(position{session: r.course.session, next: r.core.NextNumber(), accepted: accepted})
 		}
 		if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+			if r.reason != "" {
+				err = fmt.Errorf("%w; the replica says %q", err, r.reason)
+			}
 			return accepted, err
 		}
 		if !accepted && time.Now().After(answerBy) {

@@ -160,6 +160,7 @@ func (c *connection) Run() error {
 	defer cancel()
 	image, err := s.keeper.Image(ctx)
 	if err != nil {
+		_ = c.write(soupbin.AppendPacket(nil, soupbin.Debug, []byte(err.Error()))) // refuse has the error
 		return c.refuse(err)
 	}
 	defer image.Release()

@@ -67,8 +67,8 @@ const (
 
 // Keeper.Image returns these errors when it has no snapshot to return.
 var (
-	ErrNoBooks = errors.New("no books yet: this replica publishes nothing yet, " +
-		"or it no longer has the feed's first messages and no other replica sent a snapshot")
+	ErrNoBooks = errors.New("no books yet: this replica publishes nothing yet, or it lacks a part of the feed " +
+		"and no other replica has sent a snapshot yet: ask another replica")
 	ErrClosed = errors.New("the source of snapshots is closed")
 )
 

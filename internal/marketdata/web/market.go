@@ -127,7 +127,7 @@ func (w *market) begin() error {
 		for r.Number() <= number {
 			message, err := r.Next()
 			if err != nil {
-				return fmt.Errorf("message %d of the feed: %w", r.Number(), err)
+				return unreadable(w.Feed, r.Number(), err)
 			}
 			of.Add(message)
 		}
@@ -144,10 +144,23 @@ func (w *market) begin() error {
 // because the archive may still get the missing messages.
 func (w *market) lacks(number uint64) error {
 	if first := w.Feed.FirstAvailable(); first > number {
+		if why := w.Feed.WhyMissing(number); why != "" {
+			return errors.New(why + w.elsewhere())
+		}
 		return fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: "+
 			"use another replica%s, or raise feed.max_kept_bytes or journal.archive_bytes", first, w.elsewhere())
 	}
 	return nil
+}
+
+// unreadable returns the error for a client if a message of the feed could not be read or applied.
+func unreadable(store *feed.Store, number uint64, err error) error {
+	if errors.Is(err, feed.ErrDropped) {
+		if why := store.WhyMissing(number); why != "" {
+			return errors.New(why)
+		}
+	}
+	return fmt.Errorf("message %d of the feed: %w", number, err)
 }
 
 // fail ends the service for good and disconnects all clients, because they must not see a market
@@ -195,6 +208,9 @@ func (w *market) pump(step func()) (more bool, err error) {
 // call of pump tries again, but subscribers do not wait for a message that the archive lacks.
 func (w *market) missing(err error) error {
 	lacking := w.lacks(w.market.Next())
+	if why := w.Feed.WhyMissing(w.market.Next()); lacking == nil && why != "" {
+		lacking = errors.New(why + w.elsewhere())
+	}
 	if lacking == nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -47,7 +48,7 @@ func (w *market) newRewind(c *client) (*rewind, error) {
 	sameAddress := func(other *client) bool { return addressOf(other.raw.RemoteAddr()) == addressOf(c.raw.RemoteAddr()) }
 	switch {
 	case w.Feed.FirstAvailable() > 1:
-		return nil, errors.New("this replica lacks the feed's beginning")
+		return nil, errors.New(cmp.Or(w.Feed.WhyMissing(1), "this replica lacks the feed's beginning"))
 	case len(w.rewinding) >= maxRewinds || slices.ContainsFunc(w.rewinding, sameAddress):
 		return nil, fmt.Errorf("older events go to %d connections at a time, one for each address", maxRewinds)
 	}
@@ -86,7 +87,9 @@ func (w *market) advanceRewind(c *client) {
 // must be the feed number of a command's first message.
 func (r *rewind) read(store *feed.Store, until uint64) {
 	for end := min(until, r.market.Next()+rewindMessages); r.err == nil && r.market.Next() < end; {
-		r.err = applyNext(r.market, store, &r.reader)
+		if err := applyNext(r.market, store, &r.reader); err != nil {
+			r.err = unreadable(store, r.market.Next(), err)
+		}
 	}
 	if r.err == nil && r.market.Next() == until {
 		r.err = r.market.Settle()
@@ -114,7 +117,7 @@ func (w *market) rewound(e *entry) (frames []byte, done bool, err error) {
 // number.
 func (r *rewind) appendEvents(frames []byte, e *entry) ([]byte, error) {
 	if r.err != nil {
-		return nil, fmt.Errorf("message %d of the feed: %w", r.market.Next(), r.err)
+		return nil, r.err
 	}
 	if e.cursor == nil {
 		p := r.market.Product(e.product.ID)
