@@ -259,7 +259,7 @@ func TestAWaitingResendDoesNotHoldUpCancelOnDisconnect(t *testing.T) {
 		v := anyCluster.Look(h.addresses, false)
 		return v.Leader != 0 && v.Status(v.Leader).Resting == 0
 	})
-	if strings.Contains(h.log[h.only].String(), "a resend lacks") {
+	if strings.Contains(h.log[h.only].String(), "a client was sent to another replica") {
 		t.Error("the disconnect was noticed only when the resend had given up")
 	}
 }

@@ -33,6 +33,9 @@ type longDay struct {
 	*testing.T
 	ctx context.Context
 	c   *cluster.Cluster
+	// only is the replica that the clients use, or 0 for any. pause is for the method pace.
+	only  int
+	pause time.Duration
 }
 
 const longDayFIX, longDayOUCH = 3000, 72_000 // orders, each of 10 shares
@@ -45,18 +48,8 @@ func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 	needShm(t)
 	ctx, stop := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer stop()
-	c, err := cluster.Start(cluster.Options{Replicas: 3, Provider: "shm", Durability: "disk", Binary: program,
-		Market: func(cfg *config.Config) {
-			cluster.SampleMarket(cfg)
-			cfg.FIXSessions = []config.FIXSession{{Sender: "LONG", Target: cluster.Target, Participant: "FIRM1"}}
-			cfg.Limits.ReportsPerSession, cfg.Feed.MaxKeptBytes = 1024, 1
-		}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Stop()
-	d := longDay{t, ctx, c}
-	d.serving()
+	d := startLongDay(t, ctx, "leader")
+	c := d.c
 	nextOut := d.enterOverFIX()
 	d.enterOverOUCH()
 	d.restart(func() {}, 1, 2, 3)
@@ -92,6 +85,40 @@ func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 	c.Stop()
 	if left, _ := os.ReadDir(c.Dir()); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
+	}
+}
+
+// startLongDay starts the cluster, with the given value of gateway.serve.
+func startLongDay(t *testing.T, ctx context.Context, serve string) longDay {
+	c, err := cluster.Start(cluster.Options{Replicas: 3, Provider: "shm", Durability: "disk", Binary: program, Serve: serve,
+		Market: func(cfg *config.Config) {
+			cluster.SampleMarket(cfg)
+			cfg.FIXSessions = []config.FIXSession{{Sender: "LONG", Target: cluster.Target, Participant: "FIRM1"}}
+			cfg.Limits.ReportsPerSession, cfg.Feed.MaxKeptBytes = 1024, 1
+		}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Stop() })
+	d := longDay{T: t, ctx: ctx, c: c}
+	d.serving()
+	return d
+}
+
+// addresses returns the addresses of a port that the clients may use.
+func (d longDay) addresses(port func(cluster.Replica) string) []string {
+	file := d.c.Describe()
+	all := file.Addresses(port)
+	if d.only > 0 {
+		return all[d.only-1 : d.only]
+	}
+	return all
+}
+
+// pace makes a reader pause ten times on its way through all messages.
+func (d longDay) pace(read, all int64) {
+	if read%(all/10) == 0 {
+		time.Sleep(d.pause)
 	}
 }
 
@@ -166,13 +193,12 @@ func (d longDay) saved(stream string, messages int) {
 
 // fixClient counts the reports of orders 1, 2, 3 … as long as none is missing.
 func (d longDay) fixClient(reports *atomic.Int64) *client.Client {
-	file := d.c.Describe()
 	return client.New(client.Options{
 		Credentials: client.Credentials{Sender: "LONG", Target: cluster.Target},
-		Addresses:   file.Addresses(cluster.Replica.FIXAddress),
+		Addresses:   d.addresses(cluster.Replica.FIXAddress),
 		OnReceived: func(_ *fix.Initiator, m *fix.Received, _ int64) {
 			if m.ExecType == '0' && string(bytes.TrimRight(m.ClOrdID[:], "\x00")) == fmt.Sprint(reports.Load()+1) {
-				reports.Add(1)
+				d.pace(reports.Add(1), longDayFIX)
 			}
 		},
 	})
@@ -214,10 +240,10 @@ func (d longDay) ouchClient(reports *atomic.Int64) *client.OUCHClient {
 	file := d.c.Describe()
 	return client.NewOUCH(client.Options{
 		Credentials: client.Credentials{Username: file.OUCH[0].Username, Password: file.OUCH[0].Password}, Number: 1,
-		Addresses: file.Addresses(cluster.Replica.OUCHAddress),
+		Addresses: d.addresses(cluster.Replica.OUCHAddress),
 		OnReport: func(_ *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
 			if r.Type == ouch.Accepted && int64(r.UserRefNum) == reports.Load()+1 {
-				reports.Add(1)
+				d.pace(reports.Add(1), longDayOUCH)
 			}
 		},
 	})

@@ -47,7 +47,7 @@ func TestOlderIDsAreKnownAllDay(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Stop()
-	d := &manyIDs{longDay: longDay{t, ctx, c}, answers: make(chan fix.Received, 64)}
+	d := &manyIDs{longDay: longDay{T: t, ctx: ctx, c: c}, answers: make(chan fix.Received, 64)}
 	d.serving()
 	file := c.Describe()
 	d.client = client.New(client.Options{

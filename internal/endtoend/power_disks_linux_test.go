@@ -36,25 +36,30 @@ var fileSystems = []fileSystem{
 	{"xfs", "loop", nil},
 }
 
-// onEachFileSystem runs a test once for each file system. Each run is a child process with its own
-// mounts, network and /dev/shm. So its mounts and loop devices end with it, even if it is killed.
+// onEachFileSystem runs a test once for each file system, by inNamespaces.
 func onEachFileSystem(t *testing.T, test func(*testing.T, fileSystem)) {
 	for _, fs := range fileSystems {
 		t.Run(fs.name, func(t *testing.T) {
-			mounts, err := os.Readlink("/proc/self/ns/mnt")
-			noError(t, err)
-			switch os.Getenv(outerMounts) {
-			case "":
-				needFileSystem(t, fs)
-				runInNamespaces(t, mounts)
-			case mounts:
-				t.Fatalf("%s is set, but this process has no mount namespace of its own", outerMounts)
-			default:
-				noError(t, unix.Mount("shm", "/dev/shm", "tmpfs", 0, ""))
-				runTool(t, "ip", "link", "set", "lo", "up")
-				test(t, fs)
-			}
+			needFileSystem(t, fs)
+			inNamespaces(t, func() { test(t, fs) })
 		})
+	}
+}
+
+// inNamespaces runs a test in a child process with its own mounts, network and /dev/shm. So its
+// mounts and loop devices end with it, even if it is killed.
+func inNamespaces(t *testing.T, test func()) {
+	mounts, err := os.Readlink("/proc/self/ns/mnt")
+	noError(t, err)
+	switch os.Getenv(outerMounts) {
+	case "":
+		runInNamespaces(t, mounts)
+	case mounts:
+		t.Fatalf("%s is set, but this process has no mount namespace of its own", outerMounts)
+	default:
+		noError(t, unix.Mount("shm", "/dev/shm", "tmpfs", 0, ""))
+		runTool(t, "ip", "link", "set", "lo", "up")
+		test()
 	}
 }
 

@@ -36,7 +36,7 @@ func TestTradeCaptureHasTheWholeDay(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Stop()
-	d, file := longDay{t, ctx, c}, c.Describe()
+	d, file := longDay{T: t, ctx: ctx, c: c}, c.Describe()
 	d.serving()
 	var fills, reports atomic.Int64
 	session := func(name string, received func(*fix.Received)) *client.Client {
