@@ -1,12 +1,12 @@
 package journal
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"exchange/internal/disk"
 
@@ -16,18 +16,29 @@ import (
 // A killed replica leaves its ring, the buffer of unsynced records, in shared memory for its next
 // start. If its directory is removed instead, that memory would stay allocated until the host
 // restarts. So each ring stores the path of its directory, and Sweep removes the rings whose
-// directories are gone.
+// directories are gone. Each journal calls it when it opens.
 
 const (
-	memoryPattern = "exchange-journal-*"
-	// ringHome is the offset of two strings in the first page of a journal's shared memory (its
-	// ring). They are the path of the journal's directory, and the mount namespace in which that
-	// path is valid. Each ends with a zero byte.
+	memoryPrefix = "exchange-journal-"
+	// ringHome is the offset of three strings in the first page of a journal's shared memory (its
+	// ring). They are the path of the journal's directory, the mount namespace in which that path
+	// is valid, and the identity of the directory's parent. Each ends with a zero byte.
 	ringHome = 1024
 )
 
 func memoryName(dir *unix.Stat_t) string {
-	return filepath.Join(disk.SharedMemory(), fmt.Sprintf("exchange-journal-%x-%x", dir.Dev, dir.Ino))
+	return filepath.Join(disk.SharedMemory(), memoryPrefix+identity(dir))
+}
+
+func identity(dir *unix.Stat_t) string { return fmt.Sprintf("%x-%x", dir.Dev, dir.Ino) }
+
+// identityOf returns the device and the inode of a directory, or "" if it cannot be found.
+func identityOf(dir string) string {
+	var about unix.Stat_t
+	if unix.Stat(dir, &about) != nil {
+		return ""
+	}
+	return identity(&about)
 }
 
 // mountNamespace returns the name of this process's mount namespace, or "" if the system does not
@@ -43,14 +54,15 @@ func noteHome(ring []byte, dir string) {
 	at := ring[ringHome:ringPage]
 	clear(at)
 	dir, err := filepath.Abs(dir)
-	if text := dir + "\x00" + mountNamespace() + "\x00"; err == nil && len(text) <= len(at) {
+	text := dir + "\x00" + mountNamespace() + "\x00" + identityOf(filepath.Dir(dir)) + "\x00"
+	if err == nil && len(text) <= len(at) {
 		copy(at, text)
 	}
 }
 
 // Sweep removes the shared memory of killed replicas whose directories are gone.
 func Sweep() {
-	names, _ := filepath.Glob(filepath.Join(disk.SharedMemory(), memoryPattern))
+	names, _ := filepath.Glob(filepath.Join(disk.SharedMemory(), memoryPrefix+"*"))
 	for _, name := range names {
 		f, err := os.OpenFile(name, os.O_RDONLY|unix.O_NOFOLLOW, 0)
 		if err != nil {
@@ -69,35 +81,62 @@ func Sweep() {
 // gone.
 func isOrphaned(f *os.File) bool {
 	name, home := f.Name(), homeOf(f)
-	if home == "" || ownsRing(home, name) {
+	if home.dir == "" || ownsRing(home.dir, name) {
 		return false
 	}
-	beside, err := os.ReadDir(filepath.Dir(home))
+	parent := filepath.Dir(home.dir)
+	// A systemd unit has a new namespace at each start. The same parent shows that the path leads
+	// to the same place here, unless that namespace had a mount on the directory itself.
+	sameParent := home.parent != "" && home.parent == identityOf(parent)
+	if home.namespace != mountNamespace() && !(sameParent && home.synced) {
+		return false
+	}
+	if !isMounted(home.dir, name) {
+		// The disk may come back. It was replaced if another journal has taken its place.
+		_, err := os.Stat(filepath.Join(disk.SharedMemory(), memoryPrefix+identityOf(home.dir)))
+		return err == nil && home.synced && home.namespace == mountNamespace()
+	}
+	beside, err := os.ReadDir(parent)
 	for _, d := range beside { // an operator may only have renamed the directory, to examine it
-		if ownsRing(filepath.Join(filepath.Dir(home), d.Name()), name) {
+		if ownsRing(filepath.Join(parent, d.Name()), name) {
 			return false
 		}
 	}
 	return err == nil || errors.Is(err, fs.ErrNotExist)
 }
 
-// homeOf returns the path of the journal directory that the shared memory f belongs to. It returns
-// "" if f contains no path, or if the path is from another mount namespace.
-func homeOf(f *os.File) string {
-	page := make([]byte, ringPage-ringHome)
-	if _, err := f.ReadAt(page, ringHome); err != nil {
-		return ""
+// isMounted reports whether a path, as far as it exists, is on the device that the name of a shared
+// memory file has.
+func isMounted(path, name string) bool {
+	var about unix.Stat_t
+	err := unix.Stat(path, &about)
+	if errors.Is(err, fs.ErrNotExist) && path != filepath.Dir(path) {
+		return isMounted(filepath.Dir(path), name)
 	}
-	parts := bytes.SplitN(page, []byte{0}, 3)
-	if len(parts) < 3 || string(parts[1]) != mountNamespace() {
-		return ""
+	return err == nil && strings.HasPrefix(filepath.Base(name), fmt.Sprintf("%s%x-", memoryPrefix, about.Dev))
+}
+
+// A home is what a journal's shared memory says about the journal. Its strings are those at
+// ringHome, and are empty if they are unknown.
+type home struct {
+	dir, namespace, parent string
+	// synced is true if the journal's disk has all records.
+	synced bool
+}
+
+func homeOf(f *os.File) home {
+	page := make([]byte, ringPage)
+	if _, err := f.ReadAt(page, 0); err != nil {
+		return home{}
 	}
-	return string(parts[0])
+	parts := strings.SplitN(string(page[ringHome:]), "\x00", 4)
+	if len(parts) < 4 {
+		return home{}
+	}
+	r := ring{page: page}
+	return home{parts[0], parts[1], parts[2], !r.waiting()}
 }
 
 // ownsRing reports whether the shared memory file with the given name belongs to the journal in
 // dir.
-func ownsRing(dir, name string) bool {
-	var about unix.Stat_t
-	return unix.Stat(dir, &about) == nil && memoryName(&about) == name
-}
+func ownsRing(dir, name string) bool { return filepath.Base(name) == memoryPrefix+identityOf(dir) }

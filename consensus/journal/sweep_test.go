@@ -1,10 +1,13 @@
 package journal
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"exchange/internal/disk"
 
 	"golang.org/x/sys/unix"
 )
@@ -49,7 +52,7 @@ func TestSweep(t *testing.T) {
 	for name, home := range map[string]string{kept: "kept", gone: "", moved: "moved"} {
 		got := ""
 		if f, err := os.Open(name); err == nil {
-			got = strings.TrimPrefix(homeOf(f), parent+"/")
+			got = strings.TrimPrefix(homeOf(f).dir, parent+"/")
 			f.Close()
 		}
 		// The memory of the removed directory should be gone. But its name comes from the inode
@@ -57,6 +60,37 @@ func TestSweep(t *testing.T) {
 		// name if it belongs to another directory.
 		if got != home && (home != "" || got == "gone") {
 			t.Errorf("%s is the memory of %q, expected that of %q", name, got, home)
+		}
+	}
+}
+
+// An opening journal removes the memory of others only if their directories are known to be gone.
+func TestAnOpeningJournalSweeps(t *testing.T) {
+	substituteMemory(t)
+	parent := t.TempDir()
+	device, _, _ := strings.Cut(identityOf(parent), "-")
+	here, same := mountNamespace(), identityOf(parent)
+	for i, c := range []struct {
+		what, device, namespace, parent string
+		unsynced                        byte
+		stays                           bool
+	}{
+		{"a removed directory", device, here, "", 1, false},
+		{"an unmounted disk", "fffffff", here, same, 0, true},
+		{"an earlier start of a systemd unit", device, "other", same, 0, false},
+		{"unsynced records of another namespace", device, "other", same, 1, true},
+		{"another container", device, "other", "1-1", 0, true},
+	} {
+		page := make([]byte, ringPage)
+		page[ringHead] = c.unsynced
+		copy(page[ringHome:], filepath.Join(parent, "gone")+"\x00"+c.namespace+"\x00"+c.parent)
+		name := filepath.Join(disk.SharedMemory(), fmt.Sprintf("%s%s-test%d-%d", memoryPrefix, c.device, os.Getpid(), i))
+		if err := os.WriteFile(name, page, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		close_(t, open(t, t.TempDir()))
+		if stays := os.Remove(name) == nil; stays != c.stays {
+			t.Errorf("%s: the memory stays: %v", c.what, stays)
 		}
 	}
 }
