@@ -17,7 +17,7 @@ type Journal struct {
 	SnapshotEvery    Duration `toml:"snapshot_every" comment:"A snapshot is saved at least this often, if anything has changed."`
 	Snapshots        int      `toml:"snapshots" comment:"How many snapshots are kept. Entries before the oldest are removed."`
 	AwayBytes        int      `toml:"away_bytes" comment:"At most this many bytes of older entries are kept for replicas that are down. A replica that needs more gets a copy of the whole state."`
-	ArchiveBytes     int      `toml:"archive_bytes" comment:"Disk space for reports and feed messages that no longer fit in memory, about 30 bytes each. The default means no limit. Beyond a limit, the oldest of the largest stream (the feed, or a session) are removed. Each session's newest limits.reports_per_session reports do not count, and stay. 0: none are kept."`
+	ArchiveBytes     int      `toml:"archive_bytes" comment:"Disk space for reports and feed messages that no longer fit in memory, about 60 bytes each. The default means no limit. Beyond a limit, the oldest of the largest stream (the feed, or a session) are removed. Each session's newest limits.reports_per_session reports do not count, and stay. 0: none are kept."`
 	IDsInMemory      int      `toml:"ids_in_memory" comment:"After this many new client order ids (at least as many as there are open orders), all replicas move the ids from memory to disk. A request that refers to such an id then waits for the disk. 0: never."`
 	IDsOnDisk        int      `toml:"ids_on_disk" comment:"How many client order ids of a day are kept on disk, about 40 bytes each. Later ones stay in memory, up to limits.client_ids."`
 }
