@@ -11,9 +11,9 @@
 //
 // An Entry is one instrument, session or the like. Data holds entries in the shape of a
 // configuration file, and State those of a market. undoing.go judges what a file would undo, and
-// files.go says how a replica's file bootstraps a market. rollout.go is about a file that
-// describes only a part of the market. persons.go has the rule for the name of a removed
-// participant. prices.go says when a reference price takes effect.
+// files.go says how a replica's file bootstraps a market. persons.go has the rule for the name of a
+// removed participant. State.Rollout compares a file that describes only a part of the market, and
+// State.GivePrices makes reference prices take effect.
 //
 // A command about one entry reads only the Part of the state that it needs (part.go).
 package reference
