@@ -174,7 +174,7 @@ func TestTheBlotterFollowsTradeCancelsAndNewTicks(t *testing.T) {
 	s := newWebStory(t)
 	s.apply(webLimit("ended", Buy, 2, 1002))
 	s.apply(webLimit("open", Buy, 10, 1000))
-	s.play("B enter b sell 6@1000")
+	s.play("B enter b sell 6@998")
 	s.propose(TradeCancel{Match: 1})
 	s.propose(TradeCancel{Match: 2, Qty: 2, Price: 99_800})
 	s.propose(InstrumentChange{InstrumentSpec: InstrumentSpec{Name: "ABC", Symbol: "ABC", Tick: 200, Lot: 2}})
@@ -272,7 +272,7 @@ func TestReadsAStoredBlotter(t *testing.T) {
 	s := newWebStory(t)
 	s.apply(webLimit("ended", Buy, 2, 1002))
 	s.apply(webLimit("open", Buy, 10, 1000))
-	s.play("B enter b sell 6@1000")
+	s.play("B enter b sell 6@998")
 	if os.Getenv("KEEP_BLOTTER") != "" {
 		if err := os.WriteFile(file, s.m.AppendSnapshot(nil), 0o644); err != nil {
 			t.Fatal(err)
