@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"exchange/internal/admin"
+	"exchange/internal/config"
 	"exchange/internal/demo/market"
 )
 
@@ -56,7 +57,12 @@ func (c *changes) preview() (planned []admin.Change, err error) {
 			_, _ = c.cluster.Perform("/v1/participant/remove", url.Values{"name": {back[i]}, "yes": {"true"}})
 		}
 	}()
-	for _, name := range c.returning {
+	// The demo's own participants trade on credit, so they have balances to return to as well.
+	own := slices.DeleteFunc(slices.Clone(c.cluster.Base().Participants), func(name string) bool {
+		return !config.DemoFirm.MatchString(name) || name == market.PageFirm ||
+			c.next.Entry(participantKey(name)) == nil
+	})
+	for _, name := range slices.Concat(c.returning, own) {
 		if c.now.persons[name].Removed {
 			_, err = c.perform("/v1/participant/add", url.Values{"name": {name}, "same_customer": {"true"}})
 			if err != nil {

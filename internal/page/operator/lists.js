@@ -90,6 +90,7 @@ export const lists = {
     columns: [
       setting('Participant', 'participant', 'participant'), setting('Currency', 'currency'), setting('Balance', 'balance', 'number'),
       setting('Hold', 'hold', 'number'), setting('Available', 'available', 'number'),
+      ['State', (b) => (b.balance.startsWith('-') ? 'debt' : '')],
     ],
     buttons: ({ participant, currency }) => [
       act('Deposit', 'deposit', { participant, currency }), act('Withdraw', 'withdraw', { participant, currency }),
