@@ -66,6 +66,8 @@ func (s *Store) NewArchiveReader(number uint64) Reader {
 type archived struct {
 	messages [][]byte
 	first    uint64
+	// cache is nil unless the reader shares one with others.
+	cache *Cache
 }
 
 func (a *archived) has(number uint64) bool { return number-a.first < uint64(len(a.messages)) }
@@ -73,7 +75,7 @@ func (a *archived) has(number uint64) bool { return number-a.first < uint64(len(
 func (r *Reader) nextArchived() ([]byte, error) {
 	last := r.archived
 	if a := r.store.archive.Load(); a != nil && !last.has(r.number) {
-		last.messages, last.first = (*a).Read(r.number)
+		last.messages, last.first = last.cache.read(r.store, *a, r.number)
 	}
 	if !last.has(r.number) {
 		return nil, ErrDropped

@@ -34,10 +34,12 @@ type RequestConfig struct {
 const (
 	defaultPerSecond  = 10_000
 	defaultMaxSources = 4096
-	// archivedAnswers is the cost, in the rate limit, of an answer that is read from the archive on
-	// disk. A normal answer costs 1. The cost is higher because other requests have to wait while
-	// the disk is read. It is capped at RequestConfig.Burst.
-	archivedAnswers = 10
+	// readsPerSource and readsInAll limit the blocks per second that are read from the archive, for
+	// one source address and for all together. A subscriber that asks in order needs one read for
+	// many answers. The limits keep requests that jump between blocks from taking the processor.
+	readsPerSource, readsInAll = 3000, 5000
+	// readBurstShare is the divisor for the share of a second's reads that may come at once.
+	readBurstShare = 4
 )
 
 // Requests computes the answers to retransmission requests. It has no socket, and is not safe for
@@ -45,8 +47,14 @@ const (
 type Requests struct {
 	config  RequestConfig
 	offer   atomic.Pointer[feed.Offer]
-	sources map[netip.Addr]rate.Limiter
+	sources map[netip.Addr]sourceLimits
+	// cache has the blocks that were last read from the archive, and reads limits those reads.
+	cache feed.Cache
+	reads rate.Limiter
 }
+
+// sourceLimits has the rate limits of one source address.
+type sourceLimits struct{ answers, reads rate.Limiter }
 
 // NewRequests returns a Requests that answers from the store.
 func NewRequests(store *feed.Store, config RequestConfig) (*Requests, error) {
@@ -57,14 +65,15 @@ func NewRequests(store *feed.Store, config RequestConfig) (*Requests, error) {
 	if err := checkPackets(config.Session, config.MaxPacket); err != nil {
 		return nil, err
 	}
-	r := &Requests{config: config, sources: map[netip.Addr]rate.Limiter{}}
+	r := &Requests{config: config, sources: map[netip.Addr]sourceLimits{}}
 	r.offer.Store(&feed.Offer{Sessions: []feed.Offered{{Session: feed.Session{ID: config.Session}, Store: store}}})
 	return r, nil
 }
 
 // Answer appends the answer to a request: one packet with as many of the requested messages as fit.
 // It appends nothing if the request is malformed, if the session is not served, if the first
-// message is not available, or if a limit in RequestConfig refuses the source address.
+// message is not available, or if a limit in RequestConfig refuses the source address. A block
+// of the archive is not available if it would exceed the limits on reading the archive.
 //
 // A request for the message after a finished session's last one gets End of Session. A request for
 // the blank session gets one message with the text of the feed.Offer.
@@ -77,24 +86,25 @@ func (r *Requests) Answer(dst, request []byte, source netip.Addr, now int64) []b
 	case err != nil:
 		return dst
 	case q.Session.Blank():
-		if r.allow(source, 1, now) {
+		if r.allow(source, now) {
 			dst = AppendMessage(AppendHeader(dst, q.Session, q.Number, 1), []byte(offer.String()))
 		}
 		return dst
 	case !served:
 		return dst
 	case session.Finished && q.Number == store.Next():
-		if r.allow(source, 1, now) {
+		if r.allow(source, now) {
 			dst = AppendEndOfSession(dst, q.Session, q.Number)
 		}
 		return dst
 	}
-	reader, answers := store.NewReader(q.Number), 1
-	if reader.Number() < store.First() {
-		reader, answers = store.NewArchiveReader(q.Number), min(archivedAnswers, r.config.Burst)
-	}
-	if !r.allow(source, answers, now) {
+	if !r.allow(source, now) {
 		return dst
+	}
+	reader := store.NewReader(q.Number)
+	if reader.Number() < store.First() {
+		r.cache.MayRead = func() bool { return r.allowRead(source, now) }
+		reader = r.cache.NewReader(store, q.Number)
 	}
 	packet, count, _ := fill(dst, q.Session, &reader, r.config.MaxPacket, q.Count)
 	if count == 0 {
@@ -103,19 +113,30 @@ func (r *Requests) Answer(dst, request []byte, source netip.Addr, now int64) []b
 	return packet
 }
 
-// allow charges the given number of answers to the source's rate limit, and reports whether the
-// limit allows them.
-func (r *Requests) allow(source netip.Addr, answers int, now int64) bool {
-	limiter, known := r.sources[source]
+// allow charges an answer to the source's rate limit, and reports whether the limit allows it.
+func (r *Requests) allow(source netip.Addr, now int64) bool {
+	limits, known := r.sources[source]
 	if !known && len(r.sources) >= r.config.MaxSources {
-		maps.DeleteFunc(r.sources, func(_ netip.Addr, l rate.Limiter) bool { return l.Rested(now) })
+		maps.DeleteFunc(r.sources, func(_ netip.Addr, l sourceLimits) bool {
+			return l.answers.Rested(now) && l.reads.Rested(now)
+		})
 		if len(r.sources) >= r.config.MaxSources {
 			return false
 		}
 	}
-	ok := limiter.Take(now, answers, r.config.PerSecond, r.config.Burst)
-	r.sources[source] = limiter
+	ok := limits.answers.Take(now, 1, r.config.PerSecond, r.config.Burst)
+	r.sources[source] = limits
 	return ok
+}
+
+// allowRead charges a read of the archive to both limits, and reports whether they allow it.
+func (r *Requests) allowRead(source netip.Addr, now int64) bool {
+	limits := r.sources[source]
+	if !limits.reads.Take(now, 1, readsPerSource, readsPerSource/readBurstShare) {
+		return false
+	}
+	r.sources[source] = limits
+	return r.reads.Take(now, 1, readsInAll, readsInAll/readBurstShare)
 }
 
 // RequestServer answers retransmission requests on a UDP socket.
