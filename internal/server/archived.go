@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"math"
 	"net/http"
 	"path/filepath"
 	"time"
@@ -58,13 +57,12 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store, servesEnded func() 
 			}
 			return all
 		},
-		MaxBytes: func() int64 {
-			if !r.loop.Status().State {
-				return math.MaxInt64 // without a state, all streams would seem to have ended
-			}
-			return int64(r.cfg.Journal.ArchiveBytes)
+		SourcesPending: func() bool {
+			status := r.loop.Status()
+			return !status.State || status.Role == "starting" || servesEnded()
 		},
-		Warn: r.logArchive,
+		MaxBytes: func() int64 { return int64(r.cfg.Journal.ArchiveBytes) },
+		Warn:     r.logArchive,
 	})
 	if readOnly {
 		messages.ReadArchive(r.blocks)

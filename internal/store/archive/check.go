@@ -63,7 +63,7 @@ func (f files) check(source Source, read func(bytes int64) error) (all []Finding
 		if !whole {
 			gaps = gaps.with(lacking(block, block+1))
 		}
-		return read(entryBytes + int64(e.length))
+		return read(entryBytes + labelBytes + int64(e.length))
 	})
 	for _, r := range gaps.with(lacking(0, oldest)) {
 		g := Finding{Gap: Gap{f.name, r.From*BlockMessages + 1, r.To * BlockMessages, r.State},

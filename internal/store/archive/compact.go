@@ -11,9 +11,10 @@ import (
 	"exchange/internal/disk"
 )
 
-// The archive empties two kinds of files: those of format 1, and segments that have few blocks
-// left. It moves their blocks to the end of the log. Each block is readable after each step, so a
-// kill or a power cut at any point leaves only unused bytes, and the next start continues the work:
+// The archive empties three kinds of files: those of format 1, segments without labels, and
+// segments with much unused space. It moves their blocks to the end of the log. Each block is
+// readable after each step, so a kill or a power cut at any point leaves only unused bytes, and the
+// next start continues the work:
 //
 //  1. Append the bytes of some blocks to the log, and sync them.
 //  2. Change the index entries of those blocks. An entry of the log hides one of format 1.
@@ -28,8 +29,9 @@ const movedAtOnce = 4 << 20
 
 var errPostponed = errors.New("the blocks are moved later")
 
-// migrate moves the streams of format 1 into the log.
+// migrate moves the streams of format 1 into the log, and continues to label the older segments.
 func (a *Archive) migrate() {
+	defer a.labelOldSegment()
 	for _, name := range oldStreams(a.o.Dir) {
 		if old := a.files(name).old; old.exist() && a.hasRoomFor(old.bytes()) {
 			a.moving.Lock()
@@ -40,36 +42,81 @@ func (a *Archive) migrate() {
 	}
 }
 
+// labelOldSegment moves the blocks of one segment that has no labels, which gives them labels. One
+// segment in each round of the patrol leaves the disk to the journal.
+func (a *Archive) labelOldSegment() {
+	a.moving.Lock()
+	defer a.moving.Unlock()
+	a.emptyChosen(func() map[uint32]bool {
+		for segment, u := range a.segments {
+			if u.unlabelled && !a.unsearchable[segment] && a.hasRoomFor(u.live) {
+				return map[uint32]bool{segment: true}
+			}
+		}
+		return nil
+	})
+}
+
 // segmentUse has a segment's size, and how much of that belongs to blocks that the index lists.
-type segmentUse struct{ size, live int64 }
+type segmentUse struct {
+	size, live int64
+	unlabelled bool
+}
 
 // unused leaves out the padding at the segment's end.
 func (u segmentUse) unused() int64 { return max(u.size-u.live-alignBytes, 0) }
 
-// compact empties the segments of which at least the share 1/divisor is unused. It returns the
-// unused bytes that remain.
-func (a *Archive) compact(divisor int64) (unused int64) {
+// compact empties the segments of which at least the share 1/unusedShare is unused. It returns the
+// unused bytes that remain. Unless the archive is full, it keeps the segments that may have missing
+// blocks, because an operator may still bring their index back.
+func (a *Archive) compact(full bool) (unused int64) {
 	if !a.moving.TryLock() {
 		return 0 // a migration may take minutes
 	}
 	defer a.moving.Unlock()
-	if a.log.takeFreed() {
-		a.measureSegments()
-	}
-	chosen, live := map[uint32]bool{}, int64(0)
-	for _, segment := range slices.Sorted(maps.Keys(a.segments)) {
-		u := a.segments[segment]
-		if u.live == 0 || u.unused()*divisor >= u.size && live < segmentBytes && a.hasRoomFor(live+u.live) {
-			chosen[segment], live = true, live+u.live
+	a.emptyChosen(func() map[uint32]bool {
+		chosen, live := map[uint32]bool{}, int64(0)
+		for _, segment := range slices.Sorted(maps.Keys(a.segments)) {
+			u := a.segments[segment]
+			if a.unsearchable[segment] && !full {
+				continue
+			}
+			sparse := u.unused()*unusedShare >= u.size
+			if u.live == 0 || (sparse && live < segmentBytes && a.hasRoomFor(live+u.live)) {
+				chosen[segment], live = true, live+u.live
+			}
 		}
-	}
-	if len(chosen) > 0 {
-		a.warnUnlessPostponed(a.emptySegments(chosen))
-	}
+		return chosen
+	})
 	for _, u := range a.segments {
 		unused += u.unused()
 	}
 	return unused
+}
+
+// emptyChosen empties the segments that choose returns. It first restores lost index entries, and
+// then chooses again, because their blocks seemed unused. The caller must hold a.moving.
+func (a *Archive) emptyChosen(choose func() map[uint32]bool) {
+	a.measureSegments()
+	if len(a.unsearchable) > 0 && !a.lacksBlocks() {
+		a.unsearchable = nil
+	}
+	if len(choose()) == 0 || a.o.SourcesPending() {
+		return
+	}
+	if err := a.salvage(); err != nil {
+		a.warnUnlessPostponed(err)
+		return
+	}
+	a.measureSegments()
+	if chosen := choose(); len(chosen) > 0 {
+		a.warnUnlessPostponed(a.emptySegments(chosen))
+	}
+}
+
+// lacksBlocks reports whether a current stream has blocks that are Fetching or Gone.
+func (a *Archive) lacksBlocks() bool {
+	return slices.ContainsFunc(a.Gaps(), func(g Gap) bool { return g.State != Removed })
 }
 
 func (l *outputLog) takeFreed() bool {
@@ -80,8 +127,12 @@ func (l *outputLog) takeFreed() bool {
 	return freed
 }
 
-// measureSegments reads the whole index. Its result only chooses the segments to empty.
+// measureSegments reads the whole index, if blocks may have become unused. Its result only chooses
+// the segments to empty.
 func (a *Archive) measureSegments() {
+	if !a.log.takeFreed() {
+		return
+	}
 	a.segments = map[uint32]segmentUse{}
 	for segment, size := range a.log.segments() {
 		a.segments[segment] = segmentUse{size: size}
@@ -92,7 +143,11 @@ func (a *Archive) measureSegments() {
 		f := a.files(name)
 		a.warn(f.eachEntry(f.blocks(), func(_ uint64, e entry) error {
 			if u, exists := a.segments[e.segment()]; exists && e.offset > inLog {
-				a.segments[e.segment()] = segmentUse{u.size, u.live + int64(e.length)}
+				if u.live == 0 {
+					u.unlabelled = f.lacksLabel(e)
+				}
+				u.live += int64(e.length) + labelBytes
+				a.segments[e.segment()] = u
 			}
 			return nil
 		}))
@@ -151,7 +206,7 @@ func (a *Archive) move(s *stream, selects func(entry) bool) error {
 			return err
 		}
 		a.log.mu.Lock()
-		offset, err := a.log.append(data)
+		offset, err := a.log.append(s.name, placed{block, e}, data)
 		a.log.mu.Unlock()
 		batch, bytes = append(batch, movedBlock{placed{block, e}, offset}), bytes+len(data)
 		if err == nil && bytes >= movedAtOnce {

@@ -13,15 +13,17 @@ import (
 
 // Copy replaces the archive in one directory by a copy of the archive in another, which may be in
 // use. It calls progress with the number of bytes copied. Unless exact is set, the copy leaves out
-// the space of removed blocks, and has all blocks in its log, also those of format 1.
+// the space of removed blocks, and has all blocks in its log, also those of format 1. An archive
+// that has lost its index is always copied exactly, so that a replica can restore the index later.
 func Copy(ctx context.Context, from, to string, exact bool, progress func(done, total int64)) error {
 	if err := Remove(to); err != nil {
 		return err
 	}
-	if exact {
+	source := readLog(from)
+	indexLost := fileSize(source.index.path) < pageBytes && len(source.segments()) > 0
+	if exact || indexLost {
 		return copyFiles(ctx, from, to, progress)
 	}
-	source := readLog(from)
 	target, all := newLog(to), source.sizesWithOld()
 	copied := counting(ctx, all, progress)
 	for name := range all {

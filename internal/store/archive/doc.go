@@ -24,6 +24,8 @@
 //	files.go      finds a stream's blocks in either format
 //	log.go        appends the blocks of all streams to the output log, with the flag of direct_*.go
 //	log_index.go  says where each block is in the log
+//	labels.go     names each block inside the log
+//	salvage.go    restores lost index entries from those labels
 //	compact.go    frees the log's unused space, and moves files of format 1 into the log
 //	old_files.go  reads format 1, in which each stream has its own files
 package archive

@@ -82,12 +82,15 @@ type outputLog struct {
 	told     map[string]int
 	// The field freed is true if blocks may have become unused since the last call of takeFreed.
 	freed bool
+	// missed has, for each stream, the blocks that a search of the segments has not found, and that
+	// were not added since (salvage.go).
+	missed map[string]runs
 }
 
 func newLog(dir string) *outputLog {
 	return &outputLog{dir: dir, index: logIndex{path: filepath.Join(dir, indexName)},
 		pending: map[string][]placed{}, unsynced: map[string]bool{}, told: map[string]int{},
-		inherited: true, freed: true}
+		missed: map[string]runs{}, inherited: true, freed: true}
 }
 
 // readLog returns a log that is only read, while a replica may be writing it.
@@ -114,18 +117,23 @@ func (l *outputLog) add(name string, first uint64, entries []entry, data []byte)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i, e := range entries {
+		block := first + uint64(i)
 		if len(data) == 0 {
 			e.offset = inLog // there is no segment 0
-		} else if e.offset, err = l.append(data[e.offset:][:e.length]); err != nil {
+		} else if e.offset, err = l.append(name, placed{block, e}, data[e.offset:][:e.length]); err != nil {
 			return err
 		}
-		l.pending[name] = append(l.pending[name], placed{first + uint64(i), e})
+		l.pending[name] = append(l.pending[name], placed{block, e})
+	}
+	if missed := l.missed[name]; len(missed) > 0 && len(data) > 0 {
+		l.missed[name] = missed.with(run{first, first + uint64(len(entries)), Whole})
 	}
 	return nil
 }
 
-// append adds bytes to the log, and returns their offset. The caller must hold l.mu.
-func (l *outputLog) append(data []byte) (offset uint64, err error) {
+// append adds a block and its label to the log, and returns the block's offset. The caller must
+// hold l.mu.
+func (l *outputLog) append(name string, p placed, data []byte) (offset uint64, err error) {
 	if l.bufferAt+int64(len(l.buffer)) >= segmentBytes {
 		if err := l.closeSegment(); err != nil {
 			return 0, err
@@ -138,7 +146,15 @@ func (l *outputLog) append(data []byte) (offset uint64, err error) {
 		// The runtime aligns so large an allocation with a page.
 		l.segment, l.open, l.buffer = l.segment+1, true, slices.Grow(l.buffer, bufferBytes)[:0:bufferBytes]
 	}
-	offset = inLog | uint64(l.segment)<<32 | uint64(l.bufferAt+int64(len(l.buffer)))
+	p.offset = inLog | uint64(l.segment)<<32 | uint64(l.bufferAt+int64(len(l.buffer)))
+	if err := l.appendBytes(data); err != nil {
+		return 0, err
+	}
+	return p.offset, l.appendBytes(label{name, p}.encode())
+}
+
+// appendBytes adds bytes to the open segment. The caller must hold l.mu.
+func (l *outputLog) appendBytes(data []byte) (err error) {
 	for len(data) > 0 && err == nil {
 		n := min(len(data), bufferBytes-len(l.buffer))
 		l.buffer, data = append(l.buffer, data[:n]...), data[n:]
@@ -146,7 +162,7 @@ func (l *outputLog) append(data []byte) (offset uint64, err error) {
 			err = l.writeBlocks()
 		}
 	}
-	return offset, err
+	return err
 }
 
 // closeSegment makes the next block begin a new segment. The caller must hold l.mu.
@@ -264,6 +280,7 @@ func (l *outputLog) removeBefore(name string, end uint64) error {
 	if len(l.pending[name]) == 0 {
 		delete(l.pending, name)
 	}
+	delete(l.missed, name)
 	had, err := l.index.removeBefore(name, end)
 	if had {
 		l.unsynced[indexName], l.freed = true, true

@@ -48,11 +48,11 @@ func (p *page) slot(block uint64) []byte {
 	return p[headerBytes+block%pageEntries*entryBytes:][:entryBytes]
 }
 
-// bytes returns the size of the page's blocks and of their index entries.
+// bytes returns the size of the page's blocks, with their labels and index entries.
 func (p *page) bytes() (total int64) {
 	for block := range uint64(pageEntries) {
 		if e := storedEntry(p.slot(block)); e != (entry{}) {
-			total += entryBytes + int64(e.length)
+			total += entryBytes + labelBytes + int64(e.length)
 		}
 	}
 	return total

@@ -3,27 +3,31 @@ package archive
 import (
 	"errors"
 	"fmt"
+	"time"
 )
 
 const (
 	// cutShare is the divisor for the share of its blocks that a stream loses in one step.
 	cutShare = 4
-	// A segment of the log is emptied if the share 1/looseShare of it is unused. In a full archive,
-	// 1/tightShare is enough.
-	looseShare, tightShare = 2, 8
+	// A segment of the log is emptied if the share 1/unusedShare of it is unused.
+	unusedShare = 8
+	// endedFor is how long the blocks of a stream stay after its end. Subscribers can still finish
+	// the previous day's feed in that time.
+	endedFor = time.Minute
 )
 
 // HalfFull reports whether the archive may soon have to make room.
 func (a *Archive) HalfFull() bool { return a.Bytes() > a.o.MaxBytes()/2 }
 
-// makeRoom keeps the archive within MaxBytes. It first removes the streams that have ended, and
-// then the oldest blocks of the largest stream. So a session that floods the archive loses its own
-// reports, and not those of other sessions.
+// makeRoom frees the blocks that are no longer needed, and keeps the archive within MaxBytes. For
+// that it first removes the streams that have just ended, and then the oldest blocks of the largest
+// stream. So a session that floods the archive loses its own reports, and not those of others.
 func (a *Archive) makeRoom() {
 	all := a.log.sizesWithOld()
 	a.removeExpired(all)
-	a.bytes.Store(sum(all) + a.compact(looseShare))
-	if a.Bytes() <= a.o.MaxBytes() {
+	a.removeEnded(all)
+	a.bytes.Store(sum(all) + a.compact(false))
+	if a.Bytes() <= a.o.MaxBytes() || a.o.SourcesPending() {
 		return
 	}
 	current := a.current()
@@ -35,11 +39,11 @@ func (a *Archive) makeRoom() {
 			delete(all, name)
 		}
 	}
-	unused := a.compact(tightShare)
-	defer a.compact(tightShare)
+	unused := a.compact(true)
+	defer a.compact(true)
 	for warned := ""; !a.closed.Load(); {
-		// Unused space above the tight share is about to be freed, and must cost no messages.
-		total, most := sum(all)+min(unused, sum(all)/(tightShare-1)), a.o.MaxBytes()
+		// Unused space above unusedShare is about to be freed, and must cost no messages.
+		total, most := sum(all)+min(unused, sum(all)/(unusedShare-1)), a.o.MaxBytes()
 		if total <= most {
 			return
 		}
@@ -57,6 +61,30 @@ func (a *Archive) makeRoom() {
 			return
 		}
 		all[name] = s.removableBytes(current[name], s.files.bytes())
+	}
+}
+
+// removeEnded removes the streams that ended long enough ago from the disk, and from the given
+// sizes. A successor would replace their blocks too, but only if it grows long enough to be saved.
+func (a *Archive) removeEnded(sizes map[string]int64) {
+	before := a.endedAt
+	a.endedAt = map[string]time.Time{}
+	if a.o.SourcesPending() {
+		return
+	}
+	current := a.current()
+	for name := range sizes {
+		at, known := before[name]
+		switch {
+		case current[name] != nil:
+		case !known:
+			a.endedAt[name] = time.Now()
+		case time.Since(at) < endedFor:
+			a.endedAt[name] = at
+		default:
+			a.warn(a.stream(name).drop())
+			delete(sizes, name)
+		}
 	}
 }
 
