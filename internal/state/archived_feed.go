@@ -17,7 +17,7 @@ const (
 	// newestMessages is how many messages of any other feed a snapshot keeps even if they are
 	// archived. They spare a restarted replica the disk when clients ask for recent messages.
 	newestMessages = 1 << 16
-	// OmittedFeed tries to fetch once in fetchPause, for the time fetchFor after a client has asked.
+	// OmittedFeed tries to fetch once in fetchPause, until fetchFor has passed.
 	fetchPause, fetchFor = 200 * time.Millisecond, time.Minute
 )
 
