@@ -34,7 +34,7 @@ func TestALostIndexCostsNoBlocks(t *testing.T) {
 				path := filepath.Join(r.o.Dir, indexName)
 				outdated, err := os.ReadFile(path)
 				r.must(err)
-				// After the reset, the other stream's blocks move, and old blocks have the same numbers.
+				// The reset moves the other stream's blocks, and repeats the block numbers.
 				all[1] = &memory{name: all[1].name, next: 1, forks: 1, width: 5000}
 				sources[1] = all[1]
 				r.growAll(all, 10)
