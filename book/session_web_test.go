@@ -272,7 +272,7 @@ func TestReadsAStoredBlotter(t *testing.T) {
 	s := newWebStory(t)
 	s.apply(webLimit("ended", Buy, 2, 1002))
 	s.apply(webLimit("open", Buy, 10, 1000))
-	s.play("B enter b sell 6@998")
+	s.play("B enter b sell 6@1000")
 	if os.Getenv("KEEP_BLOTTER") != "" {
 		if err := os.WriteFile(file, s.m.AppendSnapshot(nil), 0o644); err != nil {
 			t.Fatal(err)
