@@ -31,7 +31,6 @@ type State struct {
 	partial   bool // it has only a Part
 	hints     int  // calls of Hint
 	founded   bool
-	version   int // the cluster version
 
 	// lastRollout is the digest of the file that was last rolled out, or empty (rollout.go).
 	lastRollout string
@@ -99,7 +98,7 @@ func ReadPart(look Look, currency string, other *Data, part Part) (*State, error
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.ClusterVersion() >= book.ReferenceVersion
 		c.calendars, c.operators = m.Calendars(), m.Operators()
-		s.founded, s.version = Founded(m), m.ClusterVersion()
+		s.founded = Founded(m)
 		s.lastRollout = m.Note(rolloutNote)
 		s.held.needsCover = book.AccountsOf(m).NeedsCover()
 		if part != nil {
