@@ -8,7 +8,7 @@ import "exchange/book/internal/clientid"
 //     idempotent, so the gateway must choose an id that no order can have.
 //   - A repeat of an executed request gets the order's status (the event Told).
 //   - A refused request leaves its id unused, so a repeat of it is checked again. But from
-//     EquityVersion on, the repeat is refused if the order has other terms by then. It may be a
+//     EquityVersion on, the repeat is refused if the order has been amended since. It may be a
 //     late copy, which would undo a later amendment.
 
 // replaceWeb applies the Replace command of a web (REST) session.
@@ -30,30 +30,44 @@ func (m *Market) replaceWeb() {
 	default:
 		m.sessionOf().NextIn++ // NextIn counts the session's ids, as in webRequest.
 		c.Flags &^= PossResend
-		terms := clientid.Outcome{Price: o.Price, Stop: o.StopPrice, Notional: o.Qty}
+		before := m.amendedState(o)
 		m.replace()
 		if m.version.remembersWebRequests() && m.ids.Look(c.Session, c.ClientID.raw()).State == clientid.NeverSeen {
-			m.keepWebRequest(new(c.idOfRefusal()), terms)
+			m.keepWebRequest(new(c.idOfRefusal()), before)
 		}
 	}
 }
 
-// idOfRefusal returns the id under which the market keeps the terms that an order had when a REST
-// amendment was first refused. No client_oid begins with ~.
+// amendedState returns values of an open order that no later amendment brings back: an amendment
+// either lowers the quantity, or gives the order a new order reference.
+func (m *Market) amendedState(o *WebOrder) clientid.Outcome {
+	state := clientid.Outcome{Notional: o.Qty}
+	if slot, _ := m.lookUpClientID(m.cmd.Session, &o.ClientID); slot != 0 {
+		state.Price = int64(m.order(slot).Ref)
+	}
+	return state
+}
+
+// idOfRefusal returns the id under which the market keeps an order's amendedState at the first
+// refusal of a REST amendment. No client_oid begins with ~.
 func (c *Command) idOfRefusal() ClientID {
 	id := ClientID{'~', 'r'}
 	copy(id[2:], c.ClientID[:])
 	return id
 }
 
-// isOvertaken reports whether the command repeats a refused amendment of an order whose terms have
-// changed since the refusal.
+// isOvertaken reports whether the command repeats a refused amendment of an order that has been
+// amended since the refusal.
 func (m *Market) isOvertaken(o *WebOrder) bool {
 	if !m.version.remembersWebRequests() {
 		return false
 	}
 	was := m.keptWebRequest(new(m.cmd.idOfRefusal()))
-	return was != nil && (was.Price != o.Price || was.Stop != o.StopPrice || was.Notional != o.Qty)
+	if was == nil {
+		return false
+	}
+	now := m.amendedState(o)
+	return was.Price != now.Price || was.Notional != now.Notional
 }
 
 // repeatsPastAmendment reports whether the command is a REST amendment that was executed on an

@@ -67,6 +67,7 @@ func TestACopyOfARefusedAmendmentUndoesNoLaterOne(t *testing.T) {
 		s.expect(second, halted)
 		s.m.Apply(&Command{Kind: TradingAction, Instrument: 1, Code: StateTrading}, nil)
 		s.expect(second, "replaced 1")
+		s.expect(webAmendment("~3", "a", 5, 100_000), "replaced 1") // The order has its first terms again.
 		s.play("new-day DAY2")
 		s.m = restored(t, s.limits, s.m)
 		s.expect(second, "told 1")
