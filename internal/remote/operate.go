@@ -55,6 +55,10 @@ func (c *Client) PerformAndWarn(warnings io.Writer, addresses map[int]string, o 
 		return c.askForMembers(warnings, addresses)
 	}
 	address, seen := c.leaderOf(addresses, o)
+	// A stale answer is only for a caller that can pass on the warning.
+	if address == "" && o.ReadOnly && warnings != io.Discard {
+		address = addresses[furthestReplica(seen)]
+	}
 	if address == "" {
 		survey := c.Look(addresses, false)
 		for id, s := range survey.Answers() {
@@ -91,6 +95,21 @@ func (c *Client) PerformAndWarn(warnings io.Writer, addresses map[int]string, o 
 			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again%s", err, foreign)
 		}
 	}
+}
+
+// furthestReplica returns the replica that has applied most, or 0 if no replica of the
+// cluster has answered.
+func furthestReplica(s Survey) (furthest int) {
+	if s.foreign() != "" {
+		return 0
+	}
+	var applied uint64
+	for id, status := range s.Answers() {
+		if status.AppliedIndex > applied {
+			furthest, applied = id, status.AppliedIndex
+		}
+	}
+	return furthest
 }
 
 // checkRelease refuses a change at a leader whose release this program does not run beside. Such a

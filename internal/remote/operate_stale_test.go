@@ -30,3 +30,17 @@ func TestAnAnswerThatMayBeOldGivesAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestAReadWithoutALeaderGoesToTheFurthestReplica(t *testing.T) {
+	var s Survey
+	s.Replicas = []ReplicaStatus{{ID: 1}}
+	if id := furthestReplica(s); id != 0 {
+		t.Errorf("no replica has answered, and replica %d is asked", id)
+	}
+	for i, applied := range []uint64{7, 9, 8} {
+		s.Replicas = append(s.Replicas, ReplicaStatus{ID: i + 2, Status: &replicaapi.Status{AppliedIndex: applied}})
+	}
+	if id := furthestReplica(s); id != 3 {
+		t.Errorf("replica %d is asked, want 3", id)
+	}
+}
