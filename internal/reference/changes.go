@@ -289,6 +289,9 @@ func (s *State) Commanded(changes []Change) ([]Change, error) {
 			(c.changesRules() || c.moneyRecord() != nil || c.changesProtection()) && !c.To.hasRules() {
 			c.history = new(s.histories[c.Key].after(byCommand, c.From, c.To))
 		}
+		if c.To == nil && !s.isCommanded(c.Key) { // Adding it again must not take it from the file.
+			c.history.namedBy = s.lastRollout
+		}
 	}
 	return changes, nil
 }

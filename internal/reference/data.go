@@ -25,8 +25,9 @@ type Data struct {
 	// has tells of which kinds the data says anything. With a kind that it has and no entries, it
 	// says that there are none.
 	has [numKinds]bool
-	// cleared has the settings that a rolled-out file writes as false or empty.
-	cleared map[Key][]string
+	// written has the settings that a rolled-out file writes. The entries cannot tell, because they
+	// have some defaults, and lack what is false or empty.
+	written map[Key][]string
 }
 
 // NewData returns data that has only these entries, and no kind as a whole.
@@ -88,7 +89,7 @@ func OfConfig(c *config.Config) *Data {
 
 func dataOf(c *config.Config, has func(Kind) bool) *Data {
 	d := NewData()
-	d.RolledOut, d.cleared = c.RolledOut, map[Key][]string{}
+	d.RolledOut, d.written = c.RolledOut, map[Key][]string{}
 	participants := make([]participant, len(c.Participants))
 	for i, name := range c.Participants {
 		participants[i] = participant{name, c.ParticipantGroups[name], c.ParticipantLimits[name]}
@@ -101,7 +102,7 @@ func dataOf(c *config.Config, has func(Kind) bool) *Data {
 				e := newEntry(value.Interface())
 				d.put(e)
 				if c.RolledOut {
-					d.cleared[e.Key] = clearedIn(c, e, int(i.Int()))
+					d.written[e.Key] = writtenIn(c, e, int(i.Int()))
 				}
 			}
 		}
@@ -109,9 +110,9 @@ func dataOf(c *config.Config, has func(Kind) bool) *Data {
 	return d
 }
 
-// clearedIn lists the settings that a file writes, and that the entry does not have. The argument
-// index is the entry's place in its section.
-func clearedIn(c *config.Config, e *Entry, index int) (cleared []string) {
+// writtenIn lists the settings that a file writes for an entry. The argument index is the entry's
+// place in its section.
+func writtenIn(c *config.Config, e *Entry, index int) (written []string) {
 	for _, s := range e.Kind.Settings() {
 		key := fmt.Sprintf("%s[%d].%s", e.Kind.Section(), index, s.Key)
 		switch {
@@ -122,11 +123,12 @@ func clearedIn(c *config.Config, e *Entry, index int) (cleared []string) {
 		case e.Kind == Participant:
 			key = "participant_limits." + c.Participants[index] + "." + s.Key
 		}
-		if e.Settings[s.Key] == "" && c.Writes(key) {
-			cleared = append(cleared, s.Key)
+		hasPassword := s.Key == PasswordKey && e.Settings[s.Key] != "" // It may be written plainly.
+		if hasPassword || c.Writes(key) {
+			written = append(written, s.Key)
 		}
 	}
-	return cleared
+	return written
 }
 
 // An export stands between these lines, so that a part of it is not taken for the whole.

@@ -181,6 +181,14 @@ func Blank(key Key) *Entry {
 	return &Entry{Key: key, value: value}
 }
 
+// unsetValue returns the text that an entry has for a setting which its file does not write.
+func unsetValue(key Key, setting string) string {
+	if key.Kind != Schedule { // Only the schedule's entry spells its defaults out.
+		return ""
+	}
+	return newEntry(config.Day{}).Settings[setting]
+}
+
 // With returns the entry with other settings, if it is valid with them. An empty text removes a
 // setting.
 func (e *Entry) With(settings map[string]string) (*Entry, error) {

@@ -112,6 +112,8 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 	c := Change{Key: to.Key, To: to}
 	if to.Kind.isLogin() {
 		c.history = f.mark(to.Key)
+	} else if price := f.file.Data.rolledOutPrice(to.Key); price != "" {
+		c.history = &history{price: price}
 	}
 	f.changes, f.added[to.Key] = append(f.changes, c), true
 }

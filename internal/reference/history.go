@@ -29,25 +29,49 @@ type history struct {
 	// past has the versions that were replaced, the oldest first: each is a source and a version.
 	// A replaced password has a version of its own, in front of its entry's.
 	past []string
+	// namedBy is the digest of a rolled-out file that had the entry while a command had removed it.
+	// The mark ends by itself when a file without the entry is rolled out.
+	namedBy string
+	// price is the hash of the instrument's reference price in the last rolled-out file, if any.
+	price string
 }
+
+// These characters take the place of a source in the words for history.namedBy and history.price.
+const namedByMark, priceMark = '@', '$'
 
 // versionsKept bounds history.past.
 const versionsKept = 32
 
 func parseHistory(note string) (h history) {
-	if words := strings.Fields(note); len(words) > 0 {
-		h.files, _ = strconv.ParseUint(words[0], 16, 64)
-		h.past = words[1:]
+	for i, word := range strings.Fields(note) {
+		switch {
+		case i == 0:
+			h.files, _ = strconv.ParseUint(word, 16, 64)
+		case word[0] == namedByMark:
+			h.namedBy = word[1:]
+		case word[0] == priceMark:
+			h.price = word[1:]
+		default:
+			h.past = append(h.past, word)
+		}
 	}
 	return h
 }
 
 // note is the inverse of parseHistory.
 func (h history) note() string {
-	if h.files == 0 && len(h.past) == 0 {
+	var words []string
+	if h.namedBy != "" {
+		words = append(words, string(namedByMark)+h.namedBy)
+	}
+	if h.price != "" {
+		words = append(words, string(priceMark)+h.price)
+	}
+	words = append(words, h.past...)
+	if h.files == 0 && len(words) == 0 {
 		return ""
 	}
-	return strings.TrimSpace(fmt.Sprintf("%x %s", h.files, strings.Join(h.past, " ")))
+	return strings.TrimSpace(fmt.Sprintf("%x %s", h.files, strings.Join(words, " ")))
 }
 
 // replacedBy tells which source has replaced a version last; 0: none has.
@@ -86,5 +110,5 @@ func (h history) with(by source, version string) history {
 		oldest := slices.IndexFunc(past, func(p string) bool { return p[1:] != absent })
 		past = slices.Delete(past, oldest, oldest+1)
 	}
-	return history{past: append(past, string(by)+version)}
+	return history{past: append(past, string(by)+version), namedBy: h.namedBy, price: h.price}
 }

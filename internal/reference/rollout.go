@@ -2,6 +2,7 @@ package reference
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 )
 
@@ -81,7 +82,7 @@ func (s *State) withCommanded(file *Data) (*Data, error) {
 			continue
 		}
 		for _, have := range s.entries[k] {
-			if file.Entry(have.Key) == nil && s.isCommanded(have.Key) {
+			if file.Entry(have.Key) == nil && s.isCommanded(have.Key) && !s.isAddedAgain(have.Key) {
 				wanted.put(have)
 			}
 		}
@@ -96,10 +97,19 @@ func (s *State) withCommanded(file *Data) (*Data, error) {
 	return wanted, nil
 }
 
+// withCommandedSettings returns an entry of the file with the settings that only commands have set.
+// A reference price is an action, so the file gives each price only once.
 func (s *State) withCommandedSettings(file *Data, e *Entry) (*Entry, error) {
+	have := s.Entry(e.Key)
+	if have == nil {
+		return e, nil
+	}
 	kept := map[string]string{}
-	for setting, value := range cmp.Or(s.Entry(e.Key), Blank(e.Key)).Settings {
-		firstSetBy := s.pastValues[e.Key].replacedBy(setting, "")
+	if price := file.rolledOutPrice(e.Key); price != "" && price == s.histories[e.Key].price {
+		kept[PriceKey] = have.Settings[PriceKey]
+	}
+	for setting, value := range have.Settings {
+		firstSetBy := s.pastValues[e.Key].replacedBy(setting, unsetValue(e.Key, setting))
 		commanded := firstSetBy == byCommand || (firstSetBy == 0 && s.isCommanded(e.Key))
 		if commanded && !file.names(e, setting) {
 			kept[setting] = value
@@ -119,6 +129,12 @@ func (s *State) isCommanded(key Key) bool {
 	return s.addedBy(key) == byCommand
 }
 
+// isAddedAgain reports whether an entry for which State.isCommanded holds was in the last rollout's
+// file. Commands have then removed it, and have added it again.
+func (s *State) isAddedAgain(key Key) bool {
+	return s.lastRollout != "" && s.histories[key].namedBy == s.lastRollout
+}
+
 // RolledOut is Commanded for the changes of a Rollout. It appends changes that have only notes.
 func (s *State) RolledOut(file *Data, changes []Change) []Change {
 	changed := map[Key]bool{}
@@ -129,6 +145,9 @@ func (s *State) RolledOut(file *Data, changes []Change) []Change {
 		c.pastValues = s.pastValues[c.Key].after(byRollout, c.From, c.To)
 		if c.To != nil {
 			s.adopt(c, file, c.To)
+		}
+		if c.price != nil { // After a failed rollout, the earlier file must give its price again.
+			c.history.price = ""
 		}
 	}
 	for _, have := range slices.Concat(s.entries[:]...) {
@@ -145,7 +164,33 @@ func (s *State) RolledOut(file *Data, changes []Change) []Change {
 			changes = append(changes, c)
 		}
 	}
-	return append(changes, s.EndOfRollout(file)...)
+	return slices.Concat(changes, s.marks(file, changes), s.EndOfRollout(file))
+}
+
+// marks returns the changes that note the file's reference prices, and its entries that stay
+// removed. They follow the other changes, or a price could count as given after a failed rollout.
+func (s *State) marks(file *Data, changes []Change) (marks []Change) {
+	histories, added := maps.Clone(s.histories), map[Key]bool{}
+	for _, c := range changes {
+		if c.history != nil {
+			histories[c.Key] = *c.history
+		}
+		if c.Action() == "add" {
+			added[c.Key] = true
+		}
+	}
+	digest := file.digest()
+	for _, e := range slices.Concat(file.entries[:]...) {
+		h := histories[e.Key]
+		h.price = file.rolledOutPrice(e.Key)
+		if s.Entry(e.Key) == nil && !added[e.Key] {
+			h.namedBy = digest
+		}
+		if h.note() != histories[e.Key].note() {
+			marks = append(marks, Change{Key: e.Key, history: &h})
+		}
+	}
+	return marks
 }
 
 // adopt adds to a change the notes which say that an entry is the file's, and which of its settings
@@ -164,13 +209,14 @@ func (s *State) adopt(c *Change, file *Data, result *Entry) {
 			before = c.pastValues
 		}
 		isFiled := file.names(file.Entry(c.Key), setting.Key)
-		wasFiled := before.replacedBy(setting.Key, "") != byCommand
+		unset := unsetValue(c.Key, setting.Key)
+		wasFiled := before.replacedBy(setting.Key, unset) != byCommand
 		switch {
-		case result.Settings[setting.Key] == "":
+		case result.Settings[setting.Key] == unset:
 		case isFiled && !wasFiled:
-			c.pastValues = before.with(byRollout, setting.Key, "")
+			c.pastValues = before.with(byRollout, setting.Key, unset)
 		case !isFiled && wasFiled && c.Action() != "add" && s.isCommanded(c.Key):
-			c.pastValues = before.with(byCommand, setting.Key, "")
+			c.pastValues = before.with(byCommand, setting.Key, unset)
 		}
 	}
 }
@@ -186,14 +232,23 @@ func (s *State) EndOfRollout(file *Data) []Change {
 
 // names reports whether the file says anything of a setting of its entry, even that it is false.
 func (d *Data) names(e *Entry, setting string) bool {
-	return e.Settings[setting] != "" || slices.Contains(d.cleared[e.Key], setting)
+	return slices.Contains(d.written[e.Key], setting)
+}
+
+// rolledOutPrice returns the hash of the reference price that a rolled-out file has for one of its
+// entries. It is empty without a price, and for any other file.
+func (d *Data) rolledOutPrice(key Key) string {
+	if price := d.Entry(key).Settings[PriceKey]; d.RolledOut && price != "" {
+		return shortHash(price)
+	}
+	return ""
 }
 
 // digest is equal for files with the same reference data. A note keeps it, so it must never change.
 func (d *Data) digest() string {
 	var versions []string
 	for _, e := range slices.Concat(d.entries[:]...) {
-		versions = append(versions, shortHash([]any{e.Key.String(), e.version(), d.cleared[e.Key]}))
+		versions = append(versions, shortHash([]any{e.Key.String(), e.version(), d.written[e.Key]}))
 	}
 	slices.Sort(versions)
 	return shortHash(versions)

@@ -76,7 +76,8 @@ func (s *State) addedBy(key Key) source {
 func MarkFiled(changes []Change, replica int) {
 	for i := range changes {
 		if c := &changes[i]; c.Action() == "add" && !c.Kind.isLogin() {
-			c.history = &history{files: 1 << replica}
+			c.history = cmp.Or(c.history, &history{})
+			c.history.files = 1 << replica
 		}
 	}
 }
