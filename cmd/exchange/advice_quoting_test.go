@@ -20,7 +20,7 @@ import (
 // their text.
 var ownWords = []string{
 	"hosts[0].ConfigFile()", "asked.ConfigFile()", "install.ConfigDir", "remoteCommand",
-	"owner.User{…}", "packageUser", "remote.IDs(silent)", "playCurrency", "unused",
+	"owner.User{…}", "packageUser", "remote.IDs(silent)", "playCurrency", "unused", "UnfundedName",
 }
 
 var (
