@@ -102,6 +102,7 @@ func (l *ledger) countTraded(parties [2]uint16, value int64) {
 func (l *ledger) newDay() {
 	for i := range l.accounts {
 		l.accounts[i].traded = risk.Sum{}
+		l.accounts[i].forgetEndedCredit()
 	}
 }
 

@@ -42,9 +42,43 @@ func (s Supply) Unbacked() Amount { return s.Owed.Add(s.Unfunded.debt()) }
 // allowDebts gives a participant balances that may be negative, after the match number lastMatch.
 func (l *ledger) allowDebts(participant uint16, marketCurrency string, lastMatch uint64) {
 	l.openBalances(participant, marketCurrency, lastMatch)
-	if w := &l.accounts[participant].wallet; w.creditFrom == 0 {
-		w.creditFrom = lastMatch + 1
+	w := &l.accounts[participant].wallet
+	w.allowsDebts = true
+	w.setFunded(w.funded, lastMatch)
+}
+
+// setFunded makes a participant with balances pre-funded, or puts it on credit, after the match
+// number lastMatch.
+func (w *wallet) setFunded(funded bool, lastMatch uint64) {
+	w.funded = funded
+	count := len(w.creditEdges)
+	switch wasFunded := count%2 == 0; {
+	case funded == wasFunded:
+	case count > 0 && w.creditEdges[count-1] == lastMatch+1:
+		w.creditEdges = w.creditEdges[:count-1] // The period has had no trade.
+	default:
+		w.creditEdges = append(w.creditEdges, lastMatch+1)
 	}
+}
+
+// wasOnCredit reports whether a participant with balances was not pre-funded at a trade of the day.
+func (w *wallet) wasOnCredit(match uint64) bool {
+	edgesPassed, _ := slices.BinarySearch(w.creditEdges, match+1)
+	return edgesPassed%2 == 1
+}
+
+// forgetEndedCredit drops the periods of credit that have ended.
+func (w *wallet) forgetEndedCredit() {
+	if count := len(w.creditEdges); count > 1 {
+		w.creditEdges = slices.Delete(w.creditEdges, 0, count-count%2)
+	}
+}
+
+// namesDebt reports whether a transfer only says who owes a negative Supply.Unfunded. No money
+// reaches anybody by that, so a freeze allows it.
+func (l *ledger) namesDebt(r *Transfer, amount Amount) bool {
+	at, found := findCurrency(l.supplies, r.Currency)
+	return r.Unfunded && r.Withdraw && found && !l.supplies[at].Unfunded.debt().Sub(amount).IsNegative()
 }
 
 // openCredit gives balances to those parties of a new trade in a kept currency that have none. They

@@ -375,8 +375,9 @@ func (n *naive) transfer(r *Transfer) Reason {
 	case f.funded:
 	case f.exempt && (f.balances != nil || n.hasOrders(f)):
 		n.flow.saw("a deposit on credit")
-	case n.hasOrders(f):
+	case n.hasOrders(f) && f.balances == nil:
 		return OrdersWithoutFunds
+	case n.hasOrders(f): // Its credit has ended, but the orders from that time hold nothing.
 	default:
 		f.funded = true
 	}

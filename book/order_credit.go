@@ -1,6 +1,8 @@
 package book
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	"exchange/book/internal/state"
@@ -27,14 +29,15 @@ func (m *Market) grantCredit(participant uint16) {
 // from that time have no holds, so it does nothing while any of them is open.
 func (m *Market) finishCredit(participant uint16) {
 	if a := &m.ledger.accounts[participant]; a.hasBalances && a.needsDeposit() && a.orders == 0 {
-		a.funded = true
+		a.setFunded(true, m.counters.match)
 	}
 }
 
 // beginCredit is called when the cluster version begins to book credit. It marks the participants
-// that may owe the debts without a name.
+// that may owe the debts without a name. Supply.Unfunded is a net amount, so it may hide debts
+// whatever its sign.
 func (m *Market) beginCredit() {
-	if !slices.ContainsFunc(m.ledger.supplies, func(s Supply) bool { return s.Unfunded.IsNegative() }) {
+	if !slices.ContainsFunc(m.ledger.supplies, func(s Supply) bool { return s.Unfunded != Amount{} }) {
 		return
 	}
 	for number := 1; number <= m.NumParticipants(); number++ {
@@ -59,12 +62,14 @@ func (m *Market) creditSection() state.Section {
 	return state.Section{Name: "credit", Empty: !m.version.booksCredit() || !l.inUse(), Code: func(c *state.Codec) {
 		for number := 1; number <= m.NumParticipants(); number++ {
 			a := &l.accounts[number]
-			hasCredit := a.creditFrom != 0
-			c.Values(&a.mayOwe, &hasCredit)
-			if hasCredit {
-				c.Values(&a.creditFrom)
+			c.Values(&a.mayOwe, &a.allowsDebts)
+			if !a.allowsDebts {
+				continue
 			}
-			if hasCredit && !a.funded {
+			for i := range state.Each[uint32](c, len(a.creditEdges), math.MaxInt32, "changes of credit") {
+				c.Values(state.Element(c, &a.creditEdges, i-1))
+			}
+			if !a.funded {
 				l.codeBalances(c, &a.wallet)
 			}
 		}
@@ -87,8 +92,8 @@ func (a Accounts) UsesCredit(participant uint16) bool {
 	return a.m.ledger.accounts[participant].usesCredit(a.m.version)
 }
 
-// UnnamedDebts returns the kept currencies with a negative Supply.Unfunded, if the participant may
-// be one of those who owe it.
+// UnnamedDebts returns the kept currencies whose Supply.Unfunded is not 0, if the participant may
+// have a debt in those net amounts.
 func (a Accounts) UnnamedDebts(participant uint16) []Supply {
 	m := a.m
 	mayOwe := m.ledger.accounts[participant].mayOwe
@@ -99,6 +104,53 @@ func (a Accounts) UnnamedDebts(participant uint16) []Supply {
 		return nil
 	}
 	return slices.DeleteFunc(m.Supplies(), func(s Supply) bool {
-		return !s.Unfunded.IsNegative() || !m.ledger.keeps(s.Currency)
+		return s.Unfunded == (Amount{}) || !m.ledger.keeps(s.Currency)
 	})
+}
+
+// Keeps reports whether a currency is kept in balances.
+func (a Accounts) Keeps(currency string) bool { return a.m.ledger.keeps(currency) }
+
+// UnfundedShare is the part of a change of Supply.Unfunded that belongs to one participant.
+type UnfundedShare struct {
+	Participant uint16
+	Currency    string
+	Amount      Amount
+}
+
+// UnfundedShares returns what a trade cancel or a correction gives to Supply.Unfunded in kept
+// currencies, in place of participants that have balances. The trade has not moved these balances,
+// but an operator may have done so since, with Transfer.Unfunded.
+func (a Accounts) UnfundedShares(r TradeCancel) (shares []UnfundedShare) {
+	m, l := a.m, &a.m.ledger
+	t, why := r.trade(m)
+	if why == TradeCancelledAlready {
+		t = m.venue.trades.Find(r.Match) // The answer to a repeated request needs the shares too.
+	}
+	if t == nil || !m.version.booksCredit() || len(l.kept) == 0 {
+		return nil
+	}
+	u, s := m.ref.units(t.Instrument), m.settlementOf(t)
+	var price, lots int64
+	if r.Price|r.Qty != 0 {
+		price, lots = cmp.Or(r.Price/u.tick, s.price), cmp.Or(r.Qty/u.lot, s.lots)
+	}
+	legs := reversalLegs(m.product(t.Instrument), s, price, lots)
+	movesBalance := func(one leg) bool { return l.accounts[one.participant].movedBy(&s, &one) }
+	// Of a trade that was settled outside the market, only the fees are in Supply.Unfunded.
+	isOutside := !s.isKept && !slices.ContainsFunc(legs, func(one leg) bool { return !one.fee && movesBalance(one) })
+	for _, one := range legs {
+		if !a.HasBalances(one.participant) || movesBalance(one) || !l.keeps(one.currency) || (isOutside && !one.fee) {
+			continue
+		}
+		at := slices.IndexFunc(shares, func(share UnfundedShare) bool {
+			return share.Participant == one.participant && share.Currency == one.currency
+		})
+		if at < 0 {
+			shares = append(shares, UnfundedShare{one.participant, one.currency, one.amount})
+		} else {
+			shares[at].Amount = shares[at].Amount.Add(one.amount)
+		}
+	}
+	return slices.DeleteFunc(shares, func(share UnfundedShare) bool { return share.Amount == Amount{} })
 }

@@ -72,7 +72,7 @@ func (m *Market) checkFunds() error {
 				return fmt.Errorf("participant %d has %v, which is not kept", n, b)
 			}
 			w := &m.ledger.accounts[n].wallet
-			isDebt := b.Total.IsNegative() && b.Hold == Amount{} && w.creditFrom != 0
+			isDebt := b.Total.IsNegative() && b.Hold == Amount{} && w.allowsDebts
 			if isDebt {
 				add("the debt in "+b.Currency, exactly(b.Total))
 			}

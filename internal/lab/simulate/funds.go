@@ -246,7 +246,7 @@ func (f *funds) transfer(m *book.Market, t book.Transfer, answer book.Reason) {
 		if f.balances[holding{gets, t.Currency}] < 0 {
 			f.w.came[debtsPaid]++
 		}
-		f.booked[t.ID], f.hasBalances[gets], f.funded[gets] = true, true, !usesCredit
+		f.booked[t.ID], f.hasBalances[gets], f.funded[gets] = true, true, f.funded[gets] || (!usesCredit && !hasOrders)
 		f.balances[holding{gets, t.Currency}] += amount
 	}
 	amount *= whole
@@ -269,7 +269,7 @@ func (f *funds) transfer(m *book.Market, t book.Transfer, answer book.Reason) {
 	case t.Withdraw && f.owes(h.firm):
 		f.w.came[debtorsRefused]++
 		want = book.InsufficientFunds
-	case hasOrders && !f.funded[gets] && !usesCredit:
+	case hasOrders && !f.hasBalances[gets] && !usesCredit:
 		want = book.OrdersWithoutFunds
 	case gets == "" && !t.Insist && amount > f.deposited[h.currency]:
 		want = book.NotDeposited
