@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"exchange/book"
@@ -137,5 +139,84 @@ func TestAPaymentOnTheOperatorsOwnParticipantSettlesAnOldDebt(t *testing.T) {
 		{"balances", "USD 19000 19000 0 0"},
 		{"participant/add?name=UNFUNDED", "1 change made"},
 		{nameTheShares, "can mean a participant"},
+	})
+}
+
+func TestAChangeOfAnOldTradeNamesTheTransfersThatFollow(t *testing.T) {
+	const follow = "exchange admin transfer --id trade-1-1 MAKER UNFUNDED ABC 10; " +
+		"exchange admin transfer --id trade-1-2 UNFUNDED MAKER USD 9000)"
+	r := marketWithADebt(t, book.SafeVersion)
+	upgrade(r)
+	if got := printed(t, r, "trade/cancel?match=1&dry_run=true"); strings.Contains(got, "--yes") {
+		t.Errorf("MAKER has no balances yet, but: %s", got)
+	}
+	expectAnswers(t, r, [][2]string{
+		{nameTheDebt, "MAKER has -9000 USD"},
+		{nameTheShares, "MAKER has 10 ABC"},
+		{"trade/correct?match=1&qty=6", "--id trade-1-2 UNFUNDED MAKER USD 3600)"},
+		{"trade/cancel?match=1", "nothing was changed, because this changes UNFUNDED"},
+		{"trade/cancel?match=1&yes=true", follow},
+		{"trade/cancel?match=1", follow},
+		{"transfer?from=MAKER&to=UNFUNDED&currency=ABC&amount=10&transfer_id=trade-1-1", "MAKER has 0 ABC"},
+		{"transfer?from=UNFUNDED&to=MAKER&currency=USD&amount=9000&transfer_id=trade-1-2", "MAKER has 0 USD"},
+		{"balances", "ABC 10 10 0 0 USD 10000 10000 0 0"},
+	})
+}
+
+// enter enters a limit order for 10 units, as a session's message with the number inSeq.
+func enter(r *oneMarket, session uint16, inSeq uint64, instrument uint16, side book.Side, price int64) {
+	r.apply(book.Command{Kind: book.Enter, Session: session, Epoch: r.Session(session).Epoch, InSeq: inSeq,
+		Instrument: instrument, Side: side, Type: book.Limit, Price: price, Qty: 10,
+		ClientID: book.MakeClientID(fmt.Sprint("o", inSeq))})
+}
+
+func TestAPositiveNetAmountHidesNoOldDebt(t *testing.T) {
+	r := marketWithADebt(t, book.SafeVersion)
+	printed(t, r, "deposit?participant=SELLER&currency=USD&amount=100&transfer_id=more")
+	enter(r, 2, 3, 1, book.Buy, 91_000)
+	enter(r, 1, 3, 1, book.Sell, 91_000)
+	upgrade(r)
+	expectAnswers(t, r, [][2]string{
+		{payment, "MAKER goes on trading on credit"},
+		{takeMoney, "hidden in the net 100 USD of UNFUNDED"},
+		{"withdraw?participant=SAVER&currency=USD&amount=1&transfer_id=own", "SAVER has 9999 USD"},
+	})
+}
+
+func TestAFirmWhoseOrdersOutliveItsCreditCanPay(t *testing.T) {
+	r := marketWithADebt(t, book.EquityVersion)
+	printed(t, r, "instrument/add?symbol=EUR/CHF&tick=0.01&lot=1")
+	enter(r, 1, 3, 2, book.Buy, 100)
+	expectAnswers(t, r, [][2]string{
+		{"participant/change?name=MAKER&without_cover=false", "1 change made"},
+		{payment, "MAKER has 0 USD"},
+		{"balances?participant=MAKER", "credit ended, and pre-funded after a deposit without open orders: MAKER"},
+	})
+}
+
+func TestADebtInARemovedInstrumentIsNamed(t *testing.T) {
+	r := marketWithADebt(t, book.SafeVersion)
+	upgrade(r)
+	expectAnswers(t, r, [][2]string{
+		{"instrument/remove?symbol=ABC&yes=true", "1 change made"},
+		{nameTheShares, "MAKER has 10 ABC"},
+	})
+}
+
+func TestOnlyADebtInAKeptCurrencyCanBeNamed(t *testing.T) {
+	r := marketWithADebt(t, book.EquityVersion)
+	fee, _ := book.ParseAmount("10")
+	for currency, want := range map[string]string{"USD": namingStep, "CHF": "fees that you bill yourself"} {
+		got := unbackedWarning(r.Market, book.Supply{Currency: currency, Unfunded: book.Amount{}.Sub(fee)})
+		if !strings.HasSuffix(got, want) {
+			t.Errorf("%s; want %q", got, want)
+		}
+	}
+}
+
+func TestTheRankingHasFirmsOnCreditAndWarnsOfDebts(t *testing.T) {
+	expectAnswers(t, marketWithADebt(t, book.EquityVersion), [][2]string{
+		{"balances?value_in=USD", "3 MAKER"},
+		{"balances?value_in=USD", "on credit: MAKER warning: 9000 USD of the balances are not backed"},
 	})
 }

@@ -262,11 +262,14 @@ func holdsFunds(m *book.Market, number uint16) bool {
 	return book.AccountsOf(m).HasBalances(number) && !m.ParticipantEntry(number).Replaced
 }
 
-// knownCurrency refuses a currency that the participant does not have and no instrument uses. It is
-// most likely mistyped.
+// knownCurrency refuses a currency that the participant does not have, that no instrument uses, and
+// of which UnfundedName has nothing. It is most likely mistyped.
 func knownCurrency(m *book.Market, typed, configured string, participant uint16) error {
 	known := []string{cmp.Or(m.MarketCurrency(), configured)}
 	if typed == known[0] || book.AccountsOf(m).Balance(participant, typed) != (book.Balance{Currency: typed}) {
+		return nil
+	}
+	if supplyOf(m, typed).Unfunded != (book.Amount{}) {
 		return nil
 	}
 	for _, b := range m.Balances(participant) {
@@ -371,9 +374,11 @@ type Supply struct {
 // Balances is the answer with the balances that are not 0.
 type Balances struct {
 	Ranking *Ranking `json:"ranking,omitempty"`
-	// Participants are those that are pre-funded. OnCredit are the others that have balances.
+	// Participants are those that are pre-funded. OnCredit have balances and credit. CreditEnded
+	// have balances, and are not pre-funded yet, because orders have outlived their credit.
 	Participants []string  `json:"participants"`
 	OnCredit     []string  `json:"on_credit,omitempty"`
+	CreditEnded  []string  `json:"credit_ended,omitempty"`
 	Balances     []Balance `json:"balances"`
 	Currencies   []Supply  `json:"currencies,omitempty"`
 	Warnings     []string  `json:"warnings,omitempty"`
@@ -382,12 +387,26 @@ type Balances struct {
 }
 
 func (a *Balances) Print(out io.Writer) {
-	if a.Ranking != nil && len(a.Participants) > 0 {
+	names := slices.Concat(a.Participants, a.OnCredit, a.CreditEnded)
+	if a.Ranking != nil && len(names) > 0 {
 		a.Ranking.Print(out)
-		return
+	} else {
+		a.printTables(out, names)
 	}
+	if len(a.OnCredit) > 0 {
+		fmt.Fprintln(out, "on credit:", someOf(a.OnCredit))
+	}
+	if len(a.CreditEnded) > 0 {
+		fmt.Fprintln(out, "credit ended, and pre-funded after a deposit without open orders:", someOf(a.CreditEnded))
+	}
+	for _, warning := range a.Warnings {
+		fmt.Fprintln(out, "warning:", warning)
+	}
+}
+
+// printTables lists the balances of the participants with these names, and each currency's totals.
+func (a *Balances) printTables(out io.Writer, names []string) {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
-	names := slices.Concat(a.Participants, a.OnCredit)
 	if len(names) == 0 && a.CoverRequired {
 		fmt.Fprintln(w, "no participant is pre-funded, and the market requires buying power")
 	} else if len(names) == 0 {
@@ -412,19 +431,13 @@ func (a *Balances) Print(out io.Writer) {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", s.Currency, s.Deposited, s.Balances, s.Unfunded, s.Owed)
 	}
 	w.Flush()
-	if len(a.OnCredit) > 0 {
-		fmt.Fprintln(out, "on credit:", someOf(a.OnCredit))
-	}
-	for _, warning := range a.Warnings {
-		fmt.Fprintln(out, "warning:", warning)
-	}
 }
 
 // serveBalances reads all balances between two commands, so that they add up.
 func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 	a := &Balances{Participants: []string{}, Balances: []Balance{}}
 	balances, marketCurrency := map[string][]book.Balance{}, ""
-	var supplies, unbacked []book.Supply
+	var supplies []book.Supply
 	err := r.Read(func(m *book.Market, _ bool) {
 		a.CoverRequired = book.AccountsOf(m).CoverRequired()
 		first, last := uint16(1), uint16(m.NumParticipants())
@@ -433,7 +446,10 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 			first, refusal = holder(m, request.Get("participant"))
 			last = first
 		} else {
-			supplies, unbacked = m.Supplies(), Unbacked(m, r.Config())
+			supplies = m.Supplies()
+			for _, s := range Unbacked(m, r.Config()) {
+				a.Warnings = append(a.Warnings, unbackedWarning(m, s))
+			}
 		}
 		for number := first; number <= last; number++ {
 			if !holdsFunds(m, number) {
@@ -441,15 +457,19 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 			}
 			name := m.Participant(number)
 			balances[name] = m.Balances(number)
-			if m.HasFunds(number) {
+			switch {
+			case m.HasFunds(number):
 				a.Participants = append(a.Participants, name)
-			} else {
+			case book.AccountsOf(m).UsesCredit(number):
 				a.OnCredit = append(a.OnCredit, name)
+			default:
+				a.CreditEnded = append(a.CreditEnded, name)
 			}
 		}
 	})
 	slices.Sort(a.Participants)
 	slices.Sort(a.OnCredit)
+	slices.Sort(a.CreditEnded)
 	sums := map[string]book.Amount{}
 	for _, name := range slices.Sorted(maps.Keys(balances)) {
 		for _, b := range balances[name] {
@@ -459,13 +479,6 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 	for _, s := range supplies {
 		a.Currencies = append(a.Currencies, Supply{s.Currency, s.Deposited.String(), sums[s.Currency].String(),
 			s.Unfunded.String(), s.Owed.String()})
-	}
-	for _, s := range unbacked {
-		warning := fmt.Sprintf("%v %s of the balances are not backed by deposits", s.Unbacked(), s.Currency)
-		if s.Unfunded.IsNegative() {
-			warning += fmt.Sprintf("; no balance shows the debt in %s, so %s", UnfundedName, namingStep)
-		}
-		a.Warnings = append(a.Warnings, warning)
 	}
 	if configured := r.Config().Web.Quote; marketCurrency != "" && marketCurrency != configured {
 		a.Warnings = append(a.Warnings, fmt.Sprintf("web.quote_currency is %s, but instruments without a quote are paid in %s, "+

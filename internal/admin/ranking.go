@@ -23,7 +23,7 @@ const ValueInKey = "value_in"
 var valueIn = Parameter{Key: ValueInKey, Flag: "value-in",
 	Usage: "rank the participants by the value of their balances in this currency, at the last prices"}
 
-// Ranking has the participants with funds, the richest first.
+// Ranking has the participants with balances, the richest first.
 type Ranking struct {
 	Currency string   `json:"currency"`
 	Firms    []Ranked `json:"firms"`
@@ -81,7 +81,9 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 		err = r.Read(func(m *book.Market, _ bool) {
 			priced, currency = pricesOf(m), cmp.Or(m.MarketCurrency(), r.Config().Web.Quote)
 			for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
-				if m.HasFunds(number) && !m.ParticipantEntry(number).Retired {
+				// The firms that make a demo's prices trade on credit, and do not compete.
+				makesPrices := r.Config().TestMarket && !m.HasFunds(number) && isDemoFirm(m, number)
+				if holdsFunds(m, number) && !m.ParticipantEntry(number).Retired && !makesPrices {
 					held[m.Participant(number)] = m.Balances(number)
 				}
 			}

@@ -39,9 +39,11 @@ var (
 		Name: "trade cancel", Short: "Cancel a trade of the day",
 		Long: `Cancels (busts) a trade. MATCH is the trade's match number, as in exchange admin trade list, or
 trade_id in exchange trades. Both owners and their drop copies get a report, and statistics and positions are
-corrected. Nothing returns to the book. The cancel cannot be undone; repeating it changes nothing.`,
-		Example:    "  exchange admin trade cancel 4711 --dry-run\n  exchange admin trade cancel 4711",
-		Parameters: tradeParameters,
+corrected. Nothing returns to the book. The cancel cannot be undone; repeating it changes nothing. It needs --yes
+only if it changes UNFUNDED in place of a party's balances, and then names the transfers that may have to follow.`,
+		Example: "  exchange admin trade cancel 4711 --dry-run\n  exchange admin trade cancel 4711",
+		Parameters: append([]Parameter{yesFor("a cancel that changes UNFUNDED in place of a party's balances")},
+			tradeParameters...),
 	})
 
 	// CorrectTrade gives a trade another price or a lower quantity.
@@ -49,11 +51,13 @@ corrected. Nothing returns to the book. The cancel cannot be undone; repeating i
 		Name: "trade correct", Short: "Give a trade of the day another price or a lower quantity",
 		Long: `The trade is cancelled, and a trade of the same two orders follows under a new match number. That one
 can be cancelled or corrected again. Repeating the command changes nothing. It needs --yes if the price
-is more than 10 % from the trade's. A price beyond the limit that either order had at the trade is refused.`,
+is more than 10 % from the trade's, or if it changes UNFUNDED in place of a party's balances. A price beyond the limit
+that either order had at the trade is refused.`,
 		Example: "  exchange admin trade correct 4711 --price 9.99\n  exchange admin trade correct 4711 --qty 50 --dry-run",
 		Parameters: append([]Parameter{{Key: "price", Flag: "price", Usage: "the corrected price"},
 			{Key: "qty", Flag: "qty", Usage: "the corrected quantity, at most the original one"},
-			yesFor("a price that is far from the trade's")}, tradeParameters...),
+			yesFor("a price that is far from the trade's, or a change of UNFUNDED in place of a party's balances")},
+			tradeParameters...),
 	})
 
 	listTrades = &Operation{
@@ -188,7 +192,7 @@ type TradeChange struct {
 	// Repeated: an earlier request has done this.
 	Repeated bool   `json:"repeated"`
 	Text     string `json:"text"`
-	// Doubt says why the correction may be a typing error, and so needs a yes.
+	// Doubt says why the request needs a yes: it may be a typing error, or transfers must follow.
 	Doubt string `json:"doubt,omitempty"`
 }
 
@@ -208,6 +212,8 @@ type tradeEdit struct {
 	// warning says that the records could not supply them either.
 	ordersForgotten bool
 	warning         string
+	// transfers says which transfers must follow, or is empty.
+	transfers string
 }
 
 func tradeOperation(o Operation) *Operation {
@@ -319,6 +325,9 @@ func (e *tradeEdit) run() error {
 	if err != nil {
 		return fmt.Errorf("trade %d: %w", e.record.Match, err)
 	}
+	if e.transfers != "" && !e.result.DryRun {
+		e.result.Text += "; " + e.transfers
+	}
 	return nil
 }
 
@@ -338,13 +347,18 @@ func (e *tradeEdit) check() (err error) {
 				e.record.StoredTrade = e.stored.record(m, &e.record)
 			}
 		}
-		if why := m.Preview(e.record).Reason; why == book.FundsGone && err == nil {
+		why := m.Preview(e.record).Reason
+		if err == nil && (why == book.NoReason || why == book.TradeCancelledAlready) {
+			e.transfers = transfersAfter(m, e.record)
+		}
+		if why == book.FundsGone && err == nil {
 			payee := cmp.Or(e.trade.Fees.Payee, e.record.Payee)
 			err = fmt.Errorf("%w; %s", refusal(why), explainFundsGone(m, &e.trade, payee))
 		} else if why != book.NoReason && err == nil {
 			err = refusal(why)
 		} else if err == nil {
-			e.result.Doubt = e.doubt(m.Instrument(e.trade.Instrument).Tick)
+			doubts := []string{e.doubt(m.Instrument(e.trade.Instrument).Tick), e.transfers}
+			e.result.Doubt = strings.Join(slices.DeleteFunc(doubts, func(d string) bool { return d == "" }), ", and ")
 		}
 	})
 	return cmp.Or(lost, err)

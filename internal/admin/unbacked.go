@@ -30,16 +30,17 @@ const sampleMarketFirm = "OFOT1"
 
 // onlyDemoFirmsLackFunds also looks at removed participants, because they may have traded.
 func onlyDemoFirmsLackFunds(m *book.Market) bool {
-	_, isSample := m.ParticipantByName(sampleMarketFirm)
 	for number := 1; number <= m.NumParticipants(); number++ {
-		if m.HasFunds(uint16(number)) {
-			continue
-		}
-		name := m.Participant(uint16(number))
-		ofDemo := config.DemoFirm.MatchString(name) || isSample && sampleFirm.MatchString(name)
-		if !ofDemo {
+		if !m.HasFunds(uint16(number)) && !isDemoFirm(m, uint16(number)) {
 			return false
 		}
 	}
 	return true
+}
+
+// isDemoFirm reports whether a participant has the name of a firm that a demo adds by itself.
+func isDemoFirm(m *book.Market, participant uint16) bool {
+	_, isSample := m.ParticipantByName(sampleMarketFirm)
+	name := m.Participant(participant)
+	return config.DemoFirm.MatchString(name) || (isSample && sampleFirm.MatchString(name))
 }
