@@ -34,6 +34,9 @@ func configCommand() *cobra.Command {
 			if err := cfg.Day.CheckZone(); err != nil && cfg.Join == "" && !daemon.HasMarket(cfg) {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
+			if err := cfg.CheckTLSFiles(); err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
 			place := fmt.Sprintf("replica %d of %d", cfg.ID, len(cfg.Members))
 			if cfg.Join != "" { // Its members are those of its last start, when it may not have voted yet.
 				place = fmt.Sprintf("replica %d, which gets the members from the cluster", cfg.ID)

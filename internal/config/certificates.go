@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"time"
@@ -125,4 +126,20 @@ func (c *Config) CheckCertificates() (faults []error, e Expiries) {
 		}
 	}
 	return faults, e
+}
+
+// CheckTLSFiles returns an error if the content of a certificate's or a key's file would keep the
+// replica from starting. A file that cannot be read is no error: it may be on another host, or be
+// readable only for the replica's user.
+func (c *Config) CheckTLSFiles() error {
+	var refused []error
+	for _, use := range []TLSUse{c.ClientsTLS(), c.MembersTLS()} {
+		if !use.Configured {
+			continue
+		}
+		if _, err := use.Load(); err != nil && !errors.As(err, new(*fs.PathError)) {
+			refused = append(refused, err)
+		}
+	}
+	return errors.Join(refused...)
 }
