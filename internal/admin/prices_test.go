@@ -20,6 +20,7 @@ func priced(t *testing.T) *story {
 	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 1000, 1)
 	export := s.texts["export"]
 	s.texts["other"] = strings.Replace(export, "reference_price = '5.00'", "reference_price = '6.00'", 1)
+	s.texts["finer"] = strings.Replace(export, "tick = '0.01'", "tick = '0.005'", 1)
 	s.texts["without"] = strings.Replace(export, "reference_price = '5.00'", "", 1)
 	return s
 }
@@ -33,6 +34,8 @@ func TestEachWayToGiveAReferencePrice(t *testing.T) {
 		{"instrument/change?symbol=ABC&reference_price=5&dry_run=true", "", "reference_price 10.00 -> 5.00", 1000},
 		{"instrument/change?symbol=ABC&reference_price=6", "", "reference_price 10.00 -> 6.00", 600},
 		{"instrument/change?symbol=ABC&collar=10%25", "", "1 change made", 1000},
+		{"instrument/change?symbol=ABC&reference_price=5&tick=0.005", "", "reference_price 10.00 -> 5.000", 500},
+		{"apply", "finer", "tick 0.01 -> 0.005", 1000},
 		{"instrument/add?symbol=ABC&tick=0.01&reference_price=5", "", "reference_price 10.00 -> 5.00", 500},
 		{"instrument/import", "same", "reference_price 10.00 -> 5.00", 500},
 		{"instrument/import?dry_run=true", "same", "reference_price 10.00 -> 5.00", 1000},

@@ -46,7 +46,7 @@ func (s *State) GivePrices(changes []Change, symbols ...string) []Change {
 	}
 	give := func(c *Change) {
 		c.price = &givenPrice{replaces: s.PriceInEffect(c.Name),
-			repeats: c.From.Settings[PriceKey] == c.To.Settings[PriceKey] || !s.prices[c.Name].complete}
+			repeats: c.keepsPrice() || !s.prices[c.Name].complete}
 	}
 	for i := range changes {
 		c := &changes[i]
@@ -54,7 +54,7 @@ func (s *State) GivePrices(changes []Change, symbols ...string) []Change {
 			continue
 		}
 		hasPrice := c.Action() == "change" && c.To.Settings[PriceKey] != ""
-		if hasPrice && (acts[c.Name] || c.From.Settings[PriceKey] != c.To.Settings[PriceKey]) {
+		if hasPrice && (acts[c.Name] || !c.keepsPrice()) {
 			give(c)
 		}
 		delete(acts, c.Name)
@@ -67,6 +67,13 @@ func (s *State) GivePrices(changes []Change, symbols ...string) []Change {
 		}
 	}
 	return changes
+}
+
+// keepsPrice reports whether an instrument's setting keeps its value. The text may still differ,
+// because it has the decimals of the tick. An entry that could not be resolved has only the text.
+func (c *Change) keepsPrice() bool {
+	return c.From.terms.ReferencePrice == c.To.terms.ReferencePrice ||
+		c.From.Settings[PriceKey] == c.To.Settings[PriceKey]
 }
 
 // givenPrice is the part of a Change that gives a listed instrument a reference price.
